@@ -58,6 +58,7 @@ linters:
           list-mode: strict
           allow:
             - $gostd
+            - github.com/etcdops/etcdops/cmd/internal/etcdflags
             - github.com/etcdops/etcdops/collector
             - github.com/etcdops/etcdops/internal/cli
             - github.com/etcdops/etcdops/internal/config
@@ -74,6 +75,7 @@ linters:
           list-mode: strict
           allow:
             - $gostd
+            - github.com/etcdops/etcdops/cmd/internal/etcdflags
             - github.com/etcdops/etcdops/internal/remediator
             - github.com/etcdops/etcdops/internal/cli
             - github.com/etcdops/etcdops/internal/config

@@ -8,7 +8,7 @@ SHELL := bash
 GO ?= go
 # Nested modules with Go code.
 NESTED := $(patsubst %/go.mod,%,$(wildcard test/go.mod test/loki/go.mod drill/go.mod mixin/tests/go.mod))
-PROGRAMS := $(notdir $(wildcard cmd/*))
+PROGRAMS := $(notdir $(wildcard cmd/etcd_*))
 
 # Version information comes from the commit only, so that builds are reproducible.
 VERSION ?= $(shell { git describe --tags --always --dirty --abbrev=12 2>/dev/null || echo devel; } | sed 's/^v//')

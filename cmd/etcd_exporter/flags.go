@@ -15,6 +15,7 @@ import (
 	"github.com/prometheus/common/version"
 	"github.com/prometheus/exporter-toolkit/web/kingpinflag"
 
+	"github.com/etcdops/etcdops/cmd/internal/etcdflags"
 	"github.com/etcdops/etcdops/collector"
 	"github.com/etcdops/etcdops/internal/cli"
 	"github.com/etcdops/etcdops/internal/config"
@@ -31,7 +32,6 @@ type flags struct {
 	app            *kingpin.Application
 	options        exporter.Options
 	collectors     map[string]*bool
-	endpoints      []string
 	backups        []string
 	backupInterval time.Duration
 	external       string
@@ -69,20 +69,9 @@ func (f *flags) flag(name, help string) *kingpin.FlagClause {
 
 func (f *flags) etcdFlags() {
 	f.options.Cluster = config.Default[config.Cluster]()
-	c := &f.options.Cluster
-	f.flag("etcd.endpoints", "Client URLs of the members, separated by commas. Repeatable.").
-		Default("http://127.0.0.1:2379").StringsVar(&f.endpoints)
-	f.flag("etcd.discover", "Also use the client URLs in the member list. (default: off)").BoolVar(&c.Discover)
-	f.flag("etcd.kubeadm-manifest", "Read the endpoint, CA and client certificate from kubeadm's static pod manifest, such as /etc/kubernetes/manifests/etcd.yaml. (default: none)").
-		PlaceHolder("FILE").StringVar(&c.KubeadmManifest)
-	f.flag("etcd.ca-file", "CA certificates (PEM) to verify the members' certificates. Reloaded when the file changes. (default: those of the system)").
-		PlaceHolder("FILE").StringVar(&c.TLS.CAFile)
-	f.flag("etcd.cert-file", "Client certificate (PEM). Reloaded when the file changes. (default: none)").PlaceHolder("FILE").StringVar(&c.TLS.CertFile)
-	f.flag("etcd.key-file", "Key of the client certificate (PEM). Reloaded when the file changes. (default: none)").PlaceHolder("FILE").StringVar(&c.TLS.KeyFile)
-	f.flag("etcd.server-name", "Server name to verify in the members' certificates. (default: the host in the URL)").PlaceHolder("NAME").StringVar(&c.TLS.ServerName)
-	f.flag("etcd.username", "User name, if etcd's authentication is enabled. (default: none)").PlaceHolder("NAME").StringVar(&c.Auth.Username)
-	f.flag("etcd.password-file", "File with the password. Reloaded when it changes. (default: none)").PlaceHolder("FILE").StringVar(&c.Auth.PasswordFile)
-	f.flag("etcd.probe-key", "Key that the collectors health and compaction read, without its value. It need not exist.").Default("health").StringVar(&c.ProbeKey)
+	etcdflags.Add(f.flag, &f.options.Cluster)
+	f.app.GetFlag("etcd.endpoints").Default("http://127.0.0.1:2379")
+
 	f.flag("backup.path", "Directory or glob of the cluster's snapshots. It is also the value of the label store. Repeatable. (default: none)").
 		PlaceHolder("PATH").StringsVar(&f.backups)
 	f.flag("backup.interval", "Expected time between two backups.").Default("24h").SetValue(cli.Duration("--backup.interval", &f.backupInterval))
@@ -134,11 +123,11 @@ func (f *flags) parse(args []string) (exporter.Options, error) {
 	return *o, f.validate()
 }
 
-// fillCluster adds the repeatable flags. Endpoints override those of a manifest only if the
+// fillCluster adds the backup stores. Endpoints override those of a manifest only if the
 // user has set them.
 func (f *flags) fillCluster(c *config.Cluster) {
-	if *f.set["etcd.endpoints"] || c.KubeadmManifest == "" {
-		c.Endpoints = strings.Split(strings.Join(f.endpoints, ","), ",")
+	if !*f.set["etcd.endpoints"] && c.KubeadmManifest != "" {
+		c.Endpoints = nil
 	}
 	for _, path := range f.backups {
 		b := config.Default[config.Backup]()
