@@ -165,11 +165,14 @@ type Auth struct {
 	Username string `yaml:"username"`
 	// File with the password. It is reloaded when it changes.
 	PasswordFile string `yaml:"password_file" type:"file"`
+
+	// Password comes from etcdctl's environment variables, instead of PasswordFile.
+	Password Raw `yaml:"-"`
 }
 
 func (a *Auth) check(at place) {
 	switch {
-	case a.Username != "" && a.PasswordFile == "":
+	case a.Username != "" && a.PasswordFile == "" && len(a.Password) == 0:
 		at.field("username").errorf("a user needs a password: set password_file")
 	case a.Username == "" && a.PasswordFile != "":
 		at.field("password_file").errorf("a password needs a user: set username")

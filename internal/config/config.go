@@ -107,7 +107,7 @@ func parseYAML(data []byte) (*yaml.Node, error) {
 type report struct {
 	file     string            // empty where the configuration comes from flags
 	lines    map[string]int    // the fields that the file gives, and their lines
-	flags    map[string]string // the flag that sets a field
+	flags    map[string]string // the flag or variable that sets a field
 	problems []problem
 	warnings []string
 }
@@ -174,7 +174,7 @@ func (p place) message(format string, args ...any) (line int, text string) {
 	text = fmt.Sprintf(format, args...)
 	for path := p.path; path != ""; path = path[:max(strings.LastIndexAny(path, ".["), 0)] {
 		if flag := p.flags[path]; flag != "" {
-			return 0, "--" + flag + ": " + text
+			return 0, flag + ": " + text
 		}
 		if line == 0 {
 			line = p.lines[path]

@@ -257,7 +257,7 @@ func ParseMatchers(texts []string) (labels.Matchers, error) {
 	return all, nil
 }
 
-// Raw is YAML for another package, such as the settings of an object store. It may contain
+// Raw is text for another package, such as a password or the YAML of an object store. It may contain
 // secrets, so it is never printed.
 type Raw []byte
 

@@ -25,7 +25,7 @@ type secrets struct {
 // readSecrets reads the files. It returns old if they have not changed. Errors name the file and
 // never its content.
 func readSecrets(cfg *config.Cluster, old *secrets) (*secrets, error) {
-	s := &secrets{}
+	s := &secrets{password: string(cfg.Auth.Password)}
 	for i, name := range [...]string{cfg.TLS.CAFile, cfg.TLS.CertFile, cfg.TLS.KeyFile, cfg.Auth.PasswordFile} {
 		if name == "" {
 			continue

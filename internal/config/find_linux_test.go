@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package config
+
+import (
+	"errors"
+	"os"
+	"runtime"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+func TestFindSuggestsSudo(t *testing.T) {
+	for name, test := range map[string]struct{ file, unreadable string }{
+		"manifest":    {file: kubeadmFile, unreadable: kubeadmFile},
+		"directory":   {file: k3sFile, unreadable: "var/lib/rancher/k3s/server"},
+		"certificate": {file: rke2File, unreadable: "ca.crt"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			enterHost(t, test.file)
+			if err := errors.Join(os.Chmod(".", 0o755), os.Chmod(test.unreadable, 0)); err != nil {
+				t.Fatal(err)
+			}
+			defer os.Chmod(test.unreadable, 0o700)
+
+			// Root can read every file, so this thread reads as nobody. For other users nothing changes.
+			runtime.LockOSThread()
+			defer runtime.UnlockOSThread()
+			syscall.Setfsuid(65534)
+			defer syscall.Setfsuid(os.Geteuid())
+			if _, err := os.ReadFile(test.unreadable); !errors.Is(err, os.ErrPermission) {
+				t.Skip("this process cannot drop its permission to read all files")
+			}
+
+			_, _, err := findBelow(".", Cluster{}, etcdctlEnv(""))
+			want := test.file + ": cannot read the file: permission denied: run the command with sudo"
+			if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {
+				t.Errorf("got %v, want one line with %q", err, want)
+			}
+		})
+	}
+}

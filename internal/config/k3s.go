@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package config
+
+import (
+	"cmp"
+	"errors"
+	"path/filepath"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// etcdFile has the fields of etcd's configuration file that are used here. URLs are separated by
+// commas. https://github.com/k3s-io/k3s/issues/3983 shows such a file.
+type etcdFile struct {
+	ClientURLs  string `yaml:"advertise-client-urls"`
+	MetricsURLs string `yaml:"listen-metrics-urls"`
+	DataDir     string `yaml:"data-dir"`
+	Security    struct {
+		CAFile string `yaml:"trusted-ca-file"`
+	} `yaml:"client-transport-security"`
+}
+
+// applyK3s sets the endpoint and missing TLS files from the file that k3s and RKE2 write for etcd.
+func (c *Cluster) applyK3s(name string) error {
+	data, err := readFile(name)
+	if err != nil {
+		return err
+	}
+
+	var file etcdFile
+	err = yaml.Unmarshal(data, &file)
+	if err != nil || file.ClientURLs == "" || file.Security.CAFile == "" {
+		return errors.New("not a configuration file of etcd with advertise-client-urls and trusted-ca-file: use --etcd.endpoints")
+	}
+
+	endpoint, _, _ := strings.Cut(file.ClientURLs, ",")
+	c.Endpoints = []string{endpoint}
+	if file.DataDir != "" {
+		c.DataDirs = map[string]string{endpoint: file.DataDir}
+	}
+
+	// The client port serves only gRPC: https://github.com/rancher/rke2/issues/7170.
+	if metrics, _, _ := strings.Cut(file.MetricsURLs, ","); metrics != "" {
+		c.MetricsURLs = map[string]string{endpoint: metrics}
+	}
+
+	c.TLS.CAFile = cmp.Or(c.TLS.CAFile, file.Security.CAFile)
+	if c.TLS.CertFile == "" && c.TLS.KeyFile == "" {
+		directory := filepath.Dir(file.Security.CAFile)
+		c.TLS.CertFile = filepath.Join(directory, "client.crt")
+		c.TLS.KeyFile = filepath.Join(directory, "client.key")
+	}
+	return nil
+}
