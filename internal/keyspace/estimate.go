@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package keyspace
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"math/rand/v2"
+	"slices"
+	"strings"
+
+	"github.com/etcdops/etcdops/internal/etcd"
+)
+
+const (
+	firstValues    = 3        // per request; a value may have 1.5 MiB
+	recordOverhead = 50       // approximate bytes that etcd stores next to a key and its value
+	searchRequests = 6000     // after so many requests, no further directory is opened
+	directoryParts = 1000     // the rest of a directory is estimated as a whole
+	sampleRequests = 3000     // shared by all regions
+	sampleBytes    = 16 << 20 // read per region
+	listedBytes    = 64 << 20 // of the values whose keys one request lists
+	sampleKeys     = 10_000   // samples are drawn from so many keys at the start of a region
+)
+
+// region is a span of keys below one directory, with an estimate of their size.
+type region struct {
+	span      etcd.Span
+	directory string
+	root      string // prefix of the Kubernetes API server that has the keys, if any
+	keys      int64
+	keyBytes  int64 // mean size of a key with its value
+	nested    bool  // it is a whole directory that may have subdirectories
+	encoded   bool  // a value has Kubernetes' encoding or encryption
+}
+
+func (r region) bytes() int64 { return r.keys * r.keyBytes }
+
+// estimator divides the keys into regions. Each has its own sample, so that many small keys in one
+// directory cannot hide a few large ones in another.
+type estimator struct {
+	api      API
+	requests int
+}
+
+// Range counts the requests, and lets a span begin before the first key: etcd rejects an empty key.
+func (e *estimator) Range(ctx context.Context, q etcd.RangeQuestion) (etcd.RangeAnswer, error) {
+	e.requests++
+	if len(q.From) == 0 {
+		q.From = []byte{0}
+	}
+	return e.api.Range(ctx, q)
+}
+
+// estimate returns regions that together have all keys.
+func (e *estimator) estimate(ctx context.Context) ([]region, error) {
+	var regions []region
+	pending := []region{{nested: true}}
+	for len(pending) > 0 {
+		r := pending[0]
+		pending = pending[1:]
+		if !r.nested || e.requests >= searchRequests {
+			regions = append(regions, r)
+			continue
+		}
+
+		children, err := e.open(ctx, r)
+		if err != nil {
+			return nil, err
+		}
+		pending = append(pending, children...)
+		slices.SortFunc(pending, func(a, b region) int { return cmp.Compare(b.bytes(), a.bytes()) })
+	}
+
+	// Small regions come first, and leave the requests that they do not need to the others.
+	slices.SortFunc(regions, func(a, b region) int { return cmp.Compare(a.keys, b.keys) })
+	limit := e.requests + sampleRequests
+	for i := range regions {
+		samples := (limit - e.requests) / (len(regions) - i)
+		if err := e.sample(ctx, &regions[i], samples); err != nil {
+			return nil, err
+		}
+	}
+	return regions, nil
+}
+
+// open returns the regions of a directory.
+func (e *estimator) open(ctx context.Context, parent region) ([]region, error) {
+	s := &scan{api: e, prefix: parent.directory, search: directoryParts, page: 1}
+	if err := s.explore(ctx, s.prefix, endOf(s.prefix)); err != nil {
+		return nil, err
+	}
+	if s.unknown > 0 && len(s.parts) > 0 {
+		s.parts = append(s.parts, part{from: s.parts[len(s.parts)-1].to, to: endOf(s.prefix), leaf: true})
+	}
+
+	var children []region
+	root := parent.root
+	for _, p := range s.parts {
+		child, err := e.read(ctx, parent.directory, p)
+		if err != nil {
+			return nil, err
+		}
+		children = append(children, child)
+
+		revealsRoot := child.encoded && (p.group == "namespaces" || p.group == "events")
+		if root == "" && (revealsRoot || isUsualRoot(parent.directory)) {
+			root = parent.directory
+		}
+	}
+
+	for i := range children {
+		children[i].root = root
+	}
+	return children, nil
+}
+
+func isUsualRoot(directory string) bool {
+	return directory == "/registry/" || directory == "/kubernetes.io/" || directory == "/openshift.io/"
+}
+
+// read estimates a part of a directory from its first values.
+func (e *estimator) read(ctx context.Context, directory string, p part) (region, error) {
+	r := region{span: etcd.Span{From: []byte(p.from), To: []byte(p.to)}, directory: directory}
+	if p.to == "" {
+		r.span.To = etcd.NoEnd
+	}
+	if !p.leaf {
+		r.directory += p.group + "/"
+	}
+
+	answer, err := e.Range(ctx, etcd.RangeQuestion{Span: r.span, Limit: firstValues})
+	if err != nil {
+		return region{}, err
+	}
+	r.keys = answer.Count
+
+	// A directory that begins with plain keys is taken to have only those: opening it would list them all.
+	hasDirectories := r.directory == "/" || isUsualRoot(r.directory)
+	for _, kv := range answer.Keys {
+		r.keyBytes += storedBytes(kv) / int64(len(answer.Keys))
+		r.encoded = r.encoded || bytes.HasPrefix(kv.Value, []byte("k8s"))
+		hasDirectories = hasDirectories || strings.Contains(strings.TrimPrefix(string(kv.Key), r.directory), "/")
+	}
+	r.nested = hasDirectories && !p.leaf
+	return r, nil
+}
+
+// sample improves the estimate of a region with the values of up to n random keys.
+func (e *estimator) sample(ctx context.Context, r *region, n int) error {
+	if min(r.keys, int64(n)) <= firstValues || r.keyBytes == 0 {
+		return nil
+	}
+
+	// etcd may load the values of the keys that it lists.
+	limit := min(sampleKeys, listedBytes/r.keyBytes+1)
+	listing, err := e.Range(ctx, etcd.RangeQuestion{Span: r.span, Limit: limit, KeysOnly: true})
+	if err != nil {
+		return err
+	}
+
+	var total, values int64
+	order := rand.New(rand.NewPCG(1, 1)).Perm(len(listing.Keys)) // the same keys give the same estimate
+	for _, i := range order[:min(n, len(order))] {
+		key := listing.Keys[i].Key
+		answer, err := e.Range(ctx, etcd.RangeQuestion{Span: etcd.Span{From: key, To: slices.Concat(key, []byte{0})}, Limit: 1})
+		if err != nil {
+			return err
+		}
+
+		for _, kv := range answer.Keys { // none if it was just deleted
+			total += storedBytes(kv)
+			values++
+			r.keyBytes = total / values
+		}
+		if total >= sampleBytes {
+			break
+		}
+	}
+	return nil
+}
+
+func storedBytes(kv etcd.KeyValue) int64 { return int64(len(kv.Key) + len(kv.Value) + recordOverhead) }
