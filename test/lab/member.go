@@ -284,6 +284,13 @@ func (m *Member) SetClock(skew time.Duration) {
 	m.options.ClockSkew = skew
 }
 
+// AddArgs adds flags from the next Restart on. They override earlier ones.
+func (m *Member) AddArgs(args ...string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.options.Args = slices.Concat(m.options.Args, args)
+}
+
 var problem = regexp.MustCompile(`(?m)^.*("level":"(error|fatal)"|panic:|not defined|error verifying flags).*$`)
 
 // crashed returns an error with the last errors in the log if the member ended by itself.
