@@ -57,6 +57,10 @@ func wrap(method string, err error) error {
 	if _, ok := errors.AsType[*Error](err); ok || err == nil {
 		return err
 	}
+	if status.Convert(err).Message() == "auth: permission denied" { // from the maintenance API of etcd 3.4, with the code Unknown
+		err = rpctypes.ErrGRPCPermissionDenied
+	}
+
 	e := &Error{Method: method, Code: codes.Unavailable.String(), Answered: isAnswer(err), Err: rpctypes.Error(err)}
 	s, isStatus := status.FromError(err)
 	switch {
