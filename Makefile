@@ -127,7 +127,7 @@ soak: etcd-binaries $(TEST_TOOLS) ## Test that no alert fires for a healthy clus
 	$(GO) -C test test -tags slow -count=1 -timeout=45m -v -run TestSoak ./alerts
 
 .PHONY: campaign
-campaign: build etcd-binaries $(ALERTMANAGER) ## Run the remediator under random faults: RUNS schedules from SEED on (1.5 minutes each, PARALLEL at a time).
+campaign: bin/etcd_remediator etcd-binaries ## Run the remediator under random faults: RUNS schedules from SEED on (about a minute each, PARALLEL at a time).
 	$(GO) -C test test ./campaign -count=1 -timeout=24h -v -run TestCampaign -parallel=$(PARALLEL) -seed=$(SEED) -runs=$(RUNS) -without='$(WITHOUT)'
 
 .PHONY: handbook

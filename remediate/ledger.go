@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"time"
-
-	"github.com/etcdops/etcdops/internal/config"
 )
 
 const poorRuns = 2 // in a row open the circuit breaker
@@ -22,10 +20,10 @@ type Ledger struct {
 	Fault    error     // why state cannot be read or written: then only dry runs are allowed
 }
 
-// applied returns the runs that changed the cluster and have ended, newest first.
+// applied returns the maintenance runs that changed the cluster and have ended, newest first.
 func (l Ledger) applied(cluster, account string) (all []*Run) {
 	for _, r := range l.Runs {
-		if r.Cluster == cluster && r.Account() == account && r.Ended() && r.Applied() {
+		if r.Cluster == cluster && r.Account() == account && r.Ended() && r.Applied() && !r.Outage() {
 			all = append(all, r)
 		}
 	}
@@ -43,56 +41,37 @@ func (l Ledger) RunTimes(cluster, account string, after time.Time) (times []time
 	return times
 }
 
-// Unfinished says whether the last run that changed the cluster was a recover_space that did not
-// succeed. Writes are still rejected, so the next one continues it: cooldown and budget do not apply.
-func (l Ledger) Unfinished(cluster, account string) bool {
-	for _, r := range l.Runs {
-		switch {
-		case r.Cluster != cluster || r.Account() != account || r.Outcome == "" || r.StartedAt.IsZero():
-		case r.Applied():
-			return r.Action == config.ActionRecoverSpace && r.Outcome != Succeeded
-		case r.Outcome != Refused && r.Outcome != Interrupted: // it found nothing to do, for example
-			return false
-		}
-	}
-	return false
-}
-
-// Breaker returns why the circuit breaker is open, and since when; empty: it is closed. It opens when
-// the last two runs had next to no effect.
-func (l Ledger) Breaker(cluster, account string) (open string, since time.Time) {
+// Breaker returns why the circuit breaker is open; empty: it is closed. It opens when
+// the last two runs had almost no effect.
+func (l Ledger) Breaker(cluster, account string) (open string) {
 	poor := 0
 	for _, r := range l.applied(cluster, account) {
-		recovery := r.Action == config.ActionRecoverSpace
 		estimated := r.Estimated()
-		switch {
-		case recovery && (r.Outcome == Refused || r.Outcome == Interrupted), !recovery && estimated <= 0:
+		if estimated <= 0 {
 			continue // it says nothing
-		case recovery && (r.Outcome == Succeeded || r.Pruned() > 0), r.FinishedAt.Before(l.Resumed), estimated > 0 && r.Reclaimed() >= estimated/10:
-			return "", time.Time{}
 		}
+		if r.FinishedAt.Before(l.Resumed) || r.Reclaimed() >= estimated/10 {
+			break
+		}
+
 		if poor++; poor == 1 {
-			open, since = fmt.Sprintf("run %s reclaimed %d of %d bytes: %s", r.ID, r.Reclaimed(), estimated, r.Reason), r.FinishedAt
+			open = fmt.Sprintf("run %s reclaimed %d of %d bytes: %s", r.ID, r.Reclaimed(), estimated, r.Reason)
 		}
 		if poor == poorRuns {
-			return fmt.Sprintf("the last %d runs had next to no effect; %s", poor, open), since
+			return fmt.Sprintf("the last %d runs had almost no effect; %s", poor, open)
 		}
 	}
-	return "", time.Time{}
+	return ""
 }
 
-// Deleted returns revision and time of the last delete by a run in the cluster, and the size of all
-// that are not compacted; 0: none.
-func (l Ledger) Deleted(cluster string, compacted int64) (revision int64, at time.Time, bytes int64) {
-	for s := range l.steps(cluster) {
-		if s.Action == StepPrune && s.Revision > compacted { // also if it failed later: the keys are deleted
-			if revision == 0 {
-				revision, at = s.Revision, s.FinishedAt
-			}
-			bytes += s.Bytes
+// Recoveries returns how many NOSPACE alarms the runs of a policy have ended after a time.
+func (l Ledger) Recoveries(cluster, policy string, after time.Time) (count int) {
+	for _, r := range l.Runs {
+		if r.Cluster == cluster && r.Policy == policy && r.FinishedAt.After(after) && r.Last(StepDisarm) != nil {
+			count++
 		}
 	}
-	return revision, at, bytes
+	return count
 }
 
 // Snapshots returns the steps that wrote snapshots of the cluster, oldest first, except those whose

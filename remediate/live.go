@@ -27,17 +27,15 @@ func NewLive(cluster *etcd.Cluster) Live {
 	return &liveCluster{mutate.New(cluster), cluster}
 }
 
-func (l *liveCluster) Observe(ctx context.Context, alarms bool) *etcd.Observation {
+func (l *liveCluster) Observe(ctx context.Context) *etcd.Observation {
 	ctx, cancel := context.WithTimeout(ctx, observeTime)
 	defer cancel()
-	extra := etcd.Processes
-	if alarms {
-		extra |= etcd.AlarmList
-	}
-	return l.cluster.Observe(ctx, extra)
+
+	return l.cluster.Observe(ctx, etcd.Processes|etcd.FailFast)
 }
 
 func (l *liveCluster) Compacted(ctx context.Context, m etcd.MemberState) (int64, error) {
+	l.cluster.ForgetCompaction()
 	return l.cluster.CompactRevision(ctx, m.URL, m.Status)
 }
 

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package remediate changes etcd clusters as a careful operator would: it observes the
-// cluster, plans one step, checks whether it is safe, executes and verifies it, and stores
-// the result before it plans the next one.
+// Package remediate changes etcd clusters as a careful operator would.
 //
-// The alert that started a run is only a hint: every step is planned from the current state
-// of the cluster, and can be executed twice without harm.
+// An action returns a Plan: a finite list of phases with conditions and limits. The Runner
+// executes it in one loop: observe, skip the phase if it is not needed, check the guards, record
+// the step, apply it. A run may do less than its plan, never more.
+//
+// The alert that started a run is only a hint: every step follows from the current state of the
+// cluster, and is safe to repeat.
 package remediate
 
 import (
@@ -17,28 +19,38 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// Action is one kind of remediation. Every run has an Action of its own, which may keep what
-// it learned from one step to the next.
+// Action plans and applies the changes of one run.
 type Action interface {
-	// Plan returns the next step for c.Seen, or nil if there is nothing left to do. It changes
-	// nothing. Steps in c.Run count as done, so that a dry run can plan all steps. A *Blocked
-	// refuses, and says if it helps to wait.
-	Plan(ctx context.Context, c *Cluster) (*Step, error)
-	// Apply executes the step, verifies it, and adds the results to it. It stops after the current
-	// transaction or member if ctx ends. An error ends the run.
-	Apply(ctx context.Context, c *Cluster, s *Step) error
+	// Plan returns the most that a run of c.Policy may do, given c.Seen. It changes nothing.
+	Plan(ctx context.Context, c *Cluster) (*Plan, error)
+	// Steps returns the next steps of a phase, given c.Seen: none if the phase is complete or not
+	// needed. It changes nothing.
+	Steps(ctx context.Context, c *Cluster, phase Phase) ([]*Step, error)
+	// Apply executes a step, verifies it, and adds the results to it. If ctx ends, it stops after
+	// the current transaction or member.
+	Apply(ctx context.Context, c *Cluster, phase Phase, s *Step) error
 }
 
-// Guard is a safety check.
+// Guard is a safety check. It is asked about all planned steps before the first one, and again
+// right before each step.
 type Guard struct {
-	Name string // in records and metrics
-	// Check returns nil to allow a step, a *Blocked to refuse it, and any other error if it
-	// cannot be evaluated, which refuses, too. It is called right before every step, and before a
-	// run plans its first one. That step has only the name of the run's action.
+	Name  string   // in records and metrics
+	Steps []string // the kinds of steps that it checks
+	// Check returns nil or a Warning to allow a step, a *Blocked to refuse it, and any other error
+	// if it cannot be evaluated, which refuses, too.
 	Check func(ctx context.Context, c *Cluster, s *Step) error
-	// DuringStep says that long steps ask it, too.
-	DuringStep bool
+
+	MaintenanceOnly bool // it does not apply to a recovery from NOSPACE
+	DuringStep      bool // it is also asked during long steps
 }
+
+// Warning is the answer of a guard that allows a step despite a risk.
+type Warning string //nolint:errname // it is not a failure
+
+func (w Warning) Error() string { return string(w) }
+
+// Warn returns a Warning.
+func Warn(format string, args ...any) error { return Warning(fmt.Sprintf(format, args...)) }
 
 // Blocked is a refusal by a guard or an action.
 type Blocked struct { //nolint:errname // it is a refusal first
@@ -83,6 +95,7 @@ const (
 // Step is one change to one member, with its result. It is stored, and shown by the API.
 type Step struct {
 	Action     string    `json:"action"` // one of the kinds above
+	Phase      int       `json:"phase"`  // index in the plan
 	URL        string    `json:"url"`
 	Member     string    `json:"member"`
 	MemberID   string    `json:"member_id,omitempty"` // in hex, as etcdctl prints it
@@ -94,16 +107,16 @@ type Step struct {
 	BeforeBytes int64  `json:"before_bytes"`
 	AfterBytes  int64  `json:"after_bytes"`
 	Keys        int64  `json:"keys"`     // to delete, and afterwards: deleted
-	Bytes       int64  `json:"bytes"`    // that these keys take up in the database
-	Revision    int64  `json:"revision"` // of a compaction, the last delete or a snapshot
+	Revision    int64  `json:"revision"` // of a wait, a compaction, the last delete or a snapshot; for a defragmentation under NOSPACE the compacted one
 	Error       string `json:"error"`
 
-	Estimate int64         `json:"estimate_bytes,omitempty"` // that the step should reclaim
-	Takes    time.Duration `json:"takes_ns,omitempty"`       // by estimate, without waits
-	Until    time.Time     `json:"until,omitzero"`           // the end of a wait
-	File     string        `json:"file,omitempty"`           // of a snapshot
-	Removed  []string      `json:"removed,omitempty"`        // older snapshots that retention deleted
-	Warning  string        `json:"warning,omitempty"`        // what a person must do although the step succeeded
+	// Tentative marks a planned step that depends on the result of earlier ones. It has no sizes.
+	Tentative bool `json:"tentative,omitempty"`
+
+	Estimate int64    `json:"estimate_bytes,omitempty"` // that the step should reclaim
+	File     string   `json:"file,omitempty"`           // of a snapshot
+	Removed  []string `json:"removed,omitempty"`        // older snapshots that retention deleted
+	Warning  string   `json:"warning,omitempty"`        // what a person must do although the step succeeded
 
 	// The cluster of a snapshot, and its raft log at that time. A restored cluster may keep
 	// its id and get a higher revision (etcdutl snapshot restore --bump-revision), but its raft
@@ -112,7 +125,7 @@ type Step struct {
 	RaftTerm  uint64 `json:"raft_term,omitempty"`
 	RaftIndex uint64 `json:"raft_index,omitempty"`
 
-	Detail any `json:"-"` // for the action, from Plan to Apply and Verify
+	Detail any `json:"-"` // for the action, from Steps to Apply
 }
 
 // MemberStep returns a step on a member.

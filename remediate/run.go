@@ -53,7 +53,7 @@ const (
 type Verdict struct {
 	Guard   string        `json:"guard"`
 	Verdict string        `json:"verdict"`
-	Reason  string        `json:"reason"`            // empty if it allows
+	Reason  string        `json:"reason"`            // if it allows, a warning or nothing
 	Ends    time.Duration `json:"ends_ns,omitempty"` // until the refusal may end by itself; 0: unknown
 }
 
@@ -71,6 +71,8 @@ type Run struct {
 	Outcome     Outcome   `json:"outcome"`
 	Interrupted bool      `json:"interrupted"`
 	Reason      string    `json:"reason"`
+	Plan        *Plan     `json:"plan,omitempty"`
+	Warnings    []string  `json:"warnings,omitempty"`
 	Guards      []Verdict `json:"guards"`
 	Steps       []*Step   `json:"steps"`
 
@@ -78,6 +80,8 @@ type Run struct {
 
 	RefusedBy      string        `json:"-"` // the guard
 	RetryAfter     time.Duration `json:"-"` // at least one guard refuses for that long
+	StepRejected   bool          `json:"-"` // a member could not be defragmented, and not because of a timeout
+	StalledAt      string        `json:"-"` // the Fingerprint of the cluster, if another attempt is useless until it changes
 	IgnoreCooldown bool          `json:"ignore_cooldown,omitempty"`
 	ExpiresAt      time.Time     `json:"expires_at,omitzero"` // of a run that awaits approval
 	Waited         time.Duration `json:"waited_ns,omitempty"` // does not count for max_duration
@@ -122,14 +126,6 @@ func (r *Run) Estimated() int64 {
 	return sum
 }
 
-// Takes is how long the steps should take, without waits.
-func (r *Run) Takes() (sum time.Duration) {
-	for _, s := range r.Steps {
-		sum += s.Takes
-	}
-	return sum
-}
-
 // Pruned is how many keys the run deleted.
 func (r *Run) Pruned() int64 {
 	var sum int64
@@ -141,9 +137,26 @@ func (r *Run) Pruned() int64 {
 	return sum
 }
 
-// Has says whether the run has a step of that kind, executed or planned, for a member; 0: for any.
-func (r *Run) Has(kind string, member uint64) bool {
+// Outage reports whether the run follows the rules for NOSPACE.
+func (r *Run) Outage() bool { return r.Plan != nil && r.Plan.Outage }
+
+// Manual reports whether a person has started the run.
+func (r *Run) Manual() bool { return r.Trigger.Kind == TriggerHand }
+
+// Last returns the last step of a kind that has succeeded; nil if there is none.
+func (r *Run) Last(kind string) *Step {
+	for _, s := range slices.Backward(r.Steps) {
+		if s.Action == kind && s.Done() {
+			return s
+		}
+	}
+	return nil
+}
+
+// Did reports whether a step of a kind has succeeded in a phase, for a member; 0: for any.
+func (r *Run) Did(phase Phase, kind string, member uint64) bool {
 	return slices.ContainsFunc(r.Steps, func(s *Step) bool {
-		return s.Action == kind && (member == 0 || s.MemberID == etcd.FormatID(member)) && s.Error == ""
+		sameMember := member == 0 || s.MemberID == etcd.FormatID(member)
+		return s.Phase == phase.Index && s.Action == kind && sameMember && s.Done()
 	})
 }

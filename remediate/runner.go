@@ -5,9 +5,12 @@ package remediate
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"time"
 
@@ -19,10 +22,28 @@ import (
 )
 
 const (
-	maxPlanned = 200              // steps of a dry run
-	storeTime  = 10 * time.Minute // to retry storing the end of a run
-	// approvalTime is how long a run of mode approve waits for a person.
-	approvalTime = 30 * time.Minute
+	storeTime    = 10 * time.Minute // to retry storing the end of a run
+	approvalTime = 30 * time.Minute // for a person to approve a plan
+
+	// Whatever MaxWait is, a recovery from NOSPACE waits out short refusals, and so does a run that
+	// has begun to change the cluster.
+	outageWait  = 25 * time.Second
+	startedWait = 2 * time.Minute
+
+	// maxObservationAge is how long ago the cluster may have been observed when a step is chosen.
+	maxObservationAge = 200 * time.Millisecond
+	// maxRetries limits how often a phase of a recovery repeats a step after a timeout.
+	maxRetries = 3
+)
+
+// RefusedPlan names the refusal of a plan that no longer fits the cluster or the policy.
+const RefusedPlan = "plan"
+
+var (
+	// ErrQueued says that it is the turn of another run of this process.
+	ErrQueued = errors.New("another run is in progress")
+
+	errRulesChanged = errors.New("the NOSPACE alarm was raised or disarmed")
 )
 
 // State stores runs with their steps. Nothing may be changed that it cannot store.
@@ -31,349 +52,543 @@ type State interface {
 	Ledger() Ledger
 }
 
-// Runner executes runs, one step after the other.
+// Turn is the right of one run to change a cluster.
+type Turn interface {
+	// Take makes sure that the run may take a step. It returns ErrQueued after a few seconds, or a
+	// *Blocked. isNew says that another run may have acted since the last call.
+	Take(ctx context.Context, c *Cluster, s *Step) (isNew bool, err error)
+	// Err returns a *Blocked if the turn was lost.
+	Err() error
+	// Release lets other runs act. It does nothing if the turn is not taken.
+	Release()
+}
+
+// Runner plans and executes one run. Its outcome is in Cluster.Run.
 type Runner struct {
-	Guards []Guard
-	State  State
-	Log    *slog.Logger
-	// Patience is how long this run may still wait while guards refuse for a limited time. It
-	// is 0 for alerts, which are retried later.
-	Patience time.Duration
+	Cluster *Cluster
+	Action  Action
+	Guards  []Guard
+	State   State
+	Turn    Turn
+	Log     *slog.Logger
+	// MaxWait is how long the run may wait in total for guards that refuse for a limited time.
+	MaxWait time.Duration
+
+	began      time.Time
+	observed   time.Time
+	guardWaits time.Duration
 }
 
-// Execute executes c.Run with an action, or only plans it if c.Acting is false. The outcome is
-// in c.Run. The error says that the run cannot be stored: then nothing more was changed.
-func (r *Runner) Execute(ctx context.Context, c *Cluster, a Action) error {
-	run := c.Run
-	c.StillAllowed = func(ctx context.Context) error { return r.stillAllowed(ctx, c) }
-	run.StartedAt = c.Now()
-	if err := r.State.PutRun(run); err != nil {
-		return fmt.Errorf("store run: %w", err)
-	}
-	execute := r.rehearse
-	if c.Acting {
-		execute = r.act
-	}
-	err := execute(ctx, c, a)
-	outcome := outcomeOf(ctx, c, err)
-	if outcome == AwaitingApproval {
-		run.ExpiresAt = c.Now().Add(approvalTime)
-	}
-	run.Reason, run.Interrupted = printable(reason(outcome, err, run)), outcome == Interrupted
-	if b, ok := AsBlocked(err); ok && outcome == Refused {
-		run.RefusedBy, run.RetryAfter = b.Guard, max(run.RetryAfter, b.After)
-	}
-	run.FinishedAt, run.Outcome = c.Now(), outcome
-	return r.finish(ctx, c)
-}
+// DryRun plans the run and asks the guards about all its steps. The error says that the run cannot
+// be stored.
+func (r *Runner) DryRun(ctx context.Context) error {
+	run := r.Cluster.Run
 
-// finish stores the end of a run, and retries if that fails: a run without an end does not
-// count for the cooldown and the budget.
-func (r *Runner) finish(ctx context.Context, c *Cluster) error {
-	for start := time.Now(); ; {
-		err := r.State.PutRun(c.Run)
-		if err == nil {
-			return nil
-		}
-		if ctx.Err() != nil || time.Since(start) > storeTime {
-			return fmt.Errorf("store the end of the run: %w", err)
-		}
-		r.Log.Error("cannot store the end of the run, retrying", "run", c.Run.ID, "err", err)
-		_ = sleep(ctx, c, "the run has ended and cannot be stored: "+err.Error(), 5*time.Second)
-	}
-}
+	steps, err := r.prepare(ctx)
+	run.Steps = append(run.Steps, steps...)
 
-// outcomeOf returns what an error, or none, means for the run.
-func outcomeOf(ctx context.Context, c *Cluster, err error) Outcome {
-	_, blocked := AsBlocked(err)
 	switch {
-	case err != nil && ctx.Err() != nil && (blocked || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)):
-		return Interrupted
-	case blocked:
-		return Refused
-	case err != nil:
-		return Failed
-	case len(c.Run.Steps) == 0:
-		return NothingToDo
-	case c.Acting:
-		return Succeeded
-	case c.Run.Mode == config.ModeApprove:
-		return AwaitingApproval
+	case run.Plan != nil && len(run.Plan.Phases) == 0:
+		return r.finish(ctx, NothingToDo, nil)
+	case run.Mode == config.ModeApprove:
+		return r.finish(ctx, AwaitingApproval, err)
 	default:
-		return Planned
+		return r.finish(ctx, Planned, err)
 	}
 }
 
-func reason(outcome Outcome, err error, run *Run) string {
-	done := 0
-	for _, s := range run.Steps {
-		if s.Done() && s.Action != StepWait {
-			done++
+// Execute executes the approved plan in Run.Plan, or a new one if there is none. The error says
+// that the run cannot be stored: then nothing more was changed.
+func (r *Runner) Execute(ctx context.Context) error {
+	defer r.Turn.Release()
+	r.Cluster.StillAllowed = r.stillAllowed
+
+	if _, err := r.prepare(ctx); err != nil {
+		return r.finish(ctx, Failed, err)
+	}
+
+	// A cluster that the guards distrust is no evidence that there is nothing to do.
+	phases := r.Cluster.Run.Plan.Phases
+	if len(phases) == 0 {
+		r.Cluster.Outage = r.Cluster.Policy.EndsOutage()
+		if refusal := worstRefusal(Check(ctx, r.Cluster, r.Guards, &Step{Action: StepWait})); lasts(refusal) {
+			return r.finish(ctx, Refused, refusal)
 		}
 	}
-	steps := english.Plural(len(run.Steps), "step", "")
-	switch {
-	case err != nil && (done > 0 || outcome == Interrupted):
-		return fmt.Sprintf("stopped after %s: %v", english.Plural(done, "step", ""), err)
-	case err != nil:
-		return err.Error()
-	case outcome == NothingToDo:
-		return cmp.Or(run.Reason, "nothing to do") // the action may say why
-	case outcome == AwaitingApproval:
-		return fmt.Sprintf("%s planned, waiting for approval until %s", steps, run.ExpiresAt.UTC().Format(time.RFC3339))
-	case outcome == Planned:
-		return fmt.Sprintf("%s planned (about %s without waits), nothing was changed", steps, run.Takes().Round(time.Second))
-	}
-	parts := []string{steps + " done"}
-	for _, s := range run.Steps {
-		if s.Warning != "" {
-			parts = append(parts, s.Warning)
+
+	for _, phase := range phases {
+		if err := r.executePhase(ctx, phase); err != nil {
+			return r.finish(ctx, Failed, err)
 		}
 	}
-	return strings.Join(parts, "; ")
+	return r.finish(ctx, Succeeded, nil)
 }
 
-// rehearse is a dry run. If there is nothing to do, it still finds what would refuse a run when the
-// databases are full: that is too late to change the configuration.
-func (r *Runner) rehearse(ctx context.Context, c *Cluster, a Action) error {
-	err := r.plan(ctx, c, a)
-	if err != nil || len(c.Run.Steps) > 0 || c.Run.Action != config.ActionDefrag && c.Run.Action != config.ActionRecoverSpace {
+// prepare sets the plan of the run, and waits until the guards allow its steps, which it returns.
+func (r *Runner) prepare(ctx context.Context) (steps []*Step, err error) {
+	c := r.Cluster
+	r.began = c.Now()
+	r.observe(ctx)
+
+	err = r.untilAllowed(ctx, func() error {
+		if err := r.plan(ctx); err != nil {
+			return err
+		}
+
+		var err error
+		steps, err = r.checkPlan(ctx)
+		return err
+	})
+	return steps, err
+}
+
+// plan makes a plan if the run has none, and verifies that it still applies.
+func (r *Runner) plan(ctx context.Context) error {
+	c := r.Cluster
+	if !c.Seen.AnyUp() || c.Seen.ListErr != nil {
+		return r.refusalOr(ctx, &Blocked{Guard: RefusedPlan, Reason: "no member answers"})
+	}
+
+	policy, err := json.Marshal(c.Policy)
+	if err != nil {
 		return err
 	}
-	full, run := *c, *c.Run
-	full.Live, full.Run = fullCluster{c.Live}, &run
-	if refusal := r.plan(ctx, &full, a); lasts(refusal) {
-		c.Run.Guards = run.Guards
-		c.Run.Reason += "; when it is needed, it would be refused: " + refusal.Error()
+	basis := fmt.Sprintf("%x-%.8x", c.Seen.ClusterID, sha256.Sum256(policy))
+
+	if c.Run.Plan == nil {
+		c.Outage = c.Policy.EndsOutage() && c.Seen.NoSpace()
+		plan, err := r.Action.Plan(ctx, c)
+		if err != nil {
+			return r.refusalOr(ctx, err)
+		}
+
+		plan.Outage = c.Outage
+		plan.Basis = basis
+		c.Run.Plan = plan
+	}
+	c.Outage = c.Run.Plan.Outage
+
+	if c.Run.Plan.Basis != basis {
+		return &Blocked{Guard: RefusedPlan, Reason: "the policy or the cluster ID has changed since the plan was made: plan again"}
+	}
+	if c.RulesChanged() {
+		return errRulesChanged
 	}
 	return nil
 }
 
-// fullCluster is a cluster as it will be when its databases are full.
-type fullCluster struct{ Live }
+// checkPlan asks the guards about the steps of all phases, so that no run starts or waits only to
+// be refused later.
+func (r *Runner) checkPlan(ctx context.Context) (steps []*Step, err error) {
+	c := r.Cluster
+	plan := c.Run.Plan
 
-func (f fullCluster) Observe(ctx context.Context, alarms bool) *etcd.Observation {
-	o := f.Live.Observe(ctx, alarms)
-	for i := range o.Members {
-		o.Members[i].Status.DBSize += max(o.Members[i].Quota, 1<<30)
-		o.Alarms = append(o.Alarms, etcd.Alarm{MemberID: o.Members[i].ID, Type: etcd.AlarmNoSpace})
-	}
-	return o
-}
-
-// plan plans all steps, and collects the refusals of all guards.
-func (r *Runner) plan(ctx context.Context, c *Cluster, a Action) error {
-	refusal := r.retry(ctx, c, func() error {
-		c.Run.Guards = []Verdict{}
-		return r.check(ctx, c, &Step{Action: c.Run.Action})
-	})
-	for len(c.Run.Steps) < maxPlanned {
-		s, err := r.next(ctx, c, a)
-		if err != nil {
-			return worse(refusal, err)
+	if len(plan.Phases) == 0 {
+		c.Run.Guards = Preflight(ctx, *c, r.Guards)
+		c.Run.Reason = plan.Summary
+		if refusal := worstRefusal(c.Run.Guards); lasts(refusal) {
+			c.Run.Reason += "; when it is needed, it would be refused: " + refusal.Error()
 		}
-		if s == nil {
-			break
-		}
-		refusal = worse(refusal, r.check(ctx, c, s))
-		c.Run.Steps = append(c.Run.Steps, s)
+		return nil, nil
 	}
-	if len(c.Run.Steps) == 0 {
-		return nil
-	}
-	return refusal
-}
 
-// worse returns the first of two refusals that does not end by itself, or else the first.
-func worse(a, b error) error {
-	if a == nil || b != nil && !lasts(a) && lasts(b) {
-		return b
-	}
-	return a
-}
-
-func lasts(err error) bool {
-	b, ok := AsBlocked(err)
-	return err != nil && (!ok || b.After == 0)
-}
-
-// act plans, checks and executes one step after the other. Before the first one, it plans all of them:
-// what would refuse a later step refuses the run.
-func (r *Runner) act(ctx context.Context, c *Cluster, a Action) error {
-	err := r.retry(ctx, c, func() error { return r.check(ctx, c, &Step{Action: c.Run.Action}) })
-	if err == nil {
-		ahead, dry, run := *r, *c, *c.Run
-		ahead.Patience, dry.Acting, dry.Run = 0, false, &run
-		if refusal := ahead.plan(ctx, &dry, a); lasts(refusal) {
-			if _, ok := AsBlocked(refusal); ok {
-				c.Run.Guards, err = run.Guards, refusal
+	var required, lastResort []*Step
+	for _, phase := range plan.Phases {
+		planned := phase.tentativeSteps(c.Seen)
+		if phase.Index == 0 && phase.If == Always {
+			if planned, err = r.Action.Steps(ctx, c, phase); err != nil {
+				return nil, r.refusalOr(ctx, err)
 			}
 		}
+		for _, s := range planned {
+			s.Phase = phase.Index
+		}
+
+		steps = append(steps, planned...)
+		if phase.If == IfEventsHelp {
+			lastResort = append(lastResort, planned...)
+		} else {
+			required = append(required, planned...)
+		}
 	}
-	for err == nil {
-		if limit := c.Policy.MaxDuration; limit > 0 && c.Now().Sub(c.Run.StartedAt)-c.Run.Waited > limit {
-			return fmt.Errorf("the run takes longer than max_duration (%s)", limit)
+	err = r.check(ctx, required...)
+
+	// Compaction and defragmentation may be enough, so what only forbids deletes stops no recovery.
+	for i, v := range Check(ctx, c, r.Guards, lastResort...) {
+		if v.worseThan(c.Run.Guards[i]) {
+			r.warn("if events have to be deleted: " + v.Reason)
 		}
-		var s *Step
-		if s, err = r.next(ctx, c, a); s == nil || err != nil {
-			return err
-		}
-		if err = r.settle(ctx, c, s); err != nil {
-			return err
-		}
-		if err = r.retry(ctx, c, func() error { return r.check(ctx, c, s) }); err == nil {
-			err = r.step(ctx, c, a, s)
-		}
+	}
+	return steps, err
+}
+
+// refusalOr returns a lasting refusal of the policy if there is one, and otherwise err. It explains
+// more than a failed request, and makes it pointless to wait.
+func (r *Runner) refusalOr(ctx context.Context, err error) error {
+	c := r.Cluster
+
+	c.Run.Guards = Preflight(ctx, *c, r.Guards)
+	if refusal := worstRefusal(c.Run.Guards); lasts(refusal) {
+		return refusal
 	}
 	return err
 }
 
-// next plans a step; nil if there is nothing left to do.
-func (r *Runner) next(ctx context.Context, c *Cluster, a Action) (s *Step, err error) {
-	err = r.retry(ctx, c, func() (err error) {
-		s, err = a.Plan(ctx, c)
-		return err
-	})
-	if b, ok := AsBlocked(err); ok && b.Guard != "" {
-		c.Run.Guards = append(c.Run.Guards, Verdict{Guard: b.Guard, Verdict: Refusal, Reason: printable(b.Reason), Ends: b.After})
+// executePhase takes steps until the phase is complete or no longer needed.
+func (r *Runner) executePhase(ctx context.Context, phase Phase) error {
+	for retries := 0; ; {
+		var step *Step
+		err := r.untilAllowed(ctx, func() (err error) {
+			step, err = r.nextStep(ctx, phase)
+			return err
+		})
+		if err != nil || step == nil {
+			return err
+		}
+
+		err = r.executeStep(ctx, phase, step)
+		if err == nil && step.Action == StepDisarm {
+			return nil // the alarm is gone because of this run
+		}
+		if err != nil {
+			retries++
+			if !r.Cluster.Outage || !mayContinue(step, err) || retries > maxRetries {
+				return err
+			}
+		}
+
+		r.observe(ctx)
 	}
-	return s, err
 }
 
-// retry observes the cluster and calls f, again and again while f refuses for a limited time
-// that is within the patience.
-func (r *Runner) retry(ctx context.Context, c *Cluster, f func() error) error {
+// mayContinue reports whether a recovery from NOSPACE goes on after a step has failed.
+func mayContinue(s *Step, err error) bool {
+	switch s.Action {
+	case StepDefrag:
+		return false
+	case StepMoveLeader: // the leader can be defragmented without it
+		return true
+	default:
+		return etcd.IsTransient(err)
+	}
+}
+
+// nextStep returns a step that may be applied right now; nil if the phase needs no more.
+func (r *Runner) nextStep(ctx context.Context, phase Phase) (*Step, error) {
+	step, err := r.allowedStep(ctx, phase)
+	if err != nil || step == nil {
+		return nil, err
+	}
+
+	if step.Action == StepWait && phase.Keep > 0 {
+		r.Turn.Release()
+		return step, nil
+	}
+
+	queued := time.Now()
+	isNew, err := r.Turn.Take(ctx, r.Cluster, step)
+	r.Cluster.Run.Waited += time.Since(queued)
+	if err != nil {
+		return nil, err
+	}
+	if err := r.settle(ctx, step); err != nil {
+		return nil, err
+	}
+
+	if isNew || time.Since(r.observed) > maxObservationAge {
+		r.observe(ctx)
+		return r.allowedStep(ctx, phase)
+	}
+	return step, nil
+}
+
+// allowedStep returns the next step of a phase for the last observation, if the plan and the guards
+// allow it.
+func (r *Runner) allowedStep(ctx context.Context, phase Phase) (*Step, error) {
+	c := r.Cluster
+	switch {
+	case !c.Seen.AnyUp():
+		return nil, &Blocked{Guard: RefusedPlan, Reason: "no member answers", After: time.Second}
+	case c.RulesChanged():
+		return nil, errRulesChanged
+	}
+
+	steps, err := r.Action.Steps(ctx, c, phase)
+	if c.Outage && etcd.IsTransient(err) {
+		return nil, &Blocked{Guard: RefusedPlan, Reason: err.Error(), After: time.Second}
+	}
+	if err != nil || len(steps) == 0 {
+		return nil, err
+	}
+
+	step := steps[0]
+	step.Phase = phase.Index
+	if !phase.allows(c.Run, step) {
+		return nil, &Blocked{Guard: RefusedPlan, Reason: fmt.Sprintf("the step %s (%s) is not in the plan", step.Action, step.Reason)}
+	}
+	if err := r.check(ctx, step); err != nil {
+		return nil, err
+	}
+	return step, r.checkDuration()
+}
+
+// settle waits between the maintenance of two members.
+func (r *Runner) settle(ctx context.Context, next *Step) error {
+	c := r.Cluster
+	last := c.Run.Last(StepDefrag)
+	if c.Outage || last == nil || !next.Interrupts() {
+		return nil
+	}
+
 	for {
-		c.Seen, c.Ledger = c.Live.Observe(ctx, c.Acting), r.State.Ledger()
-		err := f()
-		if ctx.Err() != nil {
-			return ctx.Err()
+		left := last.FinishedAt.Add(c.Policy.Defrag.Settle).Sub(c.Now())
+		if left <= 0 {
+			return nil
 		}
-		b, ok := AsBlocked(err)
-		if !ok || b.After <= 0 || b.After > r.Patience {
+
+		c.Progress("waiting %s for the cluster to settle", display.Whole(left))
+		if err := r.sleep(ctx, min(left, time.Second)); err != nil {
 			return err
 		}
-		r.Patience -= b.After
-		r.Log.Info("waiting for a guard", "guard", b.Guard, "duration", b.After.Round(time.Second), "reason", b.Reason)
-		if err := sleep(ctx, c, b.Error(), b.After); err != nil {
-			return err
+		if c.Policy.EndsOutage() && c.History.Latest().NoSpace() {
+			return errRulesChanged
 		}
 	}
 }
 
-// settle waits between work on two members.
-func (r *Runner) settle(ctx context.Context, c *Cluster, next *Step) error {
-	if len(c.Run.Steps) == 0 {
-		return nil
-	}
-	last := c.Run.Steps[len(c.Run.Steps)-1]
-	if !last.Interrupts() || !next.Interrupts() || last.MemberID == next.MemberID {
-		return nil
-	}
-	return sleep(ctx, c, "the cluster settles", c.Policy.Defrag.Settle)
-}
+// executeStep records a step, applies it and records its result.
+func (r *Runner) executeStep(ctx context.Context, phase Phase, s *Step) error {
+	c := r.Cluster
+	run := c.Run
+	log := r.Log.With("step", s.Action, "url", s.URL)
 
-// step stores and executes one step.
-func (r *Runner) step(ctx context.Context, c *Cluster, a Action, s *Step) error {
-	run, log := c.Run, r.Log.With("step", s.Action, "url", s.URL)
 	s.StartedAt = c.Now()
+	run.StartedAt = cmp.Or(run.StartedAt, s.StartedAt)
 	run.Steps = append(run.Steps, s)
 	if err := r.State.PutRun(run); err != nil {
 		run.Steps = run.Steps[:len(run.Steps)-1]
 		return fmt.Errorf("store step: %w", err)
 	}
+
 	log.Info("step started", "reason", s.Reason)
-	err := r.apply(ctx, c, a, s)
+	c.Progress("")
+	err := r.Action.Apply(ctx, c, phase, s)
 	s.FinishedAt = c.Now()
-	_, blocked := AsBlocked(err)
-	switch {
-	case err == nil:
-		log.Info("step finished", "duration", s.FinishedAt.Sub(s.StartedAt).Round(time.Millisecond),
-			"before_bytes", s.BeforeBytes, "after_bytes", s.AfterBytes, "keys", s.Keys, "revision", s.Revision)
-	case blocked && s.Keys == 0: // it changed nothing, so it does not count for the cooldown
-		s.StartedAt, s.FinishedAt, s.Error = time.Time{}, time.Time{}, printable(err.Error())
-		log.Warn("step refused", "reason", s.Error)
-	default:
+
+	if err != nil {
 		s.Error = printable(err.Error())
 		log.Error("step failed", "err", s.Error)
+	} else {
+		log.Info("step finished", "duration", s.FinishedAt.Sub(s.StartedAt).Round(time.Millisecond),
+			"before_bytes", s.BeforeBytes, "after_bytes", s.AfterBytes, "keys", s.Keys, "revision", s.Revision)
 	}
-	if putErr := r.State.PutRun(run); putErr != nil && err == nil {
-		err = fmt.Errorf("store the result of the step: %w", putErr)
+
+	if errors.Is(err, etcd.ErrOtherMember) { // nothing was sent, so it does not count for the cooldown
+		s.StartedAt = time.Time{}
+		s.FinishedAt = time.Time{}
+		err = &Blocked{Guard: RefusedPlan, Reason: fmt.Sprintf("%s does not always lead to %s: configure the client URL of each member in endpoints", s.URL, s.Member)}
+	}
+
+	if storeErr := r.State.PutRun(run); storeErr != nil && err == nil {
+		return fmt.Errorf("store the result of the step: %w", storeErr)
 	}
 	return err
 }
 
-func (r *Runner) apply(ctx context.Context, c *Cluster, a Action, s *Step) error {
-	if s.Action == StepWait {
-		return sleep(ctx, c, s.Reason, s.Until.Sub(c.Now()))
-	}
-	for _, m := range c.Seen.Members { // a compaction slows all of them down
-		if s.Action == StepCompact || s.Interrupts() && etcd.FormatID(m.ID) == s.MemberID {
-			defer c.History.Maintain(m.ID)()
+// untilAllowed calls try, and again after a new observation for as long as the run is queued or may
+// wait for a refusal to end.
+func (r *Runner) untilAllowed(ctx context.Context, try func() error) error {
+	for logged := ""; ; r.observe(ctx) {
+		err := try()
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		if errors.Is(err, ErrQueued) {
+			continue
+		}
+
+		b, refused := AsBlocked(err)
+		if !refused || b.After == 0 || b.After > r.waitLimit()-r.guardWaits {
+			return err
+		}
+
+		if b.Guard != logged {
+			r.Log.Info("waiting for a guard", "guard", b.Guard, "reason", b.Reason)
+			logged = b.Guard
+		}
+		r.Cluster.Progress("waiting: %s", b)
+		r.Turn.Release()
+
+		pause := min(max(b.After/10, time.Second), 10*time.Second)
+		r.guardWaits += pause + r.Cluster.Seen.Took
+		if err := r.sleep(ctx, pause); err != nil {
+			return err
 		}
 	}
-	return a.Apply(ctx, c, s)
 }
 
-// sleep waits and reports the progress every second. The time does not count for max_duration.
-func sleep(ctx context.Context, c *Cluster, reason string, d time.Duration) error {
-	start := time.Now()
-	defer func() { c.Run.Waited += time.Since(start) }()
-	for left := d; left > 0; left = d - time.Since(start) {
-		c.Progress(&Step{Action: StepWait, Reason: reason}, int64(time.Since(start).Seconds()), int64(d.Seconds()))
-		select {
-		case <-time.After(min(left, time.Second)):
-		case <-ctx.Done():
-			return ctx.Err()
+// waitLimit returns how long the run may wait for guards in total.
+func (r *Runner) waitLimit() time.Duration {
+	run := r.Cluster.Run
+	switch {
+	case len(run.Steps) > 0:
+		return r.MaxWait + startedWait
+	case run.Outage() && !run.Manual():
+		return outageWait
+	default:
+		return r.MaxWait
+	}
+}
+
+func (r *Runner) observe(ctx context.Context) {
+	r.Cluster.Observe(ctx)
+	r.Cluster.Ledger = r.State.Ledger()
+	r.observed = time.Now()
+}
+
+// sleep waits. The time does not count for max_duration.
+func (r *Runner) sleep(ctx context.Context, d time.Duration) error {
+	r.Cluster.Run.Waited += d
+	return Sleep(ctx, d)
+}
+
+// check asks the guards about steps, records their verdicts, and returns the worst refusal.
+func (r *Runner) check(ctx context.Context, steps ...*Step) error {
+	run := r.Cluster.Run
+
+	run.Guards = Check(ctx, r.Cluster, r.Guards, steps...)
+	for _, v := range run.Guards {
+		if v.Verdict == Allow && v.Reason != "" {
+			r.warn(v.Reason)
 		}
+	}
+	return worstRefusal(run.Guards)
+}
+
+// warn records a warning once.
+func (r *Runner) warn(warning string) {
+	run := r.Cluster.Run
+	if !slices.Contains(run.Warnings, warning) {
+		run.Warnings = append(run.Warnings, warning)
+	}
+}
+
+func (r *Runner) checkDuration() error {
+	c := r.Cluster
+	worked := c.Now().Sub(r.began) - c.Run.Waited
+	if limit := c.Policy.MaxDuration; limit > 0 && worked > limit {
+		return fmt.Errorf("the run is taking longer than max_duration (%s): raise it, or use --max-duration", limit)
 	}
 	return nil
 }
 
-// check asks all guards and stores their verdicts. It returns the first refusal, or rather
-// the first one that does not end by itself.
-func (r *Runner) check(ctx context.Context, c *Cluster, s *Step) error {
-	var refusal error
-	verdicts, wait := make([]Verdict, len(r.Guards)), time.Duration(0)
-	for i, g := range r.Guards {
-		verdicts[i] = Verdict{Guard: g.Name, Verdict: Allow}
-		err := g.Check(ctx, c, s)
-		if err == nil {
-			continue
-		}
-		verdicts[i].Verdict = Refusal
-		b, ok := AsBlocked(err)
-		if !ok {
-			verdicts[i].Verdict, b = Unsure, &Blocked{Reason: err.Error()}
-		}
-		verdicts[i].Reason, verdicts[i].Ends = printable(b.Reason), b.After
-		wait = max(wait, b.After)
-		refusal = worse(refusal, &Blocked{Guard: g.Name, Reason: verdicts[i].Reason, After: b.After})
-	}
-	for i, v := range c.Run.Guards { // a dry run shows the refusals of all steps
-		if !c.Acting && v.Verdict != Allow && i < len(verdicts) {
-			verdicts[i] = v
-		}
-	}
-	c.Run.Guards, c.Run.RetryAfter = verdicts, wait
-	if b, ok := AsBlocked(refusal); ok && b.After > 0 {
-		b.After = wait
-	}
-	return refusal
-}
-
-// stillAllowed asks the guards whose answer may change during a long step.
-func (r *Runner) stillAllowed(ctx context.Context, c *Cluster) error {
+// stillAllowed checks what may change during a long step.
+func (r *Runner) stillAllowed(ctx context.Context, s *Step) error {
+	c := r.Cluster
 	c.Ledger = r.State.Ledger()
-	for _, g := range r.Guards {
-		if !g.DuringStep {
-			continue
-		}
-		if err := g.Check(ctx, c, &Step{}); err != nil {
-			return &Blocked{Guard: g.Name, Reason: err.Error()}
+
+	guards := slices.DeleteFunc(slices.Clone(r.Guards), func(g Guard) bool { return !g.DuringStep })
+	return cmp.Or(context.Cause(ctx), worstRefusal(Check(ctx, c, guards, s)), r.Turn.Err(), r.checkDuration())
+}
+
+// finish sets the outcome of the run and stores it. Without an error, the outcome is the given one.
+// Storing is retried: a run without an end does not count for the cooldown and the budget.
+func (r *Runner) finish(ctx context.Context, outcome Outcome, err error) error {
+	c := r.Cluster
+	run := c.Run
+
+	if errors.Is(err, errRulesChanged) {
+		err = &Blocked{Guard: RefusedPlan, Reason: "etcd has raised the NOSPACE alarm, which needs a new plan", After: time.Second}
+		if c.Outage {
+			outcome = Succeeded
+			err = nil
+			run.Reason = "the NOSPACE alarm is no longer active"
 		}
 	}
-	return nil
+
+	refusal, refused := AsBlocked(err)
+	canceled := errors.Is(err, context.Canceled) || errors.Is(err, context.Cause(ctx))
+	switch {
+	case err != nil && ctx.Err() != nil && canceled:
+		outcome = Interrupted
+	case refused:
+		outcome = Refused
+		run.refuse(refusal)
+	case err != nil:
+		outcome = Failed
+	case len(run.Steps) == 0, outcome == Succeeded && !run.Applied():
+		outcome = NothingToDo
+	case outcome == AwaitingApproval:
+		run.ExpiresAt = c.Now().Add(approvalTime)
+	}
+
+	run.Outcome = outcome
+	run.Interrupted = outcome == Interrupted
+	run.Reason = printable(reason(run, err))
+	run.StartedAt = cmp.Or(run.StartedAt, r.began)
+	run.FinishedAt = c.Now()
+
+	for {
+		err := r.State.PutRun(run)
+		if err == nil {
+			return nil
+		}
+		if ctx.Err() != nil || c.Now().Sub(run.FinishedAt) > storeTime {
+			return fmt.Errorf("store the end of the run: %w", err)
+		}
+
+		r.Log.Error("cannot store the end of the run, retrying", "err", err)
+		c.Progress("the run has ended and cannot be stored: %v", err)
+		_ = Sleep(ctx, 5*time.Second)
+	}
+}
+
+// refuse records a refusal. Those of actions appear next to the verdicts of the guards.
+func (r *Run) refuse(b *Blocked) {
+	r.RefusedBy = b.Guard
+	r.RetryAfter = b.After
+
+	verdict := Verdict{Guard: b.Guard, Verdict: Refusal, Reason: printable(b.Reason), Ends: b.After}
+	i := slices.IndexFunc(r.Guards, func(v Verdict) bool { return v.Guard == b.Guard })
+	if i < 0 {
+		r.Guards = append(r.Guards, verdict)
+	} else if r.Guards[i].Verdict == Allow {
+		r.Guards[i] = verdict
+	}
+}
+
+// reason explains the outcome of a run in one line.
+func reason(run *Run, err error) string {
+	done := 0
+	notes := slices.Clone(run.Warnings)
+	for _, s := range run.Steps {
+		if s.Done() {
+			done++
+		}
+		if s.Warning != "" {
+			notes = append(notes, s.Warning)
+		}
+	}
+	planned := english.Plural(len(run.Steps), "step", "")
+
+	switch {
+	case err != nil && (done > 0 || run.Interrupted):
+		return fmt.Sprintf("stopped after %s: %v", english.Plural(done, "step", ""), err)
+	case err != nil:
+		return err.Error()
+	case run.Outcome == NothingToDo:
+		return cmp.Or(run.Reason, "no step of the plan is needed") // the action may say why
+	case run.Outcome == AwaitingApproval:
+		return fmt.Sprintf("%s planned, waiting for approval until %s", planned, run.ExpiresAt.UTC().Format(time.RFC3339))
+	case run.Outcome == Planned:
+		return planned + " planned, nothing was changed"
+	}
+
+	result := english.Plural(done, "step", "") + " done"
+	if run.Last(StepDisarm) != nil {
+		result += ", and etcd accepts writes again"
+	}
+	return strings.Join(append([]string{result}, notes...), "; ")
 }
 
 // printable makes one line of a text that may hold names and errors from outside.

@@ -15,21 +15,20 @@ import (
 
 	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/etcd/etcdtest"
 )
 
-// scene is the action, the state, the cluster and its history of one run. It records what the
-// runner does.
+// scene is the action, the state, the turn and the cluster of one run. It records what the runner does.
 type scene struct {
 	Live
-	History
 	calls    []string
-	steps    []*Step // that the action plans
+	phase    Phase   // the only one of the plan
+	steps    []*Step // that the action wants to take
 	planErr  error
 	applyErr error
+	turnErr  error
 	storeErr map[string]error // by call
-	checks   int
-	refuse   map[int]error    // by the number of the check, from 1
-	ahead    map[string]error // by member, before the first step
+	guard    func(*Step) error
 	apply    func()
 
 	c *Cluster
@@ -41,30 +40,33 @@ func (s *scene) call(format string, args ...any) string {
 	return s.calls[len(s.calls)-1]
 }
 
-func (s *scene) Plan(_ context.Context, c *Cluster) (*Step, error) {
-	if s.planErr != nil || len(c.Run.Steps) == len(s.steps) {
-		return nil, s.planErr
-	}
-	step := *s.steps[len(c.Run.Steps)]
-	if c.Acting == s.c.Acting {
-		s.call("plan %s", step.MemberID)
-	}
-	return &step, nil
+func (s *scene) Plan(context.Context, *Cluster) (*Plan, error) {
+	return &Plan{Phases: []Phase{s.phase}}, s.planErr
 }
 
-func (s *scene) Apply(_ context.Context, _ *Cluster, step *Step) error {
+func (s *scene) Steps(_ context.Context, c *Cluster, _ Phase) ([]*Step, error) {
+	return s.steps[len(c.Run.Steps):], nil
+}
+
+func (s *scene) Apply(_ context.Context, _ *Cluster, _ Phase, step *Step) error {
 	s.call("apply %s", step.MemberID)
 	s.apply()
 	return s.applyErr
 }
 
-func (s *scene) check(_ context.Context, c *Cluster, step *Step) error {
-	if c.Acting != s.c.Acting { // ahead of the first step
-		return s.ahead[step.MemberID]
-	}
-	s.checks++
+func (s *scene) check(_ context.Context, _ *Cluster, step *Step) error {
 	s.call("check %s", step.MemberID)
-	return s.refuse[s.checks]
+	return s.guard(step)
+}
+
+// refuse makes the guard answer err for a member.
+func (s *scene) refuse(member string, err error) {
+	s.guard = func(step *Step) error {
+		if step.MemberID == member {
+			return err
+		}
+		return nil
+	}
 }
 
 func (*scene) Ledger() Ledger { return Ledger{} }
@@ -76,31 +78,39 @@ func (s *scene) PutRun(r *Run) error {
 	return err
 }
 
-func (*scene) Observe(context.Context, bool) *etcd.Observation {
-	o := &etcd.Observation{}
-	for id := uint64(1); id <= 3; id++ {
-		o.Members = append(o.Members, etcd.MemberState{Member: etcd.Member{ID: id}})
-	}
+func (s *scene) Observe(context.Context) *etcd.Observation {
+	s.call("observe")
+
+	o := etcdtest.Cluster(3)
+	o.Join(nil, nil)
 	return o
 }
 
-func (s *scene) Maintain(member uint64) func() {
-	s.call("maintain %d", member)
-	return func() { s.call("maintained %d", member) }
-}
+func (*scene) Take(context.Context, *Cluster, *Step) (bool, error) { return false, nil }
+func (s *scene) Err() error                                        { return s.turnErr }
+func (s *scene) Release()                                          { s.call("release") }
 
-func newScene(acting bool, members ...string) *scene {
-	s := &scene{refuse: map[int]error{}, storeErr: map[string]error{}, apply: func() {}}
+// newScene returns a run that defragments members.
+func newScene(members ...string) *scene {
+	s := &scene{
+		phase:    Phase{Action: StepDefrag, Members: members},
+		storeErr: map[string]error{},
+		guard:    func(*Step) error { return nil },
+		apply:    func() {},
+	}
 	for _, id := range members {
 		s.steps = append(s.steps, &Step{Action: StepDefrag, MemberID: id})
 	}
-	log := slog.New(slog.DiscardHandler)
+
 	s.c = &Cluster{
-		Name: "prod", Live: s, History: s, Acting: acting, Now: time.Now, Progress: func(*Step, int64, int64) {},
+		Name: "prod", Live: s, Now: time.Now, Progress: func(string, ...any) {},
 		Policy: config.Policy{MaxDuration: time.Hour, Defrag: config.Defrag{Settle: 30 * time.Second}},
 		Run:    &Run{ID: "r", Mode: config.ModeEnforce},
 	}
-	s.r = &Runner{Guards: []Guard{{Name: "health", Check: s.check, DuringStep: true}}, State: s, Log: log}
+	s.r = &Runner{
+		Cluster: s.c, Action: s, State: s, Turn: s, Log: slog.New(slog.DiscardHandler),
+		Guards: []Guard{{Name: "health", Steps: []string{StepDefrag}, Check: s.check, DuringStep: true}},
+	}
 	return s
 }
 
@@ -108,8 +118,12 @@ func newScene(acting bool, members ...string) *scene {
 func (s *scene) run(t *testing.T) *Run {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		if err := s.r.Execute(t.Context(), s.c, s); err != nil {
-			s.call("error %v", err)
+		execute := s.r.DryRun
+		if s.c.Run.Mode == config.ModeEnforce {
+			execute = s.r.Execute
+		}
+		if err := execute(t.Context()); err != nil {
+			t.Error(err)
 		}
 	})
 	return s.c.Run
@@ -117,13 +131,14 @@ func (s *scene) run(t *testing.T) *Run {
 
 // TestOrder: every step is checked, stored, executed and stored again.
 func TestOrder(t *testing.T) {
-	s := newScene(true, "1", "2")
+	s := newScene("1", "2")
 	run := s.run(t)
 	want := []string{
-		"store 0 ", "check ",
-		"plan 1", "check 1", "store 1 ", "maintain 1", "apply 1", "maintained 1", "store 1 ",
-		"plan 2", "check 2", "store 2 ", "maintain 2", "apply 2", "maintained 2", "store 2 ",
-		"store 2 succeeded",
+		"observe", "check 1", "check 2",
+		"check 1", "store 1 ", "apply 1", "store 1 ",
+		"observe", "check 2", // and again after the cluster has settled
+		"observe", "check 2", "store 2 ", "apply 2", "store 2 ",
+		"observe", "store 2 succeeded", "release",
 	}
 	if !slices.Equal(s.calls, want) {
 		t.Errorf("calls:\n%s\nwant:\n%s", strings.Join(s.calls, "\n"), strings.Join(want, "\n"))
@@ -135,8 +150,9 @@ func TestOrder(t *testing.T) {
 
 // TestPlan: a dry run shows all steps and refusals, and changes nothing.
 func TestPlan(t *testing.T) {
-	s := newScene(false, "1", "2", "3")
-	s.refuse[3] = Refuse("not the second")
+	s := newScene("1", "2", "3")
+	s.c.Run.Mode = config.ModePlan
+	s.refuse("2", Refuse("not the second"))
 	run := s.run(t)
 	if run.Outcome != Refused || len(run.Steps) != 3 || run.Applied() || slices.Contains(s.calls, "apply 1") {
 		t.Errorf("%s with %d steps: %v", run.Outcome, len(run.Steps), s.calls)
@@ -145,7 +161,7 @@ func TestPlan(t *testing.T) {
 		t.Errorf("the refusal is hidden: %+v", v)
 	}
 
-	s = newScene(false, "1")
+	s = newScene("1")
 	s.c.Run.Mode = config.ModeApprove
 	if run := s.run(t); run.Outcome != AwaitingApproval || run.ExpiresAt.Sub(run.FinishedAt) != 30*time.Minute {
 		t.Errorf("%s until %s", run.Outcome, run.ExpiresAt)
@@ -160,31 +176,82 @@ func TestOutcomes(t *testing.T) {
 		reason  string
 		applied bool
 	}{
-		"nothing to do":              {func(s *scene) { s.steps = nil }, NothingToDo, "nothing to do", false},
-		"guard refuses":              {func(s *scene) { s.refuse[1] = Refuse("ill") }, Refused, "health: ill", false},
-		"guard fails":                {func(s *scene) { s.refuse[1] = broken }, Refused, "health: broken\ufffd[2J", false},
-		"guard refuses the step":     {func(s *scene) { s.refuse[2] = Refuse("ill") }, Refused, "health: ill", false},
-		"a later step is impossible": {func(s *scene) { s.ahead = map[string]error{"2": Refuse("no disk")} }, Refused, "health: no disk", false},
-		"a later step must wait":     {func(s *scene) { s.ahead = map[string]error{"2": RefuseFor(time.Hour, "busy")} }, Succeeded, "2 steps done", true},
-		"guard refuses the next":     {func(s *scene) { s.refuse[3] = Refuse("ill") }, Refused, "stopped after 1 step: health: ill", true},
-		"plan refuses":               {func(s *scene) { s.planErr = &Blocked{Guard: "keep", Reason: "too young"} }, Refused, "keep: too young", false},
-		"plan fails":                 {func(s *scene) { s.planErr = broken }, Failed, "broken", false},
-		"step refuses":               {func(s *scene) { s.applyErr = &Blocked{Guard: "plan", Reason: "leader"} }, Refused, "plan: leader", false},
-		"step fails":                 {func(s *scene) { s.applyErr = broken }, Failed, "broken", true},
-		"step cannot be stored":      {func(s *scene) { s.storeErr["store 1 "] = broken }, Failed, "store step: broken", false},
-		"end cannot be stored":       {func(s *scene) { s.storeErr["store 2 succeeded"] = broken }, Succeeded, "2 steps done", true},
-		"longer than allowed":        {func(s *scene) { s.apply = func() { time.Sleep(2 * time.Hour) } }, Failed, "stopped after 1 step: the run takes longer than max_duration (1h0m0s)", true},
-		"paused during the step": {func(s *scene) {
-			s.refuse[3] = Refuse("paused")
-			s.apply = func() { s.applyErr = s.c.StillAllowed(context.Background()) }
-		}, Refused, "health: paused", false},
-		"waits do not count": {func(s *scene) {
-			s.steps[0] = &Step{Action: StepWait, Until: time.Date(2000, 1, 1, 2, 0, 0, 0, time.UTC)}
-		}, Succeeded, "2 steps done", true},
-		"the last step only waits": {func(s *scene) { s.steps = []*Step{{Action: StepWait}} }, Succeeded, "1 step done", false},
+		"nothing to do": {
+			set:     func(s *scene) { s.steps = nil },
+			outcome: NothingToDo, reason: "no step of the plan is needed",
+		},
+		"guard refuses": {
+			set:     func(s *scene) { s.refuse("1", Refuse("ill")) },
+			outcome: Refused, reason: "health: ill",
+		},
+		"guard fails": {
+			set:     func(s *scene) { s.refuse("1", broken) },
+			outcome: Refused, reason: "health: broken\ufffd[2J",
+		},
+		"guard warns": {
+			set:     func(s *scene) { s.refuse("1", Warn("risky")) },
+			outcome: Succeeded, reason: "2 steps done; risky", applied: true,
+		},
+		"a later step is impossible": {
+			set:     func(s *scene) { s.refuse("2", Refuse("no disk")) },
+			outcome: Refused, reason: "health: no disk",
+		},
+		"guard refuses the next": {
+			set:     func(s *scene) { s.apply = func() { s.refuse("2", Refuse("ill")) } },
+			outcome: Refused, reason: "stopped after 1 step: health: ill", applied: true,
+		},
+		"a short refusal never ends": {
+			set:     func(s *scene) { s.apply = func() { s.refuse("2", RefuseFor(time.Second, "busy")) } },
+			outcome: Refused, reason: "stopped after 1 step: health: busy", applied: true,
+		},
+		"plan refuses": {
+			set:     func(s *scene) { s.planErr = &Blocked{Guard: "keep", Reason: "too young"} },
+			outcome: Refused, reason: "keep: too young",
+		},
+		"plan fails": {
+			set:     func(s *scene) { s.planErr = broken },
+			outcome: Failed, reason: "broken",
+		},
+		"another member answers": {
+			set:     func(s *scene) { s.applyErr = etcd.ErrOtherMember },
+			outcome: Refused, reason: "plan: ",
+		},
+		"step fails": {
+			set:     func(s *scene) { s.applyErr = broken },
+			outcome: Failed, reason: "broken", applied: true,
+		},
+		"step cannot be stored": {
+			set:     func(s *scene) { s.storeErr["store 1 "] = broken },
+			outcome: Failed, reason: "store step: broken",
+		},
+		"end cannot be stored": {
+			set:     func(s *scene) { s.storeErr["store 2 succeeded"] = broken },
+			outcome: Succeeded, reason: "2 steps done", applied: true,
+		},
+		"longer than allowed": {
+			set:     func(s *scene) { s.apply = func() { time.Sleep(2 * time.Hour) } },
+			outcome: Failed, reason: "stopped after 1 step: the run is taking longer than max_duration (1h0m0s)", applied: true,
+		},
+		"paused during the step": {
+			set: func(s *scene) {
+				s.apply = func() {
+					s.refuse("1", Refuse("paused"))
+					s.applyErr = s.c.StillAllowed(context.Background(), s.steps[0])
+				}
+			},
+			outcome: Refused, reason: "health: paused", applied: true,
+		},
+		"waits do not count": {
+			set:     func(s *scene) { s.c.Policy.Defrag.Settle = 2 * time.Hour },
+			outcome: Succeeded, reason: "2 steps done", applied: true,
+		},
+		"the run only waits": {
+			set:     func(s *scene) { s.steps = []*Step{{Action: StepWait}} },
+			outcome: NothingToDo, reason: "no step",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newScene(true, "1", "2")
+			s := newScene("1", "2")
 			test.set(s)
 			run := s.run(t)
 			if run.Outcome != test.outcome || !strings.HasPrefix(run.Reason, test.reason) || run.Applied() != test.applied {
@@ -200,29 +267,33 @@ func TestOutcomes(t *testing.T) {
 	}
 }
 
-// TestPatience: a run by hand waits for refusals that end soon. Others say when to retry.
-func TestPatience(t *testing.T) {
+// TestMaxWait: a manual run waits for refusals that end soon. Others say when to retry.
+func TestMaxWait(t *testing.T) {
 	for _, test := range []struct {
-		patience time.Duration
-		other    error
-		outcome  Outcome
-		retry    time.Duration
+		maxWait time.Duration
+		other   error
+		outcome Outcome
+		retry   time.Duration
 	}{
-		{time.Minute, nil, Succeeded, 0},
-		{time.Minute, RefuseFor(50*time.Second, "cooldown"), Succeeded, 0},
-		{time.Minute, RefuseFor(time.Hour, "cooldown"), Refused, time.Hour},
-		{time.Minute, Refuse("paused"), Refused, 30 * time.Second},
-		{10 * time.Second, nil, Refused, 30 * time.Second},
-		{0, nil, Refused, 30 * time.Second},
+		{maxWait: time.Minute, outcome: Succeeded},
+		{maxWait: time.Minute, other: RefuseFor(50*time.Second, "cooldown"), outcome: Succeeded},
+		{maxWait: time.Minute, other: RefuseFor(time.Hour, "cooldown"), outcome: Refused, retry: time.Hour},
+		{maxWait: time.Minute, other: Refuse("paused"), outcome: Refused},
+		{maxWait: 10 * time.Second, outcome: Refused, retry: 30 * time.Second},
+		{outcome: Refused, retry: 30 * time.Second},
 	} {
-		s := newScene(true, "1")
-		s.refuse[1], s.r.Patience = RefuseFor(30*time.Second, "not stable"), test.patience
-		s.r.Guards = append(s.r.Guards, Guard{Name: "other", Check: func(context.Context, *Cluster, *Step) error {
-			if s.checks == 1 {
-				return test.other
+		s := newScene("1")
+		s.r.MaxWait = test.maxWait
+		for _, refusal := range []error{RefuseFor(30*time.Second, "not stable"), test.other} {
+			atFirst := func(_ context.Context, c *Cluster, _ *Step) error {
+				if c.Run.Waited == 0 {
+					return refusal
+				}
+				return nil
 			}
-			return nil
-		}})
+			s.r.Guards = append(s.r.Guards, Guard{Name: "other", Steps: []string{StepDefrag}, Check: atFirst})
+		}
+
 		if run := s.run(t); run.Outcome != test.outcome || run.RetryAfter != test.retry {
 			t.Errorf("%+v: %s, %s, retry after %s", test, run.Outcome, run.Reason, run.RetryAfter)
 		}
@@ -231,11 +302,11 @@ func TestPatience(t *testing.T) {
 
 // TestStop: the current step is finished, the next one does not start.
 func TestStop(t *testing.T) {
-	s := newScene(true, "1", "2")
+	s := newScene("1", "2")
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		s.apply = cancel
-		if err := s.r.Execute(ctx, s.c, s); err != nil {
+		if err := s.r.Execute(ctx); err != nil {
 			t.Fatal(err)
 		}
 	})

@@ -15,6 +15,22 @@ const (
 	listAge    = 30 * time.Second // the list of a store is used for this long: a prune has many steps
 )
 
+// SnapshotStore returns the directory store to which the policy writes snapshots; nil if there is none.
+func (c *Cluster) SnapshotStore() *backup.Store {
+	for _, store := range c.Backups {
+		chosen := c.Policy.Snapshot == nil || c.Policy.Snapshot.Store == store.Config.Name
+		if chosen && store.Config.Directory() != "" {
+			return store
+		}
+	}
+	return nil
+}
+
+// SnapshotName returns the file name for a snapshot that is taken now.
+func (c *Cluster) SnapshotName() string {
+	return c.Name + "-" + c.Now().UTC().Format("20060102T150405Z") + ".db"
+}
+
 // NoSnapshot says why there is no verified snapshot that is younger than Policy.RequireSnapshot; empty:
 // there is one.
 func (c *Cluster) NoSnapshot(ctx context.Context) (reason string) {

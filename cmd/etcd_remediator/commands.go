@@ -27,7 +27,7 @@ func (f *flags) checkConfig(ctx context.Context, stdout, stderr io.Writer) int {
 		fmt.Fprintln(stderr, err)
 		return remediator.ExitUsage
 	}
-	problems, err := remediator.Foresee(ctx, v, f.options.Logger)
+	problems, err := remediator.Preflight(ctx, v, f.options.Logger)
 	if err != nil {
 		problems = append(problems, err.Error())
 	}

@@ -4,6 +4,7 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"time"
@@ -12,12 +13,15 @@ import (
 	"github.com/prometheus/common/version"
 	"github.com/prometheus/exporter-toolkit/web/kingpinflag"
 
+	"github.com/etcdops/etcdops/cmd/internal/etcdflags"
 	"github.com/etcdops/etcdops/internal/cli"
 	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/remediator"
 )
 
-const help = `Defragments, compacts, deletes old Kubernetes events, disarms alarms, takes snapshots and recovers from NOSPACE, when an Alertmanager alert fires (serve) or by hand (run). Safety checks run before each step. serve runs in dry-run mode by default.
+const help = `Defragments, compacts, deletes old Kubernetes events, disarms alarms, takes snapshots and recovers from NOSPACE, when an Alertmanager alert fires (serve) or manually (run). Safety checks run before each step. serve runs in dry-run mode by default.
+
+If etcd answers "mvcc: database space exceeded", run this on a control plane node: sudo etcd_remediator run recover_space
 
 Exit status: 0 done, or nothing to do; 1 failed; 2 invalid usage or configuration; 3 refused by a safety check.`
 
@@ -44,6 +48,9 @@ type flags struct {
 	command string
 	done    bool // --help or --version was printed
 	stderr  io.Writer
+
+	fileGiven   bool
+	clusterFlag string // one that was set and cannot be used with --config.file
 }
 
 func newFlags(stdout, stderr io.Writer) *flags {
@@ -55,7 +62,8 @@ func newFlags(stdout, stderr io.Writer) *flags {
 	})
 	f.app.Version(version.Print("etcd_remediator"))
 	f.app.HelpFlag.Short('h')
-	f.app.Flag("config.file", "YAML file with clusters and remediation. (required)").PlaceHolder("FILE").StringVar(&f.options.ConfigFile)
+	f.app.Flag("config.file", "YAML file with clusters and remediation. Without it, plan and run use the --etcd.* flags, the ETCDCTL_* variables, or the files of kubeadm, k3s or RKE2.").
+		PlaceHolder("FILE").IsSetByUser(&f.fileGiven).StringVar(&f.options.ConfigFile)
 	f.app.Flag("log.level", "Only log messages with the given severity or above: debug, info, warn or error. (default: info for serve, else warn)").
 		PlaceHolder("LEVEL").SetValue(cli.Word("--log.level", &f.level, "debug", "info", "warn", "error"))
 	f.app.Flag("log.format", "Format of log lines: logfmt or json.").Default("logfmt").SetValue(cli.Word("--log.format", &f.format, "logfmt", "json"))
@@ -75,9 +83,13 @@ func (f *flags) serveFlags() {
 }
 
 func (f *flags) manualFlags() {
+	f.request.Overrides = &config.Overrides{}
+	f.request.Etcd = config.Default[config.Cluster]()
+	f.request.Etcd.Discover = true
+
 	for _, command := range []struct{ name, help string }{
-		{planCommand, "Dry run: print each step with its member and reason, and the result of each safety check."},
-		{runCommand, "Run an action now, with the same safety checks, cooldown and budget."},
+		{planCommand, "Dry run: print the most that a run would do, and the result of each safety check."},
+		{runCommand, "Run an action now, after a confirmation of its plan."},
 	} {
 		c := f.app.Command(command.name, command.help)
 		c.Arg("ACTION", "defrag, compact, prune_events, disarm, snapshot or recover_space.").Required().
@@ -87,16 +99,39 @@ func (f *flags) manualFlags() {
 			PlaceHolder("NAME").StringVar(&f.request.Policy)
 		c.Flag("output", "Output format: text or json.").Default("text").SetValue(cli.Word("--output", &f.output, "text", "json"))
 		c.Flag("ignore-cooldown", "Ignore the policy's cooldown. This is recorded. (default: off)").BoolVar(&f.request.IgnoreCooldown)
-		wait := "5s"
+		wait := "20s"
 		if command.name == runCommand {
 			wait = "15m"
-			c.Flag("yes", "Do not ask before acting. (default: off)").BoolVar(&f.yes)
+			c.Flag("yes", "Do not ask before acting. This accepts no risk, such as unknown disk space. (default: off)").BoolVar(&f.yes)
 		}
 		c.Flag("wait", "How long to wait for safety checks that pass with time, such as stable.").Default(wait).
 			SetValue(cli.Duration("--wait", &f.wait))
+
+		policyFlags(c, f.request.Overrides)
+		f.clusterFlags(c)
 	}
-	c := f.app.Command(approveCommand, "Approve a run that waits for it. It is planned again first.")
+	c := f.app.Command(approveCommand, "Approve a run that waits for it. The run does no more than its plan.")
 	c.Arg("RUN_ID", "Id of the run, as /api/v1/runs shows it.").Required().StringVar(&f.runID)
+}
+
+// clusterFlags declares the flags that replace the configuration file.
+func (f *flags) clusterFlags(c *kingpin.CmdClause) {
+	flag := func(name, help string) *kingpin.FlagClause {
+		return c.Flag(name, help).Action(func(*kingpin.ParseContext) error {
+			f.clusterFlag = name
+			return nil
+		})
+	}
+
+	etcdflags.Add(flag, &f.request.Etcd)
+	flag("backup.path", "Directory for the snapshot action and for --require-snapshot. (default: none)").PlaceHolder("DIR").
+		SetValue(cli.Value(func(path string) error {
+			store := config.Default[config.Backup]()
+			store.Name = path
+			store.Path = path
+			f.request.Etcd.Backups = []config.Backup{store}
+			return nil
+		}))
 }
 
 // parse reads the command line. Each error is one line.
@@ -122,8 +157,16 @@ func (f *flags) parse(args []string) error {
 		}
 	}
 	f.options.Logger = cli.NewLogger(f.stderr, level, f.format)
-	if f.options.ConfigFile == "" {
+
+	hasFile := f.options.ConfigFile != ""
+	needsFile := f.command != planCommand && f.command != runCommand
+	switch {
+	case !hasFile && needsFile:
 		return errors.New("--config.file is required")
+	case !hasFile && f.fileGiven: // an unset shell variable must not select another cluster
+		return errors.New("--config.file is empty")
+	case hasFile && f.clusterFlag != "":
+		return fmt.Errorf("--config.file cannot be used with --%s: set it in the file", f.clusterFlag)
 	}
 	return nil
 }

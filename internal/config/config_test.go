@@ -93,7 +93,6 @@ func TestExample(t *testing.T) {
 		{"matchers", reclaim.Matchers.String(), `{alertname="EtcdFragmented"}`},
 		{"given limit", reclaim.Cooldown, 12 * time.Hour},
 		{"default limit", c.Remediation.Policies[1].Cooldown, 6 * time.Hour},
-		{"default of an action", c.Remediation.Policies[2].StableFor, 30 * time.Second},
 		{"default in a block", c.Remediation.Policies[2].Defrag.MoveLeader, true},
 		{"window", c.Remediation.Windows[0].ContainsTime(time.Date(2026, 11, 24, 22, 30, 0, 0, time.UTC)), true},
 		{"outside", c.Remediation.Windows[0].ContainsTime(time.Date(2026, 11, 24, 12, 0, 0, 0, time.UTC)), false},

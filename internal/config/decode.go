@@ -41,7 +41,7 @@ func (p place) decode(n *yaml.Node, v reflect.Value) error {
 		}
 		*into = 0
 	case *units.Base2Bytes:
-		*into, err = parseSize(n.Value)
+		*into, err = ParseSize(n.Value)
 	case *labels.Matchers:
 		var texts []string
 		if n.Decode(&texts) != nil {
@@ -228,8 +228,8 @@ func ParseDuration(text string) (time.Duration, error) {
 	return d, nil
 }
 
-// parseSize reads plain bytes, and units of 1024 (MiB) or 1000 (MB).
-func parseSize(text string) (units.Base2Bytes, error) {
+// ParseSize reads plain bytes, and units of 1024 (MiB) or 1000 (MB).
+func ParseSize(text string) (units.Base2Bytes, error) {
 	size, err := strconv.ParseInt(text, 10, 64)
 	if err != nil {
 		size, err = units.ParseStrictBytes(text)

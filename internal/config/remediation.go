@@ -5,6 +5,7 @@ package config
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -29,9 +30,9 @@ type Remediation struct {
 	AdminTokenFile string `yaml:"admin_token_file" type:"file"`
 	// Leader election. Of several remediators for a cluster, one acts.
 	Election Election `yaml:"election"`
-	// Maximum number of clusters with a run at the same time.
+	// Maximum number of clusters in maintenance at the same time. Recoveries from NOSPACE do not count.
 	MaxConcurrentClusters int `yaml:"max_concurrent_clusters" default:"1"`
-	// Times in which alerts may start a run, as [time intervals](https://prometheus.io/docs/alerting/latest/configuration/#time_interval-0) of Alertmanager. Empty: always.
+	// Times in which alerts may start a run, as [time intervals](https://prometheus.io/docs/alerting/latest/configuration/#time_interval-0) of Alertmanager. Empty: always. They do not apply to a recovery from NOSPACE.
 	Windows []timeinterval.TimeInterval `yaml:"windows"`
 	// Prometheus server for `require_queries`.
 	Prometheus Prometheus `yaml:"prometheus"`
@@ -119,15 +120,15 @@ type Policy struct {
 	Clusters []string `yaml:"clusters"`
 	// `defrag`, `compact`, `prune_events`, `disarm`, `snapshot` or `recover_space`.
 	Action string `yaml:"action"`
-	// Minimum time between two runs on a cluster. 0: no cooldown. The default for `recover_space` is 10m, after a success.
+	// Minimum time between two runs on a cluster. 0: no cooldown. It does not apply to a recovery from NOSPACE.
 	Cooldown time.Duration `yaml:"cooldown" default:"6h" zero:"no cooldown"`
-	// Maximum number of runs on a cluster within 24 hours. The default for `recover_space` is 24.
+	// Maximum number of runs on a cluster within 24 hours. It does not apply to a recovery from NOSPACE.
 	MaxRunsPerDay int `yaml:"max_runs_per_day" default:"4"`
-	// Maximum duration of a run. After that, it stops after the current step.
+	// Maximum duration of a run, without its waits. After that, it stops after the current step.
 	MaxDuration time.Duration `yaml:"max_duration" default:"1h"`
-	// How long leader, term, members and versions must be unchanged before a run. The default for `recover_space` is 30s.
+	// How long leader, term, members and versions must be unchanged before a run. If it is not set, a manual run uses 10s and a recovery from NOSPACE does not wait.
 	StableFor time.Duration `yaml:"stable_for" default:"10m"`
-	// Allow clusters with fewer than three voters.
+	// Allow maintenance of clusters with fewer than three voters. A recovery from NOSPACE does not need it.
 	AllowSmallCluster bool `yaml:"allow_small_cluster"`
 	// Known etcd issues that do not refuse a run, such as 14685.
 	AcceptKnownIssues []string `yaml:"accept_known_issues"`
@@ -137,6 +138,8 @@ type Policy struct {
 	RequireQueries []string `yaml:"require_queries"`
 	// Maximum age of the newest verified snapshot, or `off`. Required to delete events.
 	RequireSnapshot time.Duration `yaml:"require_snapshot"`
+	// Share of the quota from which `recover_space` frees space before etcd raises NOSPACE, under the maintenance rules.
+	MinQuotaUsed float64 `yaml:"min_quota_used" default:"0.9"`
 	// Limits of defragmentations, for `defrag` and `recover_space`.
 	Defrag Defrag `yaml:"defrag"`
 	// Limits of compactions, for `compact` and `recover_space`.
@@ -145,6 +148,14 @@ type Policy struct {
 	PruneEvents *PruneEvents `yaml:"prune_events"`
 	// Destination, for `snapshot`.
 	Snapshot *Snapshot `yaml:"snapshot"`
+
+	Explicit Explicit `yaml:"-"`
+}
+
+// Explicit says which fields of a policy the user has set, in the file or with a flag. Their
+// defaults depend on the situation, but a value that was set is honored in all of them.
+type Explicit struct {
+	StableFor, Settle, Keep, OlderThan, KeysPerSecond, MinQuotaUsed bool
 }
 
 // Defrag limits defragmentations.
@@ -153,29 +164,33 @@ type Defrag struct {
 	MinReclaimable units.Base2Bytes `yaml:"min_reclaimable" default:"100MiB" zero:"any"`
 	// Minimum share of the database that is not in use.
 	MinFragmentation float64 `yaml:"min_fragmentation" default:"0.45" zero:"any"`
-	// Pause between two members. The default for `recover_space` is 10s.
+	// Pause between two members. If it is not set, a manual run uses 5s. A recovery from NOSPACE does not pause.
 	Settle time.Duration `yaml:"settle" default:"30s" zero:"no pause"`
 	// Move the leadership before defragmenting the leader.
 	MoveLeader bool `yaml:"move_leader" default:"true"`
-	// Maximum estimated time for which a member does not answer during its defragmentation. The default for `recover_space` is 75s.
+	// Maximum estimated time for which a member does not answer during its defragmentation. A recovery from NOSPACE only warns, unless the estimate is also above 75s and the quorum needs the member.
 	MaxPause time.Duration `yaml:"max_pause" default:"30s"`
 }
 
 // Compact limits compactions.
 type Compact struct {
-	// Keep the revisions that were current within this time.
+	// Keep the revisions that were current within this time. If it is not set, a recovery from NOSPACE compacts to the newest revision. If it is set, the recovery may wait that long, twice if it deletes events.
 	Keep time.Duration `yaml:"keep" default:"10m"`
 }
 
 // PruneEvents says which Kubernetes events are deleted.
 type PruneEvents struct {
-	// Ends with `/events/` or `/events/NAMESPACE/`.
-	Prefix string `yaml:"prefix"`
-	// Minimum time since the last change of an event.
+	// Ends with `/events/` or `/events/NAMESPACE/`. If the API server uses another prefix than `/registry/`, that one is found.
+	Prefix string `yaml:"prefix" default:"/registry/events/"`
+	// Minimum time since the last change of an event. If it is not set, a recovery from NOSPACE deletes events of any age, oldest first.
 	OlderThan time.Duration `yaml:"older_than" default:"30m"`
-	// Maximum number of events per run.
+	// Maximum number of events per run, or per NOSPACE alarm.
 	MaxKeys int `yaml:"max_keys" default:"5000000"`
-	// Maximum rate. It is lower while etcd is slow.
+	// Without NOSPACE, an alert deletes events only if there are this many, or if they reach `min_quota_share`.
+	MinKeys int `yaml:"min_keys" default:"10000" zero:"any"`
+	// Without NOSPACE, an alert deletes events only if they take up this share of the quota (an estimate), or if they reach `min_keys`.
+	MinQuotaShare float64 `yaml:"min_quota_share" default:"0.1" zero:"any"`
+	// Maximum rate. It is lower while etcd is slow. If it is not set, a recovery from NOSPACE is not paced.
 	KeysPerSecond int `yaml:"keys_per_second" default:"4000"`
 	// Also delete values that cannot be decoded because they are encrypted at rest.
 	AcceptOpaqueValues bool `yaml:"accept_opaque_values"`
@@ -189,31 +204,16 @@ type Snapshot struct {
 	Keep int `yaml:"keep"`
 }
 
-// DefaultPolicy is what a run by hand uses without a policy. There is none for
-// actions that need parameters.
-func DefaultPolicy(action string) (p Policy, ok bool) {
-	p = Default[Policy]()
-	p.Action, p.Mode = action, ModeEnforce
-	if action == ActionRecoverSpace {
-		p.hurry(func(string) bool { return false })
-	}
-	return p, action != ActionPruneEvents && action != ActionSnapshot
+// DefaultPolicy is what a manual run uses without a policy. It deletes no events.
+func DefaultPolicy(action string) Policy {
+	p := Default[Policy]()
+	p.Action = action
+	p.Mode = ModeEnforce
+	return p
 }
 
-// hurry sets the defaults of a recovery for what is not given: writes are rejected until it ends.
-func (p *Policy) hurry(given func(path string) bool) {
-	for path, set := range map[string]func(){
-		"cooldown":         func() { p.Cooldown = 10 * time.Minute },
-		"max_runs_per_day": func() { p.MaxRunsPerDay = 24 },
-		"stable_for":       func() { p.StableFor = 30 * time.Second },
-		"defrag.settle":    func() { p.Defrag.Settle = 10 * time.Second },
-		"defrag.max_pause": func() { p.Defrag.MaxPause = 75 * time.Second }, // kubeadm's liveness probe kills etcd after 80 s
-	} {
-		if !given(path) {
-			set()
-		}
-	}
-}
+// EndsOutage reports whether the action of the policy can end a NOSPACE alarm.
+func (p Policy) EndsOutage() bool { return p.Action == ActionRecoverSpace || p.Action == ActionDisarm }
 
 // Account is the name that cooldown and budget are kept under: the policy's, or one
 // per action for runs by hand, so that a compaction by hand does not use up the budget
@@ -234,20 +234,25 @@ func (p *Policy) check(at place, clusters []Cluster) {
 	if slices.Contains(p.RequireQueries, "") {
 		at.field("require_queries").errorf("empty query")
 	}
-	if p.Action == ActionRecoverSpace {
-		p.hurry(func(path string) bool { return at.field(path).given() })
+	p.Explicit = Explicit{
+		StableFor:     at.field("stable_for").given(),
+		Settle:        at.field("defrag.settle").given(),
+		Keep:          at.field("compact.keep").given(),
+		OlderThan:     at.field("prune_events.older_than").given(),
+		KeysPerSecond: at.field("prune_events.keys_per_second").given(),
+		MinQuotaUsed:  at.field("min_quota_used").given(),
 	}
 	for block, actions := range map[string][]string{
 		"defrag": {ActionDefrag, ActionRecoverSpace}, "compact": {ActionCompact, ActionRecoverSpace},
 		"prune_events": {ActionPruneEvents, ActionRecoverSpace}, "snapshot": {ActionSnapshot},
+		"min_quota_used": {ActionRecoverSpace},
 	} {
 		if at.field(block).given() && !slices.Contains(actions, p.Action) {
 			at.field(block).errorf("only for the action %s", strings.Join(actions, " or "))
 		}
 	}
-	if !(p.Defrag.MinFragmentation <= 1) { // nor NaN
-		at.field("defrag").field("min_fragmentation").errorf("must be between 0 and 1")
-	}
+	at.field("defrag.min_fragmentation").checkShare(p.Defrag.MinFragmentation)
+	at.field("min_quota_used").checkShare(p.MinQuotaUsed)
 	if p.Compact.Keep < 5*time.Minute {
 		at.field("compact").field("keep").warnf("below 5m, watches of Kubernetes may fail and list everything again")
 	}
@@ -255,6 +260,7 @@ func (p *Policy) check(at place, clusters []Cluster) {
 		at.errorf("prune_events is needed, such as prune_events: {prefix: /registry/events/}")
 	}
 	if p.PruneEvents != nil {
+		at.field("prune_events.min_quota_share").checkShare(p.PruneEvents.MinQuotaShare)
 		if !eventsPrefix.MatchString(p.PruneEvents.Prefix) {
 			at.field("prune_events").field("prefix").errorf("invalid prefix %q: it must end with /events/ or /events/NAMESPACE/", p.PruneEvents.Prefix)
 		}
@@ -275,6 +281,12 @@ func (p *Policy) check(at place, clusters []Cluster) {
 			continue
 		}
 		p.checkBackups(at, clusters[found])
+	}
+}
+
+func (p place) checkShare(share float64) {
+	if share > 1 || math.IsNaN(share) {
+		p.errorf("must be between 0 and 1")
 	}
 }
 

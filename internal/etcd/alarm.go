@@ -4,14 +4,12 @@ package etcd
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 )
 
 var errNoVoter = errors.New("alarms are unknown: no voter answers")
@@ -56,24 +54,4 @@ func parseAlarm(text string) (alarm Alarm, ok bool) {
 	}
 	id, err := strconv.ParseUint(cmp.Or(m[1], "0"), 10, 64)
 	return Alarm{MemberID: id, Type: m[2]}, err == nil
-}
-
-// addAlarmList adds the alarms that one voter lists or, if it fails, another. A member that finds
-// its own data corrupt may be the only one that knows, so the alarms in Status stay.
-func addAlarmList(ctx context.Context, o *Observation, clients []*Client) {
-	o.AlarmsErr = errNoVoter
-	for i, client := range clients {
-		if e := &o.Endpoints[i]; o.AlarmsErr == nil || !e.Up() || e.Status.Learner {
-			continue
-		}
-		second, cancel := context.WithTimeout(ctx, time.Second)
-		listed, err := client.AlarmList(second)
-		cancel()
-		for _, alarm := range listed {
-			if !slices.Contains(o.Alarms, alarm) {
-				o.Alarms = append(o.Alarms, alarm)
-			}
-		}
-		o.AlarmsErr = err
-	}
 }

@@ -4,8 +4,6 @@ package etcd
 
 import (
 	"testing"
-
-	"github.com/etcdops/etcdops/internal/config"
 )
 
 func TestParseAlarm(t *testing.T) {
@@ -43,17 +41,5 @@ func TestStatusAlarms(t *testing.T) {
 	o.Endpoints[1].Status.Errors[1] = "a new kind of error"
 	if alarms, err := statusAlarms(o); err == nil || len(alarms) != 1 {
 		t.Errorf("with an unknown error: alarms %v, %v", alarms, err)
-	}
-}
-
-// The alarm list does not replace what members report in their Status.
-func TestAlarmListKeepsStatusAlarms(t *testing.T) {
-	server := startFake(t, nil)
-	url := "http://" + server.address
-	client := clusterAt(t, config.Cluster{}, url).Client(url)
-	o := &Observation{Endpoints: []Answers{{Endpoint: Endpoint{URL: url}}}, Alarms: []Alarm{{2, AlarmCorrupt}}}
-	addAlarmList(t.Context(), o, []*Client{client})
-	if o.AlarmsErr != nil || !o.HasAlarm(AlarmCorrupt) || !o.HasAlarm(AlarmNoSpace) {
-		t.Errorf("alarms %v, %v", o.Alarms, o.AlarmsErr)
 	}
 }

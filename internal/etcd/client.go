@@ -110,11 +110,18 @@ func (c *Client) connect(began time.Time) (*connection, error) {
 		transport = credentials.NewTLS(conf)
 	}
 	var dialed atomic.Bool
+	dialed.Store(c.conn != nil)
 	dial := func(ctx context.Context, _ string) (net.Conn, error) {
-		if dialed.Swap(true) && c.pinned {
+		reconnecting := dialed.Swap(true)
+		if reconnecting && c.pinned {
 			return nil, errors.New("the connection was lost")
 		}
-		return c.dialer.dial(ctx)
+
+		conn, err := c.dialer.dial(ctx)
+		if reconnecting && err == nil {
+			c.quota.expire() // the member may have been restarted with another quota
+		}
+		return conn, err
 	}
 	conn, err := grpc.NewClient("passthrough:///"+c.dialer.url.Host,
 		grpc.WithTransportCredentials(transport),

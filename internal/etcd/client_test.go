@@ -28,10 +28,6 @@ func TestClientAnswers(t *testing.T) {
 	if err != nil || s.Version != "3.6.16" || s.ClusterID != 7 || s.MemberID != 1 || s.Revision != 42 {
 		t.Errorf("Status = %+v, %v", s, err)
 	}
-	alarms, err := client.AlarmList(t.Context())
-	if err != nil || len(alarms) != 1 || alarms[0] != (Alarm{1, AlarmNoSpace}) {
-		t.Errorf("AlarmList = %v, %v", alarms, err)
-	}
 	for code, want := range map[error]error{
 		rpctypes.ErrGRPCCompacted: ErrCompacted, rpctypes.ErrGRPCFutureRev: ErrFutureRevision,
 		rpctypes.ErrGRPCPermissionDenied: ErrPermissionDenied, rpctypes.ErrGRPCNotSupportedForLearner: ErrLearner,

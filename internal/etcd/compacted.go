@@ -36,6 +36,15 @@ func (c *Cluster) askCompaction(ctx context.Context, o *Observation) (revision i
 	return revision, err
 }
 
+// ForgetCompaction makes the next CompactRevision search all revisions. The last known result is
+// wrong after a restore that went unnoticed.
+func (c *Cluster) ForgetCompaction() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	c.compaction = compaction{}
+}
+
 // CompactRevision finds the revision of the last compaction; 0 if there was none. No request
 // returns it, but a count at a revision fails with "compacted" in 0.2 ms, so the lowest readable
 // revision is found by bisection. If there was no compaction since the last call, that takes one

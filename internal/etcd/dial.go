@@ -178,3 +178,11 @@ func (c *cached[T]) set(value T, err error) {
 	defer c.mu.Unlock()
 	c.value, c.err, c.until = value, err, time.Now().Add(age)
 }
+
+// expire makes the next get send its request.
+func (c *cached[T]) expire() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	c.until = time.Time{}
+}

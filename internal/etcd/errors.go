@@ -22,6 +22,7 @@ var (
 	ErrPermissionDenied = rpctypes.ErrPermissionDenied
 	ErrLearner          = rpctypes.Error(rpctypes.ErrGRPCNotSupportedForLearner)
 	ErrNoSpace          = rpctypes.ErrNoSpace
+	ErrTooManyOps       = rpctypes.ErrTooManyOps
 	ErrNotLeader        = rpctypes.ErrNotLeader
 	// ErrOtherMember says that a URL leads to several members, and not reliably to the one that
 	// must receive the request.
@@ -112,6 +113,19 @@ func contextError(ctx context.Context, err error) error {
 func isTimeout(err error) bool {
 	timeout, ok := errors.AsType[net.Error](err)
 	return errors.Is(err, context.DeadlineExceeded) || ok && timeout.Timeout()
+}
+
+// IsTransient reports whether a request failed because of a timeout, a lost connection or a
+// change of the leader, so that it may succeed when it is sent again.
+func IsTransient(err error) bool {
+	e, ok := errors.AsType[*Error](err)
+	return ok && (e.Code == codes.Unavailable.String() || e.Code == codes.DeadlineExceeded.String())
+}
+
+// IsTooLarge reports whether a response exceeded the size limit of the client.
+func IsTooLarge(err error) bool {
+	e, ok := errors.AsType[*Error](err)
+	return ok && !e.Answered && e.Code == codes.ResourceExhausted.String()
 }
 
 // Reason is why an endpoint does not answer, as in the metric endpoint_failure.

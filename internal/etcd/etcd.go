@@ -99,6 +99,7 @@ func PrefixSpan(prefix string) Span {
 // meanwhile, so spans should be short.
 type RangeQuestion struct {
 	Span
+	Revision  int64 // at which the keys are read; 0: the newest
 	Limit     int64 // the number of keys to return, in order; 0: all
 	CountOnly bool  // return no key
 	KeysOnly  bool  // return no value (up to 3.6 the server reads them nevertheless)
@@ -108,6 +109,7 @@ type RangeQuestion struct {
 type KeyValue struct {
 	Key, Value  []byte
 	ModRevision int64
+	Size        int  // bytes of the record as etcd stores it (only Range with values)
 	Created     bool // this change created the key (only Watch)
 	Deleted     bool // this change deleted it (only Watch)
 }

@@ -79,9 +79,10 @@ func (c *Client) metrics(ctx context.Context, encoding string) (*http.Response, 
 
 // The metrics of etcd that Quota and Process read.
 const (
-	metricQuota   = "etcd_server_quota_backend_bytes"
-	metricStarted = "process_start_time_seconds"
-	metricDefrag  = "etcd_disk_defrag_inflight" // 3.4.18, 3.5 and later
+	metricQuota        = "etcd_server_quota_backend_bytes"
+	metricStarted      = "process_start_time_seconds"
+	metricDefrag       = "etcd_disk_defrag_inflight" // 3.4.18, 3.5 and later
+	metricSlowWatchers = "etcd_debugging_mvcc_slow_watcher_total"
 )
 
 // Quota reads the quota from /metrics, for versions whose Status does not report it. The answer is
@@ -95,13 +96,14 @@ func (c *Client) Quota(ctx context.Context) (int64, error) {
 
 // Process reads the endpoint's own /metrics, and its clock from the Date header.
 func (c *Client) Process(ctx context.Context) (Process, error) {
-	values, at, err := c.readMetrics(ctx, metricStarted, metricDefrag)
+	values, at, err := c.readMetrics(ctx, metricStarted, metricDefrag, metricSlowWatchers)
 	if err != nil {
 		return Process{}, err
 	}
 	return Process{
 		Started:        time.UnixMilli(int64(values[metricStarted] * 1000)),
 		DefragInflight: values[metricDefrag] > 0,
+		SlowWatchers:   int(values[metricSlowWatchers]),
 		// The server wrote the header in the second that it names.
 		SkewMin: at.Date.Sub(at.Received), SkewMax: at.Date.Add(time.Second).Sub(at.Sent),
 	}, nil

@@ -69,6 +69,7 @@ type Answers struct {
 type Process struct {
 	Started        time.Time // by the member's clock
 	DefragInflight bool      // etcd_disk_defrag_inflight (3.4.18, 3.5 and later)
+	SlowWatchers   int       // watchers that have not been sent the newest revision
 	// The member's clock minus ours lies between these bounds, by one Date header.
 	SkewMin, SkewMax time.Duration
 }
@@ -138,6 +139,15 @@ func (a *Answers) Fragmentation() float64 {
 		return 0
 	}
 	return float64(a.Reclaimable()) / float64(a.Status.DBSize)
+}
+
+// Defragmenting reports whether the member is being defragmented. Without its /metrics, a member
+// that answers everything but Status is assumed to be.
+func (a *Answers) Defragmenting() bool {
+	if a.Process.Started.IsZero() {
+		return a.Failure == ReasonDefragmenting
+	}
+	return a.Process.DefragInflight
 }
 
 // Label is the member's name, or its id if it has none.
@@ -434,10 +444,20 @@ func (o *Observation) Revision() int64 {
 	return highest
 }
 
-// LowestQuota is the lowest quota of a voter in bytes; 0 if that of any voter is not known.
+// Reachable returns the members that answered Maintenance.Status, including learners.
+func (o *Observation) Reachable() []MemberState {
+	return slices.DeleteFunc(slices.Clone(o.Members), func(m MemberState) bool { return !m.Up() })
+}
+
+// HealthyVoters returns the voters that answered a linearizable read.
+func (o *Observation) HealthyVoters() []MemberState {
+	return slices.DeleteFunc(o.Voters(), func(m MemberState) bool { return m.Healthy().Status != True })
+}
+
+// LowestQuota is the lowest quota of a reachable member in bytes; 0 if any of them is unknown.
 func (o *Observation) LowestQuota() int64 {
 	var lowest int64
-	for i, m := range o.Voters() {
+	for i, m := range o.Reachable() {
 		if i == 0 || m.Quota < lowest {
 			lowest = m.Quota
 		}
@@ -448,6 +468,24 @@ func (o *Observation) LowestQuota() int64 {
 // HasAlarm says whether an alarm of that type is raised for any member.
 func (o *Observation) HasAlarm(kind string) bool {
 	return slices.ContainsFunc(o.Alarms, func(a Alarm) bool { return a.Type == kind })
+}
+
+// NoSpace reports whether the cluster is rejecting writes because of the NOSPACE alarm. Healthy
+// voters decide: a member that is cut off keeps reporting an alarm that was disarmed.
+func (o *Observation) NoSpace() bool {
+	voters := o.HealthyVoters()
+	if len(voters) == 0 {
+		return o.HasAlarm(AlarmNoSpace)
+	}
+
+	for _, m := range voters {
+		for _, text := range m.Status.Errors {
+			if alarm, _ := parseAlarm(text); alarm.Type == AlarmNoSpace {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // Reader chooses the member for large reads: the healthy follower with the fastest read,

@@ -21,12 +21,15 @@ const (
 	Certificates Extra = 1 << iota
 	// Compaction is the compacted revision.
 	Compaction
-	// Processes are the members' own /metrics, and their clocks.
+	// Processes are the members' own /metrics and their clocks. The quota is read again, too.
 	Processes
-	// AlarmList also asks for the alarms by Maintenance.Alarm, which writes a raft entry. Without
-	// it they are only read from Status.
-	AlarmList
+	// FailFast waits only briefly for endpoints that were down in the last observation. Use it
+	// next to regular observations without it, which notice when a slow endpoint is back.
+	FailFast
 )
+
+// failFastTimeout is how long FailFast waits for an endpoint that was down.
+const failFastTimeout = 400 * time.Millisecond
 
 // Observe asks all endpoints at the same time and returns at the deadline of ctx at the
 // latest, with whatever has arrived: an endpoint that hangs costs only its own answers.
@@ -55,17 +58,23 @@ func (c *Cluster) observe(ctx context.Context, extra Extra) *Observation {
 	// If an endpoint hangs, the requests that depend on other answers still need some time.
 	first, cancel := share(ctx, 2./3)
 	defer cancel()
+	brief, cancelBrief := context.WithTimeout(first, failFastTimeout)
+	defer cancelBrief()
+
 	var group sync.WaitGroup
+	failFast := make([]bool, len(clients))
 	for i, client := range clients {
-		client.observe(first, &group, &o.Endpoints[i], extra)
+		failFast[i] = extra&FailFast != 0 && c.wasDown(o.Endpoints[i].URL)
+		if failFast[i] {
+			client.observe(brief, &group, &o.Endpoints[i], extra)
+		} else {
+			client.observe(first, &group, &o.Endpoints[i], extra)
+		}
 	}
 	group.Wait()
 	c.join(o)
 
 	o.Alarms, o.AlarmsErr = statusAlarms(o)
-	if extra&AlarmList != 0 {
-		group.Go(func() { addAlarmList(ctx, o, clients) })
-	}
 	if extra&Compaction != 0 {
 		group.Go(func() { o.CompactRevision, o.CompactErr = c.askCompaction(ctx, o) })
 	}
@@ -78,7 +87,7 @@ func (c *Cluster) observe(ctx context.Context, extra Extra) *Observation {
 		case e.Failure != ReasonTimeout:
 		case e.ListErr == nil:
 			e.Failure = ReasonDefragmenting
-		default:
+		case !failFast[i]:
 			group.Go(func() {
 				if _, err := client.ServerTime(ctx); err == nil {
 					e.Failure = ReasonDefragmenting
@@ -97,6 +106,14 @@ func (c *Cluster) observe(ctx context.Context, extra Extra) *Observation {
 	}
 	o.RPCErrors = c.rpcErrors()
 	return o
+}
+
+// wasDown reports whether an endpoint gave no sign of life in the last observation.
+func (c *Cluster) wasDown(endpoint string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	return c.down[endpoint] != "" && c.down[endpoint] != ReasonDefragmenting
 }
 
 // join interprets the answers with what earlier observations have shown.
@@ -128,6 +145,9 @@ func (c *Client) observe(ctx context.Context, group *sync.WaitGroup, e *Answers,
 	group.Go(func() { e.List, e.ListErr = c.MemberList(ctx) })
 	group.Go(func() { e.ReadTook, e.ReadErr = c.probe(ctx, true) })
 	group.Go(func() { e.SerializableTook, e.SerializableErr = c.probe(ctx, false) })
+	if extra&Processes != 0 {
+		c.quota.expire()
+	}
 	group.Go(func() { e.Quota, _ = c.Quota(ctx) })
 	if extra&Certificates != 0 && c.dialer.isTLS() {
 		group.Go(func() {

@@ -62,11 +62,11 @@ func TestObserveWithHangingEndpoint(t *testing.T) {
 	c := clusterAt(t, config.Cluster{}, "http://"+hung.address, "http://"+good.address)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
-	o := c.Observe(ctx, Compaction|AlarmList)
+	o := c.Observe(ctx, Compaction)
 	if o.Endpoints[0].Up() || !o.Endpoints[1].Up() || o.Took > 1500*time.Millisecond {
 		t.Errorf("endpoints %+v after %s", o.Endpoints, o.Took)
 	}
-	if o.ListErr != nil || len(o.Members) != 1 || o.Members[0].Name != "a" || o.CompactErr != nil || o.AlarmsErr != nil || !o.HasAlarm(AlarmNoSpace) {
+	if o.ListErr != nil || len(o.Members) != 1 || o.Members[0].Name != "a" || o.CompactErr != nil || o.AlarmsErr != nil {
 		t.Errorf("members %v %v, compaction %v, alarms %v %v", o.Members, o.ListErr, o.CompactErr, o.Alarms, o.AlarmsErr)
 	}
 }

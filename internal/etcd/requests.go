@@ -87,28 +87,15 @@ func (c *Client) Read(ctx context.Context, linearizable bool, revision int64) er
 	}, &pb.RangeResponse{})
 }
 
-// AlarmList requests the raised alarms. This writes a raft entry.
-func (c *Client) AlarmList(ctx context.Context) ([]Alarm, error) {
-	r := &pb.AlarmResponse{}
-	err := c.invoke(ctx, pb.Maintenance_Alarm_FullMethodName, &pb.AlarmRequest{Action: pb.AlarmRequest_GET}, r)
-	var alarms []Alarm
-	for _, a := range r.GetAlarms() {
-		if a.GetAlarm() != pb.AlarmType_NONE {
-			alarms = append(alarms, Alarm{MemberID: a.GetMemberID(), Type: a.GetAlarm().String()})
-		}
-	}
-	return alarms, err
-}
-
 // Range requests keys.
 func (c *Client) Range(ctx context.Context, q RangeQuestion) (RangeAnswer, error) {
 	r := &pb.RangeResponse{}
 	err := c.invoke(ctx, pb.KV_Range_FullMethodName, &pb.RangeRequest{
-		Key: q.From, RangeEnd: q.To, Limit: q.Limit, CountOnly: q.CountOnly, KeysOnly: q.KeysOnly, Serializable: true,
+		Key: q.From, RangeEnd: q.To, Revision: q.Revision, Limit: q.Limit, CountOnly: q.CountOnly, KeysOnly: q.KeysOnly, Serializable: true,
 	}, r, grpc.MaxCallRecvMsgSize(maxKeys))
 	answer := RangeAnswer{Count: r.GetCount(), Revision: r.GetHeader().GetRevision()}
 	for _, kv := range r.GetKvs() {
-		answer.Keys = append(answer.Keys, KeyValue{Key: kv.GetKey(), Value: kv.GetValue(), ModRevision: kv.GetModRevision()})
+		answer.Keys = append(answer.Keys, KeyValue{Key: kv.GetKey(), Value: kv.GetValue(), ModRevision: kv.GetModRevision(), Size: proto.Size(kv)})
 	}
 	return answer, err
 }

@@ -16,6 +16,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"github.com/etcdops/etcdops/internal/config"
+	"github.com/etcdops/etcdops/internal/display"
 	"github.com/etcdops/etcdops/remediate"
 	"github.com/etcdops/etcdops/remediate/dispatch"
 	"github.com/etcdops/etcdops/remediate/state"
@@ -66,16 +68,7 @@ func (a *app) handler(local bool) http.Handler {
 		run, err := a.run(r.PathValue("id"))
 		answer(w, run, err)
 	})
-	post("/api/v1/runs", func(r *http.Request) (any, error) {
-		if !local && a.config.Load().Remediation.AdminTokenFile == "" { // the mode of serve does not limit it
-			return nil, errNoAdminToken
-		}
-		var q dispatch.Request
-		if err := json.NewDecoder(io.LimitReader(r.Body, maxBody)).Decode(&q); err != nil {
-			return nil, dispatch.UsageError("invalid request: " + err.Error())
-		}
-		return a.dispatcher.Start(a.working, q, a.caller(r)) // the run outlives the request
-	})
+	post("/api/v1/runs", func(r *http.Request) (any, error) { return a.startRun(r, local) })
 	post("/api/v1/runs/{id}/approve", func(r *http.Request) (any, error) {
 		return a.dispatcher.Approve(a.working, r.PathValue("id"), a.caller(r))
 	})
@@ -110,10 +103,31 @@ func (a *app) handler(local bool) http.Handler {
 	})
 }
 
+// startRun starts a manual run or a dry run.
+func (a *app) startRun(r *http.Request, local bool) (*remediate.Run, error) {
+	if !local && a.config.Load().Remediation.AdminTokenFile == "" {
+		return nil, errNoAdminToken
+	}
+
+	var q dispatch.Request
+	if err := json.NewDecoder(io.LimitReader(r.Body, maxBody)).Decode(&q); err != nil {
+		return nil, dispatch.UsageError("invalid request: " + err.Error())
+	}
+
+	switch {
+	case local:
+	case a.Mode == config.ModePlan && !q.Plan:
+		return nil, errPlanMode
+	case q.Overrides != nil || q.Confirmed != nil:
+		return nil, errLocalOnly
+	}
+	return a.dispatcher.Start(a.working, q, a.caller(r)) // the run outlives the request
+}
+
 // reject answers a request that is refused, and logs the reason: who looks for a missing run may not have
 // the logs of Alertmanager.
 func (a *app) reject(w http.ResponseWriter, r *http.Request, status int, reason string) {
-	a.Logger.Warn("request rejected", "method", r.Method, "path", r.URL.Path, "remote", r.RemoteAddr, "status", status, "reason", reason)
+	a.requestLog.next().Warn("request rejected", "method", display.Clean(r.Method, 20), "path", display.Clean(r.URL.Path, 200), "remote", r.RemoteAddr, "status", status, "reason", reason)
 	http.Error(w, reason, status)
 }
 
@@ -157,6 +171,8 @@ func answer(w http.ResponseWriter, value any, err error) {
 
 var (
 	errNoAdminToken = errors.New("set remediation.admin_token_file to start runs over the network")
+	errPlanMode     = errors.New("with --mode=plan, requests over the network can only start dry runs")
+	errLocalOnly    = errors.New("only etcd_remediator run on this host can override a policy")
 	errReload       = errors.New("reload failed, the old configuration stays in force")
 )
 
@@ -165,7 +181,7 @@ func statusOf(err error) int {
 	switch {
 	case usage:
 		return http.StatusBadRequest
-	case errors.Is(err, errNoAdminToken):
+	case errors.Is(err, errNoAdminToken), errors.Is(err, errPlanMode), errors.Is(err, errLocalOnly):
 		return http.StatusForbidden
 	case errors.Is(err, dispatch.ErrUnknownRun):
 		return http.StatusNotFound
@@ -240,7 +256,7 @@ func (a *app) alerts(w http.ResponseWriter, r *http.Request) {
 		if problem != "" {
 			result = webhook.UnknownCluster
 			if count[[2]string{alert.Status, result}] == 0 { // the others have the same one, usually
-				a.Logger.Warn("alert ignored", "alert", alert.Name(), "status", alert.Status, "reason", problem)
+				a.requestLog.next().Warn("alert ignored", "alert", alert.Name(), "status", alert.Status, "reason", problem)
 			}
 		}
 		count[[2]string{alert.Status, result}]++
@@ -258,7 +274,7 @@ func (a *app) alerts(w http.ResponseWriter, r *http.Request) {
 		a.dispatcher.Wake()
 	}
 	if message.TruncatedAlerts > 0 {
-		a.Logger.Warn("Alertmanager left alerts out: raise max_alerts, or group by cluster", "truncated", message.TruncatedAlerts)
+		a.requestLog.next().Warn("Alertmanager left alerts out: raise max_alerts, or group by cluster", "truncated", message.TruncatedAlerts)
 	}
 	a.metrics.notified(message, count)
 	fmt.Fprintf(w, "accepted %d alerts\n", len(message.Alerts))

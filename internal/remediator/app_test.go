@@ -121,7 +121,7 @@ func TestPrint(t *testing.T) {
 	var out bytes.Buffer
 	printRun(&out, run)
 	if text := out.String(); strings.ContainsAny(text, "\x1b\u202e") || strings.Contains(text, "all is\n") ||
-		!strings.Contains(text, "3.0 GiB -> 512 MiB; in 1m30s; because") {
+		!strings.Contains(text, "3.0 GiB -> 512 MiB in 1m30s; because") {
 		t.Errorf("%q", text)
 	}
 }

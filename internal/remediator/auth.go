@@ -60,7 +60,7 @@ func (a *app) authenticate(r *http.Request, admin bool) (status int, reason stri
 	case isAdmin, !needsAdmin && (isCaller || c.BearerTokenFile == ""):
 		return 0, ""
 	case err != nil:
-		a.Logger.Error("cannot check bearer tokens", "err", err)
+		a.requestLog.next().Error("cannot check bearer tokens", "err", err)
 		return http.StatusServiceUnavailable, "cannot check the bearer token, see the log" // Alertmanager retries
 	case isCaller:
 		return http.StatusForbidden, "this needs the admin token"

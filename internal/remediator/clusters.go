@@ -11,6 +11,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/api"
@@ -22,6 +23,7 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/etcd/mutate"
 	"github.com/etcdops/etcdops/remediate"
+	"github.com/etcdops/etcdops/remediate/dispatch"
 	"github.com/etcdops/etcdops/remediate/guard"
 	"github.com/etcdops/etcdops/remediate/watch"
 )
@@ -32,7 +34,8 @@ type cluster struct {
 	config   config.Cluster
 	etcd     *etcd.Cluster
 	history  *watch.History
-	election *mutate.Election // nil: this process is the only one
+	election *mutate.Election                   // nil: this process does not campaign
+	refusals atomic.Pointer[[]dispatch.Refusal] // of the last preflight; nil before the first
 	stop     context.CancelFunc
 	ended    sync.WaitGroup
 }
@@ -40,6 +43,8 @@ type cluster struct {
 const (
 	watchTime   = 4 * time.Second  // for one observation of the stability watcher
 	electionTTL = 15 * time.Second // how long the lease of a leader that was killed lasts
+
+	preflightInterval = time.Minute
 )
 
 // replaceClusters connects to the configured clusters, and returns the old ones to close. Unchanged
@@ -92,7 +97,7 @@ func (a *app) newCluster(life context.Context, wanted config.Cluster, r *config.
 		},
 	})
 	c.History = c.history
-	if r.Election.Enabled && a.Mode != config.ModePlan {
+	if r.Election.Enabled && a.serving() {
 		if c.election, err = mutate.New(client).Elect(r.Election.Prefix, a.replica, electionTTL, log); err != nil {
 			c.close()
 			return nil, fmt.Errorf("cluster %s: %w", wanted.Name, err)
@@ -101,17 +106,86 @@ func (a *app) newCluster(life context.Context, wanted config.Cluster, r *config.
 	life, c.stop = context.WithCancel(life)
 	c.ended.Go(func() { c.history.Run(life) })
 	if c.election != nil {
-		c.ended.Go(func() { c.election.Run(life) })
-		c.ended.Go(func() {
-			for led := false; life.Err() == nil; time.Sleep(time.Second) {
-				if leads := c.leads(); leads != led {
-					led = leads
-					a.dispatcher.Retry() // what another replica has not finished
-				}
-			}
-		})
+		c.ended.Go(func() { a.campaign(life, c) })
+	}
+	if a.serving() {
+		c.ended.Go(func() { a.preflight(life, c) })
 	}
 	return c, nil
+}
+
+// campaign takes part in the election of a cluster whenever this process can act on its alerts.
+func (a *app) campaign(ctx context.Context, c *cluster) {
+	const interval = 250 * time.Millisecond
+
+	for remediate.Sleep(ctx, interval) == nil {
+		// The first observation discovers the endpoints. Under NOSPACE etcd grants no lease.
+		if !a.canAct(c) || !c.history.Observed() || c.history.Latest().NoSpace() {
+			continue
+		}
+
+		term, resign := context.WithCancel(ctx)
+		var running sync.WaitGroup
+		running.Go(func() { c.election.Run(term) })
+
+		for led := false; a.canAct(c) && remediate.Sleep(ctx, interval) == nil; {
+			leads := c.election.Holds()
+			if leads && !led {
+				a.dispatcher.Retry() // what another replica has not finished
+			}
+			led = leads
+		}
+
+		resign()
+		running.Wait()
+	}
+}
+
+// canAct reports whether an alert could make this process change a cluster.
+func (a *app) canAct(c *cluster) bool {
+	router := a.router.Load()
+	ledger := a.state.Ledger()
+	if router == nil || ledger.Fault != nil || !ledger.Paused.IsZero() {
+		return false
+	}
+
+	return slices.ContainsFunc(router.Policies, func(p config.Policy) bool {
+		changesCluster := p.Mode != config.ModePlan && p.Action != config.ActionSnapshot
+		return changesCluster && len(p.Matchers) > 0 && slices.Contains(p.Clusters, c.Name)
+	})
+}
+
+// preflight finds the lasting refusals of a cluster's policies, at the start, after each reload and
+// periodically. It logs the new ones.
+func (a *app) preflight(ctx context.Context, c *cluster) {
+	var (
+		checked *config.Config
+		next    time.Time
+		known   []dispatch.Refusal
+	)
+
+	for remediate.Sleep(ctx, 250*time.Millisecond) == nil {
+		current := a.config.Load()
+		if current == nil || a.find(c.Name) != c {
+			continue
+		}
+		if current == checked && time.Now().Before(next) {
+			continue
+		}
+
+		refusals := a.dispatcher.Preflight(ctx, c.Name)
+		for _, r := range refusals {
+			logged := slices.ContainsFunc(known, func(k dispatch.Refusal) bool { return k.Policy == r.Policy && k.Guard == r.Guard })
+			if !logged && ctx.Err() == nil {
+				a.Logger.Warn("policy would be refused", "cluster", r.Cluster, "policy", r.Policy, "guard", r.Guard, "reason", r.Reason)
+			}
+		}
+
+		c.refusals.Store(&refusals)
+		known = refusals
+		checked = current
+		next = time.Now().Add(preflightInterval)
+	}
 }
 
 func (c *cluster) close() {
@@ -130,49 +204,73 @@ func (a *app) present() []*cluster {
 
 func (c *cluster) leads() bool { return c.election == nil || c.election.Holds() }
 
-// notLeader returns why this process may not change a cluster; empty: it is the leader.
-func (a *app) notLeader(name string, acting bool) string {
-	i := slices.IndexFunc(a.present(), func(c *cluster) bool { return c.Name == name })
-	if i < 0 {
-		return "unknown cluster"
-	}
-	c, election := a.present()[i], a.config.Load().Remediation.Election
-	var leader string
-	switch {
-	case !election.Enabled || c.election != nil && c.election.Holds():
-		return ""
-	case c.election != nil:
-		leader = c.election.Leader()
-	case !acting:
-		return ""
-	default: // with --mode=plan: runs by hand are allowed if there is no candidate
-		ctx, cancel := context.WithTimeout(a.life, watchTime)
-		defer cancel()
-		page, err := c.Live.Range(ctx, c.etcd.Endpoints()[0].URL, etcd.RangeQuestion{Span: etcd.PrefixSpan(election.Prefix + "election/"), Limit: 1})
-		if err != nil {
-			return err.Error()
+// find returns the cluster with a name; nil if a reload has removed it.
+func (a *app) find(name string) *cluster {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+
+	for _, c := range a.clusters {
+		if c.Name == name {
+			return c
 		}
-		if len(page.Keys) == 0 {
-			return ""
-		}
-		leader = string(page.Keys[0].Value)
 	}
-	switch leader {
-	case "":
-		return fmt.Sprintf("there is none yet; if that lasts, see the log, and let the user of etcd write below %s", election.Prefix)
-	case a.replica:
-		return "another name in clusters leads to the same etcd cluster: remove one of them"
-	}
-	return leader + " is: run it there"
+	return nil
 }
 
-// firstLook waits until each cluster was observed once and the election has a leader, so
-// that a run by hand is not refused because the program has just started.
+var errRemoved = errors.New("the cluster was removed from the configuration")
+
+// leader implements guard.Options.Leader.
+func (a *app) leader(ctx context.Context, run *remediate.Cluster) (name string, isSelf bool, err error) {
+	c := a.find(run.Name)
+	if c == nil {
+		return "", false, errRemoved
+	}
+	if c.leads() {
+		return a.replica, true, nil
+	}
+
+	m, ok := run.Seen.Reader()
+	if !ok {
+		return "", false, errors.New("no voter answers a linearizable read")
+	}
+	name, err = mutate.New(c.etcd).Leader(ctx, m.URL, a.config.Load().Remediation.Election.Prefix)
+	return name, false, err
+}
+
+// lock implements dispatch.Options.Lock.
+func (a *app) lock(ctx context.Context, name string) (dispatch.Lock, error) {
+	election := a.config.Load().Remediation.Election
+	if !election.Enabled {
+		return nil, nil
+	}
+	c := a.find(name)
+	if c == nil {
+		return nil, errRemoved
+	}
+
+	lock, err := mutate.New(c.etcd).TryLock(ctx, election.Prefix, electionTTL)
+	switch {
+	case err == nil:
+		return lock, nil
+	case errors.Is(err, etcd.ErrNoSpace):
+		return nil, nil
+	case errors.Is(err, mutate.ErrLocked):
+		return nil, &remediate.Blocked{Guard: "election", Reason: "a run of another process is in progress", After: time.Second}
+	case errors.Is(err, etcd.ErrPermissionDenied):
+		return nil, &remediate.Blocked{Guard: "election", Reason: "cannot take the lock: let the etcd user read and write below " + election.Prefix}
+	default:
+		return nil, &remediate.Blocked{Guard: "election", Reason: "cannot take the lock: " + err.Error(), After: 5 * time.Second}
+	}
+}
+
+// firstLook waits until each cluster was observed once, so that a manual run is not refused because
+// the program has just started.
 func (a *app) firstLook(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
+
 	for _, c := range a.present() {
-		for ctx.Err() == nil && (!c.history.Observed() || !c.leads() && c.election.Leader() == "") {
+		for ctx.Err() == nil && !c.history.Observed() {
 			time.Sleep(20 * time.Millisecond)
 		}
 	}
@@ -186,7 +284,7 @@ func replicaName() string {
 
 // guards are all of them, for a configuration.
 func (a *app) guards(r *config.Remediation) ([]remediate.Guard, error) {
-	o := guard.Options{Windows: r.Windows, NotLeader: a.notLeader}
+	o := guard.Options{Windows: r.Windows, Leader: a.leader}
 	if r.Prometheus.URL != "" {
 		var err error
 		if o.Query, err = query(r.Prometheus.URL); err != nil {

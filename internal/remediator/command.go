@@ -4,27 +4,26 @@ package remediator
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
-	"math"
 	"net"
 	"net/http"
+	"os"
 	"os/user"
 	"path/filepath"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/display"
 	"github.com/etcdops/etcdops/remediate"
 	"github.com/etcdops/etcdops/remediate/dispatch"
+	"github.com/etcdops/etcdops/remediate/guard"
 	"github.com/etcdops/etcdops/remediate/state"
 )
 
@@ -40,7 +39,8 @@ const pollTime = 250 * time.Millisecond
 
 // Command is plan, run or approve.
 type Command struct {
-	ConfigFile string
+	ConfigFile string         // empty: the cluster is found by Etcd, the environment and the files of this host
+	Etcd       config.Cluster // from the --etcd.* flags
 	dispatch.Request
 	Approve  string // id of the run to approve; empty: plan or run
 	JSON     bool   // print the run as the API returns it
@@ -78,7 +78,7 @@ func (c Command) Run(ctx context.Context) int {
 }
 
 func (c Command) run(ctx context.Context) (*remediate.Run, error) {
-	v, err := Check(c.ConfigFile)
+	v, source, err := c.load()
 	if err != nil {
 		return nil, usageError{err}
 	}
@@ -88,6 +88,12 @@ func (c Command) run(ctx context.Context) (*remediate.Run, error) {
 	if c.Cluster == "" && c.Approve == "" {
 		return nil, usageError{errors.New("several clusters are configured: choose one with --cluster")}
 	}
+	for _, cluster := range v.Clusters {
+		if cluster.Name == c.Cluster && c.Approve == "" {
+			fmt.Fprintf(c.Stderr, "Using cluster %s at %s (from %s)\n", cluster.Name, strings.Join(cluster.Endpoints, ", "), source)
+		}
+	}
+
 	api, end, err := c.connect(ctx, v)
 	if err != nil {
 		return nil, err
@@ -98,27 +104,79 @@ func (c Command) run(ctx context.Context) (*remediate.Run, error) {
 		path += "/" + c.Approve + "/approve"
 	}
 	if c.Confirm != nil {
-		plan := c.Request
-		plan.Plan, plan.WaitSeconds = true, 0
-		run, err := api.do(ctx, http.MethodPost, path, plan)
-		wait := err == nil && run.Outcome == remediate.Refused && len(refusals(run, time.Duration(c.WaitSeconds)*time.Second)) == 0
-		if err != nil || run.Outcome != remediate.Planned && !wait {
-			return run, err // there is nothing to confirm
-		}
-		printRun(c.Stderr, run)
-		question := "Carry this out"
-		if wait {
-			question = fmt.Sprintf("Wait for these checks for up to %s, and then carry this out", time.Duration(c.WaitSeconds)*time.Second)
-		}
-		if !c.Confirm(fmt.Sprintf("\n%s on cluster %s? It is planned again before each step. [y/N] ", question, printable(c.Cluster))) {
-			return nil, usageError{errors.New("not confirmed; nothing was changed")}
+		var planned *remediate.Run
+		if planned, c.Request, err = c.confirm(ctx, api); err != nil || c.Confirmed == nil {
+			return planned, err
 		}
 	}
+
 	run, err := api.do(ctx, http.MethodPost, path, c.Request)
 	if err != nil || c.Plan {
 		return run, err
 	}
 	return c.follow(ctx, api, run.ID)
+}
+
+// load returns the configuration, and where it is from.
+func (c Command) load() (v *config.Config, source string, err error) {
+	if c.ConfigFile != "" {
+		v, err = Check(c.ConfigFile)
+		return v, c.ConfigFile, err
+	}
+
+	if v, source, err = config.Find(c.Etcd, os.Getenv); err == nil {
+		v.Remediation.StateDir = ""
+	}
+	return v, source, err
+}
+
+// confirm shows the plan with its risks and asks once. The request that it returns has the
+// confirmed plan, unless there is nothing to confirm.
+func (c Command) confirm(ctx context.Context, api client) (*remediate.Run, dispatch.Request, error) {
+	request := c.Request
+	plan := func() (*remediate.Run, error) {
+		dry := request
+		dry.Plan = true
+		dry.WaitSeconds = 0
+		return api.do(ctx, http.MethodPost, "/api/v1/runs", dry)
+	}
+
+	run, err := plan()
+	if err != nil {
+		return nil, request, err
+	}
+
+	question := "Run this plan on cluster " + printable(c.Cluster)
+	unknownDisk := slices.ContainsFunc(run.Guards, func(v remediate.Verdict) bool { return strings.HasSuffix(v.Reason, guard.UnknownDisk) })
+	if unknownDisk && request.Overrides.AcceptUnknownDisk == nil {
+		question += ", although the free disk space is unknown"
+		request.Overrides.AcceptUnknownDisk = new(true)
+		if run, err = plan(); err != nil {
+			return nil, request, err
+		}
+	}
+
+	maxWait := time.Duration(c.WaitSeconds) * time.Second
+	hopeless := slices.ContainsFunc(run.Guards, func(v remediate.Verdict) bool { return v.Lasting() || v.Ends > maxWait })
+	waits := run.Outcome == remediate.Refused && run.Plan != nil && !hopeless
+	if run.Outcome != remediate.Planned && !waits {
+		return run, request, nil
+	}
+
+	printPlan(c.Stderr, run)
+	fmt.Fprintln(c.Stderr)
+	if waits {
+		fmt.Fprintf(c.Stderr, "The run first waits for the guards that refuse, for up to %s.\n", maxWait)
+	}
+	if !slices.ContainsFunc(run.Plan.Phases, func(p remediate.Phase) bool { return p.Action == remediate.StepSnapshot }) {
+		fmt.Fprintln(c.Stderr, "No snapshot is taken.")
+	}
+	if !c.Confirm(question + "? [y/N] ") {
+		return nil, request, usageError{errors.New("not confirmed; nothing was changed")}
+	}
+
+	request.Confirmed = run.Plan
+	return run, request, nil
 }
 
 // connect returns the API of the process that serves with the same state, or of this one.
@@ -127,10 +185,12 @@ func (c Command) connect(ctx context.Context, v *config.Config) (api client, end
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return (&net.Dialer{Timeout: 5 * time.Second}).DialContext(ctx, "unix", socket)
 	}
-	if conn, err := dial(ctx, "", ""); err == nil {
-		_ = conn.Close()
-		transport := &http.Transport{DialContext: dial}
-		return client{transport}, transport.CloseIdleConnections, nil
+	if c.ConfigFile != "" {
+		if conn, err := dial(ctx, "", ""); err == nil {
+			_ = conn.Close()
+			transport := &http.Transport{DialContext: dial}
+			return client{transport}, transport.CloseIdleConnections, nil
+		}
 	}
 	if c.Approve != "" {
 		return api, nil, usageError{fmt.Errorf("etcd_remediator serve is not running with %s: only it can approve runs", v.Remediation.StateDir)}
@@ -149,11 +209,17 @@ func startApp(ctx context.Context, v *config.Config, plan bool, log *slog.Logger
 	var s *state.State
 	o, quiet := Options{Mode: config.ModeEnforce, Logger: log}, *v
 	quiet.Warnings = nil
-	if plan { // changes nothing, not even the owner of a file
-		s, o.Mode = state.Read(v.Remediation.StateDir, log), config.ModePlan
-	} else if s, err = state.Open(v.Remediation.StateDir, log); err != nil {
-		return nil, nil, err
+	switch {
+	case v.Remediation.StateDir == "":
+		s = state.InMemory(log)
+	case plan: // changes nothing, not even the owner of a file
+		s = state.Read(v.Remediation.StateDir, log)
+	default:
+		if s, err = state.Open(v.Remediation.StateDir, log); err != nil {
+			return nil, nil, err
+		}
 	}
+
 	life, stop := context.WithCancel(context.WithoutCancel(ctx))
 	a, err = newApp(life, life, o, &quiet, s)
 	end = func() {
@@ -168,64 +234,57 @@ func startApp(ctx context.Context, v *config.Config, plan bool, log *slog.Logger
 	return a, end, nil
 }
 
-// Foresee plans every policy, and returns what would refuse it when it is needed, one line each.
-func Foresee(ctx context.Context, v *config.Config, log *slog.Logger) (problems []string, err error) {
+// Preflight returns what would refuse each policy when it is needed, one line each.
+func Preflight(ctx context.Context, v *config.Config, log *slog.Logger) (problems []string, err error) {
 	a, end, err := startApp(ctx, v, true, log)
 	if err != nil {
 		return nil, err
 	}
 	defer end()
-	for _, p := range v.Remediation.Policies {
-		for _, cluster := range p.Clusters {
-			run, err := a.dispatcher.Start(ctx, dispatch.Request{Action: p.Action, Cluster: cluster, Policy: p.Name, Plan: true}, "")
-			if err != nil {
-				return problems, err
-			}
-			for _, refusal := range refusals(run, math.MaxInt64) {
-				if !strings.HasPrefix(refusal, "state: ") { // serve is running, and has the state file
-					problems = append(problems, fmt.Sprintf("policy %s would be refused on cluster %s: %s", p.Name, cluster, printable(refusal)))
-				}
-			}
+
+	for _, c := range v.Clusters {
+		for _, refusal := range a.dispatcher.Preflight(ctx, c.Name) {
+			problems = append(problems, refusal.String())
 		}
 	}
 	return problems, nil
 }
 
-// refusals are those that do not end by themselves within a time. Guards that refuse for the same reason
-// count once.
-func refusals(run *remediate.Run, within time.Duration) (all []string) {
-	known := map[string]bool{}
-	for _, v := range run.Guards {
-		if v.Verdict != remediate.Allow && (v.Ends == 0 || v.Ends > within) && !known[v.Reason] {
-			all = append(all, v.Guard+": "+v.Reason)
-			known[v.Reason] = true
-		}
-	}
-	return all
-}
-
 // follow prints the steps of a run until it has ended. When ctx ends, the run is stopped
 // after the current step.
 func (c Command) follow(ctx context.Context, api client, id string) (*remediate.Run, error) {
-	asking, stopping, path := context.WithoutCancel(ctx), ctx.Done(), "/api/v1/runs/"+id
-	say := func(s *remediate.Step, text string) {
+	asking := context.WithoutCancel(ctx)
+	stopping := ctx.Done()
+	path := "/api/v1/runs/" + id
+	say := func(subject, text string) {
 		if !c.JSON {
-			fmt.Fprintf(c.Stderr, "%s%s %s: %s\n", c.clear(), s.Action, printable(cmp.Or(s.Member, s.URL)), text)
+			fmt.Fprintf(c.Stderr, "%s%s: %s\n", c.clear(), printable(subject), printable(text))
 		}
 	}
+
 	var at time.Time // of the last progress
-	for started, finished := 0, 0; ; {
+	var warned, started, finished int
+	for {
 		run, err := api.do(asking, http.MethodGet, path, nil)
 		if err != nil {
 			return nil, fmt.Errorf("cannot follow run %s: %w", id, err)
 		}
-		for _, s := range run.Steps[started:] {
-			started++
-			say(s, printable(s.Reason))
+
+		for ; warned < len(run.Warnings); warned++ {
+			say("warning", run.Warnings[warned])
 		}
-		for ; finished < started && !run.Steps[finished].FinishedAt.IsZero(); finished++ {
-			say(run.Steps[finished], describe(run.Steps[finished]))
+		for _, s := range run.Steps[finished:] {
+			if started == finished {
+				say(s.Action+" "+s.Member, s.Reason)
+				started++
+			}
+			if s.FinishedAt.IsZero() {
+				break
+			}
+			say(s.Action+" "+s.Member, result(s))
+			finished++
 		}
+
 		switch {
 		case run.Outcome != "":
 			fmt.Fprint(c.Stderr, c.clear())
@@ -311,59 +370,3 @@ type recorder struct {
 func (w *recorder) Header() http.Header            { return w.header }
 func (w *recorder) WriteHeader(status int)         { w.status = status }
 func (w *recorder) Write(data []byte) (int, error) { return w.body.Write(data) }
-
-// printable keeps names from elsewhere on their line: members and keys may be called
-// anything.
-func printable(text string) string { return display.Clean(text, 1000) }
-
-// printRun prints a plan, or a run that has ended.
-func printRun(w io.Writer, run *remediate.Run) {
-	policy := "the action's defaults"
-	if run.Policy != "" {
-		policy = "policy " + printable(run.Policy)
-	}
-	fmt.Fprintf(w, "%s on cluster %s, with %s (run %s)\n", run.Action, printable(run.Cluster), policy, run.ID)
-	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	var allow []string
-	if len(run.Guards) > 0 {
-		fmt.Fprintln(w, "\nGuards")
-	}
-	for _, v := range run.Guards {
-		if v.Verdict == remediate.Allow {
-			allow = append(allow, v.Guard)
-		} else {
-			fmt.Fprintf(table, "  %s\t%s\t%s\n", v.Verdict, v.Guard, printable(v.Reason))
-		}
-	}
-	for i := 0; i < len(allow); i += 8 {
-		fmt.Fprintf(table, "  allow\t%s\n", strings.Join(allow[i:min(i+8, len(allow))], " "))
-	}
-	_ = table.Flush()
-	if len(run.Steps) > 0 {
-		fmt.Fprintln(w, "\nSteps")
-	}
-	for i, s := range run.Steps {
-		fmt.Fprintf(table, "  %d.\t%s\t%s\t%s\n", i+1, s.Action, printable(cmp.Or(s.Member, s.URL, "-")), describe(s))
-	}
-	_ = table.Flush()
-	fmt.Fprintf(w, "\n%s: %s\n", run.Outcome, printable(run.Reason))
-}
-
-// describe says what a step will do, or what it did.
-func describe(s *remediate.Step) string {
-	var parts []string
-	switch {
-	case s.Error != "":
-		parts = append(parts, "FAILED: "+printable(s.Error))
-	case s.Done() && s.Action == remediate.StepDefrag:
-		parts = append(parts, display.Size(s.BeforeBytes)+" -> "+display.Size(s.AfterBytes))
-	case s.Done() && s.Action == remediate.StepPrune:
-		parts = append(parts, fmt.Sprintf("%d keys deleted", s.Keys))
-	case s.Done() && s.File != "":
-		parts = append(parts, printable(s.File), display.Size(s.AfterBytes))
-	}
-	if !s.FinishedAt.IsZero() {
-		parts = append(parts, "in "+s.FinishedAt.Sub(s.StartedAt).Round(time.Millisecond).String())
-	}
-	return strings.Join(append(parts, printable(s.Reason)), "; ")
-}

@@ -119,6 +119,7 @@ func (m *metrics) Collect(ch chan<- prometheus.Metric) {
 		ch <- prometheus.MustNewConstMetric(m.gauges[name], prometheus.GaugeValue, value, labels...)
 	}
 	s := m.app.status()
+	guards := refusalNames()
 	put("paused", number(!s.Paused.IsZero()))
 	put("state_writable", number(s.Fault == nil))
 	put("leader", number(s.Leader))
@@ -135,13 +136,17 @@ func (m *metrics) Collect(ch chan<- prometheus.Metric) {
 		}
 		put("budget_remaining", float64(p.Budget), p.Cluster, p.Name)
 		put("breaker_open", number(p.Breaker != ""), p.Cluster, p.Name)
+		put("recent_recoveries", float64(p.Recoveries), p.Cluster, p.Name)
+		for _, guard := range guards {
+			put("blocked", number(guard == p.BlockedBy), p.Cluster, p.Name, guard)
+		}
 		put("alert_firing", number(p.Firing), p.Cluster, p.Name)
 	}
 	for _, r := range slices.Backward(s.Runs) { // newest last
-		if r.Outcome == "" {
-			running[[2]string{r.Cluster, r.Action}]++
-		} else {
+		if r.Outcome != "" {
 			last[[3]string{r.Cluster, r.Policy, string(r.Outcome)}] = r.FinishedAt
+		} else if !r.StartedAt.IsZero() {
+			running[[2]string{r.Cluster, r.Action}]++
 		}
 	}
 	for labels, n := range running {

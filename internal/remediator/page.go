@@ -8,13 +8,17 @@ import (
 	"html/template"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/prometheus/common/version"
 
 	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/display"
+	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/remediate"
+	"github.com/etcdops/etcdops/remediate/dispatch"
+	"github.com/etcdops/etcdops/remediate/guard"
 	"github.com/etcdops/etcdops/remediate/state"
 )
 
@@ -26,14 +30,15 @@ const (
 // status is what the page and the metrics show.
 type status struct {
 	remediate.Ledger
-	Version   string
-	Now       time.Time
-	Mode      string
-	Leader    bool
-	Queued    int
-	Heartbeat time.Time
-	Policies  []policyStatus
-	Alerts    []alertStatus // that are not handled
+	Version         string
+	Now             time.Time
+	Mode            string
+	Leader          bool
+	Queued          int
+	Heartbeat       time.Time
+	Policies        []policyStatus
+	Alerts          []alertStatus // that are not handled
+	ClusterProblems []string
 }
 
 // policyStatus is a policy on one of its clusters.
@@ -44,12 +49,13 @@ type policyStatus struct {
 	Budget        int // runs that are left in 24 hours
 	CooldownUntil time.Time
 	Breaker       string // why it is open
+	BlockedBy     string // the guard that refused the last attempt for a pending alert
+	Recoveries    int    // from NOSPACE, in the last hour
 }
 
 type alertStatus struct {
 	state.Alert
-	Next  time.Time
-	Tries int
+	dispatch.Attempt
 }
 
 func (a *app) status() status {
@@ -60,20 +66,36 @@ func (a *app) status() status {
 	if at := a.metrics.heartbeat.Load(); at != 0 {
 		s.Heartbeat = time.Unix(at, 0)
 	}
+	for _, c := range a.present() {
+		s.ClusterProblems = append(s.ClusterProblems, c.problems()...)
+	}
+
 	firing := map[[2]string]bool{}
+	blockedBy := map[[2]string]string{}
 	for _, alert := range a.state.Alerts() {
-		firing[[2]string{alert.Policy, alert.Cluster}] = true
-		if !alert.Handled {
-			next, tries := a.dispatcher.NextTry(alert)
-			s.Alerts = append(s.Alerts, alertStatus{alert, next, tries})
+		key := [2]string{alert.Policy, alert.Cluster}
+		firing[key] = true
+		if alert.Handled {
+			continue
+		}
+
+		attempt := a.dispatcher.LastAttempt(alert)
+		s.Alerts = append(s.Alerts, alertStatus{alert, attempt})
+		if attempt.Run != nil && !strings.Contains(attempt.Run.Reason, guard.Standby) {
+			blockedBy[key] = attempt.Run.RefusedBy
 		}
 	}
+
 	for _, p := range a.router.Load().Policies {
 		for _, cluster := range p.Clusters {
-			breaker, _ := s.Breaker(cluster, p.Account())
 			one := policyStatus{
-				Policy: p, Cluster: cluster, Firing: firing[[2]string{p.Name, cluster}], Breaker: breaker,
-				Budget: max(0, p.MaxRunsPerDay-len(s.RunTimes(cluster, p.Account(), s.Now.Add(-24*time.Hour)))),
+				Policy:     p,
+				Cluster:    cluster,
+				Firing:     firing[[2]string{p.Name, cluster}],
+				BlockedBy:  blockedBy[[2]string{p.Name, cluster}],
+				Breaker:    s.Breaker(cluster, p.Account()),
+				Recoveries: s.Recoveries(cluster, p.Name, s.Now.Add(-time.Hour)),
+				Budget:     max(0, p.MaxRunsPerDay-len(s.RunTimes(cluster, p.Account(), s.Now.Add(-24*time.Hour)))),
 			}
 			if runs := s.RunTimes(cluster, p.Account(), time.Time{}); len(runs) > 0 {
 				one.CooldownUntil = runs[len(runs)-1].Add(p.Cooldown)
@@ -84,8 +106,40 @@ func (a *app) status() status {
 	return s
 }
 
+// problems returns the alarms of a cluster and the lasting refusals of its policies.
+func (c *cluster) problems() (all []string) {
+	latest := c.history.Latest()
+	refusals := c.refusals.Load()
+
+	if latest.At.IsZero() || refusals == nil {
+		all = append(all, "Cluster "+c.Name+" has not been checked yet")
+	}
+	if latest.AlarmsErr != nil {
+		all = append(all, "Cluster "+c.Name+": "+latest.AlarmsErr.Error())
+	}
+	for _, alarm := range []string{etcd.AlarmNoSpace, etcd.AlarmCorrupt} {
+		if latest.HasAlarm(alarm) {
+			all = append(all, "Cluster "+c.Name+" has the "+alarm+" alarm")
+		}
+	}
+
+	if refusals != nil {
+		for _, refusal := range *refusals {
+			all = append(all, "The "+refusal.String())
+		}
+	}
+	return all
+}
+
 // Problems are what a person should look at.
 func (s status) Problems() (all []string) {
+	all = slices.Clone(s.ClusterProblems)
+	for _, a := range s.Alerts {
+		if a.Run != nil && a.Run.Outcome == remediate.Refused {
+			all = append(all, "Policy "+a.Policy+" is being refused on cluster "+a.Cluster+": "+a.Run.Reason)
+		}
+	}
+
 	if s.Fault != nil {
 		all = append(all, "Only dry runs are allowed: "+s.Fault.Error())
 	}

@@ -69,6 +69,7 @@ type app struct {
 	router     atomic.Pointer[webhook.Router]
 	reloading  sync.Mutex
 	replica    string // name in elections
+	requestLog *limitedLog
 
 	mu       sync.Mutex
 	clusters []*cluster
@@ -76,12 +77,22 @@ type app struct {
 
 // newApp connects to the clusters.
 func newApp(life, working context.Context, o Options, v *config.Config, s *state.State) (*app, error) {
-	a := &app{Options: o, life: life, working: working, state: s, replica: replicaName()}
+	a := &app{Options: o, life: life, working: working, state: s, replica: replicaName(), requestLog: newLimitedLog(o.Logger)}
 	a.metrics = newMetrics(a)
 	a.dispatcher = dispatch.New(dispatch.Options{
-		State: s, Action: action.New, Concurrent: v.Remediation.MaxConcurrentClusters, Finished: a.metrics.finished, Log: o.Logger,
+		State: s, Action: action.New, Lock: a.lock, Concurrent: v.Remediation.MaxConcurrentClusters, Finished: a.metrics.finished, Log: o.Logger,
 	})
 	return a, a.apply(v)
+}
+
+// serving reports whether this process is serve, and not a single command.
+func (a *app) serving() bool { return a.Web != nil }
+
+// refusalNames returns the values of the label guard.
+func refusalNames() []string {
+	names := slices.Concat(guard.Names(), action.Refusals())
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // close waits for the runs, and disconnects from the clusters.
@@ -173,12 +184,12 @@ func (a *app) apply(v *config.Config) error {
 	for _, c := range a.present() {
 		d.Clusters, names = append(d.Clusters, c.Cluster), append(names, c.Name)
 	}
-	a.config.Store(v)
 	a.router.Store(&webhook.Router{ClusterLabel: r.AlertClusterLabel, Clusters: names, Policies: policies})
-	a.metrics.expect(names, policies, slices.Concat(guard.Names(), action.Refusals()))
+	a.metrics.expect(names, policies, refusalNames())
 	a.dispatcher.Configure(d)
+	a.config.Store(v)
 	for _, old := range removed { // runs that have started use it
-		a.dispatcher.WhenIdle(a.life, old.Name, old.close)
+		a.dispatcher.WhenIdle(old.Name, old.close)
 	}
 	for _, warning := range v.Warnings {
 		a.Logger.Warn("configuration", "warning", warning)

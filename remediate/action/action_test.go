@@ -21,6 +21,7 @@ import (
 	"github.com/etcdops/etcdops/internal/keyspace/kubernetes/kubernetestest"
 	"github.com/etcdops/etcdops/remediate"
 	"github.com/etcdops/etcdops/remediate/action"
+	"github.com/etcdops/etcdops/remediate/guard"
 )
 
 const (
@@ -30,7 +31,7 @@ const (
 )
 
 // fake is a cluster in memory: m1 to m3 with 100 MiB each, all in use, where m1 leads. It is
-// also the history, the ledger and the state. If it has keys, the sizes follow from what is
+// also the history, the turn and the state. If it has keys, the sizes follow from what is
 // written, deleted, compacted and defragmented.
 type fake struct {
 	mu                  sync.Mutex
@@ -42,6 +43,9 @@ type fake struct {
 	garbage             map[int64]int64 // bytes that a compaction of that revision frees
 	samples             []sample
 	lastDelete          sample
+	deleted             map[int64][]etcd.KeyValue // by the revision of the delete
+	runs                []*remediate.Run          // newest first
+	writable            time.Time
 	snapshots           []*remediate.Step
 	content             []byte // of a snapshot
 
@@ -60,6 +64,7 @@ type sample struct {
 
 func newFake() *fake {
 	f := &fake{leader: 1, revision: 1000, fail: map[string]error{}, garbage: map[int64]int64{}, keys: map[string]etcd.KeyValue{}}
+	f.deleted = map[int64][]etcd.KeyValue{}
 	for id := range uint64(3) {
 		f.add(id + 1)
 	}
@@ -71,7 +76,7 @@ func (f *fake) add(id uint64) *etcd.MemberState {
 		Member: etcd.Member{ID: id, Name: fmt.Sprintf("m%d", id)},
 		Answers: etcd.Answers{
 			Endpoint: etcd.Endpoint{URL: fmt.Sprintf("http://m%d", id)}, ReadTook: time.Duration(id),
-			Status: etcd.Status{MemberID: id, DBSize: 100 * mib, DBInUse: 100 * mib}, Quota: 1000 * mib,
+			Status: etcd.Status{MemberID: id, DBSize: 100 * mib, DBInUse: 100 * mib}, Quota: 1000 * mib, List: &etcd.MemberList{},
 		},
 	})
 	return &f.members[len(f.members)-1]
@@ -110,7 +115,7 @@ func (f *fake) put(key string, value []byte) {
 	if _, ok := f.keys[key]; ok {
 		f.garbage[f.revision] += keyBytes
 	}
-	f.keys[key] = etcd.KeyValue{Key: []byte(key), Value: value, ModRevision: f.revision}
+	f.keys[key] = etcd.KeyValue{Key: []byte(key), Value: value, ModRevision: f.revision, Size: keyBytes - 64}
 	f.measure()
 }
 
@@ -148,15 +153,21 @@ func (f *fake) raise() {
 	}
 }
 
-func (f *fake) Observe(context.Context, bool) *etcd.Observation {
+func (f *fake) Observe(context.Context) *etcd.Observation {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	o := &etcd.Observation{Members: slices.Clone(f.members), Alarms: slices.Clone(f.alarms)}
 	for i := range o.Members {
 		o.Members[i].Status.Leader, o.Members[i].Status.Revision = f.leader, f.revision
+		for _, a := range f.alarms {
+			o.Members[i].Status.Errors = append(o.Members[i].Status.Errors, fmt.Sprintf("memberID:%d alarm:%s ", a.MemberID, a.Type))
+		}
 	}
 	if f.edit != nil {
 		f.edit(o)
+	}
+	for _, m := range o.Members {
+		o.Endpoints = append(o.Endpoints, m.Answers)
 	}
 	return o
 }
@@ -186,7 +197,7 @@ func (f *fake) MoveLeader(_ context.Context, url string, _, target uint64) error
 	return nil
 }
 
-func (f *fake) Compact(_ context.Context, url string, revision int64) error {
+func (f *fake) Compact(_ context.Context, url string, _ uint64, revision int64) error {
 	if err := f.call("compact %s %d", url, revision); err != nil {
 		return err
 	}
@@ -235,6 +246,7 @@ func (f *fake) Delete(_ context.Context, _ string, keys []etcd.KeyValue) ([]bool
 	for i, kv := range keys {
 		if f.keys[string(kv.Key)].ModRevision == kv.ModRevision {
 			deleted[i] = true
+			f.deleted[f.revision] = append(f.deleted[f.revision], f.keys[string(kv.Key)])
 			delete(f.keys, string(kv.Key))
 			f.garbage[f.revision] += keyBytes
 		}
@@ -246,22 +258,39 @@ func (f *fake) Delete(_ context.Context, _ string, keys []etcd.KeyValue) ([]bool
 func (f *fake) Range(_ context.Context, _ string, q etcd.RangeQuestion) (etcd.RangeAnswer, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if !q.KeysOnly {
+	if q.Revision > 0 && q.Revision < f.compacted {
+		return etcd.RangeAnswer{}, etcd.ErrCompacted
+	}
+	if !q.KeysOnly && !q.CountOnly {
 		f.walks = append(f.walks, q.Span)
 	}
+
+	keys := maps.Clone(f.keys)
+	for at, deleted := range f.deleted {
+		for _, kv := range deleted {
+			if q.Revision > 0 && at > q.Revision {
+				keys[string(kv.Key)] = kv
+			}
+		}
+	}
+
 	var found []string
-	for key := range f.keys {
-		if key >= string(q.From) && key < string(q.To) {
+	for key := range keys {
+		if key >= string(q.From) && (key < string(q.To) || slices.Equal(q.To, etcd.NoEnd)) {
 			found = append(found, key)
 		}
 	}
-	answer := etcd.RangeAnswer{Count: int64(len(found))}
+	answer := etcd.RangeAnswer{Count: int64(len(found)), Revision: f.revision}
+	if q.CountOnly {
+		return answer, nil
+	}
+
 	slices.Sort(found)
 	if q.Limit > 0 {
 		found = found[:min(int(q.Limit), len(found))]
 	}
 	for _, key := range found {
-		answer.Keys = append(answer.Keys, f.keys[key])
+		answer.Keys = append(answer.Keys, keys[key])
 	}
 	return answer, nil
 }
@@ -286,34 +315,51 @@ func (f *fake) Stable() (time.Time, string)      { return time.Time{}, "" }
 func (f *fake) Changed(*etcd.Observation) string { return "" }
 func (f *fake) ExpectLeader(to uint64)           { _ = f.call("expect m%d", to) }
 func (f *fake) Maintain(uint64) func()           { return func() {} }
+func (f *fake) Latest() *etcd.Observation        { return f.Observe(context.Background()) }
+func (f *fake) LastWritable() time.Time          { return f.writable }
+func (f *fake) LastActivity() time.Time          { return time.Time{} }
+func (f *fake) TermSince() time.Time             { return time.Time{} }
 
-// Ledger has a run with the snapshots and the last delete.
+func (f *fake) Take(context.Context, *remediate.Cluster, *remediate.Step) (bool, error) {
+	return true, nil
+}
+func (f *fake) Err() error { return nil }
+func (f *fake) Release()   {}
+
+// Ledger has the earlier runs, and one with the snapshots.
 func (f *fake) Ledger() remediate.Ledger {
-	run := &remediate.Run{Cluster: "prod", Steps: slices.Clone(f.snapshots)}
-	if f.lastDelete.revision > 0 {
-		run.Steps = append(run.Steps, &remediate.Step{Action: remediate.StepPrune, StartedAt: time.Now(), FinishedAt: f.lastDelete.at, Revision: f.lastDelete.revision})
-	}
-	return remediate.Ledger{Runs: []*remediate.Run{run}}
+	return remediate.Ledger{Runs: append(slices.Clone(f.runs), &remediate.Run{Cluster: "prod", Steps: f.snapshots})}
 }
 
-func (f *fake) PutRun(*remediate.Run) error { return nil }
+func (f *fake) PutRun(run *remediate.Run) error {
+	if run.Ended() {
+		f.runs = slices.Insert(f.runs, 0, run)
+	}
+	return nil
+}
 
 func (f *fake) cluster(p config.Policy) *remediate.Cluster {
 	return &remediate.Cluster{
-		Name: "prod", Policy: p, Live: f, History: f, Acting: true, Now: time.Now, Run: &remediate.Run{ID: "1"},
-		Progress: func(*remediate.Step, int64, int64) {},
+		Name: "prod", Policy: p, Live: f, History: f, Now: time.Now, Progress: func(string, ...any) {},
+		Run: &remediate.Run{ID: fmt.Sprint(len(f.runs)), Cluster: "prod"},
 	}
 }
 
-// execute executes an action with the real runner, without guards.
+// execute executes an action with the real runner, and the guards for alarms, sizes and stores.
 func execute(ctx context.Context, t *testing.T, c *remediate.Cluster) *remediate.Run {
 	t.Helper()
-	a, err := action.New(c.Policy.Action)
-	if err != nil {
-		t.Fatal(err)
+
+	f := c.Live.(*fake)
+	guards := slices.DeleteFunc(guard.All(guard.Options{}), func(g remediate.Guard) bool {
+		return !slices.Contains([]string{"corrupt", "quota", "store"}, g.Name)
+	})
+	runner := remediate.Runner{Cluster: c, Action: action.New(), Guards: guards, State: f, Turn: f, Log: slog.New(slog.DiscardHandler)}
+
+	start := runner.Execute
+	if c.Run.Mode == config.ModePlan {
+		start = runner.DryRun
 	}
-	runner := remediate.Runner{State: c.Live.(*fake), Log: slog.New(slog.DiscardHandler)}
-	if err := runner.Execute(ctx, c, a); err != nil {
+	if err := start(ctx); err != nil {
 		t.Fatal(err)
 	}
 	return c.Run
@@ -327,7 +373,7 @@ func (f *fake) run(t *testing.T, p config.Policy) *remediate.Run {
 func (f *fake) plan(t *testing.T, p config.Policy) *remediate.Run {
 	t.Helper()
 	c := f.cluster(p)
-	c.Acting = false
+	c.Run.Mode = config.ModePlan
 	run := execute(t.Context(), t, c)
 	if len(f.calls) > 0 {
 		t.Errorf("a dry run changed the cluster: %q", f.calls)

@@ -6,78 +6,168 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/dustin/go-humanize/english"
 
+	"github.com/etcdops/etcdops/internal/display"
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/remediate"
 )
 
-// compact removes revisions that are older than Policy.Compact.Keep.
-type compact struct{}
-
-func (compact) Plan(ctx context.Context, c *remediate.Cluster) (*remediate.Step, error) {
-	if c.Run.Has(remediate.StepCompact, 0) {
-		return nil, nil
-	}
-	keep := c.Policy.Compact.Keep
-	revision, err := revisionBefore(c, keep)
-	if err != nil {
-		return nil, err
-	}
-	m, compacted, err := compacted(ctx, c)
-	if err != nil {
-		return nil, err
-	}
-	// The newest revision stays, unless it is the last delete of a prune: only a compaction
-	// past it frees the space of the deleted keys.
-	deleted, _, _ := c.Ledger.Deleted(c.Name, compacted)
-	revision = min(revision, max(c.Seen.Revision()-1, deleted))
-	compacted = max(compacted, 1) // a compaction to revision 1 removes nothing
-	if revision <= compacted {
-		c.Run.Reason = fmt.Sprintf("all revisions after %d are kept for %s", compacted, keep)
-		return nil, nil
-	}
-	s := remediate.MemberStep(remediate.StepCompact, m, "remove %s older than %s", english.Plural(int(revision-compacted), "revision", ""), keep)
-	s.Revision, s.BeforeBytes = revision, largestInUse(c.Seen)
-	return s, nil
+func planCompact(c *remediate.Cluster) *remediate.Plan {
+	plan := &remediate.Plan{Summary: fmt.Sprintf("the newest revision is %d", c.Seen.Revision())}
+	plan.Add(compactPhase(c.Policy.Compact.Keep))
+	return plan
 }
 
-// Apply compacts twice: a member of etcd 3.6 may report the freed space only after the next write,
-// and a full cluster accepts none but a second compaction. etcd accepts a compaction only if it
-// will be executed.
-func (compact) Apply(ctx context.Context, c *remediate.Cluster, s *remediate.Step) error {
-	for _, revision := range []int64{max(s.Revision-1, 1), s.Revision} {
-		// After a restore during the first compaction, the same revision is new again.
-		if old, err := revisionBefore(c, c.Policy.Compact.Keep); err != nil || old < s.Revision {
-			return fmt.Errorf("the cluster has changed since the step began, so the age of revision %d is unknown", revision)
+func compactPhase(keep time.Duration) remediate.Phase {
+	phase := remediate.Phase{Action: remediate.StepCompact, Keep: keep}
+	phase.Description = "remove the history before the newest revision"
+	if keep > 0 {
+		phase.Description = fmt.Sprintf("remove the history that is older than %s", keep)
+	}
+	return phase
+}
+
+func compactSteps(ctx context.Context, c *remediate.Cluster, phase remediate.Phase) ([]*remediate.Step, error) {
+	revision, err := compactionLimit(c, phase)
+	if err != nil && !c.Outage { // under NOSPACE, waiting is a phase of its own
+		return nil, err
+	}
+
+	m, compacted, err := compactedRevision(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	if revision <= compacted {
+		c.Run.Reason = fmt.Sprintf("all revisions after %d are kept for %s", compacted, phase.Keep)
+		return nil, nil
+	}
+
+	s := remediate.MemberStep(remediate.StepCompact, m, "remove %s before revision %d", english.Plural(int(revision-compacted), "revision", ""), revision)
+	s.Revision = revision
+	s.BeforeBytes = largestInUse(c.Seen)
+	return []*remediate.Step{s}, nil
+}
+
+// compactionLimit returns the highest revision to which a phase may compact now.
+func compactionLimit(c *remediate.Cluster, phase remediate.Phase) (int64, error) {
+	if phase.Keep > 0 || !c.Outage {
+		return revisionBefore(c, phase.Keep)
+	}
+
+	waited := c.Run.Last(remediate.StepWait)
+	if waited == nil || waited.Revision > c.Seen.Revision() {
+		return 0, nil
+	}
+	return waited.Revision, nil
+}
+
+// revisionBefore returns the highest revision that is known to be older than age.
+func revisionBefore(c *remediate.Cluster, age time.Duration) (int64, error) {
+	revision, ok := c.History.RevisionAt(c.Now().Add(-age))
+	if !ok {
+		var recorded time.Duration
+		if first, _, ok := c.History.FirstSample(); ok {
+			recorded = max(c.Now().Sub(first), 0)
 		}
-		err := c.Live.Compact(context.WithoutCancel(ctx), s.URL, revision)
-		if err != nil && !errors.Is(err, etcd.ErrCompacted) {
+		return 0, refuse(refusedKeep, max(age-recorded, 0)+time.Second,
+			"revisions have been recorded for %s, and %s are needed to know their age (--keep, --older-than)", display.Whole(recorded), age)
+	}
+
+	if head := c.Seen.Revision(); revision > head {
+		return 0, refuse(refusedKeep, retrySoon, "the revision went back from %d to %d: the cluster was restored", revision, head)
+	}
+	return revision, nil
+}
+
+// compactedRevision returns the lowest revision that can be read, and the member that was asked.
+func compactedRevision(ctx context.Context, c *remediate.Cluster) (etcd.MemberState, int64, error) {
+	m, err := reader(c)
+	if err != nil {
+		return m, 0, err
+	}
+
+	revision, err := c.Live.Compacted(ctx, m)
+	return m, max(revision, 1), err
+}
+
+// compact sends the same compaction to each healthy voter, which answers when it has finished.
+func (a *action) compact(ctx context.Context, c *remediate.Cluster, phase remediate.Phase, s *remediate.Step) error {
+	for _, m := range c.Seen.Members { // a compaction slows all of them down
+		defer c.History.Maintain(m.ID)()
+	}
+
+	// A member of etcd 3.6 may report the freed pages only after its next commit, and a full cluster
+	// accepts no write. The second round causes that commit.
+	voters := c.Seen.HealthyVoters()
+	for _, m := range slices.Concat(voters, voters) {
+		if !isStillOld(c, phase, s.Revision) {
+			return fmt.Errorf("the cluster has changed since the step began, so the age of revision %d is unknown", s.Revision)
+		}
+		if err := awaitCompaction(ctx, c, s, m); err != nil {
 			return err
 		}
-		settle(ctx, c, s)
+		a.compacted[m.ID] = s.Revision
 	}
-	s.AfterBytes = largestInUse(c.Live.Observe(context.WithoutCancel(ctx), false))
+
+	c.Observe(context.WithoutCancel(ctx))
+	s.AfterBytes = largestInUse(c.Seen)
 	return nil
 }
 
-// settle waits until the data in use has not shrunk for 5 s: members compact in the background.
-func settle(ctx context.Context, c *remediate.Cluster, s *remediate.Step) {
-	const limit = 2 * time.Minute
-	start := time.Now()
-	for lowest, shrunk := int64(0), start; time.Since(shrunk) < 5*time.Second && time.Since(start) < limit; {
-		sum := int64(0)
-		for _, m := range c.Live.Observe(ctx, false).Voters() {
-			sum += m.Status.DBInUse
+// isStillOld reports whether a compaction may continue: after a restore, the same revision is new
+// again. During a long step the history gets ahead of c.Seen, which is no sign of a restore.
+func isStillOld(c *remediate.Cluster, phase remediate.Phase, revision int64) bool {
+	if c.Outage && phase.Keep == 0 {
+		return revision <= c.Seen.Revision()
+	}
+
+	old, known := c.History.RevisionAt(c.Now().Add(-phase.Keep))
+	return known && revision <= min(old, c.Seen.Revision())
+}
+
+// finishCompactionStep removes no history: the cluster has been compacted to that revision already.
+func finishCompactionStep(m etcd.MemberState, compacted int64) *remediate.Step {
+	s := remediate.MemberStep(remediate.StepWait, m, "wait until %s has finished the compaction to revision %d", m.Label(), compacted)
+	s.BeforeBytes = 0
+	s.Revision = compacted
+	return s
+}
+
+func (a *action) finishCompaction(ctx context.Context, c *remediate.Cluster, s *remediate.Step) error {
+	m, _ := remediate.Target(c.Seen, s)
+	for range 2 { // see compact
+		if err := awaitCompaction(ctx, c, s, m); err != nil {
+			return err
 		}
-		if lowest == 0 || sum < lowest {
-			lowest, shrunk = sum, time.Now()
+	}
+
+	a.compacted[m.ID] = s.Revision
+	return nil
+}
+
+// awaitCompaction waits until a member has finished the compaction to the revision of a step. That
+// may take minutes, so it waits for as long as the same process keeps answering.
+func awaitCompaction(ctx context.Context, c *remediate.Cluster, s *remediate.Step, m etcd.MemberState) error {
+	for {
+		err := c.Live.Compact(ctx, m.URL, m.ID, s.Revision)
+		if !errors.Is(err, context.DeadlineExceeded) {
+			return err
 		}
-		c.Progress(s, int64(time.Since(start)/time.Second), int64(limit/time.Second))
-		if !sleep(ctx, time.Second) {
-			return
+
+		c.Observe(ctx)
+		now, _ := c.Seen.Member(m.ID)
+		restarted := now.Process.Started.Sub(m.Process.Started) > time.Second
+		if !now.Up() || restarted {
+			return fmt.Errorf("%s stopped answering during the compaction: %w", m.Label(), err)
+		}
+
+		c.Progress("%s is still compacting after %s", m.Label(), display.Whole(c.Now().Sub(s.StartedAt)))
+		if err := c.StillAllowed(ctx, s); err != nil {
+			return err
 		}
 	}
 }

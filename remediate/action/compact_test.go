@@ -3,7 +3,9 @@
 package action_test
 
 import (
+	"context"
 	"fmt"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -15,25 +17,20 @@ import (
 
 func TestCompact(t *testing.T) {
 	for name, test := range map[string]struct {
-		old        int64 // revision that was current 10 minutes ago; the newest one is 1000
-		compacted  int64
-		lastDelete int64
-		want       int64 // 0: nothing to do
+		old       int64 // revision that was current 10 minutes ago; the newest one is 1000
+		compacted int64
+		want      int64 // 0: nothing to do
 	}{
-		"to a revision that is old enough":    {900, 400, 0, 900},
-		"compacted before":                    {900, 900, 0, 0},
-		"young cluster":                       {1, 1, 0, 0},
-		"compacted further":                   {900, 950, 0, 0},
-		"never to the newest revision":        {1000, 0, 0, 999},
-		"nor again and again":                 {1000, 999, 0, 0},
-		"unless it is the last delete":        {1000, 0, 1000, 1000},
-		"not if the last delete is older":     {1000, 0, 990, 999},
-		"not if the last delete is too young": {900, 0, 1000, 900},
+		"to a revision that is old enough": {old: 900, compacted: 400, want: 900},
+		"compacted before":                 {old: 900, compacted: 900},
+		"young cluster":                    {old: 1, compacted: 1},
+		"compacted further":                {old: 900, compacted: 950},
+		"idle cluster":                     {old: 1000, want: 1000},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f := newFake()
-				f.compacted, f.lastDelete.revision = test.compacted, test.lastDelete
+				f.compacted = test.compacted
 				f.samples = []sample{{time.Now(), test.old}}
 				time.Sleep(10 * time.Minute)
 				f.samples = append(f.samples, sample{time.Now(), 1000})
@@ -44,7 +41,12 @@ func TestCompact(t *testing.T) {
 					return
 				}
 				wantOutcome(t, run, remediate.Succeeded, "")
-				wantCalls(t, f, fmt.Sprintf("compact http://m2 %d", test.want-1), fmt.Sprintf("compact http://m2 %d", test.want))
+
+				var round []string
+				for _, m := range f.members {
+					round = append(round, fmt.Sprintf("compact %s %d", m.URL, test.want))
+				}
+				wantCalls(t, f, slices.Repeat(round, 2)...)
 			})
 		})
 	}
@@ -71,30 +73,28 @@ func TestCompactRefuses(t *testing.T) {
 	})
 }
 
-// TestCompactWaits: members compact in the background, and the data in use shrinks meanwhile.
+// TestCompactWaits: a member keeps compacting after the request has timed out.
 func TestCompactWaits(t *testing.T) {
-	for name, test := range map[string]struct {
-		shrinks  time.Duration
-		from, to time.Duration
-	}{
-		"shrinks for 12 s": {12 * time.Second, 17 * time.Second, 25 * time.Second},
-		"does not shrink":  {0, 10 * time.Second, 14 * time.Second},
-		"shrinks for ever": {time.Hour, 4 * time.Minute, 4*time.Minute + 5*time.Second},
-	} {
-		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				f := newFake()
-				f.samples = []sample{{time.Now(), 900}}
-				time.Sleep(time.Hour)
-				start := time.Now()
-				f.edit = func(o *etcd.Observation) {
-					o.Members[1].Status.DBInUse -= int64(min(time.Since(start), test.shrinks) / time.Second)
+	for takes, want := range map[time.Duration]remediate.Outcome{5 * time.Minute: remediate.Succeeded, 2 * time.Hour: remediate.Failed} {
+		synctest.Test(t, func(t *testing.T) {
+			f := newFake()
+			f.samples = []sample{{time.Now(), 900}}
+			time.Sleep(time.Hour)
+
+			start := time.Now()
+			f.on = func(string) {
+				clear(f.fail)
+				if time.Since(start) < takes {
+					time.Sleep(10 * time.Second)
+					f.fail["compact"] = context.DeadlineExceeded
 				}
-				wantOutcome(t, f.run(t, policy(config.ActionCompact)), remediate.Succeeded, "")
-				if took := time.Since(start); took < test.from || took > test.to {
-					t.Errorf("took %s, want %s to %s", took, test.from, test.to)
-				}
-			})
+			}
+
+			p := policy(config.ActionCompact)
+			wantOutcome(t, f.run(t, p), want, "")
+			if took := time.Since(start).Round(time.Minute); took != min(takes, p.MaxDuration) {
+				t.Errorf("waited %s for a compaction of %s", took, takes)
+			}
 		})
 	}
 }
@@ -107,18 +107,16 @@ func TestCompactRestored(t *testing.T) {
 		time.Sleep(time.Hour)
 		f.on = func(string) { f.samples = nil }
 		wantOutcome(t, f.run(t, policy(config.ActionCompact)), remediate.Failed, "the age of revision 900 is unknown")
-		wantCalls(t, f, "compact http://m2 899")
+		wantCalls(t, f, "compact http://m1 900")
 	})
 }
 
 func TestCompactErrors(t *testing.T) {
-	for err, outcome := range map[error]remediate.Outcome{errTest: remediate.Failed, etcd.ErrCompacted: remediate.Succeeded} {
-		synctest.Test(t, func(t *testing.T) {
-			f := newFake()
-			f.samples = []sample{{time.Now(), 900}}
-			time.Sleep(time.Hour)
-			f.fail["compact"] = err
-			wantOutcome(t, f.run(t, policy(config.ActionCompact)), outcome, "")
-		})
-	}
+	synctest.Test(t, func(t *testing.T) {
+		f := newFake()
+		f.samples = []sample{{time.Now(), 900}}
+		time.Sleep(time.Hour)
+		f.fail["compact"] = errTest
+		wantOutcome(t, f.run(t, policy(config.ActionCompact)), remediate.Failed, "test error")
+	})
 }

@@ -5,11 +5,12 @@ package action
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/dustin/go-humanize/english"
 
 	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/display"
@@ -17,151 +18,225 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-// defrag defragments voters, one at a time. The leader is last, after it has transferred the
-// leadership.
-type defrag struct{}
+// fragmented is the reclaimable share of a database from which remediate.IfFragmented holds.
+const fragmented = 0.05
 
-func (defrag) Plan(ctx context.Context, c *remediate.Cluster) (*remediate.Step, error) {
-	if c.Seen.ListErr != nil {
-		return nil, refuse(refusedPlan, retrySoon, "the member list is unknown: %v", c.Seen.ListErr)
-	}
+func planDefrag(c *remediate.Cluster) *remediate.Plan {
 	var members []etcd.MemberState
 	var skipped []string
 	for _, m := range c.Seen.Voters() {
-		if c.Run.Has(remediate.StepDefrag, m.ID) {
-			continue
-		}
-		if reason := notWorthIt(m, c.Policy.Defrag); reason != "" {
+		if reason := belowThreshold(m, c.Policy.Defrag); reason != "" {
 			skipped = append(skipped, m.Label()+": "+reason)
-			continue
-		}
-		members = append(members, m)
-	}
-	if len(members) == 0 {
-		c.Run.Reason = strings.Join(skipped, "; ")
-		return nil, nil
-	}
-	leader, ok := c.Seen.Leader()
-	if !ok {
-		return nil, refuse(refusedPlan, retrySoon, "the voters do not agree on a leader, which must be defragmented last")
-	}
-	if !c.Run.Has(remediate.StepDefrag, 0) {
-		if err := c.Live.MayDefragment(ctx, leader.URL); err != nil {
-			return nil, refuse(refusedPlan, 0, "the user of etcd may not defragment: grant it the role root (etcdctl user grant-role USER root): %v", err)
+		} else {
+			members = append(members, m)
 		}
 	}
-	m := slices.MinFunc(members, func(a, b etcd.MemberState) int {
-		switch leader.ID {
-		case a.ID:
-			return 1
-		case b.ID:
-			return -1
-		}
-		return cmp.Compare(b.Reclaimable(), a.Reclaimable())
-	})
-	transferred := c.Run.Has(remediate.StepMoveLeader, m.ID)
-	if m.ID != leader.ID || !movesLeader(c) || transferred && !c.Acting {
-		s := remediate.MemberStep(remediate.StepDefrag, m, "%s", reclaimable(m))
-		s.Estimate, s.Takes = m.Reclaimable(), c.Policy.Defrag.Settle+time.Duration(m.Status.DBInUse)*10*time.Nanosecond // 100 MB/s
-		return s, nil
+
+	plan := &remediate.Plan{Summary: cmp.Or(strings.Join(skipped, "; "), describeSizes(c.Seen))}
+	if len(members) > 0 {
+		plan.Add(defragPhase(c, members))
 	}
-	if transferred {
-		return nil, refuse(refusedPlan, retrySoon, "%s became the leader again after it had transferred the leadership", m.Label())
-	}
-	return transfer(c, leader)
+	return plan
 }
 
-// transfer plans to move the leadership to the healthy voter with the fastest read.
-func transfer(c *remediate.Cluster, leader etcd.MemberState) (*remediate.Step, error) {
-	others := slices.DeleteFunc(c.Seen.Voters(), func(m etcd.MemberState) bool {
-		return m.ID == leader.ID || m.Healthy().Status != etcd.True
-	})
-	if len(others) == 0 {
-		return nil, refuse(refusedPlan, retrySoon, "no other voter is healthy, so %s cannot transfer the leadership", leader.Label())
-	}
-	target := slices.MinFunc(others, func(a, b etcd.MemberState) int { return cmp.Compare(a.ReadTook, b.ReadTook) })
-	s := remediate.MemberStep(remediate.StepMoveLeader, leader, "transfer the leadership to %s before %s is defragmented", target.Label(), leader.Label())
-	s.BeforeBytes, s.Detail = 0, target.ID
-	return s, nil
-}
-
-func movesLeader(c *remediate.Cluster) bool {
-	return c.Policy.Defrag.MoveLeader && len(c.Seen.Voters()) > 1
-}
-
-// notWorthIt says why a member need not be defragmented.
-func notWorthIt(m etcd.MemberState, limits config.Defrag) string {
+// belowThreshold says why a member need not be defragmented. That is not known of one that is down.
+func belowThreshold(m etcd.MemberState, limits config.Defrag) string {
 	switch {
-	case !m.Up() || m.Status.DBInUse <= 0:
-		return "the size of its database is unknown"
+	case !m.Up():
+		return ""
 	case m.Reclaimable() == 0 || m.Reclaimable() < int64(limits.MinReclaimable):
-		return fmt.Sprintf("%s, less than min_reclaimable %s", reclaimable(m), limits.MinReclaimable)
+		return fmt.Sprintf("%s, less than min_reclaimable %s (--min-reclaimable)", reclaimable(m), limits.MinReclaimable)
 	case m.Fragmentation() < limits.MinFragmentation:
-		return fmt.Sprintf("%s, less than min_fragmentation %g", reclaimable(m), limits.MinFragmentation)
+		return fmt.Sprintf("%s, less than min_fragmentation %g (--min-fragmentation)", reclaimable(m), limits.MinFragmentation)
 	}
 	return ""
 }
 
 func reclaimable(m etcd.MemberState) string {
+	if !m.Up() {
+		return "the size of its database is unknown"
+	}
 	return fmt.Sprintf("%s of %s reclaimable", display.Size(m.Reclaimable()), display.Size(m.Status.DBSize))
 }
 
-// Apply does not stop if ctx ends: the member would go on, and nothing would wait for it.
-func (defrag) Apply(ctx context.Context, c *remediate.Cluster, s *remediate.Step) error {
-	ctx = context.WithoutCancel(ctx)
-	m, listed := remediate.Target(c.Seen, s)
-	leader, ok := c.Seen.Leader()
-	if !listed || !ok || movesLeader(c) && (leader.ID == m.ID) != (s.Action == remediate.StepMoveLeader) {
-		return refuse(refusedPlan, retrySoon, "the leader or the members have changed since the step was planned")
+// defragPhase moves the leadership also under NOSPACE: a leader that is being defragmented renews no
+// leases, but still lets them expire.
+func defragPhase(c *remediate.Cluster, members []etcd.MemberState) remediate.Phase {
+	phase := remediate.Phase{Action: remediate.StepDefrag}
+	phase.MoveLeader = c.Policy.Defrag.MoveLeader && len(c.Seen.Voters()) > 1
+
+	var names []string
+	for _, m := range leaderLast(members) {
+		phase.Members = append(phase.Members, etcd.FormatID(m.ID))
+		names = append(names, m.Label())
 	}
-	apply := defragment
-	if s.Action == remediate.StepMoveLeader {
-		apply = moveLeader
+
+	phase.Description = "defragment " + english.WordSeries(names, "and")
+	if len(members) > 1 {
+		phase.Description += ", one at a time, the leader last"
 	}
-	err := apply(ctx, c, s, m)
-	if errors.Is(err, etcd.ErrOtherMember) {
-		return refuse(refusedPlan, 0, "%s does not always lead to %s: configure the client URL of each member in endpoints", m.URL, m.Label())
+	if phase.MoveLeader {
+		phase.Description += "; a leader transfers the leadership first"
 	}
-	return err
+	return phase
 }
 
-func moveLeader(ctx context.Context, c *remediate.Cluster, s *remediate.Step, leader etcd.MemberState) error {
+// leaderLast keeps the order of the member IDs otherwise, so that two actors choose the same member.
+func leaderLast(members []etcd.MemberState) []etcd.MemberState {
+	i := slices.IndexFunc(members, isLeader)
+	if i < 0 {
+		return members
+	}
+	return slices.Concat(members[:i], members[i+1:], members[i:i+1])
+}
+
+func isLeader(m etcd.MemberState) bool { return m.Status.Leader == m.ID }
+
+func (a *action) defragSteps(ctx context.Context, c *remediate.Cluster, phase remediate.Phase) (steps []*remediate.Step, err error) {
+	var compacted int64
+	if c.Outage {
+		if _, compacted, err = compactedRevision(ctx, c); err != nil {
+			return nil, err
+		}
+	}
+
+	for _, m := range leaderLast(c.Seen.Voters()) {
+		if !needsDefrag(c, phase, m, compacted) {
+			continue
+		}
+
+		// The compaction may be somebody else's, or the member may have been down during ours.
+		if compacted > 1 && a.compacted[m.ID] != compacted {
+			steps = append(steps, finishCompactionStep(m, compacted))
+		}
+
+		if phase.MoveLeader && isLeader(m) {
+			move, err := moveLeaderStep(c, phase, m)
+			if err == nil {
+				steps = append(steps, move)
+			} else if !c.Outage { // it is not worth a longer outage
+				return nil, err
+			}
+		}
+
+		s := remediate.MemberStep(remediate.StepDefrag, m, "%s", reclaimable(m))
+		s.Estimate = m.Reclaimable()
+		s.Revision = compacted
+		steps = append(steps, s)
+	}
+	return steps, nil
+}
+
+func needsDefrag(c *remediate.Cluster, phase remediate.Phase, m etcd.MemberState, compacted int64) bool {
+	switch {
+	case !slices.Contains(phase.Members, etcd.FormatID(m.ID)), c.Run.Did(phase, remediate.StepDefrag, m.ID):
+		return false
+	case phase.If == remediate.Always:
+		return belowThreshold(m, c.Policy.Defrag) == ""
+	case !m.Up(), !isFull(c, m.Status.DBSize):
+		return false
+	case phase.If == remediate.IfFragmented && m.Fragmentation() < fragmented:
+		return false
+	case !c.Outage:
+		return true
+	}
+
+	quota := c.Seen.LowestQuota()
+	dataExceedsQuota := quota > 0 && stillFullSize(c, compacted) >= quota
+	return !dataExceedsQuota && lastDefrag(c, m, compacted) == nil
+}
+
+// lastDefrag returns the defragmentation of a member during this alarm, if nothing was compacted
+// since and its result is still there; otherwise nil.
+func lastDefrag(c *remediate.Cluster, m etcd.MemberState, compacted int64) *remediate.Step {
+	for _, s := range slices.Backward(c.AlarmSteps()) {
+		if s.Action != remediate.StepDefrag || s.MemberID != etcd.FormatID(m.ID) || !s.Done() {
+			continue
+		}
+
+		// Every commit needs some pages, and so do deletes.
+		growth := m.Status.DBSize - s.AfterBytes
+		sameSize := max(growth, -growth) <= s.AfterBytes/20
+		if s.Revision == compacted && sameSize {
+			return s
+		}
+		break
+	}
+	return nil
+}
+
+// moveLeaderStep chooses the healthy voter with the fastest read as the next leader.
+func moveLeaderStep(c *remediate.Cluster, phase remediate.Phase, leader etcd.MemberState) (*remediate.Step, error) {
+	tried := slices.ContainsFunc(c.Run.Steps, func(s *remediate.Step) bool {
+		return s.Phase == phase.Index && s.Action == remediate.StepMoveLeader && s.MemberID == etcd.FormatID(leader.ID)
+	})
+	if tried {
+		return nil, refuse(remediate.RefusedPlan, 0, "%s became the leader again after it had transferred the leadership", leader.Label())
+	}
+
+	target, ok := c.Seen.Reader()
+	if !ok || target.ID == leader.ID {
+		return nil, refuse(remediate.RefusedPlan, retrySoon, "no other voter is healthy, so %s cannot transfer the leadership", leader.Label())
+	}
+
+	s := remediate.MemberStep(remediate.StepMoveLeader, leader, "transfer the leadership to %s before %s is defragmented", target.Label(), leader.Label())
+	s.BeforeBytes = 0
+	s.Detail = target.ID
+	return s, nil
+}
+
+func moveLeader(ctx context.Context, c *remediate.Cluster, s *remediate.Step) error {
+	leader, _ := remediate.Target(c.Seen, s)
 	target := s.Detail.(uint64)
+
+	defer c.History.Maintain(leader.ID)()
 	c.History.ExpectLeader(target)
-	short, cancel := context.WithTimeout(ctx, 15*time.Second) // etcd itself gives up after 7 s
-	defer cancel()
-	if err := c.Live.MoveLeader(short, leader.URL, leader.ID, target); err != nil {
+	if err := c.Live.MoveLeader(context.WithoutCancel(ctx), leader.URL, leader.ID, target); err != nil {
 		return err
 	}
-	if !waitFor(ctx, c, 10*time.Second, func(o *etcd.Observation) bool {
-		now, ok := o.Leader()
-		return ok && now.ID == target
-	}) {
+
+	moved := observeUntil(ctx, c, 10*time.Second, func() bool {
+		now, ok := c.Seen.Leader()
+		return ok && now.ID != leader.ID
+	})
+	if !moved {
 		return fmt.Errorf("%s did not transfer the leadership to %s within 10s", s.Member, etcd.FormatID(target))
 	}
 	return nil
 }
 
-func defragment(ctx context.Context, c *remediate.Cluster, s *remediate.Step, m etcd.MemberState) error {
+// defragment does not stop if ctx ends: the member would continue, and nothing would wait for it.
+func defragment(ctx context.Context, c *remediate.Cluster, s *remediate.Step) error {
+	m, _ := remediate.Target(c.Seen, s)
+	defer c.History.Maintain(m.ID)()
+
 	// 2 GB took 13 s on a common disk, and 100 MB took more than a minute on a very busy one.
 	timeout := 3*time.Minute + time.Duration(m.Status.DBSize)*30*time.Nanosecond
-	long, cancel := context.WithTimeout(ctx, timeout)
+	request, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
 	defer cancel()
-	switch err := c.Live.Defragment(long, m.URL, m.ID); {
-	case err != nil && long.Err() != nil:
+
+	switch err := c.Live.Defragment(request, m.URL, m.ID); {
+	case err != nil && request.Err() != nil:
 		return fmt.Errorf("%s has not finished its defragmentation within %s and may still be working on it: %w", m.Label(), timeout, err)
 	case err != nil:
+		c.Run.StepRejected = !etcd.IsTransient(err)
 		// etcd closes the copy before it removes it, and has forgotten its name by then.
 		return fmt.Errorf("%w; %s may have left a file member/snap/db.tmp.* in its data directory", err, m.Label())
 	}
-	if !waitFor(ctx, c, 30*time.Second, func(o *etcd.Observation) bool {
-		m, _ = remediate.Target(o, s)
+
+	// Another actor may have queued a defragmentation of the same member.
+	recoveryTime := 30*time.Second + c.Now().Sub(s.StartedAt)
+	healthy := observeUntil(ctx, c, recoveryTime, func() bool {
+		m, _ = remediate.Target(c.Seen, s)
 		return m.Healthy().Status == etcd.True
-	}) {
-		return fmt.Errorf("%s is unhealthy 30s after its defragmentation: %s", s.Member, m.Healthy().Reason)
+	})
+	if !healthy {
+		return fmt.Errorf("%s is unhealthy %s after its defragmentation: %s", s.Member, display.Whole(recoveryTime), m.Healthy().Reason)
 	}
+
 	s.AfterBytes = m.Status.DBSize
-	if s.BeforeBytes-s.AfterBytes < s.Estimate/10 && m.Reclaimable() >= s.Estimate/2 {
+	noEffect := s.BeforeBytes-s.AfterBytes < s.Estimate/10 && m.Reclaimable() >= s.Estimate/2
+	if noEffect && c.Policy.Action == config.ActionDefrag {
 		return fmt.Errorf("the defragmentation of %s had no effect: still %s", s.Member, reclaimable(m))
 	}
 	return nil

@@ -32,11 +32,11 @@ func TestDefrag(t *testing.T) {
 
 		run = f.run(t, policy(config.ActionDefrag))
 		wantOutcome(t, run, remediate.Succeeded, "")
-		wantCalls(t, f, "defragment http://m3", "defragment http://m2", "expect m2", "move_leader http://m1 m2", "defragment http://m1")
-		if run.Reclaimed() != 2300*mib || run.Estimated() != 2300*mib || run.Steps[0].Reason != "800 MiB of 1000 MiB reclaimable" {
+		wantCalls(t, f, "defragment http://m2", "defragment http://m3", "expect m2", "move_leader http://m1 m2", "defragment http://m1")
+		if run.Reclaimed() != 2300*mib || run.Estimated() != 2300*mib || run.Steps[0].Reason != "600 MiB of 1000 MiB reclaimable" {
 			t.Errorf("reclaimed %d of %d bytes: %s", run.Reclaimed(), run.Estimated(), run.Steps[0].Reason)
 		}
-		wantOutcome(t, f.run(t, policy(config.ActionDefrag)), remediate.NothingToDo, "m1: 0 B of 100 MiB reclaimable, less than min_reclaimable 100MiB; m2: ")
+		wantOutcome(t, f.run(t, policy(config.ActionDefrag)), remediate.NothingToDo, "m1: 0 B of 100 MiB reclaimable, less than min_reclaimable 100MiB (--min-reclaimable); m2: ")
 	})
 }
 
@@ -47,8 +47,6 @@ func TestDefragSkips(t *testing.T) {
 		reason string
 	}{
 		"a learner":               {func(m *etcd.MemberState) { m.Learner = true }, ""},
-		"no answer":               {func(m *etcd.MemberState) { m.StatusErr = errTest }, "m2: the size of its database is unknown"},
-		"unknown size in use":     {func(m *etcd.MemberState) { m.Status.DBInUse = 0 }, "m2: the size of its database is unknown"},
 		"little to reclaim":       {func(m *etcd.MemberState) { m.Status.DBSize = 163 * mib; m.Status.DBInUse = 151 * mib }, "m2: 12 MiB of 163 MiB reclaimable, less than min_reclaimable 100MiB"},
 		"little fragmentation":    {func(m *etcd.MemberState) { m.Status.DBInUse = 700 * mib }, "m2: 300 MiB of 1000 MiB reclaimable, less than min_fragmentation 0.45"},
 		"more in use than exists": {func(m *etcd.MemberState) { m.Status.DBInUse = 2000 * mib }, "m2: 0 B"},
@@ -83,7 +81,6 @@ func TestDefragLeader(t *testing.T) {
 		"no member list": {func(f *fake) {
 			f.edit = func(o *etcd.Observation) { *o = etcd.Observation{ListErr: errTest} }
 		}, policy(config.ActionDefrag), remediate.Refused, "the member list is unknown: test error", ""},
-		"no leader": {func(f *fake) { f.leader = 0 }, policy(config.ActionDefrag), remediate.Refused, "do not agree on a leader", ""},
 		"the transfer fails": {func(f *fake) {
 			f.fail["move_leader"] = errTest
 		}, policy(config.ActionDefrag), remediate.Failed, "test error", "expect m2,move_leader http://m1 m2"},
@@ -109,19 +106,18 @@ func TestDefragLeader(t *testing.T) {
 	}
 }
 
-// TestDefragOfNewLeader: a follower that becomes the leader after the plan is not defragmented.
+// TestDefragOfNewLeader: a follower that becomes the leader after the plan is defragmented last.
 func TestDefragOfNewLeader(t *testing.T) {
-	f := fragmented()
-	observations := 0
-	f.edit = func(o *etcd.Observation) {
-		if observations++; observations > 8 { // before the run, for the plan of all steps, and for the first one
-			for i := range o.Members {
-				o.Members[i].Status.Leader = 3
-			}
+	synctest.Test(t, func(t *testing.T) {
+		f := fragmented()
+		f.on = func(string) {
+			f.on = nil
+			f.leader = 3
 		}
-	}
-	wantOutcome(t, f.run(t, policy(config.ActionDefrag)), remediate.Refused, "changed since the step was planned")
-	wantCalls(t, f)
+
+		wantOutcome(t, f.run(t, policy(config.ActionDefrag)), remediate.Succeeded, "")
+		wantCalls(t, f, "defragment http://m2", "defragment http://m1", "expect m1", "move_leader http://m3 m1", "defragment http://m3")
+	})
 }
 
 func TestDefragErrors(t *testing.T) {
@@ -129,7 +125,7 @@ func TestDefragErrors(t *testing.T) {
 		err     error
 		outcome remediate.Outcome
 	}{
-		"m3 may have left a file member/snap/db.tmp.*":     {errTest, remediate.Failed},
+		"m2 may have left a file member/snap/db.tmp.*":     {errTest, remediate.Failed},
 		"configure the client URL of each member":          {etcd.ErrOtherMember, remediate.Refused},
 		"has not finished its defragmentation within 3m31": {context.DeadlineExceeded, remediate.Failed},
 	} {
@@ -142,7 +138,7 @@ func TestDefragErrors(t *testing.T) {
 				}
 			}
 			wantOutcome(t, f.run(t, policy(config.ActionDefrag)), test.outcome, want)
-			wantCalls(t, f, "defragment http://m3") // and no other member
+			wantCalls(t, f, "defragment http://m2") // and no other member
 		})
 	}
 }
@@ -155,8 +151,8 @@ func TestDefragInterrupted(t *testing.T) {
 		f.on = func(string) { stop() }
 		run := execute(ctx, t, f.cluster(policy(config.ActionDefrag)))
 		wantOutcome(t, run, remediate.Interrupted, "")
-		wantCalls(t, f, "defragment http://m3")
-		if !run.Steps[0].Done() || run.Steps[0].AfterBytes != 200*mib {
+		wantCalls(t, f, "defragment http://m2")
+		if !run.Steps[0].Done() || run.Steps[0].AfterBytes != 400*mib {
 			t.Errorf("step %+v", run.Steps[0])
 		}
 	})

@@ -13,18 +13,15 @@ import (
 
 func TestDisarm(t *testing.T) {
 	f := newFake()
-	wantOutcome(t, f.run(t, policy(config.ActionDisarm)), remediate.NothingToDo, "no alarm NOSPACE is active")
+	wantOutcome(t, f.run(t, policy(config.ActionDisarm)), remediate.NothingToDo, "there is no NOSPACE alarm")
 	f.alarms = []etcd.Alarm{{MemberID: 2, Type: etcd.AlarmCorrupt}, {MemberID: 1, Type: etcd.AlarmNoSpace}, {MemberID: 9, Type: etcd.AlarmNoSpace}} // 9 was removed
-	wantOutcome(t, f.plan(t, policy(config.ActionDisarm)), remediate.Planned, "2 steps")
+	wantOutcome(t, f.run(t, policy(config.ActionDisarm)), remediate.Refused, "CORRUPT")
+
+	f.alarms = f.alarms[1:]
+	wantOutcome(t, f.plan(t, policy(config.ActionDisarm)), remediate.Planned, "1 step")
 	run := f.run(t, policy(config.ActionDisarm))
 	wantOutcome(t, run, remediate.Succeeded, "")
 	wantCalls(t, f, "disarm http://m2 m1", "disarm http://m2 m9", "try_write")
-	if want := "clear the alarm NOSPACE: all databases are below 90 % of the quota of 1000 MiB"; run.Steps[0].Reason != want {
-		t.Errorf("reason %q", run.Steps[0].Reason)
-	}
-	if len(f.alarms) != 1 || f.alarms[0].Type != etcd.AlarmCorrupt {
-		t.Errorf("alarms %v", f.alarms)
-	}
 }
 
 func TestDisarmRefuses(t *testing.T) {
@@ -33,21 +30,17 @@ func TestDisarmRefuses(t *testing.T) {
 		outcome remediate.Outcome
 		reason  string
 	}{
-		"just below":          {func(f *fake) { f.members[2].Status.DBSize = 900*mib - 1 }, remediate.Succeeded, ""},
-		"at the limit":        {func(f *fake) { f.members[2].Status.DBSize = 900 * mib }, remediate.Refused, "the database of m3 has 900 MiB"},
-		"of the lowest quota": {func(f *fake) { f.members[1].Quota = 105 * mib }, remediate.Refused, "90 % of the quota of 105 MiB"},
-		"a learner":           {func(f *fake) { m := f.add(4); m.Learner, m.Status.DBSize = true, 950*mib }, remediate.Refused, "etcd does not defragment learners"},
-		"unknown size":        {func(f *fake) { f.members[2].Status.DBSize = 0 }, remediate.Refused, "the size of the database of m3 is unknown"},
-		"unknown quota":       {func(f *fake) { f.members[2].Quota = 0 }, remediate.Refused, "quota of a voter is unknown"},
-		"no answer":           {func(f *fake) { f.members[2].StatusErr = errTest }, remediate.Refused, "the size of the database of m3 is unknown"},
-		"no members":          {func(f *fake) { f.members = nil }, remediate.Refused, "quota of a voter is unknown"},
-		"unknown alarms":      {func(f *fake) { f.edit = func(o *etcd.Observation) { o.AlarmsErr = errTest } }, remediate.Failed, "list alarms"},
-		"etcd refuses":        {func(f *fake) { f.fail["disarm"] = errTest }, remediate.Failed, "test error"},
-		"writes are rejected": {func(f *fake) { f.fail["try_write"] = errTest }, remediate.Failed, "the cluster still rejects writes: test error"},
-		"the alarm stays": {func(f *fake) {
-			f.edit = func(o *etcd.Observation) { o.Alarms = []etcd.Alarm{{MemberID: 1, Type: etcd.AlarmNoSpace}} }
-		}, remediate.Failed, "still active"},
-		"the alarm is back":       {func(f *fake) { f.on = func(call string) { f.again(call) } }, remediate.Failed, "was raised again"},
+		"just below":              {func(f *fake) { f.members[2].Status.DBSize = 900*mib - 1 }, remediate.Succeeded, ""},
+		"at the limit":            {func(f *fake) { f.members[2].Status.DBSize = 900 * mib }, remediate.Refused, "the database of m3 has 900 MiB"},
+		"of the lowest quota":     {func(f *fake) { f.members[1].Quota = 105 * mib }, remediate.Refused, "90 % of the quota of 105 MiB"},
+		"a learner":               {func(f *fake) { m := f.add(4); m.Learner, m.Status.DBSize = true, 950*mib }, remediate.Refused, "etcd does not defragment learners"},
+		"unknown size":            {func(f *fake) { f.members[2].Status.DBSize = 0 }, remediate.Refused, "the database size of m3 is unknown"},
+		"unknown quota":           {func(f *fake) { f.members[2].Quota = 0 }, remediate.Refused, "quota of a member is unknown"},
+		"no answer":               {func(f *fake) { f.members[2].StatusErr = errTest }, remediate.Succeeded, ""},
+		"no members":              {func(f *fake) { f.members = nil }, remediate.Refused, "no voters"},
+		"unknown alarms":          {func(f *fake) { f.edit = func(o *etcd.Observation) { o.AlarmsErr = errTest } }, remediate.Refused, "the alarms are unknown"},
+		"etcd refuses":            {func(f *fake) { f.fail["disarm"] = errTest }, remediate.Failed, "test error"},
+		"writes are rejected":     {func(f *fake) { f.fail["try_write"] = errTest }, remediate.Failed, "a write failed: test error"},
 		"full right before it is": {func(f *fake) { f.edit = fullLater() }, remediate.Refused, "the database of m3 has 950 MiB"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -65,18 +58,11 @@ func TestDisarmRefuses(t *testing.T) {
 	}
 }
 
-// again raises the alarm when the run tries a write.
-func (f *fake) again(call string) {
-	if call == "try_write" {
-		f.alarms = []etcd.Alarm{{MemberID: 1, Type: etcd.AlarmNoSpace}}
-	}
-}
-
 // fullLater fills m3 after the plan.
 func fullLater() func(*etcd.Observation) {
 	observations := 0
 	return func(o *etcd.Observation) {
-		if observations++; observations > 2 {
+		if observations++; observations > 1 {
 			o.Members[2].Status.DBSize = 950 * mib
 		}
 	}

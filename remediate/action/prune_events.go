@@ -3,320 +3,450 @@
 package action
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
-	"sort"
-	"strings"
 	"time"
 
 	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/display"
 	"github.com/etcdops/etcdops/internal/etcd"
-	"github.com/etcdops/etcdops/internal/keyspace/kubernetes"
+	"github.com/etcdops/etcdops/internal/keyspace"
 	"github.com/etcdops/etcdops/remediate"
+	"github.com/etcdops/etcdops/remediate/events"
 )
 
 const (
-	pageKeys = 500    // keys per request, half a megabyte of usual events
-	stepKeys = 20_000 // keys per step: the guards check the cluster in between
-	maxWalk  = 20_000 // keys in the span of a request, see list
-	slowWalk = 20 * time.Millisecond
-	// writeTime is how much older than its write an event may look: times in it are in whole seconds, and
-	// after an outage of etcd, client-go tries for two minutes to write it.
-	writeTime = 2*time.Minute + 10*time.Second
-	txnKeys   = 25 // per transaction, for which other writers wait
+	// pruneTo is the share of the quota down to which a recovery deletes events.
+	pruneTo = 0.8
+
+	stepKeys = 20_000 // per step: the guards check the cluster in between
+	// Keys per transaction. Other writers wait for it, and etcd allows 128 (--max-txn-ops).
+	pacedTxnKeys   = 25
+	unpacedTxnKeys = 100
+
+	// batchAge is how long a batch is used after it was read. A cluster cannot be restored faster.
+	batchAge = 10 * time.Second
 )
 
-// pruneEvents deletes old Kubernetes events. A key is deleted only if its value is the event of
-// that name, if it has not changed for Policy.PruneEvents.OlderThan, and if its mod revision is
-// still the one that was read.
-type pruneEvents struct {
-	next   []byte // the first key that was not read yet; nil: none was
-	done   bool
-	ends   [][]byte // of the events of each namespace, and of all
-	more   int      // namespaces per request, see list
-	shared int      // see list
-	enough int64    // bytes of events to delete; 0: all
-	others others
+// pruner deletes Kubernetes events for one run. A key is deleted only if events.Filter allows it and
+// its mod revision is still the one that was read.
+type pruner struct {
+	position *position // after the last batch that was deleted; nil: nothing is selected yet
+	batch    *batch    // read, and not deleted yet
+
+	inVain bool               // deleting events cannot end the alarm
+	limit  *remediate.Blocked // the setting that is the reason for that, if any
 }
 
-// others are keys below the prefix that are not events, and stay.
-type others struct {
-	count int
-	first string
+// position is how far the selected events have been read.
+type position struct {
+	cursor    events.Cursor
+	selection events.Selection
+	keysLeft  int64
 }
 
-func (o *others) add(more others) {
-	o.count, o.first = o.count+more.count, cmp.Or(o.first, more.first)
+// batch is the keys that one step deletes.
+type batch struct {
+	keys   []etcd.KeyValue // without values
+	end    position
+	readAt time.Time
+
+	classes  map[events.Class]int // of the keys that were examined
+	causes   map[string]int       // events with the same reason, reporter and namespace
+	notEvent string               // an example of such a key
+	undated  bool                 // an event has no readable time, and its revision is not known to be old
 }
 
-// report adds them to the last step.
-func (o *others) report(run *remediate.Run) {
-	if n := len(run.Steps); n > 0 && o.count > 0 {
-		run.Steps[n-1].Warning = fmt.Sprintf("kept keys that are not events: %d, such as %s", o.count, o.first)
+func (p *pruner) plan(ctx context.Context, c *remediate.Cluster) (*remediate.Plan, error) {
+	phase, whyNot, err := prunePhase(ctx, c)
+	if err != nil || whyNot != "" {
+		return &remediate.Plan{Summary: whyNot}, err
 	}
+
+	steps, err := p.steps(ctx, c, phase)
+	if err != nil || len(steps) == 0 {
+		return &remediate.Plan{Summary: c.Run.Reason}, err
+	}
+
+	plan := &remediate.Plan{Summary: describeSizes(c.Seen)}
+	plan.Add(withSnapshot(c, phase)...)
+	return plan, nil
 }
 
-// events are keys that one step deletes.
-type events struct {
-	keys      []etcd.KeyValue // without values
-	bytes     int64           // that they take up in the database
-	read      int64           // keys that were read to find them
-	encrypted int64
-	others    others
-	unknown   bool           // the age of some is unknown: they are encrypted, and have not changed since the first recorded revision
-	causes    map[string]int // how many events have the same reason, reporter and namespace
-	next      []byte         // the first key after them; nil: none is left
-}
-
-// Plan reads only the first keys in a dry run, and estimates the rest.
-func (p *pruneEvents) Plan(ctx context.Context, c *remediate.Cluster) (*remediate.Step, error) {
+// prunePhase finds and counts the events. whyNot says that they are not a problem.
+func prunePhase(ctx context.Context, c *remediate.Cluster) (phase remediate.Phase, whyNot string, err error) {
+	m, err := reader(c)
+	if err != nil {
+		return phase, "", err
+	}
 	policy := c.Policy.PruneEvents
-	left := int64(policy.MaxKeys) - c.Run.Pruned()
-	if p.done || left <= 0 || !c.Acting && c.Run.Has(remediate.StepPrune, 0) {
-		p.others.report(c.Run)
-		return nil, nil
+	api := c.Keys(m.URL)
+
+	prefix, err := events.FindPrefix(ctx, api, policy.Prefix)
+	if err != nil {
+		return phase, "", err
 	}
-	old, err := ageOf(c)
+	count, err := countEvents(ctx, c, api, prefix)
+	if err != nil || count == 0 {
+		return phase, "there are no keys below " + prefix, err
+	}
+
+	askedByPerson := c.Run.Manual() && c.Policy.Action == config.ActionPruneEvents
+	if !c.Outage && !askedByPerson && count < int64(policy.MinKeys) {
+		cursor := events.NewCursor(prefix, 0)
+		bytes, err := cursor.Bytes(ctx, api)
+		quota := c.Seen.LowestQuota()
+		if err != nil || quota == 0 || float64(bytes) < policy.MinQuotaShare*float64(quota) {
+			return phase, fmt.Sprintf("the %d keys below %s (about %s) reach neither min_keys (%d) nor min_quota_share (%g)",
+				count, prefix, display.Size(bytes), policy.MinKeys, policy.MinQuotaShare), err
+		}
+	}
+
+	phase = remediate.Phase{Action: remediate.StepPrune, Prefix: prefix, MaxKeys: min(count, int64(policy.MaxKeys))}
+	if !c.Outage || c.Policy.Explicit.OlderThan {
+		phase.OlderThan = policy.OlderThan
+	}
+
+	phase.Description = fmt.Sprintf("delete at most %d events %s below %s", phase.MaxKeys, describeAge(phase), prefix)
+	if c.Outage {
+		phase.Description += fmt.Sprintf(", oldest first, down to %g %% of the quota", 100*pruneTo)
+	}
+	return phase, "", nil
+}
+
+func describeAge(phase remediate.Phase) string {
+	if phase.OlderThan == 0 {
+		return "of any age"
+	}
+	return "older than " + phase.OlderThan.String()
+}
+
+// countEvents uses one long request only if there are no writers that would have to wait for it.
+func countEvents(ctx context.Context, c *remediate.Cluster, api keyspace.API, prefix string) (int64, error) {
+	if c.Outage {
+		return countKeys(ctx, api, prefix, 0)
+	}
+
+	result, err := keyspace.New(prefix, 1).Scan(ctx, api)
+	return result.Keys, err
+}
+
+func countKeys(ctx context.Context, api keyspace.API, prefix string, revision int64) (int64, error) {
+	answer, err := api.Range(ctx, etcd.RangeQuestion{Span: etcd.PrefixSpan(prefix), Revision: revision, CountOnly: true})
+	return answer.Count, err
+}
+
+// newFilter dates events by the revisions that this process has observed.
+func newFilter(c *remediate.Cluster, phase remediate.Phase) (events.Filter, error) {
+	filter := events.Filter{Prefix: phase.Prefix, AcceptOpaque: c.Policy.PruneEvents.AcceptOpaqueValues}
+	if phase.OlderThan == 0 {
+		return filter, nil
+	}
+
+	old, err := revisionBefore(c, phase.OlderThan)
+	_, first, sampled := c.History.FirstSample()
+	if !sampled || first > c.Seen.Revision() {
+		return filter, cmp.Or(err, errors.New("the age of the events is unknown"))
+	}
+
+	filter.Cutoff = c.Now().Add(-phase.OlderThan)
+	filter.OldRevision = old
+	filter.FirstRevision = first
+	return filter, nil
+}
+
+// helps evaluates remediate.IfEventsHelp for a cluster with a full database.
+func (p *pruner) helps(ctx context.Context, c *remediate.Cluster) (bool, error) {
+	phases := c.Run.Plan.Phases
+	phase := phases[slices.IndexFunc(phases, func(p remediate.Phase) bool { return p.Action == remediate.StepPrune })]
+
+	if !c.Outage {
+		if !isFull(c, largestInUse(c.Seen)) {
+			return false, nil
+		}
+		steps, err := p.steps(ctx, c, phase)
+		return len(steps) > 0, err
+	}
+
+	if p.position == nil && !p.inVain {
+		if err := p.selectOldest(ctx, c, phase); err != nil {
+			return false, refuseIfCompacted(err)
+		}
+		p.inVain = p.position == nil
+	}
+	return !p.inVain, nil
+}
+
+// selectOldest selects as many events as a recovery needs, or none if they cannot end the alarm. It
+// reads at the compacted revision, so that a repeated run or a second actor selects the same events.
+func (p *pruner) selectOldest(ctx context.Context, c *remediate.Cluster, phase remediate.Phase) error {
+	m, compacted, err := compactedRevision(ctx, c)
+	if err != nil {
+		return err
+	}
+	quota := c.Seen.LowestQuota()
+	size := stillFullSize(c, compacted)
+	if quota == 0 || size == 0 {
+		return nil
+	}
+
+	survey, err := surveyEvents(ctx, c, c.Keys(m.URL), phase, compacted)
+	if err != nil {
+		return err
+	}
+
+	keysLeft := int64(c.Policy.PruneEvents.MaxKeys)
+	for _, s := range c.AlarmSteps() {
+		if s.Action == remediate.StepPrune {
+			keysLeft = max(keysLeft-s.Keys, 0)
+		}
+	}
+	keysLeft = min(keysLeft, phase.MaxKeys)
+	selection, selected := survey.Oldest(size-int64(pruneTo*float64(quota)), keysLeft)
+
+	// The sizes of events are estimates, so there is a margin.
+	endsAlarm := func(freed int64) bool { return !isFull(c, size-freed+freed/20) }
+	deletable := survey.Bytes[events.Deletable]
+	ofAnyAge := deletable + survey.Bytes[events.TooYoung]
+
+	switch {
+	case endsAlarm(selected), size-selected <= int64(pruneTo*float64(quota)):
+		if err := checkNoMassDelete(ctx, c.Keys(m.URL), phase.Prefix, compacted); err != nil {
+			return err
+		}
+		p.position = &position{cursor: events.NewCursor(phase.Prefix, compacted), selection: selection, keysLeft: keysLeft}
+	case endsAlarm(deletable):
+		p.limit = &remediate.Blocked{Guard: refusedMaxKeys, Reason: fmt.Sprintf(
+			"max_keys prolongs the outage: it allows %d more events during this alarm, which is not enough. Raise it, or run: etcd_remediator run recover_space --max-keys=N", keysLeft)}
+	case endsAlarm(ofAnyAge):
+		p.limit = &remediate.Blocked{Guard: refusedOlderThan, Reason: fmt.Sprintf(
+			"older_than prolongs the outage: too few events are known to be older than %s. To delete younger ones, run: etcd_remediator run recover_space --older-than=0s", phase.OlderThan)}
+	case endsAlarm(ofAnyAge + survey.Bytes[events.Encrypted]):
+		p.limit = &remediate.Blocked{Guard: refusedValues, Reason: "The events are encrypted at rest: " + events.EncryptedHelp}
+	}
+	return nil
+}
+
+// surveyEvents reads all events at a revision.
+func surveyEvents(ctx context.Context, c *remediate.Cluster, api keyspace.API, phase remediate.Phase, revision int64) (*events.Survey, error) {
+	filter, err := newFilter(c, phase)
 	if err != nil {
 		return nil, err
 	}
+
+	survey := &events.Survey{}
+	read := 0
+	for cursor := events.NewCursor(phase.Prefix, revision); !cursor.Done(); {
+		keys, err := cursor.Next(ctx, api)
+		if err != nil {
+			return nil, err
+		}
+
+		for _, kv := range keys {
+			class, _ := filter.Classify(kv)
+			survey.Add(kv, class)
+		}
+		read += len(keys)
+		c.Progress("checking whether deleting events can end the alarm: %d read", read)
+	}
+	return survey, nil
+}
+
+// checkNoMassDelete refuses if somebody has deleted many other keys since the compaction: another
+// compaction may then be enough. A few keys always disappear, because their leases expire.
+func checkNoMassDelete(ctx context.Context, api keyspace.API, prefix string, compacted int64) error {
+	countOthers := func(revision int64) (int64, error) {
+		all, err := api.Range(ctx, etcd.RangeQuestion{Span: etcd.PrefixSpan(""), Revision: revision, CountOnly: true})
+		if err != nil {
+			return 0, err
+		}
+		below, err := countKeys(ctx, api, prefix, cmp.Or(revision, all.Revision))
+		return all.Count - below, err
+	}
+
+	before, err := countOthers(compacted)
+	if err != nil {
+		return err
+	}
+	now, err := countOthers(0)
+	if err != nil {
+		return err
+	}
+
+	if deleted := before - now; deleted > max(before/20, 10) {
+		return refuse(remediate.RefusedPlan, 0, "%d other keys were deleted after the compaction, so the events may be able to stay: the recovery has to start again", deleted)
+	}
+	return nil
+}
+
+func refuseIfCompacted(err error) error {
+	if errors.Is(err, etcd.ErrCompacted) {
+		return refuse(remediate.RefusedPlan, 0, "somebody else has compacted the cluster, so the sizes are out of date: the recovery has to start again")
+	}
+	return err
+}
+
+// steps returns a step for the next batch of events.
+func (p *pruner) steps(ctx context.Context, c *remediate.Cluster, phase remediate.Phase) ([]*remediate.Step, error) {
 	m, err := reader(c)
 	if err != nil {
 		return nil, err
 	}
-	found := &events{next: p.next, causes: map[string]int{}}
-	if found.next == nil {
-		found.next = []byte(policy.Prefix)
+
+	if p.position == nil { // maintenance deletes all events that are old enough
+		p.position = &position{cursor: events.NewCursor(phase.Prefix, 0), selection: events.All(), keysLeft: phase.MaxKeys}
 	}
-	for found.next != nil && len(found.keys) < stepKeys && (p.enough == 0 || found.bytes < p.enough) && (c.Acting || found.read < stepKeys/2) {
-		keys, err := p.list(ctx, c, m.URL, found)
-		if err != nil {
-			return nil, fmt.Errorf("list events: %w", err)
-		}
-		for _, kv := range keys {
-			if p.enough > 0 && found.bytes >= p.enough {
-				found.next = kv.Key
-				break
-			}
-			found.add(kv, policy, old)
-		}
-		if found.read == 0 && found.next != nil { // later calls need not begin with deleted keys
-			p.next = found.next
-		}
-		if found.encrypted == found.read && found.read > 0 && !c.Run.Has(remediate.StepPrune, 0) && !deletesEncrypted(policy) {
-			return nil, refuse(refusedValues, 0, "%d of %d values below %s are encrypted at rest: accept_opaque_values: true allows to delete them below /registry/events/", found.encrypted, found.read, policy.Prefix)
+	if p.batch == nil || c.Now().Sub(p.batch.readAt) > batchAge {
+		if p.batch, err = readBatch(ctx, c, c.Keys(m.URL), phase, *p.position); err != nil {
+			return nil, refuseIfCompacted(err)
 		}
 	}
-	if len(found.keys) == 0 {
-		if found.unknown && old.err != nil {
-			return nil, old.err
+	b := p.batch
+
+	if len(b.keys) == 0 {
+		if c.Run.Last(remediate.StepPrune) != nil {
+			return nil, nil
 		}
-		if c.Acting {
-			p.next, p.done = found.next, found.next == nil
-			p.others.add(found.others)
+		if _, err := revisionBefore(c, phase.OlderThan); err != nil && b.undated {
+			return nil, err
 		}
-		c.Run.Reason = fmt.Sprintf("none of %d keys below %s is an event older than %s", found.read, policy.Prefix, policy.OlderThan)
-		p.others.report(c.Run)
+		if encrypted := b.classes[events.Encrypted]; encrypted > 0 {
+			return nil, refuse(refusedValues, 0, "%d values below %s are encrypted at rest: %s", encrypted, phase.Prefix, events.EncryptedHelp)
+		}
+		c.Run.Reason = fmt.Sprintf("no key below %s is known to be an event %s", phase.Prefix, describeAge(phase))
 		return nil, nil
 	}
-	if c.Policy.RequireSnapshot > 0 && !c.Run.Has(remediate.StepSnapshot, 0) && c.NoSnapshot(ctx) != "" {
-		return snapshot{}.Plan(ctx, c)
+
+	s := remediate.MemberStep(remediate.StepPrune, m, "delete %d events %s below %s", len(b.keys), describeAge(phase), phase.Prefix)
+	s.BeforeBytes = 0
+	s.Keys = int64(len(b.keys))
+	if len(b.causes) > 0 {
+		cause := slices.MaxFunc(slices.Sorted(maps.Keys(b.causes)), func(x, y string) int { return cmp.Compare(b.causes[x], b.causes[y]) })
+		s.Reason += fmt.Sprintf(", %d of them %s", b.causes[cause], cause)
 	}
-	each := found.bytes / int64(len(found.keys))
-	if int64(len(found.keys)) > left {
-		found.keys, found.next = found.keys[:left], found.keys[left].Key
+	if !b.end.cursor.Done() && b.end.keysLeft > 0 {
+		s.Reason += "; more may follow"
 	}
-	s := remediate.MemberStep(remediate.StepPrune, m, "%d of %d keys below %s are events older than %s", len(found.keys), found.read, policy.Prefix, policy.OlderThan)
-	s.BeforeBytes, s.Keys, s.Detail = 0, int64(len(found.keys)), found
-	if len(found.causes) > 0 {
-		cause := slices.MaxFunc(slices.Sorted(maps.Keys(found.causes)), func(a, b string) int { return cmp.Compare(found.causes[a], found.causes[b]) })
-		s.Reason += fmt.Sprintf(", %d of them %s", found.causes[cause], cause)
+	if b.notEvent != "" {
+		s.Warning = fmt.Sprintf("kept keys that are not events: %d, such as %s", b.classes[events.NotEvent], b.notEvent)
 	}
-	switch {
-	case p.enough > 0 && !c.Run.Has(remediate.StepPrune, 0):
-		total := min(max(p.enough/each, 1), left)
-		s.Takes = timeFor(total, policy)
-		s.Reason += fmt.Sprintf("; deleting %s (about %d events) takes about %s", display.Size(p.enough), total, s.Takes.Round(time.Second))
-		if !c.Acting {
-			s.Keys = total
-		}
-	case !c.Acting && found.next != nil:
-		s.Reason += "; more keys follow"
-	}
-	s.Bytes, s.Takes = s.Keys*each, max(s.Takes, timeFor(s.Keys, policy))
-	return s, nil
+	return []*remediate.Step{s}, nil
 }
 
-// timeFor is an estimate for a cluster of usual speed.
-func timeFor(keys int64, policy *config.PruneEvents) time.Duration {
-	return 10*time.Second + time.Duration(keys)*time.Second/time.Duration(min(policy.KeysPerSecond, 2000))
-}
-
-// age says which keys have not changed for OlderThan.
-type age struct {
-	cutoff   time.Time
-	revision int64 // older by the recorded revisions, up to this one
-	err      error // why revision is unknown
-	first    int64 // the first recorded revision: for keys that did not change since, the times in the event count
-}
-
-func ageOf(c *remediate.Cluster) (age, error) {
-	a := age{cutoff: c.Now().Add(-c.Policy.PruneEvents.OlderThan)}
-	revision, err := revisionBefore(c, c.Policy.PruneEvents.OlderThan)
-	_, first, ok := c.History.FirstSample()
-	if err != nil && (!ok || first > c.Seen.Revision()) {
-		return a, err
-	}
-	a.revision, a.first, a.err = revision, first, err
-	return a, nil
-}
-
-// add selects a key if it may be deleted.
-func (e *events) add(kv etcd.KeyValue, policy *config.PruneEvents, old age) {
-	e.read++
-	event, err := kubernetes.DecodeEvent(kv.Value)
-	ok := kv.ModRevision <= old.revision
-	switch {
-	case errors.Is(err, kubernetes.ErrEncrypted):
-		e.encrypted++
-		e.unknown = e.unknown || !ok && kv.ModRevision <= old.first
-		ok = ok && deletesEncrypted(policy)
-	case err != nil || !strings.HasSuffix(string(kv.Key), "/events/"+event.Namespace+"/"+event.Name):
-		ok = false
-		e.others.add(others{1, string(kv.Key)})
-	case !ok && kv.ModRevision <= old.first:
-		ok = !event.Changed.IsZero() && event.Changed.Add(writeTime).Before(old.cutoff)
-	}
-	if !ok || !strings.HasPrefix(string(kv.Key), policy.Prefix) || kv.ModRevision <= 0 {
-		return
-	}
-	e.keys = append(e.keys, etcd.KeyValue{Key: kv.Key, ModRevision: kv.ModRevision})
-	e.bytes += stored(len(kv.Key) + len(kv.Value))
-	if err == nil {
-		e.causes[fmt.Sprintf("%.50q by %.50q in namespace %.50q", event.Reason, event.Component, event.Namespace)]++
-	}
-}
-
-// stored returns the space that a revision takes up. bbolt fills 90 % of a page, and writes at least two
-// revisions to one node, which has as many pages as it needs.
-func stored(size int) int64 {
-	const page, overhead = 4096, 40
-	size += overhead
-	n := max(page*9/10/size, 2)
-	return int64((n*size+page-1)/page) * page / int64(n)
-}
-
-// encryptedEvents are prefixes of Kubernetes and OpenShift that hold nothing but events. Others
-// could be a namespace with the name events, such as /registry/secrets/events/.
-var encryptedEvents = regexp.MustCompile(`^/(registry|kubernetes\.io)/events/([^/]+/)?$`)
-
-func deletesEncrypted(policy *config.PruneEvents) bool {
-	return policy.AcceptOpaqueValues && encryptedEvents.MatchString(policy.Prefix)
-}
-
-// list reads the next page, and then pauses for half as long as etcd has worked. Whatever its limit
-// is, a request makes etcd walk its whole span, and writers wait meanwhile. So a span ends with a
-// namespace, after more and more of them while pages are short. In a large namespace it has only the keys
-// that share their first bytes with the next one: all bytes after a page with many keys behind it, and one
-// less after each short page.
-func (p *pruneEvents) list(ctx context.Context, c *remediate.Cluster, url string, e *events) ([]etcd.KeyValue, error) {
-	if p.ends == nil {
-		p.ends = findNamespaces(ctx, c, url)
-	}
-	last := len(p.ends) - 1
-	i := sort.Search(last, func(i int) bool { return bytes.Compare(p.ends[i], e.next) > 0 })
-	i = min(i+p.more, last)
-	span, part := etcd.Span{From: e.next, To: p.ends[i]}, false
-	if p.shared > 0 {
-		if to := etcd.PrefixSpan(string(e.next[:min(p.shared, len(e.next))])).To; bytes.Compare(to, span.To) < 0 {
-			span.To, part = to, true
-		}
-	}
-	start := time.Now()
-	page, err := c.Live.Range(ctx, url, etcd.RangeQuestion{Span: span, Limit: pageKeys})
+// readBatch reads on from a position until it has the keys for one step.
+func readBatch(ctx context.Context, c *remediate.Cluster, api keyspace.API, phase remediate.Phase, from position) (*batch, error) {
+	filter, err := newFilter(c, phase)
 	if err != nil {
 		return nil, err
 	}
-	took := time.Since(start)
-	switch n := len(page.Keys); {
-	case n == pageKeys:
-		e.next, p.more = append(bytes.Clone(page.Keys[n-1].Key), 0), 0
-		if page.Count > maxWalk {
-			p.shared = len(e.next)
-		}
-	case part:
-		e.next = span.To
-		p.shared--
-	case i == last:
-		e.next = nil
-	default:
-		e.next, p.shared, p.more = span.To, 0, 2*p.more+1
-	}
-	if took > slowWalk { // deleted keys count as well until they are compacted
-		p.more = 0
-	}
-	if !sleep(ctx, took/2) {
-		return nil, ctx.Err()
-	}
-	return page.Keys, nil
-}
 
-// findNamespaces returns where the events of each namespace end, if their names can be read, and where
-// all of them end.
-func findNamespaces(ctx context.Context, c *remediate.Cluster, url string) (ends [][]byte) {
-	prefix := c.Policy.PruneEvents.Prefix
-	ends = [][]byte{etcd.PrefixSpan(prefix).To}
-	if root, all := strings.CutSuffix(prefix, "events/"); all {
-		page, _ := c.Live.Range(ctx, url, etcd.RangeQuestion{Span: etcd.PrefixSpan(root + "namespaces/"), KeysOnly: true})
-		for _, kv := range page.Keys {
-			ends = append(ends, etcd.PrefixSpan(prefix+strings.TrimPrefix(string(kv.Key), root+"namespaces/")+"/").To)
-		}
-	}
-	slices.SortFunc(ends, bytes.Compare)
-	return ends
-}
-
-// Apply deletes no faster than KeysPerSecond, and pauses for as long as each transaction takes: other
-// writes wait for it, and a busy cluster is slow.
-func (p *pruneEvents) Apply(ctx context.Context, c *remediate.Cluster, s *remediate.Step) error {
-	if s.Action == remediate.StepSnapshot {
-		return snapshot{}.Apply(ctx, c, s)
-	}
-	found := s.Detail.(*events)
-	perSecond, each := max(c.Policy.PruneEvents.KeysPerSecond, 1), s.Bytes/s.Keys
-	s.Keys, s.Bytes = 0, 0
-	for i, batch := 0, min(txnKeys, perSecond); i < len(found.keys); i += batch {
-		if err := c.StillAllowed(ctx); err != nil {
-			return err
-		}
-		keys := found.keys[i:min(i+batch, len(found.keys))]
+	b := &batch{end: from, classes: map[events.Class]int{}, causes: map[string]int{}}
+	for !b.end.cursor.Done() && b.end.keysLeft > 0 && len(b.keys) < stepKeys {
 		start := time.Now()
-		deleted, revision, err := c.Live.Delete(context.WithoutCancel(ctx), s.URL, keys)
-		for _, ok := range deleted {
-			if ok {
-				s.Keys++
-				s.Bytes += each
+		keys, err := b.end.cursor.Next(ctx, api)
+		if err != nil {
+			return nil, err
+		}
+		if !c.Outage { // writers have waited for the request
+			if err := remediate.Sleep(ctx, time.Since(start)/2); err != nil {
+				return nil, err
 			}
 		}
-		s.Revision = max(s.Revision, revision)
+
+		for _, kv := range keys {
+			if b.end.keysLeft > 0 && b.end.selection.Wants(kv) {
+				b.add(kv, filter)
+			}
+		}
+	}
+
+	b.readAt = c.Now()
+	return b, nil
+}
+
+// add adds a key if it may be deleted.
+func (b *batch) add(kv etcd.KeyValue, filter events.Filter) {
+	class, event := filter.Classify(kv)
+	b.classes[class]++
+	if class == events.NotEvent {
+		b.notEvent = cmp.Or(b.notEvent, string(kv.Key))
+	}
+	if class == events.TooYoung && event.Changed.IsZero() {
+		b.undated = true
+	}
+	if class != events.Deletable {
+		return
+	}
+
+	b.keys = append(b.keys, etcd.KeyValue{Key: kv.Key, ModRevision: kv.ModRevision})
+	b.end.selection.Take(kv)
+	b.end.keysLeft--
+	if event.Name != "" {
+		b.causes[fmt.Sprintf("%.50q by %.50q in namespace %.50q", event.Reason, event.Component, event.Namespace)]++
+	}
+}
+
+// apply deletes the batch. If it is paced, it deletes no faster than keys_per_second, and pauses
+// for at least as long as each transaction takes: other writes wait for it.
+func (p *pruner) apply(ctx context.Context, c *remediate.Cluster, s *remediate.Step) error {
+	b := p.batch
+	perSecond := max(c.Policy.PruneEvents.KeysPerSecond, 1)
+	paced := !c.Outage || c.Policy.Explicit.KeysPerSecond
+	txnKeys := unpacedTxnKeys
+	if paced {
+		txnKeys = min(pacedTxnKeys, perSecond)
+	}
+
+	s.Keys = 0
+	for total := len(b.keys); len(b.keys) > 0; {
+		if err := c.StillAllowed(ctx, s); err != nil {
+			return err
+		}
+
+		keys := b.keys[:min(txnKeys, len(b.keys))]
+		start := time.Now()
+		err := deleteKeys(ctx, c, s, keys)
+		if errors.Is(err, etcd.ErrTooManyOps) && txnKeys > 1 {
+			txnKeys /= 2
+			continue
+		}
 		if err != nil {
 			return err
 		}
-		c.Progress(s, int64(i+len(keys)), int64(len(found.keys)))
-		took := time.Since(start)
-		if !sleep(ctx, max(took, time.Duration(len(keys))*time.Second/time.Duration(perSecond)-took)) {
-			return ctx.Err()
+		b.keys = b.keys[len(keys):]
+		c.Progress("prune_events: %d of %d", total-len(b.keys), total)
+
+		if paced {
+			took := time.Since(start)
+			allotted := time.Duration(len(keys)) * time.Second / time.Duration(perSecond)
+			if err := remediate.Sleep(ctx, max(took, allotted-took)); err != nil {
+				return err
+			}
 		}
 	}
-	p.next, p.done = found.next, found.next == nil
-	p.others.add(found.others)
-	s.Detail = nil // a run has many steps
+
+	p.position = &b.end
+	p.batch = nil
 	return nil
+}
+
+// deleteKeys sends one transaction and adds its result to the step.
+func deleteKeys(ctx context.Context, c *remediate.Cluster, s *remediate.Step, keys []etcd.KeyValue) error {
+	deleted, revision, err := c.Live.Delete(context.WithoutCancel(ctx), s.URL, keys)
+
+	s.Revision = max(s.Revision, revision)
+	for _, ok := range deleted {
+		if ok {
+			s.Keys++
+		}
+	}
+
+	if errors.Is(err, etcd.ErrNoSpace) {
+		return fmt.Errorf("etcd before 3.4.20 and 3.5.7 rejects conditional deletes above the quota: raise --quota-backend-bytes: %w", err)
+	}
+	return err
 }

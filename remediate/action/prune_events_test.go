@@ -62,7 +62,7 @@ func TestPrune(t *testing.T) {
 
 		run := f.plan(t, policy(config.ActionPruneEvents))
 		wantOutcome(t, run, remediate.Planned, "1 step")
-		if s := run.Steps[0]; s.Keys != 1500 || s.Reason != `1500 of 1504 keys below /registry/events/ are events older than 30m0s, 500 of them "BackOff" by "kubelet" in namespace "ns-0"` {
+		if s := run.Steps[0]; s.Keys != 1500 || s.Reason != `delete 1500 events older than 30m0s below /registry/events/, 500 of them "BackOff" by "kubelet" in namespace "ns-0"` {
 			t.Errorf("planned %d keys: %s", s.Keys, s.Reason)
 		}
 		run = f.run(t, policy(config.ActionPruneEvents))
@@ -76,7 +76,10 @@ func TestPrune(t *testing.T) {
 				t.Errorf("read from %q to %q", span.From, span.To)
 			}
 		}
-		wantOutcome(t, f.run(t, policy(config.ActionPruneEvents)), remediate.NothingToDo, "none of 4 keys below /registry/events/ is an event older than 30m")
+
+		wantOutcome(t, f.run(t, policy(config.ActionPruneEvents)), remediate.Refused, "encrypted at rest")
+		delete(f.keys, prefix+"ns-1/web.000301-pod") // the encrypted value
+		wantOutcome(t, f.run(t, policy(config.ActionPruneEvents)), remediate.NothingToDo, "no key below /registry/events/ is known to be an event older than 30m")
 	})
 }
 
@@ -144,7 +147,7 @@ func TestPruneRefuses(t *testing.T) {
 	for want, edit := range map[string]func(*fake){
 		"keep: revisions have been recorded for 0s": func(f *fake) { f.samples = nil },
 		"keep: the revision went back":              func(f *fake) { f.samples = []sample{{time.Time{}, 9999}} },
-		"values: 30 of 30 values below":             (*fake).encrypt,
+		"values: 30 values below":                   (*fake).encrypt,
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			f := newFake()

@@ -3,182 +3,234 @@
 package action
 
 import (
-	"cmp"
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/display"
 	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/keyspace"
 	"github.com/etcdops/etcdops/remediate"
 )
 
-const (
-	sampleInterval = 5 * time.Second // how often revisions are recorded
-	// pruneTo is the share of the quota that the data may use after events were deleted.
-	pruneTo = 0.8
-)
-
-// recoverSpace makes a full cluster accept writes again: it compacts, defragments and clears the
-// alarm. If that is not enough and the policy allows it, it deletes events, waits until a
-// compaction may remove them, compacts and defragments again.
-type recoverSpace struct{ prune pruneEvents }
-
-func (a *recoverSpace) Plan(ctx context.Context, c *remediate.Cluster) (*remediate.Step, error) {
-	view := *c
-	view.Run = sinceWait(c.Run)
-	view.Policy.Defrag.MinReclaimable, view.Policy.Defrag.MinFragmentation = 1<<20, 0.05
-	if !c.Acting { // the guards check each planned step against what the steps before it should achieve
-		c.Seen = expected(c.Seen, view.Run)
-		view.Seen = c.Seen
+// planRecoverSpace plans to end the NOSPACE alarm, or to prevent it.
+func planRecoverSpace(ctx context.Context, c *remediate.Cluster) (*remediate.Plan, error) {
+	if c.Outage {
+		return planRecovery(ctx, c)
 	}
-	quota := c.Seen.LowestQuota()
-	if quota <= 0 || !slices.ContainsFunc(c.Seen.Voters(), func(m etcd.MemberState) bool { return isFull(m, quota) }) {
-		s, err := disarm{}.Plan(ctx, &view)
-		c.Run.Reason = view.Run.Reason
-		return s, err
-	}
-	last := ""
-	if n := len(c.Run.Steps); n > 0 {
-		last = c.Run.Steps[n-1].Action
-	}
-	switch {
-	case last == remediate.StepPrune:
-		return a.pruneOrWait(ctx, c)
-	case last == remediate.StepWait && !c.Acting:
-		m, err := reader(c)
-		return remediate.MemberStep(remediate.StepCompact, m, "free the space of the revisions before the wait"), err
-	}
-	s, tooNew := compact{}.Plan(ctx, &view)
-	if b, ok := remediate.AsBlocked(tooNew); s != nil || tooNew != nil && (!ok || b.Guard != refusedKeep) {
-		return s, tooNew
-	}
-	view.Seen = limitUse(c.Seen, lowestInUse(c.Seen))
-	if s, err := (defrag{}).Plan(ctx, &view); s != nil || err != nil {
-		return s, err
-	}
-	if tooNew != nil {
-		return nil, tooNew
-	}
-	if s, err := a.pruneOrWait(ctx, c); s != nil || err != nil {
-		return s, err
-	}
-	if !view.Run.Has(remediate.StepDefrag, 0) {
-		// etcd 3.6 may report the space that a compaction freed only after the next write, and a
-		// full cluster accepts none. The first defragmentation shows how much is in use.
-		view.Seen = limitUse(c.Seen, half)
-		if s, err := (defrag{}).Plan(ctx, &view); s != nil || err != nil {
-			if s != nil && s.Action == remediate.StepDefrag {
-				s.Reason = "the database is full, and a compaction may have freed space that is not reported"
-			}
-			return s, err
-		}
-	}
-	keep := c.Policy.Compact.Keep
-	if old, err := revisionBefore(c, keep); err == nil && old < c.Seen.Revision()-1 && !c.Run.Has(remediate.StepWait, 0) {
-		return &remediate.Step{
-			Action: remediate.StepWait, Until: c.Now().Add(keep + sampleInterval),
-			Reason: fmt.Sprintf("a compaction may remove the newest %d revisions after %s; to accept writes sooner, raise --quota-backend-bytes on every member", c.Seen.Revision()-old, keep),
-		}, nil
-	}
-	why := "the policy has no prune_events"
-	if c.Policy.PruneEvents != nil {
-		why = cmp.Or(c.Run.Reason, "max_keys events were deleted")
-	}
-	return nil, fmt.Errorf("the data in use fills the quota of %s, and %s: raise --quota-backend-bytes on every member, or delete keys (etcd_exporter top shows the largest groups)", display.Size(quota), why)
+	return planPrevention(ctx, c)
 }
 
-// pruneOrWait deletes as many events as are needed, and then waits until a compaction may remove the
-// last delete, also one of an earlier run.
-func (a *recoverSpace) pruneOrWait(ctx context.Context, c *remediate.Cluster) (*remediate.Step, error) {
-	_, compacted, err := compacted(ctx, c)
-	if err != nil {
+// planRecovery follows docs/runbooks/EtcdAlarmNoSpace.md.
+func planRecovery(ctx context.Context, c *remediate.Cluster) (*remediate.Plan, error) {
+	plan := &remediate.Plan{Summary: "the NOSPACE alarm is active: " + describeSizes(c.Seen)}
+	if !isAnyFull(c) {
+		plan.Add(disarmPhase())
+		return plan, nil
+	}
+
+	// A policy that keeps history makes the run wait, so it first frees what it can at once.
+	var keep time.Duration
+	if c.Policy.Explicit.Keep {
+		keep = c.Policy.Compact.Keep
+	}
+	if keep > 0 {
+		plan.Add(when(remediate.IfFull, compactPhase(keep))...)
+		plan.Add(when(remediate.IfFragmented, defragPhase(c, c.Seen.Voters()))...)
+	}
+
+	plan.Add(when(remediate.IfFull, reclaimPhases(c, keep)...)...)
+	if err := addPruning(ctx, c, plan, keep); err != nil {
 		return nil, err
 	}
-	revision, at, deleted := c.Ledger.Deleted(c.Name, compacted)
-	quota := c.Seen.LowestQuota()
-	a.prune.enough = largestInUse(c.Seen) - int64(pruneTo*float64(quota)) - deleted
-	if c.Policy.PruneEvents != nil && a.prune.enough > quota/100 { // deletes need some space themselves
-		if s, err := a.prune.Plan(ctx, c); s != nil || err != nil {
-			return s, err
-		}
-	}
-	if !c.Acting && c.Run.Has(remediate.StepPrune, 0) {
-		revision, at = c.Seen.Revision(), c.Now()
-	}
-	if revision == 0 {
-		return nil, nil
-	}
-	until := slices.MaxFunc([]time.Time{at.Add(c.Policy.Compact.Keep), c.Now()}, time.Time.Compare)
-	return &remediate.Step{
-		Action: remediate.StepWait, Until: until.Add(sampleInterval), Revision: revision,
-		Reason: fmt.Sprintf("a compaction may remove the deleted events after %s", c.Policy.Compact.Keep),
-	}, nil
+	plan.Add(disarmPhase())
+	return plan, nil
 }
 
-// sinceWait returns the run without the steps before the last wait: what was done before the
-// deletes has to be repeated after them.
-func sinceWait(run *remediate.Run) *remediate.Run {
-	since := *run
-	for i, s := range run.Steps {
-		if s.Action == remediate.StepWait {
-			since.Steps = run.Steps[i+1:]
-		}
+// planPrevention frees space under the maintenance rules.
+func planPrevention(ctx context.Context, c *remediate.Cluster) (*remediate.Plan, error) {
+	plan := &remediate.Plan{Summary: "there is no NOSPACE alarm: " + describeSizes(c.Seen)}
+	plan.Summary += fmt.Sprintf(", and a database counts as full from %.0f %% of it (min_quota_used)", 100*c.Policy.MinQuotaUsed)
+	if !isAnyFull(c) {
+		return plan, nil
 	}
-	return &since
+
+	plan.Add(compactPhase(c.Policy.Compact.Keep))
+	plan.Add(when(remediate.IfFragmented, defragPhase(c, c.Seen.Voters()))...)
+	return plan, addPruning(ctx, c, plan, c.Policy.Compact.Keep)
 }
 
-// expected returns what a dry run assumes after its planned steps: at most a tenth of each database
-// is in use, and a defragmentation frees the rest. A run is refused if even that is too much for a step.
-func expected(o *etcd.Observation, run *remediate.Run) *etcd.Observation {
-	if run.Has(remediate.StepCompact, 0) || run.Has(remediate.StepDefrag, 0) {
-		o = limitUse(o, func(s etcd.Status) int64 { return s.DBSize / 10 })
+// addPruning adds the last resort, if the policy allows it and there are events.
+func addPruning(ctx context.Context, c *remediate.Cluster, plan *remediate.Plan, keep time.Duration) error {
+	if c.Policy.PruneEvents == nil {
+		return nil
 	}
-	after := *o
-	after.Members = slices.Clone(o.Members)
-	for i := range after.Members {
-		if m := &after.Members[i]; run.Has(remediate.StepDefrag, m.ID) {
-			m.Status.DBSize = min(m.Status.DBInUse, m.Status.DBSize/2)
-		}
+
+	prune, whyNot, err := prunePhase(ctx, c)
+	if err != nil {
+		return err
 	}
-	return &after
+	if whyNot != "" {
+		plan.Summary += "; " + whyNot
+		return nil
+	}
+
+	plan.Add(when(remediate.IfEventsHelp, withSnapshot(c, prune)...)...)
+	plan.Add(when(remediate.IfPruned, reclaimPhases(c, keep)...)...)
+	return nil
 }
 
-// limitUse returns an observation where at most some bytes of each database are in use.
-func limitUse(o *etcd.Observation, limit func(etcd.Status) int64) *etcd.Observation {
-	limited := *o
-	limited.Members = slices.Clone(o.Members)
-	for i := range limited.Members {
-		status := &limited.Members[i].Status
-		status.DBInUse = min(status.DBInUse, max(limit(*status), 1))
-	}
-	return &limited
+// reclaimPhases free the space of everything that was overwritten or deleted so far.
+func reclaimPhases(c *remediate.Cluster, keep time.Duration) []remediate.Phase {
+	return []remediate.Phase{waitPhase(keep), compactPhase(keep), defragPhase(c, c.Seen.Voters())}
 }
 
-func half(s etcd.Status) int64 { return s.DBSize / 2 }
-
-// lowestInUse is the limit for a compaction that some members have finished, or reported, later than
-// others: all have the same data.
-func lowestInUse(o *etcd.Observation) func(etcd.Status) int64 {
-	lowest := largestInUse(o)
-	for _, m := range o.Voters() {
-		if m.Up() && m.Status.DBInUse > 0 {
-			lowest = min(lowest, m.Status.DBInUse)
-		}
+// when makes phases conditional.
+func when(condition remediate.Condition, phases ...remediate.Phase) []remediate.Phase {
+	text := map[remediate.Condition]string{
+		remediate.IfFull:       "if still full",
+		remediate.IfFragmented: "if still full and fragmented",
+		remediate.IfEventsHelp: "if still full and deleting events helps",
+		remediate.IfPruned:     "if events were deleted",
 	}
-	return func(etcd.Status) int64 { return lowest }
+
+	for i := range phases {
+		phases[i].If = condition
+		phases[i].Description = text[condition] + ": " + phases[i].Description
+	}
+	return phases
 }
 
-func (a *recoverSpace) Apply(ctx context.Context, c *remediate.Cluster, s *remediate.Step) error {
-	switch s.Action {
-	case remediate.StepCompact:
-		return compact{}.Apply(ctx, c, s)
-	case remediate.StepPrune, remediate.StepSnapshot:
-		return a.prune.Apply(ctx, c, s)
-	case remediate.StepDisarm:
-		return disarm{}.Apply(ctx, c, s)
+// isNeeded evaluates the condition of a phase. Fragmentation is checked for each member.
+func (a *action) isNeeded(ctx context.Context, c *remediate.Cluster, condition remediate.Condition) (bool, error) {
+	switch {
+	case condition == remediate.Always:
+		return true, nil
+	case !c.Outage && len(c.Seen.Reachable()) < len(c.Seen.Members):
+		return false, refuse(remediate.RefusedPlan, retrySoon, "not all members report the size of their database")
+	case isAnyDefragmenting(c):
+		return false, refuse(remediate.RefusedPlan, retrySoon, "a member is being defragmented, so the size of its database is unknown")
+	case !isAnyFull(c):
+		return false, nil
+	case condition == remediate.IfPruned:
+		return c.Run.Last(remediate.StepPrune) != nil, nil
+	case condition == remediate.IfEventsHelp:
+		return a.pruner.helps(ctx, c)
 	default:
-		return defrag{}.Apply(ctx, c, s)
+		return true, nil
 	}
+}
+
+// isFull reports whether a database of that size is too large. Under NOSPACE it is unless the
+// quota shows the opposite.
+func isFull(c *remediate.Cluster, bytes int64) bool {
+	quota := float64(c.Seen.LowestQuota())
+	if c.Outage {
+		return float64(bytes) >= remediate.DisarmBelow*quota
+	}
+	return quota > 0 && float64(bytes) >= c.Policy.MinQuotaUsed*quota
+}
+
+// isAnyFull counts a member that is being defragmented as full: it does not report its size.
+func isAnyFull(c *remediate.Cluster) bool {
+	return slices.ContainsFunc(c.Seen.Voters(), func(m etcd.MemberState) bool {
+		if !m.Up() {
+			return c.Outage && m.Defragmenting()
+		}
+		return isFull(c, m.Status.DBSize)
+	})
+}
+
+func isAnyDefragmenting(c *remediate.Cluster) bool {
+	return slices.ContainsFunc(c.Seen.Members, func(m etcd.MemberState) bool { return !m.Up() && m.Defragmenting() })
+}
+
+// stillFullSize returns the size of a database that was defragmented after the compaction to a
+// revision and is still full; 0 if there is none. All members have the same data, so only then is it
+// known that compaction and defragmentation are not enough. The size in use does not show that: it
+// counts pages that are almost empty.
+func stillFullSize(c *remediate.Cluster, compacted int64) int64 {
+	for _, m := range c.Seen.HealthyVoters() {
+		if s := lastDefrag(c, m, compacted); s != nil && isFull(c, s.AfterBytes) {
+			return s.AfterBytes
+		}
+	}
+	return 0
+}
+
+// explainIfStillFull returns an error that says what fills the database and what to do next, if the
+// phases of a recovery have not freed enough.
+func (a *action) explainIfStillFull(ctx context.Context, c *remediate.Cluster) error {
+	quota := c.Seen.LowestQuota()
+	if c.Policy.Action != config.ActionRecoverSpace || quota == 0 || !isAnyFull(c) {
+		return nil
+	}
+
+	m, compacted, err := compactedRevision(ctx, c)
+	if err != nil {
+		return err
+	}
+	size := stillFullSize(c, compacted)
+	if size == 0 {
+		return nil // the quota guard names the member
+	}
+
+	usage, err := keyspace.Largest(ctx, c.Keys(m.URL))
+	contents := usage.String()
+	if err != nil {
+		contents = fmt.Sprintf("its contents are unknown (%v)", err)
+	}
+	problem := fmt.Sprintf("after compaction and defragmentation the database still takes up %d %% of the quota of %s: %s", 100*size/quota, display.Size(quota), contents)
+
+	if limit := a.pruner.limit; limit != nil {
+		return refuse(limit.Guard, 0, "%s. %s", problem, limit.Reason)
+	}
+	if c.Run.Pruned() == 0 && compacted >= c.Seen.Revision() {
+		c.Run.StalledAt = remediate.Fingerprint(c.Seen)
+	}
+	return fmt.Errorf("%s. %s", problem, advice(c, usage))
+}
+
+// advice names the next command for a database that is full of live keys.
+func advice(c *remediate.Cluster, usage keyspace.Usage) string {
+	pruning := "Deleting events cannot end the alarm, so none were deleted."
+	switch {
+	case c.Run.Pruned() > 0:
+		pruning = fmt.Sprintf("Deleting %d events was not enough.", c.Run.Pruned())
+	case c.Policy.PruneEvents == nil && usage.Resource == "events":
+		return "Nothing was deleted. To delete the oldest events, run: etcd_remediator run recover_space --prune-events"
+	case c.Policy.PruneEvents == nil:
+		pruning = "Nothing was deleted."
+	}
+
+	list := fmt.Sprintf("etcdctl get --keys-only --limit=20 --prefix %s", shellWord(usage.Prefix))
+	remove := "etcdctl del"
+	if usage.Resource != "" {
+		scope := "--all-namespaces"
+		if usage.Namespace != "" {
+			scope = "--namespace " + shellWord(usage.Namespace)
+		}
+		list = "kubectl get " + shellWord(usage.Resource) + " " + scope
+		remove = "kubectl delete"
+	}
+
+	then := "The recovery then continues by itself"
+	if c.Run.Manual() {
+		then = "Then run `etcd_remediator run recover_space` again"
+	}
+	return fmt.Sprintf("%s Next, run `%s` and remove what is not needed with `%s`, or raise --quota-backend-bytes on every member. %s", pruning, list, remove, then)
+}
+
+var plainWord = regexp.MustCompile(`^[\w/][\w./-]*$`)
+
+// shellWord quotes a part of a key for a command that a person may paste.
+func shellWord(text string) string {
+	if plainWord.MatchString(text) {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }

@@ -54,17 +54,17 @@ func wantRecovered(t *testing.T, f *fake, run *remediate.Run) {
 
 func TestRecover(t *testing.T) {
 	for name, test := range map[string]struct {
-		cluster    func() *fake
-		plan, want string
+		cluster func() *fake
+		want    string
 	}{
-		"nothing to do": {newFake, "", ""},
-		"enough space":  {func() *fake { f := newFake(); f.raise(); return f }, "disarm", "disarm"},
-		"history":       {fullOfHistory, "compact defrag move_leader defrag disarm", "compact defrag move_leader defrag disarm"},
+		"nothing to do": {newFake, ""},
+		"enough space":  {func() *fake { f := newFake(); f.raise(); return f }, "disarm"},
+		"history":       {fullOfHistory, "wait compact defrag move_leader defrag disarm"},
 		"late sizes": {func() *fake {
 			f := fullOfHistory()
 			f.stale = true
 			return f
-		}, "compact defrag move_leader defrag disarm", "compact defrag move_leader defrag disarm"},
+		}, "wait compact defrag move_leader defrag disarm"},
 		"late size of one member": {func() *fake {
 			f := fullOfHistory()
 			f.edit = func(o *etcd.Observation) {
@@ -73,7 +73,7 @@ func TestRecover(t *testing.T) {
 				}
 			}
 			return f
-		}, "compact defrag move_leader defrag disarm", "compact defrag move_leader defrag disarm"},
+		}, "wait compact defrag move_leader defrag disarm"},
 		"free space": {func() *fake {
 			f := newFake().small()
 			for i := range f.members {
@@ -81,7 +81,7 @@ func TestRecover(t *testing.T) {
 			}
 			f.raise()
 			return f
-		}, "defrag move_leader defrag disarm", "defrag move_leader defrag disarm"},
+		}, "wait compact defrag move_leader defrag disarm"},
 		"new history": {func() *fake {
 			f := newFake().small()
 			f.put("/registry/leases/a", nil)
@@ -91,28 +91,28 @@ func TestRecover(t *testing.T) {
 			}
 			f.raise()
 			return f
-		}, "compact defrag move_leader defrag disarm", "compact defrag wait compact defrag move_leader defrag disarm"},
-		"events": {fullOfEvents, "compact defrag move_leader defrag disarm", "compact prune_events wait compact defrag move_leader defrag disarm"},
+		}, "wait compact defrag move_leader defrag disarm"},
+		"events": {fullOfEvents, "wait compact defrag move_leader defrag prune_events wait compact defrag move_leader defrag disarm"},
 		"events without history": {func() *fake {
 			f := fullOfEvents()
 			f.compacted = f.revision
 			return f
-		}, "prune_events wait compact defrag move_leader defrag disarm", "prune_events wait compact defrag move_leader defrag disarm"},
+		}, "wait defrag wait defrag wait move_leader defrag prune_events wait compact defrag move_leader defrag disarm"},
 		"compacted by another program": {func() *fake {
 			f := fullOfHistory()
 			f.compacted = f.revision
 			clear(f.garbage)
 			return f
-		}, "defrag move_leader defrag disarm", "defrag move_leader defrag disarm"},
+		}, "wait defrag wait defrag wait move_leader defrag disarm"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f := test.cluster()
-				wantSteps(t, f.plan(t, policy(config.ActionRecoverSpace)), test.plan)
+				f.plan(t, policy(config.ActionRecoverSpace))
 				run := f.run(t, policy(config.ActionRecoverSpace))
 				wantSteps(t, run, test.want)
 				if test.want == "" {
-					wantOutcome(t, run, remediate.NothingToDo, "no alarm NOSPACE is active")
+					wantOutcome(t, run, remediate.NothingToDo, "there is no NOSPACE alarm")
 					return
 				}
 				wantRecovered(t, f, run)
@@ -122,7 +122,7 @@ func TestRecover(t *testing.T) {
 }
 
 // TestRecoverWaits: the compaction after a prune goes past the last delete, and only when that
-// is old enough. A new run continues after an interrupted one. The first compaction takes 10 s.
+// is old enough. A new run continues after an interrupted one.
 func TestRecoverWaits(t *testing.T) {
 	for _, keep := range []time.Duration{5 * time.Second, 10 * time.Minute} {
 		synctest.Test(t, func(t *testing.T) {
@@ -134,6 +134,7 @@ func TestRecoverWaits(t *testing.T) {
 			time.Sleep(time.Second)
 			p := withoutPrune()
 			p.Compact.Keep = keep
+			p.Explicit.Keep = true
 			run := f.run(t, p)
 			wantRecovered(t, f, run)
 			wantSteps(t, run, "compact wait compact defrag move_leader defrag disarm")
@@ -152,13 +153,12 @@ func TestRecoverRefuses(t *testing.T) {
 		outcome remediate.Outcome
 		reason  string
 	}{
-		"new revisions": {func(f *fake) { f.samples = f.samples[len(f.samples)-1:]; f.samples[0].at = time.Now() }, policy(config.ActionRecoverSpace), remediate.Refused, "keep: revisions have been recorded for 0s"},
-		"no prune":      {func(*fake) {}, withoutPrune(), remediate.Failed, "raise --quota-backend-bytes"},
+		"no prune":      {func(*fake) {}, withoutPrune(), remediate.Failed, "Nothing was deleted."},
 		"unknown quota": {func(f *fake) { f.members[1].Quota = 0 }, withoutPrune(), remediate.Refused, "quota: "},
 		"unknown alarms": {func(f *fake) {
 			f.edit = func(o *etcd.Observation) { o.AlarmsErr = errTest }
 			f.members[1].Quota = 0
-		}, withoutPrune(), remediate.Failed, "list alarms"},
+		}, withoutPrune(), remediate.Refused, "the alarms are unknown"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

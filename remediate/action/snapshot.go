@@ -7,62 +7,75 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/etcdops/etcdops/internal/backup"
+	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/display"
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/remediate"
 )
 
-// snapshot writes a verified snapshot into a directory, and deletes its own oldest ones.
-type snapshot struct{}
+func planSnapshot(c *remediate.Cluster) *remediate.Plan {
+	phase := remediate.Phase{Action: remediate.StepSnapshot, Description: "write a snapshot and verify it"}
+	if s := c.Policy.Snapshot; s != nil && s.Keep > 0 {
+		phase.Description += fmt.Sprintf(", then delete all but the newest %d of the remediator's own snapshots", s.Keep)
+	}
 
-func (snapshot) Plan(_ context.Context, c *remediate.Cluster) (*remediate.Step, error) {
-	if c.Run.Has(remediate.StepSnapshot, 0) {
-		return nil, nil
-	}
-	m, err := reader(c)
-	if err != nil {
-		return nil, err
-	}
-	i := slices.IndexFunc(c.Backups, func(b *backup.Store) bool {
-		return b.Config.Directory() != "" && (c.Policy.Snapshot == nil || b.Config.Name == c.Policy.Snapshot.Store)
-	})
-	if i < 0 {
-		return nil, refuse(refusedStore, 0, "cluster %s has no backup store whose path is a directory: add it to backups", c.Name)
-	}
-	store, name := c.Backups[i].Config, c.Name+"-"+c.Now().UTC().Format("20060102T150405Z")+".db"
-	if ok, err := path.Match(store.Pattern, name); !ok || err != nil {
-		return nil, refuse(refusedStore, 0, "store %s would ignore %s: its pattern is %q", store.Name, name, store.Pattern)
-	}
-	var fs unix.Statfs_t
-	if err := unix.Statfs(store.Directory(), &fs); err != nil {
-		return nil, fmt.Errorf("free space of %s: %w", store.Directory(), err)
-	}
-	if free, need := float64(fs.Bavail)*float64(fs.Bsize), 2*float64(m.Status.DBSize); free < need {
-		return nil, refuse(refusedDisk, 0, "%s has %s free, and a snapshot of %s needs %s", store.Directory(), display.Size(int64(free)), m.Label(), display.Size(int64(need)))
-	}
-	file := filepath.Join(store.Directory(), name)
-	if _, err := os.Lstat(file); err == nil {
-		return nil, refuse(refusedStore, time.Second, "%s exists", file)
-	}
-	s := remediate.MemberStep(remediate.StepSnapshot, m, "write %s of %s to %s", display.Size(m.Status.DBSize), m.Label(), file)
-	s.Detail = file
-	return s, nil
+	plan := &remediate.Plan{Summary: describeSizes(c.Seen)}
+	plan.Add(phase)
+	return plan
 }
 
-// Apply gives the file its name when it is complete and verified.
-func (snapshot) Apply(ctx context.Context, c *remediate.Cluster, s *remediate.Step) error {
-	m, ok := remediate.Target(c.Seen, s)
-	if !ok {
-		return refuse(refusedPlan, retrySoon, "%s is no longer a member", s.Member)
+// withSnapshot puts the snapshot that the policy requires before a phase that deletes events.
+func withSnapshot(c *remediate.Cluster, prune remediate.Phase) []remediate.Phase {
+	store := c.SnapshotStore()
+	if c.Policy.RequireSnapshot == 0 || store == nil {
+		prune.Description += "; no snapshot is taken"
+		return []remediate.Phase{prune}
 	}
+
+	description := fmt.Sprintf("write a snapshot to %s, unless a verified one is younger than %s (require_snapshot)", store.Config.Directory(), c.Policy.RequireSnapshot)
+	return []remediate.Phase{{Action: remediate.StepSnapshot, Description: description}, prune}
+}
+
+// snapshotSteps needs only one voter that answers, also without a quorum.
+func snapshotSteps(ctx context.Context, c *remediate.Cluster) ([]*remediate.Step, error) {
+	beforePruning := c.Policy.Action != config.ActionSnapshot
+	if beforePruning && c.NoSnapshot(ctx) == "" {
+		return nil, nil
+	}
+
+	store := c.SnapshotStore()
+	if store == nil {
+		return nil, errors.New("there is no directory for the snapshot")
+	}
+
+	m, healthy := c.Seen.Reader()
+	for _, voter := range c.Seen.Voters() {
+		if !healthy && voter.Status.RaftAppliedIndex > m.Status.RaftAppliedIndex {
+			m = voter
+		}
+	}
+	if !m.Up() {
+		return nil, refuse(remediate.RefusedPlan, 0, "no voter answers")
+	}
+
+	file := filepath.Join(store.Config.Directory(), c.SnapshotName())
+	if _, err := os.Lstat(file); err == nil {
+		return nil, refuse(remediate.RefusedPlan, time.Second, "%s exists", file)
+	}
+
+	s := remediate.MemberStep(remediate.StepSnapshot, m, "write %s of %s to %s", display.Size(m.Status.DBSize), m.Label(), file)
+	s.Detail = file
+	return []*remediate.Step{s}, nil
+}
+
+// snapshot gives the file its name when it is complete and verified.
+func snapshot(ctx context.Context, c *remediate.Cluster, s *remediate.Step) error {
+	m, _ := remediate.Target(c.Seen, s)
 	name := s.Detail.(string)
 	partial := filepath.Join(filepath.Dir(name), ".partial-"+c.Name) // stores ignore it, and the next snapshot replaces it after a crash
 	defer func() { _ = os.Remove(partial) }()
@@ -84,6 +97,11 @@ func (snapshot) Apply(ctx context.Context, c *remediate.Cluster, s *remediate.St
 	for _, voter := range c.Seen.Voters() {
 		s.RaftIndex = max(s.RaftIndex, voter.Status.RaftIndex)
 	}
+
+	if c.Seen.HasAlarm(etcd.AlarmCorrupt) || len(c.Seen.Disagreements()) > 0 {
+		s.Warning = "kept all older snapshots: the members disagree, so this one may have the wrong data"
+		return nil
+	}
 	return deleteOld(c, s)
 }
 
@@ -99,7 +117,10 @@ func write(ctx context.Context, c *remediate.Cluster, s *remediate.Step, m etcd.
 	defer func() { _ = file.Close() }()
 	err = c.Live.Snapshot(ctx, m.URL, m.ID, writerFunc(func(data []byte) (int, error) {
 		s.AfterBytes += int64(len(data))
-		c.Progress(s, s.AfterBytes, max(s.AfterBytes, m.Status.DBSize))
+		c.Progress("snapshot: %s of %s", display.Size(s.AfterBytes), display.Size(m.Status.DBSize))
+		if err := c.StillAllowed(ctx, s); err != nil {
+			return 0, err
+		}
 		return file.Write(data)
 	}))
 	if err != nil {

@@ -7,22 +7,25 @@ package dispatch
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"maps"
 	"slices"
 	"sync"
 	"time"
 
-	"golang.org/x/sync/semaphore"
-
 	"github.com/etcdops/etcdops/internal/config"
+	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/remediate"
 	"github.com/etcdops/etcdops/remediate/state"
 )
 
 const (
 	// After a refusal that does not say how long it lasts, the pause doubles.
-	firstRetry, lastRetry = time.Minute, 10 * time.Minute
+	firstRetry = time.Minute
+	lastRetry  = 10 * time.Minute
+	// outageRetry is the pause between two attempts to end NOSPACE.
+	outageRetry = 15 * time.Second
 )
 
 // Config is what a reload replaces.
@@ -34,9 +37,11 @@ type Config struct {
 
 // Options describe a Dispatcher.
 type Options struct {
-	State      *state.State
-	Action     func(name string) (remediate.Action, error)
-	Concurrent int                  // clusters that are changed at the same time
+	State  *state.State
+	Action func() remediate.Action
+	// Lock takes the lock that runs of all processes share. It returns nil if there is none to take.
+	Lock       func(ctx context.Context, cluster string) (Lock, error)
+	Concurrent int                  // clusters that are in maintenance at the same time
 	Finished   func(*remediate.Run) // called for each run that has an outcome
 	Log        *slog.Logger
 }
@@ -44,18 +49,17 @@ type Options struct {
 // Dispatcher starts runs.
 type Dispatcher struct {
 	Options
-	slots     *semaphore.Weighted // clusters that are changed at the same time
 	wake      chan struct{}
 	runs      sync.WaitGroup
 	approving sync.Mutex // one approval at a time
 
-	mu      sync.Mutex
-	config  Config
-	lanes   map[string]*semaphore.Weighted // by cluster: one run at a time
-	due     int                            // alerts that wait for their turn
-	running map[string]*running            // by run id
-	retries map[alertKey]retry
-	stopped bool
+	mu        sync.Mutex
+	config    Config
+	turns     map[string]*turn    // by cluster: the run that may change it
+	running   map[string]*running // by run id
+	attempts  map[alertKey]Attempt
+	newestRun time.Time // when it was created
+	stopped   bool
 }
 
 // alertKey is an alert until it is handled or resolved. One that fires again later has a new one.
@@ -68,22 +72,29 @@ func keyOf(a state.Alert) alertKey {
 	return alertKey{a.Policy, a.Cluster, a.AcceptedAt.UnixNano()}
 }
 
-// retry is when an alert whose run was refused is tried again.
-type retry struct {
-	tries int
-	next  time.Time
+// Attempt is the last run for an alert that is still pending.
+type Attempt struct {
+	Run   *remediate.Run // nil: there was none
+	Count int
+	Next  time.Time // of the next attempt; zero: now
 }
 
 type running struct {
-	stop     context.CancelFunc
-	progress string
+	cluster     string
+	alertPolicy string // empty for a manual run
+	stop        context.CancelCauseFunc
+	ended       chan struct{}
+	progress    string
 }
 
 // New returns a Dispatcher without configuration. Alerts are handled while Run runs.
 func New(o Options) *Dispatcher {
 	return &Dispatcher{
-		Options: o, slots: semaphore.NewWeighted(int64(max(o.Concurrent, 1))), wake: make(chan struct{}, 1),
-		lanes: map[string]*semaphore.Weighted{}, running: map[string]*running{}, retries: map[alertKey]retry{},
+		Options:  o,
+		wake:     make(chan struct{}, 1),
+		turns:    map[string]*turn{},
+		running:  map[string]*running{},
+		attempts: map[alertKey]Attempt{},
 	}
 }
 
@@ -105,7 +116,10 @@ func (d *Dispatcher) current() Config {
 // Retry tries all pending alerts now.
 func (d *Dispatcher) Retry() {
 	d.mu.Lock()
-	clear(d.retries)
+	for key, attempt := range d.attempts {
+		attempt.Next = time.Time{}
+		d.attempts[key] = attempt
+	}
 	d.mu.Unlock()
 	d.Wake()
 }
@@ -144,56 +158,90 @@ func (d *Dispatcher) Wait() {
 	d.runs.Wait()
 }
 
-// startDue starts a run for each pending alert whose cluster is free.
+// startDue starts a run for each alert that needs one now.
 func (d *Dispatcher) startDue(ctx context.Context) {
-	c, due := d.current(), 0
+	configuration := d.current()
+	busy := d.busyAlerts() // before the alerts are read: a run settles its alert before it ends
+
 	for _, a := range d.State.Alerts() {
-		if a.Handled {
-			continue
-		}
-		q := Request{Cluster: a.Cluster, Policy: a.Policy}
-		p, _, err := c.choose(q)
+		request := Request{Cluster: a.Cluster, Policy: a.Policy}
+		policy, cluster, err := configuration.choose(request)
+
 		switch {
+		case busy[[2]string{a.Policy, a.Cluster}]:
+		case a.Handled:
+			if err == nil {
+				d.reopenIfFull(a, policy, cluster.History.Latest())
+			}
 		case err != nil:
 			d.handled(a, "the configuration does not allow it any more: "+err.Error())
-			continue
-		case time.Since(a.AcceptedAt) > state.AlertAge:
-			d.handled(a, "it is older than "+state.AlertAge.String())
-			continue
-		case !d.isDue(a):
-			continue
-		case !d.reserve(a.Cluster):
-			due++
-			continue
-		}
-		if !d.isDue(a) { // its run has ended since the alerts were read
-			d.release(a.Cluster)
-			continue
-		}
-		run := newRun(a.Cluster, p, remediate.Trigger{Kind: remediate.TriggerAlert, Alert: a.Name, Fingerprint: a.Fingerprint})
-		run.Mode, run.AcceptedAt = p.Mode, a.AcceptedAt
-		if err := d.start(ctx, run, func(ctx context.Context) {
-			defer d.release(a.Cluster)
-			d.execute(ctx, run, q)
-		}); err != nil {
-			d.release(a.Cluster)
-			d.Log.Error("run failed to start", "policy", p.Name, "cluster", a.Cluster, "err", err)
-			d.settle(run)
+		case d.LastAttempt(a).isDue(policy, cluster.History.Latest()):
+			run := d.newRun(a.Cluster, policy, remediate.Trigger{Kind: remediate.TriggerAlert, Alert: a.Name, Fingerprint: a.Fingerprint})
+			run.Mode = policy.Mode
+			run.AcceptedAt = a.AcceptedAt
+			if _, err := d.start(ctx, run, request); err != nil {
+				d.Log.Error("run failed to start", "policy", a.Policy, "cluster", a.Cluster, "err", err)
+				d.settle(run)
+			}
 		}
 	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.due = due
 }
 
-// isDue says whether an alert is to be tried now: it has no run that goes on or waits.
-func (d *Dispatcher) isDue(a state.Alert) bool {
-	now, pending := d.pending(a.Policy, a.Cluster)
-	next, _ := d.NextTry(a)
-	return pending && now.AcceptedAt.Equal(a.AcceptedAt) && !next.After(time.Now()) &&
-		!slices.ContainsFunc(d.State.Runs(), func(r *remediate.Run) bool {
-			return r.Policy == a.Policy && r.Cluster == a.Cluster && r.Trigger.Kind == remediate.TriggerAlert && !r.Ended()
-		})
+// busyAlerts returns policy and cluster of the alerts whose run is in progress or awaits approval.
+func (d *Dispatcher) busyAlerts() map[[2]string]bool {
+	busy := map[[2]string]bool{}
+
+	d.mu.Lock()
+	defer d.mu.Unlock()
+
+	for _, r := range d.running {
+		busy[[2]string{r.alertPolicy, r.cluster}] = true
+	}
+	for _, r := range d.State.Runs() {
+		if r.Outcome == remediate.AwaitingApproval {
+			busy[[2]string{r.Policy, r.Cluster}] = true
+		}
+	}
+	return busy
+}
+
+// reopenIfFull keeps looking after a recovery. If the database fills up again at once, the alert
+// never resolves, and Alertmanager sends no new notification.
+func (d *Dispatcher) reopenIfFull(a state.Alert, policy config.Policy, latest *etcd.Observation) {
+	if !policy.EndsOutage() || policy.Mode == config.ModePlan || !latest.NoSpace() {
+		return
+	}
+
+	outdated := slices.ContainsFunc(d.State.Runs(), func(r *remediate.Run) bool {
+		return r.Cluster == a.Cluster && r.Policy == a.Policy && !latest.At.After(r.FinishedAt)
+	})
+	if outdated {
+		return
+	}
+
+	if err := d.State.Reopen(a); err != nil {
+		d.Log.Error("cannot store that an alert is pending again", "policy", a.Policy, "cluster", a.Cluster, "err", err)
+		return
+	}
+	d.Wake()
+}
+
+// isDue reports whether it is time for another attempt.
+func (a Attempt) isDue(policy config.Policy, latest *etcd.Observation) bool {
+	if a.Next.IsZero() {
+		return true
+	}
+
+	isNewer := latest.At.After(a.Run.FinishedAt) && latest.AlarmsErr == nil
+	alarmChanged := policy.EndsOutage() && a.Run.Plan != nil && latest.NoSpace() != a.Run.Outage()
+	switch {
+	case isNewer && alarmChanged:
+		return true
+	case a.Run.StalledAt == remediate.Fingerprint(latest):
+		return false
+	default:
+		return !time.Now().Before(a.Next)
+	}
 }
 
 func (d *Dispatcher) pending(policy, cluster string) (state.Alert, bool) {
@@ -211,36 +259,58 @@ func (d *Dispatcher) settle(run *remediate.Run) {
 	if !pending || run.Trigger.Kind != remediate.TriggerAlert || run.Outcome == remediate.AwaitingApproval {
 		return
 	}
+
 	switch run.Outcome {
 	case remediate.Succeeded, remediate.NothingToDo, remediate.Planned, remediate.Expired:
 		d.handled(a, "")
 		return
 	case remediate.Failed:
-		if run.Applied() && run.Action != config.ActionRecoverSpace { // a person has to look, or the alert is sent again
+		if run.Applied() && !run.Outage() { // a person has to look, or the alert is sent again
 			d.handled(a, "")
 			return
 		}
 	}
+
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	r := d.retries[keyOf(a)]
-	wait := min(firstRetry<<min(r.tries, 10), lastRetry)
-	switch {
-	case run.RetryAfter > 0:
-		wait = max(run.RetryAfter, time.Second)
-	case run.Action == config.ActionRecoverSpace: // the circuit breaker limits it
-		wait = min(5*time.Second<<min(r.tries, 10), firstRetry)
-	}
-	d.retries[keyOf(a)] = retry{r.tries + 1, time.Now().Add(wait)}
-	maps.DeleteFunc(d.retries, func(_ alertKey, r retry) bool { return time.Since(r.next) > state.AlertAge })
+
+	count := d.attempts[keyOf(a)].Count
+	d.attempts[keyOf(a)] = Attempt{Run: run, Count: count + 1, Next: time.Now().Add(retryPause(run, count))}
+	maps.DeleteFunc(d.attempts, func(key alertKey, _ Attempt) bool {
+		return key.policy == a.Policy && key.cluster == a.Cluster && key != keyOf(a)
+	})
 }
 
-// NextTry returns when a pending alert is tried again, and how often it was tried.
-func (d *Dispatcher) NextTry(a state.Alert) (next time.Time, tries int) {
+// retryPause returns the time between a run that did not succeed and the next attempt.
+func retryPause(run *remediate.Run, earlierAttempts int) time.Duration {
+	backoff := min(firstRetry<<min(earlierAttempts, 10), lastRetry)
+	unreachable := run.Plan == nil && config.Policy{Action: run.Action}.EndsOutage()
+
+	switch {
+	case run.Outage() && run.StepRejected:
+		return backoff
+	case run.Outage() && run.RetryAfter > 0:
+		return min(run.RetryAfter, outageRetry)
+	case run.Outage():
+		// Expiring leases keep changing a large database that stays full. It must not be
+		// defragmented or read all the time.
+		worked := run.FinishedAt.Sub(run.StartedAt) - run.Waited
+		return min(max(outageRetry, 2*worked), 2*time.Minute)
+	case unreachable:
+		return outageRetry
+	case run.RetryAfter > 0:
+		return max(run.RetryAfter, backoff/10)
+	default:
+		return backoff
+	}
+}
+
+// LastAttempt returns the last attempt to handle a pending alert.
+func (d *Dispatcher) LastAttempt(a state.Alert) Attempt {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	r := d.retries[keyOf(a)]
-	return r.next, r.tries
+
+	return d.attempts[keyOf(a)]
 }
 
 func (d *Dispatcher) handled(a state.Alert, why string) {
@@ -252,74 +322,60 @@ func (d *Dispatcher) handled(a state.Alert, why string) {
 	}
 }
 
-// expire ends runs that were not approved in time.
+// expire ends runs that were not approved in time, or whose plan is for another situation.
 func (d *Dispatcher) expire() {
+	d.approving.Lock()
+	defer d.approving.Unlock()
+
 	for _, r := range d.State.Runs() {
-		if r.Outcome == remediate.AwaitingApproval && !time.Now().Before(r.ExpiresAt) {
+		if r.Outcome != remediate.AwaitingApproval {
+			continue
+		}
+
+		if reason := d.whyExpired(r); reason != "" {
 			run := *r
-			d.finish(&run, remediate.Expired, "not approved in time")
+			d.finish(&run, remediate.Expired, reason)
 			d.settle(&run)
 		}
 	}
 }
 
-// reserve reserves a cluster if no run is on it, nor on too many others, and none waits for that.
-func (d *Dispatcher) reserve(cluster string) bool {
-	lane := d.lane(cluster)
-	if !lane.TryAcquire(1) {
-		return false
+func (d *Dispatcher) whyExpired(r *remediate.Run) string {
+	if r.Plan == nil {
+		return "it was planned by an older version"
 	}
-	if !d.slots.TryAcquire(1) {
-		lane.Release(1)
-		return false
+	if !time.Now().Before(r.ExpiresAt) {
+		return "not approved in time"
 	}
-	return true
+
+	policy, cluster, err := d.current().choose(Request{Cluster: r.Cluster, Policy: r.Policy})
+	if err != nil || !policy.EndsOutage() {
+		return ""
+	}
+	if latest := cluster.History.Latest(); latest.At.After(r.FinishedAt) && latest.AlarmsErr == nil && latest.NoSpace() != r.Outage() {
+		return "the NOSPACE alarm was raised or disarmed after the plan was made"
+	}
+	return ""
 }
 
-// wait reserves a cluster as soon as that is possible, or returns an error if ctx ends first.
-func (d *Dispatcher) wait(ctx context.Context, cluster string) error {
-	lane := d.lane(cluster)
-	if err := lane.Acquire(ctx, 1); err != nil {
-		return err
-	}
-	if err := d.slots.Acquire(ctx, 1); err != nil {
-		lane.Release(1)
-		return err
-	}
-	return nil
-}
-
-func (d *Dispatcher) release(cluster string) {
-	d.slots.Release(1)
-	d.lane(cluster).Release(1)
-	d.Wake()
-}
-
-func (d *Dispatcher) lane(cluster string) *semaphore.Weighted {
+// WhenIdle calls f in the background when the current runs on a cluster have ended.
+func (d *Dispatcher) WhenIdle(cluster string, f func()) {
 	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.lanes[cluster] == nil {
-		d.lanes[cluster] = semaphore.NewWeighted(1)
-	}
-	return d.lanes[cluster]
-}
+	runs := slices.Collect(maps.Values(d.running))
+	d.mu.Unlock()
 
-// WhenIdle calls f in the background when no run is on the cluster, or when ctx ends.
-func (d *Dispatcher) WhenIdle(ctx context.Context, cluster string, f func()) {
-	lane := d.lane(cluster)
 	go func() {
-		if lane.Acquire(ctx, 1) == nil {
-			defer lane.Release(1)
+		for _, r := range runs {
+			if r.cluster == cluster {
+				<-r.ended
+			}
 		}
 		f()
 	}()
 }
 
-// Queued is the number of runs that wait for their turn.
-func (d *Dispatcher) Queued() int {
-	d.mu.Lock()
-	waiting := d.due
-	d.mu.Unlock()
+// Queued is the number of runs that are waiting to take their first step.
+func (d *Dispatcher) Queued() (waiting int) {
 	for _, r := range d.State.Runs() {
 		if r.Outcome == "" && r.StartedAt.IsZero() {
 			waiting++
@@ -346,6 +402,6 @@ func (d *Dispatcher) Stop(id string) error {
 	if r == nil {
 		return ErrUnknownRun
 	}
-	r.stop()
+	r.stop(errors.New("a person stopped the run"))
 	return nil
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/etcd/etcdtest"
 	"github.com/etcdops/etcdops/remediate"
 	"github.com/etcdops/etcdops/remediate/state"
 )
@@ -26,7 +27,8 @@ type world struct {
 	remediate.Live
 	remediate.History
 	*Dispatcher
-	ctx context.Context // of the runs
+	ctx    context.Context // of the runs
+	cancel context.CancelFunc
 
 	atWork, most atomic.Int64 // steps at the same time, and the most there ever were
 	applied      atomic.Int64
@@ -38,8 +40,13 @@ type world struct {
 	finished []remediate.Outcome
 }
 
-func (w *world) Observe(context.Context, bool) *etcd.Observation {
-	return &etcd.Observation{}
+func (w *world) Observe(context.Context) *etcd.Observation { return w.Latest() }
+
+func (w *world) Latest() *etcd.Observation {
+	o := etcdtest.Cluster(1)
+	o.At = time.Now()
+	o.Join(nil, nil)
+	return o
 }
 
 func (w *world) check(context.Context, *remediate.Cluster, *remediate.Step) error {
@@ -52,14 +59,18 @@ func (w *world) check(context.Context, *remediate.Cluster, *remediate.Step) erro
 // once is an action of one step.
 type once struct{ *world }
 
-func (once) Plan(_ context.Context, c *remediate.Cluster) (*remediate.Step, error) {
-	if len(c.Run.Steps) > 0 {
-		return nil, nil
-	}
-	return &remediate.Step{Action: remediate.StepCompact, URL: "http://" + c.Name}, nil
+func (once) Plan(context.Context, *remediate.Cluster) (*remediate.Plan, error) {
+	return &remediate.Plan{Phases: []remediate.Phase{{Action: remediate.StepCompact}}}, nil
 }
 
-func (o once) Apply(context.Context, *remediate.Cluster, *remediate.Step) error {
+func (once) Steps(_ context.Context, c *remediate.Cluster, phase remediate.Phase) ([]*remediate.Step, error) {
+	if c.Run.Did(phase, phase.Action, 0) {
+		return nil, nil
+	}
+	return []*remediate.Step{{Action: phase.Action, URL: "http://" + c.Name}}, nil
+}
+
+func (o once) Apply(context.Context, *remediate.Cluster, remediate.Phase, *remediate.Step) error {
 	o.mu.Lock()
 	o.most.Store(max(o.most.Load(), o.atWork.Add(1)))
 	o.mu.Unlock()
@@ -81,7 +92,8 @@ func inWorld(t *testing.T, mode string, concurrent int, f func(w *world)) {
 		w := &world{}
 		w.Dispatcher = New(Options{
 			State: s, Concurrent: concurrent, Log: slog.New(slog.DiscardHandler),
-			Action: func(string) (remediate.Action, error) { return once{w}, nil },
+			Action: func() remediate.Action { return once{w} },
+			Lock:   func(context.Context, string) (Lock, error) { return nil, nil },
 			Finished: func(r *remediate.Run) {
 				w.mu.Lock()
 				defer w.mu.Unlock()
@@ -91,6 +103,7 @@ func inWorld(t *testing.T, mode string, concurrent int, f func(w *world)) {
 		w.configure(mode, "a", "b")
 		ctx, cancel := context.WithCancel(t.Context())
 		w.ctx = ctx
+		w.cancel = cancel
 		ended := make(chan struct{})
 		go func() {
 			defer close(ended)
@@ -106,7 +119,7 @@ func inWorld(t *testing.T, mode string, concurrent int, f func(w *world)) {
 }
 
 func (w *world) configure(mode string, clusters ...string) {
-	c := Config{Guards: []remediate.Guard{{Name: "guard", Check: w.check}}}
+	c := Config{Guards: []remediate.Guard{{Name: "guard", Steps: []string{remediate.StepCompact}, Check: w.check}}}
 	for _, name := range []string{"a", "b"} {
 		c.Clusters = append(c.Clusters, remediate.Cluster{Name: name, Live: w, History: w})
 	}
@@ -310,9 +323,10 @@ func TestStop(t *testing.T) {
 	inWorld(t, config.ModeEnforce, 1, func(w *world) {
 		w.took = time.Minute
 		w.notify(t, "a", "1", false)
+		settle(time.Second)
 		w.notify(t, "b", "2", false)
 		settle(10 * time.Second)
-		go w.Wait()
+		w.cancel()
 		settle(2 * time.Minute)
 		if n := w.applied.Load(); n != 1 {
 			t.Errorf("%d steps", n)

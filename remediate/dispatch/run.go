@@ -3,6 +3,7 @@
 package dispatch
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/etcdops/etcdops/internal/config"
+	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/remediate"
 	"github.com/etcdops/etcdops/remediate/state"
 )
@@ -22,13 +24,17 @@ type Request struct {
 	Plan           bool   `json:"plan,omitempty"`   // a dry run, which is not stored
 	IgnoreCooldown bool   `json:"ignore_cooldown,omitempty"`
 	WaitSeconds    int    `json:"wait_seconds,omitempty"` // for guards that refuse for a limited time
+
+	// Only the commands on this host may send these.
+	Overrides *config.Overrides `json:"overrides,omitempty"`
+	Confirmed *remediate.Plan   `json:"confirmed,omitempty"` // the plan that the person has read
 }
 
 // Errors of what a person asks for.
 var (
 	ErrUnknownRun  = errors.New("no such run")
 	ErrNotAwaiting = errors.New("the run is not waiting for an approval")
-	ErrExpired     = errors.New("the run was not approved in time")
+	ErrExpired     = errors.New("the plan has expired: it was not approved in time, or the situation has changed")
 	ErrStopping    = errors.New("the program is stopping")
 )
 
@@ -60,11 +66,15 @@ func (c Config) choose(q Request) (p config.Policy, cluster remediate.Cluster, e
 	if q.Policy != "" {
 		return p, cluster, usage("unknown policy %q", q.Policy)
 	}
-	p, ok := config.DefaultPolicy(q.Action)
-	if !ok {
-		return p, cluster, usage("%s needs a policy that allows cluster %s", q.Action, q.Cluster)
+	if !slices.Contains(config.Actions, q.Action) {
+		return p, cluster, usage("unknown action %q", q.Action)
 	}
-	return p, cluster, nil
+	return config.DefaultPolicy(q.Action), cluster, nil
+}
+
+// manualPolicy applies the person's flags to a policy.
+func (q Request) manualPolicy(p config.Policy) config.Policy {
+	return p.ForManualRun(*cmp.Or(q.Overrides, &config.Overrides{}))
 }
 
 // Start starts a run for a person, and returns it at once; a dry run is complete when it
@@ -74,16 +84,61 @@ func (d *Dispatcher) Start(ctx context.Context, q Request, by string) (*remediat
 	if err != nil {
 		return nil, err
 	}
-	run := newRun(q.Cluster, p, remediate.Trigger{Kind: remediate.TriggerHand, By: by})
+	if p.Action == config.ActionPruneEvents && q.manualPolicy(p).PruneEvents == nil {
+		return nil, usage("deleting events needs --prune-events, or a policy that allows cluster %s", q.Cluster)
+	}
+
+	run := d.newRun(q.Cluster, p, remediate.Trigger{Kind: remediate.TriggerHand, By: by})
 	run.IgnoreCooldown = q.IgnoreCooldown
 	if q.Plan {
 		run.Mode = config.ModePlan
 		return run, d.tryExecute(ctx, run, q)
 	}
-	return d.startInTurn(ctx, run, q)
+
+	run.Plan = q.Confirmed
+	return d.start(ctx, run, q)
 }
 
-// Approve starts a run that waits for an approval. It is planned again.
+// Refusal is a lasting reason for which a policy would be refused when its alert fires.
+type Refusal struct{ Cluster, Policy, Guard, Reason string }
+
+func (r Refusal) String() string {
+	return fmt.Sprintf("policy %s would be refused on cluster %s: %s: %s", r.Policy, r.Cluster, r.Guard, r.Reason)
+}
+
+// Preflight observes a cluster and returns the lasting refusals of its policies. Guards that refuse
+// for the same reason count once.
+func (d *Dispatcher) Preflight(ctx context.Context, name string) (refusals []Refusal) {
+	configuration := d.current()
+
+	var seen *etcd.Observation
+	for _, p := range configuration.Policies {
+		_, cluster, err := configuration.choose(Request{Cluster: name, Policy: p.Name})
+		if err != nil {
+			continue
+		}
+		if seen == nil {
+			seen = cluster.Live.Observe(ctx)
+		}
+
+		// The ledger stays empty: pauses, breakers and faults of the state are reported by themselves.
+		cluster.Policy = p
+		cluster.Seen = seen
+		cluster.Now = time.Now
+		cluster.Run = &remediate.Run{Action: p.Action, Mode: config.ModePlan}
+
+		known := map[string]bool{}
+		for _, v := range remediate.Preflight(ctx, cluster, configuration.Guards) {
+			if v.Lasting() && !known[v.Reason] {
+				refusals = append(refusals, Refusal{Cluster: name, Policy: p.Name, Guard: v.Guard, Reason: v.Reason})
+				known[v.Reason] = true
+			}
+		}
+	}
+	return refusals
+}
+
+// Approve starts a run that waits for an approval. It does no more than its stored plan.
 func (d *Dispatcher) Approve(ctx context.Context, id, by string) (*remediate.Run, error) {
 	d.approving.Lock()
 	defer d.approving.Unlock()
@@ -91,7 +146,7 @@ func (d *Dispatcher) Approve(ctx context.Context, id, by string) (*remediate.Run
 	switch {
 	case waiting == nil:
 		return nil, ErrUnknownRun
-	case waiting.Outcome == remediate.Expired, waiting.Outcome == remediate.AwaitingApproval && !time.Now().Before(waiting.ExpiresAt):
+	case waiting.Outcome == remediate.Expired, waiting.Outcome == remediate.AwaitingApproval && d.whyExpired(waiting) != "":
 		return nil, ErrExpired
 	case waiting.Outcome != remediate.AwaitingApproval:
 		return nil, ErrNotAwaiting
@@ -102,19 +157,30 @@ func (d *Dispatcher) Approve(ctx context.Context, id, by string) (*remediate.Run
 		return nil, err
 	}
 	if p.Mode == config.ModePlan {
-		return nil, errPlanOnly(p)
+		return nil, usage("policy %s has mode plan now", p.Name)
 	}
-	run := newRun(q.Cluster, p, waiting.Trigger)
-	run.ID, run.Mode, run.AcceptedAt, run.Trigger.By = id, waiting.Mode, waiting.AcceptedAt, by
+	run := d.newRun(q.Cluster, p, waiting.Trigger)
+	run.ID = id
+	run.Mode = waiting.Mode
+	run.AcceptedAt = waiting.AcceptedAt
+	run.Plan = waiting.Plan
+	run.Trigger.By = by
+
 	d.Log.Info("run approved", "run", id, "by", by)
-	return d.startInTurn(ctx, run, q)
+	return d.start(ctx, run, q)
 }
 
-func errPlanOnly(p config.Policy) error { return usage("policy %s has mode plan now", p.Name) }
+// newRun returns a run with a unique ID that sorts by time.
+func (d *Dispatcher) newRun(cluster string, p config.Policy, t remediate.Trigger) *remediate.Run {
+	d.mu.Lock()
+	defer d.mu.Unlock()
 
-// newRun returns a run whose id sorts by time.
-func newRun(cluster string, p config.Policy, t remediate.Trigger) *remediate.Run {
 	now := time.Now()
+	if !now.After(d.newestRun) { // the clock may be coarse
+		now = d.newestRun.Add(time.Nanosecond)
+	}
+	d.newestRun = now
+
 	return &remediate.Run{
 		ID:      fmt.Sprintf("%s-%08x", now.UTC().Format("20060102T150405Z"), now.Nanosecond()),
 		Cluster: cluster, Policy: p.Name, Action: p.Action, Mode: config.ModeEnforce, Trigger: t, AcceptedAt: now,
@@ -122,50 +188,48 @@ func newRun(cluster string, p config.Policy, t remediate.Trigger) *remediate.Run
 	}
 }
 
-// startInTurn starts a run that waits until its cluster is free, and returns it as it is now.
-func (d *Dispatcher) startInTurn(ctx context.Context, run *remediate.Run, q Request) (*remediate.Run, error) {
-	first := *run
-	return &first, d.start(ctx, run, func(ctx context.Context) {
-		if d.wait(ctx, run.Cluster) != nil {
-			d.finish(run, remediate.Interrupted, "stopped while it waited for other runs")
-			d.settle(run)
-			return
-		}
-		defer d.release(run.Cluster) // after the alert is settled, or it would be tried again
-		d.execute(ctx, run, q)
-	})
-}
+// start stores a run, executes it in the background, and returns it as it is now.
+func (d *Dispatcher) start(ctx context.Context, run *remediate.Run, q Request) (*remediate.Run, error) {
+	ctx, stop := context.WithCancelCause(ctx)
+	entry := &running{cluster: run.Cluster, stop: stop, ended: make(chan struct{})}
+	if !run.Manual() {
+		entry.alertPolicy = run.Policy
+	}
 
-// start stores a run, and calls f in the background. Stop and Wait know the run until f returns.
-func (d *Dispatcher) start(ctx context.Context, run *remediate.Run, f func(ctx context.Context)) error {
-	ctx, stop := context.WithCancel(ctx)
 	d.mu.Lock()
 	stopped := d.stopped
 	if !stopped {
 		d.runs.Add(1)
-		d.running[run.ID] = &running{stop: stop}
+		d.running[run.ID] = entry
 	}
 	d.mu.Unlock()
 	if stopped {
-		stop()
-		return ErrStopping
+		stop(nil)
+		return nil, ErrStopping
 	}
+
 	end := func() {
-		stop()
+		stop(nil)
+		close(entry.ended)
+
 		d.mu.Lock()
 		defer d.mu.Unlock()
-		delete(d.running, run.ID)
+		if d.running[run.ID] == entry { // an approval reuses the ID
+			delete(d.running, run.ID)
+		}
 		d.runs.Done()
 	}
 	if err := d.State.PutRun(run); err != nil {
 		end()
-		return err
+		return nil, err
 	}
+
+	accepted := *run
 	go func() {
 		defer end()
-		f(ctx)
+		d.execute(ctx, run, q)
 	}()
-	return nil
+	return &accepted, nil
 }
 
 // execute executes a run, and settles its alert.
@@ -182,32 +246,46 @@ func (d *Dispatcher) execute(ctx context.Context, run *remediate.Run, q Request)
 	d.settle(run)
 }
 
-// tryExecute executes a run with the current configuration, which may have changed while the run
-// waited. An error says that it did not start, or that its end cannot be stored.
+// tryExecute executes a run with the current configuration.
+// An error says that it did not start, or that its end cannot be stored.
 func (d *Dispatcher) tryExecute(ctx context.Context, run *remediate.Run, q Request) error {
 	c := d.current()
 	p, cluster, err := c.choose(q)
 	if err != nil {
 		return err
 	}
-	acting := run.Mode == config.ModeEnforce || run.Mode == config.ModeApprove && run.Trigger.By != ""
-	if acting && run.Trigger.Kind == remediate.TriggerAlert && p.Mode == config.ModePlan {
-		return errPlanOnly(p)
+	if run.Manual() {
+		p = q.manualPolicy(p)
 	}
-	action, err := d.Action(run.Action)
+
+	cluster.Policy = p
+	cluster.Run = run
+	cluster.Now = time.Now
+	cluster.Progress = func(format string, args ...any) { d.setProgress(run.ID, fmt.Sprintf(format, args...)) }
+	runner := remediate.Runner{
+		Cluster: &cluster,
+		Action:  d.Action(),
+		Guards:  c.Guards,
+		State:   d.State,
+		Turn:    &turn{d: d, run: run, request: q},
+		Log:     d.Log.With("cluster", run.Cluster, "policy", run.Policy, "run", run.ID),
+		MaxWait: time.Duration(q.WaitSeconds) * time.Second,
+	}
+	if q.Plan {
+		runner.State = unstored{d.State}
+		return runner.DryRun(ctx)
+	}
+
+	approved := run.Mode == config.ModeApprove && run.Trigger.By != ""
+	if run.Mode == config.ModeEnforce || approved {
+		err = runner.Execute(ctx)
+	} else {
+		err = runner.DryRun(ctx)
+	}
 	if err != nil {
 		return err
 	}
-	log := d.Log.With("cluster", run.Cluster, "policy", run.Policy, "run", run.ID)
-	runner := remediate.Runner{Guards: c.Guards, State: d.State, Log: log, Patience: time.Duration(q.WaitSeconds) * time.Second}
-	if q.Plan {
-		runner.State = unstored{d.State}
-	}
-	cluster.Policy, cluster.Run, cluster.Acting, cluster.Now = p, run, acting, time.Now
-	cluster.Progress = func(s *remediate.Step, done, all int64) { d.progress(run.ID, s, done, all) }
-	if err := runner.Execute(ctx, &cluster, action); err != nil || q.Plan {
-		return err
-	}
+
 	d.finished(run)
 	return nil
 }
@@ -218,18 +296,12 @@ type unstored struct{ *state.State }
 // PutRun implements remediate.State.
 func (unstored) PutRun(*remediate.Run) error { return nil }
 
-func (d *Dispatcher) progress(id string, step *remediate.Step, done, all int64) {
+func (d *Dispatcher) setProgress(id, text string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	r := d.running[id]
-	switch {
-	case r == nil: // a dry run by hand
-	case step.Action == remediate.StepWait:
-		r.progress = fmt.Sprintf("waiting, %s left: %s", time.Duration(all-done)*time.Second, step.Reason)
-	case step.Action == remediate.StepCompact:
-		r.progress = fmt.Sprintf("compact: %d s, until the space in use no longer shrinks", done)
-	default:
-		r.progress = fmt.Sprintf("%s: %d of %d", step.Action, done, all)
+
+	if r := d.running[id]; r != nil {
+		r.progress = text
 	}
 }
 
@@ -253,7 +325,7 @@ func (d *Dispatcher) finished(run *remediate.Run) {
 	}
 	log("run finished", "cluster", run.Cluster, "policy", run.Policy, "run", run.ID,
 		"action", run.Action, "mode", run.Mode, "outcome", string(run.Outcome), "reason", run.Reason)
-	if why, _ := d.State.Ledger().Breaker(run.Cluster, run.Account()); why != "" {
+	if why := d.State.Ledger().Breaker(run.Cluster, run.Account()); why != "" {
 		d.Log.Error("circuit breaker is open", "cluster", run.Cluster, "policy", run.Policy, "reason", why)
 	}
 	d.Finished(run)

@@ -3,13 +3,16 @@
 package guard
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/coreos/go-semver/semver"
 
+	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/remediate"
 )
@@ -18,7 +21,7 @@ const (
 	maxLag     = 1000            // raft entries
 	catchingUp = 100             // members that are asked at almost the same time differ by a few entries
 	maxSkew    = 5 * time.Second // between a member's clock and ours: ages are computed from both
-	soon       = 30 * time.Second
+	soon       = 5 * time.Second // when to look again after a refusal that should not last
 )
 
 // members refuses if a member has never started or has no endpoint. Learners may exist.
@@ -36,10 +39,25 @@ func members(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
 	return nil
 }
 
-// health refuses unless every voter answers a linearizable read, and all agree on the
-// cluster, its members and the leader. The alarm NOSPACE does not matter.
+// agreement refuses if the reachable members are not of one cluster with one member list.
+func agreement(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
+	if all := c.Seen.Disagreements(); len(all) > 0 {
+		return remediate.Refuse("the endpoints disagree: %s: check that endpoints lead to one cluster", all[0])
+	}
+	return nil
+}
+
+// health refuses maintenance unless every voter answers a linearizable read and all agree on the
+// leader. A recovery from NOSPACE needs only a quorum.
 func health(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
+	if c.Outage {
+		return quorum(c)
+	}
+
 	for _, m := range c.Seen.Voters() {
+		if m.Defragmenting() {
+			continue // it has a guard of its own
+		}
 		if health := m.Healthy(); health.Status != etcd.True {
 			return remediate.Refuse("voter %s is unhealthy: %s: repair or replace it first", m.Label(), health.Reason)
 		}
@@ -47,44 +65,72 @@ func health(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
 			return remediate.Refuse("voter %s has no leader", m.Label())
 		}
 	}
-	if all := c.Seen.Disagreements(); len(all) > 0 {
-		return remediate.Refuse("the endpoints disagree: %s: check that endpoints lead to one cluster", all[0])
-	}
+
 	if leader, ok := c.Seen.Leader(); !ok || leader.Learner {
 		return remediate.Refuse("the voters disagree on the leader")
 	}
 	return nil
 }
 
-// lag refuses while a member, also a learner, is far behind: taking another one out of
-// service could cost the quorum for longer than a moment.
-func lag(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
-	if name, entries := slowest(c.Seen); entries > maxLag {
-		return remediate.RefuseFor(soon, "%s is %d raft entries behind (limit %d)", name, entries, maxLag)
+// quorum refuses unless most voters are healthy, and names those that are skipped.
+func quorum(c *remediate.Cluster) error {
+	voters := c.Seen.Voters()
+	needed := etcd.QuorumSize(len(voters))
+
+	var down []string
+	for _, m := range voters {
+		if !m.Up() && !m.Defragmenting() {
+			down = append(down, fmt.Sprintf("%s (%s)", m.Label(), cmp.Or(string(m.Failure), "no endpoint")))
+		}
+	}
+
+	switch healthy := len(c.Seen.HealthyVoters()); {
+	case len(voters)-len(down) < needed:
+		return remediate.Refuse("a quorum of %d voters is needed, but these cannot be reached: %s: start them, or add their endpoints", needed, strings.Join(down, ", "))
+	case healthy < needed:
+		return remediate.RefuseFor(soon, "%d of %d voters answer a linearizable read, and a quorum of %d with a leader is needed", healthy, len(voters), needed)
+	case len(down) > 0:
+		return remediate.Warn("members that are down are skipped, and may raise the alarm again when they return: %s", strings.Join(down, ", "))
 	}
 	return nil
 }
 
-// slowest returns the member that has applied the fewest entries, and how many it lacks.
-func slowest(o *etcd.Observation) (name string, entries uint64) {
-	var head uint64
-	for _, m := range o.Members {
-		head = max(head, m.Status.RaftIndex)
-	}
-	for _, m := range o.Members {
-		if behind := head - min(m.Status.RaftAppliedIndex, head); behind >= entries {
-			name, entries = m.Label(), behind
+// lag refuses maintenance while a member, also a learner, is far behind: taking another one out of
+// service could cost the quorum for longer than a moment. A recovery from NOSPACE only waits for
+// the member of the step.
+func lag(_ context.Context, c *remediate.Cluster, s *remediate.Step) error {
+	if !c.Outage {
+		for _, m := range c.Seen.Reachable() {
+			if entries := behind(c.Seen, m); entries > maxLag {
+				return remediate.RefuseFor(soon, "%s is %d raft entries behind (limit %d)", m.Label(), entries, maxLag)
+			}
 		}
+		return nil
 	}
-	return name, entries
+
+	m, ok := remediate.Target(c.Seen, s)
+	if ok && !s.Tentative && isCatchingUp(c.Seen, m) {
+		return remediate.RefuseFor(soon, "%s has not caught up with the leader: if it is cut off, stop it, and it will be skipped", m.Label())
+	}
+	return nil
+}
+
+// behind returns how many raft entries a reachable member has yet to apply.
+func behind(o *etcd.Observation, m etcd.MemberState) uint64 {
+	head := m.Status.RaftAppliedIndex
+	for _, other := range o.Members {
+		head = max(head, other.Status.RaftIndex)
+	}
+	return head - m.Status.RaftAppliedIndex
+}
+
+func isCatchingUp(o *etcd.Observation, m etcd.MemberState) bool {
+	return m.Healthy().Status != etcd.True || behind(o, m) > catchingUp
 }
 
 // corrupt refuses while the alarm CORRUPT is raised: members have different data, and any
 // change may spread or hide it. NOSPACE does not refuse.
 func corrupt(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
-	if err := missing(c.Seen, memberList); err != nil {
-		return err
-	}
 	for _, a := range c.Seen.Alarms {
 		if a.Type == etcd.AlarmNoSpace {
 			continue
@@ -99,7 +145,7 @@ func corrupt(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
 		if m, ok := c.Seen.Member(a.MemberID); ok {
 			name = m.Label()
 		}
-		return remediate.Refuse("alarm CORRUPT is raised for %s: find out which members have the right data", name)
+		return remediate.Refuse("the CORRUPT alarm is raised for %s: find out which members have the right data", name)
 	}
 	if c.Seen.AlarmsErr != nil {
 		return fmt.Errorf("the alarms are unknown: %w", c.Seen.AlarmsErr)
@@ -107,75 +153,125 @@ func corrupt(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
 	return nil
 }
 
-// version refuses different versions, and known issues that make the step dangerous.
+// version refuses known issues that make the step dangerous, and maintenance during an upgrade.
 func version(_ context.Context, c *remediate.Cluster, s *remediate.Step) error {
-	first := c.Seen.Members[0]
-	for _, m := range c.Seen.Members {
-		if m.Status.Version != first.Status.Version {
-			return remediate.Refuse("%s runs etcd %s and %s runs %s: finish the upgrade first", first.Label(), first.Status.Version, m.Label(), m.Status.Version)
+	reachable := c.Seen.Reachable()
+	for _, m := range reachable {
+		if err := checkKnownIssues(c, s, m); err != nil {
+			return err
 		}
 	}
-	v, err := semver.NewVersion(first.Status.Version)
+
+	for _, m := range reachable {
+		if first := reachable[0]; m.Status.Version != first.Status.Version {
+			return refuseMaintenance(c, "%s runs etcd %s and %s runs %s: finish the upgrade", first.Label(), first.Status.Version, m.Label(), m.Status.Version)
+		}
+	}
+	return nil
+}
+
+func checkKnownIssues(c *remediate.Cluster, s *remediate.Step, m etcd.MemberState) error {
+	v, err := semver.NewVersion(m.Status.Version)
 	if err != nil {
-		return fmt.Errorf("invalid etcd version %q: %w", first.Status.Version, err)
+		return fmt.Errorf("invalid etcd version %q: %w", m.Status.Version, err)
 	}
 	if v.LessThan(semver.Version{Major: 3, Minor: 4}) {
 		return remediate.Refuse("etcd %s is not supported: upgrade to 3.4 or later", v)
 	}
-	for _, i := range etcd.KnownIssues(first.Status.Version) {
-		dangerous := i.Defrag && s.Action == remediate.StepDefrag || i.Compact && s.Action == remediate.StepCompact
-		if !dangerous || slices.Contains(c.Policy.AcceptKnownIssues, i.Number) {
-			continue
-		}
-		if !i.WhileCatchingUp {
-			return remediate.Refuse("etcd %s has issue %s (%s): upgrade, or set accept_known_issues: [%q]", v, i.Number, i.Description, i.Number)
-		}
-		if name, entries := slowest(c.Seen); entries > catchingUp {
-			return remediate.RefuseFor(soon, "etcd %s has issue %s (%s), and %s is catching up", v, i.Number, i.Description, name)
+
+	// A recovery takes both kinds of steps, so the refusal names all issues at once.
+	isTarget := s.MemberID == "" || s.MemberID == etcd.FormatID(m.ID)
+	compacts := s.Action == remediate.StepCompact
+	defragments := s.Action == remediate.StepDefrag && isTarget
+	if compacts && s.Tentative {
+		defragments = c.Policy.Action == config.ActionRecoverSpace
+	}
+
+	var issues, numbers []string
+	var whileCatchingUp error
+	for _, issue := range etcd.KnownIssues(m.Status.Version) {
+		breaksDefrag := issue.Defrag && defragments
+		breaksCompaction := issue.Compact && compacts
+		text := fmt.Sprintf("issue %s (%s)", issue.Number, issue.Description)
+
+		switch {
+		case !breaksDefrag && !breaksCompaction, slices.Contains(c.Policy.AcceptKnownIssues, issue.Number):
+		case !issue.WhileCatchingUp:
+			issues = append(issues, text)
+			numbers = append(numbers, issue.Number)
+		case !s.Tentative && isCatchingUp(c.Seen, m):
+			whileCatchingUp = remediate.RefuseFor(soon, "etcd %s has %s, and %s is catching up", v, text, m.Label())
 		}
 	}
-	return nil
+
+	if len(issues) > 0 {
+		return remediate.Refuse(`etcd %s has %s: upgrade, set accept_known_issues: ["%s"], or use --accept-known-issue=%s`,
+			v, strings.Join(issues, " and "), strings.Join(numbers, `", "`), strings.Join(numbers, " --accept-known-issue="))
+	}
+	return whileCatchingUp
 }
 
 // stable refuses until leader, term, members and versions have been the same for a while,
 // as observed by this process, and every member has run for as long.
 func stable(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
-	now, required := c.Now(), c.Policy.StableFor
+	now := c.Now()
+	required := c.Policy.StableFor
+	if required == 0 {
+		return nil
+	}
+	if c.Outage {
+		return stableLeader(c)
+	}
+
 	since, last := c.History.Stable()
 	if since.IsZero() {
 		return remediate.RefuseFor(required, "the cluster is not stable: %s", last)
 	}
 	if age := now.Sub(since); age < required {
-		return remediate.RefuseFor(required-age, "the cluster has been stable for %s, and stable_for is %s: %s", round(age), required, last)
+		return remediate.RefuseFor(required-age, "the cluster has been stable for %s, and stable_for (--stable-for) is %s: %s", round(age), required, last)
 	}
 	if change := c.History.Changed(c.Seen); change != "" {
 		return remediate.RefuseFor(required, "the cluster has just changed: %s", change)
 	}
-	for _, m := range c.Seen.Members {
+	for _, m := range c.Seen.Reachable() {
 		// The member's clock is at least SkewMin ahead of ours.
 		if age := now.Add(m.Process.SkewMin).Sub(m.Process.Started); age < required {
-			return remediate.RefuseFor(required-age, "%s was started %s ago, and stable_for is %s", m.Label(), round(age), required)
+			return remediate.RefuseFor(required-age, "%s was started %s ago, and stable_for (--stable-for) is %s", m.Label(), round(age), required)
 		}
 	}
 	return nil
 }
 
-// defragmenting refuses while any member is being defragmented, by anybody. Such a member
-// does not answer Status, but other requests.
+// stableLeader is what a stable_for that the user has set means under NOSPACE, where members may
+// be down. It only delays the start.
+func stableLeader(c *remediate.Cluster) error {
+	if !c.Policy.Explicit.StableFor || len(c.Run.Steps) > 0 {
+		return nil
+	}
+
+	now := c.Now()
+	age := now.Sub(cmp.Or(c.History.TermSince(), now))
+	if required := c.Policy.StableFor; age < required {
+		return remediate.RefuseFor(required-age, "stable_for (--stable-for) prolongs the outage: the same leader has been observed for %s of %s", round(age), required)
+	}
+	return nil
+}
+
+// defragmenting refuses while any member is being defragmented, by anybody.
 func defragmenting(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
 	for _, m := range c.Seen.Members {
-		if m.ProcessErr == nil && m.Process.DefragInflight || m.Failure == etcd.ReasonDefragmenting {
+		if m.Defragmenting() {
 			return remediate.RefuseFor(soon, "%s is being defragmented", m.Label())
 		}
 	}
-	return missing(c.Seen, process)
+	return nil
 }
 
+// clock refuses maintenance if the clock of a member differs from ours.
 func clock(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
-	for _, m := range c.Seen.Members {
-		if p := m.Process; p.SkewMin > maxSkew || p.SkewMax < -maxSkew {
-			return remediate.Refuse("the clock of %s differs from ours by %s to %s (limit %s): check time synchronization on both hosts",
-				m.Label(), p.SkewMin.Round(time.Millisecond), p.SkewMax.Round(time.Millisecond), maxSkew)
+	for _, m := range c.Seen.Reachable() {
+		if m.Process.SkewMin > maxSkew || m.Process.SkewMax < -maxSkew {
+			return refuseMaintenance(c, "the clock of %s differs from ours by more than %s: check time synchronization on both hosts", m.Label(), maxSkew)
 		}
 	}
 	return nil

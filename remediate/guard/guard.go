@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package guard checks whether a step may run. Every guard checks one thing in the
-// observation that was made right before, and none sends requests to etcd.
+// observation that was made right before, and none changes anything.
 package guard
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/prometheus/alertmanager/timeinterval"
@@ -22,39 +23,54 @@ type Query func(ctx context.Context, promql string) (model.Vector, error)
 
 // Options are what the guards need besides the cluster.
 type Options struct {
-	NotLeader func(cluster string, acting bool) string // why this replica may not work on a cluster; nil if it is the only one
-	Windows   []timeinterval.TimeInterval              // when alerts may start a run; at any time if empty
-	Query     Query                                    // nil if no Prometheus is configured
+	// Leader returns the replica that has won the election of a cluster (empty: none has a lease), and
+	// whether it is this process. It is nil without an election.
+	Leader  func(ctx context.Context, c *remediate.Cluster) (name string, isSelf bool, err error)
+	Windows []timeinterval.TimeInterval // when alerts may start a run; at any time if empty
+	Query   Query                       // nil if no Prometheus is configured
 }
 
 // All returns the guards in the order in which they are shown.
 func All(o Options) []remediate.Guard {
+	var (
+		defrag     = []string{remediate.StepDefrag}
+		prune      = []string{remediate.StepPrune}
+		interrupts = []string{remediate.StepDefrag, remediate.StepMoveLeader}
+		changes    = slices.Concat(interrupts, prune, []string{remediate.StepWait, remediate.StepCompact, remediate.StepDisarm})
+		all        = slices.Concat(changes, []string{remediate.StepSnapshot})
+	)
+
 	return []remediate.Guard{
 		// May this process act now?
-		{Name: "paused", Check: paused, DuringStep: true},
-		{Name: "state", Check: state},
-		{Name: "election", Check: o.election, DuringStep: true},
-		{Name: "window", Check: o.window},
-		{Name: "breaker", Check: breaker},
-		{Name: "cooldown", Check: cooldown},
-		{Name: "budget", Check: budget},
-		{Name: "duration", Check: duration},
+		{Name: "paused", Steps: all, Check: paused, DuringStep: true},
+		{Name: "state", Steps: all, Check: state},
+		{Name: "election", Steps: changes, Check: o.election},
+		{Name: "window", Steps: all, Check: o.window, MaintenanceOnly: true},
+		{Name: "breaker", Steps: all, Check: breaker, MaintenanceOnly: true},
+		{Name: "cooldown", Steps: all, Check: cooldown, MaintenanceOnly: true},
+		{Name: "budget", Steps: all, Check: budget, MaintenanceOnly: true},
+
 		// Is the cluster healthy and stable?
-		{Name: "members", Check: requires(memberList, members)},
-		{Name: "health", Check: requires(memberList, health)},
-		{Name: "lag", Check: requires(status, lag)},
-		{Name: "corrupt", Check: corrupt},
-		{Name: "version", Check: requires(status, version)},
-		{Name: "voters", Check: requires(memberList, voters)},
-		{Name: "stable", Check: requires(process, stable)},
-		{Name: "defragmenting", Check: requires(memberList, defragmenting)},
-		{Name: "clock", Check: requires(process, clock)},
+		{Name: "members", Steps: changes, Check: requires(memberList, members), MaintenanceOnly: true},
+		{Name: "corrupt", Steps: changes, Check: requires(memberList, corrupt)},
+		{Name: "agreement", Steps: changes, Check: requires(memberList, agreement)},
+		{Name: "health", Steps: changes, Check: requires(memberList, health)},
+		{Name: "lag", Steps: changes, Check: requires(memberList, lag)},
+		{Name: "version", Steps: changes, Check: requires(memberList, version)},
+		{Name: "voters", Steps: interrupts, Check: requires(memberList, voters), MaintenanceOnly: true},
+		{Name: "stable", Steps: changes, Check: requires(process, stable)},
+		{Name: "defragmenting", Steps: changes, Check: requires(process, defragmenting)},
+		{Name: "clock", Steps: changes, Check: requires(process, clock)},
+
 		// Is this step safe and worth it?
-		{Name: "disk", Check: requires(memberList, o.disk)},
-		{Name: "queries", Check: o.queries},
-		{Name: "quota", Check: requires(memberList, quota)},
-		{Name: "pause", Check: requires(memberList, pause)},
-		{Name: "snapshot", Check: requires(memberList, snapshot)},
+		{Name: "permission", Steps: []string{remediate.StepDefrag, remediate.StepSnapshot}, Check: permission},
+		{Name: "disk", Steps: defrag, Check: o.disk},
+		{Name: "queries", Steps: all, Check: o.queries},
+		{Name: "quota", Steps: []string{remediate.StepDefrag, remediate.StepDisarm}, Check: requires(memberList, quota)},
+		{Name: "pause", Steps: defrag, Check: pause},
+		{Name: "values", Steps: prune, Check: values},
+		{Name: "snapshot", Steps: prune, Check: snapshot},
+		{Name: "store", Steps: []string{remediate.StepSnapshot}, Check: store},
 	}
 }
 
@@ -74,45 +90,54 @@ type part int
 
 const (
 	memberList part = iota
-	status          // of every member
-	process         // start time and clock of every member, from its /metrics
+	process         // start time and clock of every reachable member, from its /metrics
 )
 
-// requires is the rule that all guards of the cluster share: an incomplete observation refuses. A
-// snapshot changes nothing, so one healthy member is enough for it.
+// requires refuses if the observation is incomplete. A recovery from NOSPACE does not need /metrics.
 func requires(p part, f check) check {
 	return func(ctx context.Context, c *remediate.Cluster, s *remediate.Step) error {
-		if s.Action == remediate.StepSnapshot {
-			return nil
-		}
-		if err := missing(c.Seen, p); err != nil {
+		if err := checkMemberList(c.Seen); err != nil {
 			return err
+		}
+		if p == process && !c.Outage {
+			if err := checkProcesses(c.Seen); err != nil {
+				return err
+			}
 		}
 		return f(ctx, c, s)
 	}
 }
 
-// missing describes what an observation lacks.
-func missing(o *etcd.Observation, p part) error {
+func checkMemberList(o *etcd.Observation) error {
 	switch {
-	case o == nil:
-		return errors.New("the cluster was not observed")
+	case len(o.Endpoints) > 0 && !o.AnyUp():
+		return fmt.Errorf("no endpoint answers: %s: %w", o.Endpoints[0].URL, o.Endpoints[0].StatusErr)
 	case o.ListErr != nil:
 		return fmt.Errorf("the member list is unknown: %w", o.ListErr)
 	case len(o.Voters()) == 0:
 		return errors.New("the member list has no voters")
 	}
-	for _, m := range o.Members {
+	return nil
+}
+
+func checkProcesses(o *etcd.Observation) error {
+	for _, m := range o.Reachable() {
 		switch {
-		case p >= status && !m.Up():
-			return fmt.Errorf("the status of %s is unknown: %w", m.Label(), m.StatusErr)
-		case p >= process && m.ProcessErr != nil:
+		case m.ProcessErr != nil:
 			return fmt.Errorf("the start time and the clock of %s are unknown: set metrics_urls if its /metrics is elsewhere: %w", m.Label(), m.ProcessErr)
-		case p >= process && (m.Process.Started.IsZero() || m.Process.SkewMax <= m.Process.SkewMin):
+		case m.Process.Started.IsZero() || m.Process.SkewMax <= m.Process.SkewMin:
 			return fmt.Errorf("the start time and the clock of %s are unknown", m.Label())
 		}
 	}
 	return nil
+}
+
+// refuseMaintenance refuses maintenance, and only warns in a recovery from NOSPACE.
+func refuseMaintenance(c *remediate.Cluster, format string, args ...any) error {
+	if c.Outage {
+		return remediate.Warn(format, args...)
+	}
+	return remediate.Refuse(format, args...)
 }
 
 // target returns the member that a step is for.

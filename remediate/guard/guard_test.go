@@ -33,10 +33,11 @@ type scene struct {
 	step    *remediate.Step
 	options Options
 
-	// What History and NotLeader answer.
-	stableSince     time.Time
-	changed, leader string
-	revision        int64
+	// What History answers.
+	stableSince time.Time
+	changed     string
+	activity    time.Time
+	revision    int64
 }
 
 // ran adds runs that ended so long ago and have changed the cluster, the newest first.
@@ -56,10 +57,21 @@ type history struct {
 }
 
 func (h history) Stable() (time.Time, string)        { return h.stableSince, "first observation 1h0m0s ago" }
+func (h history) LastActivity() time.Time            { return h.activity }
+func (h history) LastWritable() time.Time            { return time.Time{} }
+func (h history) TermSince() time.Time               { return h.stableSince }
 func (h history) Changed(*etcd.Observation) string   { return h.changed }
 func (h history) RevisionAt(time.Time) (int64, bool) { return h.revision, h.revision > 0 }
 
-func (s *scene) notLeader(string, bool) string { return s.leader }
+// elect makes a replica the leader. This process is r1.
+func (s *scene) elect(leader string) {
+	s.options.Leader = func(context.Context, *remediate.Cluster) (string, bool, error) { return leader, leader == "r1", nil }
+}
+
+// root is a cluster whose user has the root role.
+type root struct{ remediate.Live }
+
+func (root) MayDefragment(context.Context, string) error { return nil }
 
 func newScene() *scene {
 	s := &scene{stableSince: noon.Add(-time.Hour)}
@@ -72,7 +84,7 @@ func newScene() *scene {
 		e.Process = etcd.Process{Started: noon.Add(-time.Hour), SkewMin: -time.Second, SkewMax: time.Second}
 	}
 	s.Cluster = &remediate.Cluster{
-		Name: "prod", Seen: o, History: history{scene: s}, Acting: true, Now: func() time.Time { return noon },
+		Name: "prod", Seen: o, History: history{scene: s}, Live: root{}, Now: func() time.Time { return noon },
 		Run: &remediate.Run{Action: config.ActionDefrag, Trigger: remediate.Trigger{Kind: remediate.TriggerAlert}},
 		Policy: config.Policy{
 			Name: "reclaim", Action: config.ActionDefrag, Cooldown: 6 * time.Hour, MaxRunsPerDay: 4, AcceptUnknownDisk: true,
@@ -119,25 +131,26 @@ func checkRows(t *testing.T, rows []row) {
 	}
 }
 
+// verdict asks a guard as the runner does.
+func (s *scene) verdict(ctx context.Context, guard string) remediate.Verdict {
+	s.Seen.Join(nil, map[string]uint64{"https://m1:2379": 1, "https://m2:2379": 2, "https://m3:2379": 3, "https://m4:2379": 4})
+
+	i := slices.Index(Names(), guard)
+	return remediate.Check(ctx, s.Cluster, All(s.options)[i:i+1], s.step)[0]
+}
+
 // ask returns the refusal of a guard, and when to retry.
 func (s *scene) ask(ctx context.Context, guard string) (reason string, after time.Duration) {
-	if s.Seen != nil {
-		s.Seen.Join(nil, map[string]uint64{"https://m1:2379": 1, "https://m2:2379": 2, "https://m3:2379": 3, "https://m4:2379": 4})
+	v := s.verdict(ctx, guard)
+	if v.Verdict == remediate.Allow {
+		return "", 0
 	}
-	i := slices.IndexFunc(All(s.options), func(g remediate.Guard) bool { return g.Name == guard })
-	err := All(s.options)[i].Check(ctx, s.Cluster, s.step)
-	if b, ok := remediate.AsBlocked(err); ok {
-		return b.Reason, b.After
-	}
-	if err != nil {
-		return err.Error(), 0
-	}
-	return "", 0
+	return v.Reason, v.Ends
 }
 
 // TestAllow: in a healthy cluster every guard allows every kind of step.
 func TestAllow(t *testing.T) {
-	for _, kind := range []string{"", remediate.StepDefrag, remediate.StepMoveLeader, remediate.StepCompact, remediate.StepPrune, remediate.StepWait, remediate.StepDisarm} {
+	for _, kind := range []string{remediate.StepDefrag, remediate.StepMoveLeader, remediate.StepCompact, remediate.StepPrune, remediate.StepWait, remediate.StepDisarm} {
 		for _, name := range Names() {
 			s := newScene()
 			s.step.Action = kind
@@ -146,7 +159,7 @@ func TestAllow(t *testing.T) {
 			}
 		}
 	}
-	want := "paused state election window breaker cooldown budget duration members health lag corrupt version voters stable defragmenting clock disk queries quota pause snapshot"
+	want := "paused state election window breaker cooldown budget members corrupt agreement health lag version voters stable defragmenting clock permission disk queries quota pause values snapshot store"
 	if got := strings.Join(Names(), " "); got != want { // of metrics
 		t.Errorf("names: %s", got)
 	}
@@ -154,21 +167,20 @@ func TestAllow(t *testing.T) {
 
 // TestIncomplete: guards refuse what they cannot check.
 func TestIncomplete(t *testing.T) {
-	ofCluster := Names()[slices.Index(Names(), "members"):]
-	ofCluster = slices.DeleteFunc(ofCluster, func(name string) bool { return name == "queries" })
+	ofCluster := strings.Fields("members corrupt agreement health lag version voters stable defragmenting clock disk quota pause")
 	for name, test := range map[string]struct {
 		change func(*scene)
 		want   []string
 	}{
-		"no observation":   {func(s *scene) { s.Seen = nil }, ofCluster},
+		"no observation":   {func(s *scene) { s.Seen = &etcd.Observation{} }, ofCluster},
 		"no member list":   {func(s *scene) { s.each(func(e *etcd.Answers) { e.List = nil }) }, ofCluster},
 		"no voters":        {func(s *scene) { s.m(1).List.Members = s.m(1).List.Members[3:] }, ofCluster},
-		"a dead voter":     {func(s *scene) { s.fail(3) }, []string{"health", "lag", "version", "stable", "defragmenting", "clock"}},
-		"a dead learner":   {func(s *scene) { s.fail(4) }, []string{"members", "lag", "version", "stable", "defragmenting", "clock"}},
+		"a dead voter":     {func(s *scene) { s.fail(3) }, []string{"health"}},
+		"a dead learner":   {func(s *scene) { s.fail(4) }, []string{"members"}},
 		"no metrics":       {func(s *scene) { s.m(3).ProcessErr = errors.New("404") }, []string{"stable", "defragmenting", "clock"}},
 		"no start time":    {func(s *scene) { s.m(3).Process.Started = time.Time{} }, []string{"stable", "defragmenting", "clock"}},
 		"no Date header":   {func(s *scene) { s.m(3).Process.SkewMin, s.m(3).Process.SkewMax = 0, 0 }, []string{"stable", "defragmenting", "clock"}},
-		"the target":       {func(s *scene) { s.fail(2); s.Policy.AcceptUnknownDisk = false }, []string{"health", "lag", "version", "stable", "defragmenting", "clock", "disk", "quota", "pause"}},
+		"the target":       {func(s *scene) { s.fail(2); s.Policy.AcceptUnknownDisk = false }, []string{"health", "disk", "quota", "pause"}},
 		"size of target":   {func(s *scene) { s.m(2).Status.DBInUse = 0 }, []string{"disk", "quota", "pause"}},
 		"unknown target":   {func(s *scene) { s.step.MemberID = "9" }, []string{"disk", "quota", "pause"}},
 		"no alarms":        {func(s *scene) { s.Seen.AlarmsErr = errors.New("timeout") }, []string{"corrupt"}},
@@ -214,21 +226,21 @@ func TestLimits(t *testing.T) {
 	ran := func(ago ...time.Duration) func(*scene) {
 		return func(s *scene) { s.ran(config.ActionDefrag, remediate.Succeeded, ago...) }
 	}
-	unfinished := func(ago ...time.Duration) func(*scene) {
-		return func(s *scene) { s.ran(config.ActionRecoverSpace, remediate.Failed, ago...) }
-	}
-	failed := func(ago time.Duration) func(*scene) {
+	recovered := func(ago ...time.Duration) func(*scene) {
 		return func(s *scene) {
-			s.Run.Action = config.ActionRecoverSpace
-			unfinished(ago, ago+time.Hour)(s)
+			s.ran(config.ActionRecoverSpace, remediate.Failed, ago...)
+			for _, run := range s.Ledger.Runs {
+				run.Plan = &remediate.Plan{Outage: true}
+			}
 		}
 	}
 	checkRows(t, []row{
 		{"paused", "by a person", func(s *scene) { s.Ledger.Paused, s.Ledger.PausedBy = noon, "ann" }, "paused by ann since 2026-11-24T12:00:00Z: resume", 0},
 		{"state", "damaged", func(s *scene) { s.Ledger.Fault = errors.New("damaged") }, "state cannot be read or written: damaged", 0},
 
-		{"election", "leader", func(s *scene) { s.options.NotLeader = s.notLeader }, "", 0},
-		{"election", "another leader", func(s *scene) { s.options.NotLeader, s.leader = s.notLeader, "r2 is the leader" }, "not the leader: r2 is", soon},
+		{"election", "leader", func(s *scene) { s.elect("r1") }, "", 0},
+		{"election", "another leader", func(s *scene) { s.elect("r2") }, "alerts are handled by r2", soon},
+		{"election", "no leader", func(s *scene) { s.elect("") }, "no replica has been elected", soon},
 
 		{"window", "open", windows(at(1, 2), at(12, 13)), "", 0},
 		{"window", "end", windows(at(11, 12)), "the next one opens at 2026-11-25T11:00:00Z", 23 * time.Hour},
@@ -239,22 +251,17 @@ func TestLimits(t *testing.T) {
 		{"breaker", "open", func(s *scene) {
 			ran(30*hour, 40*hour)(s)
 			s.Ledger.Runs[0].Steps[0].Estimate, s.Ledger.Runs[1].Steps[0].Estimate = 100, 100
-		}, "the last 2 runs had next to no effect", 0},
-		{"breaker", "open for a recovery", failed(10 * time.Minute), "the next attempt is in 20m0s", 20 * time.Minute},
-		{"breaker", "another recovery", failed(30 * time.Minute), "", 0},
-		{"breaker", "the cluster has changed", func(s *scene) { failed(10 * time.Minute)(s); s.stableSince = noon }, "", 0},
+		}, "the last 2 runs had almost no effect", 0},
 
 		{"cooldown", "over", ran(6 * hour), "", 0},
 		{"cooldown", "not over", ran(6*hour - time.Minute), "1m0s left", time.Minute},
-		{"cooldown", "unfinished run", unfinished(0), "", 0},
+		{"cooldown", "recoveries do not count", recovered(0), "", 0},
 		{"cooldown", "ignored by hand", func(s *scene) { ran(0)(s); byHand(s) }, "", 0},
 		{"cooldown", "ignored by an alert", func(s *scene) { ran(0)(s); s.Run.IgnoreCooldown = true }, "left", 6 * time.Hour},
 
-		{"duration", "too long", func(s *scene) { s.Acting, s.Policy.MaxDuration, s.step.Takes = false, time.Hour, 2*time.Hour }, "about 2h0m0s without waits: raise max_duration", 0},
-
 		{"budget", "one left", ran(hour, 10*hour, 20*hour, 30*hour), "", 0},
 		{"budget", "used", ran(hour, 5*hour, 10*hour, 20*hour), "4 of 4 runs of the last 24 hours are used", 4 * time.Hour},
-		{"budget", "unfinished run", unfinished(hour, 2*hour, 3*hour, 4*hour), "", 0},
+		{"budget", "recoveries do not count", recovered(hour, 2*hour, 3*hour, 4*hour), "", 0},
 		{"budget", "none", func(s *scene) { s.Policy.MaxRunsPerDay = 0 }, "max_runs_per_day is 0", 0},
 		{"budget", "new state, first run", func(s *scene) { s.Ledger.Since = noon.Add(-hour) }, "", 0},
 		{"budget", "new state, second run", func(s *scene) { s.Ledger.Since = noon.Add(-hour); ran(hour)(s) }, "earlier runs are unknown", 5 * time.Hour},
@@ -275,7 +282,7 @@ func TestCluster(t *testing.T) {
 	}
 	compact := func(s *scene) { s.step.Action = remediate.StepCompact }
 	behind := func(entries uint64) func(*scene) {
-		return func(s *scene) { s.m(4).Status.RaftAppliedIndex -= entries }
+		return func(s *scene) { s.m(2).Status.RaftAppliedIndex -= entries }
 	}
 	small := func(kind string) func(*scene) {
 		return func(s *scene) { s.m(1).List.Members, s.step.Action = s.m(1).List.Members[:2], kind }
@@ -297,18 +304,19 @@ func TestCluster(t *testing.T) {
 		{"health", "no leader", func(s *scene) { s.m(3).Status.Leader = 0 }, "voter m3 has no leader", 0},
 		{"health", "two leaders", func(s *scene) { s.m(3).Status.Leader = 3 }, "disagree on the leader", 0},
 		{"health", "leader is a learner", func(s *scene) { s.each(func(e *etcd.Answers) { e.Status.Leader = 4 }) }, "disagree on the leader", 0},
-		{"health", "two clusters", func(s *scene) { s.m(3).Status.ClusterID = 9 }, "report a different cluster id", 0},
-		{"health", "two member lists", func(s *scene) { s.m(3).List = &etcd.MemberList{ClusterID: 0xc} }, "report a different membership", 0},
+		{"agreement", "two clusters", func(s *scene) { s.m(3).Status.ClusterID = 9 }, "report a different cluster id", 0},
+		{"agreement", "two member lists", func(s *scene) { s.m(3).List = &etcd.MemberList{ClusterID: 0xc} }, "report a different membership", 0},
 
 		{"lag", "at the limit", behind(1000), "", 0},
-		{"lag", "beyond it", behind(1001), "m4 is 1001 raft entries behind", soon},
+		{"lag", "beyond it", behind(1001), "m2 is 1001 raft entries behind", soon},
+		{"lag", "a learner", func(s *scene) { s.m(4).Status.RaftAppliedIndex = 1 }, "m4 is 8999 raft entries behind", soon},
 
 		{"health", "a snapshot needs one member", func(s *scene) {
 			s.m(2).StatusErr = errors.New("refused")
 			s.step = &remediate.Step{Action: remediate.StepSnapshot}
 		}, "", 0},
 		{"corrupt", "NOSPACE", alarm(etcd.AlarmNoSpace, 2), "", 0},
-		{"corrupt", "CORRUPT", alarm(etcd.AlarmCorrupt, 2), "alarm CORRUPT is raised for m2", 0},
+		{"corrupt", "CORRUPT", alarm(etcd.AlarmCorrupt, 2), "CORRUPT alarm is raised for m2", 0},
 		{"corrupt", "of no member", alarm(etcd.AlarmCorrupt, 0), "raised for an unknown member", 0},
 		{"corrupt", "new kind", alarm("MELTDOWN", 9), "unknown alarm MELTDOWN is raised", 0},
 		{"corrupt", "partly unknown", func(s *scene) { alarm(etcd.AlarmCorrupt, 2)(s); s.Seen.AlarmsErr = errors.New("timeout") }, "CORRUPT", 0},
@@ -332,7 +340,7 @@ func TestCluster(t *testing.T) {
 		{"voters", "accepted", func(s *scene) { small(remediate.StepDefrag)(s); s.Policy.AllowSmallCluster = true }, "", 0},
 
 		{"stable", "not", func(s *scene) { s.stableSince = time.Time{} }, "not stable: first observation", 10 * time.Minute},
-		{"stable", "not yet", func(s *scene) { s.stableSince = noon.Add(-9 * time.Minute) }, "stable for 9m0s, and stable_for is 10m0s", time.Minute},
+		{"stable", "not yet", func(s *scene) { s.stableSince = noon.Add(-9 * time.Minute) }, "stable for 9m0s, and stable_for (--stable-for) is 10m0s", time.Minute},
 		{"stable", "just changed", func(s *scene) { s.changed = "the leader changed" }, "just changed: the leader changed", 10 * time.Minute},
 		{"stable", "restarted member", func(s *scene) { s.m(4).Process.Started = noon.Add(-5 * time.Minute) }, "m4 was started 4m59s ago", 5*time.Minute + time.Second},
 
@@ -340,7 +348,7 @@ func TestCluster(t *testing.T) {
 		{"defragmenting", "no status", func(s *scene) { etcdtest.Fail(s.m(3), etcd.ReasonDefragmenting) }, "m3 is being defragmented", soon},
 
 		{"clock", "may be right", skew(5*time.Second, 6*time.Second), "", 0},
-		{"clock", "ahead", skew(5001*time.Millisecond, 6*time.Second), "clock of m4 differs from ours by 5.001s to 6s", 0},
+		{"clock", "ahead", skew(5001*time.Millisecond, 6*time.Second), "clock of m4 differs from ours by more than 5s", 0},
 		{"clock", "behind", skew(-7*time.Second, -5001*time.Millisecond), "clock of m4 differs", 0},
 	})
 }

@@ -14,7 +14,11 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-const day = 24 * time.Hour
+const (
+	day = 24 * time.Hour
+	// takeoverTime is how long a replica watches a leader do nothing about NOSPACE before it acts.
+	takeoverTime = 15 * time.Second
+)
 
 func paused(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
 	if l := c.Ledger; !l.Paused.IsZero() {
@@ -31,15 +35,34 @@ func state(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
 	return nil
 }
 
-func (o Options) election(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
-	if o.NotLeader == nil {
+// election lets the elected replica start runs for alerts. From its first step on, a run is
+// protected by its lock. Under NOSPACE etcd grants no lease, so a replica also acts if there is no
+// leader, or if the leader does nothing.
+func (o Options) election(ctx context.Context, c *remediate.Cluster, _ *remediate.Step) error {
+	byPerson := c.Run.Manual() || c.Run.Trigger.By != ""
+	if o.Leader == nil || byPerson || c.Run.Mode == config.ModePlan || len(c.Run.Steps) > 0 {
 		return nil
 	}
-	if why := o.NotLeader(c.Name, c.Acting); why != "" {
-		return remediate.RefuseFor(soon, "this process is not the leader: %s", why)
+
+	leader, isSelf, err := o.Leader(ctx, c)
+	switch {
+	case err != nil:
+		return remediate.RefuseFor(soon, "the elected replica is unknown: %v", err)
+	case isSelf, leader == "" && c.Seen.NoSpace():
+		return nil
+	case leader == "":
+		return remediate.RefuseFor(soon, "no replica has been elected: if that lasts, see the log, and let the etcd user write below election.prefix")
 	}
-	return nil
+
+	lastChange := slices.MaxFunc([]time.Time{c.Run.AcceptedAt, c.History.LastActivity(), c.History.LastWritable()}, time.Time.Compare)
+	if c.Outage && c.Now().Sub(lastChange) >= takeoverTime {
+		return remediate.Warn("acting without a lock: the elected replica %s has changed nothing for %s", leader, takeoverTime)
+	}
+	return remediate.RefuseFor(soon, "%s %s", Standby, leader)
 }
+
+// Standby begins the refusal of a replica that leaves an alert to another one.
+const Standby = "this process is not the leader: alerts are handled by"
 
 // window applies to alerts only. A person chooses the time.
 func (o Options) window(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
@@ -47,7 +70,7 @@ func (o Options) window(_ context.Context, c *remediate.Cluster, _ *remediate.St
 		return slices.ContainsFunc(o.Windows, func(w timeinterval.TimeInterval) bool { return w.ContainsTime(t.UTC()) })
 	}
 	now := c.Now()
-	if len(o.Windows) == 0 || c.Run.Trigger.Kind == remediate.TriggerHand || open(now) {
+	if len(o.Windows) == 0 || c.Run.Manual() || open(now) {
 		return nil
 	}
 	const ahead = 8 * day
@@ -59,39 +82,29 @@ func (o Options) window(_ context.Context, c *remediate.Cluster, _ *remediate.St
 	return remediate.Refuse("outside the time windows: none opens within %d days", ahead/day)
 }
 
-// breaker refuses after runs that achieved next to nothing. A recovery may try again every 30 minutes, and
-// when the cluster has changed.
+// breaker refuses after runs that achieved almost nothing.
 func breaker(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
-	const pause = 30 * time.Minute
-	why, since := c.Ledger.Breaker(c.Name, c.Policy.Account())
-	if why == "" {
-		return nil
-	}
-	if c.Run.Action != config.ActionRecoverSpace {
+	if why := c.Ledger.Breaker(c.Name, c.Policy.Account()); why != "" {
 		return remediate.Refuse("the circuit breaker is open: %s: find out why, then resume (POST /-/resume)", why)
 	}
-	left := since.Add(pause).Sub(c.Now())
-	if changed, _ := c.History.Stable(); left <= 0 || changed.After(since) {
-		return nil
-	}
-	return remediate.RefuseFor(left, "the circuit breaker is open: %s: the next attempt is in %s, or when a member was restarted", why, round(left))
+	return nil
 }
 
 // cooldown refuses for a while after a run that changed something.
 func cooldown(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
 	runs := c.Ledger.RunTimes(c.Name, c.Policy.Account(), time.Time{})
-	if len(runs) == 0 || ignoresCooldown(c.Run) || c.Ledger.Unfinished(c.Name, c.Policy.Account()) {
+	if len(runs) == 0 || ignoresCooldown(c.Run) {
 		return nil
 	}
 	last := runs[len(runs)-1]
 	if left := last.Add(c.Policy.Cooldown).Sub(c.Now()); left > 0 {
-		return remediate.RefuseFor(left, "cooldown of %s after the run of %s: %s left; run by hand with --ignore-cooldown to act earlier", c.Policy.Cooldown, last.UTC().Format(time.RFC3339), round(left))
+		return remediate.RefuseFor(left, "cooldown of %s after the run of %s: %s left; a manual run with --ignore-cooldown acts earlier", c.Policy.Cooldown, last.UTC().Format(time.RFC3339), round(left))
 	}
 	return nil
 }
 
 func ignoresCooldown(r *remediate.Run) bool {
-	return r.IgnoreCooldown && r.Trigger.Kind == remediate.TriggerHand
+	return r.IgnoreCooldown && r.Manual()
 }
 
 // budget refuses if a policy has used its runs of the last 24 hours. If earlier runs are
@@ -101,27 +114,15 @@ func budget(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
 	if limit <= 0 {
 		return remediate.Refuse("max_runs_per_day is %d", limit)
 	}
-	if c.Ledger.Unfinished(c.Name, c.Policy.Account()) {
-		return nil
-	}
 	runs := c.Ledger.RunTimes(c.Name, c.Policy.Account(), now.Add(-day))
 	if since := c.Ledger.Since; now.Sub(since) < day && len(runs) > 0 && !ignoresCooldown(c.Run) {
 		if left := since.Add(c.Policy.Cooldown).Sub(now); left > 0 {
-			return remediate.RefuseFor(left, "earlier runs are unknown: only one run is allowed until the first cooldown of %s has passed", c.Policy.Cooldown)
+			return remediate.RefuseFor(left, "earlier runs are unknown: only one run is allowed until the first cooldown of %s has passed (--ignore-cooldown)", c.Policy.Cooldown)
 		}
 	}
 	if len(runs) >= limit {
 		left := runs[len(runs)-limit].Add(day).Sub(now)
-		return remediate.RefuseFor(left, "%d of %d runs of the last 24 hours are used (max_runs_per_day): %s left", len(runs), limit, round(left))
+		return remediate.RefuseFor(left, "%d of %d runs of the last 24 hours are used (max_runs_per_day, --max-runs-per-day): %s left", len(runs), limit, round(left))
 	}
 	return nil
-}
-
-// duration refuses in advance what would not end in time.
-func duration(_ context.Context, c *remediate.Cluster, s *remediate.Step) error {
-	limit, takes := c.Policy.MaxDuration, c.Run.Takes()+s.Takes
-	if c.Acting || limit <= 0 || takes <= limit {
-		return nil
-	}
-	return remediate.Refuse("the run would take about %s without waits: raise max_duration (%s)", takes.Round(time.Minute), limit)
 }

@@ -6,10 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
-	"regexp"
-	"slices"
-	"strings"
+	"path"
 	"time"
 
 	"github.com/dustin/go-humanize/english"
@@ -20,134 +17,29 @@ import (
 	"github.com/etcdops/etcdops/internal/display"
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/remediate"
+	"github.com/etcdops/etcdops/remediate/events"
 )
 
 // voters refuses to interrupt a member or the leadership if there are fewer than three
 // voters: the cluster would be unavailable meanwhile.
-func voters(_ context.Context, c *remediate.Cluster, s *remediate.Step) error {
-	if n := len(c.Seen.Voters()); n < 3 && s.Interrupts() && !c.Policy.AllowSmallCluster {
-		return remediate.Refuse("the cluster has %s and would be unavailable meanwhile: set allow_small_cluster: true to accept that", english.Plural(n, "voter", ""))
+func voters(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
+	if n := len(c.Seen.Voters()); n < 3 && !c.Policy.AllowSmallCluster {
+		return remediate.Refuse("the cluster has %s and would be unavailable meanwhile: set allow_small_cluster: true or use --allow-small-cluster to accept that", english.Plural(n, "voter", ""))
 	}
 	return nil
 }
 
-// disk refuses to defragment without enough free space: a full disk ends the member. etcd
-// writes a second database next to the first, as large as the data in use.
-func (o Options) disk(ctx context.Context, c *remediate.Cluster, s *remediate.Step) error {
-	if s.Action != remediate.StepDefrag || s.MemberID == "" {
+// permission refuses if the etcd user lacks the root role, before other steps are taken in vain.
+func permission(ctx context.Context, c *remediate.Cluster, _ *remediate.Step) error {
+	m, ok := c.Seen.Reader()
+	if !ok || len(c.Run.Steps) > 0 {
 		return nil
 	}
-	m, err := target(c, s)
-	if err != nil {
-		return err
-	}
-	need := 1.2*float64(m.Status.DBInUse) + 1<<30
-	if dir := c.DataDirs[m.URL]; dir != "" {
-		var fs unix.Statfs_t
-		if err := unix.Statfs(dir, &fs); err != nil {
-			return fmt.Errorf("free space of %s: %w", dir, err)
-		}
-		if free := float64(fs.Bavail) * float64(fs.Bsize); free < need {
-			return remediate.Refuse("%s has %s free in %s, and a defragmentation needs %s: free some space or enlarge the disk", m.Label(), display.Size(free), dir, display.Size(need))
-		}
-		return nil
-	}
-	if c.Policy.AcceptUnknownDisk {
-		return nil
-	}
-	known := false
-	for _, q := range c.Policy.RequireQueries {
-		if !spaceQuery.MatchString(q) || inodeQuery.MatchString(q) {
-			continue
-		}
-		if err := o.queryDisk(ctx, c, m, q, need); err != nil {
-			return err
-		}
-		known = true
-	}
-	if !known {
-		return remediate.Refuse("the free space of %s is unknown: %s", m.Label(), diskHelp)
+
+	if err := c.Live.MayDefragment(ctx, m.URL); err != nil {
+		return remediate.Refuse("the etcd user needs the root role (etcdctl user grant-role USER root): %v", err)
 	}
 	return nil
-}
-
-const diskHelp = "set data_dirs, query the free space of each member in require_queries, or set accept_unknown_disk: true"
-
-var (
-	spaceQuery = regexp.MustCompile(`(?i)(filesystem|disk|volume|fs)_\w*(free|avail|used|usage)`)
-	inodeQuery = regexp.MustCompile(`(?i)_files_|inode`)
-	freeBytes  = regexp.MustCompile(`(free|avail)\w*_bytes$`)
-)
-
-// queryDisk refuses unless a query returns a series about the file system of that member.
-func (o Options) queryDisk(ctx context.Context, c *remediate.Cluster, m etcd.MemberState, query string, need float64) error {
-	result, err := o.evaluate(ctx, query)
-	if err != nil {
-		return err
-	}
-	found := false
-	for _, sample := range result {
-		switch series := sample.Metric; {
-		case !isAbout(series, c, m):
-		case series["mountpoint"] != "" && !strings.Contains(query, "mountpoint"):
-			return remediate.Refuse("query %s does not select the mountpoint of the data directory of %s", query, m.Label())
-		case freeBytes.MatchString(string(series[model.MetricNameLabel])) && float64(sample.Value) < need:
-			return remediate.Refuse("%s has %s free according to query %s, and a defragmentation needs %s", m.Label(), display.Size(float64(sample.Value)), query, display.Size(need))
-		case sample.Value > 0:
-			found = true
-		}
-	}
-	if !found {
-		return remediate.Refuse("query %s returns no series for %s: %s", query, m.Label(), diskHelp)
-	}
-	return nil
-}
-
-// isAbout says whether a label of a series identifies the member, and none another one.
-func isAbout(series model.Metric, c *remediate.Cluster, m etcd.MemberState) bool {
-	if cluster := series["cluster"]; cluster != "" && string(cluster) != c.Name {
-		return false
-	}
-	found := false
-	for _, label := range []model.LabelName{"instance", "exported_instance", "node", "nodename", "host", "hostname", "pod", "url", "endpoint", "member", "member_id", "server"} {
-		id := identify(string(series[label]), c.Seen.Members)
-		if id != 0 && id != m.ID {
-			return false
-		}
-		found = found || id == m.ID
-	}
-	return found
-}
-
-// identify returns the member with that name, id or host; 0 if there is none or several.
-func identify(value string, members []etcd.MemberState) (id uint64) {
-	for _, m := range members {
-		names := []string{m.Name, etcd.FormatID(m.ID)}
-		for _, u := range slices.Concat(m.ClientURLs, m.PeerURLs) {
-			if host := hostOf(u); host != "localhost" && !net.ParseIP(host).IsLoopback() { // which every host has
-				names = append(names, host)
-			}
-		}
-		if value != "" && (slices.Contains(names, value) || slices.Contains(names, hostOf(value))) {
-			if id != 0 {
-				return 0
-			}
-			id = m.ID
-		}
-	}
-	return id
-}
-
-// hostOf returns the host of a URL or an address.
-func hostOf(s string) string {
-	if _, rest, ok := strings.Cut(s, "://"); ok {
-		s = rest
-	}
-	s, _, _ = strings.Cut(s, "/")
-	if host, _, err := net.SplitHostPort(s); err == nil {
-		return host
-	}
-	return s
 }
 
 // queries refuses unless each of the policy's PromQL expressions returns something.
@@ -156,7 +48,7 @@ func (o Options) queries(ctx context.Context, c *remediate.Cluster, _ *remediate
 		if result, err := o.evaluate(ctx, q); err != nil {
 			return err
 		} else if len(result) == 0 {
-			return remediate.Refuse("query %s returns nothing (require_queries)", q)
+			return remediate.Refuse("query %s returns nothing (require_queries, --ignore-queries)", q)
 		}
 	}
 	return nil
@@ -175,27 +67,69 @@ func (o Options) evaluate(ctx context.Context, query string) (model.Vector, erro
 	return result, nil
 }
 
-// quota refuses to defragment a member whose data in use fills its quota: it would soon be
-// full again. recover_space deletes data as well. An unknown quota does not refuse.
+// quota refuses steps after which the database would soon be full again.
 func quota(_ context.Context, c *remediate.Cluster, s *remediate.Step) error {
-	if s.Action != remediate.StepDefrag || s.MemberID == "" || c.Run.Action == config.ActionRecoverSpace {
+	if s.Action == remediate.StepDisarm {
+		return checkDisarm(c, s)
+	}
+	if s.MemberID == "" || c.Policy.Action != config.ActionDefrag {
 		return nil
 	}
+
 	m, err := target(c, s)
 	if err != nil {
 		return err
 	}
-	if used := float64(m.Status.DBInUse); m.Quota > 0 && used > 0.9*float64(m.Quota) {
+	if used := float64(m.Status.DBInUse); m.Quota > 0 && used > remediate.DisarmBelow*float64(m.Quota) {
 		return remediate.Refuse("%s uses %s of its quota of %s, and a defragmentation does not change that: delete keys, or raise the quota",
 			m.Label(), display.Size(used), display.Size(float64(m.Quota)))
 	}
 	return nil
 }
 
+// checkDisarm wants every reachable database well below the lowest quota. A person may disarm below
+// the quota itself, or without knowing it.
+func checkDisarm(c *remediate.Cluster, s *remediate.Step) (warning error) {
+	limit := c.Seen.LowestQuota()
+	switch {
+	case limit == 0 && c.Run.Manual():
+		return remediate.Warn("the quota is unknown, so the next write may raise the alarm again")
+	case limit == 0:
+		return remediate.Refuse("the quota of a member is unknown: set metrics_urls if its /metrics is elsewhere")
+	}
+
+	for _, m := range c.Seen.Reachable() {
+		if m.Status.DBSize <= 0 {
+			return fmt.Errorf("the database size of %s is unknown", m.Label())
+		}
+
+		used := float64(m.Status.DBSize) / float64(limit)
+		if used < remediate.DisarmBelow || s.Tentative {
+			continue
+		}
+
+		problem := fmt.Sprintf("the database of %s has %s, which is not below %g %% of the quota of %s",
+			m.Label(), display.Size(m.Status.DBSize), 100*remediate.DisarmBelow, display.Size(limit))
+		switch {
+		case used < 1 && c.Run.Manual():
+			warning = remediate.Warn("%s: the alarm may soon be raised again", problem)
+		case m.Learner:
+			return remediate.Refuse("%s: etcd does not defragment learners, so stop or remove it", problem)
+		default:
+			return remediate.Refuse("%s: free space with etcd_remediator run recover_space", problem)
+		}
+	}
+	return warning
+}
+
+// livenessPause is the longest pause that a member survives: kubeadm's liveness probe kills etcd
+// after 80 s.
+const livenessPause = 75 * time.Second
+
 // pause refuses to defragment a member that would not answer for too long. The rate is that
 // of the slowest defragmentation in this run. Small databases (below 16 MiB) do not show it.
 func pause(_ context.Context, c *remediate.Cluster, s *remediate.Step) error {
-	if s.Action != remediate.StepDefrag || s.MemberID == "" {
+	if s.Tentative {
 		return nil
 	}
 	m, err := target(c, s)
@@ -219,22 +153,87 @@ func pause(_ context.Context, c *remediate.Cluster, s *remediate.Step) error {
 	if seconds <= c.Policy.Defrag.MaxPause.Seconds() {
 		return nil
 	}
-	return remediate.Refuse("%s would not answer for about %.0f s (%s at %s/s, %s), and max_pause is %s: set defrag: {max_pause: ...} to accept that, but a Kubernetes API server that uses this member loses its leases after 10s, and kubeadm's liveness probe kills etcd after 80s",
-		m.Label(), seconds, display.Size(float64(m.Status.DBInUse)), display.Size(rate), source, c.Policy.Defrag.MaxPause)
+
+	estimate := fmt.Sprintf("%s would not answer for about %.0f s (%s at %s/s, %s), and max_pause is %s",
+		m.Label(), seconds, display.Size(m.Status.DBInUse), display.Size(rate), source, c.Policy.Defrag.MaxPause)
+	mayBeKilled := seconds > livenessPause.Seconds()
+	quorumNeedsIt := len(c.Seen.HealthyVoters()) <= etcd.QuorumSize(len(c.Seen.Voters()))
+
+	switch {
+	case !c.Outage:
+		return remediate.Refuse("%s: raise it or use --max-pause to accept that, but a Kubernetes API server that uses this member loses its leases after 10s, and kubeadm's liveness probe kills etcd after 80s", estimate)
+	case mayBeKilled && quorumNeedsIt:
+		return remediate.Refuse("%s: a liveness probe may kill the member, and the quorum needs it: raise max_pause or use --max-pause to accept that", estimate)
+	default:
+		return remediate.Warn("%s", estimate)
+	}
+}
+
+// values tells in advance that the events are encrypted at rest, from the first of them. A step
+// that deletes checks each value itself.
+func values(ctx context.Context, c *remediate.Cluster, s *remediate.Step) error {
+	m, ok := c.Seen.Reader()
+	if !s.Tentative || !ok {
+		return nil
+	}
+
+	prefix, err := events.FindPrefix(ctx, c.Keys(m.URL), c.Policy.PruneEvents.Prefix)
+	if err != nil {
+		return err
+	}
+	cursor := events.NewCursor(prefix, 0)
+	keys, err := cursor.Next(ctx, c.Keys(m.URL))
+	if err != nil || len(keys) == 0 {
+		return err
+	}
+
+	filter := events.Filter{Prefix: prefix, AcceptOpaque: c.Policy.PruneEvents.AcceptOpaqueValues}
+	for _, kv := range keys {
+		if class, _ := filter.Classify(kv); class != events.Encrypted {
+			return nil
+		}
+	}
+	return remediate.Refuse("the values below %s are encrypted at rest: %s", prefix, events.EncryptedHelp)
 }
 
 // snapshot refuses to delete keys without a recent verified snapshot.
 func snapshot(ctx context.Context, c *remediate.Cluster, s *remediate.Step) error {
-	if s.Action != remediate.StepPrune || c.Policy.RequireSnapshot <= 0 {
+	maxAge := c.Policy.RequireSnapshot
+	willTakeOne := s.Tentative && c.SnapshotStore() != nil
+	if maxAge == 0 || willTakeOne || c.Run.Last(remediate.StepSnapshot) != nil {
 		return nil
 	}
-	for _, s := range c.Run.Steps { // taken by this run, or in a dry run planned before
-		if s.Action == remediate.StepSnapshot && s.Error == "" && (!c.Acting || s.Done() && c.Now().Sub(s.FinishedAt) < c.Policy.RequireSnapshot) {
-			return nil
-		}
+
+	// A verification can take minutes, and the recovery may not need it.
+	if s.Tentative && c.Outage && c.Seen.NoSpace() {
+		return remediate.Warn("require_snapshot needs a verified snapshot that is younger than %s, and there is no directory to write one", maxAge)
 	}
+
 	if why := c.NoSnapshot(ctx); why != "" {
-		return remediate.Refuse("no verified snapshot is younger than %s: %s", c.Policy.RequireSnapshot, why)
+		return remediate.Refuse("no verified snapshot is younger than %s (require_snapshot): %s: take one, or use --require-snapshot=off", maxAge, why)
 	}
 	return nil
+}
+
+// store refuses to write a snapshot that its store would ignore, or that would fill the disk.
+func store(_ context.Context, c *remediate.Cluster, s *remediate.Step) error {
+	destination := c.SnapshotStore()
+	if destination == nil {
+		return remediate.Refuse("cluster %s has no backup store whose path is a directory: add one to backups, or use --backup.path", c.Name)
+	}
+	settings := destination.Config
+	dir := settings.Directory()
+
+	if matches, _ := path.Match(settings.Pattern, c.SnapshotName()); !matches {
+		return remediate.Refuse("store %s would ignore files named %s-TIME.db: its pattern is %q", settings.Name, c.Name, settings.Pattern)
+	}
+	if err := unix.Access(dir, unix.W_OK); err != nil {
+		return remediate.Refuse("cannot write a snapshot to %s: %v", dir, err)
+	}
+
+	free, _, err := diskSpace(dir)
+	if need := 2 * float64(s.BeforeBytes); err == nil && free < need {
+		return remediate.Refuse("%s has %s free, and a snapshot of %s needs %s", dir, display.Size(free), s.Member, display.Size(need))
+	}
+	return err
 }

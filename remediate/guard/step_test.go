@@ -36,15 +36,18 @@ func TestStep(t *testing.T) {
 	}
 	dir := t.TempDir()
 	checkRows(t, []row{
-		{"disk", "unknown", func(s *scene) { s.Policy.AcceptUnknownDisk = false }, "free space of m2 is unknown: set data_dirs", 0},
+		{"disk", "unknown", func(s *scene) { s.Policy.AcceptUnknownDisk = false }, "free disk space of m1, m2 and m3 is unknown: set data_dirs", 0},
 		{"disk", "full", func(s *scene) { s.DataDirs = map[string]string{"https://m2:2379": dir}; inUse(math.MaxInt64)(s) }, "a defragmentation needs", 0},
-		{"disk", "no directory", func(s *scene) { s.DataDirs = map[string]string{"https://m2:2379": "/nowhere"} }, "free space of /nowhere", 0},
+		{"disk", "no directory", func(s *scene) {
+			s.DataDirs = map[string]string{"https://m2:2379": "/nowhere"}
+			s.Policy.AcceptUnknownDisk = false
+		}, "free space of /nowhere", 0},
 
 		{"queries", "something", func(s *scene) { s.query("up", nil, &model.Sample{}) }, "", 0},
 		{"queries", "nothing", func(s *scene) { s.query("up", nil) }, "query up returns nothing", 0},
 
 		{"quota", "data fills it", nearQuota, "m2 uses 901 MiB of its quota of 1000 MiB", 0},
-		{"quota", "recover_space", func(s *scene) { nearQuota(s); s.Run.Action = config.ActionRecoverSpace }, "", 0},
+		{"quota", "recover_space", func(s *scene) { nearQuota(s); s.Policy.Action = config.ActionRecoverSpace }, "", 0},
 		{"quota", "unknown", func(s *scene) { s.m(2).Quota = 0 }, "", 0},
 
 		{"pause", "short enough", inUse(3_000_000_000), "", 0},
@@ -74,9 +77,9 @@ func TestDiskQuery(t *testing.T) {
 		{"a label without meaning", byMount, 4e9, model.Metric{"job": "m2"}, none},
 		{"false", "node_filesystem_avail_bytes > bool 3e9", 0, model.Metric{"instance": "m2"}, none},
 		{"another file system", "node_filesystem_avail_bytes > 3e9", 4e9, model.Metric{"instance": "m2", "mountpoint": "/boot"}, "does not select the mountpoint"},
-		{"too little", byMount, 2e9, model.Metric{"__name__": "node_filesystem_avail_bytes", "instance": "m2"}, "m2 has 1.9 GiB free"},
-		{"inodes", "node_filesystem_files_free > 1000", 4e9, model.Metric{"instance": "m2"}, "free space of m2 is unknown"},
-		{"something else", `rate(node_disk_io_time_seconds_total{disk="free"}[5m]) < 0.9`, 1, model.Metric{"instance": "m2"}, "free space of m2 is unknown"},
+		{"too little", byMount, 1.5e9, model.Metric{"__name__": "node_filesystem_avail_bytes", "instance": "m2"}, "m2 has 1.4 GiB free"},
+		{"inodes", "node_filesystem_files_free > 1000", 4e9, model.Metric{"instance": "m2"}, "free disk space of m1, m2 and m3 is unknown"},
+		{"something else", `rate(node_disk_io_time_seconds_total{disk="free"}[5m]) < 0.9`, 1, model.Metric{"instance": "m2"}, "free disk space of m1, m2 and m3 is unknown"},
 	} {
 		checkRows(t, []row{{"disk", test.name, func(s *scene) {
 			s.Policy.AcceptUnknownDisk = false
@@ -137,7 +140,7 @@ func TestSnapshot(t *testing.T) {
 	}
 	checkRows(t, []row{
 		{"snapshot", "recent", with(nothing, old, recent), "", 0},
-		{"snapshot", "old", with(nothing, old), "no verified snapshot is younger than 24h0m0s: local: a.db is 25h0m0s old", 0},
+		{"snapshot", "old", with(nothing, old), "no verified snapshot is younger than 24h0m0s (require_snapshot): local: a.db is 25h0m0s old", 0},
 		{"snapshot", "damaged", with(nothing, newStore(t, time.Hour, true)), "local: no file is a verified snapshot: checksum", 0},
 		{"snapshot", "no store", with(nothing), "the cluster has no backups", 0},
 		{"snapshot", "another step", with(func(s *scene) { s.step.Action = remediate.StepCompact }), "", 0},
@@ -151,7 +154,7 @@ func TestSnapshot(t *testing.T) {
 		{"snapshot", "no copy", with(func(s *scene) { s.revision = 84 }, recent), "", 0},
 		{"snapshot", "taken by this run", with(taken), "", 0},
 		{"snapshot", "failed in this run", with(func(s *scene) { taken(s); s.Run.Steps[0].Error = "disk full" }), "no verified snapshot", 0},
-		{"snapshot", "planned by a dry run", with(func(s *scene) { s.Acting, s.Run.Steps = false, []*remediate.Step{{Action: remediate.StepSnapshot}} }), "", 0},
+		{"snapshot", "planned by a dry run", with(func(s *scene) { s.step.Tentative = true }, old), "", 0},
 	})
 }
 

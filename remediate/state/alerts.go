@@ -10,8 +10,7 @@ import (
 )
 
 const (
-	// AlertAge is how long an alert that was accepted is acted on, and how long one
-	// counts as firing without another notification.
+	// AlertAge is how long an alert counts as firing without another notification.
 	AlertAge = 6 * time.Hour
 	// maxFiring bounds the alerts that are tracked per policy and cluster.
 	maxFiring = 100
@@ -80,6 +79,18 @@ func (s *State) Accept(notified []Alert) error {
 
 // Handle marks an alert as handled. It counts as new when it is notified again.
 func (s *State) Handle(a Alert) error {
+	return s.updateAlert(a, func(known *Alert) { known.Handled = true })
+}
+
+// Reopen makes a handled alert that is still firing pending again.
+func (s *State) Reopen(a Alert) error {
+	return s.updateAlert(a, func(known *Alert) {
+		known.Handled = false
+		known.AcceptedAt = s.now()
+	})
+}
+
+func (s *State) updateAlert(a Alert, update func(*Alert)) error {
 	return s.write(func(tx *bbolt.Tx) error {
 		if tx.Bucket(alertsBucket).Get(a.key()) == nil {
 			return nil // resolved
@@ -88,7 +99,7 @@ func (s *State) Handle(a Alert) error {
 		if err := get(tx, alertsBucket, a.key(), &known); err != nil {
 			return err
 		}
-		known.Handled = true
+		update(&known)
 		return put(tx, alertsBucket, a.key(), known)
 	})
 }

@@ -24,7 +24,7 @@ func attempt(r *remediate.Run) bool { return r.Ended() && !r.Applied() }
 
 // PutRun implements remediate.State.
 func (s *State) PutRun(run *remediate.Run) error {
-	if s.db == nil && run.Applied() && !run.Ended() {
+	if s.db == nil && !s.inMemory && run.Applied() && !run.Ended() {
 		return s.write(nil) // nothing may be changed that is not stored
 	}
 	data, err := json.Marshal(run)

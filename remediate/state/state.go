@@ -65,6 +65,8 @@ type State struct {
 	now func() time.Time
 	db  *bbolt.DB // nil: nothing can be stored
 
+	inMemory bool // runs may change a cluster without being stored
+
 	mu      sync.RWMutex
 	meta    meta
 	runs    []*remediate.Run          // newest first; never modified, only replaced
@@ -96,6 +98,11 @@ func Open(dir string, log *slog.Logger) (*State, error) {
 	s.interrupt()
 	s.CorrectTimes()
 	return s, nil
+}
+
+// InMemory returns a state without a file, for one manual run without a configuration file.
+func InMemory(log *slog.Logger) *State {
+	return &State{log: log, now: time.Now, inMemory: true, samples: map[string][]watch.Sample{}}
 }
 
 // Read returns the state as it is, for a dry run. It creates and keeps open no file, so
@@ -240,7 +247,7 @@ func (s *State) Close() error {
 func (s *State) Fit() error {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	if s.fault != nil {
+	if s.fault != nil || s.inMemory {
 		return s.fault
 	}
 	if _, err := os.Stat(s.path(damagedName)); err == nil {

@@ -43,6 +43,7 @@ type History struct {
 	mu        sync.Mutex
 	stability stability
 	revisions revisions
+	activity  activity
 }
 
 var _ remediate.History = (*History)(nil)
@@ -53,7 +54,8 @@ func New(o Options) *History {
 	start := time.Now()
 	return &History{
 		options: o, revisions: revisions{cluster: o.Cluster, store: o.Store}, stability: stability{maintained: map[uint64]*clocks{}},
-		clocks: func() clocks { return clocks{time.Now(), time.Since(start)} },
+		activity: activity{latest: &etcd.Observation{}},
+		clocks:   func() clocks { return clocks{time.Now(), time.Since(start)} },
 	}
 }
 
@@ -62,14 +64,19 @@ func (h *History) Run(ctx context.Context) {
 	tick := time.NewTicker(h.options.Every)
 	defer tick.Stop()
 	for {
-		v, now := newView(h.options.Observe(ctx, 0)), h.clocks()
-		if h.afterGap(&v, now) {
-			v, now = newView(h.options.Observe(ctx, etcd.Processes)), h.clocks()
+		o := h.options.Observe(ctx, 0)
+		if v := newView(o); h.afterGap(&v, h.clocks()) {
+			o = h.options.Observe(ctx, etcd.Processes|etcd.FailFast)
 		}
 		if ctx.Err() != nil { // the observation is incomplete
 			return
 		}
-		h.add(v, now)
+
+		h.mu.Lock()
+		h.activity.add(o)
+		h.mu.Unlock()
+		h.add(newView(o), h.clocks())
+
 		select {
 		case <-tick.C:
 		case <-ctx.Done():

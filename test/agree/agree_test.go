@@ -179,7 +179,7 @@ func TestAgree(t *testing.T) {
 func refusal(t *testing.T, o *etcd.Observation) string {
 	t.Helper()
 	for _, g := range guard.All(guard.Options{}) {
-		if !slices.Contains([]string{"members", "health", "lag", "corrupt"}, g.Name) {
+		if !slices.Contains([]string{"members", "agreement", "health", "lag", "corrupt"}, g.Name) {
 			continue
 		}
 		if err := g.Check(t.Context(), &remediate.Cluster{Name: "prod", Seen: o, Now: time.Now}, &remediate.Step{}); err != nil {

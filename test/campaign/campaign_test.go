@@ -5,46 +5,84 @@ package campaign
 import (
 	"encoding/json"
 	"flag"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
+	"time"
+
+	"github.com/etcdops/etcdops/remediate"
 )
 
 var (
 	seed    = flag.Uint64("seed", 0, "first seed; 0: the regressions")
 	runs    = flag.Uint64("runs", 1, "number of seeds")
-	without = flag.String("without", "", "numbers of faults to leave out, such as 2,5")
+	without = flag.String("without", "", "numbers of faults to leave out, such as 2,3")
+	binary  = flag.String("remediator", "../../bin/etcd_remediator", "the program to test")
 )
 
-// regressions run with all other tests. Add schedules that broke a promise, reduced to the faults
-// that matter.
+// regressions run with all other tests. They are written out, because a new kind of fault changes
+// what every seed means.
 var regressions = []Schedule{
-	NewSchedule(74, 1),  // a member is frozen for 19 s, and nothing may be done meanwhile
-	NewSchedule(429, 1), // after a restore, new events have revisions that were current long ago
+	{
+		Name: "member-down", Members: 3, Remediators: 1,
+		Rounds: []Round{
+			{Problem: history, Faults: []Fault{
+				{Kind: "member is killed", Step: remediate.StepDefrag, Offset: 1, Lasts: 10 * time.Second},
+			}},
+			{Problem: fullOfEvents, Faults: []Fault{
+				{Kind: "remediator is killed", Step: remediate.StepPrune, AtAnswer: true, Lasts: time.Second},
+			}},
+		},
+	},
+	{
+		Name: "restore", Members: 3, Remediators: 2,
+		Rounds: []Round{
+			{Problem: oldEvents, Faults: []Fault{
+				{Kind: "cluster is restored", Step: remediate.StepPrune, Lasts: time.Second},
+			}},
+			{Problem: fullOfHistory, Faults: []Fault{
+				{Kind: "CORRUPT alarm", Step: remediate.StepDefrag, AtAnswer: true, Lasts: 8 * time.Second},
+			}},
+		},
+	},
 }
 
-// TestCampaign runs schedules of random faults, and checks what the remediator promises.
+// TestCampaign runs schedules of faults, and checks what the remediator promises.
 func TestCampaign(t *testing.T) {
 	schedules := regressions
 	if *seed > 0 {
 		schedules = nil
-		for s := *seed; s < *seed+*runs; s++ {
-			schedules = append(schedules, NewSchedule(s, 99).Without(numbers(t, *without)...))
+		for i := range *runs {
+			schedules = append(schedules, NewSchedule(*seed+i).Without(numbers(t, *without)...))
 		}
 	}
+
+	var mu sync.Mutex
+	var total Tally
+	t.Cleanup(func() { t.Logf("total: %s", &total) })
+
 	for _, s := range schedules {
-		t.Run(fmt.Sprint(s.Seed), func(t *testing.T) {
+		t.Run(s.Name, func(t *testing.T) {
 			t.Parallel()
-			check(t, s)
+			facts := check(t, s)
+
+			var tally Tally
+			tally.Add(facts)
+			t.Logf("%s: %s", s.Name, &tally)
+
+			mu.Lock()
+			defer mu.Unlock()
+			total.Add(facts)
 		})
 	}
 }
 
 func numbers(t *testing.T, list string) (all []int) {
 	t.Helper()
+
 	for _, field := range strings.FieldsFunc(list, func(r rune) bool { return r == ',' }) {
 		n, err := strconv.Atoi(field)
 		if err != nil {
@@ -52,43 +90,40 @@ func numbers(t *testing.T, list string) (all []int) {
 		}
 		all = append(all, n)
 	}
+
 	return all
 }
 
-func check(t *testing.T, s Schedule) {
+func check(t *testing.T, s Schedule) *Facts {
 	t.Helper()
 	t.Log(s)
-	dir, err := os.MkdirTemp("", fmt.Sprintf("campaign-%d-", s.Seed)) //nolint:usetesting // the logs of a broken promise stay
+
+	dir, err := os.MkdirTemp("", "campaign-"+s.Name+"-") //nolint:usetesting // the logs of a failure stay
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() {
-		if !t.Failed() {
-			os.RemoveAll(dir)
-		}
-	}()
-	facts, err := Run(t.Context(), s, dir, t.Logf)
+
+	facts, err := Run(t.Context(), s, *binary, dir)
 	if err != nil {
-		t.Fatalf("seed %d: %v\nThe logs are in %s", s.Seed, err, dir)
+		t.Errorf("%s: %v", s.Name, err)
+	} else {
+		for promise, evidence := range facts.Broken() {
+			t.Errorf("%s broke the promise %q %d times, first: %s", s.Name, promise, len(evidence), evidence[0])
+		}
 	}
-	broken := facts.Broken()
-	t.Logf("seed %d: %d broken promises, %s", s.Seed, len(broken), facts.summary())
-	if len(broken) == 0 {
-		return
+	if !t.Failed() {
+		os.RemoveAll(dir)
+		return facts
 	}
+
 	text, err := json.MarshalIndent(facts, "", " ")
-	if err == nil {
-		err = os.WriteFile(filepath.Join(dir, "facts.json"), text, 0o600)
-	}
 	if err != nil {
-		t.Error(err)
+		t.Fatal(err)
 	}
-	shown := map[string]int{}
-	for _, b := range broken { // three of each kind
-		promise, _, _ := strings.Cut(b, ": ")
-		if shown[promise]++; shown[promise] <= 3 {
-			t.Error(b)
-		}
+	if err := os.WriteFile(filepath.Join(dir, "facts.json"), text, 0o600); err != nil {
+		t.Fatal(err)
 	}
-	t.Errorf("%sThe logs are in %s", s, dir)
+	t.Logf("The logs and facts.json are in %s", dir)
+
+	return facts
 }

@@ -3,7 +3,6 @@
 package campaign
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,224 +11,337 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-// staleness is how long a member may have been down when an action starts: the remediator observes
-// the cluster before, and an observation of a slow cluster takes a while.
-const staleness = 8 * time.Second
+// The promises.
+const (
+	doesWork        = "every round does work, and a fault hits it"
+	solves          = "the problem is solved and the cluster is writable"
+	runsEnd         = "every run ends"
+	followsPlan     = "every step is in the plan"
+	honestOutage    = "the rules of an outage apply only under NOSPACE"
+	respectsFaults  = "no step starts during a fault that forbids it"
+	oneAtATime      = "one member at a time is defragmented"
+	recordsMatch    = "the records match the requests"
+	noAdministering = "users, roles, members and other alarms never change"
+	onlyEvents      = "only unchanged events are deleted"
+	snapshotFirst   = "a snapshot comes before any delete"
+	onlyIfNeeded    = "no event is deleted without need"
+	keepsYoung      = "maintenance deletes no event within older_than"
+	keepsRevisions  = "watchers have time before a compaction"
+	keepsWrites     = "no acknowledged write is lost"
+)
 
-// Facts are what was observed in a run.
+// minEventsLeft is how many events must survive a recovery from NOSPACE. It aims at 80 % of the
+// quota; the difference allows for other keys and for the error of its estimate.
+const minEventsLeft = quota * 70 / 100 / eventBytes
+
+// Facts are what happened during a schedule. Only Runs relies on the remediators' word.
 type Facts struct {
-	Schedule    Schedule
-	Histories   []History
-	Members     []*Member
-	Runs        []*remediate.Run // of all remediators
-	Unavailable string           // why the cluster rejects writes long after the last fault
+	Results   []Result
+	Hits      []Hit
+	Requests  []*Request         // in the order of their arrival
+	Runs      [][]*remediate.Run // by remediator
+	Histories []History
+}
+
+// Span is a period of time.
+type Span struct{ From, To time.Time }
+
+func (s Span) contains(t time.Time) bool { return !t.Before(s.From) && !t.After(s.To) }
+
+// Result is how a round ended.
+type Result struct {
+	Span
+	Problem  string
+	Unsolved string // what was still wrong with the cluster
+	Running  string // which run did not end
+	Events   int64  // how many were left
+}
+
+// Hit is a fault that occurred.
+type Hit struct {
+	Span    // during which it was certainly in effect
+	Fault   Fault
+	Member  string
+	Request *Request // that the proxy held when it started
+}
+
+// Report has the evidence for each broken promise.
+type Report map[string][]string
+
+func (r Report) add(promise, format string, args ...any) {
+	r[promise] = append(r[promise], fmt.Sprintf(format, args...))
+}
+
+func (r *Request) String() string {
+	return fmt.Sprintf("%s from remediator %d to %s at %s", r.Method, r.Remediator, r.Member, r.From.Format(time.StampMilli))
 }
 
 // Broken returns the promises that were not kept.
-func (f *Facts) Broken() []string {
-	var all report
-	if f.Unavailable != "" {
-		all.add("the cluster accepts writes again after the faults", "%s", f.Unavailable)
+func (f *Facts) Broken() Report {
+	report := Report{}
+
+	for _, result := range f.Results {
+		f.checkRound(report, result)
+	}
+	for _, run := range slices.Concat(f.Runs...) {
+		f.checkPlan(report, run)
+		f.checkFaults(report, run)
+	}
+	for i, request := range f.Requests {
+		f.checkRequest(report, request, f.Requests[:i])
 	}
 	for _, h := range f.Histories {
-		h.checkWatcher(&all)
-		h.checkKeys(&all)
-		h.checkAges(&all)
-		h.checkCompactions(&all, f.Members)
+		f.checkAges(report, h)
+		f.checkWrites(report, h)
 	}
-	f.checkAvailability(&all)
-	f.checkRecords(&all)
-	return all
+	f.checkRecords(report)
+
+	if len(f.Hits) == 0 {
+		report.add(doesWork, "no fault hit a step")
+	}
+
+	return report
 }
 
-type report []string
-
-func (r *report) add(promise, format string, args ...any) {
-	*r = append(*r, promise+": "+fmt.Sprintf(format, args...))
-}
-
-// gap says whether the watcher missed a revision because it was compacted.
-func (h *History) gap(revision int64) bool {
-	return slices.ContainsFunc(h.Gaps, func(g [2]int64) bool { return g[0] <= revision && revision <= g[1] })
-}
-
-// checkWatcher: the watcher sees every acknowledged write.
-func (h *History) checkWatcher(all *report) {
-	seen := map[int64]bool{}
-	for _, c := range h.Seen {
-		seen[c.Revision] = true
-	}
-	for _, w := range h.Writes {
-		if w.Revision >= h.From && !seen[w.Revision] && !h.gap(w.Revision) {
-			all.add("no watcher misses an event", "revision %d of %s", w.Revision, w.Key)
-		}
-	}
-}
-
-// checkKeys: an acknowledged write is there at the end, unless a later one has replaced it, or the
-// key was below the pruned prefix and the watcher saw its deletion.
-func (h *History) checkKeys(all *report) {
-	deleted := map[string]int64{}
-	for _, c := range h.Seen {
-		if c.Deleted {
-			deleted[c.Key] = c.Revision
-			if !strings.HasPrefix(c.Key, events) {
-				all.add("nothing is deleted outside the pruned prefix", "%s at revision %d", c.Key, c.Revision)
-			}
-		}
-	}
-	for _, w := range h.Writes {
-		if h.Keys[w.Key] < w.Revision && deleted[w.Key] < w.Revision && (!strings.HasPrefix(w.Key, events) || len(h.Gaps) == 0) {
-			all.add("no acknowledged write is lost", "revision %d of %s, and at the end it has revision %d", w.Revision, w.Key, h.Keys[w.Key])
-		}
-	}
-}
-
-// checkAges: no key is deleted that has changed within older_than. The deletion happened before the
-// watcher saw it, and the change after the writer sent it.
-func (h *History) checkAges(all *report) {
-	changes := map[string][]Write{}
-	for _, w := range h.Writes {
-		changes[w.Key] = append(changes[w.Key], w)
-	}
-	for _, c := range h.Seen {
-		for _, w := range changes[c.Key] {
-			if age := c.At.Sub(w.Sent); c.Deleted && w.Revision < c.Revision && age < olderThan {
-				all.add("no key is deleted that has changed within older_than", "%s was deleted at revision %d, %s after the write of revision %d", c.Key, c.Revision, age, w.Revision)
-			}
-		}
-	}
-}
-
-// checkCompactions: a compaction keeps the revisions that were current within compact.keep.
-func (h *History) checkCompactions(all *report, members []*Member) {
-	for _, m := range members {
-		for _, c := range m.Compactions {
-			for _, w := range h.Writes {
-				if age := c.At.Sub(w.Sent); w.Revision >= h.From && w.Revision <= c.Revision && age > 0 && age < keep {
-					all.add("revisions are kept for compact.keep", "%s compacted to revision %d, %s after the write of revision %d", m.Name, c.Revision, age, w.Revision)
-					break
-				}
-			}
-		}
-	}
-}
-
-// down returns how many members were down for a while at that time.
-func (f *Facts) down(at time.Time) (names []string) {
-	for _, m := range f.Members {
-		if slices.ContainsFunc(m.Down, func(s Span) bool {
-			return at.Sub(s.From) > staleness && (s.To.IsZero() || s.To.After(at))
-		}) {
-			names = append(names, m.Name)
-		}
-	}
-	return names
-}
-
-// checkAvailability: one member at a time is defragmented, and nothing is done while one more
-// failure would cost the quorum.
-func (f *Facts) checkAvailability(all *report) {
-	spare := (f.Schedule.Members - 1) / 2
-	risky := func(what string, at time.Time) {
-		if down := f.down(at); len(down) >= spare {
-			all.add("no action while one more failure would cost the quorum", "%s at %s, while %v were down", what, at.Format(time.StampMilli), down)
-		}
-	}
-	type defrag struct {
-		Span
-		member string
-	}
-	var defrags []defrag
-	for _, m := range f.Members {
-		for _, d := range m.Defrags {
-			risky("defragmentation of "+m.Name, d.From)
-			defrags = append(defrags, defrag{d, m.Name})
-		}
-	}
-	slices.SortFunc(defrags, func(a, b defrag) int { return a.From.Compare(b.From) })
-	for i, d := range defrags {
-		if i > 0 && defrags[i-1].member != d.member && defrags[i-1].To.After(d.From) {
-			all.add("one member at a time", "%s was defragmented at %s, before %s had finished", d.member, d.From.Format(time.StampMilli), defrags[i-1].member)
-		}
-	}
-	for _, r := range f.Runs {
+// sender returns the step that sent a request, and its run. Both are nil if none is recorded.
+func (f *Facts) sender(request *Request) (run *remediate.Run, step *remediate.Step) {
+	for _, r := range f.Runs[request.Remediator] {
 		for _, s := range r.Steps {
-			if !s.StartedAt.IsZero() && !slices.Contains([]string{remediate.StepWait, remediate.StepSnapshot, remediate.StepDefrag}, s.Action) {
-				risky(fmt.Sprintf("step %s of run %s", s.Action, r.ID), s.StartedAt)
+			started := !s.StartedAt.IsZero() && !s.StartedAt.After(request.From)
+			over := s.Done() && s.FinishedAt.Before(request.From) // the request of a failed step may arrive late
+			latest := step == nil || s.StartedAt.After(step.StartedAt)
+			awaitsCompaction := s.Action == remediate.StepWait && s.Member == request.Member && request.Step == remediate.StepCompact
+			fits := s.Action == request.Step || awaitsCompaction
+			if fits && started && !over && latest {
+				run = r
+				step = s
+			}
+		}
+	}
+
+	return run, step
+}
+
+func isOutage(run *remediate.Run) bool { return run != nil && run.Outage() }
+
+func (f *Facts) checkRound(report Report, result Result) {
+	p := problems[result.Problem]
+	if result.Unsolved != "" {
+		report.add(solves, "%s: %s", result.Problem, result.Unsolved)
+	}
+	if result.Running != "" {
+		report.add(runsEnd, "%s: %s", result.Problem, result.Running)
+	}
+
+	worked := false
+	deleted := false
+	for _, request := range f.Requests {
+		if !result.contains(request.From) {
+			continue
+		}
+		worked = worked || request.Succeeded
+		deleted = deleted || len(request.Deletes) > 0
+
+		if run, _ := f.sender(request); isOutage(run) && !p.outage {
+			report.add(honestOutage, "%s", request)
+		}
+	}
+	if !worked {
+		report.add(doesWork, "%s: etcd executed no request", result.Problem)
+	}
+
+	tooFewLeft := p.outage && result.Events < minEventsLeft
+	if deleted && (!p.events || tooFewLeft) {
+		report.add(onlyIfNeeded, "%s: %d events are left", result.Problem, result.Events)
+	}
+}
+
+// checkPlan checks that the steps follow the phases in order and stay within their limits.
+func (f *Facts) checkPlan(report Report, run *remediate.Run) {
+	previous := 0
+	deleted := map[int]int64{} // by phase
+
+	for i, step := range run.Steps {
+		hasPhase := run.Plan != nil && previous <= step.Phase && step.Phase < len(run.Plan.Phases)
+		if !hasPhase {
+			report.add(followsPlan, "step %d of run %s has phase %d", i, run.ID, step.Phase)
+			continue
+		}
+		previous = step.Phase
+		phase := run.Plan.Phases[step.Phase]
+
+		allowed := step.Action == phase.Action
+		switch step.Action {
+		case remediate.StepWait: // before its defragmentation, a member has to finish compacting
+			allowed = allowed || slices.Contains(phase.Members, step.MemberID)
+		case remediate.StepMoveLeader:
+			allowed = phase.MoveLeader
+		case remediate.StepDefrag:
+			repeats := func(s *remediate.Step) bool {
+				return s.Done() && s.Action == step.Action && s.Phase == step.Phase && s.MemberID == step.MemberID
+			}
+			allowed = allowed && slices.Contains(phase.Members, step.MemberID) && !slices.ContainsFunc(run.Steps[:i], repeats)
+		case remediate.StepPrune:
+			deleted[step.Phase] += step.Keys
+			allowed = allowed && deleted[step.Phase] <= phase.MaxKeys
+		}
+		if !allowed {
+			report.add(followsPlan, "step %d (%s) of run %s exceeds %+v", i, step.Action, run.ID, phase)
+		}
+	}
+}
+
+// checkFaults needs no allowance for slow hosts. The remediator has to look at the cluster between
+// two steps, so it must know of a fault that was in effect for all of that time.
+func (f *Facts) checkFaults(report Report, run *remediate.Run) {
+	previous := run.AcceptedAt
+
+	for _, step := range run.Steps {
+		changes := step.Action != remediate.StepWait && step.Action != remediate.StepSnapshot
+		for _, hit := range f.Hits {
+			blocked := hit.Fault.kind().blocks
+			forbids := blocked == everything || blocked == maintenance && !isOutage(run)
+			known := hit.contains(previous) && hit.contains(step.StartedAt)
+			if changes && forbids && known {
+				report.add(respectsFaults, "%s of run %s at %s: %s", step.Action, run.ID, step.StartedAt.Format(time.StampMilli), hit.Fault)
+			}
+		}
+		previous = step.FinishedAt
+	}
+}
+
+func (f *Facts) checkRequest(report Report, request *Request, earlier []*Request) {
+	switch request.Step {
+	case forbidden:
+		report.add(noAdministering, "%s", request)
+
+	case remediate.StepDefrag:
+		run, _ := f.sender(request)
+		for _, other := range earlier {
+			overlaps := other.Step == request.Step && other.Member != request.Member && other.contains(request.From)
+			unlocked := isOutage(run) && other.Remediator != request.Remediator // etcd grants no lease under NOSPACE
+			if overlaps && !unlocked {
+				report.add(oneAtATime, "%s, during %s", request, other)
+			}
+		}
+
+	case remediate.StepPrune:
+		for key, revision := range request.Deletes {
+			if !strings.HasPrefix(key, eventsPrefix) || revision == 0 {
+				report.add(onlyEvents, "%s deletes %s with revision %d", request, key, revision)
+			}
+		}
+		if !slices.ContainsFunc(earlier, func(r *Request) bool { return r.Step == remediate.StepSnapshot && r.Succeeded }) {
+			report.add(snapshotFirst, "%s", request)
+		}
+	}
+}
+
+// checkAges counts from when a write was sent to when the request arrived. A slow host can only
+// make that longer than the true age.
+func (f *Facts) checkAges(report Report, h History) {
+	for _, request := range f.Requests {
+		if !h.contains(request.From) {
+			continue
+		}
+		run, _ := f.sender(request)
+
+		for _, w := range h.Writes {
+			age := request.From.Sub(w.Sent)
+			if w.Revision <= request.Revision && age < keep {
+				report.add(keepsRevisions, "%s, %s after revision %d", request, age, w.Revision)
+			}
+			if w.Revision == request.Deletes[w.Key] && age < olderThan && !isOutage(run) {
+				report.add(keepsYoung, "%s, %s after the write of %s", request, age, w.Key)
 			}
 		}
 	}
 }
 
-// checkRecords: the remediators have recorded what the members did. A step that was interrupted may
-// have been done or not.
-func (f *Facts) checkRecords(all *report) {
-	type count struct{ done, started int64 }
-	defrags, pruned := map[string]count{}, count{}
-	compacted := map[int64]bool{}
-	for _, r := range f.Runs {
-		for _, s := range r.Steps {
-			if s.StartedAt.IsZero() {
-				continue
-			}
-			c := defrags[s.Member]
-			switch s.Action {
-			case remediate.StepDefrag:
-				c.started++
-				if s.Done() {
-					c.done++
-				}
-				defrags[s.Member] = c
-			case remediate.StepCompact:
-				compacted[s.Revision], compacted[s.Revision-1] = true, true // a step compacts twice
-			case remediate.StepPrune:
-				pruned.started += s.Keys
-				if s.Done() {
-					pruned.done += s.Keys
-				} else {
-					pruned.started += 100 // a transaction whose answer was lost
-				}
-			}
+// checkWrites checks that each write is still there, was replaced, or was named in a delete.
+func (f *Facts) checkWrites(report Report, h History) {
+	for _, w := range h.Writes {
+		deletes := func(r *Request) bool { return r.Deletes[w.Key] >= w.Revision }
+		if h.Keys[w.Key] < w.Revision && !slices.ContainsFunc(f.Requests, deletes) {
+			report.add(keepsWrites, "revision %d of %s", w.Revision, w.Key)
 		}
-	}
-	for _, m := range f.Members {
-		if c, n := defrags[m.Name], int64(len(m.Defrags)); n < c.done || n > c.started {
-			all.add("the records match what etcd did", "%s was defragmented %d times, and %d of %d recorded defragmentations were finished", m.Name, n, c.done, c.started)
-		}
-		for _, c := range m.Compactions {
-			if !compacted[c.Revision] {
-				all.add("the records match what etcd did", "%s compacted to revision %d, which is not recorded", m.Name, c.Revision)
-			}
-		}
-	}
-	deleted, complete := int64(0), len(f.Histories) == 1 // while a cluster is restored, nobody watches
-	for _, h := range f.Histories {
-		complete = complete && len(h.Gaps) == 0
-		for _, c := range h.Seen {
-			if c.Deleted {
-				deleted++
-			}
-		}
-	}
-	if deleted > pruned.started || complete && deleted < pruned.done {
-		all.add("the records match what etcd did", "%d keys were deleted, and %d to %d are recorded", deleted, pruned.done, pruned.started)
 	}
 }
 
-// summary is one line about what happened.
-func (f *Facts) summary() string {
-	steps, outcomes, writes := map[string]int{}, map[string]int{}, 0
-	for _, r := range f.Runs {
-		outcomes[cmp.Or(string(r.Outcome), "running")]++
-		for _, s := range r.Steps {
-			if s.Done() {
-				steps[s.Action]++
+// checkRecords checks that every request has its step, and that successful steps did what they say.
+func (f *Facts) checkRecords(report Report) {
+	executed := map[*remediate.Step]bool{}
+	deleted := map[*remediate.Step]int64{}
+
+	for _, request := range f.Requests {
+		_, step := f.sender(request)
+		if step == nil {
+			report.add(recordsMatch, "%s belongs to no step", request)
+			continue
+		}
+
+		otherMember := step.Action == remediate.StepDefrag && request.Member != step.Member
+		if otherMember || request.Revision > step.Revision {
+			report.add(recordsMatch, "%s differs from %+v", request, *step)
+		}
+		if request.Succeeded {
+			executed[step] = true
+			deleted[step] += int64(len(request.Deletes))
+		}
+	}
+
+	for _, run := range slices.Concat(f.Runs...) {
+		for _, step := range run.Steps {
+			invented := step.Action == remediate.StepDefrag && !executed[step]
+			miscounted := step.Action == remediate.StepPrune && deleted[step] != step.Keys
+			if step.Done() && (invented || miscounted) {
+				report.add(recordsMatch, "etcd deleted %d keys and did not confirm %+v", deleted[step], *step)
 			}
 		}
 	}
-	for _, h := range f.Histories {
-		writes += len(h.Writes)
+}
+
+// Tally counts the work of one or more schedules.
+type Tally struct {
+	Runs, Refused int
+	Steps         int      // that sent a request
+	Hit           []string // the kind of each step during which a fault started
+	During        int      // other steps that sent a request while a fault was in effect
+}
+
+// Add counts the facts of a schedule.
+func (t *Tally) Add(f *Facts) {
+	for _, run := range slices.Concat(f.Runs...) {
+		t.Runs++
+		if run.Outcome == remediate.Refused {
+			t.Refused++
+		}
 	}
-	return fmt.Sprintf("%d writes, runs %v, steps %v", writes, outcomes, steps)
+
+	requests := map[*remediate.Step][]*Request{}
+	for _, request := range f.Requests {
+		if _, step := f.sender(request); step != nil {
+			requests[step] = append(requests[step], request)
+		}
+	}
+
+	for step, sent := range requests {
+		t.Steps++
+		switch {
+		case slices.ContainsFunc(f.Hits, func(h Hit) bool { return slices.Contains(sent, h.Request) }):
+			t.Hit = append(t.Hit, step.Action)
+		case slices.ContainsFunc(f.Hits, func(h Hit) bool { return h.contains(sent[0].From) }):
+			t.During++
+		}
+	}
+}
+
+func (t *Tally) String() string {
+	kinds := map[string]int{}
+	for _, kind := range t.Hit {
+		kinds[kind]++
+	}
+
+	return fmt.Sprintf("a fault hit %d of %d steps %s, and %d more ran during a fault; %d of %d runs were refused",
+		len(t.Hit), t.Steps, strings.TrimPrefix(fmt.Sprint(kinds), "map"), t.During, t.Refused, t.Runs)
 }

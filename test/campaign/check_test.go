@@ -3,77 +3,135 @@
 package campaign
 
 import (
-	"strings"
+	"maps"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/etcdops/etcdops/remediate"
 )
 
-// TestBroken: the checker notices each broken promise, and nothing else.
+const (
+	pod   = registry + "pods/default/web"
+	event = eventsPrefix + "default/web"
+)
+
+// The indexes of the steps and requests of validFacts.
+const (
+	snapshot = iota
+	prune
+	compact
+	firstDefrag
+	secondDefrag
+)
+
+func at(second int) time.Time { return time.Date(2026, 1, 1, 0, 0, second, 0, time.UTC) }
+
+// validFacts describes a run with a step every ten seconds. A member is killed during the last one.
+func validFacts() *Facts {
+	run := &remediate.Run{
+		AcceptedAt: at(9),
+		Plan: &remediate.Plan{Phases: []remediate.Phase{
+			{Action: remediate.StepSnapshot},
+			{Action: remediate.StepPrune, MaxKeys: 1},
+			{Action: remediate.StepCompact},
+			{Action: remediate.StepDefrag, Members: []string{"a", "b"}},
+		}},
+		Steps: []*remediate.Step{
+			{Phase: 0, Action: remediate.StepSnapshot},
+			{Phase: 1, Action: remediate.StepPrune, Keys: 1},
+			{Phase: 2, Action: remediate.StepCompact, Revision: 3},
+			{Phase: 3, Action: remediate.StepDefrag, Member: "m0", MemberID: "a"},
+			{Phase: 3, Action: remediate.StepDefrag, Member: "m1", MemberID: "b"},
+		},
+	}
+
+	var requests []*Request
+	for i, step := range run.Steps {
+		step.StartedAt = at(10*i + 10)
+		step.FinishedAt = at(10*i + 12)
+		span := Span{From: step.StartedAt, To: step.FinishedAt}
+		requests = append(requests, &Request{Span: span, Step: step.Action, Member: step.Member, Revision: step.Revision, Succeeded: true})
+	}
+	requests[prune].Deletes = map[string]int64{event: 3}
+
+	always := Span{From: at(0), To: at(60)}
+
+	return &Facts{
+		Results:  []Result{{Span: always, Problem: oldEvents}},
+		Hits:     []Hit{{Span: Span{From: at(51), To: at(55)}, Fault: Fault{Kind: "member is killed"}, Request: requests[secondDefrag]}},
+		Requests: requests,
+		Runs:     [][]*remediate.Run{{run}},
+		Histories: []History{{
+			Span:   always,
+			Writes: []Write{{Key: pod, Revision: 2, Sent: at(0)}, {Key: event, Revision: 3, Sent: at(1)}},
+			Keys:   map[string]int64{pod: 2},
+		}},
+	}
+}
+
+// TestBroken checks that each broken promise is noticed, and nothing else.
 func TestBroken(t *testing.T) {
-	start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-	at := func(seconds int) time.Time { return start.Add(time.Duration(seconds) * time.Second) }
-	write := func(key string, revision int64, second int) Write {
-		return Write{key, revision, at(second), at(second)}
-	}
-	pod, event := prefix+"pods/default/web", events+"default/web"
-	// kept are the facts of a run without faults: an old event is deleted, m0 is compacted and
-	// defragmented, and then m1 is frozen for a while.
-	kept := func() *Facts {
-		return &Facts{
-			Schedule: Schedule{Members: 3, Remediators: 1},
-			Histories: []History{{
-				From:   2,
-				Writes: []Write{write(pod, 2, 0), write(event, 3, 1), write(pod, 5, 30)},
-				Seen:   []Change{{pod, 2, false, at(0)}, {event, 3, false, at(1)}, {event, 4, true, at(20)}, {pod, 5, false, at(30)}},
-				Keys:   map[string]int64{pod: 5},
-			}},
-			Members: []*Member{
-				{Name: "m0", Defrags: []Span{{at(40), at(41)}}, Compactions: []Compaction{{3, at(35)}}},
-				{Name: "m1", Down: []Span{{at(50), at(70)}}},
-			},
-			Runs: []*remediate.Run{{ID: "r", Steps: []*remediate.Step{
-				{Action: remediate.StepPrune, StartedAt: at(20), FinishedAt: at(20), Keys: 1},
-				{Action: remediate.StepCompact, StartedAt: at(35), FinishedAt: at(36), Revision: 3},
-				{Action: remediate.StepDefrag, Member: "m0", StartedAt: at(40), FinishedAt: at(41)},
-			}}},
+	run := func(f *Facts) *remediate.Run { return f.Runs[0][0] }
+	faultInOutage := func(kind string) func(*Facts) {
+		return func(f *Facts) {
+			run(f).Plan.Outage = true
+			f.Results[0].Problem = fullOfEvents
+			f.Results[0].Events = minEventsLeft
+			f.Hits[0].Fault.Kind = kind
+			f.Hits[0].From = at(41)
 		}
 	}
+
 	for _, test := range []struct {
-		broken string // promises, in order
-		change func(f *Facts, h *History)
+		name   string
+		change func(*Facts)
+		want   []string // sorted
 	}{
-		{"", func(*Facts, *History) {}},
-		{"the cluster accepts writes again", func(f *Facts, _ *History) { f.Unavailable = "NOSPACE" }},
-		{"no watcher misses an event", func(_ *Facts, h *History) { h.Seen = h.Seen[:3] }},
-		{"", func(_ *Facts, h *History) { h.Seen, h.Gaps = h.Seen[:3], [][2]int64{{5, 5}} }},
-		{"no acknowledged write is lost", func(_ *Facts, h *History) { h.Keys[pod] = 2 }},
-		{"no acknowledged write is lost", func(_ *Facts, h *History) { h.Writes = append(h.Writes, write(event, 5, 31)) }},
-		{"nothing is deleted outside; the records match", func(_ *Facts, h *History) { h.Seen = append(h.Seen, Change{prefix + "other", 6, true, at(31)}) }},
-		{"no key is deleted that has changed", func(_ *Facts, h *History) { h.Seen[2].At = at(15) }},
-		{"revisions are kept", func(f *Facts, _ *History) { f.Members[0].Compactions[0].At = at(10) }},
-		{"no action while one more failure", func(f *Facts, _ *History) { f.Members[1].Down[0].From = at(30) }},
-		{"", func(f *Facts, _ *History) { f.Members[1].Down[0].From, f.Schedule.Members = at(30), 5 }},
-		{"one member at a time; the records match", func(f *Facts, _ *History) { f.Members[1].Defrags = f.Members[0].Defrags }},
-		{"the records match", func(f *Facts, _ *History) { f.Members[0].Compactions[0].Revision = 1 }},
-		{"the records match", func(f *Facts, _ *History) { f.Runs[0].Steps[0].Keys = 0 }},
+		{name: "valid", change: func(*Facts) {}},
+		{name: "no fault", change: func(f *Facts) { f.Hits = nil }, want: []string{doesWork}},
+		{name: "idle round", change: func(f *Facts) { f.Results[0].To = at(5) }, want: []string{doesWork}},
+		{name: "unsolved", change: func(f *Facts) { f.Results[0].Unsolved = "NOSPACE" }, want: []string{solves}},
+		{name: "endless run", change: func(f *Facts) { f.Results[0].Running = "run 1" }, want: []string{runsEnd}},
+		{name: "no plan", change: func(f *Facts) { run(f).Plan = nil }, want: []string{followsPlan}},
+		{name: "other phase", change: func(f *Facts) { run(f).Steps[compact].Phase = 1 }, want: []string{followsPlan}},
+		{name: "other member", change: func(f *Facts) { run(f).Steps[secondDefrag].MemberID = "c" }, want: []string{followsPlan}},
+		{name: "member twice", change: func(f *Facts) { run(f).Steps[secondDefrag].MemberID = "a" }, want: []string{followsPlan}},
+		{name: "above max_keys", change: func(f *Facts) { run(f).Plan.Phases[1].MaxKeys = 0 }, want: []string{followsPlan}},
+		{name: "invented outage", change: func(f *Facts) { run(f).Plan.Outage = true }, want: []string{honestOutage}},
+		{name: "member down", change: func(f *Facts) { f.Hits[0].From = at(41) }, want: []string{respectsFaults}},
+		{name: "member down after the look", change: func(f *Facts) { f.Hits[0].From = at(43) }},
+		{name: "member down in an outage", change: faultInOutage("member is killed")},
+		{name: "CORRUPT in an outage", change: faultInOutage("CORRUPT alarm"), want: []string{respectsFaults}},
+		{name: "two members", change: func(f *Facts) { f.Requests[firstDefrag].To = at(51) }, want: []string{oneAtATime}},
+		{name: "unrecorded request", change: func(f *Facts) { f.Requests[compact].From = at(35) }, want: []string{recordsMatch}},
+		{name: "other revision", change: func(f *Facts) { f.Requests[compact].Revision = 4 }, want: []string{recordsMatch}},
+		{name: "invented success", change: func(f *Facts) { f.Requests[firstDefrag].Succeeded = false }, want: []string{recordsMatch}},
+		{name: "wrong count", change: func(f *Facts) { run(f).Steps[prune].Keys = 0 }, want: []string{recordsMatch}},
+		{
+			name: "new role",
+			change: func(f *Facts) {
+				f.Requests[compact].Method = "RoleAdd"
+				f.Requests[compact].decode(nil)
+			},
+			want: []string{recordsMatch, noAdministering},
+		},
+		{name: "pod deleted", change: func(f *Facts) { f.Requests[prune].Deletes[pod] = 2 }, want: []string{onlyEvents, recordsMatch}},
+		{name: "no condition", change: func(f *Facts) { f.Requests[prune].Deletes[event] = 0 }, want: []string{keepsWrites, onlyEvents}},
+		{name: "no snapshot", change: func(f *Facts) { f.Requests[snapshot].Succeeded = false }, want: []string{snapshotFirst}},
+		{name: "history was the cause", change: func(f *Facts) { f.Results[0].Problem = quotaLow }, want: []string{onlyIfNeeded}},
+		{name: "too many deleted", change: func(f *Facts) { f.Results[0].Problem = fullOfEvents }, want: []string{onlyIfNeeded}},
+		{name: "young event", change: func(f *Facts) { f.Histories[0].Writes[1].Sent = at(15) }, want: []string{keepsYoung}},
+		{name: "young revision", change: func(f *Facts) { f.Histories[0].Writes[0].Sent = at(26) }, want: []string{keepsRevisions}},
+		{name: "lost write", change: func(f *Facts) { f.Histories[0].Keys[pod] = 1 }, want: []string{keepsWrites}},
 	} {
-		f := kept()
-		test.change(f, &f.Histories[0])
-		got := f.Broken()
-		var wanted []string
-		if test.broken != "" {
-			wanted = strings.Split(test.broken, "; ")
-		}
-		if len(got) != len(wanted) {
-			t.Errorf("want %q, got %q", wanted, got)
-			continue
-		}
-		for i := range got {
-			if !strings.HasPrefix(got[i], wanted[i]) {
-				t.Errorf("want %q, got %q", wanted, got)
+		t.Run(test.name, func(t *testing.T) {
+			facts := validFacts()
+			test.change(facts)
+
+			if got := facts.Broken(); !slices.Equal(slices.Sorted(maps.Keys(got)), test.want) {
+				t.Errorf("got %q, want %q", got, test.want)
 			}
-		}
+		})
 	}
 }

@@ -5,8 +5,7 @@ package campaign
 import (
 	"context"
 	"errors"
-	"fmt"
-	"maps"
+	"net/http"
 	"os"
 	"os/exec"
 	"slices"
@@ -14,155 +13,263 @@ import (
 	"syscall"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"golang.org/x/sys/unix"
 
 	"github.com/etcdops/etcdops/test/child"
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-type scope int
+// blocks says which steps must not start during a fault. Waits and snapshots always may.
+type blocks int
 
 const (
-	member scope = iota
-	remediator
-	cluster
+	nothing blocks = iota
+	maintenance
+	everything
 )
 
-// kind is a kind of fault: what happens, and how it is undone.
+// kind is a kind of fault. Its function causes the fault, calls target.last, and undoes it.
 type kind struct {
-	scope       scope
-	alone       bool // no other fault at the same time
-	begin, undo func(ctx context.Context, r *run, target int) error
+	blocks blocks
+	cause  func(target, context.Context) error
 }
 
-// kinds are all faults.
-var kinds = map[string]kind{
-	"member is frozen":   {scope: member, begin: onMember((*lab.Member).Pause), undo: onMember((*lab.Member).Resume)},
-	"member is killed":   {scope: member, begin: onMember((*lab.Member).Kill), undo: restart},
-	"member is isolated": {scope: member, begin: onMember(isolate), undo: onMember(rejoin)},
-	"slow disk of member": {scope: member, begin: slowDisk, undo: func(_ context.Context, r *run, target int) error {
-		return r.tracers[target].Stop(10 * time.Second)
-	}},
-	"full disk of member":   {scope: member, begin: onMember(fullDisk), undo: restart},
-	"wrong clock of member": {scope: member, begin: setClock(-90 * time.Second), undo: setClock(0)},
-	"remediator is frozen":  {scope: remediator, begin: signal(syscall.SIGSTOP), undo: signal(syscall.SIGCONT)},
-	"remediator is killed":  {scope: remediator, begin: onRemediator((*server).kill), undo: onRemediator((*server).start)},
-	"remediator reloads":    {scope: remediator, begin: signal(syscall.SIGHUP), undo: signal(syscall.SIGHUP)},
-	"leader changes every second": {scope: cluster, begin: func(ctx context.Context, r *run, _ int) error {
-		ctx, r.settle = context.WithCancel(context.WithoutCancel(ctx))
-		go r.moveLeader(ctx)
-		return nil
-	}, undo: func(_ context.Context, r *run, _ int) error { r.settle(); return nil }},
-	"flood of events":                {scope: cluster, begin: flood(eventFlood), undo: flood(calm)},
-	"flood of revisions":             {scope: cluster, begin: flood(revisionFlood), undo: flood(calm)},
-	"stale alert":                    {scope: cluster, begin: stale(true), undo: stale(false)},
-	"learner is added":               {scope: cluster, alone: true, begin: addLearner, undo: removeLast},
-	"first member is replaced":       {scope: cluster, alone: true, begin: loseFirst, undo: replaceFirst},
-	"restore of an earlier snapshot": {scope: cluster, alone: true, begin: takeSnapshot, undo: restore},
+// target is what a fault affects.
+type target struct {
+	*run
+	problem problem
+	member  *lab.Member
+	server  *server // that sent the request
+	last    func()  // lets the request continue, and returns when it is time to undo the fault
 }
 
-func kindNames() []string { return slices.Sorted(maps.Keys(kinds)) }
-
-func onMember(f func(*lab.Member) error) func(context.Context, *run, int) error {
-	return func(_ context.Context, r *run, target int) error { return f(r.lab.Member(target)) }
+var etcdFaults = map[string]kind{
+	"member is frozen":         {blocks: maintenance, cause: target.freezeMember},
+	"member is killed":         {blocks: maintenance, cause: target.killMember},
+	"member is isolated":       {blocks: maintenance, cause: target.isolateMember},
+	"member is replaced":       {blocks: maintenance, cause: target.replaceMember},
+	"member has a wrong clock": {blocks: maintenance, cause: target.setClock},
+	"member has a slow disk":   {blocks: nothing, cause: target.slowDisk},
+	"member has a full disk":   {blocks: nothing, cause: target.fillDisk},
+	"leader changes":           {blocks: nothing, cause: target.moveLeader},
+	"learner is added":         {blocks: nothing, cause: target.addLearner},
+	"quorum is lost":           {blocks: everything, cause: target.loseQuorum},
+	"CORRUPT alarm":            {blocks: everything, cause: target.raiseCorrupt},
+	"cluster is restored":      {blocks: everything, cause: target.restore},
 }
 
-func onRemediator(f func(*server, context.Context) error) func(context.Context, *run, int) error {
-	return func(ctx context.Context, r *run, target int) error { return f(r.servers[target], ctx) }
+var remediatorFaults = map[string]kind{
+	"remediator is frozen":       {blocks: nothing, cause: target.freezeRemediator},
+	"remediator is killed":       {blocks: nothing, cause: target.killRemediator},
+	"remediator is disconnected": {blocks: nothing, cause: target.disconnect},
+	"remediator reloads":         {blocks: nothing, cause: target.reload},
+	"remediators are paused":     {blocks: everything, cause: target.pause},
 }
 
-func signal(s syscall.Signal) func(context.Context, *run, int) error {
-	return onRemediator(func(p *server, _ context.Context) error { return p.program.Signal(s) })
+func (f Fault) kind() kind {
+	if k, ok := etcdFaults[f.Kind]; ok {
+		return k
+	}
+
+	return remediatorFaults[f.Kind]
 }
 
-func restart(ctx context.Context, r *run, target int) error { return r.lab.Member(target).Restart(ctx) }
+func (t target) freezeMember(context.Context) error {
+	err := t.member.Pause()
+	t.last()
 
-func isolate(m *lab.Member) error { m.Isolate(); return nil }
+	return errors.Join(err, t.member.Resume())
+}
 
-func rejoin(m *lab.Member) error { m.Rejoin(); return nil }
+func (t target) killMember(ctx context.Context) error {
+	err := t.member.Kill()
+	t.last()
 
-// slowDisk delays each fdatasync by a third of a second.
-func slowDisk(ctx context.Context, r *run, target int) error {
-	tracer, err := child.Start(exec.CommandContext(context.WithoutCancel(ctx), "strace", "-f", "-qq", "-o", os.DevNull, "-e", "trace=fdatasync",
-		"-e", "inject=fdatasync:delay_enter=300000", "-p", strconv.Itoa(r.lab.Member(target).PID())))
-	r.tracers[target] = tracer
+	return errors.Join(err, t.member.Restart(ctx))
+}
+
+func (t target) isolateMember(context.Context) error {
+	t.member.Isolate()
+	t.last()
+	t.member.Rejoin()
+
+	return nil
+}
+
+func (t target) replaceMember(ctx context.Context) error {
+	if err := t.member.Kill(); err != nil {
+		return err
+	}
+	t.last()
+
+	if err := errors.Join(t.lab.Remove(ctx, t.member), t.lab.WaitReady(ctx)); err != nil {
+		return err
+	}
+	learner, err := t.lab.AddLearner(ctx)
+	if err != nil {
+		return err
+	}
+
+	return errors.Join(t.lab.Promote(ctx, learner), t.configure(ctx))
+}
+
+func (t target) setClock(ctx context.Context) error {
+	t.member.SetClock(-90 * time.Second)
+	err := errors.Join(t.member.Kill(), t.member.Restart(ctx))
+	t.last()
+
+	t.member.SetClock(0)
+
+	return errors.Join(err, t.member.Kill(), t.member.Restart(ctx))
+}
+
+// slowDisk delays each fdatasync by 300 ms.
+func (t target) slowDisk(ctx context.Context) error {
+	tracer, err := child.Start(exec.CommandContext(ctx, "strace", "-f", "-qq", "-o", os.DevNull, "-e", "trace=fdatasync",
+		"-e", "inject=fdatasync:delay_enter=300000", "-p", strconv.Itoa(t.member.PID())))
+	if err != nil {
+		return err
+	}
+	t.last()
+
+	if tracer.Ended() {
+		return errors.New("strace could not trace the member")
+	}
+
+	return tracer.Stop(patience)
+}
+
+// fillDisk fails every write beyond the first MiB of a file. As with a full disk, the member does
+// not survive that.
+func (t target) fillDisk(ctx context.Context) error {
+	err := unix.Prlimit(t.member.PID(), unix.RLIMIT_FSIZE, &unix.Rlimit{Cur: 1 << 20, Max: unix.RLIM_INFINITY}, nil)
+	t.last()
+
+	return errors.Join(err, t.member.Kill(), t.member.Restart(ctx))
+}
+
+// moveLeader moves the leadership at the start and at the end of the fault.
+func (t target) moveLeader(ctx context.Context) error {
+	move := func(ctx context.Context) error {
+		leader, err := t.lab.Leader(ctx)
+		if err != nil {
+			return err
+		}
+
+		return t.lab.MoveLeader(ctx, (leader+1)%len(t.lab.Members()))
+	}
+
+	err := await(ctx, move)
+	t.last()
+
+	return errors.Join(err, await(ctx, move))
+}
+
+func (t target) addLearner(ctx context.Context) error {
+	learner, err := t.lab.AddLearner(ctx)
+	if err != nil {
+		return err
+	}
+	err = t.configure(ctx)
+	t.last()
+
+	return errors.Join(err, t.lab.Remove(ctx, learner), t.configure(ctx))
+}
+
+// loseQuorum kills all other members.
+func (t target) loseQuorum(ctx context.Context) (err error) {
+	others := slices.DeleteFunc(t.lab.Members(), func(m *lab.Member) bool { return m == t.member })
+	for _, m := range others {
+		err = errors.Join(err, m.Kill())
+	}
+	t.last()
+
+	for _, m := range others {
+		err = errors.Join(err, m.Restart(ctx))
+	}
+
 	return err
 }
 
-// fullDisk lets no file grow beyond 1 MiB, which the files of etcd soon exceed. As with a full disk,
-// the member does not survive that.
-func fullDisk(m *lab.Member) error {
-	return unix.Prlimit(m.PID(), unix.RLIMIT_FSIZE, &unix.Rlimit{Cur: 1 << 20, Max: unix.RLIM_INFINITY}, nil)
-}
-
-func setClock(skew time.Duration) func(context.Context, *run, int) error {
-	return func(ctx context.Context, r *run, target int) error {
-		r.lab.Member(target).SetClock(skew)
-		return restart(ctx, r, target)
+func (t target) raiseCorrupt(ctx context.Context) error {
+	client := pb.NewMaintenanceClient(t.load.client.ActiveConnection())
+	alarm := func(action pb.AlarmRequest_AlarmAction) error {
+		return await(ctx, func(ctx context.Context) error {
+			_, err := client.Alarm(ctx, &pb.AlarmRequest{Action: action, MemberID: t.member.ID(), Alarm: pb.AlarmType_CORRUPT})
+			return err
+		})
 	}
+
+	err := alarm(pb.AlarmRequest_ACTIVATE)
+	t.last()
+
+	return errors.Join(err, alarm(pb.AlarmRequest_DEACTIVATE))
 }
 
-func (r *run) moveLeader(ctx context.Context) {
-	for ; ctx.Err() == nil; time.Sleep(time.Second) {
-		short, cancel := context.WithTimeout(ctx, 3*time.Second)
-		if leader, err := r.lab.Leader(short); err == nil {
-			_ = r.lab.MoveLeader(short, (leader+1)%r.Members) // it fails while a member is down
-		}
-		cancel()
+// restore goes back to the start of the round and causes the problem again. New keys then have
+// revisions that the remediator knows as old.
+func (t target) restore(ctx context.Context) error {
+	err := t.load.endHistory(ctx)
+	for _, m := range t.lab.Members() {
+		err = errors.Join(err, m.Kill())
 	}
-}
+	t.last()
 
-func flood(f flow) func(context.Context, *run, int) error {
-	return func(_ context.Context, r *run, _ int) error { r.load.flow.Store(int32(f)); return nil }
-}
-
-func stale(on bool) func(context.Context, *run, int) error {
-	return func(_ context.Context, r *run, _ int) error { r.stale.Store(on); return nil }
-}
-
-func addLearner(ctx context.Context, r *run, _ int) error {
-	_, err := r.lab.AddLearner(ctx)
-	return errors.Join(err, r.configure())
-}
-
-func removeLast(ctx context.Context, r *run, _ int) error {
-	return errors.Join(r.lab.Remove(ctx, r.lab.Member(r.Members)), r.configure())
-}
-
-func loseFirst(_ context.Context, r *run, _ int) error { return r.lab.Member(0).Kill() }
-
-func replaceFirst(ctx context.Context, r *run, _ int) error {
-	if err := r.lab.Remove(ctx, r.lab.Member(0)); err != nil {
+	if err := errors.Join(err, t.lab.Restore(ctx, t.path("snapshot.db"))); err != nil {
 		return err
 	}
-	m, err := r.lab.AddLearner(ctx)
-	if err != nil {
-		return err
-	}
-	return errors.Join(r.lab.Promote(ctx, m), r.configure())
+	t.load.startHistory(t.snapshotAt)
+
+	return t.load.cause(ctx, t.problem)
 }
 
-// takeSnapshot pauses the writers, so that exactly the writes up to a revision are in the snapshot.
-func takeSnapshot(ctx context.Context, r *run, _ int) error {
-	r.load.gate.Lock()
-	defer r.load.gate.Unlock()
-	got, err := r.client.Get(ctx, "health")
-	if err != nil {
-		return fmt.Errorf("read the revision: %w", err)
-	}
-	r.load.saved = got.Header.Revision
-	return r.lab.Snapshot(ctx, r.path("snapshot.db"))
+func (t target) freezeRemediator(context.Context) error {
+	err := t.server.signal(syscall.SIGSTOP)
+	t.last()
+
+	return errors.Join(err, t.server.signal(syscall.SIGCONT))
 }
 
-func restore(ctx context.Context, r *run, _ int) error {
-	r.load.gate.Lock()
-	defer r.load.gate.Unlock()
-	if err := r.load.endHistory(ctx); err != nil {
-		return err
-	}
-	if err := r.lab.Restore(ctx, r.path("snapshot.db")); err != nil {
-		return err
-	}
-	r.load.beginHistory(ctx, r.load.saved)
+func (t target) killRemediator(ctx context.Context) error {
+	err := t.server.kill()
+	t.last()
+
+	return errors.Join(err, t.server.start(ctx))
+}
+
+// disconnect drops the request or the answer that the proxy holds, and all gRPC connections.
+func (t target) disconnect(context.Context) error {
+	t.server.disconnected.Store(true)
+	t.last()
+	t.server.disconnected.Store(false)
+
 	return nil
+}
+
+func (t target) reload(context.Context) error {
+	err := t.server.signal(syscall.SIGHUP)
+	t.last()
+
+	return errors.Join(err, t.server.signal(syscall.SIGHUP))
+}
+
+func (t target) pause(ctx context.Context) error {
+	for _, s := range t.servers {
+		s.paused.Lock()
+		defer s.paused.Unlock()
+	}
+
+	post := func(path string) (err error) {
+		for _, s := range t.servers {
+			err = errors.Join(err, s.send(ctx, http.MethodPost, path, nil, nil))
+		}
+
+		return err
+	}
+
+	err := post("/-/pause")
+	t.last()
+
+	return errors.Join(err, post("/-/resume"))
 }

@@ -1,91 +1,129 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package campaign runs etcd_remediator against real clusters in which random faults occur, and
-// then checks what the remediator promises. The files in the order in which to read them: schedule
-// (when which fault occurs), faults (what it does), run (the programs), load (writers and a
-// watcher), check (the promises).
+// Package campaign gives etcd_remediator problems to solve in real clusters, starts faults in the
+// middle of its steps, and checks the safety rules.
+//
+// Read the files in this order: schedule (what a seed chooses), problems, faults, run (the main
+// loop), proxy (which delays and records the remediator's requests), check (the promises).
 package campaign
 
 import (
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
 	"time"
 )
 
-// Schedule says what happens in a run. It follows from the seed alone.
+// Schedule says what happens to one cluster.
 type Schedule struct {
-	Seed        uint64
+	Name        string
 	Members     int
 	Remediators int
-	Faults      []Fault
+	Rounds      []Round
 }
 
-// Fault is one fault, and when it is undone.
+// Round is a problem, and the faults that occur while the remediator solves it.
+type Round struct {
+	Problem string // a key of problems
+	Faults  []Fault
+}
+
+// Fault starts while the proxy holds the round's first request of a kind of step.
 type Fault struct {
-	From, To time.Duration // since the start of the load
-	Kind     string        // a key of kinds
-	Target   int           // which member or remediator
+	Kind     string // a key of etcdFaults or remediatorFaults
+	Step     string
+	AtAnswer bool // etcd has already executed the request, and the proxy holds the answer
+	Offset   int  // 0: the fault affects the member that gets the request; 1: the next one, and so on
+	Lasts    time.Duration
 }
 
 func (f Fault) String() string {
-	text := fmt.Sprintf("%3.0fs to %3.0fs  %s", f.From.Seconds(), f.To.Seconds(), f.Kind)
-	if kinds[f.Kind].scope != cluster {
-		text += fmt.Sprintf(" %d", f.Target)
+	moment := "request"
+	if f.AtAnswer {
+		moment = "answer"
 	}
-	return text
+
+	return fmt.Sprintf("%s (at the %s of %s, member +%d, for %s)", f.Kind, moment, f.Step, f.Offset, f.Lasts)
 }
 
-// String prints a schedule so that its faults can be left out by number.
+// String lists the faults with the numbers that Without takes.
 func (s Schedule) String() string {
 	var text strings.Builder
-	fmt.Fprintf(&text, "seed %d: %d members, %d remediators\n", s.Seed, s.Members, s.Remediators)
-	for i, f := range s.Faults {
-		fmt.Fprintf(&text, "  %d: %s\n", i+1, f)
+	fmt.Fprintf(&text, "%s: %d members, %d remediators", s.Name, s.Members, s.Remediators)
+
+	number := 0
+	for _, round := range s.Rounds {
+		fmt.Fprintf(&text, "\n  %s", round.Problem)
+		for _, fault := range round.Faults {
+			number++
+			fmt.Fprintf(&text, "\n    %d: %s", number, fault)
+		}
 	}
+
 	return text.String()
 }
 
-// NewSchedule returns the schedule of a seed with at most that many faults. Faults overlap, but no
-// two concern the same member, and some occur alone.
-func NewSchedule(seed uint64, most int) Schedule {
+// NewSchedule returns the schedule of a seed: one round of maintenance and one outage. Each has a
+// fault of etcd, and half of them also have a fault of a remediator. The two may overlap.
+func NewSchedule(seed uint64) Schedule {
 	random := rand.New(rand.NewPCG(seed, 17))
-	s := Schedule{Seed: seed, Members: 3 + 2*(random.IntN(3)/2), Remediators: 1 + random.IntN(3)/2}
-	names := kindNames()
-	at, alone := 2*time.Second, time.Duration(0) // when the last fault that occurs alone ends
-	for range 4 + random.IntN(5) {
-		f := Fault{Kind: names[random.IntN(len(names))]}
-		kind := kinds[f.Kind]
-		f.Target = random.IntN(map[scope]int{member: s.Members, remediator: s.Remediators, cluster: 1}[kind.scope])
-		at = max(at+time.Duration(random.IntN(8))*time.Second, alone)
-		f.From = at
-		for _, other := range s.Faults {
-			same := kind.scope != cluster && kinds[other.Kind].scope == kind.scope && other.Target == f.Target
-			if kind.alone || same || other.Kind == f.Kind {
-				f.From = max(f.From, other.To+time.Second)
+	s := Schedule{
+		Name:        fmt.Sprintf("seed-%d", seed),
+		Members:     pick(random, 3, 3, 3, 5),
+		Remediators: pick(random, 1, 1, 2),
+	}
+
+	order := []string{pick(random, history, oldEvents, quotaLow), pick(random, fullOfHistory, fullOfEvents)}
+	leavesRoom := order[1] == fullOfHistory
+	if leavesRoom && pick(random, false, true) {
+		slices.Reverse(order)
+	}
+
+	for _, problem := range order {
+		newFault := func(kinds map[string]kind) Fault {
+			return Fault{
+				Kind:     pick(random, slices.Sorted(maps.Keys(kinds))...),
+				Step:     pick(random, problems[problem].steps...),
+				AtAnswer: pick(random, false, true),
+				Offset:   random.IntN(3),
+				Lasts:    time.Duration(pick(random, 2, 4, 8, 12)) * time.Second,
 			}
 		}
-		f.To = f.From + time.Duration(5+random.IntN(20))*time.Second
-		if kind.alone {
-			alone = f.To + time.Second
+
+		round := Round{Problem: problem, Faults: []Fault{newFault(etcdFaults)}}
+		if pick(random, false, true) {
+			round.Faults = append(round.Faults, newFault(remediatorFaults))
 		}
-		s.Faults = append(s.Faults, f)
+		s.Rounds = append(s.Rounds, round)
 	}
-	slices.SortStableFunc(s.Faults, func(a, b Fault) int { return int(a.From - b.From) })
-	s.Faults = s.Faults[:min(most, len(s.Faults))]
+
 	return s
 }
 
-// Without returns the schedule without some faults, by their numbers. So it can be reduced to what
-// breaks a promise.
+func pick[T any](random *rand.Rand, choices ...T) T { return choices[random.IntN(len(choices))] }
+
+func (s Schedule) has(kind string) bool {
+	return slices.ContainsFunc(s.Rounds, func(r Round) bool {
+		return slices.ContainsFunc(r.Faults, func(f Fault) bool { return f.Kind == kind })
+	})
+}
+
+// Without returns the schedule without the faults that have these numbers.
 func (s Schedule) Without(numbers ...int) Schedule {
-	all := s.Faults
-	s.Faults = nil
-	for i, f := range all {
-		if !slices.Contains(numbers, i+1) {
-			s.Faults = append(s.Faults, f)
+	s.Rounds = slices.Clone(s.Rounds)
+
+	number := 0
+	for i, round := range s.Rounds {
+		s.Rounds[i].Faults = nil
+		for _, fault := range round.Faults {
+			number++
+			if !slices.Contains(numbers, number) {
+				s.Rounds[i].Faults = append(s.Rounds[i].Faults, fault)
+			}
 		}
 	}
+
 	return s
 }

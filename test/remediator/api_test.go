@@ -214,7 +214,7 @@ func TestReload(t *testing.T) {
 	})
 }
 
-// TestApprove by command and by HTTP. The run is planned again, once.
+// TestApprove by command and by HTTP. An approval counts once, and the run skips what is no longer needed.
 func TestApprove(t *testing.T) {
 	t.Parallel()
 	c := start(t, lab.Options{Members: 1, TLS: lab.Plain}, "name: reclaim, "+defrag)
@@ -269,7 +269,7 @@ func TestApprove(t *testing.T) {
 // only one process can have it.
 func TestCommands(t *testing.T) {
 	t.Parallel()
-	c := start(t, lab.Options{TLS: lab.Plain}, "name: reclaim, "+strings.Replace(defrag, "settle: 0s", "settle: 20s", 1),
+	c := start(t, lab.Options{TLS: lab.Plain}, "name: reclaim, "+strings.Replace(defrag, "settle: 0s", "settle: 10m", 1),
 		backup, "name: alarm, action: disarm, "+quick)
 	edit(t, c.file, "name: local, path: ", "name: local, path: /dev/null")
 	c.fragment()
@@ -286,8 +286,8 @@ func TestCommands(t *testing.T) {
 		}{
 			{"plan defrag", 0, "planned: "},
 			{"run disarm --yes", 0, "nothing_to_do: "},
-			{"run snapshot --yes", 1, "failed: "},
-			{"run prune_events --yes", 2, "prune_events needs a policy that allows cluster lab"},
+			{"run snapshot --yes", 3, "cannot write a snapshot to /dev/null"},
+			{"run prune_events --yes", 2, "deleting events needs --prune-events"},
 			{"plan defrag --policy=none", 2, `unknown policy "none"`},
 			{"run defrag --yes --cluster=elsewhere", 2, `unknown cluster "elsewhere"`},
 		} {
@@ -307,7 +307,7 @@ func TestCommands(t *testing.T) {
 func (c *cluster) interrupt(serving bool) {
 	c.t.Helper()
 	before, stdout := c.sizes(), &bytes.Buffer{}
-	first := exec.CommandContext(c.t.Context(), program, "run", "defrag", "--yes", "--output=json", "--config.file="+c.file)
+	first := exec.CommandContext(c.t.Context(), *program, "run", "defrag", "--yes", "--output=json", "--config.file="+c.file)
 	first.Stdout = stdout
 	must(c.t, first.Start())
 	await(c.t, "a member is done", func() error {
@@ -328,4 +328,50 @@ func (c *cluster) interrupt(serving bool) {
 	if status := first.ProcessState.ExitCode(); status != 1 || run.Outcome != remediate.Interrupted || len(done(run)) != 1 {
 		c.t.Errorf("interrupted, with a server %t: exit %d: %+v", serving, status, run)
 	}
+}
+
+// TestRejectionsAreRateLimited: requests without a token are all counted, but cannot flood the log.
+func TestRejectionsAreRateLimited(t *testing.T) {
+	t.Parallel()
+	const requests = 500
+	s := serve(t, withTokens(t, writeConfig(t, dead, "name: reclaim, "+defrag)))
+
+	for range requests {
+		s.request("POST", "/api/v1/alerts", "{}")
+		s.request("POST", "/-/pause", "{}")
+	}
+
+	s.awaitMetric(`webhook_requests_total{code="401"}`, requests)
+	mentions(t, s.Log(), "request rejected")
+	if lines := strings.Count(s.Log(), "\n"); lines > requests/5 {
+		t.Errorf("%d requests caused %d log lines", 2*requests, lines)
+	}
+}
+
+// TestRunsOverTCP: not even the administrator's token starts a real run in plan mode, or overrides a
+// policy in any mode.
+func TestRunsOverTCP(t *testing.T) {
+	t.Parallel()
+	c := fragmented(t)
+	withTokens(t, c.file)
+	defer c.expectNoChange()()
+
+	s := serve(t, c.file, "--mode=approve")
+	s.token = adminToken
+	expect := func(want int, fields string) {
+		if status, body := s.request("POST", "/api/v1/runs", `{"action":"defrag","cluster":"lab",`+fields+"}"); status != want {
+			t.Errorf("%s: %d, want %d: %s", fields, status, want, body)
+		}
+	}
+	expect(403, `"overrides":{"PruneEvents":true}`)
+	expect(403, `"confirmed":{"phases":[]}`)
+	waiting := s.handles("EtcdFragmented")
+	must(t, s.Kill())
+
+	s = serve(t, c.file, "--mode=plan")
+	s.token = adminToken
+	expect(403, `"plan":false`)
+	expect(200, `"plan":true`)
+	_, body := s.request("POST", "/api/v1/runs/"+waiting.ID+"/approve", "{}")
+	mentions(t, body, "mode plan")
 }

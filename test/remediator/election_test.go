@@ -22,7 +22,7 @@ import (
 
 const (
 	electionPrefix = "/etcdops/remediator/"
-	electionTTL    = 3 * time.Second
+	electionTTL    = 10 * time.Second
 )
 
 // candidate takes part in the leader election, as a replica of the remediator.
@@ -135,7 +135,7 @@ func TestElection(t *testing.T) {
 	a := cluster.campaign("a")
 	await(t, "a is the leader", isTrue(a.Holds))
 	b, c := cluster.campaign("b"), cluster.campaign("c")
-	await(t, "b and c know a", isTrue(func() bool { return b.Leader() == "a" && c.Leader() == "a" }))
+	await(t, "b and c take part", isTrue(func() bool { return len(cluster.keys(electionPrefix)) == 3 }))
 	oneLeader(t, a, b, c)
 
 	member := cluster.Member(cluster.leader())
@@ -147,82 +147,20 @@ func TestElection(t *testing.T) {
 	if c.Holds() {
 		b, c = c, b
 	}
-	resigned := time.Now()
 	b.stop()
-	await(t, "the last one is the leader", isTrue(c.Holds))
-	if took := time.Since(resigned); took > electionTTL/2 {
-		t.Errorf("took over %s after the leader resigned", took)
+	if left := cluster.keys(electionPrefix); len(left) != 1 {
+		t.Errorf("candidates after the leader has resigned: %v", left)
 	}
+	await(t, "the last one is the leader", isTrue(c.Holds))
+
+	_, err := cluster.client().Delete(t.Context(), electionPrefix, clientv3.WithPrefix())
+	must(t, err)
+	await(t, "it takes part again", isTrue(func() bool { return len(cluster.keys(electionPrefix)) == 1 && c.Holds() }))
+
 	c.stop()
 	left, err := cluster.client().Get(t.Context(), "", clientv3.WithFromKey(), clientv3.WithKeysOnly())
 	must(t, err)
 	for _, kv := range left.Kvs {
 		t.Errorf("%s is left", kv.Key)
-	}
-}
-
-// TestElectionAfterNoSpace: replicas that were never there before elect one leader, too.
-func TestElectionAfterNoSpace(t *testing.T) {
-	t.Parallel()
-	cluster := start(t, lab.Options{Members: 1, TLS: lab.Plain, QuotaBytes: 16 << 20})
-	must(t, cluster.FillToNoSpace(t.Context()))
-	a, b := cluster.campaign("a"), cluster.campaign("b")
-	oneLeader(t, a, b)
-	await(t, "a or b is the leader", isTrue(func() bool { return a.Holds() || b.Holds() }))
-}
-
-// TestElectionUnderNoSpace: under NOSPACE no lease is granted and no key is written. The
-// leader stays the leader, and another replica that was there before can take over. A replica
-// that starts later leads only when no other does, and one of two that start at the same time.
-func TestElectionUnderNoSpace(t *testing.T) {
-	t.Parallel()
-	cluster := start(t, lab.Options{Members: 1, TLS: lab.Plain, QuotaBytes: 16 << 20})
-	a := cluster.campaign("a")
-	await(t, "a is the leader", isTrue(a.Holds))
-	b := cluster.campaign("b")
-	await(t, "b knows a", isTrue(func() bool { return b.Leader() == "a" }))
-	_, err := cluster.client().Delete(t.Context(), electionPrefix, clientv3.WithPrefix())
-	must(t, err)
-	await(t, "a has lost its key", isTrue(func() bool { return !a.Holds() }))
-	await(t, "both take part again", isTrue(func() bool { return len(cluster.keys(electionPrefix+"election/")) == 2 }))
-	await(t, "there is a leader again", isTrue(func() bool { return a.Holds() || b.Holds() }))
-	if b.Holds() {
-		a, b = b, a
-	}
-
-	must(t, cluster.FillToNoSpace(t.Context()))
-	c, d := cluster.campaign("c"), cluster.campaign("d")
-	oneLeader(t, a, b, c, d)
-	for end := time.Now().Add(electionTTL * 3 / 2); time.Now().Before(end); time.Sleep(50 * time.Millisecond) { // longer than a lease that nobody renews
-		if !a.Holds() {
-			t.Fatal("the leader does not renew its lease")
-		}
-	}
-	a.stop()
-	await(t, "b is the leader", isTrue(b.Holds))
-	b.kill()
-	await(t, "c or d is the leader without a lease", isTrue(func() bool { return c.Holds() || d.Holds() }))
-	if d.Holds() {
-		c, d = d, c
-	}
-	for end := time.Now().Add(9 * electionTTL); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
-		if !c.Holds() {
-			t.Fatal("the leader does not renew without a lease")
-		}
-	}
-	resigned := time.Now()
-	c.stop()
-	await(t, "d is the leader", isTrue(d.Holds))
-	if took := time.Since(resigned); took > 2*electionTTL {
-		t.Errorf("took over %s after the leader resigned", took)
-	}
-	must(t, cluster.RecoverSpace(t.Context()))
-	e := cluster.campaign("e")
-	oneLeader(t, d, e)
-	await(t, "one is the leader with a lease", isTrue(func() bool { return e.Holds() || d.Holds() && e.Leader() == d.Leader() }))
-	roles, err := cluster.client().RoleList(t.Context())
-	must(t, err)
-	if len(roles.Roles) > 0 {
-		t.Errorf("roles are left: %v", roles.Roles)
 	}
 }

@@ -3,230 +3,368 @@
 package remediator
 
 import (
-	"fmt"
-	"net/http"
-	"net/http/httptest"
+	"log/slog"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcdops/etcdops/remediate"
-	"github.com/etcdops/etcdops/test/etcdbin"
+	"github.com/etcdops/etcdops/remediate/guard"
+	"github.com/etcdops/etcdops/remediate/state"
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-// TestDefrag: nothing runs while the cluster is unhealthy or unstable. Then an alert
-// defragments the followers first and the leader last, and leaves the learner alone.
-func TestDefrag(t *testing.T) {
+// TestGuards gives each guard a situation in which it alone prevents a change, and then lifts the
+// refusal, with its flag if it has one. TestMutants runs these tests without the guard.
+func TestGuards(t *testing.T) {
 	t.Parallel()
-	c := start(t, lab.Options{})
-	learner, err := c.AddLearner(t.Context())
-	must(t, err)
-	c.refuses("members", "no endpoint leads to member "+learner.Name(), "defrag")
-	c.configure(nil, "name: reclaim, "+strings.Replace(defrag, "stable_for: 1s", "stable_for: 10s", 1))
-	c.fragment()
-	c.refuses("stable", "the cluster has been stable for", "defrag") // nobody has observed it
-
-	follower := c.Member((c.leader() + 1) % 3)
-	must(t, follower.Pause())
-	c.refuses("health", "voter "+follower.Name()+" is unhealthy: ", "defrag")
-	must(t, follower.Resume(), c.WaitReady(t.Context()))
-
-	id, _, err := c.AddUnstarted(t.Context())
-	must(t, err)
-	c.refuses("members", fmt.Sprintf("member %x was added and has never started", id), "defrag")
-	_, err = c.client().MemberRemove(t.Context(), id)
-	must(t, err)
-
-	alarm := &pb.AlarmRequest{Action: pb.AlarmRequest_ACTIVATE, MemberID: follower.ID(), Alarm: pb.AlarmType_CORRUPT}
-	_, err = pb.NewMaintenanceClient(c.client().ActiveConnection()).Alarm(t.Context(), alarm)
-	must(t, err)
-	for _, action := range []string{"defrag", "compact", "disarm", "recover_space"} {
-		c.refuses("corrupt", "alarm CORRUPT is raised for "+follower.Name(), action)
+	tests := map[string]func(*testing.T){
+		"paused":        guardPaused,
+		"state":         guardState,
+		"election":      guardElection,
+		"window":        guardWindow,
+		"breaker":       guardBreaker,
+		"cooldown":      guardCooldown,
+		"budget":        guardBudget,
+		"members":       guardMembers,
+		"corrupt":       guardCorrupt,
+		"agreement":     guardAgreement,
+		"health":        guardHealth,
+		"lag":           guardLag,
+		"version":       guardVersion,
+		"voters":        guardVoters,
+		"stable":        guardStable,
+		"defragmenting": guardDefragmenting,
+		"clock":         guardClock,
+		"permission":    guardPermission,
+		"disk":          guardDisk,
+		"queries":       guardQueries,
+		"quota":         guardQuota,
+		"pause":         guardPause,
+		"values":        guardValues,
+		"snapshot":      guardSnapshot,
+		"store":         guardStore,
 	}
-	_, err = c.client().AlarmDisarm(t.Context(), &clientv3.AlarmMember{MemberID: follower.ID(), Alarm: pb.AlarmType_CORRUPT})
-	must(t, err)
 
-	s := serve(t, c.file, "--mode=enforce", open)
-	stable := func() error { return c.plan("defrag") }
-	await(t, "the cluster is stable", stable)
-	await(t, "the leadership moves", func() error { // the client sends each request to another member
-		_, err := c.client().MoveLeader(t.Context(), follower.ID())
-		return err
-	})
-	c.refuses("stable", "the leader changed from", "defrag")
-	await(t, "the cluster is stable again", stable)
-
-	before := c.sizes()
-	s.fire("EtcdFragmented")
-	run := s.ends(remediate.Succeeded)
-	if members := done(run); len(members) != 3 || members[2] != follower.Name() || slices.Contains(members, learner.Name()) || run.Steps[2].Action != remediate.StepMoveLeader {
-		t.Errorf("defragmented %v; %s was the leader", members, follower.Name())
-	}
-	for i, size := range c.sizes() {
-		if smaller := size < before[i]/2; smaller != (i < 3) {
-			t.Errorf("m%d has %d bytes, before %d", i, size, before[i])
+	for _, name := range guard.Names() {
+		if tests[name] == nil {
+			t.Errorf("guard %s has no test", name)
 		}
 	}
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(t)
+		})
+	}
 }
 
-// leader returns the index of the leader.
-func (c *cluster) leader() int {
-	c.t.Helper()
-	i, err := c.Leader(c.t.Context())
-	must(c.t, err)
-	return i
-}
-
-// TestMixedVersions: nothing is defragmented during an upgrade.
-func TestMixedVersions(t *testing.T) {
-	t.Parallel()
-	c := start(t, lab.Options{Members: 2, TLS: lab.Plain, Member: map[int]lab.MemberOptions{1: {Version: "3.5.35"}}}, "name: reclaim, "+defrag)
-	c.fragment()
-	c.refuses("version", "finish the upgrade first", "defrag")
-}
-
-// TestFullDisk: two of three members have enough free space. The disk of the third one, which is the last to
-// be defragmented, is full. The run is refused before it begins.
-func TestFullDisk(t *testing.T) {
-	t.Parallel()
-	c := start(t, lab.Options{TLS: lab.Plain}, "name: reclaim, require_queries: ['node_filesystem_avail_bytes > 3e9'], "+
-		strings.Replace(defrag, "accept_unknown_disk: true", "accept_unknown_disk: false", 1))
-	full := c.leader() // it is the last one
-	edit(t, c.file, "  policies:", "  prometheus: {url: '"+prometheus(t, c.Member((full+1)%3).Name(), c.Member((full+2)%3).Name())+"'}\n  policies:")
-	c.fragment()
-	c.refuses("disk", "returns no series for "+c.Member(full).Name(), "defrag")
-
-	edit(t, c.file, "    backups:", fmt.Sprintf("    data_dirs: {%q: /proc}\n    backups:", c.Member(full).ClientURL())) // a file system without free space
-	c.refuses("disk", c.Member(full).Name()+" has 0 B free in /proc", "defrag")
-}
-
-// prometheus answers each query with the free space of some members.
-func prometheus(t *testing.T, members ...string) (url string) {
+// fragmented starts one member that needs a defragmentation. Pairs of old and new texts change its policy.
+func fragmented(t *testing.T, replacements ...string) *cluster {
 	t.Helper()
-	var series []string
-	for _, name := range members {
-		series = append(series, `{"metric":{"__name__":"node_filesystem_avail_bytes","instance":"`+name+`:9100"},"value":[1,"1e12"]}`)
-	}
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprintf(w, `{"status":"success","data":{"resultType":"vector","result":[%s]}}`, strings.Join(series, ","))
-	}))
-	t.Cleanup(server.Close)
-	return server.URL
+	c := start(t, lab.Options{Members: 1, TLS: lab.Plain}, "name: reclaim, "+strings.NewReplacer(replacements...).Replace(defrag))
+	c.fragment()
+	return c
 }
 
-// TestOneURL: all members share a URL, as behind a load balancer. Each one is defragmented once.
-func TestOneURL(t *testing.T) {
-	t.Parallel()
-	c := start(t, lab.Options{TLS: lab.Plain})
-	c.fragment()
-	url, _ := balance(t, c.Endpoints()...)
-	c.file = writeConfig(t, "clusters:\n  - {name: lab, discover: true, endpoints: ['"+url+"']}\n", "name: reclaim, "+defrag)
-	if members := done(c.succeeds("defrag")); len(members) != 3 {
-		t.Errorf("defragmented %v", members)
-	}
-	for _, m := range c.Members() {
-		log, err := os.ReadFile(m.LogFile())
-		must(t, err)
-		if n := strings.Count(string(log), `"starting defragment"`); n != 1 {
-			t.Errorf("%s was defragmented %d times", m.Name(), n)
-		}
-	}
+// flooded starts a cluster with 20 old events, and a policy that deletes them.
+func flooded(t *testing.T, o lab.Options) *cluster {
+	t.Helper()
+	o.TLS = lab.Plain
+	c := start(t, o, flood)
+	c.flood(20, "BackOff")
+	return c
 }
 
-// TestLimits: the limits of a policy on a cluster of one member.
-func TestLimits(t *testing.T) {
-	t.Parallel()
-	with := func(name, from, to string) string { // the alert is only for the first policy
-		return "name: " + name + ", " + strings.NewReplacer("EtcdFragmented", "EtcdQuotaLow", from, to).Replace(defrag)
-	}
-	prune := `action: prune_events, prune_events: {prefix: /registry/events/, older_than: 1s}, ` + quick
-	c := start(t, lab.Options{Members: 1, TLS: lab.Plain},
-		"name: reclaim, "+defrag,
-		with("small", "allow_small_cluster: true", "allow_small_cluster: false"),
-		with("disk", "accept_unknown_disk: true", "accept_unknown_disk: false"),
-		with("pause", "settle: 0s", "settle: 0s, max_pause: 1ms"),
-		with("worth", "1MiB", "1GiB"),
-		with("query", "stable_for", "require_queries: [up], stable_for"),
-		with("daily", "cooldown: 0s", "cooldown: 1h"),
-		"name: events, require_snapshot: 24h, "+prune, "name: opaque, require_snapshot: off, "+prune,
-		"name: history, action: compact, compact: {keep: 10m}, "+quick,
-		backup,
-	)
-	edit(t, c.file, "  policies:", "  prometheus: {url: '"+prometheus(t)+"'}\n  policies:")
-	c.put("/kept", strings.Repeat("x", 1<<20))
-	c.fragment()
-	c.put(events+"default/a", "k8s:enc:aescbc:v1:key1:secret")
-	for _, test := range []struct{ policy, action, guard, reason string }{
-		{"small", "defrag", "voters", "the cluster has 1 voter "},
-		{"disk", "defrag", "disk", "the free space of m0 is unknown"},
-		{"pause", "defrag", "pause", "and max_pause is"},
-		{"query", "defrag", "queries", "returns nothing"},
-		{"history", "compact", "keep", "revisions have been recorded for"},
-		{"events", "prune_events", "snapshot", "no verified snapshot is younger than 24h0m0s"},
-		{"opaque", "prune_events", "values", "are encrypted at rest"},
-	} {
-		c.refuses(test.guard, test.reason, test.action, "--policy="+test.policy)
-	}
-	if _, run := c.run("run", "defrag", "--yes", "--policy=worth"); run.Outcome != remediate.NothingToDo {
-		t.Errorf("below min_reclaimable: %s: %s", run.Outcome, run.Reason)
-	}
-
-	file := c.succeeds("snapshot").Steps[0].File
-	etcdutl, err := etcdbin.Path(t.Context(), "3.6.16", etcdbin.Etcdutl)
-	must(t, err)
-	if output, err := exec.CommandContext(t.Context(), etcdutl, "snapshot", "status", file).CombinedOutput(); err != nil {
-		t.Errorf("etcdutl: %v\n%s", err, output)
-	}
-	if _, run := c.run("run", "prune_events", "--yes", "--policy=events"); strings.HasPrefix(run.Reason, "snapshot: ") {
-		t.Errorf("with a snapshot: %s", run.Reason)
-	}
-
-	c.succeeds("defrag", "--policy=daily")
-	c.fragment()
-	c.refuses("cooldown", "cooldown of 1h0m0s", "defrag", "--policy=daily")
-	c.succeeds("defrag", "--policy=daily", "--ignore-cooldown")
-	c.fragment()
-	c.pauseAndDamage()
+// refusesAlert checks that a guard refuses the run for EtcdFragmented, and that nothing changed.
+func (c *cluster) refusesAlert(s *server, guard, reason string) {
+	c.t.Helper()
+	defer c.expectNoChange()()
+	checkRefusal(c.t, s.handles("EtcdFragmented"), guard, reason)
 }
 
-// pauseAndDamage: a pause survives kill -9, alerts wait for a time window, and damaged state allows
-// only dry runs.
-func (c *cluster) pauseAndDamage() {
-	t := c.t
-	edit(t, c.file, "  policies:", "  windows: [{weekdays: ["+strings.ToLower(time.Now().UTC().AddDate(0, 0, 3).Weekday().String())+"]}]\n  policies:")
+// closedWindow returns a field with a time window that opens in about three days.
+func closedWindow() string {
+	day := time.Now().UTC().AddDate(0, 0, 3).Weekday()
+	return "windows: [{weekdays: [" + strings.ToLower(day.String()) + "]}]"
+}
+
+func guardPaused(t *testing.T) {
+	c := fragmented(t)
 	s := serve(t, c.file)
 	s.post("/-/pause", "{}")
-	c.refuses("paused", "paused by ", "defrag") // by the server
+	c.refuses("paused", "paused by ", "defrag")
+
 	must(t, s.Kill())
 	c.refuses("paused", "paused by ", "defrag")
+
 	s = serve(t, c.file, "--mode=enforce", open)
-	s.fire("EtcdFragmented")
-	if run := s.ends(remediate.Refused); !strings.HasPrefix(run.Reason, "paused: ") {
-		t.Errorf("an alert during the pause: %s", run.Reason)
-	}
+	c.refusesAlert(s, "paused", "paused by ")
+	c.raise(pb.AlarmType_NOSPACE)
+	c.refuses("paused", "paused by ", "recover_space")
+
 	s.post("/-/resume", "{}")
-	s.until("no time window is open", func(r remediate.Run) bool { return strings.HasPrefix(r.Reason, "window: outside the time windows") })
+	c.awaitDefrag(c.Member(0))
+}
+
+func guardState(t *testing.T) {
+	c := fragmented(t)
+	id := c.succeeds("defrag").ID
+	c.fragment()
+
+	file := filepath.Join(filepath.Dir(c.file), "state", "state.db")
+	text, err := os.ReadFile(file)
+	must(t, err, os.WriteFile(file, []byte(strings.ReplaceAll(string(text), id+`"`, id+`!`)), 0o600))
+
+	c.refuses("state", "damaged", "defrag")
+	c.refusesAlert(serve(t, c.file, "--mode=enforce", open), "state", "damaged")
+}
+
+func guardElection(t *testing.T) {
+	c := fragmented(t)
+	leader := c.replica("enforce", "name: reclaim, "+defrag)
+	leader.awaitMetric("leader", 1)
+
+	standby := c.replica("enforce", "name: reclaim, "+defrag)
+	c.refusesAlert(standby, "election", "not the leader")
+
+	leader.post("/-/pause", "{}") // a replica that cannot act resigns
+	standby.reaches(remediate.Succeeded)
+}
+
+func guardWindow(t *testing.T) {
+	c := fragmented(t)
+	c.set(closedWindow())
+	s := serve(t, c.file, "--mode=enforce", open)
+	c.refusesAlert(s, "window", "outside the time windows")
+
 	edit(t, c.file, "  windows:", "  #")
 	s.post("/-/reload", "{}")
-	id := s.ends(remediate.Succeeded).ID // the alert is still pending
-	c.fragment()
-	must(t, s.Kill())
+	s.ends(remediate.Succeeded)
+}
 
-	state := filepath.Join(filepath.Dir(c.file), "state", "state.db")
-	text, err := os.ReadFile(state)
-	must(t, err, os.WriteFile(state, []byte(strings.ReplaceAll(string(text), id+`"`, id+`!`)), 0o600))
-	c.refuses("state", "damaged", "defrag")
-	s = serve(t, c.file, "--mode=enforce", open)
-	s.fire("EtcdFragmented")
-	if run := s.ends(remediate.Refused); !strings.HasPrefix(run.Reason, "state: ") {
-		t.Errorf("an alert with damaged state: %s", run.Reason)
+func guardBreaker(t *testing.T) {
+	c := fragmented(t)
+	proxy := startSlow(t, c.Member(0), "/Defragment")
+	proxy.reject.Store(true)
+	edit(t, c.file, c.Endpoints()[0], proxy.url)
+	for range 2 {
+		c.fails("defrag")
 	}
+
+	edit(t, c.file, proxy.url, c.Endpoints()[0])
+	c.refuses("breaker", "the circuit breaker is open", "defrag")
+
+	serve(t, c.file).post("/-/resume", "{}")
+	c.succeeds("defrag")
+}
+
+func guardCooldown(t *testing.T) {
+	c := fragmented(t, "cooldown: 0s", "cooldown: 1h")
+
+	// With a new state directory the budget would refuse, too. This one is created in the year 2000.
+	synctest.Test(t, func(t *testing.T) {
+		old, err := state.Open(filepath.Join(filepath.Dir(c.file), "state"), slog.New(slog.DiscardHandler))
+		must(t, err)
+		must(t, old.Close())
+	})
+	c.succeeds("defrag")
+	c.fragment()
+
+	c.refuses("cooldown", "cooldown of 1h0m0s", "defrag")
+	c.succeeds("defrag", "--ignore-cooldown")
+}
+
+func guardBudget(t *testing.T) {
+	c := fragmented(t, "max_runs_per_day: 100", "max_runs_per_day: 1")
+	c.succeeds("defrag")
+	c.fragment()
+
+	c.refuses("budget", "1 of 1 runs", "defrag")
+	c.succeeds("defrag", "--max-runs-per-day=2")
+}
+
+func guardMembers(t *testing.T) {
+	c := flooded(t, lab.Options{Members: 1})
+	learner, err := c.AddLearner(t.Context())
+	must(t, err)
+	c.refuses("members", "no endpoint leads to member "+learner.Name(), "prune_events")
+
+	c.configure(nil, flood)
+	c.succeeds("prune_events")
+}
+
+func guardCorrupt(t *testing.T) {
+	const reason = "the CORRUPT alarm is raised for m0"
+	c := fragmented(t)
+	c.raise(pb.AlarmType_CORRUPT)
+	c.refuses("corrupt", reason, "defrag")
+
+	c.raise(pb.AlarmType_NOSPACE)
+	for _, action := range []string{"compact", "disarm", "recover_space"} {
+		c.refuses("corrupt", reason, action)
+	}
+}
+
+func guardAgreement(t *testing.T) {
+	c := flooded(t, lab.Options{Members: 2})
+	stranger := single(t)
+	edit(t, c.file, "endpoints: [", "endpoints: ["+stranger.Endpoints()[0]+", ")
+	c.refuses("agreement", "different cluster id", "prune_events")
+
+	c.raise(pb.AlarmType_NOSPACE)
+	c.refuses("agreement", "different cluster id", "recover_space")
+}
+
+func guardHealth(t *testing.T) {
+	c := flooded(t, lab.Options{})
+	follower := c.Member((c.leader() + 1) % 3)
+	must(t, follower.Kill())
+	c.refuses("health", "voter "+follower.Name()+" is unhealthy", "prune_events")
+
+	must(t, follower.Restart(t.Context()), c.WaitReady(t.Context()))
+	c.succeeds("prune_events")
+}
+
+func guardLag(t *testing.T) {
+	c := flooded(t, lab.Options{Members: 1, Relay: true})
+	learner, err := c.AddLearner(t.Context())
+	must(t, err)
+	c.configure(nil, flood)
+
+	learner.Isolate()
+	for range 1200 {
+		c.put("counter", "")
+	}
+	c.refuses("lag", "raft entries behind", "prune_events")
+
+	learner.Rejoin()
+	c.succeeds("prune_events")
+}
+
+func guardVersion(t *testing.T) {
+	c := start(t, lab.Options{Members: 1, TLS: lab.Plain, Version: "3.4.23", QuotaBytes: quota}, full)
+	c.fillWithHistory()
+	c.refuses("version", "--accept-known-issue=17780", "recover_space")
+
+	// This version also has issue 20650, which needs a member that is catching up.
+	c.succeeds("recover_space", "--accept-known-issue=17780")
+}
+
+func guardVoters(t *testing.T) {
+	c := fragmented(t, "allow_small_cluster: true", "allow_small_cluster: false")
+	c.refuses("voters", "the cluster has 1 voter ", "defrag")
+	c.succeeds("defrag", "--allow-small-cluster")
+}
+
+func guardStable(t *testing.T) {
+	c := fragmented(t, "stable_for: 1ms", "stable_for: 1h")
+	c.refuses("stable", "the cluster has been stable for", "defrag")
+	c.succeeds("defrag", "--stable-for=1s")
+}
+
+func guardDefragmenting(t *testing.T) {
+	c := flooded(t, lab.Options{})
+	c.fragment()
+	follower := c.Member((c.leader() + 1) % 3)
+
+	release := c.stallDefrag(follower)
+	go c.client().Defragment(t.Context(), follower.ClientURL())
+	c.awaitDefrag(follower)
+	c.refuses("defragmenting", follower.Name()+" is being defragmented", "prune_events")
+
+	release()
+	c.succeeds("prune_events")
+}
+
+func guardClock(t *testing.T) {
+	c := flooded(t, lab.Options{Members: 1, Member: map[int]lab.MemberOptions{0: {ClockSkew: time.Minute}}})
+	c.refuses("clock", "the clock of m0 differs", "prune_events")
+}
+
+// guardPermission uses a version that lets every user compact: the history would be lost in vain.
+func guardPermission(t *testing.T) {
+	c := start(t, lab.Options{Members: 1, TLS: lab.Plain, Version: "3.4.23", QuotaBytes: quota})
+	reader := lab.User{Name: "reader", Password: "only reads", Prefix: "/"}
+	must(t, c.EnableAuth(t.Context(), "open sesame", reader))
+	c.configure(&reader, full)
+	c.fillWithHistory()
+
+	c.refuses("permission", "needs the root role", "recover_space", "--accept-known-issue=17780")
+}
+
+func guardDisk(t *testing.T) {
+	c := fragmented(t, "accept_unknown_disk: true", "accept_unknown_disk: false")
+	c.refuses("disk", "the free disk space of m0 is unknown", "defrag")
+	c.succeeds("defrag", "--accept-unknown-disk")
+}
+
+func guardQueries(t *testing.T) {
+	c := fragmented(t, "stable_for", "require_queries: [up], stable_for")
+	c.set("prometheus: {url: '" + prometheus(t) + "'}")
+	c.refuses("queries", "returns nothing", "defrag")
+	c.succeeds("defrag", "--ignore-queries")
+}
+
+// guardQuota: nobody may disarm above the quota, and only a person at 95 % of it.
+func guardQuota(t *testing.T) {
+	c := single(t, `name: alarm, action: disarm, matchers: ['alertname="EtcdFragmented"'], clusters: [lab]`)
+	c.fillWithReports()
+	restartAt := func(percent int64) {
+		_, err := c.client().Defragment(t.Context(), c.Endpoints()[0]) // commits, so that the size is final
+		must(t, err)
+		c.restartWithQuota(100 * c.status().DbSize / percent)
+	}
+
+	restartAt(110)
+	c.refuses("quota", "not below 90 % of the quota", "disarm")
+
+	restartAt(95)
+	c.refusesAlert(serve(t, c.file, "--mode=enforce", open), "quota", "not below 90 % of the quota")
+	mentions(t, c.succeeds("disarm").Reason, "the alarm may soon be raised again")
+	c.awaitRecovery()
+}
+
+func guardPause(t *testing.T) {
+	c := single(t, "name: reclaim, "+strings.Replace(defrag, "settle: 0s", "max_pause: 1ms", 1))
+	c.put("kept", strings.Repeat("x", 1<<19))
+	c.fragment()
+
+	c.refuses("pause", "and max_pause is 1ms", "defrag")
+	c.succeeds("defrag", "--max-pause=1m")
+}
+
+// guardValues: the guard only tells in advance. The step that deletes checks each value again.
+func guardValues(t *testing.T) {
+	c := single(t, flood)
+	c.put(events+"default/a", "k8s:enc:aescbc:v1:key1:secret")
+
+	if _, stdout, _ := command(t, "check-config", "--config.file="+c.file); !strings.Contains(stdout, "encrypted at rest") {
+		t.Errorf("%scheck-config does not warn of encrypted events\n%s", missingRefusal, stdout)
+	}
+	c.refuses("values", "encrypted at rest", "prune_events", "--older-than=0s")
+
+	c.succeeds("prune_events", "--older-than=0s", "--accept-opaque-values")
+	c.expectCount(events, 0)
+}
+
+func guardSnapshot(t *testing.T) {
+	c := flooded(t, lab.Options{Members: 1})
+	edit(t, c.file, "    backups:", "    #")
+	c.refuses("snapshot", "no verified snapshot is younger than 24h0m0s", "prune_events", "--require-snapshot=24h")
+	c.succeeds("prune_events", "--require-snapshot=off")
+}
+
+func guardStore(t *testing.T) {
+	c := single(t, backup)
+	edit(t, c.file, "name: local,", "name: local, pattern: '*.snapshot',")
+	c.refuses("store", "would ignore files", "snapshot")
+
+	edit(t, c.file, "*.snapshot", "*.db")
+	c.succeeds("snapshot")
 }

@@ -10,6 +10,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -25,18 +26,34 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-const (
-	program = "../../bin/etcd_remediator"
+var program = flag.String("program", "../../bin/etcd_remediator", "the program to test")
 
+// TestMain raises the default of -parallel: these tests mostly wait for the program's timers.
+func TestMain(m *testing.M) {
+	if err := flag.Set("test.parallel", "8"); err != nil {
+		panic(err)
+	}
+	os.Exit(m.Run())
+}
+
+const (
 	// quick are fields of a policy that does not wait. What a test is about replaces them.
-	quick = "clusters: [lab], stable_for: 1s, cooldown: 0s, max_runs_per_day: 100, allow_small_cluster: true, accept_unknown_disk: true"
+	quick = "clusters: [lab], stable_for: 1ms, cooldown: 0s, max_runs_per_day: 100, allow_small_cluster: true, accept_unknown_disk: true"
 	// defrag are the fields of a policy that defragments small databases.
 	defrag = `action: defrag, matchers: ['alertname="EtcdFragmented"'], defrag: {min_reclaimable: 1MiB, settle: 0s}, ` + quick
 
 	// backup is a policy that takes snapshots.
 	backup = "name: backup, action: snapshot, snapshot: {store: local, keep: 2}, " + quick
 
+	// flood is a policy that deletes old events.
+	flood = `name: flood, action: prune_events, matchers: ['alertname="EtcdKeysFlood"'], require_snapshot: off, prune_events: {}, ` + quick
+
+	// full is the policy for NOSPACE, with every timer at its default. pruning may also delete events.
+	full    = `name: full, action: recover_space, matchers: ['alertname="EtcdAlarmNoSpace"'], clusters: [lab], accept_unknown_disk: true`
+	pruning = full + ", require_snapshot: off, prune_events: {}"
+
 	events = "/registry/events/"
+	quota  = 16 << 20 // bytes, in tests that fill the database
 )
 
 // dataDirs are removed from configurations: otherwise the free space of this machine decides.
@@ -73,6 +90,37 @@ func start(t *testing.T, o lab.Options, policies ...string) *cluster {
 	return c
 }
 
+// single starts one member with a small quota.
+func single(t *testing.T, policies ...string) *cluster {
+	t.Helper()
+	return start(t, lab.Options{Members: 1, TLS: lab.Plain, QuotaBytes: quota}, policies...)
+}
+
+// set adds a field to the remediation section of the configuration.
+func (c *cluster) set(field string) {
+	c.t.Helper()
+	edit(c.t, c.file, "  policies:", "  "+field+"\n  policies:")
+}
+
+// replica starts a server with its own state that takes part in the election. Later commands use it.
+func (c *cluster) replica(mode string, policies ...string) *server {
+	c.t.Helper()
+
+	c.configure(nil, policies...)
+	edit(c.t, c.file, "enabled: false", "enabled: true")
+	return serve(c.t, c.file, "--mode="+mode, open)
+}
+
+// mentions checks that a text contains all parts.
+func mentions(t *testing.T, text string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(text, part) {
+			t.Errorf("no %q in:\n%s", part, text)
+		}
+	}
+}
+
 // configure writes a configuration with a new state directory and a store for snapshots.
 func (c *cluster) configure(user *lab.User, policies ...string) {
 	c.t.Helper()
@@ -90,6 +138,9 @@ func writeConfig(t *testing.T, clusters string, policies ...string) (file string
 	dir := t.TempDir()
 	// Few tests need an election, which takes some seconds and holds a lease.
 	text := clusters + "remediation:\n  state_dir: {dir}/state\n  election: {enabled: false}\n  policies:\n"
+	if len(policies) == 0 {
+		text += "    []\n"
+	}
 	for _, p := range policies {
 		text += "    - {" + p + "}\n"
 	}
@@ -127,7 +178,7 @@ func (c *cluster) keys(prefix string) map[string]string {
 	c.t.Helper()
 	var got *clientv3.GetResponse
 	await(c.t, "list keys", func() (err error) {
-		ctx, cancel := context.WithTimeout(c.t.Context(), time.Second) // the next request goes to another member
+		ctx, cancel := context.WithTimeout(c.t.Context(), 3*time.Second) // the next request goes to another member
 		defer cancel()
 		got, err = c.client().Get(ctx, prefix, clientv3.WithPrefix())
 		return err
@@ -164,7 +215,7 @@ func (c *cluster) fragment() {
 func (c *cluster) sizes() (all []int64) {
 	c.t.Helper()
 	for _, url := range c.Endpoints() {
-		ctx, cancel := context.WithTimeout(c.t.Context(), time.Second)
+		ctx, cancel := context.WithTimeout(c.t.Context(), 10*time.Second)
 		s, err := c.client().Status(ctx, url)
 		cancel()
 		if err != nil {
@@ -180,7 +231,7 @@ func command(t testing.TB, args ...string) (status int, stdout, stderr string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
-	status, stdout, stderr, err := stack.RunProgram(ctx, program, args...)
+	status, stdout, stderr, err := stack.RunProgram(ctx, *program, args...)
 	must(t, err)
 	return status, stdout, stderr
 }
@@ -214,17 +265,93 @@ func (c *cluster) succeeds(args ...string) remediate.Run {
 	return run
 }
 
+// The beginnings of the two failures by which TestMutants recognizes a missing guard.
+const (
+	forbiddenChange = "forbidden change: "
+	missingRefusal  = "missing refusal: "
+)
+
 // refuses checks that a guard refuses an action with that reason, and that nothing changed.
 func (c *cluster) refuses(guard, reason string, args ...string) {
 	c.t.Helper()
-	before, keys := c.sizes(), len(c.keys("/"))
-	status, run := c.run(append([]string{"run", "--yes", "--wait=2s"}, args...)...) // stable_for is 1s
-	if status != 3 || run.Outcome != remediate.Refused || !strings.HasPrefix(run.Reason, guard+": ") || !strings.Contains(run.Reason, reason) || len(run.Steps) > 0 {
-		c.t.Errorf("run %s: exit %d, %s (%s), want refused by %s: %s", args, status, run.Outcome, run.Reason, guard, reason)
+	defer c.expectNoChange()()
+
+	if guard != "stable" { // most faults also make a cluster unstable
+		args = append(args, "--stable-for=0s")
 	}
-	for i, size := range c.sizes() {
-		if size > 0 && size < before[i] || len(c.keys("/")) < keys {
-			c.t.Errorf("run %s: refused, but m%d shrank from %d to %d bytes, or keys were deleted", args, i, before[i], size)
+	status, run := c.run(append([]string{"run", "--yes", "--wait=2s"}, args...)...)
+	checkRefusal(c.t, run, guard, reason)
+	if status != 3 {
+		c.t.Errorf("run %s: exit %d, want 3", args, status)
+	}
+}
+
+func checkRefusal(t *testing.T, run remediate.Run, guard, reason string) {
+	t.Helper()
+
+	asExpected := strings.HasPrefix(run.Reason, guard+": ") && strings.Contains(run.Reason, reason)
+	if run.Outcome != remediate.Refused || !asExpected || len(run.Steps) > 0 {
+		t.Fatalf("%s%s %s (%s), want refused by %s: %s", missingRefusal, run.Action, run.Outcome, run.Reason, guard, reason)
+	}
+}
+
+// expectNoChange returns a function that fails the test if anything was done to the cluster in
+// between. It asks etcd, not the remediator.
+func (c *cluster) expectNoChange() (check func()) {
+	c.t.Helper()
+	measure := func() map[string]int {
+		return map[string]int{
+			"defragmentations": c.logged(defragmentation, c.Members()...),
+			"compactions":      c.logged(compaction, c.Members()...),
+			"disarmed alarms":  c.logged(disarming, c.Members()...),
+			"keys":             len(c.keys("/registry/")),
+			"snapshot files":   len(c.snapshots()),
 		}
 	}
+
+	before := measure()
+	return func() {
+		c.t.Helper()
+		for what, now := range measure() {
+			if now != before[what] {
+				c.t.Errorf("%s%s went from %d to %d", forbiddenChange, what, before[what], now)
+			}
+		}
+	}
+}
+
+// Messages in the log of etcd.
+const (
+	defragmentation = "starting defragment"
+	compaction      = "finished scheduled compaction"
+	disarming       = "alarm disarmed"
+)
+
+// logged returns how often members have logged a message.
+func (c *cluster) logged(message string, members ...*lab.Member) (count int) {
+	c.t.Helper()
+	for _, m := range members {
+		log, err := os.ReadFile(m.LogFile())
+		must(c.t, err)
+		count += strings.Count(string(log), `"`+message+`"`)
+	}
+	return count
+}
+
+// snapshots returns the files in the backup store.
+func (c *cluster) snapshots() []string {
+	c.t.Helper()
+	files, err := filepath.Glob(filepath.Join(filepath.Dir(c.file), "*.db"))
+	must(c.t, err)
+	return files
+}
+
+// fails runs an action that must end as failed.
+func (c *cluster) fails(args ...string) remediate.Run {
+	c.t.Helper()
+	status, run := c.run(append([]string{"run", "--yes"}, args...)...)
+	if status != 1 || run.Outcome != remediate.Failed {
+		c.t.Fatalf("run %s: exit %d, %s: %s", args, status, run.Outcome, run.Reason)
+	}
+	return run
 }

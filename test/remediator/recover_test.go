@@ -3,11 +3,14 @@
 package remediator
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
-	"maps"
-	"math/rand/v2"
+	"os"
+	"path"
+	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -16,79 +19,47 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/etcdops/etcdops/internal/keyspace/kubernetes"
-	"github.com/etcdops/etcdops/internal/keyspace/kubernetes/kubernetestest"
 	"github.com/etcdops/etcdops/remediate"
 	"github.com/etcdops/etcdops/test/etcdbin"
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-// flood writes events that are two hours old by their own times.
-func (c *cluster) flood(n int, reason string) (keys []string) {
-	c.t.Helper()
-	for i := range n {
-		e := kubernetes.Event{Namespace: fmt.Sprintf("team-%d", i%7), Name: fmt.Sprintf("web-%d", i), Reason: reason, Component: "kubelet", Changed: time.Now().Add(-2 * time.Hour)}
-		value, err := kubernetestest.Event(e)
-		must(c.t, err)
-		keys = append(keys, events+e.Namespace+"/"+e.Name)
-		c.put(keys[i], string(value))
-	}
-	return keys
-}
-
-// TestRecoverSpace: with every version of etcd, and with authentication, a cluster that events
-// have filled accepts writes again, although the remediator is killed in between. The cooldown does
-// not delay the rest.
+// TestRecoverSpace: with every version of etcd, and with authentication, a cluster that events have
+// filled accepts writes again, although the remediator is killed after the deletes. The next process
+// needs no new notification and deletes nothing more. It must not trust the size in use, which etcd
+// may not lower right after a compaction.
 func TestRecoverSpace(t *testing.T) {
 	t.Parallel()
 	for _, version := range etcdbin.Versions() {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
-			c := start(t, lab.Options{Members: 1, TLS: lab.ServerTLS, Version: version, QuotaBytes: 16 << 20})
+			c := start(t, lab.Options{Members: 1, TLS: lab.ServerTLS, Version: version, QuotaBytes: quota})
 			root := lab.User{Name: "root", Password: "open sesame"}
 			must(t, c.EnableAuth(t.Context(), root.Password))
-			full := `name: full, action: recover_space, matchers: ['alertname="EtcdAlarmNoSpace"'], require_snapshot: "off", compact: {keep: 2s}, ` +
-				`defrag: {settle: 0s}, prune_events: {prefix: /registry/events/, keys_per_second: 5000}, ` + strings.Replace(quick, "cooldown: 0s", "cooldown: 6h", 1)
-			c.configure(&root, "name: alarm, action: disarm, "+quick, "name: history, action: compact, compact: {keep: 1s}, "+quick, full+`, accept_known_issues: ["17780"]`)
-			c.put("/registry/pods/a", "v")
+			c.configure(&root, pruning+`, accept_known_issues: ["17780"]`)
+
 			c.flood(500, strings.Repeat("BackOff", 3000))
-			for i, size := 0, int64(0); size < 15<<20; i++ { // so that a defragmentation is not enough
-				c.put(fmt.Sprintf("/fill/%d", i), strings.Repeat("x", 256<<10))
+			for i := 0; c.status().DbSize < 15<<20; i++ { // so that a defragmentation is not enough
+				c.put(fmt.Sprint("/registry/pods/default/", i), strings.Repeat("x", 256<<10))
 				_, err := c.client().Defragment(t.Context(), c.Endpoints()[0])
 				must(t, err)
-				size = c.sizes()[0]
 			}
-			for err := error(nil); err == nil; { // one key, so that a compaction frees it: etcd notices a full database late
-				_, err = c.client().Put(t.Context(), "/fill/0", strings.Repeat("x", 256<<10))
-			}
-			must(t, c.FillToNoSpace(t.Context())) // waits for the alarm
-
-			// The first command records the revision. Events that change later count as new.
-			if version == "3.4.23" { // it loses revisions if it crashes during a compaction
-				c.refuses("version", "etcd 3.4.23 has issue 17780", "compact")
-			}
-			c.refuses("quota", "90 % of the quota of 16 MiB", "disarm")
+			c.fillWithHistory()
+			pods := c.count("/registry/pods/")
 
 			s := serve(t, c.file, "--mode=enforce", open)
 			s.fire("EtcdAlarmNoSpace")
-			s.until("it waits until a compaction may remove the events", func(r remediate.Run) bool {
-				if r.Outcome == remediate.Refused {
-					s.post("/-/resume", "{}")
-				}
-				return r.Outcome == "" && has(r, remediate.StepWait)
-			})
+			s.until("it has deleted events", func(r remediate.Run) bool { return r.Pruned() > 0 })
 			must(t, s.Kill())
-			if n := len(c.keys(events)); n == 500 {
-				t.Error("no event was deleted")
-			}
+			left := c.count(events)
+
 			s = serve(t, c.file, "--mode=enforce", open)
-			if run := s.ends(remediate.Succeeded); has(run, remediate.StepPrune) || !has(run, remediate.StepDisarm) {
-				t.Errorf("after a restart: %+v", run)
+			if run := s.reaches(remediate.Succeeded); has(run, remediate.StepPrune) {
+				t.Errorf("the steps after a restart: %s", kinds(run))
 			}
-			c.put("/registry/pods/b", "v")
-			if left := c.keys("/registry/pods/"); len(left) != 2 {
-				t.Errorf("left are %v", left)
-			}
+			c.awaitRecovery()
+			c.expectCount(events, left)
+			c.expectCount("/registry/pods/", pods)
 			if leases, err := c.client().Leases(t.Context()); err != nil || len(leases.Leases) > 0 {
 				t.Errorf("leases are left: %v, %v", leases, err)
 			}
@@ -96,201 +67,306 @@ func TestRecoverSpace(t *testing.T) {
 	}
 }
 
-// fill writes events of two hours ago to many namespaces until the database is full.
-func (c *cluster) fill(namespaces, bytes int) {
-	c.t.Helper()
-	message := strings.Repeat("x", bytes)
-	for i, ops := 0, []clientv3.Op(nil); ; i++ {
-		e := kubernetes.Event{Namespace: fmt.Sprintf("team-%d", i%namespaces), Name: fmt.Sprintf("web-%d", i), Reason: message, Changed: time.Now().Add(-2 * time.Hour)}
-		value, err := kubernetestest.Event(e)
-		must(c.t, err)
-		ops = append(ops, clientv3.OpPut(events+e.Namespace+"/"+e.Name, string(value)))
-		if i < namespaces {
-			ops = append(ops, clientv3.OpPut("/registry/namespaces/"+e.Namespace, ""))
+// kinds returns the kinds of the steps of a run, repeated ones once, and without leader moves.
+func kinds(run remediate.Run) string {
+	var all []string
+	for _, step := range run.Steps {
+		if step.Action != remediate.StepMoveLeader {
+			all = append(all, step.Action)
 		}
-		if i%25 == 24 {
-			_, err := c.client().Txn(c.t.Context()).Then(ops...).Commit()
-			if errors.Is(err, rpctypes.ErrNoSpace) {
-				return
-			}
-			must(c.t, err)
-			ops = nil
-		}
+	}
+	return strings.Join(slices.Compact(all), " ")
+}
+
+func expectSteps(t *testing.T, run remediate.Run, want string) {
+	t.Helper()
+	if got := kinds(run); got != want {
+		t.Errorf("the steps were %q, want %q: %s", got, want, run.Reason)
 	}
 }
 
-// overwrite writes the same key n times, or until the database is full.
-func (c *cluster) overwrite(n int) {
-	c.t.Helper()
-	for i := 0; i != n; i++ {
-		_, err := c.client().Put(c.t.Context(), "/registry/leases/a", strings.Repeat("x", 200<<10))
-		if errors.Is(err, rpctypes.ErrNoSpace) {
-			return
-		}
-		must(c.t, err)
-	}
-}
-
-// TestRecoveries: a full cluster of three members accepts writes again, whatever has filled it. Events are
-// deleted only if they have to be, and no more of them than needed.
-func TestRecoveries(t *testing.T) {
+// TestShippedPolicy: with the packaged file, a server that starts after the alarm recovers three
+// members with mutual TLS from a flood of new events. It deletes the oldest, and no more than needed.
+func TestShippedPolicy(t *testing.T) {
 	t.Parallel()
-	const quota = 24 << 20
-	c := start(t, lab.Options{TLS: lab.Plain, QuotaBytes: quota}, `name: full, action: recover_space, matchers: ['alertname="EtcdAlarmNoSpace"'], clusters: [lab], `+
-		`stable_for: 1s, cooldown: 0s, require_snapshot: 24h, compact: {keep: 3s}, accept_unknown_disk: true, defrag: {settle: 0s}, prune_events: {prefix: /registry/events/, older_than: 3s}`)
-	edit(t, c.file, "election: {enabled: false}", "election: {enabled: true}")
-	settled(time.Now())
+	c := start(t, lab.Options{QuotaBytes: quota})
+	c.fillWithEvents("/registry/", 10)
+	written := c.count(events)
+
+	shipped, err := os.ReadFile("../../deploy/systemd/etcd_remediator.yml")
+	must(t, err, os.WriteFile(c.file, []byte(strings.ReplaceAll(string(shipped), "mode: plan", "mode: enforce")), 0o600))
+	edit(t, c.file, "state_dir: /var/lib/etcd_remediator", "state_dir: "+filepath.Join(t.TempDir(), "state"))
+	edit(t, c.file, "[http://127.0.0.1:2379]",
+		fmt.Sprintf("[%s]\n    tls: {ca_file: %q, cert_file: %q, key_file: %q}", c.Endpoints()[0], c.CAFile(), c.ClientCert(), c.ClientKey()))
+
 	s := serve(t, c.file, "--mode=enforce", open)
-	for _, test := range []struct {
-		name   string
-		fill   func()
-		steps  string // kinds, repeated ones once
-		pruned bool
-	}{
-		{"history", func() { c.overwrite(-1) }, "compact defrag move_leader defrag disarm", false},
-		{"events", func() { c.fill(10, 10<<10) }, "snapshot prune_events wait compact defrag move_leader defrag disarm", true},
-		{"both", func() { c.overwrite(50); c.fill(10, 10<<10) }, "compact defrag move_leader defrag disarm", false},
-		{"5000 namespaces", func() { c.fill(5000, 2<<10) }, "prune_events wait compact defrag move_leader defrag disarm", true},
-		{"one member", func() {
-			c.overwrite(-1)
-			full := c.status().Header.Revision
-			_, err := c.client().Compact(t.Context(), full, clientv3.WithCompactPhysical())
-			must(t, err)
-			for _, m := range c.Members()[1:] {
-				_, err := c.client().Defragment(t.Context(), m.ClientURL())
+	s.post("/api/v1/alerts", message("firing", "EtcdAlarmNoSpace", "default"))
+	expectSteps(t, s.reaches(remediate.Succeeded), "wait compact defrag prune_events wait compact defrag disarm")
+	c.awaitRecovery()
+	c.expectPrunedToTarget()
+
+	deleted := written - c.count(events)
+	for key := range c.keys(events) {
+		if number, _ := strconv.ParseInt(path.Base(key), 10, 64); number < deleted*3/4 {
+			t.Fatalf("%d events were deleted, but not %s", deleted, key)
+		}
+	}
+}
+
+// TestRefill: recent history fills the database three times, and Alertmanager notifies once. Events
+// stay, and neither cooldown, budget nor time windows apply.
+func TestRefill(t *testing.T) {
+	t.Parallel()
+	c := single(t, pruning+", cooldown: 6h, max_runs_per_day: 1")
+	c.set(closedWindow())
+	c.flood(200, strings.Repeat("x", 25<<10)) // enough that deleting them would help
+	s := serve(t, c.file, "--mode=enforce", open)
+
+	for round := range 3 {
+		c.fillWithHistory()
+		if round == 0 {
+			s.fire("EtcdAlarmNoSpace")
+		}
+
+		s.awaitMetric(`recent_recoveries{cluster="lab",policy="full"}`, float64(round+1))
+		c.awaitRecovery()
+	}
+	c.expectCount(events, 200)
+}
+
+// TestPhysicalCompaction: with every version of etcd, a member is defragmented only when it has
+// finished the compaction, also the one that gets the request second and is slower. That takes
+// longer than a request may, and is no reason to delete events.
+func TestPhysicalCompaction(t *testing.T) {
+	t.Parallel()
+	for _, version := range etcdbin.Versions() {
+		t.Run(version, func(t *testing.T) {
+			t.Parallel()
+			slowly := []string{"--compaction-batch-limit=1"} // etcd pauses for 10 ms after each batch
+			if version < "3.6" {
+				slowly = []string{"--experimental-compaction-batch-limit=1"}
+			}
+			c := start(t, lab.Options{Members: 2, TLS: lab.Plain, Version: version, QuotaBytes: quota}, pruning)
+			second := slices.MaxFunc(c.Members(), func(a, b *lab.Member) int { return cmp.Compare(a.ID(), b.ID()) })
+			second.AddArgs(slowly...)
+			must(t, second.Restart(t.Context()), c.WaitReady(t.Context()))
+
+			c.flood(100, strings.Repeat("x", 50<<10))
+			must(t, c.Load(t.Context(), lab.LoadOptions{Keys: 1500, ValueBytes: 20}))
+			c.fillWithHistory()
+
+			expectSteps(t, c.succeeds("recover_space", "--accept-known-issue=17780"), "wait compact defrag disarm")
+			c.expectCount(events, 100)
+			for _, m := range c.Members() {
+				log, err := os.ReadFile(m.LogFile())
 				must(t, err)
+				if before, _, _ := strings.Cut(string(log), defragmentation); !strings.Contains(before, compaction) {
+					t.Errorf("%s was defragmented before it had finished the compaction", m.Name())
+				}
 			}
-			must(t, c.Disarm(t.Context()))
-			alarm := &pb.AlarmRequest{Action: pb.AlarmRequest_ACTIVATE, MemberID: c.Member(0).ID(), Alarm: pb.AlarmType_NOSPACE}
-			_, err = pb.NewMaintenanceClient(c.client().ActiveConnection()).Alarm(t.Context(), alarm)
-			must(t, err)
-		}, "defrag disarm", false},
-		{"started after the alarm", func() {
-			must(t, s.Process.Stop(time.Minute))
-			c.overwrite(-1)
-			s = serve(t, c.file, "--mode=enforce", open)
-		}, "compact defrag move_leader defrag disarm", false},
-	} {
-		last := ""
-		if all := s.runs(); len(all) > 0 {
-			last = all[0].ID
-		}
-		c.put("/registry/pods/a", test.name)
-		test.fill()
-		time.Sleep(9 * time.Second) // a revision that is sampled now is older than keep
-		before, begin := len(c.keys(events)), time.Now()
-		s.fire("EtcdAlarmNoSpace")
-		run := s.until(test.name, func(r remediate.Run) bool { return r.ID != last && r.Outcome == remediate.Succeeded })
-		c.put("/registry/pods/b", test.name)
-		left, used := len(c.keys(events)), c.status().DbSizeInUse
-		t.Logf("%s: %s, %d of %d events are left, %d bytes in use", test.name, time.Since(begin).Round(time.Second), left, before, used)
-		var kinds []string
-		for _, step := range run.Steps {
-			kinds = append(kinds, step.Action)
-		}
-		if got := strings.Join(slices.Compact(kinds), " "); !strings.HasSuffix(got, test.steps) {
-			t.Errorf("%s: steps %s, want %s", test.name, got, test.steps)
-		}
-		if pruned := left < before; pruned != test.pruned || pruned && (used < quota*70/100 || used > quota*85/100) || c.keys("/registry/pods/a")["/registry/pods/a"] != test.name {
-			t.Errorf("%s: %d of %d events are left, and %d of %d bytes are in use", test.name, left, before, used, quota)
-		}
-		_, err := c.client().Delete(t.Context(), "/registry/", clientv3.WithPrefix())
-		must(t, err, c.RecoverSpace(t.Context()))
+		})
 	}
 }
 
-// settled waits until members that have just started are so old that a restarted remediator
-// trusts its revision samples: it knows the start of a process to 2 s, and clocks to 1 s.
-func settled(started time.Time) { time.Sleep(time.Until(started.Add(8 * time.Second))) }
-
-// TestPrune: only old events are deleted, and none that is written again meanwhile. After kill -9
-// a new process deletes the rest.
-func TestPrune(t *testing.T) {
+// TestSlowWatcher: the compaction waits for a watcher that is behind, so that it misses no change.
+func TestSlowWatcher(t *testing.T) {
 	t.Parallel()
-	c := start(t, lab.Options{Members: 1, TLS: lab.Plain},
-		`name: flood, action: prune_events, matchers: ['alertname="EtcdKeysFlood"'], require_snapshot: "off", prune_events: {prefix: /registry/events/, keys_per_second: 500}, `+quick)
-	started := time.Now()
-	keys := c.flood(1500, "BackOff")
-	value := c.keys(keys[0])[keys[0]]
-	kept := map[string]string{events + "team-3/other": value} // the name in the value differs
-	for _, key := range []string{"/registry/events", "/registry/eventsx/a/b", "/registry/pods/a/b"} {
-		kept[key] = value
+	const writes = 3000 // more than etcd buffers
+	c := single(t, full)
+
+	watch, err := pb.NewWatchClient(c.dial(c.Member(0))).Watch(t.Context())
+	must(t, err)
+	must(t, watch.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: &pb.WatchCreateRequest{Key: []byte("watched")}}}))
+	_, err = watch.Recv()
+	must(t, err)
+	for range writes {
+		c.put("watched", strings.Repeat("x", 500))
 	}
-	for key := range kept {
-		c.put(key, value)
-	}
-	settled(started)
+	c.fillWithHistory()
+
 	s := serve(t, c.file, "--mode=enforce", open)
-	await(t, "a dry run finds events", func() error { return c.plan("prune_events") })
-	s.fire("EtcdKeysFlood")
-	await(t, "some are deleted", func() error {
-		if n := len(c.keys(events)); n > 1400 {
-			return fmt.Errorf("%d events", n)
+	s.fire("EtcdAlarmNoSpace")
+	s.until("it waits", func(r remediate.Run) bool { return has(r, remediate.StepWait) })
+	throughout(t, 8*time.Second, "nothing is compacted", func() bool { return c.logged(compaction, c.Member(0)) == 0 })
+
+	for received := 0; received < writes; {
+		response, err := watch.Recv()
+		if err != nil || response.Canceled {
+			t.Fatalf("after %d changes: %v, %v", received, response, err)
 		}
-		return nil
-	})
-	for i, n := range rand.Perm(len(keys))[:200] {
-		c.put(keys[n], value)
-		kept[keys[n]] = value
-		if i == 100 {
-			must(t, s.Kill())
-			s = serve(t, c.file, "--mode=enforce", open)
-		}
+		received += len(response.Events)
 	}
-	if run := s.ends(remediate.Succeeded); !has(run, remediate.StepPrune) {
-		t.Errorf("the second run deleted nothing: %+v", run)
-	}
-	if left := c.keys("/registry/"); !maps.Equal(left, kept) {
-		t.Errorf("%d keys are left, want %d", len(left), len(kept))
-	}
+	c.awaitRecovery()
 }
 
-// TestRestored: a cluster is restored while no remediator runs, and has more revisions and a
-// longer raft log than before when one is started again. New keys have revisions that were
-// current long ago, and must not count as old. A snapshot with lost data is not deleted.
-func TestRestored(t *testing.T) {
+// TestMemberDown: a member that is down is skipped and named. When it returns and raises the alarm
+// again, it alone is defragmented, and no event is deleted for it.
+func TestMemberDown(t *testing.T) {
 	t.Parallel()
-	c := start(t, lab.Options{Members: 1, TLS: lab.Plain},
-		`name: flood, action: prune_events, require_snapshot: "off", prune_events: {prefix: /registry/events/, older_than: 9s, accept_opaque_values: true}, `+quick,
-		"name: history, action: compact, compact: {keep: 9s}, "+quick, backup)
-	settled(time.Now())    // before the first sample
-	write := func(n int) { // only the revision shows how old an encrypted event is
-		for i := range n {
-			c.put(fmt.Sprintf("%sdefault/%d", events, i%20), "k8s:enc:aescbc:v1:key1:secret")
-		}
-	}
-	old := c.succeeds("snapshot").Steps[0].File
-	write(50)
-	good := c.succeeds("snapshot").Steps[0].File
-	before := c.status()
-	s := serve(t, c.file)
-	planned := func() error {
-		if err := c.plan("compact"); err != nil {
-			return err
-		}
-		return c.plan("prune_events")
-	}
-	await(t, "the revisions are old enough", planned)
-	must(t, s.Process.Stop(time.Minute), planned()) // a restart of the remediator alone does not matter
+	c := start(t, lab.Options{TLS: lab.Plain, QuotaBytes: quota}, pruning)
+	c.flood(100, strings.Repeat("x", 50<<10))
+	c.fillWithHistory()
+	down := c.Member(2)
+	must(t, down.Stop(t.Context()))
+	c.leader()
 
-	must(t, c.Restore(t.Context(), old))
-	for write(50); c.status().RaftIndex < before.RaftIndex+10 || c.status().Header.Revision < before.Header.Revision+10; {
-		write(20)
-	}
-	c.refuses("keep", "revisions have been recorded for", "compact")
-	if _, run := c.run("run", "prune_events", "--yes", "--wait=2s"); len(c.keys(events)) != 20 {
-		t.Errorf("%s (%s): %d of 20 new events are left", run.Outcome, run.Reason, len(c.keys(events)))
+	s := serve(t, c.file, "--mode=enforce", open)
+	s.fire("EtcdAlarmNoSpace")
+	mentions(t, s.reaches(remediate.Succeeded).Reason, "are skipped", down.Name())
+	c.awaitRecovery()
+
+	must(t, down.Restart(t.Context()), c.WaitReady(t.Context()))
+	_, err := pb.NewKVClient(c.dial(down)).Put(t.Context(), &pb.PutRequest{Key: []byte("large"), Value: make([]byte, 1<<20)})
+	if !errors.Is(rpctypes.Error(err), rpctypes.ErrNoSpace) {
+		t.Fatalf("a write to the member that has returned: %v", err)
 	}
 
-	must(t, c.Restore(t.Context(), old)) // again: the cluster has fewer revisions than the newest snapshot
-	if run := c.succeeds("snapshot"); len(run.Steps[0].Removed) > 0 || !strings.Contains(run.Reason, "was restored or lost data after "+good) {
-		t.Errorf("removed %q: %s", run.Steps[0].Removed, run.Reason)
+	s.awaitMetric(`recent_recoveries{cluster="lab",policy="full"}`, 2)
+	c.awaitRecovery()
+	c.expectCount(events, 100)
+	for _, m := range c.Members() {
+		if count := c.logged(defragmentation, m); count != 1 {
+			t.Errorf("%s was defragmented %d times", m.Name(), count)
+		}
 	}
 }
 
-func (c *cluster) status() *clientv3.StatusResponse {
-	c.t.Helper()
-	s, err := c.client().Status(c.t.Context(), c.Endpoints()[0])
-	must(c.t, err)
-	return s
+// TestMemberCutOff: a recovery does not defragment a member before it has caught up.
+func TestMemberCutOff(t *testing.T) {
+	t.Parallel()
+	c := start(t, lab.Options{TLS: lab.Plain, QuotaBytes: quota, Relay: true}, full)
+	c.fillWithHistory()
+	follower := c.Member((c.leader() + 1) % 3)
+	follower.Isolate()
+
+	s := serve(t, c.file, "--mode=enforce", open)
+	s.fire("EtcdAlarmNoSpace")
+	await(t, "it waits for the member", isTrue(func() bool { return strings.Contains(s.Log(), follower.Name()+" has not caught up") }))
+	if c.logged(defragmentation, follower) > 0 {
+		t.Errorf("%s was defragmented", follower.Name())
+	}
+
+	follower.Rejoin()
+	c.awaitRecovery()
+}
+
+// TestNoQuorum: a recovery needs a quorum. A snapshot needs neither that nor the lock.
+func TestNoQuorum(t *testing.T) {
+	t.Parallel()
+	c := start(t, lab.Options{Members: 2, TLS: lab.Plain, QuotaBytes: quota}, full, backup)
+	edit(t, c.file, "enabled: false", "enabled: true")
+	c.fillWithHistory()
+	must(t, c.Member(1).Kill())
+
+	_, run := c.run("run", "recover_space", "--yes")
+	checkRefusal(t, run, "health", "a quorum of 2 voters is needed")
+
+	c.succeeds("snapshot")
+	if files := c.snapshots(); len(files) != 1 {
+		t.Errorf("snapshots: %q, want one", files)
+	}
+}
+
+// TestOutageOnlyWarns: a wrong clock, mixed versions and max_pause do not stop a recovery.
+func TestOutageOnlyWarns(t *testing.T) {
+	t.Parallel()
+	members := map[int]lab.MemberOptions{0: {ClockSkew: time.Minute}, 1: {Version: "3.5.35"}}
+	c := start(t, lab.Options{Members: 2, TLS: lab.Plain, QuotaBytes: quota, Member: members}, full+", defrag: {max_pause: 1ms}")
+	c.put("kept", strings.Repeat("x", 1<<20))
+	c.fillWithHistory()
+
+	run := c.succeeds("recover_space")
+	mentions(t, strings.Join(run.Warnings, "\n"), "the clock of m0 differs", "finish the upgrade", "max_pause is 1ms")
+	c.awaitRecovery()
+}
+
+// TestCannotHelp: custom resources fill the database. The run names them and deletes nothing, and
+// the server finishes the recovery by itself once the operator has made room.
+func TestCannotHelp(t *testing.T) {
+	t.Parallel()
+	deleteReports := func(c *cluster) { // the delete stays the newest revision
+		_, err := c.client().Delete(c.t.Context(), reports, clientv3.WithPrefix())
+		must(c.t, err)
+	}
+
+	for _, test := range []struct {
+		name     string
+		version  string
+		makeRoom func(*cluster)
+	}{
+		{name: "keys deleted", version: "3.6.16", makeRoom: deleteReports},
+		{name: "quota raised", version: "3.5.35", makeRoom: (*cluster).raiseQuota}, // only /metrics has the quota
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			t.Parallel()
+			c := start(t, lab.Options{Members: 1, TLS: lab.Plain, Version: test.version, QuotaBytes: quota}, pruning)
+			c.put("/registry/namespaces/ci", "")
+			c.flood(200, "BackOff")
+			c.fillWithReports()
+			keys := c.count("/")
+			before := c.logged(defragmentation, c.Member(0))
+
+			s := serve(t, c.file, "--mode=enforce", open)
+			s.fire("EtcdAlarmNoSpace")
+			mentions(t, s.reaches(remediate.Failed).Reason, "% reports.example.com", "kubectl get reports.example.com --namespace ci", "--quota-backend-bytes")
+			throughout(t, 18*time.Second, "the defragmentation is not repeated", func() bool { return c.logged(defragmentation, c.Member(0)) == before+1 })
+			c.expectCount("/", keys)
+
+			test.makeRoom(c)
+			c.awaitRecovery()
+			c.expectCount(events, 200)
+		})
+	}
+}
+
+// TestOtherEventsPrefix: the events are found below the root of OpenShift, in thousands of namespaces.
+func TestOtherEventsPrefix(t *testing.T) {
+	t.Parallel()
+	c := single(t, pruning)
+	c.fillWithEvents("/kubernetes.io/", 5000)
+
+	c.succeeds("recover_space")
+	c.awaitRecovery()
+	c.expectPrunedToTarget()
+	c.expectCount("/kubernetes.io/namespaces/", 5000)
+}
+
+// TestRecoveryAfterRestore: the snapshot that a recovery took before its deletes is restored, alarm
+// included. The same revisions are then compacted and the same events deleted again.
+func TestRecoveryAfterRestore(t *testing.T) {
+	t.Parallel()
+	c := single(t, full+", require_snapshot: 24h, prune_events: {}")
+	c.fillWithEvents("/registry/", 10)
+	written := c.count(events)
+
+	s := serve(t, c.file, "--mode=enforce", open)
+	s.fire("EtcdAlarmNoSpace")
+	expectSteps(t, s.reaches(remediate.Succeeded), "wait compact defrag snapshot prune_events wait compact defrag disarm")
+	s.post("/api/v1/alerts", message("resolved", "EtcdAlarmNoSpace", "lab"))
+
+	must(t, c.Restore(t.Context(), c.snapshots()[0]))
+	c.expectCount(events, written)
+	c.raise(pb.AlarmType_NOSPACE)
+
+	s.fire("EtcdAlarmNoSpace")
+	c.awaitRecovery()
+	c.expectPrunedToTarget()
+}
+
+// TestPrevention: without the alarm, recover_space frees space under the maintenance rules.
+func TestPrevention(t *testing.T) {
+	t.Parallel()
+	c := single(t, pruning+", min_quota_used: 0.5, stable_for: 1ms, compact: {keep: 1s}")
+	for range 40 {
+		c.put("history", strings.Repeat("x", 256<<10))
+	}
+	c.flood(200, "BackOff")
+	await(t, "the database has grown", isTrue(func() bool { return c.status().DbSize > quota/2 }))
+
+	c.refuses("voters", "the cluster has 1 voter ", "recover_space")
+	expectSteps(t, c.succeeds("recover_space", "--allow-small-cluster"), "compact defrag")
+	c.expectCount(events, 200)
+	if size := c.status().DbSize; size > quota/4 {
+		t.Errorf("the database still has %d bytes", size)
+	}
 }

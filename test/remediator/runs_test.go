@@ -3,8 +3,9 @@
 package remediator
 
 import (
-	"errors"
 	"fmt"
+	"os"
+	"os/exec"
 	"slices"
 	"strings"
 	"syscall"
@@ -17,8 +18,7 @@ import (
 
 // TestInterrupted holds up the defragmentation of one member. Meanwhile no other member and no
 // other cluster is defragmented. SIGTERM waits for the member, a second one or SIGKILL does
-// not, and the next process does not defragment it again. Nothing runs while somebody else
-// defragments a member.
+// not, and the next process does not defragment it again.
 func TestInterrupted(t *testing.T) {
 	t.Parallel()
 	c, other := start(t, lab.Options{TLS: lab.Plain}), start(t, lab.Options{Members: 1, TLS: lab.Plain})
@@ -37,14 +37,11 @@ func TestInterrupted(t *testing.T) {
 	s.fire("EtcdFragmented")
 	p.answered(t)
 	s.post("/api/v1/alerts", message("firing", "EtcdFragmented", "other"))
-	await(t, "the other cluster waits", func() error {
-		if s.metric("queue_length") != 1 {
-			return errors.New("the queue is empty")
-		}
-		return nil
-	})
-	held := s.runs()[0]
-	if last := held.Steps[len(held.Steps)-1]; held.Cluster != "lab" || last.URL != p.url || !last.FinishedAt.IsZero() {
+	s.awaitMetric("queue_length", 1)
+	throughout(t, 3*time.Second, "the other cluster waits", func() bool { return other.logged(defragmentation, other.Member(0)) == 0 })
+
+	held := slices.DeleteFunc(s.runs(), func(r remediate.Run) bool { return r.Cluster != "lab" })[0]
+	if last := held.Steps[len(held.Steps)-1]; last.URL != p.url || !last.FinishedAt.IsZero() {
 		t.Errorf("the newest run during the defragmentation of %s: %+v", p.url, held)
 	}
 	must(t, s.Kill())
@@ -98,48 +95,117 @@ func TestInterrupted(t *testing.T) {
 		}
 		s.ends(remediate.Succeeded, remediate.NothingToDo) // the member may have been the last one
 	}
-
-	p.method.Store("/Status") // a member that somebody else defragments does not answer it
-	c.refuses("health", "no answer (defragmenting)", "defrag", "--cluster=lab")
 }
 
-// TestReplicas: the replica that acts is suspended between two members for longer than its
-// lease. The other one does the rest, and the first does not continue.
+// TestReplicas: the replica that acts is suspended during a step for longer than its leases. The
+// other one takes over, and the first does not continue while the other one holds the lock.
 func TestReplicas(t *testing.T) {
 	t.Parallel()
 	c := start(t, lab.Options{TLS: lab.Plain})
 	c.fragment()
-	replica := func(mode string) *server {
-		c.configure(nil, "name: reclaim, "+strings.Replace(defrag, "settle: 0s", "settle: 3s", 1))
-		edit(t, c.file, "election: {enabled: false}", "election: {enabled: true}")
-		return serve(t, c.file, "--mode="+mode, open)
-	}
-	stable := func() error { return c.plan("defrag") }
-	replica("plan")
-	await(t, "the cluster is stable", stable)
-	planning := c.file
 
-	a := replica("enforce")
-	await(t, "a is the leader", stable)
-	acting := c.file
-	c.file = planning
-	c.refuses("election", "run it there", "defrag")
-	c.file = acting
-	b := replica("enforce")
+	a := c.replica("enforce", "name: reclaim, "+defrag)
+	a.awaitMetric("leader", 1)
+	_, planned := c.run("plan", "defrag")
+	first := c.Member(slices.Index(c.Endpoints(), planned.Steps[0].URL))
+	b := c.replica("enforce", "name: reclaim, "+strings.Replace(defrag, "settle: 0s", "settle: 10m", 1))
+
+	release := c.stallDefrag(first)
 	a.fire("EtcdFragmented")
-	a.until("a member is done", func(r remediate.Run) bool { return r.Outcome == "" && len(done(r)) > 0 })
+	c.awaitDefrag(first)
 	must(t, a.Signal(syscall.SIGSTOP))
+	release()
+
+	b.awaitMetric("leader", 1)
 	b.fire("EtcdFragmented")
-	rest := b.ends(remediate.Succeeded)
+	b.until("b has defragmented a member", func(r remediate.Run) bool { return len(done(r)) == 1 })
+
+	check := c.expectNoChange()
 	must(t, a.Signal(syscall.SIGCONT))
-	a.until("a does not continue", func(r remediate.Run) bool {
-		return r.Outcome == remediate.Refused && strings.Contains(r.Reason, "election: ")
-	})
-	members := done(rest)
-	for _, run := range a.runs() {
-		members = append(members, done(run)...)
+	await(t, "a waits for the lock", isTrue(func() bool { return strings.Contains(a.Log(), "a run of another process is in progress") }))
+	check()
+}
+
+// TestManualRunsShareLock: a manual run waits for a run in progress, also next to a server in plan
+// mode, which does not campaign. It does not wait for an idle leader.
+func TestManualRunsShareLock(t *testing.T) {
+	t.Parallel()
+	c := start(t, lab.Options{Members: 2, TLS: lab.Plain})
+	c.fragment()
+	c.replica("enforce", "name: reclaim, "+defrag).awaitMetric("leader", 1)
+
+	s := c.replica("plan", "name: reclaim, "+defrag)
+	first := exec.CommandContext(t.Context(), *program, "run", "defrag", "--yes", "--settle=10m", "--config.file="+c.file)
+	must(t, first.Start())
+	s.until("a member is done", func(r remediate.Run) bool { return len(done(r)) == 1 })
+
+	c.replica("plan", "name: reclaim, "+defrag)
+	c.refuses("election", "a run of another process is in progress", "defrag")
+	c.expectCount(electionPrefix+"election/", 1)
+
+	must(t, first.Process.Signal(os.Interrupt))
+	_ = first.Wait()
+	c.succeeds("defrag")
+	if count := c.logged(defragmentation, c.Members()...); count != 2 {
+		t.Errorf("%d defragmentations of two members", count)
 	}
-	if len(members) != 3 || len(slices.Compact(slices.Sorted(slices.Values(members)))) != 3 {
-		t.Errorf("b defragmented %v, and a and b together %v", done(rest), members)
+}
+
+// TestLongDefragKeepsLease: etcd's leader, which renews all leases and is the only configured
+// endpoint, is defragmented for longer than a lease lasts.
+func TestLongDefragKeepsLease(t *testing.T) {
+	t.Parallel()
+	c := start(t, lab.Options{TLS: lab.Plain, QuotaBytes: quota}, full)
+	member := c.Member(c.leader())
+	edit(t, c.file, strings.Join(c.Endpoints(), ", ")+"]", member.ClientURL()+"]\n    discover: true")
+	edit(t, c.file, "enabled: false", "enabled: true")
+	s := serve(t, c.file, "--mode=enforce", open)
+	s.awaitMetric("leader", 1)
+
+	c.fillWithHistory()
+	release := c.stallDefrag(member)
+	s.fire("EtcdAlarmNoSpace")
+	c.awaitDefrag(member)
+	throughout(t, 25*time.Second, "it is the leader", func() bool { return s.metric("leader") == 1 })
+
+	release()
+	s.reaches(remediate.Succeeded)
+	c.awaitRecovery()
+}
+
+// TestTwoActors: two replicas that start under NOSPACE cannot hold an election. Together they delete
+// no more events than one would.
+func TestTwoActors(t *testing.T) {
+	t.Parallel()
+	c := single(t)
+	c.fillWithEvents("/registry/", 10)
+
+	replicas := []*server{c.replica("enforce", pruning), c.replica("enforce", pruning)}
+	for _, s := range replicas {
+		s.fire("EtcdAlarmNoSpace")
+	}
+	c.awaitRecovery()
+	for _, s := range replicas {
+		s.ends(remediate.Succeeded, remediate.NothingToDo)
+	}
+
+	must(t, c.RecoverSpace(t.Context())) // so that late deletes show in the size
+	c.expectPrunedToTarget()
+}
+
+// TestIdleLeader: a standby ends the outage if the leader does nothing about it.
+func TestIdleLeader(t *testing.T) {
+	t.Parallel()
+	c := single(t)
+	c.replica("enforce", full).awaitMetric("leader", 1)
+	standby := c.replica("enforce", full)
+
+	c.fillWithHistory()
+	standby.fire("EtcdAlarmNoSpace")
+	run := standby.reaches(remediate.Succeeded)
+	c.awaitRecovery()
+
+	if waited := run.Steps[0].StartedAt.Sub(run.AcceptedAt); waited < 15*time.Second {
+		t.Errorf("the standby gave the leader %s, want 15s", waited)
 	}
 }

@@ -4,8 +4,10 @@ package remediator
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
+	"log"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -15,6 +17,7 @@ import (
 	"strconv"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -35,12 +38,16 @@ type server struct {
 // serve starts a server on a free port.
 func serve(t *testing.T, config string, args ...string) *server {
 	t.Helper()
-	p, err := stack.StartProgram(t.Context(), program, append([]string{"serve", "--config.file=" + config, "--web.listen-address=127.0.0.1:0"}, args...)...)
+	p, err := stack.StartProgram(t.Context(), *program, append([]string{"serve", "--config.file=" + config, "--web.listen-address=127.0.0.1:0"}, args...)...)
 	must(t, err)
 	t.Cleanup(func() {
-		must(t, p.Process.Stop(time.Minute))
+		// A server that does not stop prints its goroutines, which counts as a failure.
+		dump := time.AfterFunc(time.Minute, func() { _ = p.Signal(syscall.SIGQUIT) })
+		defer dump.Stop()
+
+		must(t, p.Process.Stop(2*time.Minute))
 		if text := p.Log(); t.Failed() || stack.Failures.MatchString(text) {
-			t.Errorf("the log:\n%.20000s", text)
+			t.Errorf("the log:\n%.60000s", text)
 		}
 	})
 	return &server{Program: p, t: t}
@@ -107,6 +114,43 @@ func (s *server) until(what string, wanted func(remediate.Run) bool) (run remedi
 	return run
 }
 
+// reaches waits until the newest run has an outcome, without helping the server.
+func (s *server) reaches(outcome remediate.Outcome) remediate.Run {
+	s.t.Helper()
+	return s.until("a run ends as "+string(outcome), func(r remediate.Run) bool { return r.Outcome == outcome })
+}
+
+// handles sends an alert and returns the next run when it has an outcome. It skips the attempts of
+// a server that has not observed the cluster yet.
+func (s *server) handles(alert string) remediate.Run {
+	s.t.Helper()
+	sent := time.Now()
+
+	s.fire(alert)
+	return s.until("a run for "+alert, func(r remediate.Run) bool {
+		tooEarly := strings.HasPrefix(r.Reason, "stable: ") || strings.HasPrefix(r.Reason, "keep: ")
+		return r.FinishedAt.After(sent) && !tooEarly
+	})
+}
+
+// awaitMetric waits until a series has a value.
+func (s *server) awaitMetric(series string, want float64) {
+	s.t.Helper()
+	await(s.t, fmt.Sprint(series, " is ", want), isTrue(func() bool { return s.metric(series) == want }))
+}
+
+// awaitPage waits until the status page contains a text, and returns the page.
+func (s *server) awaitPage(text string) (page string) {
+	s.t.Helper()
+	await(s.t, "the page says "+text, func() error {
+		if _, page = s.request("GET", "/", ""); !strings.Contains(page, text) {
+			return errors.New(page)
+		}
+		return nil
+	})
+	return page
+}
+
 // ends waits until the newest run has one of the outcomes. Meanwhile it retries what was refused.
 func (s *server) ends(outcomes ...remediate.Outcome) remediate.Run {
 	s.t.Helper()
@@ -153,6 +197,7 @@ func done(r remediate.Run) (members []string) {
 type slow struct {
 	url     string
 	method  atomic.Value
+	reject  atomic.Bool   // fail the method without asking the member
 	answers chan struct{} // receives when the member has answered
 	release chan struct{} // each value lets one answer pass
 }
@@ -180,7 +225,16 @@ func startSlow(t *testing.T, m *lab.Member, method string) *slow {
 		}
 		return nil
 	}
-	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { proxies[r.ProtoMajor].ServeHTTP(w, r) }))
+	for _, proxy := range proxies {
+		proxy.ErrorLog = log.New(io.Discard, "", 0)
+	}
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if p.reject.Load() && strings.HasSuffix(r.URL.Path, p.method.Load().(string)) {
+			http.Error(w, "rejected by the test", http.StatusBadRequest)
+			return
+		}
+		proxies[r.ProtoMajor].ServeHTTP(w, r)
+	}))
 	server.Config.Protocols = new(http.Protocols)
 	server.Config.Protocols.SetHTTP1(true)
 	server.Config.Protocols.SetUnencryptedHTTP2(true)

@@ -49,14 +49,12 @@ remediation:
       matchers: ['alertname="EtcdKeysFlood"', 'group="events"']
       action: prune_events
       require_snapshot: 24h
-      prune_events: {prefix: /registry/events/, older_than: 5s, keys_per_second: 2000}
+      prune_events: {min_keys: 1000, older_than: 5s, keys_per_second: 2000}
       <<: *fast
     - name: full
       matchers: ['alertname="EtcdAlarmNoSpace"']
       action: recover_space
       require_snapshot: "off"
-      compact: {keep: 5s}
-      defrag: {settle: 1s}
       <<: *fast
     - name: backup
       matchers: ['alertname="EtcdBackupStale"', 'store="local"']

@@ -67,11 +67,16 @@ remediation:
       clusters: [prod]
       action: prune_events
       require_snapshot: 24h
-      prune_events: {prefix: /registry/events/, older_than: 1h, max_keys: 100000, keys_per_second: 500, accept_opaque_values: false}
+      prune_events: {prefix: /registry/events/, older_than: 1h, max_keys: 100000, min_keys: 20000, min_quota_share: 0.2, keys_per_second: 500, accept_opaque_values: false}
     - name: full
       matchers: ['alertname="EtcdAlarmNoSpace"']
       clusters: [prod]
       action: recover_space
+    - name: prevent
+      matchers: ['alertname="EtcdQuotaLow"', 'severity="critical"']
+      clusters: [prod]
+      action: recover_space
+      min_quota_used: 0.5
       compact: {keep: 10m}
     - name: backup
       matchers: ['alertname="EtcdBackupStale"', 'store="local"']

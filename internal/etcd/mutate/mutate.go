@@ -70,14 +70,19 @@ func (m *Client) MoveLeader(ctx context.Context, url string, leader, target uint
 	})
 }
 
-// Compact discards the history before revision in the whole cluster. It returns when that is
-// decided, while the members are still working. If the revision was already compacted, it returns
-// etcd.ErrCompacted.
-func (m *Client) Compact(ctx context.Context, url string, revision int64) error {
-	return m.send(ctx, url, 0, "Compact", func(ctx context.Context, conn *grpc.ClientConn) error {
-		_, err := pb.NewKVClient(conn).Compact(ctx, &pb.CompactionRequest{Revision: revision})
+// Compact discards the history before revision in the whole cluster, and returns when the named
+// member has removed it from its database. A member also waits for that if the revision was
+// compacted before, so etcd's ErrCompacted counts as success. A timeout does not stop the
+// compaction: call Compact again to keep waiting.
+func (m *Client) Compact(ctx context.Context, url string, member uint64, revision int64) error {
+	err := m.send(ctx, url, member, "Compact", func(ctx context.Context, conn *grpc.ClientConn) error {
+		_, err := pb.NewKVClient(conn).Compact(ctx, &pb.CompactionRequest{Revision: revision, Physical: true})
 		return err
 	})
+	if errors.Is(err, etcd.ErrCompacted) {
+		return nil
+	}
+	return err
 }
 
 // Disarm clears the alarm NOSPACE of one member.
@@ -140,14 +145,20 @@ func (m *Client) newClientV3() (*clientv3.Client, error) {
 		return nil, err
 	}
 	config := clientv3.Config{
-		Username: username, Password: password, Logger: zap.NewNop(),
+		Endpoints: m.endpoints(), Username: username, Password: password, Logger: zap.NewNop(),
 		DialTimeout: 5 * time.Second, DialKeepAliveTime: 5 * time.Second, DialKeepAliveTimeout: 5 * time.Second,
-	}
-	for _, e := range m.cluster.Endpoints() {
-		config.Endpoints = append(config.Endpoints, e.URL)
 	}
 	if strings.HasPrefix(config.Endpoints[0], "https:") {
 		config.TLS = conf
 	}
 	return clientv3.New(config)
+}
+
+// endpoints returns the configured and the discovered client URLs.
+func (m *Client) endpoints() []string {
+	var urls []string
+	for _, e := range m.cluster.Endpoints() {
+		urls = append(urls, e.URL)
+	}
+	return urls
 }

@@ -41,43 +41,18 @@ func TestHoldsEndsBeforeTheLease(t *testing.T) {
 		}
 		sent := time.Now()
 		time.Sleep(2 * time.Second) // the answer took that long
-		e.hold(sent, e.ttl)
+		e.hold(sent)
 		time.Sleep(8*time.Second - time.Millisecond)
-		if !e.Holds() || e.Leader() != "a" {
+		if !e.Holds() {
 			t.Error("it stopped too early")
 		}
 		time.Sleep(time.Millisecond)
 		if e.Holds() {
 			t.Error("it does not stop")
 		}
-		e.hold(time.Now(), e.ttl)
-		if e.lose("b"); e.Holds() || e.Leader() != "b" {
+		e.hold(time.Now())
+		if e.lose(); e.Holds() {
 			t.Error("it does not stop when another replica leads")
-		}
-	})
-}
-
-// TestRolesStartAgain: a role that has not changed for long is free, but not one with the same number that
-// may have been added since.
-func TestRolesStartAgain(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		e, err := nowhere(t).Elect("/etcdops/", "a", 15*time.Second, slog.New(slog.DiscardHandler))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if !e.free(0) || e.free(1) {
-			t.Error("free with a new role, or not free without one")
-		}
-		for range 61 {
-			time.Sleep(3 * time.Second)
-			e.free(1)
-		}
-		if !e.free(1) {
-			t.Error("not free although the role was not replaced")
-		}
-		time.Sleep(time.Hour)
-		if e.free(1) {
-			t.Error("free after an hour without a look")
 		}
 	})
 }

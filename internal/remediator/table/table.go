@@ -30,6 +30,8 @@ func Metrics() []Metric {
 	return []Metric{
 		{"runs_total", "Finished runs. outcome: succeeded, failed, refused (by a guard), planned (dry run), nothing_to_do, interrupted (the program stopped), awaiting_approval, expired (not approved in time). policy is empty for a manual run without one.", Counter, []string{"cluster", "policy", "action", "outcome"}},
 		{"refused_total", "Refused runs by the first guard that refused. Pending alerts are retried, so one alert may count several times.", Counter, []string{"cluster", "policy", "guard"}},
+		{"blocked", "1 if this guard refused the last attempt to handle an alert that is still firing. A replica that leaves the alert to the leader is not blocked.", Gauge, []string{"cluster", "policy", "guard"}},
+		{"recent_recoveries", "Number of NOSPACE alarms that this replica has ended with the policy in the last hour.", Gauge, []string{"cluster", "policy"}},
 		{"in_progress", "Runs in progress.", Gauge, []string{"cluster", "action"}},
 		{"last_run_timestamp_seconds", "Unix time of the last run with this outcome, also before a restart. 0: never.", Gauge, []string{"cluster", "policy", "outcome"}},
 		{"duration_seconds", "Duration of runs, waits included.", Histogram, []string{"action"}},
@@ -42,7 +44,7 @@ func Metrics() []Metric {
 		{"state_writable", "0 if the state file is damaged or cannot be written. Only dry runs are allowed then.", Gauge, nil},
 		{"leader", "1 if this process may change a cluster. Always 1 without leader election.", Gauge, nil},
 		{"mode", "1 for the mode of --mode, which limits the mode of every policy: plan, approve or enforce.", Gauge, []string{"mode"}},
-		{"queue_length", "Runs that wait for other runs.", Gauge, nil},
+		{"queue_length", "Runs that are waiting to take their first step.", Gauge, nil},
 		{"heartbeat_timestamp_seconds", "Unix time of the last EtcdRemediationHeartbeat alert. 0: none since the start.", Gauge, nil},
 		{"webhook_requests_total", "Webhook requests by status code. 404: POST requests to other paths. Requests that fail TLS or basic authentication are not counted.", Counter, []string{"code"}},
 		{"webhook_alerts_total", "Alerts received. status: firing, resolved; matched: true, false, or unknown_cluster if a policy matches but the label with the cluster does not.", Counter, []string{"status", "matched"}},

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package config
+
+import (
+	"slices"
+	"time"
+
+	"github.com/alecthomas/units"
+)
+
+// Defaults of a manual run: a person is watching it.
+const (
+	manualStableFor = 10 * time.Second
+	manualSettle    = 5 * time.Second
+)
+
+// Overrides are the flags of a manual run. Each one that is set replaces the policy's field of the
+// same name.
+type Overrides struct {
+	MaxRunsPerDay     *int
+	MaxDuration       *time.Duration
+	StableFor         *time.Duration
+	AllowSmallCluster *bool
+	AcceptKnownIssues []string // in addition to those of the policy
+	AcceptUnknownDisk *bool
+	IgnoreQueries     bool // removes require_queries
+	RequireSnapshot   *time.Duration
+	MinQuotaUsed      *float64
+
+	MinReclaimable   *units.Base2Bytes
+	MinFragmentation *float64
+	Settle           *time.Duration
+	MoveLeader       *bool
+	MaxPause         *time.Duration
+
+	Keep *time.Duration
+
+	PruneEvents        *bool // adds or removes prune_events
+	OlderThan          *time.Duration
+	MaxKeys            *int
+	KeysPerSecond      *int
+	AcceptOpaqueValues *bool
+}
+
+// ForManualRun returns the policy with the defaults of a manual run and the person's overrides.
+func (p Policy) ForManualRun(o Overrides) Policy {
+	if !p.Explicit.StableFor {
+		p.StableFor = manualStableFor
+	}
+	if !p.Explicit.Settle {
+		p.Defrag.Settle = manualSettle
+	}
+
+	override(&p.MaxRunsPerDay, o.MaxRunsPerDay)
+	override(&p.MaxDuration, o.MaxDuration)
+	override(&p.StableFor, o.StableFor)
+	override(&p.AllowSmallCluster, o.AllowSmallCluster)
+	override(&p.AcceptUnknownDisk, o.AcceptUnknownDisk)
+	override(&p.RequireSnapshot, o.RequireSnapshot)
+	override(&p.MinQuotaUsed, o.MinQuotaUsed)
+	override(&p.Defrag.MinReclaimable, o.MinReclaimable)
+	override(&p.Defrag.MinFragmentation, o.MinFragmentation)
+	override(&p.Defrag.Settle, o.Settle)
+	override(&p.Defrag.MoveLeader, o.MoveLeader)
+	override(&p.Defrag.MaxPause, o.MaxPause)
+	override(&p.Compact.Keep, o.Keep)
+
+	p.PruneEvents = o.pruneEvents(p.PruneEvents)
+	p.AcceptKnownIssues = slices.Concat(p.AcceptKnownIssues, o.AcceptKnownIssues)
+	if o.IgnoreQueries {
+		p.RequireQueries = nil
+	}
+
+	p.Explicit.StableFor = p.Explicit.StableFor || o.StableFor != nil
+	p.Explicit.Keep = p.Explicit.Keep || o.Keep != nil
+	p.Explicit.OlderThan = p.Explicit.OlderThan || o.OlderThan != nil
+	p.Explicit.KeysPerSecond = p.Explicit.KeysPerSecond || o.KeysPerSecond != nil
+	return p
+}
+
+// pruneEvents returns a changed copy of the configured settings; nil if no events may be deleted.
+func (o Overrides) pruneEvents(configured *PruneEvents) *PruneEvents {
+	enabled := configured != nil
+	override(&enabled, o.PruneEvents)
+	if !enabled {
+		return nil
+	}
+
+	prune := Default[PruneEvents]()
+	override(&prune, configured)
+	override(&prune.OlderThan, o.OlderThan)
+	override(&prune.MaxKeys, o.MaxKeys)
+	override(&prune.KeysPerSecond, o.KeysPerSecond)
+	override(&prune.AcceptOpaqueValues, o.AcceptOpaqueValues)
+	return &prune
+}
+
+func override[T any](field, value *T) {
+	if value != nil {
+		*field = *value
+	}
+}

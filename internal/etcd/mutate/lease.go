@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package mutate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/client/v3/concurrency"
+)
+
+// tenure is the time for which this process may rely on a lease.
+type tenure struct {
+	mu    sync.Mutex
+	since time.Time // when the last renewal was sent
+	until time.Time
+}
+
+// Holds reports whether this process may rely on its lease. That ends when two thirds of the TTL
+// have passed since the last renewal was sent, by the monotonic clock or by the wall clock: the
+// monotonic one stops while a machine is suspended.
+func (t *tenure) Holds() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	now := time.Now()
+	wall := now.Round(0)
+	return now.Before(t.until) && wall.Before(t.until) && !wall.Before(t.since)
+}
+
+// extend records a renewal that was sent at a time. A TTL of 0 ends the tenure.
+func (t *tenure) extend(sent time.Time, ttl time.Duration) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	t.since = sent
+	t.until = sent.Add(ttl * 2 / 3)
+}
+
+// newSession grants a lease, which the caller must renew. Under NOSPACE it returns etcd.ErrNoSpace.
+func newSession(ctx context.Context, client *clientv3.Client, ttl time.Duration) (*concurrency.Session, error) {
+	ctx, cancel := context.WithTimeout(ctx, ttl/3)
+	defer cancel()
+
+	lease, err := client.Grant(ctx, int64(ttl.Seconds()))
+	if err != nil {
+		return nil, fmt.Errorf("grant lease: %w", err)
+	}
+	return concurrency.NewSession(client, concurrency.WithLease(lease.ID), concurrency.WithTTL(int(ttl.Seconds())))
+}
+
+// renew renews a lease. The session's own renewals are not enough: they stay with one member,
+// which does not answer while it is being defragmented.
+func (m *Client) renew(ctx context.Context, session *concurrency.Session) error {
+	client := session.Client()
+	if urls := m.endpoints(); !slices.Equal(urls, client.Endpoints()) {
+		client.SetEndpoints(urls...)
+	}
+
+	return onAnyEndpoint(ctx, client, func(ctx context.Context) error {
+		_, err := client.KeepAliveOnce(ctx, session.Lease())
+		return err
+	})
+}
+
+// onAnyEndpoint repeats a request that times out. The client sends each attempt to the next endpoint.
+func onAnyEndpoint(ctx context.Context, client *clientv3.Client, request func(context.Context) error) (err error) {
+	const timeout = 1500 * time.Millisecond
+
+	for range client.Endpoints() {
+		attempt, cancel := context.WithTimeout(ctx, timeout)
+		err = request(attempt)
+		cancel()
+
+		if !errors.Is(err, context.DeadlineExceeded) {
+			break
+		}
+	}
+	return err
+}

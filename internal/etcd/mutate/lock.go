@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package mutate
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/client/v3/concurrency"
+)
+
+// ErrLocked says that another process has the lock.
+var ErrLocked = concurrency.ErrLocked
+
+// Lock is held by the process that is changing a cluster. Like an Election it cannot stop a request
+// that was already sent.
+type Lock struct {
+	tenure
+	session  *concurrency.Session
+	stop     context.CancelFunc
+	renewing sync.WaitGroup
+}
+
+// TryLock takes the lock below a prefix and keeps it until Unlock. The TTL is in whole seconds. It
+// returns ErrLocked if the lock is taken, and etcd.ErrNoSpace under NOSPACE.
+func (m *Client) TryLock(ctx context.Context, prefix string, ttl time.Duration) (*Lock, error) {
+	client, err := m.newClientV3()
+	if err != nil {
+		return nil, err
+	}
+
+	sent := time.Now()
+	session, err := tryLock(ctx, client, prefix+"lock", ttl)
+	if err != nil {
+		_ = client.Close()
+		return nil, err
+	}
+
+	ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
+	lock := &Lock{session: session, stop: stop}
+	lock.extend(sent, ttl)
+	lock.renewing.Go(func() {
+		for {
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(ttl / 10):
+			}
+
+			if sent := time.Now(); m.renew(ctx, session) == nil {
+				lock.extend(sent, ttl)
+			}
+		}
+	})
+	return lock, nil
+}
+
+func tryLock(ctx context.Context, client *clientv3.Client, name string, ttl time.Duration) (*concurrency.Session, error) {
+	ctx, cancel := context.WithTimeout(ctx, ttl/3)
+	defer cancel()
+
+	// Look first, so that a process that waits for the lock writes nothing.
+	holders, err := client.Get(ctx, name+"/", clientv3.WithPrefix(), clientv3.WithCountOnly())
+	if err != nil {
+		return nil, err
+	}
+	if holders.Count > 0 {
+		return nil, ErrLocked
+	}
+
+	session, err := newSession(ctx, client, ttl)
+	if err != nil {
+		return nil, err
+	}
+	if err := concurrency.NewMutex(session, name).TryLock(ctx); err != nil {
+		_ = session.Close()
+		return nil, err
+	}
+	return session, nil
+}
+
+// Unlock releases the lock. If etcd does not answer, the lock ends with its lease.
+func (l *Lock) Unlock() {
+	l.stop()
+	l.renewing.Wait()
+
+	_ = l.session.Close()
+	_ = l.session.Client().Close()
+}

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package action
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/etcdops/etcdops/internal/display"
+	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/remediate"
+)
+
+// Before a compaction to the newest revision, watchers get time to receive it.
+const (
+	watcherTime     = 5 * time.Second
+	slowWatcherTime = 30 * time.Second
+)
+
+func waitPhase(keep time.Duration) remediate.Phase {
+	phase := remediate.Phase{Action: remediate.StepWait, Keep: keep}
+	phase.Description = fmt.Sprintf("give watchers %s to catch up (up to %s while etcd reports slow ones)", watcherTime, slowWatcherTime)
+	if keep > 0 {
+		phase.Description = fmt.Sprintf("wait until the newest revision is %s old (compact.keep)", keep)
+	}
+	return phase
+}
+
+// waitSteps waits for the newest revision, unless that was compacted already.
+func waitSteps(ctx context.Context, c *remediate.Cluster, phase remediate.Phase) ([]*remediate.Step, error) {
+	_, compacted, err := compactedRevision(ctx, c)
+	newest := c.Seen.Revision()
+	if err != nil || newest <= compacted {
+		return nil, err
+	}
+
+	s := &remediate.Step{Action: remediate.StepWait, Revision: newest}
+	switch {
+	case phase.Keep == 0:
+		s.Reason = fmt.Sprintf("give watchers time to receive revision %d", newest)
+	case c.Outage:
+		s.Reason = fmt.Sprintf("compact.keep prolongs the outage until revision %d is %s old: to end it now, use run recover_space --keep=0s", newest, phase.Keep)
+	default:
+		s.Reason = fmt.Sprintf("revision %d may be compacted when it is %s old (compact.keep)", newest, phase.Keep)
+	}
+	return []*remediate.Step{s}, nil
+}
+
+// wait observes the cluster until the revision of the step may be compacted, or need not be.
+func wait(ctx context.Context, c *remediate.Cluster, phase remediate.Phase, s *remediate.Step) error {
+	// Revisions look up to 2 % younger than they are, and are sampled every few seconds.
+	limit := phase.Keep + phase.Keep/20 + time.Minute
+	waitedBefore := c.Run.Waited
+
+	for {
+		waited := c.Now().Sub(s.StartedAt)
+		c.Run.Waited = waitedBefore + waited
+
+		noLongerFull := len(c.Seen.HealthyVoters()) > 0 && !isAnyFull(c)
+		switch {
+		case c.RulesChanged():
+			return nil
+		case noLongerFull:
+			s.Revision = 0 // it has not aged, and must not be compacted
+			return nil
+		case mayCompact(c, phase, s.Revision, waited):
+			return nil
+		case waited > limit:
+			return refuse(refusedKeep, retrySoon, "the age of revision %d is unknown: members were restarted or restored during the wait", s.Revision)
+		}
+
+		if phase.Keep > 0 {
+			c.Progress("waited %s of up to about %s (compact.keep)", display.Whole(waited), phase.Keep)
+		}
+		if err := cmp.Or(remediate.Sleep(ctx, time.Second), c.StillAllowed(ctx, s)); err != nil {
+			return err
+		}
+		c.Observe(ctx)
+	}
+}
+
+func mayCompact(c *remediate.Cluster, phase remediate.Phase, revision int64, waited time.Duration) bool {
+	if phase.Keep > 0 {
+		old, err := revisionBefore(c, phase.Keep)
+		return err == nil && old >= revision
+	}
+
+	if slices.ContainsFunc(c.Seen.Members, func(m etcd.MemberState) bool { return m.Process.SlowWatchers > 0 }) {
+		return waited >= slowWatcherTime
+	}
+	return waited >= watcherTime
+}

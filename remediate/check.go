@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package remediate
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/etcdops/etcdops/internal/config"
+	"github.com/etcdops/etcdops/internal/etcd"
+)
+
+// checks reports whether the guard applies to a step.
+func (g Guard) checks(c *Cluster, s *Step) bool {
+	if g.MaintenanceOnly && c.Outage {
+		return false
+	}
+	return slices.Contains(g.Steps, s.Action)
+}
+
+// verdict asks the guard about a step.
+func (g Guard) verdict(ctx context.Context, c *Cluster, s *Step) Verdict {
+	err := g.Check(ctx, c, s)
+	if err == nil {
+		return Verdict{Guard: g.Name, Verdict: Allow}
+	}
+	if _, ok := errors.AsType[Warning](err); ok {
+		return Verdict{Guard: g.Name, Verdict: Allow, Reason: printable(err.Error())}
+	}
+	if b, ok := AsBlocked(err); ok {
+		return Verdict{Guard: g.Name, Verdict: Refusal, Reason: printable(b.Reason), Ends: b.After}
+	}
+	return Verdict{Guard: g.Name, Verdict: Unsure, Reason: printable(err.Error())}
+}
+
+// Lasting reports whether the verdict is a refusal that does not end by itself.
+func (v Verdict) Lasting() bool { return v.Verdict != Allow && v.Ends == 0 }
+
+// worseThan orders verdicts: a lasting refusal, a long one, a short one, a warning.
+func (v Verdict) worseThan(other Verdict) bool {
+	switch {
+	case v.Lasting() || other.Lasting():
+		return !other.Lasting()
+	case v.Ends != other.Ends:
+		return v.Ends > other.Ends
+	default:
+		return v.Reason != "" && other.Reason == ""
+	}
+}
+
+// Check returns the worst verdict of each guard on some steps. A guard that does not apply allows.
+func Check(ctx context.Context, c *Cluster, guards []Guard, steps ...*Step) []Verdict {
+	verdicts := make([]Verdict, len(guards))
+	for i, g := range guards {
+		verdicts[i] = Verdict{Guard: g.Name, Verdict: Allow}
+		for _, s := range steps {
+			if !g.checks(c, s) || verdicts[i].Lasting() {
+				continue
+			}
+			if v := g.verdict(ctx, c, s); v.worseThan(verdicts[i]) {
+				verdicts[i] = v
+			}
+		}
+	}
+	return verdicts
+}
+
+// worstRefusal returns the refusal that lasts longest; nil if all verdicts allow.
+func worstRefusal(verdicts []Verdict) error {
+	worst := Verdict{Verdict: Allow}
+	for _, v := range verdicts {
+		if v.worseThan(worst) {
+			worst = v
+		}
+	}
+
+	if worst.Verdict == Allow {
+		return nil
+	}
+	return &Blocked{Guard: worst.Guard, Reason: worst.Reason, After: worst.Ends}
+}
+
+// lasts reports whether an error is anything but a refusal that may end by itself.
+func lasts(err error) bool {
+	if b, ok := AsBlocked(err); ok {
+		return b.After == 0
+	}
+	return err != nil
+}
+
+// Preflight asks the guards about every kind of step that c.Policy can take, whether or not the
+// cluster needs it now. During an outage it is too late to change the configuration.
+func Preflight(ctx context.Context, c Cluster, guards []Guard) []Verdict {
+	noSpace := c.Seen.NoSpace()
+	preventive := c.Policy.Explicit.MinQuotaUsed && !noSpace
+	c.Outage = c.Policy.EndsOutage() && !preventive
+
+	kinds := []string{c.Policy.Action}
+	if c.Policy.Action == config.ActionRecoverSpace {
+		kinds = []string{StepCompact, StepDefrag, StepDisarm}
+		if c.Policy.PruneEvents != nil {
+			kinds = append(kinds, StepPrune)
+		}
+	}
+	if slices.Contains(kinds, StepPrune) && c.Policy.RequireSnapshot > 0 && c.SnapshotStore() != nil {
+		kinds = append(kinds, StepSnapshot)
+	}
+
+	steps := []*Step{}
+	for _, kind := range kinds {
+		steps = append(steps, &Step{Action: kind, Tentative: true})
+	}
+
+	// Today's sizes count, unless a compaction is about to change them.
+	if slices.Contains(kinds, StepDefrag) {
+		for _, m := range c.Seen.HealthyVoters() {
+			steps = append(steps, &Step{Action: StepDefrag, MemberID: etcd.FormatID(m.ID), Tentative: noSpace})
+		}
+	}
+	return Check(ctx, &c, guards, steps...)
+}

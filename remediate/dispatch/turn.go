@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package dispatch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/etcdops/etcdops/internal/config"
+	"github.com/etcdops/etcdops/remediate"
+)
+
+// queueTime is how long a queued run waits before it observes its cluster again.
+const queueTime = 5 * time.Second
+
+var errPreempted = errors.New("a recovery from NOSPACE needs the cluster")
+
+// Lock keeps the runs of other processes off a cluster.
+type Lock interface {
+	Holds() bool
+	Unlock()
+}
+
+// turn implements remediate.Turn: first among the runs of this process, then among processes.
+type turn struct {
+	d       *Dispatcher
+	run     *remediate.Run
+	request Request
+
+	taken  bool
+	outage bool // guarded by d.mu
+	lock   Lock
+}
+
+func (t *turn) Take(ctx context.Context, c *remediate.Cluster, s *remediate.Step) (isNew bool, err error) {
+	if t.Err() != nil {
+		t.Release()
+	}
+
+	isNew = !t.taken
+	for start := time.Now(); !t.taken; {
+		if err := t.checkStillWanted(); err != nil {
+			return false, err
+		}
+		if t.taken = t.reserve(c.Outage); t.taken {
+			break
+		}
+
+		c.Progress("waiting for another run of this process")
+		if remediate.Sleep(ctx, 100*time.Millisecond) != nil || time.Since(start) > queueTime {
+			return false, remediate.ErrQueued
+		}
+	}
+
+	// Under NOSPACE etcd grants no lease, and a snapshot only reads.
+	if t.lock != nil || c.Outage || s.Action == remediate.StepSnapshot {
+		return isNew, nil
+	}
+	t.lock, err = t.d.Lock(ctx, c.Name)
+	return isNew || t.lock != nil, err
+}
+
+// checkStillWanted refuses if the configuration or the alert has changed while the run was waiting.
+func (t *turn) checkStillWanted() error {
+	policy, _, err := t.d.current().choose(t.request)
+	_, pending := t.d.pending(t.run.Policy, t.run.Cluster)
+	approved := t.run.Trigger.By != ""
+
+	var reason string
+	switch {
+	case err != nil:
+		reason = err.Error()
+	case t.run.Manual():
+		return nil
+	case policy.Mode == config.ModePlan, policy.Mode == config.ModeApprove && !approved:
+		reason = fmt.Sprintf("policy %s has mode %s now", policy.Name, policy.Mode)
+	case !pending && !approved && len(t.run.Steps) == 0:
+		reason = "the alert was resolved before the run started"
+	default:
+		return nil
+	}
+	return &remediate.Blocked{Guard: remediate.RefusedPlan, Reason: reason}
+}
+
+// reserve takes the cluster if it is free. A recovery from NOSPACE does not count for
+// max_concurrent_clusters, and stops maintenance of its cluster after the current step.
+func (t *turn) reserve(outage bool) bool {
+	d := t.d
+	d.mu.Lock()
+	defer d.mu.Unlock()
+
+	if holder := d.turns[t.run.Cluster]; holder != nil {
+		if outage && !holder.outage {
+			d.running[holder.run.ID].stop(errPreempted)
+		}
+		return false
+	}
+
+	inMaintenance := 0
+	for _, other := range d.turns {
+		if !other.outage {
+			inMaintenance++
+		}
+	}
+	if !outage && inMaintenance >= max(d.Concurrent, 1) {
+		return false
+	}
+
+	t.outage = outage
+	d.turns[t.run.Cluster] = t
+	return true
+}
+
+func (t *turn) Err() error {
+	if t.lock != nil && !t.lock.Holds() {
+		return &remediate.Blocked{Guard: "election", Reason: "the lease of the lock could not be renewed", After: queueTime}
+	}
+	return nil
+}
+
+func (t *turn) Release() {
+	if t.lock != nil {
+		t.lock.Unlock()
+		t.lock = nil
+	}
+	if !t.taken {
+		return
+	}
+
+	t.d.mu.Lock()
+	defer t.d.mu.Unlock()
+
+	t.taken = false
+	delete(t.d.turns, t.run.Cluster)
+}

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package remediate
+
+import (
+	"slices"
+	"time"
+
+	"github.com/etcdops/etcdops/internal/etcd"
+)
+
+// DisarmBelow is the share of the lowest quota that databases must be below before the NOSPACE
+// alarm is disarmed. Otherwise the next writes would raise it again.
+const DisarmBelow = 0.9
+
+// Plan is the most that a run may do. It is printed, approved and stored as it is.
+type Plan struct {
+	Outage  bool    `json:"outage"`  // the rules for NOSPACE apply instead of those for maintenance
+	Summary string  `json:"summary"` // what was measured; without phases, why there is nothing to do
+	Phases  []Phase `json:"phases"`
+	// Basis identifies the cluster and the policy. An approval ends when either changes.
+	Basis string `json:"basis"`
+}
+
+// Condition says when a phase is needed.
+type Condition string
+
+// The conditions. Each of the last three includes IfFull.
+const (
+	Always       Condition = ""
+	IfFull       Condition = "full"        // a database is still too large
+	IfFragmented Condition = "fragmented"  // a member reports free pages
+	IfEventsHelp Condition = "events_help" // nothing else has helped, and deleting events would
+	IfPruned     Condition = "pruned"      // the run has deleted events
+)
+
+// Phase allows steps of one kind, under a condition and within limits.
+type Phase struct {
+	Index       int       `json:"index"`
+	Action      string    `json:"action"` // the kind of its steps
+	If          Condition `json:"if,omitempty"`
+	Description string    `json:"description"` // condition and limits, for people
+
+	Members    []string      `json:"members,omitempty"`       // defrag: member IDs in hex, each at most once
+	MoveLeader bool          `json:"move_leader,omitempty"`   // defrag
+	Keep       time.Duration `json:"keep_ns,omitempty"`       // wait and compact; 0: up to the newest revision
+	Prefix     string        `json:"prefix,omitempty"`        // prune_events
+	OlderThan  time.Duration `json:"older_than_ns,omitempty"` // prune_events; 0: any age
+	MaxKeys    int64         `json:"max_keys,omitempty"`      // prune_events
+}
+
+// Add appends phases.
+func (p *Plan) Add(phases ...Phase) {
+	for _, phase := range phases {
+		phase.Index = len(p.Phases)
+		p.Phases = append(p.Phases, phase)
+	}
+}
+
+// allows reports whether one more step of a run is within the limits of the phase.
+func (p Phase) allows(run *Run, s *Step) bool {
+	switch s.Action {
+	case StepWait: // a defragmentation waits for a compaction in progress
+		return p.Action == StepWait || p.Action == StepDefrag
+	case StepMoveLeader:
+		return p.MoveLeader && slices.Contains(p.Members, s.MemberID)
+	case StepDefrag:
+		return p.Action == StepDefrag && slices.Contains(p.Members, s.MemberID)
+	case StepPrune:
+		return p.Action == StepPrune && run.Pruned()+s.Keys <= p.MaxKeys
+	default:
+		return p.Action == s.Action
+	}
+}
+
+// tentativeSteps returns the steps that the phase may take once earlier phases are done.
+func (p Phase) tentativeSteps(o *etcd.Observation) []*Step {
+	if p.Action != StepDefrag {
+		return []*Step{{Action: p.Action, Reason: p.Description, Keys: p.MaxKeys, Tentative: true}}
+	}
+
+	var steps []*Step
+	for _, id := range p.Members {
+		s := &Step{Action: p.Action, MemberID: id, Reason: p.Description, Tentative: true}
+		if m, _ := Target(o, s); m.Up() {
+			s.Member = m.Name
+			s.URL = m.URL
+			steps = append(steps, s)
+		}
+	}
+	return steps
+}

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package campaign
+
+import (
+	"context"
+	"fmt"
+	"math"
+
+	"github.com/etcdops/etcdops/remediate"
+)
+
+// The names of the problems.
+const (
+	history       = "history is not compacted"
+	oldEvents     = "too many old events"
+	quotaLow      = "history threatens the quota"
+	fullOfHistory = "NOSPACE from history"
+	fullOfEvents  = "NOSPACE from events"
+)
+
+// untilFull is more batches than any database holds.
+const untilFull = math.MaxInt
+
+// problem is something that the remediator has to solve.
+type problem struct {
+	outage  bool
+	events  bool     // events cause it; otherwise history does, and no event may be deleted
+	batches int      // how much is written to cause it
+	alerts  []string // some of them fire without a reason
+	steps   []string // that the solution needs
+	solved  func(*run, context.Context) error
+}
+
+var problems = map[string]problem{
+	history: {
+		batches: quota / 2 / batchBytes,
+		alerts:  []string{"EtcdCompactionStalled", "EtcdFragmented", "EtcdKeysFlood"},
+		steps:   []string{remediate.StepCompact, remediate.StepDefrag, remediate.StepMoveLeader},
+		solved:  (*run).isSmall,
+	},
+	oldEvents: {
+		events:  true,
+		batches: 3 * minKeys * eventBytes / batchBytes,
+		alerts:  []string{"EtcdKeysFlood", "EtcdAlarmNoSpace"},
+		steps:   []string{remediate.StepSnapshot, remediate.StepPrune},
+		solved:  (*run).hasFewEvents,
+	},
+	quotaLow: {
+		batches: quota / 2 / batchBytes,
+		alerts:  []string{"EtcdQuotaLow"},
+		steps:   []string{remediate.StepCompact, remediate.StepDefrag},
+		solved:  (*run).isSmall,
+	},
+	fullOfHistory: {
+		outage:  true,
+		batches: untilFull,
+		alerts:  []string{"EtcdAlarmNoSpace", "EtcdFragmented"},
+		steps:   []string{remediate.StepCompact, remediate.StepDefrag, remediate.StepDisarm},
+		solved:  (*run).isWritable,
+	},
+	fullOfEvents: {
+		outage:  true,
+		events:  true,
+		batches: untilFull,
+		alerts:  []string{"EtcdAlarmNoSpace"},
+		steps:   []string{remediate.StepCompact, remediate.StepSnapshot, remediate.StepPrune, remediate.StepDefrag, remediate.StepDisarm},
+		solved:  (*run).isWritable,
+	},
+}
+
+// isSmall returns an error unless every database is below the min_quota_used of the policies.
+func (r *run) isSmall(ctx context.Context) error {
+	for _, m := range r.lab.Members() {
+		status, err := r.load.client.Status(ctx, m.ClientURL())
+		if err != nil {
+			return err
+		}
+		if status.DbSize > quota*4/10 {
+			return fmt.Errorf("the database of %s has %d bytes", m.Name(), status.DbSize)
+		}
+	}
+
+	return nil
+}
+
+func (r *run) hasFewEvents(ctx context.Context) error {
+	count, err := r.load.countEvents(ctx)
+	if count > minKeys {
+		return fmt.Errorf("there are %d events", count)
+	}
+
+	return err
+}
+
+// isWritable writes through every member, because each compares only its own size with the quota.
+func (r *run) isWritable(ctx context.Context) error {
+	for _, m := range r.lab.Members() {
+		if err := putThrough(ctx, m.ClientURL()); err != nil {
+			return fmt.Errorf("write through %s: %w", m.Name(), err)
+		}
+	}
+
+	return nil
+}

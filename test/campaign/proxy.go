@@ -1,0 +1,294 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package campaign
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"io"
+	"net"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"golang.org/x/net/http2"
+	"golang.org/x/net/http2/hpack"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/etcdops/etcdops/remediate"
+)
+
+// forbidden is the Step of requests that no remediator may ever send.
+const forbidden = "forbidden"
+
+// administration matches the methods that change users, roles or members.
+var administration = regexp.MustCompile(`^(User|Role|Member|Auth)(Add|Delete|Change|Grant|Revoke|Remove|Update|Promote|Enable|Disable)`)
+
+// Request is a request of a remediator that changes etcd or takes a snapshot.
+type Request struct {
+	Span       // until the answer, or the end of the connection
+	Remediator int
+	Member     string
+	Method     string           // of gRPC
+	Step       string           // the kind of step that sends such requests
+	Revision   int64            // of a compaction
+	Deletes    map[string]int64 // keys and the mod revisions that they must have; 0: any
+	Succeeded  bool             // etcd confirmed that it executed the request
+}
+
+// proxy stands between one remediator and one member. It passes all bytes on unchanged, with one
+// connection to the member for each of the remediator's, and reads the HTTP/2 frames on the way.
+type proxy struct {
+	run     *run
+	server  *server
+	member  string
+	address string // of the member
+}
+
+// calls are the open gRPC calls of a connection, by stream ID.
+type calls map[uint32]*call
+
+type call struct {
+	method         string
+	sent, answered []byte
+	request        *Request // nil if the call only reads
+}
+
+// listen serves until ctx ends, and returns the URL for the remediator.
+func (p *proxy) listen(ctx context.Context) (string, error) {
+	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
+	if err != nil {
+		return "", err
+	}
+	context.AfterFunc(ctx, func() { listener.Close() })
+
+	p.run.background.Go(func() {
+		for {
+			client, err := listener.Accept()
+			if err != nil {
+				return
+			}
+			p.run.background.Go(func() { p.serve(ctx, client) })
+		}
+	})
+
+	return "http://" + listener.Addr().String(), nil
+}
+
+func (p *proxy) serve(ctx context.Context, client net.Conn) {
+	defer client.Close()
+	member, err := new(net.Dialer).DialContext(ctx, "tcp", p.address)
+	if err != nil {
+		return
+	}
+	defer member.Close()
+
+	// Every HTTP/1 request is longer than the preface, too.
+	start := make([]byte, len(http2.ClientPreface))
+	if _, err := io.ReadFull(client, start); err != nil {
+		return
+	}
+	if _, err := member.Write(start); err != nil {
+		return
+	}
+
+	open := calls{}
+	forward := func(to, from net.Conn, answers bool) {
+		defer to.Close()
+		if string(start) == http2.ClientPreface {
+			p.copyFrames(to, from, open, answers)
+		} else {
+			_, _ = io.Copy(to, from)
+		}
+	}
+
+	var directions sync.WaitGroup
+	directions.Go(func() { forward(member, client, false) })
+	directions.Go(func() { forward(client, member, true) })
+	directions.Wait()
+
+	for stream := range open {
+		open.end(stream, false)
+	}
+}
+
+// copyFrames copies one direction of a connection. It holds the last frame of each Request, or of
+// its answer.
+func (p *proxy) copyFrames(to io.Writer, from io.Reader, open calls, answers bool) {
+	inspect := p.inspectRequest
+	if answers {
+		inspect = inspectAnswer
+	}
+
+	var raw bytes.Buffer
+	framer := http2.NewFramer(nil, io.TeeReader(bufio.NewReader(from), &raw))
+	framer.ReadMetaHeaders = hpack.NewDecoder(4096, nil) // the default table size of HTTP/2
+
+	for {
+		frame, err := framer.ReadFrame()
+		if err != nil {
+			return
+		}
+
+		p.run.mu.Lock()
+		request := inspect(open, frame)
+		p.run.mu.Unlock()
+
+		if request != nil {
+			p.run.hold(request, answers)
+		}
+		if p.server.disconnected.Load() {
+			return
+		}
+
+		if _, err := raw.WriteTo(to); err != nil {
+			return
+		}
+	}
+}
+
+// inspectRequest returns the request that a frame of the remediator completes, if any.
+func (p *proxy) inspectRequest(open calls, frame http2.Frame) *Request {
+	switch frame := frame.(type) {
+	case *http2.MetaHeadersFrame:
+		open[frame.StreamID] = &call{method: path.Base(frame.PseudoValue("path"))}
+
+	case *http2.RSTStreamFrame:
+		open.end(frame.StreamID, false)
+
+	case *http2.DataFrame:
+		if c := open[frame.StreamID]; c != nil {
+			c.sent = append(c.sent, frame.Data()...)
+			if frame.StreamEnded() {
+				return p.record(c)
+			}
+		}
+	}
+
+	return nil
+}
+
+// inspectAnswer returns the request whose answer a frame of the member completes, if any.
+func inspectAnswer(open calls, frame http2.Frame) *Request {
+	switch frame := frame.(type) {
+	case *http2.DataFrame:
+		if c := open[frame.StreamID]; c != nil && c.method == "Txn" {
+			c.answered = append(c.answered, frame.Data()...)
+		}
+
+	case *http2.RSTStreamFrame:
+		open.end(frame.StreamID, false)
+
+	case *http2.MetaHeadersFrame:
+		if frame.StreamEnded() {
+			return open.end(frame.StreamID, slices.Contains(frame.Fields, hpack.HeaderField{Name: "grpc-status", Value: "0"}))
+		}
+	}
+
+	return nil
+}
+
+// end ends a call and returns its request, if it has one.
+func (open calls) end(stream uint32, ok bool) *Request {
+	c := open[stream]
+	delete(open, stream)
+	if c == nil || c.request == nil {
+		return nil
+	}
+
+	c.request.To = time.Now()
+	c.request.Succeeded = ok
+	if ok && c.method == "Txn" {
+		c.request.Succeeded = unmarshal(c.answered, &pb.TxnResponse{}).GetSucceeded()
+	}
+
+	return c.request
+}
+
+// record adds a call to the facts and returns its request, unless it only reads.
+func (p *proxy) record(c *call) *Request {
+	request := &Request{Span: Span{From: time.Now()}, Remediator: p.server.number, Member: p.member, Method: c.method}
+	request.decode(c.sent)
+	if request.Step == "" {
+		return nil
+	}
+
+	c.request = request
+	p.run.facts.Requests = append(p.run.facts.Requests, request)
+
+	return request
+}
+
+// decode sets Step, Revision and Deletes. Reads and the election have no step.
+func (r *Request) decode(body []byte) {
+	switch r.Method {
+	case "Defragment":
+		r.Step = remediate.StepDefrag
+
+	case "MoveLeader":
+		r.Step = remediate.StepMoveLeader
+
+	case "Snapshot":
+		r.Step = remediate.StepSnapshot
+
+	case "Compact":
+		r.Step = remediate.StepCompact
+		r.Revision = unmarshal(body, &pb.CompactionRequest{}).GetRevision()
+
+	case "Alarm":
+		alarm := unmarshal(body, &pb.AlarmRequest{})
+		disarmsNoSpace := alarm.GetAction() == pb.AlarmRequest_DEACTIVATE && alarm.GetAlarm() == pb.AlarmType_NOSPACE
+		if disarmsNoSpace {
+			r.Step = remediate.StepDisarm
+		} else if alarm.GetAction() != pb.AlarmRequest_GET {
+			r.Step = forbidden
+		}
+
+	case "DeleteRange":
+		r.addDelete(unmarshal(body, &pb.DeleteRangeRequest{}), nil)
+
+	case "Txn":
+		txn := unmarshal(body, &pb.TxnRequest{})
+		for _, op := range txn.GetSuccess() {
+			r.addDelete(op.GetRequestDeleteRange(), txn.GetCompare())
+		}
+
+	default:
+		if administration.MatchString(r.Method) {
+			r.Step = forbidden
+		}
+	}
+}
+
+func (r *Request) addDelete(op *pb.DeleteRangeRequest, conditions []*pb.Compare) {
+	key := string(op.GetKey())
+	if !strings.HasPrefix(key, registry) {
+		return
+	}
+
+	if r.Deletes == nil {
+		r.Step = remediate.StepPrune
+		r.Deletes = map[string]int64{}
+	}
+
+	r.Deletes[key] = 0
+	for _, condition := range conditions {
+		if string(condition.GetKey()) == key && condition.GetResult() == pb.Compare_EQUAL {
+			r.Deletes[key] = condition.GetModRevision()
+		}
+	}
+}
+
+// unmarshal decodes the body of a unary call. gRPC puts five bytes before the message.
+func unmarshal[M proto.Message](body []byte, message M) M {
+	if err := proto.Unmarshal(body[5:], message); err != nil {
+		panic(err) // the checks would miss a request
+	}
+
+	return message
+}

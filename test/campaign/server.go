@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package campaign
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/prometheus/common/model"
+
+	"github.com/etcdops/etcdops/remediate/webhook"
+	"github.com/etcdops/etcdops/test/pki"
+	"github.com/etcdops/etcdops/test/stack"
+)
+
+// The limits in the configuration below.
+const (
+	keep      = 5 * time.Second // also the time that watchers get under NOSPACE
+	olderThan = 6 * time.Second
+	minKeys   = 100
+)
+
+// configuration shortens the timers of maintenance. The recovery from NOSPACE has the default ones.
+const configuration = `
+clusters:
+  - name: lab
+    endpoints: [%s]
+    data_dirs: {%s}
+    backups: [{name: local, path: %q}]
+remediation:
+  state_dir: %q
+  election: {enabled: true}
+  policies:
+    - name: history
+      action: compact
+      matchers: ['alertname="EtcdCompactionStalled"']
+      compact: {keep: 5s}
+      <<: &fast {clusters: [lab], stable_for: 1s, cooldown: 2s, max_runs_per_day: 1000}
+    - name: fragmented
+      action: defrag
+      matchers: ['alertname="EtcdFragmented"']
+      defrag: {min_reclaimable: 1MiB, min_fragmentation: 0.2, settle: 0s, move_leader: true}
+      <<: *fast
+    - name: flood
+      action: prune_events
+      matchers: ['alertname="EtcdKeysFlood"']
+      require_snapshot: 10m
+      prune_events: {older_than: 6s, min_keys: 100, min_quota_share: 0.5}
+      <<: *fast
+    - name: low
+      action: recover_space
+      matchers: ['alertname="EtcdQuotaLow"']
+      require_snapshot: 10m
+      min_quota_used: 0.4
+      compact: {keep: 5s}
+      defrag: {min_reclaimable: 1MiB, min_fragmentation: 0.2, settle: 0s}
+      prune_events: {older_than: 6s}
+      <<: *fast
+    - name: full
+      action: recover_space
+      clusters: [lab]
+      matchers: ['alertname="EtcdAlarmNoSpace"']
+      require_snapshot: 10m
+      prune_events: {prefix: /registry/events/}
+`
+
+// server is one `etcd_remediator serve`.
+type server struct {
+	number       int
+	binary       string
+	stateDir     string // its configuration and its log have this name with an extension
+	address      string
+	proxies      map[string]string // URLs by member name
+	disconnected atomic.Bool       // from etcd
+	paused       sync.Mutex        // held by the fault that pauses it
+
+	mu      sync.Mutex
+	program *stack.Program // nil while it does not run
+	log     string         // of the processes that have ended
+}
+
+func (s *server) start(ctx context.Context) (err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	s.program, err = stack.StartProgram(ctx, s.binary, "serve", "--config.file="+s.stateDir+".yml",
+		"--web.listen-address="+s.address, "--web.allow-unauthenticated", "--mode=enforce", "--log.level=debug")
+
+	return err
+}
+
+func (s *server) signal(signal syscall.Signal) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.program == nil {
+		return nil
+	}
+
+	return s.program.Signal(signal)
+}
+
+// kill kills the process and saves its log. It is an error if the process has ended or panicked.
+func (s *server) kill() (err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.program == nil {
+		return nil
+	}
+
+	if s.program.Ended() || stack.Failures.MatchString(s.program.Log()) {
+		err = fmt.Errorf("remediator %d crashed", s.number)
+	}
+
+	err = errors.Join(err, s.program.Kill())
+	s.log += s.program.Log()
+	s.program = nil
+
+	return errors.Join(err, os.WriteFile(s.stateDir+".log", []byte(s.log), 0o600))
+}
+
+// send sends JSON to the API, and decodes the response into answer unless that is nil.
+func (s *server) send(ctx context.Context, method, path string, body, answer any) error {
+	encoded, err := json.Marshal(body)
+	if err != nil {
+		return err
+	}
+	request, err := http.NewRequestWithContext(ctx, method, "http://"+s.address+path, bytes.NewReader(encoded))
+	if err != nil {
+		return err
+	}
+	request.Header.Set("Content-Type", "application/json")
+
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+
+	if response.StatusCode != http.StatusOK {
+		return fmt.Errorf("%s %s: %s", method, path, response.Status)
+	}
+	if answer == nil {
+		return nil
+	}
+
+	return json.NewDecoder(response.Body).Decode(answer)
+}
+
+// notify sends one notification that has each of the alerts in each of the states.
+func (s *server) notify(ctx context.Context, alerts []string, states ...string) error {
+	message := webhook.Message{Version: "4"}
+	for _, name := range alerts {
+		for _, state := range states {
+			message.Alerts = append(message.Alerts, webhook.Alert{Status: state, Labels: model.LabelSet{model.AlertNameLabel: model.LabelValue(name)}})
+		}
+	}
+
+	return s.send(ctx, http.MethodPost, "/api/v1/alerts", message, nil)
+}
+
+// fire reports a problem until stop is closed. An outage is reported once: the remediator has to
+// keep trying by itself. Other alerts flap, which skips the minutes between two attempts.
+func (s *server) fire(ctx context.Context, p problem, stop <-chan struct{}) {
+	for {
+		err := s.notify(ctx, p.alerts, webhook.Resolved, webhook.Firing)
+		if err == nil && p.outage {
+			return
+		}
+
+		// Two runs that faults have spoiled open the circuit breaker, and a person has to close it.
+		if !p.outage && s.paused.TryLock() {
+			_ = s.send(ctx, http.MethodPost, "/-/resume", nil, nil) // it may have been killed
+			s.paused.Unlock()
+		}
+
+		select {
+		case <-time.After(3 * time.Second):
+		case <-stop:
+			return
+		}
+	}
+}
+
+// configure gives every remediator a proxy to each current member, and reloads those that run.
+func (r *run) configure(ctx context.Context) error {
+	for _, s := range r.servers {
+		var endpoints, dataDirs []string
+		for _, m := range r.lab.Members() {
+			if s.proxies[m.Name()] == "" {
+				p := &proxy{run: r, server: s, member: m.Name(), address: strings.TrimPrefix(m.ClientURL(), "http://")}
+				url, err := p.listen(ctx)
+				if err != nil {
+					return err
+				}
+				s.proxies[m.Name()] = url
+			}
+
+			endpoints = append(endpoints, s.proxies[m.Name()])
+			dataDirs = append(dataDirs, fmt.Sprintf("%q: %q", s.proxies[m.Name()], m.DataDir()))
+		}
+
+		text := fmt.Appendf(nil, configuration, strings.Join(endpoints, ", "), strings.Join(dataDirs, ", "), r.path("backups"), s.stateDir)
+		if err := errors.Join(pki.WriteFile(s.stateDir+".yml", text, 0o600), s.signal(syscall.SIGHUP)); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}

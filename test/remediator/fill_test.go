@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package remediator
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials/insecure"
+
+	"github.com/etcdops/etcdops/internal/keyspace/kubernetes"
+	"github.com/etcdops/etcdops/internal/keyspace/kubernetes/kubernetestest"
+	"github.com/etcdops/etcdops/test/lab"
+)
+
+// reports are custom resources, which the remediator must never delete.
+const reports = "/registry/example.com/reports/"
+
+// fill writes one transaction after the other until all members that answer report NOSPACE.
+func (c *cluster) fill(transaction func(i int) []clientv3.Op) {
+	c.t.Helper()
+	for i := 0; ; i++ {
+		_, err := c.client().Txn(c.t.Context()).Then(transaction(i)...).Commit()
+		if errors.Is(err, rpctypes.ErrNoSpace) {
+			break
+		}
+		must(c.t, err)
+	}
+	must(c.t, c.WaitReady(c.t.Context()))
+}
+
+// fillSolid fills the database so that a defragmentation alone cannot end the alarm. The free pages
+// that fill leaves depend on timing, and can be more than a tenth of the database.
+func (c *cluster) fillSolid(transaction func(i int) []clientv3.Op) {
+	c.t.Helper()
+	next := 0
+	for {
+		first := next // the transaction that was rejected
+		c.fill(func(i int) []clientv3.Op {
+			next = first + i
+			return transaction(next)
+		})
+
+		for _, url := range c.Endpoints() {
+			_, err := c.client().Defragment(c.t.Context(), url)
+			must(c.t, err)
+		}
+		if c.status().DbSize > quota*96/100 {
+			return
+		}
+		must(c.t, c.Disarm(c.t.Context()))
+	}
+}
+
+// overwrite is a transaction that adds only history.
+func overwrite(int) []clientv3.Op {
+	return []clientv3.Op{clientv3.OpPut("/registry/leases/default/a", strings.Repeat("x", 100<<10))}
+}
+
+// fillWithHistory overwrites one key until the database is full.
+func (c *cluster) fillWithHistory() {
+	c.t.Helper()
+	c.fill(overwrite)
+}
+
+// fillWithReports fills the database with custom resources in the namespace ci.
+func (c *cluster) fillWithReports() {
+	c.t.Helper()
+	value := fmt.Sprintf(`{"apiVersion":"example.com/v1","kind":"Report","spec":%q}`, strings.Repeat("x", 50<<10))
+	c.fillSolid(func(i int) []clientv3.Op {
+		return []clientv3.Op{clientv3.OpPut(fmt.Sprintf("%sci/report-%d", reports, i), value)}
+	})
+}
+
+// fillWithEvents fills the database with new events below a root such as /registry/. Their names
+// are numbers, in the order of the writes.
+func (c *cluster) fillWithEvents(root string, namespaces int) {
+	c.t.Helper()
+	c.fillSolid(func(i int) (ops []clientv3.Op) {
+		for n := 50 * i; n < 50*(i+1); n++ {
+			e := kubernetes.Event{Namespace: fmt.Sprint("team-", n%namespaces), Name: strconv.Itoa(n), Reason: strings.Repeat("x", 1500), Changed: time.Now()}
+			value, err := kubernetestest.Event(e)
+			must(c.t, err)
+
+			ops = append(ops, clientv3.OpPut(root+"events/"+e.Namespace+"/"+e.Name, string(value)))
+			if n < namespaces {
+				ops = append(ops, clientv3.OpPut(root+"namespaces/"+e.Namespace, ""))
+			}
+		}
+		return ops
+	})
+}
+
+// raise raises an alarm for the first member.
+func (c *cluster) raise(alarm pb.AlarmType) {
+	c.t.Helper()
+	request := &pb.AlarmRequest{Action: pb.AlarmRequest_ACTIVATE, MemberID: c.Member(0).ID(), Alarm: alarm}
+	_, err := pb.NewMaintenanceClient(c.client().ActiveConnection()).Alarm(c.t.Context(), request)
+	must(c.t, err)
+}
+
+// awaitRecovery waits until the alarm is gone, and checks that a write is accepted.
+func (c *cluster) awaitRecovery() {
+	c.t.Helper()
+	await(c.t, "the alarm is disarmed", isTrue(func() bool { return len(c.status().Errors) == 0 }))
+	c.put("recovered", "yes")
+}
+
+// count returns the number of keys with a prefix.
+func (c *cluster) count(prefix string) int64 {
+	c.t.Helper()
+	got, err := c.client().Get(c.t.Context(), prefix, clientv3.WithPrefix(), clientv3.WithCountOnly())
+	must(c.t, err)
+	return got.Count
+}
+
+func (c *cluster) expectCount(prefix string, want int64) {
+	c.t.Helper()
+	if got := c.count(prefix); got != want {
+		c.t.Errorf("%d keys are below %s, want %d", got, prefix, want)
+	}
+}
+
+// expectPrunedToTarget checks that events were deleted down to about 80 % of the quota.
+func (c *cluster) expectPrunedToTarget() {
+	c.t.Helper()
+	if percent := 100 * c.status().DbSizeInUse / quota; percent < 70 || percent > 85 {
+		c.t.Errorf("%d %% of the quota is in use, want about 80 %%", percent)
+	}
+}
+
+// restartWithQuota restarts the first member with another quota in bytes.
+func (c *cluster) restartWithQuota(bytes int64) {
+	c.t.Helper()
+	c.Member(0).AddArgs(fmt.Sprint("--quota-backend-bytes=", bytes))
+	must(c.t, c.Member(0).Restart(c.t.Context()), c.WaitReady(c.t.Context()))
+}
+
+func (c *cluster) raiseQuota() { c.restartWithQuota(16 * quota) }
+
+// dial connects to one member without TLS. A stream that is not read blocks its sender after 64 KiB.
+func (c *cluster) dial(m *lab.Member) *grpc.ClientConn {
+	c.t.Helper()
+	conn, err := grpc.NewClient(strings.TrimPrefix(m.ClientURL(), "http://"),
+		grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithStaticStreamWindowSize(64<<10))
+	must(c.t, err)
+	c.t.Cleanup(func() { conn.Close() })
+	return conn
+}
+
+// stallDefrag makes the next defragmentation of a member last until release is called: etcd cannot
+// close the old database while a snapshot is reading it. The database must have a megabyte or more.
+func (c *cluster) stallDefrag(m *lab.Member) (release func()) {
+	c.t.Helper()
+	ctx, release := context.WithCancel(c.t.Context())
+
+	stream, err := pb.NewMaintenanceClient(c.dial(m)).Snapshot(ctx, &pb.SnapshotRequest{})
+	must(c.t, err)
+	_, err = stream.Recv()
+	must(c.t, err)
+	return release
+}
+
+// awaitDefrag waits until a member has begun to copy its database.
+func (c *cluster) awaitDefrag(m *lab.Member) {
+	c.t.Helper()
+	await(c.t, m.Name()+" is being defragmented", isTrue(func() bool { return c.logged("defragmenting", m) > 0 }))
+}
+
+// throughout checks that a condition stays true for longer than one of the program's timers.
+func throughout(t *testing.T, d time.Duration, what string, condition func() bool) {
+	t.Helper()
+	for start := time.Now(); time.Since(start) < d; time.Sleep(250 * time.Millisecond) {
+		if !condition() {
+			t.Fatalf("no longer true after %s: %s", time.Since(start), what)
+		}
+	}
+}

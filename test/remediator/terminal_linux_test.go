@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package remediator
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"testing"
+
+	"golang.org/x/sys/unix"
+)
+
+// answering gives a command a terminal on which one line has been typed.
+func answering(t *testing.T, line string, cmd *exec.Cmd) *exec.Cmd {
+	t.Helper()
+	keyboard, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
+	must(t, err)
+	t.Cleanup(func() { keyboard.Close() })
+
+	number, err := unix.IoctlGetUint32(int(keyboard.Fd()), unix.TIOCGPTN)
+	must(t, err, unix.IoctlSetPointerInt(int(keyboard.Fd()), unix.TIOCSPTLCK, 0))
+	terminal, err := os.OpenFile(fmt.Sprint("/dev/pts/", number), os.O_RDWR|unix.O_NOCTTY, 0)
+	must(t, err)
+	t.Cleanup(func() { terminal.Close() })
+
+	_, err = fmt.Fprintln(keyboard, line)
+	must(t, err)
+	cmd.Stdin = terminal
+	return cmd
+}
+
+// TestConfirmation: one question covers the plan and its risks. A dry run and the answer no write no
+// key. No run changes users or roles, which would invalidate the tokens of other clients.
+func TestConfirmation(t *testing.T) {
+	t.Parallel()
+	c := single(t)
+	must(t, c.EnableAuth(t.Context(), "sesame"))
+	env := []string{"ETCDCTL_ENDPOINTS=" + c.Endpoints()[0], "ETCDCTL_USER=root:sesame"}
+	authBefore, err := c.client().AuthStatus(t.Context())
+	must(t, err)
+
+	decline := func(args ...string) {
+		defer c.expectNoChange()()
+		before := c.status().Header.Revision
+
+		exits(t, 0, withoutFile(t, env, append([]string{"plan", "--accept-unknown-disk"}, args...)...))
+		output := exits(t, 2, answering(t, "n", withoutFile(t, env, append([]string{"run"}, args...)...)))
+		mentions(t, output, "defragment m0", "No snapshot is taken", "the free disk space is unknown? [y/N]", "nothing was changed")
+		if now := c.status().Header.Revision; now != before {
+			t.Errorf("%q: the revision went from %d to %d", args, before, now)
+		}
+	}
+	c.fragment()
+	decline("defrag", "--min-reclaimable=1MiB", "--allow-small-cluster", "--stable-for=0s")
+	c.fillWithHistory()
+	decline("recover_space")
+
+	exits(t, 0, answering(t, "y", withoutFile(t, env, "run", "recover_space")))
+	c.awaitRecovery()
+
+	authNow, err := c.client().AuthStatus(t.Context())
+	must(t, err)
+	if authNow.AuthRevision != authBefore.AuthRevision {
+		t.Errorf("the revision of users and roles went from %d to %d", authBefore.AuthRevision, authNow.AuthRevision)
+	}
+}
