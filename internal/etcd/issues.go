@@ -35,6 +35,7 @@ var issues = []Issue{
 	{Number: "20650", Severity: "critical", Ranges: []VersionRange{{"3.4.0", "3.4.38"}, {"3.5.0", "3.5.23"}, {"3.6.0", "3.6.5"}}, Description: "a defragmentation while the member applies its leader's snapshot can corrupt the database (issue 20271)", Defrag: true, WhileCatchingUp: true},
 	{Number: "17780", Severity: "critical", Ranges: []VersionRange{{"3.4.0", "3.4.32"}, {"3.5.0", "3.5.14"}}, Description: "a crash during a compaction can make the revision go backwards at the restart", Compact: true},
 	{Number: "11613", Severity: "critical", Ranges: []VersionRange{{"3.4.0", "3.4.4"}}, Description: "a defragmentation can corrupt data", Defrag: true},
+	{Number: "14382", Severity: "critical", Ranges: []VersionRange{{"3.5.3", "3.5.5"}}, Description: "a member that is killed after alarms were listed, as by etcdctl endpoint health, may not start again"},
 	{Number: "14571", Severity: "critical", Ranges: []VersionRange{{"3.5.5", "3.5.6"}}, Description: "with auth, a member restored from a snapshot silently skips writes"},
 	{Number: "17529", Severity: "critical", Ranges: []VersionRange{{"3.4.0", "3.4.31"}, {"3.5.0", "3.5.13"}}, Description: "slow watchers lose events after a compaction"},
 	{Number: "20418", Severity: "critical", Ranges: []VersionRange{{"3.4.0", "3.4.42"}, {"3.5.0", "3.5.28"}, {"3.6.0", "3.6.9"}}, Description: "a linearizable read can be stale after the process was paused"},
