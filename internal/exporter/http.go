@@ -51,7 +51,10 @@ func (s *server) routes() http.Handler {
 		mux.HandleFunc("GET /debug/pprof/symbol", pprof.Symbol)
 		mux.HandleFunc("GET /debug/pprof/trace", pprof.Trace)
 	}
-	return mux
+
+	// A page in an operator's browser must not be able to POST here. Clients that send neither
+	// Origin nor Sec-Fetch-Site, such as curl, are not affected.
+	return http.NewCrossOriginProtection().Handler(mux)
 }
 
 func text(body string) http.HandlerFunc {

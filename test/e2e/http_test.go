@@ -144,3 +144,33 @@ basic_auth_users: {prometheus: '$2a$04$bUK/bLqk2vrViGO7pQ2oNOFfDYM.m4W5BG3iBD3R0
 	const authorization = "Basic cHJvbWV0aGV1czpvcGVuc2VzYW1l" // prometheus:opensesame
 	check(t, e.get(t, "/sd", "Authorization", authorization).has(200, `"__scheme__":"https"`))
 }
+
+// TestReloadOrigin sends the headers that browsers add to a form.
+func TestReloadOrigin(t *testing.T) {
+	t.Parallel()
+	config := filepath.Join(t.TempDir(), "etcdops.yml")
+	write(t, config, "clusters: [{name: lab, endpoints: ['http://127.0.0.1:1']}]")
+	e := startExporter(t, "--config.file="+config)
+
+	for _, test := range []struct {
+		header http.Header
+		want   int
+	}{
+		{header: http.Header{}, want: http.StatusOK},
+		{header: http.Header{"Origin": {e.URL}}, want: http.StatusOK},
+		{header: http.Header{"Origin": {"https://other.example"}}, want: http.StatusForbidden},
+		{header: http.Header{"Origin": {"null"}}, want: http.StatusForbidden},
+		{header: http.Header{"Sec-Fetch-Site": {"cross-site"}}, want: http.StatusForbidden},
+	} {
+		request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, e.URL+"/-/reload", nil)
+		must(t, err)
+		request.Header = test.header
+
+		response, err := http.DefaultClient.Do(request)
+		must(t, err)
+		must(t, response.Body.Close())
+		if response.StatusCode != test.want {
+			t.Errorf("%v: status %d, want %d", test.header, response.StatusCode, test.want)
+		}
+	}
+}
