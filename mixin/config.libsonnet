@@ -157,8 +157,9 @@
       refresh: '30s',
       from: 'now-3h',
       timezone: 'browser',
-      // Clear for colour-blind people. Old versions of Grafana need 'palette-classic'.
-      palette: 'palette-colorblind',
+      // Color mode of graphs. 'palette-colorblind' needs Grafana 13: older versions draw no
+      // graph with it, or all series in one color.
+      palette: 'palette-classic',
       documentsURL: 'https://github.com/etcdops/etcdops/blob/main/docs/',
     },
 

@@ -652,7 +652,7 @@ data:
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-colorblind"
+                "mode": "palette-classic"
               },
               "custom": {
                 "drawStyle": "line",
@@ -726,7 +726,7 @@ data:
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-colorblind"
+                "mode": "palette-classic"
               },
               "custom": {
                 "axisSoftMax": 2,
@@ -800,7 +800,7 @@ data:
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-colorblind"
+                "mode": "palette-classic"
               },
               "custom": {
                 "drawStyle": "line",
@@ -886,7 +886,7 @@ data:
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-colorblind"
+                "mode": "palette-classic"
               },
               "custom": {
                 "drawStyle": "line",
@@ -972,7 +972,7 @@ data:
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-colorblind"
+                "mode": "palette-classic"
               },
               "custom": {
                 "drawStyle": "line",
@@ -1057,7 +1057,7 @@ data:
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-colorblind"
+                "mode": "palette-classic"
               },
               "custom": {
                 "drawStyle": "line",
@@ -1144,7 +1144,7 @@ data:
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-colorblind"
+                "mode": "palette-classic"
               },
               "custom": {
                 "drawStyle": "line",
@@ -1234,7 +1234,7 @@ data:
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-colorblind"
+                "mode": "palette-classic"
               },
               "custom": {
                 "drawStyle": "line",
@@ -1318,7 +1318,7 @@ data:
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-colorblind"
+                "mode": "palette-classic"
               },
               "custom": {
                 "drawStyle": "line",
@@ -1390,7 +1390,7 @@ data:
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-colorblind"
+                "mode": "palette-classic"
               },
               "custom": {
                 "drawStyle": "line",
@@ -1461,7 +1461,7 @@ data:
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-colorblind"
+                "mode": "palette-classic"
               },
               "custom": {
                 "drawStyle": "line",
@@ -1533,7 +1533,7 @@ data:
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-colorblind"
+                "mode": "palette-classic"
               },
               "custom": {
                 "drawStyle": "line",
@@ -1618,7 +1618,7 @@ data:
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-colorblind"
+                "mode": "palette-classic"
               },
               "custom": {
                 "drawStyle": "line",
@@ -1690,7 +1690,7 @@ data:
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-colorblind"
+                "mode": "palette-classic"
               },
               "custom": {
                 "drawStyle": "line",
@@ -1762,7 +1762,7 @@ data:
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-colorblind"
+                "mode": "palette-classic"
               },
               "custom": {
                 "drawStyle": "line",
@@ -1849,7 +1849,7 @@ data:
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-colorblind"
+                "mode": "palette-classic"
               },
               "custom": {
                 "drawStyle": "line",
@@ -1934,7 +1934,7 @@ data:
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-colorblind"
+                "mode": "palette-classic"
               },
               "custom": {
                 "drawStyle": "line",
@@ -2019,7 +2019,7 @@ data:
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-colorblind"
+                "mode": "palette-classic"
               },
               "custom": {
                 "axisSoftMax": 0.01,
@@ -2092,7 +2092,7 @@ data:
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-colorblind"
+                "mode": "palette-classic"
               },
               "custom": {
                 "drawStyle": "line",
@@ -2164,7 +2164,7 @@ data:
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-colorblind"
+                "mode": "palette-classic"
               },
               "custom": {
                 "drawStyle": "line",
@@ -2236,7 +2236,7 @@ data:
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-colorblind"
+                "mode": "palette-classic"
               },
               "custom": {
                 "drawStyle": "line",
@@ -2912,7 +2912,7 @@ data:
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-colorblind"
+                "mode": "palette-classic"
               },
               "custom": {
                 "drawStyle": "line",
@@ -3000,7 +3000,7 @@ data:
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-colorblind"
+                "mode": "palette-classic"
               },
               "custom": {
                 "drawStyle": "line",
@@ -3224,7 +3224,7 @@ data:
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-colorblind"
+                "mode": "palette-classic"
               },
               "custom": {
                 "drawStyle": "line",
@@ -3313,7 +3313,7 @@ data:
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-colorblind"
+                "mode": "palette-classic"
               },
               "custom": {
                 "drawStyle": "line",
@@ -3385,7 +3385,7 @@ data:
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-colorblind"
+                "mode": "palette-classic"
               },
               "custom": {
                 "drawStyle": "line",
@@ -4358,7 +4358,7 @@ data:
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-colorblind"
+                "mode": "palette-classic"
               },
               "custom": {
                 "axisSoftMax": 3,
@@ -4432,7 +4432,7 @@ data:
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-colorblind"
+                "mode": "palette-classic"
               },
               "custom": {
                 "drawStyle": "line",
@@ -4522,7 +4522,7 @@ data:
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-colorblind"
+                "mode": "palette-classic"
               },
               "custom": {
                 "axisSoftMax": 0.01,

@@ -39,7 +39,10 @@ type panel struct {
 	Datasource               struct{ UID string }
 	Targets                  []struct{ Expr, LegendFormat string }
 	FieldConfig              struct {
-		Defaults struct{ Unit, NoValue string }
+		Defaults struct {
+			Unit, NoValue string
+			Color         struct{ Mode string }
+		}
 	}
 }
 
@@ -243,6 +246,13 @@ func checkPanel(t *testing.T, names map[string]bool, p panel) {
 	if d := p.FieldConfig.Defaults; p.Datasource.UID != "${datasource}" || d.Unit == "" && p.Type != "table" || d.NoValue == "" || len(p.Targets) == 0 {
 		t.Errorf("datasource %q, %+v, %d queries", p.Datasource.UID, d, len(p.Targets))
 	}
+
+	// An unknown color mode breaks the panel. Grafana 10 knows these.
+	portable := []string{"fixed", "thresholds", "palette-classic"}
+	if mode := p.FieldConfig.Defaults.Color.Mode; !slices.Contains(portable, mode) {
+		t.Errorf("color mode %q, want one of %v", mode, portable)
+	}
+
 	for _, target := range p.Targets {
 		checkExpr(t, names, target.Expr)
 		if p.Type == "timeseries" && (target.LegendFormat == "" || target.LegendFormat == "__auto") {

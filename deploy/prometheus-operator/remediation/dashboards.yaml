@@ -799,7 +799,7 @@ data:
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-colorblind"
+                "mode": "palette-classic"
               },
               "custom": {
                 "drawStyle": "bars",
@@ -871,7 +871,7 @@ data:
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-colorblind"
+                "mode": "palette-classic"
               },
               "custom": {
                 "drawStyle": "bars",
@@ -943,7 +943,7 @@ data:
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-colorblind"
+                "mode": "palette-classic"
               },
               "custom": {
                 "drawStyle": "line",
