@@ -33,6 +33,7 @@ func backupCollector() Collector {
 			gauge("backup_group_bytes", "Size of all stored revisions of a group of keys, in the newest sound snapshot whose contents could be read. prefix and group are those of keyspace_group_keys.", "store", "prefix", "group"),
 			gauge("backup_problem", "Always 1. A problem with that file or with another entry of the store. docs/backups.md explains the reasons.", "store", "reason"),
 			gauge("backup_sound_timestamp_seconds", "Unix time of the newest file that was verified to be sound.", "store"),
+			gauge("backup_unverified_timestamp_seconds", "Unix time of the newest complete file that is not empty. Only for stores with verify: false.", "store"),
 			gauge("backup_restore_drill_success", "1 if the last restore drill (etcd_restore_drill) restored a snapshot of the store, 0 if it failed.", "store"),
 			gauge("backup_restore_drill_timestamp_seconds", "Unix time at which the last restore drill ended.", "store"),
 			gauge("backup_restore_drill_recovery_seconds", "How long each phase of a recovery took in that drill: download, verify, restore, start etcd, start kube-apiserver. Absent if it failed.", "store", "phase"),
@@ -100,6 +101,9 @@ func updateBackup(out *Output, store backup.Config, r backup.Report) error {
 	}
 	if r.Sound != nil {
 		out.Add("backup_sound_timestamp_seconds", seconds(r.Sound.Time), store.Name)
+	}
+	if r.Unverified != nil {
+		out.Add("backup_unverified_timestamp_seconds", seconds(r.Unverified.Time), store.Name)
 	}
 	if !r.Drill.Time.IsZero() {
 		out.AddBool("backup_restore_drill_success", r.Drill.Success, store.Name)

@@ -50,7 +50,11 @@ spec:
             severity: "warning"
     - name: "etcdops-backups"
       rules:
-        - expr: "min by (cluster, store) ((time() - (last_over_time(etcdops_backup_sound_timestamp_seconds[5m]) or 0 * etcdops_backup_interval_seconds))\n/ last_over_time(etcdops_backup_interval_seconds[5m]))"
+        - expr: "max by (cluster, store) (last_over_time(etcdops_backup_sound_timestamp_seconds[5m])\nor last_over_time(etcdops_backup_unverified_timestamp_seconds[5m]))"
+          record: "cluster_store:etcdops_backup_timestamp_seconds:max"
+        - expr: "max by (cluster, store) (last_over_time(etcdops_backup_interval_seconds[5m]))"
+          record: "cluster_store:etcdops_backup_interval_seconds:max"
+        - expr: "(time() - (cluster_store:etcdops_backup_timestamp_seconds:max or 0 * cluster_store:etcdops_backup_interval_seconds:max))\n/ cluster_store:etcdops_backup_interval_seconds:max"
           record: "cluster_store:etcdops_backup_age:intervals"
         - alert: "EtcdBackupStale"
           annotations:

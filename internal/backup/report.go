@@ -33,6 +33,10 @@ type Report struct {
 	Sound    *File     // the newest that was verified to be sound
 	Problems []Problem // with the newest file, and with other entries
 
+	// Unverified is the newest complete file that is not empty, if the store has verify: false.
+	// It takes the place of Sound for the age of the backups.
+	Unverified *File
+
 	Usage  *usage.Usage // of the newest sound snapshot whose contents were read, or nil
 	Change *usage.Usage // since the one before it, or nil
 
@@ -204,6 +208,11 @@ func (s *Store) Report() Report {
 		}
 		if r.Sound == nil && f.Verdict.Sound() {
 			r.Sound = &f
+		}
+
+		countsUnverified := !s.Config.Verify && f.Size != 0
+		if r.Unverified == nil && countsUnverified {
+			r.Unverified = &f
 		}
 	}
 	return r

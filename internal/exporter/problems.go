@@ -149,16 +149,14 @@ func backupProblems(store backup.Config, r backup.Report, now time.Time, add fun
 		return
 	case r.Err != nil:
 		add(Warning, "EtcdBackupStale", "A backup store cannot be listed", "%s: %v", store.Name, r.Err)
-	case r.Newest == nil:
+	case r.Newest == nil, !store.Verify && r.Unverified == nil:
 		add(Warning, "EtcdBackupStale", "There is no backup", "%s", store.Name)
 	default:
 		newest := r.Newest
 		if newest.Verdict != nil && !newest.Verdict.Sound() {
 			add(Warning, "EtcdBackupUnsound", "The newest backup cannot be restored", "%s: %s", store.Name, newest.Name)
 		}
-		if r.Sound != nil {
-			newest = r.Sound
-		}
+		newest = cmp.Or(r.Sound, r.Unverified, newest)
 		if now.Sub(newest.Time) > overdueIntervals*store.Interval {
 			add(Warning, "EtcdBackupStale", "There is no recent backup", "%s: the last one is from %s, one is due every %s", store.Name, humanize.RelTime(newest.Time, now, "ago", "from now"), store.Interval)
 		}

@@ -1,17 +1,18 @@
 // Whether etcd could be restored.
 function(config, lib)
   local last(name) = lib.last(lib.exporter(name));
+  local newest = 'cluster_store:etcdops_backup_timestamp_seconds:max';
+  local interval = 'cluster_store:etcdops_backup_interval_seconds:max';
   local age = 'cluster_store:etcdops_backup_age:intervals';
   // Each mirror is a store of its source: it must hold about as many keys.
   local keys(cluster, prefix) = 'max(%s)' % lib.exporter('keyspace_keys', ['%s="%s"' % [config.clusterLabel, cluster], 'prefix="%s"' % prefix]);
 
   [
-    // A store without a sound backup counts from 1970.
-    lib.record(age, lib.min('(time() - (%s or 0 * %s))\n/ %s' % [
-      last('backup_sound_timestamp_seconds'),
-      lib.exporter('backup_interval_seconds'),
-      last('backup_interval_seconds'),
-    ], ['store'])),
+    // A store with verify: false has only the second metric, any other only the first.
+    lib.record(newest, lib.max('%s\nor %s' % [last('backup_sound_timestamp_seconds'), last('backup_unverified_timestamp_seconds')], ['store'])),
+    lib.record(interval, lib.max(last('backup_interval_seconds'), ['store'])),
+    // A store without such a backup counts from 1970.
+    lib.record(age, '(time() - (%s or 0 * %s))\n/ %s' % [newest, interval, interval]),
     lib.alert(
       'EtcdBackupStale',
       'warning',

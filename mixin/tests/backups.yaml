@@ -76,3 +76,19 @@ tests:
               summary: The newest etcd backup cannot be restored.
               description: 'The newest backup of cluster prod in remote is damaged, or its restore drill failed.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupUnsound.md
+
+  - name: without verification the newest file counts; with it, a damaged one does not
+    interval: 1m
+    input_series:
+      - {series: 'etcdops_backup_interval_seconds{cluster="prod",store="fresh"}', values: '3600x240'}
+      - {series: 'etcdops_backup_unverified_timestamp_seconds{cluster="prod",store="fresh"}', values: '0+60x240'}
+      - {series: 'etcdops_backup_interval_seconds{cluster="prod",store="old"}', values: '3600x240'}
+      - {series: 'etcdops_backup_unverified_timestamp_seconds{cluster="prod",store="old"}', values: '1x240'}
+      - {series: 'etcdops_backup_interval_seconds{cluster="prod",store="damaged"}', values: '3600x240'}
+      - {series: 'etcdops_backup_timestamp_seconds{cluster="prod",store="damaged"}', values: '0+60x240'}
+    promql_expr_test:
+      - expr: count by (store) (ALERTS{alertname="EtcdBackupStale",alertstate="firing"})
+        eval_time: 240m
+        exp_samples:
+          - {labels: '{store="old"}', value: 1}
+          - {labels: '{store="damaged"}', value: 1}

@@ -163,3 +163,34 @@ func TestBackupStores(t *testing.T) {
 	})
 	check(t, e.hides(t, accessKey, secretKey), e.reload(t).has(200))
 }
+
+// TestEncryptedBackups has a file that cannot be verified, and a newer, empty one of a failed job.
+func TestEncryptedBackups(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	encrypted := filepath.Join(dir, "monday.enc")
+	empty := filepath.Join(dir, "tuesday.enc")
+	taken := time.Now().Add(-2 * time.Hour).Truncate(time.Second)
+	failed := taken.Add(time.Hour)
+	write(t, encrypted, "ciphertext")
+	must(t, os.WriteFile(empty, nil, 0o600), os.Chtimes(encrypted, taken, taken), os.Chtimes(empty, failed, failed))
+
+	config := filepath.Join(dir, "etcdops.yml")
+	write(t, config, `clusters:
+  - name: lab
+    endpoints: ['http://127.0.0.1:1']
+    backups:
+      - {name: trusted, path: ., pattern: '*.enc', verify: false}
+      - {name: checked, path: ., pattern: '*.enc'}
+`)
+	e := startExporter(t, "--config.file="+config)
+
+	await(t, "only the store without verification has a backup", func() error {
+		return e.scrape(t, "/metrics").has(
+			fmt.Sprintf(`backup_unverified_timestamp_seconds{store="trusted"} %d`, taken.Unix()),
+			`backup_verified{store="checked"} 0`,
+			`backup_unverified_timestamp_seconds{store="checked"} none`,
+			`backup_sound_timestamp_seconds none`,
+		)
+	})
+}
