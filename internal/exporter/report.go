@@ -20,7 +20,6 @@ import (
 	"github.com/etcdops/etcdops/collector"
 	"github.com/etcdops/etcdops/internal/backup"
 	"github.com/etcdops/etcdops/internal/etcd"
-	"github.com/etcdops/etcdops/internal/keyspace"
 	"github.com/etcdops/etcdops/internal/usage"
 )
 
@@ -60,8 +59,8 @@ func Report(ctx context.Context, o Options, out io.Writer) error {
 	}
 	r := report{
 		Version: version.Info(), Platform: runtime.GOOS + "/" + runtime.GOARCH, Written: time.Now().UTC(), Collectors: o.Collectors,
-		Contains: "addresses; names of members, backups, resources and namespaces; subjects of certificates",
-		LeftOut:  "passwords, tokens, private keys, the configuration, names and values of etcd's keys; fields that are empty, 0 or false",
+		Contains: "addresses; names of members, backups and built-in Kubernetes resources; subjects of certificates",
+		LeftOut:  "passwords, tokens, private keys, the configuration, names and values of etcd's keys, including prefixes, namespaces and custom resources; fields that are empty, 0 or false",
 		Clusters: make([]clusterReport, len(all.list())),
 	}
 	var group sync.WaitGroup
@@ -96,6 +95,7 @@ func (c *cluster) report(ctx context.Context, timeout time.Duration) clusterRepo
 			pending = pending || r.Checked.IsZero() || store.Config.Verify && r.Newest != nil && r.Newest.Verdict == nil && len(r.Problems) == 0
 		}
 		if !pending || ctx.Err() != nil {
+			last = withoutPrefixes(last)
 			view := viewOf(Cluster{Name: c.config.Name, Last: last}, time.Now())
 			leaf, cas := c.etcd.OwnCertificates()
 			return clusterReport{view.Name, view.State, view.Facts, view.Problems, plain(last), plain(leaf), plain(cas)}
@@ -120,15 +120,15 @@ func plain(data any) any {
 	case *x509.Certificate:
 		return map[string]any{"Subject": x.Subject.String(), "Issuer": x.Issuer.String(), "NotBefore": x.NotBefore, "NotAfter": x.NotAfter, "DNSNames": x.DNSNames, "IPAddresses": x.IPAddresses}
 	case *collector.Keyspace:
-		return plain(x.Count())
+		return plain(publicCount(x.Count()))
 	case *backup.Store:
-		return map[string]any{"Name": x.Config.Name, "Report": plain(x.Report())}
+		return map[string]any{"Name": x.Config.Name, "Report": plain(publicBackups(x.Report()))}
 	case etcd.MemberState:
 		return plain(x.Member) // the endpoints have the answers
 	case *usage.Usage:
-		return x.Tables(10)[:3] // without the names of objects
+		return publicUsage(x)
 	case []byte: // of a key
-		return keyspace.Label(x)
+		return publicName(string(x))
 	case [32]byte:
 		return fmt.Sprintf("%x", x)
 	case error:

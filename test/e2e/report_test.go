@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcdops/etcdops/internal/backup"
 	"github.com/etcdops/etcdops/test/lab"
 	"github.com/etcdops/etcdops/test/pki"
 )
@@ -70,9 +71,50 @@ func TestReport(t *testing.T) {
 		}
 	}
 	report(`"Alert": "EtcdMemberDown"`, `"Alert": "EtcdCertificateExpiring"`, `"NotAfter": "`+expired.Format(time.RFC3339), `"Failure": "timeout"`, `"Failure": "refused"`, `"Failure": "tls"`,
-		`"Version": "`+lab.DefaultVersion, `"name": "secrets in shop"`, `"Name": "monday.db"`)
+		`"Version": "`+lab.DefaultVersion, `"name": "secrets"`, `"Name": "monday.db"`)
 	for _, m := range l.Members() {
 		must(t, m.Kill())
 	}
 	report(`"State": "critical"`, `"Alert": "EtcdQuorumLost"`, `"Name": "monday.db"`)
+}
+
+// TestReportKeyNames has private text in every segment of a key, in prefixes that can and cannot
+// be counted, and in the result of a restore drill.
+func TestReportKeyNames(t *testing.T) {
+	t.Parallel()
+	l := startLab(t, lab.Options{Members: 1, TLS: lab.Plain})
+	client, err := l.Client()
+	must(t, err)
+	for _, key := range []string{
+		"PRIVATE", "PRIVATE/a", "/PRIVATE/a/b", "/sessions/PRIVATE/a", "/sessions/a/PRIVATE/b",
+		"/registry/PRIVATE/a", "/registry/example.com/PRIVATE/a", "/registry/events/PRIVATE/a",
+	} {
+		_, err := client.Put(t.Context(), key, "PRIVATE")
+		must(t, err)
+	}
+
+	dir := t.TempDir()
+	must(t, l.Snapshot(t.Context(), filepath.Join(dir, "monday.db")))
+	must(t, backup.WriteDrill(filepath.Join(dir, "drill.json"), backup.Drill{Time: time.Now(), Reason: "cannot read /registry/secrets/a/PRIVATE"}))
+	must(t, l.EnableAuth(t.Context(), rootPassword, lab.User{Name: "reader", Password: firstPassword, Prefix: "/registry/"}))
+	write(t, filepath.Join(dir, "password"), firstPassword)
+	config := filepath.Join(dir, "etcdops.yml")
+	write(t, config, fmt.Sprintf(`clusters:
+  - name: prod
+    endpoints: [%s]
+    probe_key: /PRIVATE/health
+    auth: {username: reader, password_file: password}
+    keyspaces: [{prefix: /registry/}, {prefix: /registry/events/}, {prefix: /registry/PRIVATE/}, {prefix: /PRIVATE/}]
+    backups: [{name: local, path: ., pattern: '*.db', drill_result_file: drill.json}]
+`, l.Endpoints()[0]))
+
+	status, stdout, stderr := runExporter(t, "report", "--config.file="+config)
+	if status != 0 || strings.Contains(stdout, "PRIVATE") {
+		t.Fatalf("exit status %d, want 0 and nothing private: %s%s", status, stdout, stderr)
+	}
+	for _, want := range []string{`"name": "events"`, `"Name": "events"`, "count keys below (redacted)", `"Reason": "(redacted)"`} {
+		if !strings.Contains(stdout, want) {
+			t.Errorf("%s is missing in\n%s", want, stdout)
+		}
+	}
 }
