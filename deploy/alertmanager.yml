@@ -18,8 +18,16 @@ route:
       group_wait: 10s
       group_interval: 1m
       repeat_interval: 10m # triggerRepeat in mixin/config.libsonnet
-    # The alerts that policies of the remediator match. People receive them as well.
+    # The alerts that policies of the remediator match. People receive them through the routes
+    # by severity below: after a match, the root receiver no longer applies.
     - matchers: [alertname=~"EtcdAlarmNoSpace|EtcdBackupStale|EtcdCompactionStalled|EtcdFragmented|EtcdKeysFlood"]
+      receiver: etcd_remediator
+      group_by: [cluster, alertname] # NOSPACE does not wait for the group_interval of another alert
+      group_wait: 10s
+      group_interval: 1m
+      repeat_interval: 10m
+      continue: true
+    - matchers: [alertname="EtcdQuotaLow", severity="critical"]
       receiver: etcd_remediator
       group_by: [cluster]
       group_wait: 10s

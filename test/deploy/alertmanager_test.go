@@ -19,24 +19,78 @@ import (
 // TestRoutes: every alert is sent to the receiver of its severity. The triggers are sent to
 // the remediator, too, and the heartbeat to the remediator only.
 func TestRoutes(t *testing.T) {
-	amtool := tool(t, "amtool")
 	for _, r := range alerts(t, "alerts/*.yaml") {
-		labels := r.labels()
-		labels["cluster"] = "prod"
-		want := labels["severity"]
-		if labels["alertname"] == heartbeat {
+		want := r.Labels["severity"]
+		if r.Alert == heartbeat {
 			want = "etcd_remediator"
-		} else if slices.Contains(stack.Triggers, labels["alertname"]) {
+		} else if r.isTrigger() {
 			want = "etcd_remediator," + want
 		}
-		args := []string{"config", "routes", "test", "--config.file=" + alertmanagerFile}
-		for name, value := range labels {
-			args = append(args, name+"="+value)
-		}
-		if got := strings.TrimSpace(command(t, amtool, args...)); got != want {
-			t.Errorf("%v is sent to %s, want %s", labels, got, want)
+
+		if got := receivers(t, alertmanagerFile, r); got != want {
+			t.Errorf("%v is sent to %s, want %s", r.labels(), got, want)
 		}
 	}
+}
+
+// TestDocumentedRoutes adds the routes of the documentation to a configuration whose root receiver
+// is the pager. People must still receive every alert but the heartbeat.
+func TestDocumentedRoutes(t *testing.T) {
+	for _, page := range []string{"remediator.md", "alerting.md"} {
+		t.Run(page, func(t *testing.T) {
+			file := documentedRoutes(t, page)
+			for _, r := range alerts(t, "alerts/*.yaml") {
+				got := receivers(t, file, r)
+				isHeartbeat := r.Alert == heartbeat
+				if paged := strings.Contains(got, "pager"); paged == isHeartbeat {
+					t.Errorf("%v is sent to %s", r.labels(), got)
+				}
+
+				needed := isHeartbeat || r.isTrigger()
+				if needed && !strings.Contains(got, remediator) {
+					t.Errorf("%v is sent to %s, and not to the remediator", r.labels(), got)
+				}
+			}
+		})
+	}
+}
+
+// documentedRoutes writes a configuration with the routes of a page, and returns its file name.
+func documentedRoutes(t *testing.T, page string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(root, "docs", page))
+	must(t, err)
+	_, config, _ := strings.Cut(string(text), "```yaml\nreceivers:\n")
+	config, _, _ = strings.Cut(config, "```")
+	config = strings.Replace(config, "route:\n", "route:\n  receiver: pager\n", 1)
+
+	// prometheus-operator turns an AlertmanagerConfig into a first route that continues.
+	if names := operatorMatcher.FindSubmatch(text); names != nil {
+		route := fmt.Sprintf("    - {matchers: ['alertname=~%q'], receiver: %s, continue: true}\n", names[1], remediator)
+		config = "  - name: " + remediator + "\n" + strings.Replace(config, "routes:\n", "routes:\n"+route, 1)
+	}
+
+	file := filepath.Join(t.TempDir(), "alertmanager.yml")
+	must(t, os.WriteFile(file, []byte("receivers:\n  - name: pager\n"+config), 0o600))
+	return file
+}
+
+// isTrigger reports whether the remediator needs the alert.
+func (r rule) isTrigger() bool {
+	if r.Alert == "EtcdQuotaLow" {
+		return r.Labels["severity"] == "critical"
+	}
+	return slices.Contains(stack.Triggers, r.Alert)
+}
+
+// receivers returns the receivers to which a configuration sends an alert, separated by commas.
+func receivers(t *testing.T, file string, r rule) string {
+	t.Helper()
+	args := []string{"config", "routes", "test", "--config.file=" + file, "cluster=prod"}
+	for name, value := range r.labels() {
+		args = append(args, name+"="+value)
+	}
+	return strings.TrimSpace(command(t, tool(t, "amtool"), args...))
 }
 
 // startAlertmanager starts Alertmanager with a configuration.

@@ -62,6 +62,9 @@ func TestKubePrometheusStack(t *testing.T) {
 	}
 }
 
+// operatorMatcher finds the alert names in the route of an AlertmanagerConfig.
+var operatorMatcher = regexp.MustCompile(`name: alertname, matchType: "=~", value: (\S+)}`)
+
 // TestAlertmanagerConfig checks that the route of the object in docs/alerting.md matches alerts
 // for prometheus-operator. The operator adds a matcher for the namespace of the object.
 func TestAlertmanagerConfig(t *testing.T) {
@@ -69,7 +72,7 @@ func TestAlertmanagerConfig(t *testing.T) {
 	must(t, err)
 	_, object, _ := strings.Cut(string(text), "kind: AlertmanagerConfig\n")
 	namespace := regexp.MustCompile(`namespace: (\S+)`).FindStringSubmatch(object)
-	names := regexp.MustCompile(`name: alertname, matchType: "=~", value: (\S+)}`).FindStringSubmatch(object)
+	names := operatorMatcher.FindStringSubmatch(object)
 	if namespace == nil || names == nil {
 		t.Fatal("docs/alerting.md has no AlertmanagerConfig with a namespace and a matcher")
 	}

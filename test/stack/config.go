@@ -23,7 +23,7 @@ import (
 // token authenticates Alertmanager to the remediator.
 const token = "the-token-of-this-stack"
 
-// Triggers are the alerts that deploy/alertmanager.yml sends to the remediator.
+// Triggers are the alerts that deploy/alertmanager.yml sends to the remediator at any severity.
 var Triggers = []string{
 	"EtcdAlarmNoSpace", "EtcdBackupStale", "EtcdCompactionStalled", "EtcdFragmented", "EtcdKeysFlood",
 }
