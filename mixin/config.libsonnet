@@ -60,6 +60,10 @@
     quotaWarning: { used: 0.75, horizon: '1d', range: '6h' },
     // No prediction below this share: a new cluster grows fast at first.
     quotaPredictFrom: 0.3,
+    // Also critical: the file grows so fast that it reaches the quota within `horizon`. The alert
+    // fires ten minutes later, which leaves the policy `prevent` time to act. No prediction
+    // while the data in use is below the share `from`.
+    quotaSurge: { from: 0.35, horizon: '50m', range: '10m' },
     // EtcdCompactionStalled: no compaction within this time, and at least this number of new
     // revisions. Automatic compaction with a retention of one hour or more runs every hour.
     compactionWithin: '90m',

@@ -392,12 +392,16 @@ spec:
           record: "cluster_url:etcdops_quota:predicted_4h"
         - expr: "predict_linear(cluster_url:etcdops_quota:in_use_peak[6h], 86400)\nand cluster_url:etcdops_quota:used - cluster_url:etcdops_quota:reclaimable > 0.3"
           record: "cluster_url:etcdops_quota:predicted_1d"
+        - expr: "predict_linear(cluster_url:etcdops_quota:used[10m], 3000)\nand cluster_url:etcdops_quota:used - cluster_url:etcdops_quota:reclaimable > 0.35"
+          record: "cluster_url:etcdops_quota:predicted_surge"
+        - expr: "cluster_url:etcdops_quota:predicted_4h > 1\nor cluster_url:etcdops_quota:predicted_surge > 1 and delta(cluster_url:etcdops_quota:used[6m]) > 0"
+          record: "cluster_url:etcdops_quota:full_soon"
         - alert: "EtcdQuotaLow"
           annotations:
             description: "The database at {{ $labels.url }} of cluster {{ $labels.cluster }} uses {{ $value | humanizePercentage }} of its quota: more than 90%, or full within 4h at this rate."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md"
             summary: "The etcd database is close to its quota."
-          expr: "(cluster_url:etcdops_quota:used > 0.9 or cluster_url:etcdops_quota:used and cluster_url:etcdops_quota:predicted_4h > 1)\nunless on (cluster) ALERTS{alertname=\"EtcdAlarmNoSpace\"}"
+          expr: "(cluster_url:etcdops_quota:used > 0.9 or cluster_url:etcdops_quota:used and cluster_url:etcdops_quota:full_soon)\nunless on (cluster) ALERTS{alertname=\"EtcdAlarmNoSpace\"}"
           for: "10m"
           keep_firing_for: "5m"
           labels:

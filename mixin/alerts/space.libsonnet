@@ -8,20 +8,23 @@ function(config, lib)
   // growth. Keys that were deleted since are no reason for an alert.
   local peak = 'cluster_url:etcdops_quota:in_use_peak';
   local free = 'cluster_url:etcdops_quota:reclaimable';
-  local predict(knob) = lib.record(predicted(knob), 'predict_linear(%s[%s], %.12g)\nand %s - %s > %.12g' % [
-    peak,
+  local forecast(series, knob, from) = 'predict_linear(%s[%s], %.12g)\nand %s - %s > %.12g' % [
+    series,
     lib.scaled(knob.range),
     lib.seconds(knob.horizon),
     used,
     free,
-    config.quotaPredictFrom,
-  ]);
-  local quotaLow(severity, share, knob, hold, expr) = lib.alert(
+    from,
+  ];
+  local predict(knob) = lib.record(predicted(knob), forecast(peak, knob, config.quotaPredictFrom));
+  local surge = 'cluster_url:etcdops_quota:predicted_surge';
+  local fullSoon = 'cluster_url:etcdops_quota:full_soon';
+  local quotaLow(severity, knob, full, hold, expr) = lib.alert(
     'EtcdQuotaLow',
     severity,
-    expr % ('%s > %.12g or %s and %s > 1' % [used, share, used, predicted(knob)]),
+    expr % ('%s > %.12g or %s and %s' % [used, knob.used, used, full]),
     'The etcd database is close to its quota.',
-    'The database at {{ $labels.url }} of cluster {{ $labels.cluster }} uses {{ $value | humanizePercentage }} of its quota: more than %g%%, or full within %s at this rate.' % [100 * share, knob.horizon],
+    'The database at {{ $labels.url }} of cluster {{ $labels.cluster }} uses {{ $value | humanizePercentage }} of its quota: more than %g%%, or full within %s at this rate.' % [100 * knob.used, knob.horizon],
     hold=hold,
     keep='5m',
   );
@@ -45,9 +48,14 @@ function(config, lib)
     ]),
     predict(config.quotaCritical),
     predict(config.quotaWarning),
+    // The peaks need an hour of samples and follow a change slowly. The size of the file needs no
+    // smoothing: it stays the same while compactions free enough pages for new writes.
+    lib.record(surge, forecast(used, config.quotaSurge, config.quotaSurge.from)),
+    // A file that has not grown during a whole compaction cycle of Kubernetes has leveled off.
+    lib.record(fullSoon, '%s > 1\nor %s > 1 and delta(%s[%s]) > 0' % [predicted(config.quotaCritical), surge, used, lib.scaled('6m')]),
     // Once the quota is reached, EtcdAlarmNoSpace is the only page.
-    quotaLow('critical', config.quotaCritical.used, config.quotaCritical, '10m', '(%%s)\nunless %s ALERTS{alertname="EtcdAlarmNoSpace"}' % lib.on()),
-    quotaLow('warning', config.quotaWarning.used, config.quotaWarning, '30m', '%s'),
+    quotaLow('critical', config.quotaCritical, fullSoon, '10m', '(%%s)\nunless %s ALERTS{alertname="EtcdAlarmNoSpace"}' % lib.on()),
+    quotaLow('warning', config.quotaWarning, predicted(config.quotaWarning) + ' > 1', '30m', '%s'),
     // The compacted revision is what it was, and many revisions were added.
     lib.alert(
       'EtcdCompactionStalled',
