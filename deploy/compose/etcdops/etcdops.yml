@@ -24,5 +24,17 @@ remediation:
       action: recover_space
       require_snapshot: "off"
       accept_unknown_disk: true
-      # Old events are deleted only if nothing else helps. Remove this line if they must stay.
-      prune_events: {prefix: /registry/events/}
+      # Events of any age are deleted, but only if nothing else helps. Remove this line to keep them.
+      prune_events: {}
+    # Frees space before the database is full. Deletes old events only if nothing else helps.
+    - name: prevent
+      mode: plan
+      matchers: ['alertname="EtcdQuotaLow"', 'severity="critical"']
+      clusters: [default]
+      action: recover_space
+      min_quota_used: 0.5
+      cooldown: 10m
+      max_runs_per_day: 48
+      require_snapshot: "off"
+      accept_unknown_disk: true
+      prune_events: {older_than: 30m}

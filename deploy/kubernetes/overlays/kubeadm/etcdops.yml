@@ -26,10 +26,21 @@ remediation:
       action: recover_space
       require_snapshot: "off"
       accept_unknown_disk: true
-      prune_events: {prefix: /registry/events/} # only if nothing else helps
+      prune_events: {} # events of any age, but only if nothing else helps
+    # Frees space before the database is full. Deletes old events only if nothing else helps.
+    - name: prevent
+      matchers: ['alertname="EtcdQuotaLow"', 'severity="critical"']
+      clusters: [prod]
+      action: recover_space
+      min_quota_used: 0.5
+      cooldown: 10m
+      max_runs_per_day: 48
+      require_snapshot: "off"
+      accept_unknown_disk: true
+      prune_events: {older_than: 30m}
     - name: flood
       matchers: ['alertname="EtcdKeysFlood"', 'group="events"']
       clusters: [prod]
       action: prune_events
       require_snapshot: "off"
-      prune_events: {prefix: /registry/events/, older_than: 30m}
+      prune_events: {older_than: 30m}
