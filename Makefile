@@ -126,6 +126,10 @@ gallery: etcd-binaries $(TEST_TOOLS) ## Cause faults in a real cluster and test 
 soak: etcd-binaries $(TEST_TOOLS) ## Test that no alert fires for a healthy cluster under load (20 minutes).
 	$(GO) -C test test -tags slow -count=1 -timeout=45m -v -run TestSoak ./alerts
 
+.PHONY: prevention
+prevention: etcd-binaries $(TEST_TOOLS) ## Test in real time that the shipped rules and policies prevent NOSPACE (one hour).
+	$(GO) -C test test -tags slow -count=1 -timeout=75m -v -run TestPrevention ./alerts
+
 .PHONY: campaign
 campaign: bin/etcd_remediator etcd-binaries ## Run the remediator under random faults: RUNS schedules from SEED on (about a minute each, PARALLEL at a time).
 	$(GO) -C test test ./campaign -count=1 -timeout=24h -v -run TestCampaign -parallel=$(PARALLEL) -seed=$(SEED) -runs=$(RUNS) -without='$(WITHOUT)'

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package alerts tests the alerts with real etcd members, Prometheus, Alertmanager and
-// remediator. TestLoop has problems that the remediator solves. Two slow tests run by
-// themselves: make gallery causes many kinds of faults, and make soak causes none.
+// remediator. TestLoop has problems that the remediator solves. Three slow tests run by
+// themselves: make gallery causes many kinds of faults, make soak causes none, and make
+// prevention fills a database in real time.
 package alerts
 
 import (

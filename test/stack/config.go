@@ -74,7 +74,13 @@ func (s *Stack) configure(context.Context) error {
 	if err != nil {
 		return err
 	}
-	text := string(clusters) + strings.ReplaceAll(config, "{dir}", s.dir)
+	rest := config
+	if s.options.Shipped {
+		if rest, err = s.shippedConfig(); err != nil {
+			return err
+		}
+	}
+	text := string(clusters) + strings.ReplaceAll(rest, "{dir}", s.dir)
 	if cert := s.Lab.ClientCert(); cert != "" {
 		if err := s.UseClient(cert, s.Lab.ClientKey()); err != nil {
 			return err
@@ -82,6 +88,22 @@ func (s *Stack) configure(context.Context) error {
 		text = strings.NewReplacer(cert, s.path("client.crt"), s.Lab.ClientKey(), s.path("client.key")).Replace(text)
 	}
 	return errors.Join(s.write("token", token+"\n"), s.write("etcdops.yml", text))
+}
+
+// shippedConfig returns what replaces config with Options.Shipped.
+func (s *Stack) shippedConfig() (string, error) {
+	text, err := os.ReadFile(filepath.Join(s.options.Root, "deploy", "kubernetes", "overlays", "kubeadm", "etcdops.yml"))
+	if err != nil {
+		return "", err
+	}
+
+	const head = `remediation:
+  state_dir: "{dir}/state"
+  bearer_token_file: "{dir}/token"
+  policies:
+`
+	_, policies, _ := strings.Cut(string(text), "  policies:\n")
+	return head + strings.ReplaceAll(policies, "[prod]", "[lab]"), nil
 }
 
 // UseClient replaces the client certificate of both programs.
@@ -136,16 +158,22 @@ func (s *Stack) startAlertmanager(ctx context.Context) error {
 }
 
 func (s *Stack) writeAlertmanager(webhook string) error {
-	return s.adapt("alertmanager.yml",
+	addresses := []string{
 		"http://127.0.0.1:10380", webhook,
 		"http://127.0.0.1:9099", s.People.server.URL,
 		"/etc/alertmanager/etcd_remediator.token", s.path("token"),
+	}
+	if s.options.Shipped {
+		return s.adapt("alertmanager.yml", addresses...)
+	}
+
+	return s.adapt("alertmanager.yml", append(addresses,
 		"group_wait: 30s", "group_wait: 100ms",
 		"group_wait: 10s", "group_wait: 100ms",
 		"group_interval: 5m", "group_interval: 1s",
 		"group_interval: 1m", "group_interval: 1s",
 		"repeat_interval: 10m", "repeat_interval: "+s.options.Repeat.String(),
-	)
+	)...)
 }
 
 // RouteWebhook changes the address to which Alertmanager sends the triggers.
@@ -197,7 +225,7 @@ func (s *Stack) writePrometheus(own string) error {
 	every := s.options.Every.String()
 	return s.adapt("prometheus.yml",
 		"scrape_interval: 30s", "scrape_interval: "+every,
-		"scrape_timeout: 10s", "scrape_timeout: "+every,
+		"scrape_timeout: 10s", "scrape_timeout: "+min(s.options.Every, 10*time.Second).String(),
 		"evaluation_interval: 30s", "evaluation_interval: "+every,
 		"refresh_interval: 1m", "refresh_interval: 5s",
 		"127.0.0.1:10379", s.Exporter.address(),

@@ -41,6 +41,12 @@ type Options struct {
 	Repeat   time.Duration     // repeat_interval of the route to the webhook
 	Mode     string            // of the remediator; default: enforce
 	Log      func(format string, args ...any)
+
+	// Shipped keeps the scrape and route timers of deploy/, and uses the policies of its kubeadm
+	// overlay. Do not set Scale, Every or Repeat with it.
+	Shipped bool
+	// Prepare, if set, is called when etcd runs and nothing else has been started.
+	Prepare func(context.Context, *lab.Lab) error
 }
 
 // Stack is a running stack.
@@ -56,6 +62,10 @@ type Stack struct {
 // Start starts a stack and waits until Prometheus has scraped every target. The context
 // bounds the start only.
 func Start(ctx context.Context, o Options) (_ *Stack, err error) {
+	if o.Shipped {
+		o.Every = 30 * time.Second
+		o.Repeat = 10 * time.Minute
+	}
 	o.Programs = cmp.Or(o.Programs, filepath.Join(o.Root, "bin"))
 	o.Lab.Version, o.Lab.QuotaBytes = cmp.Or(o.Lab.Version, "3.6.16"), cmp.Or(o.Lab.QuotaBytes, 64<<20)
 	o.Scale, o.Mode = cmp.Or(o.Scale, 1), cmp.Or(o.Mode, "enforce")
@@ -76,12 +86,17 @@ func Start(ctx context.Context, o Options) (_ *Stack, err error) {
 	if s.Lab, err = lab.Start(ctx, o.Lab); err != nil {
 		return nil, err
 	}
+	if o.Prepare != nil {
+		if err := o.Prepare(ctx, s.Lab); err != nil {
+			return nil, err
+		}
+	}
 	for _, step := range []func(context.Context) error{s.configure, s.TakeBackup, s.StartExporter, s.startRemediator, s.startAlertmanager, s.startPrometheus} {
 		if err := step(ctx); err != nil {
 			return nil, err
 		}
 	}
-	return s, Await(ctx, startTimeout, "Prometheus has scraped every target", func() error { return s.scraped(ctx) })
+	return s, Await(ctx, startTimeout+4*o.Every, "Prometheus has scraped every target", func() error { return s.scraped(ctx) })
 }
 
 // Programs returns the running programs.

@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build slow
+
+package alerts
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/etcdops/etcdops/internal/keyspace/kubernetes"
+	"github.com/etcdops/etcdops/internal/keyspace/kubernetes/kubernetestest"
+	"github.com/etcdops/etcdops/test/lab"
+	"github.com/etcdops/etcdops/test/stack"
+)
+
+const (
+	preventionQuota = 64 << 20
+	// oldEvents take up about 45% of the quota, so that compacting alone is not enough. They are
+	// too few for EtcdKeysFlood.
+	oldEvents = 14_000
+	// After fillTime the values alone, without etcd's overhead, would have filled the quota.
+	fillTime  = 52 * time.Minute
+	writeTime = 55 * time.Minute
+	// historyBytes is the size of a value. With its metadata it fits 8 pages of the database.
+	historyBytes = 32_000
+)
+
+// TestPrevention lets history and old events fill a database, with the shipped rules, routes and
+// policies in real time. Prometheus and the remediator start without any history.
+func TestPrevention(t *testing.T) {
+	s := start(t, stack.Options{
+		Shipped: true,
+		Prepare: writeOldEvents,
+		Lab: lab.Options{
+			QuotaBytes: preventionQuota,
+			Args:       []string{"--heartbeat-interval=500", "--election-timeout=10000"}, // for busy hosts
+		},
+	})
+	client, err := s.Lab.Client()
+	must(t, err)
+
+	free := preventionQuota - largestDatabase(t, s)
+	interval := fillTime / time.Duration(free/historyBytes)
+	value := strings.Repeat("x", historyBytes)
+	began := time.Now()
+	defer logPrevention(t, s, began)
+
+	var accepted, failed, peak int64
+	for minute := time.Minute; minute <= writeTime; minute += time.Minute {
+		for time.Since(began) < minute {
+			// The schedule is fixed, so the writer catches up after a timeout.
+			time.Sleep(time.Until(began.Add(time.Duration(accepted) * interval)))
+			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+			_, err := client.Put(ctx, "/registry/configmaps/ci/busy", value)
+			cancel()
+
+			switch {
+			case errors.Is(err, rpctypes.ErrNoSpace):
+				t.Fatalf("NOSPACE after %s", time.Since(began))
+			case err != nil:
+				failed++
+				time.Sleep(time.Second)
+			default:
+				accepted++
+			}
+		}
+
+		size := largestDatabase(t, s)
+		peak = max(peak, size)
+		t.Logf("%4.1f min  %d%% of the quota", minute.Minutes(), 100*size/preventionQuota)
+	}
+
+	written := accepted * historyBytes
+	t.Logf("%d writes accepted, %d failed; %d bytes written, %d were free; peak %d%%", accepted, failed, written, free, 100*peak/preventionQuota)
+	if written <= free {
+		t.Error("the writes would not have filled the database")
+	}
+
+	for _, n := range s.People.Heard(began) {
+		if n.Name() == noSpace.alert {
+			t.Errorf("%s is %s", n.Name(), n.Status)
+		}
+	}
+
+	runs, err := s.Runs(t.Context())
+	must(t, err)
+	pruned := slices.ContainsFunc(runs, func(r stack.Run) bool {
+		deleted := slices.ContainsFunc(r.Steps, func(step stack.Step) bool { return step.Action == "prune_events" && step.Keys > 0 })
+		return r.Policy == "prevent" && r.Outcome == "succeeded" && deleted
+	})
+	if !pruned {
+		t.Error("no successful run of the policy prevent has deleted events")
+	}
+}
+
+// writeOldEvents must run before the remediator starts, which otherwise knows that they are new.
+func writeOldEvents(ctx context.Context, l *lab.Lab) error {
+	client, err := l.Client()
+	if err != nil {
+		return err
+	}
+
+	var puts []clientv3.Op
+	for i := range oldEvents {
+		name := fmt.Sprintf("job-%05d", i)
+		value, err := kubernetestest.Event(kubernetes.Event{
+			Namespace: "ci",
+			Name:      name,
+			Reason:    "BackOff",
+			Type:      strings.Repeat("x", 1600), // two events to a page
+			Changed:   time.Now().Add(-45 * time.Minute),
+		})
+		if err != nil {
+			return err
+		}
+		puts = append(puts, clientv3.OpPut("/registry/events/ci/"+name, string(value)))
+	}
+
+	for batch := range slices.Chunk(puts, 100) {
+		if _, err := client.Txn(ctx).Then(batch...).Commit(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// largestDatabase returns the size of the largest database file in bytes.
+func largestDatabase(t *testing.T, s *stack.Stack) (size int64) {
+	t.Helper()
+	client, err := s.Lab.Client()
+	must(t, err)
+
+	for _, url := range s.Lab.Endpoints() {
+		must(t, stack.Await(t.Context(), 2*time.Minute, url+" answers", func() error {
+			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+			defer cancel()
+
+			status, err := client.Status(ctx, url)
+			if err == nil {
+				size = max(size, status.DbSize)
+			}
+			return err
+		}))
+	}
+	return size
+}
+
+// logPrevention logs all notifications, runs and steps.
+func logPrevention(t *testing.T, s *stack.Stack, began time.Time) {
+	t.Helper()
+	for _, n := range s.People.Heard(began) {
+		t.Logf("%4.1f min  %s (%s) is %s", n.At.Sub(began).Minutes(), n.Name(), n.To, n.Status)
+	}
+
+	runs, err := s.Runs(t.Context())
+	must(t, err)
+	for _, r := range slices.Backward(runs) {
+		t.Logf("%4.1f min  run of %s: %s: %s", r.AcceptedAt.Sub(began).Minutes(), r.Policy, r.Outcome, r.Reason)
+		for _, step := range r.Steps {
+			t.Logf("%4.1f min    %s %s: %d keys, %d to %d bytes %s",
+				step.StartedAt.Sub(began).Minutes(), step.Action, step.Member, step.Keys, step.BeforeBytes, step.AfterBytes, step.Error)
+		}
+	}
+}
