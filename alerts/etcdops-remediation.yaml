@@ -58,14 +58,32 @@ groups:
         labels:
           reason: "stuck"
           severity: "warning"
+      - alert: "EtcdRemediationFailed"
+        annotations:
+          description: "Cluster {{ $labels.cluster }} was recovered from NOSPACE {{ $value }} times within an hour. Recoveries continue, but something keeps filling the database."
+          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationFailed.md"
+          summary: "An automated remediation did not help."
+        expr: "sum by (cluster) (etcdops_remediation_recent_recoveries) >= 3"
+        keep_firing_for: "5m"
+        labels:
+          reason: "repeated"
+          severity: "warning"
+      - expr: "max by (cluster, policy, guard) (last_over_time(etcdops_remediation_blocked{guard!=\"cooldown\"}[5m]))"
+        record: "cluster_policy_guard:etcdops_remediation_blocked:max"
+      - expr: "max by (cluster, policy) (cluster_policy_guard:etcdops_remediation_blocked:max)"
+        record: "cluster_policy:etcdops_remediation_blocked:max"
+      - expr: "min_over_time(cluster_policy:etcdops_remediation_blocked:max[15m]) == 1\nand cluster_policy:etcdops_remediation_blocked:max offset 15m"
+        record: "cluster_policy:etcdops_remediation_blocked:lasting"
+      - expr: "cluster_policy:etcdops_remediation_blocked:lasting\nor cluster_policy:etcdops_remediation_blocked:max and on (cluster) ALERTS{alertname=\"EtcdAlarmNoSpace\"}"
+        record: "cluster_policy:etcdops_remediation_blocked:overdue"
       - alert: "EtcdRemediationBlocked"
         annotations:
           description: "The guard {{ $labels.guard }} refuses policy {{ $labels.policy }} on cluster {{ $labels.cluster }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationBlocked.md"
           summary: "An automated remediation is refused while its alert fires."
-        expr: "sum by (cluster, policy, guard) (increase(etcdops_remediation_refused_total{guard!=\"cooldown\"}[1h])) > 0\nand on (cluster, policy) etcdops_remediation_alert_firing == 1"
-        for: "30m"
-        keep_firing_for: "5m"
+        expr: "cluster_policy_guard:etcdops_remediation_blocked:max == 1\nand on (cluster, policy) cluster_policy:etcdops_remediation_blocked:overdue"
+        for: "1m"
+        keep_firing_for: "1m"
         labels:
           severity: "warning"
 

@@ -115,9 +115,11 @@
     // database file.
     fragmentedQuota: 0.2,
     fragmentedFile: 0.5,
-    // EtcdRemediationBlocked: for how long a refusal counts. The remediator tries again within
-    // ten minutes.
-    refusedRange: '1h',
+    // EtcdRemediationBlocked: for how long a refusal is tolerated, except under NOSPACE. After a
+    // restart or an election, the guard `stable` refuses for ten minutes.
+    blockedFor: '15m',
+    // EtcdRemediationFailed: recoveries from NOSPACE within an hour that are too many.
+    repeatedRecoveries: 3,
     // repeat_interval of Alertmanager's route to the remediator.
     triggerRepeat: '10m',
 

@@ -2,6 +2,10 @@
 function(config, lib)
   local last(name, matchers=[]) = lib.last(lib.remediation(name, matchers));
   local rejected = 'remediator:etcdops_webhook_rejected:increase';
+  local guardBlocked = 'cluster_policy_guard:etcdops_remediation_blocked:max';
+  local policyBlocked = 'cluster_policy:etcdops_remediation_blocked:max';
+  local lasting = 'cluster_policy:etcdops_remediation_blocked:lasting';
+  local overdue = 'cluster_policy:etcdops_remediation_blocked:overdue';
   local failed(reason, expr, description, hold='0m') = lib.alert(
     'EtcdRemediationFailed',
     'warning',
@@ -67,18 +71,29 @@ function(config, lib)
       'A run of {{ $labels.action }} on cluster {{ $labels.cluster }} has been in progress for more than an hour.',
       hold='1h',
     ),
+    // Each replica counts its own recoveries. Without last_over_time, a pod that was replaced
+    // does not count twice.
+    failed(
+      'repeated',
+      '%s >= %d' % [lib.sum(lib.remediation('recent_recoveries')), config.repeatedRecoveries],
+      'Cluster {{ $labels.cluster }} was recovered from NOSPACE {{ $value }} times within an hour. Recoveries continue, but something keeps filling the database.',
+    ) + { keep_firing_for: lib.scaled('5m') },
     // A cooldown follows every run.
+    lib.record(guardBlocked, lib.max(last('blocked', ['guard!="cooldown"']), ['policy', 'guard'])),
+    // By policy, so that the time does not start over when another guard refuses.
+    lib.record(policyBlocked, lib.max(guardBlocked, ['policy'])),
+    lib.record(lasting, 'min_over_time(%(blocked)s[%(range)s]) == 1\nand %(blocked)s offset %(range)s' % {
+      blocked: policyBlocked,
+      range: lib.scaled(config.blockedFor),
+    }),
+    lib.record(overdue, '%s\nor %s and %s ALERTS{alertname="EtcdAlarmNoSpace"}' % [lasting, policyBlocked, lib.on()]),
     lib.alert(
       'EtcdRemediationBlocked',
       'warning',
-      '%s > 0\nand %s %s == 1' % [
-        lib.sum('increase(%s[%s])' % [lib.remediation('refused_total', ['guard!="cooldown"']), lib.scaled(config.refusedRange)], ['policy', 'guard']),
-        lib.on(['policy']),
-        lib.remediation('alert_firing'),
-      ],
+      '%s == 1\nand %s %s' % [guardBlocked, lib.on(['policy']), overdue],
       'An automated remediation is refused while its alert fires.',
       'The guard {{ $labels.guard }} refuses policy {{ $labels.policy }} on cluster {{ $labels.cluster }}.',
-      hold='30m',
-      keep='5m',
+      hold='1m',
+      keep='1m',
     ),
   ]

@@ -122,17 +122,32 @@ tests:
               description: A run of compact on cluster prod has been in progress for more than an hour.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationFailed.md
 
-  - name: a guard refuses; a cooldown is normal; an alert that no longer fires
+  - name: refusals last for hours; a cooldown and a short refusal are normal
     interval: 1m
     input_series:
-      - {series: 'etcdops_remediation_refused_total{job="etcd_remediator",instance="r",cluster="prod",policy="a",guard="disk"}', values: '0+1x200'}
-      - {series: 'etcdops_remediation_alert_firing{job="etcd_remediator",instance="r",cluster="prod",policy="a"}', values: '1x200'}
-      - {series: 'etcdops_remediation_refused_total{job="etcd_remediator",instance="r",cluster="prod",policy="b",guard="cooldown"}', values: '0+1x200'}
-      - {series: 'etcdops_remediation_alert_firing{job="etcd_remediator",instance="r",cluster="prod",policy="b"}', values: '1x200'}
-      - {series: 'etcdops_remediation_refused_total{job="etcd_remediator",instance="r",cluster="prod",policy="c",guard="disk"}', values: '0+1x200'}
-      - {series: 'etcdops_remediation_alert_firing{job="etcd_remediator",instance="r",cluster="prod",policy="c"}', values: '1x10 0x190'}
+      - {series: 'etcdops_remediation_blocked{cluster="prod",policy="a",guard="budget"}', values: '1x179 0x60'}
+      - {series: 'etcdops_remediation_blocked{cluster="prod",policy="a",guard="disk"}', values: '0x179 1x19 0x40'}
+      - {series: 'etcdops_remediation_blocked{cluster="prod",policy="b",guard="cooldown"}', values: '1x240'}
+      - {series: 'etcdops_remediation_blocked{cluster="prod",policy="c",guard="stable"}', values: '1x10 0x230'}
     alert_rule_test:
-      - eval_time: 60m
+      - {eval_time: 10m, alertname: EtcdRemediationBlocked}
+      - eval_time: 17m
+        alertname: EtcdRemediationBlocked
+        exp_alerts:
+          - exp_labels: {severity: 'warning', cluster: 'prod', policy: 'a', guard: 'budget'}
+            exp_annotations:
+              summary: An automated remediation is refused while its alert fires.
+              description: The guard budget refuses policy a on cluster prod.
+              runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationBlocked.md
+      - eval_time: 179m
+        alertname: EtcdRemediationBlocked
+        exp_alerts:
+          - exp_labels: {severity: 'warning', cluster: 'prod', policy: 'a', guard: 'budget'}
+            exp_annotations:
+              summary: An automated remediation is refused while its alert fires.
+              description: The guard budget refuses policy a on cluster prod.
+              runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationBlocked.md
+      - eval_time: 182m
         alertname: EtcdRemediationBlocked
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod', policy: 'a', guard: 'disk'}
@@ -140,3 +155,40 @@ tests:
               summary: An automated remediation is refused while its alert fires.
               description: The guard disk refuses policy a on cluster prod.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationBlocked.md
+      - {eval_time: 203m, alertname: EtcdRemediationBlocked}
+
+  - name: a refusal under NOSPACE shows after a minute
+    interval: 1m
+    input_series:
+      - {series: 'etcdops_remediation_blocked{cluster="prod",policy="full",guard="version"}', values: '0x9 1x10'}
+      - {series: 'etcdops_remediation_blocked{cluster="dev",policy="full",guard="version"}', values: '0x9 1x10'}
+      - {series: 'etcdops_alarm_active{cluster="prod",member="a",alarm="NOSPACE"}', values: '0x4 1x15'}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: EtcdRemediationBlocked}
+      - eval_time: 11m
+        alertname: EtcdRemediationBlocked
+        exp_alerts:
+          - exp_labels: {severity: 'warning', cluster: 'prod', policy: 'full', guard: 'version'}
+            exp_annotations:
+              summary: An automated remediation is refused while its alert fires.
+              description: The guard version refuses policy full on cluster prod.
+              runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationBlocked.md
+
+  - name: two replicas recover prod three times; the pod of dev is replaced after two recoveries
+    interval: 1m
+    input_series:
+      - {series: 'etcdops_remediation_recent_recoveries{cluster="prod",policy="full",instance="a"}', values: '1x9 2x49 1x9 0x20'}
+      - {series: 'etcdops_remediation_recent_recoveries{cluster="prod",policy="full",instance="b"}', values: '0x19 1x59 0x10'}
+      - {series: 'etcdops_remediation_recent_recoveries{cluster="dev",policy="full",instance="old"}', values: '2x18 stale'}
+      - {series: 'etcdops_remediation_recent_recoveries{cluster="dev",policy="full",instance="new"}', values: '_x19 2x40'}
+    alert_rule_test:
+      - {eval_time: 19m, alertname: EtcdRemediationFailed}
+      - eval_time: 20m
+        alertname: EtcdRemediationFailed
+        exp_alerts:
+          - exp_labels: {severity: 'warning', cluster: 'prod', reason: 'repeated'}
+            exp_annotations:
+              summary: An automated remediation did not help.
+              description: Cluster prod was recovered from NOSPACE 3 times within an hour. Recoveries continue, but something keeps filling the database.
+              runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationFailed.md
+      - {eval_time: 70m, alertname: EtcdRemediationFailed}

@@ -47,8 +47,7 @@ func TestLoop(t *testing.T) {
 	began := time.Now()
 	s := start(t, stack.Options{
 		Scale: scale, Every: every,
-		// The remediator retries a refused run after a minute, whatever the scale is.
-		Knobs: map[string]string{"floodKeys": "5000", "refusedRange": "'3h'"},
+		Knobs: map[string]string{"floodKeys": "5000"},
 	})
 	t.Run("at the same time", func(t *testing.T) {
 		t.Run(fragmentation.name, func(t *testing.T) { t.Parallel(); testProblem(t, s, fragmentation) })
