@@ -134,6 +134,10 @@ prevention: etcd-binaries $(TEST_TOOLS) ## Test in real time that the shipped ru
 campaign: bin/etcd_remediator etcd-binaries ## Run the remediator under random faults: RUNS schedules from SEED on (about a minute each, PARALLEL at a time).
 	$(GO) -C test test ./campaign -count=1 -timeout=24h -v -run TestCampaign -parallel=$(PARALLEL) -seed=$(SEED) -runs=$(RUNS) -without='$(WITHOUT)'
 
+.PHONY: mutants
+mutants: etcd-binaries ## Remove each guard of the remediator in turn, and name the test that catches it (one of them: GUARD=NAME).
+	$(GO) -C test/remediator test -tags slow -count=1 -timeout=1h -parallel=$(PARALLEL) -run 'TestMutants$(if $(GUARD),/without/^$(GUARD)$$)'
+
 .PHONY: handbook
 handbook: etcd-binaries ## Run the commands of docs/operations and print their output (one page: PAGE=NAME).
 	$(GO) -C test test -count=1 -v -run 'TestHandbook$(if $(PAGE),/pages/$(PAGE))' ./operations

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build slow
+
+package remediator
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"testing"
+	"text/tabwriter"
+
+	"github.com/etcdops/etcdops/remediate/guard"
+)
+
+// TestMutants builds the program without each guard in turn, and expects that the guard's test in
+// TestGuards fails. An overlay removes the guard, so the released program has no switch for that.
+func TestMutants(t *testing.T) {
+	table, err := filepath.Abs("../../remediate/guard/guard.go")
+	must(t, err)
+	source, err := os.ReadFile(table)
+	must(t, err)
+
+	if output, err := runTests(t, buildWith(t, table, source), "^TestGuards$"); err != nil {
+		t.Fatalf("the tests fail with all guards: %v\n%s", err, output)
+	}
+
+	names := guard.Names()
+	catches := make([]string, len(names))
+	t.Run("without", func(t *testing.T) {
+		for i, name := range names {
+			t.Run(name, func(t *testing.T) {
+				t.Parallel()
+				catches[i] = "NOT CAUGHT"
+
+				row := regexp.MustCompile(`(?m)^\t+\{Name: "` + name + `",.*\},$`)
+				if len(row.FindAll(source, -1)) != 1 {
+					t.Fatalf("%s does not have exactly one line for guard %s", table, name)
+				}
+				catches[i] = catch(t, buildWith(t, table, row.ReplaceAll(source, nil)), name)
+			})
+		}
+	})
+
+	out := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(out, "GUARD\tTEST\tWITHOUT THE GUARD")
+	for i, name := range names {
+		fmt.Fprintf(out, "%s\tTestGuards/%[1]s\t%s\n", name, cmp.Or(catches[i], "not run"))
+	}
+	must(t, out.Flush())
+}
+
+// catch returns how the test of a guard fails on its mutant. Other failures, such as a member that
+// does not start, do not count.
+func catch(t *testing.T, mutant, name string) string {
+	t.Helper()
+	output, err := runTests(t, mutant, "^TestGuards$/^"+name+"$")
+	if err == nil {
+		t.Fatal("the mutant survived")
+	}
+
+	for _, failure := range []string{forbiddenChange, missingRefusal} {
+		if line := regexp.MustCompile(failure + ".*").FindString(output); line != "" {
+			return line
+		}
+	}
+	t.Fatalf("the test failed for another reason:\n%s", output)
+	return ""
+}
+
+// buildWith builds the program as if one file had another source, and returns its path.
+func buildWith(t *testing.T, file string, source []byte) string {
+	t.Helper()
+	dir := t.TempDir()
+	replacement := filepath.Join(dir, "replacement.go")
+	overlay := filepath.Join(dir, "overlay.json")
+	binary := filepath.Join(dir, "etcd_remediator")
+
+	text, err := json.Marshal(map[string]any{"Replace": map[string]string{file: replacement}})
+	must(t, err, os.WriteFile(overlay, text, 0o600), os.WriteFile(replacement, source, 0o600))
+
+	// These are the settings of make build, so that its cache is used.
+	build := exec.CommandContext(t.Context(), "go", "-C", "../..", "build", "-trimpath", "-tags=disable_grpc_modules", "-ldflags=-s -w",
+		"-overlay="+overlay, "-o", binary, "./cmd/etcd_remediator")
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	exits(t, 0, build)
+	return binary
+}
+
+// runTests runs tests of this package on another program.
+func runTests(t *testing.T, binary, pattern string) (string, error) {
+	t.Helper()
+	output, err := exec.CommandContext(t.Context(), os.Args[0], "-program="+binary, "-test.run="+pattern, "-test.timeout=10m").CombinedOutput()
+	return string(output), err
+}
