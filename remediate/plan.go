@@ -65,7 +65,10 @@ func (p Phase) allows(run *Run, s *Step) bool {
 	case StepMoveLeader:
 		return p.MoveLeader && slices.Contains(p.Members, s.MemberID)
 	case StepDefrag:
-		return p.Action == StepDefrag && slices.Contains(p.Members, s.MemberID)
+		repeated := slices.ContainsFunc(run.Steps, func(earlier *Step) bool {
+			return earlier.Phase == p.Index && earlier.Action == StepDefrag && earlier.MemberID == s.MemberID
+		})
+		return p.Action == StepDefrag && slices.Contains(p.Members, s.MemberID) && !repeated
 	case StepPrune:
 		return p.Action == StepPrune && run.Pruned()+s.Keys <= p.MaxKeys
 	default:

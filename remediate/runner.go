@@ -297,9 +297,9 @@ func (r *Runner) nextStep(ctx context.Context, phase Phase) (*Step, error) {
 
 	if isNew || time.Since(r.observed) > maxObservationAge {
 		r.observe(ctx)
-		return r.allowedStep(ctx, phase)
+		step, err = r.allowedStep(ctx, phase)
 	}
-	return step, nil
+	return step, cmp.Or(err, r.Turn.Err())
 }
 
 // allowedStep returns the next step of a phase for the last observation, if the plan and the guards
