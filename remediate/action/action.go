@@ -8,6 +8,7 @@
 package action
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -63,6 +64,8 @@ func (a *action) Plan(ctx context.Context, c *remediate.Cluster) (*remediate.Pla
 }
 
 func (a *action) Steps(ctx context.Context, c *remediate.Cluster, phase remediate.Phase) ([]*remediate.Step, error) {
+	a.pruner.startRevision = cmp.Or(a.pruner.startRevision, c.Seen.Revision())
+
 	repeats := phase.Action == remediate.StepDefrag || phase.Action == remediate.StepPrune
 	if !repeats && c.Run.Did(phase, phase.Action, 0) {
 		return nil, nil

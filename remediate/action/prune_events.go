@@ -37,6 +37,9 @@ const (
 type pruner struct {
 	position *position // after the last batch that was deleted; nil: nothing is selected yet
 	batch    *batch    // read, and not deleted yet
+	lastKey  string    // of the last transaction that was answered
+
+	startRevision int64 // the newest one when the run began
 
 	inVain bool               // deleting events cannot end the alarm
 	limit  *remediate.Blocked // the setting that is the reason for that, if any
@@ -194,6 +197,11 @@ func (p *pruner) selectOldest(ctx context.Context, c *remediate.Cluster, phase r
 		return nil
 	}
 
+	// The compaction is skipped if the cluster does not look full at that moment.
+	if compacted < p.startRevision {
+		return refuse(remediate.RefusedPlan, 0, "revision %d was not compacted, so the events may be able to stay: the recovery has to start again", p.startRevision)
+	}
+
 	survey, err := surveyEvents(ctx, c, c.Keys(m.URL), phase, compacted)
 	if err != nil {
 		return err
@@ -304,6 +312,9 @@ func (p *pruner) steps(ctx context.Context, c *remediate.Cluster, phase remediat
 		if p.batch, err = readBatch(ctx, c, c.Keys(m.URL), phase, *p.position); err != nil {
 			return nil, refuseIfCompacted(err)
 		}
+
+		// A recovery reads an old revision, which still has the keys that a failed step has deleted.
+		p.batch.keys = slices.DeleteFunc(p.batch.keys, func(kv etcd.KeyValue) bool { return string(kv.Key) <= p.lastKey })
 	}
 	b := p.batch
 
@@ -417,6 +428,7 @@ func (p *pruner) apply(ctx context.Context, c *remediate.Cluster, s *remediate.S
 		if err != nil {
 			return err
 		}
+		p.lastKey = string(keys[len(keys)-1].Key)
 		b.keys = b.keys[len(keys):]
 		c.Progress("prune_events: %d of %d", total-len(b.keys), total)
 

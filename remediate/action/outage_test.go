@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package action_test
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/etcdops/etcdops/internal/config"
+	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/remediate"
+)
+
+// surplus is how many events of fullOfEvents are above 80 % of the quota.
+const surplus = 189
+
+// failSecondDelete makes that one transaction fail after some time.
+func (f *fake) failSecondDelete(after time.Duration, err error) {
+	deletes := 0
+	f.on = func(call string) {
+		clear(f.fail)
+		if !strings.HasPrefix(call, "delete") {
+			return
+		}
+
+		if deletes++; deletes == 2 {
+			time.Sleep(after)
+			f.fail["delete"] = err
+		}
+	}
+}
+
+// TestRecoverOldestFirst: also after a timeout, only the oldest events are deleted, and each counts once.
+func TestRecoverOldestFirst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := fullOfEvents()
+		f.failSecondDelete(15*time.Second, &etcd.Error{Code: "DeadlineExceeded", Err: context.DeadlineExceeded})
+		p := policy(config.ActionRecoverSpace)
+		p.PruneEvents.MaxKeys = surplus + 10
+
+		wantRecovered(t, f, f.run(t, p))
+
+		stays := []string{"/registry/pods/shop/web"}
+		for i := surplus; i < fill; i++ {
+			stays = append(stays, fmt.Sprintf("%sns-%d/web.%06d", prefix, i%3, i))
+		}
+		wantKeys(t, f, stays...)
+	})
+}
+
+func TestMaxKeysPerAlarm(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := fullOfEvents()
+		for i := range f.members {
+			f.members[i].Quota = 15 * mib
+		}
+		f.failSecondDelete(0, errTest)
+		p := policy(config.ActionRecoverSpace)
+		p.PruneEvents.MaxKeys = 200
+		wantOutcome(t, f.run(t, p), remediate.Failed, "test error")
+
+		p.PruneEvents.MaxKeys = 110
+		wantOutcome(t, f.run(t, p), remediate.Refused, "it allows 10 more events during this alarm")
+
+		f.writable = time.Now().Add(time.Second)
+		time.Sleep(time.Minute)
+		run := f.run(t, p)
+		wantRecovered(t, f, run)
+		if run.Pruned() != 110 {
+			t.Errorf("deleted %d events during the next alarm", run.Pruned())
+		}
+	})
+}
+
+// TestRecoverInVain: events that cannot end the alarm stay, and no step is repeated until keys are deleted.
+func TestRecoverInVain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFake().small()
+		for i := range fill {
+			f.put(fmt.Sprint("/registry/secrets/shop/", i), nil)
+		}
+		f.flood(20)
+		f.raise()
+		p := policy(config.ActionRecoverSpace)
+		wantOutcome(t, f.run(t, p), remediate.Failed, "none were deleted")
+
+		f.calls = nil
+		run := f.run(t, p)
+		wantCalls(t, f)
+		if run.StalledAt != remediate.Fingerprint(f.Latest()) {
+			t.Errorf("stalled at %q", run.StalledAt)
+		}
+
+		for i := range fill / 2 {
+			delete(f.keys, fmt.Sprint("/registry/secrets/shop/", i))
+		}
+		f.revision++
+		wantRecovered(t, f, f.run(t, p))
+	})
+}
+
+// TestNoPruningWithoutCompaction: the member with the lowest quota misses an observation,
+// so the cluster seems to need no compaction.
+func TestNoPruningWithoutCompaction(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFake().small()
+		f.flood(fill / 2)
+		f.compacted = f.revision
+		for range fill / 2 {
+			f.put("/registry/leases/a", nil)
+		}
+		f.members[0].Quota *= 2
+		f.members[1].Quota *= 2
+		f.raise()
+
+		start := time.Now()
+		missed := false
+		f.edit = func(o *etcd.Observation) {
+			if time.Since(start) > 0 && !missed {
+				missed = true
+				o.Members[2].StatusErr = errTest
+			}
+		}
+
+		p := policy(config.ActionRecoverSpace)
+		wantOutcome(t, f.run(t, p), remediate.Refused, "start again")
+		wantRecovered(t, f, f.run(t, p))
+		if len(f.deleted) > 0 {
+			t.Error("events were deleted although a compaction was enough")
+		}
+	})
+}
+
+func TestSlowWatchers(t *testing.T) {
+	for _, test := range []struct{ slowFor, want time.Duration }{
+		{want: 5 * time.Second},
+		{slowFor: 12 * time.Second, want: 12 * time.Second},
+		{slowFor: time.Hour, want: 30 * time.Second},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			f := fullOfHistory()
+			start := time.Now()
+			f.edit = func(o *etcd.Observation) {
+				if time.Since(start) < test.slowFor {
+					o.Members[2].Process.SlowWatchers = 1
+				}
+			}
+
+			compaction := f.run(t, withoutPrune()).Last(remediate.StepCompact)
+			if waited := compaction.StartedAt.Sub(start); waited != test.want {
+				t.Errorf("waited %s, want %s", waited, test.want)
+			}
+		})
+	}
+}
+
+func TestWaitEndsWithTheAlarm(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := fullOfHistory()
+		start := time.Now()
+		f.samples = []sample{{start, f.revision}}
+		f.edit = func(*etcd.Observation) {
+			if time.Since(start) > time.Minute {
+				f.alarms = nil
+			}
+		}
+		p := withoutPrune()
+		p.Explicit.Keep = true
+
+		wantOutcome(t, f.run(t, p), remediate.NothingToDo, "no longer active")
+		wantCalls(t, f)
+		if waited := time.Since(start); waited > 2*time.Minute {
+			t.Errorf("waited %s", waited)
+		}
+	})
+}
