@@ -35,6 +35,9 @@ type world struct {
 	took         time.Duration // each step
 	refuse       atomic.Pointer[remediate.Blocked]
 	stepErr      error
+	noSpace      atomic.Bool
+	stalls       bool // runs say that another attempt is useless
+	writes       atomic.Int64
 
 	mu       sync.Mutex
 	finished []remediate.Outcome
@@ -45,6 +48,11 @@ func (w *world) Observe(context.Context) *etcd.Observation { return w.Latest() }
 func (w *world) Latest() *etcd.Observation {
 	o := etcdtest.Cluster(1)
 	o.At = time.Now()
+	o.Endpoints[0].Status.Revision += w.writes.Load()
+	if w.noSpace.Load() {
+		o.Endpoints[0].Status.Errors = []string{"memberID:1 alarm:NOSPACE "}
+	}
+
 	o.Join(nil, nil)
 	return o
 }
@@ -56,11 +64,16 @@ func (w *world) check(context.Context, *remediate.Cluster, *remediate.Step) erro
 	return nil
 }
 
-// once is an action of one step.
+// once is an action of one step. If the policy keeps history, it waits first.
 type once struct{ *world }
 
-func (once) Plan(context.Context, *remediate.Cluster) (*remediate.Plan, error) {
-	return &remediate.Plan{Phases: []remediate.Phase{{Action: remediate.StepCompact}}}, nil
+func (once) Plan(_ context.Context, c *remediate.Cluster) (*remediate.Plan, error) {
+	plan := &remediate.Plan{}
+	if c.Policy.Explicit.Keep {
+		plan.Add(remediate.Phase{Action: remediate.StepWait, Keep: c.Policy.Compact.Keep})
+	}
+	plan.Add(remediate.Phase{Action: remediate.StepCompact})
+	return plan, nil
 }
 
 func (once) Steps(_ context.Context, c *remediate.Cluster, phase remediate.Phase) ([]*remediate.Step, error) {
@@ -70,13 +83,24 @@ func (once) Steps(_ context.Context, c *remediate.Cluster, phase remediate.Phase
 	return []*remediate.Step{{Action: phase.Action, URL: "http://" + c.Name}}, nil
 }
 
-func (o once) Apply(context.Context, *remediate.Cluster, remediate.Phase, *remediate.Step) error {
+func (o once) Apply(ctx context.Context, c *remediate.Cluster, phase remediate.Phase, _ *remediate.Step) error {
+	if phase.Action == remediate.StepWait {
+		return remediate.Sleep(ctx, phase.Keep)
+	}
+	if o.stalls {
+		c.Run.StalledAt = remediate.Fingerprint(c.Seen)
+	}
+
 	o.mu.Lock()
 	o.most.Store(max(o.most.Load(), o.atWork.Add(1)))
 	o.mu.Unlock()
 	defer o.atWork.Add(-1)
 	time.Sleep(o.took) // of a synctest bubble
 	o.applied.Add(1)
+
+	if c.Outage && o.stepErr == nil {
+		o.noSpace.Store(false)
+	}
 	return o.stepErr
 }
 

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"time"
 
 	"github.com/etcdops/etcdops/internal/config"
@@ -41,7 +42,7 @@ func (t *turn) Take(ctx context.Context, c *remediate.Cluster, s *remediate.Step
 
 	isNew = !t.taken
 	for start := time.Now(); !t.taken; {
-		if err := t.checkStillWanted(); err != nil {
+		if err := t.checkStillWanted(c.Policy); err != nil {
 			return false, err
 		}
 		if t.taken = t.reserve(c.Outage); t.taken {
@@ -63,7 +64,7 @@ func (t *turn) Take(ctx context.Context, c *remediate.Cluster, s *remediate.Step
 }
 
 // checkStillWanted refuses if the configuration or the alert has changed while the run was waiting.
-func (t *turn) checkStillWanted() error {
+func (t *turn) checkStillWanted(planned config.Policy) error {
 	policy, _, err := t.d.current().choose(t.request)
 	_, pending := t.d.pending(t.run.Policy, t.run.Cluster)
 	approved := t.run.Trigger.By != ""
@@ -76,6 +77,8 @@ func (t *turn) checkStillWanted() error {
 		return nil
 	case policy.Mode == config.ModePlan, policy.Mode == config.ModeApprove && !approved:
 		reason = fmt.Sprintf("policy %s has mode %s now", policy.Name, policy.Mode)
+	case !t.run.Applied() && !reflect.DeepEqual(policy, planned):
+		reason = fmt.Sprintf("policy %s has changed since the plan was made", policy.Name)
 	case !pending && !approved && len(t.run.Steps) == 0:
 		reason = "the alert was resolved before the run started"
 	default:

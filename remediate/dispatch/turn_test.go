@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package dispatch
+
+import (
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/etcdops/etcdops/internal/config"
+	"github.com/etcdops/etcdops/remediate"
+)
+
+// editPolicy reloads the configuration with a change.
+func (w *world) editPolicy(edit func(*config.Policy)) {
+	c := w.current()
+	c.Policies = slices.Clone(c.Policies)
+	edit(&c.Policies[0])
+	w.Configure(c)
+	settle(0) // in a bubble, time stands still while the dispatcher waits for a mutex
+}
+
+// startManually starts a run, and lets it begin.
+func (w *world) startManually(t *testing.T, q Request) {
+	t.Helper()
+	if _, err := w.Start(w.ctx, q, "ann"); err != nil {
+		t.Fatal(err)
+	}
+	settle(time.Second)
+}
+
+// fill raises NOSPACE, and sends an alert for a policy that recovers from it.
+func (w *world) fill(t *testing.T, cluster string) {
+	t.Helper()
+	w.editPolicy(func(p *config.Policy) { p.Action = config.ActionRecoverSpace })
+	w.noSpace.Store(true)
+	w.notify(t, cluster, "1", false)
+}
+
+// wantAfter lets time pass, and compares the outcomes of all runs so far.
+func (w *world) wantAfter(t *testing.T, d time.Duration, want ...remediate.Outcome) {
+	t.Helper()
+	settle(d)
+	if got := w.outcomes(); !slices.Equal(got, want) {
+		t.Errorf("outcomes %v, want %v", got, want)
+	}
+}
+
+func TestApprovalEndsWithPolicy(t *testing.T) {
+	inWorld(t, config.ModeApprove, 1, func(w *world) {
+		w.notify(t, "a", "1", false)
+		settle(time.Minute)
+		w.editPolicy(func(p *config.Policy) { p.AcceptUnknownDisk = true })
+
+		if _, err := w.Approve(w.ctx, w.waiting()[0].ID, "ann"); err != nil {
+			t.Error(err)
+		}
+		w.wantAfter(t, 2*time.Minute, remediate.AwaitingApproval, remediate.Refused, remediate.AwaitingApproval)
+	})
+}
+
+// TestQueuedRunEndsWithPolicy: the alert gets a new run, with the new limits.
+func TestQueuedRunEndsWithPolicy(t *testing.T) {
+	inWorld(t, config.ModeEnforce, 1, func(w *world) {
+		w.took = time.Minute
+		w.startManually(t, Request{Action: config.ActionCompact, Cluster: "b"})
+		w.notify(t, "a", "1", false)
+		settle(time.Second)
+
+		w.editPolicy(func(p *config.Policy) { p.RequireSnapshot = time.Hour })
+		w.wantAfter(t, 5*time.Minute, remediate.Refused, remediate.Succeeded, remediate.Succeeded)
+	})
+}
+
+// TestPreemption: a recovery stops the maintenance of its cluster after the current step.
+func TestPreemption(t *testing.T) {
+	inWorld(t, config.ModeEnforce, 1, func(w *world) {
+		w.took = time.Minute
+		w.startManually(t, Request{Action: config.ActionDefrag, Cluster: "a"})
+
+		w.fill(t, "a")
+		w.wantAfter(t, 3*time.Minute, remediate.Interrupted, remediate.Succeeded)
+		if most := w.most.Load(); most != 1 {
+			t.Errorf("%d steps at the same time", most)
+		}
+	})
+}
+
+func TestRecoveryIgnoresOtherClusters(t *testing.T) {
+	inWorld(t, config.ModeEnforce, 1, func(w *world) {
+		w.took = time.Minute
+		w.startManually(t, Request{Action: config.ActionDefrag, Cluster: "b"})
+
+		w.fill(t, "a")
+		w.wantAfter(t, 70*time.Second, remediate.Succeeded, remediate.Succeeded)
+	})
+}
+
+func TestWaitingBlocksNobody(t *testing.T) {
+	inWorld(t, config.ModeEnforce, 1, func(w *world) {
+		w.startManually(t, Request{Action: config.ActionCompact, Cluster: "a", Overrides: &config.Overrides{Keep: new(time.Hour)}})
+
+		w.notify(t, "b", "1", false)
+		w.startManually(t, Request{Action: config.ActionCompact, Cluster: "a"})
+		w.wantAfter(t, time.Second, remediate.Succeeded, remediate.Succeeded)
+		w.wantAfter(t, time.Hour, remediate.Succeeded, remediate.Succeeded, remediate.Succeeded)
+	})
+}
+
+// TestReopen: while the alert is firing, another alarm needs no notification.
+func TestReopen(t *testing.T) {
+	inWorld(t, config.ModeEnforce, 1, func(w *world) {
+		w.fill(t, "a")
+		w.wantAfter(t, time.Minute, remediate.Succeeded)
+
+		w.noSpace.Store(true)
+		w.wantAfter(t, 5*time.Second, remediate.Succeeded, remediate.Succeeded)
+
+		w.notify(t, "a", "1", true)
+		w.noSpace.Store(true)
+		w.wantAfter(t, time.Minute, remediate.Succeeded, remediate.Succeeded)
+	})
+}
+
+func TestRecoveryIsRetried(t *testing.T) {
+	inWorld(t, config.ModeEnforce, 1, func(w *world) {
+		w.stepErr = errors.New("timeout")
+
+		w.fill(t, "a")
+		w.wantAfter(t, 40*time.Second, remediate.Failed, remediate.Failed, remediate.Failed)
+	})
+}
+
+// TestStalled: a recovery that cannot help is repeated only after the cluster has changed.
+func TestStalled(t *testing.T) {
+	inWorld(t, config.ModeEnforce, 1, func(w *world) {
+		w.stepErr = errors.New("still full")
+		w.stalls = true
+
+		w.fill(t, "a")
+		w.wantAfter(t, 10*time.Minute, remediate.Failed)
+
+		w.writes.Add(1)
+		w.wantAfter(t, time.Minute, remediate.Failed, remediate.Failed)
+	})
+}
