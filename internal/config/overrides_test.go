@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package config
+
+import (
+	"testing"
+	"time"
+)
+
+func TestForManualRun(t *testing.T) {
+	c, err := Parse("etcdops.yml", []byte(base+`remediation:
+  policies:
+    - name: recover
+      action: recover_space
+      stable_for: 10m
+      require_snapshot: "off"
+      compact: {keep: 10m}
+      prune_events: {max_keys: 7}
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	written := c.Remediation.Policies[0]
+	builtIn := DefaultPolicy(ActionRecoverSpace)
+
+	plain := written.ForManualRun(Overrides{})
+	flags := written.ForManualRun(Overrides{Keep: new(time.Duration(0)), OlderThan: new(time.Hour), MaxKeys: new(9)})
+	prunes := func(p Policy, o Overrides) bool { return p.ForManualRun(o).PruneEvents != nil }
+
+	for name, test := range map[string]struct{ got, want any }{
+		"a written default is explicit": {got: plain.Explicit, want: Explicit{StableFor: true, Keep: true}},
+		"a written value stays":         {got: plain.StableFor, want: 10 * time.Minute},
+		"manual settle":                 {got: plain.Defrag.Settle, want: 5 * time.Second},
+		"manual stable_for":             {got: builtIn.ForManualRun(Overrides{}).StableFor, want: 10 * time.Second},
+		"a flag of zero":                {got: flags.Compact.Keep, want: time.Duration(0)},
+		"a flag is explicit":            {got: flags.Explicit.OlderThan, want: true},
+		"a flag wins":                   {got: flags.PruneEvents.MaxKeys, want: 9},
+		"the policy is unchanged":       {got: written.PruneEvents.MaxKeys, want: 7},
+		"a limit allows no deletes":     {got: prunes(builtIn, Overrides{MaxKeys: new(9)}), want: false},
+		"--prune-events":                {got: prunes(builtIn, Overrides{PruneEvents: new(true)}), want: true},
+		"--no-prune-events":             {got: prunes(written, Overrides{PruneEvents: new(false)}), want: false},
+	} {
+		if test.got != test.want {
+			t.Errorf("%s: %v, want %v", name, test.got, test.want)
+		}
+	}
+}

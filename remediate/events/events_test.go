@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package events
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sort"
+	"testing"
+	"testing/synctest"
+
+	"github.com/etcdops/etcdops/internal/etcd"
+)
+
+const prefix = "/registry/events/"
+
+// store has keys in their order, and rejects responses above 16 MiB.
+type store struct {
+	keys      []etcd.KeyValue
+	longWalks int
+}
+
+func (s *store) Range(_ context.Context, q etcd.RangeQuestion) (etcd.RangeAnswer, error) {
+	index := func(key []byte) int {
+		return sort.Search(len(s.keys), func(i int) bool { return bytes.Compare(s.keys[i].Key, key) >= 0 })
+	}
+	keys := s.keys[index(q.From):index(q.To)]
+
+	count := int64(len(keys))
+	if count > maxWalk {
+		s.longWalks++
+	}
+	if q.Limit > 0 {
+		keys = keys[:min(q.Limit, count)]
+	}
+
+	if totalSize(keys) > 16<<20 {
+		return etcd.RangeAnswer{}, &etcd.Error{Code: "ResourceExhausted", Err: errors.New("too large")}
+	}
+	return etcd.RangeAnswer{Keys: keys, Count: count}, nil
+}
+
+// TestCursor: each key below the prefix is read once, and few requests make etcd walk many keys.
+func TestCursor(t *testing.T) {
+	for name, test := range map[string]struct{ keys, namespaces, size int }{
+		"no events":           {},
+		"exactly one page":    {keys: firstPageKeys, namespaces: 1, size: 500},
+		"deleted namespaces":  {keys: 5000, namespaces: 300, size: 500},
+		"one large namespace": {keys: 50_000, namespaces: 1, size: 500},
+		"large values":        {keys: 300, namespaces: 2, size: 2 << 20},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var want []string
+			for i := range test.keys {
+				want = append(want, fmt.Sprintf("%sns-%d/web.%d", prefix, i%test.namespaces, i))
+			}
+			slices.Sort(want)
+
+			s := &store{}
+			after := []string{"/registry/events0", "/registry/namespaces/ns-0", "/registry/namespaces/ns-17"}
+			for _, key := range slices.Concat([]string{"/registry/events"}, want, after) {
+				s.keys = append(s.keys, etcd.KeyValue{Key: []byte(key), Size: test.size})
+			}
+
+			var got []string
+			for cursor := NewCursor(prefix, 0); !cursor.Done(); {
+				keys, err := cursor.Next(t.Context(), s)
+				if err != nil {
+					t.Fatalf("%s: %v", name, err)
+				}
+				for _, kv := range keys {
+					got = append(got, string(kv.Key))
+				}
+			}
+
+			if !slices.Equal(got, want) || s.longWalks > 3 {
+				t.Errorf("%s: read %d of %d keys, with %d long walks", name, len(got), len(want), s.longWalks)
+			}
+		})
+	}
+}
+
+func TestCursorValueTooLarge(t *testing.T) {
+	s := &store{keys: []etcd.KeyValue{{Key: []byte(prefix + "a/b"), Size: 20 << 20}}}
+
+	cursor := NewCursor(prefix, 0)
+	if _, err := cursor.Next(t.Context(), s); !etcd.IsTooLarge(err) {
+		t.Errorf("error %v", err)
+	}
+}
+
+// TestOldest: the events have the revisions 1 to keys, and the newest is read first.
+func TestOldest(t *testing.T) {
+	event := etcd.KeyValue{Size: 500}
+	size := storedSize(event)
+
+	for name, test := range map[string]struct{ keys, needed, maxKeys, want, newest int64 }{
+		"as many as needed":        {keys: 100, needed: 30, maxKeys: 100, want: 30, newest: 30},
+		"max_keys":                 {keys: 100, needed: 30, maxKeys: 10, want: 10, newest: 10},
+		"max_keys is used up":      {keys: 100, needed: 30},
+		"too few":                  {keys: 100, needed: 300, maxKeys: 500, want: 100, newest: 100},
+		"merged buckets of 8":      {keys: 20_000, needed: 8003, maxKeys: 20_000, want: 8003, newest: 8007},
+		"max_keys within a bucket": {keys: 20_000, needed: 9000, maxKeys: 8003, want: 8003, newest: 8007},
+	} {
+		var survey Survey
+		survey.Add(event, NotEvent)
+		for event.ModRevision = test.keys; event.ModRevision > 0; event.ModRevision-- {
+			survey.Add(event, Deletable)
+		}
+		selection, estimate := survey.Oldest(test.needed*size, test.maxKeys)
+
+		var count, newest int64
+		for event.ModRevision = test.keys; event.ModRevision > 0; event.ModRevision-- {
+			if selection.Wants(event) {
+				selection.Take(event)
+				count++
+				newest = max(newest, event.ModRevision)
+			}
+		}
+
+		if count != test.want || newest != test.newest || estimate != count*size {
+			t.Errorf("%s: selected %d keys up to revision %d, and estimated %d", name, count, newest, estimate/size)
+		}
+	}
+}
