@@ -199,8 +199,15 @@ fuzz: ## Run each fuzz test for FUZZTIME (20s).
 	done
 
 .PHONY: bench
-bench: build ## Take the measurements of docs/benchmarks.md.
-	$(GO) -C test test ./bench -run='^$$' -bench=. -timeout=2h
+bench: build bench-recovery ## Take the measurements of docs/benchmarks.md.
+	$(GO) -C test test ./bench -run='^$$' -bench=. -skip='$(RECOVERY_BENCHMARKS)|MoveLeader' -timeout=2h
+	$(GO) -C test test ./bench -run='^$$' -bench=MoveLeader -benchtime=5x -timeout=1h
+
+RECOVERY_BENCHMARKS := Recover|CannotHelp|FirstDefrag
+
+.PHONY: bench-recovery
+bench-recovery: build ## Measure recoveries from the NOSPACE alarm, and compare them with etcdctl.
+	$(GO) -C test test ./bench -run='^$$' -bench='$(RECOVERY_BENCHMARKS)' -benchtime=1x -timeout=2h
 
 .PHONY: release
 release: $(PACKING) ## Build programs, packages, images, Helm chart, SBOMs and notes in dist/ (ARCHES=amd64: for one architecture).

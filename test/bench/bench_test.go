@@ -38,7 +38,10 @@ import (
 
 const version = "3.6.16"
 
-var exporter = filepath.Join("..", "..", "bin", "etcd_exporter")
+var (
+	exporter   = filepath.Join("..", "..", "bin", "etcd_exporter")
+	remediator = filepath.Join("..", "..", "bin", "etcd_remediator")
+)
 
 func must(b *testing.B, errs ...error) {
 	b.Helper()
@@ -49,10 +52,16 @@ func must(b *testing.B, errs ...error) {
 
 func startLab(b *testing.B, load lab.LoadOptions) *lab.Lab {
 	b.Helper()
-	l, err := lab.Start(b.Context(), lab.Options{Version: version, QuotaBytes: 8 << 30})
+	l := startMembers(b, lab.Options{Version: version, QuotaBytes: 8 << 30})
+	must(b, l.Load(b.Context(), load))
+	return l
+}
+
+func startMembers(b *testing.B, options lab.Options) *lab.Lab {
+	b.Helper()
+	l, err := lab.Start(b.Context(), options)
 	must(b, err)
 	b.Cleanup(func() { must(b, l.Close()) })
-	must(b, l.Load(b.Context(), load))
 	return l
 }
 

@@ -5,6 +5,7 @@ package bench
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -14,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"golang.org/x/sync/errgroup"
 
@@ -36,7 +38,7 @@ func prune(b *testing.B, events, pruned int) {
 	l := startLab(b, lab.LoadOptions{Keys: 1000})
 	client, err := l.Client()
 	must(b, err)
-	must(b, loadEvents(b.Context(), client, events, namespaces))
+	must(b, loadEvents(b.Context(), client, events, namespaces, 2*time.Hour))
 	file, err := l.WriteConfig(nil)
 	must(b, err)
 	text, err := os.ReadFile(file)
@@ -70,7 +72,7 @@ func prune(b *testing.B, events, pruned int) {
 		}
 	}()
 	var run remediate.Run
-	command := exec.CommandContext(b.Context(), filepath.Join("..", "..", "bin", "etcd_remediator"), "run", "prune_events", "--yes", "--output=json", "--config.file="+file)
+	command := exec.CommandContext(b.Context(), remediator, "run", "prune_events", "--yes", "--output=json", "--config.file="+file)
 	busy := p99(func() {
 		output, err := command.Output()
 		must(b, err, json.Unmarshal(output, &run))
@@ -88,16 +90,16 @@ func prune(b *testing.B, events, pruned int) {
 	b.ReportMetric(float64(command.ProcessState.SysUsage().(*syscall.Rusage).Maxrss)/1e3, "MB")
 }
 
-// loadEvents writes events that are two hours old.
-func loadEvents(ctx context.Context, client *clientv3.Client, events, namespaces int) error {
+// loadEvents writes events of an age.
+func loadEvents(ctx context.Context, client *clientv3.Client, events, namespaces int, age time.Duration) error {
 	const batch = 100
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(8)
-	for first := 0; first < events; first += batch {
+	for first := 0; first < events && ctx.Err() == nil; first += batch {
 		group.Go(func() error {
 			var ops []clientv3.Op
 			for i := first; i < first+batch; i++ {
-				e := kubernetes.Event{Namespace: fmt.Sprintf("team-%d", i%namespaces), Name: fmt.Sprintf("web-%d.17c", i), Reason: strings.Repeat("x", 100), Component: "kubelet", Changed: time.Now().Add(-2 * time.Hour)}
+				e := kubernetes.Event{Namespace: fmt.Sprintf("team-%d", i%namespaces), Name: fmt.Sprintf("web-%d.17c", i), Reason: strings.Repeat("x", 100), Component: "kubelet", Changed: time.Now().Add(-age)}
 				value, err := kubernetestest.Event(e)
 				if err != nil {
 					return err
@@ -108,6 +110,9 @@ func loadEvents(ctx context.Context, client *clientv3.Client, events, namespaces
 				}
 			}
 			_, err := client.Txn(ctx).Then(ops...).Commit()
+			for attempt := 0; attempt < 5 && err != nil && !errors.Is(err, rpctypes.ErrNoSpace); attempt++ { // etcd may be overloaded
+				_, err = client.Txn(ctx).Then(ops...).Commit()
+			}
 			return err
 		})
 	}
