@@ -11,12 +11,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"math/rand/v2"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -163,7 +163,7 @@ func TestAPIServerManifests(t *testing.T) {
 	}
 }
 
-// installation is the chart with one policy that may act.
+// installation is the chart with a remediator that may act.
 type installation struct {
 	t                    testing.TB
 	w                    *world
@@ -171,15 +171,16 @@ type installation struct {
 	exporter, remediator client
 }
 
-func install(t testing.TB, w *world, policy map[string]any) *installation {
+// install uses the chart's own policies if none is given.
+func install(t testing.TB, w *world, policies ...any) *installation {
 	t.Helper()
-	maps.Copy(policy, map[string]any{
-		"name": "test", "require_snapshot": "off", "stable_for": "2s", "cooldown": "1s", "accept_unknown_disk": true,
-	})
+	settings := values{"remediator.enabled": true, "remediator.mode": "enforce"}
+	if len(policies) > 0 {
+		settings["remediator.policies"] = policies
+	}
+
 	keyspaces := []any{map[string]any{"prefix": "/registry/events/", "interval": "1s"}}
-	manifests, err := helm(cluster(map[string]any{"keyspaces": keyspaces}).with(values{
-		"remediator.enabled": true, "remediator.mode": "enforce", "remediator.policies": []any{policy},
-	}))
+	manifests, err := helm(cluster(map[string]any{"keyspaces": keyspaces}).with(settings))
 	must(t, err)
 	o := decode(t, manifests)
 	return &installation{t, w, o, client{t, w, newPod(t, o, exporter, w).start()}, client{t, w, newPod(t, o, remediator, w).start()}}
@@ -215,7 +216,8 @@ func (i *installation) remediate(alert string) {
 	must(i.t, stack.Await(i.t.Context(), 5*time.Minute, "a remediation", func() error {
 		_, body := i.request(http.MethodGet, "/api/v1/runs", "")
 		var runs []stack.Run
-		if err := json.Unmarshal([]byte(body), &runs); err != nil || len(runs) == 0 || runs[0].Outcome != "succeeded" {
+		succeeded := func(r stack.Run) bool { return r.Outcome == "succeeded" }
+		if err := json.Unmarshal([]byte(body), &runs); err != nil || !slices.ContainsFunc(runs, succeeded) {
 			return fmt.Errorf("%w: %.3000s", err, body)
 		}
 		return nil
@@ -280,8 +282,9 @@ func TestAPIServerEvents(t *testing.T) {
 		a.createNamespace(t, fmt.Sprintf("team-%02d", i))
 	}
 	i := install(t, w, map[string]any{
+		"name": "test", "require_snapshot": "off", "stable_for": "2s", "cooldown": "1s",
 		"matchers": []any{`alertname="EtcdKeysFlood"`}, "action": "prune_events",
-		"prune_events": map[string]any{"prefix": "/registry/events/", "older_than": "1m", "keys_per_second": 10000},
+		"prune_events": map[string]any{"prefix": "/registry/events/", "older_than": "1m", "keys_per_second": 10000, "min_keys": 1000},
 	})
 	a.writeEvents(t, "old", oldEvents)
 	if n := i.agree(a); n != oldEvents {
@@ -327,41 +330,163 @@ func TestAPIServerEvents(t *testing.T) {
 	}
 }
 
-// TestAPIServerNoSpace fills etcd with updates through the API, and recovers. The API server
-// must be able to write again without a restart.
+// TestAPIServerNoSpace fills etcd with updates through the API, and recovers with the shipped
+// policy. The API server must write again without a restart, and an open watch must miss no change.
 func TestAPIServerNoSpace(t *testing.T) {
 	w := newWorld(t, lab.Options{Version: "3.6.16", QuotaBytes: 48 << 20})
 	a := newAPIServer(t, w)
-	i := install(t, w, map[string]any{
-		"matchers": []any{`alertname="EtcdAlarmNoSpace"`}, "action": "recover_space",
-		"compact": map[string]any{"keep": "10s"}, "defrag": map[string]any{"settle": "1s"},
-	})
-	objects := a.CoreV1().ConfigMaps("default")
-	object, err := objects.Create(t.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "large"}}, metav1.CreateOptions{})
+	i := install(t, w)
+	a.createNamespace(t, "shop")
+
+	objects := a.CoreV1().ConfigMaps("shop")
+	updates, err := objects.Watch(t.Context(), metav1.ListOptions{})
 	must(t, err)
+	seen := follow(t, updates)
+
+	var want []string
+	for _, name := range []string{"large", "small"} {
+		_, err := objects.Create(t.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{})
+		must(t, err)
+		want = append(want, "ADDED "+name)
+	}
+
 	update := func() error {
-		value := make([]byte, 700<<10)
-		_, _ = rand.NewChaCha8([32]byte{byte(time.Now().Nanosecond())}).Read(value)
-		object.ResourceVersion, object.BinaryData = "", map[string][]byte{"value": value}
-		_, err := objects.Update(t.Context(), object, metav1.UpdateOptions{})
-		return err
+		version := strconv.Itoa(len(want))
+		_, updateErr := objects.Update(t.Context(), &corev1.ConfigMap{
+			ObjectMeta: metav1.ObjectMeta{Name: "large"},
+			Data:       map[string]string{"version": version, "padding": strings.Repeat("x", 700<<10)},
+		}, metav1.UpdateOptions{})
+
+		// etcd may apply the write that raises the alarm, although it answers with an error.
+		stored, err := objects.Get(t.Context(), "large", metav1.GetOptions{})
+		must(t, err)
+		if stored.Data["version"] == version {
+			want = append(want, "MODIFIED large"+version)
+		}
+		return updateErr
 	}
-	for err == nil {
-		err = update()
-	}
-	if !strings.Contains(err.Error(), "database space exceeded") {
-		t.Fatal(err)
-	}
+	awaitNoSpace(t, update)
 	must(t, stack.Await(t.Context(), time.Minute, "the exporter reports the alarm", func() error {
 		if !regexp.MustCompile(`(?m)^etcdops_alarm_active\{alarm="NOSPACE".*\} 1$`).MatchString(i.exporter.scrape(i.o, "etcd_cluster")) {
 			return errors.New("no alarm")
 		}
 		return nil
 	}))
+
+	// A delete at the compacted revision is the change that is most easily lost.
+	client, err := w.lab.Client()
+	must(t, err)
+	_, err = client.Delete(t.Context(), "/registry/configmaps/shop/small")
+	must(t, err)
+	want = append(want, "DELETED small")
+
 	i.remediate("EtcdAlarmNoSpace")
 	must(t, update())
+
+	for _, change := range want {
+		if got := seen(); got != change {
+			t.Fatalf("the watch received %q, want %q", got, change)
+		}
+	}
+	t.Logf("the watch received all %d changes", len(want))
 	a.createNamespace(t, "after")
 	a.isHealthy(t)
+}
+
+// TestAPIServerEventFlood fills etcd with events. The shipped policy deletes some and compacts
+// again, and an open watch must receive every delete.
+func TestAPIServerEventFlood(t *testing.T) {
+	w := newWorld(t, lab.Options{Version: "3.6.16", QuotaBytes: 48 << 20})
+	a := newAPIServer(t, w)
+	i := install(t, w)
+	a.createNamespace(t, "shop")
+
+	events := a.CoreV1().Events("shop")
+	create := func() error {
+		_, err := events.Create(t.Context(), &corev1.Event{
+			ObjectMeta:     metav1.ObjectMeta{Name: fmt.Sprint("web.", time.Now().UnixNano())},
+			InvolvedObject: corev1.ObjectReference{Kind: "Pod", Namespace: "shop", Name: "web"},
+			Message:        strings.Repeat("x", 7000),
+			LastTimestamp:  metav1.Now(),
+		}, metav1.CreateOptions{})
+		return err
+	}
+	awaitNoSpace(t, create)
+
+	before, err := events.List(t.Context(), metav1.ListOptions{})
+	must(t, err)
+	updates, err := events.Watch(t.Context(), metav1.ListOptions{ResourceVersion: before.ResourceVersion})
+	must(t, err)
+	seen := follow(t, updates)
+
+	i.remediate("EtcdAlarmNoSpace")
+	after, err := events.List(t.Context(), metav1.ListOptions{})
+	must(t, err, create())
+
+	missing := map[string]bool{}
+	for _, event := range before.Items {
+		missing["DELETED "+event.Name] = true
+	}
+	for _, event := range after.Items {
+		delete(missing, "DELETED "+event.Name)
+	}
+	t.Logf("%d of %d events were deleted", len(missing), len(before.Items))
+	if len(missing) == 0 {
+		t.Fatal("the recovery needed no deletes")
+	}
+
+	for change := seen(); !strings.HasPrefix(change, "ADDED"); change = seen() {
+		delete(missing, change)
+	}
+	if len(missing) > 0 {
+		t.Errorf("the watch missed %d deletes", len(missing))
+	}
+	a.isHealthy(t)
+}
+
+// awaitNoSpace writes until etcd is full.
+func awaitNoSpace(t *testing.T, write func() error) {
+	t.Helper()
+	var err error
+	for err == nil {
+		err = write()
+	}
+	if !strings.Contains(err.Error(), "database space exceeded") {
+		t.Fatal(err)
+	}
+}
+
+// follow reads a watch in the background. next returns the next change, such as "ADDED name" followed
+// by the version in a ConfigMap's data. It fails the test if the watch has ended or stays silent.
+func follow(t *testing.T, updates watch.Interface) (next func() string) {
+	t.Cleanup(updates.Stop)
+	changes := make(chan string, 100_000)
+	go func() {
+		defer close(changes)
+		for update := range updates.ResultChan() {
+			switch object := update.Object.(type) {
+			case *corev1.ConfigMap:
+				changes <- fmt.Sprintf("%s %s%s", update.Type, object.Name, object.Data["version"])
+			case *corev1.Event:
+				changes <- fmt.Sprintf("%s %s", update.Type, object.Name)
+			default:
+				changes <- fmt.Sprintf("%s %v", update.Type, object)
+			}
+		}
+	}()
+
+	return func() string {
+		t.Helper()
+		var change string
+		select {
+		case change = <-changes:
+		case <-time.After(time.Minute):
+		}
+		if change == "" || strings.HasPrefix(change, string(watch.Error)) {
+			t.Fatalf("the watch has ended or is silent: %q", change)
+		}
+		return change
+	}
 }
 
 // hasMetrics checks that the API server has what alerts/etcdops-apiserver.yaml uses.
