@@ -215,7 +215,7 @@ func guardAgreement(t *testing.T) {
 	c := flooded(t, lab.Options{Members: 2})
 	stranger := single(t)
 	edit(t, c.file, "endpoints: [", "endpoints: ["+stranger.Endpoints()[0]+", ")
-	c.refuses("agreement", "different cluster id", "prune_events")
+	c.refuses("agreement", "different cluster id", "prune_events", "--older-than=0s")
 
 	c.raise(pb.AlarmType_NOSPACE)
 	c.refuses("agreement", "different cluster id", "recover_space")
@@ -321,13 +321,16 @@ func guardQuota(t *testing.T) {
 		c.restartWithQuota(100 * c.status().DbSize / percent)
 	}
 
-	restartAt(110)
-	c.refuses("quota", "not below 90 % of the quota", "disarm")
-
 	restartAt(95)
-	c.refusesAlert(serve(t, c.file, "--mode=enforce", open), "quota", "not below 90 % of the quota")
+	s := serve(t, c.file, "--mode=enforce", open)
+	c.refusesAlert(s, "quota", "not below 90 % of the quota")
+	must(t, s.Kill())
 	mentions(t, c.succeeds("disarm").Reason, "the alarm may soon be raised again")
 	c.awaitRecovery()
+
+	restartAt(110)
+	c.raise(pb.AlarmType_NOSPACE)
+	c.refuses("quota", "not below 90 % of the quota", "disarm")
 }
 
 func guardPause(t *testing.T) {

@@ -303,7 +303,7 @@ func (c *cluster) expectNoChange() (check func()) {
 		return map[string]int{
 			"defragmentations": c.logged(defragmentation, c.Members()...),
 			"compactions":      c.logged(compaction, c.Members()...),
-			"disarmed alarms":  c.logged(disarming, c.Members()...),
+			"alarms":           c.alarms(),
 			"keys":             len(c.keys("/registry/")),
 			"snapshot files":   len(c.snapshots()),
 		}
@@ -324,7 +324,6 @@ func (c *cluster) expectNoChange() (check func()) {
 const (
 	defragmentation = "starting defragment"
 	compaction      = "finished scheduled compaction"
-	disarming       = "alarm disarmed"
 )
 
 // logged returns how often members have logged a message.
@@ -336,6 +335,19 @@ func (c *cluster) logged(message string, members ...*lab.Member) (count int) {
 		count += strings.Count(string(log), `"`+message+`"`)
 	}
 	return count
+}
+
+// alarms returns the number of active alarms.
+func (c *cluster) alarms() int {
+	c.t.Helper()
+	var got *clientv3.AlarmResponse
+	await(c.t, "list alarms", func() (err error) {
+		ctx, cancel := context.WithTimeout(c.t.Context(), 3*time.Second) // see keys
+		defer cancel()
+		got, err = c.client().AlarmList(ctx)
+		return err
+	})
+	return len(got.Alarms)
 }
 
 // snapshots returns the files in the backup store.
