@@ -454,12 +454,13 @@ func (o *Observation) HealthyVoters() []MemberState {
 	return slices.DeleteFunc(o.Voters(), func(m MemberState) bool { return m.Healthy().Status != True })
 }
 
-// LowestQuota is the lowest quota of a reachable member in bytes; 0 if any of them is unknown.
+// LowestQuota is the lowest known quota of a reachable member in bytes; 0 if none is known. Before
+// etcd 3.6 only /metrics has the quota, and k3s and RKE2 serve that on loopback only.
 func (o *Observation) LowestQuota() int64 {
 	var lowest int64
-	for i, m := range o.Reachable() {
-		if i == 0 || m.Quota < lowest {
-			lowest = m.Quota
+	for _, m := range o.Reachable() {
+		if m.Quota > 0 {
+			lowest = min(cmp.Or(lowest, m.Quota), m.Quota)
 		}
 	}
 	return lowest

@@ -67,3 +67,18 @@ func fullLater() func(*etcd.Observation) {
 		}
 	}
 }
+
+// On k3s and RKE2 with etcd 3.5, only the quota of the local member is known. It still counts.
+func TestDisarmWithOneKnownQuota(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFake()
+		f.raise()
+		f.members[0].Quota = 100 * mib
+		f.members[1].Quota = 0
+		f.members[2].Quota = 0
+
+		c := f.cluster(policy(config.ActionDisarm))
+		c.Run.Trigger.Kind = remediate.TriggerHand
+		wantOutcome(t, execute(t.Context(), t, c), remediate.Refused, "90 % of the quota of 100 MiB")
+	})
+}

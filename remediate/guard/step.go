@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 	"time"
 
 	"github.com/dustin/go-humanize/english"
@@ -90,12 +91,16 @@ func quota(_ context.Context, c *remediate.Cluster, s *remediate.Step) error {
 // checkDisarm wants every reachable database well below the lowest quota. A person may disarm below
 // the quota itself, or without knowing it.
 func checkDisarm(c *remediate.Cluster, s *remediate.Step) (warning error) {
+	if slices.ContainsFunc(c.Seen.Reachable(), func(m etcd.MemberState) bool { return m.Quota == 0 }) {
+		if !c.Run.Manual() {
+			return remediate.Refuse("the quota of a member is unknown: set metrics_urls if its /metrics is elsewhere")
+		}
+		warning = remediate.Warn("the quota is unknown for at least one member, so the next write may raise the alarm again")
+	}
+
 	limit := c.Seen.LowestQuota()
-	switch {
-	case limit == 0 && c.Run.Manual():
-		return remediate.Warn("the quota is unknown, so the next write may raise the alarm again")
-	case limit == 0:
-		return remediate.Refuse("the quota of a member is unknown: set metrics_urls if its /metrics is elsewhere")
+	if limit == 0 {
+		return warning
 	}
 
 	for _, m := range c.Seen.Reachable() {
