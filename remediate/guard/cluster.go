@@ -24,8 +24,12 @@ const (
 	soon       = 5 * time.Second // when to look again after a refusal that should not last
 )
 
-// members refuses if a member has never started or has no endpoint. Learners may exist.
+// members refuses maintenance if a member has never started or has no endpoint. Learners may exist.
 func members(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
+	if c.Outage {
+		return nil
+	}
+
 	for _, m := range c.Seen.Members {
 		switch {
 		case !m.Started():

@@ -51,7 +51,7 @@ func All(o Options) []remediate.Guard {
 		{Name: "budget", Steps: all, Check: budget, MaintenanceOnly: true},
 
 		// Is the cluster healthy and stable?
-		{Name: "members", Steps: changes, Check: requires(memberList, members), MaintenanceOnly: true},
+		{Name: "members", Steps: changes, Check: requires(memberList, members)},
 		{Name: "corrupt", Steps: changes, Check: requires(memberList, corrupt)},
 		{Name: "agreement", Steps: changes, Check: requires(memberList, agreement)},
 		{Name: "health", Steps: changes, Check: requires(memberList, health)},
