@@ -383,7 +383,7 @@ func (r *Runner) executeStep(ctx context.Context, phase Phase, s *Step) error {
 			"before_bytes", s.BeforeBytes, "after_bytes", s.AfterBytes, "keys", s.Keys, "revision", s.Revision)
 	}
 
-	if errors.Is(err, etcd.ErrOtherMember) { // nothing was sent, so it does not count for the cooldown
+	if errors.Is(err, etcd.ErrOtherMember) && s.Action != StepCompact { // nothing was sent, so it does not count for the cooldown
 		s.StartedAt = time.Time{}
 		s.FinishedAt = time.Time{}
 		err = &Blocked{Guard: RefusedPlan, Reason: fmt.Sprintf("%s does not always lead to %s: configure the client URL of each member in endpoints", s.URL, s.Member)}
