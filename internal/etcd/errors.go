@@ -118,8 +118,11 @@ func isTimeout(err error) bool {
 // IsTransient reports whether a request failed because of a timeout, a lost connection or a
 // change of the leader, so that it may succeed when it is sent again.
 func IsTransient(err error) bool {
+	// gRPC cancels all requests on a connection that the client replaces after another one timed out.
+	transient := []string{codes.Unavailable.String(), codes.DeadlineExceeded.String(), codes.Canceled.String()}
+
 	e, ok := errors.AsType[*Error](err)
-	return ok && (e.Code == codes.Unavailable.String() || e.Code == codes.DeadlineExceeded.String())
+	return ok && slices.Contains(transient, e.Code)
 }
 
 // IsTooLarge reports whether a response exceeded the size limit of the client.
