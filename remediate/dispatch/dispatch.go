@@ -285,12 +285,15 @@ func (d *Dispatcher) settle(run *remediate.Run) {
 func retryPause(run *remediate.Run, earlierAttempts int) time.Duration {
 	backoff := min(firstRetry<<min(earlierAttempts, 10), lastRetry)
 	unreachable := run.Plan == nil && config.Policy{Action: run.Action}.EndsOutage()
+	lastStepFailed := len(run.Steps) > 0 && !run.Steps[len(run.Steps)-1].Done()
 
 	switch {
 	case run.Outage() && run.StepRejected:
 		return backoff
 	case run.Outage() && run.RetryAfter > 0:
 		return min(run.RetryAfter, outageRetry)
+	case run.Outage() && lastStepFailed:
+		return outageRetry
 	case run.Outage():
 		// Expiring leases keep changing a large database that stays full. It must not be
 		// defragmented or read all the time.

@@ -132,6 +132,17 @@ func TestRecoveryIsRetried(t *testing.T) {
 	})
 }
 
+// TestLongRecoveryIsRetried: the pause after a failed step does not grow with the work before it.
+func TestLongRecoveryIsRetried(t *testing.T) {
+	inWorld(t, config.ModeEnforce, 1, func(w *world) {
+		w.stepErr = errors.New("timeout")
+		w.took = time.Minute
+
+		w.fill(t, "a")
+		w.wantAfter(t, 145*time.Second, remediate.Failed, remediate.Failed)
+	})
+}
+
 // TestStalled: a recovery that cannot help is repeated only after the cluster has changed.
 func TestStalled(t *testing.T) {
 	inWorld(t, config.ModeEnforce, 1, func(w *world) {
