@@ -99,6 +99,26 @@ func TestCompactWaits(t *testing.T) {
 	}
 }
 
+// TestCompactOutlastsKeep: revisions that were written during the step become old before it ends.
+func TestCompactOutlastsKeep(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFake()
+		f.samples = []sample{{time.Now(), 900}}
+		time.Sleep(time.Hour)
+
+		p := policy(config.ActionCompact)
+		p.Compact.Keep = time.Second
+		f.on = func(string) {
+			if len(f.samples) == 1 {
+				f.revision += 100
+				f.samples = append(f.samples, sample{time.Now(), f.revision})
+				time.Sleep(2 * time.Second)
+			}
+		}
+		wantOutcome(t, f.run(t, p), remediate.Succeeded, "")
+	})
+}
+
 // TestCompactRestored: the cluster is restored after the first compaction, and its revisions start again.
 func TestCompactRestored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
