@@ -100,6 +100,13 @@ func (a *action) defragSteps(ctx context.Context, c *remediate.Cluster, phase re
 		}
 	}
 
+	// Once one member has shown that events must go, the others are defragmented only afterwards.
+	if c.Outage && phase.If == remediate.IfFull && stillFullSize(c, compacted) > 0 {
+		if helps, err := a.pruner.helps(ctx, c); err != nil || helps {
+			return nil, err
+		}
+	}
+
 	for _, m := range leaderLast(c.Seen.Voters()) {
 		if !needsDefrag(c, phase, m, compacted) {
 			continue

@@ -165,7 +165,11 @@ func newFilter(c *remediate.Cluster, phase remediate.Phase) (events.Filter, erro
 // helps evaluates remediate.IfEventsHelp for a cluster with a full database.
 func (p *pruner) helps(ctx context.Context, c *remediate.Cluster) (bool, error) {
 	phases := c.Run.Plan.Phases
-	phase := phases[slices.IndexFunc(phases, func(p remediate.Phase) bool { return p.Action == remediate.StepPrune })]
+	i := slices.IndexFunc(phases, func(p remediate.Phase) bool { return p.Action == remediate.StepPrune })
+	if i < 0 {
+		return false, nil
+	}
+	phase := phases[i]
 
 	if !c.Outage {
 		if !isFull(c, largestInUse(c.Seen)) {

@@ -92,12 +92,12 @@ func TestRecover(t *testing.T) {
 			f.raise()
 			return f
 		}, "wait compact defrag move_leader defrag disarm"},
-		"events": {fullOfEvents, "wait compact defrag move_leader defrag prune_events wait compact defrag move_leader defrag disarm"},
+		"events": {fullOfEvents, "wait compact defrag prune_events wait compact defrag move_leader defrag disarm"},
 		"events without history": {func() *fake {
 			f := fullOfEvents()
 			f.compacted = f.revision
 			return f
-		}, "wait defrag wait defrag wait move_leader defrag prune_events wait compact defrag move_leader defrag disarm"},
+		}, "wait defrag prune_events wait compact defrag move_leader defrag disarm"},
 		"compacted by another program": {func() *fake {
 			f := fullOfHistory()
 			f.compacted = f.revision
