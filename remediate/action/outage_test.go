@@ -178,3 +178,15 @@ func TestWaitEndsWithTheAlarm(t *testing.T) {
 		}
 	})
 }
+
+func TestRecoverNamesForeignValues(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFake().small()
+		for i := range fill {
+			f.put(fmt.Sprintf("%sdefault/%d", prefix, i), []byte("not an event"))
+		}
+		f.raise()
+
+		wantOutcome(t, f.run(t, policy(config.ActionRecoverSpace)), remediate.Refused, "not the event that their key names")
+	})
+}

@@ -165,7 +165,7 @@ func newFilter(c *remediate.Cluster, phase remediate.Phase) (events.Filter, erro
 // helps evaluates remediate.IfEventsHelp for a cluster with a full database.
 func (p *pruner) helps(ctx context.Context, c *remediate.Cluster) (bool, error) {
 	phases := c.Run.Plan.Phases
-	i := slices.IndexFunc(phases, func(p remediate.Phase) bool { return p.Action == remediate.StepPrune })
+	i := slices.IndexFunc(phases, isPruning)
 	if i < 0 {
 		return false, nil
 	}
@@ -233,12 +233,16 @@ func (p *pruner) selectOldest(ctx context.Context, c *remediate.Cluster, phase r
 		p.position = &position{cursor: events.NewCursor(phase.Prefix, compacted), selection: selection, keysLeft: keysLeft}
 	case endsAlarm(deletable):
 		p.limit = &remediate.Blocked{Guard: refusedMaxKeys, Reason: fmt.Sprintf(
-			"max_keys prolongs the outage: it allows %d more events during this alarm, which is not enough. Raise it, or run: etcd_remediator run recover_space --max-keys=N", keysLeft)}
+			"max_keys prolongs the outage: it allows %d more events during this alarm, which is not enough. Raise it, or add a higher --max-keys to `etcd_remediator run recover_space`", keysLeft)}
 	case endsAlarm(ofAnyAge):
 		p.limit = &remediate.Blocked{Guard: refusedOlderThan, Reason: fmt.Sprintf(
-			"older_than prolongs the outage: too few events are known to be older than %s. To delete younger ones, run: etcd_remediator run recover_space --older-than=0s", phase.OlderThan)}
+			"older_than prolongs the outage: too few events are known to be older than %s. To delete younger ones, add --older-than=0s to `etcd_remediator run recover_space`", phase.OlderThan)}
 	case endsAlarm(ofAnyAge + survey.Bytes[events.Encrypted]):
 		p.limit = &remediate.Blocked{Guard: refusedValues, Reason: "The events are encrypted at rest: " + events.EncryptedHelp}
+	case endsAlarm(ofAnyAge + survey.Bytes[events.NotEvent]):
+		p.limit = &remediate.Blocked{Guard: refusedValues, Reason: fmt.Sprintf(
+			"About %s below %s are never deleted: they are too large to decode, or not the event that their key names. Inspect them with `etcdctl get --limit=3 --prefix %s`",
+			display.Size(survey.Bytes[events.NotEvent]), phase.Prefix, shellWord(phase.Prefix))}
 	}
 	return nil
 }

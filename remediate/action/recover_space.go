@@ -202,9 +202,11 @@ func advice(c *remediate.Cluster, usage keyspace.Usage) string {
 	case c.Run.Pruned() > 0:
 		pruning = fmt.Sprintf("Deleting %d events was not enough.", c.Run.Pruned())
 	case c.Policy.PruneEvents == nil && usage.Resource == "events":
-		return "Nothing was deleted. To delete the oldest events, run: etcd_remediator run recover_space --prune-events"
+		return "Nothing was deleted. To delete the oldest events, run `etcd_remediator run recover_space --prune-events`, with any other flags as before"
 	case c.Policy.PruneEvents == nil:
 		pruning = "Nothing was deleted."
+	case !slices.ContainsFunc(c.Run.Plan.Phases, isPruning):
+		pruning = "No events were found below prune_events.prefix, so nothing was deleted."
 	}
 
 	list := fmt.Sprintf("etcdctl get --keys-only --limit=20 --prefix %s", shellWord(usage.Prefix))
@@ -224,6 +226,8 @@ func advice(c *remediate.Cluster, usage keyspace.Usage) string {
 	}
 	return fmt.Sprintf("%s Next, run `%s` and remove what is not needed with `%s`, or raise --quota-backend-bytes on every member. %s", pruning, list, remove, then)
 }
+
+func isPruning(phase remediate.Phase) bool { return phase.Action == remediate.StepPrune }
 
 var plainWord = regexp.MustCompile(`^[\w/][\w./-]*$`)
 
