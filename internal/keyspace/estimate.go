@@ -140,7 +140,7 @@ func (e *estimator) read(ctx context.Context, directory string, p part) (region,
 	hasDirectories := r.directory == "/" || isUsualRoot(r.directory)
 	for _, kv := range answer.Keys {
 		r.keyBytes += storedBytes(kv) / int64(len(answer.Keys))
-		r.encoded = r.encoded || bytes.HasPrefix(kv.Value, []byte("k8s"))
+		r.encoded = r.encoded || bytes.HasPrefix(kv.Value, []byte("k8s")) || bytes.Contains(kv.Value, []byte(`"apiVersion"`))
 		hasDirectories = hasDirectories || strings.Contains(strings.TrimPrefix(string(kv.Key), r.directory), "/")
 	}
 	r.nested = hasDirectories && !p.leaf
