@@ -323,6 +323,10 @@ func (d *Dispatcher) finished(run *remediate.Run) {
 	case remediate.Refused, remediate.AwaitingApproval, remediate.Expired:
 		log = d.Log.Warn
 	}
+	if run.Manual() { // the person is shown the result
+		log = d.Log.Info
+	}
+
 	log("run finished", "cluster", run.Cluster, "policy", run.Policy, "run", run.ID,
 		"action", run.Action, "mode", run.Mode, "outcome", string(run.Outcome), "reason", run.Reason)
 	if why := d.State.Ledger().Breaker(run.Cluster, run.Account()); why != "" {
