@@ -4,11 +4,13 @@ package remediator
 
 import (
 	"bytes"
+	"context"
 	_ "embed" // the template
 	"html/template"
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/prometheus/common/version"
@@ -67,7 +69,7 @@ func (a *app) status() status {
 		s.Heartbeat = time.Unix(at, 0)
 	}
 	for _, c := range a.present() {
-		s.ClusterProblems = append(s.ClusterProblems, c.problems()...)
+		s.ClusterProblems = append(s.ClusterProblems, c.problems(c.history.Latest())...)
 	}
 
 	firing := map[[2]string]bool{}
@@ -107,8 +109,7 @@ func (a *app) status() status {
 }
 
 // problems returns the alarms of a cluster and the lasting refusals of its policies.
-func (c *cluster) problems() (all []string) {
-	latest := c.history.Latest()
+func (c *cluster) problems(latest *etcd.Observation) (all []string) {
 	refusals := c.refusals.Load()
 
 	if latest.At.IsZero() || refusals == nil {
@@ -187,10 +188,31 @@ var pageTemplate = template.Must(template.New("status").Funcs(template.FuncMap{
 	},
 }).Parse(pageHTML))
 
-// page answers the status page. It asks etcd nothing.
-func (a *app) page(w http.ResponseWriter, _ *http.Request) {
+// currentProblems observes all clusters and returns their problems.
+func (a *app) currentProblems(ctx context.Context) []string {
+	ctx, cancel := context.WithTimeout(ctx, watchTime)
+	defer cancel()
+
+	clusters := a.present()
+	problems := make([][]string, len(clusters))
+
+	var observing sync.WaitGroup
+	for i, c := range clusters {
+		observing.Go(func() { problems[i] = c.problems(c.etcd.Observe(ctx, etcd.FailFast)) })
+	}
+	observing.Wait()
+	return slices.Concat(problems...)
+}
+
+// page answers the status page. It asks etcd only before it says that there are no problems.
+func (a *app) page(w http.ResponseWriter, r *http.Request) {
+	s := a.status()
+	if len(s.Problems()) == 0 {
+		s.ClusterProblems = a.currentProblems(r.Context())
+	}
+
 	var page bytes.Buffer
-	if err := pageTemplate.Execute(&page, a.status()); err != nil {
+	if err := pageTemplate.Execute(&page, s); err != nil {
 		a.Logger.Error("cannot write status page", "err", err)
 		http.Error(w, "cannot write the status page, see the log", http.StatusInternalServerError)
 		return
