@@ -115,14 +115,15 @@ func checkDisarm(c *remediate.Cluster, s *remediate.Step) (warning error) {
 
 		problem := fmt.Sprintf("the database of %s has %s, which is not below %g %% of the quota of %s",
 			m.Label(), display.Size(m.Status.DBSize), 100*remediate.DisarmBelow, display.Size(limit))
-		switch {
-		case used < 1 && c.Run.Manual():
-			warning = remediate.Warn("%s: the alarm may soon be raised again", problem)
-		case m.Learner:
-			return remediate.Refuse("%s: etcd does not defragment learners, so stop or remove it", problem)
-		default:
-			return remediate.Refuse("%s: free space with etcd_remediator run recover_space", problem)
+		remedy := "free space with etcd_remediator run recover_space"
+		if m.Learner {
+			remedy = "etcd does not defragment learners, so stop it or run etcdctl member remove " + etcd.FormatID(m.ID)
 		}
+
+		if used >= 1 || !c.Run.Manual() {
+			return remediate.Refuse("%s: %s", problem, remedy)
+		}
+		warning = remediate.Warn("%s: the alarm may soon be raised again: %s", problem, remedy)
 	}
 	return warning
 }
@@ -215,7 +216,7 @@ func snapshot(ctx context.Context, c *remediate.Cluster, s *remediate.Step) erro
 	}
 
 	if why := c.NoSnapshot(ctx); why != "" {
-		return remediate.Refuse("no verified snapshot is younger than %s (require_snapshot): %s: take one, or use --require-snapshot=off", maxAge, why)
+		return remediate.Refuse("no verified snapshot is younger than %s (require_snapshot): %s: take one, name a directory for it (backups, --backup.path), or use --require-snapshot=off", maxAge, why)
 	}
 	return nil
 }
