@@ -207,6 +207,14 @@ func (o *outage) recoverByAlert() {
 		seconds = o.awaitWrite(time.Now(), server.Process)
 	}
 	o.b.ReportMetric(seconds, "s")
+
+	if o.prune {
+		status, err := o.client.Status(o.b.Context(), o.endpoints[0])
+		must(o.b, err)
+		if percent := 100 * status.DbSize / o.quota; percent < 77 || percent > 82 {
+			o.b.Errorf("events were deleted down to %d %% of the quota, want 80 %%", percent)
+		}
+	}
 }
 
 func (o *outage) recoverByCommand() {
