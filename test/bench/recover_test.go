@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"net/http"
 	"os"
@@ -27,6 +28,8 @@ import (
 )
 
 const smallQuota = 64 << 20
+
+var fsync = flag.Bool("fsync", true, "let the members sync to disk during recoveries")
 
 // scenario is a way to get the NOSPACE alarm.
 type scenario struct {
@@ -137,7 +140,7 @@ type outage struct {
 }
 
 func startOutage(b *testing.B, s scenario) *outage {
-	l := startMembers(b, lab.Options{Version: version, Members: s.members, QuotaBytes: s.quota, Fsync: true})
+	l := startMembers(b, lab.Options{Version: version, Members: s.members, QuotaBytes: s.quota, Fsync: *fsync})
 	o := &outage{scenario: s, b: b, lab: l, endpoints: l.Endpoints(), client: connect(b, l, l.Endpoints()...)}
 	b.Cleanup(func() { reportLoad(b) })
 	o.fillUp()
