@@ -7,7 +7,7 @@ SHELL := bash
 
 GO ?= go
 # Nested modules with Go code.
-NESTED := $(patsubst %/go.mod,%,$(wildcard test/go.mod test/loki/go.mod drill/go.mod mixin/tests/go.mod))
+NESTED := $(patsubst %/go.mod,%,$(wildcard test/go.mod drill/go.mod mixin/tests/go.mod))
 PROGRAMS := $(notdir $(wildcard cmd/etcd_*))
 
 # Version information comes from the commit only, so that builds are reproducible.
@@ -103,7 +103,7 @@ first-scrape: ## Measure the time from git clone to the first scrape (COLD=1: wi
 
 .PHONY: test
 test: lint check build etcd-binaries race $(GOTESTSUM) $(TEST_TOOLS) $(PACKING) ## Run all checks and tests, as CI does.
-	@$(TEST) '. $(UNITFLAGS) ./...' 'mixin/tests -count=1 -shuffle=on ./...' 'test $(E2EFLAGS) ./remediator ./alerts ./...' 'test/loki $(E2EFLAGS) ./...' 'drill $(E2EFLAGS) ./...'
+	@$(TEST) '. $(UNITFLAGS) ./...' 'mixin/tests -count=1 -shuffle=on ./...' 'test $(E2EFLAGS) ./remediator ./alerts ./...' 'drill $(E2EFLAGS) ./...'
 
 .PHONY: unit
 unit: race $(GOTESTSUM) ## Run the tests of the root module and of the mixin.
@@ -111,7 +111,7 @@ unit: race $(GOTESTSUM) ## Run the tests of the root module and of the mixin.
 
 .PHONY: e2e
 e2e: build etcd-binaries $(GOTESTSUM) $(TEST_TOOLS) $(PACKING) ## Run the tests with real etcd (one of them: E2EFLAGS=-run=TestName).
-	@$(TEST) 'test $(E2EFLAGS) ./remediator ./alerts ./...' 'test/loki $(E2EFLAGS) ./...' 'drill $(E2EFLAGS) ./...'
+	@$(TEST) 'test $(E2EFLAGS) ./remediator ./alerts ./...' 'drill $(E2EFLAGS) ./...'
 
 .PHONY: e2e-kubernetes
 e2e-kubernetes: etcd-binaries $(KUBE_APISERVER) $(CONTROLLER_GEN) ## Test manifests, remediation and restore drills with a real API server (10 minutes, and 6 to build it).
@@ -164,10 +164,10 @@ fmt: $(GOLANGCI_LINT) $(JSONNETFMT) ## Format Go files and the mixin.
 
 .PHONY: generate
 generate: $(JSONNET) ## Generate docs/metrics.md, docs/configuration.md and the README of the Helm chart; alerts, dashboards and docs/alerts.md from mixin/.
-	@mkdir -p docs alerts/loki dashboards deploy/prometheus-operator/remediation
+	@mkdir -p docs alerts dashboards deploy/prometheus-operator/remediation
 	$(METRICSDOC) docs
 	$(CHART_README) >$(CHART)/README.md
-	@rm -f alerts/{,loki/}*.yaml dashboards/*.json deploy/prometheus-operator/{,remediation/}*.yaml
+	@rm -f alerts/*.yaml dashboards/*.json deploy/prometheus-operator/{,remediation/}*.yaml
 	@$(JSONNET) -S -m . mixin/render.jsonnet >/dev/null
 
 .PHONY: check
@@ -180,7 +180,7 @@ check-generated: $(JSONNET)
 	for page in metrics.md configuration.md; do diff -u "docs/$$page" "$$fresh/$$page" || { echo "docs/$$page is stale: run make generate"; exit 1; }; done; \
 	$(CHART_README) | diff -u $(CHART)/README.md - || { echo '$(CHART)/README.md is stale: run make generate'; exit 1; }; \
 	$(JSONNET) -c -S -m "$$fresh" mixin/render.jsonnet >/dev/null; \
-	for kind in 'alerts *.yaml' 'alerts/loki *.yaml' 'dashboards *.json' 'docs alerts.md' 'deploy/prometheus-operator *.yaml' 'deploy/prometheus-operator/remediation *.yaml'; do \
+	for kind in 'alerts *.yaml' 'dashboards *.json' 'docs alerts.md' 'deploy/prometheus-operator *.yaml' 'deploy/prometheus-operator/remediation *.yaml'; do \
 		read -r dir names <<<"$$kind"; \
 		diff -u --label committed --label rendered <(cd $$dir && tail -n +1 $$names) <(cd "$$fresh/$$dir" && tail -n +1 $$names) || { echo "$$dir/ is stale: run make generate"; exit 1; }; \
 	done

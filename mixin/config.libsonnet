@@ -21,8 +21,6 @@
     alertLabels: {},
     // The URL of a runbook; %s is the name of the alert.
     runbookURLPattern: 'https://github.com/etcdops/etcdops/blob/main/docs/runbooks/%s.md',
-    // The same for alerts on logs; %s is a heading of that page.
-    logsURLPattern: 'https://github.com/etcdops/etcdops/blob/main/docs/operations/logs.md#%s',
 
     // ---- Groups -----------------------------------------------------------------
 
@@ -128,24 +126,6 @@
     // The quota of a managed cluster's etcd, which no metric has: 8 GiB on EKS and AKS, 6 GiB
     // on GKE.
     apiserverQuotaBytes: 8 * 1024 * 1024 * 1024,
-
-    // ---- Logs, for Loki ---------------------------------------------------------
-
-    // Matchers for the members' logs, which have clusterLabel and instanceLabel.
-    logSelector: 'job="etcd-logs"',
-    // Lines per member within logRange.
-    logRange: '10m',
-    // What took longer than that to apply, and how often. etcd warns from 100ms on.
-    slowApply: '500ms',
-    slowApplies: 10,
-    // WAL syncs of more than a second. etcd does not log shorter ones.
-    slowSyncs: 3,
-    // The prober checks each peer every 30 s, over two connections.
-    clockDrifts: 10,
-    rejectedConnections: 5,
-    // Within lostLeaderRange. A planned change of the leader counts as one.
-    lostLeaders: 3,
-    lostLeaderRange: '15m',
 
     // ---- Rendering --------------------------------------------------------------
 

@@ -40,18 +40,18 @@ func TestVersion(t *testing.T) {
 
 // TestNames checks that the documentation and deploy/ name only alerts that exist.
 func TestNames(t *testing.T) {
-	known := map[string]bool{"EtcdLog": true} // the beginning of those for logs
-	for _, dir := range []string{"alerts", filepath.Join("alerts", "loki")} {
-		files, err := filepath.Glob(filepath.Join(root, dir, "*.yaml"))
+	files, err := filepath.Glob(filepath.Join(root, "alerts", "*.yaml"))
+	must(t, err)
+
+	known := map[string]bool{}
+	for _, file := range files {
+		text, err := os.ReadFile(file)
 		must(t, err)
-		for _, file := range files {
-			text, err := os.ReadFile(file)
-			must(t, err)
-			for _, name := range alertName.FindAllString(string(text), -1) {
-				known[name] = true
-			}
+		for _, name := range alertName.FindAllString(string(text), -1) {
+			known[name] = true
 		}
 	}
+
 	for _, dir := range []string{"deploy", "docs"} {
 		must(t, filepath.WalkDir(filepath.Join(root, dir), func(file string, entry fs.DirEntry, err error) error {
 			if err != nil || entry.IsDir() || filepath.Ext(file) == ".png" {
