@@ -2319,7 +2319,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "EtcdBackupStale, EtcdBackupUnsound.",
+          "description": "EtcdBackupStale, EtcdBackupInvalid.",
           "fieldConfig": {
             "defaults": {
               "color": {

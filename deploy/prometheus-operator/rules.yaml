@@ -66,10 +66,10 @@ spec:
           labels:
             namespace: "etcdops"
             severity: "warning"
-        - alert: "EtcdBackupUnsound"
+        - alert: "EtcdBackupInvalid"
           annotations:
             description: "The newest backup of cluster {{ $labels.cluster }} in {{ $labels.store }} is damaged, or its restore drill failed{{ with printf `sum(max by (reason) (etcdops_backup_restore_drill_failures{cluster=\"%s\", store=\"%s\"})) > 0` $labels.cluster $labels.store | query }}: kube-apiserver cannot read {{ . | first | value }} of its objects{{ end }}."
-            runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupUnsound.md"
+            runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupInvalid.md"
             summary: "The newest etcd backup cannot be restored."
           expr: "min by (cluster, store) (last_over_time(etcdops_backup_verified[5m])) == 0\nor min by (cluster, store) (last_over_time(etcdops_backup_restore_drill_success[5m])) == 0"
           for: "5m"

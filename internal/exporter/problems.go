@@ -154,7 +154,7 @@ func backupProblems(store backup.Config, r backup.Report, now time.Time, add fun
 	default:
 		newest := r.Newest
 		if newest.Verdict != nil && !newest.Verdict.Sound() {
-			add(Warning, "EtcdBackupUnsound", "The newest backup cannot be restored", "%s: %s", store.Name, newest.Name)
+			add(Warning, "EtcdBackupInvalid", "The newest backup cannot be restored", "%s: %s", store.Name, newest.Name)
 		}
 		newest = cmp.Or(r.Sound, r.Unverified, newest)
 		if now.Sub(newest.Time) > overdueIntervals*store.Interval {
@@ -162,7 +162,7 @@ func backupProblems(store backup.Config, r backup.Report, now time.Time, add fun
 		}
 	}
 	if !r.Drill.Time.IsZero() && !r.Drill.Success {
-		add(Warning, "EtcdBackupUnsound", "The last restore drill failed", "%s", store.Name)
+		add(Warning, "EtcdBackupInvalid", "The last restore drill failed", "%s", store.Name)
 	}
 }
 

@@ -22,7 +22,7 @@ function(config, lib)
       hold='15m',
     ),
     lib.alert(
-      'EtcdBackupUnsound',
+      'EtcdBackupInvalid',
       'warning',
       '%s == 0\nor %s == 0' % [lib.min(last('backup_verified'), ['store']), lib.min(last('backup_restore_drill_success'), ['store'])],
       'The newest etcd backup cannot be restored.',

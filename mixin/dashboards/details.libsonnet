@@ -94,7 +94,7 @@ function(config, d)
     d.row('Backups and certificates'),
     d.table(
       'Backups',
-      'EtcdBackupStale, EtcdBackupUnsound.',
+      'EtcdBackupStale, EtcdBackupInvalid.',
       [
         d.label(cluster, 'Cluster'),
         d.label('store', 'Store'),

@@ -57,25 +57,25 @@ tests:
       - {series: 'etcdops_backup_verified{job="etcd_cluster",cluster="prod",instance="x",store="good"}', values: '1x70'}
       - {series: 'etcdops_backup_restore_drill_success{job="etcd_cluster",cluster="prod",instance="x",store="good"}', values: '1x70'}
     alert_rule_test:
-      - {eval_time: 10m, alertname: EtcdBackupUnsound}
+      - {eval_time: 10m, alertname: EtcdBackupInvalid}
       - eval_time: 30m
-        alertname: EtcdBackupUnsound
+        alertname: EtcdBackupInvalid
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod', store: 'local'}
             exp_annotations:
               summary: The newest etcd backup cannot be restored.
               description: 'The newest backup of cluster prod in local is damaged, or its restore drill failed.'
-              runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupUnsound.md
+              runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupInvalid.md
           - exp_labels: {severity: 'warning', cluster: 'prod', store: 'keys'}
             exp_annotations:
               summary: The newest etcd backup cannot be restored.
               description: 'The newest backup of cluster prod in keys is damaged, or its restore drill failed: kube-apiserver cannot read 4 of its objects.'
-              runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupUnsound.md
+              runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupInvalid.md
           - exp_labels: {severity: 'warning', cluster: 'prod', store: 'remote'}
             exp_annotations:
               summary: The newest etcd backup cannot be restored.
               description: 'The newest backup of cluster prod in remote is damaged, or its restore drill failed.'
-              runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupUnsound.md
+              runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupInvalid.md
 
   - name: without verification the newest file counts; with it, a damaged one does not
     interval: 1m

@@ -78,7 +78,7 @@ var faults = []fault{
 	},
 	{
 		name:  "A byte of the newest backup is flipped",
-		want:  []string{"EtcdBackupUnsound"},
+		want:  []string{"EtcdBackupInvalid"},
 		cause: flippedBackup,
 		repair: func(_ context.Context, s *stack.Stack) error {
 			return os.Remove(filepath.Join(s.BackupDir(), "flipped.db"))
