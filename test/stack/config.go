@@ -190,18 +190,18 @@ func (s *Stack) startPrometheus(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// Two knobs are real times, which the scale must not change: the repeat interval, and
-	// the age of key counts, whose interval depends on their cost.
-	unscaled := func(d time.Duration) string { return fmt.Sprintf("'%.0fms'", d.Seconds()*1000*s.options.Scale) }
-	knobs := map[string]string{"triggerRepeat": unscaled(s.options.Repeat), "scanAge": unscaled(30 * time.Minute)}
+	knobs := map[string]string{"triggerRepeat": fmt.Sprintf("'%.0fs'", s.options.Repeat.Seconds())}
 	maps.Copy(knobs, s.options.Knobs)
-	if err := Render(ctx, s.options.Root, s.dir, s.options.Scale, knobs); err != nil {
+	if err := Render(ctx, s.options.Root, s.dir, knobs); err != nil {
 		return err
 	}
 	for name, text := range s.options.Rules {
 		if err := s.write(filepath.Join("alerts", name), text); err != nil {
 			return err
 		}
+	}
+	if err := ScaleRuleFiles(s.path("alerts"), s.options.Scale); err != nil {
+		return err
 	}
 	if err := s.writePrometheus("127.0.0.1:0"); err != nil {
 		return err
@@ -291,9 +291,8 @@ func Tool(root, name string) (string, error) {
 	return file, nil
 }
 
-// Render renders the mixin into dir, with all durations divided by scale and with knobs
-// for config.libsonnet.
-func Render(ctx context.Context, root, dir string, scale float64, knobs map[string]string) error {
+// Render renders the mixin into dir, with knobs for config.libsonnet.
+func Render(ctx context.Context, root, dir string, knobs map[string]string) error {
 	binary, err := Tool(root, "jsonnet")
 	if err != nil {
 		return err
@@ -303,7 +302,7 @@ func Render(ctx context.Context, root, dir string, scale float64, knobs map[stri
 		fmt.Fprintf(&fields, "%s: %s, ", name, knobs[name])
 	}
 	cmd := exec.CommandContext(ctx, binary, "-c", "-S", "-m", dir,
-		"--tla-code", fmt.Sprintf("timeScale=%g", scale), "--tla-code", "config={"+fields.String()+"}",
+		"--tla-code", "config={"+fields.String()+"}",
 		filepath.Join(root, "mixin", "render.jsonnet"))
 	if text, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("render the mixin: %w\n%s", err, text)

@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package stack
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/prometheus/common/model"
+	"go.yaml.in/yaml/v3"
+)
+
+// promQLToken matches a string, a comment, a word (name, number or duration) or one character.
+var promQLToken = regexp.MustCompile(`(?s)"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|` + "`[^`]*`" +
+	`|#[^\n]*|[a-zA-Z_][\w:]*|[\w.]+|.`)
+
+// ScaleRules returns a Prometheus rule file in which time passes scale times as fast. It divides
+// ranges, subquery steps, offsets, the horizon of predict_linear, `for`, `keep_firing_for` and the
+// intervals of groups. Other numbers stay, so rates and comparisons with time() are in real
+// seconds. It fails if rules is not YAML.
+//
+// Leave Prometheus's lookback delta as it is. Series that end are marked stale at once, so a
+// shorter one would only make series vanish when a busy host delays an evaluation.
+func ScaleRules(rules string, scale float64) (string, error) {
+	if scale == 1 {
+		return rules, nil
+	}
+
+	var file yaml.Node
+	if err := yaml.Unmarshal([]byte(rules), &file); err != nil {
+		return "", fmt.Errorf("scale rules: %w", err)
+	}
+	scaleNode(&file, scale)
+
+	scaled, err := yaml.Marshal(&file)
+	return string(scaled), err
+}
+
+// ScaleRuleFiles applies ScaleRules to the files dir/*.yaml, in place.
+func ScaleRuleFiles(dir string, scale float64) error {
+	files, err := filepath.Glob(filepath.Join(dir, "*.yaml"))
+	if err != nil {
+		return err
+	}
+
+	for _, file := range files {
+		rules, err := os.ReadFile(file)
+		if err != nil {
+			return err
+		}
+		scaled, err := ScaleRules(string(rules), scale)
+		if err != nil {
+			return fmt.Errorf("%s: %w", file, err)
+		}
+		if err := os.WriteFile(file, []byte(scaled), 0o600); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func scaleNode(node *yaml.Node, scale float64) {
+	if node.Kind != yaml.MappingNode {
+		for _, item := range node.Content {
+			scaleNode(item, scale)
+		}
+		return
+	}
+
+	for i := 0; i < len(node.Content); i += 2 {
+		value := node.Content[i+1]
+		switch node.Content[i].Value {
+		case "groups", "rules":
+			scaleNode(value, scale)
+		case "interval", "for", "keep_firing_for":
+			value.Value = scaleDuration(value.Value, scale)
+		case "expr":
+			value.Value = scaleExpression(value.Value, scale)
+		}
+	}
+}
+
+func scaleExpression(expr string, scale float64) string {
+	var (
+		scaled   strings.Builder
+		previous string
+		open     []string // the token before each bracket that is still open
+	)
+	for _, token := range promQLToken.FindAllString(expr, -1) {
+		inPrediction := len(open) > 0 && open[len(open)-1] == "predict_linear"
+		switch {
+		case inPrediction && token == ",":
+			scaled.WriteString(", (")
+		case inPrediction && token == ")":
+			fmt.Fprintf(&scaled, ") / %g)", scale)
+		default:
+			scaled.WriteString(scaleDuration(token, scale))
+		}
+
+		switch token {
+		case "(", "{":
+			open = append(open, previous)
+		case ")", "}":
+			open = open[:max(0, len(open)-1)]
+		}
+		previous = token
+	}
+	return scaled.String()
+}
+
+// scaleDuration divides a duration such as 3m30s, to at least 1 ms. Any other text is unchanged.
+func scaleDuration(text string, scale float64) string {
+	duration, err := model.ParseDuration(text)
+	if err != nil || duration == 0 {
+		return text
+	}
+
+	scaled := time.Duration(float64(duration) / scale)
+	return fmt.Sprintf("%dms", max(1, scaled.Milliseconds()))
+}
