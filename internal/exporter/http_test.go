@@ -58,7 +58,7 @@ func TestRequests(t *testing.T) {
 		want    string
 	}{
 		{internal, "GET /sd", 200, `[{"targets":["example.com"],"labels":{"__metrics_path__":"/probe","__param_cluster":"one","__scheme__":"http","cluster":"one"}}]`},
-		{internal, "GET /sd/native", 200, `[{"targets":["example.com"],"labels":{"__metrics_path__":"/native","__param_cluster":"one","__param_url":"http://127.0.0.1:1","__scheme__":"http","cluster":"one","instance":"127.0.0.1:1"}}]`},
+		{internal, "GET /sd/native", 200, `[{"targets":["example.com"],"labels":{"__metrics_path__":"/native","__param_cluster":"one","__param_url":"http://127.0.0.1:1","__scheme__":"http","cluster":"one","instance":"127.0.0.1:1","via":"etcd_exporter"}}]`},
 		{behindProxy, "GET /sd", 200, `[{"targets":["exporter.example"],"labels":{"__metrics_path__":"/etcd/probe","__param_cluster":"one","__scheme__":"https","cluster":"one"}}]`},
 		{testServer(t, Options{}), "GET /sd", 200, "[]"}, // Prometheus rejects null
 		{internal, "GET /probe", 400, "known clusters: one"},

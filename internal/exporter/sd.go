@@ -27,7 +27,8 @@ func (s *server) sd(w http.ResponseWriter, r *http.Request) {
 }
 
 // sdNative lists the endpoints for /native, one target group each. instance is
-// the member's own host:port, as if Prometheus scraped it itself.
+// the member's own host:port, as if Prometheus scraped it itself. via tells the
+// rules that a failed scrape may be the fault of the exporter, not of the member.
 func (s *server) sdNative(w http.ResponseWriter, r *http.Request) {
 	groups := []targetGroup{}
 	for _, c := range s.clusters.list() {
@@ -41,6 +42,7 @@ func (s *server) sdNative(w http.ResponseWriter, r *http.Request) {
 				"__param_url":     e.URL,
 				"cluster":         c.config.Name,
 				"instance":        u.Host,
+				"via":             "etcd_exporter",
 			}))
 		}
 	}
