@@ -48,12 +48,14 @@ func All() []Collector {
 
 // Deps is what collectors need besides the observation.
 type Deps struct {
-	Jobs      *Jobs
-	Cluster   *etcd.Cluster
-	DataDirs  map[string]string // client URL: data directory of the member on this host
-	Keyspaces []config.Keyspace
-	Backups   []*backup.Store
-	Log       *slog.Logger
+	Jobs             *Jobs
+	Cluster          *etcd.Cluster
+	DataDirs         map[string]string // client URL: data directory of the member on this host
+	WALDirs          map[string]string // client URL: its --wal-dir
+	CertificateFiles []config.CertificateFile
+	Keyspaces        []config.Keyspace
+	Backups          []*backup.Store
+	Log              *slog.Logger
 }
 
 // Metric is one row of a collector's table. Scrapes and docs/metrics.md use it.
@@ -99,11 +101,13 @@ type Output struct {
 // Results is what the last scrape found out, besides metrics.
 type Results struct {
 	*etcd.Observation
-	Clocks  map[string]ClockSkew // by endpoint
-	Hash    *HashResult          // nil if the data of the members was not compared
-	Keys    []*Keyspace
-	Backups []*backup.Store
-	Failing map[string]error // by collector
+	Clocks       map[string]ClockSkew // by endpoint
+	Disks        map[string][]Disk    // by endpoint
+	Certificates []Certificate        // in the order of their expiry
+	Hash         *HashResult          // nil if the data of the members was not compared
+	Keys         []*Keyspace
+	Backups      []*backup.Store
+	Failing      map[string]error // by collector
 }
 
 // desc is a metric that a scrape may contain.

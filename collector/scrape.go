@@ -117,7 +117,7 @@ func (s *Scraper) scrape(ctx context.Context, only []string) ([]*dto.MetricFamil
 // Collect turns an observation into metrics. only selects collectors; empty means all.
 func (s *Scraper) Collect(o *etcd.Observation, only []string) ([]*dto.MetricFamily, error) {
 	out := &Output{
-		Results: Results{Observation: o, Clocks: map[string]ClockSkew{}, Failing: map[string]error{}},
+		Results: Results{Observation: o, Clocks: map[string]ClockSkew{}, Disks: map[string][]Disk{}, Failing: map[string]error{}},
 		descs:   s.descs, seen: map[string]bool{},
 	}
 	for _, c := range s.enabled {

@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
@@ -30,17 +28,25 @@ func statusCollector() Collector {
 			gauge("endpoint_revision", "Revision of the member's key space.", "url"),
 			gauge("endpoint_failure", "Always 1, while endpoint_up is 0. reason: refused, timeout, defragmenting (the member answers other requests, but not Status), tls, auth, dns, not_etcd (kine, which emulates etcd), other.", "url", "reason"),
 			gauge("endpoint_known_issue", "Always 1, if the member's version has a known issue that a patch release fixes. issue: number in etcd's issue tracker, CVE or GHSA; severity: critical, warning.", "url", "issue", "severity"),
-			gauge("endpoint_disk_free_bytes", "Free bytes of the file system with the member's data directory, if data_dirs names it.", "url"),
+			gauge("endpoint_disk_free_bytes", "Free bytes of the file system with the member's data directory, if data_dirs names it. Also while the member is down.", "url"),
+			gauge("endpoint_disk_size_bytes", "Size of the file system with the member's data directory.", "url"),
+			gauge("endpoint_wal_disk_free_bytes", "Free bytes of the file system with the member's write-ahead log (wal_dirs, or else member/wal in the data directory). Missing if it is that of the data directory.", "url"),
+			gauge("endpoint_wal_disk_size_bytes", "Size of the file system with the member's write-ahead log. Missing if it is that of the data directory.", "url"),
 		},
 		New: func(d Deps) Update {
-			return func(o *etcd.Observation, out *Output) error { return updateStatus(o, out, d.DataDirs) }
+			return func(o *etcd.Observation, out *Output) error { return updateStatus(o, out, d) }
 		},
 	}
 }
 
-func updateStatus(o *etcd.Observation, out *Output, dataDirs map[string]string) error {
+func updateStatus(o *etcd.Observation, out *Output, d Deps) error {
 	var errs []error
 	for _, e := range o.Endpoints {
+		// A member may be down because its disk is full. It may also have no directories then.
+		if err := addDisks(out, e.URL, d.DataDirs[e.URL], d.WALDirs[e.URL]); err != nil && e.Up() {
+			errs = append(errs, err)
+		}
+
 		out.AddBool("endpoint_up", e.Up(), e.URL)
 		if !e.Up() {
 			out.Add("endpoint_failure", 1, e.URL, string(e.Failure))
@@ -65,14 +71,6 @@ func updateStatus(o *etcd.Observation, out *Output, dataDirs map[string]string) 
 		out.Add("endpoint_revision", float64(s.Revision), e.URL)
 		for _, issue := range etcd.KnownIssues(s.Version) {
 			out.Add("endpoint_known_issue", 1, e.URL, issue.Number, issue.Severity)
-		}
-		if dir := dataDirs[e.URL]; dir != "" {
-			var fs unix.Statfs_t
-			if err := unix.Statfs(dir, &fs); err != nil {
-				errs = append(errs, fmt.Errorf("free space of data directory %s: %w", dir, err))
-				continue
-			}
-			out.Add("endpoint_disk_free_bytes", float64(fs.Bavail)*float64(fs.Bsize), e.URL)
 		}
 	}
 	return errors.Join(errs...)

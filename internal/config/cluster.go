@@ -30,7 +30,7 @@ type Cluster struct {
 	Discover bool `yaml:"discover"`
 	// Networks in which discovered URLs are allowed. Empty: all.
 	AllowCIDRs []netip.Prefix `yaml:"allow_cidrs"`
-	// Static pod manifest of kubeadm on this host. `endpoints`, `tls` and `data_dirs` are read from it if they are not set.
+	// Static pod manifest of kubeadm on this host. `endpoints`, `tls`, `data_dirs` and `wal_dirs` are read from it if they are not set. The exporter also watches the certificates that it names, and the API server's client certificate, if their files exist.
 	KubeadmManifest string `yaml:"kubeadm_manifest" type:"file"`
 	// TLS of the client connections.
 	TLS TLS `yaml:"tls"`
@@ -42,10 +42,34 @@ type Cluster struct {
 	MetricsURLs map[string]string `yaml:"metrics_urls" type:"mapping of client URLs to URLs"`
 	// Data directories of the members on this host, by client URL. Used to read the free disk space.
 	DataDirs map[string]string `yaml:"data_dirs" type:"mapping of client URLs to directories"`
+	// Directories of the write-ahead logs on this host, by client URL, for members with a separate disk for them. Default: `member/wal` in the data directory, if the exporter may enter it.
+	WALDirs map[string]string `yaml:"wal_dirs" type:"mapping of client URLs to directories"`
+	// More certificates (PEM) whose expiry is exported, such as those of etcd's clients. They are read at every scrape. A missing or invalid file fails only the `tls` collector, which still exports the others.
+	CertificateFiles []string `yaml:"certificate_files" type:"list of files"`
 	// Prefixes whose keys are counted. `[]` disables key counts.
 	Keyspaces []Keyspace `yaml:"keyspaces" default:"[{prefix: /registry/}, {prefix: /registry/events/, interval: 30s, max_groups: 500}]"`
 	// Stores with the cluster's snapshots.
 	Backups []Backup `yaml:"backups"`
+
+	// KubeadmCertificates are found through KubeadmManifest.
+	KubeadmCertificates []CertificateFile `yaml:"-"`
+}
+
+// CertificateFile is a PEM file whose certificates must not expire.
+type CertificateFile struct {
+	Path      string
+	Host      string // that has the file; empty if unknown
+	APIServer bool   // it is the client certificate of kube-apiserver
+	Optional  bool   // nobody has configured it, so it need not exist
+}
+
+// WatchedCertificates returns the certificate files of kubeadm and the configured ones.
+func (c Cluster) WatchedCertificates() []CertificateFile {
+	files := slices.Clone(c.KubeadmCertificates)
+	for _, path := range c.CertificateFiles {
+		files = append(files, CertificateFile{Path: path})
+	}
+	return files
 }
 
 // Equal reports whether a reload can keep the running collectors of the cluster. Changed
@@ -90,6 +114,7 @@ func (c *Cluster) check(at place) {
 		}
 	}
 	c.DataDirs = c.byMember(at.field("data_dirs"), c.DataDirs)
+	c.WALDirs = c.byMember(at.field("wal_dirs"), c.WALDirs)
 	prefixes := unique{}
 	for i, k := range c.Keyspaces {
 		prefix := at.field("keyspaces").item(i).field("prefix")

@@ -157,12 +157,17 @@ func (p place) checkValue(field reflect.StructField, v reflect.Value) {
 		}
 		return filepath.Join(filepath.Dir(p.file), name)
 	}
-	if v.Kind() == reflect.String {
+	switch v.Kind() {
+	case reflect.String:
 		v.SetString(absolute(v.String()))
-		return
-	}
-	for key, value := range v.Seq2() {
-		v.SetMapIndex(key, reflect.ValueOf(absolute(value.String())))
+	case reflect.Slice:
+		for _, value := range v.Seq2() {
+			value.SetString(absolute(value.String()))
+		}
+	default:
+		for key, value := range v.Seq2() {
+			v.SetMapIndex(key, reflect.ValueOf(absolute(value.String())))
+		}
 	}
 }
 

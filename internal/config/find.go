@@ -197,7 +197,7 @@ func (f *finder) readHost(root string) (source string, err error) {
 		}
 
 		source = distribution.name + "'s " + file
-		for _, field := range []string{"endpoints", "kubeadm_manifest", "data_dirs", "metrics_urls"} {
+		for _, field := range []string{"endpoints", "kubeadm_manifest", "data_dirs", "wal_dirs", "metrics_urls"} {
 			f.origins[onlyCluster+field] = source
 		}
 		for _, file := range f.tlsFiles() {

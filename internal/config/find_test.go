@@ -65,6 +65,10 @@ func TestFind(t *testing.T) {
 		KubeadmManifest: kubeadmFile,
 		TLS:             TLS{CAFile: "ca.crt", CertFile: "healthcheck-client.crt", KeyFile: "healthcheck-client.key"},
 		DataDirs:        k3s.DataDirs,
+		KubeadmCertificates: []CertificateFile{
+			{Path: "../apiserver-etcd-client.crt", Host: "node", APIServer: true, Optional: true},
+			{Path: "ca.crt", Host: "node", Optional: true},
+		},
 	}
 
 	for name, test := range map[string]struct {

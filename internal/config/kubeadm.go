@@ -3,6 +3,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -12,7 +13,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// pod has the fields of etcd's static pod that are used here.
+// pod has the fields of a static pod that are used here.
 type pod struct {
 	Spec struct {
 		Containers []struct {
@@ -29,44 +30,111 @@ type pod struct {
 	}
 }
 
-// hostPath returns the path on the host of a file in the container.
-func (p *pod) hostPath(name string) string {
+// readPod reads a manifest with at least one container.
+func readPod(name string) (*pod, error) {
+	data, err := readFile(name)
+	if err != nil {
+		return nil, err
+	}
+
+	var p pod
+	if yaml.Unmarshal(data, &p) != nil || len(p.Spec.Containers) == 0 {
+		return nil, errors.New("not a pod manifest")
+	}
+	return &p, nil
+}
+
+// flag returns the last value of a flag that takes one, or "" if it is not set.
+func (p *pod) flag(name string) string {
+	words := slices.Concat(p.Spec.Containers[0].Command, p.Spec.Containers[0].Args)
+	for i, word := range slices.Backward(words) {
+		given, value, hasValue := strings.Cut(strings.TrimLeft(word, "-"), "=")
+		if given != name {
+			continue
+		}
+		if !hasValue && i+1 < len(words) {
+			return words[i+1]
+		}
+		return value
+	}
+	return ""
+}
+
+// hostPath returns the path on the host of the file that a flag names, or "" if it is not set.
+func (p *pod) hostPath(flag string) string {
+	name := p.flag(flag)
+	onHost := name
+	longest := 0 // the innermost mount counts
 	for _, mount := range p.Spec.Containers[0].VolumeMounts {
+		directory := filepath.Clean(mount.MountPath)
+		rest, isBelow := strings.CutPrefix(name+"/", directory+"/")
+		if !isBelow || len(directory) < longest {
+			continue
+		}
+
 		for _, volume := range p.Spec.Volumes {
-			if rest, ok := strings.CutPrefix(name, mount.MountPath); ok && volume.Name == mount.Name {
-				return filepath.Join(volume.HostPath.Path, rest)
+			if volume.Name == mount.Name {
+				onHost = filepath.Join(volume.HostPath.Path, rest)
+				longest = len(directory)
 			}
 		}
 	}
-	return name
+	return onHost
+}
+
+// kubeadmCertificates lists the certificate files of etcd and of the API server next to it. All
+// are optional: a host may have no API server, and a container sees only what is mounted.
+func kubeadmCertificates(etcd *pod, manifests, endpoint string) []CertificateFile {
+	var paths []string
+	for _, flag := range []string{"trusted-ca-file", "cert-file", "client-cert-file"} {
+		paths = append(paths, etcd.hostPath(flag), etcd.hostPath("peer-"+flag))
+	}
+
+	pki := filepath.Join(filepath.Dir(etcd.hostPath("trusted-ca-file")), "..")
+	client := filepath.Join(pki, "apiserver-etcd-client.crt")
+	if apiserver, err := readPod(filepath.Join(manifests, "kube-apiserver.yaml")); err == nil {
+		client = cmp.Or(apiserver.hostPath("etcd-certfile"), client)
+		paths = append(paths, apiserver.hostPath("etcd-cafile"))
+	}
+
+	host := ""
+	if u, err := parseURL(endpoint); err == nil {
+		host = strings.TrimSuffix(u.Host, ":"+u.Port())
+	}
+
+	files := []CertificateFile{{Path: client, Host: host, APIServer: true, Optional: true}}
+	for _, path := range slices.Compact(slices.Sorted(slices.Values(paths))) {
+		if path != "" {
+			files = append(files, CertificateFile{Path: path, Host: host, Optional: true})
+		}
+	}
+	return files
 }
 
 // applyKubeadm sets missing fields from the manifest.
 func (c *Cluster) applyKubeadm() error {
-	data, err := readFile(c.KubeadmManifest)
+	p, err := readPod(c.KubeadmManifest)
 	if err != nil {
 		return err
 	}
-	var p pod
-	if yaml.Unmarshal(data, &p) != nil || len(p.Spec.Containers) == 0 {
-		return errors.New("not a pod manifest")
-	}
-	flags := map[string]string{}
-	for _, word := range slices.Concat(p.Spec.Containers[0].Command, p.Spec.Containers[0].Args) {
-		name, value, _ := strings.Cut(strings.TrimLeft(word, "-"), "=")
-		flags[name] = value
-	}
-	endpoint, _, _ := strings.Cut(flags["advertise-client-urls"], ",")
-	ca := p.hostPath(flags["trusted-ca-file"])
+
+	endpoint, _, _ := strings.Cut(p.flag("advertise-client-urls"), ",")
+	ca := p.hostPath("trusted-ca-file")
 	if endpoint == "" || ca == "" {
 		return errors.New("not kubeadm's manifest of etcd: --advertise-client-urls or --trusted-ca-file is missing")
 	}
+
 	if len(c.Endpoints) == 0 {
 		c.Endpoints = []string{endpoint}
-		if dir := flags["data-dir"]; dir != "" && len(c.DataDirs) == 0 {
-			c.DataDirs = map[string]string{endpoint: p.hostPath(dir)}
+		if dir := p.hostPath("data-dir"); dir != "" && len(c.DataDirs) == 0 {
+			c.DataDirs = map[string]string{endpoint: dir}
+		}
+		if dir := p.hostPath("wal-dir"); dir != "" && len(c.WALDirs) == 0 {
+			c.WALDirs = map[string]string{endpoint: dir}
 		}
 	}
+	c.KubeadmCertificates = kubeadmCertificates(p, filepath.Dir(c.KubeadmManifest), endpoint)
+
 	var files []string
 	if c.TLS.CAFile == "" {
 		c.TLS.CAFile = ca

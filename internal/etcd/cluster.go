@@ -121,17 +121,14 @@ func (c *Cluster) Metrics(ctx context.Context, endpoint, encoding string) (*http
 	return resp, err
 }
 
-// OwnCertificates returns our client certificate, nil if there is none, and the certificates of
-// the CA file.
-func (c *Cluster) OwnCertificates() (leaf *x509.Certificate, cas []*x509.Certificate) {
+// OwnCertificates returns our client certificate with its intermediates, nil if there is none, and
+// the certificates of the CA file.
+func (c *Cluster) OwnCertificates() (own, cas []*x509.Certificate) {
 	secrets, err := c.currentSecrets()
 	if err != nil {
 		return nil, nil
 	}
-	if len(secrets.tls.Certificates) > 0 {
-		leaf = secrets.tls.Certificates[0].Leaf
-	}
-	return leaf, secrets.cas
+	return secrets.own, secrets.cas
 }
 
 // Close closes all connections.

@@ -18,6 +18,7 @@ import (
 type secrets struct {
 	files    [4]string
 	tls      *tls.Config
+	own      []*x509.Certificate // the client certificate, then its intermediates
 	cas      []*x509.Certificate
 	password string
 }
@@ -70,8 +71,35 @@ func readSecrets(cfg *config.Cluster, old *secrets) (*secrets, error) {
 		// and not that there is none.
 		s.tls.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &pair, nil }
 		s.tls.Certificates = []tls.Certificate{pair}
+		s.own, _ = parseCertificates([]byte(s.files[1])) // X509KeyPair has found one
 	}
 	return s, nil
+}
+
+// maxCertificateFile is in bytes. A bundle of all public CAs has about 200 KiB.
+const maxCertificateFile = 4 << 20
+
+// ReadCertificates returns the certificates of a PEM file, at least one. Errors name the file and
+// never its content.
+func ReadCertificates(name string) ([]*x509.Certificate, error) {
+	info, err := os.Stat(name)
+	if err != nil {
+		return nil, err
+	}
+	if !info.Mode().IsRegular() || info.Size() > maxCertificateFile { // a pipe would block the scrape
+		return nil, fmt.Errorf("%s: not a regular file of at most %d MiB", name, maxCertificateFile>>20)
+	}
+
+	data, err := os.ReadFile(name)
+	if err != nil {
+		return nil, err
+	}
+
+	certs, err := parseCertificates(data)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	return certs, nil
 }
 
 // parseCertificates reads the certificates of a PEM file. Like crypto/x509, it skips those that

@@ -52,7 +52,7 @@ func TestSecretsRotation(t *testing.T) {
 	step("half a key", false, true, 1, "secret")
 	write(t, cfg.TLS.KeyFile, key)
 	step("both", true, false, 2, "secret")
-	if leaf, cas := c.OwnCertificates(); leaf.Subject.CommonName != "second" || len(cas) != 1 {
+	if own, cas := c.OwnCertificates(); own[0].Subject.CommonName != "second" || len(cas) != 1 {
 		t.Errorf("leaf %v, %d CAs", leaf.Subject, len(cas))
 	}
 

@@ -78,7 +78,17 @@ func (c *clusters) open(ctx context.Context, cfg config.Cluster) (*cluster, erro
 	if err != nil {
 		return nil, err
 	}
-	deps := collector.Deps{Jobs: collector.NewJobs(ctx), Cluster: client, DataDirs: cfg.DataDirs, Keyspaces: cfg.Keyspaces, Backups: backups, Log: log}
+
+	deps := collector.Deps{
+		Jobs:             collector.NewJobs(ctx),
+		Cluster:          client,
+		DataDirs:         cfg.DataDirs,
+		WALDirs:          cfg.WALDirs,
+		CertificateFiles: cfg.WatchedCertificates(),
+		Keyspaces:        cfg.Keyspaces,
+		Backups:          backups,
+		Log:              log,
+	}
 	one := &cluster{config: cfg, etcd: client, jobs: deps.Jobs, scraper: collector.NewScraper(c.options.Collectors, deps)}
 	// A first scrape starts the key counts and fills the status page.
 	one.jobs.Go(func(ctx context.Context) { _, _ = one.scraper.Scrape(ctx, nil, c.options.ScrapeTimeout) })

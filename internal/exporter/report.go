@@ -59,7 +59,7 @@ func Report(ctx context.Context, o Options, out io.Writer) error {
 	}
 	r := report{
 		Version: version.Info(), Platform: runtime.GOOS + "/" + runtime.GOARCH, Written: time.Now().UTC(), Collectors: o.Collectors,
-		Contains: "addresses; names of members, backups and built-in Kubernetes resources; subjects of certificates",
+		Contains: "addresses; names of members, backups and built-in Kubernetes resources; subjects and file names of certificates",
 		LeftOut:  "passwords, tokens, private keys, the configuration, names and values of etcd's keys, including prefixes, namespaces and custom resources; fields that are empty, 0 or false",
 		Clusters: make([]clusterReport, len(all.list())),
 	}
@@ -97,7 +97,12 @@ func (c *cluster) report(ctx context.Context, timeout time.Duration) clusterRepo
 		if !pending || ctx.Err() != nil {
 			last = withoutPrefixes(last)
 			view := viewOf(Cluster{Name: c.config.Name, Last: last}, time.Now())
-			leaf, cas := c.etcd.OwnCertificates()
+
+			var leaf *x509.Certificate
+			own, cas := c.etcd.OwnCertificates()
+			if len(own) > 0 {
+				leaf = own[0]
+			}
 			return clusterReport{view.Name, view.State, view.Facts, view.Problems, plain(last), plain(leaf), plain(cas)}
 		}
 		select {

@@ -162,7 +162,9 @@ func (m *metrics) up(urls ...string) error {
 // down returns an error unless the endpoint is down for that reason, and has no metrics that
 // only a member which answers can have.
 func (m *metrics) down(url, reason string) error {
-	names := slices.DeleteFunc(m.names(url), func(name string) bool { return name == "certificate_not_after_timestamp_seconds" })
+	names := slices.DeleteFunc(m.names(url), func(name string) bool {
+		return strings.HasPrefix(name, "certificate_") || strings.HasPrefix(name, "endpoint_disk_")
+	})
 	if !slices.Equal(names, []string{"endpoint_failure", "endpoint_healthy", "endpoint_up"}) && !slices.Equal(names, []string{"endpoint_failure", "endpoint_up"}) {
 		return fmt.Errorf("%s is down and has the metrics %q", url, names)
 	}

@@ -19,9 +19,9 @@ import (
 
 // endpointMetrics are the metrics of every endpoint that is up.
 var endpointMetrics = []string{
-	"certificate_not_after_timestamp_seconds", "endpoint_check_duration_seconds",
+	"certificate_not_after_timestamp_seconds", "certificate_not_before_timestamp_seconds", "endpoint_check_duration_seconds",
 	"endpoint_clock_skew_error_seconds", "endpoint_clock_skew_seconds",
-	"endpoint_db_in_use_bytes", "endpoint_db_quota_bytes", "endpoint_db_size_bytes", "endpoint_disk_free_bytes",
+	"endpoint_db_in_use_bytes", "endpoint_db_quota_bytes", "endpoint_db_size_bytes", "endpoint_disk_free_bytes", "endpoint_disk_size_bytes",
 	"endpoint_has_leader", "endpoint_healthy", "endpoint_info", "endpoint_is_leader", "endpoint_is_learner",
 	"endpoint_raft_applied_index", "endpoint_raft_index", "endpoint_raft_term", "endpoint_revision", "endpoint_up", "endpoint_view",
 }

@@ -7,6 +7,8 @@ clusters:
     auth: {username: etcdops, password_file: password}
     probe_key: health
     metrics_urls: {"https://10.0.0.1:2379": "http://10.0.0.1:2381"}
+    wal_dirs: {"https://10.0.0.1:2379": /var/lib/etcd-wal}
+    certificate_files: [/etc/app/etcd-client.crt]
     data_dirs: {"https://10.0.0.1:2379": /var/lib/etcd}
     keyspaces:
       - {prefix: /registry/, interval: 2m, max_groups: 100}

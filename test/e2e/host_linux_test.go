@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/etcdops/etcdops/test/lab"
+	"github.com/etcdops/etcdops/test/pki"
+)
+
+// writeClient writes NAME.crt and NAME.key, with the last part of the name as the subject.
+func writeClient(t *testing.T, l *lab.Lab, name string, expiry time.Time) {
+	t.Helper()
+	pair, err := l.CA().Client(pki.Spec{CommonName: filepath.Base(name), NotAfter: expiry})
+	must(t, err, pair.Write(name+".crt", name+".key"))
+}
+
+// appendCA appends the certificate of a new CA to a file.
+func appendCA(t *testing.T, file, name string) *pki.CA {
+	t.Helper()
+	ca, err := pki.NewCA(name)
+	must(t, err)
+
+	old, _ := os.ReadFile(file) // it may be new
+	write(t, file, string(old)+string(ca.PEM()))
+	return ca
+}
+
+// kubeadmHost returns a directory with etcd.yaml and pki/ for the first member of a lab.
+func kubeadmHost(t *testing.T, l *lab.Lab, walDir string) string {
+	t.Helper()
+	dir := t.TempDir()
+	writeClient(t, l, dir+"/pki/etcd/healthcheck-client", time.Time{})
+	write(t, dir+"/pki/etcd/ca.crt", string(l.CA().PEM()))
+
+	// The name of one mount begins with that of another.
+	write(t, dir+"/etcd.yaml", fmt.Sprintf(`spec:
+  containers:
+  - command:
+    - etcd
+    - --advertise-client-urls=%s
+    - --cert-file=%s
+    - --data-dir=/var/lib/etcd
+    - --wal-dir=/var/lib/etcd-wal
+    - --trusted-ca-file=/certs/ca.crt
+    - --peer-trusted-ca-file=/certs/peer-ca.crt
+    - --peer-client-cert-file=/certs/peer-client.crt
+    volumeMounts:
+    - {name: data, mountPath: /var/lib/etcd}
+    - {name: wal, mountPath: /var/lib/etcd-wal}
+    - {name: certs, mountPath: /certs}
+  volumes:
+  - {name: data, hostPath: {path: %[3]s}}
+  - {name: certs, hostPath: {path: %[3]s/pki/etcd}}
+  - {name: wal, hostPath: {path: %[4]s}}
+`, l.Endpoints()[0], l.Member(0).ServerCert(), dir, walDir))
+	return dir
+}
+
+// TestCertificateFiles watches certificates that no endpoint presents.
+func TestCertificateFiles(t *testing.T) {
+	t.Parallel()
+	l := startLab(t, lab.Options{Members: 1})
+	dir := kubeadmHost(t, l, t.TempDir())
+	write(t, dir+"/etcdops.yml", `clusters:
+  - {name: found, kubeadm_manifest: etcd.yaml}
+  - {name: configured, kubeadm_manifest: etcd.yaml, certificate_files: [bad.crt, app.crt]}
+`)
+	e := startExporter(t, "--config.file="+dir+"/etcdops.yml")
+
+	inAnHour := time.Now().Add(time.Hour)
+	inAYear := time.Now().AddDate(1, 0, 0)
+	onHost := "file://127.0.0.1" + dir
+	expires := func(role, url string, at time.Time) string {
+		return fmt.Sprintf("%s{role=%q,url=%q} %d", notAfter, role, url, at.Unix())
+	}
+	exports := func(what string, series ...string) {
+		t.Helper()
+		series = append(series, `exporter_collector_success{collector="tls"} 1`)
+		await(t, what, func() error { return e.scrape(t, "/probe?cluster=found").has(series...) })
+	}
+
+	exports("missing files are no error, and no certificate is exported twice",
+		notAfter+`{role="apiserver"} none`, notAfter+`{role="file"} none`,
+		fmt.Sprintf(`%s{role="issuer"} %d`, notAfter, l.CA().Cert.NotAfter.Unix()))
+
+	for i, file := range []string{"peer-ca.crt", "peer-ca.crt", "healthcheck-client.crt"} {
+		ca := appendCA(t, dir+"/pki/etcd/"+file, fmt.Sprint("ca", i)).Cert
+		labels := fmt.Sprintf(`{role="issuer",subject=%q}`, ca.Subject)
+		exports("one more CA in "+file,
+			fmt.Sprintf("%s%s %d", notAfter, labels, ca.NotAfter.Unix()),
+			fmt.Sprintf("certificate_not_before_timestamp_seconds%s %d", labels, ca.NotBefore.Unix()))
+	}
+
+	writeClient(t, l, dir+"/pki/etcd/peer-client", inAYear)
+	exports("the peer's client certificate", expires("file", onHost+"/pki/etcd/peer-client.crt", inAYear))
+
+	for _, expiry := range []time.Time{inAnHour, inAYear} {
+		writeClient(t, l, dir+"/pki/apiserver-etcd-client", expiry)
+		exports("the API server's current certificate", expires("apiserver", onHost+"/pki/apiserver-etcd-client.crt", expiry))
+	}
+
+	writeClient(t, l, dir+"/other", inAnHour)
+	write(t, dir+"/kube-apiserver.yaml", "spec: {containers: [{command: [kube-apiserver, --etcd-certfile, "+dir+"/other.crt]}]}")
+	must(t, e.reload(t).has(200))
+	exports("the file in the API server's manifest", expires("apiserver", onHost+"/other.crt", inAnHour))
+
+	writeClient(t, l, dir+"/app", inAYear)
+	bad := dir + "/bad.crt"
+	for kind, create := range map[string]func() error{
+		"missing":     func() error { return nil },
+		"pipe":        func() error { return syscall.Mkfifo(bad, 0o600) },
+		"private key": func() error { return os.Link(dir+"/app.key", bad) },
+	} {
+		must(t, os.RemoveAll(bad), create())
+		await(t, "a bad file is reported and harms nothing else: "+kind, func() error {
+			return e.scrape(t, "/probe?cluster=configured").has("endpoint_up 1",
+				`exporter_collector_success{collector="tls"} 0`, expires("file", "file://"+dir+"/app.crt", inAYear))
+		})
+	}
+	check(t, e.get(t, "/").has(200, "bad.crt"), e.hides(t, "PRIVATE KEY"))
+}
+
+// diskSize returns the bytes of the file system of a directory.
+func diskSize(t *testing.T, dir string) float64 {
+	t.Helper()
+	var fs syscall.Statfs_t
+	must(t, syscall.Statfs(dir, &fs))
+	return float64(fs.Blocks) * float64(fs.Bsize)
+}
+
+// TestDisks finds a separate disk for the write-ahead log.
+func TestDisks(t *testing.T) {
+	t.Parallel()
+	const otherDisk = "/dev" // a file system of its own on every host and in containers
+	l := startLab(t, lab.Options{Members: 1})
+	dir := kubeadmHost(t, l, otherDisk)
+	must(t, os.MkdirAll(dir+"/same/member/wal", 0o700), os.MkdirAll(dir+"/link/member", 0o700), os.Symlink(otherDisk, dir+"/link/member/wal"))
+	write(t, dir+"/etcdops.yml", fmt.Sprintf(`clusters:
+  - {name: manifest, kubeadm_manifest: etcd.yaml}
+  - &same {name: same, kubeadm_manifest: etcd.yaml, endpoints: [%[1]q], data_dirs: {%[1]q: same}}
+  - {<<: *same, name: link, data_dirs: {%[1]q: link}}
+  - {<<: *same, name: hidden, data_dirs: {%[1]q: pki}}
+  - {<<: *same, name: field, wal_dirs: {%[1]q: %[2]s}}
+  - {<<: *same, name: wrong, wal_dirs: {%[1]q: missing}}
+`, l.Endpoints()[0], otherDisk))
+	e := startExporter(t, "--config.file="+dir+"/etcdops.yml")
+
+	data := fmt.Sprint("endpoint_disk_size_bytes ", diskSize(t, dir))
+	wal := fmt.Sprint("endpoint_wal_disk_size_bytes ", diskSize(t, otherDisk))
+	const noWAL = "endpoint_wal_disk_free_bytes none"
+	for cluster, want := range map[string]struct {
+		wal     string
+		success int
+	}{
+		"manifest": {wal: wal, success: 1},
+		"link":     {wal: wal, success: 1},
+		"field":    {wal: wal, success: 1},
+		"same":     {wal: noWAL, success: 1},
+		"hidden":   {wal: noWAL, success: 1},
+		"wrong":    {wal: noWAL, success: 0},
+	} {
+		success := fmt.Sprint(`exporter_collector_success{collector="status"} `, want.success)
+		await(t, "the disks of "+cluster, func() error {
+			return e.scrape(t, "/probe?cluster="+cluster).has("endpoint_up 1", data, want.wal, success)
+		})
+	}
+
+	must(t, l.Member(0).Kill())
+	check(t, e.scrape(t, "/probe?cluster=manifest").has("endpoint_up 0", data, wal))
+}
