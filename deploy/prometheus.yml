@@ -37,6 +37,33 @@ scrape_configs:
     http_sd_configs:
       - url: http://127.0.0.1:10379/sd/native
         refresh_interval: 1m
+    # The series that alerts, dashboards and runbooks need. docs/benchmarks.md has their number.
+    metric_relabel_configs:
+      - source_labels: [__name__]
+        action: keep
+        regex: "etcd_server_(id|version|has_leader|is_leader|is_learner|quota_backend_bytes)\
+          |etcd_server_(leader_changes_seen_total|heartbeat_send_failures_total|proposals_.+|slow_.+)\
+          |etcd_mvcc_(db_total_size_.+|(put|delete|range|txn)_total)\
+          |etcd_debugging_mvcc_((current|compact)_revision|(keys|watcher|slow_watcher)_total)\
+          |etcd_debugging_server_alarms\
+          |etcd_disk_(defrag_inflight|(wal_fsync|backend_commit)_duration_seconds_.+)\
+          |etcd_network_(active_peers|client_grpc_.+|peer_.+)\
+          |grpc_server_(started_total|handled_total|handling_seconds_bucket)\
+          |process_(cpu_seconds_total|resident_memory_bytes|open_fds|max_fds|start_time_seconds)\
+          |go_gc_gomemlimit_bytes|go_memstats_heap_inuse_bytes"
+      # Requests of administrators.
+      - source_labels: [grpc_method]
+        action: drop
+        regex: Auth[A-Z].*|User.*|Role.*|Member.*|Hash.*|Alarm|Defragment|Downgrade|MoveLeader|Snapshot
+      # Errors that the client caused. Watches keep all codes: open ones are started minus handled.
+      - source_labels: [grpc_type, grpc_code]
+        action: drop
+        regex: "(unary|server_stream);(Aborted|AlreadyExists|Canceled|FailedPrecondition|InvalidArgument\
+          |NotFound|OutOfRange|PermissionDenied|Unauthenticated|Unimplemented)"
+      # Of the histograms by method (--metrics=extensive), only those of reads and writes.
+      - source_labels: [grpc_method, le]
+        action: keep
+        regex: ;.*|.*;|(Range|Put|DeleteRange|Txn|LeaseGrant|LeaseRevoke);.+
 
   - job_name: etcd_remediator
     static_configs:

@@ -62,5 +62,29 @@ spec:
       params: {cluster: [default], url: ["http://127.0.0.1:2381"]}
       relabelings:
         - {action: labeldrop, regex: namespace|pod|container|endpoint}
-        - {targetLabel: job, replacement: etcd} # the alerts use this name
+        - {targetLabel: job, replacement: etcd}
         - {targetLabel: cluster, replacement: prod} # the name of your cluster
+      # The series that alerts and dashboards need: a copy of the list in deploy/prometheus.yml.
+      metricRelabelings:
+        - sourceLabels: [__name__]
+          action: keep
+          regex: "etcd_server_(id|version|has_leader|is_leader|is_learner|quota_backend_bytes)\
+            |etcd_server_(leader_changes_seen_total|heartbeat_send_failures_total|proposals_.+|slow_.+)\
+            |etcd_mvcc_(db_total_size_.+|(put|delete|range|txn)_total)\
+            |etcd_debugging_mvcc_((current|compact)_revision|(keys|watcher|slow_watcher)_total)\
+            |etcd_debugging_server_alarms\
+            |etcd_disk_(defrag_inflight|(wal_fsync|backend_commit)_duration_seconds_.+)\
+            |etcd_network_(active_peers|client_grpc_.+|peer_.+)\
+            |grpc_server_(started_total|handled_total|handling_seconds_bucket)\
+            |process_(cpu_seconds_total|resident_memory_bytes|open_fds|max_fds|start_time_seconds)\
+            |go_gc_gomemlimit_bytes|go_memstats_heap_inuse_bytes"
+        - sourceLabels: [grpc_method]
+          action: drop
+          regex: Auth[A-Z].*|User.*|Role.*|Member.*|Hash.*|Alarm|Defragment|Downgrade|MoveLeader|Snapshot
+        - sourceLabels: [grpc_type, grpc_code]
+          action: drop
+          regex: "(unary|server_stream);(Aborted|AlreadyExists|Canceled|FailedPrecondition|InvalidArgument\
+            |NotFound|OutOfRange|PermissionDenied|Unauthenticated|Unimplemented)"
+        - sourceLabels: [grpc_method, le]
+          action: keep
+          regex: ;.*|.*;|(Range|Put|DeleteRange|Txn|LeaseGrant|LeaseRevoke);.+

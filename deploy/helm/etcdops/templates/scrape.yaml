@@ -15,6 +15,32 @@ tlsConfig:
 - {sourceLabels: [__name__], regex: etcdops_exporter_config_.+|etcd_exporter_.+|(go|process|promhttp)_.+, action: keep}
 {{- end }}
 
+{{/* etcd's own series that alerts and dashboards need: a copy of the list in deploy/prometheus.yml. */}}
+{{- define "etcdops.etcdMetrics" -}}
+- sourceLabels: [__name__]
+  action: keep
+  regex: "etcd_server_(id|version|has_leader|is_leader|is_learner|quota_backend_bytes)\
+    |etcd_server_(leader_changes_seen_total|heartbeat_send_failures_total|proposals_.+|slow_.+)\
+    |etcd_mvcc_(db_total_size_.+|(put|delete|range|txn)_total)\
+    |etcd_debugging_mvcc_((current|compact)_revision|(keys|watcher|slow_watcher)_total)\
+    |etcd_debugging_server_alarms\
+    |etcd_disk_(defrag_inflight|(wal_fsync|backend_commit)_duration_seconds_.+)\
+    |etcd_network_(active_peers|client_grpc_.+|peer_.+)\
+    |grpc_server_(started_total|handled_total|handling_seconds_bucket)\
+    |process_(cpu_seconds_total|resident_memory_bytes|open_fds|max_fds|start_time_seconds)\
+    |go_gc_gomemlimit_bytes|go_memstats_heap_inuse_bytes"
+- sourceLabels: [grpc_method]
+  action: drop
+  regex: Auth[A-Z].*|User.*|Role.*|Member.*|Hash.*|Alarm|Defragment|Downgrade|MoveLeader|Snapshot
+- sourceLabels: [grpc_type, grpc_code]
+  action: drop
+  regex: "(unary|server_stream);(Aborted|AlreadyExists|Canceled|FailedPrecondition|InvalidArgument\
+    |NotFound|OutOfRange|PermissionDenied|Unauthenticated|Unimplemented)"
+- sourceLabels: [grpc_method, le]
+  action: keep
+  regex: ;.*|.*;|(Range|Put|DeleteRange|Txn|LeaseGrant|LeaseRevoke);.+
+{{- end }}
+
 {{/* The start of a ScrapeConfig: the arguments are the context, the job and its program. */}}
 {{- define "etcdops.scrapeConfig" -}}
 {{- $ := index . 0 -}}{{- $job := index . 1 -}}
@@ -35,8 +61,8 @@ spec:
 {{- $scheme := ternary "https" "http" (not (empty .Values.exporter.web.secret)) }}
 {{- $address := printf "%s.%s.svc:%v" (include "etcdops.exporter" .) .Release.Namespace .Values.exporter.port }}
 {{- $access := include "etcdops.exporterAccess" . }}
-# The alerts use the names of the jobs: etcd_cluster has all clusters of the exporter, etcd has
-# the members' own metrics, through the exporter.
+# The job etcd_cluster has all clusters of the exporter. The job etcd has the members' own
+# metrics, through the exporter.
 {{- range $job, $path := dict "etcd_cluster" "/sd" "etcd" "/sd/native" }}
 ---
 {{ include "etcdops.scrapeConfig" (list $ $job "etcd-exporter") }}
@@ -46,6 +72,10 @@ spec:
     - url: {{ $scheme }}://{{ $address }}{{ $path }}
       refreshInterval: 1m
       {{- $access | nindent 6 }}
+  {{- if eq $job "etcd" }}
+  metricRelabelings:
+    {{- include "etcdops.etcdMetrics" $ | nindent 4 }}
+  {{- end }}
 {{- end }}
 ---
 # The exporter itself.

@@ -42,7 +42,11 @@ spec:
         {{- with .cluster }}
         - {targetLabel: cluster, replacement: {{ quote . }}}
         {{- end }}
-      {{- if eq .job "etcd_exporter" }}
+      {{- if eq .job "etcd" }}
+        - {targetLabel: via, replacement: etcd_exporter}
+      metricRelabelings:
+        {{- include "etcdops.etcdMetrics" $ | nindent 8 }}
+      {{- else if eq .job "etcd_exporter" }}
       metricRelabelings:
         {{- include "etcdops.exporterMetrics" $ | nindent 8 }}
       {{- end }}
