@@ -5,7 +5,7 @@
 #   sed -i '/# remediator: begin/,/# remediator: end/d' alertmanager.yml
 route:
   receiver: warning
-  group_by: [cluster, alertname]
+  group_by: [cluster, etcd_job, alertname]
   group_wait: 30s
   group_interval: 5m
   repeat_interval: 4h
@@ -19,15 +19,19 @@ route:
       group_interval: 1m
       repeat_interval: 10m # triggerRepeat in mixin/config.libsonnet
     # The alerts that policies of the remediator match. People receive them through the routes
-    # by severity below: after a match, the root receiver no longer applies.
-    - matchers: [alertname=~"EtcdAlarmNoSpace|EtcdBackupStale|EtcdCompactionStalled|EtcdFragmented|EtcdKeysFlood"]
+    # by severity below: after a match, the root receiver no longer applies. An alert without
+    # `cluster`, or with `etcd_job`, is about an etcd that the remediator does not know.
+    - matchers:
+        - alertname=~"EtcdAlarmNoSpace|EtcdBackupStale|EtcdCompactionStalled|EtcdFragmented|EtcdKeysFlood"
+        - cluster!=""
+        - etcd_job=""
       receiver: etcd_remediator
       group_by: [cluster, alertname] # NOSPACE does not wait for the group_interval of another alert
       group_wait: 10s
       group_interval: 1m
       repeat_interval: 10m
       continue: true
-    - matchers: [alertname="EtcdQuotaLow", severity="critical"]
+    - matchers: [alertname="EtcdQuotaLow", severity="critical", cluster!="", etcd_job=""]
       receiver: etcd_remediator
       group_by: [cluster]
       group_wait: 10s
@@ -70,10 +74,10 @@ inhibit_rules:
     target_matchers:
       - severity="warning"
       - alertname=~"EtcdCertificateExpiring|EtcdErrorBudgetBurn|EtcdQuotaLow"
-    equal: [cluster, alertname, url, role, subject]
+    equal: [cluster, etcd_job, alertname, member, url, role, subject]
   # Consequences of a lost quorum.
   - source_matchers: [alertname="EtcdQuorumLost"]
     target_matchers:
       - severity="warning"
       - alertname=~"EtcdErrorBudgetBurn|EtcdLeaderChanges|EtcdMonitoringDegraded|EtcdRemediationBlocked"
-    equal: [cluster]
+    equal: [cluster, etcd_job]

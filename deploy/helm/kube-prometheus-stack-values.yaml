@@ -1,24 +1,28 @@
 # For kube-prometheus-stack together with etcdops.
 #   helm upgrade kube-prometheus-stack ... -f deploy/helm/kube-prometheus-stack-values.yaml
 
-# Its own etcd rules and scrape job are off, so that nobody is paged twice.
+# Its own etcd rules are off, so that nobody is paged twice.
 defaultRules:
   rules:
     etcd: false
-kubeEtcd:
-  enabled: false
 
-# Its default inhibition rules with the label `cluster` added. Without it, a critical alert of
-# one cluster mutes the warning of the same name of every other cluster.
+# Its scrape job for etcd can stay: our alerts and dashboards use it. If its targets are down, as
+# with kubeadm's defaults, or if etcdops scrapes etcd, turn it off. That also removes its etcd
+# dashboard.
+# kubeEtcd:
+#   enabled: false
+
+# Its default inhibition rules with `cluster`, `etcd_job` and `member` added. Without them, a
+# critical alert mutes the warning of the same name of every other cluster and member.
 alertmanager:
   config:
     inhibit_rules:
       - source_matchers: ['severity = critical']
         target_matchers: ['severity =~ warning|info']
-        equal: [namespace, alertname, cluster]
+        equal: [namespace, alertname, cluster, etcd_job, member]
       - source_matchers: ['severity = warning']
         target_matchers: ['severity = info']
-        equal: [namespace, alertname, cluster]
+        equal: [namespace, alertname, cluster, etcd_job, member]
       - source_matchers: ['alertname = InfoInhibitor']
         target_matchers: ['severity = info']
         equal: [namespace]

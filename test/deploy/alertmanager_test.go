@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -27,7 +29,7 @@ func TestRoutes(t *testing.T) {
 			want = "etcd_remediator," + want
 		}
 
-		if got := receivers(t, alertmanagerFile, r); got != want {
+		if got := receivers(t, alertmanagerFile, r, "cluster=prod"); got != want {
 			t.Errorf("%v is sent to %s, want %s", r.labels(), got, want)
 		}
 	}
@@ -40,7 +42,7 @@ func TestDocumentedRoutes(t *testing.T) {
 		t.Run(page, func(t *testing.T) {
 			file := documentedRoutes(t, page)
 			for _, r := range alerts(t, "alerts/*.yaml") {
-				got := receivers(t, file, r)
+				got := receivers(t, file, r, "cluster=prod")
 				isHeartbeat := r.Alert == heartbeat
 				if paged := strings.Contains(got, "pager"); paged == isHeartbeat {
 					t.Errorf("%v is sent to %s", r.labels(), got)
@@ -55,6 +57,29 @@ func TestDocumentedRoutes(t *testing.T) {
 	}
 }
 
+// TestUnknownEtcd checks that triggers go to people only if no exporter knows their etcd. The
+// remediator would reject them, or look at another etcd with the same label `cluster`.
+func TestUnknownEtcd(t *testing.T) {
+	files := map[string]string{
+		"alertmanager.yml": alertmanagerFile,
+		"remediator.md":    documentedRoutes(t, "remediator.md"),
+		"alerting.md":      documentedRoutes(t, "alerting.md"),
+	}
+	triggers := slices.DeleteFunc(alerts(t, "alerts/*.yaml"), func(r rule) bool { return !r.isTrigger() })
+
+	for name, file := range files {
+		for _, r := range triggers {
+			for _, labels := range [][]string{nil, {"cluster=prod", "etcd_job=cilium/etcd"}} {
+				got := receivers(t, file, r, labels...)
+				onlyPeople := got == "pager" || got == r.Labels["severity"]
+				if !onlyPeople {
+					t.Errorf("%s: %s with the labels %v is sent to %s", name, r.Alert, labels, got)
+				}
+			}
+		}
+	}
+}
+
 // documentedRoutes writes a configuration with the routes of a page, and returns its file name.
 func documentedRoutes(t *testing.T, page string) string {
 	t.Helper()
@@ -65,8 +90,12 @@ func documentedRoutes(t *testing.T, page string) string {
 	config = strings.Replace(config, "route:\n", "route:\n  receiver: pager\n", 1)
 
 	// prometheus-operator turns an AlertmanagerConfig into a first route that continues.
-	if names := operatorMatcher.FindSubmatch(text); names != nil {
-		route := fmt.Sprintf("    - {matchers: ['alertname=~%q'], receiver: %s, continue: true}\n", names[1], remediator)
+	var matchers []string
+	for _, found := range regexp.MustCompile(`{name: (\w+), matchType: "(.+)", value: "?([^"]*?)"?}`).FindAllSubmatch(text, -1) {
+		matchers = append(matchers, fmt.Sprintf("'%s%s%q'", found[1], found[2], found[3]))
+	}
+	if matchers != nil {
+		route := fmt.Sprintf("    - {matchers: [%s], receiver: %s, continue: true}\n", strings.Join(matchers, ", "), remediator)
 		config = "  - name: " + remediator + "\n" + strings.Replace(config, "routes:\n", "routes:\n"+route, 1)
 	}
 
@@ -84,9 +113,9 @@ func (r rule) isTrigger() bool {
 }
 
 // receivers returns the receivers to which a configuration sends an alert, separated by commas.
-func receivers(t *testing.T, file string, r rule) string {
+func receivers(t *testing.T, file string, r rule, labels ...string) string {
 	t.Helper()
-	args := []string{"config", "routes", "test", "--config.file=" + file, "cluster=prod"}
+	args := append([]string{"config", "routes", "test", "--config.file=" + file}, labels...)
 	for name, value := range r.labels() {
 		args = append(args, name+"="+value)
 	}
@@ -102,8 +131,8 @@ func startAlertmanager(t *testing.T, config string) (url string) {
 	return start(t, binary, "--config.file="+file, "--storage.path="+dir, "--web.listen-address=127.0.0.1:0", "--cluster.listen-address=").URL
 }
 
-// inhibited sends alerts to Alertmanager and returns "cluster alertname severity" of those that
-// it inhibits.
+// inhibited sends alerts to Alertmanager and returns "subject alertname severity" of those that
+// it inhibits. The subject is the labels cluster, etcd_job and member, joined by slashes.
 func inhibited(t *testing.T, url string, sent ...map[string]string) map[string]bool {
 	t.Helper()
 	type alert struct {
@@ -128,7 +157,8 @@ func inhibited(t *testing.T, url string, sent ...map[string]string) map[string]b
 		before := found
 		found = map[string]bool{}
 		for _, a := range got {
-			found[a.Labels["cluster"]+" "+a.Labels["alertname"]+" "+a.Labels["severity"]] = true
+			subject := path.Join(a.Labels["cluster"], a.Labels["etcd_job"], a.Labels["member"])
+			found[subject+" "+a.Labels["alertname"]+" "+a.Labels["severity"]] = true
 		}
 		if stable++; len(found) == 0 || !maps.Equal(found, before) {
 			stable = 0
@@ -149,7 +179,11 @@ func TestInhibition(t *testing.T) {
 	token := filepath.Join(t.TempDir(), "token")
 	must(t, os.WriteFile(token, []byte("token\n"), 0o600))
 	url := startAlertmanager(t, strings.NewReplacer("/etc/alertmanager/etcd_remediator.token", token, "127.0.0.1:10380", "127.0.0.1:1", "127.0.0.1:9099", "127.0.0.1:1").Replace(string(text)))
-	sent := []map[string]string{{"alertname": "EtcdErrorBudgetBurn", "severity": "warning", "cluster": "other"}}
+	sent := []map[string]string{
+		{"alertname": "EtcdErrorBudgetBurn", "severity": "warning", "cluster": "other"},
+		{"alertname": "EtcdErrorBudgetBurn", "severity": "warning", "cluster": "prod", "etcd_job": "other"},
+		{"alertname": "EtcdQuotaLow", "severity": "warning", "cluster": "prod", "member": "other"},
+	}
 	for _, r := range alerts(t, "alerts/*.yaml") {
 		labels := r.labels()
 		labels["cluster"] = "prod"
@@ -158,7 +192,7 @@ func TestInhibition(t *testing.T) {
 	got := inhibited(t, url, sent...)
 	for what := range got {
 		words := strings.Fields(what)
-		if words[0] == "other" || words[2] == "critical" || words[1] == heartbeat || slices.Contains(stack.Triggers, words[1]) {
+		if words[0] != "prod" || words[2] == "critical" || words[1] == heartbeat || slices.Contains(stack.Triggers, words[1]) {
 			t.Errorf("%s is inhibited", what)
 		}
 	}

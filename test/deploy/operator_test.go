@@ -49,14 +49,21 @@ func TestKubePrometheusStack(t *testing.T) {
 				{"alertname": heartbeat, "severity": "none", "cluster": "a"},
 				{"alertname": "EtcdQuotaLow", "severity": "critical", "cluster": "a"},
 				{"alertname": "EtcdQuotaLow", "severity": "warning", "cluster": "b"},
+				{"alertname": "EtcdQuotaLow", "severity": "warning", "cluster": "a", "etcd_job": "job"},
+				{"alertname": "EtcdQuotaLow", "severity": "warning", "cluster": "a", "member": "member"},
 				{"alertname": "EtcdMemberDown", "severity": "warning", "cluster": "a"},
 			} {
 				labels["namespace"] = "etcdops"
 				posted = append(posted, labels)
 			}
 			held := inhibited(t, url, posted...)
-			if !held[" CPUThrottlingHigh info"] || held["a "+heartbeat+" none"] || held["a EtcdMemberDown warning"] || held["b EtcdQuotaLow warning"] != tc.other {
+			if !held[" CPUThrottlingHigh info"] || held["a "+heartbeat+" none"] || held["a EtcdMemberDown warning"] {
 				t.Errorf("muted: %v", held)
+			}
+			for _, subject := range []string{"b", "a/job", "a/member"} {
+				if held[subject+" EtcdQuotaLow warning"] != tc.other {
+					t.Errorf("%s: muted: %v", subject, held)
+				}
 			}
 		})
 	}
