@@ -2,27 +2,41 @@
 groups:
   - name: "etcdops-backups"
     rules:
-      - expr: "max by (cluster, store) (last_over_time(etcdops_backup_sound_timestamp_seconds[5m])\nor last_over_time(etcdops_backup_unverified_timestamp_seconds[5m]))"
+      - expr: |
+          max by (cluster, store) (
+            last_over_time(etcdops_backup_sound_timestamp_seconds[5m])
+            or
+            last_over_time(etcdops_backup_unverified_timestamp_seconds[5m])
+          )
         record: "cluster_store:etcdops_backup_timestamp_seconds:max"
-      - expr: "max by (cluster, store) (last_over_time(etcdops_backup_interval_seconds[5m]))"
+      - expr: |
+          max by (cluster, store) (last_over_time(etcdops_backup_interval_seconds[5m]))
         record: "cluster_store:etcdops_backup_interval_seconds:max"
-      - expr: "(time() - (cluster_store:etcdops_backup_timestamp_seconds:max or 0 * cluster_store:etcdops_backup_interval_seconds:max))\n/ cluster_store:etcdops_backup_interval_seconds:max"
+      - expr: |
+          (time() - (cluster_store:etcdops_backup_timestamp_seconds:max or 0 * cluster_store:etcdops_backup_interval_seconds:max))
+          / cluster_store:etcdops_backup_interval_seconds:max
         record: "cluster_store:etcdops_backup_age:intervals"
       - alert: "EtcdBackupStale"
         annotations:
-          description: "Store {{ $labels.store }} of cluster {{ $labels.cluster }} {{ if $value }}has no sound backup of the last 2 intervals{{ else }}cannot be read{{ end }}."
+          description: "Store {{ $labels.store }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if $value }}has no valid backup of the last 2 intervals{{ else }}cannot be read{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupStale.md"
           summary: "There is no recent etcd backup."
-        expr: "cluster_store:etcdops_backup_age:intervals > 2\nor max by (cluster, store) (last_over_time(etcdops_backup_store_up[5m])) == 0"
+        expr: |
+          cluster_store:etcdops_backup_age:intervals > 2
+          or
+          max by (cluster, store) (last_over_time(etcdops_backup_store_up[5m])) == 0
         for: "15m"
         labels:
           severity: "warning"
       - alert: "EtcdBackupInvalid"
         annotations:
-          description: "The newest backup of cluster {{ $labels.cluster }} in {{ $labels.store }} is damaged, or its restore drill failed{{ with printf `sum(max by (reason) (etcdops_backup_restore_drill_failures{cluster=\"%s\", store=\"%s\"})) > 0` $labels.cluster $labels.store | query }}: kube-apiserver cannot read {{ . | first | value }} of its objects{{ end }}."
+          description: "The newest backup of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} in {{ $labels.store }} is damaged, or its restore drill failed{{ with printf `sum(max by (reason) (etcdops_backup_restore_drill_failures{cluster=%q, store=%q, })) > 0` $labels.cluster $labels.store | query }}: kube-apiserver cannot read {{ . | first | value }} of its objects{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupInvalid.md"
           summary: "The newest etcd backup cannot be restored."
-        expr: "min by (cluster, store) (last_over_time(etcdops_backup_verified[5m])) == 0\nor min by (cluster, store) (last_over_time(etcdops_backup_restore_drill_success[5m])) == 0"
+        expr: |
+          min by (cluster, store) (last_over_time(etcdops_backup_verified[5m])) == 0
+          or
+          min by (cluster, store) (last_over_time(etcdops_backup_restore_drill_success[5m])) == 0
         for: "5m"
         labels:
           severity: "warning"

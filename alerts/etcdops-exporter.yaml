@@ -2,72 +2,91 @@
 groups:
   - name: "etcdops-exporter"
     rules:
-      - expr: "count by (cluster) (max by (cluster, url) (last_over_time(etcdops_endpoint_up[5m])))"
-        record: "cluster:etcdops_endpoints:count"
       - alert: "EtcdExporterDown"
         annotations:
-          description: "Prometheus has no metrics{{ with $labels.cluster }} of cluster {{ . }}{{ end }} from etcd_exporter. No other alert can fire."
+          description: "Prometheus has no metrics{{ with $labels.cluster }} of cluster {{ . }}{{ end }} from etcd_exporter. Only alerts with another source can fire."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdExporterDown.md"
-          summary: "etcd is not monitored."
-        expr: "last_over_time(cluster:etcdops_endpoints:count[3d]) unless cluster:etcdops_endpoints:count\nor absent(last_over_time(cluster:etcdops_endpoints:count[3d]))"
+          summary: "The etcd exporter cannot be scraped."
+        expr: |
+          group by (cluster) (cluster:etcdops_exporter:info or cluster:etcdops_exporter:remembered)
+          unless cluster:etcdops_endpoints:count
+          or
+          group by (cluster) (up{job=~"etcd_cluster|(.*[-/])?etcd[-_]exporter", cluster!=""} == 0)
+          unless cluster:etcdops_endpoints:count
+          or on ()
+          group(up{job=~"etcd_cluster|(.*[-/])?etcd[-_]exporter"} == 0) unless on () cluster:etcdops_endpoints:count
+          or on ()
+          absent(cluster:etcdops_known:info or cluster_group:apiserver_keys:max)
         for: "5m"
         labels:
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "The exporter cannot connect to {{ $labels.url }} of cluster {{ $labels.cluster }} ({{ $labels.reason }} error): its own configuration is wrong."
+          description: "The exporter cannot connect to {{ $labels.url }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} ({{ $labels.reason }} error): its own configuration is wrong."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
           summary: "Part of the etcd monitoring does not work."
-        expr: "max by (cluster, url, reason) (max_over_time(etcdops_endpoint_failure{reason=~\"tls|auth|dns|not_etcd\"}[5m])) == 1"
+        expr: |
+          max by (cluster, url, reason) (
+            max_over_time(etcdops_endpoint_failure{reason=~"tls|auth|dns|not_etcd"}[5m])
+          ) == 1
         for: "15m"
         labels:
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "The collector {{ $labels.collector }} fails on cluster {{ $labels.cluster }} (success rate: {{ $value | humanizePercentage }})."
+          description: "The collector {{ $labels.collector }} fails on cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} (success rate: {{ $value | humanizePercentage }})."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
           summary: "Part of the etcd monitoring does not work."
-        expr: "max by (cluster, collector) (avg_over_time(etcdops_exporter_collector_success[15m])) < 0.5"
+        expr: |
+          max by (cluster, collector) (avg_over_time(etcdops_exporter_collector_success[15m])) < 0.5
         for: "15m"
         labels:
           reason: "collector"
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "The keys below {{ $labels.prefix }} of cluster {{ $labels.cluster }} were last counted {{ $value | humanizeDuration }} ago."
+          description: "The keys below {{ $labels.prefix }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} were last counted {{ $value | humanizeDuration }} ago."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
           summary: "Part of the etcd monitoring does not work."
-        expr: "time() - max by (cluster, prefix) (last_over_time(etcdops_keyspace_scan_timestamp_seconds[5m])) > 1800"
+        expr: |
+          time() - max by (cluster, prefix) (last_over_time(etcdops_keyspace_scan_timestamp_seconds[5m]))
+          > 1800
         for: "15m"
         labels:
           reason: "keys"
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "No exporter can check member {{ $labels.member }} of cluster {{ $labels.cluster }}: no endpoint is configured for it, or it fails."
+          description: "No exporter can check member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}: no endpoint is configured for it, or it fails."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
           summary: "Part of the etcd monitoring does not work."
-        expr: "max by (cluster, member) (last_over_time(etcdops_member_info{learner=\"false\"}[5m])) unless on (cluster, member) cluster_member:etcdops_healthy:max"
+        expr: |
+          max by (cluster, member) (last_over_time(etcdops_member_info{learner="false"}[5m]))
+          unless cluster_member:etcdops_healthy:max
         for: "15m"
         labels:
           reason: "member"
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "The quota of {{ $labels.url }} in cluster {{ $labels.cluster }} is unknown, so EtcdQuotaLow cannot fire. Configure metrics_urls."
+          description: "The quota of member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is unknown, so EtcdQuotaLow cannot fire. Configure metrics_urls, or keep the metric etcd_server_quota_backend_bytes."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
           summary: "Part of the etcd monitoring does not work."
-        expr: "max by (cluster, url) (last_over_time(etcdops_endpoint_db_size_bytes[5m])) unless on (cluster, url) cluster_url:etcdops_quota:used"
+        expr: |
+          cluster_member:etcdops_db_size_bytes:max unless cluster_member:etcdops_quota:used
         for: "15m"
         labels:
           reason: "quota"
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "The clock of the exporter is at least {{ $value | humanizeDuration }} off from all members of cluster {{ $labels.cluster }}. Ages of backups and certificates are wrong."
+          description: "The clock of the exporter is at least {{ $value | humanizeDuration }} off from all members of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}. Ages of backups and certificates are wrong."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
           summary: "Part of the etcd monitoring does not work."
-        expr: "min by (cluster) (abs(last_over_time(etcdops_endpoint_clock_skew_seconds[5m]))) > 1"
+        expr: |
+          min by (cluster) (
+            instance_url:etcdops_clock_skew_seconds:min > 0 or -instance_url:etcdops_clock_skew_seconds:max
+          ) > 1
         for: "15m"
         labels:
           reason: "clock"
@@ -77,17 +96,36 @@ groups:
           description: "The exporter {{ $labels.instance }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} rejected its new configuration and uses the old one."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
           summary: "Part of the etcd monitoring does not work."
-        expr: "max by (cluster, instance) (last_over_time(etcdops_exporter_config_last_reload_successful[5m])) == 0"
+        expr: |
+          max by (cluster, instance) (last_over_time(etcdops_exporter_config_last_reload_successful[5m])) == 0
         for: "15m"
         labels:
           reason: "configuration"
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "Prometheus does not scrape etcd's own metrics of cluster {{ $labels.cluster }}, so EtcdErrorBudgetBurn, EtcdDiskSlow and EtcdMemoryHigh cannot fire."
+          description: "Prometheus no longer has any metrics of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
           summary: "Part of the etcd monitoring does not work."
-        expr: "cluster:etcdops_endpoints:count unless on (cluster) last_over_time(etcd_server_has_leader{job=\"etcd\"}[5m])"
+        expr: |
+          cluster:etcdops_lost:info
+        for: "15m"
+        labels:
+          reason: "targets"
+          severity: "warning"
+      - alert: "EtcdMonitoringDegraded"
+        annotations:
+          description: "Prometheus does not scrape etcd's own metrics of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}, so the alerts on failed requests, peers, slow disks, memory, file descriptors and watchers cannot fire."
+          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
+          summary: "Part of the etcd monitoring does not work."
+        expr: |
+          cluster:etcdops_endpoints:count
+          unless on (cluster) (
+            cluster:etcdops_exporter:info
+            and on (resolved_cluster) (instance:etcdops_target:info{etcd_job=""} and on (cluster, job, namespace, instance) last_over_time(etcd_server_has_leader{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+            or
+            cluster_member:etcdops_member_id:info and on (server_id) cluster_member:etcd_server_id:info{etcd_job!=""}
+          )
         for: "15m"
         labels:
           reason: "etcd_metrics"

@@ -4,63 +4,99 @@ groups:
     rules:
       - alert: "EtcdMemberDown"
         annotations:
-          description: "Member {{ $labels.member }} of cluster {{ $labels.cluster }} is down, or fails again and again."
+          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is down, has no leader, or fails repeatedly."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberDown.md"
-          summary: "An etcd member is down, unhealthy or restarting again and again."
-        expr: "avg_over_time(cluster_member:etcdops_healthy:max{member!=\"\"}[10m]) < 0.5\nor changes(cluster_member:etcdops_healthy:max{member!=\"\"}[1h]) > 5"
-        for: "5m"
+          summary: "An etcd member is down, unhealthy or restarting repeatedly."
+        expr: |
+          avg_over_time(cluster_member:etcdops_healthy:max{member!=""}[2m]) <= 0.5 and cluster_member:etcdops_healthy:max
+          or
+          avg_over_time(cluster_member:etcdops_healthy:max{member!=""}[10m]) < 0.5 and cluster_member:etcdops_healthy:max offset 10m
+          or
+          changes(cluster_member:etcdops_healthy:max{member!=""}[1h]) >= 2 * 3
+        for: "3m30s"
         keep_firing_for: "5m"
         labels:
           severity: "warning"
       - alert: "EtcdMemberNotJoined"
         annotations:
-          description: "Member {{ $labels.member_id }} of cluster {{ $labels.cluster }} {{ if $value }}is still a learner{{ else }}was added and has never started{{ end }}."
+          description: "Member {{ or $labels.member_id $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if $value }}is still a learner{{ else }}was added and has never started{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberNotJoined.md"
           summary: "A new etcd member has not joined."
-        expr: "max by (cluster, member_id) (last_over_time(etcdops_member_started[5m])) == 0\nor max by (cluster, member_id) (last_over_time(etcdops_member_info{learner=\"true\"}[5m]))"
+        expr: |
+          max by (cluster, member_id) (last_over_time(etcdops_member_started[5m])) == 0
+          or
+          max by (cluster, member_id) (last_over_time(etcdops_member_info{learner="true"}[5m]))
+          or on (cluster, etcd_job)
+          cluster_member:etcd_is_learner:max == 1
         for: "30m"
         labels:
           severity: "warning"
-      - alert: "EtcdLeaderChanges"
+      - alert: "EtcdPeerUnreachable"
         annotations:
-          description: "Cluster {{ $labels.cluster }} had {{ $value }} elections within 15 minutes. Writes stop during each."
-          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdLeaderChanges.md"
-          summary: "The etcd leader changes too often."
-        expr: "max by (cluster) (round(increase(etcdops_endpoint_raft_term[15m]))) >= 4"
-        for: "5m"
-        keep_firing_for: "5m"
-        labels:
-          severity: "warning"
-      - expr: "max by (cluster, url) (abs(last_over_time(etcdops_endpoint_clock_skew_seconds[5m])\n- ignoring (url) group_left quantile without (url) (0.5, last_over_time(etcdops_endpoint_clock_skew_seconds[5m]))))"
-        record: "cluster_url:etcdops_clock_difference:seconds"
-      - alert: "EtcdClockSkew"
-        annotations:
-          description: "The clock of {{ $labels.url }} in cluster {{ $labels.cluster }} is {{ $value | humanizeDuration }} off from the other members."
-          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdClockSkew.md"
-          summary: "The clock of an etcd member is wrong."
-        expr: "cluster_url:etcdops_clock_difference:seconds > 1"
+          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if $value }}needs up to {{ $value | humanizeDuration }} for a round trip to{{ else }}cannot reach the running{{ end }} member {{ $labels.peer }}."
+          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdPeerUnreachable.md"
+          summary: "Two etcd members cannot reach each other, or only slowly."
+        expr: |
+          (
+            0 * (avg_over_time(cluster_member_peer:etcd_peer_connected:min[3m]) <= 0.5)
+            or
+            cluster_member_peer:etcd_round_trip_seconds:p99 > 0.15
+          )
+          unless on (cluster, etcd_job, member) avg_over_time(cluster_member:etcdops_healthy:max[3m]) < 0.5
         for: "10m"
         keep_firing_for: "5m"
         labels:
           severity: "warning"
-      - expr: "max by (cluster, role, url, subject) (last_over_time(etcdops_certificate_not_after_timestamp_seconds[5m])) - time()"
-        record: "cluster_certificate:etcdops_seconds_left:max"
+      - alert: "EtcdLeaderChanges"
+        annotations:
+          description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} had {{ $value }} elections within 15 minutes. Writes stop during each."
+          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdLeaderChanges.md"
+          summary: "The etcd leader changes too often."
+        expr: |
+          cluster:etcdops_elections:increase15m >= 4
+          or
+          max by (cluster, etcd_job) (cluster_member:etcd_leader_changes:increase15m)
+          >= 3 + sum by (cluster, etcd_job) (cluster_member:etcd_restarts:increase15m)
+          unless cluster:etcdops_elections:increase15m
+        for: "5m"
+        keep_firing_for: "5m"
+        labels:
+          severity: "warning"
+      - alert: "EtcdClockSkew"
+        annotations:
+          description: "The clock of member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is at least {{ $value | humanizeDuration }} off from the other members."
+          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdClockSkew.md"
+          summary: "The clock of an etcd member is wrong."
+        expr: |
+          cluster_member:etcdops_clock_difference:seconds > 1
+        for: "10m"
+        keep_firing_for: "5m"
+        labels:
+          severity: "warning"
       - alert: "EtcdCertificateExpiring"
         annotations:
-          description: "The {{ $labels.role }} certificate {{ $labels.subject }} {{ with $labels.url }}at {{ . }} {{ end }}of cluster {{ $labels.cluster }} expires in {{ $value | humanizeDuration }}."
+          description: "The {{ $labels.role }} certificate {{ $labels.subject }} {{ with $labels.url }}at {{ . }} {{ end }}of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdCertificateExpiring.md"
           summary: "An etcd certificate expires soon."
-        expr: "cluster_certificate:etcdops_seconds_left:max < 604800"
-        for: "1h"
+        expr: |
+          cluster_certificate:etcdops_seconds_left:min < 7 * 86400
+          unless cluster_certificate:etcdops_lifetime_left:ratio > 0.1
+        for: "5m"
         labels:
           severity: "critical"
       - alert: "EtcdCertificateExpiring"
         annotations:
-          description: "The {{ $labels.role }} certificate {{ $labels.subject }} {{ with $labels.url }}at {{ . }} {{ end }}of cluster {{ $labels.cluster }} expires in {{ $value | humanizeDuration }}."
+          description: "The {{ $labels.role }} certificate {{ $labels.subject }} {{ with $labels.url }}at {{ . }} {{ end }}of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdCertificateExpiring.md"
           summary: "An etcd certificate expires soon."
-        expr: "cluster_certificate:etcdops_seconds_left:max < 2592000 or cluster_certificate:etcdops_seconds_left:max{role=\"issuer\"} < 15552000"
-        for: "1h"
+        expr: |
+          (
+            cluster_certificate:etcdops_seconds_left:min < 30 * 86400
+            or
+            cluster_certificate:etcdops_seconds_left:min{role="issuer"} < 180 * 86400
+          )
+          unless cluster_certificate:etcdops_lifetime_left:ratio > 0.2
+        for: "5m"
         labels:
           severity: "warning"
 

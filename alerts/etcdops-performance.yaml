@@ -2,60 +2,130 @@
 groups:
   - name: "etcdops-performance"
     rules:
-      - expr: "sum by (cluster) (rate(grpc_server_handled_total{job=\"etcd\", grpc_type=\"unary\"}[5m]))"
-        record: "cluster:etcd_requests:rate5m"
-      - expr: "sum by (cluster) (rate(grpc_server_handled_total{job=\"etcd\", grpc_type=\"unary\", grpc_code=~\"Unknown|Unavailable|Internal|DataLoss|.+(Exhausted|Exceeded)\"}[5m]))\nor 0 * cluster:etcd_requests:rate5m"
-        record: "cluster:etcd_failures:rate5m"
-      - expr: "cluster:etcd_failures:rate5m / cluster:etcd_requests:rate5m"
-        record: "cluster:etcd_errors:ratio_5m"
-      - expr: "(avg_over_time(cluster:etcd_failures:rate5m[30m]) > 0.01)\n/ avg_over_time(cluster:etcd_requests:rate5m[30m])"
-        record: "cluster:etcd_errors:ratio_30m"
-      - expr: "(avg_over_time(cluster:etcd_failures:rate5m[1h]) > 0.01)\n/ avg_over_time(cluster:etcd_requests:rate5m[1h])"
-        record: "cluster:etcd_errors:ratio_1h"
-      - expr: "(avg_over_time(cluster:etcd_failures:rate5m[6h]) > 0)\n/ avg_over_time(cluster:etcd_requests:rate5m[6h])"
-        record: "cluster:etcd_errors:ratio_6h"
-      - expr: "(avg_over_time(cluster:etcd_failures:rate5m[3d]) > 7.72e-05)\n/ avg_over_time(cluster:etcd_requests:rate5m[3d])"
-        record: "cluster:etcd_errors:ratio_3d"
       - alert: "EtcdErrorBudgetBurn"
         annotations:
-          description: "{{ $value | humanizePercentage }} of the requests to cluster {{ $labels.cluster }} fail. The objective is that 99.9% succeed."
+          description: "{{ $value | humanizePercentage }} of the requests to cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} fail. The objective is that {{ 0.999 | humanizePercentage }} succeed."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdErrorBudgetBurn.md"
           summary: "Too many etcd requests fail."
-        expr: "cluster:etcd_errors:ratio_1h > 0.0144 and cluster:etcd_errors:ratio_5m > 0.0144\nunless on (cluster) last_over_time(ALERTS{alertname=~\"EtcdQuorumLost|EtcdAlarmNoSpace\"}[10m])"
+        expr: |
+          cluster:etcd_errors:ratio_1h > 14.4 * (1 - 0.999)
+          and cluster:etcd_errors:ratio_5m > 14.4 * (1 - 0.999)
+          unless on (cluster, etcd_job) last_over_time(ALERTS{alertname=~"EtcdQuorumLost|EtcdAlarmNoSpace"}[10m])
         for: "2m"
         labels:
           severity: "critical"
+      - expr: |
+          cluster:etcd_errors:ratio_6h > 6 * (1 - 0.999) and cluster:etcd_errors:ratio_30m > 6 * (1 - 0.999)
+          or
+          cluster:etcd_errors:ratio_3d > 1 - 0.999 and cluster:etcd_errors:ratio_6h > 1 - 0.999
+          or
+          cluster:etcd_method_errors:ratio_5m > 0.01
+          or
+          0 * max by (cluster, etcd_job) (cluster_member:etcd_proposals_failed:rate5m > 5)
+        record: "cluster:etcd_errors:burning"
       - alert: "EtcdErrorBudgetBurn"
         annotations:
-          description: "{{ $value | humanizePercentage }} of the requests to cluster {{ $labels.cluster }} fail. The objective is that 99.9% succeed."
+          description: "{{ if $value }}{{ $value | humanizePercentage }} of the requests to cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} fail, in total or of one method on one member. The objective is that {{ 0.999 | humanizePercentage }} succeed{{ else }}More than 5 raft proposals per second fail on a member of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdErrorBudgetBurn.md"
           summary: "Too many etcd requests fail."
-        expr: "cluster:etcd_errors:ratio_6h > 0.006 and cluster:etcd_errors:ratio_30m > 0.006\nor cluster:etcd_errors:ratio_3d > 0.001 and cluster:etcd_errors:ratio_6h > 0.001"
+        expr: |
+          cluster:etcd_errors:burning
+          or on (cluster)
+          cluster:apiserver_etcd_errors:ratio_5m > 0.01
+          unless on () (etcdops:single_cluster:info and on () cluster:etcd_errors:burning)
         for: "15m"
         labels:
           severity: "warning"
-      - expr: "histogram_quantile(0.99, sum by (cluster, instance, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=\"etcd\"}[5m])))"
-        record: "cluster_instance:etcd_wal_fsync_seconds:p99"
-      - expr: "histogram_quantile(0.99, sum by (cluster, instance, le) (rate(etcd_disk_backend_commit_duration_seconds_bucket{job=\"etcd\"}[5m])))"
-        record: "cluster_instance:etcd_backend_commit_seconds:p99"
+      - expr: |
+          (
+            cluster_member:etcdops_read_seconds:median > 0.25
+            or on (cluster, etcd_job)
+            (
+              cluster_member:etcd_request_seconds:p99 > 0.15
+              or
+              0 * (cluster_member:etcd_slow_requests:increase5m > 20)
+              unless
+              cluster_member:etcd_slow_requests:increase5m
+              <= on (cluster, etcd_job) group_left 0.05 * cluster:etcd_requests:increase5m
+            )
+          )
+          unless avg_over_time(cluster_member:etcdops_healthy:max[3m]) < 0.5
+        record: "cluster_member:etcdops_request_seconds:slow"
+      - alert: "EtcdRequestsSlow"
+        annotations:
+          description: "Requests to {{ with $labels.member }}member {{ . }} of {{ end }}cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if $value }}take {{ $value | humanizeDuration }}{{ else }}are often slow: etcd counts many slow applies or read indexes{{ end }}."
+          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRequestsSlow.md"
+          summary: "Requests to etcd take too long."
+        expr: |
+          cluster_member:etcdops_request_seconds:slow
+          or on (cluster)
+          cluster:apiserver_etcd_request_seconds:mean > 0.25
+          unless on () (etcdops:single_cluster:info and on () cluster_member:etcdops_request_seconds:slow)
+        for: "10m"
+        keep_firing_for: "5m"
+        labels:
+          severity: "warning"
       - alert: "EtcdDiskSlow"
         annotations:
-          description: "On {{ $labels.instance }} of cluster {{ $labels.cluster }}, 1% of the disk writes take {{ $value | humanizeDuration }} or longer. Every request waits for them."
+          description: "On member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}, 1% of the disk writes take {{ $value | humanizeDuration }} or longer. Every request waits for them."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdDiskSlow.md"
           summary: "The disk of an etcd member is slow."
-        expr: "cluster_instance:etcd_wal_fsync_seconds:p99 > 0.5 or cluster_instance:etcd_backend_commit_seconds:p99 > 0.25"
+        expr: |
+          cluster_member:etcd_wal_fsync_seconds:p99 > 0.5
+          or
+          cluster_member:etcd_backend_commit_seconds:p99 > 0.25
         for: "10m"
         keep_firing_for: "5m"
         labels:
           severity: "warning"
       - alert: "EtcdMemoryHigh"
         annotations:
-          description: "{{ $labels.instance }} of cluster {{ $labels.cluster }} uses {{ $value | humanizePercentage }} of its memory limit."
+          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} uses {{ $value | humanizePercentage }} of its memory limit."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemoryHigh.md"
           summary: "An etcd member is close to its memory limit."
-        expr: "max by (cluster, instance) (last_over_time(process_resident_memory_bytes{job=\"etcd\"}[5m])\n/ last_over_time(go_gc_gomemlimit_bytes{job=\"etcd\"}[5m])) > 0.8"
+        expr: |
+          cluster_member:etcd_memory_bytes:max / cluster_member:etcd_memory_limit_bytes:min > 0.8
         for: "15m"
         keep_firing_for: "5m"
         labels:
+          severity: "warning"
+      - alert: "EtcdFileDescriptorsLow"
+        annotations:
+          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} uses {{ $value | humanizePercentage }} of the file descriptors that it allows for clients."
+          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdFileDescriptorsLow.md"
+          summary: "An etcd member is about to refuse new connections."
+        expr: |
+          cluster_member:etcd_file_descriptors:used > 0.8
+        for: "5m"
+        keep_firing_for: "5m"
+        labels:
+          severity: "warning"
+      - alert: "EtcdWatchersHigh"
+        annotations:
+          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has {{ $value | humanize }} watchers, and their number keeps growing."
+          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdWatchersHigh.md"
+          summary: "An etcd member has too many watchers, or slow ones."
+        expr: |
+          cluster_member:etcd_watchers:max > 10000
+          and cluster_member:etcd_watchers:max > 1.5 * cluster_member:etcd_watchers:min1d
+          and avg_over_time(cluster_member:etcd_watchers:max[5m]) > 1.002 * avg_over_time(cluster_member:etcd_watchers:max[5m] offset 10m)
+        for: "20m"
+        keep_firing_for: "10m"
+        labels:
+          reason: "growing"
+          severity: "warning"
+      - alert: "EtcdWatchersHigh"
+        annotations:
+          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has {{ $value | humanize }} watchers that do not keep up with the changes."
+          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdWatchersHigh.md"
+          summary: "An etcd member has too many watchers, or slow ones."
+        expr: |
+          quantile_over_time(0.5, cluster_member:etcd_slow_watchers:max[5m]) > 100
+          or
+          quantile_over_time(0.5, cluster_member:etcd_slow_watchers:max[5m]) > 10 > 0.1 * cluster_member:etcd_watchers:max
+        for: "15m"
+        keep_firing_for: "5m"
+        labels:
+          reason: "slow"
           severity: "warning"
 

@@ -4,84 +4,96 @@ groups:
     rules:
       - alert: "EtcdRemediationHeartbeat"
         annotations:
-          description: "Always fires for cluster {{ $labels.cluster }} ({{ $value }} endpoints). Route it to the remediator only."
+          description: "Always fires for cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} ({{ $value }} endpoints). Route it to the remediator only."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationHeartbeat.md"
           summary: "Heartbeat for the remediator."
-        expr: "cluster:etcdops_endpoints:count"
+        expr: |
+          cluster:etcdops_endpoints:count
         labels:
           severity: "none"
-      - expr: "sum(increase(etcdops_remediation_webhook_requests_total{code!=\"200\"}[30m]) or increase(etcdops_remediation_webhook_alerts_total{matched=\"unknown_cluster\"}[30m]))"
+      - expr: |
+          sum(
+            increase(etcdops_remediation_webhook_requests_total{code!="200"}[30m])
+            or
+            increase(etcdops_remediation_webhook_alerts_total{matched="unknown_cluster"}[30m])
+          )
         record: "remediator:etcdops_webhook_rejected:increase"
       - alert: "EtcdRemediatorUnreachable"
         annotations:
-          description: "Alerts of cluster {{ $labels.cluster }} may not start a remediation: the remediator is down, Alertmanager does not reach it, or it rejects notifications."
+          description: "Alerts of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} may not start a remediation: the remediator is down, Alertmanager does not reach it, or it rejects notifications."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediatorUnreachable.md"
           summary: "Alerts do not reach the remediator."
-        expr: "cluster:etcdops_endpoints:count\nunless on () (time() - max(last_over_time(etcdops_remediation_heartbeat_timestamp_seconds[5m])) < 1200 unless remediator:etcdops_webhook_rejected:increase > 0)"
+        expr: |
+          cluster:etcdops_endpoints:count
+          unless on () (
+            time() - max(last_over_time(etcdops_remediation_heartbeat_timestamp_seconds[5m])) < 2 * 600
+            unless remediator:etcdops_webhook_rejected:increase > 0
+          )
         for: "15m"
-        labels:
-          severity: "warning"
-      - alert: "EtcdFragmented"
-        annotations:
-          description: "A defragmentation of {{ $labels.url }} in cluster {{ $labels.cluster }} would free {{ $value | humanizePercentage }} of the quota."
-          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdFragmented.md"
-          summary: "A defragmentation would free much of the etcd quota."
-        expr: "cluster_url:etcdops_quota:reclaimable > 0.2 and cluster_url:etcdops_quota:reclaimable / cluster_url:etcdops_quota:used > 0.5"
-        for: "2h"
         labels:
           severity: "warning"
       - alert: "EtcdRemediationFailed"
         annotations:
-          description: "A run of policy {{ $labels.policy }} on cluster {{ $labels.cluster }} failed within the last hour."
+          description: "A run of policy {{ $labels.policy }} on cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} failed within the last hour."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationFailed.md"
           summary: "An automated remediation did not help."
-        expr: "sum by (cluster, policy) (increase(etcdops_remediation_runs_total{outcome=\"failed\"}[1h])) > 0"
+        expr: |
+          sum by (cluster, policy) (increase(etcdops_remediation_runs_total{outcome="failed"}[1h])) > 0
         labels:
           reason: "failed"
           severity: "warning"
       - alert: "EtcdRemediationFailed"
         annotations:
-          description: "Runs of policy {{ $labels.policy }} on cluster {{ $labels.cluster }} achieved next to nothing. It is stopped until someone resumes it."
+          description: "Runs of policy {{ $labels.policy }} on cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} achieved next to nothing. It is stopped until someone resumes it."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationFailed.md"
           summary: "An automated remediation did not help."
-        expr: "max by (cluster, policy) (last_over_time(etcdops_remediation_breaker_open[5m])) == 1"
+        expr: |
+          max by (cluster, policy) (last_over_time(etcdops_remediation_breaker_open[5m])) == 1
         labels:
           reason: "no_effect"
           severity: "warning"
       - alert: "EtcdRemediationFailed"
         annotations:
-          description: "A run of {{ $labels.action }} on cluster {{ $labels.cluster }} has been in progress for more than an hour."
+          description: "A run of {{ $labels.action }} on cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has been in progress for more than an hour."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationFailed.md"
           summary: "An automated remediation did not help."
-        expr: "max by (cluster, action) (last_over_time(etcdops_remediation_in_progress[5m])) > 0"
+        expr: |
+          max by (cluster, action) (last_over_time(etcdops_remediation_in_progress[5m])) > 0
         for: "1h"
         labels:
           reason: "stuck"
           severity: "warning"
       - alert: "EtcdRemediationFailed"
         annotations:
-          description: "Cluster {{ $labels.cluster }} was recovered from NOSPACE {{ $value }} times within an hour. Recoveries continue, but something keeps filling the database."
+          description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} was recovered from NOSPACE {{ $value }} times within an hour. Recoveries continue, but something keeps filling the database."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationFailed.md"
           summary: "An automated remediation did not help."
-        expr: "sum by (cluster) (etcdops_remediation_recent_recoveries) >= 3"
+        expr: |
+          sum by (cluster) (etcdops_remediation_recent_recoveries) >= 3
         keep_firing_for: "5m"
         labels:
           reason: "repeated"
           severity: "warning"
-      - expr: "max by (cluster, policy, guard) (last_over_time(etcdops_remediation_blocked{guard!=\"cooldown\"}[5m]))"
+      - expr: |
+          max by (cluster, policy, guard) (last_over_time(etcdops_remediation_blocked{guard!="cooldown"}[5m]))
         record: "cluster_policy_guard:etcdops_remediation_blocked:max"
-      - expr: "max by (cluster, policy) (cluster_policy_guard:etcdops_remediation_blocked:max)"
+      - expr: |
+          max by (cluster, policy) (cluster_policy_guard:etcdops_remediation_blocked:max)
         record: "cluster_policy:etcdops_remediation_blocked:max"
-      - expr: "min_over_time(cluster_policy:etcdops_remediation_blocked:max[15m]) == 1\nand cluster_policy:etcdops_remediation_blocked:max offset 15m"
-        record: "cluster_policy:etcdops_remediation_blocked:lasting"
-      - expr: "cluster_policy:etcdops_remediation_blocked:lasting\nor cluster_policy:etcdops_remediation_blocked:max and on (cluster) ALERTS{alertname=\"EtcdAlarmNoSpace\"}"
-        record: "cluster_policy:etcdops_remediation_blocked:overdue"
       - alert: "EtcdRemediationBlocked"
         annotations:
-          description: "The guard {{ $labels.guard }} refuses policy {{ $labels.policy }} on cluster {{ $labels.cluster }}."
+          description: "The guard {{ $labels.guard }} refuses policy {{ $labels.policy }} on cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationBlocked.md"
           summary: "An automated remediation is refused while its alert fires."
-        expr: "cluster_policy_guard:etcdops_remediation_blocked:max == 1\nand on (cluster, policy) cluster_policy:etcdops_remediation_blocked:overdue"
+        expr: |
+          cluster_policy_guard:etcdops_remediation_blocked:max == 1
+          and on (cluster, policy)
+          (
+            min_over_time(cluster_policy:etcdops_remediation_blocked:max[15m]) == 1
+            and cluster_policy:etcdops_remediation_blocked:max offset 15m
+            or
+            cluster_policy:etcdops_remediation_blocked:max and on (cluster, etcd_job) ALERTS{alertname="EtcdAlarmNoSpace"}
+          )
         for: "1m"
         keep_firing_for: "1m"
         labels:

@@ -4,74 +4,142 @@ groups:
     rules:
       - alert: "EtcdAlarmNoSpace"
         annotations:
-          description: "Member {{ $labels.member }} of cluster {{ $labels.cluster }} has reached its quota. Delete or compact, defragment, then disarm the alarm."
+          description: "{{ with $labels.member }}Member {{ . }}{{ else }}A member{{ end }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has reached its quota. Delete or compact, defragment, then disarm the alarm."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdAlarmNoSpace.md"
           summary: "The etcd database is full: all writes fail."
-        expr: "max by (cluster, member) (last_over_time(etcdops_alarm_active{alarm=\"NOSPACE\"}[5m])) == 1"
+        expr: |
+          max by (cluster, member) (last_over_time(etcdops_alarm_active{alarm="NOSPACE"}[5m])) == 1
+          or on (cluster, etcd_job)
+          max by (cluster, etcd_job) (cluster_alarm:etcd_alarm_active:max{alarm="NOSPACE"})
         labels:
           severity: "critical"
-      - expr: "max by (cluster, url) (last_over_time(etcdops_endpoint_db_size_bytes[5m])) / max by (cluster, url) (last_over_time(etcdops_endpoint_db_quota_bytes[5m]))"
-        record: "cluster_url:etcdops_quota:used"
-      - expr: "max by (cluster, url) ((last_over_time(etcdops_endpoint_db_size_bytes[5m]) - last_over_time(etcdops_endpoint_db_in_use_bytes[5m]))\n/ last_over_time(etcdops_endpoint_db_quota_bytes[5m]))"
-        record: "cluster_url:etcdops_quota:reclaimable"
-      - expr: "max by (cluster, url) (max_over_time(etcdops_endpoint_db_in_use_bytes[1h])) / max by (cluster, url) (last_over_time(etcdops_endpoint_db_quota_bytes[5m]))\nand cluster_url:etcdops_quota:used offset 1h"
-        record: "cluster_url:etcdops_quota:in_use_peak"
-      - expr: "predict_linear(cluster_url:etcdops_quota:in_use_peak[1h], 14400)\nand cluster_url:etcdops_quota:used - cluster_url:etcdops_quota:reclaimable > 0.3"
-        record: "cluster_url:etcdops_quota:predicted_4h"
-      - expr: "predict_linear(cluster_url:etcdops_quota:in_use_peak[6h], 86400)\nand cluster_url:etcdops_quota:used - cluster_url:etcdops_quota:reclaimable > 0.3"
-        record: "cluster_url:etcdops_quota:predicted_1d"
-      - expr: "predict_linear(cluster_url:etcdops_quota:used[10m], 3000)\nand cluster_url:etcdops_quota:used - cluster_url:etcdops_quota:reclaimable > 0.35"
-        record: "cluster_url:etcdops_quota:predicted_surge"
-      - expr: "cluster_url:etcdops_quota:predicted_4h > 1\nor cluster_url:etcdops_quota:predicted_surge > 1 and delta(cluster_url:etcdops_quota:used[6m]) > 0"
-        record: "cluster_url:etcdops_quota:full_soon"
+      - expr: |
+          predict_linear(cluster_member:etcdops_quota:in_use_peak[1h], 4 * 3600) > 1
+          and cluster_member:etcdops_quota:in_use > 0.3
+          or
+          predict_linear(cluster_member:etcdops_quota:used[10m], 50 * 60) > 1
+          and cluster_member:etcdops_quota:in_use > 0.35
+          and delta(cluster_member:etcdops_quota:used[6m]) > 0
+        record: "cluster_member:etcdops_quota:full_soon"
       - alert: "EtcdQuotaLow"
         annotations:
-          description: "The database at {{ $labels.url }} of cluster {{ $labels.cluster }} uses {{ $value | humanizePercentage }} of its quota: more than 90%, or full within 4h at this rate."
+          description: "The database of {{ with $labels.member }}member {{ . }} of {{ end }}cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} uses {{ $value | humanizePercentage }} of its {{ if not $labels.member }}assumed {{ end }}quota: more than {{ 0.9 | humanizePercentage }}, or full within 4 hours at this rate."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md"
           summary: "The etcd database is close to its quota."
-        expr: "(cluster_url:etcdops_quota:used > 0.9 or cluster_url:etcdops_quota:used and cluster_url:etcdops_quota:full_soon)\nunless on (cluster) ALERTS{alertname=\"EtcdAlarmNoSpace\"}"
+        expr: |
+          (
+            cluster_member:etcdops_quota:used > 0.9
+            or
+            cluster_member:etcdops_quota:used and cluster_member:etcdops_quota:full_soon
+          )
+          unless on (cluster, etcd_job) ALERTS{alertname="EtcdAlarmNoSpace"}
         for: "10m"
         keep_firing_for: "5m"
         labels:
           severity: "critical"
       - alert: "EtcdQuotaLow"
         annotations:
-          description: "The database at {{ $labels.url }} of cluster {{ $labels.cluster }} uses {{ $value | humanizePercentage }} of its quota: more than 75%, or full within 1d at this rate."
+          description: "The database of {{ with $labels.member }}member {{ . }} of {{ end }}cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} uses {{ $value | humanizePercentage }} of its {{ if not $labels.member }}assumed {{ end }}quota: more than {{ 0.75 | humanizePercentage }}, or full within 24 hours at this rate."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md"
           summary: "The etcd database is close to its quota."
-        expr: "cluster_url:etcdops_quota:used > 0.75 or cluster_url:etcdops_quota:used and cluster_url:etcdops_quota:predicted_1d > 1"
+        expr: |
+          cluster_member:etcdops_quota:used > 0.75
+          or
+          cluster_member:etcdops_quota:used
+          and cluster_member:etcdops_quota:predicted > 1
+          and cluster_member:etcdops_quota:in_use > 0.3
         for: "30m"
         keep_firing_for: "5m"
+        labels:
+          severity: "warning"
+      - alert: "EtcdFragmented"
+        annotations:
+          description: "A defragmentation of member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} would free {{ $value | humanizePercentage }} of its database file."
+          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdFragmented.md"
+          summary: "A defragmentation would free much of the etcd database."
+        expr: |
+          1 - cluster_member:etcdops_db_in_use_bytes:max / cluster_member:etcdops_db_size_bytes:max > 0.5
+          and
+          (
+            cluster_member:etcdops_quota:reclaimable > 0.2
+            or
+            cluster_member:etcdops_db_in_use_bytes:max > 104857600
+          )
+        for: "2h"
         labels:
           severity: "warning"
       - alert: "EtcdCompactionStalled"
         annotations:
-          description: "Cluster {{ $labels.cluster }} added {{ $value | humanize }} revisions within 90m without a compaction. The database grows until it is full."
+          description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} added {{ $value | humanize }} revisions within 90m without a compaction. The database grows until it is full."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdCompactionStalled.md"
           summary: "The etcd history is not compacted."
-        expr: "cluster:etcdops_revision:max - cluster:etcdops_revision:max offset 90m > 1000\nand cluster:etcdops_compact_revision:max == cluster:etcdops_compact_revision:max offset 90m"
+        expr: |
+          cluster:etcdops_revision:max - cluster:etcdops_revision:max offset 90m > 1000
+          and
+          cluster:etcdops_compact_revision:max == cluster:etcdops_compact_revision:max offset 90m
         for: "30m"
         keep_firing_for: "5m"
         labels:
           severity: "warning"
-      - expr: "max by (cluster, group) (last_over_time(etcdops_keyspace_group_keys{prefix!~\".+/events/\"}[5m]))"
-        record: "cluster_group:etcdops_keys:max"
+      - expr: |
+          (
+            cluster_source_group:etcdops_keys:max > 20000
+            or
+            cluster_source_group:etcdops_keys:max > on (cluster) group_left
+            20000 * clamp_min(max by (cluster) (cluster_member:etcdops_db_quota_bytes:max) / 2 ^ 31, 0.1)
+          )
+          > 3 * cluster_source_group:etcdops_keys:usual
+        record: "cluster_source_group:etcdops_keys:multiplied"
+      - expr: |
+          (
+            cluster_source_group:etcdops_keys:max > 500000
+            or
+            cluster_source_group:etcdops_keys:max{group="events"} > 100000
+            or
+            cluster_source_group:etcdops_keys:max > 100000 > 1.2 * cluster_source_group:etcdops_keys:usual
+          )
+          unless
+          cluster_source_group:etcdops_keys:max <= ignoring (group) group_left 5 * cluster_source_group:etcdops_keys:max{group="pods"}
+        record: "cluster_source_group:etcdops_keys:excessive"
+      - expr: |
+          cluster_source_group:etcdops_keys:multiplied or cluster_source_group:etcdops_keys:excessive
+        record: "cluster_source_group:etcdops_keys:flood"
       - alert: "EtcdKeysFlood"
         annotations:
-          description: "Cluster {{ $labels.cluster }} holds {{ $value | humanize }} keys of the group {{ $labels.group }}{{ with printf `topk(1, etcdops_keyspace_writes_per_second{cluster=\"%s\", resource=~\"%s(/.+)?\"})` $labels.cluster $labels.group | query }}, mostly written by {{ . | first | label \"writer\" }}{{ end }}: far more than usual."
+          description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} holds {{ $value | humanize }} keys of the group {{ $labels.group }}{{ with printf `topk(1, etcdops_keyspace_writes_per_second{cluster=%q, resource=~%q, })` $labels.cluster (print `\\Q` $labels.group `\\E(/.+)?`) | query }}, mostly written by {{ . | first | label \"writer\" }}{{ end }}: far more than expected."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdKeysFlood.md"
           summary: "A group of keys floods etcd."
-        expr: "cluster_group:etcdops_keys:max > 100000\nor cluster_group:etcdops_keys:max > 20000 and cluster_group:etcdops_keys:max > 3 * avg_over_time(cluster_group:etcdops_keys:max[1d] offset 1h)"
+        expr: |
+          max by (cluster, group, source) (
+            cluster_source_group:etcdops_keys:flood{source="exporter"}
+            or on (cluster)
+            cluster_source_group:etcdops_keys:flood{source="apiserver"}
+            unless on () (etcdops:single_cluster:info and on () cluster_source_group:etcdops_keys:flood{source="exporter"})
+          )
         for: "15m"
         keep_firing_for: "5m"
         labels:
           severity: "warning"
+      - expr: |
+          cluster_member_disk:etcdops_disk_free_bytes:min
+          - clamp(0.1 * cluster_member_disk:etcdops_disk_size_bytes:min, 64000000, 1000000000)
+          or
+          cluster_member_disk:etcdops_disk_free_bytes:min - 1000000000
+        record: "cluster_member_disk:etcdops_disk_spare_bytes:min"
       - alert: "EtcdDiskLow"
         annotations:
-          description: "Only {{ $value | humanize1024 }}B are free on the data disk of {{ $labels.url }} in cluster {{ $labels.cluster }}."
+          description: "Only {{ $value | humanize1024 }}B are free on the disk \"{{ $labels.disk }}\" of member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdDiskLow.md"
-          summary: "The disk of an etcd member is nearly full."
-        expr: "min by (cluster, url) (last_over_time(etcdops_endpoint_disk_free_bytes[5m])\n< 1.2 * last_over_time(etcdops_endpoint_db_in_use_bytes[5m]) + 1000000000)"
+          summary: "A disk of an etcd member is nearly full."
+        expr: |
+          cluster_member_disk:etcdops_disk_free_bytes:min
+          and
+          (
+            cluster_member_disk:etcdops_disk_spare_bytes:min < 0
+            or
+            cluster_member_disk:etcdops_disk_spare_bytes:min{disk!="wal"}
+            < ignoring (disk) group_left 1.2 * cluster_member:etcdops_db_in_use_bytes:max
+          )
         for: "10m"
         keep_firing_for: "5m"
         labels:

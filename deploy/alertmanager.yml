@@ -17,7 +17,7 @@ route:
       group_by: [cluster]
       group_wait: 10s
       group_interval: 1m
-      repeat_interval: 10m # triggerRepeat in mixin/config.libsonnet
+      repeat_interval: 10m # triggerRepeatSeconds in mixin/config.libsonnet
     # The alerts that policies of the remediator match. People receive them through the routes
     # by severity below: after a match, the root receiver no longer applies. An alert without
     # `cluster`, or with `etcd_job`, is about an etcd that the remediator does not know.

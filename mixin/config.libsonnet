@@ -4,15 +4,31 @@
   _config+:: {
     // ---- Labels and selectors ---------------------------------------------------
 
-    // The label that names the cluster. Every alert has it.
+    // The label that names the cluster. Alerts have it if their source has it.
     clusterLabel: 'cluster',
-    // The label that names the member in etcd's own metrics.
+    // The label that tells the targets of a job apart.
     instanceLabel: 'instance',
     // Matchers for the series of the exporter (etcdops_*), of the remediator
-    // (etcdops_remediation_*) and of etcd itself.
+    // (etcdops_remediation_*) and of the API server.
     exporterSelector: '',
     remediatorSelector: '',
-    etcdSelector: 'job="etcd"',
+    apiserverSelector: '',
+    // Matchers for etcd's own series. Members are recognized by their metrics, in any job; k3s
+    // also serves them on the ports of the Kubernetes components. In a large Prometheus, naming
+    // the jobs makes the rules cheaper.
+    etcdSelector: 'job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"',
+    // Regular expressions for the jobs in which a target that has never answered counts as an etcd
+    // member, or as an exporter.
+    etcdJobs: '(.*[-_/])?etcd(-(client|cluster|events|headless|k8s|main|metrics|server))?',
+    exporterJobs: 'etcd_cluster|(.*[-/])?etcd[-_]exporter',
+
+    // These follow from the labels above: what identifies a scrape job, a target, an etcd cluster
+    // and a member, and how descriptions name the cluster.
+    jobLabels: std.join(', ', std.set([self.clusterLabel, 'job', 'namespace'])),
+    targetLabels: '%(jobLabels)s, %(instanceLabel)s' % self,
+    clusterLabels: '%(clusterLabel)s, etcd_job' % self,
+    memberLabels: '%(clusterLabels)s, member' % self,
+    clusterName: '{{ or $labels.%(clusterLabel)s $externalLabels.%(clusterLabel)s "(unnamed)" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}' % self,
 
     // Adds the label `namespace` to every alert: an AlertmanagerConfig object receives only
     // alerts of its own namespace. deploy/prometheus-operator has operator.namespace.
@@ -24,56 +40,83 @@
 
     // ---- Groups -----------------------------------------------------------------
 
-    // Set a group to false to leave it out. `cluster` and `exporter` also have recording rules
-    // that other groups use.
+    // Set a group of alerts to false to leave it out.
     groups: {
       cluster: true,
       membership: true,
       space: true,
       backups: true,
       exporter: true,
-      performance: true,  // needs etcd's own metrics
+      performance: true,
       remediation: true,  // needs etcd_remediator
-      apiserver: true,  // for clusters without an exporter; needs the API server's metrics
     },
+    // How often the rules run that read many hours or days. It must be less than Prometheus's
+    // lookback of 5 minutes.
+    historyInterval: '4m',
 
     // ---- Members ----------------------------------------------------------------
 
     // EtcdMemberDown: outages within an hour that count as flapping.
     memberOutages: 3,
-    // EtcdLeaderChanges: elections within 15 minutes.
+    // EtcdPeerUnreachable: 99th percentile of the round trip time, in seconds.
+    roundTripSlow: 0.15,
+    // EtcdLeaderChanges: elections within 15 minutes, including failed ones. Without the exporter:
+    // new leaders that one member has seen, beyond those that restarts explain.
     leaderChanges: 4,
-    // EtcdClockSkew: seconds.
+    leaderChangesSeen: 3,
+    // EtcdClockSkew: seconds, beyond the error of the measurement.
     clockSkew: 1,
     // EtcdCertificateExpiring: days. CA certificates take longer to replace.
     certificateCriticalDays: 7,
     certificateWarningDays: 30,
     caWarningDays: 180,
+    // No alert while more than this share of the lifetime is left. cert-manager renews at a third.
+    certificateCriticalShare: 0.1,
+    certificateWarningShare: 0.2,
 
     // ---- Space ------------------------------------------------------------------
 
-    // EtcdQuotaLow: the used share of the quota; and the time until the quota is reached, if
-    // the data grows as it did within `range`.
-    quotaCritical: { used: 0.9, horizon: '4h', range: '1h' },
-    quotaWarning: { used: 0.75, horizon: '1d', range: '6h' },
+    // EtcdQuotaLow: the used share of the quota, and the time until it is reached if the data grows
+    // as in the last hour (critical) or six hours (warning).
+    quotaCriticalUsed: 0.9,
+    quotaCriticalHours: 4,
+    quotaWarningUsed: 0.75,
+    quotaWarningHours: 24,
     // No prediction below this share: a new cluster grows fast at first.
     quotaPredictFrom: 0.3,
-    // Also critical: the file grows so fast that it reaches the quota within `horizon`. The alert
-    // fires ten minutes later, which leaves the policy `prevent` time to act. No prediction
-    // while the data in use is below the share `from`.
-    quotaSurge: { from: 0.35, horizon: '50m', range: '10m' },
+    // Also critical: the file reaches the quota within this time if it grows as in the last ten
+    // minutes. The alert fires ten minutes later, which leaves the policy `prevent` time to act.
+    // No prediction while the data in use is below the share quotaSurgeFrom.
+    quotaSurgeMinutes: 50,
+    quotaSurgeFrom: 0.35,
+    // EtcdFragmented: a defragmentation would free this share of the database file, and either it
+    // would free this share of the quota, or this much data is in use.
+    fragmentedFile: 0.5,
+    fragmentedQuota: 0.2,
+    fragmentedInUseBytes: 100 * 1024 * 1024,
     // EtcdCompactionStalled: no compaction within this time, and at least this number of new
     // revisions. Automatic compaction with a retention of one hour or more runs every hour.
     compactionWithin: '90m',
     compactionRevisions: 1000,
-    // EtcdKeysFlood: keys of one group that are always too many; and keys that are too many
-    // if they are also floodFactor times the average of the last day.
-    floodKeys: 100000,
-    floodKeysLeast: 20000,
+    // EtcdKeysFlood: a group has floodFactor times its average of the last day, and at least
+    // floodKeysLeast keys (down to a tenth of that with a quota below 2 GiB).
     floodFactor: 3,
-    // EtcdDiskLow: free bytes, as a multiple of the data in use plus a constant.
+    floodKeysLeast: 20000,
+    // Or it has more than floodKeysPerPod keys for each pod, and more than floodKeys if it is the
+    // events or has floodGrowth times its average, or else more than floodKeysSteady.
+    floodKeysPerPod: 5,
+    floodKeys: 100000,
+    floodGrowth: 1.2,
+    floodKeysSteady: 5 * self.floodKeys,
+    // EtcdDiskLow: less is free than diskFactor times the data in use plus a reserve, which is a
+    // share of the volume within two bounds. The lower one is the size of a WAL file.
     diskFactor: 1.2,
-    diskBytes: 1e9,
+    diskReserveShare: 0.1,
+    diskReserveMinBytes: 64e6,
+    diskReserveMaxBytes: 1e9,
+    // A regular expression for etcd's own file systems in node_exporter's metrics. Without one,
+    // the file system of /var/lib counts.
+    etcdMountpoints: '.*etcd.*',
 
     // ---- Backups ----------------------------------------------------------------
 
@@ -91,35 +134,61 @@
     // failed requests in each window below which nothing fires.
     errorBudgetTarget: 0.999,
     errorBudgetLeast: 20,
+    // Also a warning: this share of one method fails on one member, and more than
+    // methodFailuresLeast requests in five minutes; or this share of the API server's requests; or
+    // this many raft proposals per second.
+    methodFailures: 0.01,
+    methodFailuresLeast: 2,
+    proposalsFailed: 5,
+    // The requests that count. Streams end with a code whenever a client disconnects, and
+    // administrators see their own errors. The shipped scrape configurations drop the others.
+    requestSelector: 'grpc_type="unary", grpc_method!~"Auth[A-Z].*|User.*|Role.*|Member.*|Hash.*|Alarm|Defragment|Downgrade|MoveLeader"',
+    // Errors of etcd, not of the client. Unknown covers errors without a code, ResourceExhausted a
+    // full database and too many requests; FailedPrecondition, NotFound and others are answers.
+    failureCodes: 'Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded',
+    // EtcdRequestsSlow, in seconds: the 99th percentile as etcd measures it, and a typical request
+    // of the exporter or the API server, which includes the network.
+    requestSlow: 0.15,
+    typicalRequestSlow: 0.25,
+    // Or etcd counts this share of all requests as slow, and at least this many in five minutes.
+    slowRequestsShare: 0.05,
+    slowRequestsLeast: 20,
     // EtcdDiskSlow: 99th percentiles in seconds.
     fsyncSlow: 0.5,
     commitSlow: 0.25,
-    // EtcdMemoryHigh: resident memory as a share of the limit. The limit is a number of bytes
-    // or an expression with the labels of etcd's own metrics. GOMEMLIMIT is known since etcd
-    // 3.6; a member without it never fires.
+    // EtcdMemoryHigh: resident memory as a share of the lowest known limit: GOMEMLIMIT, that of a
+    // container whose name matches etcdContainers, or the node's memory. memoryLimitBytes applies
+    // where none is known, unless it is 0.
     memoryShare: 0.8,
-    memoryLimit: 'last_over_time(go_gc_gomemlimit_bytes{job="etcd"}[5m])',
+    etcdContainers: 'etcd|etcd-container',
+    memoryLimitBytes: 0,
+    // EtcdFileDescriptorsLow: used share of the descriptors that etcd allows for clients.
+    fileDescriptorShare: 0.8,
+    // EtcdWatchersHigh: a member has at least watchersLeast watchers, watchersFactor times as many
+    // as at the lowest point of the last day, and the number is still growing.
+    watchersLeast: 10000,
+    watchersFactor: 1.5,
+    // Or it has this many slow watchers; or this share is slow, and at least slowWatchersLeast.
+    slowWatchers: 100,
+    slowWatchersShare: 0.1,
+    slowWatchersLeast: 10,
 
     // ---- Monitoring -------------------------------------------------------------
 
-    // EtcdExporterDown: how long a cluster without metrics is remembered.
+    // EtcdExporterDown, EtcdMonitoringDegraded: how long a cluster without metrics is remembered.
     forgetAfter: '3d',
     // EtcdMonitoringDegraded: age of the last complete count of keys.
-    scanAge: '30m',
+    scanAgeSeconds: 1800,
 
     // ---- Remediation ------------------------------------------------------------
 
-    // EtcdFragmented: what a defragmentation would free, as a share of the quota and of the
-    // database file.
-    fragmentedQuota: 0.2,
-    fragmentedFile: 0.5,
     // EtcdRemediationBlocked: for how long a refusal is tolerated, except under NOSPACE. After a
     // restart or an election, the guard `stable` refuses for ten minutes.
     blockedFor: '15m',
     // EtcdRemediationFailed: recoveries from NOSPACE within an hour that are too many.
     repeatedRecoveries: 3,
     // repeat_interval of Alertmanager's route to the remediator.
-    triggerRepeat: '10m',
+    triggerRepeatSeconds: 600,
 
     // ---- API server -------------------------------------------------------------
 
@@ -133,7 +202,8 @@
       // Namespace of the PrometheusRule objects and dashboards, and the label `namespace` of
       // their alerts.
       namespace: 'etcdops',
-      ruleLabels: { prometheus: 'k8s', role: 'alert-rules' },
+      // Labels by which kube-prometheus and kube-prometheus-stack select rules.
+      ruleLabels: { release: 'kube-prometheus-stack', prometheus: 'k8s', role: 'alert-rules' },
       // Label by which Grafana's sidecar finds dashboards, and annotations for it.
       dashboardLabels: { grafana_dashboard: '1' },
       dashboardAnnotations: {},
@@ -148,8 +218,5 @@
       palette: 'palette-classic',
       documentsURL: 'https://github.com/etcdops/etcdops/blob/main/docs/',
     },
-
-    // For tests: divides every duration.
-    timeScale: 1,
   },
 }

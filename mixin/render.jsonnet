@@ -1,6 +1,6 @@
 // Everything that is rendered from the mixin, by file; jsonnet -S -m . writes it.
-function(timeScale=1, config={})
-  local mixin = (import 'mixin.libsonnet') + { _config+:: { timeScale: timeScale } + config };
+function(config={})
+  local mixin = (import 'mixin.libsonnet') + { _config+:: config };
   local operator = mixin._config.operator;
   local note = '# Generated from mixin/ by make generate: do not edit.\n';
   local yaml(value) = std.manifestYamlDoc(value, indent_array_in_object=true, quote_keys=false) + '\n';

@@ -1038,7 +1038,7 @@ data:
                 "uid": "${datasource}"
               },
               "editorMode": "code",
-              "expr": "cluster_url:etcdops_clock_difference:seconds{cluster=~\"$cluster\"}",
+              "expr": "cluster_member:etcdops_clock_difference:seconds{cluster=~\"$cluster\"}",
               "instant": false,
               "legendFormat": "{{cluster}} {{url}}",
               "range": true,
@@ -1215,7 +1215,7 @@ data:
                 "uid": "${datasource}"
               },
               "editorMode": "code",
-              "expr": "cluster_url:etcdops_quota:used{cluster=~\"$cluster\"}",
+              "expr": "cluster_member:etcdops_quota:used{cluster=~\"$cluster\"}",
               "instant": false,
               "legendFormat": "{{cluster}} {{url}}",
               "range": true,
@@ -1915,7 +1915,7 @@ data:
                 "uid": "${datasource}"
               },
               "editorMode": "code",
-              "expr": "cluster_instance:etcd_wal_fsync_seconds:p99{cluster=~\"$cluster\"}",
+              "expr": "cluster_member:etcd_wal_fsync_seconds:p99{cluster=~\"$cluster\"}",
               "instant": false,
               "legendFormat": "{{cluster}} {{instance}}",
               "range": true,
@@ -2000,7 +2000,7 @@ data:
                 "uid": "${datasource}"
               },
               "editorMode": "code",
-              "expr": "cluster_instance:etcd_backend_commit_seconds:p99{cluster=~\"$cluster\"}",
+              "expr": "cluster_member:etcd_backend_commit_seconds:p99{cluster=~\"$cluster\"}",
               "instant": false,
               "legendFormat": "{{cluster}} {{instance}}",
               "range": true,
@@ -2008,6 +2008,294 @@ data:
             }
           ],
           "title": "Disk: backend commit",
+          "type": "timeseries"
+        },
+        {
+          "datasource": {
+            "type": "prometheus",
+            "uid": "${datasource}"
+          },
+          "description": "See EtcdRequestsSlow.",
+          "fieldConfig": {
+            "defaults": {
+              "color": {
+                "mode": "palette-classic"
+              },
+              "custom": {
+                "drawStyle": "line",
+                "fillOpacity": 0,
+                "lineWidth": 1.5,
+                "showPoints": "never",
+                "spanNulls": false,
+                "stacking": {
+                  "group": "A",
+                  "mode": "none"
+                },
+                "thresholdsStyle": {
+                  "mode": "off"
+                }
+              },
+              "min": 0,
+              "noValue": "no data",
+              "unit": "s"
+            },
+            "overrides": [
+    
+            ]
+          },
+          "gridPos": {
+            "h": 8,
+            "w": 8,
+            "x": 16,
+            "y": 50
+          },
+          "id": 23,
+          "options": {
+            "legend": {
+              "calcs": [
+                "lastNotNull",
+                "max"
+              ],
+              "displayMode": "table",
+              "placement": "bottom",
+              "showLegend": true
+            },
+            "tooltip": {
+              "mode": "multi",
+              "sort": "desc"
+            }
+          },
+          "targets": [
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "editorMode": "code",
+              "expr": "cluster_member:etcdops_read_seconds:median{cluster=~\"$cluster\"}",
+              "instant": false,
+              "legendFormat": "{{member}}",
+              "range": true,
+              "refId": "A"
+            }
+          ],
+          "title": "Slow requests",
+          "type": "timeseries"
+        },
+        {
+          "datasource": {
+            "type": "prometheus",
+            "uid": "${datasource}"
+          },
+          "description": "See EtcdPeerUnreachable.",
+          "fieldConfig": {
+            "defaults": {
+              "color": {
+                "mode": "palette-classic"
+              },
+              "custom": {
+                "drawStyle": "line",
+                "fillOpacity": 0,
+                "lineWidth": 1.5,
+                "showPoints": "never",
+                "spanNulls": false,
+                "stacking": {
+                  "group": "A",
+                  "mode": "none"
+                },
+                "thresholdsStyle": {
+                  "mode": "off"
+                }
+              },
+              "min": 0,
+              "noValue": "no data",
+              "unit": "short"
+            },
+            "overrides": [
+    
+            ]
+          },
+          "gridPos": {
+            "h": 8,
+            "w": 8,
+            "x": 0,
+            "y": 58
+          },
+          "id": 24,
+          "options": {
+            "legend": {
+              "calcs": [
+                "lastNotNull",
+                "max"
+              ],
+              "displayMode": "table",
+              "placement": "bottom",
+              "showLegend": true
+            },
+            "tooltip": {
+              "mode": "multi",
+              "sort": "desc"
+            }
+          },
+          "targets": [
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "editorMode": "code",
+              "expr": "cluster_member_peer:etcd_peer_connected:min{cluster=~\"$cluster\"}",
+              "instant": false,
+              "legendFormat": "{{member}} to {{peer}}",
+              "range": true,
+              "refId": "A"
+            }
+          ],
+          "title": "Peers",
+          "type": "timeseries"
+        },
+        {
+          "datasource": {
+            "type": "prometheus",
+            "uid": "${datasource}"
+          },
+          "description": "See EtcdFileDescriptorsLow.",
+          "fieldConfig": {
+            "defaults": {
+              "color": {
+                "mode": "palette-classic"
+              },
+              "custom": {
+                "drawStyle": "line",
+                "fillOpacity": 0,
+                "lineWidth": 1.5,
+                "showPoints": "never",
+                "spanNulls": false,
+                "stacking": {
+                  "group": "A",
+                  "mode": "none"
+                },
+                "thresholdsStyle": {
+                  "mode": "off"
+                }
+              },
+              "min": 0,
+              "noValue": "no data",
+              "unit": "percentunit"
+            },
+            "overrides": [
+    
+            ]
+          },
+          "gridPos": {
+            "h": 8,
+            "w": 8,
+            "x": 8,
+            "y": 58
+          },
+          "id": 25,
+          "options": {
+            "legend": {
+              "calcs": [
+                "lastNotNull",
+                "max"
+              ],
+              "displayMode": "table",
+              "placement": "bottom",
+              "showLegend": true
+            },
+            "tooltip": {
+              "mode": "multi",
+              "sort": "desc"
+            }
+          },
+          "targets": [
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "editorMode": "code",
+              "expr": "cluster_member:etcd_file_descriptors:used{cluster=~\"$cluster\"}",
+              "instant": false,
+              "legendFormat": "{{member}}",
+              "range": true,
+              "refId": "A"
+            }
+          ],
+          "title": "File descriptors",
+          "type": "timeseries"
+        },
+        {
+          "datasource": {
+            "type": "prometheus",
+            "uid": "${datasource}"
+          },
+          "description": "See EtcdWatchersHigh.",
+          "fieldConfig": {
+            "defaults": {
+              "color": {
+                "mode": "palette-classic"
+              },
+              "custom": {
+                "drawStyle": "line",
+                "fillOpacity": 0,
+                "lineWidth": 1.5,
+                "showPoints": "never",
+                "spanNulls": false,
+                "stacking": {
+                  "group": "A",
+                  "mode": "none"
+                },
+                "thresholdsStyle": {
+                  "mode": "off"
+                }
+              },
+              "min": 0,
+              "noValue": "no data",
+              "unit": "short"
+            },
+            "overrides": [
+    
+            ]
+          },
+          "gridPos": {
+            "h": 8,
+            "w": 8,
+            "x": 16,
+            "y": 58
+          },
+          "id": 26,
+          "options": {
+            "legend": {
+              "calcs": [
+                "lastNotNull",
+                "max"
+              ],
+              "displayMode": "table",
+              "placement": "bottom",
+              "showLegend": true
+            },
+            "tooltip": {
+              "mode": "multi",
+              "sort": "desc"
+            }
+          },
+          "targets": [
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "editorMode": "code",
+              "expr": "cluster_member:etcd_watchers:max{cluster=~\"$cluster\"}",
+              "instant": false,
+              "legendFormat": "{{member}}",
+              "range": true,
+              "refId": "A"
+            }
+          ],
+          "title": "Watchers",
           "type": "timeseries"
         },
         {
@@ -2047,10 +2335,10 @@ data:
           "gridPos": {
             "h": 8,
             "w": 8,
-            "x": 16,
-            "y": 50
+            "x": 0,
+            "y": 66
           },
-          "id": 23,
+          "id": 27,
           "options": {
             "legend": {
               "calcs": [
@@ -2119,10 +2407,10 @@ data:
           "gridPos": {
             "h": 8,
             "w": 8,
-            "x": 0,
-            "y": 58
+            "x": 8,
+            "y": 66
           },
-          "id": 24,
+          "id": 28,
           "options": {
             "legend": {
               "calcs": [
@@ -2145,7 +2433,7 @@ data:
                 "uid": "${datasource}"
               },
               "editorMode": "code",
-              "expr": "sum by (cluster, grpc_method) (rate(grpc_server_handled_total{job=\"etcd\", cluster=~\"$cluster\", grpc_type=\"unary\"}[$__rate_interval]))",
+              "expr": "sum by (cluster, grpc_method) (rate(grpc_server_handled_total{job!~\"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)\", cluster=~\"$cluster\", grpc_type=\"unary\"}[$__rate_interval]))",
               "instant": false,
               "legendFormat": "{{cluster}} {{grpc_method}}",
               "range": true,
@@ -2191,10 +2479,10 @@ data:
           "gridPos": {
             "h": 8,
             "w": 8,
-            "x": 8,
-            "y": 58
+            "x": 16,
+            "y": 66
           },
-          "id": 25,
+          "id": 29,
           "options": {
             "legend": {
               "calcs": [
@@ -2217,7 +2505,7 @@ data:
                 "uid": "${datasource}"
               },
               "editorMode": "code",
-              "expr": "max by (cluster, instance) (process_resident_memory_bytes{job=\"etcd\", cluster=~\"$cluster\"})",
+              "expr": "max by (cluster, instance) (process_resident_memory_bytes{job!~\"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)\", cluster=~\"$cluster\"})",
               "instant": false,
               "legendFormat": "{{cluster}} {{instance}}",
               "range": true,
@@ -2263,10 +2551,10 @@ data:
           "gridPos": {
             "h": 8,
             "w": 8,
-            "x": 16,
-            "y": 58
+            "x": 0,
+            "y": 74
           },
-          "id": 26,
+          "id": 30,
           "options": {
             "legend": {
               "calcs": [
@@ -2289,7 +2577,7 @@ data:
                 "uid": "${datasource}"
               },
               "editorMode": "code",
-              "expr": "histogram_quantile(0.99, sum by (cluster, instance, le) (rate(etcd_network_peer_round_trip_time_seconds_bucket{job=\"etcd\", cluster=~\"$cluster\"}[$__rate_interval])))",
+              "expr": "histogram_quantile(0.99, sum by (cluster, instance, le) (rate(etcd_network_peer_round_trip_time_seconds_bucket{job!~\"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)\", cluster=~\"$cluster\"}[$__rate_interval])))",
               "instant": false,
               "legendFormat": "{{cluster}} {{instance}}",
               "range": true,
@@ -2305,9 +2593,9 @@ data:
             "h": 1,
             "w": 24,
             "x": 0,
-            "y": 66
+            "y": 82
           },
-          "id": 27,
+          "id": 31,
           "panels": [
     
           ],
@@ -2586,9 +2874,9 @@ data:
             "h": 7,
             "w": 12,
             "x": 0,
-            "y": 67
+            "y": 83
           },
-          "id": 28,
+          "id": 32,
           "options": {
             "cellHeight": "sm",
             "showHeader": true,
@@ -2842,9 +3130,9 @@ data:
             "h": 7,
             "w": 12,
             "x": 12,
-            "y": 67
+            "y": 83
           },
-          "id": 29,
+          "id": 33,
           "options": {
             "cellHeight": "sm",
             "showHeader": true,
@@ -2862,7 +3150,7 @@ data:
                 "uid": "${datasource}"
               },
               "editorMode": "code",
-              "expr": "cluster_certificate:etcdops_seconds_left:max{cluster=~\"$cluster\"} / 86400",
+              "expr": "cluster_certificate:etcdops_seconds_left:min{cluster=~\"$cluster\"} / 86400",
               "format": "table",
               "instant": true,
               "legendFormat": "__auto",
@@ -2940,9 +3228,9 @@ data:
             "h": 7,
             "w": 24,
             "x": 0,
-            "y": 74
+            "y": 90
           },
-          "id": 30,
+          "id": 34,
           "options": {
             "legend": {
               "calcs": [
@@ -2982,9 +3270,9 @@ data:
             "h": 1,
             "w": 24,
             "x": 0,
-            "y": 81
+            "y": 97
           },
-          "id": 31,
+          "id": 35,
           "panels": [
     
           ],
@@ -3029,9 +3317,9 @@ data:
             "h": 8,
             "w": 8,
             "x": 0,
-            "y": 82
+            "y": 98
           },
-          "id": 32,
+          "id": 36,
           "options": {
             "legend": {
               "calcs": [
@@ -3156,9 +3444,9 @@ data:
             "h": 8,
             "w": 8,
             "x": 8,
-            "y": 82
+            "y": 98
           },
-          "id": 33,
+          "id": 37,
           "options": {
             "cellHeight": "sm",
             "showHeader": true,
@@ -3254,9 +3542,9 @@ data:
             "h": 8,
             "w": 8,
             "x": 16,
-            "y": 82
+            "y": 98
           },
-          "id": 34,
+          "id": 38,
           "options": {
             "legend": {
               "calcs": [
@@ -3295,9 +3583,9 @@ data:
             "h": 1,
             "w": 24,
             "x": 0,
-            "y": 90
+            "y": 106
           },
-          "id": 35,
+          "id": 39,
           "panels": [
     
           ],
@@ -3341,9 +3629,9 @@ data:
             "h": 8,
             "w": 12,
             "x": 0,
-            "y": 91
+            "y": 107
           },
-          "id": 36,
+          "id": 40,
           "options": {
             "legend": {
               "calcs": [
@@ -3426,9 +3714,9 @@ data:
             "h": 8,
             "w": 12,
             "x": 12,
-            "y": 91
+            "y": 107
           },
-          "id": 37,
+          "id": 41,
           "options": {
             "legend": {
               "calcs": [
@@ -4011,7 +4299,7 @@ data:
                 "uid": "${datasource}"
               },
               "editorMode": "code",
-              "expr": "max by (cluster) (cluster_url:etcdops_quota:used{cluster=~\"$cluster\"})",
+              "expr": "max by (cluster) (cluster_member:etcdops_quota:used{cluster=~\"$cluster\"})",
               "format": "table",
               "instant": true,
               "legendFormat": "__auto",
@@ -4037,7 +4325,7 @@ data:
                 "uid": "${datasource}"
               },
               "editorMode": "code",
-              "expr": "min by (cluster) (cluster_certificate:etcdops_seconds_left:max{cluster=~\"$cluster\", role!=\"issuer\"}) / 86400",
+              "expr": "min by (cluster) (cluster_certificate:etcdops_seconds_left:min{cluster=~\"$cluster\", role!=\"issuer\"}) / 86400",
               "format": "table",
               "instant": true,
               "legendFormat": "__auto",
@@ -4503,7 +4791,7 @@ data:
                 "uid": "${datasource}"
               },
               "editorMode": "code",
-              "expr": "max by (cluster) (cluster_url:etcdops_quota:used{cluster=~\"$cluster\"})",
+              "expr": "max by (cluster) (cluster_member:etcdops_quota:used{cluster=~\"$cluster\"})",
               "instant": false,
               "legendFormat": "{{cluster}}",
               "range": true,

@@ -1,23 +1,42 @@
-// Each group is a file here. It returns its alerts and the recording rules that they need,
-// which Prometheus evaluates in that order within one group.
+// The rule groups. Recording rules are part of prometheusAlerts, because no alert works without them.
 {
   local config = $._config,
-  local lib = (import '../lib/alert.libsonnet')(config),
-  local groups = {
-    cluster: import 'cluster.libsonnet',
-    membership: import 'membership.libsonnet',
-    space: import 'space.libsonnet',
+
+  local alerts = {
     backups: import 'backups.libsonnet',
+    cluster: import 'cluster.libsonnet',
     exporter: import 'exporter.libsonnet',
+    membership: import 'membership.libsonnet',
     performance: import 'performance.libsonnet',
     remediation: import 'remediation.libsonnet',
-    apiserver: import 'apiserver.libsonnet',
+    space: import 'space.libsonnet',
   },
+
+  // Prometheus evaluates the rules of a group in order, and each file reads those before it.
+  local sources =
+    (import '../rules/identity.libsonnet')(config) +
+    (import '../rules/members.libsonnet')(config) +
+    (import '../rules/database.libsonnet')(config),
+
+  local withoutEmptySelectors(expr) = std.strReplace(std.strReplace(expr, ', }', '}'), '{}', ''),
+
+  local complete(rule) = rule {
+    expr: withoutEmptySelectors(rule.expr),
+    [if 'alert' in rule then 'labels']+: { [if config.namespace != '' then 'namespace']: config.namespace } + config.alertLabels,
+    [if 'alert' in rule then 'annotations']+: { runbook_url: config.runbookURLPattern % rule.alert },
+  },
+
+  local group(name, rules) = { name: 'etcdops-' + name, rules: std.map(complete, rules) },
 
   prometheusAlerts+:: {
     groups+: [
-      { name: 'etcdops-' + name, rules: groups[name](config, lib) }
-      for name in std.objectFields(groups)
+      group('sources', sources),
+      group('requests', (import '../rules/requests.libsonnet')(config)),
+      group('hosts', (import '../rules/hosts.libsonnet')(config)),
+      group('history', (import '../rules/history.libsonnet')(config)) { interval: config.historyInterval },
+    ] + [
+      group(name, alerts[name](config))
+      for name in std.objectFields(alerts)
       if config.groups[name]
     ],
   },

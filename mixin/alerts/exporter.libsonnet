@@ -1,68 +1,157 @@
 // Whether the other alerts have their data.
-function(config, lib)
-  local last(name, matchers=[]) = lib.last(lib.exporter(name, matchers));
-  local endpoints = 'cluster:etcdops_endpoints:count';
-  local degraded(reason, expr, description) = lib.alert(
-    'EtcdMonitoringDegraded',
-    'warning',
-    expr,
-    'Part of the etcd monitoring does not work.',
-    description,
-    hold='15m',
-    labels=if reason == '' then {} else { reason: reason },
-  );
-
-  [
-    lib.record(endpoints, lib.by('count', lib.max(last('endpoint_up'), ['url']))),
-    // Also for a target that no longer exists. Without any cluster in the last days there is
-    // no label to name it.
-    lib.alert(
-      'EtcdExporterDown',
-      'warning',
-      'last_over_time(%(endpoints)s[%(past)s]) unless %(endpoints)s\nor absent(last_over_time(%(endpoints)s[%(past)s]))' % { endpoints: endpoints, past: lib.scaled(config.forgetAfter) },
-      'etcd is not monitored.',
-      'Prometheus has no metrics{{ with $labels.cluster }} of cluster {{ . }}{{ end }} from etcd_exporter. No other alert can fire.',
-      hold='5m',
-    ),
-    degraded(
-      '',  // the metric has one
-      lib.max('max_over_time(%s[%s])' % [lib.exporter('endpoint_failure', ['reason=~"tls|auth|dns|not_etcd"']), lib.scaled('5m')], ['url', 'reason']) + ' == 1',
-      'The exporter cannot connect to {{ $labels.url }} of cluster {{ $labels.cluster }} ({{ $labels.reason }} error): its own configuration is wrong.',
-    ),
-    degraded(
-      'collector',
-      lib.max('avg_over_time(%s[%s])' % [lib.exporter('exporter_collector_success'), lib.scaled('15m')], ['collector']) + ' < 0.5',
-      'The collector {{ $labels.collector }} fails on cluster {{ $labels.cluster }} (success rate: {{ $value | humanizePercentage }}).',
-    ),
-    degraded(
-      'keys',
-      'time() - %s > %.12g' % [lib.max(last('keyspace_scan_timestamp_seconds'), ['prefix']), lib.seconds(config.scanAge)],
-      'The keys below {{ $labels.prefix }} of cluster {{ $labels.cluster }} were last counted {{ $value | humanizeDuration }} ago.',
-    ),
-    degraded(
-      'member',
-      '%s unless %s cluster_member:etcdops_healthy:max' % [lib.max(last('member_info', ['learner="false"']), ['member']), lib.on(['member'])],
-      'No exporter can check member {{ $labels.member }} of cluster {{ $labels.cluster }}: no endpoint is configured for it, or it fails.',
-    ),
-    degraded(
-      'quota',
-      '%s unless %s cluster_url:etcdops_quota:used' % [lib.max(last('endpoint_db_size_bytes'), ['url']), lib.on(['url'])],
-      'The quota of {{ $labels.url }} in cluster {{ $labels.cluster }} is unknown, so EtcdQuotaLow cannot fire. Configure metrics_urls.',
-    ),
-    degraded(
-      'clock',
-      lib.min('abs(%s)' % last('endpoint_clock_skew_seconds')) + ' > %.12g' % config.clockSkew,
-      'The clock of the exporter is at least {{ $value | humanizeDuration }} off from all members of cluster {{ $labels.cluster }}. Ages of backups and certificates are wrong.',
-    ),
-    degraded(
-      'configuration',
-      lib.max(last('exporter_config_last_reload_successful'), [config.instanceLabel]) + ' == 0',
-      'The exporter {{ $labels.instance }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} rejected its new configuration and uses the old one.',
-    ),
-  ] + if !config.groups.performance then [] else [
-    degraded(
-      'etcd_metrics',
-      '%s unless %s %s' % [endpoints, lib.on(), lib.last(lib.etcd('etcd_server_has_leader'))],
-      "Prometheus does not scrape etcd's own metrics of cluster {{ $labels.cluster }}, so EtcdErrorBudgetBurn, EtcdDiskSlow and EtcdMemoryHigh cannot fire.",
-    ),
-  ]
+function(config) [
+  {
+    // An exporter that has stopped, even if its target no longer exists; one that has never
+    // answered; or no source at all. A setup without an exporter is no fault.
+    alert: 'EtcdExporterDown',
+    sources:: ['exporter'],
+    expr: |||
+      group by (%(clusterLabel)s) (cluster:etcdops_exporter:info or cluster:etcdops_exporter:remembered)
+      unless cluster:etcdops_endpoints:count
+      or
+      group by (%(clusterLabel)s) (up{job=~"%(exporterJobs)s", %(clusterLabel)s!=""} == 0)
+      unless cluster:etcdops_endpoints:count
+      or on ()
+      group(up{job=~"%(exporterJobs)s"} == 0) unless on () cluster:etcdops_endpoints:count
+      or on ()
+      absent(cluster:etcdops_known:info or cluster_group:apiserver_keys:max)
+    ||| % config,
+    'for': '5m',
+    labels: { severity: 'warning' },
+    annotations: {
+      summary: 'The etcd exporter cannot be scraped.',
+      description: 'Prometheus has no metrics{{ with $labels.%(clusterLabel)s }} of cluster {{ . }}{{ end }} from etcd_exporter. Only alerts with another source can fire.' % config,
+    },
+  },
+  {
+    alert: 'EtcdMonitoringDegraded',
+    sources:: ['exporter'],
+    expr: |||
+      max by (%(clusterLabel)s, url, reason) (
+        max_over_time(etcdops_endpoint_failure{reason=~"tls|auth|dns|not_etcd", %(exporterSelector)s}[5m])
+      ) == 1
+    ||| % config,
+    'for': '15m',
+    labels: { severity: 'warning' },
+    annotations: {
+      summary: 'Part of the etcd monitoring does not work.',
+      description: 'The exporter cannot connect to {{ $labels.url }} of cluster %(clusterName)s ({{ $labels.reason }} error): its own configuration is wrong.' % config,
+    },
+  },
+  {
+    alert: 'EtcdMonitoringDegraded',
+    sources:: ['exporter'],
+    expr: |||
+      max by (%(clusterLabel)s, collector) (avg_over_time(etcdops_exporter_collector_success{%(exporterSelector)s}[15m])) < 0.5
+    ||| % config,
+    'for': '15m',
+    labels: { severity: 'warning', reason: 'collector' },
+    annotations: {
+      summary: 'Part of the etcd monitoring does not work.',
+      description: 'The collector {{ $labels.collector }} fails on cluster %(clusterName)s (success rate: {{ $value | humanizePercentage }}).' % config,
+    },
+  },
+  {
+    alert: 'EtcdMonitoringDegraded',
+    sources:: ['exporter'],
+    expr: |||
+      time() - max by (%(clusterLabel)s, prefix) (last_over_time(etcdops_keyspace_scan_timestamp_seconds{%(exporterSelector)s}[5m]))
+      > %(scanAgeSeconds)g
+    ||| % config,
+    'for': '15m',
+    labels: { severity: 'warning', reason: 'keys' },
+    annotations: {
+      summary: 'Part of the etcd monitoring does not work.',
+      description: 'The keys below {{ $labels.prefix }} of cluster %(clusterName)s were last counted {{ $value | humanizeDuration }} ago.' % config,
+    },
+  },
+  {
+    alert: 'EtcdMonitoringDegraded',
+    sources:: ['exporter'],
+    expr: |||
+      max by (%(clusterLabel)s, member) (last_over_time(etcdops_member_info{learner="false", %(exporterSelector)s}[5m]))
+      unless cluster_member:etcdops_healthy:max
+    ||| % config,
+    'for': '15m',
+    labels: { severity: 'warning', reason: 'member' },
+    annotations: {
+      summary: 'Part of the etcd monitoring does not work.',
+      description: 'No exporter can check member {{ $labels.member }} of cluster %(clusterName)s: no endpoint is configured for it, or it fails.' % config,
+    },
+  },
+  {
+    alert: 'EtcdMonitoringDegraded',
+    sources:: ['exporter', 'etcd'],
+    expr: |||
+      cluster_member:etcdops_db_size_bytes:max unless cluster_member:etcdops_quota:used
+    |||,
+    'for': '15m',
+    labels: { severity: 'warning', reason: 'quota' },
+    annotations: {
+      summary: 'Part of the etcd monitoring does not work.',
+      description: 'The quota of member {{ $labels.member }} of cluster %(clusterName)s is unknown, so EtcdQuotaLow cannot fire. Configure metrics_urls, or keep the metric etcd_server_quota_backend_bytes.' % config,
+    },
+  },
+  {
+    alert: 'EtcdMonitoringDegraded',
+    sources:: ['exporter'],
+    expr: |||
+      min by (%(clusterLabel)s) (
+        instance_url:etcdops_clock_skew_seconds:min > 0 or -instance_url:etcdops_clock_skew_seconds:max
+      ) > %(clockSkew)g
+    ||| % config,
+    'for': '15m',
+    labels: { severity: 'warning', reason: 'clock' },
+    annotations: {
+      summary: 'Part of the etcd monitoring does not work.',
+      description: 'The clock of the exporter is at least {{ $value | humanizeDuration }} off from all members of cluster %(clusterName)s. Ages of backups and certificates are wrong.' % config,
+    },
+  },
+  {
+    alert: 'EtcdMonitoringDegraded',
+    sources:: ['exporter'],
+    expr: |||
+      max by (%(clusterLabel)s, %(instanceLabel)s) (last_over_time(etcdops_exporter_config_last_reload_successful{%(exporterSelector)s}[5m])) == 0
+    ||| % config,
+    'for': '15m',
+    labels: { severity: 'warning', reason: 'configuration' },
+    annotations: {
+      summary: 'Part of the etcd monitoring does not work.',
+      description: 'The exporter {{ $labels.%(instanceLabel)s }}{{ with $labels.%(clusterLabel)s }} of cluster {{ . }}{{ end }} rejected its new configuration and uses the old one.' % config,
+    },
+  },
+  {
+    alert: 'EtcdMonitoringDegraded',
+    sources:: ['etcd', 'apiserver'],
+    expr: |||
+      cluster:etcdops_lost:info
+    |||,
+    'for': '15m',
+    labels: { severity: 'warning', reason: 'targets' },
+    annotations: {
+      summary: 'Part of the etcd monitoring does not work.',
+      description: 'Prometheus no longer has any metrics of cluster %(clusterName)s.' % config,
+    },
+  },
+] + if !config.groups.performance then [] else [
+  {
+    // The members may also be scraped under another cluster label.
+    alert: 'EtcdMonitoringDegraded',
+    sources:: ['exporter'],
+    expr: |||
+      cluster:etcdops_endpoints:count
+      unless on (%(clusterLabel)s) (
+        cluster:etcdops_exporter:info
+        and on (resolved_cluster) (instance:etcdops_target:info{etcd_job=""} and on (%(targetLabels)s) last_over_time(etcd_server_has_leader{%(etcdSelector)s}[5m]))
+        or
+        cluster_member:etcdops_member_id:info and on (server_id) cluster_member:etcd_server_id:info{etcd_job!=""}
+      )
+    ||| % config,
+    'for': '15m',
+    labels: { severity: 'warning', reason: 'etcd_metrics' },
+    annotations: {
+      summary: 'Part of the etcd monitoring does not work.',
+      description: "Prometheus does not scrape etcd's own metrics of cluster %(clusterName)s, so the alerts on failed requests, peers, slow disks, memory, file descriptors and watchers cannot fire." % config,
+    },
+  },
+]

@@ -1,71 +1,126 @@
-// Each member: health, membership, clock and certificates.
-function(config, lib)
-  local last(name, matchers=[]) = lib.last(lib.exporter(name, matchers));
-  local left = 'cluster_certificate:etcdops_seconds_left:max';
-  local days(n) = '%.12g' % (n * 86400);
-  local expiring(severity, expr) = lib.alert(
-    'EtcdCertificateExpiring',
-    severity,
-    expr,
-    'An etcd certificate expires soon.',
-    'The {{ $labels.role }} certificate {{ $labels.subject }} {{ with $labels.url }}at {{ . }} {{ end }}of cluster {{ $labels.cluster }} expires in {{ $value | humanizeDuration }}.',
-    hold='1h',
-  );
-
-  [
-    // Averages and counts: one good sample does not hide a crash loop. A member without a name
-    // has never started.
-    lib.alert(
-      'EtcdMemberDown',
-      'warning',
-      'avg_over_time(cluster_member:etcdops_healthy:max{member!=""}[%s]) < 0.5\nor changes(cluster_member:etcdops_healthy:max{member!=""}[%s]) > %d' % [
-        lib.scaled('10m'),
-        lib.scaled('1h'),
-        2 * config.memberOutages - 1,
-      ],
-      'An etcd member is down, unhealthy or restarting again and again.',
-      'Member {{ $labels.member }} of cluster {{ $labels.cluster }} is down, or fails again and again.',
-      hold='5m',
-      keep='5m',
-    ),
-    lib.alert(
-      'EtcdMemberNotJoined',
-      'warning',
-      '%s == 0\nor %s' % [
-        lib.max(last('member_started'), ['member_id']),
-        lib.max(last('member_info', ['learner="true"']), ['member_id']),
-      ],
-      'A new etcd member has not joined.',
-      'Member {{ $labels.member_id }} of cluster {{ $labels.cluster }} {{ if $value }}is still a learner{{ else }}was added and has never started{{ end }}.',
-      hold='30m',
-    ),
-    // A term begins with an election.
-    lib.alert(
-      'EtcdLeaderChanges',
-      'warning',
-      '%s >= %d' % [lib.max('round(increase(%s[%s]))' % [lib.exporter('endpoint_raft_term'), lib.scaled('15m')]), config.leaderChanges],
-      'The etcd leader changes too often.',
-      'Cluster {{ $labels.cluster }} had {{ $value }} elections within 15 minutes. Writes stop during each.',
-      hold='5m',
-      keep='5m',
-    ),
-    // Relative to the median of the members, as one exporter measures them. Both measurements
-    // may be 0.5 s off at first, so a limit below 1 s needs a longer `for`.
-    lib.record('cluster_url:etcdops_clock_difference:seconds', lib.max('abs(%s\n- ignoring (url) group_left quantile without (url) (0.5, %s))' % [
-      last('endpoint_clock_skew_seconds'),
-      last('endpoint_clock_skew_seconds'),
-    ], ['url'])),
-    lib.alert(
-      'EtcdClockSkew',
-      'warning',
-      'cluster_url:etcdops_clock_difference:seconds > %.12g' % config.clockSkew,
-      'The clock of an etcd member is wrong.',
-      'The clock of {{ $labels.url }} in cluster {{ $labels.cluster }} is {{ $value | humanizeDuration }} off from the other members.',
-      hold='10m',
-      keep='5m',
-    ),
-    // A renewed certificate has a later time.
-    lib.record(left, lib.max(last('certificate_not_after_timestamp_seconds'), ['role', 'url', 'subject']) + ' - time()'),
-    expiring('critical', '%s < %s' % [left, days(config.certificateCriticalDays)]),
-    expiring('warning', '%s < %s or %s{role="issuer"} < %s' % [left, days(config.certificateWarningDays), left, days(config.caWarningDays)]),
-  ]
+// Each member: health, membership, peers, clock and certificates.
+function(config) [
+  {
+    // Averages and counts: a good sample does not hide a crash loop. A member without a name has
+    // never started.
+    alert: 'EtcdMemberDown',
+    sources:: ['exporter', 'etcd'],
+    expr: |||
+      avg_over_time(cluster_member:etcdops_healthy:max{member!=""}[2m]) <= 0.5 and cluster_member:etcdops_healthy:max
+      or
+      avg_over_time(cluster_member:etcdops_healthy:max{member!=""}[10m]) < 0.5 and cluster_member:etcdops_healthy:max offset 10m
+      or
+      changes(cluster_member:etcdops_healthy:max{member!=""}[1h]) >= 2 * %(memberOutages)d
+    ||| % config,
+    'for': '3m30s',
+    keep_firing_for: '5m',
+    labels: { severity: 'warning' },
+    annotations: {
+      summary: 'An etcd member is down, unhealthy or restarting repeatedly.',
+      description: 'Member {{ $labels.member }} of cluster %(clusterName)s is down, has no leader, or fails repeatedly.' % config,
+    },
+  },
+  {
+    alert: 'EtcdMemberNotJoined',
+    sources:: ['exporter', 'etcd'],
+    limits:: { etcd: 'learners' },
+    expr: |||
+      max by (%(clusterLabel)s, member_id) (last_over_time(etcdops_member_started{%(exporterSelector)s}[5m])) == 0
+      or
+      max by (%(clusterLabel)s, member_id) (last_over_time(etcdops_member_info{learner="true", %(exporterSelector)s}[5m]))
+      or on (%(clusterLabels)s)
+      cluster_member:etcd_is_learner:max == 1
+    ||| % config,
+    'for': '30m',
+    labels: { severity: 'warning' },
+    annotations: {
+      summary: 'A new etcd member has not joined.',
+      description: 'Member {{ or $labels.member_id $labels.member }} of cluster %(clusterName)s {{ if $value }}is still a learner{{ else }}was added and has never started{{ end }}.' % config,
+    },
+  },
+  {
+    // EtcdMemberDown reports a member that is cut off from the leader.
+    alert: 'EtcdPeerUnreachable',
+    sources:: ['etcd'],
+    expr: |||
+      (
+        0 * (avg_over_time(cluster_member_peer:etcd_peer_connected:min[3m]) <= 0.5)
+        or
+        cluster_member_peer:etcd_round_trip_seconds:p99 > %(roundTripSlow)g
+      )
+      unless on (%(memberLabels)s) avg_over_time(cluster_member:etcdops_healthy:max[3m]) < 0.5
+    ||| % config,
+    'for': '10m',
+    keep_firing_for: '5m',
+    labels: { severity: 'warning' },
+    annotations: {
+      summary: 'Two etcd members cannot reach each other, or only slowly.',
+      description: 'Member {{ $labels.member }} of cluster %(clusterName)s {{ if $value }}needs up to {{ $value | humanizeDuration }} for a round trip to{{ else }}cannot reach the running{{ end }} member {{ $labels.peer }}.' % config,
+    },
+  },
+  {
+    // In etcd's own counter, each restart of a member explains one change.
+    alert: 'EtcdLeaderChanges',
+    sources:: ['exporter', 'etcd'],
+    expr: |||
+      cluster:etcdops_elections:increase15m >= %(leaderChanges)d
+      or
+      max by (%(clusterLabels)s) (cluster_member:etcd_leader_changes:increase15m)
+      >= %(leaderChangesSeen)d + sum by (%(clusterLabels)s) (cluster_member:etcd_restarts:increase15m)
+      unless cluster:etcdops_elections:increase15m
+    ||| % config,
+    'for': '5m',
+    keep_firing_for: '5m',
+    labels: { severity: 'warning' },
+    annotations: {
+      summary: 'The etcd leader changes too often.',
+      description: 'Cluster %(clusterName)s had {{ $value }} elections within 15 minutes. Writes stop during each.' % config,
+    },
+  },
+  {
+    alert: 'EtcdClockSkew',
+    sources:: ['exporter'],
+    expr: |||
+      cluster_member:etcdops_clock_difference:seconds > %(clockSkew)g
+    ||| % config,
+    'for': '10m',
+    keep_firing_for: '5m',
+    labels: { severity: 'warning' },
+    annotations: {
+      summary: 'The clock of an etcd member is wrong.',
+      description: 'The clock of member {{ $labels.member }} of cluster %(clusterName)s is at least {{ $value | humanizeDuration }} off from the other members.' % config,
+    },
+  },
+  {
+    alert: 'EtcdCertificateExpiring',
+    sources:: ['exporter'],
+    expr: |||
+      cluster_certificate:etcdops_seconds_left:min < %(certificateCriticalDays)g * 86400
+      unless cluster_certificate:etcdops_lifetime_left:ratio > %(certificateCriticalShare)g
+    ||| % config,
+    'for': '5m',
+    labels: { severity: 'critical' },
+    annotations: {
+      summary: 'An etcd certificate expires soon.',
+      description: 'The {{ $labels.role }} certificate {{ $labels.subject }} {{ with $labels.url }}at {{ . }} {{ end }}of cluster %(clusterName)s {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}.' % config,
+    },
+  },
+  {
+    alert: 'EtcdCertificateExpiring',
+    sources:: ['exporter'],
+    expr: |||
+      (
+        cluster_certificate:etcdops_seconds_left:min < %(certificateWarningDays)g * 86400
+        or
+        cluster_certificate:etcdops_seconds_left:min{role="issuer"} < %(caWarningDays)g * 86400
+      )
+      unless cluster_certificate:etcdops_lifetime_left:ratio > %(certificateWarningShare)g
+    ||| % config,
+    'for': '5m',
+    labels: { severity: 'warning' },
+    annotations: {
+      summary: 'An etcd certificate expires soon.',
+      description: 'The {{ $labels.role }} certificate {{ $labels.subject }} {{ with $labels.url }}at {{ . }} {{ end }}of cluster %(clusterName)s {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}.' % config,
+    },
+  },
+]

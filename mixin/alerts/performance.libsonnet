@@ -1,66 +1,164 @@
-// From etcd's own metrics.
-function(config, lib)
-  local instance = [config.instanceLabel];
-  local p99(name) = 'histogram_quantile(0.99, %s)' % lib.sum('rate(%s[%s])' % [lib.etcd(name + '_bucket'), lib.scaled('5m')], instance + ['le']);
-  local fsync = 'cluster_instance:etcd_wal_fsync_seconds:p99';
-  local commit = 'cluster_instance:etcd_backend_commit_seconds:p99';
-
-  // Errors of etcd, not of the client. Unknown covers errors without a code, ResourceExhausted
-  // a full database and too many requests; FailedPrecondition, NotFound and others are
-  // answers. Streams end with a code whenever a client disconnects, so only unary calls count.
-  local codes = 'grpc_code=~"Unknown|Unavailable|Internal|DataLoss|.+(Exhausted|Exceeded)"';
-  local requests = 'cluster:etcd_requests:rate5m';
-  local failures = 'cluster:etcd_failures:rate5m';
-  local rate(matchers) = lib.sum('rate(%s[%s])' % [lib.etcd('grpc_server_handled_total', ['grpc_type="unary"'] + matchers), lib.scaled('5m')]);
-  local errors(window) = 'cluster:etcd_errors:ratio_' + window;
-  local burn(long, short, factor) =
-    local limit = factor * (1 - config.errorBudgetTarget);
-    '%s > %.12g and %s > %.12g' % [errors(long), limit, errors(short), limit];
-  local burning(severity, expr, hold) = lib.alert(
-    'EtcdErrorBudgetBurn',
-    severity,
-    expr,
-    'Too many etcd requests fail.',
-    '{{ $value | humanizePercentage }} of the requests to cluster {{ $labels.cluster }} fail. The objective is that %g%% succeed.' % (100 * config.errorBudgetTarget),
-    hold=hold,
-  );
-
-  [
-    lib.record(requests, rate([])),
-    lib.record(failures, '%s\nor 0 * %s' % [rate([codes]), requests]),
-    lib.record(errors('5m'), '%s / %s' % [failures, requests]),
-  ] + [
-    // A few failed requests of a quiet cluster are a large share: they do not count.
-    lib.record(errors(window), '(avg_over_time(%s[%s]) > %.3g)\n/ avg_over_time(%s[%s])' % [
-      failures,
-      lib.scaled(window),
-      config.errorBudgetLeast / lib.seconds(window),
-      requests,
-      lib.scaled(window),
-    ])
-    for window in ['30m', '1h', '6h', '3d']
-  ] + [
+// Whether etcd serves its clients well, and what it may run out of.
+function(config) [
+  {
     // EtcdQuorumLost and EtcdAlarmNoSpace explain failed requests, also for a while afterwards.
-    burning('critical', '%s\nunless %s %s' % [burn('1h', '5m', 14.4), lib.on(), lib.last('ALERTS{alertname=~"EtcdQuorumLost|EtcdAlarmNoSpace"}', '10m')], '2m'),
-    burning('warning', '%s\nor %s' % [burn('6h', '30m', 6), burn('3d', '6h', 1)], '15m'),
-    lib.record(fsync, p99('etcd_disk_wal_fsync_duration_seconds')),
-    lib.record(commit, p99('etcd_disk_backend_commit_duration_seconds')),
-    lib.alert(
-      'EtcdDiskSlow',
-      'warning',
-      '%s > %.12g or %s > %.12g' % [fsync, config.fsyncSlow, commit, config.commitSlow],
-      'The disk of an etcd member is slow.',
-      'On {{ $labels.instance }} of cluster {{ $labels.cluster }}, 1% of the disk writes take {{ $value | humanizeDuration }} or longer. Every request waits for them.',
-      hold='10m',
-      keep='5m',
-    ),
-    lib.alert(
-      'EtcdMemoryHigh',
-      'warning',
-      lib.max('%s\n/ %s' % [lib.last(lib.etcd('process_resident_memory_bytes')), config.memoryLimit], instance) + ' > %.12g' % config.memoryShare,
-      'An etcd member is close to its memory limit.',
-      '{{ $labels.instance }} of cluster {{ $labels.cluster }} uses {{ $value | humanizePercentage }} of its memory limit.',
-      hold='15m',
-      keep='5m',
-    ),
-  ]
+    alert: 'EtcdErrorBudgetBurn',
+    sources:: ['etcd'],
+    expr: |||
+      cluster:etcd_errors:ratio_1h > 14.4 * (1 - %(errorBudgetTarget)g)
+      and cluster:etcd_errors:ratio_5m > 14.4 * (1 - %(errorBudgetTarget)g)
+      unless on (%(clusterLabels)s) last_over_time(ALERTS{alertname=~"EtcdQuorumLost|EtcdAlarmNoSpace"}[10m])
+    ||| % config,
+    'for': '2m',
+    labels: { severity: 'critical' },
+    annotations: {
+      summary: 'Too many etcd requests fail.',
+      description: '{{ $value | humanizePercentage }} of the requests to cluster %(clusterName)s fail. The objective is that {{ %(errorBudgetTarget)g | humanizePercentage }} succeed.' % config,
+    },
+  },
+  {
+    // The share of failed requests, or 0 if only proposals fail.
+    record: 'cluster:etcd_errors:burning',
+    expr: |||
+      cluster:etcd_errors:ratio_6h > 6 * (1 - %(errorBudgetTarget)g) and cluster:etcd_errors:ratio_30m > 6 * (1 - %(errorBudgetTarget)g)
+      or
+      cluster:etcd_errors:ratio_3d > 1 - %(errorBudgetTarget)g and cluster:etcd_errors:ratio_6h > 1 - %(errorBudgetTarget)g
+      or
+      cluster:etcd_method_errors:ratio_5m > %(methodFailures)g
+      or
+      0 * max by (%(clusterLabels)s) (cluster_member:etcd_proposals_failed:rate5m > %(proposalsFailed)g)
+    ||| % config,
+  },
+  {
+    alert: 'EtcdErrorBudgetBurn',
+    sources:: ['etcd', 'apiserver'],
+    limits:: { apiserver: 'warning' },
+    expr: |||
+      cluster:etcd_errors:burning
+      or on (%(clusterLabel)s)
+      cluster:apiserver_etcd_errors:ratio_5m > %(methodFailures)g
+      unless on () (etcdops:single_cluster:info and on () cluster:etcd_errors:burning)
+    ||| % config,
+    'for': '15m',
+    labels: { severity: 'warning' },
+    annotations: {
+      summary: 'Too many etcd requests fail.',
+      description: '{{ if $value }}{{ $value | humanizePercentage }} of the requests to cluster %(clusterName)s fail, in total or of one method on one member. The objective is that {{ %(errorBudgetTarget)g | humanizePercentage }} succeed{{ else }}More than %(proposalsFailed)g raft proposals per second fail on a member of cluster %(clusterName)s{{ end }}.' % config,
+    },
+  },
+  {
+    // Seconds, or 0 if etcd only counts its slow requests.
+    record: 'cluster_member:etcdops_request_seconds:slow',
+    expr: |||
+      (
+        cluster_member:etcdops_read_seconds:median > %(typicalRequestSlow)g
+        or on (%(clusterLabels)s)
+        (
+          cluster_member:etcd_request_seconds:p99 > %(requestSlow)g
+          or
+          0 * (cluster_member:etcd_slow_requests:increase5m > %(slowRequestsLeast)g)
+          unless
+          cluster_member:etcd_slow_requests:increase5m
+          <= on (%(clusterLabels)s) group_left %(slowRequestsShare)g * cluster:etcd_requests:increase5m
+        )
+      )
+      unless avg_over_time(cluster_member:etcdops_healthy:max[3m]) < 0.5
+    ||| % config,
+  },
+  {
+    alert: 'EtcdRequestsSlow',
+    sources:: ['exporter', 'etcd', 'apiserver'],
+    limits:: { etcd: 'fully with `--metrics=extensive`' },
+    expr: |||
+      cluster_member:etcdops_request_seconds:slow
+      or on (%(clusterLabel)s)
+      cluster:apiserver_etcd_request_seconds:mean > %(typicalRequestSlow)g
+      unless on () (etcdops:single_cluster:info and on () cluster_member:etcdops_request_seconds:slow)
+    ||| % config,
+    'for': '10m',
+    keep_firing_for: '5m',
+    labels: { severity: 'warning' },
+    annotations: {
+      summary: 'Requests to etcd take too long.',
+      description: 'Requests to {{ with $labels.member }}member {{ . }} of {{ end }}cluster %(clusterName)s {{ if $value }}take {{ $value | humanizeDuration }}{{ else }}are often slow: etcd counts many slow applies or read indexes{{ end }}.' % config,
+    },
+  },
+  {
+    alert: 'EtcdDiskSlow',
+    sources:: ['etcd'],
+    expr: |||
+      cluster_member:etcd_wal_fsync_seconds:p99 > %(fsyncSlow)g
+      or
+      cluster_member:etcd_backend_commit_seconds:p99 > %(commitSlow)g
+    ||| % config,
+    'for': '10m',
+    keep_firing_for: '5m',
+    labels: { severity: 'warning' },
+    annotations: {
+      summary: 'The disk of an etcd member is slow.',
+      description: 'On member {{ $labels.member }} of cluster %(clusterName)s, 1%% of the disk writes take {{ $value | humanizeDuration }} or longer. Every request waits for them.' % config,
+    },
+  },
+  {
+    alert: 'EtcdMemoryHigh',
+    sources:: ['etcd'],
+    limits:: { etcd: 'if a limit is known' },
+    expr: |||
+      cluster_member:etcd_memory_bytes:max / cluster_member:etcd_memory_limit_bytes:min > %(memoryShare)g
+    ||| % config,
+    'for': '15m',
+    keep_firing_for: '5m',
+    labels: { severity: 'warning' },
+    annotations: {
+      summary: 'An etcd member is close to its memory limit.',
+      description: 'Member {{ $labels.member }} of cluster %(clusterName)s uses {{ $value | humanizePercentage }} of its memory limit.' % config,
+    },
+  },
+  {
+    alert: 'EtcdFileDescriptorsLow',
+    sources:: ['etcd'],
+    expr: |||
+      cluster_member:etcd_file_descriptors:used > %(fileDescriptorShare)g
+    ||| % config,
+    'for': '5m',
+    keep_firing_for: '5m',
+    labels: { severity: 'warning' },
+    annotations: {
+      summary: 'An etcd member is about to refuse new connections.',
+      description: 'Member {{ $labels.member }} of cluster %(clusterName)s uses {{ $value | humanizePercentage }} of the file descriptors that it allows for clients.' % config,
+    },
+  },
+  {
+    // Clients that move over from another member are one step, which is growth for only 15 minutes.
+    alert: 'EtcdWatchersHigh',
+    sources:: ['etcd'],
+    expr: |||
+      cluster_member:etcd_watchers:max > %(watchersLeast)d
+      and cluster_member:etcd_watchers:max > %(watchersFactor)g * cluster_member:etcd_watchers:min1d
+      and avg_over_time(cluster_member:etcd_watchers:max[5m]) > 1.002 * avg_over_time(cluster_member:etcd_watchers:max[5m] offset 10m)
+    ||| % config,
+    'for': '20m',
+    keep_firing_for: '10m',
+    labels: { severity: 'warning', reason: 'growing' },
+    annotations: {
+      summary: 'An etcd member has too many watchers, or slow ones.',
+      description: 'Member {{ $labels.member }} of cluster %(clusterName)s has {{ $value | humanize }} watchers, and their number keeps growing.' % config,
+    },
+  },
+  {
+    alert: 'EtcdWatchersHigh',
+    sources:: ['etcd'],
+    expr: |||
+      quantile_over_time(0.5, cluster_member:etcd_slow_watchers:max[5m]) > %(slowWatchers)d
+      or
+      quantile_over_time(0.5, cluster_member:etcd_slow_watchers:max[5m]) > %(slowWatchersLeast)d > %(slowWatchersShare)g * cluster_member:etcd_watchers:max
+    ||| % config,
+    'for': '15m',
+    keep_firing_for: '5m',
+    labels: { severity: 'warning', reason: 'slow' },
+    annotations: {
+      summary: 'An etcd member has too many watchers, or slow ones.',
+      description: 'Member {{ $labels.member }} of cluster %(clusterName)s has {{ $value | humanize }} watchers that do not keep up with the changes.' % config,
+    },
+  },
+]

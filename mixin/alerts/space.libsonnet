@@ -1,95 +1,196 @@
-// The quota, and what fills it.
-function(config, lib)
-  local last(name, matchers=[]) = lib.last(lib.exporter(name, matchers));
-  local quota = lib.max(last('endpoint_db_quota_bytes'), ['url']);
-  local used = 'cluster_url:etcdops_quota:used';
-  local predicted(knob) = 'cluster_url:etcdops_quota:predicted_' + knob.horizon;
-  // The highest value of each hour: keys that come and go with an hourly compaction are no
-  // growth. Keys that were deleted since are no reason for an alert.
-  local peak = 'cluster_url:etcdops_quota:in_use_peak';
-  local free = 'cluster_url:etcdops_quota:reclaimable';
-  local forecast(series, knob, from) = 'predict_linear(%s[%s], %.12g)\nand %s - %s > %.12g' % [
-    series,
-    lib.scaled(knob.range),
-    lib.seconds(knob.horizon),
-    used,
-    free,
-    from,
-  ];
-  local predict(knob) = lib.record(predicted(knob), forecast(peak, knob, config.quotaPredictFrom));
-  local surge = 'cluster_url:etcdops_quota:predicted_surge';
-  local fullSoon = 'cluster_url:etcdops_quota:full_soon';
-  local quotaLow(severity, knob, full, hold, expr) = lib.alert(
-    'EtcdQuotaLow',
-    severity,
-    expr % ('%s > %.12g or %s and %s' % [used, knob.used, used, full]),
-    'The etcd database is close to its quota.',
-    'The database at {{ $labels.url }} of cluster {{ $labels.cluster }} uses {{ $value | humanizePercentage }} of its quota: more than %g%%, or full within %s at this rate.' % [100 * knob.used, knob.horizon],
-    hold=hold,
-    keep='5m',
-  );
-  local keys = 'cluster_group:etcdops_keys:max';
-
-  [
-    lib.alert(
-      'EtcdAlarmNoSpace',
-      'critical',
-      lib.max(last('alarm_active', ['alarm="NOSPACE"']), ['member']) + ' == 1',
-      'The etcd database is full: all writes fail.',
-      'Member {{ $labels.member }} of cluster {{ $labels.cluster }} has reached its quota. Delete or compact, defragment, then disarm the alarm.',
-    ),
-    lib.record(used, '%s / %s' % [lib.max(last('endpoint_db_size_bytes'), ['url']), quota]),
-    lib.record(free, lib.max('(%s - %s)\n/ %s' % [last(name) for name in ['endpoint_db_size_bytes', 'endpoint_db_in_use_bytes', 'endpoint_db_quota_bytes']], ['url'])),
-    lib.record(peak, '%s / %s\nand %s offset %s' % [
-      lib.max('max_over_time(%s[%s])' % [lib.exporter('endpoint_db_in_use_bytes'), lib.scaled('1h')], ['url']),
-      quota,
-      used,
-      lib.scaled('1h'),
-    ]),
-    predict(config.quotaCritical),
-    predict(config.quotaWarning),
+// The quota, what fills it, and the disks.
+function(config) [
+  {
+    // Reads the exporter's metric itself, so that a recovery does not wait for another rule group.
+    alert: 'EtcdAlarmNoSpace',
+    sources:: ['exporter', 'etcd'],
+    limits:: { etcd: 'inferred from size and rejected writes' },
+    expr: |||
+      max by (%(clusterLabel)s, member) (last_over_time(etcdops_alarm_active{alarm="NOSPACE", %(exporterSelector)s}[5m])) == 1
+      or on (%(clusterLabels)s)
+      max by (%(clusterLabels)s) (cluster_alarm:etcd_alarm_active:max{alarm="NOSPACE"})
+    ||| % config,
+    labels: { severity: 'critical' },
+    annotations: {
+      summary: 'The etcd database is full: all writes fail.',
+      description: '{{ with $labels.member }}Member {{ . }}{{ else }}A member{{ end }} of cluster %(clusterName)s has reached its quota. Delete or compact, defragment, then disarm the alarm.' % config,
+    },
+  },
+  {
     // The peaks need an hour of samples and follow a change slowly. The size of the file needs no
-    // smoothing: it stays the same while compactions free enough pages for new writes.
-    lib.record(surge, forecast(used, config.quotaSurge, config.quotaSurge.from)),
-    // A file that has not grown during a whole compaction cycle of Kubernetes has leveled off.
-    lib.record(fullSoon, '%s > 1\nor %s > 1 and delta(%s[%s]) > 0' % [predicted(config.quotaCritical), surge, used, lib.scaled('6m')]),
+    // smoothing: it stays the same while compactions free enough pages for new writes. A file that
+    // has not grown during a whole compaction cycle of Kubernetes has leveled off.
+    record: 'cluster_member:etcdops_quota:full_soon',
+    expr: |||
+      predict_linear(cluster_member:etcdops_quota:in_use_peak[1h], %(quotaCriticalHours)g * 3600) > 1
+      and cluster_member:etcdops_quota:in_use > %(quotaPredictFrom)g
+      or
+      predict_linear(cluster_member:etcdops_quota:used[10m], %(quotaSurgeMinutes)g * 60) > 1
+      and cluster_member:etcdops_quota:in_use > %(quotaSurgeFrom)g
+      and delta(cluster_member:etcdops_quota:used[6m]) > 0
+    ||| % config,
+  },
+  {
     // Once the quota is reached, EtcdAlarmNoSpace is the only page.
-    quotaLow('critical', config.quotaCritical, fullSoon, '10m', '(%%s)\nunless %s ALERTS{alertname="EtcdAlarmNoSpace"}' % lib.on()),
-    quotaLow('warning', config.quotaWarning, predicted(config.quotaWarning) + ' > 1', '30m', '%s'),
-    // The compacted revision is what it was, and many revisions were added.
-    lib.alert(
-      'EtcdCompactionStalled',
-      'warning',
-      'cluster:etcdops_revision:max - cluster:etcdops_revision:max offset %(within)s > %(revisions)d\nand cluster:etcdops_compact_revision:max == cluster:etcdops_compact_revision:max offset %(within)s' % {
-        within: lib.scaled(config.compactionWithin),
-        revisions: config.compactionRevisions,
-      },
-      'The etcd history is not compacted.',
-      'Cluster {{ $labels.cluster }} added {{ $value | humanize }} revisions within %s without a compaction. The database grows until it is full.' % config.compactionWithin,
-      hold='30m',
-      keep='5m',
-    ),
-    // Below .../events/ the groups are namespaces, which the group events contains.
-    lib.record(keys, lib.max(last('keyspace_group_keys', ['prefix!~".+/events/"']), ['group'])),
-    lib.alert(
-      'EtcdKeysFlood',
-      'warning',
-      lib.flood(keys),
-      'A group of keys floods etcd.',
-      'Cluster {{ $labels.cluster }} holds {{ $value | humanize }} keys of the group {{ $labels.group }}{{ with printf `topk(1, ' +
-      lib.exporter('keyspace_writes_per_second', [config.clusterLabel + '="%s"', 'resource=~"%s(/.+)?"']) +
-      ')` $labels.cluster $labels.group | query }}, mostly written by {{ . | first | label "writer" }}{{ end }}: far more than usual.',
-      hold='15m',
-      keep='5m',
-    ),
-    // Room for a defragmentation, which writes a copy of what is in use.
-    lib.alert(
-      'EtcdDiskLow',
-      'warning',
-      lib.min('%s\n< %.12g * %s + %.12g' % [last('endpoint_disk_free_bytes'), config.diskFactor, last('endpoint_db_in_use_bytes'), config.diskBytes], ['url']),
-      'The disk of an etcd member is nearly full.',
-      'Only {{ $value | humanize1024 }}B are free on the data disk of {{ $labels.url }} in cluster {{ $labels.cluster }}.',
-      hold='10m',
-      keep='5m',
-    ),
-  ]
+    alert: 'EtcdQuotaLow',
+    sources:: ['exporter', 'etcd', 'apiserver'],
+    limits:: { apiserver: 'with an assumed quota' },
+    expr: |||
+      (
+        cluster_member:etcdops_quota:used > %(quotaCriticalUsed)g
+        or
+        cluster_member:etcdops_quota:used and cluster_member:etcdops_quota:full_soon
+      )
+      unless on (%(clusterLabels)s) ALERTS{alertname="EtcdAlarmNoSpace"}
+    ||| % config,
+    'for': '10m',
+    keep_firing_for: '5m',
+    labels: { severity: 'critical' },
+    annotations: {
+      summary: 'The etcd database is close to its quota.',
+      description: 'The database of {{ with $labels.member }}member {{ . }} of {{ end }}cluster %(clusterName)s uses {{ $value | humanizePercentage }} of its {{ if not $labels.member }}assumed {{ end }}quota: more than {{ %(quotaCriticalUsed)g | humanizePercentage }}, or full within %(quotaCriticalHours)g hours at this rate.' % config,
+    },
+  },
+  {
+    alert: 'EtcdQuotaLow',
+    sources:: ['exporter', 'etcd', 'apiserver'],
+    limits:: { apiserver: 'with an assumed quota' },
+    expr: |||
+      cluster_member:etcdops_quota:used > %(quotaWarningUsed)g
+      or
+      cluster_member:etcdops_quota:used
+      and cluster_member:etcdops_quota:predicted > 1
+      and cluster_member:etcdops_quota:in_use > %(quotaPredictFrom)g
+    ||| % config,
+    'for': '30m',
+    keep_firing_for: '5m',
+    labels: { severity: 'warning' },
+    annotations: {
+      summary: 'The etcd database is close to its quota.',
+      description: 'The database of {{ with $labels.member }}member {{ . }} of {{ end }}cluster %(clusterName)s uses {{ $value | humanizePercentage }} of its {{ if not $labels.member }}assumed {{ end }}quota: more than {{ %(quotaWarningUsed)g | humanizePercentage }}, or full within %(quotaWarningHours)g hours at this rate.' % config,
+    },
+  },
+  {
+    // Free pages that new writes fill between two hourly compactions are no fragmentation.
+    alert: 'EtcdFragmented',
+    sources:: ['exporter', 'etcd'],
+    expr: |||
+      1 - cluster_member:etcdops_db_in_use_bytes:max / cluster_member:etcdops_db_size_bytes:max > %(fragmentedFile)g
+      and
+      (
+        cluster_member:etcdops_quota:reclaimable > %(fragmentedQuota)g
+        or
+        cluster_member:etcdops_db_in_use_bytes:max > %(fragmentedInUseBytes)d
+      )
+    ||| % config,
+    'for': '2h',
+    labels: { severity: 'warning' },
+    annotations: {
+      summary: 'A defragmentation would free much of the etcd database.',
+      description: 'A defragmentation of member {{ $labels.member }} of cluster %(clusterName)s would free {{ $value | humanizePercentage }} of its database file.' % config,
+    },
+  },
+  {
+    alert: 'EtcdCompactionStalled',
+    sources:: ['exporter', 'etcd'],
+    expr: |||
+      cluster:etcdops_revision:max - cluster:etcdops_revision:max offset %(compactionWithin)s > %(compactionRevisions)d
+      and
+      cluster:etcdops_compact_revision:max == cluster:etcdops_compact_revision:max offset %(compactionWithin)s
+    ||| % config,
+    'for': '30m',
+    keep_firing_for: '5m',
+    labels: { severity: 'warning' },
+    annotations: {
+      summary: 'The etcd history is not compacted.',
+      description: 'Cluster %(clusterName)s added {{ $value | humanize }} revisions within %(compactionWithin)s without a compaction. The database grows until it is full.' % config,
+    },
+  },
+  {
+    // Groups that are far larger than usual. Fewer keys matter if the quota is below etcd's default
+    // of 2 GiB.
+    record: 'cluster_source_group:etcdops_keys:multiplied',
+    expr: |||
+      (
+        cluster_source_group:etcdops_keys:max > %(floodKeysLeast)d
+        or
+        cluster_source_group:etcdops_keys:max > on (%(clusterLabel)s) group_left
+        %(floodKeysLeast)d * clamp_min(max by (%(clusterLabel)s) (cluster_member:etcdops_db_quota_bytes:max) / 2 ^ 31, 0.1)
+      )
+      > %(floodFactor)g * cluster_source_group:etcdops_keys:usual
+    ||| % config,
+  },
+  {
+    // Groups that are too large for a cluster with this many pods.
+    record: 'cluster_source_group:etcdops_keys:excessive',
+    expr: |||
+      (
+        cluster_source_group:etcdops_keys:max > %(floodKeysSteady)d
+        or
+        cluster_source_group:etcdops_keys:max{group="events"} > %(floodKeys)d
+        or
+        cluster_source_group:etcdops_keys:max > %(floodKeys)d > %(floodGrowth)g * cluster_source_group:etcdops_keys:usual
+      )
+      unless
+      cluster_source_group:etcdops_keys:max <= ignoring (group) group_left %(floodKeysPerPod)g * cluster_source_group:etcdops_keys:max{group="pods"}
+    ||| % config,
+  },
+  {
+    record: 'cluster_source_group:etcdops_keys:flood',
+    expr: |||
+      cluster_source_group:etcdops_keys:multiplied or cluster_source_group:etcdops_keys:excessive
+    |||,
+  },
+  {
+    alert: 'EtcdKeysFlood',
+    sources:: ['exporter', 'apiserver'],
+    expr: |||
+      max by (%(clusterLabel)s, group, source) (
+        cluster_source_group:etcdops_keys:flood{source="exporter"}
+        or on (%(clusterLabel)s)
+        cluster_source_group:etcdops_keys:flood{source="apiserver"}
+        unless on () (etcdops:single_cluster:info and on () cluster_source_group:etcdops_keys:flood{source="exporter"})
+      )
+    ||| % config,
+    'for': '15m',
+    keep_firing_for: '5m',
+    labels: { severity: 'warning' },
+    annotations: {
+      summary: 'A group of keys floods etcd.',
+      description: 'Cluster %(clusterName)s holds {{ $value | humanize }} keys of the group {{ $labels.group }}{{ with printf `topk(1, etcdops_keyspace_writes_per_second{%(clusterLabel)s=%%q, resource=~%%q, %(exporterSelector)s})` $labels.%(clusterLabel)s (print `\\Q` $labels.group `\\E(/.+)?`) | query }}, mostly written by {{ . | first | label "writer" }}{{ end }}: far more than expected.' % config,
+    },
+  },
+  {
+    // Free bytes beyond the reserve.
+    record: 'cluster_member_disk:etcdops_disk_spare_bytes:min',
+    expr: |||
+      cluster_member_disk:etcdops_disk_free_bytes:min
+      - clamp(%(diskReserveShare)g * cluster_member_disk:etcdops_disk_size_bytes:min, %(diskReserveMinBytes)d, %(diskReserveMaxBytes)d)
+      or
+      cluster_member_disk:etcdops_disk_free_bytes:min - %(diskReserveMaxBytes)d
+    ||| % config,
+  },
+  {
+    // A defragmentation writes a copy of the data in use.
+    alert: 'EtcdDiskLow',
+    sources:: ['exporter', 'etcd'],
+    limits:: { etcd: 'with metrics of the node or volume' },
+    expr: |||
+      cluster_member_disk:etcdops_disk_free_bytes:min
+      and
+      (
+        cluster_member_disk:etcdops_disk_spare_bytes:min < 0
+        or
+        cluster_member_disk:etcdops_disk_spare_bytes:min{disk!="wal"}
+        < ignoring (disk) group_left %(diskFactor)g * cluster_member:etcdops_db_in_use_bytes:max
+      )
+    ||| % config,
+    'for': '10m',
+    keep_firing_for: '5m',
+    labels: { severity: 'warning' },
+    annotations: {
+      summary: 'A disk of an etcd member is nearly full.',
+      description: 'Only {{ $value | humanize1024 }}B are free on the disk "{{ $labels.disk }}" of member {{ $labels.member }} of cluster %(clusterName)s.' % config,
+    },
+  },
+]

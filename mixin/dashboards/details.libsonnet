@@ -9,7 +9,7 @@ function(config, d)
   local native = '{{%s}} {{%s}}' % [cluster, instance];
   local days(expr) = expr + ' / 86400';
   local yes(bad) = d.words({ '0': ['no', bad], '1': ['yes', c.none] });
-  local quotaSteps = d.rising(config.quotaWarning.used, config.quotaCritical.used, c.none);
+  local quotaSteps = d.rising(config.quotaWarningUsed, config.quotaCriticalUsed, c.none);
 
   d.dashboard('etcdops-details', 'Details', 'Everything that the alerts are based on.', [
     d.row('Members'),
@@ -62,11 +62,11 @@ function(config, d)
       d.query('1 - ' + d.min(d.exporter('cluster_hash_consistent')), '{{%s}} hashes' % cluster),
     ], min=0, max=1, decimals=0),
     d.graph('Elections', 'Within 15 minutes. Line: EtcdLeaderChanges.', [d.query(d.max('round(increase(%s[15m]))' % d.exporter('endpoint_raft_term')), d.cluster)], thresholds=d.rising(config.leaderChanges, null, c.none), min=0, decimals=0),
-    d.graph('Clocks', 'Difference from the other members. Line: EtcdClockSkew.', [d.query(d.recorded('cluster_url:etcdops_clock_difference:seconds'), member)], 's', d.rising(config.clockSkew, null, c.none), min=0),
+    d.graph('Clocks', 'Difference from the other members. Line: EtcdClockSkew.', [d.query(d.recorded('cluster_member:etcdops_clock_difference:seconds'), member)], 's', d.rising(config.clockSkew, null, c.none), min=0),
     d.graph('Time of a linearizable read', 'Through the leader and a quorum.', [d.query(url('endpoint_check_duration_seconds', ['check="linearizable_read"']), member)], 's', min=0),
 
     d.row('Space'),
-    d.graph('Quota used', 'By the database file. Lines: EtcdQuotaLow. At 100%, EtcdAlarmNoSpace.', [d.query(d.recorded('cluster_url:etcdops_quota:used'), member)], 'percentunit', quotaSteps, min=0, max=1, none='quota unknown'),
+    d.graph('Quota used', 'By the database file. Lines: EtcdQuotaLow. At 100%, EtcdAlarmNoSpace.', [d.query(d.recorded('cluster_member:etcdops_quota:used'), member)], 'percentunit', quotaSteps, min=0, max=1, none='quota unknown'),
     d.graph('Database', 'The file, and what is in use of it. The rest is freed by a defragmentation.', [
       d.query(url('endpoint_db_size_bytes'), member + ' file'),
       d.query(url('endpoint_db_in_use_bytes'), member + ' in use'),
@@ -82,8 +82,12 @@ function(config, d)
     d.graph('Writers', 'The largest eight. Needs the collector writers.', [d.query('topk(8, %s)' % d.max(d.exporter('keyspace_writes_per_second'), ['writer', 'resource']), '{{%s}} {{writer}}: {{resource}}' % cluster)], 'wps', min=0, none='not sampled'),
 
     d.row("Performance, from etcd's own metrics"),
-    d.graph('Disk: WAL fsync', '99th percentile. Line: EtcdDiskSlow.', [d.query(d.recorded('cluster_instance:etcd_wal_fsync_seconds:p99'), native)], 's', d.rising(config.fsyncSlow, null, c.none), min=0),
-    d.graph('Disk: backend commit', '99th percentile. Line: EtcdDiskSlow.', [d.query(d.recorded('cluster_instance:etcd_backend_commit_seconds:p99'), native)], 's', d.rising(config.commitSlow, null, c.none), min=0),
+    d.graph('Disk: WAL fsync', '99th percentile. Line: EtcdDiskSlow.', [d.query(d.recorded('cluster_member:etcd_wal_fsync_seconds:p99'), native)], 's', d.rising(config.fsyncSlow, null, c.none), min=0),
+    d.graph('Disk: backend commit', '99th percentile. Line: EtcdDiskSlow.', [d.query(d.recorded('cluster_member:etcd_backend_commit_seconds:p99'), native)], 's', d.rising(config.commitSlow, null, c.none), min=0),
+    d.graph('Slow requests', 'See EtcdRequestsSlow.', [d.query(d.recorded('cluster_member:etcdops_read_seconds:median'), '{{member}}')], 's', min=0),
+    d.graph('Peers', 'See EtcdPeerUnreachable.', [d.query(d.recorded('cluster_member_peer:etcd_peer_connected:min'), '{{member}} to {{peer}}')], 'short', min=0),
+    d.graph('File descriptors', 'See EtcdFileDescriptorsLow.', [d.query(d.recorded('cluster_member:etcd_file_descriptors:used'), '{{member}}')], 'percentunit', min=0),
+    d.graph('Watchers', 'See EtcdWatchersHigh.', [d.query(d.recorded('cluster_member:etcd_watchers:max'), '{{member}}')], 'short', min=0),
     d.graph('Failed requests', 'EtcdErrorBudgetBurn fires if more than %g%% fail for long.' % (100 - 100 * config.errorBudgetTarget), [d.query(d.recorded('cluster:etcd_errors:ratio_5m'), d.cluster)], 'percentunit', min=0, softMax=0.01, none='none'),
     d.graph('Requests', 'Unary requests per second.', [d.query(d.sum('rate(%s[$__rate_interval])' % d.etcd('grpc_server_handled_total', ['grpc_type="unary"']), ['grpc_method']), '{{%s}} {{grpc_method}}' % cluster)], 'reqps', min=0),
     d.graph('Memory', 'Resident. EtcdMemoryHigh fires at %g%% of the limit.' % (100 * config.memoryShare), [d.query(etcd('process_resident_memory_bytes'), native)], 'bytes', min=0),
@@ -116,7 +120,7 @@ function(config, d)
         d.label('role', 'Role', width=80),
         d.label('url', 'Endpoint'),
         d.label('subject', 'Subject'),
-        d.value(days(d.recorded('cluster_certificate:etcdops_seconds_left:max')), 'Days left', thresholds=d.falling(config.certificateWarningDays, config.certificateCriticalDays, c.none), decimals=0, width=90),
+        d.value(days(d.recorded('cluster_certificate:etcdops_seconds_left:min')), 'Days left', thresholds=d.falling(config.certificateWarningDays, config.certificateCriticalDays, c.none), decimals=0, width=90),
       ],
       ['Days left'],
       none='no TLS',

@@ -3,9 +3,9 @@ function(config, d)
   local cluster = config.clusterLabel;
   local c = d.colors;
   local firing(severity, value) = '%d * (%s > bool 0)' % [value, d.by('count', [], d.alerts(['severity="%s"' % severity]))];
-  local used = d.max(d.recorded('cluster_url:etcdops_quota:used'));
-  local quotaSteps = d.rising(config.quotaWarning.used, config.quotaCritical.used, c.none);
-  local certificate = d.min(d.recorded('cluster_certificate:etcdops_seconds_left:max', ['role!="issuer"'])) + ' / 86400';
+  local used = d.max(d.recorded('cluster_member:etcdops_quota:used'));
+  local quotaSteps = d.rising(config.quotaWarningUsed, config.quotaCriticalUsed, c.none);
+  local certificate = d.min(d.recorded('cluster_certificate:etcdops_seconds_left:min', ['role!="issuer"'])) + ' / 86400';
 
   d.dashboard('etcdops-overview', 'Overview', 'Is every etcd cluster healthy, and what needs to be done?', [
     d.table(

@@ -32,5 +32,5 @@ function(config, d)
     ),
     d.graph('Runs by outcome', 'EtcdRemediationFailed. planned: a dry run, which changed nothing.', [d.query('%s > 0' % d.sum('increase(%s[$__rate_interval])' % d.remediation('runs_total'), ['policy', 'outcome']), '{{%s}} {{policy}} {{outcome}}' % cluster)], min=0, none='no run') + bars,
     d.graph('Refusals by guard', 'EtcdRemediationBlocked fires if the alert of the policy goes on.', [d.query('%s > 0' % d.sum('increase(%s[$__rate_interval])' % d.remediation('refused_total'), ['policy', 'guard']), '{{%s}} {{policy}} {{guard}}' % cluster)], min=0, none='no refusal') + bars,
-    d.graph('Reclaimable quota', 'What a defragmentation would free. Line: EtcdFragmented.', [d.query(d.recorded('cluster_url:etcdops_quota:reclaimable'), '{{%s}} {{url}}' % cluster)], 'percentunit', d.rising(config.fragmentedQuota, null, c.none), min=0, none='quota unknown'),
+    d.graph('Reclaimable quota', 'What a defragmentation would free. Line: EtcdFragmented.', [d.query(d.recorded('cluster_member:etcdops_quota:reclaimable'), '{{%s}} {{url}}' % cluster)], 'percentunit', d.rising(config.fragmentedQuota, null, c.none), min=0, none='quota unknown'),
   ])

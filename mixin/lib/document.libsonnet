@@ -1,12 +1,21 @@
 // docs/alerts.md: all alerts, and what fired in each fault of `make gallery` (gallery.json).
 function(groups, gallery)
   local page(name) = '[%s](runbooks/%s.md)' % [name, name];
-  local alerts = [r for g in groups if g.name != 'etcdops-apiserver' for r in g.rules if std.objectHas(r, 'alert')];
+  local alerts = [r for g in groups for r in g.rules if std.objectHas(r, 'alert')];
   local join(rules, field) = std.join('/', std.uniq([field(r) for r in rules]));
-  local row(rules) = '| %s | %s | %s | %s |' % [
+  local works(rules, source) =
+    local matching = [r for r in rules if std.member(r.sources, source)];
+    local needsRemediator = source == 'exporter' && rules[0].sources == ['remediator'];
+    if needsRemediator then 'with a remediator'
+    else if matching == [] then ''
+    else std.get(std.get(matching[0], 'limits', {}), source, 'yes');
+  local row(rules) = '| %s | %s | %s | %s | %s | %s | %s |' % [
     page(rules[0].alert),
     join(rules, function(r) r.labels.severity),
     join(rules, function(r) if std.objectHas(r, 'for') then r['for'] else '0m'),
+    works(rules, 'exporter'),
+    works(rules, 'etcd'),
+    works(rules, 'apiserver'),
     rules[0].annotations.summary,
   ];
   local byName = [[r for r in alerts if r.alert == name] for name in std.set([r.alert for r in alerts])];
@@ -27,8 +36,10 @@ function(groups, gallery)
     '',
     'Generated from mixin/ by `make generate`. Every threshold is a knob in [config.libsonnet](../mixin/config.libsonnet). See [how to install them](alerting.md).',
     '',
-    '| alert | severity | for | summary |',
-    '|---|---|---|---|',
+    "Three columns show with which source an alert works. It uses the first one that has the data; [the mixin's README](../mixin/README.md#how-the-sources-are-combined) has the details. `for` is only a part of the delay, which the comparison below measures.",
+    '',
+    "| alert | severity | for | exporter | etcd's own metrics | API server | summary |",
+    '|---|---|---|---|---|---|---|',
   ] + rows + [
     '',
     "## Compared with etcd's own alerts",

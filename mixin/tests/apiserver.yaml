@@ -1,7 +1,10 @@
 # Clusters without access to etcd.
-rule_files: [../../alerts/etcdops-*.yaml]
+rule_files:
+  - ../../alerts/etcdops-sources.yaml
+  - ../../alerts/etcdops-history.yaml
+  - ../../alerts/etcdops-space.yaml
 evaluation_interval: 1m
-group_eval_order: [etcdops-cluster, etcdops-exporter, etcdops-space]
+group_eval_order: [etcdops-sources, etcdops-history, etcdops-space]
 
 tests:
   - name: quota and floods, from the API server
@@ -17,44 +20,34 @@ tests:
       - eval_time: 370m
         alertname: EtcdQuotaLow
         exp_alerts:
-          - exp_labels: {severity: 'critical', cluster: 'prod'}
+          - exp_labels: {severity: 'critical', cluster: 'prod', source: 'apiserver'}
             exp_annotations:
               summary: The etcd database is close to its quota.
-              description: 'The etcd database of cluster prod uses 93.75% of its quota: more than 90%, or full within 4h at this rate.'
+              description: 'The database of cluster prod uses 93.75% of its assumed quota: more than 90%, or full within 4 hours at this rate.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md
-          - exp_labels: {severity: 'warning', cluster: 'prod'}
+          - exp_labels: {severity: 'warning', cluster: 'prod', source: 'apiserver'}
             exp_annotations:
               summary: The etcd database is close to its quota.
-              description: 'The etcd database of cluster prod uses 93.75% of its quota: more than 75%, or full within 1d at this rate.'
+              description: 'The database of cluster prod uses 93.75% of its assumed quota: more than 75%, or full within 24 hours at this rate.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md
       - eval_time: 300m
         alertname: EtcdKeysFlood
         exp_alerts:
-          - exp_labels: {severity: 'warning', cluster: 'new', group: 'events'}
+          - exp_labels: {severity: 'warning', cluster: 'new', group: 'events', source: 'apiserver'}
             exp_annotations:
               summary: A group of keys floods etcd.
-              description: 'Cluster new holds 120k objects of the resource events: far more than usual.'
+              description: 'Cluster new holds 120k keys of the group events: far more than expected.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdKeysFlood.md
       - eval_time: 370m
         alertname: EtcdKeysFlood
         exp_alerts:
-          - exp_labels: {severity: 'warning', cluster: 'prod', group: 'policyreports'}
+          - exp_labels: {severity: 'warning', cluster: 'prod', group: 'policyreports.wgpolicyk8s.io', source: 'apiserver'}
             exp_annotations:
               summary: A group of keys floods etcd.
-              description: 'Cluster prod holds 54k objects of the resource policyreports: far more than usual.'
+              description: 'Cluster prod holds 54k keys of the group policyreports.wgpolicyk8s.io: far more than expected.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdKeysFlood.md
-          - exp_labels: {severity: 'warning', cluster: 'new', group: 'events'}
+          - exp_labels: {severity: 'warning', cluster: 'new', group: 'events', source: 'apiserver'}
             exp_annotations:
               summary: A group of keys floods etcd.
-              description: 'Cluster new holds 120k objects of the resource events: far more than usual.'
+              description: 'Cluster new holds 120k keys of the group events: far more than expected.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdKeysFlood.md
-
-  - name: a cluster with an exporter
-    interval: 5m
-    input_series:
-      - {series: 'etcdops_endpoint_up{job="etcd_cluster",cluster="prod",instance="x",url="https://10.0.0.1:2379"}', values: '1x100'}
-      - {series: 'apiserver_storage_size_bytes{job="apiserver",cluster="prod",instance="a",storage_cluster_id="etcd-0"}', values: '8053063680x400'}
-      - {series: 'apiserver_storage_objects{job="apiserver",cluster="prod",instance="a",resource="events"}', values: '200000x100'}
-    alert_rule_test:
-      - {eval_time: 100m, alertname: EtcdQuotaLow}
-      - {eval_time: 100m, alertname: EtcdKeysFlood}

@@ -1,7 +1,8 @@
 # Backups.
-rule_files: [../../alerts/etcdops-*.yaml]
+rule_files:
+  - ../../alerts/etcdops-backups.yaml
 evaluation_interval: 1m
-group_eval_order: [etcdops-cluster, etcdops-exporter, etcdops-space]
+group_eval_order: [etcdops-backups]
 
 tests:
   - name: regular, stopped, never sound, unreadable; two exporters
@@ -28,12 +29,12 @@ tests:
           - exp_labels: {severity: 'warning', cluster: 'prod', store: 'stopped'}
             exp_annotations:
               summary: There is no recent etcd backup.
-              description: Store stopped of cluster prod has no sound backup of the last 2 intervals.
+              description: Store stopped of cluster prod has no valid backup of the last 2 intervals.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupStale.md
           - exp_labels: {severity: 'warning', cluster: 'prod', store: 'never'}
             exp_annotations:
               summary: There is no recent etcd backup.
-              description: Store never of cluster prod has no sound backup of the last 2 intervals.
+              description: Store never of cluster prod has no valid backup of the last 2 intervals.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupStale.md
           - exp_labels: {severity: 'warning', cluster: 'prod', store: 'offsite'}
             exp_annotations:

@@ -1,7 +1,12 @@
 # Quorum, agreement, consistency.
-rule_files: [../../alerts/etcdops-*.yaml]
+rule_files:
+  - ../../alerts/etcdops-sources.yaml
+  - ../../alerts/etcdops-history.yaml
+  - ../../alerts/etcdops-cluster.yaml
+  - ../../alerts/etcdops-membership.yaml
+  - ../../alerts/etcdops-exporter.yaml
 evaluation_interval: 1m
-group_eval_order: [etcdops-cluster, etcdops-exporter, etcdops-space]
+group_eval_order: [etcdops-sources, etcdops-history, etcdops-cluster, etcdops-membership, etcdops-exporter]
 
 tests:
   - name: two of three members are down

@@ -1,7 +1,10 @@
 # The monitoring itself.
-rule_files: [../../alerts/etcdops-*.yaml]
+rule_files:
+  - ../../alerts/etcdops-sources.yaml
+  - ../../alerts/etcdops-history.yaml
+  - ../../alerts/etcdops-exporter.yaml
 evaluation_interval: 1m
-group_eval_order: [etcdops-cluster, etcdops-exporter, etcdops-space]
+group_eval_order: [etcdops-sources, etcdops-history, etcdops-exporter]
 
 tests:
   - name: one of two clusters is no longer scraped; a pod is replaced
@@ -17,16 +20,16 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod'}
             exp_annotations:
-              summary: etcd is not monitored.
-              description: 'Prometheus has no metrics of cluster prod from etcd_exporter. No other alert can fire.'
+              summary: The etcd exporter cannot be scraped.
+              description: 'Prometheus has no metrics of cluster prod from etcd_exporter. Only alerts with another source can fire.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdExporterDown.md
       - eval_time: 600m
         alertname: EtcdExporterDown
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod'}
             exp_annotations:
-              summary: etcd is not monitored.
-              description: 'Prometheus has no metrics of cluster prod from etcd_exporter. No other alert can fire.'
+              summary: The etcd exporter cannot be scraped.
+              description: 'Prometheus has no metrics of cluster prod from etcd_exporter. Only alerts with another source can fire.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdExporterDown.md
 
   - name: there has never been an exporter
@@ -39,8 +42,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning'}
             exp_annotations:
-              summary: etcd is not monitored.
-              description: 'Prometheus has no metrics from etcd_exporter. No other alert can fire.'
+              summary: The etcd exporter cannot be scraped.
+              description: 'Prometheus has no metrics from etcd_exporter. Only alerts with another source can fire.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdExporterDown.md
 
   - name: each reason
@@ -74,10 +77,10 @@ tests:
               summary: Part of the etcd monitoring does not work.
               description: 'No exporter can check member b of cluster prod: no endpoint is configured for it, or it fails.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
-          - exp_labels: {severity: 'warning', cluster: 'prod', reason: 'quota', url: 'https://10.0.0.1:2379'}
+          - exp_labels: {severity: 'warning', cluster: 'prod', reason: 'quota', member: 'https://10.0.0.1:2379'}
             exp_annotations:
               summary: Part of the etcd monitoring does not work.
-              description: The quota of https://10.0.0.1:2379 in cluster prod is unknown, so EtcdQuotaLow cannot fire. Configure metrics_urls.
+              description: The quota of member https://10.0.0.1:2379 of cluster prod is unknown, so EtcdQuotaLow cannot fire. Configure metrics_urls, or keep the metric etcd_server_quota_backend_bytes.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
           - exp_labels: {severity: 'warning', cluster: 'prod', reason: 'configuration', instance: 'x'}
             exp_annotations:
@@ -87,7 +90,7 @@ tests:
           - exp_labels: {severity: 'warning', cluster: 'prod', reason: 'etcd_metrics'}
             exp_annotations:
               summary: Part of the etcd monitoring does not work.
-              description: Prometheus does not scrape etcd's own metrics of cluster prod, so EtcdErrorBudgetBurn, EtcdDiskSlow and EtcdMemoryHigh cannot fire.
+              description: Prometheus does not scrape etcd's own metrics of cluster prod, so the alerts on failed requests, peers, slow disks, memory, file descriptors and watchers cannot fire.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
 
   - name: everything is there

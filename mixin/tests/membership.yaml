@@ -1,7 +1,10 @@
 # Members, clocks, certificates.
-rule_files: [../../alerts/etcdops-*.yaml]
+rule_files:
+  - ../../alerts/etcdops-sources.yaml
+  - ../../alerts/etcdops-membership.yaml
+  - ../../alerts/etcdops-exporter.yaml
 evaluation_interval: 1m
-group_eval_order: [etcdops-cluster, etcdops-exporter, etcdops-space]
+group_eval_order: [etcdops-sources, etcdops-membership, etcdops-exporter]
 
 tests:
   - name: a member is down
@@ -14,10 +17,10 @@ tests:
       - eval_time: 42m
         alertname: EtcdMemberDown
         exp_alerts:
-          - exp_labels: {severity: 'warning', cluster: 'prod', member: 'a', member_id: 'a'}
+          - exp_labels: {severity: 'warning', cluster: 'prod', member: 'a'}
             exp_annotations:
-              summary: An etcd member is down, unhealthy or restarting again and again.
-              description: Member a of cluster prod is down, or fails again and again.
+              summary: An etcd member is down, unhealthy or restarting repeatedly.
+              description: Member a of cluster prod is down, has no leader, or fails repeatedly.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberDown.md
 
   - name: a rolling restart
@@ -41,18 +44,18 @@ tests:
       - eval_time: 59m
         alertname: EtcdMemberDown
         exp_alerts:
-          - exp_labels: {severity: 'warning', cluster: 'prod', member: 'a', member_id: 'a'}
+          - exp_labels: {severity: 'warning', cluster: 'prod', member: 'a'}
             exp_annotations:
-              summary: An etcd member is down, unhealthy or restarting again and again.
-              description: Member a of cluster prod is down, or fails again and again.
+              summary: An etcd member is down, unhealthy or restarting repeatedly.
+              description: Member a of cluster prod is down, has no leader, or fails repeatedly.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberDown.md
       - eval_time: 60m
         alertname: EtcdMemberDown
         exp_alerts:
-          - exp_labels: {severity: 'warning', cluster: 'prod', member: 'a', member_id: 'a'}
+          - exp_labels: {severity: 'warning', cluster: 'prod', member: 'a'}
             exp_annotations:
-              summary: An etcd member is down, unhealthy or restarting again and again.
-              description: Member a of cluster prod is down, or fails again and again.
+              summary: An etcd member is down, unhealthy or restarting repeatedly.
+              description: Member a of cluster prod is down, has no leader, or fails repeatedly.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberDown.md
 
   - name: 'a crash loop: up for seven minutes, down for three'
@@ -64,10 +67,10 @@ tests:
       - eval_time: 85m
         alertname: EtcdMemberDown
         exp_alerts:
-          - exp_labels: {severity: 'warning', cluster: 'prod', member: 'a', member_id: 'a'}
+          - exp_labels: {severity: 'warning', cluster: 'prod', member: 'a'}
             exp_annotations:
-              summary: An etcd member is down, unhealthy or restarting again and again.
-              description: Member a of cluster prod is down, or fails again and again.
+              summary: An etcd member is down, unhealthy or restarting repeatedly.
+              description: Member a of cluster prod is down, has no leader, or fails repeatedly.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberDown.md
 
   - name: a member that never started, and a learner
@@ -122,10 +125,10 @@ tests:
       - eval_time: 30m
         alertname: EtcdClockSkew
         exp_alerts:
-          - exp_labels: {severity: 'warning', cluster: 'prod', url: 'https://10.0.0.3:2379'}
+          - exp_labels: {severity: 'warning', cluster: 'prod', member: 'https://10.0.0.3:2379'}
             exp_annotations:
               summary: The clock of an etcd member is wrong.
-              description: The clock of https://10.0.0.3:2379 in cluster prod is 29.8s off from the other members.
+              description: The clock of member https://10.0.0.3:2379 of cluster prod is at least 29.8s off from the other members.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdClockSkew.md
       - eval_time: 30m
         alertname: EtcdMonitoringDegraded

@@ -49,8 +49,8 @@ type panel struct {
 type mixin struct {
 	PrometheusAlerts struct {
 		Groups []struct {
-			Name  string
-			Rules []rule
+			Name, Interval string
+			Rules          []rule
 		}
 	}
 	GrafanaDashboards map[string]dashboard
@@ -156,8 +156,10 @@ func TestRules(t *testing.T) {
 	for _, r := range m.rules() {
 		t.Run(r.Alert+r.Record+" "+r.Labels["severity"]+r.Labels["reason"], func(t *testing.T) {
 			checkExpr(t, names, r.Expr)
-			if len(r.Expr) > 200 {
-				t.Errorf("the expression is too long to read:\n%s", r.Expr)
+			for line := range strings.Lines(r.Expr) {
+				if len(line) > 240 {
+					t.Errorf("the line is too long to read:\n%s", line)
+				}
 			}
 			for _, labels := range aggregated.FindAllStringSubmatch(r.Expr, -1) {
 				if !strings.HasPrefix(labels[1], "cluster") {
@@ -170,7 +172,7 @@ func TestRules(t *testing.T) {
 			if summary := r.Annotations["summary"]; !sentence.MatchString(summary) {
 				t.Errorf("the summary is not a fixed sentence: %q", summary)
 			}
-			if description := r.Annotations["description"]; !strings.Contains(description, "$labels.cluster }}") || !strings.HasSuffix(description, ".") {
+			if description := r.Annotations["description"]; !strings.Contains(description, "$labels.cluster ") || !strings.HasSuffix(description, ".") {
 				t.Errorf("the description does not name the cluster, or is not a sentence: %q", description)
 			}
 			file := r.Alert + ".md"
@@ -268,8 +270,8 @@ func checkPanel(t *testing.T, names map[string]bool, p panel) {
 func TestConfig(t *testing.T) {
 	m, text := render(t, `(import 'mixin/mixin.libsonnet') { _config+:: {
 		clusterLabel: 'etcd_cluster', exporterSelector: 'job="a",env="b"', etcdSelector: 'job=~"etcd|kube-etcd"', remediatorSelector: 'job="c"',
-		namespace: 'monitoring', alertLabels: { team: 'platform' }, mirrors: [{ source: 'prod', mirror: 'standby' }], memoryLimit: 8 * 1024 * 1024 * 1024,
-		timeScale: 240, runbookURLPattern: 'https://wiki.example/%s', groups+: { performance: false },
+		namespace: 'monitoring', alertLabels: { team: 'platform' }, mirrors: [{ source: 'prod', mirror: 'standby' }], memoryLimitBytes: 8 * 1024 * 1024 * 1024,
+		runbookURLPattern: 'https://wiki.example/%s', groups+: { performance: false },
 	} }`)
 	if old := regexp.MustCompile(`\b(by|on|ignoring|group_left) ?\([^)]*\bcluster\b|[^-]\bcluster(=~|!=|=\\")|\$labels\.cluster\b`).FindString(text); old != "" {
 		t.Errorf("the label cluster still has its old name in %q", old)
@@ -291,10 +293,24 @@ func TestConfig(t *testing.T) {
 		t.Errorf("%d dashboards, %d rules", len(m.GrafanaDashboards), len(m.rules()))
 	}
 
-	_, example, _ := strings.Cut(read(t, "docs", "alerting.md"), "```jsonnet\n")
+	_, example, _ := strings.Cut(read(t, "mixin", "README.md"), "```jsonnet\n")
 	example, _, found := strings.Cut(example, "```")
 	if !found {
-		t.Fatal("docs/alerting.md has no example")
+		t.Fatal("mixin/README.md has no example")
 	}
 	render(t, fmt.Sprintf("(%s)", example))
+}
+
+// TestLongRanges checks that only a slow group reads more than an hour of samples.
+func TestLongRanges(t *testing.T) {
+	m, _ := render(t, "import 'mixin/mixin.libsonnet'")
+	long := regexp.MustCompile(`\[(\d+[dwy]|[2-9]h|\d\d+h)`)
+
+	for _, g := range m.PrometheusAlerts.Groups {
+		for _, r := range g.Rules {
+			if g.Interval == "" && long.MatchString(r.Expr) {
+				t.Errorf("%s%s belongs in rules/history.libsonnet:\n%s", r.Alert, r.Record, r.Expr)
+			}
+		}
+	}
 }

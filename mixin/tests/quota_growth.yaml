@@ -1,7 +1,11 @@
 # EtcdQuotaLow is critical at least 25 minutes before a database is full that fills within an hour.
 # The policy `prevent` needs about half of that. Compaction cycles never fire it.
-rule_files: [../../alerts/etcdops-space.yaml]
+rule_files:
+  - ../../alerts/etcdops-sources.yaml
+  - ../../alerts/etcdops-history.yaml
+  - ../../alerts/etcdops-space.yaml
 evaluation_interval: 1m
+group_eval_order: [etcdops-sources, etcdops-history, etcdops-space]
 
 tests:
   - name: from empty to full in an hour, with a new Prometheus

@@ -1,7 +1,10 @@
 # The remediator.
-rule_files: [../../alerts/etcdops-*.yaml]
+rule_files:
+  - ../../alerts/etcdops-sources.yaml
+  - ../../alerts/etcdops-space.yaml
+  - ../../alerts/etcdops-remediation.yaml
 evaluation_interval: 1m
-group_eval_order: [etcdops-cluster, etcdops-exporter, etcdops-space]
+group_eval_order: [etcdops-sources, etcdops-space, etcdops-remediation]
 
 tests:
   - name: alerts arrive, until they do not
@@ -80,10 +83,10 @@ tests:
       - eval_time: 130m
         alertname: EtcdFragmented
         exp_alerts:
-          - exp_labels: {severity: 'warning', cluster: 'prod', url: 'https://10.0.0.1:2379'}
+          - exp_labels: {severity: 'warning', cluster: 'prod', member: 'https://10.0.0.1:2379'}
             exp_annotations:
-              summary: A defragmentation would free much of the etcd quota.
-              description: A defragmentation of https://10.0.0.1:2379 in cluster prod would free 40% of the quota.
+              summary: A defragmentation would free much of the etcd database.
+              description: A defragmentation of member https://10.0.0.1:2379 of cluster prod would free 66.67% of its database file.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdFragmented.md
 
   - name: 'runs: one failed, one achieved nothing, one is stuck, one succeeded'

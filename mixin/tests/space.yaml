@@ -1,7 +1,11 @@
 # Quota, history, keys, disk.
-rule_files: [../../alerts/etcdops-*.yaml]
+rule_files:
+  - ../../alerts/etcdops-sources.yaml
+  - ../../alerts/etcdops-hosts.yaml
+  - ../../alerts/etcdops-history.yaml
+  - ../../alerts/etcdops-space.yaml
 evaluation_interval: 1m
-group_eval_order: [etcdops-cluster, etcdops-exporter, etcdops-space]
+group_eval_order: [etcdops-sources, etcdops-hosts, etcdops-history, etcdops-space]
 
 tests:
   - name: a full database is one page
@@ -15,15 +19,15 @@ tests:
       - eval_time: 50m
         alertname: EtcdQuotaLow
         exp_alerts:
-          - exp_labels: {severity: 'critical', cluster: 'prod', url: 'https://10.0.0.1:2379'}
+          - exp_labels: {severity: 'critical', cluster: 'prod', member: 'https://10.0.0.1:2379'}
             exp_annotations:
               summary: The etcd database is close to its quota.
-              description: 'The database at https://10.0.0.1:2379 of cluster prod uses 91% of its quota: more than 90%, or full within 4h at this rate.'
+              description: 'The database of member https://10.0.0.1:2379 of cluster prod uses 91% of its quota: more than 90%, or full within 4 hours at this rate.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md
-          - exp_labels: {severity: 'warning', cluster: 'prod', url: 'https://10.0.0.1:2379'}
+          - exp_labels: {severity: 'warning', cluster: 'prod', member: 'https://10.0.0.1:2379'}
             exp_annotations:
               summary: The etcd database is close to its quota.
-              description: 'The database at https://10.0.0.1:2379 of cluster prod uses 91% of its quota: more than 75%, or full within 1d at this rate.'
+              description: 'The database of member https://10.0.0.1:2379 of cluster prod uses 91% of its quota: more than 75%, or full within 24 hours at this rate.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md
       - {eval_time: 59m, alertname: EtcdAlarmNoSpace}
       - eval_time: 70m
@@ -37,10 +41,10 @@ tests:
       - eval_time: 70m
         alertname: EtcdQuotaLow
         exp_alerts:
-          - exp_labels: {severity: 'warning', cluster: 'prod', url: 'https://10.0.0.1:2379'}
+          - exp_labels: {severity: 'warning', cluster: 'prod', member: 'https://10.0.0.1:2379'}
             exp_annotations:
               summary: The etcd database is close to its quota.
-              description: 'The database at https://10.0.0.1:2379 of cluster prod uses 100% of its quota: more than 75%, or full within 1d at this rate.'
+              description: 'The database of member https://10.0.0.1:2379 of cluster prod uses 100% of its quota: more than 75%, or full within 24 hours at this rate.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md
 
   - name: 'half full and growing: full within a day in prod, within 4 hours in dev'
@@ -56,20 +60,20 @@ tests:
       - eval_time: 150m
         alertname: EtcdQuotaLow
         exp_alerts:
-          - exp_labels: {severity: 'warning', cluster: 'prod', url: 'https://10.0.0.1:2379'}
+          - exp_labels: {severity: 'warning', cluster: 'prod', member: 'https://10.0.0.1:2379'}
             exp_annotations:
               summary: The etcd database is close to its quota.
-              description: 'The database at https://10.0.0.1:2379 of cluster prod uses 47.5% of its quota: more than 75%, or full within 1d at this rate.'
+              description: 'The database of member https://10.0.0.1:2379 of cluster prod uses 47.5% of its quota: more than 75%, or full within 24 hours at this rate.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md
-          - exp_labels: {severity: 'critical', cluster: 'dev', url: 'https://10.0.0.1:2379'}
+          - exp_labels: {severity: 'critical', cluster: 'dev', member: 'https://10.0.0.1:2379'}
             exp_annotations:
               summary: The etcd database is close to its quota.
-              description: 'The database at https://10.0.0.1:2379 of cluster dev uses 70% of its quota: more than 90%, or full within 4h at this rate.'
+              description: 'The database of member https://10.0.0.1:2379 of cluster dev uses 70% of its quota: more than 90%, or full within 4 hours at this rate.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md
-          - exp_labels: {severity: 'warning', cluster: 'dev', url: 'https://10.0.0.1:2379'}
+          - exp_labels: {severity: 'warning', cluster: 'dev', member: 'https://10.0.0.1:2379'}
             exp_annotations:
               summary: The etcd database is close to its quota.
-              description: 'The database at https://10.0.0.1:2379 of cluster dev uses 70% of its quota: more than 75%, or full within 1d at this rate.'
+              description: 'The database of member https://10.0.0.1:2379 of cluster dev uses 70% of its quota: more than 75%, or full within 24 hours at this rate.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md
 
   - name: keys were written and deleted again
@@ -128,23 +132,23 @@ tests:
       - eval_time: 300m
         alertname: EtcdKeysFlood
         exp_alerts:
-          - exp_labels: {severity: 'warning', cluster: 'test', group: 'events'}
+          - exp_labels: {severity: 'warning', cluster: 'test', group: 'events', source: 'exporter'}
             exp_annotations:
               summary: A group of keys floods etcd.
-              description: 'Cluster test holds 150k keys of the group events: far more than usual.'
+              description: 'Cluster test holds 150k keys of the group events: far more than expected.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdKeysFlood.md
       - eval_time: 370m
         alertname: EtcdKeysFlood
         exp_alerts:
-          - exp_labels: {severity: 'warning', cluster: 'prod', group: 'wgpolicyk8s.io'}
+          - exp_labels: {severity: 'warning', cluster: 'prod', group: 'wgpolicyk8s.io', source: 'exporter'}
             exp_annotations:
               summary: A group of keys floods etcd.
-              description: 'Cluster prod holds 54k keys of the group wgpolicyk8s.io, mostly written by reports-controller: far more than usual.'
+              description: 'Cluster prod holds 54k keys of the group wgpolicyk8s.io, mostly written by reports-controller: far more than expected.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdKeysFlood.md
-          - exp_labels: {severity: 'warning', cluster: 'test', group: 'events'}
+          - exp_labels: {severity: 'warning', cluster: 'test', group: 'events', source: 'exporter'}
             exp_annotations:
               summary: A group of keys floods etcd.
-              description: 'Cluster test holds 150k keys of the group events: far more than usual.'
+              description: 'Cluster test holds 150k keys of the group events: far more than expected.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdKeysFlood.md
 
   - name: no room for a defragmentation
@@ -158,8 +162,8 @@ tests:
       - eval_time: 20m
         alertname: EtcdDiskLow
         exp_alerts:
-          - exp_labels: {severity: 'warning', cluster: 'prod', url: 'https://10.0.0.1:2379'}
+          - exp_labels: {severity: 'warning', cluster: 'prod', member: 'https://10.0.0.1:2379', disk: 'data'}
             exp_annotations:
-              summary: The disk of an etcd member is nearly full.
-              description: Only 1.863GiB are free on the data disk of https://10.0.0.1:2379 in cluster prod.
+              summary: A disk of an etcd member is nearly full.
+              description: Only 1.863GiB are free on the disk "data" of member https://10.0.0.1:2379 of cluster prod.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdDiskLow.md

@@ -190,7 +190,7 @@ func (s *Stack) startPrometheus(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	knobs := map[string]string{"triggerRepeat": fmt.Sprintf("'%.0fs'", s.options.Repeat.Seconds())}
+	knobs := map[string]string{"triggerRepeatSeconds": fmt.Sprintf("%.0f", s.options.Repeat.Seconds())}
 	maps.Copy(knobs, s.options.Knobs)
 	if err := Render(ctx, s.options.Root, s.dir, knobs); err != nil {
 		return err

@@ -1009,7 +1009,7 @@ data:
                 "uid": "${datasource}"
               },
               "editorMode": "code",
-              "expr": "cluster_url:etcdops_quota:reclaimable{cluster=~\"$cluster\"}",
+              "expr": "cluster_member:etcdops_quota:reclaimable{cluster=~\"$cluster\"}",
               "instant": false,
               "legendFormat": "{{cluster}} {{url}}",
               "range": true,

@@ -1,0 +1,39 @@
+// The joins that give series of different sources the same labels. README.md explains them.
+function(config) {
+  local fields(expr, labels) = config {
+    expr: std.strReplace(std.rstripChars(expr, '\n'), '\n', '\n  '),
+    labels: std.join('', [', ' + label for label in labels]),
+  },
+
+  // An expression over etcd's own metrics, which must keep config.targetLabels, by cluster,
+  // member and the given labels.
+  etcd(expr, labels=[]):: |||
+    max by (%(memberLabels)s%(labels)s) (label_replace(
+      (%(expr)s)
+      * on (%(targetLabels)s) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+      "%(clusterLabel)s", "$1", "resolved_cluster", "(.*)"
+    ))
+  ||| % fields(expr, labels),
+
+  // The same for the exporter's metrics that have the label `url`.
+  exporter(expr, labels=[]):: |||
+    max by (%(memberLabels)s%(labels)s) (
+      (%(expr)s)
+      * on (%(targetLabels)s, url) group_left (member) instance_url:etcdops_endpoint:info
+    )
+  ||| % fields(expr, labels),
+
+  // Each member's value according to the exporter, or else according to etcd's own metrics.
+  best(exporter, etcd)::
+    self.exporter(exporter) + 'or\n' + self.etcd(etcd) + 'unless cluster_member:etcdops_unidentified:info\n',
+
+  // The same for a recorded series that has the label `host`. A host without a cluster label may
+  // belong to any cluster.
+  host(series, labels=[]):: |||
+    min by (%(memberLabels)s%(labels)s) (
+      cluster_member_host:etcdops_host:info * on (%(clusterLabel)s, host) group_left (%(kept)s) %(expr)s
+      or
+      cluster_member_host:etcdops_host:info * on (host) group_left (%(kept)s) %(expr)s{%(clusterLabel)s=""}
+    )
+  ||| % (fields(series, labels) { kept: std.join(', ', labels) }),
+}

@@ -1,0 +1,202 @@
+// Sizes, alarms, revisions and keys.
+function(config)
+  local sources = (import '../lib/sources.libsonnet')(config);
+
+  [
+    {
+      record: 'cluster_member:etcdops_db_size_bytes:max',
+      expr: sources.best(
+        exporter='last_over_time(etcdops_endpoint_db_size_bytes{%(exporterSelector)s}[5m])' % config,
+        etcd='last_over_time(etcd_mvcc_db_total_size_in_bytes{%(etcdSelector)s}[5m])' % config,
+      ),
+    },
+    {
+      record: 'cluster_member:etcdops_db_in_use_bytes:max',
+      expr: sources.best(
+        exporter='last_over_time(etcdops_endpoint_db_in_use_bytes{%(exporterSelector)s}[5m])' % config,
+        etcd='last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{%(etcdSelector)s}[5m])' % config,
+      ),
+    },
+    {
+      // A negative quota turns it off.
+      record: 'cluster_member:etcdops_db_quota_bytes:max',
+      expr: sources.best(
+        exporter='last_over_time(etcdops_endpoint_db_quota_bytes{%(exporterSelector)s}[5m]) > 0' % config,
+        etcd='last_over_time(etcd_server_quota_backend_bytes{%(etcdSelector)s}[5m]) > 0' % config,
+      ),
+    },
+    {
+      // The largest recent size that a better source than the API server has reported.
+      record: 'cluster:etcdops_db_size_bytes:max15m',
+      expr: 'max by (%(clusterLabel)s) (max_over_time(cluster_member:etcdops_db_size_bytes:max[15m]))' % config,
+    },
+    {
+      // Databases that only an API server reports. One that is much larger than all known ones
+      // belongs to another etcd, such as a managed one next to that of an application.
+      record: 'cluster:apiserver_storage_size_bytes:unmonitored',
+      labels: { source: 'apiserver' },
+      expr: |||
+        cluster:apiserver_storage_size_bytes:max
+        unless cluster:apiserver_storage_size_bytes:max <= 1.5 * cluster:etcdops_db_size_bytes:max15m
+        unless cluster:apiserver_storage_size_bytes:max <= 1.5 * scalar(max(cluster:etcdops_db_size_bytes:max15m) and etcdops:single_cluster:info)
+      |||,
+    },
+    {
+      record: 'cluster_member:etcdops_quota:used',
+      expr: |||
+        cluster_member:etcdops_db_size_bytes:max / cluster_member:etcdops_db_quota_bytes:max
+        or
+        cluster:apiserver_storage_size_bytes:unmonitored / %(apiserverQuotaBytes)d
+      ||| % config,
+    },
+    {
+      record: 'cluster_member:etcdops_quota:reclaimable',
+      expr: |||
+        (cluster_member:etcdops_db_size_bytes:max - cluster_member:etcdops_db_in_use_bytes:max)
+        / cluster_member:etcdops_db_quota_bytes:max
+      |||,
+    },
+    {
+      // The API server knows only the size of the file.
+      record: 'cluster_member:etcdops_quota:in_use',
+      expr: |||
+        cluster_member:etcdops_db_in_use_bytes:max / cluster_member:etcdops_db_quota_bytes:max
+        or cluster_member:etcdops_quota:used
+      |||,
+    },
+    {
+      // The highest value of each hour: keys that come and go with an hourly compaction are no growth.
+      record: 'cluster_member:etcdops_quota:in_use_peak',
+      expr: 'max_over_time(cluster_member:etcdops_quota:in_use[1h]) and cluster_member:etcdops_quota:used offset 1h',
+    },
+
+    // Without the exporter, alarms show in the requests that etcd rejects. etcd_debugging_server_alarms
+    // is no evidence: it rises with each activation, falls once, and is lost in a restart.
+    {
+      record: 'cluster_member_code:etcd_rejected:increase2m',
+      expr: sources.etcd(|||
+        increase(grpc_server_handled_total{grpc_code=~"ResourceExhausted|DataLoss", grpc_method=~"Put|Txn|LeaseGrant", %(etcdSelector)s}[2m]) > 0
+      ||| % config, ['grpc_code']),
+    },
+    {
+      record: 'cluster_member:etcd_puts:increase2m',
+      expr: sources.etcd('increase(etcd_mvcc_put_total{%(etcdSelector)s}[2m])' % config),
+    },
+    {
+      // ResourceExhausted also answers a request that is too large, so it needs a second sign: a
+      // nearly full database, or that writes fail repeatedly and none succeeds.
+      record: 'cluster_alarm:etcd_alarm_active:max',
+      labels: { alarm: 'NOSPACE' },
+      expr: |||
+        group by (%(clusterLabels)s) (
+          cluster_member:etcdops_quota:used{member!=""} >= 1
+          or
+          cluster_member_code:etcd_rejected:increase2m{grpc_code="ResourceExhausted"}
+          and on (%(clusterLabels)s) cluster_member:etcdops_quota:used{member!=""} > 0.95
+          or
+          cluster_member_code:etcd_rejected:increase2m{grpc_code="ResourceExhausted"} > 10
+          and on (%(clusterLabels)s) max by (%(clusterLabels)s) (cluster_member:etcd_puts:increase2m) == 0
+        )
+        unless on (%(clusterLabels)s) last_over_time(etcdops_endpoint_db_size_bytes{%(exporterSelector)s}[5m])
+      ||| % config,
+    },
+    {
+      record: 'cluster_alarm:etcd_alarm_active:max',
+      labels: { alarm: 'CORRUPT' },
+      expr: 'group by (%(clusterLabels)s) (cluster_member_code:etcd_rejected:increase2m{grpc_code="DataLoss"})' % config,
+    },
+    {
+      // Only the exporter knows which member has raised an alarm.
+      record: 'cluster_member_alarm:etcdops_alarm_active:max',
+      expr: |||
+        max by (%(clusterLabel)s, member, alarm) (last_over_time(etcdops_alarm_active{%(exporterSelector)s}[5m]))
+        or on (%(clusterLabels)s)
+        cluster_alarm:etcd_alarm_active:max
+      ||| % config,
+    },
+    {
+      // A member reports 0 while it starts.
+      record: 'cluster_member:etcdops_revision:max',
+      expr: sources.best(
+        exporter='max_over_time(etcdops_endpoint_revision{%(exporterSelector)s}[2m])' % config,
+        etcd='max_over_time(etcd_debugging_mvcc_current_revision{%(etcdSelector)s}[2m]) > 0' % config,
+      ),
+    },
+    {
+      record: 'cluster:etcdops_revision:max',
+      expr: 'max by (%(clusterLabels)s) (cluster_member:etcdops_revision:max)' % config,
+    },
+    {
+      // etcd reports -1 before its first compaction, the exporter 0.
+      record: 'cluster_member:etcd_compact_revision:max',
+      expr: sources.etcd('clamp_min(last_over_time(etcd_debugging_mvcc_compact_revision{%(etcdSelector)s}[5m]), 0)' % config),
+    },
+    {
+      record: 'cluster:etcdops_compact_revision:max',
+      expr: |||
+        max by (%(clusterLabel)s) (last_over_time(etcdops_cluster_compact_revision{%(exporterSelector)s}[5m]))
+        or
+        max by (%(clusterLabels)s) (cluster_member:etcd_compact_revision:max)
+      ||| % config,
+    },
+    {
+      // Below .../events/ the groups are namespaces, which the group `events` contains.
+      record: 'cluster_group:etcdops_keys:max',
+      expr: |||
+        max by (%(clusterLabel)s, group) (last_over_time(etcdops_keyspace_group_keys{prefix!~".+/events/", %(exporterSelector)s}[5m]))
+      ||| % config,
+    },
+    {
+      // The group is RESOURCE.APIGROUP, as in kubectl. Kubernetes 1.34 added apiserver_resource_objects,
+      // and 1.37 hides apiserver_storage_objects. Events are served in two API groups.
+      record: 'cluster_group:apiserver_keys:max',
+      expr: |||
+        max by (%(clusterLabel)s, group) (label_replace(
+          label_join(last_over_time(apiserver_resource_objects{%(apiserverSelector)s}[5m]), "name", ".", "resource", "group")
+          or
+          label_join(last_over_time(apiserver_storage_objects{%(apiserverSelector)s}[5m]), "name", ".", "resource"),
+          "group", "$1", "name", "(.+?)([.]|[.]events[.]k8s[.]io)?"
+        )) > 0
+      ||| % config,
+    },
+    {
+      // Both, so that one rule can find floods.
+      record: 'cluster_source_group:etcdops_keys:max',
+      expr: |||
+        label_replace(cluster_group:etcdops_keys:max, "source", "exporter", "", "")
+        or
+        label_replace(cluster_group:apiserver_keys:max, "source", "apiserver", "", "")
+      |||,
+    },
+
+    // ---- Clusters with and without data ----
+    {
+      record: 'cluster:etcdops_monitored:info',
+      expr: 'group by (%(clusterLabels)s) (cluster:etcdops_etcd:info or cluster:apiserver_storage_size_bytes:unmonitored)' % config,
+    },
+    {
+      // Clusters without an exporter whose targets are gone, unless their members are now
+      // scraped under another name.
+      record: 'cluster:etcdops_lost:info',
+      expr: |||
+        group by (%(clusterLabels)s) (cluster_member:etcd_server_id:remembered)
+        unless cluster:etcdops_etcd:info
+        unless on (%(clusterLabels)s) (
+          cluster_member:etcd_server_id:remembered
+          and on (server_id) (instance:etcdops_server_id:timestamp or cluster_member:etcdops_member_id:info)
+        )
+        or
+        cluster:apiserver:remembered
+        unless on (%(clusterLabel)s) (cluster:apiserver_storage_size_bytes:max or cluster:etcdops_etcd:info)
+        unless on (%(clusterLabel)s) etcdops:single_cluster:info
+      ||| % config,
+    },
+    {
+      record: 'cluster:etcdops_known:info',
+      expr: |||
+        group by (%(clusterLabels)s) (
+          cluster:etcdops_monitored:info or cluster:etcdops_lost:info or cluster:etcdops_exporter:info or cluster:etcdops_exporter:remembered
+        )
+      ||| % config,
+    },
+  ]

@@ -1,0 +1,58 @@
+// Rules that read many hours or days. Their group runs less often than the others.
+function(config) [
+  {
+    record: 'cluster:etcdops_exporter:remembered',
+    expr: 'group by (%(clusterLabel)s) (last_over_time(cluster:etcdops_endpoints:count[%(forgetAfter)s]))' % config,
+  },
+  {
+    record: 'cluster_member:etcd_server_id:remembered',
+    expr: 'last_over_time(cluster_member:etcd_server_id:info{etcd_job!=""}[%(forgetAfter)s])' % config,
+  },
+  {
+    record: 'cluster:apiserver:remembered',
+    expr: 'group by (%(clusterLabel)s) (last_over_time(cluster:apiserver_storage_size_bytes:unmonitored[%(forgetAfter)s]))' % config,
+  },
+  {
+    record: 'cluster_member:etcdops_revision:max1d',
+    expr: 'max_over_time(cluster_member:etcdops_revision:max[1d] offset 5m)',
+  },
+  {
+    record: 'cluster_member:etcd_watchers:min1d',
+    expr: 'min_over_time(cluster_member:etcd_watchers:max[1d])',
+  },
+  {
+    record: 'cluster_member:etcdops_quota:predicted',
+    expr: 'predict_linear(cluster_member:etcdops_quota:in_use_peak[6h], %(quotaWarningHours)g * 3600)' % config,
+  },
+  {
+    // A copy with fewer samples, for the next rule.
+    record: 'cluster_source_group:etcdops_keys:sampled',
+    expr: 'cluster_source_group:etcdops_keys:max',
+  },
+  {
+    // The average of the last day. It is 0 for a group that is new in a known cluster, and the
+    // smallest count during the first hour of monitoring.
+    record: 'cluster_source_group:etcdops_keys:usual',
+    expr: |||
+      avg_over_time(cluster_source_group:etcdops_keys:sampled[1d] offset 1h)
+      or
+      0 * cluster_source_group:etcdops_keys:sampled and ignoring (group) cluster_source_group:etcdops_keys:sampled offset 1h
+      or
+      min_over_time(cluster_source_group:etcdops_keys:sampled[1h])
+    |||,
+  },
+  {
+    record: 'cluster:etcd_errors:ratio_6h',
+    expr: |||
+      (avg_over_time(cluster:etcd_failures:increase5m[6h]) > %(errorBudgetLeast)g / 72)
+      / avg_over_time(cluster:etcd_requests:increase5m[6h])
+    ||| % config,
+  },
+  {
+    record: 'cluster:etcd_errors:ratio_3d',
+    expr: |||
+      (avg_over_time(cluster:etcd_failures:increase5m[3d]) > %(errorBudgetLeast)g / 864)
+      / avg_over_time(cluster:etcd_requests:increase5m[3d])
+    ||| % config,
+  },
+]

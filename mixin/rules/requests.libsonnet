@@ -1,0 +1,135 @@
+// Failed and slow requests, and what slows a member down.
+function(config)
+  local sources = (import '../lib/sources.libsonnet')(config);
+
+  [
+    {
+      record: 'cluster_member_method:etcd_requests:increase5m',
+      expr: sources.etcd(|||
+        sum by (%(targetLabels)s, grpc_method) (
+          increase(grpc_server_handled_total{
+            %(requestSelector)s,
+            grpc_code=~"OK|%(failureCodes)s", %(etcdSelector)s}[5m])
+        ) > 0
+      ||| % config, ['grpc_method']),
+    },
+    {
+      record: 'cluster_member_method:etcd_failures:increase5m',
+      expr: sources.etcd(|||
+        sum by (%(targetLabels)s, grpc_method) (
+          increase(grpc_server_handled_total{
+            %(requestSelector)s,
+            grpc_code=~"%(failureCodes)s", %(etcdSelector)s}[5m])
+        ) > 0
+      ||| % config, ['grpc_method']),
+    },
+    {
+      record: 'cluster:etcd_requests:increase5m',
+      expr: 'sum by (%(clusterLabels)s) (cluster_member_method:etcd_requests:increase5m)' % config,
+    },
+    {
+      record: 'cluster:etcd_failures:increase5m',
+      expr: |||
+        sum by (%(clusterLabels)s) (cluster_member_method:etcd_failures:increase5m)
+        or 0 * cluster:etcd_requests:increase5m
+      ||| % config,
+    },
+    {
+      record: 'cluster:etcd_errors:ratio_5m',
+      expr: 'cluster:etcd_failures:increase5m / cluster:etcd_requests:increase5m',
+    },
+
+    // A few failed requests of a quiet cluster are a large share: they do not count.
+    {
+      record: 'cluster:etcd_errors:ratio_30m',
+      expr: |||
+        (avg_over_time(cluster:etcd_failures:increase5m[30m]) > %(errorBudgetLeast)g / 6)
+        / avg_over_time(cluster:etcd_requests:increase5m[30m])
+      ||| % config,
+    },
+    {
+      record: 'cluster:etcd_errors:ratio_1h',
+      expr: |||
+        (avg_over_time(cluster:etcd_failures:increase5m[1h]) > %(errorBudgetLeast)g / 12)
+        / avg_over_time(cluster:etcd_requests:increase5m[1h])
+      ||| % config,
+    },
+    {
+      // The worst method on any member: failing writes can hide among many reads.
+      record: 'cluster:etcd_method_errors:ratio_5m',
+      expr: |||
+        max by (%(clusterLabels)s) (
+          (cluster_member_method:etcd_failures:increase5m > %(methodFailuresLeast)g) / cluster_member_method:etcd_requests:increase5m
+        )
+      ||| % config,
+    },
+    {
+      record: 'cluster:apiserver_etcd_errors:ratio_5m',
+      expr: |||
+        (sum by (%(clusterLabel)s) (increase(etcd_request_errors_total{%(apiserverSelector)s}[5m])) > %(errorBudgetLeast)g)
+        / sum by (%(clusterLabel)s) (increase(etcd_requests_total{%(apiserverSelector)s}[5m]))
+      ||| % config,
+    },
+    {
+      record: 'cluster_member:etcd_proposals_failed:rate5m',
+      expr: sources.etcd('rate(etcd_server_proposals_failed_total{%(etcdSelector)s}[5m])' % config),
+    },
+    {
+      // The exporter's own successful reads, which need the leader and a quorum.
+      record: 'cluster_member:etcdops_read_seconds:median',
+      expr: sources.exporter(|||
+        quantile_over_time(0.5, etcdops_endpoint_check_duration_seconds{check="linearizable_read", %(exporterSelector)s}[5m])
+        unless avg_over_time(etcdops_endpoint_healthy{check="linearizable_read", %(exporterSelector)s}[5m]) <= 0.5
+      ||| % config),
+    },
+    {
+      // The slowest method. etcd has this histogram only with --metrics=extensive.
+      record: 'cluster_member:etcd_request_seconds:p99',
+      expr: sources.etcd(|||
+        histogram_quantile(0.99, rate(
+          grpc_server_handling_seconds_bucket{grpc_method=~"Range|Put|DeleteRange|Txn|LeaseGrant|LeaseRevoke", %(etcdSelector)s}[5m]
+        )) >= 0
+      ||| % config),
+    },
+    {
+      // etcd counts requests that take over 100 ms to apply, and late answers of the leader to reads.
+      record: 'cluster_member:etcd_slow_requests:increase5m',
+      expr: sources.etcd(|||
+        increase(etcd_server_slow_read_indexes_total{%(etcdSelector)s}[5m]) > increase(etcd_server_slow_apply_total{%(etcdSelector)s}[5m])
+        or
+        increase(etcd_server_slow_apply_total{%(etcdSelector)s}[5m])
+      ||| % config),
+    },
+    {
+      // Without lists, whose time depends on their size.
+      record: 'cluster:apiserver_etcd_request_seconds:mean',
+      expr: |||
+        sum by (%(clusterLabel)s) (rate(etcd_request_duration_seconds_sum{operation!~"list.*", %(apiserverSelector)s}[5m]))
+        /
+        sum by (%(clusterLabel)s) (rate(etcd_request_duration_seconds_count{operation!~"list.*", %(apiserverSelector)s}[5m]))
+      ||| % config,
+    },
+    {
+      record: 'cluster_member:etcd_wal_fsync_seconds:p99',
+      expr: sources.etcd('histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{%(etcdSelector)s}[5m]))' % config),
+    },
+    {
+      record: 'cluster_member:etcd_backend_commit_seconds:p99',
+      expr: sources.etcd('histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket{%(etcdSelector)s}[5m]))' % config),
+    },
+    {
+      // etcd stops accepting connections 150 descriptors before its limit (reservedInternalFDNum).
+      record: 'cluster_member:etcd_file_descriptors:used',
+      expr: sources.etcd(|||
+        last_over_time(process_open_fds{%(etcdSelector)s}[5m]) / (last_over_time(process_max_fds{%(etcdSelector)s}[5m]) - 150)
+      ||| % config),
+    },
+    {
+      record: 'cluster_member:etcd_watchers:max',
+      expr: sources.etcd('last_over_time(etcd_debugging_mvcc_watcher_total{%(etcdSelector)s}[5m])' % config),
+    },
+    {
+      record: 'cluster_member:etcd_slow_watchers:max',
+      expr: sources.etcd('last_over_time(etcd_debugging_mvcc_slow_watcher_total{%(etcdSelector)s}[5m])' % config),
+    },
+  ]
