@@ -53,7 +53,7 @@ func TestSecretsRotation(t *testing.T) {
 	write(t, cfg.TLS.KeyFile, key)
 	step("both", true, false, 2, "secret")
 	if own, cas := c.OwnCertificates(); own[0].Subject.CommonName != "second" || len(cas) != 1 {
-		t.Errorf("leaf %v, %d CAs", leaf.Subject, len(cas))
+		t.Errorf("leaf %v, %d CAs", own[0].Subject, len(cas))
 	}
 
 	write(t, cfg.Auth.PasswordFile, nil)
