@@ -311,7 +311,7 @@ func TestBackup(t *testing.T) {
 
 // TestTooManyScrapes shows that a scrape waits for others, and gives up at its timeout.
 func TestTooManyScrapes(t *testing.T) {
-	s := NewScraper(nil, Deps{Log: slog.New(slog.DiscardHandler)})
+	s := NewScraper([]string{"status"}, Deps{Log: slog.New(slog.DiscardHandler)})
 	if !s.slots.TryAcquire(maxScrapes) {
 		t.Fatal("no slots")
 	}

@@ -80,6 +80,10 @@ func (s *Scraper) Last() *Results { return s.last.Load() }
 // collectors; empty means all. Equal scrapes at the same time share one observation, which
 // continues if the client that started it disconnects.
 func (s *Scraper) Scrape(ctx context.Context, only []string, timeout time.Duration) ([]*dto.MetricFamily, error) {
+	if len(s.enabled) == 0 { // the endpoint may be a port with only metrics, which would look down
+		return nil, nil
+	}
+
 	only = slices.Compact(slices.Sorted(slices.Values(only)))
 	shared := s.running.DoChan(fmt.Sprint(only, timeout), func() (any, error) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)

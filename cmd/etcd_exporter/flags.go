@@ -32,6 +32,7 @@ type flags struct {
 	app            *kingpin.Application
 	options        exporter.Options
 	collectors     map[string]*bool
+	noDefaults     bool // only collectors that a flag enables
 	backups        []string
 	backupInterval time.Duration
 	external       string
@@ -93,6 +94,7 @@ func (f *flags) programFlags() {
 		}
 		f.collectors[c.Name] = f.flag("collector."+c.Name, c.Help+" (default: "+state+")").Default(fmt.Sprint(c.Default)).Bool()
 	}
+	f.flag("collector.disable-defaults", "Run only the collectors that a flag enables. With none, the exporter can forward a metrics port at /native. (default: off)").BoolVar(&f.noDefaults)
 	f.options.Web = kingpinflag.AddFlags(f.app, ":10379")
 	f.flag("web.external-url", "URL of the exporter in the responses of /sd, such as https://exporter.example:10379. (default: the Host header of the request)").
 		PlaceHolder("URL").StringVar(&f.external)
@@ -115,7 +117,8 @@ func (f *flags) parse(args []string) (exporter.Options, error) {
 	}
 	f.fillCluster(&o.Cluster)
 	for _, c := range collector.All() {
-		if *f.collectors[c.Name] {
+		allowed := !f.noDefaults || *f.set["collector."+c.Name]
+		if allowed && *f.collectors[c.Name] {
 			o.Collectors = append(o.Collectors, c.Name)
 		}
 	}

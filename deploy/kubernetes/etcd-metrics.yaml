@@ -33,7 +33,7 @@ spec:
           image: ghcr.io/etcdops/etcd_exporter:0.1.0
           args:
             - --etcd.endpoints=http://127.0.0.1:2381 # --listen-metrics-urls in kubeadm's manifest
-            - --no-collector.keyspace # this address serves only metrics
+            - --collector.disable-defaults # this address serves only metrics
             - --web.listen-address=:10381
           ports:
             - {name: metrics, containerPort: 10381}

@@ -86,6 +86,10 @@ func (c *cluster) report(ctx context.Context, timeout time.Duration) clusterRepo
 		if err != nil && last == nil {
 			return clusterReport{Name: c.config.Name, State: err.Error()}
 		}
+		if last == nil {
+			return clusterReport{Name: c.config.Name, State: "no collector is enabled"}
+		}
+
 		pending := false
 		for _, k := range last.Keys {
 			pending = pending || !k.Count().Tried
