@@ -44,8 +44,9 @@ type Client struct {
 	member  uint64 // that advertised the URL, if it was discovered
 	pinned  bool   // connects only once, so that all requests reach the same member
 
-	http    *http.Client
-	httpURL string // base URL of /metrics
+	metricsHTTP *http.Client
+	clockHTTP   *http.Client // separate, because the timeout of a sample closes the connection
+	httpURL     string       // base URL of /metrics
 
 	mu     sync.Mutex
 	conn   *connection // nil before the first request
@@ -67,15 +68,18 @@ type connection struct {
 // discovered URL; it is nil for a configured one.
 func (c *Cluster) newClient(u *url.URL, allowed func(netip.Addr) error) (*Client, error) {
 	d := &dialer{url: u, secrets: c.currentSecrets, allowed: allowed}
-	client := &Client{cluster: c, dialer: d, login: newLogin(), http: d.httpClient(), httpURL: u.String()}
+	client := &Client{cluster: c, dialer: d, login: newLogin(), httpURL: u.String()}
 	if configured := c.cfg.MetricsURLs[u.String()]; configured != "" {
 		m, err := url.Parse(strings.TrimSuffix(strings.TrimSuffix(configured, "/"), "/metrics"))
 		if err != nil {
 			return nil, fmt.Errorf("metrics URL of %s: %w", u, err)
 		}
 		d = &dialer{url: m, secrets: c.currentSecrets}
-		client.http, client.httpURL = d.httpClient(), m.String()
+		client.httpURL = m.String()
 	}
+
+	client.metricsHTTP = d.httpClient()
+	client.clockHTTP = d.httpClient()
 	return client, nil
 }
 
@@ -193,8 +197,8 @@ func (c *Client) Close() {
 	if c.conn != nil {
 		go c.conn.Close()
 	}
-	if c.http != nil {
-		c.http.CloseIdleConnections()
+	if c.metricsHTTP != nil {
+		c.closeIdleHTTP()
 	}
 }
 

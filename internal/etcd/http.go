@@ -32,6 +32,9 @@ const (
 
 // httpClient returns a client for HTTP/1.1. It uses the secrets that are current when it
 // connects, and follows no redirect.
+//
+// Its requests take turns on one connection. A member at its connection limit still serves that
+// one, while a second would be established by the kernel and never answered.
 func (d *dialer) httpClient() *http.Client {
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		// The transport continues to dial when the request has ended.
@@ -44,7 +47,7 @@ func (d *dialer) httpClient() *http.Client {
 			DialContext:            dial,
 			DialTLSContext:         dial,
 			MaxResponseHeaderBytes: maxHeader,
-			MaxIdleConnsPerHost:    2,
+			MaxConnsPerHost:        1,
 			IdleConnTimeout:        5 * time.Minute,
 			DisableCompression:     true, // the caller chooses
 		},
@@ -52,9 +55,15 @@ func (d *dialer) httpClient() *http.Client {
 	}
 }
 
+// closeIdleHTTP closes the HTTP connections that no request is using.
+func (c *Client) closeIdleHTTP() {
+	c.metricsHTTP.CloseIdleConnections()
+	c.clockHTTP.CloseIdleConnections()
+}
+
 // ServerTime reads the Date header of an HTTP answer of the endpoint.
 func (c *Client) ServerTime(ctx context.Context) (ServerTime, error) {
-	resp, at, err := c.get(ctx, http.MethodHead, clockPath, "")
+	resp, at, err := c.get(ctx, c.clockHTTP, http.MethodHead, clockPath, "")
 	if err != nil {
 		return at, err
 	}
@@ -64,7 +73,7 @@ func (c *Client) ServerTime(ctx context.Context) (ServerTime, error) {
 
 // metrics requests the endpoint's own /metrics.
 func (c *Client) metrics(ctx context.Context, encoding string) (*http.Response, ServerTime, error) {
-	resp, at, err := c.get(ctx, http.MethodGet, "/metrics", encoding)
+	resp, at, err := c.get(ctx, c.metricsHTTP, http.MethodGet, "/metrics", encoding)
 	if err != nil {
 		return nil, at, fmt.Errorf("fetch metrics of %s: %w", c.dialer.url, err)
 	}
@@ -137,7 +146,7 @@ func (c *Client) readMetrics(ctx context.Context, names ...string) (map[string]f
 
 // get sends a request. The time does not include a handshake, which would make the reading of the
 // clock less exact.
-func (c *Client) get(ctx context.Context, method, path, encoding string) (*http.Response, ServerTime, error) {
+func (c *Client) get(ctx context.Context, client *http.Client, method, path, encoding string) (*http.Response, ServerTime, error) {
 	var at ServerTime
 	c.mu.Lock()
 	closed := c.closed
@@ -157,7 +166,7 @@ func (c *Client) get(ctx context.Context, method, path, encoding string) (*http.
 		req.Header.Set("Accept-Encoding", encoding)
 	}
 	req.Header.Set("User-Agent", "etcdops")
-	resp, err := c.http.Do(req)
+	resp, err := client.Do(req)
 	if failed, ok := errors.AsType[*url.Error](err); ok { // its text repeats the URL
 		err = failed.Err
 	}

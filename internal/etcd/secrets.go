@@ -152,7 +152,7 @@ func (c *Cluster) reloadSecrets() {
 	if old != nil && s != old {
 		c.log.Info("credentials changed, reconnecting")
 		for _, client := range c.clients {
-			client.http.CloseIdleConnections()
+			client.closeIdleHTTP()
 		}
 	}
 }
