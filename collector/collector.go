@@ -104,6 +104,7 @@ type Results struct {
 	Clocks       map[string]ClockSkew // by endpoint
 	Disks        map[string][]Disk    // by endpoint
 	Certificates []Certificate        // in the order of their expiry
+	SlowReads    map[string]SlowReads // by endpoint
 	Hash         *HashResult          // nil if the data of the members was not compared
 	Keys         []*Keyspace
 	Backups      []*backup.Store

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/dustin/go-humanize"
+	"github.com/prometheus/common/model"
 
 	"github.com/etcdops/etcdops/collector"
 	"github.com/etcdops/etcdops/internal/display"
@@ -51,6 +52,8 @@ func WritePage(w io.Writer, now time.Time, version string, clusters []Cluster) e
 		"ago":          func(t time.Time) string { return humanize.RelTime(t, now, "ago", "from now") },
 		"id":           etcd.FormatID,
 		"milliseconds": func(d time.Duration) time.Duration { return d.Round(time.Millisecond) },
+		"interval":     func(d time.Duration) model.Duration { return model.Duration(d) },
+		"quotaLevel":   quotaLevel,
 		"issues":       etcd.KnownIssues,
 		"group":        keyspace.Label,
 		"first":        func(n int, groups []keyspace.Group) []keyspace.Group { return groups[:min(n, len(groups))] },

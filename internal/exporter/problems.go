@@ -4,13 +4,13 @@ package exporter
 
 import (
 	"cmp"
-	"crypto/x509"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/dustin/go-humanize"
+	"github.com/prometheus/common/model"
 
 	"github.com/etcdops/etcdops/collector"
 	"github.com/etcdops/etcdops/internal/backup"
@@ -45,11 +45,33 @@ type Problem struct {
 
 // These limits are the defaults of the alerts.
 const (
-	quotaWarning, quotaCritical             = 0.75, 0.9
-	certificateWarning, certificateCritical = 30 * 24 * time.Hour, 7 * 24 * time.Hour
-	maxClockSkew                            = time.Second
-	overdueIntervals                        = 2 // after which a backup is stale
+	quotaWarning     = 0.75
+	quotaCritical    = 0.9
+	maxClockSkew     = time.Second
+	overdueIntervals = 2 // after which a backup is stale
+
+	// The time that a certificate has left, but at most a share of its lifetime.
+	caWarning           = 180 * 24 * time.Hour
+	certificateWarning  = 30 * 24 * time.Hour
+	certificateCritical = 7 * 24 * time.Hour
+	lifetimeWarning     = 0.2
+	lifetimeCritical    = 0.1
+
+	// A disk needs a reserve, and room for a copy of the data in use.
+	diskCopyFactor   = 1.2
+	diskReserveShare = 0.1
+	minDiskReserve   = 64e6 // bytes
+	maxDiskReserve   = 1e9
 )
+
+// Slow reads are a problem if there were that many in a row, for that long.
+const (
+	minSlowReads = 3
+	minSlowTime  = time.Minute
+)
+
+// addProblem adds a detail to a problem.
+type addProblem func(level Level, alert, summary, format string, args ...any)
 
 // Problems finds what is wrong with a cluster, the worst first.
 func Problems(r *collector.Results, now time.Time) []Problem {
@@ -112,23 +134,21 @@ func Problems(r *collector.Results, now time.Time) []Problem {
 		case !e.Up() && len(r.Members) == 0:
 			add(Warning, "EtcdMemberDown", "A member is down or unhealthy", "%s: %v", e.URL, e.StatusErr)
 		}
-		if used, ok := e.QuotaUsed(); ok && used >= quotaWarning {
-			level := Warning
-			if used >= quotaCritical {
-				level = Critical
-			}
+		if level := quotaLevel(e); level > OK {
 			add(level, "EtcdQuotaLow", "The database is close to its quota", "%s: %s of %s", e.URL, display.Size(e.Status.DBSize), display.Size(e.Quota))
 		}
-		if level, text := expiry(e.Certificates, now); level > OK {
-			add(level, "EtcdCertificateExpiring", "A certificate expires soon or has expired", "%s: %s", e.URL, text)
+		diskProblems(e, r.Disks[e.URL], add)
+		if slow := r.SlowReads[e.URL]; slow.Count >= minSlowReads && r.At.Sub(slow.Since) >= minSlowTime {
+			add(Warning, "EtcdRequestsSlow", "The exporter's linearizable reads are slow", "%s: each of the last %d took more than %s", e.URL, slow.Count, collector.SlowRead)
 		}
 		if c, ok := r.Clocks[e.URL]; ok && c.Skew.Abs()-c.MaxError > maxClockSkew {
 			add(Warning, "EtcdClockSkew", "A member's clock differs from the exporter's", "%s: %s", e.URL, c.Skew.Round(time.Millisecond))
 		}
 	}
-	for _, p := range r.PeerCertificates {
-		if level, text := expiry(p.Chain, now); level > OK {
-			add(level, "EtcdCertificateExpiring", "A certificate expires soon or has expired", "%s: %s", p.URL, text)
+	for _, c := range r.Certificates {
+		if level := certificateLevel(c, now); level > OK {
+			add(level, "EtcdCertificateExpiring", "A certificate expires soon or has expired", "%s: %s certificate %s (%s)",
+				humanize.RelTime(c.NotAfter, now, "ago", "from now"), c.Role, c.Subject, cmp.Or(c.URL, "in the exporter's TLS files"))
 		}
 	}
 	for _, b := range r.Backups {
@@ -136,14 +156,16 @@ func Problems(r *collector.Results, now time.Time) []Problem {
 	}
 	for name, err := range r.Failing {
 		if name != "backup" && quorum.Status != etcd.False {
-			add(Warning, "EtcdMonitoringDegraded", "A collector of the exporter is failing", "%s: %v", name, err)
+			for line := range strings.SplitSeq(err.Error(), "\n") { // one for each joined error
+				add(Warning, "EtcdMonitoringDegraded", "A collector of the exporter is failing", "%s: %s", name, line)
+			}
 		}
 	}
 	slices.SortStableFunc(all, func(a, b Problem) int { return cmp.Compare(b.Level, a.Level) })
 	return all
 }
 
-func backupProblems(store backup.Config, r backup.Report, now time.Time, add func(level Level, alert, summary, format string, args ...any)) {
+func backupProblems(store backup.Config, r backup.Report, now time.Time, add addProblem) {
 	switch {
 	case r.Checked.IsZero():
 		return
@@ -158,7 +180,7 @@ func backupProblems(store backup.Config, r backup.Report, now time.Time, add fun
 		}
 		newest = cmp.Or(r.Sound, r.Unverified, newest)
 		if now.Sub(newest.Time) > overdueIntervals*store.Interval {
-			add(Warning, "EtcdBackupStale", "There is no recent backup", "%s: the last one is from %s, one is due every %s", store.Name, humanize.RelTime(newest.Time, now, "ago", "from now"), store.Interval)
+			add(Warning, "EtcdBackupStale", "There is no recent backup", "%s: the last one is from %s, one is due every %s", store.Name, humanize.RelTime(newest.Time, now, "ago", "from now"), model.Duration(store.Interval))
 		}
 	}
 	if !r.Drill.Time.IsZero() && !r.Drill.Success {
@@ -166,17 +188,51 @@ func backupProblems(store backup.Config, r backup.Report, now time.Time, add fun
 	}
 }
 
-// expiry returns how soon the first certificate of a chain expires.
-func expiry(chain []*x509.Certificate, now time.Time) (level Level, text string) {
-	if len(chain) == 0 {
-		return OK, ""
+// diskProblems judges the disks of a member. One that is down needs only the reserve, since the
+// size of its data is unknown.
+func diskProblems(e *etcd.Answers, disks []collector.Disk, add addProblem) {
+	for _, disk := range disks {
+		name := "data"
+		need := min(max(diskReserveShare*disk.Size, minDiskReserve), maxDiskReserve)
+		if disk.WAL {
+			name = "WAL"
+		} else if e.Up() {
+			need += diskCopyFactor * float64(e.Status.DBInUse)
+		}
+
+		if disk.Free < need {
+			add(Warning, "EtcdDiskLow", "A member is running out of disk space", "%s: the %s disk has %s of %s free, and needs %s",
+				e.URL, name, display.Size(disk.Free), display.Size(disk.Size), display.Size(need))
+		}
 	}
-	first := slices.MinFunc(chain, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
-	switch left := first.NotAfter.Sub(now); {
-	case left < certificateCritical:
-		level = Critical
-	case left < certificateWarning:
-		level = Warning
+}
+
+// quotaLevel judges the size of a database. It is OK if the quota is unknown.
+func quotaLevel(e *etcd.Answers) Level {
+	switch used, known := e.QuotaUsed(); {
+	case !known || used < quotaWarning:
+		return OK
+	case used < quotaCritical:
+		return Warning
+	default:
+		return Critical
 	}
-	return level, humanize.RelTime(first.NotAfter, now, "ago", "from now")
+}
+
+// certificateLevel judges the time that a certificate has left.
+func certificateLevel(c collector.Certificate, now time.Time) Level {
+	warning := certificateWarning
+	if c.Role == collector.RoleIssuer {
+		warning = caWarning
+	}
+
+	lifetime := c.NotAfter.Sub(c.NotBefore).Seconds()
+	switch left := c.NotAfter.Sub(now).Seconds(); {
+	case left < min(certificateCritical.Seconds(), lifetimeCritical*lifetime):
+		return Critical
+	case left < min(warning.Seconds(), lifetimeWarning*lifetime):
+		return Warning
+	default:
+		return OK
+	}
 }
