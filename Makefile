@@ -114,7 +114,7 @@ e2e: build etcd-binaries $(GOTESTSUM) $(TEST_TOOLS) $(PACKING) ## Run the tests 
 	@$(TEST) 'test $(E2EFLAGS) ./remediator ./alerts ./...' 'drill $(E2EFLAGS) ./...'
 
 .PHONY: e2e-kubernetes
-e2e-kubernetes: etcd-binaries $(KUBE_APISERVER) $(CONTROLLER_GEN) ## Test manifests, remediation and restore drills with a real API server (10 minutes, and 6 to build it).
+e2e-kubernetes: build etcd-binaries $(KUBE_APISERVER) $(CONTROLLER_GEN) ## Test manifests, remediation and restore drills with a real API server (10 minutes, and 6 to build it).
 	$(GO) -C test test -tags slow -count=1 -timeout=30m -v -run TestAPIServer ./kubernetes
 	$(GO) -C drill test -tags slow -count=1 -timeout=30m -v -run TestKubernetes ./cmd/etcd_restore_drill
 

@@ -1,0 +1,266 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build slow
+
+package kubernetes
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/yaml"
+
+	"github.com/etcdops/etcdops/test/lab"
+	"github.com/etcdops/etcdops/test/stack"
+)
+
+// floodRunbook has the commands of the EtcdKeysFlood runbook.
+type floodRunbook struct {
+	chooseEvents, chooseReports, write, apply, remove string
+
+	dir        string
+	kubectl    string // definition of a shell function
+	sawNoSpace atomic.Bool
+}
+
+// newFloodRunbook reads the commands. Its kubectl knows `apply -f` and `delete -f`.
+func newFloodRunbook(t *testing.T, a *apiServer) *floodRunbook {
+	t.Helper()
+	page := string(read(t, filepath.Join(root, "docs", "runbooks", "EtcdKeysFlood.md")))
+	_, rest, _ := strings.Cut(page, "### Reject new objects")
+
+	r := &floodRunbook{dir: t.TempDir()}
+	for _, block := range []*string{&r.chooseEvents, &r.chooseReports, &r.write, &r.apply, &r.remove} {
+		_, rest, _ = strings.Cut(rest, "```sh\n")
+		*block, rest, _ = strings.Cut(rest, "```")
+		if *block == "" {
+			t.Fatal("the runbook has too few commands")
+		}
+	}
+
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
+		file, err := io.ReadAll(request.Body)
+		for _, document := range documents(t, file) {
+			switch request.URL.Path {
+			case "/apply-f":
+				err = errors.Join(err, a.apply(t, document))
+			case "/delete-f":
+				err = errors.Join(err, a.remove(t, document))
+			default:
+				err = errors.New("unknown arguments")
+			}
+		}
+
+		switch {
+		case err == nil:
+		case strings.Contains(err.Error(), "database space exceeded"):
+			r.sawNoSpace.Store(true)
+			w.WriteHeader(http.StatusInternalServerError)
+		default: // the answer 200 ends the runbook's loop
+			t.Errorf("kubectl %s: %v", request.URL.Path, err)
+		}
+	}))
+	t.Cleanup(server.Close)
+
+	r.kubectl = fmt.Sprintf(`kubectl() { curl -fsS --noproxy '*' --data-binary "@$3" "%s/$1$2"; }`, server.URL)
+	return r
+}
+
+// run runs commands in one shell.
+func (r *floodRunbook) run(t *testing.T, commands ...string) error {
+	cmd := exec.CommandContext(t.Context(), "bash", "-euc", r.kubectl+"\n"+strings.Join(commands, "\n"))
+	cmd.Dir = r.dir
+	if output, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("%w: %s", err, output)
+	}
+	return nil
+}
+
+// remove is `kubectl delete` of one document without a namespace.
+func (a *apiServer) remove(t *testing.T, document []byte) error {
+	var object metav1.PartialObjectMetadata
+	if err := yaml.Unmarshal(document, &object); err != nil {
+		return err
+	}
+
+	kind, _ := meta.UnsafeGuessKindToResource(object.GroupVersionKind())
+	return a.RESTClient().Delete().AbsPath("apis", object.APIVersion, kind.Resource, object.Name).Do(t.Context()).Error()
+}
+
+// creators returns functions that create one object each, by kind. The objects claim to be
+// created after the end of any policy.
+func (a *apiServer) creators(t *testing.T, namespace string) map[string]func() error {
+	const future = `creationTimestamp: "2200-01-01T00:00:00Z"`
+	post := func(api, resource, fields string) func() error {
+		body := fmt.Appendf(nil, "{metadata: {generateName: flood-, %s}, %s}", future, fields)
+		return func() error {
+			request := a.RESTClient().Post().AbsPath(api, "namespaces", namespace, resource)
+			return request.SetHeader("Content-Type", "application/yaml").Body(body).Do(t.Context()).Error()
+		}
+	}
+
+	pod := "{kind: Pod, name: web, namespace: " + namespace + "}"
+	return map[string]func() error{
+		"ConfigMap":    post("api/v1", "configmaps", "data: {}"),
+		"PolicyReport": post("apis/wgpolicyk8s.io/v1", "policyreports", "apiVersion: wgpolicyk8s.io/v1, kind: PolicyReport"),
+		"Event":        post("api/v1", "events", "involvedObject: "+pod+", message: "+strings.Repeat("x", 7000)),
+		"Event of events.k8s.io": post("apis/events.k8s.io/v1", "events", "regarding: "+pod+
+			`, eventTime: "2026-01-01T00:00:00.000000Z", type: Normal, action: Pull, reason: Pulled, reportingController: test, reportingInstance: test`),
+		"Event by server-side apply": func() error {
+			const event = "{apiVersion: v1, kind: Event, metadata: {name: e%d, namespace: %s, %s}, involvedObject: %s}"
+			return a.apply(t, fmt.Appendf(nil, event, time.Now().UnixNano(), namespace, future, pod))
+		},
+	}
+}
+
+// rejectedUntil returns the time that a rejection by the policy names, and an error for any other result.
+func rejectedUntil(result error) (time.Time, error) {
+	if !apierrors.IsForbidden(result) {
+		return time.Time{}, errors.Join(errors.New("the policy did not reject the object"), result)
+	}
+
+	_, end, _ := strings.Cut(result.Error(), "rejected until ")
+	return time.Parse(time.RFC3339, end)
+}
+
+// awaitRejection floods until the policy rejects an object, and returns when the policy ends.
+func awaitRejection(t *testing.T, create func() error) (end time.Time) {
+	t.Helper()
+	must(t, stack.Await(t.Context(), time.Minute, "the flood stops", func() (err error) {
+		end, err = rejectedUntil(create())
+		return err
+	}))
+	return end
+}
+
+// rejectsOnly checks that exactly the kinds with that prefix are rejected, and only in the namespace shop.
+func (a *apiServer) rejectsOnly(t *testing.T, prefix string) {
+	t.Helper()
+	for _, namespace := range []string{"shop", "other"} {
+		for kind, create := range a.creators(t, namespace) {
+			err := create()
+			if namespace == "shop" && strings.HasPrefix(kind, prefix) {
+				_, err = rejectedUntil(err)
+			}
+			if err != nil {
+				t.Errorf("%s in %s: %v", kind, namespace, err)
+			}
+		}
+	}
+}
+
+const policyReports = `apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: policyreports.wgpolicyk8s.io}
+spec:
+  group: wgpolicyk8s.io
+  scope: Namespaced
+  names: {kind: PolicyReport, plural: policyreports}
+  versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]
+`
+
+// TestAPIServerStopFlood follows the EtcdKeysFlood runbook, for a custom resource and for Events.
+func TestAPIServerStopFlood(t *testing.T) {
+	a := newAPIServer(t, newWorld(t, lab.Options{Members: 1}))
+	r := newFloodRunbook(t, a)
+	a.createNamespace(t, "shop")
+	a.createNamespace(t, "other")
+	create := a.creators(t, "shop")
+
+	must(t, a.apply(t, []byte(policyReports)))
+	must(t, stack.Await(t.Context(), time.Minute, "the custom resource is served", create["PolicyReport"]))
+	must(t, r.run(t, r.chooseEvents, r.chooseReports, r.write, r.apply))
+	awaitRejection(t, create["PolicyReport"])
+	a.rejectsOnly(t, "PolicyReport")
+
+	must(t, r.run(t, r.remove))
+	must(t, stack.Await(t.Context(), time.Minute, "the policy ends early", create["PolicyReport"]))
+
+	begin := time.Now().Truncate(time.Second)
+	must(t, r.run(t, r.chooseEvents, r.write, r.apply))
+	end := awaitRejection(t, create["Event"])
+	if end.Sub(begin) < time.Hour || time.Until(end) > time.Hour {
+		t.Errorf("a policy of %s ends at %s, want an hour later", begin, end)
+	}
+	a.rejectsOnly(t, "Event")
+
+	// Existing objects can still be changed and deleted.
+	events := a.CoreV1().Events("shop")
+	list, err := events.List(t.Context(), metav1.ListOptions{})
+	must(t, err)
+	old := &list.Items[0]
+	old.Labels = map[string]string{"changed": "yes"}
+	_, err = events.Update(t.Context(), old, metav1.UpdateOptions{})
+	must(t, err, events.Delete(t.Context(), old.Name, metav1.DeleteOptions{}))
+
+	// With a shorter time, no request is accepted before the end, and none is rejected after it.
+	must(t, r.run(t, r.chooseEvents, "seconds=30", r.write, r.apply))
+	must(t, stack.Await(t.Context(), 2*time.Minute, "the policy expires", func() error {
+		sent := time.Now()
+		result := create["Event"]()
+		if result == nil {
+			return nil
+		}
+
+		end, err = rejectedUntil(result)
+		if err != nil || sent.After(end) {
+			t.Errorf("a request at %s: %v", sent, result)
+		}
+		return result
+	}))
+	if time.Now().Before(end) {
+		t.Errorf("the policy ended %s early", time.Until(end))
+	}
+	t.Logf("the first Event was accepted %s after the end", time.Since(end))
+	a.rejectsOnly(t, "nothing")
+}
+
+// TestAPIServerStopFloodNoSpace starts to apply the policy during the NOSPACE alarm. The flood goes
+// on during the recovery, and must not fill the database again.
+func TestAPIServerStopFloodNoSpace(t *testing.T) {
+	w := newWorld(t, lab.Options{Version: "3.6.16", QuotaBytes: 48 << 20})
+	a := newAPIServer(t, w)
+	i := install(t, w)
+	r := newFloodRunbook(t, a)
+	a.createNamespace(t, "shop")
+	create := a.creators(t, "shop")
+	awaitNoSpace(t, create["Event"])
+
+	var background errgroup.Group
+	t.Cleanup(func() { _ = background.Wait() })
+	background.Go(func() error { return r.run(t, r.chooseEvents, r.write, r.apply) })
+	background.Go(func() error {
+		return stack.Await(t.Context(), 5*time.Minute, "the flood stops", func() error {
+			err := create["Event"]()
+			for err == nil {
+				err = create["Event"]()
+				time.Sleep(10 * time.Millisecond) // the same rate on a fast host
+			}
+			_, err = rejectedUntil(err)
+			return err
+		})
+	})
+	must(t, stack.Await(t.Context(), time.Minute, "etcd refuses the policy", func() error {
+		if !r.sawNoSpace.Load() {
+			return errors.New("kubectl has not failed")
+		}
+		return nil
+	}))
+
+	i.remediate("EtcdAlarmNoSpace")
+	must(t, background.Wait())
+	must(t, create["ConfigMap"]())
+}
