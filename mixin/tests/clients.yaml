@@ -1,0 +1,118 @@
+# A cluster that answers, but fails its users.
+# Each cluster is one case, and each test lists all that fire at any time.
+rule_files:
+  - ../../alerts/etcdops-sources.yaml
+  - ../../alerts/etcdops-requests.yaml
+  - ../../alerts/etcdops-history.yaml
+  - ../../alerts/etcdops-membership.yaml
+  - ../../alerts/etcdops-performance.yaml
+evaluation_interval: 1m
+group_eval_order: [etcdops-sources, etcdops-requests, etcdops-history, etcdops-membership, etcdops-performance]
+
+tests:
+  - name: slow requests
+    interval: 1m
+    input_series:
+      - {series: 'etcdops_endpoint_check_duration_seconds{cluster="slow",url="a",check="linearizable_read"}', values: '0.8x4 0.01 0.8x20'}
+      - {series: 'etcd_request_duration_seconds_sum{cluster="slow",operation="get"}', values: '0+80x20'}
+      - {series: 'etcd_request_duration_seconds_count{cluster="slow",operation="get"}', values: '0+100x20'}
+      - {series: 'etcdops_endpoint_check_duration_seconds{cluster="spikes",url="a",check="linearizable_read"}', values: '0.01x3 2 0.01x3 2 0.01x3 2 0.01x20'}
+      - {series: 'etcdops_endpoint_check_duration_seconds{cluster="failing",url="a",check="linearizable_read"}', values: '5x20'}
+      - {series: 'etcdops_endpoint_healthy{cluster="failing",url="a",check="linearizable_read"}', values: '0x20'}
+      - {series: 'etcd_server_has_leader{cluster="applies",job="etcd",instance="a"}', values: '1x20'}
+      - {series: 'etcd_server_slow_apply_total{cluster="applies",job="etcd",instance="a"}', values: '0+100x20'}
+      - {series: 'grpc_server_handled_total{cluster="applies",job="etcd",instance="a",grpc_type="unary",grpc_method="Txn",grpc_code="OK"}', values: '0+500x20'}
+      - {series: 'etcd_server_has_leader{cluster="busy",job="etcd",instance="a"}', values: '1x20'}
+      - {series: 'etcd_server_slow_apply_total{cluster="busy",job="etcd",instance="a"}', values: '0+10x20'}
+      - {series: 'grpc_server_handled_total{cluster="busy",job="etcd",instance="a",grpc_type="unary",grpc_method="Txn",grpc_code="OK"}', values: '0+50000x20'}
+      - {series: 'etcd_request_duration_seconds_sum{cluster="managed",operation="get"}', values: '0+80x20'}
+      - {series: 'etcd_request_duration_seconds_count{cluster="managed",operation="get"}', values: '0+100x20'}
+      - {series: 'etcd_request_duration_seconds_sum{cluster="lists",operation="list"}', values: '0+80x20'}
+      - {series: 'etcd_request_duration_seconds_count{cluster="lists",operation="list"}', values: '0+100x20'}
+    promql_expr_test:
+      - expr: count by (cluster) (count_over_time(ALERTS{alertname=~"EtcdRequestsSlow",alertstate="firing"}[1d]))
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{cluster="slow"}', value: 1}
+          - {labels: '{cluster="applies"}', value: 1}
+          - {labels: '{cluster="managed"}', value: 1}
+
+  - name: requests of the API server fail
+    interval: 1m
+    input_series:
+      - {series: 'etcd_request_errors_total{cluster="many"}', values: '0+50x20'}
+      - {series: 'etcd_requests_total{cluster="many"}', values: '0+1000x20'}
+      - {series: 'etcd_request_errors_total{cluster="few"}', values: '0+1x20'}
+      - {series: 'etcd_requests_total{cluster="few"}', values: '0+1000x20'}
+    promql_expr_test:
+      - expr: count by (cluster) (count_over_time(ALERTS{alertname=~"EtcdErrorBudgetBurn",alertstate="firing"}[1d]))
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{cluster="many"}', value: 1}
+
+  - name: peers
+    interval: 1m
+    input_series:
+      - {series: 'etcd_server_has_leader{cluster="cut",job="etcd",instance="a"}', values: '1x20'}
+      - {series: 'etcd_network_active_peers{cluster="cut",job="etcd",instance="a",Local="1",Remote="2"}', values: '1 0x5 1 0x20'}
+      - {series: 'etcd_server_has_leader{cluster="cut",job="etcd",instance="b"}', values: '1x20'}
+      - {series: 'etcd_server_id{cluster="cut",job="etcd",instance="b",server_id="2"}', values: '1x20'}
+      - {series: 'etcd_server_has_leader{cluster="one-way",job="etcd",instance="a"}', values: '1x20'}
+      - {series: 'etcd_network_peer_sent_failures_total{cluster="one-way",job="etcd",instance="a",To="2"}', values: '0+100x20'}
+      - {series: 'etcd_server_has_leader{cluster="one-way",job="etcd",instance="b"}', values: '1x20'}
+      - {series: 'etcd_server_id{cluster="one-way",job="etcd",instance="b",server_id="2"}', values: '1x20'}
+      - {series: 'etcd_server_has_leader{cluster="brief",job="etcd",instance="a"}', values: '1x20'}
+      - {series: 'etcd_network_active_peers{cluster="brief",job="etcd",instance="a",Local="1",Remote="2"}', values: '1 0x3 1x20'}
+      - {series: 'etcd_server_has_leader{cluster="brief",job="etcd",instance="b"}', values: '1x20'}
+      - {series: 'etcd_server_id{cluster="brief",job="etcd",instance="b",server_id="2"}', values: '1x20'}
+      - {series: 'etcd_server_has_leader{cluster="removed",job="etcd",instance="a"}', values: '1x20'}
+      - {series: 'etcd_network_active_peers{cluster="removed",job="etcd",instance="a",Local="1",Remote="2"}', values: '1 0x20'}
+      - {series: 'etcd_server_has_leader{cluster="deleted-pod",job="etcd",instance="a"}', values: '1x20'}
+      - {series: 'etcd_network_active_peers{cluster="deleted-pod",job="etcd",instance="a",Local="1",Remote="2"}', values: '1 0x20'}
+      - {series: 'etcd_network_peer_sent_failures_total{cluster="deleted-pod",job="etcd",instance="a",To="2"}', values: '0+600x20'}
+    promql_expr_test:
+      - expr: count by (alertname, cluster, member, peer) (count_over_time(ALERTS{alertname=~"EtcdPeerUnreachable|EtcdMemberDown",alertstate="firing"}[1d]))
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{cluster="cut",alertname="EtcdPeerUnreachable",member="a",peer="b"}', value: 1}
+          - {labels: '{cluster="one-way",alertname="EtcdPeerUnreachable",member="a",peer="b"}', value: 1}
+          - {labels: '{cluster="deleted-pod",alertname="EtcdMemberDown",member="2"}', value: 1}
+
+  - name: file descriptors
+    interval: 1m
+    input_series:
+      - {series: 'etcd_server_has_leader{cluster="small",job="etcd",instance="a"}', values: '1x8'}
+      - {series: 'process_open_fds{cluster="small",job="etcd",instance="a"}', values: '360x8'}
+      - {series: 'process_max_fds{cluster="small",job="etcd",instance="a"}', values: '512x8'}
+      - {series: 'etcd_server_has_leader{cluster="large",job="etcd",instance="a"}', values: '1x8'}
+      - {series: 'process_open_fds{cluster="large",job="etcd",instance="a"}', values: '5000x8'}
+      - {series: 'process_max_fds{cluster="large",job="etcd",instance="a"}', values: '65536x8'}
+    promql_expr_test:
+      - expr: count by (cluster) (count_over_time(ALERTS{alertname=~"EtcdFileDescriptorsLow",alertstate="firing"}[1d]))
+        eval_time: 8m
+        exp_samples:
+          - {labels: '{cluster="small"}', value: 1}
+
+  - name: watchers
+    interval: 1m
+    input_series:
+      - {series: 'etcd_server_has_leader{cluster="leak",job="etcd",instance="a"}', values: '1x50'}
+      - {series: 'etcd_debugging_mvcc_watcher_total{cluster="leak",job="etcd",instance="a"}', values: '20000+1000x50'}
+      - {series: 'etcd_server_has_leader{cluster="steady",job="etcd",instance="a"}', values: '1x50'}
+      - {series: 'etcd_debugging_mvcc_watcher_total{cluster="steady",job="etcd",instance="a"}', values: '200000+10x50'}
+      - {series: 'etcd_debugging_mvcc_slow_watcher_total{cluster="steady",job="etcd",instance="a"}', values: '50x50'}
+      - {series: 'etcd_server_has_leader{cluster="moved",job="etcd",instance="a"}', values: '1x50'}
+      - {series: 'etcd_debugging_mvcc_watcher_total{cluster="moved",job="etcd",instance="a"}', values: '20000x14 60000x50'}
+      - {series: 'etcd_server_has_leader{cluster="few",job="etcd",instance="a"}', values: '1x50'}
+      - {series: 'etcd_debugging_mvcc_watcher_total{cluster="few",job="etcd",instance="a"}', values: '10+10x50'}
+      - {series: 'etcd_server_has_leader{cluster="slow",job="etcd",instance="a"}', values: '1x50'}
+      - {series: 'etcd_debugging_mvcc_watcher_total{cluster="slow",job="etcd",instance="a"}', values: '100x50'}
+      - {series: 'etcd_debugging_mvcc_slow_watcher_total{cluster="slow",job="etcd",instance="a"}', values: '40x50'}
+      - {series: 'etcd_server_has_leader{cluster="burst",job="etcd",instance="a"}', values: '1x50'}
+      - {series: 'etcd_debugging_mvcc_slow_watcher_total{cluster="burst",job="etcd",instance="a"}', values: '0x9 5000x3 0x50'}
+    promql_expr_test:
+      - expr: count by (cluster, reason) (count_over_time(ALERTS{alertname=~"EtcdWatchersHigh",alertstate="firing"}[1d]))
+        eval_time: 50m
+        exp_samples:
+          - {labels: '{cluster="leak",reason="growing"}', value: 1}
+          - {labels: '{cluster="slow",reason="slow"}', value: 1}
