@@ -36,7 +36,8 @@ groups:
       - expr: |
           topk by (cluster, server_id) (1,
             group by (cluster, server_id, member) (label_replace(
-              last_over_time(etcdops_member_info{member!=""}[1h]),
+              last_over_time(etcdops_member_info{member!=""}[1h])
+              or etcdops_endpoint_info{member!=""},
               "server_id", "$1", "member_id", "(.*)"
             ))
           )
@@ -52,6 +53,10 @@ groups:
           or
           max by (cluster, job, namespace, instance) (
             up{job=~"(.*[-_/])?etcd(-(client|cluster|events|headless|k8s|main|metrics|server))?", job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"} == 0
+            unless (
+              up{job="kube-etcd"}
+              and on () (last_over_time(apiserver_storage_size_bytes[1h]) or instance:etcdops_target:seen == 1)
+            )
             or
             up{job=~".*etcd.*", job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"} == 0 and on (cluster, job, namespace) etcd_server_has_leader{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}
           )
@@ -91,8 +96,8 @@ groups:
           unless on (cluster, job, namespace) (
             instance:etcdops_target:candidate
             and on (cluster, job, namespace, instance) instance:etcdops_server_id:timestamp
-            and on (resolved_cluster) cluster_member:etcdops_member_id:info
             unless on (cluster, job, namespace, instance) instance:etcdops_target:identified
+            unless on (cluster) (cluster:etcdops_exporter:info unless on (cluster) cluster_member:etcdops_member_id:info)
           )
           unless on (cluster, job, namespace) (
             job:etcdops_targets:count{cluster=""} and on () count(job:etcdops_targets:count{cluster=""}) > 1

@@ -53,7 +53,8 @@ function(config)
       expr: |||
         topk by (%(clusterLabel)s, server_id) (1,
           group by (%(clusterLabel)s, server_id, member) (label_replace(
-            last_over_time(etcdops_member_info{member!="", %(exporterSelector)s}[1h]),
+            last_over_time(etcdops_member_info{member!="", %(exporterSelector)s}[1h])
+            or etcdops_endpoint_info{member!="", %(exporterSelector)s},
             "server_id", "$1", "member_id", "(.*)"
           ))
         )
@@ -65,7 +66,8 @@ function(config)
     {
       // 1 for a target that has shown etcd's metrics, for as long as Prometheus scrapes it. 0 for
       // one that has never answered, if its job suggests etcd. Programs that only link etcd, such
-      // as its gRPC proxy, export the same metrics with a quota of 0.
+      // as its gRPC proxy, export the same metrics with a quota of 0. The job kube-etcd of
+      // kube-prometheus-stack never works with kubeadm's defaults: it counts only as the last source.
       record: 'instance:etcdops_target:seen',
       expr: |||
         group by (%(targetLabels)s) (
@@ -77,6 +79,10 @@ function(config)
         or
         max by (%(targetLabels)s) (
           up{job=~"%(etcdJobs)s", %(etcdSelector)s} == 0
+          unless (
+            up{job="kube-etcd"}
+            and on () (last_over_time(apiserver_storage_size_bytes{%(apiserverSelector)s}[1h]) or instance:etcdops_target:seen == 1)
+          )
           or
           up{job=~".*etcd.*", %(etcdSelector)s} == 0 and on (%(jobLabels)s) etcd_server_has_leader{%(etcdSelector)s}
         )
@@ -127,8 +133,9 @@ function(config)
       ||| % config,
     },
     {
-      // The other candidates are assumed to belong to it, unless their job has a member of another
-      // etcd, or is one of several jobs that nothing tells apart.
+      // The other candidates are assumed to belong to it, unless their job has an unknown ID, or
+      // is one of several jobs that nothing tells apart. While the exporter has no member list, the
+      // same cluster label is enough. So is a scrape through the exporter.
       record: 'instance:etcdops_target:assumed',
       expr: |||
         instance:etcdops_target:candidate
@@ -136,8 +143,8 @@ function(config)
         unless on (%(jobLabels)s) (
           instance:etcdops_target:candidate
           and on (%(targetLabels)s) instance:etcdops_server_id:timestamp
-          and on (resolved_cluster) cluster_member:etcdops_member_id:info
           unless on (%(targetLabels)s) instance:etcdops_target:identified
+          unless on (%(clusterLabel)s) (cluster:etcdops_exporter:info unless on (%(clusterLabel)s) cluster_member:etcdops_member_id:info)
         )
         unless on (%(jobLabels)s) (
           job:etcdops_targets:count{%(clusterLabel)s=""} and on () count(job:etcdops_targets:count{%(clusterLabel)s=""}) > 1

@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package rules runs the shipped rule files with promtool on combinations of sources and labels.
+// Each case lists all alerts that fire, so a duplicate fails it as silence does.
+package rules
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/etcdops/etcdops/test/stack"
+)
+
+const root = "../.."
+
+// series maps each series to its values in promtool's notation, one per minute.
+type series map[string]string
+
+// merge combines series. Later ones replace earlier ones.
+func merge(all ...series) series {
+	merged := series{}
+	for _, s := range all {
+		maps.Copy(merged, s)
+	}
+	return merged
+}
+
+// cluster is an etcd with the members m1 to m3 at 10.0.0.1 to 10.0.0.3, and a quota of 1 GB.
+type cluster struct {
+	id    string // member IDs are id+"1" to id+"3"; without it, no series has one
+	down  int    // members that stop in minute 3, beginning with m1
+	full  bool   // m3 uses 93 % of the quota
+	flood bool   // there are 200,000 events
+}
+
+// whileUp returns the values of a series that ends when the member stops.
+func (c cluster) whileUp(member int, value string) string {
+	if member <= c.down {
+		return value + "x2 stale"
+	}
+	return value + "x99"
+}
+
+// failing returns the values of a gauge that falls to 0 in minute 3 if fails is true.
+func failing(fails bool) string {
+	if fails {
+		return "1x2 0x99"
+	}
+	return "1x99"
+}
+
+func (c cluster) size(member int) string {
+	if c.full && member == 3 {
+		return "93e7"
+	}
+	return "1e7"
+}
+
+func (c cluster) events() string {
+	if c.flood {
+		return "200000x99"
+	}
+	return "100x99"
+}
+
+// own returns etcd's own metrics, scraped with the given target labels.
+func (c cluster) own(labels string) series {
+	s := series{}
+	for m := 1; m <= 3; m++ {
+		target := fmt.Sprintf(`%s,instance="10.0.0.%d:2381"`, labels, m)
+
+		s["up{"+target+"}"] = failing(m <= c.down)
+		s["etcd_mvcc_db_total_size_in_bytes{"+target+"}"] = c.whileUp(m, c.size(m))
+		s["etcd_server_quota_backend_bytes{"+target+"}"] = c.whileUp(m, "1e9")
+		s["etcd_server_has_leader{"+target+"}"] = c.whileUp(m, "1")
+		if m > c.down {
+			s["etcd_server_has_leader{"+target+"}"] = failing(c.down > 1)
+		}
+		if c.id != "" {
+			s[fmt.Sprintf(`etcd_server_id{%s,server_id="%s%d"}`, target, c.id, m)] = c.whileUp(m, "1")
+		}
+	}
+	return s
+}
+
+// exporter returns the exporter's metrics.
+func (c cluster) exporter(labels string) series {
+	s := series{
+		`etcdops_cluster_members{role="voter",` + labels + "}":                           "3x99",
+		"etcdops_cluster_quorum_size{" + labels + "}":                                    "2x99",
+		`etcdops_keyspace_group_keys{prefix="/registry/",group="events",` + labels + "}": c.events(),
+	}
+	for m := 1; m <= 3; m++ {
+		endpoint := fmt.Sprintf(`%s,url="https://10.0.0.%d:2379"`, labels, m)
+		member := fmt.Sprintf(`member="m%d",member_id="%s%d"`, m, c.id, m)
+
+		s["etcdops_endpoint_up{"+endpoint+"}"] = failing(m <= c.down)
+		s["etcdops_endpoint_info{"+endpoint+","+member+"}"] = c.whileUp(m, "1")
+		s["etcdops_endpoint_db_size_bytes{"+endpoint+"}"] = c.whileUp(m, c.size(m))
+		s["etcdops_endpoint_db_quota_bytes{"+endpoint+"}"] = c.whileUp(m, "1e9")
+		s["etcdops_member_info{"+labels+","+member+"}"] = "1x99"
+		s["etcdops_member_healthy{"+labels+","+member+"}"] = failing(m <= c.down || c.down > 1)
+	}
+	return s
+}
+
+// apiserver returns the metrics of an API server that uses the cluster.
+func (c cluster) apiserver(labels string) series {
+	return series{
+		"apiserver_storage_size_bytes{" + labels + "}":                c.size(3) + "x99",
+		`apiserver_storage_objects{resource="events",` + labels + "}": c.events(),
+	}
+}
+
+// vanishing makes constant series end in the given minute, as if their targets had been removed.
+func vanishing(s series, minute int) series {
+	ended := series{}
+	for name, values := range s {
+		value, _, _ := strings.Cut(values, "x")
+		ended[name] = fmt.Sprintf("%sx%d stale", value, minute-1)
+	}
+	return ended
+}
+
+// expectAlerts fails unless exactly the wanted alerts fire at some time within the given minutes.
+// Each is written as NAME{LABELS}, without the severity.
+func expectAlerts(t *testing.T, input series, minutes int, want []string) {
+	t.Helper()
+	type object = map[string]any
+
+	promtool, err := stack.Tool(root, "promtool")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir, err := filepath.Abs(filepath.Join(root, "alerts"))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	// Readers run before the groups that they read, which gives the longest delays.
+	var files, groups []string
+	for name := range strings.FieldsSeq("performance exporter membership space cluster history hosts requests sources") {
+		groups = append(groups, "etcdops-"+name)
+		files = append(files, filepath.Join(dir, "etcdops-"+name+".yaml"))
+	}
+
+	var inputs, samples []object
+	for _, name := range slices.Sorted(maps.Keys(input)) {
+		inputs = append(inputs, object{"series": name, "values": input[name]})
+	}
+	for _, alert := range want {
+		name, labels, _ := strings.Cut(alert, "{")
+		samples = append(samples, object{"labels": fmt.Sprintf("{alertname=%q,%s", name, labels), "value": 1})
+	}
+
+	check := object{
+		"expr":        `group without (alertstate, severity) (count_over_time(ALERTS{alertstate="firing"}[1d]))`,
+		"eval_time":   fmt.Sprintf("%dm", minutes),
+		"exp_samples": samples,
+	}
+	text, err := json.Marshal(object{
+		"rule_files":       files,
+		"group_eval_order": groups,
+		"tests":            []object{{"interval": "1m", "input_series": inputs, "promql_expr_test": []object{check}}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	file := filepath.Join(t.TempDir(), "test.yaml")
+	if err := os.WriteFile(file, text, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if output, err := exec.CommandContext(t.Context(), promtool, "test", "rules", file).CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, output)
+	}
+}

@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package rules
+
+import "testing"
+
+// Target labels.
+const (
+	exporter  = `job="etcd_cluster",cluster="prod",instance="exporter"`
+	forwarded = `job="etcd",cluster="prod",via="etcd_exporter"`
+	direct    = `job="etcd",cluster="prod"`
+	kubeEtcd  = `job="kube-etcd",namespace="kube-system",endpoint="http-metrics"`
+	annotated = `job="kubernetes-pods",namespace="apisix"`
+	apiserver = `job="apiserver",namespace="default",instance="10.0.0.1:6443"`
+	inProd    = `,cluster="prod"`
+	atMetrics = `job="etcd_exporter",instance="exporter"`
+	secondPod = `job="etcd_cluster",cluster="prod",instance="second"`
+)
+
+// TestOneAlert causes three faults in one cluster, which several sources report.
+func TestOneAlert(t *testing.T) {
+	c := cluster{id: "a", down: 1, full: true, flood: true}
+	withoutIDs := cluster{down: 1, full: true, flood: true}
+
+	for _, test := range []struct {
+		name    string
+		input   series
+		cluster string
+	}{
+		{name: "shipped", input: merge(c.exporter(exporter), c.own(forwarded), c.apiserver(apiserver)), cluster: inProd},
+		{name: "same label", input: merge(c.exporter(exporter), c.own(direct), c.apiserver(apiserver+inProd)), cluster: inProd},
+		{name: "only the exporter has a label", input: merge(c.exporter(exporter), c.own(kubeEtcd), c.apiserver(apiserver)), cluster: inProd},
+		{name: "only the exporter has none", input: merge(c.exporter(atMetrics), c.own(direct), c.apiserver(apiserver+inProd))},
+		{name: "no label", input: merge(c.exporter(atMetrics), c.own(kubeEtcd), c.apiserver(apiserver))},
+		{name: "everything twice", input: merge(c.exporter(exporter), c.exporter(secondPod), c.own(forwarded), c.own(kubeEtcd)), cluster: inProd},
+		{name: "etcd_server_id is dropped", input: merge(c.exporter(exporter), withoutIDs.own(kubeEtcd)), cluster: inProd},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			expectAlerts(t, test.input, 20, []string{
+				`EtcdMemberDown{member="m1"` + test.cluster + "}",
+				`EtcdQuotaLow{member="m3"` + test.cluster + "}",
+				`EtcdKeysFlood{group="events",source="exporter"` + test.cluster + "}",
+			})
+		})
+	}
+}
+
+// TestSources checks that no source hides a fault of another cluster, or invents one.
+func TestSources(t *testing.T) {
+	healthy := cluster{id: "a"}
+	monitored := merge(healthy.exporter(exporter), healthy.own(forwarded))
+	neverUp := series{
+		`up{instance="10.0.0.1:2381",` + kubeEtcd + "}": "0x99",
+		`up{instance="10.0.0.2:2381",` + kubeEtcd + "}": "0x99",
+	}
+
+	for _, test := range []struct {
+		name    string
+		input   series
+		minutes int
+		want    []string
+	}{
+		{
+			name:    "only etcd's metrics and the API server's",
+			input:   merge(cluster{id: "a", full: true}.own(kubeEtcd), cluster{full: true, flood: true}.apiserver(apiserver)),
+			minutes: 20,
+			want: []string{
+				`EtcdQuotaLow{etcd_job="kube-system/kube-etcd",member="10.0.0.3:2381"}`,
+				`EtcdKeysFlood{group="events",source="apiserver"}`,
+			},
+		},
+		{name: "only an API server", input: healthy.apiserver(apiserver), minutes: 25},
+		{
+			name: "the real quota is larger than the assumed one",
+			input: series{
+				"etcd_mvcc_db_total_size_in_bytes{instance=\"a\"," + direct + "}": "8e9x99",
+				"etcd_server_quota_backend_bytes{instance=\"a\"," + direct + "}":  "16e9x99",
+				"apiserver_storage_size_bytes{" + apiserver + "}":                 "8e9x99",
+			},
+			minutes: 15,
+		},
+		{
+			name:    "a full managed etcd next to that of an application",
+			input:   merge(monitored, series{"apiserver_storage_size_bytes{" + apiserver + "}": "8e9x99"}),
+			minutes: 15,
+			want:    []string{`EtcdQuotaLow{source="apiserver"}`},
+		},
+		{
+			name:    "a member is down for five minutes, in other clusters with the same label and with none",
+			input:   merge(monitored, cluster{id: "b", down: 1}.own(annotated), cluster{id: "c", down: 1}.own(annotated+inProd)),
+			minutes: 8,
+			want: []string{
+				`EtcdMemberDown{etcd_job="apisix/kubernetes-pods",member="10.0.0.1:2381"}`,
+				`EtcdMemberDown{cluster="prod",etcd_job="apisix/kubernetes-pods",member="10.0.0.1:2381"}`,
+			},
+		},
+		{
+			name: "one job name in three namespaces",
+			input: merge(
+				healthy.own(`job="etcd",namespace="a"`),
+				cluster{id: "b", down: 2}.own(`job="etcd",namespace="b"`),
+				cluster{id: "c", down: 3}.own(`job="etcd",namespace="c"`),
+			),
+			minutes: 7,
+			want:    []string{`EtcdQuorumLost{etcd_job="b/etcd"}`, `EtcdQuorumLost{etcd_job="c/etcd"}`},
+		},
+		{
+			name: "Prometheus reaches only one member, which is connected to the others",
+			input: merge(cluster{id: "a", down: 2}.own(direct), series{
+				"etcd_server_has_leader{" + direct + `,instance="10.0.0.3:2381"}`:                           "1x99",
+				"etcd_network_active_peers{" + direct + `,instance="10.0.0.3:2381",Local="a3",Remote="a1"}`: "1x99",
+			}),
+			minutes: 7,
+		},
+		{
+			name:    "the exporter dies, and with it the scrapes that it forwards",
+			input:   merge(vanishing(healthy.exporter(exporter), 3), cluster{id: "a", down: 3}.own(forwarded), neverUp),
+			minutes: 75,
+			want:    []string{`EtcdExporterDown{cluster="prod"}`},
+		},
+		{
+			name:    "the exporter dies with a member, and etcd is scraped directly",
+			input:   merge(vanishing(healthy.exporter(exporter), 3), cluster{id: "a", down: 1}.own(kubeEtcd)),
+			minutes: 8,
+			want:    []string{`EtcdMemberDown{cluster="prod",member="m1"}`},
+		},
+		{name: "a job that has never worked, next to an API server", input: merge(healthy.apiserver(apiserver), neverUp), minutes: 8},
+		{name: "a job that has never worked, alone", input: neverUp, minutes: 4, want: []string{`EtcdQuorumLost{etcd_job="kube-system/kube-etcd"}`}},
+		{
+			name: "an exporter without a member list, next to another etcd",
+			input: merge(cluster{id: "b", down: 1}.own(annotated), series{
+				`etcdops_endpoint_up{url="a",` + exporter + "}": "1x99",
+			}),
+			minutes: 8,
+			want:    []string{`EtcdMemberDown{etcd_job="apisix/kubernetes-pods",member="10.0.0.1:2381"}`},
+		},
+		{name: "a job that has never worked, next to an exporter", input: merge(monitored, neverUp), minutes: 20},
+		{
+			name:    "an exporter that has never worked",
+			input:   merge(healthy.own(direct), series{"up{" + atMetrics + "}": "0x99"}),
+			minutes: 8,
+			want:    []string{`EtcdExporterDown{}`},
+		},
+		{
+			name: "programs that are not members",
+			input: merge(healthy.own(direct), series{
+				`up{job="etcd-backup",instance="a"}`:                             "0x99",
+				`etcd_server_has_leader{job="etcd-proxy",instance="b"}`:          "0x99",
+				`etcd_server_quota_backend_bytes{job="etcd-proxy",instance="b"}`: "0x99",
+				`process_open_fds{job="node",instance="10.0.0.1:2381"}`:          "1000x99",
+				`process_max_fds{job="node",instance="10.0.0.1:2381"}`:           "1024x99",
+			}),
+			minutes: 10,
+		},
+		{
+			name: "targets vanish: of a cluster, of an API server, and of a job that the exporter replaces",
+			input: merge(
+				vanishing(cluster{id: "b"}.own(annotated), 3),
+				vanishing(healthy.apiserver(apiserver+`,cluster="eks"`), 3),
+				vanishing(healthy.own(`job="old",cluster="old"`), 3),
+				monitored,
+			),
+			minutes: 25,
+			want: []string{
+				`EtcdMonitoringDegraded{reason="targets",etcd_job="apisix/kubernetes-pods"}`,
+				`EtcdMonitoringDegraded{reason="targets",cluster="eks"}`,
+			},
+		},
+		{
+			name: "a member is replaced at the same address",
+			input: merge(healthy.own(direct), series{
+				"etcd_server_id{" + direct + `,instance="10.0.0.1:2381",server_id="a1"}`:                    "1x2 stale",
+				"etcd_server_id{" + direct + `,instance="10.0.0.1:2381",server_id="a4"}`:                    "_x3 1x99",
+				"etcd_network_active_peers{" + direct + `,instance="10.0.0.3:2381",Local="a3",Remote="a1"}`: "1x2 0x99",
+			}),
+			minutes: 20,
+		},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			expectAlerts(t, test.input, test.minutes, test.want)
+		})
+	}
+}
