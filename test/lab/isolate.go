@@ -33,6 +33,7 @@ func (m *Member) relay(to string) error {
 	m.link, m.unlink = context.WithCancel(context.Background())
 	proxy := httputil.NewSingleHostReverseProxy(target)
 	proxy.Transport, proxy.FlushInterval, proxy.ErrorLog = &http.Transport{}, -1, log.New(io.Discard, "", 0)
+	proxy.ModifyResponse = m.lab.delayResponse
 	m.server = &http.Server{ErrorLog: proxy.ErrorLog, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithCancel(r.Context())
 		defer cancel()
@@ -47,6 +48,14 @@ func (m *Member) relay(to string) error {
 			}
 			defer context.AfterFunc(link, cancel)()
 		}
+
+		route := m.routeFrom(r.Header.Get("X-Server-From"))
+		if route.open.Err() != nil {
+			http.Error(w, "cut", http.StatusBadGateway)
+			return
+		}
+		defer context.AfterFunc(route.open, cancel)()
+
 		proxy.ServeHTTP(w, r.WithContext(ctx))
 	})}
 	go func() { _ = m.server.Serve(listener) }()

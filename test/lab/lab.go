@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -49,7 +50,7 @@ type Options struct {
 	QuotaBytes int64    // of each database; 0: etcd's default
 	Fsync      bool     // sync to disk, as 3.4 always does
 	Args       []string // additional flags
-	Relay      bool     // between the members, for Isolate; needs Plain
+	Relay      bool     // between the members, for Isolate, Cut and Delay; needs Plain
 	Member     map[int]MemberOptions
 }
 
@@ -76,6 +77,7 @@ type Lab struct {
 	token   string // differs between labs, so that members reject peers of another lab
 	pki     *certificates
 	ports   portLocks
+	delay   atomic.Int64 // of the relays, in nanoseconds
 
 	mu       sync.Mutex
 	members  []*Member

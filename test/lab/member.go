@@ -45,6 +45,7 @@ type Member struct {
 	server *http.Server
 	link   context.Context // ends when the member is isolated
 	unlink func()
+	routes map[string]route // by the id of the sender
 }
 
 func (l *Lab) newMember(ctx context.Context) (*Member, error) {
