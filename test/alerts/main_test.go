@@ -37,19 +37,44 @@ func must(t testing.TB, errs ...error) {
 	}
 }
 
-// start starts a stack with some keys. Without the tools of make tools the test is skipped,
-// but not in CI.
-func start(t *testing.T, options stack.Options) *stack.Stack {
+// mustHaveTools is like must, but skips the test without the tools of make tools, except in CI.
+func mustHaveTools(t *testing.T, err error) {
 	t.Helper()
-	options.Root, options.Programs, options.Log = root, t.TempDir(), t.Logf
-	must(t, stack.Build(root, options.Programs, "etcd_exporter", "etcd_remediator"))
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute) // includes the first build of etcd
-	defer cancel()
-	s, err := stack.Start(ctx, options)
 	if _, missing := errors.AsType[*stack.NoToolError](err); missing && os.Getenv("CI") == "" {
 		t.Skip(err)
 	}
 	must(t, err)
+}
+
+// tool returns the file name of a tool of make tools.
+func tool(t *testing.T, name string) string {
+	t.Helper()
+	file, err := stack.Tool(root, name)
+	mustHaveTools(t, err)
+	return file
+}
+
+// build builds the exporter and the remediator, and returns their directory.
+func build(t *testing.T) string {
+	t.Helper()
+	dir := t.TempDir()
+	must(t, stack.Build(root, dir, "etcd_exporter", "etcd_remediator"))
+	return dir
+}
+
+// start starts a stack with some keys.
+func start(t *testing.T, options stack.Options) *stack.Stack {
+	t.Helper()
+	options.Root = root
+	options.Log = t.Logf
+	if options.Programs == "" {
+		options.Programs = build(t)
+	}
+
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute) // includes the first build of etcd
+	defer cancel()
+	s, err := stack.Start(ctx, options)
+	mustHaveTools(t, err)
 	t.Cleanup(func() {
 		if err := s.Close(); err != nil {
 			t.Error(err)

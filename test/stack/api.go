@@ -57,11 +57,14 @@ type Alert struct {
 func (a Alert) Name() string { return a.Labels["alertname"] }
 
 // Alerts returns the pending and firing alerts.
-func (s *Stack) Alerts(ctx context.Context) ([]Alert, error) {
+func (s *Stack) Alerts(ctx context.Context) ([]Alert, error) { return s.Prometheus.Alerts(ctx) }
+
+// Alerts returns the pending and firing alerts of a program that is a Prometheus.
+func (p *Program) Alerts(ctx context.Context) ([]Alert, error) {
 	var answer struct {
 		Data struct{ Alerts []Alert }
 	}
-	err := get(ctx, s.Prometheus.URL+"/api/v1/alerts", &answer)
+	err := get(ctx, p.URL+"/api/v1/alerts", &answer)
 	return answer.Data.Alerts, err
 }
 

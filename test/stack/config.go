@@ -87,6 +87,9 @@ func (s *Stack) configure(context.Context) error {
 		}
 		text = strings.NewReplacer(cert, s.path("client.crt"), s.Lab.ClientKey(), s.path("client.key")).Replace(text)
 	}
+	if s.options.Config != nil {
+		text = s.options.Config(text)
+	}
 	return errors.Join(s.write("token", token+"\n"), s.write("etcdops.yml", text))
 }
 
@@ -233,6 +236,21 @@ func (s *Stack) writePrometheus(own string) error {
 		"127.0.0.1:9093", s.Alertmanager.address(),
 		"127.0.0.1:9090", own,
 	)
+}
+
+// AddJob adds a scrape configuration, in one line of YAML, to the running Prometheus.
+func (s *Stack) AddJob(ctx context.Context, job string) error {
+	text, err := os.ReadFile(s.path("prometheus.yml"))
+	if err != nil {
+		return err
+	}
+
+	const key = "\nscrape_configs:\n"
+	if err := s.write("prometheus.yml", strings.Replace(string(text), key, key+"  - "+job+"\n", 1)); err != nil {
+		return err
+	}
+	_, err = request(ctx, "POST", s.Prometheus.URL+"/-/reload")
+	return err
 }
 
 // adapt copies a file of deploy/ and replaces texts, each of which must occur.

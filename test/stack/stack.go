@@ -45,6 +45,8 @@ type Options struct {
 	// Shipped keeps the scrape and route timers of deploy/, and uses the policies of its kubeadm
 	// overlay. Do not set Scale, Every or Repeat with it.
 	Shipped bool
+	// Config, if set, edits the configuration file of the exporter and the remediator.
+	Config func(string) string
 	// Prepare, if set, is called when etcd runs and nothing else has been started.
 	Prepare func(context.Context, *lab.Lab) error
 }
