@@ -59,6 +59,7 @@ type MemberOptions struct {
 	Version    string
 	Args       []string      // additional flags
 	ClockSkew  time.Duration // added to the member's wall clock
+	OpenFiles  int           // limit of file descriptors; 0: that of this process
 	GRPCOnly   bool          // /metrics, /health and /version get their own port; not in 3.4
 	Advertise  []string      // advertised client URLs, instead of the real one
 	ServerCert *ServerCert   // of the client port

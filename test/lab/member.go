@@ -96,7 +96,12 @@ func (m *Member) start() error {
 		return err
 	}
 	defer log.Close()
-	cmd := exec.CommandContext(context.Background(), m.binary, slices.Concat(m.flags(), m.lab.options.Args, m.options.Args)...)
+
+	words := slices.Concat([]string{m.binary}, m.flags(), m.lab.options.Args, m.options.Args)
+	if limit := m.options.OpenFiles; limit > 0 {
+		words = append([]string{"sh", "-c", fmt.Sprintf(`ulimit -n %d && exec "$@"`, limit), "sh"}, words...)
+	}
+	cmd := exec.CommandContext(context.Background(), words[0], words[1:]...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = m.lab.path("members"), log, log
 	for _, entry := range os.Environ() {
 		if !strings.HasPrefix(entry, "ETCD_") { // etcd reads its configuration from these

@@ -31,6 +31,7 @@ type CA struct {
 type Spec struct {
 	CommonName string
 	Hosts      []string  // names and addresses of a server
+	NotBefore  time.Time // default: two days ago
 	NotAfter   time.Time // default: in ten years
 }
 
@@ -87,7 +88,7 @@ func (ca *CA) issue(spec Spec, usages ...x509.ExtKeyUsage) (*x509.Certificate, *
 	template := &x509.Certificate{
 		SerialNumber: serial,
 		Subject:      pkix.Name{CommonName: spec.CommonName, Organization: []string{"etcdops lab"}},
-		NotBefore:    time.Now().Add(-48 * time.Hour), // valid for members whose clock is behind
+		NotBefore:    cmp.Or(spec.NotBefore, time.Now().Add(-48*time.Hour)), // valid for members whose clock is behind
 		NotAfter:     spec.NotAfter,
 		KeyUsage:     x509.KeyUsageDigitalSignature,
 		ExtKeyUsage:  usages,
