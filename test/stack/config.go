@@ -146,6 +146,15 @@ func (s *Stack) startRemediator(ctx context.Context) (err error) {
 	return err
 }
 
+// RemoveRemediator stops the remediator and unloads its rules.
+func (s *Stack) RemoveRemediator(ctx context.Context) error {
+	if err := errors.Join(s.Remediator.Stop(), os.Remove(s.path("alerts/etcdops-remediation.yaml"))); err != nil {
+		return err
+	}
+	s.Remediator = nil
+	return s.reloadPrometheus(ctx)
+}
+
 func (s *Stack) startAlertmanager(ctx context.Context) error {
 	binary, err := Tool(s.options.Root, "alertmanager")
 	if err != nil {
@@ -195,7 +204,7 @@ func (s *Stack) startPrometheus(ctx context.Context) error {
 	}
 	knobs := map[string]string{"triggerRepeatSeconds": fmt.Sprintf("%.0f", s.options.Repeat.Seconds())}
 	maps.Copy(knobs, s.options.Knobs)
-	if err := Render(ctx, s.options.Root, s.dir, knobs); err != nil {
+	if err := s.writeRules(ctx, knobs); err != nil {
 		return err
 	}
 	for name, text := range s.options.Rules {
@@ -218,10 +227,22 @@ func (s *Stack) startPrometheus(ctx context.Context) error {
 	if err := s.writePrometheus(s.Prometheus.address()); err != nil { // it scrapes itself
 		return err
 	}
+	return s.reloadPrometheus(ctx)
+}
+
+func (s *Stack) reloadPrometheus(ctx context.Context) error {
 	return Await(ctx, startTimeout, "Prometheus reloads", func() error {
 		_, err := request(ctx, "POST", s.Prometheus.URL+"/-/reload")
 		return err
 	})
+}
+
+// writeRules copies the shipped rules if no knob differs, since rendering takes seconds.
+func (s *Stack) writeRules(ctx context.Context, knobs map[string]string) error {
+	if len(s.options.Knobs) == 0 && s.options.Repeat == ShippedRepeat {
+		return os.CopyFS(s.path("alerts"), os.DirFS(filepath.Join(s.options.Root, "alerts")))
+	}
+	return Render(ctx, s.options.Root, s.dir, knobs)
 }
 
 func (s *Stack) writePrometheus(own string) error {
@@ -249,8 +270,7 @@ func (s *Stack) AddJob(ctx context.Context, job string) error {
 	if err := s.write("prometheus.yml", strings.Replace(string(text), key, key+"  - "+job+"\n", 1)); err != nil {
 		return err
 	}
-	_, err = request(ctx, "POST", s.Prometheus.URL+"/-/reload")
-	return err
+	return s.reloadPrometheus(ctx)
 }
 
 // adapt copies a file of deploy/ and replaces texts, each of which must occur.

@@ -29,6 +29,9 @@ import (
 
 const startTimeout = 30 * time.Second
 
+// ShippedRepeat is the repeat_interval of the route to the webhook in deploy/.
+const ShippedRepeat = 10 * time.Minute
+
 // Options describe a stack. All fields but Root have defaults.
 type Options struct {
 	Root     string            // of the repository
@@ -66,7 +69,7 @@ type Stack struct {
 func Start(ctx context.Context, o Options) (_ *Stack, err error) {
 	if o.Shipped {
 		o.Every = 30 * time.Second
-		o.Repeat = 10 * time.Minute
+		o.Repeat = ShippedRepeat
 	}
 	o.Programs = cmp.Or(o.Programs, filepath.Join(o.Root, "bin"))
 	o.Lab.Version, o.Lab.QuotaBytes = cmp.Or(o.Lab.Version, "3.6.16"), cmp.Or(o.Lab.QuotaBytes, 64<<20)
