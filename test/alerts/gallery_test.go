@@ -45,6 +45,8 @@ type result struct {
 // TestGallery causes one fault after the other. The right alerts fire, and no other critical ones.
 // When the fault is repaired, all alerts are resolved. etcd's own alerts are evaluated as well.
 func TestGallery(t *testing.T) {
+	upstream, err := os.ReadFile(upstreamRules(t))
+	must(t, err)
 	var results []result
 	for _, part := range []struct {
 		name   string
@@ -60,7 +62,7 @@ func TestGallery(t *testing.T) {
 			s := start(t, stack.Options{
 				Lab: part.lab, Scale: scale, Every: every, Mode: "plan",
 				Knobs: map[string]string{"floodKeys": "5000"},
-				Rules: map[string]string{"upstream.yaml": upstream(t)},
+				Rules: map[string]string{"upstream.yaml": string(upstream)},
 			})
 			load(t, s, 100*time.Millisecond, 50)
 			for _, f := range part.faults {

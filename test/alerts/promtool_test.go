@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package alerts
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"go.yaml.in/yaml/v3"
+)
+
+const (
+	// inputMinutes is the length of input series, which have one sample a minute.
+	inputMinutes = 240
+	anyAlert     = `alertname=~".+"`
+)
+
+// series is an input series of promtool.
+type series struct {
+	Series string `yaml:"series"`
+	Values string `yaml:"values"`
+}
+
+// metrics are the values of one target's series in promtool's notation, by name and labels.
+type metrics map[string]string
+
+// of returns the series with the labels of a target.
+func (m metrics) of(instance string) (all []series) {
+	for id, values := range m {
+		name, labels, _ := strings.Cut(strings.TrimSuffix(id, "}"), "{")
+		all = append(all, series{
+			Series: fmt.Sprintf(`%s{job="etcd",instance=%q,%s}`, name, instance, labels),
+			Values: values,
+		})
+	}
+	return all
+}
+
+func constant(value int64) string { return fmt.Sprintf("%dx%d", value, inputMinutes) }
+
+func perMinute(increase int64) string { return fmt.Sprintf("0+%dx%d", increase, inputMinutes) }
+
+// check says whether some alert has fired up to a minute.
+type check struct {
+	alerts string // matchers
+	minute int
+	fired  bool
+}
+
+// shippedRules returns the rule files of an installation without a remediator.
+func shippedRules(t *testing.T) []string {
+	t.Helper()
+	dir, err := filepath.Abs(filepath.Join(root, "alerts"))
+	must(t, err)
+	files, err := filepath.Glob(filepath.Join(dir, "*.yaml"))
+	must(t, err)
+	return slices.DeleteFunc(files, func(file string) bool { return filepath.Base(file) == "etcdops-remediation.yaml" })
+}
+
+// groupNames returns the names of the groups in rule files.
+func groupNames(t *testing.T, files []string) (names []string) {
+	t.Helper()
+	for _, file := range files {
+		for _, group := range readGroups(t, file) {
+			names = append(names, group.Name)
+		}
+	}
+	return names
+}
+
+type ruleGroup struct {
+	Name  string
+	Rules []struct {
+		Alert  string
+		Labels map[string]string
+	}
+}
+
+func readGroups(t *testing.T, file string) []ruleGroup {
+	t.Helper()
+	text, err := os.ReadFile(file)
+	must(t, err)
+
+	var rules struct{ Groups []ruleGroup }
+	must(t, yaml.Unmarshal(text, &rules))
+	return rules.Groups
+}
+
+// testRules evaluates rule files with promtool.
+func testRules(t *testing.T, files []string, input []series, checks []check) {
+	t.Helper()
+	type object = map[string]any
+
+	var queries []object
+	for _, c := range checks {
+		fired := fmt.Sprintf(`max_over_time(ALERTS{alertstate="firing", %s}[1d])`, c.alerts)
+		query := object{"expr": fired, "eval_time": fmt.Sprintf("%dm", c.minute)}
+		if c.fired {
+			query["expr"] = "max(" + fired + ")"
+			query["exp_samples"] = []object{{"labels": "{}", "value": 1}}
+		}
+		queries = append(queries, query)
+	}
+
+	text, err := yaml.Marshal(object{
+		"rule_files":       files,
+		"group_eval_order": groupNames(t, files), // otherwise it is random
+		"tests":            []object{{"interval": "1m", "input_series": input, "promql_expr_test": queries}},
+	})
+	file := filepath.Join(t.TempDir(), "test.yaml")
+	must(t, err, os.WriteFile(file, text, 0o600))
+
+	promtool := exec.CommandContext(t.Context(), tool(t, "promtool"), "test", "rules", file)
+	if output, err := promtool.CombinedOutput(); err != nil {
+		t.Errorf("promtool: %v\n%s", err, output)
+	}
+}
