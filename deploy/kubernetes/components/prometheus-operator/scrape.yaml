@@ -49,7 +49,6 @@ spec:
         |etcd_server_(leader_changes_seen_total|heartbeat_send_failures_total|proposals_.+|slow_.+)\
         |etcd_mvcc_(db_total_size_.+|(put|delete|range|txn)_total)\
         |etcd_debugging_mvcc_((current|compact)_revision|(keys|watcher|slow_watcher)_total)\
-        |etcd_debugging_server_alarms\
         |etcd_disk_(defrag_inflight|(wal_fsync|backend_commit)_duration_seconds_.+)\
         |etcd_network_(active_peers|client_grpc_.+|peer_.+)\
         |grpc_server_(started_total|handled_total|handling_seconds_bucket)\
