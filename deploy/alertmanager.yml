@@ -1,8 +1,7 @@
 # Alertmanager between Prometheus, etcd_remediator and people. Replace 127.0.0.1 by your
 # addresses, and the receivers `critical` and `warning` by your pager and chat.
 #
-# Without a remediator, remove the lines between `begin` and `end`:
-#   sed -i '/# remediator: begin/,/# remediator: end/d' alertmanager.yml
+# Without a remediator, remove the lines between `begin` and `end`. docs/alerting.md has the command.
 route:
   receiver: warning
   group_by: [cluster, etcd_job, alertname]
@@ -19,11 +18,11 @@ route:
       group_interval: 1m
       repeat_interval: 10m # triggerRepeatSeconds in mixin/config.libsonnet
     # The alerts that policies of the remediator match. People receive them through the routes
-    # by severity below: after a match, the root receiver no longer applies. An alert without
-    # `cluster`, or with `etcd_job`, is about an etcd that the remediator does not know.
+    # by severity below: after a match, the root receiver no longer applies. An alert from the API
+    # server, or with `etcd_job`, is about an etcd that the remediator does not know.
     - matchers:
         - alertname=~"EtcdAlarmNoSpace|EtcdBackupStale|EtcdCompactionStalled|EtcdFragmented|EtcdKeysFlood"
-        - cluster!=""
+        - source!="apiserver"
         - etcd_job=""
       receiver: etcd_remediator
       group_by: [cluster, alertname] # NOSPACE does not wait for the group_interval of another alert
@@ -31,7 +30,7 @@ route:
       group_interval: 1m
       repeat_interval: 10m
       continue: true
-    - matchers: [alertname="EtcdQuotaLow", severity="critical", cluster!="", etcd_job=""]
+    - matchers: [alertname="EtcdQuotaLow", severity="critical", source!="apiserver", etcd_job=""]
       receiver: etcd_remediator
       group_by: [cluster]
       group_wait: 10s
@@ -79,5 +78,5 @@ inhibit_rules:
   - source_matchers: [alertname="EtcdQuorumLost"]
     target_matchers:
       - severity="warning"
-      - alertname=~"EtcdErrorBudgetBurn|EtcdLeaderChanges|EtcdMonitoringDegraded|EtcdRemediationBlocked"
+      - alertname=~"EtcdErrorBudgetBurn|EtcdLeaderChanges|EtcdMonitoringDegraded|EtcdRemediationBlocked|EtcdRequestsSlow"
     equal: [cluster, etcd_job]

@@ -1,6 +1,6 @@
 # Prometheus with etcd_exporter, etcd_remediator and Alertmanager on one host. Replace 127.0.0.1
-# by your addresses, and copy alerts/ to the directory of this file. Without a remediator, remove
-# its job and alerts/etcdops-remediation.yaml.
+# by your addresses, and copy alerts/ to the directory of this file. docs/alerting.md has the
+# changes for setups without the remediator or the exporter.
 global:
   scrape_interval: 30s
   scrape_timeout: 10s
@@ -64,9 +64,11 @@ scrape_configs:
         action: keep
         regex: ;.*|.*;|(Range|Put|DeleteRange|Txn|LeaseGrant|LeaseRevoke);.+
 
+  # remediator: begin
   - job_name: etcd_remediator
     static_configs:
       - targets: ['127.0.0.1:10380']
+  # remediator: end
 
   - job_name: alertmanager
     static_configs:

@@ -69,7 +69,7 @@ func TestUnknownEtcd(t *testing.T) {
 
 	for name, file := range files {
 		for _, r := range triggers {
-			for _, labels := range [][]string{nil, {"cluster=prod", "etcd_job=cilium/etcd"}} {
+			for _, labels := range [][]string{{"source=apiserver"}, {"cluster=eks", "source=apiserver"}, {"cluster=prod", "etcd_job=cilium/etcd"}} {
 				got := receivers(t, file, r, labels...)
 				onlyPeople := got == "pager" || got == r.Labels["severity"]
 				if !onlyPeople {
@@ -196,7 +196,9 @@ func TestInhibition(t *testing.T) {
 			t.Errorf("%s is inhibited", what)
 		}
 	}
-	if !got["prod EtcdLeaderChanges warning"] {
-		t.Errorf("EtcdLeaderChanges is not inhibited, only %v", got)
+	for _, name := range []string{"EtcdLeaderChanges", "EtcdRequestsSlow"} {
+		if !got["prod "+name+" warning"] {
+			t.Errorf("%s is not inhibited, only %v", name, got)
+		}
 	}
 }

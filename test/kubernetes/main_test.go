@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package kubernetes tests the manifests and the Helm chart of deploy/: the types of the
-// Kubernetes API decode them, and both programs run with them as their pods would.
+// Kubernetes API decode them, and both programs run with them as their pods would. It also
+// runs every documented setup of Prometheus and Alertmanager, including those for hosts.
 package kubernetes
 
 import (

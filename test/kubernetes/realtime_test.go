@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build slow
+
+package kubernetes
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// TestSetupsInRealTime runs all documented setups with the shipped timers, while an API server
+// uses the etcd.
+func TestSetupsInRealTime(t *testing.T) {
+	s := newSite(t, 1)
+	a := newAPIServer(t, s.world)
+	go a.keepWriting(t.Context())
+
+	for _, c := range slices.Concat(scenarios, a.scenarios()) {
+		s.add(c)
+	}
+
+	s.awaitQuiet(10 * time.Minute)
+	s.fillDatabase()
+
+	must(t, s.world.lab.Member(2).Kill())
+	s.awaitAlert("EtcdMemberDown")
+
+	// The API server knows neither the quota nor the members, but its writes are failing.
+	s.await("people have received EtcdErrorBudgetBurn", 0, func(s *setup) error {
+		if heard := s.heard(); s.apiServerOnly && len(heard["EtcdErrorBudgetBurn"]) != 1 {
+			return fmt.Errorf("they have received %v", heard)
+		}
+		return nil
+	})
+	for _, each := range s.setups {
+		if alerts := each.heard()["EtcdMemberDown"]; len(alerts) > 1 {
+			t.Errorf("%s: one lost member gave %v", each.name, alerts)
+		}
+	}
+
+	must(t, s.world.lab.Member(1).Kill())
+	s.awaitAlert("EtcdQuorumLost")
+	s.await("a slower source could have sent a duplicate", 6*time.Minute, (*setup).rulesAreHealthy)
+	s.checkNotifications()
+}
+
+// scenarios returns the setups in which Prometheus scrapes the API server, as kube-prometheus-stack
+// does: without a label `cluster`.
+func (a *apiServer) scenarios() []scenario {
+	scrape := func(s *setup) {
+		s.jobs["apiserver"] = mapping{
+			"scheme":        "https",
+			"tls_config":    mapping{"ca": string(a.config.CAData)},
+			"authorization": mapping{"credentials": a.config.BearerToken},
+			"static_configs": []mapping{{
+				"targets": []string{strings.TrimPrefix(a.config.Host, "https://")},
+				"labels":  mapping{"namespace": "default", "service": "kubernetes", "endpoint": "https"},
+			}},
+		}
+	}
+
+	return []scenario{
+		{name: "API server only", apiServerOnly: true, steps: func(s *setup) {
+			s.kubePrometheusStack()
+			s.install(s.block("README.md", "kubectl apply"))
+			scrape(s)
+		}},
+		{name: "API server and unreachable kube-etcd", apiServerOnly: true, downTargets: 3, steps: func(s *setup) {
+			s.kubePrometheusStack()
+			s.kubeEtcd(s.freeAddress(), s.freeAddress(), s.freeAddress())
+			s.install(s.block("README.md", "kubectl apply"))
+			scrape(s)
+		}},
+		{name: "API server and no certificate", downTargets: 3, steps: func(s *setup) {
+			withoutCertificate(s)
+			scrape(s)
+		}},
+		{name: "all three sources", steps: func(s *setup) {
+			chartOfReadme(s)
+			scrape(s)
+		}},
+	}
+}
+
+// keepWriting creates a ConfigMap every second until the context ends, as controllers would.
+func (a *apiServer) keepWriting(ctx context.Context) {
+	object := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{GenerateName: "load-"}}
+	repeat(ctx, time.Second, func() {
+		_, _ = a.CoreV1().ConfigMaps("default").Create(ctx, object, metav1.CreateOptions{}) // fails in the faults
+	})
+}

@@ -1,0 +1,329 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kubernetes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcdops/etcdops/test/lab"
+)
+
+// scenario is a documented setup.
+type scenario struct {
+	name  string
+	steps func(s *setup)
+
+	remediator    bool // it has one
+	unknownEtcd   bool // exporter and remediator are those of another etcd with one member
+	apiServerOnly bool // Prometheus has no metrics of members
+	downTargets   int  // targets that never answer
+}
+
+const (
+	composeConfig = "deploy/compose/etcdops/etcdops.yml"
+	packageConfig = "deploy/systemd/etcd_exporter.yml"
+)
+
+var scenarios = []scenario{
+	{name: "hosts and compose", remediator: true, steps: func(s *setup) {
+		s.hostFiles("")
+		s.hostPrograms(s.world.lab, composeConfig)
+	}},
+	{name: "hosts without remediator", steps: func(s *setup) {
+		s.hostFiles(s.block("docs/alerting.md", "rm alerts/"))
+		s.hostPrograms(s.world.lab, packageConfig)
+	}},
+	{name: "hosts without exporter", steps: func(s *setup) {
+		s.hostFiles(s.block("docs/alerting.md", "rm alerts/"))
+		delete(s.jobs, "etcd_exporter")
+		delete(s.jobs, "etcd_cluster")
+		s.jobs["etcd"] = s.directJob()
+	}},
+	{name: "no service discovery, own routes", remediator: true, steps: func(s *setup) {
+		s.hostFiles("")
+		s.hostPrograms(s.world.lab, composeConfig)
+		delete(s.jobs, "etcd_cluster")
+		s.jobs["etcd"] = s.directJob()
+		s.addJobs(parseYAML(s.t, s.block("docs/alerting.md", "job_name: etcd_exporter")))
+
+		s.routing = parseYAML(s.t, ownAlertmanager)
+		s.addRoutes(parseYAML(s.t, s.block("docs/remediator.md", "routes:")))
+	}},
+	{name: "second etcd with the same cluster label", remediator: true, unknownEtcd: true, steps: func(s *setup) {
+		known, err := lab.Start(s.t.Context(), lab.Options{Members: 1})
+		must(s.t, err)
+		s.t.Cleanup(func() { must(s.t, known.Close()) })
+
+		s.hostFiles("")
+		s.hostPrograms(known, composeConfig)
+		s.jobs["storage"] = s.directJob()
+	}},
+	{name: "kube-etcd", steps: func(s *setup) {
+		s.kubePrometheusStack()
+		s.kubeEtcd(s.metrics...)
+		s.install(s.block("docs/alerting.md", "kubectl apply"))
+	}},
+	{name: "kube-etcd and chart", steps: chartOfReadme},
+	{name: "without a certificate", downTargets: 3, steps: withoutCertificate},
+	{name: "chart with ServiceMonitor and AlertmanagerConfig", remediator: true, steps: func(s *setup) {
+		s.kubePrometheusStack()
+		s.install("kubectl apply -f deploy/kubernetes/base/namespace.yaml") // step 3
+		s.install(strings.TrimSpace(s.block("docs/install-kubernetes.md", "helm upgrade --install")) +
+			" --set operator.scrape=ServiceMonitor,remediator.enabled=true" +
+			" --set clusters[0].endpoints={" + strings.Join(s.world.lab.Endpoints(), ",") + "}")
+
+		object := s.block("docs/alerting.md", "kind: AlertmanagerConfig")
+		s.alertmanagerConfig(strings.Replace(object, "//etcd-remediator", "//etcdops-remediator", 1))
+		s.addRoutes(parseYAML(s.t, s.block("docs/alerting.md", "name: discard")))
+	}},
+	{name: "kustomize with remediator", remediator: true, steps: func(s *setup) {
+		s.apply(kustomize(s.t, "prometheus-operator", "remediator", "remediator-prometheus-operator"))
+
+		const secret = "etcd-remediator-alertmanager"
+		for _, key := range []string{"token", "ca.crt"} {
+			s.replace("/etc/alertmanager/secrets/"+secret+"/"+key, s.write(key, s.secret(secret, key)))
+		}
+		access := parseYAML(s.t, s.block("docs/install-kubernetes.md", "credentials_file"))
+		field[mapping](access, "tls_config")["server_name"] = "etcd-remediator.etcdops.svc"
+
+		s.routing = parseYAML(s.t, shipped(s.t, "deploy/alertmanager.yml"))
+		maps.Copy(field[mapping](findAll(s.routing, "http_config")[0]), access)
+		s.replace("http://127.0.0.1:10380", "https://"+s.pods[remediator])
+	}},
+}
+
+func chartOfReadme(s *setup) {
+	s.kubePrometheusStack()
+	s.kubeEtcd(s.metrics...)
+	s.install(s.block("README.md", "helm upgrade"))
+}
+
+// withoutCertificate is for kubeadm's defaults, with which the job kube-etcd reaches no member.
+func withoutCertificate(s *setup) {
+	s.kubePrometheusStack()
+	s.kubeEtcd(s.freeAddress(), s.freeAddress(), s.freeAddress())
+	s.install(s.block("docs/install-kubernetes.md", "etcd-metrics.yaml"))
+}
+
+// TestSetups runs the documented setups with shorter timers. TestSetupsInRealTime adds those that
+// need an API server, and the faults that take minutes.
+func TestSetups(t *testing.T) {
+	s := newSite(t, 5)
+	// Other tests may really make this host slow. TestSetupsInRealTime ignores no alert.
+	s.ignored = []string{"EtcdDiskSlow", "EtcdPeerUnreachable", "EtcdRequestsSlow"}
+	for _, c := range scenarios {
+		s.add(c)
+	}
+	s.checkDocumentation()
+
+	s.awaitQuiet(2 * time.Minute)
+	s.fillDatabase()
+	s.checkNotifications()
+}
+
+// monitoringConfig matches blocks with rules, scrape jobs or routes, and commands that load rules.
+var monitoringConfig = regexp.MustCompile(`(?m)(^|[\s{])(routes?|receivers?|inhibit_rules|rule_files|alert|record|job_name|` +
+	`(scrape|static|\w+_sd|\w*relabel|webhook)_configs): *($|[\w\[{'"])|` +
+	`monitoring\.coreos\.com/|\balerts/\S*yaml|apply .*deploy/prometheus-operator`)
+
+// checkDocumentation fails the test if a page has such a block that no setup has used.
+func (s *site) checkDocumentation() {
+	pages, err := markdownFiles()
+	must(s.t, err)
+
+	for _, page := range pages {
+		for _, found := range fencedBlock.FindAllStringSubmatch(shipped(s.t, page), -1) {
+			block := withoutComments(found[1])
+			if monitoringConfig.MatchString(block) && !s.used[block] {
+				s.t.Errorf("%s: add a scenario that uses this block:\n%s", page, block)
+			}
+		}
+	}
+}
+
+func markdownFiles() (files []string, err error) {
+	err = fs.WalkDir(os.DirFS(root), ".", func(name string, _ fs.DirEntry, err error) error {
+		if slices.Contains([]string{".tools", "dist", "tools"}, name) {
+			return fs.SkipDir
+		}
+		if strings.HasSuffix(name, ".md") {
+			files = append(files, name)
+		}
+		return err
+	})
+	return files, err
+}
+
+// await waits until a check has held in each setup for a time, which is scaled.
+func (s *site) await(what string, hold time.Duration, check func(*setup) error) {
+	s.t.Helper()
+	start := time.Now()
+	deadline := start.Add(s.scaled(hold+20*time.Minute) + time.Minute)
+	ticker := time.NewTicker(s.interval() / 2)
+	defer ticker.Stop()
+
+	since := map[*setup]time.Time{}
+	for _, each := range s.setups {
+		since[each] = start
+	}
+
+	failures := map[string]error{}
+	for ; len(since) > 0; <-ticker.C {
+		for each := range since {
+			if err := check(each); err != nil {
+				since[each] = time.Now()
+				failures[each.name] = fmt.Errorf("%s: %w", each.name, err)
+			} else if time.Since(since[each]) >= s.scaled(hold) {
+				delete(since, each)
+				delete(failures, each.name)
+			}
+		}
+		if time.Now().After(deadline) {
+			s.t.Fatalf("waiting until %s:\n%v", what, errors.Join(slices.Collect(maps.Values(failures))...))
+		}
+	}
+	s.t.Logf("%s: after %s", what, time.Since(start).Round(time.Second))
+}
+
+// awaitQuiet waits until every setup has its data, and then has had no pending or firing alert for
+// a time. Some alerts are pending at the start, such as until the first heartbeat has arrived.
+func (s *site) awaitQuiet(hold time.Duration) {
+	s.await("all targets are scraped", 0, func(s *setup) error {
+		databases := len(s.metrics)
+		if s.unknownEtcd {
+			databases++
+		} else if s.apiServerOnly {
+			databases = 1
+		}
+
+		return errors.Join(
+			s.prometheus.returns(s.t, "max_over_time(up[1h]) == 0", s.downTargets),
+			s.prometheus.returns(s.t, "cluster_member:etcdops_quota:used", databases),
+		)
+	})
+
+	unexpected := fmt.Sprintf(`ALERTS{alertname!="EtcdRemediationHeartbeat", alertname!~%q}`, strings.Join(s.ignored, "|"))
+	s.await("no alert is pending or firing", hold, func(s *setup) error {
+		return s.prometheus.returns(s.t, unexpected, 0)
+	})
+
+	for _, each := range s.setups {
+		if heard := each.heard(); len(heard) > 0 {
+			s.t.Errorf("%s: people were notified of a healthy cluster: %v", each.name, heard)
+		}
+	}
+}
+
+// awaitAlert waits until people have received an alert in all setups that see the members.
+func (s *site) awaitAlert(name string) {
+	s.await("people have received "+name, 0, func(s *setup) error {
+		if heard := s.heard(); heard[name] == nil && !s.apiServerOnly {
+			return fmt.Errorf("they have received %v", heard)
+		}
+		return nil
+	})
+}
+
+func (s *site) fillDatabase() {
+	must(s.t, s.world.lab.FillToNoSpace(s.t.Context()))
+
+	// Without the exporter, the alarm shows in the writes that etcd rejects.
+	client, err := s.world.lab.Client()
+	must(s.t, err)
+	go repeat(s.t.Context(), s.scaled(5*time.Second), func() { _, _ = client.Put(s.t.Context(), "key", "value") })
+	s.awaitAlert("EtcdAlarmNoSpace")
+
+	s.await("the remediators have received it", 0, func(s *setup) error {
+		if !s.remediator || s.unknownEtcd {
+			return nil
+		}
+		return s.prometheus.returns(s.t, `etcdops_remediation_alert_firing{policy="full"} == 1`, 1)
+	})
+}
+
+// repeat calls a function at an interval until the context ends.
+func repeat(ctx context.Context, interval time.Duration, call func()) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(interval):
+			call()
+		}
+	}
+}
+
+// checkNotifications checks the whole run for duplicate alerts, misrouted ones and failed rules.
+func (s *site) checkNotifications() {
+	s.await("all rules have run, and none has failed", 0, (*setup).rulesAreHealthy)
+
+	for _, each := range s.setups {
+		s.t.Run(each.name, func(t *testing.T) {
+			each.checkOnce(t)
+
+			must(t, each.prometheus.returns(t, `max_over_time(etcdops_remediation_webhook_alerts_total{matched="unknown_cluster"}[2h]) > 0`, 0))
+			if each.unknownEtcd {
+				must(t, each.prometheus.returns(t, "max_over_time(etcdops_remediation_alert_firing[2h]) > 0", 0))
+			}
+		})
+	}
+}
+
+// checkOnce fails the test if people have received an alert twice, or know the cluster or its
+// members by two names, which is how the same alert from two sources would differ.
+func (s *setup) checkOnce(t *testing.T) {
+	t.Helper()
+	heard := s.heard()
+	t.Log(s.name+": people have received", slices.Sorted(maps.Keys(heard)))
+
+	for _, name := range []string{"EtcdExporterDown", "EtcdRemediatorUnreachable", "EtcdRemediationHeartbeat"} {
+		if heard[name] != nil {
+			t.Errorf("people have received %v", heard[name])
+		}
+	}
+	if alerts := heard["EtcdQuorumLost"]; len(alerts) > 1 {
+		t.Errorf("one lost quorum gave %v", alerts)
+	}
+
+	seen := map[string]bool{}
+	clusters := map[string]bool{}
+	byAddress := map[bool]bool{}
+	for _, labels := range slices.Concat(slices.Collect(maps.Values(heard))...) {
+		if seen[fmt.Sprint(labels)] {
+			t.Errorf("%v came through two routes", labels)
+		}
+		seen[fmt.Sprint(labels)] = true
+
+		clusters[labels["cluster"]+" "+labels["etcd_job"]] = true
+		if member := labels["member"]; member != "" {
+			byAddress[strings.Contains(member, ":")] = true
+		}
+	}
+	if len(clusters) > 1 || len(byAddress) > 1 {
+		t.Errorf("the cluster or its members have two names: %v", heard)
+	}
+}
+
+// unhealthyGroup matches Prometheus's metrics of a rule group that has failed or has never run.
+var unhealthyGroup = regexp.MustCompile(`(?m)^prometheus_rule_(evaluation_failures_total{.*} [^0].*|evaluations_total{.*} 0)$`)
+
+func (s *setup) rulesAreHealthy() error {
+	_, metrics := client{t: s.t, address: string(s.prometheus)}.get("http://prometheus/metrics", nil, nil)
+	if !strings.Contains(metrics, "prometheus_rule_evaluation_failures_total{") {
+		return errors.New("no rules are loaded")
+	}
+	if line := unhealthyGroup.FindString(metrics); line != "" {
+		return errors.New(line)
+	}
+	return nil
+}

@@ -1,0 +1,282 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kubernetes
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/etcdops/etcdops/test/lab"
+	"github.com/etcdops/etcdops/test/stack"
+)
+
+// site is an etcd cluster, and the setups that monitor it side by side.
+type site struct {
+	t       *testing.T
+	world   *world
+	metrics []string        // addresses of the members' --listen-metrics-urls
+	scale   int             // divides the durations of rules, scrapes and routes
+	used    map[string]bool // blocks of the documentation, by their text
+	ignored []string        // names of alerts
+	setups  []*setup
+}
+
+func newSite(t *testing.T, scale int) *site {
+	t.Helper()
+	s := &site{t: t, scale: scale, used: map[string]bool{}}
+
+	options := lab.Options{QuotaBytes: 16 << 20, Member: map[int]lab.MemberOptions{}}
+	for i := range 3 {
+		s.metrics = append(s.metrics, s.freeAddress())
+		options.Member[i] = lab.MemberOptions{Args: []string{"--listen-metrics-urls=http://" + s.metrics[i]}}
+	}
+
+	s.world = newWorld(t, options)
+	return s
+}
+
+func (s *site) freeAddress() string {
+	address, release, err := lab.FreeAddress()
+	must(s.t, err)
+	s.t.Cleanup(release)
+	return address
+}
+
+var fencedBlock = regexp.MustCompile("(?s)```\\w*\n(.*?)```")
+
+// block returns the first block of a page that contains a text, and marks it as tested.
+func (s *site) block(page, containing string) string {
+	for _, found := range fencedBlock.FindAllStringSubmatch(shipped(s.t, page), -1) {
+		if strings.Contains(found[1], containing) {
+			s.used[withoutComments(found[1])] = true
+			return found[1]
+		}
+	}
+
+	s.t.Fatalf("%s has no block with %q", page, containing)
+	return ""
+}
+
+// withoutComments makes a block equal to its translations.
+func withoutComments(block string) string {
+	return regexp.MustCompile(` # .*`).ReplaceAllString(block, "")
+}
+
+// setup is one Prometheus and Alertmanager, with the programs that they talk to.
+type setup struct {
+	*site
+	scenario
+
+	dir          string
+	config       mapping            // of Prometheus, without the jobs
+	jobs         map[string]mapping // by name
+	routing      mapping            // the configuration of Alertmanager
+	replacements []string           // pairs of a printed address or path and the real one
+	namespaces   map[string]bool    // that exist in Kubernetes
+	pods         map[string]string  // addresses by program
+
+	prometheus prometheus
+	mu         sync.Mutex
+	notified   map[string]stack.Alert // alerts that people received, by route, group and labels
+}
+
+// ownPrometheus and ownAlertmanager are what a user has before the installation.
+const (
+	ownPrometheus = `
+global: {scrape_interval: 30s, evaluation_interval: 30s}
+rule_files: [alerts/*.yaml]
+alerting: {alertmanagers: [{static_configs: [{targets: ['127.0.0.1:9093']}]}]}`
+
+	ownAlertmanager = `
+route: {receiver: pager, group_by: [alertname], group_wait: 30s, group_interval: 5m}
+receivers: [{name: pager, webhook_configs: [{url: 'http://127.0.0.1:9099'}]}]`
+)
+
+// add installs a scenario and starts its programs.
+func (s *site) add(c scenario) {
+	added := &setup{
+		site:       s,
+		scenario:   c,
+		dir:        s.t.TempDir(),
+		config:     parseYAML(s.t, ownPrometheus),
+		jobs:       map[string]mapping{},
+		routing:    parseYAML(s.t, ownAlertmanager),
+		namespaces: map[string]bool{},
+		pods:       map[string]string{},
+		notified:   map[string]stack.Alert{},
+	}
+
+	c.steps(added)
+	added.startAlertmanager()
+	added.startPrometheus()
+	s.setups = append(s.setups, added)
+}
+
+func (s *setup) startAlertmanager() {
+	people := httptest.NewServer(http.HandlerFunc(s.receive))
+	s.t.Cleanup(people.Close)
+	s.replace("http://127.0.0.1:9099", people.URL)
+
+	binary, err := stack.Tool(root, "alertmanager")
+	must(s.t, err)
+	file := s.write("alertmanager.yml", s.adapt(s.routing))
+	s.replace("127.0.0.1:9093", startProgram(s.t, binary,
+		"--config.file="+file, "--storage.path="+s.dir, "--web.listen-address=127.0.0.1:0", "--cluster.listen-address="))
+}
+
+func (s *setup) startPrometheus() {
+	var jobs []mapping
+	for name, job := range s.jobs {
+		job["job_name"] = name
+		jobs = append(jobs, job)
+	}
+	s.config["scrape_configs"] = jobs
+
+	address := s.freeAddress()
+	s.replace("127.0.0.1:9090", address)
+	must(s.t, stack.ScaleRuleFiles(filepath.Join(s.dir, "alerts"), float64(s.scale)))
+
+	var flags []string
+	if s.scale > 1 {
+		flags = []string{fastDiscovery}
+	}
+	s.prometheus = startPrometheus(s.t, s.write("prometheus.yml", s.adapt(s.config)), address, flags...)
+}
+
+var timer = regexp.MustCompile(`((scrape|evaluation|refresh|group)_interval|group_wait): \w+`)
+
+// adapt formats a configuration with the real addresses and the scaled timers.
+func (s *setup) adapt(config mapping) string {
+	text := strings.NewReplacer(s.replacements...).Replace(formatYAML(s.t, config))
+	timeout := min(10*time.Second, s.interval())
+	text = strings.ReplaceAll(text, "scrape_timeout: 10s", fmt.Sprintf("scrape_timeout: %dms", timeout.Milliseconds()))
+
+	return timer.ReplaceAllStringFunc(text, func(line string) string {
+		key, value, _ := strings.Cut(line, ": ")
+		duration, err := time.ParseDuration(value)
+		must(s.t, err)
+		return fmt.Sprintf("%s: %dms", key, s.scaled(duration).Milliseconds())
+	})
+}
+
+func (s *site) scaled(d time.Duration) time.Duration { return d / time.Duration(s.scale) }
+
+// interval is the time between two scrapes or evaluations.
+func (s *site) interval() time.Duration { return s.scaled(30 * time.Second) }
+
+func (s *setup) replace(printed, actual string) {
+	s.replacements = append(s.replacements, printed, actual)
+}
+
+// write writes a file below the setup's directory and returns its path.
+func (s *setup) write(name, text string) string {
+	file := filepath.Join(s.dir, name)
+	must(s.t, os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(text), 0o600))
+	return file
+}
+
+// receive is the webhook of all receivers that stand for people.
+func (s *setup) receive(_ http.ResponseWriter, r *http.Request) {
+	var message struct {
+		GroupKey string
+		Alerts   []stack.Alert
+	}
+	if err := json.NewDecoder(r.Body).Decode(&message); err != nil {
+		return // Alertmanager was stopped while it sent this
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, alert := range message.Alerts {
+		if !slices.Contains(s.ignored, alert.Name()) {
+			s.notified[fmt.Sprint(message.GroupKey, alert.Labels)] = alert
+		}
+	}
+}
+
+// heard returns the labels of the alerts that people have received, by name. An alert that came
+// through two routes is there twice.
+func (s *setup) heard() map[string][]map[string]string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	heard := map[string][]map[string]string{}
+	for _, alert := range s.notified {
+		heard[alert.Name()] = append(heard[alert.Name()], alert.Labels)
+	}
+	return heard
+}
+
+// addRoutes appends the receivers and routes of a part of Alertmanager's configuration.
+func (s *setup) addRoutes(part mapping) {
+	s.routing["receivers"] = slices.Concat(field[[]any](s.routing, "receivers"), field[[]any](part, "receivers"))
+	route := field[mapping](s.routing, "route")
+	route["routes"] = slices.Concat(field[[]any](route, "routes"), field[[]any](part, "route", "routes"))
+}
+
+// addJobs adds the jobs of a part of Prometheus's configuration, and replaces those of the same name.
+func (s *setup) addJobs(part mapping) {
+	for _, job := range field[[]any](part, "scrape_configs") {
+		s.jobs[field[string](job, "job_name")] = field[mapping](job)
+	}
+}
+
+// hostFiles uses copies of the files for hosts, after a script has edited them.
+func (s *setup) hostFiles(script string) {
+	config := s.write("prometheus.yml", shipped(s.t, "deploy/prometheus.yml"))
+	routing := s.write("alertmanager.yml", shipped(s.t, "deploy/alertmanager.yml"))
+	must(s.t, os.CopyFS(filepath.Join(s.dir, "alerts"), os.DirFS(filepath.Join(root, "alerts"))))
+
+	cmd := exec.CommandContext(s.t.Context(), "bash", "-euc", script)
+	cmd.Dir = s.dir
+	if output, err := cmd.CombinedOutput(); err != nil {
+		s.t.Fatalf("%s: %v\n%s", script, err, output)
+	}
+
+	s.config = parseYAML(s.t, string(read(s.t, config)))
+	s.routing = parseYAML(s.t, string(read(s.t, routing)))
+	s.addJobs(s.config)
+}
+
+// hostPrograms starts the exporter for a lab with a shipped configuration, and the remediator if
+// that has policies.
+func (s *setup) hostPrograms(l *lab.Lab, name string) {
+	config := parseYAML(s.t, shipped(s.t, name))
+	cluster := field[mapping](field[[]any](config, "clusters")[0])
+	cluster["endpoints"] = l.Endpoints()[:1]
+	cluster["tls"] = mapping{"ca_file": l.CAFile(), "cert_file": l.ClientCert(), "key_file": l.ClientKey()}
+
+	token := s.write("bearer.token", "the-token-of-this-setup\n")
+	s.replace("/etc/alertmanager/etcd_remediator.token", token)
+	s.replace("/var/lib/etcd_remediator", filepath.Join(s.dir, "state"))
+	flags := []string{"--config.file=" + s.write("etcdops.yml", s.adapt(config)), "--web.listen-address=127.0.0.1:0"}
+
+	s.replace("127.0.0.1:10379", startProgram(s.t, filepath.Join(programs, "etcd_exporter"), flags...))
+	if config["remediation"] != nil {
+		s.replace("127.0.0.1:10380", startProgram(s.t, filepath.Join(programs, "etcd_remediator"), slices.Insert(flags, 0, "serve")...))
+	}
+}
+
+// directJob returns the job `etcd` as the documentation changes it to scrape the members directly.
+func (s *setup) directJob() mapping {
+	for i, address := range s.metrics {
+		s.replace(fmt.Sprintf("10.0.0.%d:2381", i+1), address)
+	}
+
+	job := hostJob(s.t, "etcd")
+	delete(job, "http_sd_configs")
+	maps.Copy(job, parseYAML(s.t, s.block("docs/alerting.md", "10.0.0.1:2381")))
+	return job
+}
