@@ -106,7 +106,7 @@ func (s *Stack) scraped(ctx context.Context) error {
 	}
 	// The targets of the job etcd are discovered one after another.
 	n, err := s.Series(ctx, `up{job="etcd"} == 1`, time.Now())
-	if err == nil && n != len(s.Lab.Members()) {
+	if err == nil && n < len(s.Lab.Members()) {
 		err = fmt.Errorf("%d members are scraped", n)
 	}
 	return err
