@@ -211,6 +211,8 @@
     dashboards: {
       tags: ['etcd', 'etcdops'],
       refresh: '30s',
+      // The longest scrape interval of the sources: rates cover at least four of them.
+      scrapeInterval: '30s',
       from: 'now-3h',
       timezone: 'browser',
       // Color mode of graphs. 'palette-colorblind' needs Grafana 13: older versions draw no

@@ -11,15 +11,13 @@ data:
               "uid": "${datasource}"
             },
             "enable": true,
-            "expr": "max by (cluster, policy, outcome) (etcdops_remediation_last_run_timestamp_seconds{cluster=~\"$cluster\", outcome=~\"succeeded|failed|interrupted\"}) * 1000 > 0",
-            "hide": false,
-            "iconColor": "#CC79A7",
+            "expr": "1000 * max by (cluster, policy, outcome) (\n  etcdops_remediation_last_run_timestamp_seconds{outcome=~\"succeeded|failed|interrupted\", cluster=\"$cluster_label\", etcd_job=\"$job_label\", }\n) > 0\n",
+            "iconColor": "purple",
             "name": "Remediation runs",
             "step": "1m",
-            "tagKeys": "cluster",
-            "textFormat": "{{policy}}: {{outcome}}",
-            "titleFormat": "Remediation of {{cluster}}",
-            "useValueForTime": "on"
+            "textFormat": "{{cluster}} {{policy}}: {{outcome}}",
+            "titleFormat": "Remediation runs",
+            "useValueForTime": true
           },
           {
             "datasource": {
@@ -27,24 +25,22 @@ data:
               "uid": "${datasource}"
             },
             "enable": true,
-            "expr": "max by (cluster) (changes(etcdops_endpoint_raft_term{cluster=~\"$cluster\"}[2m])) > 0",
-            "hide": false,
-            "iconColor": "#E69F00",
+            "expr": "max(max by (member) (\n  (increase(etcd_server_leader_changes_seen_total{job!~\"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)\"}[2m]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)\n or max by (member) (\n  (changes(etcdops_endpoint_is_leader{cluster=\"$cluster_label\", etcd_job=\"$job_label\", }[2m]))\n  * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n)\n) > 0",
+            "iconColor": "orange",
             "name": "Leader changes",
             "step": "1m",
-            "tagKeys": "cluster",
-            "textFormat": "The raft term rose: the leader changed, or an election was held.",
-            "titleFormat": "Election in {{cluster}}"
+            "textFormat": "A member has seen a new leader.",
+            "titleFormat": "Leader changes"
           }
         ]
       },
-      "description": "Everything that the alerts are based on.",
+      "description": "What is wrong with one etcd cluster, and everything that its alerts are based on.",
       "editable": true,
       "graphTooltip": 1,
       "links": [
         {
           "asDropdown": true,
-          "icon": "external link",
+          "icon": "doc",
           "includeVars": true,
           "keepTime": true,
           "tags": [
@@ -54,8 +50,7 @@ data:
           "targetBlank": false,
           "title": "etcd dashboards",
           "tooltip": "",
-          "type": "dashboards",
-          "url": ""
+          "type": "dashboards"
         },
         {
           "asDropdown": false,
@@ -67,7 +62,7 @@ data:
           ],
           "targetBlank": true,
           "title": "Runbooks",
-          "tooltip": "What to do when an alert fires",
+          "tooltip": "",
           "type": "link",
           "url": "https://github.com/etcdops/etcdops/blob/main/docs/runbooks"
         },
@@ -80,522 +75,104 @@ data:
     
           ],
           "targetBlank": true,
-          "title": "Metrics",
-          "tooltip": "What each metric means",
+          "title": "Help",
+          "tooltip": "",
           "type": "link",
-          "url": "https://github.com/etcdops/etcdops/blob/main/docs/metrics.md"
+          "url": "https://github.com/etcdops/etcdops/blob/main/docs/dashboards.md"
         }
       ],
       "panels": [
         {
-          "collapsed": false,
-          "gridPos": {
-            "h": 1,
-            "w": 24,
-            "x": 0,
-            "y": 0
-          },
-          "id": 1,
-          "panels": [
-    
-          ],
-          "title": "Members",
-          "type": "row"
-        },
-        {
           "datasource": {
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Who answers at each endpoint.",
+          "description": "down: no member is healthy. critical: an alarm or a critical alert. degraded: a member is unhealthy. unknown: the health of a member is not known. pending: an alert waits for its delay. no alerts: only the API server is visible.",
           "fieldConfig": {
             "defaults": {
               "color": {
                 "mode": "thresholds"
               },
-              "custom": {
-                "align": "left",
-                "cellOptions": {
-                  "type": "auto"
-                },
-                "filterable": false
-              },
-              "noValue": "no endpoint",
-              "thresholds": {
-                "mode": "absolute",
-                "steps": [
-                  {
-                    "color": "transparent",
-                    "value": null
-                  }
-                ]
-              }
-            },
-            "overrides": [
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Cluster"
-                },
-                "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  }
-                ]
-              },
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Endpoint"
-                },
-                "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  },
-                  {
-                    "id": "custom.width",
-                    "value": 200
-                  }
-                ]
-              },
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Member"
-                },
-                "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  }
-                ]
-              },
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Version"
-                },
-                "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  },
-                  {
-                    "id": "custom.width",
-                    "value": 80
-                  }
-                ]
-              },
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Up"
-                },
-                "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  },
-                  {
-                    "id": "unit",
-                    "value": "none"
-                  },
-                  {
-                    "id": "custom.width",
-                    "value": 70
-                  },
-                  {
-                    "id": "custom.cellOptions",
-                    "value": {
-                      "mode": "basic",
-                      "type": "color-background"
+              "decimals": 0,
+              "mappings": [
+                {
+                  "options": {
+                    "0": {
+                      "color": "#009E73",
+                      "text": "healthy"
+                    },
+                    "1": {
+                      "color": "#8E8E8E",
+                      "text": "no alerts"
+                    },
+                    "2": {
+                      "color": "#3274D9",
+                      "text": "pending"
+                    },
+                    "3": {
+                      "color": "#F2CC0C",
+                      "text": "warning"
+                    },
+                    "4": {
+                      "color": "#8E8E8E",
+                      "text": "unknown"
+                    },
+                    "5": {
+                      "color": "#FF780A",
+                      "text": "degraded"
+                    },
+                    "6": {
+                      "color": "#E02F44",
+                      "text": "critical"
+                    },
+                    "7": {
+                      "color": "#E02F44",
+                      "text": "down"
                     }
                   },
-                  {
-                    "id": "mappings",
-                    "value": [
-                      {
-                        "options": {
-                          "0": {
-                            "color": "#D55E00",
-                            "index": 0,
-                            "text": "no"
-                          },
-                          "1": {
-                            "color": "transparent",
-                            "index": 0,
-                            "text": "yes"
-                          }
-                        },
-                        "type": "value"
-                      }
-                    ]
-                  }
-                ]
-              },
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Leader"
-                },
-                "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  },
-                  {
-                    "id": "unit",
-                    "value": "none"
-                  },
-                  {
-                    "id": "custom.width",
-                    "value": 80
-                  },
-                  {
-                    "id": "custom.cellOptions",
-                    "value": {
-                      "mode": "basic",
-                      "type": "color-background"
-                    }
-                  },
-                  {
-                    "id": "mappings",
-                    "value": [
-                      {
-                        "options": {
-                          "0": {
-                            "color": "transparent",
-                            "index": 0,
-                            "text": ""
-                          },
-                          "1": {
-                            "color": "#56B4E9",
-                            "index": 0,
-                            "text": "leader"
-                          }
-                        },
-                        "type": "value"
-                      }
-                    ]
-                  }
-                ]
-              },
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Revision"
-                },
-                "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  },
-                  {
-                    "id": "unit",
-                    "value": "none"
-                  },
-                  {
-                    "id": "custom.width",
-                    "value": 110
-                  }
-                ]
-              },
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Known issues"
-                },
-                "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  },
-                  {
-                    "id": "unit",
-                    "value": "none"
-                  },
-                  {
-                    "id": "custom.width",
-                    "value": 110
-                  },
-                  {
-                    "id": "custom.cellOptions",
-                    "value": {
-                      "mode": "basic",
-                      "type": "color-background"
-                    }
-                  },
-                  {
-                    "id": "thresholds",
-                    "value": {
-                      "mode": "absolute",
-                      "steps": [
-                        {
-                          "color": "transparent",
-                          "value": null
-                        },
-                        {
-                          "color": "#E69F00",
-                          "value": 1
-                        }
-                      ]
-                    }
-                  }
-                ]
-              }
-            ]
-          },
-          "gridPos": {
-            "h": 7,
-            "w": 16,
-            "x": 0,
-            "y": 1
-          },
-          "id": 2,
-          "options": {
-            "cellHeight": "sm",
-            "showHeader": true,
-            "sortBy": [
-              {
-                "desc": false,
-                "displayName": "Up"
-              },
-              {
-                "desc": false,
-                "displayName": "Endpoint"
-              }
-            ]
-          },
-          "targets": [
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "max by (cluster, url) (etcdops_endpoint_up{cluster=~\"$cluster\"}) * on (cluster, url) group_left (member, version) max by (cluster, url, member, version) (etcdops_endpoint_info{cluster=~\"$cluster\"})\nor max by (cluster, url) (etcdops_endpoint_up{cluster=~\"$cluster\"})",
-              "format": "table",
-              "instant": true,
-              "legendFormat": "__auto",
-              "range": false,
-              "refId": "A"
-            },
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "max by (cluster, url) (etcdops_endpoint_is_leader{cluster=~\"$cluster\"})",
-              "format": "table",
-              "instant": true,
-              "legendFormat": "__auto",
-              "range": false,
-              "refId": "B"
-            },
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "max by (cluster, url) (etcdops_endpoint_revision{cluster=~\"$cluster\"})",
-              "format": "table",
-              "instant": true,
-              "legendFormat": "__auto",
-              "range": false,
-              "refId": "C"
-            },
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "count by (cluster, url) (max by (cluster, url, issue) (etcdops_endpoint_known_issue{cluster=~\"$cluster\"}) == 1)",
-              "format": "table",
-              "instant": true,
-              "legendFormat": "__auto",
-              "range": false,
-              "refId": "D"
-            }
-          ],
-          "title": "Endpoints",
-          "transformations": [
-            {
-              "id": "merge",
-              "options": {
-    
-              }
-            },
-            {
-              "id": "organize",
-              "options": {
-                "excludeByName": {
-                  "Time": true
-                },
-                "indexByName": {
-                  "Value #A": 4,
-                  "Value #B": 5,
-                  "Value #C": 6,
-                  "Value #D": 7,
-                  "cluster": 0,
-                  "member": 2,
-                  "url": 1,
-                  "version": 3
-                },
-                "renameByName": {
-                  "Value #A": "Up",
-                  "Value #B": "Leader",
-                  "Value #C": "Revision",
-                  "Value #D": "Known issues",
-                  "cluster": "Cluster",
-                  "member": "Member",
-                  "url": "Endpoint",
-                  "version": "Version"
+                  "type": "value"
                 }
-              }
-            }
-          ],
-          "type": "table"
-        },
-        {
-          "datasource": {
-            "type": "prometheus",
-            "uid": "${datasource}"
-          },
-          "description": "Members that never started, and learners (EtcdMemberNotJoined).",
-          "fieldConfig": {
-            "defaults": {
-              "color": {
-                "mode": "thresholds"
-              },
-              "custom": {
-                "align": "left",
-                "cellOptions": {
-                  "type": "auto"
-                },
-                "filterable": false
-              },
+              ],
               "noValue": "unknown",
               "thresholds": {
                 "mode": "absolute",
                 "steps": [
                   {
-                    "color": "transparent",
+                    "color": "text",
                     "value": null
                   }
                 ]
-              }
+              },
+              "unit": "none"
             },
             "overrides": [
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Cluster"
-                },
-                "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  }
-                ]
-              },
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Member"
-                },
-                "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  }
-                ]
-              },
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Learner"
-                },
-                "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  },
-                  {
-                    "id": "custom.width",
-                    "value": 75
-                  }
-                ]
-              },
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Started"
-                },
-                "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  },
-                  {
-                    "id": "unit",
-                    "value": "none"
-                  },
-                  {
-                    "id": "custom.width",
-                    "value": 80
-                  },
-                  {
-                    "id": "custom.cellOptions",
-                    "value": {
-                      "mode": "basic",
-                      "type": "color-background"
-                    }
-                  },
-                  {
-                    "id": "mappings",
-                    "value": [
-                      {
-                        "options": {
-                          "0": {
-                            "color": "#E69F00",
-                            "index": 0,
-                            "text": "no"
-                          },
-                          "1": {
-                            "color": "transparent",
-                            "index": 0,
-                            "text": "yes"
-                          }
-                        },
-                        "type": "value"
-                      }
-                    ]
-                  }
-                ]
-              }
+    
             ]
           },
           "gridPos": {
-            "h": 7,
-            "w": 8,
-            "x": 16,
-            "y": 1
+            "h": 3,
+            "w": 4,
+            "x": 0,
+            "y": 0
           },
-          "id": 3,
+          "id": 1,
+          "interval": "30s",
           "options": {
-            "cellHeight": "sm",
-            "showHeader": true,
-            "sortBy": [
-              {
-                "desc": false,
-                "displayName": "Started"
-              }
-            ]
+            "colorMode": "value",
+            "graphMode": "none",
+            "justifyMode": "center",
+            "orientation": "auto",
+            "percentChangeColorMode": "standard",
+            "reduceOptions": {
+              "calcs": [
+                "lastNotNull"
+              ],
+              "fields": "",
+              "values": false
+            },
+            "showPercentChange": false,
+            "textMode": "value",
+            "wideLayout": true
           },
           "targets": [
             {
@@ -603,102 +180,74 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "editorMode": "code",
-              "expr": "max by (cluster, member_id) (etcdops_member_started{cluster=~\"$cluster\"}) * on (cluster, member_id) group_right () max by (cluster, member_id, member, learner) (etcdops_member_info{cluster=~\"$cluster\"})",
-              "format": "table",
+              "expr": "7 * group by (cluster, etcd_job) (max by (cluster, etcd_job) (cluster_member:etcdops_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} == 0\nor\ncluster_member:etcdops_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\nand on (cluster, etcd_job, member) (etcdops_member_healthy{cluster=\"$cluster_label\", etcd_job=\"$job_label\", } or cluster_member:etcd_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"})\nor\n0.5 * group by (cluster, etcd_job, member) (\n  cluster_member:etcdops_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  or etcdops_member_info{learner=\"false\", cluster=\"$cluster_label\", etcd_job=\"$job_label\", }\n  or on (cluster, etcd_job) instance_url:etcdops_endpoint:info{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n)\n) == 0)\nor\nmax by (cluster, etcd_job) (\n  6 * (cluster_member_alarm:etcdops_alarm_active:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} == 1)\n  or\n  label_replace(\n    5 * group by (cluster, etcd_job) (cluster:etcdops_unhealthy:sum{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} > 0)\n    or 4 * (min by (cluster, etcd_job) (cluster_member:etcdops_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} == 0\nor\ncluster_member:etcdops_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\nand on (cluster, etcd_job, member) (etcdops_member_healthy{cluster=\"$cluster_label\", etcd_job=\"$job_label\", } or cluster_member:etcd_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"})\nor\n0.5 * group by (cluster, etcd_job, member) (\n  cluster_member:etcdops_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  or etcdops_member_info{learner=\"false\", cluster=\"$cluster_label\", etcd_job=\"$job_label\", }\n  or on (cluster, etcd_job) instance_url:etcdops_endpoint:info{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n)\n) < bool 1)\n    or group by (cluster, etcd_job) (cluster:apiserver_storage_size_bytes:unmonitored{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} unless cluster:etcdops_exporter:remembered)\n    or 4 * (cluster:etcdops_known:info{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\nor on (cluster)\ngroup by (cluster) (ALERTS{alertname=\"EtcdExporterDown\", cluster!=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"})\n),\n    \"from\", \"members\", \"\", \"\"\n  )\n  or\n  (6 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity=\"critical\"}\nor 3 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity!=\"none\"}\nor 2 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"pending\", severity!=\"none\"}\n) and on (cluster, etcd_job) cluster:etcdops_known:info{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  or\n  cluster:etcdops_known:info{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} * on () group_left max((6 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity=\"critical\"}\nor 3 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity!=\"none\"}\nor 2 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"pending\", severity!=\"none\"}\n)\nunless on (cluster, etcd_job) (cluster:etcdops_known:info or ALERTS{alertname=\"EtcdExporterDown\", cluster!=\"\"})\n and on () etcdops:single_cluster:info)\n  or\n  cluster:etcdops_known:info{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} * on (cluster) group_left max by (cluster) ((6 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity=\"critical\"}\nor 3 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity!=\"none\"}\nor 2 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"pending\", severity!=\"none\"}\n)\nunless on (cluster, etcd_job) (cluster:etcdops_known:info or ALERTS{alertname=\"EtcdExporterDown\", cluster!=\"\"})\n)\n)",
+              "format": "time_series",
               "instant": true,
-              "legendFormat": "__auto",
+              "interval": "30s",
+              "legendFormat": "Status",
               "range": false,
               "refId": "A"
             }
           ],
-          "title": "Member list",
-          "transformations": [
-            {
-              "id": "merge",
-              "options": {
-    
-              }
-            },
-            {
-              "id": "organize",
-              "options": {
-                "excludeByName": {
-                  "Time": true
-                },
-                "indexByName": {
-                  "Value": 3,
-                  "cluster": 0,
-                  "learner": 2,
-                  "member": 1
-                },
-                "renameByName": {
-                  "Value": "Started",
-                  "cluster": "Cluster",
-                  "learner": "Learner",
-                  "member": "Member"
-                }
-              }
-            }
-          ],
-          "type": "table"
+          "title": "Status",
+          "transparent": false,
+          "type": "stat"
         },
         {
           "datasource": {
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "1: a linearizable read through the member succeeds. EtcdQuorumLost, EtcdMemberDown.",
+          "description": "Voting members that are known to be healthy. EtcdQuorumLost.",
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-classic"
-              },
-              "custom": {
-                "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
-                "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
-                "thresholdsStyle": {
-                  "mode": "off"
-                }
+                "mode": "thresholds"
               },
               "decimals": 0,
-              "max": 1,
-              "min": 0,
-              "noValue": "no data",
-              "unit": "short"
+              "mappings": [
+    
+              ],
+              "noValue": "unknown",
+              "thresholds": {
+                "mode": "absolute",
+                "steps": [
+                  {
+                    "color": "text",
+                    "value": null
+                  }
+                ]
+              },
+              "unit": "none"
             },
             "overrides": [
     
             ]
           },
           "gridPos": {
-            "h": 8,
-            "w": 8,
-            "x": 0,
-            "y": 8
+            "h": 3,
+            "w": 4,
+            "x": 4,
+            "y": 0
           },
-          "id": 4,
+          "id": 2,
+          "interval": "30s",
           "options": {
-            "legend": {
+            "colorMode": "value",
+            "graphMode": "none",
+            "justifyMode": "center",
+            "orientation": "auto",
+            "percentChangeColorMode": "standard",
+            "reduceOptions": {
               "calcs": [
-                "lastNotNull",
-                "max"
+                "lastNotNull"
               ],
-              "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
+              "fields": "",
+              "values": false
             },
-            "tooltip": {
-              "mode": "multi",
-              "sort": "desc"
-            }
+            "showPercentChange": false,
+            "textMode": "value",
+            "wideLayout": true
           },
           "targets": [
             {
@@ -706,330 +255,94 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "editorMode": "code",
-              "expr": "cluster_member:etcdops_healthy:max{cluster=~\"$cluster\"}",
-              "instant": false,
-              "legendFormat": "{{cluster}} {{member}}",
-              "range": true,
+              "expr": "sum(floor((cluster_member:etcdops_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} == 0\nor\ncluster_member:etcdops_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\nand on (cluster, etcd_job, member) (etcdops_member_healthy{cluster=\"$cluster_label\", etcd_job=\"$job_label\", } or cluster_member:etcd_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"})\nor\n0.5 * group by (cluster, etcd_job, member) (\n  cluster_member:etcdops_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  or etcdops_member_info{learner=\"false\", cluster=\"$cluster_label\", etcd_job=\"$job_label\", }\n  or on (cluster, etcd_job) instance_url:etcdops_endpoint:info{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n)\n) != 0.5))",
+              "format": "time_series",
+              "instant": true,
+              "interval": "30s",
+              "legendFormat": "Healthy members",
+              "range": false,
               "refId": "A"
             }
           ],
           "title": "Healthy members",
-          "type": "timeseries"
+          "transparent": false,
+          "type": "stat"
         },
         {
           "datasource": {
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "More than 1 if members disagree on the leader, the member list or the cluster id. EtcdMembersDisagree.",
+          "description": "EtcdAlarmNoSpace, EtcdDataInconsistent. Without the exporter, an alarm shows only in a full database or in rejected requests.",
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-classic"
-              },
-              "custom": {
-                "axisSoftMax": 2,
-                "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
-                "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
-                "thresholdsStyle": {
-                  "mode": "off"
-                }
+                "mode": "thresholds"
               },
               "decimals": 0,
-              "min": 0,
-              "noValue": "no data",
-              "unit": "short"
-            },
-            "overrides": [
-    
-            ]
-          },
-          "gridPos": {
-            "h": 8,
-            "w": 8,
-            "x": 8,
-            "y": 8
-          },
-          "id": 5,
-          "options": {
-            "legend": {
-              "calcs": [
-                "lastNotNull",
-                "max"
+              "mappings": [
+                {
+                  "options": {
+                    "-1": {
+                      "color": "text",
+                      "text": "none seen"
+                    },
+                    "0": {
+                      "color": "text",
+                      "text": "none"
+                    },
+                    "1": {
+                      "color": "#E02F44",
+                      "text": "NOSPACE"
+                    },
+                    "2": {
+                      "color": "#E02F44",
+                      "text": "CORRUPT"
+                    }
+                  },
+                  "type": "value"
+                }
               ],
-              "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
-            },
-            "tooltip": {
-              "mode": "multi",
-              "sort": "desc"
-            }
-          },
-          "targets": [
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "count by (cluster, of) (count_values by (cluster, of) (\"view\", etcdops_endpoint_view{cluster=~\"$cluster\"}))",
-              "instant": false,
-              "legendFormat": "{{cluster}} {{of}}",
-              "range": true,
-              "refId": "A"
-            }
-          ],
-          "title": "Different answers",
-          "type": "timeseries"
-        },
-        {
-          "datasource": {
-            "type": "prometheus",
-            "uid": "${datasource}"
-          },
-          "description": "The alarm CORRUPT, or different hashes of the same revision. EtcdDataInconsistent.",
-          "fieldConfig": {
-            "defaults": {
-              "color": {
-                "mode": "palette-classic"
-              },
-              "custom": {
-                "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
-                "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
-                "thresholdsStyle": {
-                  "mode": "off"
-                }
-              },
-              "decimals": 0,
-              "max": 1,
-              "min": 0,
-              "noValue": "no data",
-              "unit": "short"
-            },
-            "overrides": [
-    
-            ]
-          },
-          "gridPos": {
-            "h": 8,
-            "w": 8,
-            "x": 16,
-            "y": 8
-          },
-          "id": 6,
-          "options": {
-            "legend": {
-              "calcs": [
-                "lastNotNull",
-                "max"
-              ],
-              "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
-            },
-            "tooltip": {
-              "mode": "multi",
-              "sort": "desc"
-            }
-          },
-          "targets": [
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "max by (cluster, member) (etcdops_alarm_active{cluster=~\"$cluster\", alarm=\"CORRUPT\"})",
-              "instant": false,
-              "legendFormat": "{{cluster}} {{member}}",
-              "range": true,
-              "refId": "A"
-            },
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "1 - min by (cluster) (etcdops_cluster_hash_consistent{cluster=~\"$cluster\"})",
-              "instant": false,
-              "legendFormat": "{{cluster}} hashes",
-              "range": true,
-              "refId": "B"
-            }
-          ],
-          "title": "Data differs",
-          "type": "timeseries"
-        },
-        {
-          "datasource": {
-            "type": "prometheus",
-            "uid": "${datasource}"
-          },
-          "description": "Within 15 minutes. Line: EtcdLeaderChanges.",
-          "fieldConfig": {
-            "defaults": {
-              "color": {
-                "mode": "palette-classic"
-              },
-              "custom": {
-                "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
-                "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
-                "thresholdsStyle": {
-                  "mode": "dashed"
-                }
-              },
-              "decimals": 0,
-              "min": 0,
-              "noValue": "no data",
+              "noValue": "unknown",
               "thresholds": {
                 "mode": "absolute",
                 "steps": [
                   {
-                    "color": "transparent",
+                    "color": "text",
                     "value": null
-                  },
-                  {
-                    "color": "#E69F00",
-                    "value": 4
                   }
                 ]
               },
-              "unit": "short"
+              "unit": "none"
             },
             "overrides": [
     
             ]
           },
           "gridPos": {
-            "h": 8,
-            "w": 8,
-            "x": 0,
-            "y": 16
-          },
-          "id": 7,
-          "options": {
-            "legend": {
-              "calcs": [
-                "lastNotNull",
-                "max"
-              ],
-              "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
-            },
-            "tooltip": {
-              "mode": "multi",
-              "sort": "desc"
-            }
-          },
-          "targets": [
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "max by (cluster) (round(increase(etcdops_endpoint_raft_term{cluster=~\"$cluster\"}[15m])))",
-              "instant": false,
-              "legendFormat": "{{cluster}}",
-              "range": true,
-              "refId": "A"
-            }
-          ],
-          "title": "Elections",
-          "type": "timeseries"
-        },
-        {
-          "datasource": {
-            "type": "prometheus",
-            "uid": "${datasource}"
-          },
-          "description": "Difference from the other members. Line: EtcdClockSkew.",
-          "fieldConfig": {
-            "defaults": {
-              "color": {
-                "mode": "palette-classic"
-              },
-              "custom": {
-                "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
-                "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
-                "thresholdsStyle": {
-                  "mode": "dashed"
-                }
-              },
-              "min": 0,
-              "noValue": "no data",
-              "thresholds": {
-                "mode": "absolute",
-                "steps": [
-                  {
-                    "color": "transparent",
-                    "value": null
-                  },
-                  {
-                    "color": "#E69F00",
-                    "value": 1
-                  }
-                ]
-              },
-              "unit": "s"
-            },
-            "overrides": [
-    
-            ]
-          },
-          "gridPos": {
-            "h": 8,
-            "w": 8,
+            "h": 3,
+            "w": 4,
             "x": 8,
-            "y": 16
+            "y": 0
           },
-          "id": 8,
+          "id": 3,
+          "interval": "30s",
           "options": {
-            "legend": {
+            "colorMode": "value",
+            "graphMode": "none",
+            "justifyMode": "center",
+            "orientation": "auto",
+            "percentChangeColorMode": "standard",
+            "reduceOptions": {
               "calcs": [
-                "lastNotNull",
-                "max"
+                "lastNotNull"
               ],
-              "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
+              "fields": "",
+              "values": false
             },
-            "tooltip": {
-              "mode": "multi",
-              "sort": "desc"
-            }
+            "showPercentChange": false,
+            "textMode": "value",
+            "wideLayout": true
           },
           "targets": [
             {
@@ -1037,145 +350,48 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "editorMode": "code",
-              "expr": "cluster_member:etcdops_clock_difference:seconds{cluster=~\"$cluster\"}",
-              "instant": false,
-              "legendFormat": "{{cluster}} {{url}}",
-              "range": true,
+              "expr": "max(2 * cluster_member_alarm:etcdops_alarm_active:max{alarm=\"CORRUPT\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\nor cluster_member_alarm:etcdops_alarm_active:max{alarm=\"NOSPACE\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n) or -group(cluster_member:etcd_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} == 1)",
+              "format": "time_series",
+              "instant": true,
+              "interval": "30s",
+              "legendFormat": "Alarm",
+              "range": false,
               "refId": "A"
             }
           ],
-          "title": "Clocks",
-          "type": "timeseries"
+          "title": "Alarm",
+          "transparent": false,
+          "type": "stat"
         },
         {
           "datasource": {
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Through the leader and a quorum.",
+          "description": "By the fullest member.",
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-classic"
+                "mode": "thresholds"
               },
-              "custom": {
-                "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
-                "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
-                "thresholdsStyle": {
-                  "mode": "off"
-                }
-              },
-              "min": 0,
-              "noValue": "no data",
-              "unit": "s"
-            },
-            "overrides": [
+              "decimals": 0,
+              "mappings": [
     
-            ]
-          },
-          "gridPos": {
-            "h": 8,
-            "w": 8,
-            "x": 16,
-            "y": 16
-          },
-          "id": 9,
-          "options": {
-            "legend": {
-              "calcs": [
-                "lastNotNull",
-                "max"
               ],
-              "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
-            },
-            "tooltip": {
-              "mode": "multi",
-              "sort": "desc"
-            }
-          },
-          "targets": [
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "max by (cluster, url) (etcdops_endpoint_check_duration_seconds{cluster=~\"$cluster\", check=\"linearizable_read\"})",
-              "instant": false,
-              "legendFormat": "{{cluster}} {{url}}",
-              "range": true,
-              "refId": "A"
-            }
-          ],
-          "title": "Time of a linearizable read",
-          "type": "timeseries"
-        },
-        {
-          "collapsed": false,
-          "gridPos": {
-            "h": 1,
-            "w": 24,
-            "x": 0,
-            "y": 24
-          },
-          "id": 10,
-          "panels": [
-    
-          ],
-          "title": "Space",
-          "type": "row"
-        },
-        {
-          "datasource": {
-            "type": "prometheus",
-            "uid": "${datasource}"
-          },
-          "description": "By the database file. Lines: EtcdQuotaLow. At 100%, EtcdAlarmNoSpace.",
-          "fieldConfig": {
-            "defaults": {
-              "color": {
-                "mode": "palette-classic"
-              },
-              "custom": {
-                "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
-                "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
-                "thresholdsStyle": {
-                  "mode": "dashed"
-                }
-              },
-              "max": 1,
-              "min": 0,
-              "noValue": "quota unknown",
+              "noValue": "unknown",
               "thresholds": {
                 "mode": "absolute",
                 "steps": [
                   {
-                    "color": "transparent",
+                    "color": "text",
                     "value": null
                   },
                   {
-                    "color": "#E69F00",
+                    "color": "#F2CC0C",
                     "value": 0.75
                   },
                   {
-                    "color": "#D55E00",
+                    "color": "#E02F44",
                     "value": 0.9
                   }
                 ]
@@ -1187,26 +403,29 @@ data:
             ]
           },
           "gridPos": {
-            "h": 8,
-            "w": 8,
-            "x": 0,
-            "y": 25
+            "h": 3,
+            "w": 4,
+            "x": 12,
+            "y": 0
           },
-          "id": 11,
+          "id": 4,
+          "interval": "30s",
           "options": {
-            "legend": {
+            "colorMode": "value",
+            "graphMode": "none",
+            "justifyMode": "center",
+            "orientation": "auto",
+            "percentChangeColorMode": "standard",
+            "reduceOptions": {
               "calcs": [
-                "lastNotNull",
-                "max"
+                "lastNotNull"
               ],
-              "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
+              "fields": "",
+              "values": false
             },
-            "tooltip": {
-              "mode": "multi",
-              "sort": "desc"
-            }
+            "showPercentChange": false,
+            "textMode": "value",
+            "wideLayout": true
           },
           "targets": [
             {
@@ -1214,973 +433,48 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "editorMode": "code",
-              "expr": "cluster_member:etcdops_quota:used{cluster=~\"$cluster\"}",
-              "instant": false,
-              "legendFormat": "{{cluster}} {{url}}",
-              "range": true,
+              "expr": "max(cluster_member:etcdops_quota:used{cluster=\"$cluster_label\", etcd_job=\"$job_label\"})",
+              "format": "time_series",
+              "instant": true,
+              "interval": "30s",
+              "legendFormat": "Quota used",
+              "range": false,
               "refId": "A"
             }
           ],
           "title": "Quota used",
-          "type": "timeseries"
+          "transparent": false,
+          "type": "stat"
         },
         {
           "datasource": {
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "The file, and what is in use of it. The rest is freed by a defragmentation.",
+          "description": "In the last five minutes.",
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-classic"
+                "mode": "thresholds"
               },
-              "custom": {
-                "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
-                "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
-                "thresholdsStyle": {
-                  "mode": "off"
-                }
-              },
-              "min": 0,
-              "noValue": "no data",
-              "unit": "bytes"
-            },
-            "overrides": [
+              "decimals": 1,
+              "mappings": [
     
-            ]
-          },
-          "gridPos": {
-            "h": 8,
-            "w": 8,
-            "x": 8,
-            "y": 25
-          },
-          "id": 12,
-          "options": {
-            "legend": {
-              "calcs": [
-                "lastNotNull",
-                "max"
               ],
-              "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
-            },
-            "tooltip": {
-              "mode": "multi",
-              "sort": "desc"
-            }
-          },
-          "targets": [
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "max by (cluster, url) (etcdops_endpoint_db_size_bytes{cluster=~\"$cluster\"})",
-              "instant": false,
-              "legendFormat": "{{cluster}} {{url}} file",
-              "range": true,
-              "refId": "A"
-            },
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "max by (cluster, url) (etcdops_endpoint_db_in_use_bytes{cluster=~\"$cluster\"})",
-              "instant": false,
-              "legendFormat": "{{cluster}} {{url}} in use",
-              "range": true,
-              "refId": "B"
-            }
-          ],
-          "title": "Database",
-          "type": "timeseries"
-        },
-        {
-          "datasource": {
-            "type": "prometheus",
-            "uid": "${datasource}"
-          },
-          "description": "Only known where data_dirs is configured. EtcdDiskLow.",
-          "fieldConfig": {
-            "defaults": {
-              "color": {
-                "mode": "palette-classic"
-              },
-              "custom": {
-                "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
-                "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
-                "thresholdsStyle": {
-                  "mode": "off"
-                }
-              },
-              "min": 0,
-              "noValue": "no data_dirs",
-              "unit": "bytes"
-            },
-            "overrides": [
-    
-            ]
-          },
-          "gridPos": {
-            "h": 8,
-            "w": 8,
-            "x": 16,
-            "y": 25
-          },
-          "id": 13,
-          "options": {
-            "legend": {
-              "calcs": [
-                "lastNotNull",
-                "max"
-              ],
-              "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
-            },
-            "tooltip": {
-              "mode": "multi",
-              "sort": "desc"
-            }
-          },
-          "targets": [
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "max by (cluster, url) (etcdops_endpoint_disk_free_bytes{cluster=~\"$cluster\"})",
-              "instant": false,
-              "legendFormat": "{{cluster}} {{url}}",
-              "range": true,
-              "refId": "A"
-            }
-          ],
-          "title": "Free disk",
-          "type": "timeseries"
-        },
-        {
-          "datasource": {
-            "type": "prometheus",
-            "uid": "${datasource}"
-          },
-          "description": "It never falls, except after a restore without a revision bump. EtcdRevisionRegressed.",
-          "fieldConfig": {
-            "defaults": {
-              "color": {
-                "mode": "palette-classic"
-              },
-              "custom": {
-                "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
-                "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
-                "thresholdsStyle": {
-                  "mode": "off"
-                }
-              },
-              "noValue": "no data",
-              "unit": "short"
-            },
-            "overrides": [
-    
-            ]
-          },
-          "gridPos": {
-            "h": 8,
-            "w": 8,
-            "x": 0,
-            "y": 33
-          },
-          "id": 14,
-          "options": {
-            "legend": {
-              "calcs": [
-                "lastNotNull",
-                "max"
-              ],
-              "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
-            },
-            "tooltip": {
-              "mode": "multi",
-              "sort": "desc"
-            }
-          },
-          "targets": [
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "cluster:etcdops_revision:max{cluster=~\"$cluster\"}",
-              "instant": false,
-              "legendFormat": "{{cluster}}",
-              "range": true,
-              "refId": "A"
-            }
-          ],
-          "title": "Revision",
-          "type": "timeseries"
-        },
-        {
-          "datasource": {
-            "type": "prometheus",
-            "uid": "${datasource}"
-          },
-          "description": "EtcdCompactionStalled fires without a compaction for 90m.",
-          "fieldConfig": {
-            "defaults": {
-              "color": {
-                "mode": "palette-classic"
-              },
-              "custom": {
-                "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
-                "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
-                "thresholdsStyle": {
-                  "mode": "off"
-                }
-              },
-              "min": 0,
-              "noValue": "no data",
-              "unit": "short"
-            },
-            "overrides": [
-    
-            ]
-          },
-          "gridPos": {
-            "h": 8,
-            "w": 8,
-            "x": 8,
-            "y": 33
-          },
-          "id": 15,
-          "options": {
-            "legend": {
-              "calcs": [
-                "lastNotNull",
-                "max"
-              ],
-              "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
-            },
-            "tooltip": {
-              "mode": "multi",
-              "sort": "desc"
-            }
-          },
-          "targets": [
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "cluster:etcdops_revision:max{cluster=~\"$cluster\"} - cluster:etcdops_compact_revision:max{cluster=~\"$cluster\"}",
-              "instant": false,
-              "legendFormat": "{{cluster}}",
-              "range": true,
-              "refId": "A"
-            }
-          ],
-          "title": "Revisions since the last compaction",
-          "type": "timeseries"
-        },
-        {
-          "datasource": {
-            "type": "prometheus",
-            "uid": "${datasource}"
-          },
-          "description": "Resources of Kubernetes. Line: EtcdKeysFlood.",
-          "fieldConfig": {
-            "defaults": {
-              "color": {
-                "mode": "palette-classic"
-              },
-              "custom": {
-                "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
-                "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
-                "thresholdsStyle": {
-                  "mode": "dashed"
-                }
-              },
-              "min": 0,
-              "noValue": "not counted",
+              "noValue": "unknown",
               "thresholds": {
                 "mode": "absolute",
                 "steps": [
                   {
-                    "color": "transparent",
+                    "color": "text",
                     "value": null
                   },
                   {
-                    "color": "#E69F00",
-                    "value": 100000
+                    "color": "#F2CC0C",
+                    "value": 0.0010000000000000009
                   }
                 ]
               },
-              "unit": "short"
-            },
-            "overrides": [
-    
-            ]
-          },
-          "gridPos": {
-            "h": 8,
-            "w": 8,
-            "x": 16,
-            "y": 33
-          },
-          "id": 16,
-          "options": {
-            "legend": {
-              "calcs": [
-                "lastNotNull",
-                "max"
-              ],
-              "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
-            },
-            "tooltip": {
-              "mode": "multi",
-              "sort": "desc"
-            }
-          },
-          "targets": [
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "topk(8, cluster_group:etcdops_keys:max{cluster=~\"$cluster\"})",
-              "instant": false,
-              "legendFormat": "{{cluster}} {{group}}",
-              "range": true,
-              "refId": "A"
-            }
-          ],
-          "title": "Largest groups of keys",
-          "type": "timeseries"
-        },
-        {
-          "datasource": {
-            "type": "prometheus",
-            "uid": "${datasource}"
-          },
-          "description": "Size in the newest backup, with old revisions. The largest eight.",
-          "fieldConfig": {
-            "defaults": {
-              "color": {
-                "mode": "palette-classic"
-              },
-              "custom": {
-                "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
-                "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
-                "thresholdsStyle": {
-                  "mode": "off"
-                }
-              },
-              "min": 0,
-              "noValue": "no backup was read",
-              "unit": "bytes"
-            },
-            "overrides": [
-    
-            ]
-          },
-          "gridPos": {
-            "h": 8,
-            "w": 8,
-            "x": 0,
-            "y": 41
-          },
-          "id": 17,
-          "options": {
-            "legend": {
-              "calcs": [
-                "lastNotNull",
-                "max"
-              ],
-              "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
-            },
-            "tooltip": {
-              "mode": "multi",
-              "sort": "desc"
-            }
-          },
-          "targets": [
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "topk(8, max by (cluster, group) (etcdops_backup_group_bytes{cluster=~\"$cluster\", prefix!~\".+/events/\"}))",
-              "instant": false,
-              "legendFormat": "{{cluster}} {{group}}",
-              "range": true,
-              "refId": "A"
-            }
-          ],
-          "title": "Largest resources",
-          "type": "timeseries"
-        },
-        {
-          "datasource": {
-            "type": "prometheus",
-            "uid": "${datasource}"
-          },
-          "description": "The largest eight.",
-          "fieldConfig": {
-            "defaults": {
-              "color": {
-                "mode": "palette-classic"
-              },
-              "custom": {
-                "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
-                "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
-                "thresholdsStyle": {
-                  "mode": "off"
-                }
-              },
-              "min": 0,
-              "noValue": "not counted",
-              "unit": "short"
-            },
-            "overrides": [
-    
-            ]
-          },
-          "gridPos": {
-            "h": 8,
-            "w": 8,
-            "x": 8,
-            "y": 41
-          },
-          "id": 18,
-          "options": {
-            "legend": {
-              "calcs": [
-                "lastNotNull",
-                "max"
-              ],
-              "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
-            },
-            "tooltip": {
-              "mode": "multi",
-              "sort": "desc"
-            }
-          },
-          "targets": [
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "topk(8, max by (cluster, group) (etcdops_keyspace_group_keys{cluster=~\"$cluster\", prefix=~\".+/events/\"}))",
-              "instant": false,
-              "legendFormat": "{{cluster}} {{group}}",
-              "range": true,
-              "refId": "A"
-            }
-          ],
-          "title": "Events by namespace",
-          "type": "timeseries"
-        },
-        {
-          "datasource": {
-            "type": "prometheus",
-            "uid": "${datasource}"
-          },
-          "description": "The largest eight. Needs the collector writers.",
-          "fieldConfig": {
-            "defaults": {
-              "color": {
-                "mode": "palette-classic"
-              },
-              "custom": {
-                "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
-                "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
-                "thresholdsStyle": {
-                  "mode": "off"
-                }
-              },
-              "min": 0,
-              "noValue": "not sampled",
-              "unit": "wps"
-            },
-            "overrides": [
-    
-            ]
-          },
-          "gridPos": {
-            "h": 8,
-            "w": 8,
-            "x": 16,
-            "y": 41
-          },
-          "id": 19,
-          "options": {
-            "legend": {
-              "calcs": [
-                "lastNotNull",
-                "max"
-              ],
-              "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
-            },
-            "tooltip": {
-              "mode": "multi",
-              "sort": "desc"
-            }
-          },
-          "targets": [
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "topk(8, max by (cluster, writer, resource) (etcdops_keyspace_writes_per_second{cluster=~\"$cluster\"}))",
-              "instant": false,
-              "legendFormat": "{{cluster}} {{writer}}: {{resource}}",
-              "range": true,
-              "refId": "A"
-            }
-          ],
-          "title": "Writers",
-          "type": "timeseries"
-        },
-        {
-          "collapsed": false,
-          "gridPos": {
-            "h": 1,
-            "w": 24,
-            "x": 0,
-            "y": 49
-          },
-          "id": 20,
-          "panels": [
-    
-          ],
-          "title": "Performance, from etcd's own metrics",
-          "type": "row"
-        },
-        {
-          "datasource": {
-            "type": "prometheus",
-            "uid": "${datasource}"
-          },
-          "description": "99th percentile. Line: EtcdDiskSlow.",
-          "fieldConfig": {
-            "defaults": {
-              "color": {
-                "mode": "palette-classic"
-              },
-              "custom": {
-                "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
-                "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
-                "thresholdsStyle": {
-                  "mode": "dashed"
-                }
-              },
-              "min": 0,
-              "noValue": "no data",
-              "thresholds": {
-                "mode": "absolute",
-                "steps": [
-                  {
-                    "color": "transparent",
-                    "value": null
-                  },
-                  {
-                    "color": "#E69F00",
-                    "value": 0.5
-                  }
-                ]
-              },
-              "unit": "s"
-            },
-            "overrides": [
-    
-            ]
-          },
-          "gridPos": {
-            "h": 8,
-            "w": 8,
-            "x": 0,
-            "y": 50
-          },
-          "id": 21,
-          "options": {
-            "legend": {
-              "calcs": [
-                "lastNotNull",
-                "max"
-              ],
-              "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
-            },
-            "tooltip": {
-              "mode": "multi",
-              "sort": "desc"
-            }
-          },
-          "targets": [
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "cluster_member:etcd_wal_fsync_seconds:p99{cluster=~\"$cluster\"}",
-              "instant": false,
-              "legendFormat": "{{cluster}} {{instance}}",
-              "range": true,
-              "refId": "A"
-            }
-          ],
-          "title": "Disk: WAL fsync",
-          "type": "timeseries"
-        },
-        {
-          "datasource": {
-            "type": "prometheus",
-            "uid": "${datasource}"
-          },
-          "description": "99th percentile. Line: EtcdDiskSlow.",
-          "fieldConfig": {
-            "defaults": {
-              "color": {
-                "mode": "palette-classic"
-              },
-              "custom": {
-                "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
-                "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
-                "thresholdsStyle": {
-                  "mode": "dashed"
-                }
-              },
-              "min": 0,
-              "noValue": "no data",
-              "thresholds": {
-                "mode": "absolute",
-                "steps": [
-                  {
-                    "color": "transparent",
-                    "value": null
-                  },
-                  {
-                    "color": "#E69F00",
-                    "value": 0.25
-                  }
-                ]
-              },
-              "unit": "s"
-            },
-            "overrides": [
-    
-            ]
-          },
-          "gridPos": {
-            "h": 8,
-            "w": 8,
-            "x": 8,
-            "y": 50
-          },
-          "id": 22,
-          "options": {
-            "legend": {
-              "calcs": [
-                "lastNotNull",
-                "max"
-              ],
-              "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
-            },
-            "tooltip": {
-              "mode": "multi",
-              "sort": "desc"
-            }
-          },
-          "targets": [
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "cluster_member:etcd_backend_commit_seconds:p99{cluster=~\"$cluster\"}",
-              "instant": false,
-              "legendFormat": "{{cluster}} {{instance}}",
-              "range": true,
-              "refId": "A"
-            }
-          ],
-          "title": "Disk: backend commit",
-          "type": "timeseries"
-        },
-        {
-          "datasource": {
-            "type": "prometheus",
-            "uid": "${datasource}"
-          },
-          "description": "See EtcdRequestsSlow.",
-          "fieldConfig": {
-            "defaults": {
-              "color": {
-                "mode": "palette-classic"
-              },
-              "custom": {
-                "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
-                "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
-                "thresholdsStyle": {
-                  "mode": "off"
-                }
-              },
-              "min": 0,
-              "noValue": "no data",
-              "unit": "s"
-            },
-            "overrides": [
-    
-            ]
-          },
-          "gridPos": {
-            "h": 8,
-            "w": 8,
-            "x": 16,
-            "y": 50
-          },
-          "id": 23,
-          "options": {
-            "legend": {
-              "calcs": [
-                "lastNotNull",
-                "max"
-              ],
-              "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
-            },
-            "tooltip": {
-              "mode": "multi",
-              "sort": "desc"
-            }
-          },
-          "targets": [
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "cluster_member:etcdops_read_seconds:median{cluster=~\"$cluster\"}",
-              "instant": false,
-              "legendFormat": "{{member}}",
-              "range": true,
-              "refId": "A"
-            }
-          ],
-          "title": "Slow requests",
-          "type": "timeseries"
-        },
-        {
-          "datasource": {
-            "type": "prometheus",
-            "uid": "${datasource}"
-          },
-          "description": "See EtcdPeerUnreachable.",
-          "fieldConfig": {
-            "defaults": {
-              "color": {
-                "mode": "palette-classic"
-              },
-              "custom": {
-                "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
-                "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
-                "thresholdsStyle": {
-                  "mode": "off"
-                }
-              },
-              "min": 0,
-              "noValue": "no data",
-              "unit": "short"
-            },
-            "overrides": [
-    
-            ]
-          },
-          "gridPos": {
-            "h": 8,
-            "w": 8,
-            "x": 0,
-            "y": 58
-          },
-          "id": 24,
-          "options": {
-            "legend": {
-              "calcs": [
-                "lastNotNull",
-                "max"
-              ],
-              "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
-            },
-            "tooltip": {
-              "mode": "multi",
-              "sort": "desc"
-            }
-          },
-          "targets": [
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "cluster_member_peer:etcd_peer_connected:min{cluster=~\"$cluster\"}",
-              "instant": false,
-              "legendFormat": "{{member}} to {{peer}}",
-              "range": true,
-              "refId": "A"
-            }
-          ],
-          "title": "Peers",
-          "type": "timeseries"
-        },
-        {
-          "datasource": {
-            "type": "prometheus",
-            "uid": "${datasource}"
-          },
-          "description": "See EtcdFileDescriptorsLow.",
-          "fieldConfig": {
-            "defaults": {
-              "color": {
-                "mode": "palette-classic"
-              },
-              "custom": {
-                "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
-                "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
-                "thresholdsStyle": {
-                  "mode": "off"
-                }
-              },
-              "min": 0,
-              "noValue": "no data",
               "unit": "percentunit"
             },
             "overrides": [
@@ -2188,98 +482,29 @@ data:
             ]
           },
           "gridPos": {
-            "h": 8,
-            "w": 8,
-            "x": 8,
-            "y": 58
-          },
-          "id": 25,
-          "options": {
-            "legend": {
-              "calcs": [
-                "lastNotNull",
-                "max"
-              ],
-              "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
-            },
-            "tooltip": {
-              "mode": "multi",
-              "sort": "desc"
-            }
-          },
-          "targets": [
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "cluster_member:etcd_file_descriptors:used{cluster=~\"$cluster\"}",
-              "instant": false,
-              "legendFormat": "{{member}}",
-              "range": true,
-              "refId": "A"
-            }
-          ],
-          "title": "File descriptors",
-          "type": "timeseries"
-        },
-        {
-          "datasource": {
-            "type": "prometheus",
-            "uid": "${datasource}"
-          },
-          "description": "See EtcdWatchersHigh.",
-          "fieldConfig": {
-            "defaults": {
-              "color": {
-                "mode": "palette-classic"
-              },
-              "custom": {
-                "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
-                "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
-                "thresholdsStyle": {
-                  "mode": "off"
-                }
-              },
-              "min": 0,
-              "noValue": "no data",
-              "unit": "short"
-            },
-            "overrides": [
-    
-            ]
-          },
-          "gridPos": {
-            "h": 8,
-            "w": 8,
+            "h": 3,
+            "w": 4,
             "x": 16,
-            "y": 58
+            "y": 0
           },
-          "id": 26,
+          "id": 5,
+          "interval": "30s",
           "options": {
-            "legend": {
+            "colorMode": "value",
+            "graphMode": "none",
+            "justifyMode": "center",
+            "orientation": "auto",
+            "percentChangeColorMode": "standard",
+            "reduceOptions": {
               "calcs": [
-                "lastNotNull",
-                "max"
+                "lastNotNull"
               ],
-              "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
+              "fields": "",
+              "values": false
             },
-            "tooltip": {
-              "mode": "multi",
-              "sort": "desc"
-            }
+            "showPercentChange": false,
+            "textMode": "value",
+            "wideLayout": true
           },
           "targets": [
             {
@@ -2287,261 +512,52 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "editorMode": "code",
-              "expr": "cluster_member:etcd_watchers:max{cluster=~\"$cluster\"}",
-              "instant": false,
-              "legendFormat": "{{member}}",
-              "range": true,
-              "refId": "A"
-            }
-          ],
-          "title": "Watchers",
-          "type": "timeseries"
-        },
-        {
-          "datasource": {
-            "type": "prometheus",
-            "uid": "${datasource}"
-          },
-          "description": "EtcdErrorBudgetBurn fires if more than 0.1% fail for long.",
-          "fieldConfig": {
-            "defaults": {
-              "color": {
-                "mode": "palette-classic"
-              },
-              "custom": {
-                "axisSoftMax": 0.01,
-                "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
-                "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
-                "thresholdsStyle": {
-                  "mode": "off"
-                }
-              },
-              "min": 0,
-              "noValue": "none",
-              "unit": "percentunit"
-            },
-            "overrides": [
-    
-            ]
-          },
-          "gridPos": {
-            "h": 8,
-            "w": 8,
-            "x": 0,
-            "y": 66
-          },
-          "id": 27,
-          "options": {
-            "legend": {
-              "calcs": [
-                "lastNotNull",
-                "max"
-              ],
-              "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
-            },
-            "tooltip": {
-              "mode": "multi",
-              "sort": "desc"
-            }
-          },
-          "targets": [
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "cluster:etcd_errors:ratio_5m{cluster=~\"$cluster\"}",
-              "instant": false,
-              "legendFormat": "{{cluster}}",
-              "range": true,
+              "expr": "cluster:etcd_errors:ratio_5m{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+              "format": "time_series",
+              "instant": true,
+              "interval": "30s",
+              "legendFormat": "Failed requests",
+              "range": false,
               "refId": "A"
             }
           ],
           "title": "Failed requests",
-          "type": "timeseries"
+          "transparent": false,
+          "type": "stat"
         },
         {
           "datasource": {
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Unary requests per second.",
+          "description": "Of the newest valid backup, in the store where that is oldest.",
           "fieldConfig": {
             "defaults": {
               "color": {
-                "mode": "palette-classic"
+                "mode": "thresholds"
               },
-              "custom": {
-                "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
-                "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
-                "thresholdsStyle": {
-                  "mode": "off"
+              "decimals": 0,
+              "mappings": [
+                {
+                  "options": {
+                    "10000000000": {
+                      "color": "#F2CC0C",
+                      "text": "never"
+                    }
+                  },
+                  "type": "value"
                 }
-              },
-              "min": 0,
-              "noValue": "no data",
-              "unit": "reqps"
-            },
-            "overrides": [
-    
-            ]
-          },
-          "gridPos": {
-            "h": 8,
-            "w": 8,
-            "x": 8,
-            "y": 66
-          },
-          "id": 28,
-          "options": {
-            "legend": {
-              "calcs": [
-                "lastNotNull",
-                "max"
               ],
-              "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
-            },
-            "tooltip": {
-              "mode": "multi",
-              "sort": "desc"
-            }
-          },
-          "targets": [
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
+              "noValue": "not monitored",
+              "thresholds": {
+                "mode": "absolute",
+                "steps": [
+                  {
+                    "color": "text",
+                    "value": null
+                  }
+                ]
               },
-              "editorMode": "code",
-              "expr": "sum by (cluster, grpc_method) (rate(grpc_server_handled_total{job!~\"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)\", cluster=~\"$cluster\", grpc_type=\"unary\"}[$__rate_interval]))",
-              "instant": false,
-              "legendFormat": "{{cluster}} {{grpc_method}}",
-              "range": true,
-              "refId": "A"
-            }
-          ],
-          "title": "Requests",
-          "type": "timeseries"
-        },
-        {
-          "datasource": {
-            "type": "prometheus",
-            "uid": "${datasource}"
-          },
-          "description": "Resident. EtcdMemoryHigh fires at 80% of the limit.",
-          "fieldConfig": {
-            "defaults": {
-              "color": {
-                "mode": "palette-classic"
-              },
-              "custom": {
-                "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
-                "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
-                "thresholdsStyle": {
-                  "mode": "off"
-                }
-              },
-              "min": 0,
-              "noValue": "no data",
-              "unit": "bytes"
-            },
-            "overrides": [
-    
-            ]
-          },
-          "gridPos": {
-            "h": 8,
-            "w": 8,
-            "x": 16,
-            "y": 66
-          },
-          "id": 29,
-          "options": {
-            "legend": {
-              "calcs": [
-                "lastNotNull",
-                "max"
-              ],
-              "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
-            },
-            "tooltip": {
-              "mode": "multi",
-              "sort": "desc"
-            }
-          },
-          "targets": [
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "max by (cluster, instance) (process_resident_memory_bytes{job!~\"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)\", cluster=~\"$cluster\"})",
-              "instant": false,
-              "legendFormat": "{{cluster}} {{instance}}",
-              "range": true,
-              "refId": "A"
-            }
-          ],
-          "title": "Memory",
-          "type": "timeseries"
-        },
-        {
-          "datasource": {
-            "type": "prometheus",
-            "uid": "${datasource}"
-          },
-          "description": "99th percentile.",
-          "fieldConfig": {
-            "defaults": {
-              "color": {
-                "mode": "palette-classic"
-              },
-              "custom": {
-                "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
-                "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
-                "thresholdsStyle": {
-                  "mode": "off"
-                }
-              },
-              "min": 0,
-              "noValue": "no data",
               "unit": "s"
             },
             "overrides": [
@@ -2549,26 +565,29 @@ data:
             ]
           },
           "gridPos": {
-            "h": 8,
-            "w": 8,
-            "x": 0,
-            "y": 74
+            "h": 3,
+            "w": 4,
+            "x": 20,
+            "y": 0
           },
-          "id": 30,
+          "id": 6,
+          "interval": "30s",
           "options": {
-            "legend": {
+            "colorMode": "value",
+            "graphMode": "none",
+            "justifyMode": "center",
+            "orientation": "auto",
+            "percentChangeColorMode": "standard",
+            "reduceOptions": {
               "calcs": [
-                "lastNotNull",
-                "max"
+                "lastNotNull"
               ],
-              "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
+              "fields": "",
+              "values": false
             },
-            "tooltip": {
-              "mode": "multi",
-              "sort": "desc"
-            }
+            "showPercentChange": false,
+            "textMode": "value",
+            "wideLayout": true
           },
           "targets": [
             {
@@ -2576,38 +595,25 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "editorMode": "code",
-              "expr": "histogram_quantile(0.99, sum by (cluster, instance, le) (rate(etcd_network_peer_round_trip_time_seconds_bucket{job!~\"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)\", cluster=~\"$cluster\"}[$__rate_interval])))",
-              "instant": false,
-              "legendFormat": "{{cluster}} {{instance}}",
-              "range": true,
+              "expr": "max(time() - cluster_store:etcdops_backup_timestamp_seconds:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\nor 10000000000 + 0 * cluster_store:etcdops_backup_interval_seconds:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n)",
+              "format": "time_series",
+              "instant": true,
+              "interval": "30s",
+              "legendFormat": "Backup age",
+              "range": false,
               "refId": "A"
             }
           ],
-          "title": "Round trip between members",
-          "type": "timeseries"
-        },
-        {
-          "collapsed": false,
-          "gridPos": {
-            "h": 1,
-            "w": 24,
-            "x": 0,
-            "y": 82
-          },
-          "id": 31,
-          "panels": [
-    
-          ],
-          "title": "Backups and certificates",
-          "type": "row"
+          "title": "Backup age",
+          "transparent": false,
+          "type": "stat"
         },
         {
           "datasource": {
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "EtcdBackupStale, EtcdBackupInvalid.",
+          "description": "Firing alerts, then pending ones. The name of an alert leads to its runbook.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -2618,9 +624,10 @@ data:
                 "cellOptions": {
                   "type": "auto"
                 },
-                "filterable": false
+                "inspect": false,
+                "minWidth": 70
               },
-              "noValue": "no store is configured",
+              "noValue": "no alert is firing or pending",
               "thresholds": {
                 "mode": "absolute",
                 "steps": [
@@ -2635,426 +642,88 @@ data:
               {
                 "matcher": {
                   "id": "byName",
-                  "options": "Cluster"
+                  "options": "State"
                 },
                 "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  }
-                ]
-              },
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Store"
-                },
-                "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  }
-                ]
-              },
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Age"
-                },
-                "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  },
-                  {
-                    "id": "unit",
-                    "value": "suffix: intervals"
-                  },
-                  {
-                    "id": "custom.width",
-                    "value": 130
-                  },
                   {
                     "id": "custom.cellOptions",
                     "value": {
                       "mode": "basic",
                       "type": "color-background"
                     }
-                  },
-                  {
-                    "id": "decimals",
-                    "value": 1
-                  },
-                  {
-                    "id": "thresholds",
-                    "value": {
-                      "mode": "absolute",
-                      "steps": [
-                        {
-                          "color": "transparent",
-                          "value": null
-                        },
-                        {
-                          "color": "#E69F00",
-                          "value": 2
-                        }
-                      ]
-                    }
-                  }
-                ]
-              },
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Readable"
-                },
-                "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  },
-                  {
-                    "id": "unit",
-                    "value": "none"
                   },
                   {
                     "id": "custom.width",
                     "value": 85
                   },
                   {
-                    "id": "custom.cellOptions",
-                    "value": {
-                      "mode": "basic",
-                      "type": "color-background"
-                    }
-                  },
-                  {
                     "id": "mappings",
                     "value": [
                       {
                         "options": {
                           "0": {
-                            "color": "#E69F00",
-                            "index": 0,
-                            "text": "no"
+                            "color": "#009E73",
+                            "text": "healthy"
                           },
                           "1": {
-                            "color": "transparent",
-                            "index": 0,
-                            "text": "yes"
+                            "color": "#8E8E8E",
+                            "text": "no alerts"
+                          },
+                          "2": {
+                            "color": "#3274D9",
+                            "text": "pending"
+                          },
+                          "3": {
+                            "color": "#F2CC0C",
+                            "text": "warning"
+                          },
+                          "4": {
+                            "color": "#8E8E8E",
+                            "text": "unknown"
+                          },
+                          "5": {
+                            "color": "#FF780A",
+                            "text": "degraded"
+                          },
+                          "6": {
+                            "color": "#E02F44",
+                            "text": "critical"
+                          },
+                          "7": {
+                            "color": "#E02F44",
+                            "text": "down"
                           }
                         },
                         "type": "value"
                       }
                     ]
+                  },
+                  {
+                    "id": "noValue",
+                    "value": "-"
                   }
                 ]
               },
               {
                 "matcher": {
                   "id": "byName",
-                  "options": "Sound"
+                  "options": "Alert"
                 },
                 "properties": [
                   {
-                    "id": "noValue",
-                    "value": "-"
-                  },
-                  {
-                    "id": "unit",
-                    "value": "none"
-                  },
-                  {
                     "id": "custom.width",
-                    "value": 70
+                    "value": 215
                   },
                   {
-                    "id": "custom.cellOptions",
-                    "value": {
-                      "mode": "basic",
-                      "type": "color-background"
-                    }
-                  },
-                  {
-                    "id": "mappings",
+                    "id": "links",
                     "value": [
                       {
-                        "options": {
-                          "0": {
-                            "color": "#E69F00",
-                            "index": 0,
-                            "text": "no"
-                          },
-                          "1": {
-                            "color": "transparent",
-                            "index": 0,
-                            "text": "yes"
-                          }
-                        },
-                        "type": "value"
+                        "targetBlank": true,
+                        "title": "Runbook",
+                        "url": "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/${__value.raw}.md"
                       }
                     ]
-                  }
-                ]
-              },
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Restored"
-                },
-                "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
                   },
-                  {
-                    "id": "unit",
-                    "value": "none"
-                  },
-                  {
-                    "id": "custom.width",
-                    "value": 85
-                  },
-                  {
-                    "id": "custom.cellOptions",
-                    "value": {
-                      "mode": "basic",
-                      "type": "color-background"
-                    }
-                  },
-                  {
-                    "id": "mappings",
-                    "value": [
-                      {
-                        "options": {
-                          "0": {
-                            "color": "#E69F00",
-                            "index": 0,
-                            "text": "no"
-                          },
-                          "1": {
-                            "color": "transparent",
-                            "index": 0,
-                            "text": "yes"
-                          }
-                        },
-                        "type": "value"
-                      }
-                    ]
-                  }
-                ]
-              },
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Size"
-                },
-                "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  },
-                  {
-                    "id": "unit",
-                    "value": "bytes"
-                  },
-                  {
-                    "id": "custom.width",
-                    "value": 90
-                  },
-                  {
-                    "id": "decimals",
-                    "value": 1
-                  }
-                ]
-              }
-            ]
-          },
-          "gridPos": {
-            "h": 7,
-            "w": 12,
-            "x": 0,
-            "y": 83
-          },
-          "id": 32,
-          "options": {
-            "cellHeight": "sm",
-            "showHeader": true,
-            "sortBy": [
-              {
-                "desc": true,
-                "displayName": "Age"
-              }
-            ]
-          },
-          "targets": [
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "cluster_store:etcdops_backup_age:intervals{cluster=~\"$cluster\"}",
-              "format": "table",
-              "instant": true,
-              "legendFormat": "__auto",
-              "range": false,
-              "refId": "A"
-            },
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "max by (cluster, store) (etcdops_backup_store_up{cluster=~\"$cluster\"})",
-              "format": "table",
-              "instant": true,
-              "legendFormat": "__auto",
-              "range": false,
-              "refId": "B"
-            },
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "min by (cluster, store) (etcdops_backup_verified{cluster=~\"$cluster\"})",
-              "format": "table",
-              "instant": true,
-              "legendFormat": "__auto",
-              "range": false,
-              "refId": "C"
-            },
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "min by (cluster, store) (etcdops_backup_restore_drill_success{cluster=~\"$cluster\"})",
-              "format": "table",
-              "instant": true,
-              "legendFormat": "__auto",
-              "range": false,
-              "refId": "D"
-            },
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "max by (cluster, store) (etcdops_backup_size_bytes{cluster=~\"$cluster\"})",
-              "format": "table",
-              "instant": true,
-              "legendFormat": "__auto",
-              "range": false,
-              "refId": "E"
-            }
-          ],
-          "title": "Backups",
-          "transformations": [
-            {
-              "id": "merge",
-              "options": {
-    
-              }
-            },
-            {
-              "id": "organize",
-              "options": {
-                "excludeByName": {
-                  "Time": true
-                },
-                "indexByName": {
-                  "Value #A": 2,
-                  "Value #B": 3,
-                  "Value #C": 4,
-                  "Value #D": 5,
-                  "Value #E": 6,
-                  "cluster": 0,
-                  "store": 1
-                },
-                "renameByName": {
-                  "Value #A": "Age",
-                  "Value #B": "Readable",
-                  "Value #C": "Sound",
-                  "Value #D": "Restored",
-                  "Value #E": "Size",
-                  "cluster": "Cluster",
-                  "store": "Store"
-                }
-              }
-            }
-          ],
-          "type": "table"
-        },
-        {
-          "datasource": {
-            "type": "prometheus",
-            "uid": "${datasource}"
-          },
-          "description": "EtcdCertificateExpiring. CA certificates have the role issuer.",
-          "fieldConfig": {
-            "defaults": {
-              "color": {
-                "mode": "thresholds"
-              },
-              "custom": {
-                "align": "left",
-                "cellOptions": {
-                  "type": "auto"
-                },
-                "filterable": false
-              },
-              "noValue": "no TLS",
-              "thresholds": {
-                "mode": "absolute",
-                "steps": [
-                  {
-                    "color": "transparent",
-                    "value": null
-                  }
-                ]
-              }
-            },
-            "overrides": [
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Cluster"
-                },
-                "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  }
-                ]
-              },
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Role"
-                },
-                "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  },
-                  {
-                    "id": "custom.width",
-                    "value": 80
-                  }
-                ]
-              },
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Endpoint"
-                },
-                "properties": [
                   {
                     "id": "noValue",
                     "value": "-"
@@ -3072,11 +741,304 @@ data:
                     "value": "-"
                   }
                 ]
+              }
+            ]
+          },
+          "gridPos": {
+            "h": 7,
+            "w": 10,
+            "x": 0,
+            "y": 3
+          },
+          "id": 7,
+          "interval": "30s",
+          "options": {
+            "cellHeight": "sm",
+            "frameIndex": 0,
+            "showHeader": true
+          },
+          "targets": [
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "expr": "max by (alertname, subject) (label_replace(label_join(\n  label_replace((6 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity=\"critical\"}\n  or 3 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity!=\"none\"}\n  or 2 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"pending\", severity!=\"none\"}\n  ) and ALERTS{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  or (6 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity=\"critical\"}\n  or 3 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity!=\"none\"}\n  or 2 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"pending\", severity!=\"none\"}\n  )\n  unless on (cluster, etcd_job) (cluster:etcdops_known:info or ALERTS{alertname=\"EtcdExporterDown\", cluster!=\"\"})\n   and ALERTS{cluster=\"$cluster_label\"}\n  or (6 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity=\"critical\"}\n  or 3 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity!=\"none\"}\n  or 2 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"pending\", severity!=\"none\"}\n  )\n  unless on (cluster, etcd_job) (cluster:etcdops_known:info or ALERTS{alertname=\"EtcdExporterDown\", cluster!=\"\"})\n   and on () etcdops:single_cluster:info, \"peer\", \"to $1\", \"peer\", \"(.+)\"),\n  \"subject\", \" \", \"member\", \"member_id\", \"peer\", \"disk\", \"group\", \"store\", \"role\", \"subject\", \"url\", \"of\", \"policy\", \"guard\", \"reason\", \"collector\", \"prefix\"\n), \"subject\", \"$1\", \"subject\", \" *(.*?) *\")\n)",
+              "format": "table",
+              "instant": true,
+              "interval": "30s",
+              "legendFormat": "Alerts",
+              "range": false,
+              "refId": "A"
+            }
+          ],
+          "title": "Alerts",
+          "transformations": [
+            {
+              "id": "merge",
+              "options": {
+    
+              }
+            },
+            {
+              "id": "organize",
+              "options": {
+                "excludeByName": {
+                  "Time": true
+                },
+                "indexByName": {
+                  "Value": 0,
+                  "Value #A": 0,
+                  "alertname": 1,
+                  "subject": 2
+                },
+                "renameByName": {
+                  "Value": "State",
+                  "Value #A": "State",
+                  "alertname": "Alert",
+                  "subject": "Subject"
+                }
+              }
+            },
+            {
+              "id": "sortBy",
+              "options": {
+                "sort": [
+                  {
+                    "desc": false,
+                    "field": "Alert"
+                  }
+                ]
+              }
+            },
+            {
+              "id": "sortBy",
+              "options": {
+                "sort": [
+                  {
+                    "desc": true,
+                    "field": "State"
+                  }
+                ]
+              }
+            }
+          ],
+          "transparent": false,
+          "type": "table"
+        },
+        {
+          "datasource": {
+            "type": "prometheus",
+            "uid": "${datasource}"
+          },
+          "description": "The least healthy first. Lost peers are running members that this one cannot reach. EtcdMemberDown, EtcdMemberNotJoined.",
+          "fieldConfig": {
+            "defaults": {
+              "color": {
+                "mode": "thresholds"
+              },
+              "custom": {
+                "align": "left",
+                "cellOptions": {
+                  "type": "auto"
+                },
+                "inspect": false,
+                "minWidth": 70
+              },
+              "noValue": "needs the exporter or etcd's own metrics",
+              "thresholds": {
+                "mode": "absolute",
+                "steps": [
+                  {
+                    "color": "transparent",
+                    "value": null
+                  }
+                ]
+              }
+            },
+            "overrides": [
+              {
+                "matcher": {
+                  "id": "byName",
+                  "options": "Member"
+                },
+                "properties": [
+                  {
+                    "id": "custom.width",
+                    "value": 190
+                  },
+                  {
+                    "id": "noValue",
+                    "value": "-"
+                  }
+                ]
               },
               {
                 "matcher": {
                   "id": "byName",
-                  "options": "Days left"
+                  "options": "Health"
+                },
+                "properties": [
+                  {
+                    "id": "custom.cellOptions",
+                    "value": {
+                      "mode": "basic",
+                      "type": "color-background"
+                    }
+                  },
+                  {
+                    "id": "mappings",
+                    "value": [
+                      {
+                        "options": {
+                          "0": {
+                            "color": "#E02F44",
+                            "text": "unhealthy"
+                          },
+                          "0.5": {
+                            "color": "#8E8E8E",
+                            "text": "unknown"
+                          },
+                          "1": {
+                            "color": "#009E73",
+                            "text": "healthy"
+                          }
+                        },
+                        "type": "value"
+                      }
+                    ]
+                  },
+                  {
+                    "id": "noValue",
+                    "value": "-"
+                  }
+                ]
+              },
+              {
+                "matcher": {
+                  "id": "byName",
+                  "options": "Role"
+                },
+                "properties": [
+                  {
+                    "id": "custom.cellOptions",
+                    "value": {
+                      "mode": "basic",
+                      "type": "color-background"
+                    }
+                  },
+                  {
+                    "id": "mappings",
+                    "value": [
+                      {
+                        "options": {
+                          "-1": {
+                            "color": "#3274D9",
+                            "text": "learner"
+                          },
+                          "0": {
+                            "color": "transparent",
+                            "text": "follower"
+                          },
+                          "1": {
+                            "color": "transparent",
+                            "text": "leader"
+                          }
+                        },
+                        "type": "value"
+                      }
+                    ]
+                  },
+                  {
+                    "id": "noValue",
+                    "value": "-"
+                  }
+                ]
+              },
+              {
+                "matcher": {
+                  "id": "byName",
+                  "options": "Lost peers"
+                },
+                "properties": [
+                  {
+                    "id": "custom.cellOptions",
+                    "value": {
+                      "mode": "basic",
+                      "type": "color-background"
+                    }
+                  },
+                  {
+                    "id": "noValue",
+                    "value": "-"
+                  },
+                  {
+                    "id": "thresholds",
+                    "value": {
+                      "mode": "absolute",
+                      "steps": [
+                        {
+                          "color": "transparent",
+                          "value": null
+                        },
+                        {
+                          "color": "#F2CC0C",
+                          "value": 1
+                        }
+                      ]
+                    }
+                  }
+                ]
+              },
+              {
+                "matcher": {
+                  "id": "byName",
+                  "options": "Alarm"
+                },
+                "properties": [
+                  {
+                    "id": "custom.cellOptions",
+                    "value": {
+                      "mode": "basic",
+                      "type": "color-background"
+                    }
+                  },
+                  {
+                    "id": "mappings",
+                    "value": [
+                      {
+                        "options": {
+                          "-1": {
+                            "color": "transparent",
+                            "text": "none seen"
+                          },
+                          "0": {
+                            "color": "transparent",
+                            "text": "none"
+                          },
+                          "1": {
+                            "color": "#E02F44",
+                            "text": "NOSPACE"
+                          },
+                          "2": {
+                            "color": "#E02F44",
+                            "text": "CORRUPT"
+                          }
+                        },
+                        "type": "value"
+                      }
+                    ]
+                  },
+                  {
+                    "id": "noValue",
+                    "value": "-"
+                  }
+                ]
+              },
+              {
+                "matcher": {
+                  "id": "byName",
+                  "options": "Database"
                 },
                 "properties": [
                   {
@@ -3085,12 +1047,16 @@ data:
                   },
                   {
                     "id": "unit",
-                    "value": "none"
-                  },
-                  {
-                    "id": "custom.width",
-                    "value": 90
-                  },
+                    "value": "bytes"
+                  }
+                ]
+              },
+              {
+                "matcher": {
+                  "id": "byName",
+                  "options": "WAL fsync"
+                },
+                "properties": [
                   {
                     "id": "custom.cellOptions",
                     "value": {
@@ -3103,24 +1069,28 @@ data:
                     "value": 0
                   },
                   {
+                    "id": "noValue",
+                    "value": "-"
+                  },
+                  {
                     "id": "thresholds",
                     "value": {
                       "mode": "absolute",
                       "steps": [
                         {
-                          "color": "#D55E00",
+                          "color": "transparent",
                           "value": null
                         },
                         {
-                          "color": "#E69F00",
-                          "value": 7
-                        },
-                        {
-                          "color": "transparent",
-                          "value": 30
+                          "color": "#F2CC0C",
+                          "value": 0.5
                         }
                       ]
                     }
+                  },
+                  {
+                    "id": "unit",
+                    "value": "s"
                   }
                 ]
               }
@@ -3128,20 +1098,16 @@ data:
           },
           "gridPos": {
             "h": 7,
-            "w": 12,
-            "x": 12,
-            "y": 83
+            "w": 14,
+            "x": 10,
+            "y": 3
           },
-          "id": 33,
+          "id": 8,
+          "interval": "30s",
           "options": {
             "cellHeight": "sm",
-            "showHeader": true,
-            "sortBy": [
-              {
-                "desc": false,
-                "displayName": "Days left"
-              }
-            ]
+            "frameIndex": 0,
+            "showHeader": true
           },
           "targets": [
             {
@@ -3149,16 +1115,81 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "editorMode": "code",
-              "expr": "cluster_certificate:etcdops_seconds_left:min{cluster=~\"$cluster\"} / 86400",
+              "expr": "max by (member) (cluster_member:etcdops_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} == 0\nor\ncluster_member:etcdops_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\nand on (cluster, etcd_job, member) (etcdops_member_healthy{cluster=\"$cluster_label\", etcd_job=\"$job_label\", } or cluster_member:etcd_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"})\nor\n0.5 * group by (cluster, etcd_job, member) (\n  cluster_member:etcdops_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  or etcdops_member_info{learner=\"false\", cluster=\"$cluster_label\", etcd_job=\"$job_label\", }\n  or on (cluster, etcd_job) instance_url:etcdops_endpoint:info{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n)\n)",
               "format": "table",
               "instant": true,
-              "legendFormat": "__auto",
+              "interval": "30s",
+              "legendFormat": "Members",
               "range": false,
               "refId": "A"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "expr": "max by (member) (\n  (etcdops_endpoint_is_leader{cluster=\"$cluster_label\", etcd_job=\"$job_label\", } - etcdops_endpoint_is_learner)\n  * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n)\n or max by (member) (\n  (etcd_server_is_leader{job!~\"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)\"} - etcd_server_is_learner)\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+              "format": "table",
+              "instant": true,
+              "interval": "30s",
+              "legendFormat": "Members",
+              "range": false,
+              "refId": "B"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "expr": "sum by (member) (1 - cluster_member_peer:etcd_peer_connected:min{cluster=\"$cluster_label\", etcd_job=\"$job_label\"})",
+              "format": "table",
+              "instant": true,
+              "interval": "30s",
+              "legendFormat": "Members",
+              "range": false,
+              "refId": "C"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "expr": "max by (member) ((2 * cluster_member_alarm:etcdops_alarm_active:max{alarm=\"CORRUPT\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\nor cluster_member_alarm:etcdops_alarm_active:max{alarm=\"NOSPACE\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n) and on (member) cluster_member_alarm:etcdops_alarm_active:max{member!=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"})",
+              "format": "table",
+              "instant": true,
+              "interval": "30s",
+              "legendFormat": "Members",
+              "range": false,
+              "refId": "D"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "expr": "max by (member) (cluster_member:etcdops_db_size_bytes:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"})",
+              "format": "table",
+              "instant": true,
+              "interval": "30s",
+              "legendFormat": "Members",
+              "range": false,
+              "refId": "E"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "expr": "max by (member) (cluster_member:etcd_wal_fsync_seconds:p99{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}) >= 0",
+              "format": "table",
+              "instant": true,
+              "interval": "30s",
+              "legendFormat": "Members",
+              "range": false,
+              "refId": "F"
             }
           ],
-          "title": "Certificates",
+          "title": "Members",
           "transformations": [
             {
               "id": "merge",
@@ -3173,22 +1204,51 @@ data:
                   "Time": true
                 },
                 "indexByName": {
-                  "Value": 4,
-                  "cluster": 0,
-                  "role": 1,
-                  "subject": 3,
-                  "url": 2
+                  "Value": 1,
+                  "Value #A": 1,
+                  "Value #B": 2,
+                  "Value #C": 3,
+                  "Value #D": 4,
+                  "Value #E": 5,
+                  "Value #F": 6,
+                  "member": 0
                 },
                 "renameByName": {
-                  "Value": "Days left",
-                  "cluster": "Cluster",
-                  "role": "Role",
-                  "subject": "Subject",
-                  "url": "Endpoint"
+                  "Value": "Health",
+                  "Value #A": "Health",
+                  "Value #B": "Role",
+                  "Value #C": "Lost peers",
+                  "Value #D": "Alarm",
+                  "Value #E": "Database",
+                  "Value #F": "WAL fsync",
+                  "member": "Member"
                 }
+              }
+            },
+            {
+              "id": "sortBy",
+              "options": {
+                "sort": [
+                  {
+                    "desc": false,
+                    "field": "Member"
+                  }
+                ]
+              }
+            },
+            {
+              "id": "sortBy",
+              "options": {
+                "sort": [
+                  {
+                    "desc": false,
+                    "field": "Health"
+                  }
+                ]
               }
             }
           ],
+          "transparent": false,
           "type": "table"
         },
         {
@@ -3196,7 +1256,94 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Measured by restore drills in the last 12 weeks: from the stored file until etcd and, if the drill starts it, kube-apiserver are ready.",
+          "description": "A healthy member answers a linearizable read. Without the exporter: it can be scraped and has a leader.",
+          "fieldConfig": {
+            "defaults": {
+              "color": {
+                "fixedColor": "#8E8E8E",
+                "mode": "fixed"
+              },
+              "custom": {
+                "fillOpacity": 100,
+                "lineWidth": 0
+              },
+              "mappings": [
+                {
+                  "options": {
+                    "0": {
+                      "color": "#E02F44",
+                      "text": "unhealthy"
+                    },
+                    "0.5": {
+                      "color": "#8E8E8E",
+                      "text": "unknown"
+                    },
+                    "1": {
+                      "color": "#009E73",
+                      "text": "healthy"
+                    }
+                  },
+                  "type": "value"
+                }
+              ],
+              "noValue": "unknown",
+              "unit": "none"
+            },
+            "overrides": [
+    
+            ]
+          },
+          "gridPos": {
+            "h": 5,
+            "w": 8,
+            "x": 0,
+            "y": 10
+          },
+          "id": 9,
+          "interval": "30s",
+          "options": {
+            "alignValue": "left",
+            "legend": {
+              "calcs": [
+    
+              ],
+              "displayMode": "list",
+              "placement": "bottom",
+              "showLegend": false
+            },
+            "mergeValues": true,
+            "rowHeight": 0.8,
+            "showValue": "auto",
+            "tooltip": {
+              "mode": "single",
+              "sort": "none"
+            }
+          },
+          "targets": [
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "expr": "max by (member) (cluster_member:etcdops_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} == 0\nor\ncluster_member:etcdops_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\nand on (cluster, etcd_job, member) (etcdops_member_healthy{cluster=\"$cluster_label\", etcd_job=\"$job_label\", } or cluster_member:etcd_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"})\nor\n0.5 * group by (cluster, etcd_job, member) (\n  cluster_member:etcdops_healthy:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  or etcdops_member_info{learner=\"false\", cluster=\"$cluster_label\", etcd_job=\"$job_label\", }\n  or on (cluster, etcd_job) instance_url:etcdops_endpoint:info{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n)\n)",
+              "format": "time_series",
+              "instant": false,
+              "interval": "30s",
+              "legendFormat": "{{member}}",
+              "range": true,
+              "refId": "A"
+            }
+          ],
+          "title": "Health",
+          "transparent": false,
+          "type": "state-timeline"
+        },
+        {
+          "datasource": {
+            "type": "prometheus",
+            "uid": "${datasource}"
+          },
+          "description": "99th percentile. Line: EtcdDiskSlow.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -3204,20 +1351,27 @@ data:
               },
               "custom": {
                 "drawStyle": "line",
-                "fillOpacity": 60,
-                "lineWidth": 1.5,
+                "lineWidth": 2,
                 "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "normal"
-                },
                 "thresholdsStyle": {
-                  "mode": "off"
+                  "mode": "dashed"
                 }
               },
               "min": 0,
-              "noValue": "no restore drill",
+              "noValue": "needs etcd's own metrics",
+              "thresholds": {
+                "mode": "absolute",
+                "steps": [
+                  {
+                    "color": "transparent",
+                    "value": null
+                  },
+                  {
+                    "color": "#F2CC0C",
+                    "value": 0.5
+                  }
+                ]
+              },
               "unit": "s"
             },
             "overrides": [
@@ -3225,335 +1379,23 @@ data:
             ]
           },
           "gridPos": {
-            "h": 7,
-            "w": 24,
-            "x": 0,
-            "y": 90
-          },
-          "id": 34,
-          "options": {
-            "legend": {
-              "calcs": [
-                "lastNotNull",
-                "max"
-              ],
-              "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
-            },
-            "tooltip": {
-              "mode": "multi",
-              "sort": "desc"
-            }
-          },
-          "targets": [
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "max by (cluster, store, phase) (etcdops_backup_restore_drill_recovery_seconds{cluster=~\"$cluster\"})",
-              "instant": false,
-              "legendFormat": "{{cluster}} {{store}}: {{phase}}",
-              "range": true,
-              "refId": "A"
-            }
-          ],
-          "timeFrom": "12w",
-          "title": "Recovery time",
-          "type": "timeseries"
-        },
-        {
-          "collapsed": false,
-          "gridPos": {
-            "h": 1,
-            "w": 24,
-            "x": 0,
-            "y": 97
-          },
-          "id": 35,
-          "panels": [
-    
-          ],
-          "title": "Monitoring",
-          "type": "row"
-        },
-        {
-          "datasource": {
-            "type": "prometheus",
-            "uid": "${datasource}"
-          },
-          "description": "EtcdExporterDown fires if a cluster disappears.",
-          "fieldConfig": {
-            "defaults": {
-              "color": {
-                "mode": "palette-classic"
-              },
-              "custom": {
-                "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
-                "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
-                "thresholdsStyle": {
-                  "mode": "off"
-                }
-              },
-              "decimals": 0,
-              "min": 0,
-              "noValue": "no data",
-              "unit": "short"
-            },
-            "overrides": [
-    
-            ]
-          },
-          "gridPos": {
-            "h": 8,
-            "w": 8,
-            "x": 0,
-            "y": 98
-          },
-          "id": 36,
-          "options": {
-            "legend": {
-              "calcs": [
-                "lastNotNull",
-                "max"
-              ],
-              "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
-            },
-            "tooltip": {
-              "mode": "multi",
-              "sort": "desc"
-            }
-          },
-          "targets": [
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "cluster:etcdops_endpoints:count{cluster=~\"$cluster\"}",
-              "instant": false,
-              "legendFormat": "{{cluster}}",
-              "range": true,
-              "refId": "A"
-            }
-          ],
-          "title": "Endpoints with metrics",
-          "type": "timeseries"
-        },
-        {
-          "datasource": {
-            "type": "prometheus",
-            "uid": "${datasource}"
-          },
-          "description": "tls, auth and dns are errors of the exporter itself (EtcdMonitoringDegraded).",
-          "fieldConfig": {
-            "defaults": {
-              "color": {
-                "mode": "thresholds"
-              },
-              "custom": {
-                "align": "left",
-                "cellOptions": {
-                  "type": "auto"
-                },
-                "filterable": false
-              },
-              "noValue": "none",
-              "thresholds": {
-                "mode": "absolute",
-                "steps": [
-                  {
-                    "color": "transparent",
-                    "value": null
-                  }
-                ]
-              }
-            },
-            "overrides": [
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Cluster"
-                },
-                "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  }
-                ]
-              },
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Endpoint"
-                },
-                "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  }
-                ]
-              },
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Reason"
-                },
-                "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  }
-                ]
-              },
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Now"
-                },
-                "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  },
-                  {
-                    "id": "unit",
-                    "value": "none"
-                  },
-                  {
-                    "id": "custom.width",
-                    "value": 60
-                  }
-                ]
-              }
-            ]
-          },
-          "gridPos": {
-            "h": 8,
+            "h": 5,
             "w": 8,
             "x": 8,
-            "y": 98
+            "y": 10
           },
-          "id": 37,
-          "options": {
-            "cellHeight": "sm",
-            "showHeader": true,
-            "sortBy": [
-              {
-                "desc": false,
-                "displayName": "Cluster"
-              }
-            ]
-          },
-          "targets": [
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "max by (cluster, url, reason) (etcdops_endpoint_failure{cluster=~\"$cluster\"})",
-              "format": "table",
-              "instant": true,
-              "legendFormat": "__auto",
-              "range": false,
-              "refId": "A"
-            }
-          ],
-          "title": "Failing endpoints",
-          "transformations": [
-            {
-              "id": "merge",
-              "options": {
-    
-              }
-            },
-            {
-              "id": "organize",
-              "options": {
-                "excludeByName": {
-                  "Time": true
-                },
-                "indexByName": {
-                  "Value": 3,
-                  "cluster": 0,
-                  "reason": 2,
-                  "url": 1
-                },
-                "renameByName": {
-                  "Value": "Now",
-                  "cluster": "Cluster",
-                  "reason": "Reason",
-                  "url": "Endpoint"
-                }
-              }
-            }
-          ],
-          "type": "table"
-        },
-        {
-          "datasource": {
-            "type": "prometheus",
-            "uid": "${datasource}"
-          },
-          "description": "EtcdMonitoringDegraded.",
-          "fieldConfig": {
-            "defaults": {
-              "color": {
-                "mode": "palette-classic"
-              },
-              "custom": {
-                "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
-                "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
-                "thresholdsStyle": {
-                  "mode": "off"
-                }
-              },
-              "decimals": 0,
-              "max": 1,
-              "min": 0,
-              "noValue": "none",
-              "unit": "short"
-            },
-            "overrides": [
-    
-            ]
-          },
-          "gridPos": {
-            "h": 8,
-            "w": 8,
-            "x": 16,
-            "y": 98
-          },
-          "id": 38,
+          "id": 10,
+          "interval": "30s",
           "options": {
             "legend": {
               "calcs": [
-                "lastNotNull",
-                "max"
+                "lastNotNull"
               ],
               "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
+              "placement": "right",
+              "showLegend": true,
+              "sortBy": "Last *",
+              "sortDesc": true
             },
             "tooltip": {
               "mode": "multi",
@@ -3566,102 +1408,17 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "editorMode": "code",
-              "expr": "1 - max by (cluster, collector) (etcdops_exporter_collector_success{cluster=~\"$cluster\"}) > 0",
+              "expr": "cluster_member:etcd_wal_fsync_seconds:p99{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} >= 0",
+              "format": "time_series",
               "instant": false,
-              "legendFormat": "{{cluster}} {{collector}}",
+              "interval": "30s",
+              "legendFormat": "{{member}}",
               "range": true,
               "refId": "A"
             }
           ],
-          "title": "Failing collectors",
-          "type": "timeseries"
-        },
-        {
-          "collapsed": false,
-          "gridPos": {
-            "h": 1,
-            "w": 24,
-            "x": 0,
-            "y": 106
-          },
-          "id": 39,
-          "panels": [
-    
-          ],
-          "title": "Clusters without access to etcd, from the API server",
-          "type": "row"
-        },
-        {
-          "datasource": {
-            "type": "prometheus",
-            "uid": "${datasource}"
-          },
-          "description": "EtcdQuotaLow assumes a quota of 8 GiB.",
-          "fieldConfig": {
-            "defaults": {
-              "color": {
-                "mode": "palette-classic"
-              },
-              "custom": {
-                "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
-                "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
-                "thresholdsStyle": {
-                  "mode": "off"
-                }
-              },
-              "min": 0,
-              "noValue": "no API server is scraped",
-              "unit": "bytes"
-            },
-            "overrides": [
-    
-            ]
-          },
-          "gridPos": {
-            "h": 8,
-            "w": 12,
-            "x": 0,
-            "y": 107
-          },
-          "id": 40,
-          "options": {
-            "legend": {
-              "calcs": [
-                "lastNotNull",
-                "max"
-              ],
-              "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
-            },
-            "tooltip": {
-              "mode": "multi",
-              "sort": "desc"
-            }
-          },
-          "targets": [
-            {
-              "datasource": {
-                "type": "prometheus",
-                "uid": "${datasource}"
-              },
-              "editorMode": "code",
-              "expr": "max by (cluster) (apiserver_storage_size_bytes{cluster=~\"$cluster\"})",
-              "instant": false,
-              "legendFormat": "{{cluster}}",
-              "range": true,
-              "refId": "A"
-            }
-          ],
-          "title": "Database",
+          "title": "Disk: WAL fsync",
+          "transparent": false,
           "type": "timeseries"
         },
         {
@@ -3669,7 +1426,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Line: EtcdKeysFlood.",
+          "description": "99th percentile. Line: EtcdPeerUnreachable.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -3677,20 +1434,14 @@ data:
               },
               "custom": {
                 "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
+                "lineWidth": 2,
                 "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
                 "thresholdsStyle": {
                   "mode": "dashed"
                 }
               },
               "min": 0,
-              "noValue": "no API server is scraped",
+              "noValue": "needs peers and etcd's own metrics",
               "thresholds": {
                 "mode": "absolute",
                 "steps": [
@@ -3699,33 +1450,35 @@ data:
                     "value": null
                   },
                   {
-                    "color": "#E69F00",
-                    "value": 100000
+                    "color": "#F2CC0C",
+                    "value": 0.15
                   }
                 ]
               },
-              "unit": "short"
+              "unit": "s"
             },
             "overrides": [
     
             ]
           },
           "gridPos": {
-            "h": 8,
-            "w": 12,
-            "x": 12,
-            "y": 107
+            "h": 5,
+            "w": 8,
+            "x": 16,
+            "y": 10
           },
-          "id": 41,
+          "id": 11,
+          "interval": "30s",
           "options": {
             "legend": {
               "calcs": [
-                "lastNotNull",
-                "max"
+                "lastNotNull"
               ],
               "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
+              "placement": "right",
+              "showLegend": true,
+              "sortBy": "Last *",
+              "sortDesc": true
             },
             "tooltip": {
               "mode": "multi",
@@ -3738,16 +1491,3577 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "editorMode": "code",
-              "expr": "topk(8, cluster_group:apiserver_keys:max{cluster=~\"$cluster\"})",
+              "expr": "cluster_member_peer:etcd_round_trip_seconds:p99{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+              "format": "time_series",
               "instant": false,
-              "legendFormat": "{{cluster}} {{group}}",
+              "interval": "30s",
+              "legendFormat": "{{member}} to {{peer}}",
               "range": true,
               "refId": "A"
             }
           ],
-          "title": "Objects by resource",
+          "title": "Round trip to peers",
+          "transparent": false,
           "type": "timeseries"
+        },
+        {
+          "datasource": {
+            "type": "prometheus",
+            "uid": "${datasource}"
+          },
+          "description": "Lines: EtcdQuotaLow. If only the API server is visible, the quota is assumed.",
+          "fieldConfig": {
+            "defaults": {
+              "color": {
+                "mode": "palette-classic"
+              },
+              "custom": {
+                "axisSoftMax": 1,
+                "drawStyle": "line",
+                "lineWidth": 2,
+                "showPoints": "never",
+                "thresholdsStyle": {
+                  "mode": "dashed"
+                }
+              },
+              "min": 0,
+              "noValue": "the quota is unknown",
+              "thresholds": {
+                "mode": "absolute",
+                "steps": [
+                  {
+                    "color": "transparent",
+                    "value": null
+                  },
+                  {
+                    "color": "#F2CC0C",
+                    "value": 0.75
+                  },
+                  {
+                    "color": "#E02F44",
+                    "value": 0.9
+                  }
+                ]
+              },
+              "unit": "percentunit"
+            },
+            "overrides": [
+    
+            ]
+          },
+          "gridPos": {
+            "h": 5,
+            "w": 8,
+            "x": 0,
+            "y": 15
+          },
+          "id": 12,
+          "interval": "30s",
+          "options": {
+            "legend": {
+              "calcs": [
+                "lastNotNull"
+              ],
+              "displayMode": "table",
+              "placement": "right",
+              "showLegend": true,
+              "sortBy": "Last *",
+              "sortDesc": true
+            },
+            "tooltip": {
+              "mode": "multi",
+              "sort": "desc"
+            }
+          },
+          "targets": [
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "expr": "max by (member) (label_replace(cluster_member:etcdops_quota:used{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}, \"member\", \"database\", \"member\", \"\"))",
+              "format": "time_series",
+              "instant": false,
+              "interval": "30s",
+              "legendFormat": "{{member}}",
+              "range": true,
+              "refId": "A"
+            }
+          ],
+          "title": "Quota used by member",
+          "transparent": false,
+          "type": "timeseries"
+        },
+        {
+          "datasource": {
+            "type": "prometheus",
+            "uid": "${datasource}"
+          },
+          "description": "Above the lowest count of the hour before. A few large objects can fill the database: the row \"Keys\" has sizes.",
+          "fieldConfig": {
+            "defaults": {
+              "color": {
+                "mode": "palette-classic"
+              },
+              "custom": {
+                "axisSoftMax": 10,
+                "drawStyle": "line",
+                "lineWidth": 2,
+                "showPoints": "never"
+              },
+              "min": 0,
+              "noValue": "needs the exporter or the API server",
+              "unit": "short"
+            },
+            "overrides": [
+    
+            ]
+          },
+          "gridPos": {
+            "h": 5,
+            "w": 8,
+            "x": 8,
+            "y": 15
+          },
+          "id": 13,
+          "interval": "30s",
+          "options": {
+            "legend": {
+              "calcs": [
+                "lastNotNull"
+              ],
+              "displayMode": "table",
+              "placement": "right",
+              "showLegend": true,
+              "sortBy": "Last *",
+              "sortDesc": true
+            },
+            "tooltip": {
+              "mode": "multi",
+              "sort": "desc"
+            }
+          },
+          "targets": [
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "expr": "((max by (group) (cluster_group:etcdops_keys:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} or on () (cluster_group:apiserver_keys:max{cluster=\"$cluster_label\", }\n  or cluster_group:apiserver_keys:max{} and on () etcdops:single_cluster:info\n  ))) - (min_over_time(max by (group) (cluster_group:etcdops_keys:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} or on () (cluster_group:apiserver_keys:max{cluster=\"$cluster_label\", }\n  or cluster_group:apiserver_keys:max{} and on () etcdops:single_cluster:info\n  ))[1h:1m])\n  * (count_over_time(max by (group) (cluster_group:etcdops_keys:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} or on () (cluster_group:apiserver_keys:max{cluster=\"$cluster_label\", }\n  or cluster_group:apiserver_keys:max{} and on () etcdops:single_cluster:info\n  ))[1h:1m]) >= bool scalar(count_over_time(group(max by (group) (cluster_group:etcdops_keys:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} or on () (cluster_group:apiserver_keys:max{cluster=\"$cluster_label\", }\n  or cluster_group:apiserver_keys:max{} and on () etcdops:single_cluster:info\n  )))[1h:1m])))\n  ))\nand topk(8, max_over_time(((max by (group) (cluster_group:etcdops_keys:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} or on () (cluster_group:apiserver_keys:max{cluster=\"$cluster_label\", }\n  or cluster_group:apiserver_keys:max{} and on () etcdops:single_cluster:info\n  ))) - (min_over_time(max by (group) (cluster_group:etcdops_keys:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} or on () (cluster_group:apiserver_keys:max{cluster=\"$cluster_label\", }\n  or cluster_group:apiserver_keys:max{} and on () etcdops:single_cluster:info\n  ))[1h:1m])\n  * (count_over_time(max by (group) (cluster_group:etcdops_keys:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} or on () (cluster_group:apiserver_keys:max{cluster=\"$cluster_label\", }\n  or cluster_group:apiserver_keys:max{} and on () etcdops:single_cluster:info\n  ))[1h:1m]) >= bool scalar(count_over_time(group(max by (group) (cluster_group:etcdops_keys:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} or on () (cluster_group:apiserver_keys:max{cluster=\"$cluster_label\", }\n  or cluster_group:apiserver_keys:max{} and on () etcdops:single_cluster:info\n  )))[1h:1m])))\n  ))[$__range:$__interval] @ end()))",
+              "format": "time_series",
+              "instant": false,
+              "interval": "30s",
+              "legendFormat": "{{group}}",
+              "range": true,
+              "refId": "A"
+            }
+          ],
+          "title": "New keys by resource",
+          "transparent": false,
+          "type": "timeseries"
+        },
+        {
+          "datasource": {
+            "type": "prometheus",
+            "uid": "${datasource}"
+          },
+          "description": "The eight namespaces with the most.",
+          "fieldConfig": {
+            "defaults": {
+              "color": {
+                "mode": "palette-classic"
+              },
+              "custom": {
+                "drawStyle": "line",
+                "lineWidth": 2,
+                "showPoints": "never"
+              },
+              "min": 0,
+              "noValue": "no events, or no exporter",
+              "unit": "short"
+            },
+            "overrides": [
+    
+            ]
+          },
+          "gridPos": {
+            "h": 5,
+            "w": 8,
+            "x": 16,
+            "y": 15
+          },
+          "id": 14,
+          "interval": "30s",
+          "options": {
+            "legend": {
+              "calcs": [
+                "lastNotNull"
+              ],
+              "displayMode": "table",
+              "placement": "right",
+              "showLegend": true,
+              "sortBy": "Last *",
+              "sortDesc": true
+            },
+            "tooltip": {
+              "mode": "multi",
+              "sort": "desc"
+            }
+          },
+          "targets": [
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "expr": "(max by (group) (etcdops_keyspace_group_keys{prefix=~\".+/events/\", cluster=\"$cluster_label\", etcd_job=\"$job_label\", }))\nand topk(8, max_over_time((max by (group) (etcdops_keyspace_group_keys{prefix=~\".+/events/\", cluster=\"$cluster_label\", etcd_job=\"$job_label\", }))[$__range:$__interval] @ end()))",
+              "format": "time_series",
+              "instant": false,
+              "interval": "30s",
+              "legendFormat": "{{group}}",
+              "range": true,
+              "refId": "A"
+            }
+          ],
+          "title": "Events by namespace",
+          "transparent": false,
+          "type": "timeseries"
+        },
+        {
+          "collapsed": true,
+          "gridPos": {
+            "h": 1,
+            "w": 24,
+            "x": 0,
+            "y": 20
+          },
+          "id": 15,
+          "panels": [
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "Without streams and administration, over five minutes.",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "mode": "palette-classic"
+                  },
+                  "custom": {
+                    "drawStyle": "line",
+                    "lineWidth": 2,
+                    "showPoints": "never"
+                  },
+                  "min": 0,
+                  "noValue": "needs etcd's own metrics",
+                  "unit": "reqps"
+                },
+                "overrides": [
+    
+                ]
+              },
+              "gridPos": {
+                "h": 6,
+                "w": 12,
+                "x": 0,
+                "y": 21
+              },
+              "id": 1500,
+              "interval": "30s",
+              "options": {
+                "legend": {
+                  "calcs": [
+                    "lastNotNull"
+                  ],
+                  "displayMode": "table",
+                  "placement": "right",
+                  "showLegend": true,
+                  "sortBy": "Last *",
+                  "sortDesc": true
+                },
+                "tooltip": {
+                  "mode": "multi",
+                  "sort": "desc"
+                }
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "sum by (grpc_method) (cluster_member_method:etcd_requests:increase5m{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}) / 300",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{grpc_method}}",
+                  "range": true,
+                  "refId": "A"
+                }
+              ],
+              "title": "Requests by method",
+              "transparent": false,
+              "type": "timeseries"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "Errors of etcd, not of the client, over five minutes. EtcdErrorBudgetBurn.",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "mode": "palette-classic"
+                  },
+                  "custom": {
+                    "axisSoftMax": 1,
+                    "drawStyle": "line",
+                    "lineWidth": 2,
+                    "showPoints": "never"
+                  },
+                  "min": 0,
+                  "noValue": "needs etcd's own metrics",
+                  "unit": "reqps"
+                },
+                "overrides": [
+    
+                ]
+              },
+              "gridPos": {
+                "h": 6,
+                "w": 12,
+                "x": 12,
+                "y": 21
+              },
+              "id": 1501,
+              "interval": "30s",
+              "options": {
+                "legend": {
+                  "calcs": [
+                    "lastNotNull"
+                  ],
+                  "displayMode": "table",
+                  "placement": "right",
+                  "showLegend": true,
+                  "sortBy": "Last *",
+                  "sortDesc": true
+                },
+                "tooltip": {
+                  "mode": "multi",
+                  "sort": "desc"
+                }
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "cluster:etcd_failures:increase5m{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} / 300",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "all",
+                  "range": true,
+                  "refId": "A"
+                },
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "cluster_member_method:etcd_failures:increase5m{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} / 300",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{member}} {{grpc_method}}",
+                  "range": true,
+                  "refId": "B"
+                }
+              ],
+              "title": "Failures by method",
+              "transparent": false,
+              "type": "timeseries"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "The exporter's linearizable reads, etcd's slowest method (with --metrics=extensive), and the API server's requests. EtcdRequestsSlow.",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "mode": "palette-classic"
+                  },
+                  "custom": {
+                    "drawStyle": "line",
+                    "lineWidth": 2,
+                    "showPoints": "never"
+                  },
+                  "min": 0,
+                  "noValue": "needs the exporter, the API server or --metrics=extensive",
+                  "unit": "s"
+                },
+                "overrides": [
+    
+                ]
+              },
+              "gridPos": {
+                "h": 6,
+                "w": 12,
+                "x": 0,
+                "y": 27
+              },
+              "id": 1502,
+              "interval": "30s",
+              "options": {
+                "legend": {
+                  "calcs": [
+                    "lastNotNull"
+                  ],
+                  "displayMode": "table",
+                  "placement": "right",
+                  "showLegend": true,
+                  "sortBy": "Last *",
+                  "sortDesc": true
+                },
+                "tooltip": {
+                  "mode": "multi",
+                  "sort": "desc"
+                }
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "cluster_member:etcdops_read_seconds:median{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{member}} read, median",
+                  "range": true,
+                  "refId": "A"
+                },
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "cluster_member:etcd_request_seconds:p99{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{member}} p99",
+                  "range": true,
+                  "refId": "B"
+                },
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "cluster:apiserver_etcd_request_seconds:mean{cluster=\"$cluster_label\", }\nor cluster:apiserver_etcd_request_seconds:mean{} and on () etcdops:single_cluster:info",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "API server, mean",
+                  "range": true,
+                  "refId": "C"
+                }
+              ],
+              "title": "Request duration",
+              "transparent": false,
+              "type": "timeseries"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "Requests that took over 100 ms to apply, and late answers of the leader to reads. EtcdRequestsSlow.",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "mode": "palette-classic"
+                  },
+                  "custom": {
+                    "axisSoftMax": 1,
+                    "drawStyle": "line",
+                    "lineWidth": 2,
+                    "showPoints": "never"
+                  },
+                  "min": 0,
+                  "noValue": "needs etcd's own metrics",
+                  "unit": "ops"
+                },
+                "overrides": [
+    
+                ]
+              },
+              "gridPos": {
+                "h": 6,
+                "w": 12,
+                "x": 12,
+                "y": 27
+              },
+              "id": 1503,
+              "interval": "30s",
+              "options": {
+                "legend": {
+                  "calcs": [
+                    "lastNotNull"
+                  ],
+                  "displayMode": "table",
+                  "placement": "right",
+                  "showLegend": true,
+                  "sortBy": "Last *",
+                  "sortDesc": true
+                },
+                "tooltip": {
+                  "mode": "multi",
+                  "sort": "desc"
+                }
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "max by (member) (\n  (rate(etcd_server_slow_apply_total{job!~\"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)\"}[$__rate_interval]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{member}} applies",
+                  "range": true,
+                  "refId": "A"
+                },
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "max by (member) (\n  (rate(etcd_server_slow_read_indexes_total{job!~\"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)\"}[$__rate_interval]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{member}} reads",
+                  "range": true,
+                  "refId": "B"
+                }
+              ],
+              "title": "Slow applies and reads",
+              "transparent": false,
+              "type": "timeseries"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "One watch stream can carry many watchers.",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "mode": "palette-classic"
+                  },
+                  "custom": {
+                    "axisSoftMax": 5,
+                    "drawStyle": "line",
+                    "lineWidth": 2,
+                    "showPoints": "never"
+                  },
+                  "min": 0,
+                  "noValue": "needs etcd's own metrics",
+                  "unit": "short"
+                },
+                "overrides": [
+    
+                ]
+              },
+              "gridPos": {
+                "h": 6,
+                "w": 12,
+                "x": 0,
+                "y": 33
+              },
+              "id": 1504,
+              "interval": "30s",
+              "options": {
+                "legend": {
+                  "calcs": [
+                    "lastNotNull"
+                  ],
+                  "displayMode": "table",
+                  "placement": "right",
+                  "showLegend": true,
+                  "sortBy": "Last *",
+                  "sortDesc": true
+                },
+                "tooltip": {
+                  "mode": "multi",
+                  "sort": "desc"
+                }
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "max by (member) (\n  (sum by (cluster, job, namespace, instance) (grpc_server_started_total{grpc_method=\"Watch\", job!~\"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)\"})\n- sum by (cluster, job, namespace, instance) (grpc_server_handled_total{grpc_method=\"Watch\", job!~\"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)\"})\n)\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{member}} watch",
+                  "range": true,
+                  "refId": "A"
+                },
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "max by (member) (\n  (sum by (cluster, job, namespace, instance) (grpc_server_started_total{grpc_method=\"LeaseKeepAlive\", job!~\"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)\"})\n- sum by (cluster, job, namespace, instance) (grpc_server_handled_total{grpc_method=\"LeaseKeepAlive\", job!~\"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)\"})\n)\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{member}} lease",
+                  "range": true,
+                  "refId": "B"
+                }
+              ],
+              "title": "Active streams",
+              "transparent": false,
+              "type": "timeseries"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "Slow watchers are behind the current revision. EtcdWatchersHigh.",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "mode": "palette-classic"
+                  },
+                  "custom": {
+                    "axisSoftMax": 5,
+                    "drawStyle": "line",
+                    "lineWidth": 2,
+                    "showPoints": "never"
+                  },
+                  "min": 0,
+                  "noValue": "needs etcd's own metrics",
+                  "unit": "short"
+                },
+                "overrides": [
+    
+                ]
+              },
+              "gridPos": {
+                "h": 6,
+                "w": 12,
+                "x": 12,
+                "y": 33
+              },
+              "id": 1505,
+              "interval": "30s",
+              "options": {
+                "legend": {
+                  "calcs": [
+                    "lastNotNull"
+                  ],
+                  "displayMode": "table",
+                  "placement": "right",
+                  "showLegend": true,
+                  "sortBy": "Last *",
+                  "sortDesc": true
+                },
+                "tooltip": {
+                  "mode": "multi",
+                  "sort": "desc"
+                }
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "cluster_member:etcd_watchers:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{member}}",
+                  "range": true,
+                  "refId": "A"
+                },
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "cluster_member:etcd_slow_watchers:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{member}} slow",
+                  "range": true,
+                  "refId": "B"
+                }
+              ],
+              "title": "Watchers",
+              "transparent": false,
+              "type": "timeseries"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "Received over gRPC.",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "mode": "palette-classic"
+                  },
+                  "custom": {
+                    "drawStyle": "line",
+                    "lineWidth": 2,
+                    "showPoints": "never"
+                  },
+                  "min": 0,
+                  "noValue": "needs etcd's own metrics",
+                  "unit": "Bps"
+                },
+                "overrides": [
+    
+                ]
+              },
+              "gridPos": {
+                "h": 6,
+                "w": 12,
+                "x": 0,
+                "y": 39
+              },
+              "id": 1506,
+              "interval": "30s",
+              "options": {
+                "legend": {
+                  "calcs": [
+                    "lastNotNull"
+                  ],
+                  "displayMode": "table",
+                  "placement": "right",
+                  "showLegend": true,
+                  "sortBy": "Last *",
+                  "sortDesc": true
+                },
+                "tooltip": {
+                  "mode": "multi",
+                  "sort": "desc"
+                }
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "max by (member) (\n  (rate(etcd_network_client_grpc_received_bytes_total{job!~\"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)\"}[$__rate_interval]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{member}}",
+                  "range": true,
+                  "refId": "A"
+                }
+              ],
+              "title": "Client traffic in",
+              "transparent": false,
+              "type": "timeseries"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "Sent over gRPC.",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "mode": "palette-classic"
+                  },
+                  "custom": {
+                    "drawStyle": "line",
+                    "lineWidth": 2,
+                    "showPoints": "never"
+                  },
+                  "min": 0,
+                  "noValue": "needs etcd's own metrics",
+                  "unit": "Bps"
+                },
+                "overrides": [
+    
+                ]
+              },
+              "gridPos": {
+                "h": 6,
+                "w": 12,
+                "x": 12,
+                "y": 39
+              },
+              "id": 1507,
+              "interval": "30s",
+              "options": {
+                "legend": {
+                  "calcs": [
+                    "lastNotNull"
+                  ],
+                  "displayMode": "table",
+                  "placement": "right",
+                  "showLegend": true,
+                  "sortBy": "Last *",
+                  "sortDesc": true
+                },
+                "tooltip": {
+                  "mode": "multi",
+                  "sort": "desc"
+                }
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "max by (member) (\n  (rate(etcd_network_client_grpc_sent_bytes_total{job!~\"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)\"}[$__rate_interval]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{member}}",
+                  "range": true,
+                  "refId": "A"
+                }
+              ],
+              "title": "Client traffic out",
+              "transparent": false,
+              "type": "timeseries"
+            }
+          ],
+          "title": "Requests and clients",
+          "type": "row"
+        },
+        {
+          "collapsed": true,
+          "gridPos": {
+            "h": 1,
+            "w": 24,
+            "x": 0,
+            "y": 21
+          },
+          "id": 16,
+          "panels": [
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "Between running members. EtcdPeerUnreachable.",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "fixedColor": "#8E8E8E",
+                    "mode": "fixed"
+                  },
+                  "custom": {
+                    "fillOpacity": 100,
+                    "lineWidth": 0
+                  },
+                  "mappings": [
+                    {
+                      "options": {
+                        "0": {
+                          "color": "#E02F44",
+                          "text": "cut"
+                        },
+                        "1": {
+                          "color": "#009E73",
+                          "text": "connected"
+                        }
+                      },
+                      "type": "value"
+                    }
+                  ],
+                  "noValue": "needs peers and etcd's own metrics",
+                  "unit": "none"
+                },
+                "overrides": [
+    
+                ]
+              },
+              "gridPos": {
+                "h": 6,
+                "w": 12,
+                "x": 0,
+                "y": 22
+              },
+              "id": 1600,
+              "interval": "30s",
+              "options": {
+                "alignValue": "left",
+                "legend": {
+                  "calcs": [
+    
+                  ],
+                  "displayMode": "list",
+                  "placement": "bottom",
+                  "showLegend": false
+                },
+                "mergeValues": true,
+                "rowHeight": 0.8,
+                "showValue": "auto",
+                "tooltip": {
+                  "mode": "single",
+                  "sort": "none"
+                }
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "cluster_member_peer:etcd_peer_connected:min{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{member}} to {{peer}}",
+                  "range": true,
+                  "refId": "A"
+                }
+              ],
+              "title": "Peer connections",
+              "transparent": false,
+              "type": "state-timeline"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "On the leader, the member list and the cluster ID (EtcdMembersDisagree), and on the data if the collector hash is enabled (EtcdDataInconsistent).",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "fixedColor": "#8E8E8E",
+                    "mode": "fixed"
+                  },
+                  "custom": {
+                    "fillOpacity": 100,
+                    "lineWidth": 0
+                  },
+                  "mappings": [
+                    {
+                      "options": {
+                        "0": {
+                          "color": "#E02F44",
+                          "text": "differ"
+                        },
+                        "1": {
+                          "color": "#009E73",
+                          "text": "agree"
+                        }
+                      },
+                      "type": "value"
+                    }
+                  ],
+                  "noValue": "needs the exporter",
+                  "unit": "none"
+                },
+                "overrides": [
+    
+                ]
+              },
+              "gridPos": {
+                "h": 6,
+                "w": 12,
+                "x": 12,
+                "y": 22
+              },
+              "id": 1601,
+              "interval": "30s",
+              "options": {
+                "alignValue": "left",
+                "legend": {
+                  "calcs": [
+    
+                  ],
+                  "displayMode": "list",
+                  "placement": "bottom",
+                  "showLegend": false
+                },
+                "mergeValues": true,
+                "rowHeight": 0.8,
+                "showValue": "auto",
+                "tooltip": {
+                  "mode": "single",
+                  "sort": "none"
+                }
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "max by (of) (etcdops_endpoint_view{cluster=\"$cluster_label\", etcd_job=\"$job_label\", })\n== bool min by (of) (etcdops_endpoint_view{cluster=\"$cluster_label\", etcd_job=\"$job_label\", })",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{of}}",
+                  "range": true,
+                  "refId": "A"
+                },
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "min(etcdops_cluster_hash_consistent{cluster=\"$cluster_label\", etcd_job=\"$job_label\", })",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "data",
+                  "range": true,
+                  "refId": "B"
+                }
+              ],
+              "title": "Agreement",
+              "transparent": false,
+              "type": "state-timeline"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "A member that applies fewer than it commits is falling behind.",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "mode": "palette-classic"
+                  },
+                  "custom": {
+                    "drawStyle": "line",
+                    "lineWidth": 2,
+                    "showPoints": "never"
+                  },
+                  "min": 0,
+                  "noValue": "needs etcd's own metrics",
+                  "unit": "ops"
+                },
+                "overrides": [
+    
+                ]
+              },
+              "gridPos": {
+                "h": 6,
+                "w": 12,
+                "x": 0,
+                "y": 28
+              },
+              "id": 1602,
+              "interval": "30s",
+              "options": {
+                "legend": {
+                  "calcs": [
+                    "lastNotNull"
+                  ],
+                  "displayMode": "table",
+                  "placement": "right",
+                  "showLegend": true,
+                  "sortBy": "Last *",
+                  "sortDesc": true
+                },
+                "tooltip": {
+                  "mode": "multi",
+                  "sort": "desc"
+                }
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "max by (member) (\n  (rate(etcd_server_proposals_committed_total{job!~\"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)\"}[$__rate_interval]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{member}} committed",
+                  "range": true,
+                  "refId": "A"
+                },
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "max by (member) (\n  (rate(etcd_server_proposals_applied_total{job!~\"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)\"}[$__rate_interval]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{member}} applied",
+                  "range": true,
+                  "refId": "B"
+                },
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "max by (member) (\n  (rate(etcd_server_proposals_failed_total{job!~\"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)\"}[$__rate_interval]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{member}} failed",
+                  "range": true,
+                  "refId": "C"
+                }
+              ],
+              "title": "Raft proposals",
+              "transparent": false,
+              "type": "timeseries"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "Writes that wait for the quorum or the disk.",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "mode": "palette-classic"
+                  },
+                  "custom": {
+                    "axisSoftMax": 5,
+                    "drawStyle": "line",
+                    "lineWidth": 2,
+                    "showPoints": "never"
+                  },
+                  "min": 0,
+                  "noValue": "needs etcd's own metrics",
+                  "unit": "short"
+                },
+                "overrides": [
+    
+                ]
+              },
+              "gridPos": {
+                "h": 6,
+                "w": 12,
+                "x": 12,
+                "y": 28
+              },
+              "id": 1603,
+              "interval": "30s",
+              "options": {
+                "legend": {
+                  "calcs": [
+                    "lastNotNull"
+                  ],
+                  "displayMode": "table",
+                  "placement": "right",
+                  "showLegend": true,
+                  "sortBy": "Last *",
+                  "sortDesc": true
+                },
+                "tooltip": {
+                  "mode": "multi",
+                  "sort": "desc"
+                }
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "max by (member) (\n  (etcd_server_proposals_pending{job!~\"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)\"})\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{member}}",
+                  "range": true,
+                  "refId": "A"
+                }
+              ],
+              "title": "Pending proposals",
+              "transparent": false,
+              "type": "timeseries"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "The exporter also counts elections that nobody won. EtcdLeaderChanges.",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "mode": "palette-classic"
+                  },
+                  "custom": {
+                    "axisSoftMax": 4,
+                    "drawStyle": "line",
+                    "lineWidth": 2,
+                    "showPoints": "never"
+                  },
+                  "decimals": 0,
+                  "min": 0,
+                  "noValue": "no data",
+                  "unit": "short"
+                },
+                "overrides": [
+    
+                ]
+              },
+              "gridPos": {
+                "h": 6,
+                "w": 12,
+                "x": 0,
+                "y": 34
+              },
+              "id": 1604,
+              "interval": "30s",
+              "options": {
+                "legend": {
+                  "calcs": [
+                    "lastNotNull"
+                  ],
+                  "displayMode": "table",
+                  "placement": "right",
+                  "showLegend": true,
+                  "sortBy": "Last *",
+                  "sortDesc": true
+                },
+                "tooltip": {
+                  "mode": "multi",
+                  "sort": "desc"
+                }
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "cluster:etcdops_elections:increase15m{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "elections in 15 minutes",
+                  "range": true,
+                  "refId": "A"
+                },
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "sum(cluster_member:etcd_restarts:increase15m{cluster=\"$cluster_label\", etcd_job=\"$job_label\"})",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "restarts in 15 minutes",
+                  "range": true,
+                  "refId": "B"
+                },
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "max(cluster_member:etcd_leader_changes:increase15m{cluster=\"$cluster_label\", etcd_job=\"$job_label\"})",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "new leaders in 15 minutes",
+                  "range": true,
+                  "refId": "C"
+                },
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "max(max by (member) (\n  (round(increase(etcd_server_leader_changes_seen_total{job!~\"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)\"}[1d])))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)\n)",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "new leaders in a day",
+                  "range": true,
+                  "refId": "D"
+                }
+              ],
+              "title": "Elections",
+              "transparent": false,
+              "type": "timeseries"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "Difference from the other members, beyond the error of the measurement. Line: EtcdClockSkew.",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "mode": "palette-classic"
+                  },
+                  "custom": {
+                    "axisSoftMax": 1,
+                    "drawStyle": "line",
+                    "lineWidth": 2,
+                    "showPoints": "never",
+                    "thresholdsStyle": {
+                      "mode": "dashed"
+                    }
+                  },
+                  "min": 0,
+                  "noValue": "needs the exporter",
+                  "thresholds": {
+                    "mode": "absolute",
+                    "steps": [
+                      {
+                        "color": "transparent",
+                        "value": null
+                      },
+                      {
+                        "color": "#F2CC0C",
+                        "value": 1
+                      }
+                    ]
+                  },
+                  "unit": "s"
+                },
+                "overrides": [
+    
+                ]
+              },
+              "gridPos": {
+                "h": 6,
+                "w": 12,
+                "x": 12,
+                "y": 34
+              },
+              "id": 1605,
+              "interval": "30s",
+              "options": {
+                "legend": {
+                  "calcs": [
+                    "lastNotNull"
+                  ],
+                  "displayMode": "table",
+                  "placement": "right",
+                  "showLegend": true,
+                  "sortBy": "Last *",
+                  "sortDesc": true
+                },
+                "tooltip": {
+                  "mode": "multi",
+                  "sort": "desc"
+                }
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "cluster_member:etcdops_clock_difference:seconds{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{member}}",
+                  "range": true,
+                  "refId": "A"
+                }
+              ],
+              "title": "Clocks",
+              "transparent": false,
+              "type": "timeseries"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "From all other members.",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "mode": "palette-classic"
+                  },
+                  "custom": {
+                    "drawStyle": "line",
+                    "lineWidth": 2,
+                    "showPoints": "never"
+                  },
+                  "min": 0,
+                  "noValue": "needs peers and etcd's own metrics",
+                  "unit": "Bps"
+                },
+                "overrides": [
+    
+                ]
+              },
+              "gridPos": {
+                "h": 6,
+                "w": 12,
+                "x": 0,
+                "y": 40
+              },
+              "id": 1606,
+              "interval": "30s",
+              "options": {
+                "legend": {
+                  "calcs": [
+                    "lastNotNull"
+                  ],
+                  "displayMode": "table",
+                  "placement": "right",
+                  "showLegend": true,
+                  "sortBy": "Last *",
+                  "sortDesc": true
+                },
+                "tooltip": {
+                  "mode": "multi",
+                  "sort": "desc"
+                }
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "max by (member) (\n  (sum without (From) (rate(etcd_network_peer_received_bytes_total{job!~\"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)\"}[$__rate_interval])))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{member}}",
+                  "range": true,
+                  "refId": "A"
+                }
+              ],
+              "title": "Peer traffic in",
+              "transparent": false,
+              "type": "timeseries"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "To all other members.",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "mode": "palette-classic"
+                  },
+                  "custom": {
+                    "drawStyle": "line",
+                    "lineWidth": 2,
+                    "showPoints": "never"
+                  },
+                  "min": 0,
+                  "noValue": "needs peers and etcd's own metrics",
+                  "unit": "Bps"
+                },
+                "overrides": [
+    
+                ]
+              },
+              "gridPos": {
+                "h": 6,
+                "w": 12,
+                "x": 12,
+                "y": 40
+              },
+              "id": 1607,
+              "interval": "30s",
+              "options": {
+                "legend": {
+                  "calcs": [
+                    "lastNotNull"
+                  ],
+                  "displayMode": "table",
+                  "placement": "right",
+                  "showLegend": true,
+                  "sortBy": "Last *",
+                  "sortDesc": true
+                },
+                "tooltip": {
+                  "mode": "multi",
+                  "sort": "desc"
+                }
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "max by (member) (\n  (sum without (To) (rate(etcd_network_peer_sent_bytes_total{job!~\"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)\"}[$__rate_interval])))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{member}}",
+                  "range": true,
+                  "refId": "A"
+                }
+              ],
+              "title": "Peer traffic out",
+              "transparent": false,
+              "type": "timeseries"
+            }
+          ],
+          "title": "Raft and peers",
+          "type": "row"
+        },
+        {
+          "collapsed": true,
+          "gridPos": {
+            "h": 1,
+            "w": 24,
+            "x": 0,
+            "y": 22
+          },
+          "id": 17,
+          "panels": [
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "A defragmentation frees the part of the file that is not in use. EtcdFragmented.",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "mode": "palette-classic"
+                  },
+                  "custom": {
+                    "drawStyle": "line",
+                    "lineWidth": 2,
+                    "showPoints": "never"
+                  },
+                  "min": 0,
+                  "noValue": "no data",
+                  "unit": "bytes"
+                },
+                "overrides": [
+    
+                ]
+              },
+              "gridPos": {
+                "h": 6,
+                "w": 12,
+                "x": 0,
+                "y": 23
+              },
+              "id": 1700,
+              "interval": "30s",
+              "options": {
+                "legend": {
+                  "calcs": [
+                    "lastNotNull"
+                  ],
+                  "displayMode": "table",
+                  "placement": "right",
+                  "showLegend": true,
+                  "sortBy": "Last *",
+                  "sortDesc": true
+                },
+                "tooltip": {
+                  "mode": "multi",
+                  "sort": "desc"
+                }
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "cluster_member:etcdops_db_size_bytes:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{member}} file",
+                  "range": true,
+                  "refId": "A"
+                },
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "cluster_member:etcdops_db_in_use_bytes:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{member}} in use",
+                  "range": true,
+                  "refId": "B"
+                },
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "cluster:apiserver_storage_size_bytes:unmonitored{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "file",
+                  "range": true,
+                  "refId": "C"
+                }
+              ],
+              "title": "Database",
+              "transparent": false,
+              "type": "timeseries"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "99th percentile. Line: EtcdDiskSlow.",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "mode": "palette-classic"
+                  },
+                  "custom": {
+                    "drawStyle": "line",
+                    "lineWidth": 2,
+                    "showPoints": "never",
+                    "thresholdsStyle": {
+                      "mode": "dashed"
+                    }
+                  },
+                  "min": 0,
+                  "noValue": "needs etcd's own metrics",
+                  "thresholds": {
+                    "mode": "absolute",
+                    "steps": [
+                      {
+                        "color": "transparent",
+                        "value": null
+                      },
+                      {
+                        "color": "#F2CC0C",
+                        "value": 0.25
+                      }
+                    ]
+                  },
+                  "unit": "s"
+                },
+                "overrides": [
+    
+                ]
+              },
+              "gridPos": {
+                "h": 6,
+                "w": 12,
+                "x": 12,
+                "y": 23
+              },
+              "id": 1701,
+              "interval": "30s",
+              "options": {
+                "legend": {
+                  "calcs": [
+                    "lastNotNull"
+                  ],
+                  "displayMode": "table",
+                  "placement": "right",
+                  "showLegend": true,
+                  "sortBy": "Last *",
+                  "sortDesc": true
+                },
+                "tooltip": {
+                  "mode": "multi",
+                  "sort": "desc"
+                }
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "cluster_member:etcd_backend_commit_seconds:p99{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} >= 0",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{member}}",
+                  "range": true,
+                  "refId": "A"
+                }
+              ],
+              "title": "Disk: backend commit",
+              "transparent": false,
+              "type": "timeseries"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "A defragmentation needs room for a copy of the data. EtcdDiskLow.",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "mode": "palette-classic"
+                  },
+                  "custom": {
+                    "drawStyle": "line",
+                    "lineWidth": 2,
+                    "showPoints": "never"
+                  },
+                  "min": 0,
+                  "noValue": "needs data_dirs, or metrics of the node or the volume",
+                  "unit": "bytes"
+                },
+                "overrides": [
+    
+                ]
+              },
+              "gridPos": {
+                "h": 6,
+                "w": 12,
+                "x": 0,
+                "y": 29
+              },
+              "id": 1702,
+              "interval": "30s",
+              "options": {
+                "legend": {
+                  "calcs": [
+                    "lastNotNull"
+                  ],
+                  "displayMode": "table",
+                  "placement": "right",
+                  "showLegend": true,
+                  "sortBy": "Last *",
+                  "sortDesc": false
+                },
+                "tooltip": {
+                  "mode": "multi",
+                  "sort": "desc"
+                }
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "cluster_member_disk:etcdops_disk_free_bytes:min{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{member}} {{disk}}",
+                  "range": true,
+                  "refId": "A"
+                }
+              ],
+              "title": "Free disk",
+              "transparent": false,
+              "type": "timeseries"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "The current one must never fall (EtcdRevisionRegressed), and compactions must follow it (EtcdCompactionStalled).",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "mode": "palette-classic"
+                  },
+                  "custom": {
+                    "drawStyle": "line",
+                    "lineWidth": 2,
+                    "showPoints": "never"
+                  },
+                  "min": 0,
+                  "noValue": "no data",
+                  "unit": "short"
+                },
+                "overrides": [
+    
+                ]
+              },
+              "gridPos": {
+                "h": 6,
+                "w": 12,
+                "x": 12,
+                "y": 29
+              },
+              "id": 1703,
+              "interval": "30s",
+              "options": {
+                "legend": {
+                  "calcs": [
+                    "lastNotNull"
+                  ],
+                  "displayMode": "table",
+                  "placement": "right",
+                  "showLegend": true,
+                  "sortBy": "Last *",
+                  "sortDesc": true
+                },
+                "tooltip": {
+                  "mode": "multi",
+                  "sort": "desc"
+                }
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "cluster:etcdops_revision:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "current",
+                  "range": true,
+                  "refId": "A"
+                },
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "cluster:etcdops_revision:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} - cluster:etcdops_compact_revision:max",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "not compacted",
+                  "range": true,
+                  "refId": "B"
+                }
+              ],
+              "title": "Revisions",
+              "transparent": false,
+              "type": "timeseries"
+            }
+          ],
+          "title": "Database and disk",
+          "type": "row"
+        },
+        {
+          "collapsed": true,
+          "gridPos": {
+            "h": 1,
+            "w": 24,
+            "x": 0,
+            "y": 23
+          },
+          "id": 18,
+          "panels": [
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "The eight resources with the most keys, whatever their size. EtcdKeysFlood.",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "mode": "palette-classic"
+                  },
+                  "custom": {
+                    "drawStyle": "line",
+                    "lineWidth": 2,
+                    "showPoints": "never"
+                  },
+                  "min": 0,
+                  "noValue": "needs the exporter or the API server",
+                  "unit": "short"
+                },
+                "overrides": [
+    
+                ]
+              },
+              "gridPos": {
+                "h": 8,
+                "w": 12,
+                "x": 0,
+                "y": 24
+              },
+              "id": 1800,
+              "interval": "30s",
+              "options": {
+                "legend": {
+                  "calcs": [
+                    "lastNotNull"
+                  ],
+                  "displayMode": "table",
+                  "placement": "right",
+                  "showLegend": true,
+                  "sortBy": "Last *",
+                  "sortDesc": true
+                },
+                "tooltip": {
+                  "mode": "multi",
+                  "sort": "desc"
+                }
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "(max by (group) (cluster_group:etcdops_keys:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} or on () (cluster_group:apiserver_keys:max{cluster=\"$cluster_label\", }\n  or cluster_group:apiserver_keys:max{} and on () etcdops:single_cluster:info\n  )))\nand topk(8, max_over_time((max by (group) (cluster_group:etcdops_keys:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"} or on () (cluster_group:apiserver_keys:max{cluster=\"$cluster_label\", }\n  or cluster_group:apiserver_keys:max{} and on () etcdops:single_cluster:info\n  )))[$__range:$__interval] @ end()))",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{group}}",
+                  "range": true,
+                  "refId": "A"
+                }
+              ],
+              "title": "Keys by resource",
+              "transparent": false,
+              "type": "timeseries"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "The API server's estimate of the current objects. Without it, the sizes in the newest backup, which lacks everything written since.",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "mode": "palette-classic"
+                  },
+                  "custom": {
+                    "drawStyle": "line",
+                    "lineWidth": 2,
+                    "showPoints": "never"
+                  },
+                  "min": 0,
+                  "noValue": "needs Kubernetes 1.34 or a backup store",
+                  "unit": "bytes"
+                },
+                "overrides": [
+    
+                ]
+              },
+              "gridPos": {
+                "h": 8,
+                "w": 12,
+                "x": 12,
+                "y": 24
+              },
+              "id": 1801,
+              "interval": "30s",
+              "options": {
+                "legend": {
+                  "calcs": [
+                    "lastNotNull"
+                  ],
+                  "displayMode": "table",
+                  "placement": "right",
+                  "showLegend": true,
+                  "sortBy": "Last *",
+                  "sortDesc": true
+                },
+                "tooltip": {
+                  "mode": "multi",
+                  "sort": "desc"
+                }
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "(max by (group) (label_join((apiserver_resource_objects{cluster=\"$cluster_label\", }\n  or apiserver_resource_objects{} and on () etcdops:single_cluster:info\n  ) * ((apiserver_resource_size_estimate_bytes{cluster=\"$cluster_label\", }\n  or apiserver_resource_size_estimate_bytes{} and on () etcdops:single_cluster:info\n  ) > 0), \"group\", \" \", \"resource\", \"group\"))\n  or on ()\n  max by (group) (label_replace(\n    etcdops_backup_group_bytes{prefix!~\".+/events/\", cluster=\"$cluster_label\", etcd_job=\"$job_label\", }, \"group\", \"$1 (last backup)\", \"group\", \"(.*)\"\n  )))\nand topk(8, max_over_time((max by (group) (label_join((apiserver_resource_objects{cluster=\"$cluster_label\", }\n  or apiserver_resource_objects{} and on () etcdops:single_cluster:info\n  ) * ((apiserver_resource_size_estimate_bytes{cluster=\"$cluster_label\", }\n  or apiserver_resource_size_estimate_bytes{} and on () etcdops:single_cluster:info\n  ) > 0), \"group\", \" \", \"resource\", \"group\"))\n  or on ()\n  max by (group) (label_replace(\n    etcdops_backup_group_bytes{prefix!~\".+/events/\", cluster=\"$cluster_label\", etcd_job=\"$job_label\", }, \"group\", \"$1 (last backup)\", \"group\", \"(.*)\"\n  )))[$__range:$__interval] @ end()))",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{group}}",
+                  "range": true,
+                  "refId": "A"
+                }
+              ],
+              "title": "Bytes by resource",
+              "transparent": false,
+              "type": "timeseries"
+            }
+          ],
+          "title": "Keys",
+          "type": "row"
+        },
+        {
+          "collapsed": true,
+          "gridPos": {
+            "h": 1,
+            "w": 24,
+            "x": 0,
+            "y": 24
+          },
+          "id": 19,
+          "panels": [
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "Resident memory, and the lowest known limit. EtcdMemoryHigh.",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "mode": "palette-classic"
+                  },
+                  "custom": {
+                    "drawStyle": "line",
+                    "lineWidth": 2,
+                    "showPoints": "never"
+                  },
+                  "min": 0,
+                  "noValue": "needs etcd's own metrics",
+                  "unit": "bytes"
+                },
+                "overrides": [
+    
+                ]
+              },
+              "gridPos": {
+                "h": 6,
+                "w": 8,
+                "x": 0,
+                "y": 25
+              },
+              "id": 1900,
+              "interval": "30s",
+              "options": {
+                "legend": {
+                  "calcs": [
+                    "lastNotNull"
+                  ],
+                  "displayMode": "table",
+                  "placement": "right",
+                  "showLegend": true,
+                  "sortBy": "Last *",
+                  "sortDesc": true
+                },
+                "tooltip": {
+                  "mode": "multi",
+                  "sort": "desc"
+                }
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "cluster_member:etcd_memory_bytes:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{member}}",
+                  "range": true,
+                  "refId": "A"
+                },
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "cluster_member:etcd_memory_limit_bytes:min{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{member}} limit",
+                  "range": true,
+                  "refId": "B"
+                }
+              ],
+              "title": "Memory",
+              "transparent": false,
+              "type": "timeseries"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "100% is one core.",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "mode": "palette-classic"
+                  },
+                  "custom": {
+                    "drawStyle": "line",
+                    "lineWidth": 2,
+                    "showPoints": "never"
+                  },
+                  "min": 0,
+                  "noValue": "needs etcd's own metrics",
+                  "unit": "percentunit"
+                },
+                "overrides": [
+    
+                ]
+              },
+              "gridPos": {
+                "h": 6,
+                "w": 8,
+                "x": 8,
+                "y": 25
+              },
+              "id": 1901,
+              "interval": "30s",
+              "options": {
+                "legend": {
+                  "calcs": [
+                    "lastNotNull"
+                  ],
+                  "displayMode": "table",
+                  "placement": "right",
+                  "showLegend": true,
+                  "sortBy": "Last *",
+                  "sortDesc": true
+                },
+                "tooltip": {
+                  "mode": "multi",
+                  "sort": "desc"
+                }
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "max by (member) (\n  (rate(process_cpu_seconds_total{job!~\"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)\"}[$__rate_interval]))\n  * on (cluster, job, namespace, instance) group_left (member) (\n    instance:etcdops_target:info{resolved_cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n    or instance:etcdops_target:info{resolved_cluster=\"\", cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n  )\n)",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{member}}",
+                  "range": true,
+                  "refId": "A"
+                }
+              ],
+              "title": "CPU",
+              "transparent": false,
+              "type": "timeseries"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "At 100%, etcd accepts no more connections. Line: EtcdFileDescriptorsLow.",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "mode": "palette-classic"
+                  },
+                  "custom": {
+                    "axisSoftMax": 1,
+                    "drawStyle": "line",
+                    "lineWidth": 2,
+                    "showPoints": "never",
+                    "thresholdsStyle": {
+                      "mode": "dashed"
+                    }
+                  },
+                  "min": 0,
+                  "noValue": "needs etcd's own metrics",
+                  "thresholds": {
+                    "mode": "absolute",
+                    "steps": [
+                      {
+                        "color": "transparent",
+                        "value": null
+                      },
+                      {
+                        "color": "#F2CC0C",
+                        "value": 0.8
+                      }
+                    ]
+                  },
+                  "unit": "percentunit"
+                },
+                "overrides": [
+    
+                ]
+              },
+              "gridPos": {
+                "h": 6,
+                "w": 8,
+                "x": 16,
+                "y": 25
+              },
+              "id": 1902,
+              "interval": "30s",
+              "options": {
+                "legend": {
+                  "calcs": [
+                    "lastNotNull"
+                  ],
+                  "displayMode": "table",
+                  "placement": "right",
+                  "showLegend": true,
+                  "sortBy": "Last *",
+                  "sortDesc": true
+                },
+                "tooltip": {
+                  "mode": "multi",
+                  "sort": "desc"
+                }
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "cluster_member:etcd_file_descriptors:used{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{member}}",
+                  "range": true,
+                  "refId": "A"
+                }
+              ],
+              "title": "File descriptors",
+              "transparent": false,
+              "type": "timeseries"
+            }
+          ],
+          "title": "Memory, CPU and file descriptors",
+          "type": "row"
+        },
+        {
+          "collapsed": true,
+          "gridPos": {
+            "h": 1,
+            "w": 24,
+            "x": 0,
+            "y": 25
+          },
+          "id": 20,
+          "panels": [
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "The failures tls, auth and dns are those of the exporter (EtcdMonitoringDegraded). A patch release fixes the known issues.",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "mode": "thresholds"
+                  },
+                  "custom": {
+                    "align": "left",
+                    "cellOptions": {
+                      "type": "auto"
+                    },
+                    "inspect": false,
+                    "minWidth": 70
+                  },
+                  "noValue": "needs the exporter",
+                  "thresholds": {
+                    "mode": "absolute",
+                    "steps": [
+                      {
+                        "color": "transparent",
+                        "value": null
+                      }
+                    ]
+                  }
+                },
+                "overrides": [
+                  {
+                    "matcher": {
+                      "id": "byName",
+                      "options": "Member"
+                    },
+                    "properties": [
+                      {
+                        "id": "noValue",
+                        "value": "-"
+                      }
+                    ]
+                  },
+                  {
+                    "matcher": {
+                      "id": "byName",
+                      "options": "URL"
+                    },
+                    "properties": [
+                      {
+                        "id": "custom.width",
+                        "value": 200
+                      },
+                      {
+                        "id": "noValue",
+                        "value": "-"
+                      }
+                    ]
+                  },
+                  {
+                    "matcher": {
+                      "id": "byName",
+                      "options": "Version"
+                    },
+                    "properties": [
+                      {
+                        "id": "noValue",
+                        "value": "-"
+                      }
+                    ]
+                  },
+                  {
+                    "matcher": {
+                      "id": "byName",
+                      "options": "Answers"
+                    },
+                    "properties": [
+                      {
+                        "id": "custom.cellOptions",
+                        "value": {
+                          "mode": "basic",
+                          "type": "color-background"
+                        }
+                      },
+                      {
+                        "id": "mappings",
+                        "value": [
+                          {
+                            "options": {
+                              "0": {
+                                "color": "#F2CC0C",
+                                "text": "no"
+                              },
+                              "1": {
+                                "color": "transparent",
+                                "text": "yes"
+                              }
+                            },
+                            "type": "value"
+                          }
+                        ]
+                      },
+                      {
+                        "id": "noValue",
+                        "value": "-"
+                      }
+                    ]
+                  },
+                  {
+                    "matcher": {
+                      "id": "byName",
+                      "options": "Failure"
+                    },
+                    "properties": [
+                      {
+                        "id": "noValue",
+                        "value": "-"
+                      }
+                    ]
+                  },
+                  {
+                    "matcher": {
+                      "id": "byName",
+                      "options": "Known issues"
+                    },
+                    "properties": [
+                      {
+                        "id": "custom.cellOptions",
+                        "value": {
+                          "mode": "basic",
+                          "type": "color-background"
+                        }
+                      },
+                      {
+                        "id": "custom.width",
+                        "value": 115
+                      },
+                      {
+                        "id": "noValue",
+                        "value": "-"
+                      },
+                      {
+                        "id": "thresholds",
+                        "value": {
+                          "mode": "absolute",
+                          "steps": [
+                            {
+                              "color": "transparent",
+                              "value": null
+                            },
+                            {
+                              "color": "#F2CC0C",
+                              "value": 1
+                            }
+                          ]
+                        }
+                      }
+                    ]
+                  }
+                ]
+              },
+              "gridPos": {
+                "h": 6,
+                "w": 12,
+                "x": 0,
+                "y": 26
+              },
+              "id": 2000,
+              "interval": "30s",
+              "options": {
+                "cellHeight": "sm",
+                "frameIndex": 0,
+                "showHeader": true
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "max by (member, url, version, reason) (\n  (etcdops_endpoint_info{cluster=\"$cluster_label\", etcd_job=\"$job_label\", } or 0 * etcdops_endpoint_failure{cluster=\"$cluster_label\", etcd_job=\"$job_label\", })\n  * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n)",
+                  "format": "table",
+                  "instant": true,
+                  "interval": "30s",
+                  "legendFormat": "Endpoints",
+                  "range": false,
+                  "refId": "A"
+                },
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "max by (member, url) (\n  (count without (issue, severity) (etcdops_endpoint_known_issue{cluster=\"$cluster_label\", etcd_job=\"$job_label\", }))\n  * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n)",
+                  "format": "table",
+                  "instant": true,
+                  "interval": "30s",
+                  "legendFormat": "Endpoints",
+                  "range": false,
+                  "refId": "B"
+                }
+              ],
+              "title": "Endpoints",
+              "transformations": [
+                {
+                  "id": "merge",
+                  "options": {
+    
+                  }
+                },
+                {
+                  "id": "organize",
+                  "options": {
+                    "excludeByName": {
+                      "Time": true
+                    },
+                    "indexByName": {
+                      "Value": 3,
+                      "Value #A": 3,
+                      "Value #B": 5,
+                      "member": 0,
+                      "reason": 4,
+                      "url": 1,
+                      "version": 2
+                    },
+                    "renameByName": {
+                      "Value": "Answers",
+                      "Value #A": "Answers",
+                      "Value #B": "Known issues",
+                      "member": "Member",
+                      "reason": "Failure",
+                      "url": "URL",
+                      "version": "Version"
+                    }
+                  }
+                },
+                {
+                  "id": "sortBy",
+                  "options": {
+                    "sort": [
+                      {
+                        "desc": false,
+                        "field": "Member"
+                      }
+                    ]
+                  }
+                },
+                {
+                  "id": "sortBy",
+                  "options": {
+                    "sort": [
+                      {
+                        "desc": false,
+                        "field": "Answers"
+                      }
+                    ]
+                  }
+                }
+              ],
+              "transparent": false,
+              "type": "table"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "Members that never started, and learners. EtcdMemberNotJoined.",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "mode": "thresholds"
+                  },
+                  "custom": {
+                    "align": "left",
+                    "cellOptions": {
+                      "type": "auto"
+                    },
+                    "inspect": false,
+                    "minWidth": 70
+                  },
+                  "noValue": "needs the exporter",
+                  "thresholds": {
+                    "mode": "absolute",
+                    "steps": [
+                      {
+                        "color": "transparent",
+                        "value": null
+                      }
+                    ]
+                  }
+                },
+                "overrides": [
+                  {
+                    "matcher": {
+                      "id": "byName",
+                      "options": "Member"
+                    },
+                    "properties": [
+                      {
+                        "id": "noValue",
+                        "value": "-"
+                      }
+                    ]
+                  },
+                  {
+                    "matcher": {
+                      "id": "byName",
+                      "options": "ID"
+                    },
+                    "properties": [
+                      {
+                        "id": "noValue",
+                        "value": "-"
+                      }
+                    ]
+                  },
+                  {
+                    "matcher": {
+                      "id": "byName",
+                      "options": "Learner"
+                    },
+                    "properties": [
+                      {
+                        "id": "noValue",
+                        "value": "-"
+                      }
+                    ]
+                  },
+                  {
+                    "matcher": {
+                      "id": "byName",
+                      "options": "Started"
+                    },
+                    "properties": [
+                      {
+                        "id": "custom.cellOptions",
+                        "value": {
+                          "mode": "basic",
+                          "type": "color-background"
+                        }
+                      },
+                      {
+                        "id": "mappings",
+                        "value": [
+                          {
+                            "options": {
+                              "0": {
+                                "color": "#F2CC0C",
+                                "text": "no"
+                              },
+                              "1": {
+                                "color": "transparent",
+                                "text": "yes"
+                              }
+                            },
+                            "type": "value"
+                          }
+                        ]
+                      },
+                      {
+                        "id": "noValue",
+                        "value": "-"
+                      }
+                    ]
+                  }
+                ]
+              },
+              "gridPos": {
+                "h": 6,
+                "w": 12,
+                "x": 12,
+                "y": 26
+              },
+              "id": 2001,
+              "interval": "30s",
+              "options": {
+                "cellHeight": "sm",
+                "frameIndex": 0,
+                "showHeader": true
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "max by (member, member_id, learner) (etcdops_member_info{cluster=\"$cluster_label\", etcd_job=\"$job_label\", })\n* on (member_id) group_left max by (member_id) (etcdops_member_started{cluster=\"$cluster_label\", etcd_job=\"$job_label\", })",
+                  "format": "table",
+                  "instant": true,
+                  "interval": "30s",
+                  "legendFormat": "Member list",
+                  "range": false,
+                  "refId": "A"
+                }
+              ],
+              "title": "Member list",
+              "transformations": [
+                {
+                  "id": "merge",
+                  "options": {
+    
+                  }
+                },
+                {
+                  "id": "organize",
+                  "options": {
+                    "excludeByName": {
+                      "Time": true
+                    },
+                    "indexByName": {
+                      "Value": 3,
+                      "Value #A": 3,
+                      "learner": 2,
+                      "member": 0,
+                      "member_id": 1
+                    },
+                    "renameByName": {
+                      "Value": "Started",
+                      "Value #A": "Started",
+                      "learner": "Learner",
+                      "member": "Member",
+                      "member_id": "ID"
+                    }
+                  }
+                },
+                {
+                  "id": "sortBy",
+                  "options": {
+                    "sort": [
+                      {
+                        "desc": false,
+                        "field": "Member"
+                      }
+                    ]
+                  }
+                },
+                {
+                  "id": "sortBy",
+                  "options": {
+                    "sort": [
+                      {
+                        "desc": false,
+                        "field": "Started"
+                      }
+                    ]
+                  }
+                }
+              ],
+              "transparent": false,
+              "type": "table"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "CA certificates have the role issuer. EtcdCertificateExpiring.",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "mode": "thresholds"
+                  },
+                  "custom": {
+                    "align": "left",
+                    "cellOptions": {
+                      "type": "auto"
+                    },
+                    "inspect": false,
+                    "minWidth": 70
+                  },
+                  "noValue": "no TLS, or no exporter",
+                  "thresholds": {
+                    "mode": "absolute",
+                    "steps": [
+                      {
+                        "color": "transparent",
+                        "value": null
+                      }
+                    ]
+                  }
+                },
+                "overrides": [
+                  {
+                    "matcher": {
+                      "id": "byName",
+                      "options": "Role"
+                    },
+                    "properties": [
+                      {
+                        "id": "custom.width",
+                        "value": 90
+                      },
+                      {
+                        "id": "noValue",
+                        "value": "-"
+                      }
+                    ]
+                  },
+                  {
+                    "matcher": {
+                      "id": "byName",
+                      "options": "Found at"
+                    },
+                    "properties": [
+                      {
+                        "id": "noValue",
+                        "value": "-"
+                      }
+                    ]
+                  },
+                  {
+                    "matcher": {
+                      "id": "byName",
+                      "options": "Subject"
+                    },
+                    "properties": [
+                      {
+                        "id": "noValue",
+                        "value": "-"
+                      }
+                    ]
+                  },
+                  {
+                    "matcher": {
+                      "id": "byName",
+                      "options": "Ends in"
+                    },
+                    "properties": [
+                      {
+                        "id": "custom.width",
+                        "value": 100
+                      },
+                      {
+                        "id": "decimals",
+                        "value": 0
+                      },
+                      {
+                        "id": "noValue",
+                        "value": "-"
+                      },
+                      {
+                        "id": "unit",
+                        "value": "s"
+                      }
+                    ]
+                  }
+                ]
+              },
+              "gridPos": {
+                "h": 8,
+                "w": 12,
+                "x": 0,
+                "y": 32
+              },
+              "id": 2002,
+              "interval": "30s",
+              "options": {
+                "cellHeight": "sm",
+                "frameIndex": 0,
+                "showHeader": true
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "min by (role, url, subject) (cluster_certificate:etcdops_seconds_left:min{cluster=\"$cluster_label\", etcd_job=\"$job_label\"})",
+                  "format": "table",
+                  "instant": true,
+                  "interval": "30s",
+                  "legendFormat": "Certificates",
+                  "range": false,
+                  "refId": "A"
+                }
+              ],
+              "title": "Certificates",
+              "transformations": [
+                {
+                  "id": "merge",
+                  "options": {
+    
+                  }
+                },
+                {
+                  "id": "organize",
+                  "options": {
+                    "excludeByName": {
+                      "Time": true
+                    },
+                    "indexByName": {
+                      "Value": 3,
+                      "Value #A": 3,
+                      "role": 0,
+                      "subject": 2,
+                      "url": 1
+                    },
+                    "renameByName": {
+                      "Value": "Ends in",
+                      "Value #A": "Ends in",
+                      "role": "Role",
+                      "subject": "Subject",
+                      "url": "Found at"
+                    }
+                  }
+                },
+                {
+                  "id": "sortBy",
+                  "options": {
+                    "sort": [
+                      {
+                        "desc": false,
+                        "field": "Ends in"
+                      }
+                    ]
+                  }
+                }
+              ],
+              "transparent": false,
+              "type": "table"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "Whether it is scraped (EtcdExporterDown), and whether its collectors succeed (EtcdMonitoringDegraded).",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "fixedColor": "#8E8E8E",
+                    "mode": "fixed"
+                  },
+                  "custom": {
+                    "fillOpacity": 100,
+                    "lineWidth": 0
+                  },
+                  "mappings": [
+                    {
+                      "options": {
+                        "0": {
+                          "color": "#F2CC0C",
+                          "text": "fails"
+                        },
+                        "1": {
+                          "color": "#009E73",
+                          "text": "works"
+                        }
+                      },
+                      "type": "value"
+                    }
+                  ],
+                  "noValue": "needs the exporter",
+                  "unit": "none"
+                },
+                "overrides": [
+    
+                ]
+              },
+              "gridPos": {
+                "h": 8,
+                "w": 12,
+                "x": 12,
+                "y": 32
+              },
+              "id": 2003,
+              "interval": "30s",
+              "options": {
+                "alignValue": "left",
+                "legend": {
+                  "calcs": [
+    
+                  ],
+                  "displayMode": "list",
+                  "placement": "bottom",
+                  "showLegend": false
+                },
+                "mergeValues": true,
+                "rowHeight": 0.8,
+                "showValue": "auto",
+                "tooltip": {
+                  "mode": "single",
+                  "sort": "none"
+                }
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "group(etcdops_endpoint_up{cluster=\"$cluster_label\", etcd_job=\"$job_label\", }) or 0 * group(cluster:etcdops_exporter:remembered{cluster=\"$cluster_label\", etcd_job=\"$job_label\"})",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "scrape",
+                  "range": true,
+                  "refId": "A"
+                },
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "max by (collector) (etcdops_exporter_collector_success{cluster=\"$cluster_label\", etcd_job=\"$job_label\", })",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{collector}}",
+                  "range": true,
+                  "refId": "B"
+                }
+              ],
+              "title": "Exporter",
+              "transparent": false,
+              "type": "state-timeline"
+            }
+          ],
+          "title": "Endpoints and certificates (with the exporter)",
+          "type": "row"
+        },
+        {
+          "collapsed": true,
+          "gridPos": {
+            "h": 1,
+            "w": 24,
+            "x": 0,
+            "y": 26
+          },
+          "id": 21,
+          "panels": [
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "The age is that of the newest valid backup. EtcdBackupStale, EtcdBackupInvalid.",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "mode": "thresholds"
+                  },
+                  "custom": {
+                    "align": "left",
+                    "cellOptions": {
+                      "type": "auto"
+                    },
+                    "inspect": false,
+                    "minWidth": 70
+                  },
+                  "noValue": "no store is configured",
+                  "thresholds": {
+                    "mode": "absolute",
+                    "steps": [
+                      {
+                        "color": "transparent",
+                        "value": null
+                      }
+                    ]
+                  }
+                },
+                "overrides": [
+                  {
+                    "matcher": {
+                      "id": "byName",
+                      "options": "Store"
+                    },
+                    "properties": [
+                      {
+                        "id": "noValue",
+                        "value": "-"
+                      }
+                    ]
+                  },
+                  {
+                    "matcher": {
+                      "id": "byName",
+                      "options": "Age"
+                    },
+                    "properties": [
+                      {
+                        "id": "custom.cellOptions",
+                        "value": {
+                          "mode": "basic",
+                          "type": "color-background"
+                        }
+                      },
+                      {
+                        "id": "decimals",
+                        "value": 0
+                      },
+                      {
+                        "id": "mappings",
+                        "value": [
+                          {
+                            "options": {
+                              "10000000000": {
+                                "color": "#F2CC0C",
+                                "text": "never"
+                              }
+                            },
+                            "type": "value"
+                          }
+                        ]
+                      },
+                      {
+                        "id": "noValue",
+                        "value": "-"
+                      },
+                      {
+                        "id": "unit",
+                        "value": "s"
+                      }
+                    ]
+                  },
+                  {
+                    "matcher": {
+                      "id": "byName",
+                      "options": "Recent"
+                    },
+                    "properties": [
+                      {
+                        "id": "custom.cellOptions",
+                        "value": {
+                          "mode": "basic",
+                          "type": "color-background"
+                        }
+                      },
+                      {
+                        "id": "mappings",
+                        "value": [
+                          {
+                            "options": {
+                              "0": {
+                                "color": "#F2CC0C",
+                                "text": "no"
+                              },
+                              "1": {
+                                "color": "transparent",
+                                "text": "yes"
+                              }
+                            },
+                            "type": "value"
+                          }
+                        ]
+                      },
+                      {
+                        "id": "noValue",
+                        "value": "-"
+                      }
+                    ]
+                  },
+                  {
+                    "matcher": {
+                      "id": "byName",
+                      "options": "Readable"
+                    },
+                    "properties": [
+                      {
+                        "id": "custom.cellOptions",
+                        "value": {
+                          "mode": "basic",
+                          "type": "color-background"
+                        }
+                      },
+                      {
+                        "id": "mappings",
+                        "value": [
+                          {
+                            "options": {
+                              "0": {
+                                "color": "#F2CC0C",
+                                "text": "no"
+                              },
+                              "1": {
+                                "color": "transparent",
+                                "text": "yes"
+                              }
+                            },
+                            "type": "value"
+                          }
+                        ]
+                      },
+                      {
+                        "id": "noValue",
+                        "value": "-"
+                      }
+                    ]
+                  },
+                  {
+                    "matcher": {
+                      "id": "byName",
+                      "options": "Valid"
+                    },
+                    "properties": [
+                      {
+                        "id": "custom.cellOptions",
+                        "value": {
+                          "mode": "basic",
+                          "type": "color-background"
+                        }
+                      },
+                      {
+                        "id": "mappings",
+                        "value": [
+                          {
+                            "options": {
+                              "0": {
+                                "color": "#F2CC0C",
+                                "text": "no"
+                              },
+                              "1": {
+                                "color": "transparent",
+                                "text": "yes"
+                              }
+                            },
+                            "type": "value"
+                          }
+                        ]
+                      },
+                      {
+                        "id": "noValue",
+                        "value": "-"
+                      }
+                    ]
+                  },
+                  {
+                    "matcher": {
+                      "id": "byName",
+                      "options": "Restored"
+                    },
+                    "properties": [
+                      {
+                        "id": "custom.cellOptions",
+                        "value": {
+                          "mode": "basic",
+                          "type": "color-background"
+                        }
+                      },
+                      {
+                        "id": "mappings",
+                        "value": [
+                          {
+                            "options": {
+                              "0": {
+                                "color": "#F2CC0C",
+                                "text": "no"
+                              },
+                              "1": {
+                                "color": "transparent",
+                                "text": "yes"
+                              }
+                            },
+                            "type": "value"
+                          }
+                        ]
+                      },
+                      {
+                        "id": "noValue",
+                        "value": "-"
+                      }
+                    ]
+                  },
+                  {
+                    "matcher": {
+                      "id": "byName",
+                      "options": "Size"
+                    },
+                    "properties": [
+                      {
+                        "id": "noValue",
+                        "value": "-"
+                      },
+                      {
+                        "id": "unit",
+                        "value": "bytes"
+                      }
+                    ]
+                  }
+                ]
+              },
+              "gridPos": {
+                "h": 6,
+                "w": 12,
+                "x": 0,
+                "y": 27
+              },
+              "id": 2100,
+              "interval": "30s",
+              "options": {
+                "cellHeight": "sm",
+                "frameIndex": 0,
+                "showHeader": true
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "max by (store) (time() - cluster_store:etcdops_backup_timestamp_seconds:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\nor 10000000000 + 0 * cluster_store:etcdops_backup_interval_seconds:max{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}\n)",
+                  "format": "table",
+                  "instant": true,
+                  "interval": "30s",
+                  "legendFormat": "Backups",
+                  "range": false,
+                  "refId": "A"
+                },
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "max by (store) (cluster_store:etcdops_backup_age:intervals{cluster=\"$cluster_label\", etcd_job=\"$job_label\"}) <= bool 2",
+                  "format": "table",
+                  "instant": true,
+                  "interval": "30s",
+                  "legendFormat": "Backups",
+                  "range": false,
+                  "refId": "B"
+                },
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "max by (store) (etcdops_backup_store_up{cluster=\"$cluster_label\", etcd_job=\"$job_label\", })",
+                  "format": "table",
+                  "instant": true,
+                  "interval": "30s",
+                  "legendFormat": "Backups",
+                  "range": false,
+                  "refId": "C"
+                },
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "min by (store) (etcdops_backup_verified{cluster=\"$cluster_label\", etcd_job=\"$job_label\", })",
+                  "format": "table",
+                  "instant": true,
+                  "interval": "30s",
+                  "legendFormat": "Backups",
+                  "range": false,
+                  "refId": "D"
+                },
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "min by (store) (etcdops_backup_restore_drill_success{cluster=\"$cluster_label\", etcd_job=\"$job_label\", })",
+                  "format": "table",
+                  "instant": true,
+                  "interval": "30s",
+                  "legendFormat": "Backups",
+                  "range": false,
+                  "refId": "E"
+                },
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "max by (store) (etcdops_backup_size_bytes{cluster=\"$cluster_label\", etcd_job=\"$job_label\", })",
+                  "format": "table",
+                  "instant": true,
+                  "interval": "30s",
+                  "legendFormat": "Backups",
+                  "range": false,
+                  "refId": "F"
+                }
+              ],
+              "title": "Backups",
+              "transformations": [
+                {
+                  "id": "merge",
+                  "options": {
+    
+                  }
+                },
+                {
+                  "id": "organize",
+                  "options": {
+                    "excludeByName": {
+                      "Time": true
+                    },
+                    "indexByName": {
+                      "Value": 1,
+                      "Value #A": 1,
+                      "Value #B": 2,
+                      "Value #C": 3,
+                      "Value #D": 4,
+                      "Value #E": 5,
+                      "Value #F": 6,
+                      "store": 0
+                    },
+                    "renameByName": {
+                      "Value": "Age",
+                      "Value #A": "Age",
+                      "Value #B": "Recent",
+                      "Value #C": "Readable",
+                      "Value #D": "Valid",
+                      "Value #E": "Restored",
+                      "Value #F": "Size",
+                      "store": "Store"
+                    }
+                  }
+                },
+                {
+                  "id": "sortBy",
+                  "options": {
+                    "sort": [
+                      {
+                        "desc": true,
+                        "field": "Age"
+                      }
+                    ]
+                  }
+                }
+              ],
+              "transparent": false,
+              "type": "table"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "Measured by restore drills in the last 12 weeks: from the stored file until etcd and, if the drill starts it, kube-apiserver are ready.",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "mode": "palette-classic"
+                  },
+                  "custom": {
+                    "drawStyle": "line",
+                    "fillOpacity": 70,
+                    "lineWidth": 2,
+                    "showPoints": "never",
+                    "stacking": {
+                      "group": "A",
+                      "mode": "normal"
+                    }
+                  },
+                  "min": 0,
+                  "noValue": "no restore drill",
+                  "unit": "s"
+                },
+                "overrides": [
+    
+                ]
+              },
+              "gridPos": {
+                "h": 6,
+                "w": 12,
+                "x": 12,
+                "y": 27
+              },
+              "id": 2101,
+              "interval": "30s",
+              "options": {
+                "legend": {
+                  "calcs": [
+                    "lastNotNull"
+                  ],
+                  "displayMode": "table",
+                  "placement": "right",
+                  "showLegend": true,
+                  "sortBy": "Last *",
+                  "sortDesc": true
+                },
+                "tooltip": {
+                  "mode": "multi",
+                  "sort": "desc"
+                }
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "max by (store, phase) (etcdops_backup_restore_drill_recovery_seconds{cluster=\"$cluster_label\", etcd_job=\"$job_label\", })",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{store}}: {{phase}}",
+                  "range": true,
+                  "refId": "A"
+                }
+              ],
+              "timeFrom": "12w",
+              "title": "Recovery time",
+              "transparent": false,
+              "type": "timeseries"
+            }
+          ],
+          "title": "Backups (with a backup store)",
+          "type": "row"
+        },
+        {
+          "collapsed": true,
+          "gridPos": {
+            "h": 1,
+            "w": 24,
+            "x": 0,
+            "y": 27
+          },
+          "id": 22,
+          "panels": [
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "description": "The eight busiest.",
+              "fieldConfig": {
+                "defaults": {
+                  "color": {
+                    "mode": "palette-classic"
+                  },
+                  "custom": {
+                    "drawStyle": "line",
+                    "lineWidth": 2,
+                    "showPoints": "never"
+                  },
+                  "min": 0,
+                  "noValue": "needs --collector.writers",
+                  "unit": "wps"
+                },
+                "overrides": [
+    
+                ]
+              },
+              "gridPos": {
+                "h": 8,
+                "w": 24,
+                "x": 0,
+                "y": 28
+              },
+              "id": 2200,
+              "interval": "30s",
+              "options": {
+                "legend": {
+                  "calcs": [
+                    "lastNotNull"
+                  ],
+                  "displayMode": "table",
+                  "placement": "right",
+                  "showLegend": true,
+                  "sortBy": "Last *",
+                  "sortDesc": true
+                },
+                "tooltip": {
+                  "mode": "multi",
+                  "sort": "desc"
+                }
+              },
+              "targets": [
+                {
+                  "datasource": {
+                    "type": "prometheus",
+                    "uid": "${datasource}"
+                  },
+                  "expr": "(max by (writer, resource) (etcdops_keyspace_writes_per_second{cluster=\"$cluster_label\", etcd_job=\"$job_label\", }))\nand topk(8, max_over_time((max by (writer, resource) (etcdops_keyspace_writes_per_second{cluster=\"$cluster_label\", etcd_job=\"$job_label\", }))[$__range:$__interval] @ end()))",
+                  "format": "time_series",
+                  "instant": false,
+                  "interval": "30s",
+                  "legendFormat": "{{writer}}: {{resource}}",
+                  "range": true,
+                  "refId": "A"
+                }
+              ],
+              "title": "Writers",
+              "transparent": false,
+              "type": "timeseries"
+            }
+          ],
+          "title": "Writers (with --collector.writers)",
+          "type": "row"
         }
       ],
       "refresh": "30s",
@@ -3759,52 +5073,58 @@ data:
       "templating": {
         "list": [
           {
-            "current": {
-    
-            },
-            "hide": 0,
-            "includeAll": false,
             "label": "Data source",
-            "multi": false,
             "name": "datasource",
-            "options": [
-    
-            ],
             "query": "prometheus",
             "refresh": 1,
-            "regex": "",
             "type": "datasource"
           },
           {
-            "allValue": ".*",
-            "current": {
-              "selected": true,
-              "text": [
-                "All"
-              ],
-              "value": [
-                "$__all"
-              ]
-            },
             "datasource": {
               "type": "prometheus",
               "uid": "${datasource}"
             },
-            "definition": "label_values({__name__=~\"etcdops_endpoint_up|apiserver_storage_size_bytes\"}, cluster)",
-            "hide": 0,
-            "includeAll": true,
+            "includeAll": false,
             "label": "Cluster",
-            "multi": true,
+            "multi": false,
             "name": "cluster",
-            "options": [
-    
-            ],
-            "query": {
-              "query": "label_values({__name__=~\"etcdops_endpoint_up|apiserver_storage_size_bytes\"}, cluster)",
-              "refId": "variable-cluster"
-            },
+            "query": "query_result(group by (name) (max by (name, cluster, etcd_job) (label_replace(label_replace(label_join(   cluster:etcdops_known:info{}   or on (cluster)   group by (cluster) (ALERTS{alertname=\"EtcdExporterDown\", cluster!=\"\", }),   \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\" )) ))",
             "refresh": 2,
-            "regex": "",
+            "regex": "/\"(.+)\"/",
+            "sort": 1,
+            "type": "query"
+          },
+          {
+            "datasource": {
+              "type": "prometheus",
+              "uid": "${datasource}"
+            },
+            "hide": 2,
+            "includeAll": false,
+            "label": "cluster",
+            "multi": false,
+            "name": "cluster_label",
+            "query": "query_result(group by (cluster) (max by (name, cluster, etcd_job) (label_replace(label_replace(label_join(   cluster:etcdops_known:info{}   or on (cluster)   group by (cluster) (ALERTS{alertname=\"EtcdExporterDown\", cluster!=\"\", }),   \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\" )) and on (name) label_replace(vector(1), \"name\", \"$cluster\", \"\", \"\")))",
+            "refresh": 2,
+            "regex": "/\"(.+)\"/",
+            "skipUrlSync": true,
+            "sort": 1,
+            "type": "query"
+          },
+          {
+            "datasource": {
+              "type": "prometheus",
+              "uid": "${datasource}"
+            },
+            "hide": 2,
+            "includeAll": false,
+            "label": "etcd_job",
+            "multi": false,
+            "name": "job_label",
+            "query": "query_result(group by (etcd_job) (max by (name, cluster, etcd_job) (label_replace(label_replace(label_join(   cluster:etcdops_known:info{}   or on (cluster)   group by (cluster) (ALERTS{alertname=\"EtcdExporterDown\", cluster!=\"\", }),   \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\" )) and on (name) label_replace(vector(1), \"name\", \"$cluster\", \"\", \"\")))",
+            "refresh": 2,
+            "regex": "/\"(.+)\"/",
+            "skipUrlSync": true,
             "sort": 1,
             "type": "query"
           }
@@ -3832,37 +5152,7 @@ data:
     {
       "annotations": {
         "list": [
-          {
-            "datasource": {
-              "type": "prometheus",
-              "uid": "${datasource}"
-            },
-            "enable": true,
-            "expr": "max by (cluster, policy, outcome) (etcdops_remediation_last_run_timestamp_seconds{cluster=~\"$cluster\", outcome=~\"succeeded|failed|interrupted\"}) * 1000 > 0",
-            "hide": false,
-            "iconColor": "#CC79A7",
-            "name": "Remediation runs",
-            "step": "1m",
-            "tagKeys": "cluster",
-            "textFormat": "{{policy}}: {{outcome}}",
-            "titleFormat": "Remediation of {{cluster}}",
-            "useValueForTime": "on"
-          },
-          {
-            "datasource": {
-              "type": "prometheus",
-              "uid": "${datasource}"
-            },
-            "enable": true,
-            "expr": "max by (cluster) (changes(etcdops_endpoint_raft_term{cluster=~\"$cluster\"}[2m])) > 0",
-            "hide": false,
-            "iconColor": "#E69F00",
-            "name": "Leader changes",
-            "step": "1m",
-            "tagKeys": "cluster",
-            "textFormat": "The raft term rose: the leader changed, or an election was held.",
-            "titleFormat": "Election in {{cluster}}"
-          }
+    
         ]
       },
       "description": "Is every etcd cluster healthy, and what needs to be done?",
@@ -3871,7 +5161,7 @@ data:
       "links": [
         {
           "asDropdown": true,
-          "icon": "external link",
+          "icon": "doc",
           "includeVars": true,
           "keepTime": true,
           "tags": [
@@ -3881,8 +5171,7 @@ data:
           "targetBlank": false,
           "title": "etcd dashboards",
           "tooltip": "",
-          "type": "dashboards",
-          "url": ""
+          "type": "dashboards"
         },
         {
           "asDropdown": false,
@@ -3894,7 +5183,7 @@ data:
           ],
           "targetBlank": true,
           "title": "Runbooks",
-          "tooltip": "What to do when an alert fires",
+          "tooltip": "",
           "type": "link",
           "url": "https://github.com/etcdops/etcdops/blob/main/docs/runbooks"
         },
@@ -3907,10 +5196,10 @@ data:
     
           ],
           "targetBlank": true,
-          "title": "Metrics",
-          "tooltip": "What each metric means",
+          "title": "Help",
+          "tooltip": "",
           "type": "link",
-          "url": "https://github.com/etcdops/etcdops/blob/main/docs/metrics.md"
+          "url": "https://github.com/etcdops/etcdops/blob/main/docs/dashboards.md"
         }
       ],
       "panels": [
@@ -3919,7 +5208,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "The status is that of the alerts that fire. Click on a name for details.",
+          "description": "The worst first; a name leads to the details. Backup: the age of the newest valid one. TLS: the time until a certificate expires. down: no member is healthy. critical: an alarm or a critical alert. degraded: a member is unhealthy. unknown: the health of a member is not known. pending: an alert waits for its delay. no alerts: only the API server is visible.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -3930,9 +5219,10 @@ data:
                 "cellOptions": {
                   "type": "auto"
                 },
-                "filterable": false
+                "inspect": false,
+                "minWidth": 70
               },
-              "noValue": "no cluster is monitored",
+              "noValue": "No cluster is known. Are the rules of alerts/ loaded?",
               "thresholds": {
                 "mode": "absolute",
                 "steps": [
@@ -3951,18 +5241,21 @@ data:
                 },
                 "properties": [
                   {
-                    "id": "noValue",
-                    "value": "-"
+                    "id": "custom.width",
+                    "value": 185
                   },
                   {
                     "id": "links",
                     "value": [
                       {
-                        "targetBlank": false,
                         "title": "Details",
-                        "url": "/d/etcdops-details?var-datasource=${datasource}&var-cluster=${__value.raw}&${__url_time_range}"
+                        "url": "/d/etcdops-details?var-datasource=${datasource}&var-cluster=${__value.raw:percentencode}&${__url_time_range}"
                       }
                     ]
+                  },
+                  {
+                    "id": "noValue",
+                    "value": "-"
                   }
                 ]
               },
@@ -3972,18 +5265,6 @@ data:
                   "options": "Status"
                 },
                 "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  },
-                  {
-                    "id": "unit",
-                    "value": "none"
-                  },
-                  {
-                    "id": "custom.width",
-                    "value": 110
-                  },
                   {
                     "id": "custom.cellOptions",
                     "value": {
@@ -3998,43 +5279,56 @@ data:
                         "options": {
                           "0": {
                             "color": "#009E73",
-                            "index": 0,
                             "text": "healthy"
                           },
                           "1": {
-                            "color": "#E69F00",
-                            "index": 0,
-                            "text": "warning"
+                            "color": "#8E8E8E",
+                            "text": "no alerts"
                           },
                           "2": {
-                            "color": "#D55E00",
-                            "index": 0,
+                            "color": "#3274D9",
+                            "text": "pending"
+                          },
+                          "3": {
+                            "color": "#F2CC0C",
+                            "text": "warning"
+                          },
+                          "4": {
+                            "color": "#8E8E8E",
+                            "text": "unknown"
+                          },
+                          "5": {
+                            "color": "#FF780A",
+                            "text": "degraded"
+                          },
+                          "6": {
+                            "color": "#E02F44",
                             "text": "critical"
+                          },
+                          "7": {
+                            "color": "#E02F44",
+                            "text": "down"
                           }
                         },
                         "type": "value"
                       }
                     ]
+                  },
+                  {
+                    "id": "noValue",
+                    "value": "-"
                   }
                 ]
               },
               {
                 "matcher": {
                   "id": "byName",
-                  "options": "Healthy members"
+                  "options": "Healthy"
                 },
                 "properties": [
                   {
                     "id": "noValue",
                     "value": "-"
-                  },
-                  {
-                    "id": "unit",
-                    "value": "none"
-                  },
-                  {
-                    "id": "custom.width",
-                    "value": 140
                   }
                 ]
               },
@@ -4045,23 +5339,15 @@ data:
                 },
                 "properties": [
                   {
-                    "id": "noValue",
-                    "value": "-"
-                  },
-                  {
-                    "id": "unit",
-                    "value": "none"
-                  },
-                  {
-                    "id": "custom.width",
-                    "value": 100
-                  },
-                  {
                     "id": "custom.cellOptions",
                     "value": {
                       "mode": "basic",
                       "type": "color-background"
                     }
+                  },
+                  {
+                    "id": "noValue",
+                    "value": "-"
                   },
                   {
                     "id": "thresholds",
@@ -4073,7 +5359,7 @@ data:
                           "value": null
                         },
                         {
-                          "color": "#E69F00",
+                          "color": "#F2CC0C",
                           "value": 1
                         }
                       ]
@@ -4084,21 +5370,9 @@ data:
               {
                 "matcher": {
                   "id": "byName",
-                  "options": "Quota used"
+                  "options": "Alarm"
                 },
                 "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  },
-                  {
-                    "id": "unit",
-                    "value": "percentunit"
-                  },
-                  {
-                    "id": "custom.width",
-                    "value": 110
-                  },
                   {
                     "id": "custom.cellOptions",
                     "value": {
@@ -4107,96 +5381,43 @@ data:
                     }
                   },
                   {
-                    "id": "decimals",
-                    "value": 1
+                    "id": "mappings",
+                    "value": [
+                      {
+                        "options": {
+                          "-1": {
+                            "color": "transparent",
+                            "text": "none seen"
+                          },
+                          "0": {
+                            "color": "transparent",
+                            "text": "none"
+                          },
+                          "1": {
+                            "color": "#E02F44",
+                            "text": "NOSPACE"
+                          },
+                          "2": {
+                            "color": "#E02F44",
+                            "text": "CORRUPT"
+                          }
+                        },
+                        "type": "value"
+                      }
+                    ]
                   },
                   {
-                    "id": "thresholds",
-                    "value": {
-                      "mode": "absolute",
-                      "steps": [
-                        {
-                          "color": "transparent",
-                          "value": null
-                        },
-                        {
-                          "color": "#E69F00",
-                          "value": 0.75
-                        },
-                        {
-                          "color": "#D55E00",
-                          "value": 0.9
-                        }
-                      ]
-                    }
+                    "id": "noValue",
+                    "value": "-"
                   }
                 ]
               },
               {
                 "matcher": {
                   "id": "byName",
-                  "options": "Backup age"
+                  "options": "Quota"
                 },
                 "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  },
-                  {
-                    "id": "unit",
-                    "value": "suffix: intervals"
-                  },
-                  {
-                    "id": "custom.width",
-                    "value": 140
-                  },
-                  {
-                    "id": "custom.cellOptions",
-                    "value": {
-                      "mode": "basic",
-                      "type": "color-background"
-                    }
-                  },
-                  {
-                    "id": "decimals",
-                    "value": 1
-                  },
-                  {
-                    "id": "thresholds",
-                    "value": {
-                      "mode": "absolute",
-                      "steps": [
-                        {
-                          "color": "transparent",
-                          "value": null
-                        },
-                        {
-                          "color": "#E69F00",
-                          "value": 2
-                        }
-                      ]
-                    }
-                  }
-                ]
-              },
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Certificates"
-                },
-                "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  },
-                  {
-                    "id": "unit",
-                    "value": "suffix: days"
-                  },
-                  {
-                    "id": "custom.width",
-                    "value": 130
-                  },
                   {
                     "id": "custom.cellOptions",
                     "value": {
@@ -4209,49 +5430,110 @@ data:
                     "value": 0
                   },
                   {
+                    "id": "noValue",
+                    "value": "-"
+                  },
+                  {
                     "id": "thresholds",
                     "value": {
                       "mode": "absolute",
                       "steps": [
                         {
-                          "color": "#D55E00",
+                          "color": "transparent",
                           "value": null
                         },
                         {
-                          "color": "#E69F00",
-                          "value": 7
+                          "color": "#F2CC0C",
+                          "value": 0.75
                         },
                         {
-                          "color": "transparent",
-                          "value": 30
+                          "color": "#E02F44",
+                          "value": 0.9
                         }
                       ]
                     }
+                  },
+                  {
+                    "id": "unit",
+                    "value": "percentunit"
+                  }
+                ]
+              },
+              {
+                "matcher": {
+                  "id": "byName",
+                  "options": "Backup"
+                },
+                "properties": [
+                  {
+                    "id": "custom.cellOptions",
+                    "value": {
+                      "mode": "basic",
+                      "type": "color-background"
+                    }
+                  },
+                  {
+                    "id": "decimals",
+                    "value": 0
+                  },
+                  {
+                    "id": "mappings",
+                    "value": [
+                      {
+                        "options": {
+                          "10000000000": {
+                            "color": "#F2CC0C",
+                            "text": "never"
+                          }
+                        },
+                        "type": "value"
+                      }
+                    ]
+                  },
+                  {
+                    "id": "noValue",
+                    "value": "-"
+                  },
+                  {
+                    "id": "unit",
+                    "value": "s"
+                  }
+                ]
+              },
+              {
+                "matcher": {
+                  "id": "byName",
+                  "options": "TLS"
+                },
+                "properties": [
+                  {
+                    "id": "decimals",
+                    "value": 0
+                  },
+                  {
+                    "id": "noValue",
+                    "value": "-"
+                  },
+                  {
+                    "id": "unit",
+                    "value": "s"
                   }
                 ]
               }
             ]
           },
           "gridPos": {
-            "h": 6,
-            "w": 24,
+            "h": 20,
+            "w": 14,
             "x": 0,
             "y": 0
           },
           "id": 1,
+          "interval": "30s",
           "options": {
             "cellHeight": "sm",
-            "showHeader": true,
-            "sortBy": [
-              {
-                "desc": true,
-                "displayName": "Status"
-              },
-              {
-                "desc": true,
-                "displayName": "Quota used"
-              }
-            ]
+            "frameIndex": 0,
+            "showHeader": true
           },
           "targets": [
             {
@@ -4259,11 +5541,11 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "editorMode": "code",
-              "expr": "2 * (count by (cluster) (ALERTS{alertstate=\"firing\", alertname=~\"Etcd.+\", severity!=\"none\", cluster=~\"$cluster|\", severity=\"critical\"}) > bool 0)\nor 1 * (count by (cluster) (ALERTS{alertstate=\"firing\", alertname=~\"Etcd.+\", severity!=\"none\", cluster=~\"$cluster|\", severity=\"warning\"}) > bool 0)\nor 0 * cluster:etcdops_endpoints:count{cluster=~\"$cluster\"}",
+              "expr": "max by (name) (label_replace(label_replace(label_join(\n  7 * group by (cluster, etcd_job) (max by (cluster, etcd_job) (cluster_member:etcdops_healthy:max{cluster=~\"$clusters\"} == 0\n  or\n  cluster_member:etcdops_healthy:max{cluster=~\"$clusters\"}\n  and on (cluster, etcd_job, member) (etcdops_member_healthy{cluster=~\"$clusters\", } or cluster_member:etcd_healthy:max{cluster=~\"$clusters\"})\n  or\n  0.5 * group by (cluster, etcd_job, member) (\n    cluster_member:etcdops_healthy:max{cluster=~\"$clusters\"}\n    or etcdops_member_info{learner=\"false\", cluster=~\"$clusters\", }\n    or on (cluster, etcd_job) instance_url:etcdops_endpoint:info{cluster=~\"$clusters\"}\n  )\n  ) == 0)\n  or\n  max by (cluster, etcd_job) (\n    6 * (cluster_member_alarm:etcdops_alarm_active:max{cluster=~\"$clusters\"} == 1)\n    or\n    label_replace(\n      5 * group by (cluster, etcd_job) (cluster:etcdops_unhealthy:sum{cluster=~\"$clusters\"} > 0)\n      or 4 * (min by (cluster, etcd_job) (cluster_member:etcdops_healthy:max{cluster=~\"$clusters\"} == 0\n  or\n  cluster_member:etcdops_healthy:max{cluster=~\"$clusters\"}\n  and on (cluster, etcd_job, member) (etcdops_member_healthy{cluster=~\"$clusters\", } or cluster_member:etcd_healthy:max{cluster=~\"$clusters\"})\n  or\n  0.5 * group by (cluster, etcd_job, member) (\n    cluster_member:etcdops_healthy:max{cluster=~\"$clusters\"}\n    or etcdops_member_info{learner=\"false\", cluster=~\"$clusters\", }\n    or on (cluster, etcd_job) instance_url:etcdops_endpoint:info{cluster=~\"$clusters\"}\n  )\n  ) < bool 1)\n      or group by (cluster, etcd_job) (cluster:apiserver_storage_size_bytes:unmonitored{cluster=~\"$clusters\"} unless cluster:etcdops_exporter:remembered)\n      or 4 * (cluster:etcdops_known:info{cluster=~\"$clusters\"}\n  or on (cluster)\n  group by (cluster) (ALERTS{alertname=\"EtcdExporterDown\", cluster!=\"\", cluster=~\"$clusters\"})\n  ),\n      \"from\", \"members\", \"\", \"\"\n    )\n    or\n    (6 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity=\"critical\"}\n  or 3 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity!=\"none\"}\n  or 2 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"pending\", severity!=\"none\"}\n  ) and on (cluster, etcd_job) cluster:etcdops_known:info{cluster=~\"$clusters\"}\n    or\n    cluster:etcdops_known:info{cluster=~\"$clusters\"} * on () group_left max((6 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity=\"critical\"}\n  or 3 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity!=\"none\"}\n  or 2 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"pending\", severity!=\"none\"}\n  )\n  unless on (cluster, etcd_job) (cluster:etcdops_known:info or ALERTS{alertname=\"EtcdExporterDown\", cluster!=\"\"})\n   and on () etcdops:single_cluster:info)\n    or\n    cluster:etcdops_known:info{cluster=~\"$clusters\"} * on (cluster) group_left max by (cluster) ((6 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity=\"critical\"}\n  or 3 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity!=\"none\"}\n  or 2 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"pending\", severity!=\"none\"}\n  )\n  unless on (cluster, etcd_job) (cluster:etcdops_known:info or ALERTS{alertname=\"EtcdExporterDown\", cluster!=\"\"})\n  )\n  ),\n  \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\"\n))",
               "format": "table",
               "instant": true,
-              "legendFormat": "__auto",
+              "interval": "30s",
+              "legendFormat": "Clusters",
               "range": false,
               "refId": "A"
             },
@@ -4272,11 +5554,11 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "editorMode": "code",
-              "expr": "cluster:etcdops_healthy:sum{cluster=~\"$cluster\"}",
+              "expr": "max by (name) (label_replace(label_replace(label_join(\n  sum by (cluster, etcd_job) (floor((cluster_member:etcdops_healthy:max{cluster=~\"$clusters\"} == 0\n  or\n  cluster_member:etcdops_healthy:max{cluster=~\"$clusters\"}\n  and on (cluster, etcd_job, member) (etcdops_member_healthy{cluster=~\"$clusters\", } or cluster_member:etcd_healthy:max{cluster=~\"$clusters\"})\n  or\n  0.5 * group by (cluster, etcd_job, member) (\n    cluster_member:etcdops_healthy:max{cluster=~\"$clusters\"}\n    or etcdops_member_info{learner=\"false\", cluster=~\"$clusters\", }\n    or on (cluster, etcd_job) instance_url:etcdops_endpoint:info{cluster=~\"$clusters\"}\n  )\n  ) != 0.5)),\n  \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\"\n))",
               "format": "table",
               "instant": true,
-              "legendFormat": "__auto",
+              "interval": "30s",
+              "legendFormat": "Clusters",
               "range": false,
               "refId": "B"
             },
@@ -4285,11 +5567,11 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "editorMode": "code",
-              "expr": "cluster:etcdops_unhealthy:sum{cluster=~\"$cluster\"}",
+              "expr": "max by (name) (label_replace(label_replace(label_join(\n  sum by (cluster, etcd_job) (1 - ((cluster_member:etcdops_healthy:max{cluster=~\"$clusters\"} == 0\n  or\n  cluster_member:etcdops_healthy:max{cluster=~\"$clusters\"}\n  and on (cluster, etcd_job, member) (etcdops_member_healthy{cluster=~\"$clusters\", } or cluster_member:etcd_healthy:max{cluster=~\"$clusters\"})\n  or\n  0.5 * group by (cluster, etcd_job, member) (\n    cluster_member:etcdops_healthy:max{cluster=~\"$clusters\"}\n    or etcdops_member_info{learner=\"false\", cluster=~\"$clusters\", }\n    or on (cluster, etcd_job) instance_url:etcdops_endpoint:info{cluster=~\"$clusters\"}\n  )\n  ) != 0.5)),\n  \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\"\n))",
               "format": "table",
               "instant": true,
-              "legendFormat": "__auto",
+              "interval": "30s",
+              "legendFormat": "Clusters",
               "range": false,
               "refId": "C"
             },
@@ -4298,11 +5580,11 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "editorMode": "code",
-              "expr": "max by (cluster) (cluster_member:etcdops_quota:used{cluster=~\"$cluster\"})",
+              "expr": "max by (name) (label_replace(label_replace(label_join(\n  2 * cluster_member_alarm:etcdops_alarm_active:max{alarm=\"CORRUPT\", cluster=~\"$clusters\"}\n  or cluster_member_alarm:etcdops_alarm_active:max{alarm=\"NOSPACE\", cluster=~\"$clusters\"},\n  \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\"\n))",
               "format": "table",
               "instant": true,
-              "legendFormat": "__auto",
+              "interval": "30s",
+              "legendFormat": "Clusters",
               "range": false,
               "refId": "D"
             },
@@ -4311,11 +5593,11 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "editorMode": "code",
-              "expr": "max by (cluster) (cluster_store:etcdops_backup_age:intervals{cluster=~\"$cluster\"})",
+              "expr": "max by (name) (label_replace(label_replace(label_join(\n  cluster_member:etcdops_quota:used{cluster=~\"$clusters\"},\n  \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\"\n))",
               "format": "table",
               "instant": true,
-              "legendFormat": "__auto",
+              "interval": "30s",
+              "legendFormat": "Clusters",
               "range": false,
               "refId": "E"
             },
@@ -4324,13 +5606,26 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "editorMode": "code",
-              "expr": "min by (cluster) (cluster_certificate:etcdops_seconds_left:min{cluster=~\"$cluster\", role!=\"issuer\"}) / 86400",
+              "expr": "max by (name) (label_replace(label_replace(label_join(\n  time() - cluster_store:etcdops_backup_timestamp_seconds:max{cluster=~\"$clusters\"}\n  or 10000000000 + 0 * cluster_store:etcdops_backup_interval_seconds:max{cluster=~\"$clusters\"},\n  \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\"\n))",
               "format": "table",
               "instant": true,
-              "legendFormat": "__auto",
+              "interval": "30s",
+              "legendFormat": "Clusters",
               "range": false,
               "refId": "F"
+            },
+            {
+              "datasource": {
+                "type": "prometheus",
+                "uid": "${datasource}"
+              },
+              "expr": "max by (name) (label_replace(label_replace(label_join(\n  min by (cluster) (cluster_certificate:etcdops_seconds_left:min{cluster=~\"$clusters\"}),\n  \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\"\n))",
+              "format": "table",
+              "instant": true,
+              "interval": "30s",
+              "legendFormat": "Clusters",
+              "range": false,
+              "refId": "G"
             }
           ],
           "title": "Clusters",
@@ -4348,26 +5643,53 @@ data:
                   "Time": true
                 },
                 "indexByName": {
+                  "Value": 1,
                   "Value #A": 1,
                   "Value #B": 2,
                   "Value #C": 3,
                   "Value #D": 4,
                   "Value #E": 5,
                   "Value #F": 6,
-                  "cluster": 0
+                  "Value #G": 7,
+                  "name": 0
                 },
                 "renameByName": {
+                  "Value": "Status",
                   "Value #A": "Status",
-                  "Value #B": "Healthy members",
+                  "Value #B": "Healthy",
                   "Value #C": "Unhealthy",
-                  "Value #D": "Quota used",
-                  "Value #E": "Backup age",
-                  "Value #F": "Certificates",
-                  "cluster": "Cluster"
+                  "Value #D": "Alarm",
+                  "Value #E": "Quota",
+                  "Value #F": "Backup",
+                  "Value #G": "TLS",
+                  "name": "Cluster"
                 }
+              }
+            },
+            {
+              "id": "sortBy",
+              "options": {
+                "sort": [
+                  {
+                    "desc": false,
+                    "field": "Cluster"
+                  }
+                ]
+              }
+            },
+            {
+              "id": "sortBy",
+              "options": {
+                "sort": [
+                  {
+                    "desc": true,
+                    "field": "Status"
+                  }
+                ]
               }
             }
           ],
+          "transparent": false,
           "type": "table"
         },
         {
@@ -4375,7 +5697,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Each name leads to its runbook.",
+          "description": "Firing alerts, then pending ones. The name of an alert leads to its runbook.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -4386,9 +5708,10 @@ data:
                 "cellOptions": {
                   "type": "auto"
                 },
-                "filterable": false
+                "inspect": false,
+                "minWidth": 70
               },
-              "noValue": "nothing fires",
+              "noValue": "no alert is firing or pending",
               "thresholds": {
                 "mode": "absolute",
                 "steps": [
@@ -4403,16 +5726,65 @@ data:
               {
                 "matcher": {
                   "id": "byName",
-                  "options": "Severity"
+                  "options": "State"
                 },
                 "properties": [
                   {
-                    "id": "noValue",
-                    "value": "-"
+                    "id": "custom.cellOptions",
+                    "value": {
+                      "mode": "basic",
+                      "type": "color-background"
+                    }
                   },
                   {
                     "id": "custom.width",
-                    "value": 90
+                    "value": 80
+                  },
+                  {
+                    "id": "mappings",
+                    "value": [
+                      {
+                        "options": {
+                          "0": {
+                            "color": "#009E73",
+                            "text": "healthy"
+                          },
+                          "1": {
+                            "color": "#8E8E8E",
+                            "text": "no alerts"
+                          },
+                          "2": {
+                            "color": "#3274D9",
+                            "text": "pending"
+                          },
+                          "3": {
+                            "color": "#F2CC0C",
+                            "text": "warning"
+                          },
+                          "4": {
+                            "color": "#8E8E8E",
+                            "text": "unknown"
+                          },
+                          "5": {
+                            "color": "#FF780A",
+                            "text": "degraded"
+                          },
+                          "6": {
+                            "color": "#E02F44",
+                            "text": "critical"
+                          },
+                          "7": {
+                            "color": "#E02F44",
+                            "text": "down"
+                          }
+                        },
+                        "type": "value"
+                      }
+                    ]
+                  },
+                  {
+                    "id": "noValue",
+                    "value": "-"
                   }
                 ]
               },
@@ -4423,8 +5795,8 @@ data:
                 },
                 "properties": [
                   {
-                    "id": "noValue",
-                    "value": "-"
+                    "id": "custom.width",
+                    "value": 215
                   },
                   {
                     "id": "links",
@@ -4435,6 +5807,10 @@ data:
                         "url": "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/${__value.raw}.md"
                       }
                     ]
+                  },
+                  {
+                    "id": "noValue",
+                    "value": "-"
                   }
                 ]
               },
@@ -4453,129 +5829,29 @@ data:
               {
                 "matcher": {
                   "id": "byName",
-                  "options": "Member"
+                  "options": "Subject"
                 },
                 "properties": [
                   {
                     "id": "noValue",
                     "value": "-"
-                  }
-                ]
-              },
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Endpoint"
-                },
-                "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  }
-                ]
-              },
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Instance"
-                },
-                "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  }
-                ]
-              },
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Group"
-                },
-                "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  }
-                ]
-              },
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Store"
-                },
-                "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  }
-                ]
-              },
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Reason"
-                },
-                "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  }
-                ]
-              },
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Policy"
-                },
-                "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  }
-                ]
-              },
-              {
-                "matcher": {
-                  "id": "byName",
-                  "options": "Count"
-                },
-                "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  },
-                  {
-                    "id": "unit",
-                    "value": "none"
-                  },
-                  {
-                    "id": "custom.width",
-                    "value": 70
                   }
                 ]
               }
             ]
           },
           "gridPos": {
-            "h": 8,
-            "w": 24,
-            "x": 0,
-            "y": 6
+            "h": 20,
+            "w": 10,
+            "x": 14,
+            "y": 0
           },
           "id": 2,
+          "interval": "30s",
           "options": {
             "cellHeight": "sm",
-            "showHeader": true,
-            "sortBy": [
-              {
-                "desc": false,
-                "displayName": "Severity"
-              },
-              {
-                "desc": false,
-                "displayName": "Alert"
-              }
-            ]
+            "frameIndex": 0,
+            "showHeader": true
           },
           "targets": [
             {
@@ -4583,16 +5859,16 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "editorMode": "code",
-              "expr": "count by (severity, alertname, cluster, member, url, instance, group, store, reason, policy) (ALERTS{alertstate=\"firing\", alertname=~\"Etcd.+\", severity!=\"none\", cluster=~\"$cluster|\"})",
+              "expr": "max by (name, alertname, subject) (label_replace(label_replace(label_join(\n  label_replace(label_join(\n    label_replace((6 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity=\"critical\"}\n    or 3 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"firing\", severity!=\"none\"}\n    or 2 * ALERTS{alertname=~\"Etcd.+\", alertstate=\"pending\", severity!=\"none\"}\n    ) and ALERTS{cluster=~\"$clusters|\"}, \"peer\", \"to $1\", \"peer\", \"(.+)\"),\n    \"subject\", \" \", \"member\", \"member_id\", \"peer\", \"disk\", \"group\", \"store\", \"role\", \"subject\", \"url\", \"of\", \"policy\", \"guard\", \"reason\", \"collector\", \"prefix\"\n  ), \"subject\", \"$1\", \"subject\", \" *(.*?) *\"),\n  \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"\", \"name\", \"\"\n))",
               "format": "table",
               "instant": true,
-              "legendFormat": "__auto",
+              "interval": "30s",
+              "legendFormat": "Alerts",
               "range": false,
               "refId": "A"
             }
           ],
-          "title": "Firing alerts: click on a name to see what to do",
+          "title": "Alerts",
           "transformations": [
             {
               "id": "merge",
@@ -4607,34 +5883,45 @@ data:
                   "Time": true
                 },
                 "indexByName": {
-                  "Value": 10,
+                  "Value": 0,
+                  "Value #A": 0,
                   "alertname": 1,
-                  "cluster": 2,
-                  "group": 6,
-                  "instance": 5,
-                  "member": 3,
-                  "policy": 9,
-                  "reason": 8,
-                  "severity": 0,
-                  "store": 7,
-                  "url": 4
+                  "name": 2,
+                  "subject": 3
                 },
                 "renameByName": {
-                  "Value": "Count",
+                  "Value": "State",
+                  "Value #A": "State",
                   "alertname": "Alert",
-                  "cluster": "Cluster",
-                  "group": "Group",
-                  "instance": "Instance",
-                  "member": "Member",
-                  "policy": "Policy",
-                  "reason": "Reason",
-                  "severity": "Severity",
-                  "store": "Store",
-                  "url": "Endpoint"
+                  "name": "Cluster",
+                  "subject": "Subject"
                 }
+              }
+            },
+            {
+              "id": "sortBy",
+              "options": {
+                "sort": [
+                  {
+                    "desc": false,
+                    "field": "Cluster"
+                  }
+                ]
+              }
+            },
+            {
+              "id": "sortBy",
+              "options": {
+                "sort": [
+                  {
+                    "desc": true,
+                    "field": "State"
+                  }
+                ]
               }
             }
           ],
+          "transparent": false,
           "type": "table"
         },
         {
@@ -4642,7 +5929,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Members that cannot serve a linearizable read.",
+          "description": "The eight clusters with the most.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -4651,17 +5938,8 @@ data:
               "custom": {
                 "axisSoftMax": 3,
                 "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
-                "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
-                "thresholdsStyle": {
-                  "mode": "off"
-                }
+                "lineWidth": 2,
+                "showPoints": "never"
               },
               "decimals": 0,
               "min": 0,
@@ -4673,21 +5951,23 @@ data:
             ]
           },
           "gridPos": {
-            "h": 7,
+            "h": 8,
             "w": 8,
             "x": 0,
-            "y": 14
+            "y": 20
           },
           "id": 3,
+          "interval": "30s",
           "options": {
             "legend": {
               "calcs": [
-                "lastNotNull",
-                "max"
+                "lastNotNull"
               ],
               "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
+              "placement": "right",
+              "showLegend": true,
+              "sortBy": "Last *",
+              "sortDesc": true
             },
             "tooltip": {
               "mode": "multi",
@@ -4700,15 +5980,17 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "editorMode": "code",
-              "expr": "cluster:etcdops_unhealthy:sum{cluster=~\"$cluster\"}",
+              "expr": "(max by (name) (label_replace(label_replace(label_join(\n    cluster:etcdops_unhealthy:sum{cluster=~\"$clusters\"},\n    \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\"\n  )))\nand topk(8, max_over_time((max by (name) (label_replace(label_replace(label_join(\n    cluster:etcdops_unhealthy:sum{cluster=~\"$clusters\"},\n    \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\"\n  )))[$__range:$__interval] @ end()))",
+              "format": "time_series",
               "instant": false,
-              "legendFormat": "{{cluster}}",
+              "interval": "30s",
+              "legendFormat": "{{name}}",
               "range": true,
               "refId": "A"
             }
           ],
           "title": "Unhealthy members",
+          "transparent": false,
           "type": "timeseries"
         },
         {
@@ -4716,27 +5998,21 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Of the fullest member. Lines: EtcdQuotaLow.",
+          "description": "The eight fullest clusters. Lines: EtcdQuotaLow.",
           "fieldConfig": {
             "defaults": {
               "color": {
                 "mode": "palette-classic"
               },
               "custom": {
+                "axisSoftMax": 1,
                 "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
+                "lineWidth": 2,
                 "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
                 "thresholdsStyle": {
                   "mode": "dashed"
                 }
               },
-              "max": 1,
               "min": 0,
               "noValue": "no data",
               "thresholds": {
@@ -4747,11 +6023,11 @@ data:
                     "value": null
                   },
                   {
-                    "color": "#E69F00",
+                    "color": "#F2CC0C",
                     "value": 0.75
                   },
                   {
-                    "color": "#D55E00",
+                    "color": "#E02F44",
                     "value": 0.9
                   }
                 ]
@@ -4763,21 +6039,23 @@ data:
             ]
           },
           "gridPos": {
-            "h": 7,
+            "h": 8,
             "w": 8,
             "x": 8,
-            "y": 14
+            "y": 20
           },
           "id": 4,
+          "interval": "30s",
           "options": {
             "legend": {
               "calcs": [
-                "lastNotNull",
-                "max"
+                "lastNotNull"
               ],
               "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
+              "placement": "right",
+              "showLegend": true,
+              "sortBy": "Last *",
+              "sortDesc": true
             },
             "tooltip": {
               "mode": "multi",
@@ -4790,15 +6068,17 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "editorMode": "code",
-              "expr": "max by (cluster) (cluster_member:etcdops_quota:used{cluster=~\"$cluster\"})",
+              "expr": "(max by (name) (label_replace(label_replace(label_join(\n    cluster_member:etcdops_quota:used{cluster=~\"$clusters\"},\n    \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\"\n  )))\nand topk(8, max_over_time((max by (name) (label_replace(label_replace(label_join(\n    cluster_member:etcdops_quota:used{cluster=~\"$clusters\"},\n    \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\"\n  )))[$__range:$__interval] @ end()))",
+              "format": "time_series",
               "instant": false,
-              "legendFormat": "{{cluster}}",
+              "interval": "30s",
+              "legendFormat": "{{name}}",
               "range": true,
               "refId": "A"
             }
           ],
           "title": "Quota used",
+          "transparent": false,
           "type": "timeseries"
         },
         {
@@ -4806,7 +6086,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "From etcd's own metrics.",
+          "description": "The eight clusters with the highest share.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -4815,20 +6095,11 @@ data:
               "custom": {
                 "axisSoftMax": 0.01,
                 "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
-                "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
-                "thresholdsStyle": {
-                  "mode": "off"
-                }
+                "lineWidth": 2,
+                "showPoints": "never"
               },
               "min": 0,
-              "noValue": "none",
+              "noValue": "needs etcd's own metrics",
               "unit": "percentunit"
             },
             "overrides": [
@@ -4836,21 +6107,23 @@ data:
             ]
           },
           "gridPos": {
-            "h": 7,
+            "h": 8,
             "w": 8,
             "x": 16,
-            "y": 14
+            "y": 20
           },
           "id": 5,
+          "interval": "30s",
           "options": {
             "legend": {
               "calcs": [
-                "lastNotNull",
-                "max"
+                "lastNotNull"
               ],
               "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
+              "placement": "right",
+              "showLegend": true,
+              "sortBy": "Last *",
+              "sortDesc": true
             },
             "tooltip": {
               "mode": "multi",
@@ -4863,15 +6136,17 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "editorMode": "code",
-              "expr": "cluster:etcd_errors:ratio_5m{cluster=~\"$cluster\"}",
+              "expr": "(max by (name) (label_replace(label_replace(label_join(\n    cluster:etcd_errors:ratio_5m{cluster=~\"$clusters\"},\n    \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\"\n  )))\nand topk(8, max_over_time((max by (name) (label_replace(label_replace(label_join(\n    cluster:etcd_errors:ratio_5m{cluster=~\"$clusters\"},\n    \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\"\n  )))[$__range:$__interval] @ end()))",
+              "format": "time_series",
               "instant": false,
-              "legendFormat": "{{cluster}}",
+              "interval": "30s",
+              "legendFormat": "{{name}}",
               "range": true,
               "refId": "A"
             }
           ],
           "title": "Failed requests",
+          "transparent": false,
           "type": "timeseries"
         }
       ],
@@ -4884,26 +6159,15 @@ data:
       "templating": {
         "list": [
           {
-            "current": {
-    
-            },
-            "hide": 0,
-            "includeAll": false,
             "label": "Data source",
-            "multi": false,
             "name": "datasource",
-            "options": [
-    
-            ],
             "query": "prometheus",
             "refresh": 1,
-            "regex": "",
             "type": "datasource"
           },
           {
             "allValue": ".*",
             "current": {
-              "selected": true,
               "text": [
                 "All"
               ],
@@ -4915,19 +6179,11 @@ data:
               "type": "prometheus",
               "uid": "${datasource}"
             },
-            "definition": "label_values({__name__=~\"etcdops_endpoint_up|apiserver_storage_size_bytes\"}, cluster)",
-            "hide": 0,
             "includeAll": true,
-            "label": "Cluster",
+            "label": "Clusters",
             "multi": true,
-            "name": "cluster",
-            "options": [
-    
-            ],
-            "query": {
-              "query": "label_values({__name__=~\"etcdops_endpoint_up|apiserver_storage_size_bytes\"}, cluster)",
-              "refId": "variable-cluster"
-            },
+            "name": "clusters",
+            "query": "label_values(cluster:etcdops_known:info, cluster)",
             "refresh": 2,
             "regex": "",
             "sort": 1,

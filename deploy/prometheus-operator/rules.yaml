@@ -20,6 +20,13 @@ spec:
         - expr: |
             topk by (cluster, job, namespace, instance, url) (1,
               group by (cluster, job, namespace, instance, url, member) (last_over_time(etcdops_endpoint_info{member!=""}[15m]))
+              or on (cluster, job, namespace, instance, url)
+              group by (cluster, job, namespace, instance, url, member) (
+                label_replace(etcdops_member_info{member!=""}, "url", "$1", "client_urls", "(.*)")
+                or on (cluster, job, namespace, instance, url)
+                last_over_time(instance_url:etcdops_endpoint:info[5m])
+              )
+              and on (cluster, job, namespace, instance, url) etcdops_endpoint_up
             )
             or on (cluster, job, namespace, instance, url)
             label_replace(
@@ -137,6 +144,7 @@ spec:
               instance:etcdops_target:seen * on (cluster, job, namespace) group_left (resolved_cluster, etcd_job) job:etcdops_targets:info,
               "member", "$1", "instance", "(.*)"
             ))
+            unless on (cluster, job, namespace, instance) (up{via="etcd_exporter"} unless last_over_time(up{via="etcd_exporter"}[5m] offset 1m))
           record: "instance:etcdops_target:info"
         - expr: |
             max by (cluster, etcd_job, member) (label_replace(

@@ -1,149 +1,649 @@
-// A panel for every alert. Descriptions name the alert whose threshold a line shows.
+// One cluster: a summary that fits a screen, then collapsed rows with a panel for every alert.
 function(config, d)
-  local cluster = config.clusterLabel;
-  local instance = config.instanceLabel;
-  local c = d.colors;
-  local url(name, matchers=[]) = d.max(d.exporter(name, matchers), ['url']);
-  local etcd(name) = d.max(d.etcd(name), [instance]);
-  local member = '{{%s}} {{url}}' % cluster;
-  local native = '{{%s}} {{%s}}' % [cluster, instance];
-  local days(expr) = expr + ' / 86400';
-  local yes(bad) = d.words({ '0': ['no', bad], '1': ['yes', c.none] });
-  local quotaSteps = d.rising(config.quotaWarningUsed, config.quotaCriticalUsed, c.none);
+  local queries = import 'queries.libsonnet';
+  local q = queries(config, d, '%(clusterLabel)s="$cluster_label", etcd_job="$job_label"' % config);
 
-  d.dashboard('etcdops-details', 'Details', 'Everything that the alerts are based on.', [
-    d.row('Members'),
+  // People choose a name. Two hidden variables have its labels, either of which may be empty.
+  local clusters = q.named(queries(config, d, '').clusters, [config.clusterLabel, 'etcd_job']);
+  local values(label, expr) = 'query_result(group by (%s) (%s))' % [label, std.strReplace(expr, '\n', ' ')];
+  local quoted = '/"(.+)"/';
+  local hidden(name, label) = d.variable(
+    name=name,
+    label=label,
+    query=values(label, clusters + 'and on (name) label_replace(vector(1), "name", "$cluster", "", "")'),
+    regex=quoted,
+  ) { hide: 2, skipUrlSync: true };
+
+  // An expression over etcd's own metrics, by member of the chosen cluster. The second selector
+  // applies where the cluster label is added after the rules have run, as an external label.
+  local etcd(expr) = |||
+    max by (member) (
+      (%(expr)s)
+      * on (%(targetLabels)s) group_left (member) (
+        instance:etcdops_target:info{resolved_cluster="$cluster_label", etcd_job="$job_label"}
+        or instance:etcdops_target:info{resolved_cluster="", %(chosen)s}
+      )
+    )
+  ||| % q { expr: expr };
+
+  // The same for the exporter's metrics that have the label `url`.
+  local exporter(expr, labels=[]) = |||
+    max by (%(labels)s) (
+      (%(expr)s)
+      * on (%(targetLabels)s, url) group_left (member) instance_url:etcdops_endpoint:info{%(chosen)s}
+    )
+  ||| % q { expr: expr, labels: std.join(', ', ['member'] + labels) };
+
+  // A metric of the API server with the same cluster label, or of the only one.
+  local apiserver(metric, selector='') = |||
+    %(metric)s{%(clusterLabel)s="$cluster_label", %(selector)s}
+    or %(metric)s{%(selector)s} and on () etcdops:single_cluster:info
+  ||| % q { metric: metric, selector: selector };
+
+  // Keys by resource. One that did not exist an hour ago had none.
+  local keys = 'max by (group) (cluster_group:etcdops_keys:max{%s} or on () (%s))' % [q.chosen, apiserver('cluster_group:apiserver_keys:max')];
+  local fewestKeys = |||
+    min_over_time(%(keys)s[1h:1m])
+    * (count_over_time(%(keys)s[1h:1m]) >= bool scalar(count_over_time(group(%(keys)s)[1h:1m])))
+  ||| % { keys: keys };
+
+  local yesOrNo = d.words([{ value: 0, text: 'no', color: d.colors.warning }, { value: 1, text: 'yes' }]);
+
+  local summary = [
+    d.stat(
+      title='Status',
+      description=q.statusHelp,
+      expr=q.status,
+      mappings=q.statusWords,
+    ),
+    d.stat(
+      title='Healthy members',
+      description='Voting members that are known to be healthy. EtcdQuorumLost.',
+      expr='sum(floor((%(health)s) != 0.5))' % q,
+    ),
+    d.stat(
+      title='Alarm',
+      description='EtcdAlarmNoSpace, EtcdDataInconsistent. Without the exporter, an alarm shows only in a full database or in rejected requests.',
+      expr='max(%(alarms)s) or -group(cluster_member:etcd_healthy:max{%(chosen)s} == 1)' % q,
+      mappings=q.alarmWords(none='text'),
+    ),
+    d.stat(
+      title='Quota used',
+      description='By the fullest member.',
+      expr='max(cluster_member:etcdops_quota:used{%(chosen)s})' % q,
+      unit='percentunit',
+      thresholds=d.above(config.quotaWarningUsed, config.quotaCriticalUsed, base='text'),
+    ),
+    d.stat(
+      title='Failed requests',
+      description='In the last five minutes.',
+      expr='cluster:etcd_errors:ratio_5m{%(chosen)s}' % q,
+      unit='percentunit',
+      decimals=1,
+      thresholds=d.above(1 - config.errorBudgetTarget, base='text'),
+    ),
+    d.stat(
+      title='Backup age',
+      description='Of the newest valid backup, in the store where that is oldest.',
+      expr='max(%(backupAge)s)' % q,
+      unit='s',
+      mappings=q.neverWords,
+      empty='not monitored',
+    ),
     d.table(
-      'Endpoints',
-      'Who answers at each endpoint.',
-      [
-        d.label(cluster, 'Cluster'),
-        d.label('url', 'Endpoint', width=200),
-        d.label('member', 'Member'),
-        d.label('version', 'Version', width=80),
-        d.value('%s * %s group_left (member, version) %s\nor %s' % [
-          url('endpoint_up'),
-          'on (%s, url)' % cluster,
-          d.max(d.exporter('endpoint_info'), ['url', 'member', 'version']),
-          url('endpoint_up'),
-        ], 'Up', mappings=yes(c.vermillion), width=70),
-        d.value(url('endpoint_is_leader'), 'Leader', mappings=d.words({ '0': ['', c.none], '1': ['leader', c.sky] }), width=80),
-        d.value(url('endpoint_revision'), 'Revision', width=110),
-        d.value('count by (%s, url) (%s == 1)' % [cluster, d.max(d.exporter('endpoint_known_issue'), ['url', 'issue'])], 'Known issues', thresholds=d.rising(1, null, c.none), width=110),
+      title='Alerts',
+      description='Firing alerts, then pending ones. The name of an alert leads to its runbook.',
+      columns=[
+        {
+          title: 'State',
+          expr: 'max by (alertname, subject) (%s)' % q.withSubject(|||
+            (%(alerts)s) and ALERTS{%(chosen)s}
+            or %(otherAlerts)s and ALERTS{%(clusterLabel)s="$cluster_label"}
+            or %(otherAlerts)s and on () etcdops:single_cluster:info
+          ||| % q),
+          mappings: q.statusWords,
+          width: 85,
+        },
+        { title: 'Alert', label: 'alertname', links: [d.toRunbook], width: 215 },
+        { title: 'Subject', label: 'subject' },
       ],
-      ['Up', 'Endpoint'],
-      none='no endpoint',
-      w=16,
+      sort=[{ field: 'State', desc: true }, { field: 'Alert', desc: false }],
+      empty='no alert is firing or pending',
+      width=10,
+      height=7,
     ),
     d.table(
-      'Member list',
-      'Members that never started, and learners (EtcdMemberNotJoined).',
-      [
-        d.label(cluster, 'Cluster'),
-        d.label('member', 'Member'),
-        d.label('learner', 'Learner', width=75),
-        d.value(
-          '%s * on (%s, member_id) group_right () %s' % [d.max(d.exporter('member_started'), ['member_id']), cluster, d.max(d.exporter('member_info'), ['member_id', 'member', 'learner'])],
-          'Started',
-          mappings=yes(c.orange),
-          width=80,
-        ),
+      title='Members',
+      description='The least healthy first. Lost peers are running members that this one cannot reach. EtcdMemberDown, EtcdMemberNotJoined.',
+      columns=[
+        { title: 'Member', label: 'member', width: 190 },
+        { title: 'Health', expr: 'max by (member) (%(health)s)' % q, mappings: q.healthWords },
+        {
+          title: 'Role',
+          expr: '%s or %s' % [
+            exporter('etcdops_endpoint_is_leader{%(chosen)s, %(exporterSelector)s} - etcdops_endpoint_is_learner' % q),
+            etcd('etcd_server_is_leader{%(etcdSelector)s} - etcd_server_is_learner' % q),
+          ],
+          mappings: d.words([{ value: 1, text: 'leader' }, { value: 0, text: 'follower' }, { value: -1, text: 'learner', color: d.colors.notice }]),
+        },
+        {
+          title: 'Lost peers',
+          expr: 'sum by (member) (1 - cluster_member_peer:etcd_peer_connected:min{%(chosen)s})' % q,
+          thresholds: d.above(1),
+        },
+        {
+          title: 'Alarm',
+          expr: 'max by (member) ((%(alarms)s) and on (member) cluster_member_alarm:etcdops_alarm_active:max{member!="", %(chosen)s})' % q,
+          mappings: q.alarmWords(),
+        },
+        { title: 'Database', expr: 'max by (member) (cluster_member:etcdops_db_size_bytes:max{%(chosen)s})' % q, unit: 'bytes' },
+        {
+          title: 'WAL fsync',
+          expr: 'max by (member) (cluster_member:etcd_wal_fsync_seconds:p99{%(chosen)s}) >= 0' % q,
+          unit: 's',
+          decimals: 0,
+          thresholds: d.above(config.fsyncSlow),
+        },
       ],
-      ['Started'],
-      none='unknown',
-      w=8,
+      sort=[{ field: 'Health', desc: false }, { field: 'Member', desc: false }],
+      empty="needs the exporter or etcd's own metrics",
+      width=14,
+      height=7,
     ),
-    d.graph('Healthy members', '1: a linearizable read through the member succeeds. EtcdQuorumLost, EtcdMemberDown.', [d.query(d.recorded('cluster_member:etcdops_healthy:max'), '{{%s}} {{member}}' % cluster)], min=0, max=1, decimals=0),
-    d.graph('Different answers', 'More than 1 if members disagree on the leader, the member list or the cluster id. EtcdMembersDisagree.', [
-      d.query('count by (%(c)s, of) (count_values by (%(c)s, of) ("view", %(view)s))' % { c: cluster, view: d.exporter('endpoint_view') }, '{{%s}} {{of}}' % cluster),
-    ], min=0, decimals=0, softMax=2),
-    d.graph('Data differs', 'The alarm CORRUPT, or different hashes of the same revision. EtcdDataInconsistent.', [
-      d.query(d.max(d.exporter('alarm_active', ['alarm="CORRUPT"']), ['member']), '{{%s}} {{member}}' % cluster),
-      d.query('1 - ' + d.min(d.exporter('cluster_hash_consistent')), '{{%s}} hashes' % cluster),
-    ], min=0, max=1, decimals=0),
-    d.graph('Elections', 'Within 15 minutes. Line: EtcdLeaderChanges.', [d.query(d.max('round(increase(%s[15m]))' % d.exporter('endpoint_raft_term')), d.cluster)], thresholds=d.rising(config.leaderChanges, null, c.none), min=0, decimals=0),
-    d.graph('Clocks', 'Difference from the other members. Line: EtcdClockSkew.', [d.query(d.recorded('cluster_member:etcdops_clock_difference:seconds'), member)], 's', d.rising(config.clockSkew, null, c.none), min=0),
-    d.graph('Time of a linearizable read', 'Through the leader and a quorum.', [d.query(url('endpoint_check_duration_seconds', ['check="linearizable_read"']), member)], 's', min=0),
+    d.timeline(
+      title='Health',
+      description='A healthy member answers a linearizable read. Without the exporter: it can be scraped and has a leader.',
+      queries=[{ legend: '{{member}}', expr: 'max by (member) (%(health)s)' % q }],
+      mappings=q.healthWords,
+      empty='unknown',
+      width=8,
+      height=5,
+    ),
+    d.graph(
+      title='Disk: WAL fsync',
+      description='99th percentile. Line: EtcdDiskSlow.',
+      queries=[{ legend: '{{member}}', expr: 'cluster_member:etcd_wal_fsync_seconds:p99{%(chosen)s} >= 0' % q }],
+      unit='s',
+      thresholds=d.above(config.fsyncSlow),
+      empty="needs etcd's own metrics",
+      width=8,
+      height=5,
+    ),
+    d.graph(
+      title='Round trip to peers',
+      description='99th percentile. Line: EtcdPeerUnreachable.',
+      queries=[{ legend: '{{member}} to {{peer}}', expr: 'cluster_member_peer:etcd_round_trip_seconds:p99{%(chosen)s}' % q }],
+      unit='s',
+      thresholds=d.above(config.roundTripSlow),
+      empty="needs peers and etcd's own metrics",
+      width=8,
+      height=5,
+    ),
+    d.graph(
+      title='Quota used by member',
+      description='Lines: EtcdQuotaLow. If only the API server is visible, the quota is assumed.',
+      queries=[{ legend: '{{member}}', expr: 'max by (member) (label_replace(cluster_member:etcdops_quota:used{%(chosen)s}, "member", "database", "member", ""))' % q }],
+      unit='percentunit',
+      thresholds=q.quotaThresholds,
+      softMax=1,
+      empty='the quota is unknown',
+      width=8,
+      height=5,
+    ),
+    d.graph(
+      title='New keys by resource',
+      description='Above the lowest count of the hour before. A few large objects can fill the database: the row "Keys" has sizes.',
+      queries=[{ legend: '{{group}}', expr: q.top('(%s) - (%s)' % [keys, fewestKeys]) }],
+      softMax=10,
+      empty='needs the exporter or the API server',
+      width=8,
+      height=5,
+    ),
+    d.graph(
+      title='Events by namespace',
+      description='The eight namespaces with the most.',
+      queries=[{
+        legend: '{{group}}',
+        expr: q.top('max by (group) (etcdops_keyspace_group_keys{prefix=~".+/events/", %(chosen)s, %(exporterSelector)s})' % q),
+      }],
+      empty='no events, or no exporter',
+      width=8,
+      height=5,
+    ),
+  ];
 
-    d.row('Space'),
-    d.graph('Quota used', 'By the database file. Lines: EtcdQuotaLow. At 100%, EtcdAlarmNoSpace.', [d.query(d.recorded('cluster_member:etcdops_quota:used'), member)], 'percentunit', quotaSteps, min=0, max=1, none='quota unknown'),
-    d.graph('Database', 'The file, and what is in use of it. The rest is freed by a defragmentation.', [
-      d.query(url('endpoint_db_size_bytes'), member + ' file'),
-      d.query(url('endpoint_db_in_use_bytes'), member + ' in use'),
-    ], 'bytes', min=0),
-    d.graph('Free disk', 'Only known where data_dirs is configured. EtcdDiskLow.', [d.query(url('endpoint_disk_free_bytes'), member)], 'bytes', min=0, none='no data_dirs'),
-    d.graph('Revision', 'It never falls, except after a restore without a revision bump. EtcdRevisionRegressed.', [d.query(d.recorded('cluster:etcdops_revision:max'), d.cluster)]),
-    d.graph('Revisions since the last compaction', 'EtcdCompactionStalled fires without a compaction for %s.' % config.compactionWithin, [
-      d.query('%s - %s' % [d.recorded('cluster:etcdops_revision:max'), d.recorded('cluster:etcdops_compact_revision:max')], d.cluster),
-    ], min=0),
-    d.graph('Largest groups of keys', 'Resources of Kubernetes. Line: EtcdKeysFlood.', [d.query('topk(8, %s)' % d.recorded('cluster_group:etcdops_keys:max'), '{{%s}} {{group}}' % cluster)], thresholds=d.rising(config.floodKeys, null, c.none), min=0, none='not counted'),
-    d.graph('Largest resources', 'Size in the newest backup, with old revisions. The largest eight.', [d.query('topk(8, %s)' % d.max(d.exporter('backup_group_bytes', ['prefix!~".+/events/"']), ['group']), '{{%s}} {{group}}' % cluster)], 'bytes', min=0, none='no backup was read'),
-    d.graph('Events by namespace', 'The largest eight.', [d.query('topk(8, %s)' % d.max(d.exporter('keyspace_group_keys', ['prefix=~".+/events/"']), ['group']), '{{%s}} {{group}}' % cluster)], min=0, none='not counted'),
-    d.graph('Writers', 'The largest eight. Needs the collector writers.', [d.query('topk(8, %s)' % d.max(d.exporter('keyspace_writes_per_second'), ['writer', 'resource']), '{{%s}} {{writer}}: {{resource}}' % cluster)], 'wps', min=0, none='not sampled'),
-
-    d.row("Performance, from etcd's own metrics"),
-    d.graph('Disk: WAL fsync', '99th percentile. Line: EtcdDiskSlow.', [d.query(d.recorded('cluster_member:etcd_wal_fsync_seconds:p99'), native)], 's', d.rising(config.fsyncSlow, null, c.none), min=0),
-    d.graph('Disk: backend commit', '99th percentile. Line: EtcdDiskSlow.', [d.query(d.recorded('cluster_member:etcd_backend_commit_seconds:p99'), native)], 's', d.rising(config.commitSlow, null, c.none), min=0),
-    d.graph('Slow requests', 'See EtcdRequestsSlow.', [d.query(d.recorded('cluster_member:etcdops_read_seconds:median'), '{{member}}')], 's', min=0),
-    d.graph('Peers', 'See EtcdPeerUnreachable.', [d.query(d.recorded('cluster_member_peer:etcd_peer_connected:min'), '{{member}} to {{peer}}')], 'short', min=0),
-    d.graph('File descriptors', 'See EtcdFileDescriptorsLow.', [d.query(d.recorded('cluster_member:etcd_file_descriptors:used'), '{{member}}')], 'percentunit', min=0),
-    d.graph('Watchers', 'See EtcdWatchersHigh.', [d.query(d.recorded('cluster_member:etcd_watchers:max'), '{{member}}')], 'short', min=0),
-    d.graph('Failed requests', 'EtcdErrorBudgetBurn fires if more than %g%% fail for long.' % (100 - 100 * config.errorBudgetTarget), [d.query(d.recorded('cluster:etcd_errors:ratio_5m'), d.cluster)], 'percentunit', min=0, softMax=0.01, none='none'),
-    d.graph('Requests', 'Unary requests per second.', [d.query(d.sum('rate(%s[$__rate_interval])' % d.etcd('grpc_server_handled_total', ['grpc_type="unary"']), ['grpc_method']), '{{%s}} {{grpc_method}}' % cluster)], 'reqps', min=0),
-    d.graph('Memory', 'Resident. EtcdMemoryHigh fires at %g%% of the limit.' % (100 * config.memoryShare), [d.query(etcd('process_resident_memory_bytes'), native)], 'bytes', min=0),
-    d.graph('Round trip between members', '99th percentile.', [
-      d.query('histogram_quantile(0.99, %s)' % d.sum('rate(%s[$__rate_interval])' % d.etcd('etcd_network_peer_round_trip_time_seconds_bucket'), [instance, 'le']), native),
-    ], 's', min=0),
-
-    d.row('Backups and certificates'),
-    d.table(
-      'Backups',
-      'EtcdBackupStale, EtcdBackupInvalid.',
-      [
-        d.label(cluster, 'Cluster'),
-        d.label('store', 'Store'),
-        d.value(d.recorded('cluster_store:etcdops_backup_age:intervals'), 'Age', 'suffix: intervals', thresholds=d.rising(config.backupIntervals, null, c.none), decimals=1, width=130),
-        d.value(d.max(d.exporter('backup_store_up'), ['store']), 'Readable', mappings=yes(c.orange), width=85),
-        d.value(d.min(d.exporter('backup_verified'), ['store']), 'Sound', mappings=yes(c.orange), width=70),
-        d.value(d.min(d.exporter('backup_restore_drill_success'), ['store']), 'Restored', mappings=yes(c.orange), width=85),
-        d.value(d.max(d.exporter('backup_size_bytes'), ['store']), 'Size', 'bytes', decimals=1, width=90),
+  local requests = [
+    d.graph(
+      title='Requests by method',
+      description='Without streams and administration, over five minutes.',
+      queries=[{ legend: '{{grpc_method}}', expr: 'sum by (grpc_method) (cluster_member_method:etcd_requests:increase5m{%(chosen)s}) / 300' % q }],
+      unit='reqps',
+      empty="needs etcd's own metrics",
+    ),
+    d.graph(
+      title='Failures by method',
+      description='Errors of etcd, not of the client, over five minutes. EtcdErrorBudgetBurn.',
+      queries=[
+        { legend: 'all', expr: 'cluster:etcd_failures:increase5m{%(chosen)s} / 300' % q },
+        { legend: '{{member}} {{grpc_method}}', expr: 'cluster_member_method:etcd_failures:increase5m{%(chosen)s} / 300' % q },
       ],
-      ['-Age'],
-      none='no store is configured',
-      w=12,
+      unit='reqps',
+      softMax=1,
+      empty="needs etcd's own metrics",
     ),
-    d.table(
-      'Certificates',
-      'EtcdCertificateExpiring. CA certificates have the role issuer.',
-      [
-        d.label(cluster, 'Cluster'),
-        d.label('role', 'Role', width=80),
-        d.label('url', 'Endpoint'),
-        d.label('subject', 'Subject'),
-        d.value(days(d.recorded('cluster_certificate:etcdops_seconds_left:min')), 'Days left', thresholds=d.falling(config.certificateWarningDays, config.certificateCriticalDays, c.none), decimals=0, width=90),
+    d.graph(
+      title='Request duration',
+      description="The exporter's linearizable reads, etcd's slowest method (with --metrics=extensive), and the API server's requests. EtcdRequestsSlow.",
+      queries=[
+        { legend: '{{member}} read, median', expr: 'cluster_member:etcdops_read_seconds:median{%(chosen)s}' % q },
+        { legend: '{{member}} p99', expr: 'cluster_member:etcd_request_seconds:p99{%(chosen)s}' % q },
+        { legend: 'API server, mean', expr: apiserver('cluster:apiserver_etcd_request_seconds:mean') },
       ],
-      ['Days left'],
-      none='no TLS',
-      w=12,
+      unit='s',
+      empty='needs the exporter, the API server or --metrics=extensive',
     ),
-    d.graph('Recovery time', 'Measured by restore drills in the last 12 weeks: from the stored file until etcd and, if the drill starts it, kube-apiserver are ready.', [
-      d.query(d.max(d.exporter('backup_restore_drill_recovery_seconds'), ['store', 'phase']), '{{%s}} {{store}}: {{phase}}' % cluster),
-    ], 's', min=0, none='no restore drill', w=24, h=7) + { timeFrom: '12w', fieldConfig+: { defaults+: { custom+: { fillOpacity: 60, stacking: { mode: 'normal', group: 'A' } } } } },
+    d.graph(
+      title='Slow applies and reads',
+      description='Requests that took over 100 ms to apply, and late answers of the leader to reads. EtcdRequestsSlow.',
+      queries=[
+        { legend: '{{member}} applies', expr: etcd('rate(etcd_server_slow_apply_total{%(etcdSelector)s}[$__rate_interval])' % q) },
+        { legend: '{{member}} reads', expr: etcd('rate(etcd_server_slow_read_indexes_total{%(etcdSelector)s}[$__rate_interval])' % q) },
+      ],
+      unit='ops',
+      softMax=1,
+      empty="needs etcd's own metrics",
+    ),
+    d.graph(
+      title='Active streams',
+      description='One watch stream can carry many watchers.',
+      queries=[
+        {
+          legend: '{{member}} watch',
+          expr: etcd(|||
+            sum by (%(targetLabels)s) (grpc_server_started_total{grpc_method="Watch", %(etcdSelector)s})
+            - sum by (%(targetLabels)s) (grpc_server_handled_total{grpc_method="Watch", %(etcdSelector)s})
+          ||| % q),
+        },
+        {
+          legend: '{{member}} lease',
+          expr: etcd(|||
+            sum by (%(targetLabels)s) (grpc_server_started_total{grpc_method="LeaseKeepAlive", %(etcdSelector)s})
+            - sum by (%(targetLabels)s) (grpc_server_handled_total{grpc_method="LeaseKeepAlive", %(etcdSelector)s})
+          ||| % q),
+        },
+      ],
+      softMax=5,
+      empty="needs etcd's own metrics",
+    ),
+    d.graph(
+      title='Watchers',
+      description='Slow watchers are behind the current revision. EtcdWatchersHigh.',
+      queries=[
+        { legend: '{{member}}', expr: 'cluster_member:etcd_watchers:max{%(chosen)s}' % q },
+        { legend: '{{member}} slow', expr: 'cluster_member:etcd_slow_watchers:max{%(chosen)s}' % q },
+      ],
+      softMax=5,
+      empty="needs etcd's own metrics",
+    ),
+    d.graph(
+      title='Client traffic in',
+      description='Received over gRPC.',
+      queries=[{ legend: '{{member}}', expr: etcd('rate(etcd_network_client_grpc_received_bytes_total{%(etcdSelector)s}[$__rate_interval])' % q) }],
+      unit='Bps',
+      empty="needs etcd's own metrics",
+    ),
+    d.graph(
+      title='Client traffic out',
+      description='Sent over gRPC.',
+      queries=[{ legend: '{{member}}', expr: etcd('rate(etcd_network_client_grpc_sent_bytes_total{%(etcdSelector)s}[$__rate_interval])' % q) }],
+      unit='Bps',
+      empty="needs etcd's own metrics",
+    ),
+  ];
 
-    d.row('Monitoring'),
-    d.graph('Endpoints with metrics', 'EtcdExporterDown fires if a cluster disappears.', [d.query(d.recorded('cluster:etcdops_endpoints:count'), d.cluster)], min=0, decimals=0),
+  local raft = [
+    d.timeline(
+      title='Peer connections',
+      description='Between running members. EtcdPeerUnreachable.',
+      queries=[{ legend: '{{member}} to {{peer}}', expr: 'cluster_member_peer:etcd_peer_connected:min{%(chosen)s}' % q }],
+      mappings=d.words([{ value: 0, text: 'cut', color: d.colors.critical }, { value: 1, text: 'connected', color: d.colors.good }]),
+      empty="needs peers and etcd's own metrics",
+    ),
+    d.timeline(
+      title='Agreement',
+      description='On the leader, the member list and the cluster ID (EtcdMembersDisagree), and on the data if the collector hash is enabled (EtcdDataInconsistent).',
+      queries=[
+        {
+          legend: '{{of}}',
+          expr: |||
+            max by (of) (etcdops_endpoint_view{%(chosen)s, %(exporterSelector)s})
+            == bool min by (of) (etcdops_endpoint_view{%(chosen)s, %(exporterSelector)s})
+          ||| % q,
+        },
+        { legend: 'data', expr: 'min(etcdops_cluster_hash_consistent{%(chosen)s, %(exporterSelector)s})' % q },
+      ],
+      mappings=d.words([{ value: 0, text: 'differ', color: d.colors.critical }, { value: 1, text: 'agree', color: d.colors.good }]),
+      empty='needs the exporter',
+    ),
+    d.graph(
+      title='Raft proposals',
+      description='A member that applies fewer than it commits is falling behind.',
+      queries=[
+        { legend: '{{member}} committed', expr: etcd('rate(etcd_server_proposals_committed_total{%(etcdSelector)s}[$__rate_interval])' % q) },
+        { legend: '{{member}} applied', expr: etcd('rate(etcd_server_proposals_applied_total{%(etcdSelector)s}[$__rate_interval])' % q) },
+        { legend: '{{member}} failed', expr: etcd('rate(etcd_server_proposals_failed_total{%(etcdSelector)s}[$__rate_interval])' % q) },
+      ],
+      unit='ops',
+      empty="needs etcd's own metrics",
+    ),
+    d.graph(
+      title='Pending proposals',
+      description='Writes that wait for the quorum or the disk.',
+      queries=[{ legend: '{{member}}', expr: etcd('etcd_server_proposals_pending{%(etcdSelector)s}' % q) }],
+      softMax=5,
+      empty="needs etcd's own metrics",
+    ),
+    d.graph(
+      title='Elections',
+      description='The exporter also counts elections that nobody won. EtcdLeaderChanges.',
+      queries=[
+        { legend: 'elections in 15 minutes', expr: 'cluster:etcdops_elections:increase15m{%(chosen)s}' % q },
+        { legend: 'restarts in 15 minutes', expr: 'sum(cluster_member:etcd_restarts:increase15m{%(chosen)s})' % q },
+        { legend: 'new leaders in 15 minutes', expr: 'max(cluster_member:etcd_leader_changes:increase15m{%(chosen)s})' % q },
+        {
+          legend: 'new leaders in a day',
+          expr: 'max(%s)' % etcd('round(increase(etcd_server_leader_changes_seen_total{%(etcdSelector)s}[1d]))' % q),
+        },
+      ],
+      decimals=0,
+      softMax=config.leaderChanges,
+    ),
+    d.graph(
+      title='Clocks',
+      description='Difference from the other members, beyond the error of the measurement. Line: EtcdClockSkew.',
+      queries=[{ legend: '{{member}}', expr: 'cluster_member:etcdops_clock_difference:seconds{%(chosen)s}' % q }],
+      unit='s',
+      thresholds=d.above(config.clockSkew),
+      softMax=config.clockSkew,
+      empty='needs the exporter',
+    ),
+    d.graph(
+      title='Peer traffic in',
+      description='From all other members.',
+      queries=[{
+        legend: '{{member}}',
+        expr: etcd('sum without (From) (rate(etcd_network_peer_received_bytes_total{%(etcdSelector)s}[$__rate_interval]))' % q),
+      }],
+      unit='Bps',
+      empty="needs peers and etcd's own metrics",
+    ),
+    d.graph(
+      title='Peer traffic out',
+      description='To all other members.',
+      queries=[{
+        legend: '{{member}}',
+        expr: etcd('sum without (To) (rate(etcd_network_peer_sent_bytes_total{%(etcdSelector)s}[$__rate_interval]))' % q),
+      }],
+      unit='Bps',
+      empty="needs peers and etcd's own metrics",
+    ),
+  ];
+
+  local storage = [
+    d.graph(
+      title='Database',
+      description='A defragmentation frees the part of the file that is not in use. EtcdFragmented.',
+      queries=[
+        { legend: '{{member}} file', expr: 'cluster_member:etcdops_db_size_bytes:max{%(chosen)s}' % q },
+        { legend: '{{member}} in use', expr: 'cluster_member:etcdops_db_in_use_bytes:max{%(chosen)s}' % q },
+        { legend: 'file', expr: 'cluster:apiserver_storage_size_bytes:unmonitored{%(chosen)s}' % q },
+      ],
+      unit='bytes',
+    ),
+    d.graph(
+      title='Disk: backend commit',
+      description='99th percentile. Line: EtcdDiskSlow.',
+      queries=[{ legend: '{{member}}', expr: 'cluster_member:etcd_backend_commit_seconds:p99{%(chosen)s} >= 0' % q }],
+      unit='s',
+      thresholds=d.above(config.commitSlow),
+      empty="needs etcd's own metrics",
+    ),
+    d.graph(
+      title='Free disk',
+      description='A defragmentation needs room for a copy of the data. EtcdDiskLow.',
+      queries=[{ legend: '{{member}} {{disk}}', expr: 'cluster_member_disk:etcdops_disk_free_bytes:min{%(chosen)s}' % q }],
+      unit='bytes',
+      lowIsBad=true,
+      empty='needs data_dirs, or metrics of the node or the volume',
+    ),
+    d.graph(
+      title='Revisions',
+      description='The current one must never fall (EtcdRevisionRegressed), and compactions must follow it (EtcdCompactionStalled).',
+      queries=[
+        { legend: 'current', expr: 'cluster:etcdops_revision:max{%(chosen)s}' % q },
+        { legend: 'not compacted', expr: 'cluster:etcdops_revision:max{%(chosen)s} - cluster:etcdops_compact_revision:max' % q },
+      ],
+    ),
+  ];
+
+  local keyspace = [
+    d.graph(
+      title='Keys by resource',
+      description='The eight resources with the most keys, whatever their size. EtcdKeysFlood.',
+      queries=[{ legend: '{{group}}', expr: q.top(keys) }],
+      empty='needs the exporter or the API server',
+      height=8,
+    ),
+    d.graph(
+      title='Bytes by resource',
+      description="The API server's estimate of the current objects. Without it, the sizes in the newest backup, which lacks everything written since.",
+      queries=[{
+        legend: '{{group}}',
+        expr: q.top(|||
+          max by (group) (label_join((%(objects)s) * ((%(sizes)s) > 0), "group", " ", "resource", "group"))
+          or on ()
+          max by (group) (label_replace(
+            etcdops_backup_group_bytes{prefix!~".+/events/", %(chosen)s, %(exporterSelector)s}, "group", "$1 (last backup)", "group", "(.*)"
+          ))
+        ||| % q {
+          objects: apiserver('apiserver_resource_objects', config.apiserverSelector),
+          sizes: apiserver('apiserver_resource_size_estimate_bytes', config.apiserverSelector),
+        }),
+      }],
+      unit='bytes',
+      empty='needs Kubernetes 1.34 or a backup store',
+      height=8,
+    ),
+  ];
+
+  local process = [
+    d.graph(
+      title='Memory',
+      description='Resident memory, and the lowest known limit. EtcdMemoryHigh.',
+      queries=[
+        { legend: '{{member}}', expr: 'cluster_member:etcd_memory_bytes:max{%(chosen)s}' % q },
+        { legend: '{{member}} limit', expr: 'cluster_member:etcd_memory_limit_bytes:min{%(chosen)s}' % q },
+      ],
+      unit='bytes',
+      empty="needs etcd's own metrics",
+      width=8,
+    ),
+    d.graph(
+      title='CPU',
+      description='100% is one core.',
+      queries=[{ legend: '{{member}}', expr: etcd('rate(process_cpu_seconds_total{%(etcdSelector)s}[$__rate_interval])' % q) }],
+      unit='percentunit',
+      empty="needs etcd's own metrics",
+      width=8,
+    ),
+    d.graph(
+      title='File descriptors',
+      description='At 100%, etcd accepts no more connections. Line: EtcdFileDescriptorsLow.',
+      queries=[{ legend: '{{member}}', expr: 'cluster_member:etcd_file_descriptors:used{%(chosen)s}' % q }],
+      unit='percentunit',
+      thresholds=d.above(config.fileDescriptorShare),
+      softMax=1,
+      empty="needs etcd's own metrics",
+      width=8,
+    ),
+  ];
+
+  local endpoints = [
     d.table(
-      'Failing endpoints',
-      'tls, auth and dns are errors of the exporter itself (EtcdMonitoringDegraded).',
-      [d.label(cluster, 'Cluster'), d.label('url', 'Endpoint'), d.label('reason', 'Reason'), d.value(d.max(d.exporter('endpoint_failure'), ['url', 'reason']), 'Now', width=60)],
-      ['Cluster'],
-      none='none',
-      w=8,
-      h=8,
+      title='Endpoints',
+      description='The failures tls, auth and dns are those of the exporter (EtcdMonitoringDegraded). A patch release fixes the known issues.',
+      columns=[
+        { title: 'Member', label: 'member' },
+        { title: 'URL', label: 'url', width: 200 },
+        { title: 'Version', label: 'version' },
+        {
+          title: 'Answers',
+          expr: exporter('etcdops_endpoint_info{%(chosen)s, %(exporterSelector)s} or 0 * etcdops_endpoint_failure{%(chosen)s, %(exporterSelector)s}' % q, ['url', 'version', 'reason']),
+          mappings: yesOrNo,
+        },
+        { title: 'Failure', label: 'reason' },
+        {
+          title: 'Known issues',
+          expr: exporter('count without (issue, severity) (etcdops_endpoint_known_issue{%(chosen)s, %(exporterSelector)s})' % q, ['url']),
+          thresholds: d.above(1),
+          width: 115,
+        },
+      ],
+      sort=[{ field: 'Answers', desc: false }, { field: 'Member', desc: false }],
+      empty='needs the exporter',
     ),
-    d.graph('Failing collectors', 'EtcdMonitoringDegraded.', [d.query('1 - %s > 0' % d.max(d.exporter('exporter_collector_success'), ['collector']), '{{%s}} {{collector}}' % cluster)], min=0, max=1, decimals=0, none='none'),
+    d.table(
+      title='Member list',
+      description='Members that never started, and learners. EtcdMemberNotJoined.',
+      columns=[
+        { title: 'Member', label: 'member' },
+        { title: 'ID', label: 'member_id' },
+        { title: 'Learner', label: 'learner' },
+        {
+          title: 'Started',
+          expr: |||
+            max by (member, member_id, learner) (etcdops_member_info{%(chosen)s, %(exporterSelector)s})
+            * on (member_id) group_left max by (member_id) (etcdops_member_started{%(chosen)s, %(exporterSelector)s})
+          ||| % q,
+          mappings: yesOrNo,
+        },
+      ],
+      sort=[{ field: 'Started', desc: false }, { field: 'Member', desc: false }],
+      empty='needs the exporter',
+    ),
+    d.table(
+      title='Certificates',
+      description='CA certificates have the role issuer. EtcdCertificateExpiring.',
+      columns=[
+        { title: 'Role', label: 'role', width: 90 },
+        { title: 'Found at', label: 'url' },
+        { title: 'Subject', label: 'subject' },
+        {
+          title: 'Ends in',
+          expr: 'min by (role, url, subject) (cluster_certificate:etcdops_seconds_left:min{%(chosen)s})' % q,
+          unit: 's',
+          decimals: 0,
+          width: 100,
+        },
+      ],
+      sort=[{ field: 'Ends in', desc: false }],
+      empty='no TLS, or no exporter',
+      height=8,
+    ),
+    d.timeline(
+      title='Exporter',
+      description='Whether it is scraped (EtcdExporterDown), and whether its collectors succeed (EtcdMonitoringDegraded).',
+      queries=[
+        {
+          legend: 'scrape',
+          expr: 'group(etcdops_endpoint_up{%(chosen)s, %(exporterSelector)s}) or 0 * group(cluster:etcdops_exporter:remembered{%(chosen)s})' % q,
+        },
+        { legend: '{{collector}}', expr: 'max by (collector) (etcdops_exporter_collector_success{%(chosen)s, %(exporterSelector)s})' % q },
+      ],
+      mappings=d.words([{ value: 0, text: 'fails', color: d.colors.warning }, { value: 1, text: 'works', color: d.colors.good }]),
+      empty='needs the exporter',
+      height=8,
+    ),
+  ];
 
-    d.row('Clusters without access to etcd, from the API server'),
-    d.graph('Database', 'EtcdQuotaLow assumes a quota of %g GiB.' % (config.apiserverQuotaBytes / std.pow(2, 30)), [d.query(d.max(d.recorded('apiserver_storage_size_bytes')), d.cluster)], 'bytes', min=0, none='no API server is scraped', w=12),
-    d.graph('Objects by resource', 'Line: EtcdKeysFlood.', [d.query('topk(8, %s)' % d.recorded('cluster_group:apiserver_keys:max'), '{{%s}} {{group}}' % cluster)], thresholds=d.rising(config.floodKeys, null, c.none), min=0, none='no API server is scraped', w=12),
-  ])
+  local backups = [
+    d.table(
+      title='Backups',
+      description='The age is that of the newest valid backup. EtcdBackupStale, EtcdBackupInvalid.',
+      columns=[
+        { title: 'Store', label: 'store' },
+        { title: 'Age', expr: 'max by (store) (%(backupAge)s)' % q, unit: 's', decimals: 0, mappings: q.neverWords },
+        {
+          title: 'Recent',
+          expr: 'max by (store) (cluster_store:etcdops_backup_age:intervals{%(chosen)s}) <= bool %(backupIntervals)g' % q,
+          mappings: yesOrNo,
+        },
+        { title: 'Readable', expr: 'max by (store) (etcdops_backup_store_up{%(chosen)s, %(exporterSelector)s})' % q, mappings: yesOrNo },
+        { title: 'Valid', expr: 'min by (store) (etcdops_backup_verified{%(chosen)s, %(exporterSelector)s})' % q, mappings: yesOrNo },
+        {
+          title: 'Restored',
+          expr: 'min by (store) (etcdops_backup_restore_drill_success{%(chosen)s, %(exporterSelector)s})' % q,
+          mappings: yesOrNo,
+        },
+        { title: 'Size', expr: 'max by (store) (etcdops_backup_size_bytes{%(chosen)s, %(exporterSelector)s})' % q, unit: 'bytes' },
+      ],
+      sort=[{ field: 'Age', desc: true }],
+      empty='no store is configured',
+    ),
+    d.graph(
+      title='Recovery time',
+      description='Measured by restore drills in the last 12 weeks: from the stored file until etcd and, if the drill starts it, kube-apiserver are ready.',
+      queries=[{
+        legend: '{{store}}: {{phase}}',
+        expr: 'max by (store, phase) (etcdops_backup_restore_drill_recovery_seconds{%(chosen)s, %(exporterSelector)s})' % q,
+      }],
+      unit='s',
+      empty='no restore drill',
+    ) + d.stacked + { timeFrom: '12w' },
+  ];
+
+  local writers = [d.graph(
+    title='Writers',
+    description='The eight busiest.',
+    queries=[{
+      legend: '{{writer}}: {{resource}}',
+      expr: q.top('max by (writer, resource) (etcdops_keyspace_writes_per_second{%(chosen)s, %(exporterSelector)s})' % q),
+    }],
+    unit='wps',
+    empty='needs --collector.writers',
+    width=24,
+    height=8,
+  )];
+
+  d.dashboard(
+    uid='etcdops-details',
+    title='Details',
+    description='What is wrong with one etcd cluster, and everything that its alerts are based on.',
+    variables=[
+      d.variable(name='cluster', label='Cluster', query=values('name', clusters), regex=quoted),
+      hidden('cluster_label', config.clusterLabel),
+      hidden('job_label', 'etcd_job'),
+    ],
+    annotations=[
+      d.runs(q.chosen),
+      d.annotation(
+        name='Leader changes',
+        expr='max(%s or %s) > 0' % [
+          etcd('increase(etcd_server_leader_changes_seen_total{%(etcdSelector)s}[2m])' % q),
+          exporter('changes(etcdops_endpoint_is_leader{%(chosen)s, %(exporterSelector)s}[2m])' % q),
+        ],
+        text='A member has seen a new leader.',
+        color='orange',
+      ),
+    ],
+    panels=summary + [
+      d.row('Requests and clients', requests),
+      d.row('Raft and peers', raft),
+      d.row('Database and disk', storage),
+      d.row('Keys', keyspace),
+      d.row('Memory, CPU and file descriptors', process),
+      d.row('Endpoints and certificates (with the exporter)', endpoints),
+      d.row('Backups (with a backup store)', backups),
+      d.row('Writers (with --collector.writers)', writers),
+    ],
+  )

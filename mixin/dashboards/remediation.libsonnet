@@ -1,36 +1,148 @@
 // What the remediator did, and what stops it.
 function(config, d)
-  local cluster = config.clusterLabel;
-  local c = d.colors;
-  local policy(op, name, matchers=[]) = d.by(op, ['policy'], d.remediation(name, matchers));
-  local since(outcome) = 'time() - (%s > 0)' % policy('max', 'last_run_timestamp_seconds', ['outcome="%s"' % outcome]);
-  local bars = { fieldConfig+: { defaults+: { custom+: { drawStyle: 'bars', fillOpacity: 80, stacking: { mode: 'normal', group: 'A' } } } } };
+  local q = (import 'queries.libsonnet')(config, d, '%(clusterLabel)s=~"$clusters"' % config);
 
-  d.dashboard('etcdops-remediation', 'Remediation', 'What the remediator did, and what stops it.', [
-    d.stat('Mode', 'The highest mode that any policy may use.', 'max(3 * %s or 2 * %s or %s)' % [
-      d.remediator('mode', ['mode="%s"' % mode]) + ' > 0'
-      for mode in ['enforce', 'approve', 'plan']
-    ], mappings=d.words({ '1': ['dry run', c.sky], '2': ['approve', c.sky], '3': ['enforce', c.green] }), none='no remediator', w=6),
-    d.stat('Last heartbeat', 'Alerts reach the remediator if it is recent (EtcdRemediationHeartbeat, EtcdRemediatorUnreachable).', 'time() - (max(%s) > 0)' % d.remediator('heartbeat_timestamp_seconds'), 's', none='never', w=6, decimals=0),
-    d.stat('Paused', 'No policy runs until someone resumes.', 'max(%s)' % d.remediator('paused'), mappings=d.words({ '0': ['no', c.green], '1': ['paused', c.orange] }), none='no remediator', w=6),
-    d.stat('Runs in progress', 'EtcdRemediationFailed fires after an hour.', 'sum(%s) or vector(0)' % d.max(d.remediation('in_progress'), ['action']), w=6),
-    d.table(
-      'Policies',
-      'Refusals are those of the last day.',
-      [
-        d.label(cluster, 'Cluster'),
-        d.label('policy', 'Policy'),
-        d.value(policy('max', 'alert_firing'), 'Alert', mappings=d.words({ '0': ['', c.none], '1': ['firing', c.orange] }), width=80),
-        d.value(since('succeeded'), 'Last success', 's', decimals=0, width=120),
-        d.value(since('failed'), 'Last failure', 's', decimals=0, width=120),
-        d.value('round(%s)' % d.sum('increase(%s[1d])' % d.remediation('refused_total'), ['policy']), 'Refusals', 'short', width=85),
-        d.value(policy('min', 'budget_remaining'), 'Runs left today', thresholds=d.steps([[null, c.orange], [1, c.none]]), width=125),
-        d.value(policy('max', 'breaker_open'), 'Stopped', mappings=d.words({ '0': ['', c.none], '1': ['no effect', c.vermillion] }), width=90),
-      ],
-      ['-Alert'],
-      none='no policy',
+  // What a counter has gained in each step. increase() would extrapolate, and count a run in
+  // several steps.
+  local counted(counter, label) = |||
+    sum by (%(clusterLabel)s, policy, %(label)s) (
+      %(series)s - %(series)s offset $__interval > 0
+    )
+  ||| % q { series: counter + '{%(chosen)s, %(remediatorSelector)s}' % q, label: label };
+
+  local panels = [
+    d.stat(
+      title='Mode',
+      description='The highest mode that any policy may use.',
+      expr=|||
+        max(
+          3 * etcdops_remediation_mode{mode="enforce", %(remediatorSelector)s}
+          or 2 * etcdops_remediation_mode{mode="approve", %(remediatorSelector)s}
+          or etcdops_remediation_mode{mode="plan", %(remediatorSelector)s}
+        )
+      ||| % q,
+      mappings=d.words([
+        { value: 1, text: 'dry run', color: d.colors.notice },
+        { value: 2, text: 'approve', color: d.colors.notice },
+        { value: 3, text: 'enforce', color: d.colors.good },
+      ]),
+      empty='no remediator',
+      width=6,
     ),
-    d.graph('Runs by outcome', 'EtcdRemediationFailed. planned: a dry run, which changed nothing.', [d.query('%s > 0' % d.sum('increase(%s[$__rate_interval])' % d.remediation('runs_total'), ['policy', 'outcome']), '{{%s}} {{policy}} {{outcome}}' % cluster)], min=0, none='no run') + bars,
-    d.graph('Refusals by guard', 'EtcdRemediationBlocked fires if the alert of the policy goes on.', [d.query('%s > 0' % d.sum('increase(%s[$__rate_interval])' % d.remediation('refused_total'), ['policy', 'guard']), '{{%s}} {{policy}} {{guard}}' % cluster)], min=0, none='no refusal') + bars,
-    d.graph('Reclaimable quota', 'What a defragmentation would free. Line: EtcdFragmented.', [d.query(d.recorded('cluster_member:etcdops_quota:reclaimable'), '{{%s}} {{url}}' % cluster)], 'percentunit', d.rising(config.fragmentedQuota, null, c.none), min=0, none='quota unknown'),
-  ])
+    d.stat(
+      title='Last heartbeat',
+      description='Alerts reach the remediator if it is recent. EtcdRemediationHeartbeat, EtcdRemediatorUnreachable.',
+      expr=|||
+        time() - max(etcdops_remediation_heartbeat_timestamp_seconds{%(remediatorSelector)s} > 0)
+        or %(never)d * group(etcdops_remediation_heartbeat_timestamp_seconds{%(remediatorSelector)s})
+      ||| % q,
+      unit='s',
+      thresholds=d.above(2 * config.triggerRepeatSeconds, base='text'),
+      mappings=q.neverWords,
+      empty='no remediator',
+      width=6,
+    ),
+    d.stat(
+      title='Paused',
+      description='No policy runs until someone resumes.',
+      expr='max(etcdops_remediation_paused{%(remediatorSelector)s})' % q,
+      mappings=d.words([{ value: 0, text: 'no', color: d.colors.good }, { value: 1, text: 'paused', color: d.colors.warning }]),
+      empty='no remediator',
+      width=6,
+    ),
+    d.stat(
+      title='Runs in progress',
+      description='EtcdRemediationFailed fires after an hour.',
+      expr='sum(etcdops_remediation_in_progress{%(chosen)s, %(remediatorSelector)s}) or 0 * group(etcdops_remediation_paused{%(remediatorSelector)s})' % q,
+      empty='no remediator',
+      width=6,
+    ),
+    d.table(
+      title='Policies',
+      description='Policies whose alert is firing come first.',
+      columns=[
+        { title: 'Cluster', label: config.clusterLabel, links: [d.toDetails] },
+        { title: 'Policy', label: 'policy' },
+        {
+          title: 'Alert',
+          expr: 'max by (%(clusterLabel)s, policy) (etcdops_remediation_alert_firing{%(chosen)s, %(remediatorSelector)s})' % q,
+          mappings: d.words([{ value: 0, text: 'none' }, { value: 1, text: 'firing', color: d.colors.warning }]),
+        },
+        {
+          title: 'Since last success',
+          expr: |||
+            time() - max by (%(clusterLabel)s, policy) (
+              etcdops_remediation_last_run_timestamp_seconds{outcome="succeeded", %(chosen)s, %(remediatorSelector)s} > 0
+            )
+          ||| % q,
+          unit: 's',
+          decimals: 0,
+        },
+        {
+          title: 'Since last failure',
+          expr: |||
+            time() - max by (%(clusterLabel)s, policy) (
+              etcdops_remediation_last_run_timestamp_seconds{outcome="failed", %(chosen)s, %(remediatorSelector)s} > 0
+            )
+          ||| % q,
+          unit: 's',
+          decimals: 0,
+        },
+        {
+          title: 'Refusals in a day',
+          expr: 'round(sum by (%(clusterLabel)s, policy) (increase(etcdops_remediation_runs_total{outcome="refused", %(chosen)s, %(remediatorSelector)s}[1d])))' % q,
+        },
+        {
+          title: 'Runs left today',
+          expr: 'min by (%(clusterLabel)s, policy) (etcdops_remediation_budget_remaining{%(chosen)s, %(remediatorSelector)s})' % q,
+          mappings: d.words([{ value: 0, text: 'none', color: d.colors.warning }]),
+        },
+        {
+          title: 'Stopped',
+          expr: 'max by (%(clusterLabel)s, policy) (etcdops_remediation_breaker_open{%(chosen)s, %(remediatorSelector)s})' % q,
+          mappings: d.words([{ value: 0, text: 'no' }, { value: 1, text: 'no effect', color: d.colors.critical }]),
+        },
+      ],
+      sort=[{ field: 'Alert', desc: true }, { field: 'Cluster', desc: false }],
+      empty='no policy',
+      width=24,
+      height=8,
+    ),
+    d.graph(
+      title='Runs by outcome',
+      description='EtcdRemediationFailed. planned: a dry run, which changed nothing.',
+      queries=[{ legend: '{{%(clusterLabel)s}} {{policy}} {{outcome}}' % q, expr: counted('etcdops_remediation_runs_total', 'outcome') }],
+      empty='no run',
+    ) + d.bars({
+      '.* succeeded': d.colors.good,
+      '.* (failed|interrupted)': d.colors.critical,
+      '.* (refused|expired)': d.colors.warning,
+      '.* (planned|nothing_to_do|awaiting_approval)': d.colors.notice,
+    }),
+    d.graph(
+      title='Refusals by guard',
+      description='EtcdRemediationBlocked fires if the alert of the policy goes on.',
+      queries=[{ legend: '{{%(clusterLabel)s}} {{policy}} {{guard}}' % q, expr: counted('etcdops_remediation_refused_total', 'guard') }],
+      empty='no refusal',
+    ) + d.bars(),
+    d.graph(
+      title='Reclaimable quota',
+      description='The eight members on which a defragmentation would free the most. Line: EtcdFragmented.',
+      queries=[{ legend: '{{name}} {{member}}', expr: q.top(q.named('cluster_member:etcdops_quota:reclaimable{%(chosen)s}' % q, ['member'])) }],
+      unit='percentunit',
+      thresholds=d.above(config.fragmentedQuota),
+      softMax=config.fragmentedQuota,
+      empty='the quota is unknown',
+      width=24,
+      height=8,
+    ),
+  ];
+
+  d.dashboard(
+    uid='etcdops-remediation',
+    title='Remediation',
+    description='What the remediator did, and what stops it.',
+    variables=[d.clusters('etcdops_remediation_budget_remaining')],
+    annotations=[d.runs(q.chosen) { enable: false }],  // those of a fleet would cover the graphs
+    panels=panels,
+  )

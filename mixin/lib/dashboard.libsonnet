@@ -1,157 +1,102 @@
-// What the dashboards share: selectors, variables, links, annotations and the grid.
-function(config)
-  local cluster = config.clusterLabel;
-  local braces(matchers) =
-    local given = std.filter(function(m) m != '', matchers);
-    if given == [] then '' else '{%s}' % std.join(', ', given);
-  local chosen = '%s=~"$cluster"' % cluster;
+// What surrounds the panels: variables, links, annotations and the grid.
+function(config) (import 'panel.libsonnet')(config) {
+  local d = self,
 
-  (import 'panel.libsonnet')(config) {
-    local d = self,
-    local datasource = { type: 'prometheus', uid: '${datasource}' },
+  // A variable with one value. `regex` extracts the values from the result.
+  variable(name, label, query, regex=''):: {
+    name: name,
+    label: label,
+    type: 'query',
+    datasource: d.datasource,
+    query: query,
+    regex: regex,
+    refresh: 2,  // when the time range changes
+    sort: 1,
+    multi: false,
+    includeAll: false,
+  },
 
-    // Series of the chosen clusters: of the exporter, of etcd, of the remediator, and those
-    // of recording rules.
-    exporter(name, matchers=[]):: 'etcdops_' + name + braces([config.exporterSelector, chosen] + matchers),
-    etcd(name, matchers=[]):: name + braces([config.etcdSelector, chosen] + matchers),
-    remediation(name, matchers=[]):: 'etcdops_remediation_' + name + braces([config.remediatorSelector, chosen] + matchers),
-    recorded(name, matchers=[]):: name + braces([chosen] + matchers),
-    // The remediator's series without a cluster.
-    remediator(name, matchers=[]):: 'etcdops_remediation_' + name + braces([config.remediatorSelector] + matchers),
-    // Alerts that fire for the chosen clusters.
-    alerts(matchers=[]):: 'ALERTS' + braces(['alertstate="firing"', 'alertname=~"Etcd.+"', 'severity!="none"', '%s=~"$cluster|"' % cluster] + matchers),
+  // Any number of values of the cluster label. "All" includes series without it.
+  clusters(series):: d.variable('clusters', 'Clusters', 'label_values(%s, %s)' % [series, config.clusterLabel]) {
+    multi: true,
+    includeAll: true,
+    allValue: '.*',
+    current: { text: ['All'], value: ['$__all'] },
+  },
 
-    // Aggregated to the cluster and the given labels: several exporters count once.
-    by(op, extra, expr):: '%s by (%s) (%s)' % [op, std.join(', ', [cluster] + extra), expr],
-    max(expr, extra=[]):: d.by('max', extra, expr),
-    min(expr, extra=[]):: d.by('min', extra, expr),
-    sum(expr, extra=[]):: d.by('sum', extra, expr),
-    // The name of the cluster in a legend.
-    cluster:: '{{%s}}' % cluster,
+  // Links for columns. Grafana puts its sub-path before a URL that starts with a slash.
+  toDetails:: {
+    title: 'Details',
+    url: '/d/etcdops-details?var-datasource=${datasource}&var-cluster=${__value.raw:percentencode}&${__url_time_range}',
+  },
+  toRunbook:: { title: 'Runbook', url: config.runbookURLPattern % '${__value.raw}', targetBlank: true },
 
-    local variable(name, label, query, all=true) = {
-      name: name,
-      label: label,
-      type: 'query',
-      datasource: datasource,
-      query: { query: query, refId: 'variable-' + name },
-      definition: query,
-      refresh: 2,
-      sort: 1,
-      hide: 0,
-      multi: all,
-      includeAll: all,
-      allValue: '.*',
-      current: { selected: true, text: ['All'], value: ['$__all'] },
-      options: [],
-      regex: '',
-    },
-    variables:: [
+  annotation(name, expr, text, color):: {
+    name: name,
+    datasource: d.datasource,
+    enable: true,
+    iconColor: color,
+    expr: expr,
+    step: '1m',
+    titleFormat: name,
+    textFormat: text,
+  },
+
+  // Marks the remediator's runs on the clusters that a matcher selects.
+  runs(matcher):: d.annotation(
+    name='Remediation runs',
+    expr=|||
+      1000 * max by (%(clusterLabel)s, policy, outcome) (
+        etcdops_remediation_last_run_timestamp_seconds{outcome=~"succeeded|failed|interrupted", %(matcher)s, %(remediatorSelector)s}
+      ) > 0
+    ||| % config { matcher: matcher },
+    text='{{%(clusterLabel)s}} {{policy}}: {{outcome}}' % config,
+    color='purple',
+  ) { useValueForTime: true },
+
+  local link = { type: 'link', icon: 'doc', tooltip: '', tags: [], asDropdown: false, includeVars: false, keepTime: false, targetBlank: true },
+  local links = [
+    link { title: 'etcd dashboards', type: 'dashboards', tags: config.dashboards.tags, asDropdown: true, includeVars: true, keepTime: true, targetBlank: false },
+    link { title: 'Runbooks', url: config.dashboards.documentsURL + 'runbooks' },
+    link { title: 'Help', url: config.dashboards.documentsURL + 'dashboards.md' },
+  ],
+
+  // Places panels from left to right, and starts a new line when one is full.
+  local place(panels, top=0, firstID=1) = std.foldl(
+    function(at, panel)
+      local fits = at.x + panel.width <= 24;
+      local x = if fits then at.x else 0;
+      local y = if fits then at.y else at.bottom;
+      local id = firstID + std.length(at.panels);
       {
-        name: 'datasource',
-        label: 'Data source',
-        type: 'datasource',
-        query: 'prometheus',
-        current: {},
-        hide: 0,
-        includeAll: false,
-        multi: false,
-        options: [],
-        refresh: 1,
-        regex: '',
+        x: x + panel.width,
+        y: y,
+        bottom: std.max(at.bottom, y + panel.height),
+        panels: at.panels + [panel {
+          id: id,
+          gridPos: { x: x, y: y, w: panel.width, h: panel.height },
+          [if panel.type == 'row' then 'panels']: place(panel.panels, y + 1, 100 * id),
+        }],
       },
-      variable('cluster', 'Cluster', 'label_values({__name__=~"etcdops_endpoint_up|apiserver_storage_size_bytes"}, %s)' % cluster),
-    ],
-    // Links to the other dashboards, which keep time and variables, and to the documentation.
-    local documents = config.dashboards.documentsURL,
-    links:: [
-      {
-        title: 'etcd dashboards',
-        type: 'dashboards',
-        tags: config.dashboards.tags,
-        asDropdown: true,
-        includeVars: true,
-        keepTime: true,
-        targetBlank: false,
-        icon: 'external link',
-        tooltip: '',
-        url: '',
-      },
-    ] + [
-      { title: link[0], type: 'link', url: documents + link[1], icon: 'doc', tags: [], asDropdown: false, includeVars: false, keepTime: false, targetBlank: true, tooltip: link[2] }
-      for link in [['Runbooks', 'runbooks', 'What to do when an alert fires'], ['Metrics', 'metrics.md', 'What each metric means']]
-    ],
-    // A link from the name of a cluster to another dashboard for it.
-    toDashboard(uid, title):: {
-      title: title,
-      url: '/d/%s?var-datasource=${datasource}&var-cluster=${__value.raw}&${__url_time_range}' % uid,
-      targetBlank: false,
-    },
-    // A link from the name of an alert to its runbook.
-    toRunbook:: { title: 'Runbook', url: config.runbookURLPattern % '${__value.raw}', targetBlank: true },
+    panels,
+    { x: 0, y: top, bottom: top, panels: [] },
+  ).panels,
 
-    local annotation(name, expr, title, color, text, extra={}) = {
-      name: name,
-      datasource: datasource,
-      enable: true,
-      hide: false,
-      iconColor: color,
-      expr: expr,
-      step: '1m',
-      titleFormat: title,
-      textFormat: text,
-      tagKeys: cluster,
-    } + extra,
-    annotations:: [
-      // The value of the series is the time of the run.
-      annotation(
-        'Remediation runs',
-        '%s * 1000 > 0' % d.max(d.remediation('last_run_timestamp_seconds', ['outcome=~"succeeded|failed|interrupted"']), ['policy', 'outcome']),
-        'Remediation of ' + d.cluster,
-        d.colors.purple,
-        '{{policy}}: {{outcome}}',
-        { useValueForTime: 'on' },
-      ),
-      annotation(
-        'Leader changes',
-        '%s > 0' % d.max('changes(%s[2m])' % d.exporter('endpoint_raft_term')),
-        'Election in ' + d.cluster,
-        d.colors.orange,
-        'The raft term rose: the leader changed, or an election was held.',
-      ),
-    ],
-
-    // Places panels from left to right, and starts a new row if one is full.
-    local placed(panels) = std.foldl(
-      function(at, p)
-        local fits = p.type != 'row' && at.x + p.w <= 24;
-        local x = if fits then at.x else 0;
-        local y = if fits then at.y else at.next;
-        {
-          x: x + p.w,
-          y: y,
-          next: if fits then std.max(at.next, y + p.h) else y + p.h,
-          panels: at.panels + [p { id: std.length(at.panels) + 1, gridPos: { x: x, y: y, w: p.w, h: p.h } }],
-        },
-      panels,
-      { x: 0, y: 0, next: 0, panels: [] },
-    ).panels,
-
-    dashboard(uid, title, description, panels):: {
-      uid: uid,
-      title: 'etcd / ' + title,
-      description: description,
-      tags: config.dashboards.tags,
-      schemaVersion: 39,
-      version: 1,
-      editable: true,
-      graphTooltip: 1,
-      refresh: config.dashboards.refresh,
-      time: { from: config.dashboards.from, to: 'now' },
-      timezone: config.dashboards.timezone,
-      links: d.links,
-      annotations: { list: d.annotations },
-      templating: { list: d.variables },
-      panels: placed(panels),
-    },
-  }
+  dashboard(uid, title, description, variables, panels, annotations=[]):: {
+    uid: uid,
+    title: 'etcd / ' + title,
+    description: description,
+    tags: config.dashboards.tags,
+    schemaVersion: 39,  // that of Grafana 10.4; later versions migrate it
+    version: 1,
+    editable: true,
+    graphTooltip: 1,
+    refresh: config.dashboards.refresh,
+    time: { from: config.dashboards.from, to: 'now' },
+    timezone: config.dashboards.timezone,
+    links: links,
+    annotations: { list: annotations },
+    templating: { list: [{ name: 'datasource', label: 'Data source', type: 'datasource', query: 'prometheus', refresh: 1 }] + variables },
+    panels: place(panels),
+  },
+}

@@ -1,166 +1,208 @@
-// Panels of Grafana as plain JSON. The hidden fields w and h are the size of a panel on the grid of
-// 24 columns; dashboard.libsonnet adds its position and id.
+// Grafana's panels as plain JSON. The hidden fields width and height are the size of a panel on the
+// grid of 24 columns; dashboard.libsonnet adds its position and ID.
 function(config) {
   local panel = self,
 
-  // The palette of Okabe and Ito, which colour-blind people can distinguish. States are also
-  // shown as words.
+  datasource:: { type: 'prometheus', uid: '${datasource}' },
+
+  // These differ in lightness as well as in hue, and every state is also shown as a word.
   colors:: {
-    blue: '#0072B2',
-    sky: '#56B4E9',
-    green: '#009E73',
-    yellow: '#F0E442',
-    orange: '#E69F00',
-    vermillion: '#D55E00',
-    purple: '#CC79A7',
+    good: '#009E73',
+    notice: '#3274D9',
+    warning: '#F2CC0C',
+    degraded: '#FF780A',
+    critical: '#E02F44',
+    unknown: '#8E8E8E',
     none: 'transparent',
   },
 
-  local datasource = { type: 'prometheus', uid: '${datasource}' },
+  local steps(list) = { mode: 'absolute', steps: list },
 
-  // Steps from [bound, colour] pairs; the first bound is null.
-  steps(pairs):: { mode: 'absolute', steps: [{ value: p[0], color: p[1] } for p in pairs] },
-  // Colours above or below a threshold. critical may be null.
-  rising(warning, critical=null, good=panel.colors.green)::
-    panel.steps([[null, good], [warning, panel.colors.orange]] + if critical == null then [] else [[critical, panel.colors.vermillion]]),
-  falling(warning, critical=null, good=panel.colors.green)::
-    panel.steps((if critical == null then [[null, panel.colors.orange]] else [[null, panel.colors.vermillion], [critical, panel.colors.orange]]) + [[warning, good]]),
-  plain:: panel.steps([[null, panel.colors.blue]]),
+  // Thresholds for a value that is worse the higher it is.
+  above(warning, critical=null, base=panel.colors.none):: steps(
+    [{ value: null, color: base }, { value: warning, color: panel.colors.warning }]
+    + if critical == null then [] else [{ value: critical, color: panel.colors.critical }]
+  ),
 
-  // Value mappings: {value: [text, colour]}. Keys are numbers as text, or null.
-  words(table):: [
-    { type: 'value', options: {
-      [key]: { text: table[key][0], color: table[key][1], index: 0 }
-      for key in std.objectFields(table)
-      if key != 'null'
-    } },
-  ] + if !std.objectHas(table, 'null') then [] else [
-    { type: 'special', options: { match: 'null+nan', result: { text: table['null'][0], color: table['null'][1] } } },
-  ],
-  // Tables and stats use instant queries.
-  query(expr, legend='__auto', instant=false):: {
-    expr: std.rstripChars(expr, '\n'),
-    legendFormat: legend,
-    instant: instant,
-    range: !instant,
-    editorMode: 'code',
-    datasource: datasource,
-  },
-  local letters = std.stringChars('ABCDEFGHIJKLMNOPQRSTUVWXYZ'),
-  local lettered(queries) = std.mapWithIndex(function(i, q) q { refId: letters[i] }, queries),
+  // Value mappings from a list of { value, text, color }.
+  words(list):: [{
+    type: 'value',
+    options: {
+      [std.toString(word.value)]: { text: word.text, color: std.get(word, 'color', panel.colors.none) }
+      for word in list
+    },
+  }],
 
-  local base(type, title, description, w, h) = {
-    w:: w,
-    h:: h,
+  local letter(i) = std.char(std.codepoint('A') + i),
+
+  // A query is { expr, legend }. Grafana derives $__rate_interval from `interval`.
+  local base(type, title, description, queries, width, height) = {
+    local instant = type == 'stat' || type == 'table',
+    width:: width,
+    height:: height,
     type: type,
     title: title,
     description: description,
-    datasource: datasource,
+    datasource: panel.datasource,
+    interval: config.dashboards.scrapeInterval,
+    transparent: false,
+    targets: std.mapWithIndex(function(i, query) {
+      refId: letter(i),
+      datasource: panel.datasource,
+      expr: std.rstripChars(query.expr, '\n'),
+      legendFormat: std.get(query, 'legend', title),
+      format: if type == 'table' then 'table' else 'time_series',
+      instant: instant,
+      range: !instant,
+      interval: config.dashboards.scrapeInterval,
+    }, queries),
   },
 
-  row(title, collapsed=false):: { w:: 24, h:: 1, type: 'row', title: title, collapsed: collapsed, panels: [] },
+  // A collapsed row. Grafana runs its queries only when it is opened.
+  row(title, panels):: { width:: 24, height:: 1, type: 'row', title: title, collapsed: true, panels: panels },
 
-  // A single value.
-  stat(title, description, expr, unit='none', thresholds=panel.plain, mappings=[], none='none', w=4, h=3, decimals=null):: base('stat', title, description, w, h) {
-    targets: lettered([panel.query(expr, title, instant=true)]),
-    fieldConfig: {
-      defaults: {
-        unit: unit,
-        color: { mode: 'thresholds' },
-        thresholds: thresholds,
-        mappings: mappings,
-        noValue: none,
-        [if decimals != null then 'decimals']: decimals,
-      },
-      overrides: [],
-    },
-    options: {
-      colorMode: 'value',
-      graphMode: 'none',
-      justifyMode: 'center',
-      orientation: 'auto',
-      textMode: 'value',
-      reduceOptions: { calcs: ['lastNotNull'], fields: '', values: false },
-    },
-  },
-
-  // Lines over time. The thresholds of alerts are dashed lines.
-  graph(title, description, queries, unit='short', thresholds=null, min=null, max=null, w=8, h=8, none='no data', legend=['lastNotNull', 'max'], decimals=null, softMax=null):: base('timeseries', title, description, w, h) {
-    targets: lettered(queries),
-    fieldConfig: {
-      defaults: {
-        unit: unit,
-        color: { mode: config.dashboards.palette },
-        [if thresholds != null then 'thresholds']: thresholds,
-        [if min != null then 'min']: min,
-        [if max != null then 'max']: max,
-        [if decimals != null then 'decimals']: decimals,
-        noValue: none,
-        custom: {
-          drawStyle: 'line',
-          lineWidth: 1.5,
-          fillOpacity: 0,
-          showPoints: 'never',
-          spanNulls: false,
-          [if softMax != null then 'axisSoftMax']: softMax,
-          stacking: { mode: 'none', group: 'A' },
-          thresholdsStyle: { mode: if thresholds == null then 'off' else 'dashed' },
+  // A single value. `empty` is the text without data, here and below.
+  stat(title, description, expr, unit='none', decimals=0, thresholds=null, mappings=[], empty='unknown', width=4)::
+    base('stat', title, description, [{ expr: expr }], width, 3) {
+      fieldConfig: {
+        defaults: {
+          unit: unit,
+          decimals: decimals,
+          color: { mode: 'thresholds' },
+          thresholds: if thresholds == null then steps([{ value: null, color: 'text' }]) else thresholds,
+          mappings: mappings,
+          noValue: empty,
         },
+        overrides: [],
       },
-      overrides: [],
+      options: {
+        colorMode: 'value',
+        graphMode: 'none',
+        justifyMode: 'center',
+        orientation: 'auto',
+        textMode: 'value',
+        wideLayout: true,
+        showPercentChange: false,
+        percentChangeColorMode: 'standard',
+        reduceOptions: { calcs: ['lastNotNull'], fields: '', values: false },
+      },
     },
-    options: {
-      legend: { displayMode: if legend == [] then 'list' else 'table', placement: 'bottom', calcs: legend, showLegend: true },
-      tooltip: { mode: 'multi', sort: 'desc' },
-    },
-  },
 
-  // A row for each set of labels, and a column for each label and query. Every query must have the
-  // same labels.
-  label(name, title, width=null, links=[]):: { label:: name, title:: title, width:: width, unit:: null, links:: links, look:: {} },
-  value(expr, title, unit='none', width=null, thresholds=null, mappings=[], decimals=null):: {
-    expr:: expr,
-    title:: title,
-    width:: width,
-    unit:: unit,
-    links:: [],
-    look:: (if thresholds == null then {} else { thresholds: thresholds, 'custom.cellOptions': { type: 'color-background', mode: 'basic' } }) +
-           (if mappings == [] then {} else { mappings: mappings, 'custom.cellOptions': { type: 'color-background', mode: 'basic' } }) +
-           (if decimals == null then {} else { decimals: decimals }),
-  },
-  table(title, description, columns, sort, none='none', w=24, h=7):: base('table', title, description, w, h) {
-    local queries = [c for c in columns if std.objectHasAll(c, 'expr')],
-    local numbered = std.mapWithIndex(function(i, c) { title: c.title, field: if std.length(queries) == 1 then 'Value' else 'Value #' + letters[i] }, queries),
-    local field(c) = if std.objectHasAll(c, 'label') then c.label else [n.field for n in numbered if n.title == c.title][0],
-    targets: lettered([panel.query(c.expr, instant=true) { format: 'table' } for c in queries]),
-    transformations: [
-      { id: 'merge', options: {} },
-      { id: 'organize', options: {
-        excludeByName: { Time: true },
-        indexByName: { [field(columns[i])]: i for i in std.range(0, std.length(columns) - 1) },
-        renameByName: { [field(c)]: c.title for c in columns },
-      } },
-    ],
-    fieldConfig: {
-      defaults: {
-        noValue: none,
-        color: { mode: 'thresholds' },
-        thresholds: panel.steps([[null, panel.colors.none]]),
-        custom: { align: 'left', cellOptions: { type: 'auto' }, filterable: false },
+  // Lines over time, with thresholds as dashed lines. The legend starts with the worst value.
+  graph(title, description, queries, unit='short', decimals=null, thresholds=null, softMax=null, lowIsBad=false, empty='no data', width=12, height=6)::
+    base('timeseries', title, description, queries, width, height) {
+      fieldConfig: {
+        defaults: {
+          unit: unit,
+          min: 0,
+          color: { mode: config.dashboards.palette },
+          noValue: empty,
+          [if thresholds != null then 'thresholds']: thresholds,
+          [if decimals != null then 'decimals']: decimals,
+          custom: {
+            drawStyle: 'line',
+            lineWidth: 2,
+            showPoints: 'never',
+            [if softMax != null then 'axisSoftMax']: softMax,
+            [if thresholds != null then 'thresholdsStyle']: { mode: 'dashed' },
+          },
+        },
+        overrides: [],
       },
+      options: {
+        legend: { showLegend: true, displayMode: 'table', placement: 'right', calcs: ['lastNotNull'], sortBy: 'Last *', sortDesc: !lowIsBad },
+        tooltip: { mode: 'multi', sort: 'desc' },
+      },
+    },
+
+  // Add this to a graph to stack its series.
+  stacked:: { fieldConfig+: { defaults+: { custom+: { fillOpacity: 70, stacking: { mode: 'normal', group: 'A' } } } } },
+
+  // Add this to a graph of counts. `colors` maps regular expressions for legends to colors.
+  bars(colors={}):: panel.stacked {
+    maxDataPoints: 100,
+    fieldConfig+: {
+      defaults+: { decimals: 0, custom+: { drawStyle: 'bars' } },
       overrides: [
         {
-          matcher: { id: 'byName', options: c.title },
-          properties:
-            [{ id: 'noValue', value: '-' }] +
-            (if c.unit == null then [] else [{ id: 'unit', value: c.unit }]) +
-            (if c.width == null then [] else [{ id: 'custom.width', value: c.width }]) +
-            (if c.links == [] then [] else [{ id: 'links', value: c.links }]) +
-            [{ id: key, value: c.look[key] } for key in std.objectFields(c.look)],
+          matcher: { id: 'byRegexp', options: pattern },
+          properties: [{ id: 'color', value: { mode: 'fixed', fixedColor: colors[pattern] } }],
         }
-        for c in columns
+        for pattern in std.objectFields(colors)
       ],
     },
-    options: { showHeader: true, cellHeight: 'sm', sortBy: [{ displayName: std.lstripChars(s, '-'), desc: s[0] == '-' } for s in sort] },
+    options+: { legend+: { calcs: ['sum'], sortBy: 'Total' } },
   },
+
+  // A band of states for each series.
+  timeline(title, description, queries, mappings, empty='no data', width=12, height=6)::
+    base('state-timeline', title, description, queries, width, height) {
+      fieldConfig: {
+        defaults: {
+          unit: 'none',
+          color: { mode: 'fixed', fixedColor: panel.colors.unknown },
+          mappings: mappings,
+          noValue: empty,
+          custom: { fillOpacity: 100, lineWidth: 0 },
+        },
+        overrides: [],
+      },
+      options: {
+        mergeValues: true,
+        showValue: 'auto',
+        alignValue: 'left',
+        rowHeight: 0.8,
+        legend: { showLegend: false, displayMode: 'list', placement: 'bottom', calcs: [] },
+        tooltip: { mode: 'single', sort: 'none' },
+      },
+    },
+
+  // A column is { title, label } or { title, expr }, and may have width, unit, decimals, thresholds,
+  // mappings and links. Grafana joins the rows by their labels, so each query must aggregate to
+  // the labels of the table. `sort` is a list of { field, desc }, the most important one first.
+  table(title, description, columns, sort, empty, width=12, height=6)::
+    local queries = [column for column in columns if 'expr' in column];
+    local fields(column) =
+      if 'label' in column then [column.label]
+      else if column == queries[0] then ['Value', 'Value #A']  // the only result has no letter
+      else ['Value #' + letter(std.find(column, queries)[0])];
+    local properties(column) = {
+      [name]: column[name]
+      for name in ['unit', 'decimals', 'thresholds', 'mappings', 'links']
+      if name in column
+    } + {
+      noValue: '-',
+      [if 'width' in column then 'custom.width']: column.width,
+      [if 'thresholds' in column || 'mappings' in column then 'custom.cellOptions']: { type: 'color-background', mode: 'basic' },
+    };
+
+    base('table', title, description, queries, width, height) {
+      transformations: [
+        { id: 'merge', options: {} },
+        {
+          id: 'organize',
+          options: {
+            excludeByName: { Time: true },
+            indexByName: { [field]: std.find(column, columns)[0] for column in columns for field in fields(column) },
+            renameByName: { [field]: column.title for column in columns for field in fields(column) },
+          },
+        },
+      ] + [{ id: 'sortBy', options: { sort: [key] } } for key in std.reverse(sort)],
+      fieldConfig: {
+        defaults: {
+          noValue: empty,
+          color: { mode: 'thresholds' },
+          thresholds: steps([{ value: null, color: panel.colors.none }]),
+          custom: { align: 'left', cellOptions: { type: 'auto' }, inspect: false, minWidth: 70 },
+        },
+        overrides: [
+          {
+            matcher: { id: 'byName', options: column.title },
+            properties: [{ id: p.key, value: p.value } for p in std.objectKeysValues(properties(column))],
+          }
+          for column in columns
+        ],
+      },
+      options: { showHeader: true, cellHeight: 'sm', frameIndex: 0 },
+    },
 }

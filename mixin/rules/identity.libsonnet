@@ -14,11 +14,19 @@ function(config)
       ||| % config,
     },
     {
-      // The URL stands in for the name of a member that has not answered.
+      // An endpoint that does not answer has its name from the member list, or keeps its last one.
+      // Otherwise the URL stands in for it.
       record: 'instance_url:etcdops_endpoint:info',
       expr: |||
         topk by (%(targetLabels)s, url) (1,
           group by (%(targetLabels)s, url, member) (last_over_time(etcdops_endpoint_info{member!="", %(exporterSelector)s}[15m]))
+          or on (%(targetLabels)s, url)
+          group by (%(targetLabels)s, url, member) (
+            label_replace(etcdops_member_info{member!="", %(exporterSelector)s}, "url", "$1", "client_urls", "(.*)")
+            or on (%(targetLabels)s, url)
+            last_over_time(instance_url:etcdops_endpoint:info[5m])
+          )
+          and on (%(targetLabels)s, url) etcdops_endpoint_up{%(exporterSelector)s}
         )
         or on (%(targetLabels)s, url)
         label_replace(
@@ -171,7 +179,8 @@ function(config)
       ||| % config,
     },
     {
-      // The result: one series for each target, with resolved_cluster, etcd_job and member.
+      // The result: one series for each target, with resolved_cluster, etcd_job and member. A new
+      // target of the exporter waits up to a minute for its name, so that graphs do not show it twice.
       record: 'instance:etcdops_target:info',
       expr: |||
         instance:etcdops_target:identified
@@ -182,6 +191,7 @@ function(config)
           instance:etcdops_target:seen * on (%(jobLabels)s) group_left (resolved_cluster, etcd_job) job:etcdops_targets:info,
           "member", "$1", "%(instanceLabel)s", "(.*)"
         ))
+        unless on (%(targetLabels)s) (up{via="etcd_exporter"} unless last_over_time(up{via="etcd_exporter"}[5m] offset 1m))
       ||| % config,
     },
     {

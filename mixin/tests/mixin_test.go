@@ -26,26 +26,6 @@ type rule struct {
 	Labels, Annotations map[string]string
 }
 
-type dashboard struct {
-	UID, Title, Description string
-	Annotations             struct{ List []struct{ Expr string } }
-	Templating              struct{ List []struct{ Name string } }
-	Panels                  []panel
-}
-
-type panel struct {
-	ID                       int
-	Type, Title, Description string
-	Datasource               struct{ UID string }
-	Targets                  []struct{ Expr, LegendFormat string }
-	FieldConfig              struct {
-		Defaults struct {
-			Unit, NoValue string
-			Color         struct{ Mode string }
-		}
-	}
-}
-
 type mixin struct {
 	PrometheusAlerts struct {
 		Groups []struct {
@@ -113,7 +93,7 @@ func exported(t *testing.T, m mixin) map[string]bool {
 // checkExpr checks that the metrics of an expression exist.
 func checkExpr(t *testing.T, names map[string]bool, expr string) {
 	t.Helper()
-	expr = strings.NewReplacer("$__rate_interval", "1m", "$__range", "1h").Replace(expr) // variables of Grafana
+	expr = strings.NewReplacer("$__rate_interval", "1m", "$__interval", "1m", "$__range", "1h").Replace(expr) // variables of Grafana
 	parsed, err := parser.NewParser(parser.Options{}).ParseExpr(expr)
 	if err != nil {
 		t.Errorf("%s: %v", expr, err)
@@ -148,7 +128,7 @@ func TestRules(t *testing.T) {
 	names, index := exported(t, m), read(t, "docs", "runbooks", "README.md")
 	var panels strings.Builder
 	for _, d := range m.GrafanaDashboards {
-		for _, p := range d.Panels {
+		for _, p := range d.panels() {
 			panels.WriteString(p.Description)
 		}
 	}
@@ -205,63 +185,6 @@ func TestRules(t *testing.T) {
 	for _, file := range files {
 		if !runbooks[file.Name()] {
 			t.Errorf("docs/runbooks/%s has no alert", file.Name())
-		}
-	}
-}
-
-func TestDashboards(t *testing.T) {
-	m, _ := render(t, "import 'mixin/mixin.libsonnet'")
-	names := exported(t, m)
-	for file, d := range m.GrafanaDashboards {
-		if d.UID+".json" != file || len(d.UID) > 40 || d.Title == "" || d.Description == "" {
-			t.Errorf("%s: uid %q, title %q, description %q", file, d.UID, d.Title, d.Description)
-		}
-		if v := d.Templating.List; len(v) != 2 || v[0].Name != "datasource" || v[1].Name != "cluster" {
-			t.Errorf("%s: variables %v", file, v)
-		}
-		for _, a := range d.Annotations.List {
-			checkExpr(t, names, a.Expr)
-		}
-		ids := map[int]bool{}
-		for _, p := range d.Panels {
-			t.Run(file+"/"+p.Title, func(t *testing.T) {
-				if ids[p.ID] {
-					t.Error("another panel has the same id")
-				}
-				ids[p.ID] = true
-				if p.Type != "row" {
-					checkPanel(t, names, p)
-				}
-			})
-		}
-	}
-}
-
-func checkPanel(t *testing.T, names map[string]bool, p panel) {
-	t.Helper()
-	if p.Title == "" || len(p.Description) < 10 {
-		t.Errorf("title %q, description %q", p.Title, p.Description)
-	}
-	if p.Type == "text" {
-		return
-	}
-	if d := p.FieldConfig.Defaults; p.Datasource.UID != "${datasource}" || d.Unit == "" && p.Type != "table" || d.NoValue == "" || len(p.Targets) == 0 {
-		t.Errorf("datasource %q, %+v, %d queries", p.Datasource.UID, d, len(p.Targets))
-	}
-
-	// An unknown color mode breaks the panel. Grafana 10 knows these.
-	portable := []string{"fixed", "thresholds", "palette-classic"}
-	if mode := p.FieldConfig.Defaults.Color.Mode; !slices.Contains(portable, mode) {
-		t.Errorf("color mode %q, want one of %v", mode, portable)
-	}
-
-	for _, target := range p.Targets {
-		checkExpr(t, names, target.Expr)
-		if p.Type == "timeseries" && (target.LegendFormat == "" || target.LegendFormat == "__auto") {
-			t.Errorf("no legend for %s", target.Expr)
-		}
-		if strings.Contains(target.Expr, "rate(") && !strings.Contains(target.Expr, "$__") {
-			t.Errorf("a rate over a fixed range: %s", target.Expr)
 		}
 	}
 }

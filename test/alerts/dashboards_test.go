@@ -4,6 +4,7 @@ package alerts
 
 import (
 	"encoding/json"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -13,45 +14,60 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-// empty are the queries without a result, by dashboard, panel and letter: the cluster has new
-// versions of etcd, no restore drill and no API server, and the collector writers is disabled.
-var empty = map[string]bool{
-	"etcdops-details.json/Endpoints D":           true,
-	"etcdops-details.json/Backups D":             true,
-	"etcdops-details.json/Failing collectors A":  true,
-	"etcdops-details.json/Database A":            true,
-	"etcdops-details.json/Objects by resource A": true,
-	"etcdops-details.json/Recovery time A":       true,
-	"etcdops-details.json/Writers A":             true,
-	"etcdops-remediation.json/Policies C":        true,
+// empty has the reason why a query may have no result, by dashboard, panel and letter.
+var empty = map[string]string{
+	"details/Endpoints B":           "a new version of etcd",
+	"details/Backups E":             "no restore drill",
+	"details/Recovery time A":       "no restore drill",
+	"details/Database C":            "no API server",
+	"details/Request duration C":    "no API server",
+	"details/Request duration B":    "no --metrics=extensive",
+	"details/Memory B":              "no memory limit",
+	"details/Writers A":             "the collector is disabled",
+	"details/Members F":             "no fsync; see test/dashboards",
+	"details/Disk: WAL fsync A":     "no fsync; see test/dashboards",
+	"details/Round trip to peers A": "too rare for the scaled ranges; see test/dashboards",
+	"details/Failures by method B":  "too rare for the scaled ranges",
+	"remediation/Policies C":        "no failed run",
+}
+
+// panel is a dashboard, a row or a panel.
+type panel struct {
+	Title   string
+	Targets []struct{ Expr, RefID string }
+	Panels  []panel
+}
+
+// queries returns the queries in and below p by panel and letter.
+func (p panel) queries() map[string]string {
+	all := map[string]string{}
+	for _, target := range p.Targets {
+		all[p.Title+" "+target.RefID] = target.Expr
+	}
+	for _, child := range p.Panels {
+		maps.Copy(all, child.queries())
+	}
+	return all
 }
 
 // testDashboards checks that every query of every panel has had a result since the start.
 func testDashboards(t *testing.T, s *stack.Stack, began time.Time) {
-	files, err := filepath.Glob(filepath.Join(root, "dashboards", "*.json"))
-	must(t, err)
-	if len(files) != 3 {
-		t.Errorf("%d dashboards", len(files))
-	}
-	variables := strings.NewReplacer("$cluster", ".*", "$__rate_interval", "5s", "$__range", "5m")
-	for _, file := range files {
-		text, err := os.ReadFile(file)
-		must(t, err)
-		var dashboard struct {
-			Panels []struct {
-				Title   string
-				Targets []struct{ Expr, RefID string }
-			}
-		}
-		must(t, json.Unmarshal(text, &dashboard))
-		for _, panel := range dashboard.Panels {
-			for _, target := range panel.Targets {
-				name := filepath.Base(file) + "/" + panel.Title + " " + target.RefID
-				query := variables.Replace(target.Expr)
-				series, err := s.Series(t.Context(), query, began)
-				if err != nil || series == 0 && !empty[name] {
-					t.Errorf("%s: %d series, %v: %s", name, series, err, query)
-				}
+	variables := strings.NewReplacer(
+		"$clusters", ".*", "$cluster_label", "lab", "$job_label", "",
+		"$__rate_interval", "5s", "$__interval", "10s", "$__range", "20m",
+		"[1h:1m]", "[30s:1s]",
+	)
+
+	for _, name := range []string{"overview", "details", "remediation"} {
+		var dashboard panel
+		text, err := os.ReadFile(filepath.Join(root, "dashboards", "etcdops-"+name+".json"))
+		must(t, err, json.Unmarshal(text, &dashboard))
+
+		for title, query := range dashboard.queries() {
+			series, err := s.Series(t.Context(), variables.Replace(query), began)
+			missing := series == 0 && empty[name+"/"+title] == ""
+			if err != nil || missing {
+				t.Errorf("%s/%s: %d series, %v: %s", name, title, series, err, query)
 			}
 		}
 	}

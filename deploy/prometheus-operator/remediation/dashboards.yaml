@@ -10,31 +10,14 @@ data:
               "type": "prometheus",
               "uid": "${datasource}"
             },
-            "enable": true,
-            "expr": "max by (cluster, policy, outcome) (etcdops_remediation_last_run_timestamp_seconds{cluster=~\"$cluster\", outcome=~\"succeeded|failed|interrupted\"}) * 1000 > 0",
-            "hide": false,
-            "iconColor": "#CC79A7",
+            "enable": false,
+            "expr": "1000 * max by (cluster, policy, outcome) (\n  etcdops_remediation_last_run_timestamp_seconds{outcome=~\"succeeded|failed|interrupted\", cluster=~\"$clusters\", }\n) > 0\n",
+            "iconColor": "purple",
             "name": "Remediation runs",
             "step": "1m",
-            "tagKeys": "cluster",
-            "textFormat": "{{policy}}: {{outcome}}",
-            "titleFormat": "Remediation of {{cluster}}",
-            "useValueForTime": "on"
-          },
-          {
-            "datasource": {
-              "type": "prometheus",
-              "uid": "${datasource}"
-            },
-            "enable": true,
-            "expr": "max by (cluster) (changes(etcdops_endpoint_raft_term{cluster=~\"$cluster\"}[2m])) > 0",
-            "hide": false,
-            "iconColor": "#E69F00",
-            "name": "Leader changes",
-            "step": "1m",
-            "tagKeys": "cluster",
-            "textFormat": "The raft term rose: the leader changed, or an election was held.",
-            "titleFormat": "Election in {{cluster}}"
+            "textFormat": "{{cluster}} {{policy}}: {{outcome}}",
+            "titleFormat": "Remediation runs",
+            "useValueForTime": true
           }
         ]
       },
@@ -44,7 +27,7 @@ data:
       "links": [
         {
           "asDropdown": true,
-          "icon": "external link",
+          "icon": "doc",
           "includeVars": true,
           "keepTime": true,
           "tags": [
@@ -54,8 +37,7 @@ data:
           "targetBlank": false,
           "title": "etcd dashboards",
           "tooltip": "",
-          "type": "dashboards",
-          "url": ""
+          "type": "dashboards"
         },
         {
           "asDropdown": false,
@@ -67,7 +49,7 @@ data:
           ],
           "targetBlank": true,
           "title": "Runbooks",
-          "tooltip": "What to do when an alert fires",
+          "tooltip": "",
           "type": "link",
           "url": "https://github.com/etcdops/etcdops/blob/main/docs/runbooks"
         },
@@ -80,10 +62,10 @@ data:
     
           ],
           "targetBlank": true,
-          "title": "Metrics",
-          "tooltip": "What each metric means",
+          "title": "Help",
+          "tooltip": "",
           "type": "link",
-          "url": "https://github.com/etcdops/etcdops/blob/main/docs/metrics.md"
+          "url": "https://github.com/etcdops/etcdops/blob/main/docs/dashboards.md"
         }
       ],
       "panels": [
@@ -98,22 +80,20 @@ data:
               "color": {
                 "mode": "thresholds"
               },
+              "decimals": 0,
               "mappings": [
                 {
                   "options": {
                     "1": {
-                      "color": "#56B4E9",
-                      "index": 0,
+                      "color": "#3274D9",
                       "text": "dry run"
                     },
                     "2": {
-                      "color": "#56B4E9",
-                      "index": 0,
+                      "color": "#3274D9",
                       "text": "approve"
                     },
                     "3": {
                       "color": "#009E73",
-                      "index": 0,
                       "text": "enforce"
                     }
                   },
@@ -125,7 +105,7 @@ data:
                 "mode": "absolute",
                 "steps": [
                   {
-                    "color": "#0072B2",
+                    "color": "text",
                     "value": null
                   }
                 ]
@@ -143,11 +123,13 @@ data:
             "y": 0
           },
           "id": 1,
+          "interval": "30s",
           "options": {
             "colorMode": "value",
             "graphMode": "none",
             "justifyMode": "center",
             "orientation": "auto",
+            "percentChangeColorMode": "standard",
             "reduceOptions": {
               "calcs": [
                 "lastNotNull"
@@ -155,7 +137,9 @@ data:
               "fields": "",
               "values": false
             },
-            "textMode": "value"
+            "showPercentChange": false,
+            "textMode": "value",
+            "wideLayout": true
           },
           "targets": [
             {
@@ -163,15 +147,17 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "editorMode": "code",
-              "expr": "max(3 * etcdops_remediation_mode{mode=\"enforce\"} > 0 or 2 * etcdops_remediation_mode{mode=\"approve\"} > 0 or etcdops_remediation_mode{mode=\"plan\"} > 0)",
+              "expr": "max(\n  3 * etcdops_remediation_mode{mode=\"enforce\", }\n  or 2 * etcdops_remediation_mode{mode=\"approve\", }\n  or etcdops_remediation_mode{mode=\"plan\", }\n)",
+              "format": "time_series",
               "instant": true,
+              "interval": "30s",
               "legendFormat": "Mode",
               "range": false,
               "refId": "A"
             }
           ],
           "title": "Mode",
+          "transparent": false,
           "type": "stat"
         },
         {
@@ -179,7 +165,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Alerts reach the remediator if it is recent (EtcdRemediationHeartbeat, EtcdRemediatorUnreachable).",
+          "description": "Alerts reach the remediator if it is recent. EtcdRemediationHeartbeat, EtcdRemediatorUnreachable.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -187,15 +173,27 @@ data:
               },
               "decimals": 0,
               "mappings": [
-    
+                {
+                  "options": {
+                    "10000000000": {
+                      "color": "#F2CC0C",
+                      "text": "never"
+                    }
+                  },
+                  "type": "value"
+                }
               ],
-              "noValue": "never",
+              "noValue": "no remediator",
               "thresholds": {
                 "mode": "absolute",
                 "steps": [
                   {
-                    "color": "#0072B2",
+                    "color": "text",
                     "value": null
+                  },
+                  {
+                    "color": "#F2CC0C",
+                    "value": 1200
                   }
                 ]
               },
@@ -212,11 +210,13 @@ data:
             "y": 0
           },
           "id": 2,
+          "interval": "30s",
           "options": {
             "colorMode": "value",
             "graphMode": "none",
             "justifyMode": "center",
             "orientation": "auto",
+            "percentChangeColorMode": "standard",
             "reduceOptions": {
               "calcs": [
                 "lastNotNull"
@@ -224,7 +224,9 @@ data:
               "fields": "",
               "values": false
             },
-            "textMode": "value"
+            "showPercentChange": false,
+            "textMode": "value",
+            "wideLayout": true
           },
           "targets": [
             {
@@ -232,15 +234,17 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "editorMode": "code",
-              "expr": "time() - (max(etcdops_remediation_heartbeat_timestamp_seconds) > 0)",
+              "expr": "time() - max(etcdops_remediation_heartbeat_timestamp_seconds{} > 0)\nor 10000000000 * group(etcdops_remediation_heartbeat_timestamp_seconds{})",
+              "format": "time_series",
               "instant": true,
+              "interval": "30s",
               "legendFormat": "Last heartbeat",
               "range": false,
               "refId": "A"
             }
           ],
           "title": "Last heartbeat",
+          "transparent": false,
           "type": "stat"
         },
         {
@@ -254,17 +258,16 @@ data:
               "color": {
                 "mode": "thresholds"
               },
+              "decimals": 0,
               "mappings": [
                 {
                   "options": {
                     "0": {
                       "color": "#009E73",
-                      "index": 0,
                       "text": "no"
                     },
                     "1": {
-                      "color": "#E69F00",
-                      "index": 0,
+                      "color": "#F2CC0C",
                       "text": "paused"
                     }
                   },
@@ -276,7 +279,7 @@ data:
                 "mode": "absolute",
                 "steps": [
                   {
-                    "color": "#0072B2",
+                    "color": "text",
                     "value": null
                   }
                 ]
@@ -294,11 +297,13 @@ data:
             "y": 0
           },
           "id": 3,
+          "interval": "30s",
           "options": {
             "colorMode": "value",
             "graphMode": "none",
             "justifyMode": "center",
             "orientation": "auto",
+            "percentChangeColorMode": "standard",
             "reduceOptions": {
               "calcs": [
                 "lastNotNull"
@@ -306,7 +311,9 @@ data:
               "fields": "",
               "values": false
             },
-            "textMode": "value"
+            "showPercentChange": false,
+            "textMode": "value",
+            "wideLayout": true
           },
           "targets": [
             {
@@ -314,15 +321,17 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "editorMode": "code",
-              "expr": "max(etcdops_remediation_paused)",
+              "expr": "max(etcdops_remediation_paused{})",
+              "format": "time_series",
               "instant": true,
+              "interval": "30s",
               "legendFormat": "Paused",
               "range": false,
               "refId": "A"
             }
           ],
           "title": "Paused",
+          "transparent": false,
           "type": "stat"
         },
         {
@@ -336,15 +345,16 @@ data:
               "color": {
                 "mode": "thresholds"
               },
+              "decimals": 0,
               "mappings": [
     
               ],
-              "noValue": "none",
+              "noValue": "no remediator",
               "thresholds": {
                 "mode": "absolute",
                 "steps": [
                   {
-                    "color": "#0072B2",
+                    "color": "text",
                     "value": null
                   }
                 ]
@@ -362,11 +372,13 @@ data:
             "y": 0
           },
           "id": 4,
+          "interval": "30s",
           "options": {
             "colorMode": "value",
             "graphMode": "none",
             "justifyMode": "center",
             "orientation": "auto",
+            "percentChangeColorMode": "standard",
             "reduceOptions": {
               "calcs": [
                 "lastNotNull"
@@ -374,7 +386,9 @@ data:
               "fields": "",
               "values": false
             },
-            "textMode": "value"
+            "showPercentChange": false,
+            "textMode": "value",
+            "wideLayout": true
           },
           "targets": [
             {
@@ -382,15 +396,17 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "editorMode": "code",
-              "expr": "sum(max by (cluster, action) (etcdops_remediation_in_progress{cluster=~\"$cluster\"})) or vector(0)",
+              "expr": "sum(etcdops_remediation_in_progress{cluster=~\"$clusters\", }) or 0 * group(etcdops_remediation_paused{})",
+              "format": "time_series",
               "instant": true,
+              "interval": "30s",
               "legendFormat": "Runs in progress",
               "range": false,
               "refId": "A"
             }
           ],
           "title": "Runs in progress",
+          "transparent": false,
           "type": "stat"
         },
         {
@@ -398,7 +414,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Refusals are those of the last day.",
+          "description": "Policies whose alert is firing come first.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -409,7 +425,8 @@ data:
                 "cellOptions": {
                   "type": "auto"
                 },
-                "filterable": false
+                "inspect": false,
+                "minWidth": 70
               },
               "noValue": "no policy",
               "thresholds": {
@@ -429,6 +446,15 @@ data:
                   "options": "Cluster"
                 },
                 "properties": [
+                  {
+                    "id": "links",
+                    "value": [
+                      {
+                        "title": "Details",
+                        "url": "/d/etcdops-details?var-datasource=${datasource}&var-cluster=${__value.raw:percentencode}&${__url_time_range}"
+                      }
+                    ]
+                  },
                   {
                     "id": "noValue",
                     "value": "-"
@@ -454,18 +480,6 @@ data:
                 },
                 "properties": [
                   {
-                    "id": "noValue",
-                    "value": "-"
-                  },
-                  {
-                    "id": "unit",
-                    "value": "none"
-                  },
-                  {
-                    "id": "custom.width",
-                    "value": 80
-                  },
-                  {
                     "id": "custom.cellOptions",
                     "value": {
                       "mode": "basic",
@@ -479,27 +493,33 @@ data:
                         "options": {
                           "0": {
                             "color": "transparent",
-                            "index": 0,
-                            "text": ""
+                            "text": "none"
                           },
                           "1": {
-                            "color": "#E69F00",
-                            "index": 0,
+                            "color": "#F2CC0C",
                             "text": "firing"
                           }
                         },
                         "type": "value"
                       }
                     ]
+                  },
+                  {
+                    "id": "noValue",
+                    "value": "-"
                   }
                 ]
               },
               {
                 "matcher": {
                   "id": "byName",
-                  "options": "Last success"
+                  "options": "Since last success"
                 },
                 "properties": [
+                  {
+                    "id": "decimals",
+                    "value": 0
+                  },
                   {
                     "id": "noValue",
                     "value": "-"
@@ -507,23 +527,19 @@ data:
                   {
                     "id": "unit",
                     "value": "s"
-                  },
-                  {
-                    "id": "custom.width",
-                    "value": 120
-                  },
-                  {
-                    "id": "decimals",
-                    "value": 0
                   }
                 ]
               },
               {
                 "matcher": {
                   "id": "byName",
-                  "options": "Last failure"
+                  "options": "Since last failure"
                 },
                 "properties": [
+                  {
+                    "id": "decimals",
+                    "value": 0
+                  },
                   {
                     "id": "noValue",
                     "value": "-"
@@ -531,34 +547,18 @@ data:
                   {
                     "id": "unit",
                     "value": "s"
-                  },
-                  {
-                    "id": "custom.width",
-                    "value": 120
-                  },
-                  {
-                    "id": "decimals",
-                    "value": 0
                   }
                 ]
               },
               {
                 "matcher": {
                   "id": "byName",
-                  "options": "Refusals"
+                  "options": "Refusals in a day"
                 },
                 "properties": [
                   {
                     "id": "noValue",
                     "value": "-"
-                  },
-                  {
-                    "id": "unit",
-                    "value": "short"
-                  },
-                  {
-                    "id": "custom.width",
-                    "value": 85
                   }
                 ]
               },
@@ -569,18 +569,6 @@ data:
                 },
                 "properties": [
                   {
-                    "id": "noValue",
-                    "value": "-"
-                  },
-                  {
-                    "id": "unit",
-                    "value": "none"
-                  },
-                  {
-                    "id": "custom.width",
-                    "value": 125
-                  },
-                  {
                     "id": "custom.cellOptions",
                     "value": {
                       "mode": "basic",
@@ -588,20 +576,22 @@ data:
                     }
                   },
                   {
-                    "id": "thresholds",
-                    "value": {
-                      "mode": "absolute",
-                      "steps": [
-                        {
-                          "color": "#E69F00",
-                          "value": null
+                    "id": "mappings",
+                    "value": [
+                      {
+                        "options": {
+                          "0": {
+                            "color": "#F2CC0C",
+                            "text": "none"
+                          }
                         },
-                        {
-                          "color": "transparent",
-                          "value": 1
-                        }
-                      ]
-                    }
+                        "type": "value"
+                      }
+                    ]
+                  },
+                  {
+                    "id": "noValue",
+                    "value": "-"
                   }
                 ]
               },
@@ -611,18 +601,6 @@ data:
                   "options": "Stopped"
                 },
                 "properties": [
-                  {
-                    "id": "noValue",
-                    "value": "-"
-                  },
-                  {
-                    "id": "unit",
-                    "value": "none"
-                  },
-                  {
-                    "id": "custom.width",
-                    "value": 90
-                  },
                   {
                     "id": "custom.cellOptions",
                     "value": {
@@ -637,39 +615,37 @@ data:
                         "options": {
                           "0": {
                             "color": "transparent",
-                            "index": 0,
-                            "text": ""
+                            "text": "no"
                           },
                           "1": {
-                            "color": "#D55E00",
-                            "index": 0,
+                            "color": "#E02F44",
                             "text": "no effect"
                           }
                         },
                         "type": "value"
                       }
                     ]
+                  },
+                  {
+                    "id": "noValue",
+                    "value": "-"
                   }
                 ]
               }
             ]
           },
           "gridPos": {
-            "h": 7,
+            "h": 8,
             "w": 24,
             "x": 0,
             "y": 3
           },
           "id": 5,
+          "interval": "30s",
           "options": {
             "cellHeight": "sm",
-            "showHeader": true,
-            "sortBy": [
-              {
-                "desc": true,
-                "displayName": "Alert"
-              }
-            ]
+            "frameIndex": 0,
+            "showHeader": true
           },
           "targets": [
             {
@@ -677,11 +653,11 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "editorMode": "code",
-              "expr": "max by (cluster, policy) (etcdops_remediation_alert_firing{cluster=~\"$cluster\"})",
+              "expr": "max by (cluster, policy) (etcdops_remediation_alert_firing{cluster=~\"$clusters\", })",
               "format": "table",
               "instant": true,
-              "legendFormat": "__auto",
+              "interval": "30s",
+              "legendFormat": "Policies",
               "range": false,
               "refId": "A"
             },
@@ -690,11 +666,11 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "editorMode": "code",
-              "expr": "time() - (max by (cluster, policy) (etcdops_remediation_last_run_timestamp_seconds{cluster=~\"$cluster\", outcome=\"succeeded\"}) > 0)",
+              "expr": "time() - max by (cluster, policy) (\n  etcdops_remediation_last_run_timestamp_seconds{outcome=\"succeeded\", cluster=~\"$clusters\", } > 0\n)",
               "format": "table",
               "instant": true,
-              "legendFormat": "__auto",
+              "interval": "30s",
+              "legendFormat": "Policies",
               "range": false,
               "refId": "B"
             },
@@ -703,11 +679,11 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "editorMode": "code",
-              "expr": "time() - (max by (cluster, policy) (etcdops_remediation_last_run_timestamp_seconds{cluster=~\"$cluster\", outcome=\"failed\"}) > 0)",
+              "expr": "time() - max by (cluster, policy) (\n  etcdops_remediation_last_run_timestamp_seconds{outcome=\"failed\", cluster=~\"$clusters\", } > 0\n)",
               "format": "table",
               "instant": true,
-              "legendFormat": "__auto",
+              "interval": "30s",
+              "legendFormat": "Policies",
               "range": false,
               "refId": "C"
             },
@@ -716,11 +692,11 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "editorMode": "code",
-              "expr": "round(sum by (cluster, policy) (increase(etcdops_remediation_refused_total{cluster=~\"$cluster\"}[1d])))",
+              "expr": "round(sum by (cluster, policy) (increase(etcdops_remediation_runs_total{outcome=\"refused\", cluster=~\"$clusters\", }[1d])))",
               "format": "table",
               "instant": true,
-              "legendFormat": "__auto",
+              "interval": "30s",
+              "legendFormat": "Policies",
               "range": false,
               "refId": "D"
             },
@@ -729,11 +705,11 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "editorMode": "code",
-              "expr": "min by (cluster, policy) (etcdops_remediation_budget_remaining{cluster=~\"$cluster\"})",
+              "expr": "min by (cluster, policy) (etcdops_remediation_budget_remaining{cluster=~\"$clusters\", })",
               "format": "table",
               "instant": true,
-              "legendFormat": "__auto",
+              "interval": "30s",
+              "legendFormat": "Policies",
               "range": false,
               "refId": "E"
             },
@@ -742,11 +718,11 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "editorMode": "code",
-              "expr": "max by (cluster, policy) (etcdops_remediation_breaker_open{cluster=~\"$cluster\"})",
+              "expr": "max by (cluster, policy) (etcdops_remediation_breaker_open{cluster=~\"$clusters\", })",
               "format": "table",
               "instant": true,
-              "legendFormat": "__auto",
+              "interval": "30s",
+              "legendFormat": "Policies",
               "range": false,
               "refId": "F"
             }
@@ -766,6 +742,7 @@ data:
                   "Time": true
                 },
                 "indexByName": {
+                  "Value": 2,
                   "Value #A": 2,
                   "Value #B": 3,
                   "Value #C": 4,
@@ -776,18 +753,42 @@ data:
                   "policy": 1
                 },
                 "renameByName": {
+                  "Value": "Alert",
                   "Value #A": "Alert",
-                  "Value #B": "Last success",
-                  "Value #C": "Last failure",
-                  "Value #D": "Refusals",
+                  "Value #B": "Since last success",
+                  "Value #C": "Since last failure",
+                  "Value #D": "Refusals in a day",
                   "Value #E": "Runs left today",
                   "Value #F": "Stopped",
                   "cluster": "Cluster",
                   "policy": "Policy"
                 }
               }
+            },
+            {
+              "id": "sortBy",
+              "options": {
+                "sort": [
+                  {
+                    "desc": false,
+                    "field": "Cluster"
+                  }
+                ]
+              }
+            },
+            {
+              "id": "sortBy",
+              "options": {
+                "sort": [
+                  {
+                    "desc": true,
+                    "field": "Alert"
+                  }
+                ]
+              }
             }
           ],
+          "transparent": false,
           "type": "table"
         },
         {
@@ -803,42 +804,101 @@ data:
               },
               "custom": {
                 "drawStyle": "bars",
-                "fillOpacity": 80,
-                "lineWidth": 1.5,
+                "fillOpacity": 70,
+                "lineWidth": 2,
                 "showPoints": "never",
-                "spanNulls": false,
                 "stacking": {
                   "group": "A",
                   "mode": "normal"
-                },
-                "thresholdsStyle": {
-                  "mode": "off"
                 }
               },
+              "decimals": 0,
               "min": 0,
               "noValue": "no run",
               "unit": "short"
             },
             "overrides": [
-    
+              {
+                "matcher": {
+                  "id": "byRegexp",
+                  "options": ".* (failed|interrupted)"
+                },
+                "properties": [
+                  {
+                    "id": "color",
+                    "value": {
+                      "fixedColor": "#E02F44",
+                      "mode": "fixed"
+                    }
+                  }
+                ]
+              },
+              {
+                "matcher": {
+                  "id": "byRegexp",
+                  "options": ".* (planned|nothing_to_do|awaiting_approval)"
+                },
+                "properties": [
+                  {
+                    "id": "color",
+                    "value": {
+                      "fixedColor": "#3274D9",
+                      "mode": "fixed"
+                    }
+                  }
+                ]
+              },
+              {
+                "matcher": {
+                  "id": "byRegexp",
+                  "options": ".* (refused|expired)"
+                },
+                "properties": [
+                  {
+                    "id": "color",
+                    "value": {
+                      "fixedColor": "#F2CC0C",
+                      "mode": "fixed"
+                    }
+                  }
+                ]
+              },
+              {
+                "matcher": {
+                  "id": "byRegexp",
+                  "options": ".* succeeded"
+                },
+                "properties": [
+                  {
+                    "id": "color",
+                    "value": {
+                      "fixedColor": "#009E73",
+                      "mode": "fixed"
+                    }
+                  }
+                ]
+              }
             ]
           },
           "gridPos": {
-            "h": 8,
-            "w": 8,
+            "h": 6,
+            "w": 12,
             "x": 0,
-            "y": 10
+            "y": 11
           },
           "id": 6,
+          "interval": "30s",
+          "maxDataPoints": 100,
           "options": {
             "legend": {
               "calcs": [
-                "lastNotNull",
-                "max"
+                "sum"
               ],
               "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
+              "placement": "right",
+              "showLegend": true,
+              "sortBy": "Total",
+              "sortDesc": true
             },
             "tooltip": {
               "mode": "multi",
@@ -851,15 +911,17 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "editorMode": "code",
-              "expr": "sum by (cluster, policy, outcome) (increase(etcdops_remediation_runs_total{cluster=~\"$cluster\"}[$__rate_interval])) > 0",
+              "expr": "sum by (cluster, policy, outcome) (\n  etcdops_remediation_runs_total{cluster=~\"$clusters\", } - etcdops_remediation_runs_total{cluster=~\"$clusters\", } offset $__interval > 0\n)",
+              "format": "time_series",
               "instant": false,
+              "interval": "30s",
               "legendFormat": "{{cluster}} {{policy}} {{outcome}}",
               "range": true,
               "refId": "A"
             }
           ],
           "title": "Runs by outcome",
+          "transparent": false,
           "type": "timeseries"
         },
         {
@@ -875,18 +937,15 @@ data:
               },
               "custom": {
                 "drawStyle": "bars",
-                "fillOpacity": 80,
-                "lineWidth": 1.5,
+                "fillOpacity": 70,
+                "lineWidth": 2,
                 "showPoints": "never",
-                "spanNulls": false,
                 "stacking": {
                   "group": "A",
                   "mode": "normal"
-                },
-                "thresholdsStyle": {
-                  "mode": "off"
                 }
               },
+              "decimals": 0,
               "min": 0,
               "noValue": "no refusal",
               "unit": "short"
@@ -896,21 +955,24 @@ data:
             ]
           },
           "gridPos": {
-            "h": 8,
-            "w": 8,
-            "x": 8,
-            "y": 10
+            "h": 6,
+            "w": 12,
+            "x": 12,
+            "y": 11
           },
           "id": 7,
+          "interval": "30s",
+          "maxDataPoints": 100,
           "options": {
             "legend": {
               "calcs": [
-                "lastNotNull",
-                "max"
+                "sum"
               ],
               "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
+              "placement": "right",
+              "showLegend": true,
+              "sortBy": "Total",
+              "sortDesc": true
             },
             "tooltip": {
               "mode": "multi",
@@ -923,15 +985,17 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "editorMode": "code",
-              "expr": "sum by (cluster, policy, guard) (increase(etcdops_remediation_refused_total{cluster=~\"$cluster\"}[$__rate_interval])) > 0",
+              "expr": "sum by (cluster, policy, guard) (\n  etcdops_remediation_refused_total{cluster=~\"$clusters\", } - etcdops_remediation_refused_total{cluster=~\"$clusters\", } offset $__interval > 0\n)",
+              "format": "time_series",
               "instant": false,
+              "interval": "30s",
               "legendFormat": "{{cluster}} {{policy}} {{guard}}",
               "range": true,
               "refId": "A"
             }
           ],
           "title": "Refusals by guard",
+          "transparent": false,
           "type": "timeseries"
         },
         {
@@ -939,28 +1003,23 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "What a defragmentation would free. Line: EtcdFragmented.",
+          "description": "The eight members on which a defragmentation would free the most. Line: EtcdFragmented.",
           "fieldConfig": {
             "defaults": {
               "color": {
                 "mode": "palette-classic"
               },
               "custom": {
+                "axisSoftMax": 0.2,
                 "drawStyle": "line",
-                "fillOpacity": 0,
-                "lineWidth": 1.5,
+                "lineWidth": 2,
                 "showPoints": "never",
-                "spanNulls": false,
-                "stacking": {
-                  "group": "A",
-                  "mode": "none"
-                },
                 "thresholdsStyle": {
                   "mode": "dashed"
                 }
               },
               "min": 0,
-              "noValue": "quota unknown",
+              "noValue": "the quota is unknown",
               "thresholds": {
                 "mode": "absolute",
                 "steps": [
@@ -969,7 +1028,7 @@ data:
                     "value": null
                   },
                   {
-                    "color": "#E69F00",
+                    "color": "#F2CC0C",
                     "value": 0.2
                   }
                 ]
@@ -982,20 +1041,22 @@ data:
           },
           "gridPos": {
             "h": 8,
-            "w": 8,
-            "x": 16,
-            "y": 10
+            "w": 24,
+            "x": 0,
+            "y": 17
           },
           "id": 8,
+          "interval": "30s",
           "options": {
             "legend": {
               "calcs": [
-                "lastNotNull",
-                "max"
+                "lastNotNull"
               ],
               "displayMode": "table",
-              "placement": "bottom",
-              "showLegend": true
+              "placement": "right",
+              "showLegend": true,
+              "sortBy": "Last *",
+              "sortDesc": true
             },
             "tooltip": {
               "mode": "multi",
@@ -1008,15 +1069,17 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "editorMode": "code",
-              "expr": "cluster_member:etcdops_quota:reclaimable{cluster=~\"$cluster\"}",
+              "expr": "(max by (name, member) (label_replace(label_replace(label_join(\n    cluster_member:etcdops_quota:reclaimable{cluster=~\"$clusters\"},\n    \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\"\n  )))\nand topk(8, max_over_time((max by (name, member) (label_replace(label_replace(label_join(\n    cluster_member:etcdops_quota:reclaimable{cluster=~\"$clusters\"},\n    \"name\", \"/\", \"cluster\", \"etcd_job\"), \"name\", \"$1\", \"name\", \"/?(.*?)/?\"), \"name\", \"unnamed\", \"name\", \"\"\n  )))[$__range:$__interval] @ end()))",
+              "format": "time_series",
               "instant": false,
-              "legendFormat": "{{cluster}} {{url}}",
+              "interval": "30s",
+              "legendFormat": "{{name}} {{member}}",
               "range": true,
               "refId": "A"
             }
           ],
           "title": "Reclaimable quota",
+          "transparent": false,
           "type": "timeseries"
         }
       ],
@@ -1029,26 +1092,15 @@ data:
       "templating": {
         "list": [
           {
-            "current": {
-    
-            },
-            "hide": 0,
-            "includeAll": false,
             "label": "Data source",
-            "multi": false,
             "name": "datasource",
-            "options": [
-    
-            ],
             "query": "prometheus",
             "refresh": 1,
-            "regex": "",
             "type": "datasource"
           },
           {
             "allValue": ".*",
             "current": {
-              "selected": true,
               "text": [
                 "All"
               ],
@@ -1060,19 +1112,11 @@ data:
               "type": "prometheus",
               "uid": "${datasource}"
             },
-            "definition": "label_values({__name__=~\"etcdops_endpoint_up|apiserver_storage_size_bytes\"}, cluster)",
-            "hide": 0,
             "includeAll": true,
-            "label": "Cluster",
+            "label": "Clusters",
             "multi": true,
-            "name": "cluster",
-            "options": [
-    
-            ],
-            "query": {
-              "query": "label_values({__name__=~\"etcdops_endpoint_up|apiserver_storage_size_bytes\"}, cluster)",
-              "refId": "variable-cluster"
-            },
+            "name": "clusters",
+            "query": "label_values(etcdops_remediation_budget_remaining, cluster)",
             "refresh": 2,
             "regex": "",
             "sort": 1,

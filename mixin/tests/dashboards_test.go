@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package tests
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/grafana/grafana-foundation-sdk/go/cog"
+	grafana "github.com/grafana/grafana-foundation-sdk/go/dashboard"
+	"github.com/grafana/grafana-foundation-sdk/go/prometheus"
+	"github.com/grafana/grafana-foundation-sdk/go/stat"
+	"github.com/grafana/grafana-foundation-sdk/go/statetimeline"
+	"github.com/grafana/grafana-foundation-sdk/go/table"
+	"github.com/grafana/grafana-foundation-sdk/go/timeseries"
+)
+
+type dashboard struct {
+	UID, Title, Description string
+	Annotations             struct{ List []struct{ Expr string } }
+	Templating              struct{ List []struct{ Name string } }
+	Panels                  []panel
+}
+
+type panel struct {
+	ID                       int
+	Type, Title, Description string
+	Datasource               struct{ UID string }
+	GridPos                  struct{ Y, H int }
+	Targets                  []struct{ Expr, LegendFormat, Interval string }
+	Options                  struct{ Legend struct{ SortBy string } }
+	Panels                   []panel // of a collapsed row
+	FieldConfig              struct {
+		Defaults struct {
+			Unit, NoValue string
+			Color         struct{ Mode string }
+		}
+	}
+}
+
+// panels returns all rows and panels, also those in collapsed rows.
+func (d dashboard) panels() (all []panel) {
+	for _, p := range d.Panels {
+		all = append(append(all, p), p.Panels...)
+	}
+	return all
+}
+
+// TestStrictDecoding decodes the dashboards with Grafana's Foundation SDK.
+func TestStrictDecoding(t *testing.T) {
+	runtime := cog.NewRuntime()
+	runtime.RegisterDataqueryVariant(prometheus.VariantConfig())
+	runtime.RegisterPanelcfgVariant(stat.VariantConfig())
+	runtime.RegisterPanelcfgVariant(statetimeline.VariantConfig())
+	runtime.RegisterPanelcfgVariant(table.VariantConfig())
+	runtime.RegisterPanelcfgVariant(timeseries.VariantConfig())
+
+	for _, name := range []string{"overview", "details", "remediation"} {
+		t.Run(name, func(t *testing.T) {
+			text := read(t, "dashboards", "etcdops-"+name+".json")
+			if err := decodeStrictly(text); err != nil {
+				t.Error(err)
+			}
+
+			// The SDK accepts anything in a kind of panel or query that it does not know.
+			for _, field := range []string{"legendFormat", "sortDesc", "cellHeight", "mergeValues", "graphMode", "drawStyle"} {
+				misspelled := strings.ReplaceAll(text, field, "misspelled")
+				if misspelled != text && decodeStrictly(misspelled) == nil {
+					t.Errorf("the field %s is not checked", field)
+				}
+			}
+		})
+	}
+}
+
+func decodeStrictly(text string) error {
+	var decoded grafana.Dashboard //nolint:staticcheck // Grafana 10 and 11 cannot read its successor
+
+	// On success, the SDK returns an empty list of errors instead of nil.
+	if err := decoded.UnmarshalJSONStrict([]byte(text)); err != nil && err.Error() != "" {
+		return err
+	}
+	return decoded.Validate()
+}
+
+func TestDashboards(t *testing.T) {
+	m, _ := render(t, "import 'mixin/mixin.libsonnet'")
+	names := exported(t, m)
+	checkSummary(t, m.GrafanaDashboards["etcdops-details.json"])
+
+	for file, d := range m.GrafanaDashboards {
+		if d.UID+".json" != file || len(d.UID) > 40 || d.Title == "" || d.Description == "" {
+			t.Errorf("%s: uid %q, title %q, description %q", file, d.UID, d.Title, d.Description)
+		}
+		if v := d.Templating.List; len(v) < 2 || v[0].Name != "datasource" || !strings.HasPrefix(v[1].Name, "cluster") {
+			t.Errorf("%s: variables %v", file, v)
+		}
+		for _, a := range d.Annotations.List {
+			checkExpr(t, names, a.Expr)
+		}
+
+		ids := map[int]bool{}
+		for _, p := range d.panels() {
+			t.Run(file+"/"+p.Title, func(t *testing.T) {
+				if ids[p.ID] {
+					t.Error("another panel has the same id")
+				}
+				ids[p.ID] = true
+
+				if p.Type != "row" {
+					checkPanel(t, p)
+					checkQueries(t, names, p)
+				}
+			})
+		}
+	}
+}
+
+// checkSummary checks that everything outside of collapsed rows fits a window of 900 pixels.
+func checkSummary(t *testing.T, d dashboard) {
+	t.Helper()
+	const gridLines = 20
+	for _, p := range d.Panels {
+		if p.Type != "row" && p.GridPos.Y+p.GridPos.H > gridLines {
+			t.Errorf("%s is not on the first screen", p.Title)
+		}
+	}
+}
+
+func checkPanel(t *testing.T, p panel) {
+	t.Helper()
+	if p.Title == "" || len(p.Description) < 10 {
+		t.Errorf("title %q, description %q", p.Title, p.Description)
+	}
+
+	defaults := p.FieldConfig.Defaults
+	lacksUnit := defaults.Unit == "" && p.Type != "table"
+	if p.Datasource.UID != "${datasource}" || lacksUnit || defaults.NoValue == "" || len(p.Targets) == 0 {
+		t.Errorf("datasource %q, %+v, %d queries", p.Datasource.UID, defaults, len(p.Targets))
+	}
+
+	// An unknown color mode breaks the panel. Grafana 10 knows these.
+	portable := []string{"fixed", "thresholds", "palette-classic"}
+	if !slices.Contains(portable, defaults.Color.Mode) {
+		t.Errorf("color mode %q, want one of %v", defaults.Color.Mode, portable)
+	}
+
+	if p.Type == "timeseries" && p.Options.Legend.SortBy == "" {
+		t.Error("the legend is not sorted by value")
+	}
+}
+
+func checkQueries(t *testing.T, names map[string]bool, p panel) {
+	t.Helper()
+	for _, target := range p.Targets {
+		checkExpr(t, names, target.Expr)
+
+		legend := target.LegendFormat
+		if p.Type == "timeseries" && legend == p.Title {
+			t.Errorf("no legend for %s", target.Expr)
+		}
+		if strings.Contains(legend, "{{url}}") || strings.Contains(legend, "{{instance}}") {
+			t.Errorf("the legend %q does not call the member by its name", legend)
+		}
+
+		if strings.Contains(target.Expr, "rate(") && !strings.Contains(target.Expr, "$__") {
+			t.Errorf("a rate over a fixed range: %s", target.Expr)
+		}
+		if target.Interval != "30s" {
+			t.Errorf("the minimum step is %q, not the shipped scrape interval", target.Interval)
+		}
+	}
+}

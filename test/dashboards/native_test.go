@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package dashboards
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcdops/etcdops/test/lab"
+	"github.com/etcdops/etcdops/test/stack"
+)
+
+// nativePanels need only etcd's own metrics. The first group stands for etcd's own dashboard.
+var nativePanels = []string{
+	"Healthy members", "Requests by method", "Failures by method", "Active streams", "Database",
+	"Disk: WAL fsync", "Disk: backend commit", "Memory", "Client traffic in", "Client traffic out",
+	"Peer traffic in", "Peer traffic out", "Raft proposals", "Elections", "Round trip to peers",
+
+	"Status", "Alarm", "Quota used", "Members", "Health", "Slow applies and reads", "Watchers",
+	"Peer connections", "Pending proposals", "Revisions", "CPU", "File descriptors",
+}
+
+// TestWithoutExporter chooses each of two jobs in the details, one of them without a cluster
+// label. The panels must show the members of that job, and no others.
+func TestWithoutExporter(t *testing.T) {
+	binary := tool(t, "prometheus")
+	l, err := lab.Start(t.Context(), lab.Options{TLS: lab.Plain, Fsync: true})
+	must(t, err)
+	t.Cleanup(func() { must(t, l.Close()) })
+
+	var targets []string
+	for _, endpoint := range l.Endpoints() {
+		targets = append(targets, strings.TrimPrefix(endpoint, "http://"))
+	}
+	config := writeYAML(t, mapping{
+		"global":     mapping{"scrape_interval": "3s", "evaluation_interval": "3s"},
+		"rule_files": ruleFiles(t, "sources", "requests", "hosts"),
+		"scrape_configs": []mapping{
+			{"job_name": "kube-etcd", "static_configs": []mapping{{"targets": targets[:2]}}},
+			{"job_name": "store", "static_configs": []mapping{{"targets": targets[1:], "labels": mapping{"cluster": "prod"}}}},
+		},
+	})
+	p, err := stack.StartProgram(t.Context(), binary, "--config.file="+config, "--storage.tsdb.path="+t.TempDir(), "--web.listen-address=127.0.0.1:0")
+	must(t, err)
+	t.Cleanup(func() { must(t, p.Stop()) })
+
+	details := load(t, "details")
+	for cluster, members := range map[string][]string{"kube-etcd": targets[:2], "prod/store": targets[1:]} {
+		v := viewer{t: t, prometheus: p.URL, details: details, cluster: cluster}
+		for _, title := range nativePanels {
+			must(t, stack.Await(t.Context(), 3*time.Minute, cluster+": "+title, func() error {
+				if err := l.Load(t.Context(), lab.LoadOptions{Keys: 1}); err != nil {
+					return err
+				}
+				return v.shows(title, members)
+			}))
+		}
+	}
+}
+
+// viewer runs the queries of the details as Grafana does after someone has chosen a cluster.
+type viewer struct {
+	t          *testing.T
+	prometheus string
+	details    dashboard
+	cluster    string
+}
+
+// shows returns an error if a panel is empty or has other members.
+func (v viewer) shows(title string, members []string) error {
+	variables, err := v.variables()
+	if err != nil {
+		return err
+	}
+
+	var all []series
+	for _, target := range v.details.panel(v.t, title).Targets {
+		found, err := v.query(variables.Replace(target.Expr))
+		if err != nil {
+			return err
+		}
+		all = append(all, found...)
+	}
+
+	foreign := slices.ContainsFunc(all, func(s series) bool {
+		member, named := s.Metric["member"]
+		return named && !slices.Contains(members, member)
+	})
+	if len(all) == 0 || foreign {
+		return fmt.Errorf("got %v, want series of %v", all, members)
+	}
+	return nil
+}
+
+// variables runs the queries of the hidden variables, which follow the data source and the cluster.
+func (v viewer) variables() (*strings.Replacer, error) {
+	pairs := []string{"$__rate_interval", "2m"}
+	for _, variable := range v.details.Templating.List[2:] {
+		found, err := v.query(strings.NewReplacer("query_result", "", "$cluster", v.cluster).Replace(variable.Query))
+		if err != nil {
+			return nil, err
+		}
+		if len(found) != 1 {
+			return nil, fmt.Errorf("the variable %s has the values %v", variable.Name, found)
+		}
+
+		labels := found[0].Metric // at most one of the two
+		pairs = append(pairs, "$"+variable.Name, labels["cluster"]+labels["etcd_job"])
+	}
+	return strings.NewReplacer(pairs...), nil
+}
+
+type series struct{ Metric map[string]string }
+
+func (v viewer) query(expr string) ([]series, error) {
+	request, err := http.NewRequestWithContext(v.t.Context(), http.MethodGet, v.prometheus+"/api/v1/query?query="+url.QueryEscape(expr), http.NoBody)
+	must(v.t, err)
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+
+	var answer struct {
+		Error string
+		Data  struct{ Result []series }
+	}
+	err = json.NewDecoder(response.Body).Decode(&answer)
+	if answer.Error != "" {
+		return nil, fmt.Errorf("%s: %s", expr, answer.Error)
+	}
+	return answer.Data.Result, err
+}
