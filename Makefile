@@ -39,7 +39,7 @@ WITHOUT ?=
 
 # make dashboards draws the last LOOKBACK seconds of this Prometheus.
 PROMETHEUS_URL ?= http://127.0.0.1:9090
-LOOKBACK ?= 600
+LOOKBACK ?= 1800
 
 # Without the gRPC transports of Google's storage client, which are unused and take 13 MB.
 TAGS ?= disable_grpc_modules
@@ -75,7 +75,7 @@ TEST := $(GOTESTSUM) --format=pkgname --format-hide-empty-pkg --raw-command -- t
 
 .PHONY: help
 help: ## List the targets.
-	@awk -F ':.*## ' '/^[a-z][a-z0-9-]*:.*## / {printf "  %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z][a-z0-9-]*:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 .PHONY: build
 build: $(PROGRAMS:%=$(BIN)/%) $(BIN)/etcd_restore_drill ## Build all programs into BIN (bin/).
@@ -147,9 +147,23 @@ handbook: etcd-binaries ## Run the commands of docs/operations and print their o
 	$(GO) -C test test -count=1 -v -run 'TestHandbook$(if $(PAGE),/pages/$(PAGE))' ./operations
 
 .PHONY: dashboards
-dashboards: ## Render all dashboards to bin/dashboards/ with data of PROMETHEUS_URL (needs Node and Chromium).
-	@cd tools/dashboards && { [ -d node_modules ] || npm install; } && npx vite build --logLevel=error
+dashboards: viewer ## Draw all dashboards to bin/dashboards/ with data of PROMETHEUS_URL (needs Node and Chromium).
 	@node tools/dashboards/look.mjs '$(PROMETHEUS_URL)' bin/dashboards $(LOOKBACK)
+
+.PHONY: dashboards-check
+dashboards-check: tools/dashboards/node_modules etcd-binaries $(TEST_TOOLS) ## Check all panels with the libraries of Grafana 10.4 to 13 (5 minutes; needs Node).
+	$(GO) -C test test -tags slow -count=1 -timeout=30m -v -run TestGrafanaVersions ./dashboards
+
+.PHONY: dashboards-faults
+dashboards-faults: viewer etcd-binaries $(TEST_TOOLS) ## Draw the dashboards during five faults (25 minutes; needs Node, Chromium and strace).
+	$(GO) -C test test -tags slow -count=1 -timeout=1h -v -run TestFaults ./dashboards
+
+.PHONY: viewer
+viewer: tools/dashboards/node_modules
+	@cd tools/dashboards && npx vite build --logLevel=error
+
+tools/dashboards/node_modules: tools/dashboards/package-lock.json
+	@cd tools/dashboards && npm ci
 
 .PHONY: race
 race:

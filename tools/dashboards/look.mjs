@@ -1,52 +1,82 @@
 // SPDX-License-Identifier: Apache-2.0
-// Takes a screenshot of every dashboard: node look.mjs PROMETHEUS_URL DIRECTORY [SECONDS]
-import { mkdir, readdir } from 'node:fs/promises';
+// Draws every dashboard: node look.mjs PROMETHEUS_URL DIRECTORY [SECONDS]
+// NAME.png is the first screen, NAME.txt the text on it, and NAME-all.png has all rows.
+import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { launch } from 'puppeteer-core';
 import { preview } from 'vite';
 
-const [prometheus, directory, seconds = '600'] = process.argv.slice(2);
+import { pages, recent } from './src/pages.js';
+
+const screen = { width: 1440, height: 900 };
+const timeout = 300_000; // milliseconds, for a busy host
+
+// Runs in the browser. Text that is scrolled out of its panel or the screen does not count.
+function describe(panels) {
+  const visibleText = (node) => {
+    if (node.nodeType !== Node.TEXT_NODE) return [...node.childNodes].flatMap(visibleText);
+
+    const range = document.createRange();
+    range.selectNode(node);
+    const box = range.getBoundingClientRect();
+    const onTop = document.elementFromPoint(box.x + box.width / 2, box.y + box.height / 2);
+    return node.parentElement.contains(onTop) ? [node.data.trim()] : [];
+  };
+  return panels.map((panel) => ({ ...panel.dataset, text: visibleText(panel).slice(1).join(' ').replaceAll(/ +/g, ' ') }));
+}
+
+async function draw(tab, url, file) {
+  await tab.setViewport(screen);
+  await tab.goto(url);
+  await tab.waitForSelector('main');
+  await tab.waitForNetworkIdle();
+  await tab.screenshot({ path: `${file}.png` });
+
+  const panels = await tab.$$eval('[data-panel]', describe);
+  await writeFile(`${file}.txt`, panels.filter((p) => p.text).map((p) => `${p.panel}: ${p.text}\n`));
+
+  await tab.setViewport({ ...screen, height: await tab.$eval('main', (main) => main.offsetHeight) });
+  await tab.screenshot({ path: `${file}-all.png` });
+  return panels;
+}
+
+function fail(message) {
+  console.error(message);
+  process.exitCode = 1;
+}
+
+const [prometheus, directory, seconds = '1800'] = process.argv.slice(2);
 if (!directory) {
   console.error('usage: node look.mjs PROMETHEUS_URL DIRECTORY [SECONDS]');
   process.exit(2);
 }
-const ready = await fetch(new URL('/-/ready', prometheus)).catch((error) => ({ ok: false, statusText: error.cause?.message ?? error.message }));
-if (!ready.ok) {
-  console.error(`${prometheus} is no Prometheus that is ready: ${ready.statusText}`);
+
+const view = recent(prometheus, Number(seconds));
+const all = await pages(view).catch((error) => {
+  console.error(`cannot query ${prometheus}: ${error.cause?.message ?? error.message}`);
   process.exit(1);
-}
-const here = import.meta.dirname;
+});
+await mkdir(directory, { recursive: true });
+
 const server = await preview({
-  root: here,
+  root: import.meta.dirname,
   preview: { port: 0, proxy: { '/prom': { target: prometheus, rewrite: (p) => p.replace(/^\/prom/, '') } } },
 });
-const browser = await launch({ executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium', args: ['--no-sandbox', '--force-color-profile=srgb'] });
-let failed = false;
+const browser = await launch({ executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium', args: ['--no-sandbox', '--force-color-profile=srgb'], timeout });
 try {
-  await mkdir(directory, { recursive: true });
-  const to = Math.floor(Date.now() / 1000);
-  for (const file of await readdir(path.join(here, '..', '..', 'dashboards'))) {
-    const name = path.basename(file, '.json');
-    const page = await browser.newPage();
-    await page.setViewport({ width: 1280, height: 900 });
-    page.on('pageerror', (error) => console.error(`${name}: ${error.message}`));
-    const query = new URLSearchParams({ dashboard: name, to, from: to - Number(seconds), theme: process.env.THEME ?? 'dark' });
-    await page.goto(`${server.resolvedUrls.local[0]}?${query}`);
-    await page.waitForSelector('main[data-left="0"]', { timeout: 60000 });
-    await page.waitForNetworkIdle();
-    const panels = await page.$$eval('[data-panel]', (all) => all.map((p) => ({ ...p.dataset })));
-    for (const p of panels) {
-      if (p.error) failed = true;
-      if (p.error || p.empty === 'true') console.log(`${name}: ${p.panel}: ${p.error ?? 'nothing to show'}`);
-    }
-    const height = await page.evaluate(() => document.documentElement.scrollHeight);
-    await page.setViewport({ width: 1280, height });
-    await page.screenshot({ path: path.join(directory, `${name}.png`) });
-    await page.close();
-    console.log(`${name}: ${panels.length} panels`);
+  const tab = await browser.newPage();
+  tab.setDefaultTimeout(timeout);
+  tab.on('pageerror', (error) => fail(error.message));
+
+  for (const { name, dashboard, variables } of all) {
+    const query = new URLSearchParams({ dashboard: dashboard.uid, from: view.from, to: view.to, theme: process.env.THEME ?? 'dark', ...variables });
+    const panels = await draw(tab, `${server.resolvedUrls.local[0]}?${query}`, path.join(directory, name));
+    for (const p of panels.filter((p) => p.error)) fail(`${name}: ${p.panel}: ${p.error}`);
+
+    const empty = panels.filter((p) => p.empty === 'true').map((p) => p.panel);
+    console.log(`${name}: ${panels.length} panels; empty: ${empty.join(', ') || 'none'}`);
   }
 } finally {
   await browser.close();
-  server.httpServer.close();
+  await server.close();
 }
-process.exit(failed ? 1 : 0);

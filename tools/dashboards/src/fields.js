@@ -1,39 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
-// Applies a panel's field configuration and transformations as Grafana does.
-import { FieldConfigOptionsRegistry, applyFieldOverrides, standardTransformers, standardTransformersRegistry, transformDataFrame } from '@grafana/data';
-import { firstValueFrom } from 'rxjs';
+// Applies a panel's transformations and field configuration with any version of @grafana/data.
+import { firstValueFrom, of } from 'rxjs';
 
-const item = (path, isCustom = false) => ({
-  id: isCustom ? `custom.${path}` : path,
-  path,
-  name: path,
-  isCustom,
-  process: (value) => (path === 'thresholds' ? steps(value) : value),
-  shouldApply: () => true,
-  override: () => null,
-  editor: () => null,
-});
+const standard = ['unit', 'decimals', 'min', 'max', 'thresholds', 'mappings', 'color', 'noValue', 'links'];
+const custom = ['width', 'minWidth', 'align', 'cellOptions', 'drawStyle', 'lineWidth', 'fillOpacity', 'showPoints', 'stacking', 'thresholdsStyle', 'axisSoftMax'];
 
-const registry = new FieldConfigOptionsRegistry(() => [
-  ...['unit', 'decimals', 'min', 'max', 'thresholds', 'mappings', 'color', 'noValue', 'links', 'displayName'].map((p) => item(p)),
-  ...['width', 'align', 'cellOptions', 'drawStyle', 'lineWidth', 'fillOpacity', 'showPoints', 'spanNulls', 'stacking', 'thresholdsStyle', 'axisSoftMax'].map((p) => item(p, true)),
-]);
-
-standardTransformersRegistry.setInit(() =>
-  [standardTransformers.mergeTransformer, standardTransformers.organizeFieldsTransformer].map((transformation) => ({ id: transformation.id, name: transformation.name, transformation: async () => transformation })),
-);
-
-function steps(thresholds) {
-  return thresholds && { ...thresholds, steps: thresholds.steps.map((s) => ({ ...s, value: s.value ?? -Infinity })) };
+// Grafana's application registers these options; the library has none.
+function option(path) {
+  const isCustom = custom.includes(path);
+  return { id: isCustom ? `custom.${path}` : path, path, name: path, isCustom, process: (value) => structuredClone(value), shouldApply: () => true };
 }
 
-export async function styled(panel, data, theme) {
-  const context = { interpolate: (text) => text };
-  const moved = await firstValueFrom(transformDataFrame(panel.transformations ?? [], data, context));
-  return applyFieldOverrides({
-    data: moved,
-    fieldConfig: panel.fieldConfig ?? { defaults: {}, overrides: [] },
-    fieldConfigRegistry: registry,
+/** The frames as the panel receives them. `grafana` is the library. */
+export async function styled(grafana, panel, frames, theme) {
+  let data = structuredClone(frames);
+  for (const { id, options } of panel.transformations ?? []) {
+    const transformer = Object.values(grafana.standardTransformers).find((t) => t.id === id);
+    if (!transformer) throw new Error(`unknown transformation ${id}`);
+
+    const operator = transformer.operator({ ...transformer.defaultOptions, ...options }, { interpolate: (text) => text });
+    data = await firstValueFrom(of(data).pipe(operator));
+  }
+
+  return grafana.applyFieldOverrides({
+    data,
+    fieldConfig: panel.fieldConfig,
+    fieldConfigRegistry: new grafana.FieldConfigOptionsRegistry(() => [...standard, ...custom].map(option)),
     replaceVariables: (text) => text,
     theme,
     timeZone: 'utc',

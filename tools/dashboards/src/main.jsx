@@ -1,94 +1,116 @@
 // SPDX-License-Identifier: Apache-2.0
-// One dashboard on one page, by Grafana's own components: ?dashboard=NAME&from=&to=.
-import { ThemeContext, createTheme, dateTime } from '@grafana/data';
+// One dashboard with all rows open, by Grafana's components: ?dashboard=UID&from=&to=&cluster=.
+import * as grafana from '@grafana/data';
 import { BigValue, GlobalStyles, PanelChrome, Table, TimeSeries } from '@grafana/ui';
-import { useEffect, useState } from 'react';
 import { createRoot } from 'react-dom/client';
 import { MemoryRouter } from 'react-router-dom';
 
 import { styled } from './fields.js';
-import { frames } from './query.js';
+import { frames, withVariables } from './query.js';
 
 const asked = new URLSearchParams(location.search);
-const theme = createTheme({ colors: { mode: asked.get('theme') ?? 'dark' } });
+const theme = grafana.createTheme({ colors: { mode: asked.get('theme') ?? 'dark' } });
+
+// Grafana's grid, and the room for its bars above the panels, in pixels.
 const gap = 8;
 const cell = 30;
+const header = 128;
 
-function Values({ data, width, height, panel }) {
-  const field = data[0]?.fields.find((f) => f.type === 'number');
-  const { noValue } = panel.fieldConfig.defaults;
-  const value = field && field.values.length > 0 ? field.display(field.values.at(-1)) : { text: noValue, numeric: NaN, color: theme.colors.text.secondary };
-  return <BigValue theme={theme} value={value} width={width} height={height} colorMode="value" graphMode="none" justifyMode="center" textMode="value" />;
+function Stat({ panel, width, height }) {
+  const field = panel.data[0].fields.at(-1);
+  const value = field.display(field.values[0] ?? null);
+  return <BigValue theme={theme} value={value} width={width} height={height} {...panel.options} />;
 }
 
-function Nothing({ panel }) {
-  return <div className="nothing" style={{ color: theme.colors.text.secondary, padding: 12 }}>{panel.fieldConfig?.defaults?.noValue}</div>;
+function Nothing({ panel, height }) {
+  return <div style={{ color: theme.colors.text.secondary, height, display: 'grid', placeItems: 'center' }}>{panel.fieldConfig.defaults.noValue}</div>;
 }
 
-// What is no number makes a gap, as in Grafana's panel.
-function finite(frame) {
-  const fields = frame.fields.map((f) => (f.type === 'number' ? { ...f, values: f.values.map((v) => (Number.isFinite(v) ? v : null)) } : f));
-  return { ...frame, fields };
+function Graph({ panel, view, width, height }) {
+  const range = { from: grafana.dateTime(view.from * 1000), to: grafana.dateTime(view.to * 1000), raw: { from: '', to: '' } };
+  return <TimeSeries frames={panel.data} structureRev={1} width={width} height={height} timeRange={range} timeZone="utc" legend={panel.options.legend} options={{}} />;
 }
 
-function Lines({ data, width, height, panel, view }) {
-  const range = { from: dateTime(view.from * 1000), to: dateTime(view.to * 1000), raw: { from: '', to: '' } };
-  return <TimeSeries frames={data.map(finite)} structureRev={1} width={width} height={height} timeRange={range} timeZone="utc" legend={panel.options.legend} options={{}} />;
+function Rows({ panel, width, height }) {
+  return <Table data={panel.data[0]} width={width} height={height} cellHeight={panel.options.cellHeight} />;
 }
 
-function Rows({ data, width, height, panel }) {
-  return <Table data={data[0]} width={width} height={height} initialSortBy={panel.options.sortBy} cellHeight="sm" columnMinWidth={60} />;
+function Band({ field }) {
+  const starts = field.values.flatMap((value, i) => (value === field.values[i - 1] ? [] : [i]));
+  return starts.map((start, i) => {
+    const { text, color } = field.values[start] === null ? {} : field.display(field.values[start]);
+    const length = (starts[i + 1] ?? field.values.length) - start;
+    return <div key={start} style={{ flex: `${length} 0 0`, overflow: 'hidden', alignContent: 'center', textIndent: 4, color: 'white', background: color }}>{text}</div>;
+  });
 }
 
-const kinds = { stat: Values, timeseries: Lines, table: Rows };
-
-function Panel({ panel, view, total, done }) {
-  const [state, setState] = useState({});
-  useEffect(() => {
-    frames(panel, view)
-      .then((found) => styled(panel, found, theme))
-      .then((data) => setState({ data }), (error) => setState({ error: String(error) }))
-      .finally(done);
-  }, []);
-  const { x, y, w, h } = panel.gridPos;
-  const at = { position: 'absolute', left: (x * total) / 24, top: y * (cell + gap) };
-  const width = (w * total) / 24 - gap;
-  const height = h * (cell + gap) - gap;
-  if (panel.type === 'row') return <h4 style={{ ...at, margin: 0, lineHeight: `${cell}px` }}>{panel.title}</h4>;
-  const Kind = state.data?.some((f) => f.length > 0) || panel.type === 'stat' ? kinds[panel.type] : Nothing;
+// @grafana/ui has no state timeline. Only the words and colors of this one are Grafana's.
+function Timeline({ panel, height }) {
   return (
-    <div style={at} data-panel={panel.title} data-error={state.error} data-empty={state.data && state.data.length === 0}>
-      <PanelChrome title={panel.title} description={panel.description} width={width} height={height} statusMessage={state.error}>
-        {(innerWidth, innerHeight) => state.data ? <Kind data={state.data} width={innerWidth} height={innerHeight} panel={panel} view={view} /> : null}
+    <div style={{ height, display: 'grid', gridTemplateColumns: 'auto 1fr', gap: '3px 8px', fontSize: 12 }}>
+      {panel.data.flatMap(({ fields: [, field] }, i) => [
+        <div key={`name ${i}`} style={{ alignSelf: 'center' }}>{field.config.displayNameFromDS}</div>,
+        <div key={`band ${i}`} style={{ display: 'flex' }}><Band field={field} /></div>,
+      ])}
+    </div>
+  );
+}
+
+const kinds = { stat: Stat, timeseries: Graph, table: Rows, 'state-timeline': Timeline };
+
+function Panel({ panel, view }) {
+  const { x, w, h } = panel.gridPos;
+  const place = { gridColumn: `${x + 1} / span ${w}`, gridRow: `span ${h}` };
+  if (panel.type === 'row') return <h5 style={{ ...place, margin: 0, lineHeight: `${cell}px` }}>{panel.title}</h5>;
+
+  const empty = panel.data.every((frame) => frame.length === 0);
+  const Kind = panel.error || (empty && panel.type !== 'stat') ? Nothing : kinds[panel.type];
+  return (
+    <div style={place} data-panel={panel.title} data-error={panel.error} data-empty={empty}>
+      <PanelChrome title={panel.title} width={(w * (innerWidth - gap)) / 24 - gap} height={h * (cell + gap) - gap} statusMessage={panel.error}>
+        {(width, height) => <Kind panel={panel} view={view} width={width} height={height} />}
       </PanelChrome>
     </div>
   );
 }
 
-function Dashboard({ dashboard }) {
-  const [left, setLeft] = useState(dashboard.panels.filter((p) => p.type !== 'row').length);
-  const total = document.documentElement.clientWidth - 2 * gap;
-  const to = Number(asked.get('to') ?? Math.floor(Date.now() / 1000));
-  const from = Number(asked.get('from') ?? to - 600);
-  const scrape = Number(asked.get('scrape') ?? 1);
-  const view = { from, to, scrape, step: Math.max(scrape, Math.ceil((to - from) / 300)), variables: {} };
-  const rows = Math.max(...dashboard.panels.map((p) => p.gridPos.y + p.gridPos.h));
+function Dashboard({ title, panels, view }) {
   return (
-    <main data-left={left} style={{ margin: gap }}>
-      <h3 style={{ margin: '4px 0 8px' }}>{dashboard.title}</h3>
-      <div style={{ position: 'relative', height: rows * (cell + gap) }}>
-        {dashboard.panels.map((p) => <Panel key={p.id} panel={p} view={view} total={total} done={() => setLeft((n) => n - (p.type === 'row' ? 0 : 1))} />)}
+    <main style={{ margin: `0 ${gap}px` }}>
+      <header style={{ height: header, alignContent: 'center' }}>
+        <h2>{title}</h2>
+        Cluster: {view.variables.cluster ?? 'All'}
+      </header>
+      <div style={{ display: 'grid', gridTemplateColumns: 'repeat(24, minmax(0, 1fr))', gridAutoRows: cell, gap }}>
+        {panels.map((panel) => <Panel key={panel.id} panel={panel} view={view} />)}
       </div>
     </main>
   );
 }
 
+async function withData(panel, view) {
+  if (panel.type === 'row') return panel;
+  try {
+    return { ...panel, data: await styled(grafana, panel, await frames(panel, view), theme) };
+  } catch (error) {
+    return { ...panel, data: [], error: String(error) };
+  }
+}
+
 const dashboard = await (await fetch(`/${asked.get('dashboard')}.json`)).json();
+const view = await withVariables(dashboard, {
+  prometheus: '/prom',
+  from: Number(asked.get('from')),
+  to: Number(asked.get('to')),
+  variables: { cluster: asked.get('cluster') },
+});
+const panels = await Promise.all(dashboard.panels.flatMap((p) => [p, ...(p.panels ?? [])]).map((p) => withData(p, view)));
+
 createRoot(document.getElementById('root')).render(
   <MemoryRouter>
-    <ThemeContext.Provider value={theme}>
+    <grafana.ThemeContext.Provider value={theme}>
       <GlobalStyles />
-      <Dashboard dashboard={dashboard} />
-    </ThemeContext.Provider>
+      <Dashboard title={dashboard.title} panels={panels} view={view} />
+    </grafana.ThemeContext.Provider>
   </MemoryRouter>,
 );

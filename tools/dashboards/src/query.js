@@ -1,64 +1,89 @@
 // SPDX-License-Identifier: Apache-2.0
-// Asks Prometheus, and makes the data frames that Grafana's Prometheus data source makes.
-import { FieldType } from '@grafana/data';
+// Stands in for Grafana's Prometheus data source. A view is { prometheus, from, to, variables },
+// with times in Unix seconds.
 
-/** The variables as Grafana fills them in with All chosen. */
-export function fill(text, view) {
-  return text
-    .replaceAll('$__rate_interval', `${Math.max(4 * view.scrape, view.step)}s`)
-    .replaceAll('$__range', `${view.to - view.from}s`)
-    .replaceAll(/\$(cluster|job|member)\b/g, (_, name) => view.variables[name] ?? '.*');
+/** What Grafana assumes for a query without a minimum step, in seconds. */
+const defaultScrapeInterval = 15;
+
+function seconds(duration) {
+  return parseInt(duration, 10) * { s: 1, m: 60 }[duration.at(-1)];
 }
 
-async function ask(path, values) {
-  const answer = await (await fetch(`/prom/api/v1/${path}?${new URLSearchParams(values)}`)).json();
+/** Fills in variables. Like Grafana, it leaves unknown ones such as $1 alone. */
+function fill(text, variables) {
+  return text.replaceAll(/\$(\w+)/g, (all, name) => variables[name] ?? all);
+}
+
+async function ask(view, path, values) {
+  const response = await fetch(`${view.prometheus}/api/v1/${path}`, { method: 'POST', body: new URLSearchParams(values) });
+  const answer = await response.json();
   if (answer.status !== 'success') throw new Error(answer.error);
   return answer.data.result;
 }
 
-function legend(target, labels) {
-  if (target.legendFormat === '__auto') {
-    const pairs = Object.entries(labels).filter(([name]) => name !== '__name__');
-    return pairs.length === 0 ? 'Value' : pairs.map(([name, value]) => `${name}="${value}"`).join(', ');
+/** The values that a variable with query_result() offers. */
+export async function choices(variable, view) {
+  const [, expr] = variable.query.match(/^query_result\((.+)\)$/);
+  const found = await ask(view, 'query', { query: fill(expr, view.variables), time: view.to });
+
+  const regex = new RegExp(variable.regex.slice(1, -1));
+  const lines = found.map(({ metric, value }) => `{${Object.entries(metric).map(([name, text]) => `${name}="${text}"`)}} ${value[1]}`);
+  return lines.flatMap((line) => line.match(regex)?.[1] ?? []).sort();
+}
+
+/** The view with a value for each variable that has none: "All", or the first choice. */
+export async function withVariables(dashboard, view) {
+  const result = { ...view, variables: { ...view.variables } };
+  for (const variable of dashboard.templating.list.filter((v) => v.type === 'query')) {
+    result.variables[variable.name] ??= variable.allValue ?? (await choices(variable, result))[0] ?? '';
   }
-  return target.legendFormat.replaceAll(/{{\s*(\w+)\s*}}/g, (_, name) => labels[name] ?? '');
+  return result;
 }
 
 function number(text) {
-  return { '+Inf': Infinity, '-Inf': -Infinity, NaN: NaN }[text] ?? Number(text);
+  return Number(text.replace('Inf', 'Infinity'));
 }
 
-async function series(target, view) {
-  const { from, to, step } = view;
-  const found = await ask('query_range', { query: fill(target.expr, view), start: from, end: to, step });
+function field(name, type, values) {
+  return { name, type, values, config: {} };
+}
+
+async function range(panel, target, view) {
+  const scrape = target.interval ? seconds(target.interval) : defaultScrapeInterval;
+  const duration = view.to - view.from;
+  const step = scrape * Math.ceil(duration / (panel.maxDataPoints ?? 500) / scrape);
+  const times = Array.from({ length: Math.floor(duration / step) + 1 }, (_, i) => view.to - i * step).reverse();
+
+  const query = fill(target.expr, {
+    ...view.variables,
+    __interval: `${step}s`,
+    __range: `${duration}s`,
+    __rate_interval: `${Math.max(4 * scrape, step + scrape)}s`,
+  });
+  const found = await ask(view, 'query_range', { query, start: times[0], end: view.to, step });
+
   return found.map(({ metric, values }) => {
-    const known = new Map(values.map(([at, value]) => [Math.round((at - from) / step), number(value)]));
-    const points = Array.from({ length: Math.floor((to - from) / step) + 1 }, (_, i) => i);
-    return {
-      refId: target.refId,
-      length: points.length,
-      fields: [
-        { name: 'Time', type: FieldType.time, config: {}, values: points.map((i) => (from + i * step) * 1000) },
-        { name: 'Value', type: FieldType.number, labels: metric, config: { displayNameFromDS: legend(target, metric) }, values: points.map((i) => known.get(i) ?? null) },
-      ],
-    };
+    const known = new Map(values.map(([at, value]) => [at, number(value)]));
+    const value = field('Value', 'number', times.map((at) => known.get(at) ?? null));
+    value.labels = metric;
+    value.config.displayNameFromDS = target.legendFormat.replaceAll(/{{(\w+)}}/g, (_, name) => metric[name] ?? '');
+    return { refId: target.refId, length: times.length, fields: [field('Time', 'time', times.map((at) => at * 1000)), value] };
   });
 }
 
-async function instant(target, view, alone) {
-  const found = await ask('query', { query: fill(target.expr, view), time: view.to });
-  const names = [...new Set(found.flatMap(({ metric }) => Object.keys(metric)))];
+async function instant(panel, target, view) {
+  const found = await ask(view, 'query', { query: fill(target.expr, view.variables), time: view.to });
+  const names = [...new Set(found.flatMap(({ metric }) => Object.keys(metric)))].sort();
   const fields = [
-    { name: 'Time', type: FieldType.time, config: {}, values: found.map(({ value }) => value[0] * 1000) },
-    ...names.map((name) => ({ name, type: FieldType.string, config: {}, values: found.map(({ metric }) => metric[name]) })),
-    { name: alone ? 'Value' : `Value #${target.refId}`, type: FieldType.number, config: {}, values: found.map(({ value }) => number(value[1])) },
+    field('Time', 'time', found.map(() => view.to * 1000)),
+    ...names.map((name) => field(name, 'string', found.map(({ metric }) => metric[name] ?? ''))),
+    field(panel.targets.length === 1 ? 'Value' : `Value #${target.refId}`, 'number', found.map(({ value }) => number(value[1]))),
   ];
-  return found.length === 0 ? [] : [{ refId: target.refId, length: found.length, fields }];
+  return [{ refId: target.refId, length: found.length, fields }];
 }
 
-/** The frames of a panel. */
+/** The data frames of a panel. An instant query without a result gives an empty one. */
 export async function frames(panel, view) {
-  const targets = panel.targets ?? [];
-  const one = (t) => (t.instant ? instant(t, view, targets.length === 1) : series(t, view));
-  return (await Promise.all(targets.map(one))).flat();
+  const all = panel.targets.map((target) => (target.instant ? instant : range)(panel, target, view));
+  return (await Promise.all(all)).flat();
 }
