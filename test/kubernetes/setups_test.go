@@ -118,7 +118,8 @@ func withoutCertificate(s *setup) {
 // TestSetups runs the documented setups with shorter timers. TestSetupsInRealTime adds those that
 // need an API server, and the faults that take minutes.
 func TestSetups(t *testing.T) {
-	s := newSite(t, 5)
+	// Every setup scrapes the same members. On a busy host, they cannot answer much more often.
+	s := newSite(t, 3)
 	// Other tests may really make this host slow. TestSetupsInRealTime ignores no alert.
 	s.ignored = []string{"EtcdDiskSlow", "EtcdPeerUnreachable", "EtcdRequestsSlow"}
 	for _, c := range scenarios {
@@ -126,7 +127,7 @@ func TestSetups(t *testing.T) {
 	}
 	s.checkDocumentation()
 
-	s.awaitQuiet(2 * time.Minute)
+	s.awaitQuiet(time.Minute)
 	s.fillDatabase()
 	s.checkNotifications()
 }
