@@ -54,10 +54,10 @@ scrape_configs:
       - source_labels: [grpc_method]
         action: drop
         regex: Auth[A-Z].*|User.*|Role.*|Member.*|Hash.*|Alarm|Defragment|Downgrade|MoveLeader|Snapshot
-      # Errors that the client caused. Watches keep all codes: open ones are started minus handled.
+      # Errors that the client caused. Streams keep all codes: open ones are started minus handled.
       - source_labels: [grpc_type, grpc_code]
         action: drop
-        regex: "(unary|server_stream);(Aborted|AlreadyExists|Canceled|FailedPrecondition|InvalidArgument\
+        regex: "unary;(Aborted|AlreadyExists|Canceled|FailedPrecondition|InvalidArgument\
           |NotFound|OutOfRange|PermissionDenied|Unauthenticated|Unimplemented)"
       # Of the histograms by method (--metrics=extensive), only those of reads and writes.
       - source_labels: [grpc_method, le]

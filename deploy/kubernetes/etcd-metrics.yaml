@@ -82,7 +82,7 @@ spec:
           regex: Auth[A-Z].*|User.*|Role.*|Member.*|Hash.*|Alarm|Defragment|Downgrade|MoveLeader|Snapshot
         - sourceLabels: [grpc_type, grpc_code]
           action: drop
-          regex: "(unary|server_stream);(Aborted|AlreadyExists|Canceled|FailedPrecondition|InvalidArgument\
+          regex: "unary;(Aborted|AlreadyExists|Canceled|FailedPrecondition|InvalidArgument\
             |NotFound|OutOfRange|PermissionDenied|Unauthenticated|Unimplemented)"
         - sourceLabels: [grpc_method, le]
           action: keep

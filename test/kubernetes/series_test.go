@@ -1,0 +1,253 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kubernetes
+
+import (
+	"fmt"
+	"io/fs"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"go.etcd.io/etcd/client/v3/concurrency"
+
+	"github.com/etcdops/etcdops/test/etcdbin"
+	"github.com/etcdops/etcdops/test/lab"
+	"github.com/etcdops/etcdops/test/stack"
+)
+
+// maxSeries is the most that a scrape configuration may keep of three members' own series.
+const maxSeries = 1200
+
+// TestSeriesLists checks that all manifests keep the same series of etcd as deploy/prometheus.yml.
+func TestSeriesLists(t *testing.T) {
+	want := formatYAML(t, hostJob(t, "etcd")["metric_relabel_configs"])
+	want = strings.ReplaceAll(want, "source_labels", "sourceLabels")
+
+	all := examples(t)
+	all["kustomize"] = kustomize(t, "prometheus-operator")
+	all["etcd-metrics.yaml"] = []byte(shipped(t, "deploy/kubernetes/etcd-metrics.yaml"))
+
+	for name, manifests := range all {
+		o := decode(t, manifests)
+		var lists []any
+		if scrape := o.scrapes["etcd"]; scrape != nil {
+			lists = append(lists, scrape.Spec.MetricRelabelConfigs)
+		}
+		for _, endpoint := range o.endpoints {
+			if endpoint.Path == "/native" {
+				lists = append(lists, endpoint.MetricRelabelConfigs)
+			}
+		}
+		for _, endpoint := range o.pods {
+			lists = append(lists, endpoint.MetricRelabelConfigs)
+		}
+
+		if len(lists) == 0 {
+			t.Errorf("%s does not scrape etcd", name)
+		}
+		for _, list := range lists {
+			if got := formatYAML(t, list); got != want {
+				t.Errorf("%s has the list\n%s\nwant\n%s", name, got, want)
+			}
+		}
+	}
+}
+
+// TestSeriesKept scrapes real members with and without the list of deploy/prometheus.yml. It must
+// keep few series, but all that a rule, a panel or a runbook selects.
+func TestSeriesKept(t *testing.T) {
+	selectors := shippedSelectors(t)
+	for _, version := range etcdbin.Versions() {
+		t.Run(version, func(t *testing.T) {
+			t.Parallel()
+			p := scrapeTwice(t, usedMembers(t, version))
+			count := func(matchers string) int {
+				found, err := p.query(t, "{"+matchers+"}[1h]")
+				must(t, err)
+				return len(found)
+			}
+
+			const basic = `, __name__!~"grpc_server_handling_seconds_.+"`
+			kept := count(`job="kept"`)
+			t.Logf("etcd %s: %d of %d series are kept; without the histogram of requests, %d of %d",
+				version, kept, count(`job="all"`), count(`job="kept"`+basic), count(`job="all"`+basic))
+			if kept > maxSeries {
+				t.Errorf("want at most %d", maxSeries)
+			}
+
+			checkSelectors(t, p, selectors)
+		})
+	}
+}
+
+// checkSelectors fails the test if a selector matches a series that only the job `all` has.
+func checkSelectors(t *testing.T, p prometheus, selectors map[string]string) {
+	t.Helper()
+	matching := 0
+	for selector, file := range selectors {
+		matched, err := p.query(t, selector+"[1h]") // a range outlasts a scrape that timed out
+		must(t, err)
+		if len(matched) > 0 {
+			matching++
+		}
+
+		jobs := map[string]int{}
+		for _, s := range matched {
+			jobs[s.Metric["job"]]++
+		}
+		if jobs["kept"] != jobs["all"] {
+			t.Errorf("%s: %s matches %d series, of which %d are kept", file, selector, jobs["all"], jobs["kept"])
+		}
+	}
+
+	if matching < 10 {
+		t.Errorf("only %d of %d selectors match any series", matching, len(selectors))
+	}
+}
+
+// usedMembers starts three members and causes what makes etcd create more series: requests, a
+// lost peer and an alarm.
+func usedMembers(t *testing.T, version string) *lab.Lab {
+	t.Helper()
+	ctx := t.Context()
+	l, err := lab.Start(ctx, lab.Options{Version: version, TLS: lab.Plain, QuotaBytes: 4 << 20, Args: []string{"--metrics=extensive"}})
+	must(t, err)
+	t.Cleanup(func() { must(t, l.Close()) })
+
+	must(t, l.Member(2).Stop(ctx), l.Member(2).Restart(ctx), l.WaitReady(ctx))
+	client, err := l.Client()
+	must(t, err)
+	client.Watch(ctx, "/lock")
+
+	// The client sends its requests to one member after the other.
+	for range l.Members() {
+		session, err := concurrency.NewSession(client)
+		must(t, err)
+		lock := concurrency.NewMutex(session, "/lock")
+		must(t, lock.Lock(ctx), lock.Unlock(ctx), session.Close())
+	}
+
+	must(t, l.Load(ctx, lab.LoadOptions{Keys: 100, Events: 100}))
+	must(t, l.Snapshot(ctx, filepath.Join(t.TempDir(), "snapshot.db")))
+	must(t, l.FillToNoSpace(ctx))
+	return l
+}
+
+// scrapeTwice returns a Prometheus that has the members' series in the job `all`, and those that
+// pass the list in the job `kept`.
+func scrapeTwice(t *testing.T, l *lab.Lab) prometheus {
+	t.Helper()
+	var targets []string
+	for _, member := range l.Members() {
+		targets = append(targets, freezeMetrics(t, member))
+	}
+
+	static := []mapping{{"targets": targets}}
+	config := mapping{
+		"global": mapping{"scrape_interval": "1s"},
+		"scrape_configs": []mapping{
+			{"job_name": "all", "static_configs": static},
+			{"job_name": "kept", "static_configs": static, "metric_relabel_configs": hostJob(t, "etcd")["metric_relabel_configs"]},
+		},
+	}
+
+	p := startPrometheus(t, writeFile(t, "prometheus.yml", formatYAML(t, config)), "127.0.0.1:0", fastDiscovery)
+	must(t, stack.Await(t.Context(), time.Minute, "all members are scraped", func() error {
+		return p.returns(t, "last_over_time(etcd_server_id[1h])", 2*len(targets))
+	}))
+	return p
+}
+
+// freezeMetrics returns an address that repeats one answer of a member, so that both jobs see the
+// same series. It waits until the member has measured the round trip to both peers.
+func freezeMetrics(t *testing.T, member *lab.Member) string {
+	t.Helper()
+	var metrics string
+	direct := client{t: t, address: strings.TrimPrefix(member.HTTPURL(), "http://")}
+	must(t, stack.Await(t.Context(), time.Minute, "round trips are measured", func() error {
+		_, metrics = direct.get(member.HTTPURL()+"/metrics", nil, nil)
+		if peers := strings.Count(metrics, "etcd_network_peer_round_trip_time_seconds_count{"); peers < 2 {
+			return fmt.Errorf("only to %d peers", peers)
+		}
+		return nil
+	}))
+
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, metrics)
+	}))
+	t.Cleanup(server.Close)
+	return server.Listener.Addr().String()
+}
+
+var (
+	grafanaDuration = regexp.MustCompile(`\$__(rate_interval|interval|range)\b`)
+	markdownCode    = regexp.MustCompile("(?s)```\\w*\n(.*?)```|`([^`\n]+)`")
+)
+
+// shippedSelectors returns the selectors of all rules, panels and runbooks, each with a file that
+// has it.
+func shippedSelectors(t *testing.T) map[string]string {
+	t.Helper()
+	parser := startPrometheus(t, writeFile(t, "prometheus.yml", "{}"), "127.0.0.1:0")
+	must(t, stack.Await(t.Context(), time.Minute, "Prometheus is ready", func() error { return parser.returns(t, "up", 0) }))
+
+	selectors := map[string]string{}
+	add := func(file, query string) error {
+		var tree any
+		err := parser.get(t, "parse_query?query="+url.QueryEscape(query), &tree)
+		for _, matchers := range findAll(tree, "matchers") {
+			selectors[formatSelector(field[[]any](matchers))] = file
+		}
+		return err
+	}
+
+	for _, file := range slices.Concat(glob(t, "alerts/*.yaml"), glob(t, "dashboards/*.json")) {
+		for _, query := range findAll(parseYAML(t, shipped(t, file)), "expr") {
+			must(t, add(file, grafanaDuration.ReplaceAllString(field[string](query), "1m")))
+		}
+	}
+
+	for _, file := range glob(t, "docs/runbooks/*.md") {
+		for _, code := range markdownCode.FindAllStringSubmatch(shipped(t, file), -1) {
+			text := code[1] + code[2]
+			for _, query := range slices.Concat(strings.Split(text, "\n\n"), strings.Split(text, "\n")) {
+				_ = add(file, query) // most code is not PromQL
+			}
+		}
+	}
+	return selectors
+}
+
+// formatSelector formats parsed matchers without those of target labels, which depend on the setup.
+func formatSelector(matchers []any) string {
+	parts := []string{`job!=""`}
+	for _, matcher := range matchers {
+		name := field[string](matcher, "name")
+		value := field[string](matcher, "value")
+		isTargetLabel := slices.Contains([]string{"job", "instance", "cluster", "namespace", "via"}, name)
+		isVariable := strings.HasPrefix(value, "$")
+		if !isTargetLabel && !isVariable {
+			parts = append(parts, fmt.Sprintf("%s%s%q", name, field[string](matcher, "type"), value))
+		}
+	}
+	return "{" + strings.Join(parts, ", ") + "}"
+}
+
+// glob returns the files of the repository that match a pattern. There must be one.
+func glob(t testing.TB, pattern string) []string {
+	t.Helper()
+	files, err := fs.Glob(os.DirFS(root), pattern)
+	must(t, err)
+	if len(files) == 0 {
+		t.Fatalf("no file matches %s", pattern)
+	}
+	return files
+}
