@@ -119,7 +119,7 @@ e2e-kubernetes: build etcd-binaries $(KUBE_APISERVER) $(CONTROLLER_GEN) ## Test 
 	$(GO) -C drill test -tags slow -count=1 -timeout=30m -v -run TestKubernetes ./cmd/etcd_restore_drill
 
 .PHONY: setups
-setups: bin/etcd_exporter bin/etcd_remediator etcd-binaries $(TEST_TOOLS) $(KUBE_APISERVER) ## Test every documented setup in real time, with a real API server (40 minutes).
+setups: bin/etcd_exporter bin/etcd_remediator etcd-binaries $(TEST_TOOLS) $(KUBE_APISERVER) ## Test every documented setup in real time, with a real API server (50 minutes).
 	$(GO) -C test test -tags slow -count=1 -timeout=90m -v -run TestSetupsInRealTime ./kubernetes
 
 .PHONY: gallery
