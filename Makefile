@@ -123,8 +123,8 @@ setups: bin/etcd_exporter bin/etcd_remediator etcd-binaries $(TEST_TOOLS) $(KUBE
 	$(GO) -C test test -tags slow -count=1 -timeout=90m -v -run TestSetupsInRealTime ./kubernetes
 
 .PHONY: gallery
-gallery: etcd-binaries $(TEST_TOOLS) ## Cause faults in a real cluster and test the alerts (12 minutes).
-	$(GO) -C test test -tags slow -count=1 -timeout=45m -v -run TestGallery ./alerts
+gallery: etcd-binaries $(TEST_TOOLS) ## Cause faults in real clusters and update mixin/gallery.json (Linux, strace, 8 GB, one hour on two idle cores; some of them: FAULT=REGEXP).
+	$(GO) -C test test -tags slow -count=1 -timeout=3h -parallel=24 -exec='unshare --map-root-user --mount' -v -run 'TestGallery/($(FAULT))' ./alerts
 
 .PHONY: soak
 soak: etcd-binaries $(TEST_TOOLS) ## Test that no alert fires for a healthy cluster under load (20 minutes).

@@ -26,10 +26,11 @@ function(groups, gallery)
     if rules[0].labels.severity == severity
   ];
 
-  local fired(list, link) =
-    if list == [] then 'nothing'
-    else std.join(', ', ['%s (%s, %d min)' % [if link then page(a.alert) else a.alert, a.severity, a.minutes] for a in list]);
-  local fault(f) = '| %s | %s | %s |' % [f.fault, fired(f.alerts, true), fired(f.upstream, false)];
+  local fired(alerts, name=function(text) text) =
+    local cell(a) = '%s (%s%.1f min)' % [name(a.alert), if a.severity == 'critical' then 'critical, ' else '', a.seconds / 60];
+    if alerts == [] then 'nothing' else std.join(', ', std.map(cell, alerts));
+  local marks(f) = (if f.scale > 1 then ' †' else '') + (if f.standIn then ' ‡' else '');
+  local fault(f) = '| %s%s | %s | %s | %s |' % [f.fault, marks(f), fired(f.alerts, page), fired(f.direct), fired(f.upstream)];
 
   std.join('\n', [
     '# Alerts',
@@ -44,8 +45,17 @@ function(groups, gallery)
     '',
     "## Compared with etcd's own alerts",
     '',
-    "What fired in each fault of a real cluster with three members, and how long after its cause. The right column has the alerts of etcd's own mixin, which kube-prometheus-stack contains. `make gallery` measures both in the same Prometheus, with all times divided by 120. A fault continues for 30 minutes after our alert. Prometheus scrapes etcd's own metrics through the exporter here, so etcd's alerts also report problems of the exporter; with a direct scrape they would not.",
+    "What fired in each fault, and how long after its cause. `make gallery` gives each fault a new cluster of real etcd 3.6, with three members or, where peers do not matter, one. The rules are the shipped ones, and Prometheus scrapes and evaluates every 30 s. A second Prometheus scrapes all of etcd's own metrics directly, and knows no exporter. It evaluates our rules and those of etcd's own mixin (3.7.3), which kube-prometheus-stack contains.",
     '',
-    "| fault | etcdops | etcd's mixin |",
-    '|---|---|---|',
+    "- Each delay is one measurement, without Alertmanager's `group_wait`. It can vary by about a minute with the timing of scrapes and evaluations. Alerts are warnings unless marked as critical.",
+    '- Faults are watched for 23 minutes of real time. The election timeout is 5 s.',
+    "- † marks those that need 45 to 140 minutes. There, scrapes and all durations in the rules are ten times as fast, and the delay is multiplied by ten. etcd's own timers are not scaled.",
+    '- ‡ marks faults in which a stand-in serves the series of the API server or of node_exporter to both Prometheus servers.',
+    "- The clusters are only minutes old, so etcdExcessiveDatabaseGrowth takes any large write for a trend. etcd's metrics also count the requests of the exporter, whose reads a learner rejects.",
+    "- strace makes the disk slow. On a busy host it also slows that member's answers to its peers.",
+    '',
+    "etcd's mixin is much earlier for fragmentation and for the growth of a nearly empty database, and somewhat earlier for a lost quorum. It treats slow requests as critical. Only it reports requests that fail with FailedPrecondition, which our rules take for an error of the client.",
+    '',
+    "| fault | etcdops | etcdops without the exporter | etcd's mixin |",
+    '|---|---|---|---|',
   ] + [fault(f) for f in gallery]) + '\n'

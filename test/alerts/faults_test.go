@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build slow
+//go:build slow && linux
 
 package alerts
 
@@ -11,51 +11,88 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
+	"strings"
 	"syscall"
+	"testing"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
-	"go.uber.org/zap"
 
+	"github.com/etcdops/etcdops/test/lab"
 	"github.com/etcdops/etcdops/test/pki"
 	"github.com/etcdops/etcdops/test/stack"
 )
 
+// action changes a running stack.
+type action = func(context.Context, *stack.Stack) error
+
 // fault is a fault and the alerts that must fire.
 type fault struct {
-	name string
-	want []string
-	also []string // other critical alerts that are correct
-	// repair is nil if the fault cannot be repaired.
-	cause, repair func(ctx context.Context, s *stack.Stack) error
+	name   string
+	want   []string      // with the exporter
+	direct []string      // without the exporter
+	also   []string      // other alerts that are correct
+	quiet  bool          // this is no fault: none of our alerts may fire
+	within time.Duration // limit for the wanted alerts, if we promise one
+
+	// These durations are divided by scale.
+	scale  int           // default: 1, real time
+	before time.Duration // that the cluster is healthy; default: defaultBefore
+	lasts  time.Duration // default: defaultLasts
+
+	lab   lab.Options
+	setup func(*testing.T, *stack.Options)
+	// standIn returns the metrics of a component that does not run here.
+	standIn func(caused bool) string
+	cause   action
+	repair  action // nil if the fault stays
 }
 
-// faults of one cluster, each repaired before the next. Faults that fail requests come last,
-// because EtcdErrorBudgetBurn looks at the last hours.
+// fast is the scale of faults that take more than half an hour.
+const fast = 10
+
+// faults begin with three members unless lab says otherwise. The first is the leader.
 var faults = []fault{
 	{
 		name:   "A member is stopped",
 		want:   []string{"EtcdMemberDown"},
+		direct: []string{"EtcdMemberDown"},
 		cause:  func(ctx context.Context, s *stack.Stack) error { return s.Lab.Member(1).Stop(ctx) },
 		repair: func(ctx context.Context, s *stack.Stack) error { return s.Lab.Member(1).Restart(ctx) },
 	},
 	{
-		name:   "A member hangs",
+		name:   "A follower loses power (frozen, no connection is reset)",
 		want:   []string{"EtcdMemberDown"},
+		direct: []string{"EtcdMemberDown"},
+		within: 6 * time.Minute,
 		cause:  func(_ context.Context, s *stack.Stack) error { return s.Lab.Member(1).Pause() },
 		repair: func(_ context.Context, s *stack.Stack) error { return s.Lab.Member(1).Resume() },
 	},
 	{
+		name:   "The leader loses power",
+		want:   []string{"EtcdMemberDown"},
+		direct: []string{"EtcdMemberDown"},
+		within: 6 * time.Minute,
+		cause:  func(_ context.Context, s *stack.Stack) error { return s.Lab.Member(0).Pause() },
+		repair: func(_ context.Context, s *stack.Stack) error { return s.Lab.Member(0).Resume() },
+	},
+	{
 		name:   "A member is in a crash loop",
 		want:   []string{"EtcdMemberDown"},
+		direct: []string{"EtcdMemberDown"},
+		scale:  fast,
+		lasts:  60 * time.Minute,
 		cause:  crashLoop,
 		repair: nothing,
 	},
 	{
-		name: "A member was added and never started",
-		want: []string{"EtcdMemberNotJoined"},
+		name:  "A member was added and never started",
+		want:  []string{"EtcdMemberNotJoined"},
+		scale: fast,
+		lasts: 45 * time.Minute,
 		cause: func(ctx context.Context, s *stack.Stack) error {
 			_, _, err := s.Lab.AddUnstarted(ctx)
 			return err
@@ -67,17 +104,20 @@ var faults = []fault{
 	{
 		name:   "The leader changes every two minutes",
 		want:   []string{"EtcdLeaderChanges"},
+		direct: []string{"EtcdLeaderChanges"},
 		cause:  moveLeader,
 		repair: nothing,
 	},
 	{
 		name:   "The newest backup is three intervals old",
+		lab:    single,
 		want:   []string{"EtcdBackupStale"},
 		cause:  staleBackup.cause,
 		repair: func(ctx context.Context, s *stack.Stack) error { return s.TakeBackup(ctx) },
 	},
 	{
 		name:  "A byte of the newest backup is flipped",
+		lab:   single,
 		want:  []string{"EtcdBackupInvalid"},
 		cause: flippedBackup,
 		repair: func(_ context.Context, s *stack.Stack) error {
@@ -85,26 +125,36 @@ var faults = []fault{
 		},
 	},
 	{
-		name:   "A flood of events",
+		name:   "A flood of 110,000 events",
+		lab:    large,
 		want:   []string{"EtcdKeysFlood"},
-		cause:  flood.cause,
+		cause:  func(ctx context.Context, s *stack.Stack) error { return s.Flood(ctx, floodKeys) },
 		repair: func(ctx context.Context, s *stack.Stack) error { return deletePrefix(ctx, s, "/registry/events/") },
 	},
 	{
-		name:   "A flood of policy reports",
+		name:   "A flood of 110,000 policy reports",
+		lab:    large,
 		want:   []string{"EtcdKeysFlood"},
 		cause:  floodReports,
 		repair: func(ctx context.Context, s *stack.Stack) error { return deletePrefix(ctx, s, reports) },
 	},
 	{
 		name:   "Nobody compacts the history",
+		lab:    single,
 		want:   []string{"EtcdCompactionStalled"},
+		direct: []string{"EtcdCompactionStalled"},
+		scale:  fast,
+		lasts:  130 * time.Minute,
 		cause:  overwrite,
 		repair: func(ctx context.Context, s *stack.Stack) error { return deletePrefix(ctx, s, "/gallery/") },
 	},
 	{
 		name:   "Two thirds of the database file are unused",
+		lab:    single,
 		want:   []string{"EtcdFragmented"},
+		direct: []string{"EtcdFragmented"},
+		scale:  fast,
+		lasts:  140 * time.Minute,
 		cause:  func(ctx context.Context, s *stack.Stack) error { return s.Fragment(ctx, 32) },
 		repair: func(ctx context.Context, s *stack.Stack) error { return s.Lab.RecoverSpace(ctx) },
 	},
@@ -116,12 +166,14 @@ var faults = []fault{
 	},
 	{
 		name:   "The exporter is stopped",
+		lab:    single,
 		want:   []string{"EtcdExporterDown"},
 		cause:  func(_ context.Context, s *stack.Stack) error { return s.StopExporter() },
 		repair: func(ctx context.Context, s *stack.Stack) error { return s.StartExporter(ctx) },
 	},
 	{
 		name:  "etcd does not trust the certificate of the exporter",
+		lab:   single,
 		want:  []string{"EtcdMonitoringDegraded"},
 		cause: foreignClient,
 		repair: func(_ context.Context, s *stack.Stack) error {
@@ -135,8 +187,10 @@ var faults = []fault{
 		repair: func(ctx context.Context, s *stack.Stack) error { return serverCert(ctx, s, time.Time{}) },
 	},
 	{
-		name: "A learner is not promoted",
-		want: []string{"EtcdMemberNotJoined"},
+		name:  "A learner is not promoted",
+		want:  []string{"EtcdMemberNotJoined"},
+		scale: fast,
+		lasts: 45 * time.Minute,
 		cause: func(ctx context.Context, s *stack.Stack) error {
 			_, err := s.Lab.AddLearner(ctx)
 			return err
@@ -148,8 +202,9 @@ var faults = []fault{
 		},
 	},
 	{
-		name: "Two of three members are stopped",
-		want: []string{"EtcdQuorumLost"},
+		name:   "Two of three members are stopped",
+		want:   []string{"EtcdQuorumLost"},
+		direct: []string{"EtcdQuorumLost"},
 		cause: func(ctx context.Context, s *stack.Stack) error {
 			return errors.Join(s.Lab.Member(0).Stop(ctx), s.Lab.Member(1).Stop(ctx))
 		},
@@ -158,10 +213,12 @@ var faults = []fault{
 		},
 	},
 	{
-		name:  "The disk of a member is slow (0.4 s for each fsync)",
-		want:  []string{"EtcdDiskSlow"},
-		also:  []string{"EtcdErrorBudgetBurn"}, // if clients wait no longer than a second
-		cause: delayFsync,
+		name:   "The disk of a member is slow (0.4 s for each fsync)",
+		want:   []string{"EtcdDiskSlow"},
+		direct: []string{"EtcdDiskSlow"},
+		lab:    lab.Options{Fsync: true},
+		also:   []string{"EtcdPeerUnreachable"}, // strace stops the member at every system call
+		cause:  delayFsync,
 		repair: func(context.Context, *stack.Stack) error {
 			err := tracer.Process.Signal(syscall.SIGTERM)
 			_ = tracer.Wait() // it reports the signal
@@ -169,34 +226,38 @@ var faults = []fault{
 		},
 	},
 	{
-		name: "The database is full",
-		want: []string{"EtcdAlarmNoSpace"},
-		also: []string{"EtcdQuotaLow"}, // while it fills
+		name:   "The database is full",
+		lab:    single,
+		want:   []string{"EtcdAlarmNoSpace"},
+		direct: []string{"EtcdAlarmNoSpace"},
+		also:   []string{"EtcdQuotaLow"}, // while it fills
 		cause: func(ctx context.Context, s *stack.Stack) error { // backups continue
 			return errors.Join(s.Lab.FillToNoSpace(ctx), s.TakeBackup(ctx))
 		},
 		repair: func(ctx context.Context, s *stack.Stack) error { return s.Lab.RecoverSpace(ctx) },
 	},
+	{
+		name: "The clock of a member is 30 s ahead",
+		want: []string{"EtcdClockSkew"},
+		lab:  lab.Options{Member: map[int]lab.MemberOptions{1: {ClockSkew: time.Millisecond}}},
+		cause: func(ctx context.Context, s *stack.Stack) error {
+			s.Lab.Member(1).SetClock(30 * time.Second)
+			return s.Lab.Member(1).Restart(ctx)
+		},
+	},
+	{
+		name:   "The cluster was restored without a revision bump",
+		before: 15 * time.Minute, // the alert compares with revisions that are five to nine minutes old
+		lab:    single,
+		want:   []string{"EtcdRevisionRegressed"},
+		also:   []string{"EtcdQuorumLost", "EtcdErrorBudgetBurn"}, // during the restore
+		cause: func(ctx context.Context, s *stack.Stack) error {
+			return s.Lab.Restore(ctx, filepath.Join(s.BackupDir(), "script.db"))
+		},
+	},
 }
 
 func nothing(context.Context, *stack.Stack) error { return nil }
-
-// skewedClock and restored have their own clusters.
-var (
-	skewedClock = fault{
-		name:  "The clock of a member is 30 s ahead",
-		want:  []string{"EtcdClockSkew"},
-		cause: nothing, // the clock is wrong from the start
-	}
-	restored = fault{
-		name: "The cluster was restored without a revision bump",
-		want: []string{"EtcdRevisionRegressed"},
-		also: []string{"EtcdQuorumLost", "EtcdErrorBudgetBurn"}, // during the restore
-		cause: func(ctx context.Context, s *stack.Stack) error {
-			return errors.Join(s.TakeBackup(ctx), write(ctx, s, 500), s.Lab.Restore(ctx, filepath.Join(s.BackupDir(), "script.db")))
-		},
-	}
-)
 
 func removeMembers(ctx context.Context, s *stack.Stack, which func(*etcdserverpb.Member) bool) error {
 	client, err := s.Lab.Client()
@@ -241,59 +302,49 @@ func crashLoop(ctx context.Context, s *stack.Stack) error {
 		if err := m.Stop(ctx); err != nil {
 			return err
 		}
-		time.Sleep(6 * time.Minute / scale)
+		time.Sleep(6 * time.Minute / fast)
 		if err := m.Restart(ctx); err != nil {
 			return err
 		}
-		time.Sleep(4 * time.Minute / scale)
+		time.Sleep(4 * time.Minute / fast)
 	}
 	return nil
 }
 
 func moveLeader(ctx context.Context, s *stack.Stack) error {
-	client, err := s.Lab.Client()
-	if err != nil {
-		return err
-	}
-	tls, err := s.Lab.TLSConfig()
-	if err != nil {
-		return err
-	}
-	for range 8 {
-		leader, err := s.Lab.Leader(ctx)
-		if err != nil {
+	for i := range 8 {
+		if err := s.Lab.MoveLeader(ctx, (i+1)%3); err != nil {
 			return err
 		}
-		next, err := client.Status(ctx, s.Lab.Member((leader+1)%3).ClientURL())
-		if err != nil {
-			return err
-		}
-		direct, err := clientv3.New(clientv3.Config{Endpoints: []string{s.Lab.Member(leader).ClientURL()}, TLS: tls, Logger: zap.NewNop()})
-		if err != nil {
-			return err
-		}
-		_, err = direct.MoveLeader(ctx, next.Header.MemberId)
-		if err := errors.Join(err, direct.Close()); err != nil {
-			return err
-		}
-		time.Sleep(2 * time.Minute / scale)
+		time.Sleep(2 * time.Minute)
 	}
 	return nil
 }
 
-const reports = "/registry/wgpolicyk8s.io/policyreports/"
+const (
+	reports   = "/registry/wgpolicyk8s.io/policyreports/"
+	floodKeys = 110_000
+)
 
 func floodReports(ctx context.Context, s *stack.Stack) error {
-	client, err := s.Lab.Client()
+	return putKeys(ctx, s.Lab, reports, floodKeys, 2)
+}
+
+// putKeys writes n keys with values of size bytes.
+func putKeys(ctx context.Context, l *lab.Lab, prefix string, n, size int) error {
+	client, err := l.Client()
 	if err != nil {
 		return err
 	}
-	for i := range 60 {
-		var puts []clientv3.Op
-		for j := range 100 {
-			puts = append(puts, clientv3.OpPut(fmt.Sprintf("%sdefault/%04d", reports, 100*i+j), "{}"))
-		}
-		if _, err := client.Txn(ctx).Then(puts...).Commit(); err != nil {
+
+	value := strings.Repeat("x", size)
+	var puts []clientv3.Op
+	for i := range n {
+		puts = append(puts, clientv3.OpPut(fmt.Sprintf("%sdefault/%06d", prefix, i), value))
+	}
+
+	for batch := range slices.Chunk(puts, min(100, mebibyte/size)) {
+		if _, err := client.Txn(ctx).Then(batch...).Commit(); err != nil {
 			return err
 		}
 	}
@@ -330,26 +381,13 @@ func write(ctx context.Context, s *stack.Stack, n int) error {
 
 // overwrite writes without compactions for 100 minutes.
 func overwrite(ctx context.Context, s *stack.Stack) error {
-	for end := time.Now().Add(100 * time.Minute / scale); time.Now().Before(end); {
-		if err := write(ctx, s, 100); err != nil {
+	for end := time.Now().Add(100 * time.Minute / fast); time.Now().Before(end); {
+		if err := write(ctx, s, 50); err != nil {
 			return err
 		}
+		time.Sleep(time.Minute / fast)
 	}
 	return nil
-}
-
-// deletePrefix deletes keys and compacts. Followers update their size in use with the next write.
-func deletePrefix(ctx context.Context, s *stack.Stack, prefix string) error {
-	client, err := s.Lab.Client()
-	if err != nil {
-		return err
-	}
-	gone, err := client.Delete(ctx, prefix, clientv3.WithPrefix())
-	if err != nil {
-		return err
-	}
-	_, err = client.Compact(ctx, gone.Header.Revision, clientv3.WithCompactPhysical())
-	return errors.Join(err, s.Write(ctx))
 }
 
 func foreignClient(_ context.Context, s *stack.Stack) error {

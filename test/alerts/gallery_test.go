@@ -1,19 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build slow
+//go:build slow && linux
 
 package alerts
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -22,169 +25,260 @@ import (
 )
 
 const (
-	// etcd's own alerts wait for up to 20 minutes, so a fault continues after ours have fired.
-	continues = 30 * time.Minute / scale
-	// An alert fires or is resolved within this time. EtcdErrorBudgetBurn looks at six hours.
-	timeout = 5 * time.Minute
+	shippedInterval = 30 * time.Second // of scrapes and evaluations
+	pollInterval    = 3 * time.Second
+	defaultBefore   = 5 * time.Minute
+	defaultLasts    = 23 * time.Minute // upstream's alerts wait for up to 20 minutes
 )
 
-// alert is an alert as mixin/gallery.json has it, from which docs/alerts.md is rendered.
+var gallery = slices.Concat(faults, hiddenFaults)
+
+// result is a row of mixin/gallery.json, from which docs/alerts.md is rendered.
+type result struct {
+	Fault    string  `json:"fault"`
+	Scale    int     `json:"scale"`
+	StandIn  bool    `json:"standIn"`
+	Alerts   []alert `json:"alerts"`   // ours, with the exporter
+	Direct   []alert `json:"direct"`   // ours, without it
+	Upstream []alert `json:"upstream"` // of etcd's own mixin
+}
+
 type alert struct {
 	Name     string `json:"alert"`
 	Severity string `json:"severity"`
-	Minutes  int    `json:"minutes"` // from the fault to the alert, with the durations of production
+	Seconds  int    `json:"seconds"` // from the cause to the alert, multiplied by the scale
 }
 
-// result has the alerts that fired in a fault.
-type result struct {
-	Fault    string  `json:"fault"`
-	Alerts   []alert `json:"alerts"`
-	Upstream []alert `json:"upstream"` // from etcd's own mixin
-}
-
-// TestGallery causes one fault after the other. The right alerts fire, and no other critical ones.
-// When the fault is repaired, all alerts are resolved. etcd's own alerts are evaluated as well.
+// TestGallery causes each fault in a cluster of its own. The right alerts fire, and no other
+// critical ones. When the fault is repaired, they are resolved. A second Prometheus scrapes etcd
+// directly, and evaluates both our rules and upstream's.
 func TestGallery(t *testing.T) {
-	upstream, err := os.ReadFile(upstreamRules(t))
-	must(t, err)
-	var results []result
-	for _, part := range []struct {
-		name   string
-		lab    lab.Options
-		faults []fault
-	}{
-		{"one cluster", lab.Options{}, faults},
-		{"clock", lab.Options{Member: map[int]lab.MemberOptions{1: {ClockSkew: 30 * time.Second}}}, []fault{skewedClock}},
-		{"restore", lab.Options{}, []fault{restored}},
-	} {
-		t.Run(part.name, func(t *testing.T) {
-			part.lab.Fsync = true
-			s := start(t, stack.Options{
-				Lab: part.lab, Scale: scale, Every: every, Mode: "plan",
-				Knobs: map[string]string{"floodKeys": "5000"},
-				Rules: map[string]string{"upstream.yaml": string(upstream)},
-			})
-			load(t, s, 100*time.Millisecond, 50)
-			for _, f := range part.faults {
-				t.Run(f.name, func(t *testing.T) { results = append(results, testFault(t, s, f)) })
+	programs := build(t)
+	turn := time.Tick(15 * time.Second) // starting all clusters at once would overload the host
+	for _, f := range gallery {
+		t.Run(f.name, func(t *testing.T) {
+			t.Parallel()
+			<-turn
+
+			f.scale = cmp.Or(f.scale, 1)
+			e := &experiment{t: t, fault: f}
+			e.start(programs)
+			time.Sleep(e.scaled(cmp.Or(f.before, defaultBefore)))
+
+			r := e.observe()
+			e.check("with the exporter", r.Alerts, f.want)
+			e.check("without the exporter", r.Direct, f.direct)
+			if t.Failed() {
+				return
+			}
+			record(t, r)
+
+			if f.repair != nil {
+				must(t, f.repair(t.Context(), e.stack))
+				e.awaitResolved()
 			}
 		})
 	}
-	if t.Failed() || len(results) != len(faults)+2 { // -run may select some
-		return
-	}
-	text, err := json.MarshalIndent(results, "", "  ")
-	must(t, err, os.WriteFile(filepath.Join(root, "mixin", "gallery.json"), append(text, '\n'), 0o644))
 }
 
-func testFault(t *testing.T, s *stack.Stack, f fault) result {
-	t.Helper()
-	if f.repair != nil {
-		awaitQuiet(t, s)
-	}
-	before := firing(t, s) // alerts of etcd's own mixin may still fire after the last fault
-	began := time.Now()
-	repair := func() {}
-	if f.repair != nil {
-		repair = func() { must(t, f.repair(t.Context(), s)) }
-	}
-	defer func() { repair() }() // the next fault needs a healthy cluster, also after a failure
+// experiment is one fault and its cluster.
+type experiment struct {
+	fault
+	t      *testing.T
+	stack  *stack.Stack
+	second *stack.Program // the Prometheus without the exporter
+	caused atomic.Bool
+}
 
-	fired := map[string]alert{} // by name and severity
-	observe := func() {
-		for id, a := range firing(t, s) {
-			if _, known := fired[id]; !known && before[id].State == "" {
-				after := time.Since(began)
-				fired[id] = alert{a.Name(), a.Labels["severity"], int((after * scale).Minutes())}
-				t.Logf("%5.1f s  %s fires: %s", after.Seconds(), id, a.Annotations["description"])
-			}
-		}
+func (e *experiment) scaled(d time.Duration) time.Duration { return d / time.Duration(e.scale) }
+
+func (e *experiment) start(programs string) {
+	options := stack.Options{
+		Programs: programs,
+		Lab:      e.lab,
+		Scale:    float64(e.scale),
+		Every:    e.scaled(shippedInterval),
+		Repeat:   stack.ShippedRepeat,
+		Mode:     "plan",
+		Config: strings.NewReplacer( // the exporter's defaults
+			"/registry/, interval: 1s", "/registry/, interval: "+e.scaled(time.Minute).String(),
+			"interval: 1s", "interval: "+e.scaled(30*time.Second).String(),
+		).Replace,
 	}
-	caused := make(chan error, 1)
-	go func() { caused <- f.cause(t.Context(), s) }()
-	for len(caused) == 0 {
-		time.Sleep(every)
-		observe()
+	options.Lab.Args = slices.Concat(e.lab.Args, []string{"--heartbeat-interval=500", "--election-timeout=5000"}) // for busy hosts
+	if e.setup != nil {
+		e.setup(e.t, &options)
 	}
-	must(t, <-caused, stack.Await(t.Context(), timeout, fmt.Sprintf("%v fire", f.want), func() error {
-		observe()
-		for _, name := range f.want {
-			if !slices.ContainsFunc(slices.Collect(maps.Values(fired)), func(a alert) bool { return a.Name == name }) {
-				return fmt.Errorf("%s does not", name)
-			}
-		}
-		return nil
+	e.stack = start(e.t, options)
+	must(e.t, e.stack.RemoveRemediator(e.t.Context()), e.stack.Lab.MoveLeader(e.t.Context(), 0))
+	load(e.t, e.stack, 2*time.Second, 50)
+
+	jobs := []string{e.directJob()}
+	if e.standIn != nil {
+		address := e.serve("text/plain; version=0.0.4", func() string { return e.standIn(e.caused.Load()) })
+		job := fmt.Sprintf("{job_name: stand_in, honor_labels: true, static_configs: [{targets: [%q]}]}", address)
+		must(e.t, e.stack.AddJob(e.t.Context(), job))
+		jobs = append(jobs, job)
+	}
+	e.startSecond(jobs)
+}
+
+// serve starts an HTTP server and returns its address.
+func (e *experiment) serve(contentType string, body func() string) string {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", contentType)
+		fmt.Fprint(w, body())
 	}))
-	for end := time.Now().Add(continues); time.Now().Before(end); time.Sleep(every) {
-		observe()
+	e.t.Cleanup(server.Close)
+	return server.Listener.Addr().String()
+}
+
+// directJob scrapes all series of all members, also of those that are started later.
+func (e *experiment) directJob() string {
+	l := e.stack.Lab
+	discovery := e.serve("application/json", func() string {
+		var targets []string
+		for _, m := range l.Members() {
+			_, address, _ := strings.Cut(m.HTTPURL(), "://")
+			targets = append(targets, fmt.Sprintf("%q", address))
+		}
+		return `[{"targets": [` + strings.Join(targets, ",") + `]}]`
+	})
+
+	job := fmt.Sprintf("job_name: etcd, http_sd_configs: [{url: 'http://%s', refresh_interval: 5s}]", discovery)
+	if e.lab.TLS != lab.Plain {
+		job += fmt.Sprintf(", scheme: https, tls_config: {ca_file: %q, cert_file: %q, key_file: %q}", l.CAFile(), l.ClientCert(), l.ClientKey())
+	}
+	return "{" + job + "}"
+}
+
+func (e *experiment) startSecond(jobs []string) {
+	t := e.t
+	dir := t.TempDir()
+	for _, file := range append(shippedRules(t), upstreamRules(t)) {
+		text, err := os.ReadFile(file)
+		must(t, err, os.WriteFile(filepath.Join(dir, filepath.Base(file)), text, 0o600))
+	}
+	must(t, stack.ScaleRuleFiles(dir, float64(e.scale)))
+
+	const template = `{global: {scrape_interval: %[1]s, evaluation_interval: %[1]s}, rule_files: ['*.yaml'], scrape_configs: [%s]}`
+	config := filepath.Join(dir, "prometheus.yml")
+	must(t, os.WriteFile(config, fmt.Appendf(nil, template, e.scaled(shippedInterval), strings.Join(jobs, ", ")), 0o600))
+
+	var err error
+	e.second, err = stack.StartProgram(t.Context(), tool(t, "prometheus"),
+		"--config.file="+config, "--storage.tsdb.path="+filepath.Join(dir, "data"), "--web.listen-address=127.0.0.1:0")
+	must(t, err)
+	t.Cleanup(func() { must(t, e.second.Stop()) })
+	t.Logf("Prometheus: %s with the exporter, %s without", e.stack.Prometheus.URL, e.second.URL)
+}
+
+// observe causes the fault, and returns the alerts in the order in which they fired.
+func (e *experiment) observe() result {
+	for _, prometheus := range []*stack.Program{e.stack.Prometheus, e.second} {
+		if ours := e.ours(prometheus); len(ours) > 0 {
+			e.t.Errorf("%v fire before the fault", ours)
+		}
 	}
 
-	r := result{Fault: f.name, Alerts: []alert{}, Upstream: []alert{}}
-	for _, a := range slices.SortedFunc(maps.Values(fired), func(a, b alert) int {
-		return cmp.Or(cmp.Compare(a.Severity, b.Severity), cmp.Compare(a.Name, b.Name))
-	}) {
-		if isUpstream(a.Name) {
-			r.Upstream = append(r.Upstream, a)
-			continue
+	began := time.Now()
+	e.caused.Store(true)
+	var cause sync.WaitGroup
+	defer cause.Wait()
+	cause.Go(func() {
+		if err := e.cause(e.t.Context(), e.stack); err != nil {
+			e.t.Errorf("cause: %v", err)
 		}
-		r.Alerts = append(r.Alerts, a)
-		if a.Severity == "critical" && !slices.Contains(f.want, a.Name) && !slices.Contains(f.also, a.Name) {
-			t.Errorf("%s fires as well", a.Name)
+	})
+
+	r := result{Fault: e.name, Scale: e.scale, StandIn: e.standIn != nil, Alerts: []alert{}, Direct: []alert{}, Upstream: []alert{}}
+	note := func(column string, list *[]alert, a stack.Alert) {
+		fired := alert{Name: a.Name(), Severity: a.Labels["severity"], Seconds: int(time.Since(began).Seconds()) * e.scale}
+		known := slices.ContainsFunc(*list, func(b alert) bool { return b.Name == fired.Name && b.Severity == fired.Severity })
+		if !known {
+			*list = append(*list, fired)
+			e.t.Logf("%s: %v: %s", column, fired, a.Annotations["description"])
 		}
 	}
-	repair()
-	repair = func() {}
-	if f.repair != nil {
-		awaitQuiet(t, s)
+
+	for time.Since(began) < e.scaled(cmp.Or(e.lasts, defaultLasts)) {
+		time.Sleep(pollInterval)
+		for _, a := range firing(e.t, e.stack.Prometheus) {
+			note("exporter", &r.Alerts, a)
+		}
+		for _, a := range firing(e.t, e.second) {
+			if isUpstream(a.Name()) {
+				note("upstream", &r.Upstream, a)
+			} else {
+				note("direct", &r.Direct, a)
+			}
+		}
 	}
 	return r
 }
 
-// isUpstream returns whether an alert is from etcd's own mixin.
-func isUpstream(name string) bool { return strings.HasPrefix(name, "etcd") }
-
-// firing returns the firing alerts by name and severity.
-func firing(t *testing.T, s *stack.Stack) map[string]stack.Alert {
-	t.Helper()
-	alerts, err := s.Alerts(t.Context())
-	must(t, err)
-	all := map[string]stack.Alert{}
-	for _, a := range alerts {
-		if a.State == "firing" && a.Name() != heartbeat {
-			all[a.Name()+" ("+a.Labels["severity"]+")"] = a
+func (e *experiment) check(setup string, fired []alert, want []string) {
+	for _, name := range want {
+		at := slices.IndexFunc(fired, func(a alert) bool { return a.Name == name })
+		switch {
+		case at < 0:
+			e.t.Errorf("%s, %s does not fire", setup, name)
+		case e.within > 0 && fired[at].Seconds > int(e.within.Seconds()):
+			e.t.Errorf("%s, %s fires after %d s, want at most %s", setup, name, fired[at].Seconds, e.within)
 		}
 	}
-	return all
+
+	for _, a := range fired {
+		expected := slices.Contains(e.want, a.Name) || slices.Contains(e.also, a.Name)
+		overloaded := a.Name == "EtcdPeerUnreachable" // on loopback, the sign of a host too busy to measure on
+		if !expected && (e.quiet || overloaded || a.Severity == "critical") {
+			e.t.Errorf("%s, %s (%s) must not fire", setup, a.Name, a.Severity)
+		}
+	}
 }
 
-// awaitQuiet waits until none of our alerts is pending or firing.
-func awaitQuiet(t *testing.T, s *stack.Stack) {
-	t.Helper()
-	must(t, stack.Await(t.Context(), timeout, "no alerts", func() error {
-		alerts, err := s.Alerts(t.Context())
-		must(t, err)
-		alerts = slices.DeleteFunc(alerts, func(a stack.Alert) bool { return a.Name() == heartbeat || isUpstream(a.Name()) })
-		if len(alerts) > 0 {
-			return fmt.Errorf("%d alerts, the first is %s: %v", len(alerts), alerts[0].State, alerts[0].Labels)
+// awaitResolved waits until no alert fires, except EtcdErrorBudgetBurn, which looks back for hours.
+func (e *experiment) awaitResolved() {
+	must(e.t, stack.Await(e.t.Context(), e.scaled(2*time.Hour), "all alerts are resolved", func() error {
+		time.Sleep(pollInterval)
+		for id, a := range firing(e.t, e.stack.Prometheus) {
+			if a.Name() != "EtcdErrorBudgetBurn" {
+				return fmt.Errorf("%s fires", id)
+			}
 		}
 		return nil
 	}))
+	e.t.Log("resolved")
 }
 
-// load writes and reads keys in turn until the test ends. Requests may fail.
-func load(t *testing.T, s *stack.Stack, interval time.Duration, keys int) {
+// ours returns the firing alerts that are not upstream's.
+func (e *experiment) ours(prometheus *stack.Program) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(firing(e.t, prometheus))), isUpstream)
+}
+
+func isUpstream(alert string) bool { return strings.HasPrefix(alert, "etcd") }
+
+var galleryFile sync.Mutex
+
+// record replaces one row of mixin/gallery.json, and drops those of faults that no longer exist.
+func record(t *testing.T, r result) {
 	t.Helper()
-	client, err := s.Lab.Client()
-	must(t, err)
-	go func() {
-		for i := 0; t.Context().Err() == nil; i++ {
-			key := fmt.Sprintf("/load/%04d", i%keys)
-			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-			if _, err := client.Put(ctx, key, time.Now().String()); err == nil {
-				_, _ = client.Get(ctx, key)
-			}
-			cancel()
-			time.Sleep(interval)
+	galleryFile.Lock()
+	defer galleryFile.Unlock()
+
+	file := filepath.Join(root, "mixin", "gallery.json")
+	var old []result
+	text, err := os.ReadFile(file)
+	must(t, err, json.Unmarshal(text, &old))
+
+	newestFirst := append([]result{r}, old...)
+	var rows []result
+	for _, f := range gallery {
+		if at := slices.IndexFunc(newestFirst, func(r result) bool { return r.Fault == f.name }); at >= 0 {
+			rows = append(rows, newestFirst[at])
 		}
-	}()
+	}
+
+	text, err = json.MarshalIndent(rows, "", "  ")
+	must(t, err, os.WriteFile(file, append(text, '\n'), 0o644))
 }

@@ -5,6 +5,9 @@
 package alerts
 
 import (
+	"context"
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -13,6 +16,7 @@ import (
 	"time"
 
 	"github.com/prometheus/common/model"
+	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcdops/etcdops/test/lab"
 	"github.com/etcdops/etcdops/test/stack"
@@ -31,7 +35,7 @@ func TestSoak(t *testing.T) {
 	t.Logf("the soak takes %s", duration)
 	reported := map[string]bool{}
 	for second := 0; time.Since(began) < duration; second++ {
-		for id, a := range firing(t, s) {
+		for id, a := range firing(t, s.Prometheus) {
 			if !reported[id] {
 				reported[id] = true
 				t.Errorf("%5.1f s  %s fires: %s", time.Since(began).Seconds(), id, a.Annotations["description"])
@@ -71,4 +75,68 @@ func slowest(t *testing.T, s *stack.Stack) (longest time.Duration) {
 		t.Fatal("no rules")
 	}
 	return longest
+}
+
+// firing returns the firing alerts by name and severity.
+func firing(t *testing.T, prometheus *stack.Program) map[string]stack.Alert {
+	t.Helper()
+	var alerts []stack.Alert
+	must(t, stack.Await(t.Context(), time.Minute, "Prometheus answers", func() (err error) {
+		alerts, err = prometheus.Alerts(t.Context())
+		return err
+	}))
+
+	all := map[string]stack.Alert{}
+	for _, a := range alerts {
+		if a.State == "firing" && a.Name() != heartbeat {
+			all[a.Name()+" ("+a.Labels["severity"]+")"] = a
+		}
+	}
+	return all
+}
+
+// awaitQuiet waits until no alert is pending or firing.
+func awaitQuiet(t *testing.T, s *stack.Stack) {
+	t.Helper()
+	must(t, stack.Await(t.Context(), 5*time.Minute, "no alerts", func() error {
+		alerts, err := s.Alerts(t.Context())
+		must(t, err)
+		alerts = slices.DeleteFunc(alerts, func(a stack.Alert) bool { return a.Name() == heartbeat })
+		if len(alerts) > 0 {
+			return fmt.Errorf("%d alerts, the first is %s: %v", len(alerts), alerts[0].State, alerts[0].Labels)
+		}
+		return nil
+	}))
+}
+
+// load writes and reads keys in turn until the test ends. Requests may fail.
+func load(t *testing.T, s *stack.Stack, interval time.Duration, keys int) {
+	t.Helper()
+	client, err := s.Lab.Client()
+	must(t, err)
+	go func() {
+		for i := 0; t.Context().Err() == nil; i++ {
+			key := fmt.Sprintf("/load/%04d", i%keys)
+			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+			if _, err := client.Put(ctx, key, time.Now().String()); err == nil {
+				_, _ = client.Get(ctx, key)
+			}
+			cancel()
+			time.Sleep(interval)
+		}
+	}()
+}
+
+// deletePrefix deletes keys and compacts. Followers update their size in use with the next write.
+func deletePrefix(ctx context.Context, s *stack.Stack, prefix string) error {
+	client, err := s.Lab.Client()
+	if err != nil {
+		return err
+	}
+	gone, err := client.Delete(ctx, prefix, clientv3.WithPrefix())
+	if err != nil {
+		return err
+	}
+	_, err = client.Compact(ctx, gone.Header.Revision, clientv3.WithCompactPhysical())
+	return errors.Join(err, s.Write(ctx))
 }

@@ -207,11 +207,6 @@ func (s *Stack) startPrometheus(ctx context.Context) error {
 	if err := s.writeRules(ctx, knobs); err != nil {
 		return err
 	}
-	for name, text := range s.options.Rules {
-		if err := s.write(filepath.Join("alerts", name), text); err != nil {
-			return err
-		}
-	}
 	if err := ScaleRuleFiles(s.path("alerts"), s.options.Scale); err != nil {
 		return err
 	}

@@ -39,7 +39,6 @@ type Options struct {
 	Lab      lab.Options       // default: three members of 3.6.16 over mutual TLS, with a quota of 64 MiB
 	Scale    float64           // durations in the alerts are divided by this
 	Knobs    map[string]string // for mixin/config.libsonnet, in jsonnet
-	Rules    map[string]string // more rule files by name, scaled like ours
 	Every    time.Duration     // scrape and evaluation interval
 	Repeat   time.Duration     // repeat_interval of the route to the webhook
 	Mode     string            // of the remediator; default: enforce
