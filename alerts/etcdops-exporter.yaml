@@ -73,7 +73,7 @@ groups:
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
           summary: "Part of the etcd monitoring does not work."
         expr: |
-          cluster_member:etcdops_db_size_bytes:max unless cluster_member:etcdops_quota:used
+          cluster_member:etcdops_db_size_bytes:max unless cluster_member:etcdops_quota:used unless cluster_member:etcd_quota:disabled
         for: "15m"
         labels:
           reason: "quota"
@@ -122,7 +122,7 @@ groups:
           cluster:etcdops_endpoints:count
           unless on (cluster) (
             cluster:etcdops_exporter:info
-            and on (resolved_cluster) (instance:etcdops_target:info{etcd_job=""} and on (cluster, job, namespace, instance) last_over_time(etcd_server_has_leader{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+            and on (resolved_cluster) (instance:etcdops_target:info{etcd_job=""} and on (cluster, job, namespace, instance) last_over_time(etcd_server_has_leader{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
             or
             cluster_member:etcdops_member_id:info and on (server_id) cluster_member:etcd_server_id:info{etcd_job!=""}
           )

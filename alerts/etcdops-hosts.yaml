@@ -7,8 +7,8 @@ groups:
             (group by (cluster, job, namespace, instance, host) (
               label_replace(instance:etcdops_target:info, "host", "$1", "instance", "(.+?)(:[0-9]+)?")
               or label_join(instance:etcdops_target:identified, "host", "", "member")
-              or label_join(etcd_server_has_leader{node!="", via="", job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}, "host", "", "node")
-              or label_join(etcd_server_has_leader{pod!="", via="", job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}, "host", "/", "namespace", "pod")
+              or label_join(etcd_server_has_leader{node!="", via="", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "host", "", "node")
+              or label_join(etcd_server_has_leader{pod!="", via="", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "host", "/", "namespace", "pod")
             ))
             * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
             "cluster", "$1", "resolved_cluster", "(.*)"
@@ -53,17 +53,21 @@ groups:
         record: "host:etcdops_memory_limit_bytes:min"
       - expr: |
           max by (cluster, etcd_job, member) (label_replace(
-            (last_over_time(process_resident_memory_bytes{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+            (last_over_time(process_resident_memory_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
             * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member:etcd_memory_bytes:max"
       - expr: |
           max by (cluster, etcd_job, member) (label_replace(
-            (last_over_time(go_gc_gomemlimit_bytes{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) < 1e18)
+            (last_over_time(go_gc_gomemlimit_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) < 1e18)
             * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
+        record: "cluster_member:etcd_gomemlimit_bytes:max"
+      - expr: |
+          cluster_member:etcd_gomemlimit_bytes:max + cluster_member:etcdops_db_size_bytes:max
+          or cluster_member:etcd_gomemlimit_bytes:max
         labels:
           limit: "GOMEMLIMIT"
         record: "cluster_member_limit:etcd_memory_limit_bytes:min"
@@ -82,10 +86,11 @@ groups:
         record: "cluster_member:etcd_memory_limit_bytes:min"
       - expr: |
           bottomk by (cluster, host) (1, min by (cluster, host, mountpoint) (label_replace(
-            node_filesystem_avail_bytes{mountpoint=~".*etcd.*", mountpoint!~".*/pods/.*"}
+            node_filesystem_avail_bytes{mountpoint=~".*etcd.*|/var/lib/rancher", mountpoint!~".*/pods/.*|.*wal.*"}
             or on (cluster, instance) node_filesystem_avail_bytes{mountpoint="/var/lib"}
             or on (cluster, instance) node_filesystem_avail_bytes{mountpoint="/var"}
-            or on (cluster, instance) (node_filesystem_avail_bytes{mountpoint="/"} unless node_filesystem_readonly{mountpoint="/"} == 1),
+            or on (cluster, instance) (node_filesystem_avail_bytes{mountpoint="/"} unless node_filesystem_readonly{mountpoint="/"} == 1)
+            or node_filesystem_avail_bytes{mountpoint=~".*etcd.*|/var/lib/rancher", mountpoint!~".*/pods/.*"},
             "host", "$1", "instance", "(.+?)(:[0-9]+)?"
           )))
           and on (host) cluster_member_host:etcdops_host:info
@@ -103,7 +108,7 @@ groups:
       - expr: |
           bottomk by (cluster, host) (1, min by (cluster, host, disk) (
             label_replace(
-              label_replace(node_filesystem_avail_bytes{mountpoint=~".*etcd.*|/var/lib|/var|/"}, "disk", "$1", "mountpoint", "(.*)"),
+              label_replace(node_filesystem_avail_bytes{mountpoint=~".*etcd.*|/var/lib/rancher|/var/lib|/var|/"}, "disk", "$1", "mountpoint", "(.*)"),
               "host", "$1", "instance", "(.+?)(:[0-9]+)?"
             )
             and on (cluster, host, mountpoint) host:etcdops_mountpoint:fullest
@@ -133,7 +138,7 @@ groups:
       - expr: |
           bottomk by (cluster, host) (1, min by (cluster, host, disk) (
             label_replace(
-              label_replace(node_filesystem_size_bytes{mountpoint=~".*etcd.*|/var/lib|/var|/"}, "disk", "$1", "mountpoint", "(.*)"),
+              label_replace(node_filesystem_size_bytes{mountpoint=~".*etcd.*|/var/lib/rancher|/var/lib|/var|/"}, "disk", "$1", "mountpoint", "(.*)"),
               "host", "$1", "instance", "(.+?)(:[0-9]+)?"
             )
             and on (cluster, host, mountpoint) host:etcdops_mountpoint:fullest

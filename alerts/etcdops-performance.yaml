@@ -2,6 +2,8 @@
 groups:
   - name: "etcdops-performance"
     rules:
+      - expr: "group by (cluster, etcd_job) (last_over_time(ALERTS{alertname=~\"EtcdQuorumLost|EtcdAlarmNoSpace\"}[10m]))"
+        record: "cluster:etcdops_outage:info"
       - alert: "EtcdErrorBudgetBurn"
         annotations:
           description: "{{ $value | humanizePercentage }} of the requests to cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} fail. The objective is that {{ 0.999 | humanizePercentage }} succeed."
@@ -10,7 +12,7 @@ groups:
         expr: |
           cluster:etcd_errors:ratio_1h > 14.4 * (1 - 0.999)
           and cluster:etcd_errors:ratio_5m > 14.4 * (1 - 0.999)
-          unless on (cluster, etcd_job) last_over_time(ALERTS{alertname=~"EtcdQuorumLost|EtcdAlarmNoSpace"}[10m])
+          unless cluster:etcdops_outage:info
         for: "2m"
         labels:
           severity: "critical"
@@ -32,7 +34,8 @@ groups:
           cluster:etcd_errors:burning
           or on (cluster)
           cluster:apiserver_etcd_errors:ratio_5m > 0.01
-          unless on () (etcdops:single_cluster:info and on () cluster:etcd_errors:burning)
+          unless on (cluster) cluster:etcdops_outage:info
+          unless on () (etcdops:single_cluster:info and on () (cluster:etcd_errors:burning or cluster:etcdops_outage:info))
         for: "15m"
         labels:
           severity: "warning"
@@ -59,8 +62,9 @@ groups:
         expr: |
           cluster_member:etcdops_request_seconds:slow
           or on (cluster)
-          cluster:apiserver_etcd_request_seconds:mean > 0.25
-          unless on () (etcdops:single_cluster:info and on () cluster_member:etcdops_request_seconds:slow)
+          (cluster:apiserver_etcd_request_seconds:mean > 0.25 or cluster:apiserver_etcd_list_seconds:mean > 5)
+          unless on (cluster) cluster:etcdops_outage:info
+          unless on () (etcdops:single_cluster:info and on () (cluster_member:etcdops_request_seconds:slow or cluster:etcdops_outage:info))
         for: "10m"
         keep_firing_for: "5m"
         labels:
@@ -102,13 +106,15 @@ groups:
           severity: "warning"
       - alert: "EtcdWatchersHigh"
         annotations:
-          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has {{ $value | humanize }} watchers, and their number keeps growing."
+          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has {{ $value | humanize }} watchers{{ if le $value 1000000.0 }}, and their number keeps growing{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdWatchersHigh.md"
           summary: "An etcd member has too many watchers, or slow ones."
         expr: |
           cluster_member:etcd_watchers:max > 10000
           and cluster_member:etcd_watchers:max > 1.5 * cluster_member:etcd_watchers:min1d
           and avg_over_time(cluster_member:etcd_watchers:max[5m]) > 1.002 * avg_over_time(cluster_member:etcd_watchers:max[5m] offset 10m)
+          or
+          cluster_member:etcd_watchers:max > 1000000
         for: "20m"
         keep_firing_for: "10m"
         labels:

@@ -7,7 +7,7 @@ groups:
             (sum by (cluster, job, namespace, instance, grpc_method) (
               increase(grpc_server_handled_total{
                 grpc_type="unary", grpc_method!~"Auth[A-Z].*|User.*|Role.*|Member.*|Hash.*|Alarm|Defragment|Downgrade|MoveLeader",
-                grpc_code=~"OK|Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded", job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])
+                grpc_code=~"OK|Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])
             ) > 0)
             * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
             "cluster", "$1", "resolved_cluster", "(.*)"
@@ -18,7 +18,7 @@ groups:
             (sum by (cluster, job, namespace, instance, grpc_method) (
               increase(grpc_server_handled_total{
                 grpc_type="unary", grpc_method!~"Auth[A-Z].*|User.*|Role.*|Member.*|Hash.*|Alarm|Defragment|Downgrade|MoveLeader",
-                grpc_code=~"Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded", job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])
+                grpc_code=~"Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])
             ) > 0)
             * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
             "cluster", "$1", "resolved_cluster", "(.*)"
@@ -41,8 +41,18 @@ groups:
           / avg_over_time(cluster:etcd_requests:increase5m[1h])
         record: "cluster:etcd_errors:ratio_1h"
       - expr: |
+          max by (cluster, etcd_job, member) (label_replace(
+            ((increase(grpc_server_handled_total{grpc_method=~"Watch|LeaseKeepAlive", grpc_code=~"Internal|DataLoss|ResourceExhausted", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) > 20)
+            / ignoring (grpc_code) group_left
+            sum without (grpc_code) (increase(grpc_server_handled_total{grpc_method=~"Watch|LeaseKeepAlive", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
+            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+            "cluster", "$1", "resolved_cluster", "(.*)"
+          ))
+        record: "cluster_member:etcd_stream_errors:ratio_5m"
+      - expr: |
           max by (cluster, etcd_job) (
             (cluster_member_method:etcd_failures:increase5m > 2) / cluster_member_method:etcd_requests:increase5m
+            or cluster_member:etcd_stream_errors:ratio_5m
           )
         record: "cluster:etcd_method_errors:ratio_5m"
       - expr: |
@@ -51,7 +61,7 @@ groups:
         record: "cluster:apiserver_etcd_errors:ratio_5m"
       - expr: |
           max by (cluster, etcd_job, member) (label_replace(
-            (rate(etcd_server_proposals_failed_total{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+            (rate(etcd_server_proposals_failed_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
             * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
@@ -66,7 +76,7 @@ groups:
       - expr: |
           max by (cluster, etcd_job, member) (label_replace(
             (histogram_quantile(0.99, rate(
-              grpc_server_handling_seconds_bucket{grpc_method=~"Range|Put|DeleteRange|Txn|LeaseGrant|LeaseRevoke", job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]
+              grpc_server_handling_seconds_bucket{grpc_method=~"Range|Put|DeleteRange|Txn|LeaseGrant|LeaseRevoke", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]
             )) >= 0)
             * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
             "cluster", "$1", "resolved_cluster", "(.*)"
@@ -74,9 +84,9 @@ groups:
         record: "cluster_member:etcd_request_seconds:p99"
       - expr: |
           max by (cluster, etcd_job, member) (label_replace(
-            (increase(etcd_server_slow_read_indexes_total{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) > increase(etcd_server_slow_apply_total{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])
+            (increase(etcd_server_slow_read_indexes_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) > increase(etcd_server_slow_apply_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])
             or
-            increase(etcd_server_slow_apply_total{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+            increase(etcd_server_slow_apply_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
             * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
@@ -87,36 +97,41 @@ groups:
           sum by (cluster) (rate(etcd_request_duration_seconds_count{operation!~"list.*"}[5m]))
         record: "cluster:apiserver_etcd_request_seconds:mean"
       - expr: |
+          sum by (cluster) (rate(etcd_request_duration_seconds_sum{operation=~"list.*"}[5m]))
+          /
+          sum by (cluster) (rate(etcd_request_duration_seconds_count{operation=~"list.*"}[5m]))
+        record: "cluster:apiserver_etcd_list_seconds:mean"
+      - expr: |
           max by (cluster, etcd_job, member) (label_replace(
-            (histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
+            (histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
             * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member:etcd_wal_fsync_seconds:p99"
       - expr: |
           max by (cluster, etcd_job, member) (label_replace(
-            (histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
+            (histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
             * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member:etcd_backend_commit_seconds:p99"
       - expr: |
           max by (cluster, etcd_job, member) (label_replace(
-            (last_over_time(process_open_fds{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) / (last_over_time(process_max_fds{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) - 150))
+            (last_over_time(process_open_fds{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) / (last_over_time(process_max_fds{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) - 150))
             * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member:etcd_file_descriptors:used"
       - expr: |
           max by (cluster, etcd_job, member) (label_replace(
-            (last_over_time(etcd_debugging_mvcc_watcher_total{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+            (last_over_time(etcd_debugging_mvcc_watcher_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
             * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member:etcd_watchers:max"
       - expr: |
           max by (cluster, etcd_job, member) (label_replace(
-            (last_over_time(etcd_debugging_mvcc_slow_watcher_total{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+            (last_over_time(etcd_debugging_mvcc_slow_watcher_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
             * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))

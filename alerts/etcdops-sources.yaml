@@ -52,25 +52,25 @@ groups:
         record: "cluster_member:etcdops_member_id:info"
       - expr: |
           group by (cluster, job, namespace, instance) (
-            {__name__=~"etcd_server_(id|has_leader|leader_changes_seen_total)|etcd_mvcc_db_total_size_in_bytes|etcd_network_peer_sent_failures_total", job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}
+            {__name__=~"etcd_server_(id|has_leader|leader_changes_seen_total)|etcd_mvcc_db_total_size_in_bytes|etcd_network_peer_sent_failures_total", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}
           )
-          unless on (cluster, job, namespace, instance) etcd_server_quota_backend_bytes{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"} == 0
+          unless on (cluster, job, namespace, instance) etcd_server_quota_backend_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"} == 0
           or
-          last_over_time(instance:etcdops_target:seen[1h]) == 1 and on (cluster, job, namespace, instance) up{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}
+          last_over_time(instance:etcdops_target:seen[1h]) == 1 and on (cluster, job, namespace, instance) up{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}
           or
           max by (cluster, job, namespace, instance) (
-            up{job=~"(.*[-_/])?etcd(-(client|cluster|events|headless|k8s|main|metrics|server))?", job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"} == 0
+            up{job=~"(.*[-_/])?etcd(-(client|cluster|events|headless|k8s|main|metrics|server))?", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"} == 0
             unless (
               up{job="kube-etcd"}
               and on () (last_over_time(apiserver_storage_size_bytes[1h]) or instance:etcdops_target:seen == 1)
             )
             or
-            up{job=~".*etcd.*", job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"} == 0 and on (cluster, job, namespace) etcd_server_has_leader{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}
+            up{job=~".*etcd.*", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"} == 0 and on (cluster, job, namespace) etcd_server_has_leader{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}
           )
         record: "instance:etcdops_target:seen"
       - expr: |
           topk by (cluster, job, namespace, instance) (1,
-            max by (cluster, job, namespace, instance, server_id) (timestamp(etcd_server_id{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}))
+            max by (cluster, job, namespace, instance, server_id) (timestamp(etcd_server_id{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}))
             or
             last_over_time(instance:etcdops_server_id:timestamp[1h])
           )
@@ -112,7 +112,7 @@ groups:
           )
           or on (cluster, job, namespace, instance)
           label_replace(
-            group by (cluster, job, namespace, instance) (up{via="etcd_exporter", job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}),
+            group by (cluster, job, namespace, instance) (up{via="etcd_exporter", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}),
             "resolved_cluster", "$1", "cluster", "(.*)"
           )
           unless on (cluster, job, namespace, instance) instance:etcdops_target:identified
@@ -126,12 +126,20 @@ groups:
           ))
         record: "job:etcdops_targets:info"
       - expr: |
+          instance:etcdops_server_id:timestamp{job="apiserver"}
+          and on (cluster, server_id) instance:etcdops_server_id:timestamp{job!="apiserver"}
+          or
+          instance:etcdops_server_id:timestamp{job="kube-etcd"}
+          and on (cluster, server_id) instance:etcdops_server_id:timestamp{job!~"apiserver|kube-etcd"}
+        record: "instance:etcdops_target:duplicate"
+      - expr: |
           instance:etcdops_target:identified
           or on (cluster, job, namespace, instance)
           group by (cluster, job, namespace, instance, resolved_cluster, etcd_job, member) (label_replace(
             instance:etcdops_target:assumed
             or on (cluster, job, namespace, instance)
-            instance:etcdops_target:seen * on (cluster, job, namespace) group_left (resolved_cluster, etcd_job) job:etcdops_targets:info,
+            instance:etcdops_target:seen * on (cluster, job, namespace) group_left (resolved_cluster, etcd_job) job:etcdops_targets:info
+            unless on (cluster, job, namespace, instance) instance:etcdops_target:duplicate,
             "member", "$1", "instance", "(.*)"
           ))
           unless on (cluster, job, namespace, instance) (up{via="etcd_exporter"} unless last_over_time(up{via="etcd_exporter"}[5m] offset 1m))
@@ -149,9 +157,9 @@ groups:
       - expr: |
           max by (cluster, etcd_job, member, server_id) (label_replace(
             (group by (cluster, job, namespace, instance, server_id) (
-              etcd_server_id{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}
+              etcd_server_id{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}
               or
-              label_replace(etcd_network_active_peers{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}, "server_id", "$1", "Local", "(.*)")
+              label_replace(etcd_network_active_peers{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "server_id", "$1", "Local", "(.*)")
             ))
             * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
             "cluster", "$1", "resolved_cluster", "(.*)"
@@ -181,16 +189,16 @@ groups:
             cluster:etcdops_etcd:info{cluster!=""} or cluster:apiserver_storage_size_bytes:max{cluster!=""}
           )) > 1
         record: "etcdops:single_cluster:info"
-      - expr: "max by (cluster, etcd_job, member) (label_replace(\n  (etcd_server_has_leader{job!~\"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)\"} unless etcd_server_is_learner{job!~\"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)\"} == 1\n  or\n  up{via=\"\", job!~\"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)\"} == 0)\n  * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,\n  \"cluster\", \"$1\", \"resolved_cluster\", \"(.*)\"\n))\nunless cluster_member:etcdops_unidentified:info"
+      - expr: "max by (cluster, etcd_job, member) (label_replace(\n  (etcd_server_has_leader{job!~\"kubelet|kube-(controller-manager|proxy|scheduler)\"} unless etcd_server_is_learner{job!~\"kubelet|kube-(controller-manager|proxy|scheduler)\"} == 1\n  or\n  up{via=\"\", job!~\"kubelet|kube-(controller-manager|proxy|scheduler)\"} == 0)\n  * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,\n  \"cluster\", \"$1\", \"resolved_cluster\", \"(.*)\"\n))\nunless cluster_member:etcdops_unidentified:info"
         record: "cluster_member:etcd_healthy:max"
       - expr: |
           max by (cluster, etcd_job, member, server_id) (label_replace(
             (0 * max by (cluster, job, namespace, instance, server_id) (label_replace(
-              increase(etcd_network_peer_sent_failures_total{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 1.5, "server_id", "$1", "To", "(.*)"
+              increase(etcd_network_peer_sent_failures_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 1.5, "server_id", "$1", "To", "(.*)"
             ))
             or
             max by (cluster, job, namespace, instance, server_id) (label_replace(
-              etcd_network_active_peers{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}, "server_id", "$1", "Remote", "(.*)"
+              etcd_network_active_peers{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "server_id", "$1", "Remote", "(.*)"
             )))
             * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
             "cluster", "$1", "resolved_cluster", "(.*)"
@@ -200,7 +208,7 @@ groups:
           group by (cluster, etcd_job, member) (label_replace(
             group by (cluster, etcd_job, server_id) (label_replace(
               max by (cluster, etcd_job, member, To) (label_replace(
-            (increase(etcd_network_peer_sent_failures_total{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 1.5)
+            (increase(etcd_network_peer_sent_failures_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 1.5)
             * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
@@ -251,7 +259,7 @@ groups:
       - expr: |
           max by (cluster, etcd_job, member, server_id) (label_replace(
             (label_replace(
-              histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])) >= 0,
+              histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])) >= 0,
               "server_id", "$1", "To", "(.*)"
             ))
             * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
@@ -271,7 +279,7 @@ groups:
         record: "cluster_member_peer:etcd_round_trip_seconds:p99"
       - expr: |
           max by (cluster, etcd_job, member) (label_replace(
-            (last_over_time(etcd_server_is_learner{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+            (last_over_time(etcd_server_is_learner{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
             * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
@@ -280,14 +288,14 @@ groups:
         record: "cluster:etcdops_elections:increase15m"
       - expr: |
           max by (cluster, etcd_job, member) (label_replace(
-            (round(increase(etcd_server_leader_changes_seen_total{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[15m])))
+            (round(increase(etcd_server_leader_changes_seen_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[15m])))
             * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member:etcd_leader_changes:increase15m"
       - expr: |
           max by (cluster, etcd_job, member) (label_replace(
-            (changes(process_start_time_seconds{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[15m]) or on (cluster, job, namespace, instance) 0 * instance:etcdops_target:seen)
+            (changes(process_start_time_seconds{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[15m]) or on (cluster, job, namespace, instance) 0 * instance:etcdops_target:seen)
             * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
@@ -336,7 +344,7 @@ groups:
           )
           or
           max by (cluster, etcd_job, member) (label_replace(
-            (last_over_time(etcd_mvcc_db_total_size_in_bytes{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+            (last_over_time(etcd_mvcc_db_total_size_in_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
             * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
@@ -349,7 +357,7 @@ groups:
           )
           or
           max by (cluster, etcd_job, member) (label_replace(
-            (last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+            (last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
             * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
@@ -362,23 +370,32 @@ groups:
           )
           or
           max by (cluster, etcd_job, member) (label_replace(
-            (last_over_time(etcd_server_quota_backend_bytes{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) > 0)
+            (last_over_time(etcd_server_quota_backend_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) > 0)
             * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
           unless cluster_member:etcdops_unidentified:info
         record: "cluster_member:etcdops_db_quota_bytes:max"
+      - expr: |
+          max by (cluster, etcd_job, member) (label_replace(
+            (last_over_time(etcd_server_quota_backend_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) < 0)
+            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+            "cluster", "$1", "resolved_cluster", "(.*)"
+          ))
+        record: "cluster_member:etcd_quota:disabled"
       - expr: "max by (cluster) (max_over_time(cluster_member:etcdops_db_size_bytes:max[15m]))"
         record: "cluster:etcdops_db_size_bytes:max15m"
       - expr: |
           cluster:apiserver_storage_size_bytes:max
-          unless cluster:apiserver_storage_size_bytes:max <= 1.5 * cluster:etcdops_db_size_bytes:max15m
-          unless cluster:apiserver_storage_size_bytes:max <= 1.5 * scalar(max(cluster:etcdops_db_size_bytes:max15m) and etcdops:single_cluster:info)
+          unless cluster:apiserver_storage_size_bytes:max <= 1.2 * cluster:etcdops_db_size_bytes:max15m
+          unless cluster:apiserver_storage_size_bytes:max <= 1.2 * scalar(max(cluster:etcdops_db_size_bytes:max15m) and etcdops:single_cluster:info)
         labels:
           source: "apiserver"
         record: "cluster:apiserver_storage_size_bytes:unmonitored"
       - expr: |
           cluster_member:etcdops_db_size_bytes:max / cluster_member:etcdops_db_quota_bytes:max
+          or
+          cluster:apiserver_storage_size_bytes:unmonitored / 2147483648 < 1.1 and on (cluster) up{job="kube-etcd"}
           or
           cluster:apiserver_storage_size_bytes:unmonitored / 8589934592
         record: "cluster_member:etcdops_quota:used"
@@ -394,14 +411,14 @@ groups:
         record: "cluster_member:etcdops_quota:in_use_peak"
       - expr: |
           max by (cluster, etcd_job, member, grpc_code) (label_replace(
-            (increase(grpc_server_handled_total{grpc_code=~"ResourceExhausted|DataLoss", grpc_method=~"Put|Txn|LeaseGrant", job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 0)
+            (increase(grpc_server_handled_total{grpc_code=~"ResourceExhausted|DataLoss", grpc_method=~"Put|Txn|LeaseGrant", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 0)
             * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member_code:etcd_rejected:increase2m"
       - expr: |
           max by (cluster, etcd_job, member) (label_replace(
-            (increase(etcd_mvcc_put_total{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]))
+            (increase(etcd_mvcc_put_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]))
             * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
@@ -436,7 +453,7 @@ groups:
           )
           or
           max by (cluster, etcd_job, member) (label_replace(
-            (max_over_time(etcd_debugging_mvcc_current_revision{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 0)
+            (max_over_time(etcd_debugging_mvcc_current_revision{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 0)
             * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
@@ -446,7 +463,7 @@ groups:
         record: "cluster:etcdops_revision:max"
       - expr: |
           max by (cluster, etcd_job, member) (label_replace(
-            (clamp_min(last_over_time(etcd_debugging_mvcc_compact_revision{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]), 0))
+            (clamp_min(last_over_time(etcd_debugging_mvcc_compact_revision{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]), 0))
             * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))

@@ -93,6 +93,10 @@ groups:
       - expr: |
           (
             cluster_source_group:etcdops_keys:max > 500000
+            unless on (cluster, etcd_job) (
+              cluster_member:etcdops_quota:in_use{member!=""} < 0.2
+              unless on (cluster) cluster_source_group:etcdops_keys:max{group="pods"}
+            )
             or
             cluster_source_group:etcdops_keys:max{group="events"} > 100000
             or

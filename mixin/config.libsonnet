@@ -14,9 +14,9 @@
     remediatorSelector: '',
     apiserverSelector: '',
     // Matchers for etcd's own series. Members are recognized by their metrics, in any job; k3s
-    // also serves them on the ports of the Kubernetes components. In a large Prometheus, naming
+    // also serves them on the ports of all Kubernetes components. In a large Prometheus, naming
     // the jobs makes the rules cheaper.
-    etcdSelector: 'job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"',
+    etcdSelector: 'job!~"kubelet|kube-(controller-manager|proxy|scheduler)"',
     // Regular expressions for the jobs in which a target that has never answered counts as an etcd
     // member, or as an exporter.
     etcdJobs: '(.*[-_/])?etcd(-(client|cluster|events|headless|k8s|main|metrics|server))?',
@@ -103,7 +103,9 @@
     floodFactor: 3,
     floodKeysLeast: 20000,
     // Or it has more than floodKeysPerPod keys for each pod, and more than floodKeys if it is the
-    // events or has floodGrowth times its average, or else more than floodKeysSteady.
+    // events or has floodGrowth times its average, or else more than floodKeysSteady. The last
+    // does not apply to an etcd without pods that uses less than floodQuotaShare of its quota.
+    floodQuotaShare: 0.2,
     floodKeysPerPod: 5,
     floodKeys: 100000,
     floodGrowth: 1.2,
@@ -116,7 +118,7 @@
     diskReserveMaxBytes: 1e9,
     // A regular expression for etcd's own file systems in node_exporter's metrics. Without one,
     // the file system of /var/lib counts.
-    etcdMountpoints: '.*etcd.*',
+    etcdMountpoints: '.*etcd.*|/var/lib/rancher',
 
     // ---- Backups ----------------------------------------------------------------
 
@@ -150,6 +152,8 @@
     // of the exporter or the API server, which includes the network.
     requestSlow: 0.15,
     typicalRequestSlow: 0.25,
+    // The mean time of the API server's lists.
+    listSlow: 5,
     // Or etcd counts this share of all requests as slow, and at least this many in five minutes.
     slowRequestsShare: 0.05,
     slowRequestsLeast: 20,
@@ -168,6 +172,8 @@
     // as at the lowest point of the last day, and the number is still growing.
     watchersLeast: 10000,
     watchersFactor: 1.5,
+    // Or it has this many, growing or not.
+    watchersMost: 1000000,
     // Or it has this many slow watchers; or this share is slow, and at least slowWatchersLeast.
     slowWatchers: 100,
     slowWatchersShare: 0.1,
@@ -195,6 +201,9 @@
     // The quota of a managed cluster's etcd, which no metric has: 8 GiB on EKS and AKS, 6 GiB
     // on GKE.
     apiserverQuotaBytes: 8 * 1024 * 1024 * 1024,
+    // A cluster with targets in the job kube-etcd is not managed. If they do not answer, etcd's
+    // default quota is assumed, until the database has clearly outgrown it.
+    selfManagedQuotaBytes: 2 * 1024 * 1024 * 1024,
 
     // ---- Rendering --------------------------------------------------------------
 

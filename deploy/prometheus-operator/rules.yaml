@@ -62,25 +62,25 @@ spec:
           record: "cluster_member:etcdops_member_id:info"
         - expr: |
             group by (cluster, job, namespace, instance) (
-              {__name__=~"etcd_server_(id|has_leader|leader_changes_seen_total)|etcd_mvcc_db_total_size_in_bytes|etcd_network_peer_sent_failures_total", job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}
+              {__name__=~"etcd_server_(id|has_leader|leader_changes_seen_total)|etcd_mvcc_db_total_size_in_bytes|etcd_network_peer_sent_failures_total", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}
             )
-            unless on (cluster, job, namespace, instance) etcd_server_quota_backend_bytes{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"} == 0
+            unless on (cluster, job, namespace, instance) etcd_server_quota_backend_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"} == 0
             or
-            last_over_time(instance:etcdops_target:seen[1h]) == 1 and on (cluster, job, namespace, instance) up{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}
+            last_over_time(instance:etcdops_target:seen[1h]) == 1 and on (cluster, job, namespace, instance) up{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}
             or
             max by (cluster, job, namespace, instance) (
-              up{job=~"(.*[-_/])?etcd(-(client|cluster|events|headless|k8s|main|metrics|server))?", job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"} == 0
+              up{job=~"(.*[-_/])?etcd(-(client|cluster|events|headless|k8s|main|metrics|server))?", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"} == 0
               unless (
                 up{job="kube-etcd"}
                 and on () (last_over_time(apiserver_storage_size_bytes[1h]) or instance:etcdops_target:seen == 1)
               )
               or
-              up{job=~".*etcd.*", job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"} == 0 and on (cluster, job, namespace) etcd_server_has_leader{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}
+              up{job=~".*etcd.*", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"} == 0 and on (cluster, job, namespace) etcd_server_has_leader{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}
             )
           record: "instance:etcdops_target:seen"
         - expr: |
             topk by (cluster, job, namespace, instance) (1,
-              max by (cluster, job, namespace, instance, server_id) (timestamp(etcd_server_id{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}))
+              max by (cluster, job, namespace, instance, server_id) (timestamp(etcd_server_id{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}))
               or
               last_over_time(instance:etcdops_server_id:timestamp[1h])
             )
@@ -122,7 +122,7 @@ spec:
             )
             or on (cluster, job, namespace, instance)
             label_replace(
-              group by (cluster, job, namespace, instance) (up{via="etcd_exporter", job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}),
+              group by (cluster, job, namespace, instance) (up{via="etcd_exporter", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}),
               "resolved_cluster", "$1", "cluster", "(.*)"
             )
             unless on (cluster, job, namespace, instance) instance:etcdops_target:identified
@@ -136,12 +136,20 @@ spec:
             ))
           record: "job:etcdops_targets:info"
         - expr: |
+            instance:etcdops_server_id:timestamp{job="apiserver"}
+            and on (cluster, server_id) instance:etcdops_server_id:timestamp{job!="apiserver"}
+            or
+            instance:etcdops_server_id:timestamp{job="kube-etcd"}
+            and on (cluster, server_id) instance:etcdops_server_id:timestamp{job!~"apiserver|kube-etcd"}
+          record: "instance:etcdops_target:duplicate"
+        - expr: |
             instance:etcdops_target:identified
             or on (cluster, job, namespace, instance)
             group by (cluster, job, namespace, instance, resolved_cluster, etcd_job, member) (label_replace(
               instance:etcdops_target:assumed
               or on (cluster, job, namespace, instance)
-              instance:etcdops_target:seen * on (cluster, job, namespace) group_left (resolved_cluster, etcd_job) job:etcdops_targets:info,
+              instance:etcdops_target:seen * on (cluster, job, namespace) group_left (resolved_cluster, etcd_job) job:etcdops_targets:info
+              unless on (cluster, job, namespace, instance) instance:etcdops_target:duplicate,
               "member", "$1", "instance", "(.*)"
             ))
             unless on (cluster, job, namespace, instance) (up{via="etcd_exporter"} unless last_over_time(up{via="etcd_exporter"}[5m] offset 1m))
@@ -159,9 +167,9 @@ spec:
         - expr: |
             max by (cluster, etcd_job, member, server_id) (label_replace(
               (group by (cluster, job, namespace, instance, server_id) (
-                etcd_server_id{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}
+                etcd_server_id{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}
                 or
-                label_replace(etcd_network_active_peers{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}, "server_id", "$1", "Local", "(.*)")
+                label_replace(etcd_network_active_peers{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "server_id", "$1", "Local", "(.*)")
               ))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
               "cluster", "$1", "resolved_cluster", "(.*)"
@@ -191,16 +199,16 @@ spec:
               cluster:etcdops_etcd:info{cluster!=""} or cluster:apiserver_storage_size_bytes:max{cluster!=""}
             )) > 1
           record: "etcdops:single_cluster:info"
-        - expr: "max by (cluster, etcd_job, member) (label_replace(\n  (etcd_server_has_leader{job!~\"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)\"} unless etcd_server_is_learner{job!~\"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)\"} == 1\n  or\n  up{via=\"\", job!~\"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)\"} == 0)\n  * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,\n  \"cluster\", \"$1\", \"resolved_cluster\", \"(.*)\"\n))\nunless cluster_member:etcdops_unidentified:info"
+        - expr: "max by (cluster, etcd_job, member) (label_replace(\n  (etcd_server_has_leader{job!~\"kubelet|kube-(controller-manager|proxy|scheduler)\"} unless etcd_server_is_learner{job!~\"kubelet|kube-(controller-manager|proxy|scheduler)\"} == 1\n  or\n  up{via=\"\", job!~\"kubelet|kube-(controller-manager|proxy|scheduler)\"} == 0)\n  * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,\n  \"cluster\", \"$1\", \"resolved_cluster\", \"(.*)\"\n))\nunless cluster_member:etcdops_unidentified:info"
           record: "cluster_member:etcd_healthy:max"
         - expr: |
             max by (cluster, etcd_job, member, server_id) (label_replace(
               (0 * max by (cluster, job, namespace, instance, server_id) (label_replace(
-                increase(etcd_network_peer_sent_failures_total{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 1.5, "server_id", "$1", "To", "(.*)"
+                increase(etcd_network_peer_sent_failures_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 1.5, "server_id", "$1", "To", "(.*)"
               ))
               or
               max by (cluster, job, namespace, instance, server_id) (label_replace(
-                etcd_network_active_peers{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}, "server_id", "$1", "Remote", "(.*)"
+                etcd_network_active_peers{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "server_id", "$1", "Remote", "(.*)"
               )))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
               "cluster", "$1", "resolved_cluster", "(.*)"
@@ -210,7 +218,7 @@ spec:
             group by (cluster, etcd_job, member) (label_replace(
               group by (cluster, etcd_job, server_id) (label_replace(
                 max by (cluster, etcd_job, member, To) (label_replace(
-              (increase(etcd_network_peer_sent_failures_total{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 1.5)
+              (increase(etcd_network_peer_sent_failures_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 1.5)
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
@@ -261,7 +269,7 @@ spec:
         - expr: |
             max by (cluster, etcd_job, member, server_id) (label_replace(
               (label_replace(
-                histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])) >= 0,
+                histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])) >= 0,
                 "server_id", "$1", "To", "(.*)"
               ))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
@@ -281,7 +289,7 @@ spec:
           record: "cluster_member_peer:etcd_round_trip_seconds:p99"
         - expr: |
             max by (cluster, etcd_job, member) (label_replace(
-              (last_over_time(etcd_server_is_learner{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+              (last_over_time(etcd_server_is_learner{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
@@ -290,14 +298,14 @@ spec:
           record: "cluster:etcdops_elections:increase15m"
         - expr: |
             max by (cluster, etcd_job, member) (label_replace(
-              (round(increase(etcd_server_leader_changes_seen_total{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[15m])))
+              (round(increase(etcd_server_leader_changes_seen_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[15m])))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
           record: "cluster_member:etcd_leader_changes:increase15m"
         - expr: |
             max by (cluster, etcd_job, member) (label_replace(
-              (changes(process_start_time_seconds{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[15m]) or on (cluster, job, namespace, instance) 0 * instance:etcdops_target:seen)
+              (changes(process_start_time_seconds{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[15m]) or on (cluster, job, namespace, instance) 0 * instance:etcdops_target:seen)
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
@@ -346,7 +354,7 @@ spec:
             )
             or
             max by (cluster, etcd_job, member) (label_replace(
-              (last_over_time(etcd_mvcc_db_total_size_in_bytes{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+              (last_over_time(etcd_mvcc_db_total_size_in_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
@@ -359,7 +367,7 @@ spec:
             )
             or
             max by (cluster, etcd_job, member) (label_replace(
-              (last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+              (last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
@@ -372,23 +380,32 @@ spec:
             )
             or
             max by (cluster, etcd_job, member) (label_replace(
-              (last_over_time(etcd_server_quota_backend_bytes{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) > 0)
+              (last_over_time(etcd_server_quota_backend_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) > 0)
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
             unless cluster_member:etcdops_unidentified:info
           record: "cluster_member:etcdops_db_quota_bytes:max"
+        - expr: |
+            max by (cluster, etcd_job, member) (label_replace(
+              (last_over_time(etcd_server_quota_backend_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) < 0)
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+              "cluster", "$1", "resolved_cluster", "(.*)"
+            ))
+          record: "cluster_member:etcd_quota:disabled"
         - expr: "max by (cluster) (max_over_time(cluster_member:etcdops_db_size_bytes:max[15m]))"
           record: "cluster:etcdops_db_size_bytes:max15m"
         - expr: |
             cluster:apiserver_storage_size_bytes:max
-            unless cluster:apiserver_storage_size_bytes:max <= 1.5 * cluster:etcdops_db_size_bytes:max15m
-            unless cluster:apiserver_storage_size_bytes:max <= 1.5 * scalar(max(cluster:etcdops_db_size_bytes:max15m) and etcdops:single_cluster:info)
+            unless cluster:apiserver_storage_size_bytes:max <= 1.2 * cluster:etcdops_db_size_bytes:max15m
+            unless cluster:apiserver_storage_size_bytes:max <= 1.2 * scalar(max(cluster:etcdops_db_size_bytes:max15m) and etcdops:single_cluster:info)
           labels:
             source: "apiserver"
           record: "cluster:apiserver_storage_size_bytes:unmonitored"
         - expr: |
             cluster_member:etcdops_db_size_bytes:max / cluster_member:etcdops_db_quota_bytes:max
+            or
+            cluster:apiserver_storage_size_bytes:unmonitored / 2147483648 < 1.1 and on (cluster) up{job="kube-etcd"}
             or
             cluster:apiserver_storage_size_bytes:unmonitored / 8589934592
           record: "cluster_member:etcdops_quota:used"
@@ -404,14 +421,14 @@ spec:
           record: "cluster_member:etcdops_quota:in_use_peak"
         - expr: |
             max by (cluster, etcd_job, member, grpc_code) (label_replace(
-              (increase(grpc_server_handled_total{grpc_code=~"ResourceExhausted|DataLoss", grpc_method=~"Put|Txn|LeaseGrant", job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 0)
+              (increase(grpc_server_handled_total{grpc_code=~"ResourceExhausted|DataLoss", grpc_method=~"Put|Txn|LeaseGrant", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 0)
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
           record: "cluster_member_code:etcd_rejected:increase2m"
         - expr: |
             max by (cluster, etcd_job, member) (label_replace(
-              (increase(etcd_mvcc_put_total{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]))
+              (increase(etcd_mvcc_put_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
@@ -446,7 +463,7 @@ spec:
             )
             or
             max by (cluster, etcd_job, member) (label_replace(
-              (max_over_time(etcd_debugging_mvcc_current_revision{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 0)
+              (max_over_time(etcd_debugging_mvcc_current_revision{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 0)
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
@@ -456,7 +473,7 @@ spec:
           record: "cluster:etcdops_revision:max"
         - expr: |
             max by (cluster, etcd_job, member) (label_replace(
-              (clamp_min(last_over_time(etcd_debugging_mvcc_compact_revision{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]), 0))
+              (clamp_min(last_over_time(etcd_debugging_mvcc_compact_revision{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]), 0))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
@@ -508,7 +525,7 @@ spec:
               (sum by (cluster, job, namespace, instance, grpc_method) (
                 increase(grpc_server_handled_total{
                   grpc_type="unary", grpc_method!~"Auth[A-Z].*|User.*|Role.*|Member.*|Hash.*|Alarm|Defragment|Downgrade|MoveLeader",
-                  grpc_code=~"OK|Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded", job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])
+                  grpc_code=~"OK|Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])
               ) > 0)
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
               "cluster", "$1", "resolved_cluster", "(.*)"
@@ -519,7 +536,7 @@ spec:
               (sum by (cluster, job, namespace, instance, grpc_method) (
                 increase(grpc_server_handled_total{
                   grpc_type="unary", grpc_method!~"Auth[A-Z].*|User.*|Role.*|Member.*|Hash.*|Alarm|Defragment|Downgrade|MoveLeader",
-                  grpc_code=~"Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded", job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])
+                  grpc_code=~"Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])
               ) > 0)
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
               "cluster", "$1", "resolved_cluster", "(.*)"
@@ -542,8 +559,18 @@ spec:
             / avg_over_time(cluster:etcd_requests:increase5m[1h])
           record: "cluster:etcd_errors:ratio_1h"
         - expr: |
+            max by (cluster, etcd_job, member) (label_replace(
+              ((increase(grpc_server_handled_total{grpc_method=~"Watch|LeaseKeepAlive", grpc_code=~"Internal|DataLoss|ResourceExhausted", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) > 20)
+              / ignoring (grpc_code) group_left
+              sum without (grpc_code) (increase(grpc_server_handled_total{grpc_method=~"Watch|LeaseKeepAlive", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+              "cluster", "$1", "resolved_cluster", "(.*)"
+            ))
+          record: "cluster_member:etcd_stream_errors:ratio_5m"
+        - expr: |
             max by (cluster, etcd_job) (
               (cluster_member_method:etcd_failures:increase5m > 2) / cluster_member_method:etcd_requests:increase5m
+              or cluster_member:etcd_stream_errors:ratio_5m
             )
           record: "cluster:etcd_method_errors:ratio_5m"
         - expr: |
@@ -552,7 +579,7 @@ spec:
           record: "cluster:apiserver_etcd_errors:ratio_5m"
         - expr: |
             max by (cluster, etcd_job, member) (label_replace(
-              (rate(etcd_server_proposals_failed_total{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+              (rate(etcd_server_proposals_failed_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
@@ -567,7 +594,7 @@ spec:
         - expr: |
             max by (cluster, etcd_job, member) (label_replace(
               (histogram_quantile(0.99, rate(
-                grpc_server_handling_seconds_bucket{grpc_method=~"Range|Put|DeleteRange|Txn|LeaseGrant|LeaseRevoke", job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]
+                grpc_server_handling_seconds_bucket{grpc_method=~"Range|Put|DeleteRange|Txn|LeaseGrant|LeaseRevoke", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]
               )) >= 0)
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
               "cluster", "$1", "resolved_cluster", "(.*)"
@@ -575,9 +602,9 @@ spec:
           record: "cluster_member:etcd_request_seconds:p99"
         - expr: |
             max by (cluster, etcd_job, member) (label_replace(
-              (increase(etcd_server_slow_read_indexes_total{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) > increase(etcd_server_slow_apply_total{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])
+              (increase(etcd_server_slow_read_indexes_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) > increase(etcd_server_slow_apply_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])
               or
-              increase(etcd_server_slow_apply_total{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+              increase(etcd_server_slow_apply_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
@@ -588,36 +615,41 @@ spec:
             sum by (cluster) (rate(etcd_request_duration_seconds_count{operation!~"list.*"}[5m]))
           record: "cluster:apiserver_etcd_request_seconds:mean"
         - expr: |
+            sum by (cluster) (rate(etcd_request_duration_seconds_sum{operation=~"list.*"}[5m]))
+            /
+            sum by (cluster) (rate(etcd_request_duration_seconds_count{operation=~"list.*"}[5m]))
+          record: "cluster:apiserver_etcd_list_seconds:mean"
+        - expr: |
             max by (cluster, etcd_job, member) (label_replace(
-              (histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
+              (histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
           record: "cluster_member:etcd_wal_fsync_seconds:p99"
         - expr: |
             max by (cluster, etcd_job, member) (label_replace(
-              (histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
+              (histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
           record: "cluster_member:etcd_backend_commit_seconds:p99"
         - expr: |
             max by (cluster, etcd_job, member) (label_replace(
-              (last_over_time(process_open_fds{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) / (last_over_time(process_max_fds{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) - 150))
+              (last_over_time(process_open_fds{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) / (last_over_time(process_max_fds{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) - 150))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
           record: "cluster_member:etcd_file_descriptors:used"
         - expr: |
             max by (cluster, etcd_job, member) (label_replace(
-              (last_over_time(etcd_debugging_mvcc_watcher_total{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+              (last_over_time(etcd_debugging_mvcc_watcher_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
           record: "cluster_member:etcd_watchers:max"
         - expr: |
             max by (cluster, etcd_job, member) (label_replace(
-              (last_over_time(etcd_debugging_mvcc_slow_watcher_total{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+              (last_over_time(etcd_debugging_mvcc_slow_watcher_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
@@ -629,8 +661,8 @@ spec:
               (group by (cluster, job, namespace, instance, host) (
                 label_replace(instance:etcdops_target:info, "host", "$1", "instance", "(.+?)(:[0-9]+)?")
                 or label_join(instance:etcdops_target:identified, "host", "", "member")
-                or label_join(etcd_server_has_leader{node!="", via="", job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}, "host", "", "node")
-                or label_join(etcd_server_has_leader{pod!="", via="", job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}, "host", "/", "namespace", "pod")
+                or label_join(etcd_server_has_leader{node!="", via="", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "host", "", "node")
+                or label_join(etcd_server_has_leader{pod!="", via="", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "host", "/", "namespace", "pod")
               ))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
               "cluster", "$1", "resolved_cluster", "(.*)"
@@ -675,17 +707,21 @@ spec:
           record: "host:etcdops_memory_limit_bytes:min"
         - expr: |
             max by (cluster, etcd_job, member) (label_replace(
-              (last_over_time(process_resident_memory_bytes{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+              (last_over_time(process_resident_memory_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
           record: "cluster_member:etcd_memory_bytes:max"
         - expr: |
             max by (cluster, etcd_job, member) (label_replace(
-              (last_over_time(go_gc_gomemlimit_bytes{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) < 1e18)
+              (last_over_time(go_gc_gomemlimit_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) < 1e18)
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
+          record: "cluster_member:etcd_gomemlimit_bytes:max"
+        - expr: |
+            cluster_member:etcd_gomemlimit_bytes:max + cluster_member:etcdops_db_size_bytes:max
+            or cluster_member:etcd_gomemlimit_bytes:max
           labels:
             limit: "GOMEMLIMIT"
           record: "cluster_member_limit:etcd_memory_limit_bytes:min"
@@ -704,10 +740,11 @@ spec:
           record: "cluster_member:etcd_memory_limit_bytes:min"
         - expr: |
             bottomk by (cluster, host) (1, min by (cluster, host, mountpoint) (label_replace(
-              node_filesystem_avail_bytes{mountpoint=~".*etcd.*", mountpoint!~".*/pods/.*"}
+              node_filesystem_avail_bytes{mountpoint=~".*etcd.*|/var/lib/rancher", mountpoint!~".*/pods/.*|.*wal.*"}
               or on (cluster, instance) node_filesystem_avail_bytes{mountpoint="/var/lib"}
               or on (cluster, instance) node_filesystem_avail_bytes{mountpoint="/var"}
-              or on (cluster, instance) (node_filesystem_avail_bytes{mountpoint="/"} unless node_filesystem_readonly{mountpoint="/"} == 1),
+              or on (cluster, instance) (node_filesystem_avail_bytes{mountpoint="/"} unless node_filesystem_readonly{mountpoint="/"} == 1)
+              or node_filesystem_avail_bytes{mountpoint=~".*etcd.*|/var/lib/rancher", mountpoint!~".*/pods/.*"},
               "host", "$1", "instance", "(.+?)(:[0-9]+)?"
             )))
             and on (host) cluster_member_host:etcdops_host:info
@@ -725,7 +762,7 @@ spec:
         - expr: |
             bottomk by (cluster, host) (1, min by (cluster, host, disk) (
               label_replace(
-                label_replace(node_filesystem_avail_bytes{mountpoint=~".*etcd.*|/var/lib|/var|/"}, "disk", "$1", "mountpoint", "(.*)"),
+                label_replace(node_filesystem_avail_bytes{mountpoint=~".*etcd.*|/var/lib/rancher|/var/lib|/var|/"}, "disk", "$1", "mountpoint", "(.*)"),
                 "host", "$1", "instance", "(.+?)(:[0-9]+)?"
               )
               and on (cluster, host, mountpoint) host:etcdops_mountpoint:fullest
@@ -755,7 +792,7 @@ spec:
         - expr: |
             bottomk by (cluster, host) (1, min by (cluster, host, disk) (
               label_replace(
-                label_replace(node_filesystem_size_bytes{mountpoint=~".*etcd.*|/var/lib|/var|/"}, "disk", "$1", "mountpoint", "(.*)"),
+                label_replace(node_filesystem_size_bytes{mountpoint=~".*etcd.*|/var/lib/rancher|/var/lib|/var|/"}, "disk", "$1", "mountpoint", "(.*)"),
                 "host", "$1", "instance", "(.+?)(:[0-9]+)?"
               )
               and on (cluster, host, mountpoint) host:etcdops_mountpoint:fullest
@@ -996,7 +1033,7 @@ spec:
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
             summary: "Part of the etcd monitoring does not work."
           expr: |
-            cluster_member:etcdops_db_size_bytes:max unless cluster_member:etcdops_quota:used
+            cluster_member:etcdops_db_size_bytes:max unless cluster_member:etcdops_quota:used unless cluster_member:etcd_quota:disabled
           for: "15m"
           labels:
             namespace: "etcdops"
@@ -1049,7 +1086,7 @@ spec:
             cluster:etcdops_endpoints:count
             unless on (cluster) (
               cluster:etcdops_exporter:info
-              and on (resolved_cluster) (instance:etcdops_target:info{etcd_job=""} and on (cluster, job, namespace, instance) last_over_time(etcd_server_has_leader{job!~"apiserver|kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+              and on (resolved_cluster) (instance:etcdops_target:info{etcd_job=""} and on (cluster, job, namespace, instance) last_over_time(etcd_server_has_leader{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
               or
               cluster_member:etcdops_member_id:info and on (server_id) cluster_member:etcd_server_id:info{etcd_job!=""}
             )
@@ -1166,6 +1203,8 @@ spec:
             severity: "warning"
     - name: "etcdops-performance"
       rules:
+        - expr: "group by (cluster, etcd_job) (last_over_time(ALERTS{alertname=~\"EtcdQuorumLost|EtcdAlarmNoSpace\"}[10m]))"
+          record: "cluster:etcdops_outage:info"
         - alert: "EtcdErrorBudgetBurn"
           annotations:
             description: "{{ $value | humanizePercentage }} of the requests to cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} fail. The objective is that {{ 0.999 | humanizePercentage }} succeed."
@@ -1174,7 +1213,7 @@ spec:
           expr: |
             cluster:etcd_errors:ratio_1h > 14.4 * (1 - 0.999)
             and cluster:etcd_errors:ratio_5m > 14.4 * (1 - 0.999)
-            unless on (cluster, etcd_job) last_over_time(ALERTS{alertname=~"EtcdQuorumLost|EtcdAlarmNoSpace"}[10m])
+            unless cluster:etcdops_outage:info
           for: "2m"
           labels:
             namespace: "etcdops"
@@ -1197,7 +1236,8 @@ spec:
             cluster:etcd_errors:burning
             or on (cluster)
             cluster:apiserver_etcd_errors:ratio_5m > 0.01
-            unless on () (etcdops:single_cluster:info and on () cluster:etcd_errors:burning)
+            unless on (cluster) cluster:etcdops_outage:info
+            unless on () (etcdops:single_cluster:info and on () (cluster:etcd_errors:burning or cluster:etcdops_outage:info))
           for: "15m"
           labels:
             namespace: "etcdops"
@@ -1225,8 +1265,9 @@ spec:
           expr: |
             cluster_member:etcdops_request_seconds:slow
             or on (cluster)
-            cluster:apiserver_etcd_request_seconds:mean > 0.25
-            unless on () (etcdops:single_cluster:info and on () cluster_member:etcdops_request_seconds:slow)
+            (cluster:apiserver_etcd_request_seconds:mean > 0.25 or cluster:apiserver_etcd_list_seconds:mean > 5)
+            unless on (cluster) cluster:etcdops_outage:info
+            unless on () (etcdops:single_cluster:info and on () (cluster_member:etcdops_request_seconds:slow or cluster:etcdops_outage:info))
           for: "10m"
           keep_firing_for: "5m"
           labels:
@@ -1272,13 +1313,15 @@ spec:
             severity: "warning"
         - alert: "EtcdWatchersHigh"
           annotations:
-            description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has {{ $value | humanize }} watchers, and their number keeps growing."
+            description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has {{ $value | humanize }} watchers{{ if le $value 1000000.0 }}, and their number keeps growing{{ end }}."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdWatchersHigh.md"
             summary: "An etcd member has too many watchers, or slow ones."
           expr: |
             cluster_member:etcd_watchers:max > 10000
             and cluster_member:etcd_watchers:max > 1.5 * cluster_member:etcd_watchers:min1d
             and avg_over_time(cluster_member:etcd_watchers:max[5m]) > 1.002 * avg_over_time(cluster_member:etcd_watchers:max[5m] offset 10m)
+            or
+            cluster_member:etcd_watchers:max > 1000000
           for: "20m"
           keep_firing_for: "10m"
           labels:
@@ -1398,6 +1441,10 @@ spec:
         - expr: |
             (
               cluster_source_group:etcdops_keys:max > 500000
+              unless on (cluster, etcd_job) (
+                cluster_member:etcdops_quota:in_use{member!=""} < 0.2
+                unless on (cluster) cluster_source_group:etcdops_keys:max{group="pods"}
+              )
               or
               cluster_source_group:etcdops_keys:max{group="events"} > 100000
               or

@@ -83,7 +83,7 @@ function(config) [
     alert: 'EtcdMonitoringDegraded',
     sources:: ['exporter', 'etcd'],
     expr: |||
-      cluster_member:etcdops_db_size_bytes:max unless cluster_member:etcdops_quota:used
+      cluster_member:etcdops_db_size_bytes:max unless cluster_member:etcdops_quota:used unless cluster_member:etcd_quota:disabled
     |||,
     'for': '15m',
     labels: { severity: 'warning', reason: 'quota' },

@@ -1,13 +1,17 @@
 // Whether etcd serves its clients well, and what it may run out of.
 function(config) [
   {
-    // EtcdQuorumLost and EtcdAlarmNoSpace explain failed requests, also for a while afterwards.
+    // These alerts explain failed and slow requests, also for a while afterwards.
+    record: 'cluster:etcdops_outage:info',
+    expr: 'group by (%(clusterLabels)s) (last_over_time(ALERTS{alertname=~"EtcdQuorumLost|EtcdAlarmNoSpace"}[10m]))' % config,
+  },
+  {
     alert: 'EtcdErrorBudgetBurn',
     sources:: ['etcd'],
     expr: |||
       cluster:etcd_errors:ratio_1h > 14.4 * (1 - %(errorBudgetTarget)g)
       and cluster:etcd_errors:ratio_5m > 14.4 * (1 - %(errorBudgetTarget)g)
-      unless on (%(clusterLabels)s) last_over_time(ALERTS{alertname=~"EtcdQuorumLost|EtcdAlarmNoSpace"}[10m])
+      unless cluster:etcdops_outage:info
     ||| % config,
     'for': '2m',
     labels: { severity: 'critical' },
@@ -37,7 +41,8 @@ function(config) [
       cluster:etcd_errors:burning
       or on (%(clusterLabel)s)
       cluster:apiserver_etcd_errors:ratio_5m > %(methodFailures)g
-      unless on () (etcdops:single_cluster:info and on () cluster:etcd_errors:burning)
+      unless on (%(clusterLabel)s) cluster:etcdops_outage:info
+      unless on () (etcdops:single_cluster:info and on () (cluster:etcd_errors:burning or cluster:etcdops_outage:info))
     ||| % config,
     'for': '15m',
     labels: { severity: 'warning' },
@@ -72,8 +77,9 @@ function(config) [
     expr: |||
       cluster_member:etcdops_request_seconds:slow
       or on (%(clusterLabel)s)
-      cluster:apiserver_etcd_request_seconds:mean > %(typicalRequestSlow)g
-      unless on () (etcdops:single_cluster:info and on () cluster_member:etcdops_request_seconds:slow)
+      (cluster:apiserver_etcd_request_seconds:mean > %(typicalRequestSlow)g or cluster:apiserver_etcd_list_seconds:mean > %(listSlow)g)
+      unless on (%(clusterLabel)s) cluster:etcdops_outage:info
+      unless on () (etcdops:single_cluster:info and on () (cluster_member:etcdops_request_seconds:slow or cluster:etcdops_outage:info))
     ||| % config,
     'for': '10m',
     keep_firing_for: '5m',
@@ -136,13 +142,15 @@ function(config) [
       cluster_member:etcd_watchers:max > %(watchersLeast)d
       and cluster_member:etcd_watchers:max > %(watchersFactor)g * cluster_member:etcd_watchers:min1d
       and avg_over_time(cluster_member:etcd_watchers:max[5m]) > 1.002 * avg_over_time(cluster_member:etcd_watchers:max[5m] offset 10m)
+      or
+      cluster_member:etcd_watchers:max > %(watchersMost)d
     ||| % config,
     'for': '20m',
     keep_firing_for: '10m',
     labels: { severity: 'warning', reason: 'growing' },
     annotations: {
       summary: 'An etcd member has too many watchers, or slow ones.',
-      description: 'Member {{ $labels.member }} of cluster %(clusterName)s has {{ $value | humanize }} watchers, and their number keeps growing.' % config,
+      description: 'Member {{ $labels.member }} of cluster %(clusterName)s has {{ $value | humanize }} watchers{{ if le $value %(watchersMost).1f }}, and their number keeps growing{{ end }}.' % config,
     },
   },
   {

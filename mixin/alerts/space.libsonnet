@@ -126,6 +126,10 @@ function(config) [
     expr: |||
       (
         cluster_source_group:etcdops_keys:max > %(floodKeysSteady)d
+        unless on (%(clusterLabels)s) (
+          cluster_member:etcdops_quota:in_use{member!=""} < %(floodQuotaShare)g
+          unless on (%(clusterLabel)s) cluster_source_group:etcdops_keys:max{group="pods"}
+        )
         or
         cluster_source_group:etcdops_keys:max{group="events"} > %(floodKeys)d
         or

@@ -26,6 +26,10 @@ function(config)
       ),
     },
     {
+      record: 'cluster_member:etcd_quota:disabled',
+      expr: sources.etcd('last_over_time(etcd_server_quota_backend_bytes{%(etcdSelector)s}[5m]) < 0' % config),
+    },
+    {
       // The largest recent size that a better source than the API server has reported.
       record: 'cluster:etcdops_db_size_bytes:max15m',
       expr: 'max by (%(clusterLabel)s) (max_over_time(cluster_member:etcdops_db_size_bytes:max[15m]))' % config,
@@ -37,14 +41,16 @@ function(config)
       labels: { source: 'apiserver' },
       expr: |||
         cluster:apiserver_storage_size_bytes:max
-        unless cluster:apiserver_storage_size_bytes:max <= 1.5 * cluster:etcdops_db_size_bytes:max15m
-        unless cluster:apiserver_storage_size_bytes:max <= 1.5 * scalar(max(cluster:etcdops_db_size_bytes:max15m) and etcdops:single_cluster:info)
+        unless cluster:apiserver_storage_size_bytes:max <= 1.2 * cluster:etcdops_db_size_bytes:max15m
+        unless cluster:apiserver_storage_size_bytes:max <= 1.2 * scalar(max(cluster:etcdops_db_size_bytes:max15m) and etcdops:single_cluster:info)
       |||,
     },
     {
       record: 'cluster_member:etcdops_quota:used',
       expr: |||
         cluster_member:etcdops_db_size_bytes:max / cluster_member:etcdops_db_quota_bytes:max
+        or
+        cluster:apiserver_storage_size_bytes:unmonitored / %(selfManagedQuotaBytes)d < 1.1 and on (%(clusterLabel)s) up{job="kube-etcd"}
         or
         cluster:apiserver_storage_size_bytes:unmonitored / %(apiserverQuotaBytes)d
       ||| % config,

@@ -108,9 +108,17 @@ function(config)
     },
     {
       // Exported since etcd 3.6. Go reports the largest integer if GOMEMLIMIT is not set.
+      record: 'cluster_member:etcd_gomemlimit_bytes:max',
+      expr: sources.etcd('last_over_time(go_gc_gomemlimit_bytes{%(etcdSelector)s}[5m]) < 1e18' % config),
+    },
+    {
+      // Resident memory includes the mapped database file, which GOMEMLIMIT does not limit.
       record: 'cluster_member_limit:etcd_memory_limit_bytes:min',
       labels: { limit: 'GOMEMLIMIT' },
-      expr: sources.etcd('last_over_time(go_gc_gomemlimit_bytes{%(etcdSelector)s}[5m]) < 1e18' % config),
+      expr: |||
+        cluster_member:etcd_gomemlimit_bytes:max + cluster_member:etcdops_db_size_bytes:max
+        or cluster_member:etcd_gomemlimit_bytes:max
+      |||,
     },
     {
       record: 'cluster_member_limit:etcd_memory_limit_bytes:min',
@@ -125,14 +133,16 @@ function(config)
       ||| % config,
     },
     {
-      // The fullest of etcd's own file systems, or else the one that has /var/lib/etcd.
+      // The fullest of etcd's own file systems. If none of them can have the data, the one with
+      // /var/lib/etcd counts too.
       record: 'host:etcdops_mountpoint:fullest',
       expr: |||
         bottomk by (%(clusterLabel)s, host) (1, min by (%(clusterLabel)s, host, mountpoint) (label_replace(
-          node_filesystem_avail_bytes{mountpoint=~"%(etcdMountpoints)s", mountpoint!~".*/pods/.*"}
+          node_filesystem_avail_bytes{mountpoint=~"%(etcdMountpoints)s", mountpoint!~".*/pods/.*|.*wal.*"}
           or on (%(clusterLabel)s, instance) node_filesystem_avail_bytes{mountpoint="/var/lib"}
           or on (%(clusterLabel)s, instance) node_filesystem_avail_bytes{mountpoint="/var"}
-          or on (%(clusterLabel)s, instance) (node_filesystem_avail_bytes{mountpoint="/"} unless node_filesystem_readonly{mountpoint="/"} == 1),
+          or on (%(clusterLabel)s, instance) (node_filesystem_avail_bytes{mountpoint="/"} unless node_filesystem_readonly{mountpoint="/"} == 1)
+          or node_filesystem_avail_bytes{mountpoint=~"%(etcdMountpoints)s", mountpoint!~".*/pods/.*"},
           "host", "$1", "instance", "(.+?)(:[0-9]+)?"
         )))
         and on (host) cluster_member_host:etcdops_host:info

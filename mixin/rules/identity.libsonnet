@@ -179,6 +179,17 @@ function(config)
       ||| % config,
     },
     {
+      // Targets of kube-prometheus-stack whose member another job scrapes as well.
+      record: 'instance:etcdops_target:duplicate',
+      expr: |||
+        instance:etcdops_server_id:timestamp{job="apiserver"}
+        and on (%(clusterLabel)s, server_id) instance:etcdops_server_id:timestamp{job!="apiserver"}
+        or
+        instance:etcdops_server_id:timestamp{job="kube-etcd"}
+        and on (%(clusterLabel)s, server_id) instance:etcdops_server_id:timestamp{job!~"apiserver|kube-etcd"}
+      ||| % config,
+    },
+    {
       // The result: one series for each target, with resolved_cluster, etcd_job and member. A new
       // target of the exporter waits up to a minute for its name, so that graphs do not show it twice.
       record: 'instance:etcdops_target:info',
@@ -188,7 +199,8 @@ function(config)
         group by (%(targetLabels)s, resolved_cluster, etcd_job, member) (label_replace(
           instance:etcdops_target:assumed
           or on (%(targetLabels)s)
-          instance:etcdops_target:seen * on (%(jobLabels)s) group_left (resolved_cluster, etcd_job) job:etcdops_targets:info,
+          instance:etcdops_target:seen * on (%(jobLabels)s) group_left (resolved_cluster, etcd_job) job:etcdops_targets:info
+          unless on (%(targetLabels)s) instance:etcdops_target:duplicate,
           "member", "$1", "%(instanceLabel)s", "(.*)"
         ))
         unless on (%(targetLabels)s) (up{via="etcd_exporter"} unless last_over_time(up{via="etcd_exporter"}[5m] offset 1m))

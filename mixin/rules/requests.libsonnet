@@ -55,11 +55,21 @@ function(config)
       ||| % config,
     },
     {
+      // Streams also end with Unavailable or Unknown when a client disconnects: those do not count.
+      record: 'cluster_member:etcd_stream_errors:ratio_5m',
+      expr: sources.etcd(|||
+        (increase(grpc_server_handled_total{grpc_method=~"Watch|LeaseKeepAlive", grpc_code=~"Internal|DataLoss|ResourceExhausted", %(etcdSelector)s}[5m]) > %(errorBudgetLeast)g)
+        / ignoring (grpc_code) group_left
+        sum without (grpc_code) (increase(grpc_server_handled_total{grpc_method=~"Watch|LeaseKeepAlive", %(etcdSelector)s}[5m]))
+      ||| % config),
+    },
+    {
       // The worst method on any member: failing writes can hide among many reads.
       record: 'cluster:etcd_method_errors:ratio_5m',
       expr: |||
         max by (%(clusterLabels)s) (
           (cluster_member_method:etcd_failures:increase5m > %(methodFailuresLeast)g) / cluster_member_method:etcd_requests:increase5m
+          or cluster_member:etcd_stream_errors:ratio_5m
         )
       ||| % config,
     },
@@ -107,6 +117,14 @@ function(config)
         sum by (%(clusterLabel)s) (rate(etcd_request_duration_seconds_sum{operation!~"list.*", %(apiserverSelector)s}[5m]))
         /
         sum by (%(clusterLabel)s) (rate(etcd_request_duration_seconds_count{operation!~"list.*", %(apiserverSelector)s}[5m]))
+      ||| % config,
+    },
+    {
+      record: 'cluster:apiserver_etcd_list_seconds:mean',
+      expr: |||
+        sum by (%(clusterLabel)s) (rate(etcd_request_duration_seconds_sum{operation=~"list.*", %(apiserverSelector)s}[5m]))
+        /
+        sum by (%(clusterLabel)s) (rate(etcd_request_duration_seconds_count{operation=~"list.*", %(apiserverSelector)s}[5m]))
       ||| % config,
     },
     {

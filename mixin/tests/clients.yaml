@@ -29,6 +29,8 @@ tests:
       - {series: 'etcd_request_duration_seconds_count{cluster="managed",operation="get"}', values: '0+100x20'}
       - {series: 'etcd_request_duration_seconds_sum{cluster="lists",operation="list"}', values: '0+80x20'}
       - {series: 'etcd_request_duration_seconds_count{cluster="lists",operation="list"}', values: '0+100x20'}
+      - {series: 'etcd_request_duration_seconds_sum{cluster="slow-lists",operation="list"}', values: '0+200x20'}
+      - {series: 'etcd_request_duration_seconds_count{cluster="slow-lists",operation="list"}', values: '0+10x20'}
     promql_expr_test:
       - expr: count by (cluster) (count_over_time(ALERTS{alertname=~"EtcdRequestsSlow",alertstate="firing"}[1d]))
         eval_time: 20m
@@ -36,19 +38,25 @@ tests:
           - {labels: '{cluster="slow"}', value: 1}
           - {labels: '{cluster="applies"}', value: 1}
           - {labels: '{cluster="managed"}', value: 1}
+          - {labels: '{cluster="slow-lists"}', value: 1}
 
-  - name: requests of the API server fail
+  - name: requests of the API server, or streams, fail
     interval: 1m
     input_series:
       - {series: 'etcd_request_errors_total{cluster="many"}', values: '0+50x20'}
       - {series: 'etcd_requests_total{cluster="many"}', values: '0+1000x20'}
       - {series: 'etcd_request_errors_total{cluster="few"}', values: '0+1x20'}
       - {series: 'etcd_requests_total{cluster="few"}', values: '0+1000x20'}
+      - {series: 'etcd_server_has_leader{cluster="streams",job="etcd",instance="a"}', values: '1x20'}
+      - {series: 'grpc_server_handled_total{cluster="streams",job="etcd",instance="a",grpc_type="bidi_stream",grpc_method="Watch",grpc_code="Internal"}', values: '0+50x20'}
+      - {series: 'etcd_server_has_leader{cluster="disconnects",job="etcd",instance="a"}', values: '1x20'}
+      - {series: 'grpc_server_handled_total{cluster="disconnects",job="etcd",instance="a",grpc_type="bidi_stream",grpc_method="Watch",grpc_code="Unavailable"}', values: '0+50x20'}
     promql_expr_test:
       - expr: count by (cluster) (count_over_time(ALERTS{alertname=~"EtcdErrorBudgetBurn",alertstate="firing"}[1d]))
         eval_time: 20m
         exp_samples:
           - {labels: '{cluster="many"}', value: 1}
+          - {labels: '{cluster="streams"}', value: 1}
 
   - name: peers
     interval: 1m
@@ -110,9 +118,12 @@ tests:
       - {series: 'etcd_debugging_mvcc_slow_watcher_total{cluster="slow",job="etcd",instance="a"}', values: '40x50'}
       - {series: 'etcd_server_has_leader{cluster="burst",job="etcd",instance="a"}', values: '1x50'}
       - {series: 'etcd_debugging_mvcc_slow_watcher_total{cluster="burst",job="etcd",instance="a"}', values: '0x9 5000x3 0x50'}
+      - {series: 'etcd_server_has_leader{cluster="plateau",job="etcd",instance="a"}', values: '1x50'}
+      - {series: 'etcd_debugging_mvcc_watcher_total{cluster="plateau",job="etcd",instance="a"}', values: '500x4 2000000x50'}
     promql_expr_test:
       - expr: count by (cluster, reason) (count_over_time(ALERTS{alertname=~"EtcdWatchersHigh",alertstate="firing"}[1d]))
         eval_time: 50m
         exp_samples:
+          - {labels: '{cluster="plateau",reason="growing"}', value: 1}
           - {labels: '{cluster="leak",reason="growing"}', value: 1}
           - {labels: '{cluster="slow",reason="slow"}', value: 1}

@@ -9,7 +9,7 @@ evaluation_interval: 1m
 group_eval_order: [etcdops-sources, etcdops-hosts, etcdops-space, etcdops-performance]
 
 tests:
-  - name: memory without GOMEMLIMIT
+  - name: memory
     interval: 1m
     input_series:
       - {series: 'etcd_server_has_leader{cluster="pod",job="etcd",instance="a",namespace="n",pod="etcd-0"}', values: '1x18'}
@@ -31,6 +31,10 @@ tests:
       - {series: 'kube_node_info{node="cp3",internal_ip="10.0.0.3"}', values: '1x18'}
       - {series: 'kube_node_status_capacity{node="cp3",resource="memory"}', values: '1000x18'}
       - {series: 'container_spec_memory_limit_bytes{namespace="kube-system",pod="etcd-cp3",container="etcd"}', values: '100x18'}
+      - {series: 'etcd_server_has_leader{cluster="mapped",job="etcd",instance="a"}', values: '1x18'}
+      - {series: 'process_resident_memory_bytes{cluster="mapped",job="etcd",instance="a"}', values: '50x18'}
+      - {series: 'go_gc_gomemlimit_bytes{cluster="mapped",job="etcd",instance="a"}', values: '40x18'}
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{cluster="mapped",job="etcd",instance="a"}', values: '40x18'}
     promql_expr_test:
       - expr: count by (cluster) (count_over_time(ALERTS{alertname=~"EtcdMemoryHigh",alertstate="firing"}[1d]))
         eval_time: 18m
@@ -54,6 +58,7 @@ tests:
       - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{cluster="root",job="etcd",instance="a"}', values: '1e9x12'}
       - {series: 'node_filesystem_avail_bytes{cluster="root",instance="a:9100",mountpoint="/"}', values: '2e9x12'}
       - {series: 'node_filesystem_size_bytes{cluster="root",instance="a:9100",mountpoint="/"}', values: '1e11x12'}
+      - {series: 'node_filesystem_avail_bytes{cluster="root",instance="a:9100",mountpoint="/var/lib/etcd-wal"}', values: '9e9x12'}
       - {series: 'etcd_server_has_leader{cluster="own-disk",job="etcd",instance="a"}', values: '1x12'}
       - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{cluster="own-disk",job="etcd",instance="a"}', values: '1e6x12'}
       - {series: 'node_filesystem_avail_bytes{cluster="own-disk",instance="a:9100",mountpoint="/"}', values: '1e6x12'}

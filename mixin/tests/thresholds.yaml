@@ -16,7 +16,9 @@ tests:
       - {series: 'etcdops_keyspace_group_keys{cluster="large",prefix="/registry/",group="pods"}', values: '150000x40'}
       - {series: 'etcdops_keyspace_group_keys{cluster="large",prefix="/registry/",group="events"}', values: '400000x40'}
       - {series: 'etcdops_keyspace_group_keys{cluster="large",prefix="/registry/",group="secrets"}', values: '200000x40'}
-      - {series: 'etcdops_keyspace_group_keys{cluster="application",prefix="/registry/",group="routes"}', values: '200000x40'}
+      - {series: 'etcdops_keyspace_group_keys{cluster="application",prefix="/registry/",group="routes"}', values: '600000x40'}
+      - {series: 'etcdops_endpoint_db_size_bytes{cluster="application",url="a"}', values: '1e8x40'}
+      - {series: 'etcdops_endpoint_db_quota_bytes{cluster="application",url="a"}', values: '2e9x40'}
       - {series: 'etcdops_keyspace_group_keys{cluster="leak",prefix="/registry/",group="secrets"}', values: '200000+3000x40'}
       - {series: 'etcdops_keyspace_group_keys{cluster="pods",prefix="/registry/",group="pods"}', values: '9000x9 150000x40'}
       - {series: 'etcdops_keyspace_group_keys{cluster="small",prefix="/registry/",group="events"}', values: '300x9 8000x40'}

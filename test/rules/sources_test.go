@@ -69,6 +69,47 @@ func TestSources(t *testing.T) {
 				`EtcdKeysFlood{group="events",source="apiserver"}`,
 			},
 		},
+		{
+			name:    "a self-managed etcd that only the API server reports",
+			input:   merge(neverUp, series{"apiserver_storage_size_bytes{" + apiserver + "}": "2e9x99"}),
+			minutes: 12,
+			want:    []string{`EtcdQuotaLow{source="apiserver"}`},
+		},
+		{
+			name: "k3s serves etcd's metrics at the API server, alone and beside other jobs",
+			input: merge(
+				cluster{id: "b", down: 1}.own(`job="apiserver",cluster="k3s"`),
+				cluster{id: "a", down: 1}.own(`job="apiserver"`+inProd),
+				cluster{id: "a", down: 1}.own(kubeEtcd+inProd),
+				cluster{id: "a", down: 1}.own(direct),
+			),
+			minutes: 8,
+			want: []string{
+				`EtcdMemberDown{cluster="k3s",etcd_job="apiserver",member="10.0.0.1:2381"}`,
+				`EtcdMemberDown{cluster="prod",etcd_job="etcd",member="10.0.0.1:2381"}`,
+			},
+		},
+		{
+			name:    "the quota is turned off",
+			input:   merge(healthy.own(direct), series{"etcd_server_quota_backend_bytes{" + direct + `,instance="10.0.0.1:2381"}`: "-1x99"}),
+			minutes: 18,
+		},
+		{
+			name: "a lost quorum explains the slow and failed requests of the API server",
+			input: merge(cluster{id: "a", down: 2}.exporter(exporter), cluster{id: "a", down: 2}.own(forwarded), series{
+				"etcd_request_duration_seconds_sum{" + apiserver + "}":   "0x2 0+500x99",
+				"etcd_request_duration_seconds_count{" + apiserver + "}": "0+100x99",
+				"etcd_request_errors_total{" + apiserver + "}":           "0x2 0+100x99",
+				"etcd_requests_total{" + apiserver + "}":                 "0+100x99",
+			}),
+			minutes: 22,
+			want: []string{
+				`EtcdQuorumLost{cluster="prod"}`,
+				`EtcdMemberDown{cluster="prod",member="m1"}`,
+				`EtcdMemberDown{cluster="prod",member="m2"}`,
+				`EtcdMemberDown{cluster="prod",member="m3"}`,
+			},
+		},
 		{name: "only an API server", input: healthy.apiserver(apiserver), minutes: 25},
 		{
 			name: "the real quota is larger than the assumed one",
