@@ -366,7 +366,8 @@ func TestShippedConfigurations(t *testing.T) {
 				blocks = fenced.FindAllStringSubmatch(string(data), -1)
 			}
 			for i, block := range blocks {
-				if regexp.MustCompile(`(?m)^clusters:`).MatchString(block[1]) {
+				chartValues := strings.HasPrefix(block[1], "# values.yaml\n")
+				if !chartValues && regexp.MustCompile(`(?m)^clusters:`).MatchString(block[1]) {
 					texts[fmt.Sprintf("%s[%d]", path, i)] = block[1]
 				}
 			}
