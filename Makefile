@@ -123,7 +123,7 @@ setups: bin/etcd_exporter bin/etcd_remediator etcd-binaries $(TEST_TOOLS) $(KUBE
 	$(GO) -C test test -tags slow -count=1 -timeout=90m -v -run TestSetupsInRealTime ./kubernetes
 
 .PHONY: gallery
-gallery: etcd-binaries $(TEST_TOOLS) ## Cause faults in real clusters and update mixin/gallery.json (Linux, strace, 8 GB, one hour on two idle cores; some of them: FAULT=REGEXP).
+gallery: etcd-binaries $(TEST_TOOLS) ## Cause faults in real clusters and update mixin/gallery.json (Linux, strace, an estimated 8 GB and one hour; some of them: FAULT=REGEXP).
 	$(GO) -C test test -tags slow -count=1 -timeout=3h -parallel=24 -exec='unshare --map-root-user --mount' -v -run 'TestGallery/($(FAULT))' ./alerts
 
 .PHONY: soak
