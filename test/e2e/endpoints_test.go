@@ -85,6 +85,7 @@ func TestDiscover(t *testing.T) {
 	// Once a member is on another host, loopback addresses of the others may be that host's.
 	client, err := l.Client()
 	must(t, err)
+	client.SetEndpoints(urls[0]) // a member that removes itself may exit before it answers
 	_, err = client.MemberUpdate(t.Context(), l.Member(1).ID(), []string{"http://192.0.2.7:2380"})
 	must(t, err)
 	await(t, "loopback addresses are not used", func() error {
