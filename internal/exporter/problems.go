@@ -188,7 +188,7 @@ func backupProblems(store backup.Config, r backup.Report, now time.Time, add add
 	}
 }
 
-// diskProblems judges the disks of a member. One that is down needs only the reserve, since the
+// diskProblems checks the disks of a member. One that is down needs only the reserve, since the
 // size of its data is unknown.
 func diskProblems(e *etcd.Answers, disks []collector.Disk, add addProblem) {
 	for _, disk := range disks {
@@ -207,7 +207,7 @@ func diskProblems(e *etcd.Answers, disks []collector.Disk, add addProblem) {
 	}
 }
 
-// quotaLevel judges the size of a database. It is OK if the quota is unknown.
+// quotaLevel compares a database with its quota. It is OK if the quota is unknown.
 func quotaLevel(e *etcd.Answers) Level {
 	switch used, known := e.QuotaUsed(); {
 	case !known || used < quotaWarning:
@@ -219,7 +219,7 @@ func quotaLevel(e *etcd.Answers) Level {
 	}
 }
 
-// certificateLevel judges the time that a certificate has left.
+// certificateLevel checks the time that a certificate has left.
 func certificateLevel(c collector.Certificate, now time.Time) Level {
 	warning := certificateWarning
 	if c.Role == collector.RoleIssuer {

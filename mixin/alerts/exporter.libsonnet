@@ -2,7 +2,7 @@
 function(config) [
   {
     // An exporter that has stopped, even if its target no longer exists; one that has never
-    // answered; or no source at all. A setup without an exporter is no fault.
+    // answered; or no source at all. A setup without an exporter is not a fault.
     alert: 'EtcdExporterDown',
     sources:: ['exporter'],
     expr: |||
