@@ -62,6 +62,18 @@ type connection struct {
 	secrets *secrets  // that it was made with
 	heard   time.Time // when the latest answer arrived
 	failed  time.Time // requests that start later need a new connection; zero: it works
+
+	requests sync.WaitGroup // in flight
+}
+
+// drain closes the connection when its requests have ended, or after requestTimeout. gRPC cancels
+// the requests of a closed connection, which would hide their answers or why they failed.
+func (c *connection) drain() {
+	deadline := time.AfterFunc(requestTimeout, func() { _ = c.Close() })
+	defer deadline.Stop()
+
+	c.requests.Wait()
+	_ = c.Close() // takes up to five seconds if the server does not read
 }
 
 // newClient returns a client that is not connected yet. allowed checks the addresses of a
@@ -83,7 +95,8 @@ func (c *Cluster) newClient(u *url.URL, allowed func(netip.Addr) error) (*Client
 	return client, nil
 }
 
-// connect returns the connection for a request that began at that time.
+// connect returns the connection for a request that began at that time. The caller must call
+// requests.Done when the request has ended.
 func (c *Client) connect(began time.Time) (*connection, error) {
 	secrets, err := c.cluster.currentSecrets()
 	if err != nil {
@@ -95,15 +108,14 @@ func (c *Client) connect(began time.Time) (*connection, error) {
 		return nil, errClosed
 	}
 	if old := c.conn; old != nil {
-		switch {
-		case c.pinned, old.secrets == secrets && (old.failed.IsZero() || began.Before(old.failed)):
+		works := old.failed.IsZero() || began.Before(old.failed)
+		reusable := works && old.secrets == secrets
+		if reusable || c.pinned {
+			old.requests.Add(1)
 			return old, nil
-		case old.failed.IsZero(): // requests may still wait for their answers
-			time.AfterFunc(requestTimeout, func() { _ = old.Close() })
-		default:
-			go old.Close() // takes up to five seconds if the server does not read
 		}
 	}
+
 	transport := insecure.NewCredentials()
 	if c.dialer.isTLS() {
 		conf := c.dialer.tlsConfig(secrets)
@@ -143,7 +155,12 @@ func (c *Client) connect(began time.Time) (*connection, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	if c.conn != nil {
+		go c.conn.drain()
+	}
 	c.conn = &connection{ClientConn: conn, secrets: secrets}
+	c.conn.requests.Add(1)
 	return c.conn, nil
 }
 
@@ -166,6 +183,7 @@ func (c *Client) send(ctx context.Context, method string, f func(context.Context
 	began := time.Now()
 	conn, err := c.connect(began)
 	if err == nil {
+		defer conn.requests.Done()
 		err = contextError(ctx, c.withToken(ctx, conn, f))
 	}
 	err = wrap(method, err)

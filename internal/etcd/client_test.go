@@ -90,6 +90,67 @@ func TestMemberRestarts(t *testing.T) {
 	}
 }
 
+// A request gets its own result, even if another one fails and the connection is replaced.
+func TestReconnectingCancelsNoRequest(t *testing.T) {
+	server := startFake(t, nil)
+	url := "http://" + server.address
+	client := clusterAt(t, config.Cluster{}, url).Client(url)
+
+	arrived := make(chan struct{})
+	release := make(chan struct{})
+	answer := func(_ context.Context, method string) error {
+		switch method {
+		case "Status":
+			close(arrived)
+			<-release
+		case "Range":
+			return status.Error(codes.Unavailable, "connection lost")
+		}
+		return nil
+	}
+	server.set(func() { server.answer = answer })
+
+	result := make(chan error, 1)
+	go func() {
+		_, err := client.Status(t.Context())
+		result <- err
+	}()
+	<-arrived
+
+	if err := client.Read(t.Context(), false, 0); err == nil {
+		t.Error("Read succeeded")
+	}
+	if _, err := client.MemberList(t.Context()); err != nil {
+		t.Error(err)
+	}
+	if n := server.conns.n.Load(); n != 2 {
+		t.Errorf("%d connections, want 2", n)
+	}
+
+	close(release)
+	if err := <-result; err != nil {
+		t.Errorf("the request on the old connection failed: %v", err)
+	}
+}
+
+// Every request to a closed port replaces the connection that the others are using.
+func TestConcurrentScrapesOfClosedPort(t *testing.T) {
+	c := clusterAt(t, config.Cluster{}, "http://127.0.0.1:1")
+
+	var scrapers sync.WaitGroup
+	for range 8 {
+		scrapers.Go(func() {
+			for range 100 {
+				if reason, err := scrape(t, c, time.Minute); reason != ReasonRefused {
+					t.Errorf("reason %q (%v), want refused", reason, err)
+					return
+				}
+			}
+		})
+	}
+	scrapers.Wait()
+}
+
 // If only one kind of request hangs, the connection stays.
 func TestDefragmentingMemberKeepsItsConnection(t *testing.T) {
 	server := startFake(t, nil)

@@ -118,7 +118,7 @@ func isTimeout(err error) bool {
 // IsTransient reports whether a request failed because of a timeout, a lost connection or a
 // change of the leader, so that it may succeed when it is sent again.
 func IsTransient(err error) bool {
-	// gRPC cancels all requests on a connection that the client replaces after another one timed out.
+	// gRPC cancels a request that is still in flight when a replaced connection is closed.
 	transient := []string{codes.Unavailable.String(), codes.DeadlineExceeded.String(), codes.Canceled.String()}
 
 	e, ok := errors.AsType[*Error](err)
