@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -104,8 +103,11 @@ func TestDiscover(t *testing.T) {
 // another cluster first.
 func TestWrongEndpoints(t *testing.T) {
 	t.Parallel()
-	options := lab.Options{TLS: lab.Plain, Members: 1, BasePort: 11000 + 10*rand.IntN(1000)}
-	l, foreign := startLab(t, lab.Options{TLS: lab.Plain}), startLab(t, options)
+	l := startLab(t, lab.Options{TLS: lab.Plain})
+	foreign := startLab(t, lab.Options{TLS: lab.Plain, Members: 1})
+	empty := filepath.Join(t.TempDir(), "empty.db")
+	must(t, foreign.Snapshot(t.Context(), empty))
+
 	putKeys(t, foreign, "/", 50) // its revision is higher
 	urls, other := l.Endpoints(), foreign.Endpoints()[0]
 	e := startExporter(t, flagsFor(l, other, urls[0], urls[1], strings.Replace(urls[0], "127.0.0.1", "localhost", 1))...)
@@ -114,16 +116,16 @@ func TestWrongEndpoints(t *testing.T) {
 		"cluster_members_unmonitored 1", "cluster_endpoints_unlisted 1", `cluster_views{of="cluster_id"} 2`,
 		fmt.Sprintf("cluster_revision %v", s.value(t, fmt.Sprintf("endpoint_revision{url=%q}", urls[0])))))
 
-	// A new cluster behind the same URL, as after a restore.
+	// A restore takes the cluster back to before its compaction.
 	client, err := foreign.Client()
 	must(t, err)
 	_, err = client.Compact(t.Context(), 30)
 	must(t, err)
 	e = startExporter(t, flagsFor(foreign, other)...)
 	check(t, e.scrape(t, "/metrics").has("cluster_compact_revision 30"))
-	must(t, foreign.Close())
+	must(t, foreign.Member(0).Kill())
 	check(t, e.scrape(t, "/metrics").down(other, "refused"))
-	startLab(t, options)
+	must(t, foreign.Restore(t.Context(), empty))
 	check(t, e.upAgain(t, other), e.scrape(t, "/metrics").has("cluster_compact_revision 0", "cluster_revision 1", "cluster_failure_tolerance 0"))
 }
 
