@@ -206,70 +206,78 @@ func (p *pruner) selectOldest(ctx context.Context, c *remediate.Cluster, phase r
 		return refuse(remediate.RefusedPlan, 0, "revision %d was not compacted, so the events may be able to stay: the recovery has to start again", p.startRevision)
 	}
 
-	survey, err := surveyEvents(ctx, c, c.Keys(m.URL), phase, compacted)
-	if err != nil {
+	api := c.Keys(m.URL)
+	survey := events.NewSurvey(size)
+	err = addKeys(ctx, c, api, phase, survey, events.NewCursor(phase.Prefix, compacted))
+	if err != nil || isFull(c, size-survey.AtMost) {
+		return err
+	}
+	if err := addKeys(ctx, c, api, phase, survey, events.OtherKeys(phase.Prefix, compacted)...); err != nil {
 		return err
 	}
 
-	keysLeft := int64(c.Policy.PruneEvents.MaxKeys)
-	for _, s := range c.AlarmSteps() {
-		if s.Action == remediate.StepPrune {
-			keysLeft = max(keysLeft-s.Keys, 0)
-		}
-	}
-	keysLeft = min(keysLeft, phase.MaxKeys)
-	selection, selected := survey.Oldest(size-int64(pruneTo*float64(quota)), keysLeft)
+	keysLeft := int64(c.Policy.PruneEvents.MaxKeys) - prunedDuringAlarm(c)
+	keysLeft = min(max(keysLeft, 0), phase.MaxKeys)
+	target := int64(pruneTo * float64(quota))
+	selection, sizeAfter := survey.Oldest(target, keysLeft)
 
-	// The sizes of events are estimates, so there is a margin.
-	endsAlarm := func(freed int64) bool { return !isFull(c, size-freed+freed/20) }
-	deletable := survey.Bytes[events.Deletable]
-	ofAnyAge := deletable + survey.Bytes[events.TooYoung]
+	// The sizes are estimates, so there is a margin.
+	endsAlarm := func(after int64) bool { return after <= target || !isFull(c, after+(size-after)/20) }
 
 	switch {
-	case endsAlarm(selected), size-selected <= int64(pruneTo*float64(quota)):
-		if err := checkNoMassDelete(ctx, c.Keys(m.URL), phase.Prefix, compacted); err != nil {
+	case endsAlarm(sizeAfter):
+		if err := checkNoMassDelete(ctx, api, phase.Prefix, compacted); err != nil {
 			return err
 		}
 		p.position = &position{cursor: events.NewCursor(phase.Prefix, compacted), selection: selection, keysLeft: keysLeft}
-	case endsAlarm(deletable):
+	case endsAlarm(survey.SizeWithout(events.Deletable)):
 		p.limit = &remediate.Blocked{Guard: refusedMaxKeys, Reason: fmt.Sprintf(
 			"max_keys prolongs the outage: it allows %d more events during this alarm, which is not enough. Raise it, or add a higher --max-keys to `etcd_remediator run recover_space`", keysLeft)}
-	case endsAlarm(ofAnyAge):
+	case endsAlarm(survey.SizeWithout(events.Deletable, events.TooYoung)):
 		p.limit = &remediate.Blocked{Guard: refusedOlderThan, Reason: fmt.Sprintf(
 			"older_than prolongs the outage: too few events are known to be older than %s. To delete younger ones, add --older-than=0s to `etcd_remediator run recover_space`", phase.OlderThan)}
-	case endsAlarm(ofAnyAge + survey.Bytes[events.Encrypted]):
+	case endsAlarm(survey.SizeWithout(events.Deletable, events.TooYoung, events.Encrypted)):
 		p.limit = &remediate.Blocked{Guard: refusedValues, Reason: "The events are encrypted at rest: " + events.EncryptedHelp}
-	case endsAlarm(ofAnyAge + survey.Bytes[events.NotEvent]):
+	case endsAlarm(survey.SizeWithout(events.Deletable, events.TooYoung, events.NotEvent)):
 		p.limit = &remediate.Blocked{Guard: refusedValues, Reason: fmt.Sprintf(
 			"About %s below %s are never deleted: they are too large to decode, or not the event that their key names. Inspect them with `etcdctl get --limit=3 --prefix %s`",
-			display.Size(survey.Bytes[events.NotEvent]), phase.Prefix, shellWord(phase.Prefix))}
+			display.Size(size-survey.SizeWithout(events.NotEvent)), phase.Prefix, shellWord(phase.Prefix))}
 	}
 	return nil
 }
 
-// surveyEvents reads all events at a revision.
-func surveyEvents(ctx context.Context, c *remediate.Cluster, api keyspace.API, phase remediate.Phase, revision int64) (*events.Survey, error) {
+// prunedDuringAlarm returns how many events this run and earlier ones have deleted.
+func prunedDuringAlarm(c *remediate.Cluster) (keys int64) {
+	for _, s := range c.AlarmSteps() {
+		if s.Action == remediate.StepPrune {
+			keys += s.Keys
+		}
+	}
+	return keys
+}
+
+// addKeys adds the keys of some cursors to a survey.
+func addKeys(ctx context.Context, c *remediate.Cluster, api keyspace.API, phase remediate.Phase, survey *events.Survey, cursors ...events.Cursor) error {
 	filter, err := newFilter(c, phase)
 	if err != nil {
-		return nil, err
+		return err
 	}
 
-	survey := &events.Survey{}
-	read := 0
-	for cursor := events.NewCursor(phase.Prefix, revision); !cursor.Done(); {
-		keys, err := cursor.Next(ctx, api)
-		if err != nil {
-			return nil, err
-		}
+	for _, cursor := range cursors {
+		for !cursor.Done() {
+			keys, err := cursor.Next(ctx, api)
+			if err != nil {
+				return err
+			}
 
-		for _, kv := range keys {
-			class, _ := filter.Classify(kv)
-			survey.Add(kv, class)
+			for _, kv := range keys {
+				class, _ := filter.Classify(kv)
+				survey.Add(kv, class)
+			}
+			c.Progress("checking whether deleting events can end the alarm: %d keys read", survey.Keys)
 		}
-		read += len(keys)
-		c.Progress("checking whether deleting events can end the alarm: %d read", read)
 	}
-	return survey, nil
+	return nil
 }
 
 // checkNoMassDelete refuses if somebody has deleted many other keys since the compaction: another

@@ -91,38 +91,3 @@ func TestCursorValueTooLarge(t *testing.T) {
 		t.Errorf("error %v", err)
 	}
 }
-
-// TestOldest: the events have the revisions 1 to keys, and the newest is read first.
-func TestOldest(t *testing.T) {
-	event := etcd.KeyValue{Size: 500}
-	size := storedSize(event)
-
-	for name, test := range map[string]struct{ keys, needed, maxKeys, want, newest int64 }{
-		"as many as needed":        {keys: 100, needed: 30, maxKeys: 100, want: 30, newest: 30},
-		"max_keys":                 {keys: 100, needed: 30, maxKeys: 10, want: 10, newest: 10},
-		"max_keys is used up":      {keys: 100, needed: 30},
-		"too few":                  {keys: 100, needed: 300, maxKeys: 500, want: 100, newest: 100},
-		"merged buckets of 8":      {keys: 20_000, needed: 8003, maxKeys: 20_000, want: 8003, newest: 8007},
-		"max_keys within a bucket": {keys: 20_000, needed: 9000, maxKeys: 8003, want: 8003, newest: 8007},
-	} {
-		var survey Survey
-		survey.Add(event, NotEvent)
-		for event.ModRevision = test.keys; event.ModRevision > 0; event.ModRevision-- {
-			survey.Add(event, Deletable)
-		}
-		selection, estimate := survey.Oldest(test.needed*size, test.maxKeys)
-
-		var count, newest int64
-		for event.ModRevision = test.keys; event.ModRevision > 0; event.ModRevision-- {
-			if selection.Wants(event) {
-				selection.Take(event)
-				count++
-				newest = max(newest, event.ModRevision)
-			}
-		}
-
-		if count != test.want || newest != test.newest || estimate != count*size {
-			t.Errorf("%s: selected %d keys up to revision %d, and estimated %d", name, count, newest, estimate/size)
-		}
-	}
-}

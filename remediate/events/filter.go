@@ -24,11 +24,12 @@ const EncryptedHelp = "to delete them below /registry/events/ anyway, set accept
 var onlyEvents = regexp.MustCompile(`^/(registry|kubernetes\.io)/events/([^/]+/)?$`)
 
 // Class says whether a key may be deleted, or why not.
-type Class int
+type Class uint8
 
 // The classes.
 const (
-	NotEvent Class = iota
+	Other Class = iota // not below the prefix
+	NotEvent
 	Encrypted
 	TooYoung // or of unknown age
 	Deletable
@@ -49,14 +50,17 @@ type Filter struct {
 // Classify returns the class of a key, and the event in it if that can be decoded.
 func (f Filter) Classify(kv etcd.KeyValue) (Class, kubernetes.Event) {
 	key := string(kv.Key)
-	event, err := kubernetes.DecodeEvent(kv.Value)
+	if !strings.HasPrefix(key, f.Prefix) {
+		return Other, kubernetes.Event{}
+	}
 
+	event, err := kubernetes.DecodeEvent(kv.Value)
 	encrypted := errors.Is(err, kubernetes.ErrEncrypted)
 	acceptsEncrypted := f.AcceptOpaque && onlyEvents.MatchString(f.Prefix)
 	matchesKey := err == nil && strings.HasSuffix(key, "/events/"+event.Namespace+"/"+event.Name)
 
 	switch {
-	case !strings.HasPrefix(key, f.Prefix), !encrypted && !matchesKey:
+	case !encrypted && !matchesKey:
 		return NotEvent, event
 	case encrypted && !acceptsEncrypted:
 		return Encrypted, event

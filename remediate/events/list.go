@@ -76,6 +76,15 @@ func NewCursor(prefix string, revision int64) Cursor {
 	return Cursor{prefix: prefix, revision: revision, next: []byte(prefix), limit: firstPageKeys}
 }
 
+// OtherKeys returns cursors for the keys before and after those below a prefix.
+func OtherKeys(prefix string, revision int64) []Cursor {
+	span := etcd.PrefixSpan(prefix)
+	return []Cursor{
+		{revision: revision, next: []byte{0}, ends: [][]byte{span.From}, limit: firstPageKeys},
+		{revision: revision, next: span.To, ends: [][]byte{{0xff}}, limit: firstPageKeys},
+	}
+}
+
 // Done reports whether all keys were read.
 func (c *Cursor) Done() bool { return c.next == nil }
 
@@ -92,7 +101,7 @@ func (c *Cursor) Next(ctx context.Context, api keyspace.API) ([]etcd.KeyValue, e
 		case etcd.IsTooLarge(err) && c.limit > 1:
 			c.limit = max(c.limit/10, 1)
 		case err != nil:
-			return nil, fmt.Errorf("list events: %w", err)
+			return nil, fmt.Errorf("list keys: %w", err)
 		case len(keys) > 0:
 			c.limit = min(max(int(pageBytes*int64(len(keys))/totalSize(keys)), 1), maxPageKeys)
 			return keys, nil
@@ -173,26 +182,4 @@ func namespaceEnds(ctx context.Context, api keyspace.API, prefix string) [][]byt
 
 	slices.SortFunc(ends, bytes.Compare)
 	return ends
-}
-
-// storedSize estimates the bytes that a key takes up in a defragmented database. bbolt fills 90 % of
-// a page, and writes at least two records to one node, which has as many pages as it needs.
-func storedSize(kv etcd.KeyValue) int64 {
-	const (
-		page         = 4096
-		pageHeader   = 16
-		recordHeader = 16 + 17 // bbolt's element, and the revision as its key
-	)
-
-	size := int64(kv.Size) + recordHeader
-	perNode := max((page*9/10-pageHeader)/size, 2)
-	pages := (pageHeader + perNode*size + page - 1) / page
-	return pages * page / perNode
-}
-
-func totalSize(keys []etcd.KeyValue) (total int64) {
-	for _, kv := range keys {
-		total += storedSize(kv)
-	}
-	return total
 }

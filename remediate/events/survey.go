@@ -3,93 +3,178 @@
 package events
 
 import (
-	"maps"
+	"cmp"
 	"math"
 	"slices"
+	"sort"
 
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// maxBuckets limits the memory of a Survey.
-const maxBuckets = 4096
+// A defragmentation writes the records in the order of their revisions. bbolt puts as many of them
+// into one node as fill 90 % of a page, but at least two, and gives each node whole pages. Its page
+// size is that of the host, which etcd does not report.
+const (
+	usualPage    = 4 << 10
+	largePage    = 64 << 10 // on some ARM hosts
+	nodeRecords  = 2
+	nodeHeader   = 16
+	recordHeader = 16 + 17 // bbolt's element, and the revision as its key
+)
 
-// amount is a number of keys and the estimated bytes that they take up in the database.
-type amount struct{ keys, bytes int64 }
+// A survey of more than maxRecords keys keeps only evenly spaced runs of revisions.
+const (
+	maxRecords   = 400_000
+	runRevisions = 16
+)
 
-func (a amount) plus(b amount) amount { return amount{a.keys + b.keys, a.bytes + b.bytes} }
-
-// Survey adds up the space of events by class, and that of deletable ones by age.
-type Survey struct {
-	Bytes [Deletable + 1]int64 // estimated, by class
-
-	buckets map[int64]amount // by mod revision >> shift
-	shift   int
+// record is a key as it is stored.
+type record struct {
+	revision int64
+	bytes    int32
+	class    Class
 }
+
+// Survey estimates the size of a defragmented database after events were deleted. That does not
+// follow from the events alone: between larger objects, an event may use space that would otherwise
+// stay empty, or it may cost a whole page. So a survey needs all keys.
+type Survey struct {
+	Keys int64 // that were added
+	// AtMost is an upper limit of the bytes that deleting all events can free. It needs only the keys
+	// below the events prefix.
+	AtMost int64
+
+	size    int64    // measured, with all keys
+	records []record // of every step-th run of revisions
+	step    int64
+}
+
+// NewSurvey returns an empty survey of a database that has a size after its defragmentation.
+func NewSurvey(size int64) *Survey { return &Survey{size: size, step: 1} }
 
 // Add counts a key.
 func (s *Survey) Add(kv etcd.KeyValue, class Class) {
-	size := storedSize(kv)
-	s.Bytes[class] += size
-	if class != Deletable {
+	r := record{revision: kv.ModRevision, bytes: int32(kv.Size) + recordHeader, class: class}
+
+	s.Keys++
+	if class != Other {
+		s.AtMost += int64(r.bytes) + usualPage
+	}
+	if s.skips(r) {
 		return
 	}
 
-	if s.buckets == nil {
-		s.buckets = map[int64]amount{}
+	s.records = append(s.records, r)
+	if len(s.records) > maxRecords {
+		s.step *= 2
+		s.records = slices.DeleteFunc(s.records, s.skips)
 	}
-	bucket := kv.ModRevision >> s.shift
-	s.buckets[bucket] = s.buckets[bucket].plus(amount{1, size})
+}
 
-	for len(s.buckets) > maxBuckets {
-		merged := map[int64]amount{}
-		for bucket, a := range s.buckets {
-			merged[bucket>>1] = merged[bucket>>1].plus(a)
+func (s *Survey) skips(r record) bool { return r.revision/runRevisions%s.step != 0 }
+
+// SizeWithout returns the estimated bytes of the database without the keys of some classes.
+func (s *Survey) SizeWithout(classes ...Class) int64 {
+	return s.estimator()(func(_ int, r record) bool { return slices.Contains(classes, r.class) })
+}
+
+// Oldest selects the oldest deletable events without which the database has a size, but no more than
+// maxKeys. It also returns the estimated size without them, which is larger if there are too few.
+func (s *Survey) Oldest(size, maxKeys int64) (selection Selection, sizeAfter int64) {
+	estimate := s.estimator()
+	sizeWithoutFirst := func(n int) int64 {
+		return estimate(func(i int, r record) bool { return i < n && r.class == Deletable })
+	}
+	enough := sort.Search(len(s.records), func(n int) bool { return sizeWithoutFirst(n) <= size })
+
+	var keys int64
+	for i, r := range s.records {
+		if i == enough || keys >= maxKeys {
+			return selection, sizeWithoutFirst(i)
 		}
-		s.buckets = merged
-		s.shift++
-	}
-}
-
-// Oldest selects the oldest deletable events that take up some bytes, but no more than maxKeys. It
-// also returns their estimated size, which is lower if there are too few.
-func (s *Survey) Oldest(bytes, maxKeys int64) (selection Selection, selectedBytes int64) {
-	left := amount{maxKeys, bytes}
-	for _, bucket := range slices.Sorted(maps.Keys(s.buckets)) {
-		a := s.buckets[bucket]
-		if a.keys >= left.keys || a.bytes >= left.bytes {
-			selection = Selection{allBefore: bucket << s.shift, someBefore: (bucket + 1) << s.shift, some: left}
-			return selection, selectedBytes + min(left.bytes, a.bytes*min(left.keys, a.keys)/a.keys)
+		if r.class != Deletable {
+			continue
 		}
 
-		selectedBytes += a.bytes
-		left.keys -= a.keys
-		left.bytes -= a.bytes
+		if r.revision != selection.revision {
+			selection = Selection{revision: r.revision}
+		}
+		selection.keys++
+		keys += s.step
 	}
-	return All(), selectedBytes
+	return All(), sizeWithoutFirst(len(s.records))
 }
 
-// Selection chooses among deletable events: all before one revision, and up to an amount of those
-// before another one. The same keys in the same order give the same choice.
-type Selection struct {
-	allBefore, someBefore int64
-	some                  amount
+// estimator sorts the records, and returns a function that estimates the size without some of them.
+func (s *Survey) estimator() func(deleted func(int, record) bool) int64 {
+	// The order within a revision is unknown. Kubernetes writes one key in each.
+	slices.SortStableFunc(s.records, func(a, b record) int { return cmp.Compare(a.revision, b.revision) })
+	none := func(int, record) bool { return false }
+
+	page := int64(usualPage)
+	if s.size%largePage == 0 && s.pack(page, none) > s.size+s.size/20 {
+		page = largePage
+	}
+
+	overhead := max(s.size-s.pack(page, none), 0) // branch pages, leases, users and members
+	return func(deleted func(int, record) bool) int64 { return overhead + s.pack(page, deleted) }
 }
+
+// pack returns the bytes of the pages for all records that are not deleted.
+func (s *Survey) pack(page int64, deleted func(int, record) bool) int64 {
+	var total, node, count int64
+	for i, r := range s.records {
+		if deleted(i, r) {
+			continue
+		}
+
+		nodeIsFull := count >= nodeRecords && nodeHeader+node+int64(r.bytes) > page*9/10
+		if nodeIsFull {
+			total += nodeSize(page, node)
+			node = 0
+			count = 0
+		}
+		node += int64(r.bytes)
+		count++
+	}
+	return (total + nodeSize(page, node)) * s.step
+}
+
+// nodeSize returns the bytes that a node with records of a total size needs.
+func nodeSize(page, records int64) int64 {
+	pages := (nodeHeader + records + page - 1) / page
+	return pages * page
+}
+
+// totalSize estimates the bytes that keys take up in a defragmented database, if each one lies
+// between keys of the same size.
+func totalSize(keys []etcd.KeyValue) (total int64) {
+	for _, kv := range keys {
+		size := int64(kv.Size) + recordHeader
+		perNode := max((usualPage*9/10-nodeHeader)/size, nodeRecords)
+		total += nodeSize(usualPage, perNode*size) / perNode
+	}
+	return total
+}
+
+// Selection chooses among deletable events: all before a revision, and the first few of that revision.
+// The same keys in the same order give the same choice.
+type Selection struct{ revision, keys int64 }
 
 // All selects every deletable event.
-func All() Selection { return Selection{allBefore: math.MaxInt64} }
+func All() Selection { return Selection{revision: math.MaxInt64} }
 
 // Wants reports whether a key is selected if it is deletable.
 func (s *Selection) Wants(kv etcd.KeyValue) bool {
-	if kv.ModRevision < s.allBefore {
-		return true
+	if kv.ModRevision == s.revision {
+		return s.keys > 0
 	}
-	return kv.ModRevision < s.someBefore && s.some.keys > 0 && s.some.bytes > 0
+	return kv.ModRevision < s.revision
 }
 
 // Take records that a wanted key is going to be deleted.
 func (s *Selection) Take(kv etcd.KeyValue) {
-	if kv.ModRevision >= s.allBefore {
-		s.some.keys--
-		s.some.bytes -= storedSize(kv)
+	if kv.ModRevision == s.revision {
+		s.keys--
 	}
 }

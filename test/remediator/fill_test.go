@@ -87,17 +87,35 @@ func (c *cluster) fillWithEvents(root string, namespaces int) {
 	c.t.Helper()
 	c.fillSolid(func(i int) (ops []clientv3.Op) {
 		for n := 50 * i; n < 50*(i+1); n++ {
-			e := kubernetes.Event{Namespace: fmt.Sprint("team-", n%namespaces), Name: strconv.Itoa(n), Reason: strings.Repeat("x", 1500), Changed: time.Now()}
-			value, err := kubernetestest.Event(e)
-			must(c.t, err)
-
-			ops = append(ops, clientv3.OpPut(root+"events/"+e.Namespace+"/"+e.Name, string(value)))
+			namespace := fmt.Sprint("team-", n%namespaces)
+			ops = append(ops, c.newEvent(root, namespace, n, 1500))
 			if n < namespaces {
-				ops = append(ops, clientv3.OpPut(root+"namespaces/"+e.Namespace, ""))
+				ops = append(ops, clientv3.OpPut(root+"namespaces/"+namespace, ""))
 			}
 		}
 		return ops
 	})
+}
+
+// fillWithPods fills the database with pods, each of which is followed by an event.
+func (c *cluster) fillWithPods(podBytes, eventBytes int) {
+	c.t.Helper()
+	c.fillSolid(func(i int) []clientv3.Op {
+		if i%2 == 1 {
+			return []clientv3.Op{c.newEvent("/registry/", "shop", i, eventBytes)}
+		}
+		return []clientv3.Op{clientv3.OpPut(fmt.Sprint("/registry/pods/shop/", i), strings.Repeat("x", podBytes))}
+	})
+}
+
+// newEvent returns the request that creates an event with a reason of some length.
+func (c *cluster) newEvent(root, namespace string, number, bytes int) clientv3.Op {
+	c.t.Helper()
+	e := kubernetes.Event{Namespace: namespace, Name: strconv.Itoa(number), Reason: strings.Repeat("x", bytes), Changed: time.Now()}
+	value, err := kubernetestest.Event(e)
+	must(c.t, err)
+
+	return clientv3.OpPut(root+"events/"+e.Namespace+"/"+e.Name, string(value))
 }
 
 // raise raises an alarm for the first member.

@@ -319,6 +319,34 @@ func TestCannotHelp(t *testing.T) {
 	}
 }
 
+// TestEventsBetweenPods: events are deleted if that ends the alarm, whatever their share of the bytes
+// is. Two small pods need two pages with or without their events. A large pod needs a second page
+// only because of its event.
+func TestEventsBetweenPods(t *testing.T) {
+	t.Parallel()
+
+	t.Run("small pods", func(t *testing.T) {
+		t.Parallel()
+		c := single(t, pruning)
+		c.fillWithPods(2200, 600)
+		written := c.count(events)
+
+		_, run := c.run("run", "recover_space", "--yes")
+		mentions(t, run.Reason, "% pods", "none were deleted")
+		c.expectCount(events, written)
+	})
+
+	t.Run("large pods", func(t *testing.T) {
+		t.Parallel()
+		c := single(t, pruning)
+		c.fillWithPods(3850, 150)
+
+		c.succeeds("recover_space")
+		c.awaitRecovery()
+		c.expectPrunedToTarget()
+	})
+}
+
 // TestOtherEventsPrefix: the events are found below the root of OpenShift, in thousands of namespaces.
 func TestOtherEventsPrefix(t *testing.T) {
 	t.Parallel()

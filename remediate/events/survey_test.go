@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package events
+
+import (
+	"encoding/binary"
+	"math"
+	"math/rand/v2"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	bolt "go.etcd.io/bbolt"
+
+	"github.com/etcdops/etcdops/internal/etcd"
+)
+
+// defragmentedSize writes keys to a new bbolt file as etcd's defragmentation does, and returns its size.
+func defragmentedSize(t *testing.T, page int, keys []etcd.KeyValue) (size int64) {
+	t.Helper()
+	db, err := bolt.Open(filepath.Join(t.TempDir(), "db"), 0o600, &bolt.Options{PageSize: page, NoSync: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+
+	for batch := range slices.Chunk(keys, 10_000) {
+		err := db.Update(func(tx *bolt.Tx) error {
+			bucket, err := tx.CreateBucketIfNotExists([]byte("key"))
+			if err != nil {
+				return err
+			}
+
+			bucket.FillPercent = 0.9
+			for _, kv := range batch {
+				revision := binary.BigEndian.AppendUint64(nil, uint64(kv.ModRevision))
+				if err := bucket.Put(append(revision, "_00000000"...), make([]byte, kv.Size)); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	_ = db.View(func(tx *bolt.Tx) error {
+		size = tx.Size()
+		return nil
+	})
+	return size
+}
+
+// TestSurvey compares the estimates with bbolt. Keys with a name are deletable events.
+func TestSurvey(t *testing.T) {
+	event := func(size int) etcd.KeyValue { return etcd.KeyValue{Key: []byte("event"), Size: size} }
+	alternate := func(pod, size int) func(int) etcd.KeyValue {
+		return func(i int) etcd.KeyValue { return []etcd.KeyValue{{Size: pod}, event(size)}[i%2] }
+	}
+	random := func(i int) etcd.KeyValue {
+		r := rand.New(rand.NewPCG(uint64(i), 1))
+		return []etcd.KeyValue{{Size: r.IntN(9000)}, event(300 + r.IntN(2000))}[r.IntN(2)]
+	}
+	flood := func(i int) etcd.KeyValue {
+		if i < 6000 {
+			return alternate(2200, 600)(i)
+		}
+		return event(2200)
+	}
+
+	for name, test := range map[string]struct {
+		keys, page int
+		key        func(i int) etcd.KeyValue
+		helps      bool
+	}{
+		"only events":                {keys: 20_000, page: usualPage, key: func(int) etcd.KeyValue { return event(700) }, helps: true},
+		"events in empty space":      {keys: 8000, page: usualPage, key: alternate(2200, 600)},
+		"events that cost a page":    {keys: 4000, page: usualPage, key: alternate(3900, 200), helps: true},
+		"a flood after such events":  {keys: 8000, page: usualPage, key: flood, helps: true},
+		"random sizes":               {keys: 8000, page: usualPage, key: random, helps: true},
+		"large pages":                {keys: 20_000, page: largePage, key: alternate(2200, 800), helps: true},
+		"more keys than it can keep": {keys: maxRecords + 10_000, page: usualPage, key: alternate(10, 40), helps: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			keys := make([]etcd.KeyValue, test.keys)
+			for i := range keys {
+				keys[i] = test.key(i)
+				keys[i].ModRevision = int64(i + 1)
+			}
+			before := defragmentedSize(t, test.page, keys)
+
+			survey := NewSurvey(before)
+			for _, kv := range slices.Backward(keys) {
+				class := Other
+				if kv.Key != nil {
+					class = Deletable
+				}
+				survey.Add(kv, class)
+			}
+			selection, estimate := survey.Oldest(before*85/100, math.MaxInt64)
+
+			keys = slices.DeleteFunc(keys, func(kv etcd.KeyValue) bool { return kv.Key != nil && selection.Wants(kv) })
+			after := defragmentedSize(t, test.page, keys)
+
+			want := before
+			if test.helps {
+				want = before * 85 / 100
+			}
+			if max(after, estimate, want)-min(after, estimate, want) > before/50 {
+				t.Errorf("%d bytes became %d, and the estimate was %d, want %d", before, after, estimate, want)
+			}
+			if len(survey.records) > maxRecords {
+				t.Errorf("the survey keeps %d records", len(survey.records))
+			}
+		})
+	}
+}
+
+// TestOldest: each of 100 events takes up two pages, and ten of them share a revision.
+func TestOldest(t *testing.T) {
+	const size = 2 * usualPage
+
+	for name, test := range map[string]struct{ needed, maxKeys, want, newest int64 }{
+		"as many as needed":   {needed: 34, maxKeys: 100, want: 34, newest: 4},
+		"max_keys":            {needed: 34, maxKeys: 12, want: 12, newest: 2},
+		"max_keys is used up": {needed: 34},
+		"too few":             {needed: 300, maxKeys: 500, want: 100, newest: 10},
+	} {
+		var keys []etcd.KeyValue
+		survey := NewSurvey(101 * size)
+		for i := range int64(100) {
+			keys = append(keys, etcd.KeyValue{ModRevision: 10 - i%10, Size: size - 100})
+			survey.Add(keys[i], Deletable)
+		}
+		selection, _ := survey.Oldest((101-test.needed)*size, test.maxKeys)
+
+		var count, newest int64
+		for _, kv := range keys {
+			if selection.Wants(kv) {
+				selection.Take(kv)
+				count++
+				newest = max(newest, kv.ModRevision)
+			}
+		}
+
+		if count != test.want || newest != test.newest {
+			t.Errorf("%s: selected %d keys up to revision %d", name, count, newest)
+		}
+	}
+}
