@@ -148,10 +148,24 @@ func needsDefrag(c *remediate.Cluster, phase remediate.Phase, m etcd.MemberState
 		return true
 	}
 
-	quota := c.Seen.LowestQuota()
-	dataExceedsQuota := quota > 0 && stillFullSize(c, compacted) >= quota
-	return !dataExceedsQuota && lastDefrag(c, m, compacted) == nil
+	return !isPointless(c, m, compacted) && lastDefrag(c, m, compacted) == nil
 }
+
+// isPointless reports whether a member that stayed full has shown that the defragmentation of m would
+// gain nothing. Below the quota a person may disarm the alarm, so that much is still worth it.
+func isPointless(c *remediate.Cluster, m etcd.MemberState, compacted int64) bool {
+	quota := c.Seen.LowestQuota()
+	smallest := stillFullSize(c, compacted)
+	if quota == 0 || smallest == 0 {
+		return false
+	}
+
+	alreadyThere := m.Status.DBSize < quota && isAbout(m.Status.DBSize, smallest)
+	return smallest >= quota || alreadyThere
+}
+
+// isAbout compares the sizes of databases. Every commit needs some pages, and so do deletes.
+func isAbout(size, other int64) bool { return max(size-other, other-size) <= other/20 }
 
 // lastDefrag returns the defragmentation of a member during this alarm, if nothing was compacted
 // since and its result is still there; otherwise nil.
@@ -161,10 +175,7 @@ func lastDefrag(c *remediate.Cluster, m etcd.MemberState, compacted int64) *reme
 			continue
 		}
 
-		// Every commit needs some pages, and so do deletes.
-		growth := m.Status.DBSize - s.AfterBytes
-		sameSize := max(growth, -growth) <= s.AfterBytes/20
-		if s.Revision == compacted && sameSize {
+		if s.Revision == compacted && isAbout(m.Status.DBSize, s.AfterBytes) {
 			return s
 		}
 		break

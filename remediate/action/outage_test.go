@@ -95,6 +95,11 @@ func TestRecoverInVain(t *testing.T) {
 			t.Errorf("stalled at %q", run.StalledAt)
 		}
 
+		// A lease expires. One follower shows that this is not enough.
+		delete(f.keys, "/registry/secrets/shop/0")
+		f.revision++
+		wantSteps(t, f.run(t, p), "wait compact defrag")
+
 		for i := range fill / 2 {
 			delete(f.keys, fmt.Sprint("/registry/secrets/shop/", i))
 		}
