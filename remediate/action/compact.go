@@ -74,7 +74,7 @@ func revisionBefore(c *remediate.Cluster, age time.Duration) (int64, error) {
 			recorded = max(c.Now().Sub(first), 0)
 		}
 		return 0, refuse(refusedKeep, max(age-recorded, 0)+time.Second,
-			"revisions have been recorded for %s, and %s are needed to know their age (--keep, --older-than)", display.Whole(recorded), age)
+			"revisions have been recorded for %s, and %s are needed to know their age: wait, or lower --keep (for events: --older-than)", display.Whole(recorded), age)
 	}
 
 	if head := c.Seen.Revision(); revision > head {

@@ -59,6 +59,13 @@ func planPrevention(ctx context.Context, c *remediate.Cluster) (*remediate.Plan,
 		return plan, nil
 	}
 
+	// A compaction that is not needed is not worth waiting until the age of revisions is known.
+	_, agesKnown := c.History.RevisionAt(c.Now().Add(-c.Policy.Compact.Keep))
+	if !agesKnown && !isFull(c, largestInUse(c.Seen)) {
+		plan.Add(when(remediate.IfFull, defragPhase(c, c.Seen.Voters()))...)
+		return plan, nil
+	}
+
 	plan.Add(compactPhase(c.Policy.Compact.Keep))
 	plan.Add(when(remediate.IfFragmented, defragPhase(c, c.Seen.Voters()))...)
 	return plan, addPruning(ctx, c, plan, c.Policy.Compact.Keep)

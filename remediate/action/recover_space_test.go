@@ -121,6 +121,23 @@ func TestRecover(t *testing.T) {
 	}
 }
 
+// TestPreventionWithoutHistory: a first run waits for keep only if it needs a compaction.
+func TestPreventionWithoutHistory(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFake().small()
+		for i := range f.members {
+			f.members[i].Status.DBSize = 15 * mib
+			f.members[i].Status.DBInUse = 15 * mib
+		}
+		wantOutcome(t, f.run(t, withoutPrune()), remediate.Refused, "lower --keep")
+
+		for i := range f.members {
+			f.members[i].Status.DBInUse = mib
+		}
+		wantSteps(t, f.run(t, withoutPrune()), "defrag move_leader defrag")
+	})
+}
+
 // TestRecoverWaits: the compaction after a prune goes past the last delete, and only when that
 // is old enough. A new run continues after an interrupted one.
 func TestRecoverWaits(t *testing.T) {
