@@ -20,6 +20,7 @@ func policyFlags(c *kingpin.CmdClause, o *config.Overrides) {
 	count := optional(c, "N", parseCount)
 	share := optional(c, "SHARE", parseShare)
 	size := optional(c, "SIZE", config.ParseSize)
+	prefix := optional(c, "PREFIX", config.ParseEventsPrefix)
 	toggle := func(into **bool, name, help string) {
 		value := new(bool)
 		c.Flag(name, help).Action(func(*kingpin.ParseContext) error {
@@ -29,6 +30,7 @@ func policyFlags(c *kingpin.CmdClause, o *config.Overrides) {
 	}
 
 	toggle(&o.PruneEvents, "prune-events", "Allow deleting Kubernetes events. recover_space does so only if nothing else helps. (default: the policy's, else off)")
+	prefix(&o.EventsPrefix, "events-prefix", "Delete only events below this prefix. (default: the policy's, else /registry/events/ or the prefix that the API server uses)")
 	duration(&o.OlderThan, "older-than", "Delete only events that are older; 0s: any age. (default: the policy's, else 30m, and any age under NOSPACE)")
 	count(&o.MaxKeys, "max-keys", "Delete at most this many events. (default: the policy's, else 5000000)")
 	count(&o.KeysPerSecond, "keys-per-second", "Delete events at most this fast. (default: the policy's, else 4000, and no limit under NOSPACE)")

@@ -37,6 +37,7 @@ type Overrides struct {
 	Keep *time.Duration
 
 	PruneEvents        *bool // adds or removes prune_events
+	EventsPrefix       *string
 	OlderThan          *time.Duration
 	MaxKeys            *int
 	KeysPerSecond      *int
@@ -89,6 +90,7 @@ func (o Overrides) pruneEvents(configured *PruneEvents) *PruneEvents {
 
 	prune := Default[PruneEvents]()
 	override(&prune, configured)
+	override(&prune.Prefix, o.EventsPrefix)
 	override(&prune.OlderThan, o.OlderThan)
 	override(&prune.MaxKeys, o.MaxKeys)
 	override(&prune.KeysPerSecond, o.KeysPerSecond)

@@ -223,6 +223,14 @@ func (p Policy) Account() string { return cmp.Or(p.Name, "(by hand) "+p.Action) 
 // eventsPrefix is checked again before anything is deleted.
 var eventsPrefix = regexp.MustCompile(`^(/[^/]+)*/events/([a-z0-9]([a-z0-9-]*[a-z0-9])?/)?$`)
 
+// ParseEventsPrefix returns a prefix unchanged, or an error if events cannot be deleted below it.
+func ParseEventsPrefix(prefix string) (string, error) {
+	if !eventsPrefix.MatchString(prefix) {
+		return "", fmt.Errorf("invalid prefix %q: it must end with /events/ or /events/NAMESPACE/", prefix)
+	}
+	return prefix, nil
+}
+
 func (p *Policy) check(at place, clusters []Cluster) {
 	checkName(at.field("name"), p.Name)
 	if p.Mode != "" && !slices.Contains(Modes, p.Mode) {
@@ -261,8 +269,8 @@ func (p *Policy) check(at place, clusters []Cluster) {
 	}
 	if p.PruneEvents != nil {
 		at.field("prune_events.min_quota_share").checkShare(p.PruneEvents.MinQuotaShare)
-		if !eventsPrefix.MatchString(p.PruneEvents.Prefix) {
-			at.field("prune_events").field("prefix").errorf("invalid prefix %q: it must end with /events/ or /events/NAMESPACE/", p.PruneEvents.Prefix)
+		if _, err := ParseEventsPrefix(p.PruneEvents.Prefix); err != nil {
+			at.field("prune_events").field("prefix").errorf("%v", err)
 		}
 		if !at.field("require_snapshot").given() {
 			at.errorf("require_snapshot is needed because events are deleted: set a maximum age such as 24h, or off")

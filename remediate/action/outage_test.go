@@ -108,6 +108,22 @@ func TestRecoverInVain(t *testing.T) {
 	})
 }
 
+// TestEarlierDeletesAreReported: a later run of the same alarm does not claim that no events were deleted.
+func TestEarlierDeletesAreReported(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := fullOfEvents()
+		f.failSecondDelete(0, errTest)
+		wantOutcome(t, f.run(t, policy(config.ActionRecoverSpace)), remediate.Failed, "test error")
+
+		for i := range f.members {
+			f.members[i].Quota = 15 * mib
+		}
+		run := f.run(t, withoutPrune())
+		wantOutcome(t, run, remediate.Failed, "Deleting 100 events during this alarm was not enough")
+		wantOutcome(t, run, remediate.Failed, "etcd_remediator run disarm")
+	})
+}
+
 // TestNoPruningWithoutCompaction: the member with the lowest quota misses an observation,
 // so the cluster seems to need no compaction.
 func TestNoPruningWithoutCompaction(t *testing.T) {

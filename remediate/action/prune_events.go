@@ -164,12 +164,10 @@ func newFilter(c *remediate.Cluster, phase remediate.Phase) (events.Filter, erro
 
 // helps evaluates remediate.IfEventsHelp for a cluster with a full database.
 func (p *pruner) helps(ctx context.Context, c *remediate.Cluster) (bool, error) {
-	phases := c.Run.Plan.Phases
-	i := slices.IndexFunc(phases, isPruning)
-	if i < 0 {
+	phase, planned := plannedPruning(c)
+	if !planned {
 		return false, nil
 	}
-	phase := phases[i]
 
 	if !c.Outage {
 		if !isFull(c, largestInUse(c.Seen)) {

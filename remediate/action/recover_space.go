@@ -4,6 +4,7 @@ package action
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -199,21 +200,37 @@ func (a *action) explainIfStillFull(ctx context.Context, c *remediate.Cluster) e
 	if c.Run.Pruned() == 0 && compacted >= c.Seen.Revision() {
 		c.Run.StalledAt = remediate.Fingerprint(c.Seen)
 	}
-	return fmt.Errorf("%s. %s", problem, advice(c, usage))
+
+	message := fmt.Sprintf("%s. %s %s", problem, describePruning(c), nextCommand(c, usage))
+	if size < quota {
+		message += ". To allow writes until the rest is used up, run `etcd_remediator run disarm`"
+	}
+	return errors.New(message)
 }
 
-// advice names the next command for a database that is full of live keys.
-func advice(c *remediate.Cluster, usage keyspace.Usage) string {
-	pruning := "Deleting events cannot end the alarm, so none were deleted."
-	switch {
-	case c.Run.Pruned() > 0:
-		pruning = fmt.Sprintf("Deleting %d events was not enough.", c.Run.Pruned())
-	case c.Policy.PruneEvents == nil && usage.Resource == "events":
-		return "Nothing was deleted. To delete the oldest events, run `etcd_remediator run recover_space --prune-events`, with any other flags as before"
-	case c.Policy.PruneEvents == nil:
-		pruning = "Nothing was deleted."
-	case !slices.ContainsFunc(c.Run.Plan.Phases, isPruning):
-		pruning = "No events were found below prune_events.prefix, so nothing was deleted."
+// describePruning says in a sentence what a recovery that could not help did about events.
+func describePruning(c *remediate.Cluster) string {
+	phase, planned := plannedPruning(c)
+
+	switch pruned := prunedDuringAlarm(c); {
+	case pruned > 0:
+		return fmt.Sprintf("Deleting %d events during this alarm was not enough.", pruned)
+	case planned:
+		return fmt.Sprintf("Deleting the events below %s cannot end the alarm, so none were deleted.", phase.Prefix)
+	default:
+		return "Nothing was deleted."
+	}
+}
+
+// nextCommand says what to do about a database that is full of live keys.
+func nextCommand(c *remediate.Cluster, usage keyspace.Usage) string {
+	phase, _ := plannedPruning(c)
+	if usage.Resource == "events" && usage.Prefix != phase.Prefix {
+		command := "etcd_remediator run recover_space --prune-events"
+		if c.Policy.PruneEvents != nil || usage.Prefix != config.Default[config.PruneEvents]().Prefix {
+			command += " --events-prefix=" + shellWord(usage.Prefix)
+		}
+		return fmt.Sprintf("To delete the oldest events, run `%s`, with any other flags as before", command)
 	}
 
 	list := fmt.Sprintf("etcdctl get --keys-only --limit=20 --prefix %s", shellWord(usage.Prefix))
@@ -231,10 +248,18 @@ func advice(c *remediate.Cluster, usage keyspace.Usage) string {
 	if c.Run.Manual() {
 		then = "Then run `etcd_remediator run recover_space` again"
 	}
-	return fmt.Sprintf("%s Next, run `%s` and remove what is not needed with `%s`, or raise --quota-backend-bytes on every member. %s", pruning, list, remove, then)
+	return fmt.Sprintf("Next, run `%s` and remove what is not needed with `%s`, or raise --quota-backend-bytes on every member. %s", list, remove, then)
 }
 
-func isPruning(phase remediate.Phase) bool { return phase.Action == remediate.StepPrune }
+// plannedPruning returns the phase of the plan that deletes events, if there is one.
+func plannedPruning(c *remediate.Cluster) (remediate.Phase, bool) {
+	for _, phase := range c.Run.Plan.Phases {
+		if phase.Action == remediate.StepPrune {
+			return phase, true
+		}
+	}
+	return remediate.Phase{}, false
+}
 
 var plainWord = regexp.MustCompile(`^[\w/][\w./-]*$`)
 

@@ -359,6 +359,24 @@ func TestOtherEventsPrefix(t *testing.T) {
 	c.expectCount("/kubernetes.io/namespaces/", 5000)
 }
 
+// TestEventsOfAnotherAPIServer: events below a second prefix stay, until a person names it.
+func TestEventsOfAnotherAPIServer(t *testing.T) {
+	t.Parallel()
+	c := single(t, pruning)
+	c.flood(20, "BackOff")
+	c.fillWithEvents("/tenants/b/registry/", 10)
+	keys := c.count("/")
+
+	_, run := c.run("run", "recover_space", "--yes")
+	mentions(t, run.Reason, "below /registry/events/ cannot end the alarm", "--events-prefix=/tenants/b/registry/events/")
+	c.expectCount("/", keys)
+
+	mentions(t, exits(t, 2, withoutFile(t, nil, "run", "recover_space", "--events-prefix=/tenants/")), "must end with /events/")
+	c.succeeds("recover_space", "--events-prefix=/tenants/b/registry/events/")
+	c.awaitRecovery()
+	c.expectCount(events, 20)
+}
+
 // TestRecoveryAfterRestore: the snapshot that a recovery took before its deletes is restored, alarm
 // included. The same revisions are then compacted and the same events deleted again.
 func TestRecoveryAfterRestore(t *testing.T) {
