@@ -73,6 +73,8 @@ func (o Options) disk(ctx context.Context, c *remediate.Cluster, s *remediate.St
 
 func unknownDisk(c *remediate.Cluster, members string) error {
 	switch {
+	case !c.Policy.AcceptUnknownDisk && c.Run.Manual():
+		return remediate.Refuse("the free disk space of %s is unknown: confirm the run at a terminal, %s", members, UnknownDisk)
 	case !c.Policy.AcceptUnknownDisk:
 		return remediate.Refuse("the free disk space of %s is unknown: %s", members, UnknownDisk)
 	case c.Run.Manual():

@@ -111,13 +111,25 @@ func requires(p part, f check) check {
 func checkMemberList(o *etcd.Observation) error {
 	switch {
 	case len(o.Endpoints) > 0 && !o.AnyUp():
-		return fmt.Errorf("no endpoint answers: %s: %w", o.Endpoints[0].URL, o.Endpoints[0].StatusErr)
+		return unreachable(o.Endpoints[0])
 	case o.ListErr != nil:
 		return fmt.Errorf("the member list is unknown: %w", o.ListErr)
 	case len(o.Voters()) == 0:
 		return errors.New("the member list has no voters")
 	}
 	return nil
+}
+
+// unreachable explains with one of the endpoints why none can be used.
+func unreachable(e etcd.Answers) error {
+	switch e.Failure {
+	case etcd.ReasonTLS:
+		return fmt.Errorf("cannot connect to %s: %w: check the URL and the certificates (tls, or --etcd.ca-file, --etcd.cert-file and --etcd.key-file)", e.URL, e.StatusErr)
+	case etcd.ReasonAuth:
+		return fmt.Errorf("cannot log in at %s: %w: check the user and the password (auth, or --etcd.username and --etcd.password-file)", e.URL, e.StatusErr)
+	default:
+		return fmt.Errorf("no endpoint answers: %s: %w: if that member is down, name another one (endpoints, --etcd.endpoints) or use another control plane node", e.URL, e.StatusErr)
+	}
 }
 
 func checkProcesses(o *etcd.Observation) error {
