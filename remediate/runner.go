@@ -569,7 +569,11 @@ func reason(run *Run, err error) string {
 			notes = append(notes, s.Warning)
 		}
 	}
+
 	planned := english.Plural(len(run.Steps), "step", "")
+	if slices.ContainsFunc(run.Steps, func(s *Step) bool { return s.Tentative }) { // their number is not known yet
+		planned = english.Plural(len(run.Plan.Phases), "phase", "")
+	}
 
 	switch {
 	case err != nil && (done > 0 || run.Interrupted):

@@ -171,9 +171,12 @@ func TestSlowWatchers(t *testing.T) {
 				}
 			}
 
-			compaction := f.run(t, withoutPrune()).Last(remediate.StepCompact)
-			if waited := compaction.StartedAt.Sub(start); waited != test.want {
+			run := f.run(t, withoutPrune())
+			if waited := run.Last(remediate.StepCompact).StartedAt.Sub(start); waited != test.want {
 				t.Errorf("waited %s, want %s", waited, test.want)
+			}
+			if gaveUp := test.slowFor > test.want; strings.Contains(run.Reason, "slow watchers") != gaveUp {
+				t.Errorf("slow for %s: %s", test.slowFor, run.Reason)
 			}
 		})
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/etcdops/etcdops/internal/display"
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/keyspace"
+	"github.com/etcdops/etcdops/internal/keyspace/kubernetes"
 	"github.com/etcdops/etcdops/remediate"
 	"github.com/etcdops/etcdops/remediate/events"
 )
@@ -411,8 +412,20 @@ func (b *batch) add(kv etcd.KeyValue, filter events.Filter) {
 	b.end.selection.Take(kv)
 	b.end.keysLeft--
 	if event.Name != "" {
-		b.causes[fmt.Sprintf("%.50q by %.50q in namespace %.50q", event.Reason, event.Component, event.Namespace)]++
+		b.causes[describeCause(event)]++
 	}
+}
+
+// describeCause leaves out what the event does not have.
+func describeCause(event kubernetes.Event) string {
+	cause := fmt.Sprintf("in namespace %.50q", event.Namespace)
+	if event.Component != "" {
+		cause = fmt.Sprintf("by %.50q %s", event.Component, cause)
+	}
+	if event.Reason != "" {
+		cause = fmt.Sprintf("%.50q %s", event.Reason, cause)
+	}
+	return cause
 }
 
 // apply deletes the batch. If it is paced, it deletes no faster than keys_per_second, and pauses

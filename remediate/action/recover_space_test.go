@@ -121,6 +121,13 @@ func TestRecover(t *testing.T) {
 	}
 }
 
+// TestPlanCountsPhases: the number of steps depends on what the compaction frees.
+func TestPlanCountsPhases(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		wantOutcome(t, fullOfHistory().plan(t, withoutPrune()), remediate.Planned, "4 phases planned")
+	})
+}
+
 // TestPreventionWithoutHistory: a first run waits for keep only if it needs a compaction.
 func TestPreventionWithoutHistory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -67,6 +67,9 @@ func wait(ctx context.Context, c *remediate.Cluster, phase remediate.Phase, s *r
 			s.Revision = 0 // it has not aged, and must not be compacted
 			return nil
 		case mayCompact(c, phase, s.Revision, waited):
+			if phase.Keep == 0 && hasSlowWatchers(c.Seen) {
+				s.Warning = fmt.Sprintf("etcd still reported slow watchers after %s: they may have to list their keys again", slowWatcherTime)
+			}
 			return nil
 		case waited > limit:
 			return refuse(refusedKeep, retrySoon, "the age of revision %d is unknown: members were restarted or restored during the wait", s.Revision)
@@ -74,6 +77,8 @@ func wait(ctx context.Context, c *remediate.Cluster, phase remediate.Phase, s *r
 
 		if phase.Keep > 0 {
 			c.Progress("waited %s of up to about %s (compact.keep)", display.Whole(waited), phase.Keep)
+		} else if hasSlowWatchers(c.Seen) {
+			c.Progress("waited %s of up to %s for slow watchers", display.Whole(waited), slowWatcherTime)
 		}
 		if err := cmp.Or(remediate.Sleep(ctx, time.Second), c.StillAllowed(ctx, s)); err != nil {
 			return err
@@ -88,8 +93,12 @@ func mayCompact(c *remediate.Cluster, phase remediate.Phase, revision int64, wai
 		return err == nil && old >= revision
 	}
 
-	if slices.ContainsFunc(c.Seen.Members, func(m etcd.MemberState) bool { return m.Process.SlowWatchers > 0 }) {
+	if hasSlowWatchers(c.Seen) {
 		return waited >= slowWatcherTime
 	}
 	return waited >= watcherTime
+}
+
+func hasSlowWatchers(o *etcd.Observation) bool {
+	return slices.ContainsFunc(o.Members, func(m etcd.MemberState) bool { return m.Process.SlowWatchers > 0 })
 }
