@@ -152,7 +152,7 @@ func needsDefrag(c *remediate.Cluster, phase remediate.Phase, m etcd.MemberState
 }
 
 // isPointless reports whether a member that stayed full has shown that the defragmentation of m would
-// gain nothing. Below the quota a person may disarm the alarm, so that much is still worth it.
+// gain nothing. A person may disarm the alarm right below the quota, so for them every page counts.
 func isPointless(c *remediate.Cluster, m etcd.MemberState, compacted int64) bool {
 	quota := c.Seen.LowestQuota()
 	smallest := stillFullSize(c, compacted)
@@ -160,7 +160,7 @@ func isPointless(c *remediate.Cluster, m etcd.MemberState, compacted int64) bool
 		return false
 	}
 
-	alreadyThere := m.Status.DBSize < quota && isAbout(m.Status.DBSize, smallest)
+	alreadyThere := !c.Run.Manual() && isAbout(m.Status.DBSize, smallest)
 	return smallest >= quota || alreadyThere
 }
 

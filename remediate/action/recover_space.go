@@ -202,7 +202,8 @@ func (a *action) explainIfStillFull(ctx context.Context, c *remediate.Cluster) e
 	}
 
 	message := fmt.Sprintf("%s. %s %s", problem, describePruning(c), nextCommand(c, usage))
-	if size < quota {
+	reachesQuota := func(m etcd.MemberState) bool { return m.Status.DBSize >= quota }
+	if !slices.ContainsFunc(c.Seen.Reachable(), reachesQuota) {
 		message += ". To allow writes until the rest is used up, run `etcd_remediator run disarm`"
 	}
 	return errors.New(message)
