@@ -107,9 +107,18 @@ func (s *Survey) Oldest(size, maxKeys int64) (selection Selection, sizeAfter int
 
 // estimator sorts the records, and returns a function that estimates the size without some of them.
 func (s *Survey) estimator() func(deleted func(int, record) bool) int64 {
-	// The order within a revision is unknown. Kubernetes writes one key in each.
 	slices.SortStableFunc(s.records, func(a, b record) int { return cmp.Compare(a.revision, b.revision) })
 	none := func(int, record) bool { return false }
+
+	// The order within a transaction is unknown, so only the size without any event can be computed.
+	if s.hasMixedTransactions() {
+		largest := s.pack(usualPage, none)
+		smallest := s.pack(usualPage, func(_ int, r record) bool { return r.class != Other })
+		return func(deleted func(int, record) bool) int64 {
+			share := float64(largest-s.pack(usualPage, deleted)) / float64(max(largest-smallest, 1))
+			return s.size - int64(share*float64(s.size-smallest))
+		}
+	}
 
 	page := int64(usualPage)
 	if s.size%largePage == 0 && s.pack(page, none) > s.size+s.size/20 {
@@ -118,6 +127,19 @@ func (s *Survey) estimator() func(deleted func(int, record) bool) int64 {
 
 	overhead := max(s.size-s.pack(page, none), 0) // branch pages, leases, users and members
 	return func(deleted func(int, record) bool) int64 { return overhead + s.pack(page, deleted) }
+}
+
+// hasMixedTransactions reports whether events share a revision with other keys. An API server writes
+// one key in each.
+func (s *Survey) hasMixedTransactions() bool {
+	for i := 1; i < len(s.records); i++ {
+		a := s.records[i-1]
+		b := s.records[i]
+		if a.revision == b.revision && (a.class == Other) != (b.class == Other) {
+			return true
+		}
+	}
+	return false
 }
 
 // pack returns the bytes of the pages for all records that are not deleted.

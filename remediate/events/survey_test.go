@@ -3,6 +3,7 @@
 package events
 
 import (
+	"bytes"
 	"encoding/binary"
 	"math"
 	"math/rand/v2"
@@ -24,6 +25,7 @@ func defragmentedSize(t *testing.T, page int, keys []etcd.KeyValue) (size int64)
 	}
 	defer db.Close()
 
+	var written uint64
 	for batch := range slices.Chunk(keys, 10_000) {
 		err := db.Update(func(tx *bolt.Tx) error {
 			bucket, err := tx.CreateBucketIfNotExists([]byte("key"))
@@ -33,7 +35,8 @@ func defragmentedSize(t *testing.T, page int, keys []etcd.KeyValue) (size int64)
 
 			bucket.FillPercent = 0.9
 			for _, kv := range batch {
-				revision := binary.BigEndian.AppendUint64(nil, uint64(kv.ModRevision))
+				written++
+				revision := binary.BigEndian.AppendUint64(nil, written)
 				if err := bucket.Put(append(revision, "_00000000"...), make([]byte, kv.Size)); err != nil {
 					return err
 				}
@@ -58,6 +61,7 @@ func TestSurvey(t *testing.T) {
 	alternate := func(pod, size int) func(int) etcd.KeyValue {
 		return func(i int) etcd.KeyValue { return []etcd.KeyValue{{Size: pod}, event(size)}[i%2] }
 	}
+	byKey := func(a, b etcd.KeyValue) int { return bytes.Compare(a.Key, b.Key) }
 	random := func(i int) etcd.KeyValue {
 		r := rand.New(rand.NewPCG(uint64(i), 1))
 		return []etcd.KeyValue{{Size: r.IntN(9000)}, event(300 + r.IntN(2000))}[r.IntN(2)]
@@ -71,6 +75,7 @@ func TestSurvey(t *testing.T) {
 
 	for name, test := range map[string]struct {
 		keys, page int
+		perTxn     int // 0: one key
 		key        func(i int) etcd.KeyValue
 		helps      bool
 	}{
@@ -80,6 +85,8 @@ func TestSurvey(t *testing.T) {
 		"a flood after such events":  {keys: 8000, page: usualPage, key: flood, helps: true},
 		"random sizes":               {keys: 8000, page: usualPage, key: random, helps: true},
 		"large pages":                {keys: 20_000, page: largePage, key: alternate(2200, 800), helps: true},
+		"empty space, in batches":    {keys: 8000, page: usualPage, perTxn: 20, key: alternate(2200, 600)},
+		"whole pages, in batches":    {keys: 4000, page: usualPage, perTxn: 10, key: alternate(3900, 200), helps: true},
 		"more keys than it can keep": {keys: maxRecords + 10_000, page: usualPage, key: alternate(10, 40), helps: true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -87,12 +94,12 @@ func TestSurvey(t *testing.T) {
 			keys := make([]etcd.KeyValue, test.keys)
 			for i := range keys {
 				keys[i] = test.key(i)
-				keys[i].ModRevision = int64(i + 1)
+				keys[i].ModRevision = int64(i/max(test.perTxn, 1) + 1)
 			}
 			before := defragmentedSize(t, test.page, keys)
 
 			survey := NewSurvey(before)
-			for _, kv := range slices.Backward(keys) {
+			for _, kv := range slices.SortedStableFunc(slices.Values(keys), byKey) {
 				class := Other
 				if kv.Key != nil {
 					class = Deletable
