@@ -77,6 +77,7 @@ func (p Policy) ForManualRun(o Overrides) Policy {
 	p.Explicit.Keep = p.Explicit.Keep || o.Keep != nil
 	p.Explicit.OlderThan = p.Explicit.OlderThan || o.OlderThan != nil
 	p.Explicit.KeysPerSecond = p.Explicit.KeysPerSecond || o.KeysPerSecond != nil
+	p.Explicit.EventsPrefix = o.EventsPrefix != nil
 	return p
 }
 

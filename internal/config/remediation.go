@@ -156,6 +156,8 @@ type Policy struct {
 // defaults depend on the situation, but a value that was set is honored in all of them.
 type Explicit struct {
 	StableFor, Settle, Keep, OlderThan, KeysPerSecond, MinQuotaUsed bool
+
+	EventsPrefix bool // only by the flag
 }
 
 // Defrag limits defragmentations.

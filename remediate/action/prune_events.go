@@ -90,7 +90,7 @@ func prunePhase(ctx context.Context, c *remediate.Cluster) (phase remediate.Phas
 	policy := c.Policy.PruneEvents
 	api := c.Keys(m.URL)
 
-	prefix, err := events.FindPrefix(ctx, api, policy.Prefix)
+	prefix, err := events.FindPrefix(ctx, api, c.Policy)
 	if err != nil {
 		return phase, "", err
 	}

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/keyspace"
 )
@@ -28,11 +29,12 @@ const (
 	slowWalk      = 20 * time.Millisecond
 )
 
-// FindPrefix returns the configured prefix, or its counterpart if the API server stores its objects
-// below another root than /registry/, as on OpenShift.
-func FindPrefix(ctx context.Context, api keyspace.API, configured string) (string, error) {
+// FindPrefix returns the prefix of a policy, or its counterpart if the API server stores its objects
+// below another root than /registry/, as on OpenShift. A prefix from a flag is never replaced.
+func FindPrefix(ctx context.Context, api keyspace.API, policy config.Policy) (string, error) {
+	configured := policy.PruneEvents.Prefix
 	rest, isDefault := strings.CutPrefix(configured, defaultRoot)
-	if !isDefault {
+	if !isDefault || policy.Explicit.EventsPrefix {
 		return configured, nil
 	}
 

@@ -183,7 +183,7 @@ func values(ctx context.Context, c *remediate.Cluster, s *remediate.Step) error 
 		return nil
 	}
 
-	prefix, err := events.FindPrefix(ctx, c.Keys(m.URL), c.Policy.PruneEvents.Prefix)
+	prefix, err := events.FindPrefix(ctx, c.Keys(m.URL), c.Policy)
 	if err != nil {
 		return err
 	}

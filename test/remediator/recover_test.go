@@ -347,11 +347,15 @@ func TestEventsBetweenPods(t *testing.T) {
 	})
 }
 
-// TestOtherEventsPrefix: the events are found below the root of OpenShift, in thousands of namespaces.
+// TestOtherEventsPrefix: the events are found below the root of OpenShift, in thousands of namespaces,
+// unless a person names another prefix.
 func TestOtherEventsPrefix(t *testing.T) {
 	t.Parallel()
 	c := single(t, pruning)
 	c.fillWithEvents("/kubernetes.io/", 5000)
+
+	_, run := c.run("run", "recover_space", "--yes", "--events-prefix=/registry/events/")
+	mentions(t, run.Reason, "Nothing was deleted", "--events-prefix=/kubernetes.io/events/")
 
 	c.succeeds("recover_space")
 	c.awaitRecovery()
