@@ -498,7 +498,7 @@ func (r *Runner) finish(ctx context.Context, outcome Outcome, err error) error {
 	run := c.Run
 
 	if errors.Is(err, errRulesChanged) {
-		err = &Blocked{Guard: RefusedPlan, Reason: "etcd has raised the NOSPACE alarm, which needs a new plan", After: time.Second}
+		err = &Blocked{Guard: RefusedPlan, Reason: "etcd has raised the NOSPACE alarm, so the run has to start again with a new plan", After: time.Second}
 		if c.Outage {
 			outcome = Succeeded
 			err = nil

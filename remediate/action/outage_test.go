@@ -124,6 +124,25 @@ func TestEarlierDeletesAreReported(t *testing.T) {
 	})
 }
 
+// TestAdvice: events are not the largest resource, and one member still has the old quota.
+func TestAdvice(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFake().small()
+		for i := range fill * 2 / 3 {
+			f.put(fmt.Sprint("/registry/pods/shop/", i), make([]byte, 1000))
+		}
+		f.flood(fill / 3)
+		f.members[0].Quota *= 2
+		f.members[2].Quota *= 2
+		f.raise()
+
+		run := f.run(t, withoutPrune())
+		for _, want := range []string{"the quota of 16 MiB on m2", "% pods", "--prune-events"} {
+			wantOutcome(t, run, remediate.Failed, want)
+		}
+	})
+}
+
 // TestNoPruningWithoutCompaction: the member with the lowest quota misses an observation,
 // so the cluster seems to need no compaction.
 func TestNoPruningWithoutCompaction(t *testing.T) {

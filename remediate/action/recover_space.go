@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/display"
 	"github.com/etcdops/etcdops/internal/etcd"
@@ -192,7 +194,7 @@ func (a *action) explainIfStillFull(ctx context.Context, c *remediate.Cluster) e
 	if err != nil {
 		contents = fmt.Sprintf("its contents are unknown (%v)", err)
 	}
-	problem := fmt.Sprintf("after compaction and defragmentation the database still takes up %d %% of the quota of %s: %s", 100*size/quota, display.Size(quota), contents)
+	problem := fmt.Sprintf("after compaction and defragmentation the database still takes up %d %% of the quota of %s: %s", 100*size/quota, describeLowestQuota(c.Seen), contents)
 
 	if limit := a.pruner.limit; limit != nil {
 		return refuse(limit.Guard, 0, "%s. %s", problem, limit.Reason)
@@ -201,23 +203,41 @@ func (a *action) explainIfStillFull(ctx context.Context, c *remediate.Cluster) e
 		c.Run.StalledAt = remediate.Fingerprint(c.Seen)
 	}
 
-	message := fmt.Sprintf("%s. %s %s", problem, describePruning(c), nextCommand(c, usage))
+	message := fmt.Sprintf("%s. %s %s", problem, describePruning(c, usage), nextCommand(c, usage))
 	reachesQuota := func(m etcd.MemberState) bool { return m.Status.DBSize >= quota }
 	if !slices.ContainsFunc(c.Seen.Reachable(), reachesQuota) {
-		message += ". To allow writes until the rest is used up, run `etcd_remediator run disarm`"
+		message += ". To allow writes until the rest is used up, run `etcd_remediator run disarm` for this cluster"
 	}
 	return errors.New(message)
 }
 
+// describeLowestQuota names the members that have it, if others have a higher one.
+func describeLowestQuota(o *etcd.Observation) string {
+	var lowest []string
+	for _, m := range o.Reachable() {
+		if m.Quota == o.LowestQuota() {
+			lowest = append(lowest, m.Label())
+		}
+	}
+
+	if len(lowest) == len(o.Reachable()) {
+		return display.Size(o.LowestQuota())
+	}
+	return display.Size(o.LowestQuota()) + " on " + english.WordSeries(lowest, "and")
+}
+
 // describePruning says in a sentence what a recovery that could not help did about events.
-func describePruning(c *remediate.Cluster) string {
+func describePruning(c *remediate.Cluster, usage keyspace.Usage) string {
 	phase, planned := plannedPruning(c)
+	mayHaveEvents := usage.Resource != "" && usage.Resource != "events" && usage.Share < 0.95
 
 	switch pruned := prunedDuringAlarm(c); {
 	case pruned > 0:
 		return fmt.Sprintf("Deleting %d events during this alarm was not enough.", pruned)
 	case planned:
 		return fmt.Sprintf("Deleting the events below %s cannot end the alarm, so none were deleted.", phase.Prefix)
+	case c.Policy.PruneEvents == nil && mayHaveEvents:
+		return "Nothing was deleted. `etcd_remediator run recover_space --prune-events` deletes the oldest events if that can end the alarm."
 	default:
 		return "Nothing was deleted."
 	}
@@ -247,7 +267,7 @@ func nextCommand(c *remediate.Cluster, usage keyspace.Usage) string {
 
 	then := "The recovery then continues by itself"
 	if c.Run.Manual() {
-		then = "Then run `etcd_remediator run recover_space` again"
+		then = "Then run `etcd_remediator run recover_space` again, with any other flags as before"
 	}
 	return fmt.Sprintf("Next, run `%s` and remove what is not needed with `%s`, or raise --quota-backend-bytes on every member. %s", list, remove, then)
 }
