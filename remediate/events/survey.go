@@ -71,7 +71,10 @@ func (s *Survey) Add(kv etcd.KeyValue, class Class) {
 	}
 }
 
-func (s *Survey) skips(r record) bool { return r.revision/runRevisions%s.step != 0 }
+func (s *Survey) skips(r record) bool {
+	run := 1 + r.revision/runRevisions // no step would skip run 0
+	return run%s.step != 0
+}
 
 // SizeWithout returns the estimated bytes of the database without the keys of some classes.
 func (s *Survey) SizeWithout(classes ...Class) int64 {
