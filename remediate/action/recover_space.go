@@ -235,7 +235,7 @@ func describePruning(c *remediate.Cluster, usage keyspace.Usage) string {
 	case pruned > 0:
 		return fmt.Sprintf("Deleting %d events during this alarm was not enough.", pruned)
 	case planned:
-		return fmt.Sprintf("Deleting the events below %s cannot end the alarm, so none were deleted.", phase.Prefix)
+		return fmt.Sprintf("Deleting the events below %s cannot end the alarm (an estimate), so none were deleted.", phase.Prefix)
 	case c.Policy.PruneEvents == nil && mayHaveEvents:
 		return "Nothing was deleted. `etcd_remediator run recover_space --prune-events` deletes the oldest events if that can end the alarm."
 	default:
