@@ -3,14 +3,16 @@ groups:
   - name: "etcdops-hosts"
     rules:
       - expr: |
-          max by (cluster, etcd_job, member, host) (label_replace(
-            (group by (cluster, job, namespace, instance, host) (
-              label_replace(instance:etcdops_target:info, "host", "$1", "instance", "(.+?)(:[0-9]+)?")
-              or label_join(instance:etcdops_target:identified, "host", "", "member")
-              or label_join(etcd_server_has_leader{node!="", via="", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "host", "", "node")
-              or label_join(etcd_server_has_leader{pod!="", via="", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "host", "/", "namespace", "pod")
-            ))
-            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+          max without (resolved_cluster) (label_replace(
+            max by (resolved_cluster, etcd_job, member, host) (
+              (group by (cluster, job, namespace, instance, host) (
+                label_replace(instance:etcdops_target:info, "host", "$1", "instance", "(.+?)(:[0-9]+)?")
+                or label_join(instance:etcdops_target:identified, "host", "", "member")
+                or label_join(etcd_server_has_leader{node!="", via="", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "host", "", "node")
+                or label_join(etcd_server_has_leader{pod!="", via="", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "host", "/", "namespace", "pod")
+              ))
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+            ),
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member_host:etcdops_address:info"
@@ -52,16 +54,20 @@ groups:
           and on (host) cluster_member_host:etcdops_host:info
         record: "host:etcdops_memory_limit_bytes:min"
       - expr: |
-          max by (cluster, etcd_job, member) (label_replace(
-            (last_over_time(process_resident_memory_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
-            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+          max without (resolved_cluster) (label_replace(
+            max by (resolved_cluster, etcd_job, member) (
+              (last_over_time(process_resident_memory_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+            ),
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member:etcd_memory_bytes:max"
       - expr: |
-          max by (cluster, etcd_job, member) (label_replace(
-            (last_over_time(go_gc_gomemlimit_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) < 1e18)
-            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+          max without (resolved_cluster) (label_replace(
+            max by (resolved_cluster, etcd_job, member) (
+              (last_over_time(go_gc_gomemlimit_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) < 1e18)
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+            ),
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member:etcd_gomemlimit_bytes:max"

@@ -3,24 +3,28 @@ groups:
   - name: "etcdops-requests"
     rules:
       - expr: |
-          max by (cluster, etcd_job, member, grpc_method) (label_replace(
-            (sum by (cluster, job, namespace, instance, grpc_method) (
-              increase(grpc_server_handled_total{
-                grpc_type="unary", grpc_method!~"Auth[A-Z].*|User.*|Role.*|Member.*|Hash.*|Alarm|Defragment|Downgrade|MoveLeader",
-                grpc_code=~"OK|Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])
-            ) > 0)
-            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+          max without (resolved_cluster) (label_replace(
+            max by (resolved_cluster, etcd_job, member, grpc_method) (
+              (sum by (cluster, job, namespace, instance, grpc_method) (
+                increase(grpc_server_handled_total{
+                  grpc_type="unary", grpc_method!~"Auth[A-Z].*|User.*|Role.*|Member.*|Hash.*|Alarm|Defragment|Downgrade|MoveLeader",
+                  grpc_code=~"OK|Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])
+              ) > 0)
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+            ),
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member_method:etcd_requests:increase5m"
       - expr: |
-          max by (cluster, etcd_job, member, grpc_method) (label_replace(
-            (sum by (cluster, job, namespace, instance, grpc_method) (
-              increase(grpc_server_handled_total{
-                grpc_type="unary", grpc_method!~"Auth[A-Z].*|User.*|Role.*|Member.*|Hash.*|Alarm|Defragment|Downgrade|MoveLeader",
-                grpc_code=~"Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])
-            ) > 0)
-            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+          max without (resolved_cluster) (label_replace(
+            max by (resolved_cluster, etcd_job, member, grpc_method) (
+              (sum by (cluster, job, namespace, instance, grpc_method) (
+                increase(grpc_server_handled_total{
+                  grpc_type="unary", grpc_method!~"Auth[A-Z].*|User.*|Role.*|Member.*|Hash.*|Alarm|Defragment|Downgrade|MoveLeader",
+                  grpc_code=~"Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])
+              ) > 0)
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+            ),
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member_method:etcd_failures:increase5m"
@@ -41,11 +45,13 @@ groups:
           / avg_over_time(cluster:etcd_requests:increase5m[1h])
         record: "cluster:etcd_errors:ratio_1h"
       - expr: |
-          max by (cluster, etcd_job, member) (label_replace(
-            ((increase(grpc_server_handled_total{grpc_method=~"Watch|LeaseKeepAlive", grpc_code=~"Internal|DataLoss|ResourceExhausted", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) > 20)
-            / ignoring (grpc_code) group_left
-            sum without (grpc_code) (increase(grpc_server_handled_total{grpc_method=~"Watch|LeaseKeepAlive", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
-            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+          max without (resolved_cluster) (label_replace(
+            max by (resolved_cluster, etcd_job, member) (
+              ((increase(grpc_server_handled_total{grpc_method=~"Watch|LeaseKeepAlive", grpc_code=~"Internal|DataLoss|ResourceExhausted", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) > 20)
+              / ignoring (grpc_code) group_left
+              sum without (grpc_code) (increase(grpc_server_handled_total{grpc_method=~"Watch|LeaseKeepAlive", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+            ),
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member:etcd_stream_errors:ratio_5m"
@@ -60,9 +66,11 @@ groups:
           / sum by (cluster) (increase(etcd_requests_total[5m]))
         record: "cluster:apiserver_etcd_errors:ratio_5m"
       - expr: |
-          max by (cluster, etcd_job, member) (label_replace(
-            (rate(etcd_server_proposals_failed_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
-            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+          max without (resolved_cluster) (label_replace(
+            max by (resolved_cluster, etcd_job, member) (
+              (rate(etcd_server_proposals_failed_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+            ),
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member:etcd_proposals_failed:rate5m"
@@ -74,20 +82,24 @@ groups:
           )
         record: "cluster_member:etcdops_read_seconds:median"
       - expr: |
-          max by (cluster, etcd_job, member) (label_replace(
-            (histogram_quantile(0.99, rate(
-              grpc_server_handling_seconds_bucket{grpc_method=~"Range|Put|DeleteRange|Txn|LeaseGrant|LeaseRevoke", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]
-            )) >= 0)
-            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+          max without (resolved_cluster) (label_replace(
+            max by (resolved_cluster, etcd_job, member) (
+              (histogram_quantile(0.99, rate(
+                grpc_server_handling_seconds_bucket{grpc_method=~"Range|Put|DeleteRange|Txn|LeaseGrant|LeaseRevoke", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]
+              )) >= 0)
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+            ),
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member:etcd_request_seconds:p99"
       - expr: |
-          max by (cluster, etcd_job, member) (label_replace(
-            (increase(etcd_server_slow_read_indexes_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) > increase(etcd_server_slow_apply_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])
-            or
-            increase(etcd_server_slow_apply_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
-            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+          max without (resolved_cluster) (label_replace(
+            max by (resolved_cluster, etcd_job, member) (
+              (increase(etcd_server_slow_read_indexes_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) > increase(etcd_server_slow_apply_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])
+              or
+              increase(etcd_server_slow_apply_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+            ),
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member:etcd_slow_requests:increase5m"
@@ -102,37 +114,47 @@ groups:
           sum by (cluster) (rate(etcd_request_duration_seconds_count{operation=~"list.*"}[5m]))
         record: "cluster:apiserver_etcd_list_seconds:mean"
       - expr: |
-          max by (cluster, etcd_job, member) (label_replace(
-            (histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
-            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+          max without (resolved_cluster) (label_replace(
+            max by (resolved_cluster, etcd_job, member) (
+              (histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+            ),
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member:etcd_wal_fsync_seconds:p99"
       - expr: |
-          max by (cluster, etcd_job, member) (label_replace(
-            (histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
-            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+          max without (resolved_cluster) (label_replace(
+            max by (resolved_cluster, etcd_job, member) (
+              (histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+            ),
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member:etcd_backend_commit_seconds:p99"
       - expr: |
-          max by (cluster, etcd_job, member) (label_replace(
-            (last_over_time(process_open_fds{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) / (last_over_time(process_max_fds{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) - 150))
-            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+          max without (resolved_cluster) (label_replace(
+            max by (resolved_cluster, etcd_job, member) (
+              (last_over_time(process_open_fds{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) / (last_over_time(process_max_fds{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) - 150))
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+            ),
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member:etcd_file_descriptors:used"
       - expr: |
-          max by (cluster, etcd_job, member) (label_replace(
-            (last_over_time(etcd_debugging_mvcc_watcher_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
-            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+          max without (resolved_cluster) (label_replace(
+            max by (resolved_cluster, etcd_job, member) (
+              (last_over_time(etcd_debugging_mvcc_watcher_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+            ),
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member:etcd_watchers:max"
       - expr: |
-          max by (cluster, etcd_job, member) (label_replace(
-            (last_over_time(etcd_debugging_mvcc_slow_watcher_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
-            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+          max without (resolved_cluster) (label_replace(
+            max by (resolved_cluster, etcd_job, member) (
+              (last_over_time(etcd_debugging_mvcc_slow_watcher_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+            ),
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member:etcd_slow_watchers:max"

@@ -145,23 +145,27 @@ groups:
           unless on (cluster, job, namespace, instance) (up{via="etcd_exporter"} unless last_over_time(up{via="etcd_exporter"}[5m] offset 1m))
         record: "instance:etcdops_target:info"
       - expr: |
-          max by (cluster, etcd_job, member) (label_replace(
-            (instance:etcdops_target:assumed
-            and on (resolved_cluster) (cluster:etcdops_exporter:info and on (cluster) cluster_member:etcdops_endpoint_up:max)
-            or
-            instance:etcdops_target:assumed and on (cluster, job, namespace, instance) instance:etcdops_target:seen == 0)
-            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+          max without (resolved_cluster) (label_replace(
+            max by (resolved_cluster, etcd_job, member) (
+              (instance:etcdops_target:assumed
+              and on (resolved_cluster) (cluster:etcdops_exporter:info and on (cluster) cluster_member:etcdops_endpoint_up:max)
+              or
+              instance:etcdops_target:assumed and on (cluster, job, namespace, instance) instance:etcdops_target:seen == 0)
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+            ),
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member:etcdops_unidentified:info"
       - expr: |
-          max by (cluster, etcd_job, member, server_id) (label_replace(
-            (group by (cluster, job, namespace, instance, server_id) (
-              etcd_server_id{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}
-              or
-              label_replace(etcd_network_active_peers{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "server_id", "$1", "Local", "(.*)")
-            ))
-            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+          max without (resolved_cluster) (label_replace(
+            max by (resolved_cluster, etcd_job, member, server_id) (
+              (group by (cluster, job, namespace, instance, server_id) (
+                etcd_server_id{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}
+                or
+                label_replace(etcd_network_active_peers{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "server_id", "$1", "Local", "(.*)")
+              ))
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+            ),
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member:etcd_server_id:info"
@@ -169,9 +173,11 @@ groups:
           group by (cluster, etcd_job) (
             cluster:etcdops_endpoints:count
             or
-            max by (cluster, etcd_job, member) (label_replace(
-            (instance:etcdops_target:seen unless on (cluster, job, namespace, instance) up{via="etcd_exporter"} == 0)
-            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+            max without (resolved_cluster) (label_replace(
+            max by (resolved_cluster, etcd_job, member) (
+              (instance:etcdops_target:seen unless on (cluster, job, namespace, instance) up{via="etcd_exporter"} == 0)
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+            ),
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
           
@@ -189,27 +195,31 @@ groups:
             cluster:etcdops_etcd:info{cluster!=""} or cluster:apiserver_storage_size_bytes:max{cluster!=""}
           )) > 1
         record: "etcdops:single_cluster:info"
-      - expr: "max by (cluster, etcd_job, member) (label_replace(\n  (etcd_server_has_leader{job!~\"kubelet|kube-(controller-manager|proxy|scheduler)\"} unless etcd_server_is_learner{job!~\"kubelet|kube-(controller-manager|proxy|scheduler)\"} == 1\n  or\n  up{via=\"\", job!~\"kubelet|kube-(controller-manager|proxy|scheduler)\"} == 0)\n  * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,\n  \"cluster\", \"$1\", \"resolved_cluster\", \"(.*)\"\n))\nunless cluster_member:etcdops_unidentified:info"
+      - expr: "max without (resolved_cluster) (label_replace(\n  max by (resolved_cluster, etcd_job, member) (\n    (etcd_server_has_leader{job!~\"kubelet|kube-(controller-manager|proxy|scheduler)\"} unless etcd_server_is_learner{job!~\"kubelet|kube-(controller-manager|proxy|scheduler)\"} == 1\n    or\n    up{via=\"\", job!~\"kubelet|kube-(controller-manager|proxy|scheduler)\"} == 0)\n    * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info\n  ),\n  \"cluster\", \"$1\", \"resolved_cluster\", \"(.*)\"\n))\nunless cluster_member:etcdops_unidentified:info"
         record: "cluster_member:etcd_healthy:max"
       - expr: |
-          max by (cluster, etcd_job, member, server_id) (label_replace(
-            (0 * max by (cluster, job, namespace, instance, server_id) (label_replace(
-              increase(etcd_network_peer_sent_failures_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 1.5, "server_id", "$1", "To", "(.*)"
-            ))
-            or
-            max by (cluster, job, namespace, instance, server_id) (label_replace(
-              etcd_network_active_peers{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "server_id", "$1", "Remote", "(.*)"
-            )))
-            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+          max without (resolved_cluster) (label_replace(
+            max by (resolved_cluster, etcd_job, member, server_id) (
+              (0 * max by (cluster, job, namespace, instance, server_id) (label_replace(
+                increase(etcd_network_peer_sent_failures_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 1.5, "server_id", "$1", "To", "(.*)"
+              ))
+              or
+              max by (cluster, job, namespace, instance, server_id) (label_replace(
+                etcd_network_active_peers{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "server_id", "$1", "Remote", "(.*)"
+              )))
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+            ),
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member_id:etcd_peer_connected:max"
       - expr: |
           group by (cluster, etcd_job, member) (label_replace(
             group by (cluster, etcd_job, server_id) (label_replace(
-              max by (cluster, etcd_job, member, To) (label_replace(
-            (increase(etcd_network_peer_sent_failures_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 1.5)
-            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+              max without (resolved_cluster) (label_replace(
+            max by (resolved_cluster, etcd_job, member, To) (
+              (increase(etcd_network_peer_sent_failures_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 1.5)
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+            ),
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
           , "server_id", "$1", "To", "(.*)"
@@ -257,12 +267,14 @@ groups:
           )
         record: "cluster_member_peer:etcd_peer_connected:min"
       - expr: |
-          max by (cluster, etcd_job, member, server_id) (label_replace(
-            (label_replace(
-              histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])) >= 0,
-              "server_id", "$1", "To", "(.*)"
-            ))
-            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+          max without (resolved_cluster) (label_replace(
+            max by (resolved_cluster, etcd_job, member, server_id) (
+              (label_replace(
+                histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])) >= 0,
+                "server_id", "$1", "To", "(.*)"
+              ))
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+            ),
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member_id:etcd_round_trip_seconds:p99"
@@ -278,25 +290,31 @@ groups:
           )
         record: "cluster_member_peer:etcd_round_trip_seconds:p99"
       - expr: |
-          max by (cluster, etcd_job, member) (label_replace(
-            (last_over_time(etcd_server_is_learner{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
-            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+          max without (resolved_cluster) (label_replace(
+            max by (resolved_cluster, etcd_job, member) (
+              (last_over_time(etcd_server_is_learner{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+            ),
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member:etcd_is_learner:max"
       - expr: "max by (cluster) (round(increase(etcdops_endpoint_raft_term[15m])))"
         record: "cluster:etcdops_elections:increase15m"
       - expr: |
-          max by (cluster, etcd_job, member) (label_replace(
-            (round(increase(etcd_server_leader_changes_seen_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[15m])))
-            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+          max without (resolved_cluster) (label_replace(
+            max by (resolved_cluster, etcd_job, member) (
+              (round(increase(etcd_server_leader_changes_seen_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[15m])))
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+            ),
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member:etcd_leader_changes:increase15m"
       - expr: |
-          max by (cluster, etcd_job, member) (label_replace(
-            (changes(process_start_time_seconds{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[15m]) or on (cluster, job, namespace, instance) 0 * instance:etcdops_target:seen)
-            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+          max without (resolved_cluster) (label_replace(
+            max by (resolved_cluster, etcd_job, member) (
+              (changes(process_start_time_seconds{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[15m]) or on (cluster, job, namespace, instance) 0 * instance:etcdops_target:seen)
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+            ),
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member:etcd_restarts:increase15m"
@@ -343,9 +361,11 @@ groups:
             * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info
           )
           or
-          max by (cluster, etcd_job, member) (label_replace(
-            (last_over_time(etcd_mvcc_db_total_size_in_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
-            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+          max without (resolved_cluster) (label_replace(
+            max by (resolved_cluster, etcd_job, member) (
+              (last_over_time(etcd_mvcc_db_total_size_in_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+            ),
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
           unless cluster_member:etcdops_unidentified:info
@@ -356,9 +376,11 @@ groups:
             * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info
           )
           or
-          max by (cluster, etcd_job, member) (label_replace(
-            (last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
-            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+          max without (resolved_cluster) (label_replace(
+            max by (resolved_cluster, etcd_job, member) (
+              (last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+            ),
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
           unless cluster_member:etcdops_unidentified:info
@@ -369,17 +391,21 @@ groups:
             * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info
           )
           or
-          max by (cluster, etcd_job, member) (label_replace(
-            (last_over_time(etcd_server_quota_backend_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) > 0)
-            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+          max without (resolved_cluster) (label_replace(
+            max by (resolved_cluster, etcd_job, member) (
+              (last_over_time(etcd_server_quota_backend_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) > 0)
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+            ),
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
           unless cluster_member:etcdops_unidentified:info
         record: "cluster_member:etcdops_db_quota_bytes:max"
       - expr: |
-          max by (cluster, etcd_job, member) (label_replace(
-            (last_over_time(etcd_server_quota_backend_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) < 0)
-            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+          max without (resolved_cluster) (label_replace(
+            max by (resolved_cluster, etcd_job, member) (
+              (last_over_time(etcd_server_quota_backend_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) < 0)
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+            ),
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member:etcd_quota:disabled"
@@ -410,16 +436,20 @@ groups:
       - expr: "max_over_time(cluster_member:etcdops_quota:in_use[1h]) and cluster_member:etcdops_quota:used offset 1h"
         record: "cluster_member:etcdops_quota:in_use_peak"
       - expr: |
-          max by (cluster, etcd_job, member, grpc_code) (label_replace(
-            (increase(grpc_server_handled_total{grpc_code=~"ResourceExhausted|DataLoss", grpc_method=~"Put|Txn|LeaseGrant", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 0)
-            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+          max without (resolved_cluster) (label_replace(
+            max by (resolved_cluster, etcd_job, member, grpc_code) (
+              (increase(grpc_server_handled_total{grpc_code=~"ResourceExhausted|DataLoss", grpc_method=~"Put|Txn|LeaseGrant", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 0)
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+            ),
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member_code:etcd_rejected:increase2m"
       - expr: |
-          max by (cluster, etcd_job, member) (label_replace(
-            (increase(etcd_mvcc_put_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]))
-            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+          max without (resolved_cluster) (label_replace(
+            max by (resolved_cluster, etcd_job, member) (
+              (increase(etcd_mvcc_put_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]))
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+            ),
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member:etcd_puts:increase2m"
@@ -452,9 +482,11 @@ groups:
             * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info
           )
           or
-          max by (cluster, etcd_job, member) (label_replace(
-            (max_over_time(etcd_debugging_mvcc_current_revision{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 0)
-            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+          max without (resolved_cluster) (label_replace(
+            max by (resolved_cluster, etcd_job, member) (
+              (max_over_time(etcd_debugging_mvcc_current_revision{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 0)
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+            ),
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
           unless cluster_member:etcdops_unidentified:info
@@ -462,9 +494,11 @@ groups:
       - expr: "max by (cluster, etcd_job) (cluster_member:etcdops_revision:max)"
         record: "cluster:etcdops_revision:max"
       - expr: |
-          max by (cluster, etcd_job, member) (label_replace(
-            (clamp_min(last_over_time(etcd_debugging_mvcc_compact_revision{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]), 0))
-            * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+          max without (resolved_cluster) (label_replace(
+            max by (resolved_cluster, etcd_job, member) (
+              (clamp_min(last_over_time(etcd_debugging_mvcc_compact_revision{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]), 0))
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+            ),
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member:etcd_compact_revision:max"

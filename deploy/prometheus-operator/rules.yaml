@@ -155,23 +155,27 @@ spec:
             unless on (cluster, job, namespace, instance) (up{via="etcd_exporter"} unless last_over_time(up{via="etcd_exporter"}[5m] offset 1m))
           record: "instance:etcdops_target:info"
         - expr: |
-            max by (cluster, etcd_job, member) (label_replace(
-              (instance:etcdops_target:assumed
-              and on (resolved_cluster) (cluster:etcdops_exporter:info and on (cluster) cluster_member:etcdops_endpoint_up:max)
-              or
-              instance:etcdops_target:assumed and on (cluster, job, namespace, instance) instance:etcdops_target:seen == 0)
-              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+            max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member) (
+                (instance:etcdops_target:assumed
+                and on (resolved_cluster) (cluster:etcdops_exporter:info and on (cluster) cluster_member:etcdops_endpoint_up:max)
+                or
+                instance:etcdops_target:assumed and on (cluster, job, namespace, instance) instance:etcdops_target:seen == 0)
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
           record: "cluster_member:etcdops_unidentified:info"
         - expr: |
-            max by (cluster, etcd_job, member, server_id) (label_replace(
-              (group by (cluster, job, namespace, instance, server_id) (
-                etcd_server_id{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}
-                or
-                label_replace(etcd_network_active_peers{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "server_id", "$1", "Local", "(.*)")
-              ))
-              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+            max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member, server_id) (
+                (group by (cluster, job, namespace, instance, server_id) (
+                  etcd_server_id{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}
+                  or
+                  label_replace(etcd_network_active_peers{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "server_id", "$1", "Local", "(.*)")
+                ))
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
           record: "cluster_member:etcd_server_id:info"
@@ -179,9 +183,11 @@ spec:
             group by (cluster, etcd_job) (
               cluster:etcdops_endpoints:count
               or
-              max by (cluster, etcd_job, member) (label_replace(
-              (instance:etcdops_target:seen unless on (cluster, job, namespace, instance) up{via="etcd_exporter"} == 0)
-              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+              max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member) (
+                (instance:etcdops_target:seen unless on (cluster, job, namespace, instance) up{via="etcd_exporter"} == 0)
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
             
@@ -199,27 +205,31 @@ spec:
               cluster:etcdops_etcd:info{cluster!=""} or cluster:apiserver_storage_size_bytes:max{cluster!=""}
             )) > 1
           record: "etcdops:single_cluster:info"
-        - expr: "max by (cluster, etcd_job, member) (label_replace(\n  (etcd_server_has_leader{job!~\"kubelet|kube-(controller-manager|proxy|scheduler)\"} unless etcd_server_is_learner{job!~\"kubelet|kube-(controller-manager|proxy|scheduler)\"} == 1\n  or\n  up{via=\"\", job!~\"kubelet|kube-(controller-manager|proxy|scheduler)\"} == 0)\n  * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,\n  \"cluster\", \"$1\", \"resolved_cluster\", \"(.*)\"\n))\nunless cluster_member:etcdops_unidentified:info"
+        - expr: "max without (resolved_cluster) (label_replace(\n  max by (resolved_cluster, etcd_job, member) (\n    (etcd_server_has_leader{job!~\"kubelet|kube-(controller-manager|proxy|scheduler)\"} unless etcd_server_is_learner{job!~\"kubelet|kube-(controller-manager|proxy|scheduler)\"} == 1\n    or\n    up{via=\"\", job!~\"kubelet|kube-(controller-manager|proxy|scheduler)\"} == 0)\n    * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info\n  ),\n  \"cluster\", \"$1\", \"resolved_cluster\", \"(.*)\"\n))\nunless cluster_member:etcdops_unidentified:info"
           record: "cluster_member:etcd_healthy:max"
         - expr: |
-            max by (cluster, etcd_job, member, server_id) (label_replace(
-              (0 * max by (cluster, job, namespace, instance, server_id) (label_replace(
-                increase(etcd_network_peer_sent_failures_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 1.5, "server_id", "$1", "To", "(.*)"
-              ))
-              or
-              max by (cluster, job, namespace, instance, server_id) (label_replace(
-                etcd_network_active_peers{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "server_id", "$1", "Remote", "(.*)"
-              )))
-              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+            max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member, server_id) (
+                (0 * max by (cluster, job, namespace, instance, server_id) (label_replace(
+                  increase(etcd_network_peer_sent_failures_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 1.5, "server_id", "$1", "To", "(.*)"
+                ))
+                or
+                max by (cluster, job, namespace, instance, server_id) (label_replace(
+                  etcd_network_active_peers{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "server_id", "$1", "Remote", "(.*)"
+                )))
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
           record: "cluster_member_id:etcd_peer_connected:max"
         - expr: |
             group by (cluster, etcd_job, member) (label_replace(
               group by (cluster, etcd_job, server_id) (label_replace(
-                max by (cluster, etcd_job, member, To) (label_replace(
-              (increase(etcd_network_peer_sent_failures_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 1.5)
-              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+                max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member, To) (
+                (increase(etcd_network_peer_sent_failures_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 1.5)
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
             , "server_id", "$1", "To", "(.*)"
@@ -267,12 +277,14 @@ spec:
             )
           record: "cluster_member_peer:etcd_peer_connected:min"
         - expr: |
-            max by (cluster, etcd_job, member, server_id) (label_replace(
-              (label_replace(
-                histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])) >= 0,
-                "server_id", "$1", "To", "(.*)"
-              ))
-              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+            max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member, server_id) (
+                (label_replace(
+                  histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])) >= 0,
+                  "server_id", "$1", "To", "(.*)"
+                ))
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
           record: "cluster_member_id:etcd_round_trip_seconds:p99"
@@ -288,25 +300,31 @@ spec:
             )
           record: "cluster_member_peer:etcd_round_trip_seconds:p99"
         - expr: |
-            max by (cluster, etcd_job, member) (label_replace(
-              (last_over_time(etcd_server_is_learner{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
-              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+            max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member) (
+                (last_over_time(etcd_server_is_learner{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
           record: "cluster_member:etcd_is_learner:max"
         - expr: "max by (cluster) (round(increase(etcdops_endpoint_raft_term[15m])))"
           record: "cluster:etcdops_elections:increase15m"
         - expr: |
-            max by (cluster, etcd_job, member) (label_replace(
-              (round(increase(etcd_server_leader_changes_seen_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[15m])))
-              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+            max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member) (
+                (round(increase(etcd_server_leader_changes_seen_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[15m])))
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
           record: "cluster_member:etcd_leader_changes:increase15m"
         - expr: |
-            max by (cluster, etcd_job, member) (label_replace(
-              (changes(process_start_time_seconds{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[15m]) or on (cluster, job, namespace, instance) 0 * instance:etcdops_target:seen)
-              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+            max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member) (
+                (changes(process_start_time_seconds{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[15m]) or on (cluster, job, namespace, instance) 0 * instance:etcdops_target:seen)
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
           record: "cluster_member:etcd_restarts:increase15m"
@@ -353,9 +371,11 @@ spec:
               * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info
             )
             or
-            max by (cluster, etcd_job, member) (label_replace(
-              (last_over_time(etcd_mvcc_db_total_size_in_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
-              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+            max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member) (
+                (last_over_time(etcd_mvcc_db_total_size_in_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
             unless cluster_member:etcdops_unidentified:info
@@ -366,9 +386,11 @@ spec:
               * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info
             )
             or
-            max by (cluster, etcd_job, member) (label_replace(
-              (last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
-              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+            max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member) (
+                (last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
             unless cluster_member:etcdops_unidentified:info
@@ -379,17 +401,21 @@ spec:
               * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info
             )
             or
-            max by (cluster, etcd_job, member) (label_replace(
-              (last_over_time(etcd_server_quota_backend_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) > 0)
-              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+            max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member) (
+                (last_over_time(etcd_server_quota_backend_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) > 0)
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
             unless cluster_member:etcdops_unidentified:info
           record: "cluster_member:etcdops_db_quota_bytes:max"
         - expr: |
-            max by (cluster, etcd_job, member) (label_replace(
-              (last_over_time(etcd_server_quota_backend_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) < 0)
-              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+            max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member) (
+                (last_over_time(etcd_server_quota_backend_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) < 0)
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
           record: "cluster_member:etcd_quota:disabled"
@@ -420,16 +446,20 @@ spec:
         - expr: "max_over_time(cluster_member:etcdops_quota:in_use[1h]) and cluster_member:etcdops_quota:used offset 1h"
           record: "cluster_member:etcdops_quota:in_use_peak"
         - expr: |
-            max by (cluster, etcd_job, member, grpc_code) (label_replace(
-              (increase(grpc_server_handled_total{grpc_code=~"ResourceExhausted|DataLoss", grpc_method=~"Put|Txn|LeaseGrant", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 0)
-              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+            max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member, grpc_code) (
+                (increase(grpc_server_handled_total{grpc_code=~"ResourceExhausted|DataLoss", grpc_method=~"Put|Txn|LeaseGrant", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 0)
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
           record: "cluster_member_code:etcd_rejected:increase2m"
         - expr: |
-            max by (cluster, etcd_job, member) (label_replace(
-              (increase(etcd_mvcc_put_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]))
-              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+            max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member) (
+                (increase(etcd_mvcc_put_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]))
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
           record: "cluster_member:etcd_puts:increase2m"
@@ -462,9 +492,11 @@ spec:
               * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info
             )
             or
-            max by (cluster, etcd_job, member) (label_replace(
-              (max_over_time(etcd_debugging_mvcc_current_revision{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 0)
-              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+            max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member) (
+                (max_over_time(etcd_debugging_mvcc_current_revision{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 0)
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
             unless cluster_member:etcdops_unidentified:info
@@ -472,9 +504,11 @@ spec:
         - expr: "max by (cluster, etcd_job) (cluster_member:etcdops_revision:max)"
           record: "cluster:etcdops_revision:max"
         - expr: |
-            max by (cluster, etcd_job, member) (label_replace(
-              (clamp_min(last_over_time(etcd_debugging_mvcc_compact_revision{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]), 0))
-              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+            max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member) (
+                (clamp_min(last_over_time(etcd_debugging_mvcc_compact_revision{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]), 0))
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
           record: "cluster_member:etcd_compact_revision:max"
@@ -521,24 +555,28 @@ spec:
     - name: "etcdops-requests"
       rules:
         - expr: |
-            max by (cluster, etcd_job, member, grpc_method) (label_replace(
-              (sum by (cluster, job, namespace, instance, grpc_method) (
-                increase(grpc_server_handled_total{
-                  grpc_type="unary", grpc_method!~"Auth[A-Z].*|User.*|Role.*|Member.*|Hash.*|Alarm|Defragment|Downgrade|MoveLeader",
-                  grpc_code=~"OK|Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])
-              ) > 0)
-              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+            max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member, grpc_method) (
+                (sum by (cluster, job, namespace, instance, grpc_method) (
+                  increase(grpc_server_handled_total{
+                    grpc_type="unary", grpc_method!~"Auth[A-Z].*|User.*|Role.*|Member.*|Hash.*|Alarm|Defragment|Downgrade|MoveLeader",
+                    grpc_code=~"OK|Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])
+                ) > 0)
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
           record: "cluster_member_method:etcd_requests:increase5m"
         - expr: |
-            max by (cluster, etcd_job, member, grpc_method) (label_replace(
-              (sum by (cluster, job, namespace, instance, grpc_method) (
-                increase(grpc_server_handled_total{
-                  grpc_type="unary", grpc_method!~"Auth[A-Z].*|User.*|Role.*|Member.*|Hash.*|Alarm|Defragment|Downgrade|MoveLeader",
-                  grpc_code=~"Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])
-              ) > 0)
-              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+            max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member, grpc_method) (
+                (sum by (cluster, job, namespace, instance, grpc_method) (
+                  increase(grpc_server_handled_total{
+                    grpc_type="unary", grpc_method!~"Auth[A-Z].*|User.*|Role.*|Member.*|Hash.*|Alarm|Defragment|Downgrade|MoveLeader",
+                    grpc_code=~"Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])
+                ) > 0)
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
           record: "cluster_member_method:etcd_failures:increase5m"
@@ -559,11 +597,13 @@ spec:
             / avg_over_time(cluster:etcd_requests:increase5m[1h])
           record: "cluster:etcd_errors:ratio_1h"
         - expr: |
-            max by (cluster, etcd_job, member) (label_replace(
-              ((increase(grpc_server_handled_total{grpc_method=~"Watch|LeaseKeepAlive", grpc_code=~"Internal|DataLoss|ResourceExhausted", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) > 20)
-              / ignoring (grpc_code) group_left
-              sum without (grpc_code) (increase(grpc_server_handled_total{grpc_method=~"Watch|LeaseKeepAlive", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
-              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+            max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member) (
+                ((increase(grpc_server_handled_total{grpc_method=~"Watch|LeaseKeepAlive", grpc_code=~"Internal|DataLoss|ResourceExhausted", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) > 20)
+                / ignoring (grpc_code) group_left
+                sum without (grpc_code) (increase(grpc_server_handled_total{grpc_method=~"Watch|LeaseKeepAlive", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
           record: "cluster_member:etcd_stream_errors:ratio_5m"
@@ -578,9 +618,11 @@ spec:
             / sum by (cluster) (increase(etcd_requests_total[5m]))
           record: "cluster:apiserver_etcd_errors:ratio_5m"
         - expr: |
-            max by (cluster, etcd_job, member) (label_replace(
-              (rate(etcd_server_proposals_failed_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
-              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+            max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member) (
+                (rate(etcd_server_proposals_failed_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
           record: "cluster_member:etcd_proposals_failed:rate5m"
@@ -592,20 +634,24 @@ spec:
             )
           record: "cluster_member:etcdops_read_seconds:median"
         - expr: |
-            max by (cluster, etcd_job, member) (label_replace(
-              (histogram_quantile(0.99, rate(
-                grpc_server_handling_seconds_bucket{grpc_method=~"Range|Put|DeleteRange|Txn|LeaseGrant|LeaseRevoke", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]
-              )) >= 0)
-              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+            max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member) (
+                (histogram_quantile(0.99, rate(
+                  grpc_server_handling_seconds_bucket{grpc_method=~"Range|Put|DeleteRange|Txn|LeaseGrant|LeaseRevoke", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]
+                )) >= 0)
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
           record: "cluster_member:etcd_request_seconds:p99"
         - expr: |
-            max by (cluster, etcd_job, member) (label_replace(
-              (increase(etcd_server_slow_read_indexes_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) > increase(etcd_server_slow_apply_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])
-              or
-              increase(etcd_server_slow_apply_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
-              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+            max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member) (
+                (increase(etcd_server_slow_read_indexes_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) > increase(etcd_server_slow_apply_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])
+                or
+                increase(etcd_server_slow_apply_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
           record: "cluster_member:etcd_slow_requests:increase5m"
@@ -620,51 +666,63 @@ spec:
             sum by (cluster) (rate(etcd_request_duration_seconds_count{operation=~"list.*"}[5m]))
           record: "cluster:apiserver_etcd_list_seconds:mean"
         - expr: |
-            max by (cluster, etcd_job, member) (label_replace(
-              (histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
-              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+            max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member) (
+                (histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
           record: "cluster_member:etcd_wal_fsync_seconds:p99"
         - expr: |
-            max by (cluster, etcd_job, member) (label_replace(
-              (histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
-              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+            max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member) (
+                (histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
           record: "cluster_member:etcd_backend_commit_seconds:p99"
         - expr: |
-            max by (cluster, etcd_job, member) (label_replace(
-              (last_over_time(process_open_fds{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) / (last_over_time(process_max_fds{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) - 150))
-              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+            max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member) (
+                (last_over_time(process_open_fds{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) / (last_over_time(process_max_fds{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) - 150))
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
           record: "cluster_member:etcd_file_descriptors:used"
         - expr: |
-            max by (cluster, etcd_job, member) (label_replace(
-              (last_over_time(etcd_debugging_mvcc_watcher_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
-              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+            max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member) (
+                (last_over_time(etcd_debugging_mvcc_watcher_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
           record: "cluster_member:etcd_watchers:max"
         - expr: |
-            max by (cluster, etcd_job, member) (label_replace(
-              (last_over_time(etcd_debugging_mvcc_slow_watcher_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
-              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+            max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member) (
+                (last_over_time(etcd_debugging_mvcc_slow_watcher_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
           record: "cluster_member:etcd_slow_watchers:max"
     - name: "etcdops-hosts"
       rules:
         - expr: |
-            max by (cluster, etcd_job, member, host) (label_replace(
-              (group by (cluster, job, namespace, instance, host) (
-                label_replace(instance:etcdops_target:info, "host", "$1", "instance", "(.+?)(:[0-9]+)?")
-                or label_join(instance:etcdops_target:identified, "host", "", "member")
-                or label_join(etcd_server_has_leader{node!="", via="", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "host", "", "node")
-                or label_join(etcd_server_has_leader{pod!="", via="", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "host", "/", "namespace", "pod")
-              ))
-              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+            max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member, host) (
+                (group by (cluster, job, namespace, instance, host) (
+                  label_replace(instance:etcdops_target:info, "host", "$1", "instance", "(.+?)(:[0-9]+)?")
+                  or label_join(instance:etcdops_target:identified, "host", "", "member")
+                  or label_join(etcd_server_has_leader{node!="", via="", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "host", "", "node")
+                  or label_join(etcd_server_has_leader{pod!="", via="", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "host", "/", "namespace", "pod")
+                ))
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
           record: "cluster_member_host:etcdops_address:info"
@@ -706,16 +764,20 @@ spec:
             and on (host) cluster_member_host:etcdops_host:info
           record: "host:etcdops_memory_limit_bytes:min"
         - expr: |
-            max by (cluster, etcd_job, member) (label_replace(
-              (last_over_time(process_resident_memory_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
-              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+            max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member) (
+                (last_over_time(process_resident_memory_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
           record: "cluster_member:etcd_memory_bytes:max"
         - expr: |
-            max by (cluster, etcd_job, member) (label_replace(
-              (last_over_time(go_gc_gomemlimit_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) < 1e18)
-              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+            max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member) (
+                (last_over_time(go_gc_gomemlimit_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) < 1e18)
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
               "cluster", "$1", "resolved_cluster", "(.*)"
             ))
           record: "cluster_member:etcd_gomemlimit_bytes:max"

@@ -1,19 +1,22 @@
 // The joins that give series of different sources the same labels. README.md explains them.
 function(config) {
-  local fields(expr, labels) = config {
-    expr: std.strReplace(std.rstripChars(expr, '\n'), '\n', '\n  '),
+  local fields(expr, labels, indent='  ') = config {
+    expr: std.strReplace(std.rstripChars(expr, '\n'), '\n', '\n' + indent),
     labels: std.join('', [', ' + label for label in labels]),
   },
 
   // An expression over etcd's own metrics, which must keep config.targetLabels, by cluster,
-  // member and the given labels.
+  // member and the given labels. The inner `max` merges targets that differ only in their cluster
+  // label, on which label_replace would fail.
   etcd(expr, labels=[]):: |||
-    max by (%(memberLabels)s%(labels)s) (label_replace(
-      (%(expr)s)
-      * on (%(targetLabels)s) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info,
+    max without (resolved_cluster) (label_replace(
+      max by (resolved_cluster, etcd_job, member%(labels)s) (
+        (%(expr)s)
+        * on (%(targetLabels)s) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+      ),
       "%(clusterLabel)s", "$1", "resolved_cluster", "(.*)"
     ))
-  ||| % fields(expr, labels),
+  ||| % fields(expr, labels, indent='    '),
 
   // The same for the exporter's metrics that have the label `url`.
   exporter(expr, labels=[]):: |||

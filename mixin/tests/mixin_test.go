@@ -142,7 +142,7 @@ func TestRules(t *testing.T) {
 				}
 			}
 			for _, labels := range aggregated.FindAllStringSubmatch(r.Expr, -1) {
-				if !strings.HasPrefix(labels[1], "cluster") {
+				if !strings.HasPrefix(labels[1], "cluster") && !strings.HasPrefix(labels[1], "resolved_cluster") {
 					t.Errorf("the label cluster is lost in %s", r.Expr)
 				}
 			}

@@ -33,6 +33,7 @@ func TestOneAlert(t *testing.T) {
 		{name: "only the exporter has none", input: merge(c.exporter(atMetrics), c.own(direct), c.apiserver(apiserver+inProd))},
 		{name: "no label", input: merge(c.exporter(atMetrics), c.own(kubeEtcd), c.apiserver(apiserver))},
 		{name: "everything twice", input: merge(c.exporter(exporter), c.exporter(secondPod), c.own(forwarded), c.own(kubeEtcd)), cluster: inProd},
+		{name: "one job with and without the label", input: merge(c.exporter(exporter), c.own(direct), c.own(`job="etcd"`)), cluster: inProd},
 		{name: "etcd_server_id is dropped", input: merge(c.exporter(exporter), withoutIDs.own(kubeEtcd)), cluster: inProd},
 	} {
 		t.Run(test.name, func(t *testing.T) {
