@@ -967,6 +967,7 @@ spec:
             unless cluster:etcdops_unhealthy:sum <= cluster:etcdops_tolerated:max
             or
             cluster:etcdops_healthy:sum{etcd_job!=""} <= cluster:etcdops_unhealthy:sum
+            unless on (cluster, etcd_job) cluster_member:etcd_missing:info
             unless
             1 + max by (cluster, etcd_job) (sum by (cluster, etcd_job, member) (cluster_member_id:etcd_peer_connected:max))
             > (cluster:etcdops_healthy:sum + cluster:etcdops_unhealthy:sum) / 2

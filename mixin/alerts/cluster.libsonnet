@@ -3,7 +3,8 @@ function(config) [
   {
     // One healthy member proves a quorum. Members that nothing checks may be healthy, so the others
     // must be enough to lose it. Without an exporter, a job may contain two clusters: half of its
-    // targets are enough, unless a member is connected to a majority of them.
+    // targets are enough, unless a member is connected to a majority of them. A member without a
+    // target does not count, since it may be a learner.
     alert: 'EtcdQuorumLost',
     sources:: ['exporter', 'etcd'],
     expr: |||
@@ -11,6 +12,7 @@ function(config) [
       unless cluster:etcdops_unhealthy:sum <= cluster:etcdops_tolerated:max
       or
       cluster:etcdops_healthy:sum{etcd_job!=""} <= cluster:etcdops_unhealthy:sum
+      unless on (%(clusterLabels)s) cluster_member:etcd_missing:info
       unless
       1 + max by (%(clusterLabels)s) (sum by (%(memberLabels)s) (cluster_member_id:etcd_peer_connected:max))
       > (cluster:etcdops_healthy:sum + cluster:etcdops_unhealthy:sum) / 2

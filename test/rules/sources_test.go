@@ -111,6 +111,15 @@ func TestSources(t *testing.T) {
 				`EtcdMemberDown{cluster="prod",member="m3"}`,
 			},
 		},
+		{
+			name: "a single member has a learner that has not started",
+			input: series{
+				"etcd_server_has_leader{" + direct + `,instance="a"}`:                        "1x99",
+				"etcd_network_peer_sent_failures_total{" + direct + `,instance="a",To="a2"}`: "0+600x99",
+			},
+			minutes: 8,
+			want:    []string{`EtcdMemberDown{cluster="prod",etcd_job="etcd",member="a2"}`},
+		},
 		{name: "only an API server", input: healthy.apiserver(apiserver), minutes: 25},
 		{
 			name: "the real quota is larger than the assumed one",
