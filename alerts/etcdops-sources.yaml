@@ -230,6 +230,13 @@ groups:
           unless on (cluster, etcd_job) (cluster_member:etcd_healthy:max == 0 or cluster_member:etcdops_endpoint_up:max)
         record: "cluster_member:etcd_missing:info"
       - expr: |
+          group by (cluster, member) (
+            label_replace(etcdops_member_info{member!="", learner="false"}, "server_id", "$1", "member_id", "(.*)")
+            and on (cluster, server_id)
+            max by (cluster, server_id) (cluster_member_id:etcd_peer_connected:max{etcd_job=""}) == 0
+          )
+        record: "cluster_member:etcdops_disconnected:info"
+      - expr: |
           max by (cluster, member) (etcdops_member_healthy)
           or
           max by (cluster, member) (last_over_time(etcdops_member_healthy[2m]))
@@ -237,7 +244,7 @@ groups:
           or
           cluster_member:etcd_healthy:max
           or
-          0 * cluster_member:etcd_missing:info
+          0 * (cluster_member:etcd_missing:info or cluster_member:etcdops_disconnected:info)
           or on (cluster, etcd_job)
           cluster_member:etcdops_endpoint_up:max
         record: "cluster_member:etcdops_healthy:max"

@@ -41,6 +41,18 @@ function(config)
       ||| % config { failures: sources.etcd('increase(etcd_network_peer_sent_failures_total{%(etcdSelector)s}[2m]) > 1.5' % config, ['To']) },
     },
     {
+      // Voters in the exporter's member list to which no scraped member is connected. This decides
+      // if the exporter cannot check a voter itself, such as when its name has no address.
+      record: 'cluster_member:etcdops_disconnected:info',
+      expr: |||
+        group by (%(clusterLabel)s, member) (
+          label_replace(etcdops_member_info{member!="", learner="false", %(exporterSelector)s}, "server_id", "$1", "member_id", "(.*)")
+          and on (%(clusterLabel)s, server_id)
+          max by (%(clusterLabel)s, server_id) (cluster_member_id:etcd_peer_connected:max{etcd_job=""}) == 0
+        )
+      ||| % config,
+    },
+    {
       // Current values come first, since an exporter may have died with its member. An exporter
       // that starts while etcd is down has no member list: its endpoints replace it.
       record: 'cluster_member:etcdops_healthy:max',
@@ -52,7 +64,7 @@ function(config)
         or
         cluster_member:etcd_healthy:max
         or
-        0 * cluster_member:etcd_missing:info
+        0 * (cluster_member:etcd_missing:info or cluster_member:etcdops_disconnected:info)
         or on (%(clusterLabels)s)
         cluster_member:etcdops_endpoint_up:max
       ||| % config,

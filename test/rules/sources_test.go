@@ -120,6 +120,22 @@ func TestSources(t *testing.T) {
 			minutes: 8,
 			want:    []string{`EtcdMemberDown{cluster="prod",etcd_job="etcd",member="a2"}`},
 		},
+		{
+			name: "the exporter cannot check two members, and the third has lost one of them",
+			input: series{
+				`etcdops_endpoint_up{url="m3",` + exporter + "}":                                   "1x99",
+				`etcdops_member_info{member="m1",member_id="a1",learner="false",` + exporter + "}": "1x99",
+				`etcdops_member_info{member="m2",member_id="a2",learner="false",` + exporter + "}": "1x99",
+				`etcdops_member_info{member="m3",member_id="a3",learner="false",` + exporter + "}": "1x99",
+				`etcdops_member_healthy{member="m3",member_id="a3",` + exporter + "}":              "1x99",
+				`etcd_server_id{instance="m3",server_id="a3",` + direct + "}":                      "1x99",
+				`etcd_network_active_peers{instance="m3",Local="a3",Remote="a1",` + direct + "}":   "1x2 0x99",
+				`etcd_network_active_peers{instance="m3",Local="a3",Remote="a2",` + direct + "}":   "1x99",
+				`etcd_network_active_peers{instance="m3",Local="a3",Remote="gone",` + direct + "}": "0x99",
+			},
+			minutes: 8,
+			want:    []string{`EtcdMemberDown{cluster="prod",member="m1"}`},
+		},
 		{name: "only an API server", input: healthy.apiserver(apiserver), minutes: 25},
 		{
 			name: "the real quota is larger than the assumed one",
