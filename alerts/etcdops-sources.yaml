@@ -291,7 +291,13 @@ groups:
             * on (cluster, etcd_job, server_id) group_left (peer) cluster_peer:etcdops_running:info
             or ignoring (peer)
             label_replace(
-              cluster_member_id:etcd_round_trip_seconds:p99 unless cluster_member_id:etcd_peer_connected:max == 0,
+              cluster_member_id:etcd_round_trip_seconds:p99
+              unless cluster_member_id:etcd_peer_connected:max == 0
+              unless on (cluster, etcd_job, server_id) (
+                last_over_time(cluster_member:etcd_server_id:info[10m])
+                or
+                label_replace(etcdops_member_healthy, "server_id", "$1", "member_id", "(.*)")
+              ),
               "peer", "$1", "server_id", "(.*)"
             )
           )

@@ -119,7 +119,7 @@ function(config)
       ||| % config, ['server_id']),
     },
     {
-      // A peer that is not scraped has only its ID. etcd repeats the last time of a lost peer.
+      // A peer that nothing names has only its ID. etcd repeats the last time of a lost peer.
       record: 'cluster_member_peer:etcd_round_trip_seconds:p99',
       expr: |||
         max by (%(memberLabels)s, peer) (
@@ -127,7 +127,13 @@ function(config)
           * on (%(clusterLabels)s, server_id) group_left (peer) cluster_peer:etcdops_running:info
           or ignoring (peer)
           label_replace(
-            cluster_member_id:etcd_round_trip_seconds:p99 unless cluster_member_id:etcd_peer_connected:max == 0,
+            cluster_member_id:etcd_round_trip_seconds:p99
+            unless cluster_member_id:etcd_peer_connected:max == 0
+            unless on (%(clusterLabels)s, server_id) (
+              last_over_time(cluster_member:etcd_server_id:info[10m])
+              or
+              label_replace(etcdops_member_healthy{%(exporterSelector)s}, "server_id", "$1", "member_id", "(.*)")
+            ),
             "peer", "$1", "server_id", "(.*)"
           )
         )

@@ -86,6 +86,20 @@ tests:
           - {labels: '{cluster="one-way",alertname="EtcdPeerUnreachable",member="a",peer="b"}', value: 1}
           - {labels: '{cluster="deleted-pod",alertname="EtcdMemberDown",member="2"}', value: 1}
 
+  - name: a peer keeps its name while it dies
+    interval: 1m
+    input_series:
+      - {series: 'etcd_server_has_leader{job="etcd",instance="a"}', values: '1x9'}
+      - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{job="etcd",instance="a",To="2",le="0.01"}', values: '0+2x9'}
+      - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{job="etcd",instance="a",To="2",le="+Inf"}', values: '0+2x9'}
+      - {series: 'etcd_network_active_peers{job="etcd",instance="a",Local="1",Remote="2"}', values: '1x5 0x3'}
+      - {series: 'etcd_server_id{job="etcd",instance="b",server_id="2"}', values: '1x3 stale'}
+    promql_expr_test:
+      - expr: count by (peer) (count_over_time(cluster_member_peer:etcd_round_trip_seconds:p99[1h]))
+        eval_time: 9m
+        exp_samples:
+          - {labels: '{peer="b"}', value: 1}
+
   - name: file descriptors
     interval: 1m
     input_series:
