@@ -422,12 +422,23 @@ groups:
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member:etcd_quota:disabled"
-      - expr: "max by (cluster) (max_over_time(cluster_member:etcdops_db_size_bytes:max[15m]))"
-        record: "cluster:etcdops_db_size_bytes:max15m"
+      - expr: "0.9 * min by (cluster, etcd_job) (min_over_time(cluster_member:etcdops_db_size_bytes:max[15m]))"
+        record: "cluster:etcdops_db_size_bytes:lower"
+      - expr: "1.1 * max by (cluster, etcd_job) (max_over_time(cluster_member:etcdops_db_size_bytes:max[15m]))"
+        record: "cluster:etcdops_db_size_bytes:upper"
       - expr: |
           cluster:apiserver_storage_size_bytes:max
-          unless cluster:apiserver_storage_size_bytes:max <= 1.2 * cluster:etcdops_db_size_bytes:max15m
-          unless cluster:apiserver_storage_size_bytes:max <= 1.2 * scalar(max(cluster:etcdops_db_size_bytes:max15m) and etcdops:single_cluster:info)
+          unless on (cluster) (
+            cluster:etcdops_db_size_bytes:lower <= on (cluster) group_left cluster:apiserver_storage_size_bytes:max
+            and
+            cluster:etcdops_db_size_bytes:upper >= on (cluster) group_left cluster:apiserver_storage_size_bytes:max
+          )
+          unless on () (
+            cluster:etcdops_db_size_bytes:lower <= scalar(cluster:apiserver_storage_size_bytes:max)
+            and
+            cluster:etcdops_db_size_bytes:upper >= scalar(cluster:apiserver_storage_size_bytes:max)
+            and on () etcdops:single_cluster:info
+          )
         labels:
           source: "apiserver"
         record: "cluster:apiserver_storage_size_bytes:unmonitored"

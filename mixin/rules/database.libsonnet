@@ -29,21 +29,35 @@ function(config)
       record: 'cluster_member:etcd_quota:disabled',
       expr: sources.etcd('last_over_time(etcd_server_quota_backend_bytes{%(etcdSelector)s}[5m]) < 0' % config),
     },
+
+    // An API server reports the size of one member. If it uses this etcd, that is within these bounds.
     {
-      // The largest recent size that a better source than the API server has reported.
-      record: 'cluster:etcdops_db_size_bytes:max15m',
-      expr: 'max by (%(clusterLabel)s) (max_over_time(cluster_member:etcdops_db_size_bytes:max[15m]))' % config,
+      record: 'cluster:etcdops_db_size_bytes:lower',
+      expr: '0.9 * min by (%(clusterLabels)s) (min_over_time(cluster_member:etcdops_db_size_bytes:max[15m]))' % config,
     },
     {
-      // Databases that only an API server reports. One that is much larger than all known ones
-      // belongs to another etcd, such as a managed one next to that of an application.
+      record: 'cluster:etcdops_db_size_bytes:upper',
+      expr: '1.1 * max by (%(clusterLabels)s) (max_over_time(cluster_member:etcdops_db_size_bytes:max[15m]))' % config,
+    },
+    {
+      // Databases that only an API server reports, such as a managed one next to the etcd of an
+      // application.
       record: 'cluster:apiserver_storage_size_bytes:unmonitored',
       labels: { source: 'apiserver' },
       expr: |||
         cluster:apiserver_storage_size_bytes:max
-        unless cluster:apiserver_storage_size_bytes:max <= 1.2 * cluster:etcdops_db_size_bytes:max15m
-        unless cluster:apiserver_storage_size_bytes:max <= 1.2 * scalar(max(cluster:etcdops_db_size_bytes:max15m) and etcdops:single_cluster:info)
-      |||,
+        unless on (%(clusterLabel)s) (
+          cluster:etcdops_db_size_bytes:lower <= on (%(clusterLabel)s) group_left cluster:apiserver_storage_size_bytes:max
+          and
+          cluster:etcdops_db_size_bytes:upper >= on (%(clusterLabel)s) group_left cluster:apiserver_storage_size_bytes:max
+        )
+        unless on () (
+          cluster:etcdops_db_size_bytes:lower <= scalar(cluster:apiserver_storage_size_bytes:max)
+          and
+          cluster:etcdops_db_size_bytes:upper >= scalar(cluster:apiserver_storage_size_bytes:max)
+          and on () etcdops:single_cluster:info
+        )
+      ||| % config,
     },
     {
       record: 'cluster_member:etcdops_quota:used',

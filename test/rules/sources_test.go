@@ -136,6 +136,16 @@ func TestSources(t *testing.T) {
 			minutes: 8,
 			want:    []string{`EtcdMemberDown{cluster="prod",member="m1"}`},
 		},
+		{
+			name: "a full self-managed etcd next to the larger one of an application",
+			input: merge(neverUp, series{
+				"etcd_mvcc_db_total_size_in_bytes{" + annotated + `,instance="a"}`: "4e9x99",
+				"etcd_server_quota_backend_bytes{" + annotated + `,instance="a"}`:  "8e9x99",
+				"apiserver_storage_size_bytes{" + apiserver + "}":                  "2e9x99",
+			}),
+			minutes: 12,
+			want:    []string{`EtcdQuotaLow{source="apiserver"}`},
+		},
 		{name: "only an API server", input: healthy.apiserver(apiserver), minutes: 25},
 		{
 			name: "the real quota is larger than the assumed one",
