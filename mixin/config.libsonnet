@@ -142,6 +142,8 @@
     methodFailures: 0.01,
     methodFailuresLeast: 2,
     proposalsFailed: 5,
+    // Also critical: this share of the API server's requests fails.
+    apiserverFailuresCritical: 0.25,
     // The requests that count. Streams end with a code whenever a client disconnects, and
     // administrators see their own errors. The shipped scrape configurations drop the others.
     requestSelector: 'grpc_type="unary", grpc_method!~"Auth[A-Z].*|User.*|Role.*|Member.*|Hash.*|Alarm|Defragment|Downgrade|MoveLeader"',

@@ -1292,15 +1292,21 @@ spec:
       rules:
         - expr: "group by (cluster, etcd_job) (last_over_time(ALERTS{alertname=~\"EtcdQuorumLost|EtcdAlarmNoSpace\"}[10m]))"
           record: "cluster:etcdops_outage:info"
+        - expr: |
+            cluster:etcd_errors:ratio_1h > 14.4 * (1 - 0.999)
+            and cluster:etcd_errors:ratio_5m > 14.4 * (1 - 0.999)
+          record: "cluster:etcd_errors:burning_fast"
         - alert: "EtcdErrorBudgetBurn"
           annotations:
             description: "{{ $value | humanizePercentage }} of the requests to cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} fail. The objective is that {{ 0.999 | humanizePercentage }} succeed."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdErrorBudgetBurn.md"
             summary: "Too many etcd requests fail."
           expr: |
-            cluster:etcd_errors:ratio_1h > 14.4 * (1 - 0.999)
-            and cluster:etcd_errors:ratio_5m > 14.4 * (1 - 0.999)
-            unless cluster:etcdops_outage:info
+            cluster:etcd_errors:burning_fast unless cluster:etcdops_outage:info
+            or on (cluster)
+            cluster:apiserver_etcd_errors:ratio_5m > 0.25
+            unless on (cluster) cluster:etcdops_outage:info
+            unless on () (etcdops:single_cluster:info and on () (cluster:etcd_errors:burning_fast or cluster:etcdops_outage:info))
           for: "2m"
           labels:
             namespace: "etcdops"

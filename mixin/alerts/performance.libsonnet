@@ -6,12 +6,23 @@ function(config) [
     expr: 'group by (%(clusterLabels)s) (last_over_time(ALERTS{alertname=~"EtcdQuorumLost|EtcdAlarmNoSpace"}[10m]))' % config,
   },
   {
-    alert: 'EtcdErrorBudgetBurn',
-    sources:: ['etcd'],
+    record: 'cluster:etcd_errors:burning_fast',
     expr: |||
       cluster:etcd_errors:ratio_1h > 14.4 * (1 - %(errorBudgetTarget)g)
       and cluster:etcd_errors:ratio_5m > 14.4 * (1 - %(errorBudgetTarget)g)
-      unless cluster:etcdops_outage:info
+    ||| % config,
+  },
+  {
+    // The API server also sees an outage that has taken the other sources with it, and requests
+    // that never arrive at etcd.
+    alert: 'EtcdErrorBudgetBurn',
+    sources:: ['etcd', 'apiserver'],
+    expr: |||
+      cluster:etcd_errors:burning_fast unless cluster:etcdops_outage:info
+      or on (%(clusterLabel)s)
+      cluster:apiserver_etcd_errors:ratio_5m > %(apiserverFailuresCritical)g
+      unless on (%(clusterLabel)s) cluster:etcdops_outage:info
+      unless on () (etcdops:single_cluster:info and on () (cluster:etcd_errors:burning_fast or cluster:etcdops_outage:info))
     ||| % config,
     'for': '2m',
     labels: { severity: 'critical' },
@@ -36,7 +47,6 @@ function(config) [
   {
     alert: 'EtcdErrorBudgetBurn',
     sources:: ['etcd', 'apiserver'],
-    limits:: { apiserver: 'warning' },
     expr: |||
       cluster:etcd_errors:burning
       or on (%(clusterLabel)s)

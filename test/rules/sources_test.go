@@ -146,6 +146,15 @@ func TestSources(t *testing.T) {
 			minutes: 12,
 			want:    []string{`EtcdQuotaLow{source="apiserver"}`},
 		},
+		{
+			name: "the exporter is lost together with the quorum",
+			input: merge(vanishing(healthy.exporter(exporter), 3), cluster{id: "a", down: 3}.own(forwarded), series{
+				"etcd_request_errors_total{" + apiserver + "}": "0x1 0+100x99",
+				"etcd_requests_total{" + apiserver + "}":       "0+100x99",
+			}),
+			minutes: 8,
+			want:    []string{`EtcdErrorBudgetBurn{}`},
+		},
 		{name: "only an API server", input: healthy.apiserver(apiserver), minutes: 25},
 		{
 			name: "the real quota is larger than the assumed one",
