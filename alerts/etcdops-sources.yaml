@@ -59,7 +59,7 @@ groups:
           last_over_time(instance:etcdops_target:seen[1h]) == 1 and on (cluster, job, namespace, instance) up{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}
           or
           max by (cluster, job, namespace, instance) (
-            up{job=~"(.*[-_/])?etcd(-(client|cluster|events|headless|k8s|main|metrics|server))?", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"} == 0
+            up{job=~".*etcd.*", job!~"etcd_cluster|.*etcd.*(backup|defrag|drill|druid|exporter|gateway|operator|proxy|remediator|snapshot).*", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"} == 0
             unless (
               up{job="kube-etcd"}
               and on () (last_over_time(apiserver_storage_size_bytes[1h]) or instance:etcdops_target:seen == 1)

@@ -18,8 +18,9 @@
     // the jobs makes the rules cheaper.
     etcdSelector: 'job!~"kubelet|kube-(controller-manager|proxy|scheduler)"',
     // Regular expressions for the jobs in which a target that has never answered counts as an etcd
-    // member, or as an exporter.
-    etcdJobs: '(.*[-_/])?etcd(-(client|cluster|events|headless|k8s|main|metrics|server))?',
+    // member (except for toolJobs), or as an exporter.
+    etcdJobs: '.*etcd.*',
+    toolJobs: 'etcd_cluster|.*etcd.*(backup|defrag|drill|druid|exporter|gateway|operator|proxy|remediator|snapshot).*',
     exporterJobs: 'etcd_cluster|(.*[-/])?etcd[-_]exporter',
 
     // These follow from the labels above: what identifies a scrape job, a target, an etcd cluster

@@ -86,7 +86,7 @@ function(config)
         last_over_time(instance:etcdops_target:seen[1h]) == 1 and on (%(targetLabels)s) up{%(etcdSelector)s}
         or
         max by (%(targetLabels)s) (
-          up{job=~"%(etcdJobs)s", %(etcdSelector)s} == 0
+          up{job=~"%(etcdJobs)s", job!~"%(toolJobs)s", %(etcdSelector)s} == 0
           unless (
             up{job="kube-etcd"}
             and on () (last_over_time(apiserver_storage_size_bytes{%(apiserverSelector)s}[1h]) or instance:etcdops_target:seen == 1)

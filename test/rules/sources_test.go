@@ -155,6 +155,12 @@ func TestSources(t *testing.T) {
 			minutes: 8,
 			want:    []string{`EtcdErrorBudgetBurn{}`},
 		},
+		{
+			name:    "an etcd with any job name is down before Prometheus starts",
+			input:   merge(healthy.own(direct), series{`up{job="etcd3-prod",instance="a"}`: "0x99"}),
+			minutes: 3,
+			want:    []string{`EtcdQuorumLost{etcd_job="etcd3-prod"}`},
+		},
 		{name: "only an API server", input: healthy.apiserver(apiserver), minutes: 25},
 		{
 			name: "the real quota is larger than the assumed one",
