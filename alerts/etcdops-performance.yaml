@@ -118,6 +118,9 @@ groups:
         expr: |
           cluster_member:etcd_watchers:max > 10000
           and cluster_member:etcd_watchers:max > 1.5 * cluster_member:etcd_watchers:min1d
+          and
+          (cluster_member:etcd_watchers:max - cluster_member:etcd_watchers:min1d) / 2 < on (cluster, etcd_job) group_left
+          sum by (cluster, etcd_job) (cluster_member:etcd_watchers:max) - cluster:etcd_watchers:min1d
           and avg_over_time(cluster_member:etcd_watchers:max[5m]) > 1.002 * avg_over_time(cluster_member:etcd_watchers:max[5m] offset 10m)
           or
           cluster_member:etcd_watchers:max > 1000000

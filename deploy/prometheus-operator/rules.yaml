@@ -918,6 +918,10 @@ spec:
           record: "cluster_member:etcdops_revision:max1d"
         - expr: "min_over_time(cluster_member:etcd_watchers:max[1d])"
           record: "cluster_member:etcd_watchers:min1d"
+        - expr: "sum by (cluster, etcd_job) (max_over_time(cluster_member:etcd_watchers:max[30m]))"
+          record: "cluster:etcd_watchers:peak"
+        - expr: "min_over_time(cluster:etcd_watchers:peak[1d])"
+          record: "cluster:etcd_watchers:min1d"
         - expr: "predict_linear(cluster_member:etcdops_quota:in_use_peak[6h], 24 * 3600)"
           record: "cluster_member:etcdops_quota:predicted"
         - expr: "cluster_source_group:etcdops_keys:max"
@@ -1412,6 +1416,9 @@ spec:
           expr: |
             cluster_member:etcd_watchers:max > 10000
             and cluster_member:etcd_watchers:max > 1.5 * cluster_member:etcd_watchers:min1d
+            and
+            (cluster_member:etcd_watchers:max - cluster_member:etcd_watchers:min1d) / 2 < on (cluster, etcd_job) group_left
+            sum by (cluster, etcd_job) (cluster_member:etcd_watchers:max) - cluster:etcd_watchers:min1d
             and avg_over_time(cluster_member:etcd_watchers:max[5m]) > 1.002 * avg_over_time(cluster_member:etcd_watchers:max[5m] offset 10m)
             or
             cluster_member:etcd_watchers:max > 1000000

@@ -145,12 +145,17 @@ function(config) [
     },
   },
   {
-    // Clients that move over from another member are one step, which is growth for only 15 minutes.
+    // Clients that move over from another member, or return after a restart, are no leak: the total
+    // of the cluster must have gained at least half as many watchers as the member. A single step
+    // is growth for only 15 minutes.
     alert: 'EtcdWatchersHigh',
     sources:: ['etcd'],
     expr: |||
       cluster_member:etcd_watchers:max > %(watchersLeast)d
       and cluster_member:etcd_watchers:max > %(watchersFactor)g * cluster_member:etcd_watchers:min1d
+      and
+      (cluster_member:etcd_watchers:max - cluster_member:etcd_watchers:min1d) / 2 < on (%(clusterLabels)s) group_left
+      sum by (%(clusterLabels)s) (cluster_member:etcd_watchers:max) - cluster:etcd_watchers:min1d
       and avg_over_time(cluster_member:etcd_watchers:max[5m]) > 1.002 * avg_over_time(cluster_member:etcd_watchers:max[5m] offset 10m)
       or
       cluster_member:etcd_watchers:max > %(watchersMost)d

@@ -21,6 +21,15 @@ function(config) [
     expr: 'min_over_time(cluster_member:etcd_watchers:max[1d])',
   },
   {
+    // The peak of half an hour ignores the dip during a restart.
+    record: 'cluster:etcd_watchers:peak',
+    expr: 'sum by (%(clusterLabels)s) (max_over_time(cluster_member:etcd_watchers:max[30m]))' % config,
+  },
+  {
+    record: 'cluster:etcd_watchers:min1d',
+    expr: 'min_over_time(cluster:etcd_watchers:peak[1d])',
+  },
+  {
     record: 'cluster_member:etcdops_quota:predicted',
     expr: 'predict_linear(cluster_member:etcdops_quota:in_use_peak[6h], %(quotaWarningHours)g * 3600)' % config,
   },

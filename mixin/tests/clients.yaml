@@ -125,6 +125,12 @@ tests:
       - {series: 'etcd_debugging_mvcc_slow_watcher_total{cluster="steady",job="etcd",instance="a"}', values: '50x50'}
       - {series: 'etcd_server_has_leader{cluster="moved",job="etcd",instance="a"}', values: '1x50'}
       - {series: 'etcd_debugging_mvcc_watcher_total{cluster="moved",job="etcd",instance="a"}', values: '20000x14 60000x50'}
+      - {series: 'etcd_server_has_leader{cluster="restarted",job="etcd",instance="a"}', values: '1x50'}
+      - {series: 'etcd_debugging_mvcc_watcher_total{cluster="restarted",job="etcd",instance="a"}', values: '50000x3 0 50000+50x50'}
+      - {series: 'etcd_server_has_leader{cluster="rebalanced",job="etcd",instance="a"}', values: '1x50'}
+      - {series: 'etcd_debugging_mvcc_watcher_total{cluster="rebalanced",job="etcd",instance="a"}', values: '20000+1000x50'}
+      - {series: 'etcd_server_has_leader{cluster="rebalanced",job="etcd",instance="b"}', values: '1x50'}
+      - {series: 'etcd_debugging_mvcc_watcher_total{cluster="rebalanced",job="etcd",instance="b"}', values: '90000-1000x50'}
       - {series: 'etcd_server_has_leader{cluster="few",job="etcd",instance="a"}', values: '1x50'}
       - {series: 'etcd_debugging_mvcc_watcher_total{cluster="few",job="etcd",instance="a"}', values: '10+10x50'}
       - {series: 'etcd_server_has_leader{cluster="slow",job="etcd",instance="a"}', values: '1x50'}
