@@ -92,11 +92,11 @@ groups:
         record: "cluster_member:etcd_memory_limit_bytes:min"
       - expr: |
           bottomk by (cluster, host) (1, min by (cluster, host, mountpoint) (label_replace(
-            node_filesystem_avail_bytes{mountpoint=~".*etcd.*|/var/lib/rancher", mountpoint!~".*/pods/.*|.*wal.*"}
+            node_filesystem_avail_bytes{mountpoint=~".*etcd.*|/var/lib/rancher(/(k3s|rke2)(/server(/db)?)?)?", mountpoint!~".*/pods/.*|.*(wal|backup|snapshot).*"}
             or on (cluster, instance) node_filesystem_avail_bytes{mountpoint="/var/lib"}
             or on (cluster, instance) node_filesystem_avail_bytes{mountpoint="/var"}
             or on (cluster, instance) (node_filesystem_avail_bytes{mountpoint="/"} unless node_filesystem_readonly{mountpoint="/"} == 1)
-            or node_filesystem_avail_bytes{mountpoint=~".*etcd.*|/var/lib/rancher", mountpoint!~".*/pods/.*"},
+            or node_filesystem_avail_bytes{mountpoint=~".*etcd.*|/var/lib/rancher(/(k3s|rke2)(/server(/db)?)?)?", mountpoint!~".*/pods/.*"},
             "host", "$1", "instance", "(.+?)(:[0-9]+)?"
           )))
           and on (host) cluster_member_host:etcdops_host:info
@@ -114,7 +114,7 @@ groups:
       - expr: |
           bottomk by (cluster, host) (1, min by (cluster, host, disk) (
             label_replace(
-              label_replace(node_filesystem_avail_bytes{mountpoint=~".*etcd.*|/var/lib/rancher|/var/lib|/var|/"}, "disk", "$1", "mountpoint", "(.*)"),
+              label_replace(node_filesystem_avail_bytes{mountpoint=~".*etcd.*|/var/lib/rancher(/(k3s|rke2)(/server(/db)?)?)?|/var/lib|/var|/"}, "disk", "$1", "mountpoint", "(.*)"),
               "host", "$1", "instance", "(.+?)(:[0-9]+)?"
             )
             and on (cluster, host, mountpoint) host:etcdops_mountpoint:fullest
@@ -144,7 +144,7 @@ groups:
       - expr: |
           bottomk by (cluster, host) (1, min by (cluster, host, disk) (
             label_replace(
-              label_replace(node_filesystem_size_bytes{mountpoint=~".*etcd.*|/var/lib/rancher|/var/lib|/var|/"}, "disk", "$1", "mountpoint", "(.*)"),
+              label_replace(node_filesystem_size_bytes{mountpoint=~".*etcd.*|/var/lib/rancher(/(k3s|rke2)(/server(/db)?)?)?|/var/lib|/var|/"}, "disk", "$1", "mountpoint", "(.*)"),
               "host", "$1", "instance", "(.+?)(:[0-9]+)?"
             )
             and on (cluster, host, mountpoint) host:etcdops_mountpoint:fullest

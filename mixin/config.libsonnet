@@ -119,7 +119,7 @@
     diskReserveMaxBytes: 1e9,
     // A regular expression for etcd's own file systems in node_exporter's metrics. Without one,
     // the file system of /var/lib counts.
-    etcdMountpoints: '.*etcd.*|/var/lib/rancher',
+    etcdMountpoints: '.*etcd.*|/var/lib/rancher(/(k3s|rke2)(/server(/db)?)?)?',
 
     // ---- Backups ----------------------------------------------------------------
 

@@ -138,7 +138,7 @@ function(config)
       record: 'host:etcdops_mountpoint:fullest',
       expr: |||
         bottomk by (%(clusterLabel)s, host) (1, min by (%(clusterLabel)s, host, mountpoint) (label_replace(
-          node_filesystem_avail_bytes{mountpoint=~"%(etcdMountpoints)s", mountpoint!~".*/pods/.*|.*wal.*"}
+          node_filesystem_avail_bytes{mountpoint=~"%(etcdMountpoints)s", mountpoint!~".*/pods/.*|.*(wal|backup|snapshot).*"}
           or on (%(clusterLabel)s, instance) node_filesystem_avail_bytes{mountpoint="/var/lib"}
           or on (%(clusterLabel)s, instance) node_filesystem_avail_bytes{mountpoint="/var"}
           or on (%(clusterLabel)s, instance) (node_filesystem_avail_bytes{mountpoint="/"} unless node_filesystem_readonly{mountpoint="/"} == 1)

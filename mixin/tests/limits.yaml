@@ -59,6 +59,10 @@ tests:
       - {series: 'node_filesystem_avail_bytes{cluster="root",instance="a:9100",mountpoint="/"}', values: '2e9x12'}
       - {series: 'node_filesystem_size_bytes{cluster="root",instance="a:9100",mountpoint="/"}', values: '1e11x12'}
       - {series: 'node_filesystem_avail_bytes{cluster="root",instance="a:9100",mountpoint="/var/lib/etcd-wal"}', values: '9e9x12'}
+      - {series: 'node_filesystem_avail_bytes{cluster="root",instance="a:9100",mountpoint="/mnt/etcd-backup"}', values: '9e9x12'}
+      - {series: 'etcd_server_has_leader{cluster="rke2",job="etcd",instance="a"}', values: '1x12'}
+      - {series: 'node_filesystem_avail_bytes{cluster="rke2",instance="a:9100",mountpoint="/"}', values: '9e9x12'}
+      - {series: 'node_filesystem_avail_bytes{cluster="rke2",instance="a:9100",mountpoint="/var/lib/rancher/rke2"}', values: '1e6x12'}
       - {series: 'etcd_server_has_leader{cluster="own-disk",job="etcd",instance="a"}', values: '1x12'}
       - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{cluster="own-disk",job="etcd",instance="a"}', values: '1e6x12'}
       - {series: 'node_filesystem_avail_bytes{cluster="own-disk",instance="a:9100",mountpoint="/"}', values: '1e6x12'}
@@ -76,4 +80,5 @@ tests:
           - {labels: '{cluster="small-full",disk="data"}', value: 1}
           - {labels: '{cluster="wal",disk="wal"}', value: 1}
           - {labels: '{cluster="root",disk="/"}', value: 1}
+          - {labels: '{cluster="rke2",disk="/var/lib/rancher/rke2"}', value: 1}
           - {labels: '{cluster="volume",disk="data-0"}', value: 1}
