@@ -6,7 +6,7 @@ groups:
           max without (resolved_cluster) (label_replace(
             max by (resolved_cluster, etcd_job, member, host) (
               (group by (cluster, job, namespace, instance, host) (
-                label_replace(instance:etcdops_target:info, "host", "$1", "instance", "(.+?)(:[0-9]+)?")
+                label_replace(instance:etcdops_target:info, "host", "$1", "instance", "[[]?(.+?)[]]?(:[0-9]+)?")
                 or label_join(instance:etcdops_target:identified, "host", "", "member")
                 or label_join(etcd_server_has_leader{node!="", via="", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "host", "", "node")
                 or label_join(etcd_server_has_leader{pod!="", via="", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "host", "/", "namespace", "pod")
@@ -49,7 +49,13 @@ groups:
             label_join(pod:etcdops_memory_limit_bytes:min, "host", "/", "namespace", "pod")
             or label_replace(pod:etcdops_memory_limit_bytes:min{namespace="kube-system"}, "host", "$1", "pod", "etcd-(.+)")
             or label_join(kube_node_status_capacity{resource="memory"}, "host", "", "node")
-            or label_replace(node_memory_MemTotal_bytes or machine_memory_bytes, "host", "$1", "instance", "(.+?)(:[0-9]+)?")
+            or label_replace(
+              node_memory_MemTotal_bytes
+              or machine_memory_bytes
+              or container_spec_memory_limit_bytes{id=~".*/etcd[.]service"} > 0
+              or container_spec_memory_limit_bytes{name=~"etcd|etcd-container"} > 0,
+              "host", "$1", "instance", "[[]?(.+?)[]]?(:[0-9]+)?"
+            )
           )
           and on (host) cluster_member_host:etcdops_host:info
         record: "host:etcdops_memory_limit_bytes:min"
@@ -97,7 +103,7 @@ groups:
             or on (cluster, instance) node_filesystem_avail_bytes{mountpoint="/var"}
             or on (cluster, instance) (node_filesystem_avail_bytes{mountpoint="/"} unless node_filesystem_readonly{mountpoint="/"} == 1)
             or node_filesystem_avail_bytes{mountpoint=~".*etcd.*|/var/lib/rancher(/(k3s|rke2)(/server(/db)?)?)?", mountpoint!~".*/pods/.*"},
-            "host", "$1", "instance", "(.+?)(:[0-9]+)?"
+            "host", "$1", "instance", "[[]?(.+?)[]]?(:[0-9]+)?"
           )))
           and on (host) cluster_member_host:etcdops_host:info
         record: "host:etcdops_mountpoint:fullest"
@@ -115,7 +121,7 @@ groups:
           bottomk by (cluster, host) (1, min by (cluster, host, disk) (
             label_replace(
               label_replace(node_filesystem_avail_bytes{mountpoint=~".*etcd.*|/var/lib/rancher(/(k3s|rke2)(/server(/db)?)?)?|/var/lib|/var|/"}, "disk", "$1", "mountpoint", "(.*)"),
-              "host", "$1", "instance", "(.+?)(:[0-9]+)?"
+              "host", "$1", "instance", "[[]?(.+?)[]]?(:[0-9]+)?"
             )
             and on (cluster, host, mountpoint) host:etcdops_mountpoint:fullest
             or
@@ -145,7 +151,7 @@ groups:
           bottomk by (cluster, host) (1, min by (cluster, host, disk) (
             label_replace(
               label_replace(node_filesystem_size_bytes{mountpoint=~".*etcd.*|/var/lib/rancher(/(k3s|rke2)(/server(/db)?)?)?|/var/lib|/var|/"}, "disk", "$1", "mountpoint", "(.*)"),
-              "host", "$1", "instance", "(.+?)(:[0-9]+)?"
+              "host", "$1", "instance", "[[]?(.+?)[]]?(:[0-9]+)?"
             )
             and on (cluster, host, mountpoint) host:etcdops_mountpoint:fullest
             or

@@ -8,6 +8,8 @@
     clusterLabel: 'cluster',
     // The label that tells the targets of a job apart.
     instanceLabel: 'instance',
+    // A regular expression whose first group is the host in that label, without port and brackets.
+    hostPattern: '[[]?(.+?)[]]?(:[0-9]+)?',
     // Matchers for the series of the exporter (etcdops_*), of the remediator
     // (etcdops_remediation_*) and of the API server.
     exporterSelector: '',

@@ -14,7 +14,7 @@ function(config)
           bottomk by (%(clusterLabel)s, host) (1, min by (%(clusterLabel)s, host, disk) (
             label_replace(
               label_replace(%(node)s{mountpoint=~"%(etcdMountpoints)s|/var/lib|/var|/"}, "disk", "$1", "mountpoint", "(.*)"),
-              "host", "$1", "instance", "(.+?)(:[0-9]+)?"
+              "host", "$1", "instance", "%(hostPattern)s"
             )
             and on (%(clusterLabel)s, host, mountpoint) host:etcdops_mountpoint:fullest
             or
@@ -43,7 +43,7 @@ function(config)
       record: 'cluster_member_host:etcdops_address:info',
       expr: sources.etcd(|||
         group by (%(targetLabels)s, host) (
-          label_replace(instance:etcdops_target:info, "host", "$1", "%(instanceLabel)s", "(.+?)(:[0-9]+)?")
+          label_replace(instance:etcdops_target:info, "host", "$1", "%(instanceLabel)s", "%(hostPattern)s")
           or label_join(instance:etcdops_target:identified, "host", "", "member")
           or label_join(etcd_server_has_leader{node!="", via="", %(etcdSelector)s}, "host", "", "node")
           or label_join(etcd_server_has_leader{pod!="", via="", %(etcdSelector)s}, "host", "/", "namespace", "pod")
@@ -90,14 +90,21 @@ function(config)
       ||| % config,
     },
     {
-      // The static pod of a node is kube-system/etcd-NODE.
+      // The static pod of a node is kube-system/etcd-NODE. Outside Kubernetes, cAdvisor knows the
+      // limits of systemd units and of containers.
       record: 'host:etcdops_memory_limit_bytes:min',
       expr: |||
         min by (%(clusterLabel)s, host) (
           label_join(pod:etcdops_memory_limit_bytes:min, "host", "/", "namespace", "pod")
           or label_replace(pod:etcdops_memory_limit_bytes:min{namespace="kube-system"}, "host", "$1", "pod", "etcd-(.+)")
           or label_join(kube_node_status_capacity{resource="memory"}, "host", "", "node")
-          or label_replace(node_memory_MemTotal_bytes or machine_memory_bytes, "host", "$1", "instance", "(.+?)(:[0-9]+)?")
+          or label_replace(
+            node_memory_MemTotal_bytes
+            or machine_memory_bytes
+            or container_spec_memory_limit_bytes{id=~".*/etcd[.]service"} > 0
+            or container_spec_memory_limit_bytes{name=~"%(etcdContainers)s"} > 0,
+            "host", "$1", "instance", "%(hostPattern)s"
+          )
         )
         and on (host) cluster_member_host:etcdops_host:info
       ||| % config,
@@ -143,7 +150,7 @@ function(config)
           or on (%(clusterLabel)s, instance) node_filesystem_avail_bytes{mountpoint="/var"}
           or on (%(clusterLabel)s, instance) (node_filesystem_avail_bytes{mountpoint="/"} unless node_filesystem_readonly{mountpoint="/"} == 1)
           or node_filesystem_avail_bytes{mountpoint=~"%(etcdMountpoints)s", mountpoint!~".*/pods/.*"},
-          "host", "$1", "instance", "(.+?)(:[0-9]+)?"
+          "host", "$1", "instance", "%(hostPattern)s"
         )))
         and on (host) cluster_member_host:etcdops_host:info
       ||| % config,

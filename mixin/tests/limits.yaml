@@ -31,6 +31,17 @@ tests:
       - {series: 'kube_node_info{node="cp3",internal_ip="10.0.0.3"}', values: '1x18'}
       - {series: 'kube_node_status_capacity{node="cp3",resource="memory"}', values: '1000x18'}
       - {series: 'container_spec_memory_limit_bytes{namespace="kube-system",pod="etcd-cp3",container="etcd"}', values: '100x18'}
+      - {series: 'etcd_server_has_leader{cluster="systemd",job="etcd",instance="10.0.0.4:2379"}', values: '1x18'}
+      - {series: 'process_resident_memory_bytes{cluster="systemd",job="etcd",instance="10.0.0.4:2379"}', values: '90x18'}
+      - {series: 'machine_memory_bytes{instance="10.0.0.4:8080"}', values: '1000x18'}
+      - {series: 'container_spec_memory_limit_bytes{instance="10.0.0.4:8080",id="/system.slice/etcd.service"}', values: '100x18'}
+      - {series: 'etcd_server_has_leader{cluster="docker",job="etcd",instance="10.0.0.5:2379"}', values: '1x18'}
+      - {series: 'process_resident_memory_bytes{cluster="docker",job="etcd",instance="10.0.0.5:2379"}', values: '90x18'}
+      - {series: 'container_spec_memory_limit_bytes{instance="10.0.0.5:8080",name="etcd"}', values: '100x18'}
+      - {series: 'etcd_server_has_leader{cluster="ipv6",job="etcd",instance="[fd00::6]:2379"}', values: '1x18'}
+      - {series: 'process_resident_memory_bytes{cluster="ipv6",job="etcd",instance="[fd00::6]:2379"}', values: '90x18'}
+      - {series: 'kube_node_info{node="cp6",internal_ip="fd00::6"}', values: '1x18'}
+      - {series: 'node_memory_MemTotal_bytes{instance="cp6"}', values: '100x18'}
       - {series: 'etcd_server_has_leader{cluster="mapped",job="etcd",instance="a"}', values: '1x18'}
       - {series: 'process_resident_memory_bytes{cluster="mapped",job="etcd",instance="a"}', values: '50x18'}
       - {series: 'go_gc_gomemlimit_bytes{cluster="mapped",job="etcd",instance="a"}', values: '40x18'}
@@ -42,6 +53,9 @@ tests:
           - {labels: '{cluster="pod"}', value: 1}
           - {labels: '{cluster="host"}', value: 1}
           - {labels: '{cluster="static-pod"}', value: 1}
+          - {labels: '{cluster="systemd"}', value: 1}
+          - {labels: '{cluster="docker"}', value: 1}
+          - {labels: '{cluster="ipv6"}', value: 1}
 
   - name: disks
     interval: 1m
