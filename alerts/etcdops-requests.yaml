@@ -85,8 +85,12 @@ groups:
           max without (resolved_cluster) (label_replace(
             max by (resolved_cluster, etcd_job, member) (
               (histogram_quantile(0.99, rate(
-                grpc_server_handling_seconds_bucket{grpc_method=~"Range|Put|DeleteRange|Txn|LeaseGrant|LeaseRevoke", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]
-              )) >= 0)
+                grpc_server_handling_seconds_bucket{grpc_method=~"Range|Put|DeleteRange|Txn|Lease(Grant|Revoke|TimeToLive)", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]
+              )) >= 0
+              or
+              histogram_quantile(0.99, rate(
+                grpc_server_handling_seconds_bucket{grpc_method="Authenticate", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]
+              )) > 0.5)
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
             ),
             "cluster", "$1", "resolved_cluster", "(.*)"

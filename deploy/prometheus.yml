@@ -59,10 +59,10 @@ scrape_configs:
         action: drop
         regex: "unary;(Aborted|AlreadyExists|Canceled|FailedPrecondition|InvalidArgument\
           |NotFound|OutOfRange|PermissionDenied|Unauthenticated|Unimplemented)"
-      # Of the histograms by method (--metrics=extensive), only those of reads and writes.
+      # Of the histograms by method (--metrics=extensive), only those of reads, writes and logins.
       - source_labels: [grpc_method, le]
         action: keep
-        regex: ;.*|.*;|(Range|Put|DeleteRange|Txn|LeaseGrant|LeaseRevoke);.+
+        regex: ;.*|.*;|(Range|Put|DeleteRange|Txn|Lease(Grant|Revoke|TimeToLive)|Authenticate);.+
 
   # remediator: begin
   - job_name: etcd_remediator

@@ -157,6 +157,8 @@
     // of the exporter or the API server, which includes the network.
     requestSlow: 0.15,
     typicalRequestSlow: 0.25,
+    // The 99th percentile of logins with a password.
+    loginSlow: 0.5,
     // The mean time of the API server's lists.
     listSlow: 5,
     // Or etcd counts this share of all requests as slow, and at least this many in five minutes.

@@ -86,4 +86,4 @@ spec:
             |NotFound|OutOfRange|PermissionDenied|Unauthenticated|Unimplemented)"
         - sourceLabels: [grpc_method, le]
           action: keep
-          regex: ;.*|.*;|(Range|Put|DeleteRange|Txn|LeaseGrant|LeaseRevoke);.+
+          regex: ;.*|.*;|(Range|Put|DeleteRange|Txn|Lease(Grant|Revoke|TimeToLive)|Authenticate);.+

@@ -93,12 +93,17 @@ function(config)
       ||| % config),
     },
     {
-      // The slowest method. etcd has this histogram only with --metrics=extensive.
+      // The slowest method. etcd has this histogram only with --metrics=extensive. Logins have a
+      // threshold of their own, because checking a password is slow by design.
       record: 'cluster_member:etcd_request_seconds:p99',
       expr: sources.etcd(|||
         histogram_quantile(0.99, rate(
-          grpc_server_handling_seconds_bucket{grpc_method=~"Range|Put|DeleteRange|Txn|LeaseGrant|LeaseRevoke", %(etcdSelector)s}[5m]
+          grpc_server_handling_seconds_bucket{grpc_method=~"Range|Put|DeleteRange|Txn|Lease(Grant|Revoke|TimeToLive)", %(etcdSelector)s}[5m]
         )) >= 0
+        or
+        histogram_quantile(0.99, rate(
+          grpc_server_handling_seconds_bucket{grpc_method="Authenticate", %(etcdSelector)s}[5m]
+        )) > %(loginSlow)g
       ||| % config),
     },
     {

@@ -25,6 +25,15 @@ tests:
       - {series: 'etcd_server_has_leader{cluster="busy",job="etcd",instance="a"}', values: '1x20'}
       - {series: 'etcd_server_slow_apply_total{cluster="busy",job="etcd",instance="a"}', values: '0+10x20'}
       - {series: 'grpc_server_handled_total{cluster="busy",job="etcd",instance="a",grpc_type="unary",grpc_method="Txn",grpc_code="OK"}', values: '0+50000x20'}
+      - {series: 'etcd_server_has_leader{cluster="logins",job="etcd",instance="a"}', values: '1x20'}
+      - {series: 'grpc_server_handling_seconds_bucket{cluster="logins",job="etcd",instance="a",grpc_method="Authenticate",le="0.25"}', values: '0+10x20'}
+      - {series: 'grpc_server_handling_seconds_bucket{cluster="logins",job="etcd",instance="a",grpc_method="Authenticate",le="+Inf"}', values: '0+10x20'}
+      - {series: 'etcd_server_has_leader{cluster="slow-logins",job="etcd",instance="a"}', values: '1x20'}
+      - {series: 'grpc_server_handling_seconds_bucket{cluster="slow-logins",job="etcd",instance="a",grpc_method="Authenticate",le="1"}', values: '0+10x20'}
+      - {series: 'grpc_server_handling_seconds_bucket{cluster="slow-logins",job="etcd",instance="a",grpc_method="Authenticate",le="+Inf"}', values: '0+10x20'}
+      - {series: 'etcd_server_has_leader{cluster="leases",job="etcd",instance="a"}', values: '1x20'}
+      - {series: 'grpc_server_handling_seconds_bucket{cluster="leases",job="etcd",instance="a",grpc_method="LeaseTimeToLive",le="0.25"}', values: '0+10x20'}
+      - {series: 'grpc_server_handling_seconds_bucket{cluster="leases",job="etcd",instance="a",grpc_method="LeaseTimeToLive",le="+Inf"}', values: '0+10x20'}
       - {series: 'etcd_request_duration_seconds_sum{cluster="managed",operation="get"}', values: '0+80x20'}
       - {series: 'etcd_request_duration_seconds_count{cluster="managed",operation="get"}', values: '0+100x20'}
       - {series: 'etcd_request_duration_seconds_sum{cluster="lists",operation="list"}', values: '0+80x20'}
@@ -37,6 +46,8 @@ tests:
         exp_samples:
           - {labels: '{cluster="slow"}', value: 1}
           - {labels: '{cluster="applies"}', value: 1}
+          - {labels: '{cluster="slow-logins"}', value: 1}
+          - {labels: '{cluster="leases"}', value: 1}
           - {labels: '{cluster="managed"}', value: 1}
           - {labels: '{cluster="slow-lists"}', value: 1}
 

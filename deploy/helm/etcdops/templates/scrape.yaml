@@ -37,7 +37,7 @@ tlsConfig:
     |NotFound|OutOfRange|PermissionDenied|Unauthenticated|Unimplemented)"
 - sourceLabels: [grpc_method, le]
   action: keep
-  regex: ;.*|.*;|(Range|Put|DeleteRange|Txn|LeaseGrant|LeaseRevoke);.+
+  regex: ;.*|.*;|(Range|Put|DeleteRange|Txn|Lease(Grant|Revoke|TimeToLive)|Authenticate);.+
 {{- end }}
 
 {{/* The start of a ScrapeConfig: the arguments are the context, the job and its program. */}}

@@ -63,7 +63,7 @@ spec:
         |NotFound|OutOfRange|PermissionDenied|Unauthenticated|Unimplemented)"
     - sourceLabels: [grpc_method, le]
       action: keep
-      regex: ;.*|.*;|(Range|Put|DeleteRange|Txn|LeaseGrant|LeaseRevoke);.+
+      regex: ;.*|.*;|(Range|Put|DeleteRange|Txn|Lease(Grant|Revoke|TimeToLive)|Authenticate);.+
 ---
 # The exporter itself. Its /metrics also has the metrics of a single cluster; the job
 # etcd_cluster adds the label `cluster` to them.
