@@ -141,7 +141,7 @@ const (
 	ReasonDefragmenting Reason = "defragmenting" // the member answers other requests, but not Status
 	ReasonTLS           Reason = "tls"           // the two ends do not agree on TLS or trust
 	ReasonAuth          Reason = "auth"          // user, password or token refused
-	ReasonDNS           Reason = "dns"           // the host name has no address
+	ReasonDNS           Reason = "dns"           // the host name never had an address, or the name server fails
 	ReasonNotEtcd       Reason = "not_etcd"      // a program that emulates etcd
 	ReasonOther         Reason = "other"
 )

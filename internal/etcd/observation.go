@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"slices"
 	"strings"
 	"time"
@@ -332,6 +333,13 @@ func (o *Observation) Join(last *MemberList, served map[string]uint64) {
 	o.ClusterID = 0
 	for i := range o.Endpoints {
 		e := &o.Endpoints[i]
+
+		// Headless Services and Docker remove the name of a member that has stopped.
+		hasAnswered := served[e.URL] != 0
+		if lookup, ok := errors.AsType[*net.DNSError](e.StatusErr); ok && lookup.IsNotFound && hasAnswered {
+			e.Failure = ReasonOther
+		}
+
 		if e.Up() {
 			if e.Status.DBQuota > 0 {
 				e.Quota = e.Status.DBQuota

@@ -5,6 +5,7 @@ package etcd_test
 import (
 	"context"
 	"errors"
+	"net"
 	"slices"
 	"testing"
 
@@ -65,6 +66,33 @@ func TestConditions(t *testing.T) {
 		}
 		if n != test.tolerance {
 			t.Errorf("%s: tolerance %d %s", name, n, unknown)
+		}
+	}
+}
+
+// A name that disappears is a fault of the member. Other DNS errors say nothing about it.
+func TestNamesDisappear(t *testing.T) {
+	answered := map[string]uint64{"https://m2:2379": 2, "https://m3:2379": 3}
+
+	for name, test := range map[string]struct {
+		err    *net.DNSError
+		served map[string]uint64
+		quorum etcd.ConditionStatus
+	}{
+		"the names have worked":   {err: &net.DNSError{IsNotFound: true}, served: answered, quorum: etcd.False},
+		"they have never worked":  {err: &net.DNSError{IsNotFound: true}, quorum: etcd.Unknown},
+		"the name server is down": {err: &net.DNSError{IsTimeout: true}, served: answered, quorum: etcd.Unknown},
+	} {
+		o := etcdtest.Cluster(3)
+		o.Endpoints[0].ReadErr = context.DeadlineExceeded
+		for i := 1; i <= 2; i++ {
+			etcdtest.Fail(&o.Endpoints[i], etcd.ReasonDNS)
+			o.Endpoints[i].StatusErr = test.err
+		}
+
+		o.Join(nil, test.served)
+		if got := o.HasQuorum(); got.Status != test.quorum {
+			t.Errorf("%s: quorum %v, want %v", name, got, test.quorum)
 		}
 	}
 }

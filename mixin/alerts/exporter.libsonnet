@@ -35,7 +35,7 @@ function(config) [
     labels: { severity: 'warning' },
     annotations: {
       summary: 'Part of the etcd monitoring does not work.',
-      description: 'The exporter cannot connect to {{ $labels.url }} of cluster %(clusterName)s ({{ $labels.reason }} error): its own configuration is wrong.' % config,
+      description: 'The exporter cannot connect to {{ $labels.url }} of cluster %(clusterName)s ({{ $labels.reason }} error), so it cannot check that member.' % config,
     },
   },
   {

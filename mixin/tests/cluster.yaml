@@ -110,17 +110,17 @@ tests:
           - exp_labels: {severity: 'warning', cluster: 'prod', url: 'https://10.0.0.1:2379', reason: 'tls'}
             exp_annotations:
               summary: Part of the etcd monitoring does not work.
-              description: 'The exporter cannot connect to https://10.0.0.1:2379 of cluster prod (tls error): its own configuration is wrong.'
+              description: 'The exporter cannot connect to https://10.0.0.1:2379 of cluster prod (tls error), so it cannot check that member.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
           - exp_labels: {severity: 'warning', cluster: 'prod', url: 'https://10.0.0.2:2379', reason: 'tls'}
             exp_annotations:
               summary: Part of the etcd monitoring does not work.
-              description: 'The exporter cannot connect to https://10.0.0.2:2379 of cluster prod (tls error): its own configuration is wrong.'
+              description: 'The exporter cannot connect to https://10.0.0.2:2379 of cluster prod (tls error), so it cannot check that member.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
           - exp_labels: {severity: 'warning', cluster: 'prod', url: 'https://10.0.0.3:2379', reason: 'tls'}
             exp_annotations:
               summary: Part of the etcd monitoring does not work.
-              description: 'The exporter cannot connect to https://10.0.0.3:2379 of cluster prod (tls error): its own configuration is wrong.'
+              description: 'The exporter cannot connect to https://10.0.0.3:2379 of cluster prod (tls error), so it cannot check that member.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
 
   - name: two exporters see different leaders, for a moment and for good
