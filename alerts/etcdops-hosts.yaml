@@ -118,6 +118,12 @@ groups:
           )
         record: "host:etcdops_volume:fullest"
       - expr: |
+          max by (cluster, etcd_job, member, disk) (
+            (last_over_time(etcdops_endpoint_disk_free_inodes[5m]))
+            * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info
+          )
+        record: "cluster_member_disk:etcdops_disk_free_inodes:min"
+      - expr: |
           bottomk by (cluster, host) (1, min by (cluster, host, disk) (
             label_replace(
               label_replace(node_filesystem_avail_bytes{mountpoint=~".*etcd.*|/var/lib/rancher(/(k3s|rke2)(/server(/db)?)?)?|/var/lib|/var|/"}, "disk", "$1", "mountpoint", "(.*)"),

@@ -148,4 +148,16 @@ groups:
         keep_firing_for: "5m"
         labels:
           severity: "warning"
+      - alert: "EtcdDiskLow"
+        annotations:
+          description: "Only {{ $value }} inodes are free on the disk \"{{ $labels.disk }}\" of member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}."
+          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdDiskLow.md"
+          summary: "A disk of an etcd member is nearly full."
+        expr: |
+          cluster_member_disk:etcdops_disk_free_inodes:min < 1000
+        for: "10m"
+        keep_firing_for: "5m"
+        labels:
+          reason: "inodes"
+          severity: "warning"
 

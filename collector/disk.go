@@ -16,7 +16,18 @@ type Disk struct {
 	Free float64 // bytes that a user other than root can write
 	Size float64 // bytes
 
+	LimitsInodes bool // false if it creates them as needed, as btrfs does
+	FreeInodes   float64
+
 	device string
+}
+
+// Name returns the value of the label disk: data or wal.
+func (d Disk) Name() string {
+	if d.WAL {
+		return "wal"
+	}
+	return "data"
 }
 
 // addDisks adds the file systems of the member at url. Either directory may be empty.
@@ -42,6 +53,12 @@ func addDisks(out *Output, url, dataDir, walDir string) error {
 		out.Add("endpoint_wal_disk_size_bytes", wal.Size, url)
 		out.Disks[url] = append(out.Disks[url], *wal)
 	}
+
+	for _, disk := range out.Disks[url] {
+		if disk.LimitsInodes {
+			out.Add("endpoint_disk_free_inodes", disk.FreeInodes, url, disk.Name())
+		}
+	}
 	return errors.Join(dataErr, walErr)
 }
 
@@ -62,8 +79,10 @@ func readDisk(dir string) (*Disk, error) {
 	}
 
 	return &Disk{
-		Free:   float64(fs.Bavail) * float64(fs.Bsize),
-		Size:   float64(fs.Blocks) * float64(fs.Bsize),
-		device: fmt.Sprint(file.Dev), // its type depends on the platform
+		Free:         float64(fs.Bavail) * float64(fs.Bsize),
+		Size:         float64(fs.Blocks) * float64(fs.Bsize),
+		LimitsInodes: fs.Files > 0,
+		FreeInodes:   float64(fs.Ffree),
+		device:       fmt.Sprint(file.Dev), // its type depends on the platform
 	}, nil
 }

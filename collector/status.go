@@ -30,6 +30,7 @@ func statusCollector() Collector {
 			gauge("endpoint_known_issue", "Always 1, if the member's version has a known issue that a patch release fixes. issue: number in etcd's issue tracker, CVE or GHSA; severity: critical, warning.", "url", "issue", "severity"),
 			gauge("endpoint_disk_free_bytes", "Free bytes of the file system with the member's data directory, if data_dirs names it. Also while the member is down.", "url"),
 			gauge("endpoint_disk_size_bytes", "Size of the file system with the member's data directory.", "url"),
+			gauge("endpoint_disk_free_inodes", "Files that can still be created on a file system of the member. disk: data, wal. Missing if the file system has no such limit.", "url", "disk"),
 			gauge("endpoint_wal_disk_free_bytes", "Free bytes of the file system with the member's write-ahead log (wal_dirs, or else member/wal in the data directory). Missing if it is that of the data directory.", "url"),
 			gauge("endpoint_wal_disk_size_bytes", "Size of the file system with the member's write-ahead log. Missing if it is that of the data directory.", "url"),
 		},

@@ -119,6 +119,8 @@
     diskReserveShare: 0.1,
     diskReserveMinBytes: 64e6,
     diskReserveMaxBytes: 1e9,
+    // Or fewer files than this can still be created.
+    diskInodesLeast: 1000,
     // A regular expression for etcd's own file systems in node_exporter's metrics. Without one,
     // the file system of /var/lib counts.
     etcdMountpoints: '.*etcd.*|/var/lib/rancher(/(k3s|rke2)(/server(/db)?)?)?',

@@ -856,6 +856,12 @@ spec:
             )
           record: "host:etcdops_volume:fullest"
         - expr: |
+            max by (cluster, etcd_job, member, disk) (
+              (last_over_time(etcdops_endpoint_disk_free_inodes[5m]))
+              * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info
+            )
+          record: "cluster_member_disk:etcdops_disk_free_inodes:min"
+        - expr: |
             bottomk by (cluster, host) (1, min by (cluster, host, disk) (
               label_replace(
                 label_replace(node_filesystem_avail_bytes{mountpoint=~".*etcd.*|/var/lib/rancher(/(k3s|rke2)(/server(/db)?)?)?|/var/lib|/var|/"}, "disk", "$1", "mountpoint", "(.*)"),
@@ -1607,5 +1613,18 @@ spec:
           keep_firing_for: "5m"
           labels:
             namespace: "etcdops"
+            severity: "warning"
+        - alert: "EtcdDiskLow"
+          annotations:
+            description: "Only {{ $value }} inodes are free on the disk \"{{ $labels.disk }}\" of member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}."
+            runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdDiskLow.md"
+            summary: "A disk of an etcd member is nearly full."
+          expr: |
+            cluster_member_disk:etcdops_disk_free_inodes:min < 1000
+          for: "10m"
+          keep_firing_for: "5m"
+          labels:
+            namespace: "etcdops"
+            reason: "inodes"
             severity: "warning"
 

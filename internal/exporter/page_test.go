@@ -65,6 +65,7 @@ func TestProblems(t *testing.T) {
 		"short-lived at its end": {change: expires("server", 2*time.Hour, day), want: "critical EtcdCertificateExpiring"},
 		"small volume":           {change: disk(1e5, collector.Disk{Free: 110e6, Size: 1e9})},
 		"small full volume":      {change: disk(1e5, collector.Disk{Free: 90e6, Size: 1e9}), want: "warning EtcdDiskLow"},
+		"no inodes":              {change: disk(1e5, collector.Disk{Free: 900e6, Size: 1e9, LimitsInodes: true}), want: "warning EtcdDiskLow"},
 		"large volume":           {change: disk(1e9, collector.Disk{Free: 2.3e9, Size: 1e12})},
 		"no room for a copy":     {change: disk(1e9, collector.Disk{Free: 2.1e9, Size: 1e12}), want: "warning EtcdDiskLow"},
 		"WAL needs no copy":      {change: disk(1e9, collector.Disk{WAL: true, Free: 200e6, Size: 1e9})},

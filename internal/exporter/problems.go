@@ -62,6 +62,7 @@ const (
 	diskReserveShare = 0.1
 	minDiskReserve   = 64e6 // bytes
 	maxDiskReserve   = 1e9
+	minFreeInodes    = 1000
 )
 
 // Slow reads are a problem if there were that many in a row, for that long.
@@ -192,17 +193,17 @@ func backupProblems(store backup.Config, r backup.Report, now time.Time, add add
 // size of its data is unknown.
 func diskProblems(e *etcd.Answers, disks []collector.Disk, add addProblem) {
 	for _, disk := range disks {
-		name := "data"
 		need := min(max(diskReserveShare*disk.Size, minDiskReserve), maxDiskReserve)
-		if disk.WAL {
-			name = "WAL"
-		} else if e.Up() {
+		if !disk.WAL && e.Up() {
 			need += diskCopyFactor * float64(e.Status.DBInUse)
 		}
 
 		if disk.Free < need {
 			add(Warning, "EtcdDiskLow", "A member is running out of disk space", "%s: the %s disk has %s of %s free, and needs %s",
-				e.URL, name, display.Size(disk.Free), display.Size(disk.Size), display.Size(need))
+				e.URL, disk.Name(), display.Size(disk.Free), display.Size(disk.Size), display.Size(need))
+		}
+		if disk.LimitsInodes && disk.FreeInodes < minFreeInodes {
+			add(Warning, "EtcdDiskLow", "A member is running out of inodes", "%s: the %s disk has %.0f left", e.URL, disk.Name(), disk.FreeInodes)
 		}
 	}
 }

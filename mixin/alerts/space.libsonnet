@@ -197,4 +197,19 @@ function(config) [
       description: 'Only {{ $value | humanize1024 }}B are free on the disk "{{ $labels.disk }}" of member {{ $labels.member }} of cluster %(clusterName)s.' % config,
     },
   },
+  {
+    // etcd creates a file for each segment of its log, and stops if it cannot.
+    alert: 'EtcdDiskLow',
+    sources:: ['exporter'],
+    expr: |||
+      cluster_member_disk:etcdops_disk_free_inodes:min < %(diskInodesLeast)d
+    ||| % config,
+    'for': '10m',
+    keep_firing_for: '5m',
+    labels: { severity: 'warning', reason: 'inodes' },
+    annotations: {
+      summary: 'A disk of an etcd member is nearly full.',
+      description: 'Only {{ $value }} inodes are free on the disk "{{ $labels.disk }}" of member {{ $labels.member }} of cluster %(clusterName)s.' % config,
+    },
+  },
 ]

@@ -169,6 +169,10 @@ function(config)
         )
       ||| % config,
     },
+    {
+      record: 'cluster_member_disk:etcdops_disk_free_inodes:min',
+      expr: sources.exporter('last_over_time(etcdops_endpoint_disk_free_inodes{%(exporterSelector)s}[5m])' % config, ['disk']),
+    },
   ] + diskRules({
     name: 'free',
     data: 'etcdops_endpoint_disk_free_bytes',

@@ -66,6 +66,8 @@ tests:
       - {series: 'etcdops_endpoint_disk_size_bytes{cluster="small-full",url="a"}', values: '1e9x12'}
       - {series: 'etcdops_endpoint_disk_free_bytes{cluster="large",url="a"}', values: '5e10x12'}
       - {series: 'etcdops_endpoint_disk_size_bytes{cluster="large",url="a"}', values: '1e12x12'}
+      - {series: 'etcdops_endpoint_disk_free_inodes{cluster="large",url="a",disk="data"}', values: '50000x12'}
+      - {series: 'etcdops_endpoint_disk_free_inodes{cluster="inodes",url="a",disk="data"}', values: '20x12'}
       - {series: 'etcdops_endpoint_wal_disk_free_bytes{cluster="wal",url="a"}', values: '3e7x12'}
       - {series: 'etcdops_endpoint_wal_disk_size_bytes{cluster="wal",url="a"}', values: '1e9x12'}
       - {series: 'etcd_server_has_leader{cluster="root",job="etcd",instance="a"}', values: '1x12'}
@@ -92,6 +94,7 @@ tests:
         eval_time: 12m
         exp_samples:
           - {labels: '{cluster="small-full",disk="data"}', value: 1}
+          - {labels: '{cluster="inodes",disk="data"}', value: 1}
           - {labels: '{cluster="wal",disk="wal"}', value: 1}
           - {labels: '{cluster="root",disk="/"}', value: 1}
           - {labels: '{cluster="rke2",disk="/var/lib/rancher/rke2"}', value: 1}

@@ -172,6 +172,17 @@ func TestDisks(t *testing.T) {
 		})
 	}
 
+	await(t, "the free inodes are those of the file system", func() error {
+		var fs syscall.Statfs_t
+		must(t, syscall.Statfs(otherDisk, &fs))
+
+		want := fmt.Sprint(fs.Ffree)
+		if fs.Files == 0 {
+			want = "none"
+		}
+		return e.scrape(t, "/probe?cluster=manifest").has(`endpoint_disk_free_inodes{disk="wal"} ` + want)
+	})
+
 	must(t, l.Member(0).Kill())
 	check(t, e.scrape(t, "/probe?cluster=manifest").has("endpoint_up 0", data, wal))
 }

@@ -91,7 +91,8 @@ func testHealthy(t *testing.T, l *lab.Lab, e *exporter, version string) {
 		if i == 1 {
 			bytes = smallQuota
 		}
-		if got := s.names(url); !slices.Equal(got, names) {
+		dependsOnHost := func(name string) bool { return name == "endpoint_disk_free_inodes" }
+		if got := slices.DeleteFunc(s.names(url), dependsOnHost); !slices.Equal(got, names) {
 			t.Errorf("%s has the metrics %q, want %q", url, got, names)
 		}
 		check(t, clockWithin(s, url, 0), s.at(url, "endpoint_has_leader 1", "endpoint_is_learner 0", fmt.Sprintf("endpoint_db_quota_bytes %d", bytes),
