@@ -84,6 +84,8 @@ groups:
           cluster_member:etcd_wal_fsync_seconds:p99 > 0.5
           or
           cluster_member:etcd_backend_commit_seconds:p99 > 0.25
+          or
+          cluster_member:etcd_wal_fsync_seconds:p99 and cluster_member:etcd_wal_fsync_seconds:median > 0.13
         for: "10m"
         keep_firing_for: "5m"
         labels:

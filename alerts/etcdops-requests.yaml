@@ -129,6 +129,15 @@ groups:
       - expr: |
           max without (resolved_cluster) (label_replace(
             max by (resolved_cluster, etcd_job, member) (
+              (histogram_quantile(0.5, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
+              * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+            ),
+            "cluster", "$1", "resolved_cluster", "(.*)"
+          ))
+        record: "cluster_member:etcd_wal_fsync_seconds:median"
+      - expr: |
+          max without (resolved_cluster) (label_replace(
+            max by (resolved_cluster, etcd_job, member) (
               (histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
             ),

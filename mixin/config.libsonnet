@@ -169,6 +169,8 @@
     // EtcdDiskSlow: 99th percentiles in seconds.
     fsyncSlow: 0.5,
     commitSlow: 0.25,
+    // Or the median. etcd's own metrics show no other sign of writes that are all somewhat slow.
+    typicalFsyncSlow: 0.13,
     // EtcdMemoryHigh: resident memory as a share of the lowest known limit: GOMEMLIMIT, that of a
     // container whose name matches etcdContainers, or the node's memory. memoryLimitBytes applies
     // where none is known, unless it is 0.

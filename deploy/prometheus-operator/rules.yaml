@@ -705,6 +705,15 @@ spec:
         - expr: |
             max without (resolved_cluster) (label_replace(
               max by (resolved_cluster, etcd_job, member) (
+                (histogram_quantile(0.5, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
+              "cluster", "$1", "resolved_cluster", "(.*)"
+            ))
+          record: "cluster_member:etcd_wal_fsync_seconds:median"
+        - expr: |
+            max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member) (
                 (histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
                 * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
               ),
@@ -1395,6 +1404,8 @@ spec:
             cluster_member:etcd_wal_fsync_seconds:p99 > 0.5
             or
             cluster_member:etcd_backend_commit_seconds:p99 > 0.25
+            or
+            cluster_member:etcd_wal_fsync_seconds:p99 and cluster_member:etcd_wal_fsync_seconds:median > 0.13
           for: "10m"
           keep_firing_for: "5m"
           labels:

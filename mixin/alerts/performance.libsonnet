@@ -106,6 +106,8 @@ function(config) [
       cluster_member:etcd_wal_fsync_seconds:p99 > %(fsyncSlow)g
       or
       cluster_member:etcd_backend_commit_seconds:p99 > %(commitSlow)g
+      or
+      cluster_member:etcd_wal_fsync_seconds:p99 and cluster_member:etcd_wal_fsync_seconds:median > %(typicalFsyncSlow)g
     ||| % config,
     'for': '10m',
     keep_firing_for: '5m',

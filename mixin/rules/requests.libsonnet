@@ -137,6 +137,10 @@ function(config)
       expr: sources.etcd('histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{%(etcdSelector)s}[5m]))' % config),
     },
     {
+      record: 'cluster_member:etcd_wal_fsync_seconds:median',
+      expr: sources.etcd('histogram_quantile(0.5, rate(etcd_disk_wal_fsync_duration_seconds_bucket{%(etcdSelector)s}[5m]))' % config),
+    },
+    {
       record: 'cluster_member:etcd_backend_commit_seconds:p99',
       expr: sources.etcd('histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket{%(etcdSelector)s}[5m]))' % config),
     },

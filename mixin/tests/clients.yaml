@@ -69,6 +69,23 @@ tests:
           - {labels: '{cluster="many"}', value: 1}
           - {labels: '{cluster="streams"}', value: 1}
 
+  - name: every write waits for the disk
+    interval: 1m
+    input_series:
+      - {series: 'etcd_server_has_leader{cluster="always",job="etcd",instance="a"}', values: '1x15'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="always",job="etcd",instance="a",le="0.128"}', values: '0+0x15'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="always",job="etcd",instance="a",le="0.256"}', values: '0+100x15'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="always",job="etcd",instance="a",le="+Inf"}', values: '0+100x15'}
+      - {series: 'etcd_server_has_leader{cluster="sometimes",job="etcd",instance="a"}', values: '1x15'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="sometimes",job="etcd",instance="a",le="0.128"}', values: '0+90x15'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="sometimes",job="etcd",instance="a",le="0.256"}', values: '0+100x15'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{cluster="sometimes",job="etcd",instance="a",le="+Inf"}', values: '0+100x15'}
+    promql_expr_test:
+      - expr: count by (cluster) (count_over_time(ALERTS{alertname="EtcdDiskSlow",alertstate="firing"}[1d]))
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{cluster="always"}', value: 1}
+
   - name: peers
     interval: 1m
     input_series:
