@@ -54,8 +54,7 @@ groups:
               or
               0 * (cluster_member:etcd_slow_requests:increase5m > 20)
               unless
-              cluster_member:etcd_slow_requests:increase5m
-              <= on (cluster, etcd_job) group_left 0.05 * cluster:etcd_requests:increase5m
+              cluster_member:etcd_slow_requests:increase5m <= 0.05 * cluster_member:etcd_operations:increase5m
             )
           )
           unless avg_over_time(cluster_member:etcdops_healthy:max[3m]) < 0.5

@@ -163,7 +163,7 @@
     loginSlow: 0.5,
     // The mean time of the API server's lists.
     listSlow: 5,
-    // Or etcd counts this share of all requests as slow, and at least this many in five minutes.
+    // Or etcd counts this share of a member's requests as slow, and at least this many in five minutes.
     slowRequestsShare: 0.05,
     slowRequestsLeast: 20,
     // EtcdDiskSlow: 99th percentiles in seconds.

@@ -684,6 +684,20 @@ spec:
             ))
           record: "cluster_member:etcd_slow_requests:increase5m"
         - expr: |
+            sum by (cluster, etcd_job, member) (
+              cluster_member_method:etcd_requests:increase5m
+              or
+              max without (resolved_cluster) (label_replace(
+              max by (resolved_cluster, etcd_job, member) (
+                (increase(etcd_server_proposals_applied_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+                * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
+              ),
+              "cluster", "$1", "resolved_cluster", "(.*)"
+            ))
+            
+            )
+          record: "cluster_member:etcd_operations:increase5m"
+        - expr: |
             sum by (cluster) (rate(etcd_request_duration_seconds_sum{operation!~"list.*"}[5m]))
             /
             sum by (cluster) (rate(etcd_request_duration_seconds_count{operation!~"list.*"}[5m]))
@@ -1373,8 +1387,7 @@ spec:
                 or
                 0 * (cluster_member:etcd_slow_requests:increase5m > 20)
                 unless
-                cluster_member:etcd_slow_requests:increase5m
-                <= on (cluster, etcd_job) group_left 0.05 * cluster:etcd_requests:increase5m
+                cluster_member:etcd_slow_requests:increase5m <= 0.05 * cluster_member:etcd_operations:increase5m
               )
             )
             unless avg_over_time(cluster_member:etcdops_healthy:max[3m]) < 0.5

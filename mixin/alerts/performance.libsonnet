@@ -73,8 +73,7 @@ function(config) [
           or
           0 * (cluster_member:etcd_slow_requests:increase5m > %(slowRequestsLeast)g)
           unless
-          cluster_member:etcd_slow_requests:increase5m
-          <= on (%(clusterLabels)s) group_left %(slowRequestsShare)g * cluster:etcd_requests:increase5m
+          cluster_member:etcd_slow_requests:increase5m <= %(slowRequestsShare)g * cluster_member:etcd_operations:increase5m
         )
       )
       unless avg_over_time(cluster_member:etcdops_healthy:max[3m]) < 0.5

@@ -116,6 +116,17 @@ function(config)
       ||| % config),
     },
     {
+      // What a member could count as slow: its own requests, and the writes of the whole cluster.
+      record: 'cluster_member:etcd_operations:increase5m',
+      expr: |||
+        sum by (%(memberLabels)s) (
+          cluster_member_method:etcd_requests:increase5m
+          or
+          %(applied)s
+        )
+      ||| % config { applied: sources.etcd('increase(etcd_server_proposals_applied_total{%(etcdSelector)s}[5m])' % config) },
+    },
+    {
       // Without lists, whose time depends on their size.
       record: 'cluster:apiserver_etcd_request_seconds:mean',
       expr: |||

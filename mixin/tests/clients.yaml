@@ -22,6 +22,11 @@ tests:
       - {series: 'etcd_server_has_leader{cluster="applies",job="etcd",instance="a"}', values: '1x20'}
       - {series: 'etcd_server_slow_apply_total{cluster="applies",job="etcd",instance="a"}', values: '0+100x20'}
       - {series: 'grpc_server_handled_total{cluster="applies",job="etcd",instance="a",grpc_type="unary",grpc_method="Txn",grpc_code="OK"}', values: '0+500x20'}
+      - {series: 'etcd_server_has_leader{cluster="applies",job="etcd",instance="b"}', values: '1x20'}
+      - {series: 'grpc_server_handled_total{cluster="applies",job="etcd",instance="b",grpc_type="unary",grpc_method="Range",grpc_code="OK"}', values: '0+50000x20'}
+      - {series: 'etcd_server_has_leader{cluster="busy",job="etcd",instance="follower"}', values: '1x20'}
+      - {series: 'etcd_server_slow_apply_total{cluster="busy",job="etcd",instance="follower"}', values: '0+10x20'}
+      - {series: 'etcd_server_proposals_applied_total{cluster="busy",job="etcd",instance="follower"}', values: '0+50000x20'}
       - {series: 'etcd_server_has_leader{cluster="busy",job="etcd",instance="a"}', values: '1x20'}
       - {series: 'etcd_server_slow_apply_total{cluster="busy",job="etcd",instance="a"}', values: '0+10x20'}
       - {series: 'grpc_server_handled_total{cluster="busy",job="etcd",instance="a",grpc_type="unary",grpc_method="Txn",grpc_code="OK"}', values: '0+50000x20'}
