@@ -122,7 +122,10 @@ groups:
           cluster:etcdops_endpoints:count
           unless on (cluster) (
             cluster:etcdops_exporter:info
-            and on (resolved_cluster) (instance:etcdops_target:info{etcd_job=""} and on (cluster, job, namespace, instance) last_over_time(etcd_server_has_leader{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+            and on (resolved_cluster) (
+              instance:etcdops_target:info{etcd_job=""}
+              and on (cluster, job, namespace, instance) last_over_time(etcd_server_has_leader{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m])
+            )
             or
             cluster_member:etcdops_member_id:info and on (server_id) cluster_member:etcd_server_id:info{etcd_job!=""}
           )

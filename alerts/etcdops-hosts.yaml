@@ -8,8 +8,8 @@ groups:
               (group by (cluster, job, namespace, instance, host) (
                 label_replace(instance:etcdops_target:info, "host", "$1", "instance", "[[]?(.+?)[]]?(:[0-9]+)?")
                 or label_join(instance:etcdops_target:identified, "host", "", "member")
-                or label_join(etcd_server_has_leader{node!="", via="", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "host", "", "node")
-                or label_join(etcd_server_has_leader{pod!="", via="", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "host", "/", "namespace", "pod")
+                or label_join(etcd_server_has_leader{node!="", via="", job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}, "host", "", "node")
+                or label_join(etcd_server_has_leader{pod!="", via="", job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}, "host", "/", "namespace", "pod")
               ))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
             ),
@@ -62,7 +62,7 @@ groups:
       - expr: |
           max without (resolved_cluster) (label_replace(
             max by (resolved_cluster, etcd_job, member) (
-              (last_over_time(process_resident_memory_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+              (last_over_time(process_resident_memory_bytes{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
             ),
             "cluster", "$1", "resolved_cluster", "(.*)"
@@ -71,7 +71,7 @@ groups:
       - expr: |
           max without (resolved_cluster) (label_replace(
             max by (resolved_cluster, etcd_job, member) (
-              (last_over_time(go_gc_gomemlimit_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) < 1e18)
+              (last_over_time(go_gc_gomemlimit_bytes{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]) < 1e18)
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
             ),
             "cluster", "$1", "resolved_cluster", "(.*)"

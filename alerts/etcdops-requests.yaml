@@ -8,7 +8,7 @@ groups:
               (sum by (cluster, job, namespace, instance, grpc_method) (
                 increase(grpc_server_handled_total{
                   grpc_type="unary", grpc_method!~"Auth[A-Z].*|User.*|Role.*|Member.*|Hash.*|Alarm|Defragment|Downgrade|MoveLeader",
-                  grpc_code=~"OK|Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])
+                  grpc_code=~"OK|Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded", job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m])
               ) > 0)
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
             ),
@@ -21,7 +21,7 @@ groups:
               (sum by (cluster, job, namespace, instance, grpc_method) (
                 increase(grpc_server_handled_total{
                   grpc_type="unary", grpc_method!~"Auth[A-Z].*|User.*|Role.*|Member.*|Hash.*|Alarm|Defragment|Downgrade|MoveLeader",
-                  grpc_code=~"Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])
+                  grpc_code=~"Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded", job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m])
               ) > 0)
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
             ),
@@ -47,9 +47,9 @@ groups:
       - expr: |
           max without (resolved_cluster) (label_replace(
             max by (resolved_cluster, etcd_job, member) (
-              ((increase(grpc_server_handled_total{grpc_method=~"Watch|LeaseKeepAlive", grpc_code=~"Internal|DataLoss|ResourceExhausted", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) > 20)
+              ((increase(grpc_server_handled_total{grpc_method=~"Watch|LeaseKeepAlive", grpc_code=~"Internal|DataLoss|ResourceExhausted", job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]) > 20)
               / ignoring (grpc_code) group_left
-              sum without (grpc_code) (increase(grpc_server_handled_total{grpc_method=~"Watch|LeaseKeepAlive", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
+              sum without (grpc_code) (increase(grpc_server_handled_total{grpc_method=~"Watch|LeaseKeepAlive", job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m])))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
             ),
             "cluster", "$1", "resolved_cluster", "(.*)"
@@ -68,7 +68,7 @@ groups:
       - expr: |
           max without (resolved_cluster) (label_replace(
             max by (resolved_cluster, etcd_job, member) (
-              (rate(etcd_server_proposals_failed_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+              (rate(etcd_server_proposals_failed_total{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
             ),
             "cluster", "$1", "resolved_cluster", "(.*)"
@@ -85,11 +85,11 @@ groups:
           max without (resolved_cluster) (label_replace(
             max by (resolved_cluster, etcd_job, member) (
               (histogram_quantile(0.99, rate(
-                grpc_server_handling_seconds_bucket{grpc_method=~"Range|Put|DeleteRange|Txn|Lease(Grant|Revoke|TimeToLive)", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]
+                grpc_server_handling_seconds_bucket{grpc_method=~"Range|Put|DeleteRange|Txn|Lease(Grant|Revoke|TimeToLive)", job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]
               )) >= 0
               or
               histogram_quantile(0.99, rate(
-                grpc_server_handling_seconds_bucket{grpc_method="Authenticate", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]
+                grpc_server_handling_seconds_bucket{grpc_method="Authenticate", job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]
               )) > 0.5)
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
             ),
@@ -99,9 +99,10 @@ groups:
       - expr: |
           max without (resolved_cluster) (label_replace(
             max by (resolved_cluster, etcd_job, member) (
-              (increase(etcd_server_slow_read_indexes_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) > increase(etcd_server_slow_apply_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])
+              (increase(etcd_server_slow_read_indexes_total{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m])
+              > increase(etcd_server_slow_apply_total{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m])
               or
-              increase(etcd_server_slow_apply_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+              increase(etcd_server_slow_apply_total{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
             ),
             "cluster", "$1", "resolved_cluster", "(.*)"
@@ -113,7 +114,7 @@ groups:
             or
             max without (resolved_cluster) (label_replace(
             max by (resolved_cluster, etcd_job, member) (
-              (increase(etcd_server_proposals_applied_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+              (increase(etcd_server_proposals_applied_total{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
             ),
             "cluster", "$1", "resolved_cluster", "(.*)"
@@ -134,7 +135,7 @@ groups:
       - expr: |
           max without (resolved_cluster) (label_replace(
             max by (resolved_cluster, etcd_job, member) (
-              (histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
+              (histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m])))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
             ),
             "cluster", "$1", "resolved_cluster", "(.*)"
@@ -143,7 +144,7 @@ groups:
       - expr: |
           max without (resolved_cluster) (label_replace(
             max by (resolved_cluster, etcd_job, member) (
-              (histogram_quantile(0.5, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
+              (histogram_quantile(0.5, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m])))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
             ),
             "cluster", "$1", "resolved_cluster", "(.*)"
@@ -152,7 +153,7 @@ groups:
       - expr: |
           max without (resolved_cluster) (label_replace(
             max by (resolved_cluster, etcd_job, member) (
-              (histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
+              (histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m])))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
             ),
             "cluster", "$1", "resolved_cluster", "(.*)"
@@ -161,7 +162,8 @@ groups:
       - expr: |
           max without (resolved_cluster) (label_replace(
             max by (resolved_cluster, etcd_job, member) (
-              (last_over_time(process_open_fds{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) / (last_over_time(process_max_fds{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) - 150))
+              (last_over_time(process_open_fds{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m])
+              / (last_over_time(process_max_fds{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]) - 150))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
             ),
             "cluster", "$1", "resolved_cluster", "(.*)"
@@ -170,7 +172,7 @@ groups:
       - expr: |
           max without (resolved_cluster) (label_replace(
             max by (resolved_cluster, etcd_job, member) (
-              (last_over_time(etcd_debugging_mvcc_watcher_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+              (last_over_time(etcd_debugging_mvcc_watcher_total{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
             ),
             "cluster", "$1", "resolved_cluster", "(.*)"
@@ -179,7 +181,7 @@ groups:
       - expr: |
           max without (resolved_cluster) (label_replace(
             max by (resolved_cluster, etcd_job, member) (
-              (last_over_time(etcd_debugging_mvcc_slow_watcher_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+              (last_over_time(etcd_debugging_mvcc_slow_watcher_total{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
             ),
             "cluster", "$1", "resolved_cluster", "(.*)"

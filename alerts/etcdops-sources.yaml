@@ -52,25 +52,27 @@ groups:
         record: "cluster_member:etcdops_member_id:info"
       - expr: |
           group by (cluster, job, namespace, instance) (
-            {__name__=~"etcd_server_(id|has_leader|leader_changes_seen_total)|etcd_mvcc_db_total_size_in_bytes|etcd_network_peer_sent_failures_total", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}
+            {__name__=~"etcd_server_(id|has_leader|leader_changes_seen_total)|etcd_mvcc_db_total_size_in_bytes|etcd_network_peer_sent_failures_total", job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}
           )
-          unless on (cluster, job, namespace, instance) etcd_server_quota_backend_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"} == 0
+          unless on (cluster, job, namespace, instance) etcd_server_quota_backend_bytes{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"} == 0
           or
-          last_over_time(instance:etcdops_target:seen[1h]) == 1 and on (cluster, job, namespace, instance) up{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}
+          last_over_time(instance:etcdops_target:seen[1h]) == 1 and on (cluster, job, namespace, instance) up{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}
           or
           max by (cluster, job, namespace, instance) (
-            up{job=~".*etcd.*", job!~"etcd_cluster|.*etcd.*(backup|defrag|drill|druid|exporter|gateway|operator|proxy|remediator|snapshot).*", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"} == 0
+            up{job=~".*etcd.*", job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"} == 0
+            unless up{job=~"etcd_cluster|.*etcd.*(backup|defrag|drill|druid|exporter|gateway|operator|proxy|remediator|snapshot).*"}
             unless (
               up{job="kube-etcd"}
               and on () (last_over_time(apiserver_storage_size_bytes[1h]) or instance:etcdops_target:seen == 1)
             )
             or
-            up{job=~".*etcd.*", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"} == 0 and on (cluster, job, namespace) etcd_server_has_leader{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}
+            up{job=~".*etcd.*", job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"} == 0
+            and on (cluster, job, namespace) etcd_server_has_leader{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}
           )
         record: "instance:etcdops_target:seen"
       - expr: |
           topk by (cluster, job, namespace, instance) (1,
-            max by (cluster, job, namespace, instance, server_id) (timestamp(etcd_server_id{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}))
+            max by (cluster, job, namespace, instance, server_id) (timestamp(etcd_server_id{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}))
             or
             last_over_time(instance:etcdops_server_id:timestamp[1h])
           )
@@ -112,7 +114,7 @@ groups:
           )
           or on (cluster, job, namespace, instance)
           label_replace(
-            group by (cluster, job, namespace, instance) (up{via="etcd_exporter", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}),
+            group by (cluster, job, namespace, instance) (up{via="etcd_exporter", job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}),
             "resolved_cluster", "$1", "cluster", "(.*)"
           )
           unless on (cluster, job, namespace, instance) instance:etcdops_target:identified
@@ -126,11 +128,11 @@ groups:
           ))
         record: "job:etcdops_targets:info"
       - expr: |
-          instance:etcdops_server_id:timestamp{job="apiserver"}
-          and on (cluster, server_id) instance:etcdops_server_id:timestamp{job!="apiserver"}
+          instance:etcdops_server_id:timestamp{job=~".*apiservers?"}
+          and on (cluster, server_id) instance:etcdops_server_id:timestamp{job!~".*apiservers?"}
           or
           instance:etcdops_server_id:timestamp{job="kube-etcd"}
-          and on (cluster, server_id) instance:etcdops_server_id:timestamp{job!~"apiserver|kube-etcd"}
+          and on (cluster, server_id) instance:etcdops_server_id:timestamp{job!~".*apiservers?|kube-etcd"}
         record: "instance:etcdops_target:duplicate"
       - expr: |
           instance:etcdops_target:identified
@@ -160,9 +162,9 @@ groups:
           max without (resolved_cluster) (label_replace(
             max by (resolved_cluster, etcd_job, member, server_id) (
               (group by (cluster, job, namespace, instance, server_id) (
-                etcd_server_id{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}
+                etcd_server_id{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}
                 or
-                label_replace(etcd_network_active_peers{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "server_id", "$1", "Local", "(.*)")
+                label_replace(etcd_network_active_peers{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}, "server_id", "$1", "Local", "(.*)")
               ))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
             ),
@@ -195,17 +197,17 @@ groups:
             cluster:etcdops_etcd:info{cluster!=""} or cluster:apiserver_storage_size_bytes:max{cluster!=""}
           )) > 1
         record: "etcdops:single_cluster:info"
-      - expr: "max without (resolved_cluster) (label_replace(\n  max by (resolved_cluster, etcd_job, member) (\n    (etcd_server_has_leader{job!~\"kubelet|kube-(controller-manager|proxy|scheduler)\"} unless etcd_server_is_learner{job!~\"kubelet|kube-(controller-manager|proxy|scheduler)\"} == 1\n    or\n    up{via=\"\", job!~\"kubelet|kube-(controller-manager|proxy|scheduler)\"} == 0)\n    * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info\n  ),\n  \"cluster\", \"$1\", \"resolved_cluster\", \"(.*)\"\n))\nunless cluster_member:etcdops_unidentified:info"
+      - expr: "max without (resolved_cluster) (label_replace(\n  max by (resolved_cluster, etcd_job, member) (\n    (etcd_server_has_leader{job!~\"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))\"} unless etcd_server_is_learner{job!~\"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))\"} == 1\n    or\n    up{via=\"\", job!~\"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))\"} == 0)\n    * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info\n  ),\n  \"cluster\", \"$1\", \"resolved_cluster\", \"(.*)\"\n))\nunless cluster_member:etcdops_unidentified:info"
         record: "cluster_member:etcd_healthy:max"
       - expr: |
           max without (resolved_cluster) (label_replace(
             max by (resolved_cluster, etcd_job, member, server_id) (
               (0 * max by (cluster, job, namespace, instance, server_id) (label_replace(
-                increase(etcd_network_peer_sent_failures_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 1.5, "server_id", "$1", "To", "(.*)"
+                increase(etcd_network_peer_sent_failures_total{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[2m]) > 1.5, "server_id", "$1", "To", "(.*)"
               ))
               or
               max by (cluster, job, namespace, instance, server_id) (label_replace(
-                etcd_network_active_peers{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "server_id", "$1", "Remote", "(.*)"
+                etcd_network_active_peers{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}, "server_id", "$1", "Remote", "(.*)"
               )))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
             ),
@@ -217,7 +219,7 @@ groups:
             group by (cluster, etcd_job, server_id) (label_replace(
               max without (resolved_cluster) (label_replace(
             max by (resolved_cluster, etcd_job, member, To) (
-              (increase(etcd_network_peer_sent_failures_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 1.5)
+              (increase(etcd_network_peer_sent_failures_total{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[2m]) > 1.5)
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
             ),
             "cluster", "$1", "resolved_cluster", "(.*)"
@@ -277,7 +279,7 @@ groups:
           max without (resolved_cluster) (label_replace(
             max by (resolved_cluster, etcd_job, member, server_id) (
               (label_replace(
-                histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])) >= 0,
+                histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m])) >= 0,
                 "server_id", "$1", "To", "(.*)"
               ))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
@@ -305,7 +307,7 @@ groups:
       - expr: |
           max without (resolved_cluster) (label_replace(
             max by (resolved_cluster, etcd_job, member) (
-              (last_over_time(etcd_server_is_learner{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+              (last_over_time(etcd_server_is_learner{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
             ),
             "cluster", "$1", "resolved_cluster", "(.*)"
@@ -316,7 +318,7 @@ groups:
       - expr: |
           max without (resolved_cluster) (label_replace(
             max by (resolved_cluster, etcd_job, member) (
-              (round(increase(etcd_server_leader_changes_seen_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[15m])))
+              (round(increase(etcd_server_leader_changes_seen_total{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[15m])))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
             ),
             "cluster", "$1", "resolved_cluster", "(.*)"
@@ -325,7 +327,7 @@ groups:
       - expr: |
           max without (resolved_cluster) (label_replace(
             max by (resolved_cluster, etcd_job, member) (
-              (changes(process_start_time_seconds{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[15m]) or on (cluster, job, namespace, instance) 0 * instance:etcdops_target:seen)
+              (changes(process_start_time_seconds{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[15m]) or on (cluster, job, namespace, instance) 0 * instance:etcdops_target:seen)
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
             ),
             "cluster", "$1", "resolved_cluster", "(.*)"
@@ -376,7 +378,7 @@ groups:
           or
           max without (resolved_cluster) (label_replace(
             max by (resolved_cluster, etcd_job, member) (
-              (last_over_time(etcd_mvcc_db_total_size_in_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+              (last_over_time(etcd_mvcc_db_total_size_in_bytes{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
             ),
             "cluster", "$1", "resolved_cluster", "(.*)"
@@ -391,7 +393,7 @@ groups:
           or
           max without (resolved_cluster) (label_replace(
             max by (resolved_cluster, etcd_job, member) (
-              (last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+              (last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
             ),
             "cluster", "$1", "resolved_cluster", "(.*)"
@@ -406,7 +408,7 @@ groups:
           or
           max without (resolved_cluster) (label_replace(
             max by (resolved_cluster, etcd_job, member) (
-              (last_over_time(etcd_server_quota_backend_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) > 0)
+              (last_over_time(etcd_server_quota_backend_bytes{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]) > 0)
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
             ),
             "cluster", "$1", "resolved_cluster", "(.*)"
@@ -416,7 +418,7 @@ groups:
       - expr: |
           max without (resolved_cluster) (label_replace(
             max by (resolved_cluster, etcd_job, member) (
-              (last_over_time(etcd_server_quota_backend_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) < 0)
+              (last_over_time(etcd_server_quota_backend_bytes{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]) < 0)
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
             ),
             "cluster", "$1", "resolved_cluster", "(.*)"
@@ -462,7 +464,7 @@ groups:
       - expr: |
           max without (resolved_cluster) (label_replace(
             max by (resolved_cluster, etcd_job, member, grpc_code) (
-              (increase(grpc_server_handled_total{grpc_code=~"ResourceExhausted|DataLoss", grpc_method=~"Put|Txn|LeaseGrant", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 0)
+              (increase(grpc_server_handled_total{grpc_code=~"ResourceExhausted|DataLoss", grpc_method=~"Put|Txn|LeaseGrant", job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[2m]) > 0)
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
             ),
             "cluster", "$1", "resolved_cluster", "(.*)"
@@ -471,7 +473,7 @@ groups:
       - expr: |
           max without (resolved_cluster) (label_replace(
             max by (resolved_cluster, etcd_job, member) (
-              (increase(etcd_mvcc_put_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]))
+              (increase(etcd_mvcc_put_total{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[2m]))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
             ),
             "cluster", "$1", "resolved_cluster", "(.*)"
@@ -508,7 +510,7 @@ groups:
           or
           max without (resolved_cluster) (label_replace(
             max by (resolved_cluster, etcd_job, member) (
-              (max_over_time(etcd_debugging_mvcc_current_revision{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 0)
+              (max_over_time(etcd_debugging_mvcc_current_revision{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[2m]) > 0)
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
             ),
             "cluster", "$1", "resolved_cluster", "(.*)"
@@ -520,7 +522,7 @@ groups:
       - expr: |
           max without (resolved_cluster) (label_replace(
             max by (resolved_cluster, etcd_job, member) (
-              (clamp_min(last_over_time(etcd_debugging_mvcc_compact_revision{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]), 0))
+              (clamp_min(last_over_time(etcd_debugging_mvcc_compact_revision{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]), 0))
               * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
             ),
             "cluster", "$1", "resolved_cluster", "(.*)"

@@ -18,7 +18,7 @@
     // Matchers for etcd's own series. Members are recognized by their metrics, in any job; k3s
     // also serves them on the ports of all Kubernetes components. In a large Prometheus, naming
     // the jobs makes the rules cheaper.
-    etcdSelector: 'job!~"kubelet|kube-(controller-manager|proxy|scheduler)"',
+    etcdSelector: 'job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"',
     // Regular expressions for the jobs in which a target that has never answered counts as an etcd
     // member (except for toolJobs), or as an exporter.
     etcdJobs: '.*etcd.*',

@@ -62,25 +62,27 @@ spec:
           record: "cluster_member:etcdops_member_id:info"
         - expr: |
             group by (cluster, job, namespace, instance) (
-              {__name__=~"etcd_server_(id|has_leader|leader_changes_seen_total)|etcd_mvcc_db_total_size_in_bytes|etcd_network_peer_sent_failures_total", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}
+              {__name__=~"etcd_server_(id|has_leader|leader_changes_seen_total)|etcd_mvcc_db_total_size_in_bytes|etcd_network_peer_sent_failures_total", job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}
             )
-            unless on (cluster, job, namespace, instance) etcd_server_quota_backend_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"} == 0
+            unless on (cluster, job, namespace, instance) etcd_server_quota_backend_bytes{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"} == 0
             or
-            last_over_time(instance:etcdops_target:seen[1h]) == 1 and on (cluster, job, namespace, instance) up{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}
+            last_over_time(instance:etcdops_target:seen[1h]) == 1 and on (cluster, job, namespace, instance) up{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}
             or
             max by (cluster, job, namespace, instance) (
-              up{job=~".*etcd.*", job!~"etcd_cluster|.*etcd.*(backup|defrag|drill|druid|exporter|gateway|operator|proxy|remediator|snapshot).*", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"} == 0
+              up{job=~".*etcd.*", job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"} == 0
+              unless up{job=~"etcd_cluster|.*etcd.*(backup|defrag|drill|druid|exporter|gateway|operator|proxy|remediator|snapshot).*"}
               unless (
                 up{job="kube-etcd"}
                 and on () (last_over_time(apiserver_storage_size_bytes[1h]) or instance:etcdops_target:seen == 1)
               )
               or
-              up{job=~".*etcd.*", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"} == 0 and on (cluster, job, namespace) etcd_server_has_leader{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}
+              up{job=~".*etcd.*", job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"} == 0
+              and on (cluster, job, namespace) etcd_server_has_leader{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}
             )
           record: "instance:etcdops_target:seen"
         - expr: |
             topk by (cluster, job, namespace, instance) (1,
-              max by (cluster, job, namespace, instance, server_id) (timestamp(etcd_server_id{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}))
+              max by (cluster, job, namespace, instance, server_id) (timestamp(etcd_server_id{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}))
               or
               last_over_time(instance:etcdops_server_id:timestamp[1h])
             )
@@ -122,7 +124,7 @@ spec:
             )
             or on (cluster, job, namespace, instance)
             label_replace(
-              group by (cluster, job, namespace, instance) (up{via="etcd_exporter", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}),
+              group by (cluster, job, namespace, instance) (up{via="etcd_exporter", job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}),
               "resolved_cluster", "$1", "cluster", "(.*)"
             )
             unless on (cluster, job, namespace, instance) instance:etcdops_target:identified
@@ -136,11 +138,11 @@ spec:
             ))
           record: "job:etcdops_targets:info"
         - expr: |
-            instance:etcdops_server_id:timestamp{job="apiserver"}
-            and on (cluster, server_id) instance:etcdops_server_id:timestamp{job!="apiserver"}
+            instance:etcdops_server_id:timestamp{job=~".*apiservers?"}
+            and on (cluster, server_id) instance:etcdops_server_id:timestamp{job!~".*apiservers?"}
             or
             instance:etcdops_server_id:timestamp{job="kube-etcd"}
-            and on (cluster, server_id) instance:etcdops_server_id:timestamp{job!~"apiserver|kube-etcd"}
+            and on (cluster, server_id) instance:etcdops_server_id:timestamp{job!~".*apiservers?|kube-etcd"}
           record: "instance:etcdops_target:duplicate"
         - expr: |
             instance:etcdops_target:identified
@@ -170,9 +172,9 @@ spec:
             max without (resolved_cluster) (label_replace(
               max by (resolved_cluster, etcd_job, member, server_id) (
                 (group by (cluster, job, namespace, instance, server_id) (
-                  etcd_server_id{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}
+                  etcd_server_id{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}
                   or
-                  label_replace(etcd_network_active_peers{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "server_id", "$1", "Local", "(.*)")
+                  label_replace(etcd_network_active_peers{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}, "server_id", "$1", "Local", "(.*)")
                 ))
                 * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
               ),
@@ -205,17 +207,17 @@ spec:
               cluster:etcdops_etcd:info{cluster!=""} or cluster:apiserver_storage_size_bytes:max{cluster!=""}
             )) > 1
           record: "etcdops:single_cluster:info"
-        - expr: "max without (resolved_cluster) (label_replace(\n  max by (resolved_cluster, etcd_job, member) (\n    (etcd_server_has_leader{job!~\"kubelet|kube-(controller-manager|proxy|scheduler)\"} unless etcd_server_is_learner{job!~\"kubelet|kube-(controller-manager|proxy|scheduler)\"} == 1\n    or\n    up{via=\"\", job!~\"kubelet|kube-(controller-manager|proxy|scheduler)\"} == 0)\n    * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info\n  ),\n  \"cluster\", \"$1\", \"resolved_cluster\", \"(.*)\"\n))\nunless cluster_member:etcdops_unidentified:info"
+        - expr: "max without (resolved_cluster) (label_replace(\n  max by (resolved_cluster, etcd_job, member) (\n    (etcd_server_has_leader{job!~\"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))\"} unless etcd_server_is_learner{job!~\"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))\"} == 1\n    or\n    up{via=\"\", job!~\"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))\"} == 0)\n    * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info\n  ),\n  \"cluster\", \"$1\", \"resolved_cluster\", \"(.*)\"\n))\nunless cluster_member:etcdops_unidentified:info"
           record: "cluster_member:etcd_healthy:max"
         - expr: |
             max without (resolved_cluster) (label_replace(
               max by (resolved_cluster, etcd_job, member, server_id) (
                 (0 * max by (cluster, job, namespace, instance, server_id) (label_replace(
-                  increase(etcd_network_peer_sent_failures_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 1.5, "server_id", "$1", "To", "(.*)"
+                  increase(etcd_network_peer_sent_failures_total{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[2m]) > 1.5, "server_id", "$1", "To", "(.*)"
                 ))
                 or
                 max by (cluster, job, namespace, instance, server_id) (label_replace(
-                  etcd_network_active_peers{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "server_id", "$1", "Remote", "(.*)"
+                  etcd_network_active_peers{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}, "server_id", "$1", "Remote", "(.*)"
                 )))
                 * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
               ),
@@ -227,7 +229,7 @@ spec:
               group by (cluster, etcd_job, server_id) (label_replace(
                 max without (resolved_cluster) (label_replace(
               max by (resolved_cluster, etcd_job, member, To) (
-                (increase(etcd_network_peer_sent_failures_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 1.5)
+                (increase(etcd_network_peer_sent_failures_total{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[2m]) > 1.5)
                 * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
               ),
               "cluster", "$1", "resolved_cluster", "(.*)"
@@ -287,7 +289,7 @@ spec:
             max without (resolved_cluster) (label_replace(
               max by (resolved_cluster, etcd_job, member, server_id) (
                 (label_replace(
-                  histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])) >= 0,
+                  histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m])) >= 0,
                   "server_id", "$1", "To", "(.*)"
                 ))
                 * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
@@ -315,7 +317,7 @@ spec:
         - expr: |
             max without (resolved_cluster) (label_replace(
               max by (resolved_cluster, etcd_job, member) (
-                (last_over_time(etcd_server_is_learner{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+                (last_over_time(etcd_server_is_learner{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]))
                 * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
               ),
               "cluster", "$1", "resolved_cluster", "(.*)"
@@ -326,7 +328,7 @@ spec:
         - expr: |
             max without (resolved_cluster) (label_replace(
               max by (resolved_cluster, etcd_job, member) (
-                (round(increase(etcd_server_leader_changes_seen_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[15m])))
+                (round(increase(etcd_server_leader_changes_seen_total{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[15m])))
                 * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
               ),
               "cluster", "$1", "resolved_cluster", "(.*)"
@@ -335,7 +337,7 @@ spec:
         - expr: |
             max without (resolved_cluster) (label_replace(
               max by (resolved_cluster, etcd_job, member) (
-                (changes(process_start_time_seconds{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[15m]) or on (cluster, job, namespace, instance) 0 * instance:etcdops_target:seen)
+                (changes(process_start_time_seconds{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[15m]) or on (cluster, job, namespace, instance) 0 * instance:etcdops_target:seen)
                 * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
               ),
               "cluster", "$1", "resolved_cluster", "(.*)"
@@ -386,7 +388,7 @@ spec:
             or
             max without (resolved_cluster) (label_replace(
               max by (resolved_cluster, etcd_job, member) (
-                (last_over_time(etcd_mvcc_db_total_size_in_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+                (last_over_time(etcd_mvcc_db_total_size_in_bytes{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]))
                 * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
               ),
               "cluster", "$1", "resolved_cluster", "(.*)"
@@ -401,7 +403,7 @@ spec:
             or
             max without (resolved_cluster) (label_replace(
               max by (resolved_cluster, etcd_job, member) (
-                (last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+                (last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]))
                 * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
               ),
               "cluster", "$1", "resolved_cluster", "(.*)"
@@ -416,7 +418,7 @@ spec:
             or
             max without (resolved_cluster) (label_replace(
               max by (resolved_cluster, etcd_job, member) (
-                (last_over_time(etcd_server_quota_backend_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) > 0)
+                (last_over_time(etcd_server_quota_backend_bytes{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]) > 0)
                 * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
               ),
               "cluster", "$1", "resolved_cluster", "(.*)"
@@ -426,7 +428,7 @@ spec:
         - expr: |
             max without (resolved_cluster) (label_replace(
               max by (resolved_cluster, etcd_job, member) (
-                (last_over_time(etcd_server_quota_backend_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) < 0)
+                (last_over_time(etcd_server_quota_backend_bytes{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]) < 0)
                 * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
               ),
               "cluster", "$1", "resolved_cluster", "(.*)"
@@ -472,7 +474,7 @@ spec:
         - expr: |
             max without (resolved_cluster) (label_replace(
               max by (resolved_cluster, etcd_job, member, grpc_code) (
-                (increase(grpc_server_handled_total{grpc_code=~"ResourceExhausted|DataLoss", grpc_method=~"Put|Txn|LeaseGrant", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 0)
+                (increase(grpc_server_handled_total{grpc_code=~"ResourceExhausted|DataLoss", grpc_method=~"Put|Txn|LeaseGrant", job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[2m]) > 0)
                 * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
               ),
               "cluster", "$1", "resolved_cluster", "(.*)"
@@ -481,7 +483,7 @@ spec:
         - expr: |
             max without (resolved_cluster) (label_replace(
               max by (resolved_cluster, etcd_job, member) (
-                (increase(etcd_mvcc_put_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]))
+                (increase(etcd_mvcc_put_total{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[2m]))
                 * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
               ),
               "cluster", "$1", "resolved_cluster", "(.*)"
@@ -518,7 +520,7 @@ spec:
             or
             max without (resolved_cluster) (label_replace(
               max by (resolved_cluster, etcd_job, member) (
-                (max_over_time(etcd_debugging_mvcc_current_revision{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[2m]) > 0)
+                (max_over_time(etcd_debugging_mvcc_current_revision{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[2m]) > 0)
                 * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
               ),
               "cluster", "$1", "resolved_cluster", "(.*)"
@@ -530,7 +532,7 @@ spec:
         - expr: |
             max without (resolved_cluster) (label_replace(
               max by (resolved_cluster, etcd_job, member) (
-                (clamp_min(last_over_time(etcd_debugging_mvcc_compact_revision{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]), 0))
+                (clamp_min(last_over_time(etcd_debugging_mvcc_compact_revision{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]), 0))
                 * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
               ),
               "cluster", "$1", "resolved_cluster", "(.*)"
@@ -584,7 +586,7 @@ spec:
                 (sum by (cluster, job, namespace, instance, grpc_method) (
                   increase(grpc_server_handled_total{
                     grpc_type="unary", grpc_method!~"Auth[A-Z].*|User.*|Role.*|Member.*|Hash.*|Alarm|Defragment|Downgrade|MoveLeader",
-                    grpc_code=~"OK|Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])
+                    grpc_code=~"OK|Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded", job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m])
                 ) > 0)
                 * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
               ),
@@ -597,7 +599,7 @@ spec:
                 (sum by (cluster, job, namespace, instance, grpc_method) (
                   increase(grpc_server_handled_total{
                     grpc_type="unary", grpc_method!~"Auth[A-Z].*|User.*|Role.*|Member.*|Hash.*|Alarm|Defragment|Downgrade|MoveLeader",
-                    grpc_code=~"Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])
+                    grpc_code=~"Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded", job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m])
                 ) > 0)
                 * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
               ),
@@ -623,9 +625,9 @@ spec:
         - expr: |
             max without (resolved_cluster) (label_replace(
               max by (resolved_cluster, etcd_job, member) (
-                ((increase(grpc_server_handled_total{grpc_method=~"Watch|LeaseKeepAlive", grpc_code=~"Internal|DataLoss|ResourceExhausted", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) > 20)
+                ((increase(grpc_server_handled_total{grpc_method=~"Watch|LeaseKeepAlive", grpc_code=~"Internal|DataLoss|ResourceExhausted", job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]) > 20)
                 / ignoring (grpc_code) group_left
-                sum without (grpc_code) (increase(grpc_server_handled_total{grpc_method=~"Watch|LeaseKeepAlive", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
+                sum without (grpc_code) (increase(grpc_server_handled_total{grpc_method=~"Watch|LeaseKeepAlive", job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m])))
                 * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
               ),
               "cluster", "$1", "resolved_cluster", "(.*)"
@@ -644,7 +646,7 @@ spec:
         - expr: |
             max without (resolved_cluster) (label_replace(
               max by (resolved_cluster, etcd_job, member) (
-                (rate(etcd_server_proposals_failed_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+                (rate(etcd_server_proposals_failed_total{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]))
                 * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
               ),
               "cluster", "$1", "resolved_cluster", "(.*)"
@@ -661,11 +663,11 @@ spec:
             max without (resolved_cluster) (label_replace(
               max by (resolved_cluster, etcd_job, member) (
                 (histogram_quantile(0.99, rate(
-                  grpc_server_handling_seconds_bucket{grpc_method=~"Range|Put|DeleteRange|Txn|Lease(Grant|Revoke|TimeToLive)", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]
+                  grpc_server_handling_seconds_bucket{grpc_method=~"Range|Put|DeleteRange|Txn|Lease(Grant|Revoke|TimeToLive)", job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]
                 )) >= 0
                 or
                 histogram_quantile(0.99, rate(
-                  grpc_server_handling_seconds_bucket{grpc_method="Authenticate", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]
+                  grpc_server_handling_seconds_bucket{grpc_method="Authenticate", job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]
                 )) > 0.5)
                 * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
               ),
@@ -675,9 +677,10 @@ spec:
         - expr: |
             max without (resolved_cluster) (label_replace(
               max by (resolved_cluster, etcd_job, member) (
-                (increase(etcd_server_slow_read_indexes_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) > increase(etcd_server_slow_apply_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])
+                (increase(etcd_server_slow_read_indexes_total{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m])
+                > increase(etcd_server_slow_apply_total{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m])
                 or
-                increase(etcd_server_slow_apply_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+                increase(etcd_server_slow_apply_total{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]))
                 * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
               ),
               "cluster", "$1", "resolved_cluster", "(.*)"
@@ -689,7 +692,7 @@ spec:
               or
               max without (resolved_cluster) (label_replace(
               max by (resolved_cluster, etcd_job, member) (
-                (increase(etcd_server_proposals_applied_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+                (increase(etcd_server_proposals_applied_total{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]))
                 * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
               ),
               "cluster", "$1", "resolved_cluster", "(.*)"
@@ -710,7 +713,7 @@ spec:
         - expr: |
             max without (resolved_cluster) (label_replace(
               max by (resolved_cluster, etcd_job, member) (
-                (histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
+                (histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m])))
                 * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
               ),
               "cluster", "$1", "resolved_cluster", "(.*)"
@@ -719,7 +722,7 @@ spec:
         - expr: |
             max without (resolved_cluster) (label_replace(
               max by (resolved_cluster, etcd_job, member) (
-                (histogram_quantile(0.5, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
+                (histogram_quantile(0.5, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m])))
                 * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
               ),
               "cluster", "$1", "resolved_cluster", "(.*)"
@@ -728,7 +731,7 @@ spec:
         - expr: |
             max without (resolved_cluster) (label_replace(
               max by (resolved_cluster, etcd_job, member) (
-                (histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m])))
+                (histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m])))
                 * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
               ),
               "cluster", "$1", "resolved_cluster", "(.*)"
@@ -737,7 +740,8 @@ spec:
         - expr: |
             max without (resolved_cluster) (label_replace(
               max by (resolved_cluster, etcd_job, member) (
-                (last_over_time(process_open_fds{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) / (last_over_time(process_max_fds{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) - 150))
+                (last_over_time(process_open_fds{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m])
+                / (last_over_time(process_max_fds{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]) - 150))
                 * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
               ),
               "cluster", "$1", "resolved_cluster", "(.*)"
@@ -746,7 +750,7 @@ spec:
         - expr: |
             max without (resolved_cluster) (label_replace(
               max by (resolved_cluster, etcd_job, member) (
-                (last_over_time(etcd_debugging_mvcc_watcher_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+                (last_over_time(etcd_debugging_mvcc_watcher_total{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]))
                 * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
               ),
               "cluster", "$1", "resolved_cluster", "(.*)"
@@ -755,7 +759,7 @@ spec:
         - expr: |
             max without (resolved_cluster) (label_replace(
               max by (resolved_cluster, etcd_job, member) (
-                (last_over_time(etcd_debugging_mvcc_slow_watcher_total{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+                (last_over_time(etcd_debugging_mvcc_slow_watcher_total{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]))
                 * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
               ),
               "cluster", "$1", "resolved_cluster", "(.*)"
@@ -769,8 +773,8 @@ spec:
                 (group by (cluster, job, namespace, instance, host) (
                   label_replace(instance:etcdops_target:info, "host", "$1", "instance", "[[]?(.+?)[]]?(:[0-9]+)?")
                   or label_join(instance:etcdops_target:identified, "host", "", "member")
-                  or label_join(etcd_server_has_leader{node!="", via="", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "host", "", "node")
-                  or label_join(etcd_server_has_leader{pod!="", via="", job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}, "host", "/", "namespace", "pod")
+                  or label_join(etcd_server_has_leader{node!="", via="", job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}, "host", "", "node")
+                  or label_join(etcd_server_has_leader{pod!="", via="", job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}, "host", "/", "namespace", "pod")
                 ))
                 * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
               ),
@@ -823,7 +827,7 @@ spec:
         - expr: |
             max without (resolved_cluster) (label_replace(
               max by (resolved_cluster, etcd_job, member) (
-                (last_over_time(process_resident_memory_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+                (last_over_time(process_resident_memory_bytes{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]))
                 * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
               ),
               "cluster", "$1", "resolved_cluster", "(.*)"
@@ -832,7 +836,7 @@ spec:
         - expr: |
             max without (resolved_cluster) (label_replace(
               max by (resolved_cluster, etcd_job, member) (
-                (last_over_time(go_gc_gomemlimit_bytes{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]) < 1e18)
+                (last_over_time(go_gc_gomemlimit_bytes{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m]) < 1e18)
                 * on (cluster, job, namespace, instance) group_left (resolved_cluster, etcd_job, member) instance:etcdops_target:info
               ),
               "cluster", "$1", "resolved_cluster", "(.*)"
@@ -1216,7 +1220,10 @@ spec:
             cluster:etcdops_endpoints:count
             unless on (cluster) (
               cluster:etcdops_exporter:info
-              and on (resolved_cluster) (instance:etcdops_target:info{etcd_job=""} and on (cluster, job, namespace, instance) last_over_time(etcd_server_has_leader{job!~"kubelet|kube-(controller-manager|proxy|scheduler)"}[5m]))
+              and on (resolved_cluster) (
+                instance:etcdops_target:info{etcd_job=""}
+                and on (cluster, job, namespace, instance) last_over_time(etcd_server_has_leader{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}[5m])
+              )
               or
               cluster_member:etcdops_member_id:info and on (server_id) cluster_member:etcd_server_id:info{etcd_job!=""}
             )

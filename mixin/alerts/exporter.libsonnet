@@ -142,7 +142,10 @@ function(config) [
       cluster:etcdops_endpoints:count
       unless on (%(clusterLabel)s) (
         cluster:etcdops_exporter:info
-        and on (resolved_cluster) (instance:etcdops_target:info{etcd_job=""} and on (%(targetLabels)s) last_over_time(etcd_server_has_leader{%(etcdSelector)s}[5m]))
+        and on (resolved_cluster) (
+          instance:etcdops_target:info{etcd_job=""}
+          and on (%(targetLabels)s) last_over_time(etcd_server_has_leader{%(etcdSelector)s}[5m])
+        )
         or
         cluster_member:etcdops_member_id:info and on (server_id) cluster_member:etcd_server_id:info{etcd_job!=""}
       )

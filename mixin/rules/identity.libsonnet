@@ -86,13 +86,15 @@ function(config)
         last_over_time(instance:etcdops_target:seen[1h]) == 1 and on (%(targetLabels)s) up{%(etcdSelector)s}
         or
         max by (%(targetLabels)s) (
-          up{job=~"%(etcdJobs)s", job!~"%(toolJobs)s", %(etcdSelector)s} == 0
+          up{job=~"%(etcdJobs)s", %(etcdSelector)s} == 0
+          unless up{job=~"%(toolJobs)s"}
           unless (
             up{job="kube-etcd"}
             and on () (last_over_time(apiserver_storage_size_bytes{%(apiserverSelector)s}[1h]) or instance:etcdops_target:seen == 1)
           )
           or
-          up{job=~".*etcd.*", %(etcdSelector)s} == 0 and on (%(jobLabels)s) etcd_server_has_leader{%(etcdSelector)s}
+          up{job=~".*etcd.*", %(etcdSelector)s} == 0
+          and on (%(jobLabels)s) etcd_server_has_leader{%(etcdSelector)s}
         )
       ||| % config,
     },
@@ -179,14 +181,14 @@ function(config)
       ||| % config,
     },
     {
-      // Targets of kube-prometheus-stack whose member another job scrapes as well.
+      // Targets of the API server (k3s) and of kube-prometheus-stack whose member another job scrapes as well.
       record: 'instance:etcdops_target:duplicate',
       expr: |||
-        instance:etcdops_server_id:timestamp{job="apiserver"}
-        and on (%(clusterLabel)s, server_id) instance:etcdops_server_id:timestamp{job!="apiserver"}
+        instance:etcdops_server_id:timestamp{job=~".*apiservers?"}
+        and on (%(clusterLabel)s, server_id) instance:etcdops_server_id:timestamp{job!~".*apiservers?"}
         or
         instance:etcdops_server_id:timestamp{job="kube-etcd"}
-        and on (%(clusterLabel)s, server_id) instance:etcdops_server_id:timestamp{job!~"apiserver|kube-etcd"}
+        and on (%(clusterLabel)s, server_id) instance:etcdops_server_id:timestamp{job!~".*apiservers?|kube-etcd"}
       ||| % config,
     },
     {

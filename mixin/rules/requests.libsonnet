@@ -110,7 +110,8 @@ function(config)
       // etcd counts requests that take over 100 ms to apply, and late answers of the leader to reads.
       record: 'cluster_member:etcd_slow_requests:increase5m',
       expr: sources.etcd(|||
-        increase(etcd_server_slow_read_indexes_total{%(etcdSelector)s}[5m]) > increase(etcd_server_slow_apply_total{%(etcdSelector)s}[5m])
+        increase(etcd_server_slow_read_indexes_total{%(etcdSelector)s}[5m])
+        > increase(etcd_server_slow_apply_total{%(etcdSelector)s}[5m])
         or
         increase(etcd_server_slow_apply_total{%(etcdSelector)s}[5m])
       ||| % config),
@@ -159,7 +160,8 @@ function(config)
       // etcd stops accepting connections 150 descriptors before its limit (reservedInternalFDNum).
       record: 'cluster_member:etcd_file_descriptors:used',
       expr: sources.etcd(|||
-        last_over_time(process_open_fds{%(etcdSelector)s}[5m]) / (last_over_time(process_max_fds{%(etcdSelector)s}[5m]) - 150)
+        last_over_time(process_open_fds{%(etcdSelector)s}[5m])
+        / (last_over_time(process_max_fds{%(etcdSelector)s}[5m]) - 150)
       ||| % config),
     },
     {

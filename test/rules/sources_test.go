@@ -161,6 +161,21 @@ func TestSources(t *testing.T) {
 			minutes: 3,
 			want:    []string{`EtcdQuorumLost{etcd_job="etcd3-prod"}`},
 		},
+		{
+			name: "k3s with the job names of Grafana Alloy and of the Prometheus chart",
+			input: merge(
+				cluster{id: "a", down: 1}.own(`job="integrations/kubernetes/kube-apiserver",cluster="alloy"`),
+				cluster{id: "a", down: 1}.own(`job="integrations/kubernetes/kubelet",cluster="alloy"`),
+				cluster{id: "b", down: 1}.own(`job="kubernetes-apiservers"`),
+				cluster{id: "b", down: 1}.own(`job="kubernetes-nodes"`),
+				cluster{id: "b", down: 1}.own(`job="etcd"`),
+			),
+			minutes: 8,
+			want: []string{
+				`EtcdMemberDown{cluster="alloy",etcd_job="integrations/kubernetes/kube-apiserver",member="10.0.0.1:2381"}`,
+				`EtcdMemberDown{etcd_job="etcd",member="10.0.0.1:2381"}`,
+			},
+		},
 		{name: "only an API server", input: healthy.apiserver(apiserver), minutes: 25},
 		{
 			name: "the real quota is larger than the assumed one",
