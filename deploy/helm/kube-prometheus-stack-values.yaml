@@ -7,8 +7,7 @@ defaultRules:
     etcd: false
 
 # Its scrape job for etcd can stay: our alerts and dashboards use it. If its targets are down, as
-# with kubeadm's defaults, or if etcdops scrapes etcd, turn it off. That also removes its etcd
-# dashboard.
+# with kubeadm's defaults, turn it off. That also removes its etcd dashboard.
 # kubeEtcd:
 #   enabled: false
 
