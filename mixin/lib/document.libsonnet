@@ -54,7 +54,7 @@ function(groups, gallery)
     "- The clusters are only minutes old, so etcdExcessiveDatabaseGrowth takes any large write for a trend. etcd's metrics also count the requests of the exporter, whose reads a learner rejects.",
     "- strace makes the disk slow. On a busy host it also slows that member's answers to its peers.",
     '',
-    "etcd's mixin is much earlier for fragmentation and for the growth of a nearly empty database, and somewhat earlier for a lost quorum. It treats slow requests as critical. Only it reports requests that fail with FailedPrecondition, failed administrative requests, and streams that end with Unavailable, Unknown or DeadlineExceeded: our rules leave these to the client. They also ignore slow compactions and slow administrative requests.",
+    "etcd's mixin is much earlier for fragmentation and for the growth of a nearly empty database, and somewhat earlier for a lost quorum. It treats slow requests as critical, and pages for a lost quorum even if the exporter is lost with it, which our rules do only with [a second source](alerting.md#three-sources). Only it reports requests that fail with FailedPrecondition, failed administrative requests, and streams that end with Unavailable, Unknown or DeadlineExceeded: our rules leave these to the client. They also ignore slow compactions and slow administrative requests.",
     '',
     "| fault | etcdops | etcdops without the exporter | etcd's mixin |",
     '|---|---|---|---|',

@@ -213,6 +213,15 @@ var faults = []fault{
 		},
 	},
 	{
+		name:   "Two members and the only exporter are stopped",
+		want:   []string{"EtcdExporterDown"},
+		direct: []string{"EtcdQuorumLost"},
+		also:   []string{"EtcdQuorumLost"},
+		cause: func(ctx context.Context, s *stack.Stack) error {
+			return errors.Join(s.StopExporter(), s.Lab.Member(0).Stop(ctx), s.Lab.Member(1).Stop(ctx))
+		},
+	},
+	{
 		name:   "The disk of a member is slow (0.4 s for each fsync)",
 		want:   []string{"EtcdDiskSlow"},
 		direct: []string{"EtcdDiskSlow"},
