@@ -424,21 +424,23 @@ groups:
             "cluster", "$1", "resolved_cluster", "(.*)"
           ))
         record: "cluster_member:etcd_quota:disabled"
-      - expr: "0.9 * min by (cluster, etcd_job) (min_over_time(cluster_member:etcdops_db_size_bytes:max[15m]))"
-        record: "cluster:etcdops_db_size_bytes:lower"
-      - expr: "1.1 * max by (cluster, etcd_job) (max_over_time(cluster_member:etcdops_db_size_bytes:max[15m]))"
-        record: "cluster:etcdops_db_size_bytes:upper"
+      - expr: "0.9 * min_over_time(cluster_member:etcdops_db_size_bytes:max[15m])"
+        record: "cluster_member:etcdops_db_size_bytes:lower"
+      - expr: "1.1 * max_over_time(cluster_member:etcdops_db_size_bytes:max[15m])"
+        record: "cluster_member:etcdops_db_size_bytes:upper"
       - expr: |
           cluster:apiserver_storage_size_bytes:max
           unless on (cluster) (
-            cluster:etcdops_db_size_bytes:lower <= on (cluster) group_left cluster:apiserver_storage_size_bytes:max
+            cluster_member:etcdops_db_size_bytes:lower
+            <= on (cluster) group_left max_over_time(cluster:apiserver_storage_size_bytes:max[5m])
             and
-            cluster:etcdops_db_size_bytes:upper >= on (cluster) group_left cluster:apiserver_storage_size_bytes:max
+            cluster_member:etcdops_db_size_bytes:upper
+            >= on (cluster) group_left min_over_time(cluster:apiserver_storage_size_bytes:max[5m])
           )
           unless on () (
-            cluster:etcdops_db_size_bytes:lower <= scalar(cluster:apiserver_storage_size_bytes:max)
+            cluster_member:etcdops_db_size_bytes:lower <= scalar(max(max_over_time(cluster:apiserver_storage_size_bytes:max[5m])))
             and
-            cluster:etcdops_db_size_bytes:upper >= scalar(cluster:apiserver_storage_size_bytes:max)
+            cluster_member:etcdops_db_size_bytes:upper >= scalar(min(min_over_time(cluster:apiserver_storage_size_bytes:max[5m])))
             and on () etcdops:single_cluster:info
           )
         labels:

@@ -30,31 +30,33 @@ function(config)
       expr: sources.etcd('last_over_time(etcd_server_quota_backend_bytes{%(etcdSelector)s}[5m]) < 0' % config),
     },
 
-    // An API server reports the size of one member. If it uses this etcd, that is within these bounds.
+    // An API server reports the size of one member, at another time than the other sources.
     {
-      record: 'cluster:etcdops_db_size_bytes:lower',
-      expr: '0.9 * min by (%(clusterLabels)s) (min_over_time(cluster_member:etcdops_db_size_bytes:max[15m]))' % config,
+      record: 'cluster_member:etcdops_db_size_bytes:lower',
+      expr: '0.9 * min_over_time(cluster_member:etcdops_db_size_bytes:max[15m])',
     },
     {
-      record: 'cluster:etcdops_db_size_bytes:upper',
-      expr: '1.1 * max by (%(clusterLabels)s) (max_over_time(cluster_member:etcdops_db_size_bytes:max[15m]))' % config,
+      record: 'cluster_member:etcdops_db_size_bytes:upper',
+      expr: '1.1 * max_over_time(cluster_member:etcdops_db_size_bytes:max[15m])',
     },
     {
       // Databases that only an API server reports, such as a managed one next to the etcd of an
-      // application.
+      // application: their size has been within the bounds of no member.
       record: 'cluster:apiserver_storage_size_bytes:unmonitored',
       labels: { source: 'apiserver' },
       expr: |||
         cluster:apiserver_storage_size_bytes:max
         unless on (%(clusterLabel)s) (
-          cluster:etcdops_db_size_bytes:lower <= on (%(clusterLabel)s) group_left cluster:apiserver_storage_size_bytes:max
+          cluster_member:etcdops_db_size_bytes:lower
+          <= on (%(clusterLabel)s) group_left max_over_time(cluster:apiserver_storage_size_bytes:max[5m])
           and
-          cluster:etcdops_db_size_bytes:upper >= on (%(clusterLabel)s) group_left cluster:apiserver_storage_size_bytes:max
+          cluster_member:etcdops_db_size_bytes:upper
+          >= on (%(clusterLabel)s) group_left min_over_time(cluster:apiserver_storage_size_bytes:max[5m])
         )
         unless on () (
-          cluster:etcdops_db_size_bytes:lower <= scalar(cluster:apiserver_storage_size_bytes:max)
+          cluster_member:etcdops_db_size_bytes:lower <= scalar(max(max_over_time(cluster:apiserver_storage_size_bytes:max[5m])))
           and
-          cluster:etcdops_db_size_bytes:upper >= scalar(cluster:apiserver_storage_size_bytes:max)
+          cluster_member:etcdops_db_size_bytes:upper >= scalar(min(min_over_time(cluster:apiserver_storage_size_bytes:max[5m])))
           and on () etcdops:single_cluster:info
         )
       ||| % config,

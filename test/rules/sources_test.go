@@ -137,10 +137,12 @@ func TestSources(t *testing.T) {
 			want:    []string{`EtcdMemberDown{cluster="prod",member="m1"}`},
 		},
 		{
-			name: "a full self-managed etcd next to the larger one of an application",
+			name: "a full self-managed etcd next to one with a larger and a smaller member",
 			input: merge(neverUp, series{
 				"etcd_mvcc_db_total_size_in_bytes{" + annotated + `,instance="a"}`: "4e9x99",
 				"etcd_server_quota_backend_bytes{" + annotated + `,instance="a"}`:  "8e9x99",
+				"etcd_mvcc_db_total_size_in_bytes{" + annotated + `,instance="b"}`: "1e9x99",
+				"etcd_server_quota_backend_bytes{" + annotated + `,instance="b"}`:  "8e9x99",
 				"apiserver_storage_size_bytes{" + apiserver + "}":                  "2e9x99",
 			}),
 			minutes: 12,
