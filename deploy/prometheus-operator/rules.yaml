@@ -61,6 +61,14 @@ spec:
             * on (cluster) group_left (resolved_cluster) cluster:etcdops_exporter:info
           record: "cluster_member:etcdops_member_id:info"
         - expr: |
+            max by (cluster) (last_over_time(apiserver_storage_size_bytes[5m]))
+            or
+            max by (cluster) (last_over_time(apiserver_storage_db_total_size_in_bytes[5m]))
+          record: "cluster:apiserver_storage_size_bytes:max"
+        - expr: |
+            group by (cluster) (last_over_time(cluster:apiserver_storage_size_bytes:max[1h]) or instance:etcdops_target:seen == 1)
+          record: "cluster:etcdops_working_source:info"
+        - expr: |
             group by (cluster, job, namespace, instance) (
               {__name__=~"etcd_server_(id|has_leader|leader_changes_seen_total)|etcd_mvcc_db_total_size_in_bytes|etcd_network_peer_sent_failures_total", job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}
             )
@@ -72,8 +80,9 @@ spec:
               up{job=~".*etcd.*", job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"} == 0
               unless up{job=~"etcd_cluster|.*etcd.*(backup|defrag|drill|druid|exporter|gateway|operator|proxy|remediator|snapshot).*"}
               unless (
-                up{job="kube-etcd"}
-                and on () (last_over_time(apiserver_storage_size_bytes[1h]) or instance:etcdops_target:seen == 1)
+                up{job="kube-etcd"} and on (cluster) cluster:etcdops_working_source:info
+                or up{job="kube-etcd", cluster=""} and on () cluster:etcdops_working_source:info
+                or up{job="kube-etcd"} and on () cluster:etcdops_working_source:info{cluster=""}
               )
               or
               up{job=~".*etcd.*", job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"} == 0
@@ -195,11 +204,6 @@ spec:
             
             )
           record: "cluster:etcdops_etcd:info"
-        - expr: |
-            max by (cluster) (last_over_time(apiserver_storage_size_bytes[5m]))
-            or
-            max by (cluster) (last_over_time(apiserver_storage_db_total_size_in_bytes[5m]))
-          record: "cluster:apiserver_storage_size_bytes:max"
         - expr: |
             count(group by (cluster) (cluster:etcdops_etcd:info)) == 1
             unless count(cluster:apiserver_storage_size_bytes:max) > 1

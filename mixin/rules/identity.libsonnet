@@ -70,7 +70,23 @@ function(config)
       ||| % config,
     },
 
+    // ---- API servers ----
+    {
+      record: 'cluster:apiserver_storage_size_bytes:max',
+      expr: |||
+        max by (%(clusterLabel)s) (last_over_time(apiserver_storage_size_bytes{%(apiserverSelector)s}[5m]))
+        or
+        max by (%(clusterLabel)s) (last_over_time(apiserver_storage_db_total_size_in_bytes{%(apiserverSelector)s}[5m]))
+      ||| % config,
+    },
+
     // ---- Targets with etcd's own metrics ----
+    {
+      record: 'cluster:etcdops_working_source:info',
+      expr: |||
+        group by (%(clusterLabel)s) (last_over_time(cluster:apiserver_storage_size_bytes:max[1h]) or instance:etcdops_target:seen == 1)
+      ||| % config,
+    },
     {
       // 1 for a target that has shown etcd's metrics, for as long as Prometheus scrapes it. 0 for
       // one that has never answered, if its job suggests etcd. Programs that only link etcd, such
@@ -89,8 +105,9 @@ function(config)
           up{job=~"%(etcdJobs)s", %(etcdSelector)s} == 0
           unless up{job=~"%(toolJobs)s"}
           unless (
-            up{job="kube-etcd"}
-            and on () (last_over_time(apiserver_storage_size_bytes{%(apiserverSelector)s}[1h]) or instance:etcdops_target:seen == 1)
+            up{job="kube-etcd"} and on (%(clusterLabel)s) cluster:etcdops_working_source:info
+            or up{job="kube-etcd", %(clusterLabel)s=""} and on () cluster:etcdops_working_source:info
+            or up{job="kube-etcd"} and on () cluster:etcdops_working_source:info{%(clusterLabel)s=""}
           )
           or
           up{job=~".*etcd.*", %(etcdSelector)s} == 0
@@ -241,15 +258,7 @@ function(config)
       ||| % config { targets: sources.etcd('instance:etcdops_target:seen unless on (%(targetLabels)s) up{via="etcd_exporter"} == 0' % config) },
     },
 
-    // ---- API servers ----
-    {
-      record: 'cluster:apiserver_storage_size_bytes:max',
-      expr: |||
-        max by (%(clusterLabel)s) (last_over_time(apiserver_storage_size_bytes{%(apiserverSelector)s}[5m]))
-        or
-        max by (%(clusterLabel)s) (last_over_time(apiserver_storage_db_total_size_in_bytes{%(apiserverSelector)s}[5m]))
-      ||| % config,
-    },
+    // ---- All sources ----
     {
       // Exists if all sources can be about the same Kubernetes cluster: there is one API server,
       // and at most one value of the cluster label.

@@ -178,6 +178,17 @@ func TestSources(t *testing.T) {
 				`EtcdMemberDown{etcd_job="etcd",member="10.0.0.1:2381"}`,
 			},
 		},
+		{
+			name:    "a job that has never worked, next to the API server of Kubernetes 1.27",
+			input:   merge(neverUp, series{"apiserver_storage_db_total_size_in_bytes{" + apiserver + "}": "1e7x99"}),
+			minutes: 8,
+		},
+		{
+			name:    "a job that has never worked, next to another cluster",
+			input:   merge(healthy.own(kubeEtcd+inProd), series{`up{cluster="test",instance="a",` + kubeEtcd + "}": "0x99"}),
+			minutes: 3,
+			want:    []string{`EtcdQuorumLost{cluster="test",etcd_job="kube-system/kube-etcd"}`},
+		},
 		{name: "only an API server", input: healthy.apiserver(apiserver), minutes: 25},
 		{
 			name: "the real quota is larger than the assumed one",
