@@ -67,8 +67,8 @@ groups:
           last_over_time(instance:etcdops_target:seen[1h]) == 1 and on (cluster, job, namespace, instance) up{job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"}
           or
           max by (cluster, job, namespace, instance) (
-            up{job=~".*etcd.*", job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"} == 0
-            unless up{job=~"etcd_cluster|.*etcd.*(backup|defrag|drill|druid|exporter|gateway|operator|proxy|remediator|snapshot).*"}
+            up{job=~"(.*[^a-z])?etcd([^a-z].*)?", job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"} == 0
+            unless up{job=~"etcd_cluster|.*blackbox.*|.*etcd.*(backup|defrag|drill|druid|exporter|gateway|health|operator|proxy|remediator|snapshot).*"}
             unless (
               up{job="kube-etcd"} and on (cluster) cluster:etcdops_working_source:info
               or up{job="kube-etcd", cluster=""} and on () cluster:etcdops_working_source:info

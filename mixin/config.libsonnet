@@ -21,8 +21,8 @@
     etcdSelector: 'job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"',
     // Regular expressions for the jobs in which a target that has never answered counts as an etcd
     // member (except for toolJobs), or as an exporter.
-    etcdJobs: '.*etcd.*',
-    toolJobs: 'etcd_cluster|.*etcd.*(backup|defrag|drill|druid|exporter|gateway|operator|proxy|remediator|snapshot).*',
+    etcdJobs: '(.*[^a-z])?etcd([^a-z].*)?',
+    toolJobs: 'etcd_cluster|.*blackbox.*|.*etcd.*(backup|defrag|drill|druid|exporter|gateway|health|operator|proxy|remediator|snapshot).*',
     exporterJobs: 'etcd_cluster|(.*[-/])?etcd[-_]exporter',
 
     // These follow from the labels above: what identifies a scrape job, a target, an etcd cluster

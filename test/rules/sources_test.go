@@ -264,6 +264,8 @@ func TestSources(t *testing.T) {
 		{
 			name: "programs that are not members",
 			input: merge(healthy.own(direct), series{
+				`up{job="etcdkeeper",instance="a"}`:                              "0x99",
+				`up{job="blackbox-etcd",instance="a"}`:                           "0x99",
 				`up{job="etcd-backup",instance="a"}`:                             "0x99",
 				`etcd_server_has_leader{job="etcd-proxy",instance="b"}`:          "0x99",
 				`etcd_server_quota_backend_bytes{job="etcd-proxy",instance="b"}`: "0x99",
