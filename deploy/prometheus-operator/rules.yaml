@@ -1513,6 +1513,9 @@ spec:
         - expr: |
             predict_linear(cluster_member:etcdops_quota:in_use_peak[1h], 4 * 3600) > 1
             and cluster_member:etcdops_quota:in_use > 0.3
+            and
+            max_over_time(cluster_member:etcdops_quota:in_use[15m]) - min_over_time(cluster_member:etcdops_quota:in_use[15m])
+            > (1 - cluster_member:etcdops_quota:in_use) / (4 * 4) / 2
             or
             predict_linear(cluster_member:etcdops_quota:used[10m], 50 * 60) > 1
             and cluster_member:etcdops_quota:in_use > 0.35

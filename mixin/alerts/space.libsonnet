@@ -17,13 +17,17 @@ function(config) [
     },
   },
   {
-    // The peaks need an hour of samples and follow a change slowly. The size of the file needs no
+    // The peaks need an hour of samples and follow a change slowly, so the last 15 minutes must show
+    // at least half of the growth that fills the quota in time. The size of the file needs no
     // smoothing: it stays the same while compactions free enough pages for new writes. A file that
     // has not grown during a whole compaction cycle of Kubernetes has leveled off.
     record: 'cluster_member:etcdops_quota:full_soon',
     expr: |||
       predict_linear(cluster_member:etcdops_quota:in_use_peak[1h], %(quotaCriticalHours)g * 3600) > 1
       and cluster_member:etcdops_quota:in_use > %(quotaPredictFrom)g
+      and
+      max_over_time(cluster_member:etcdops_quota:in_use[15m]) - min_over_time(cluster_member:etcdops_quota:in_use[15m])
+      > (1 - cluster_member:etcdops_quota:in_use) / (%(quotaCriticalHours)g * 4) / 2
       or
       predict_linear(cluster_member:etcdops_quota:used[10m], %(quotaSurgeMinutes)g * 60) > 1
       and cluster_member:etcdops_quota:in_use > %(quotaSurgeFrom)g

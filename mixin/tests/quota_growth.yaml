@@ -107,6 +107,17 @@ tests:
         eval_time: 55m
         exp_samples: []
 
+  - name: one import, after two quiet hours
+    interval: 1m
+    input_series:
+      - {series: 'etcdops_endpoint_db_size_bytes{cluster="prod",url="a"}', values: '30x129 33+3x4 45x60'}
+      - {series: 'etcdops_endpoint_db_in_use_bytes{cluster="prod",url="a"}', values: '30x129 33+3x4 45x60'}
+      - {series: 'etcdops_endpoint_db_quota_bytes{cluster="prod",url="a"}', values: '100x195'}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertname="EtcdQuotaLow",severity="critical",alertstate="firing"}[1d])
+        eval_time: 195m
+        exp_samples: []
+
   - name: a defragmentation between compactions every five minutes
     interval: 1m
     input_series:
