@@ -60,6 +60,12 @@ function(config, d, chosen) config {
     unless on (%(clusterLabels)s) (cluster:etcdops_known:info or ALERTS{alertname="EtcdExporterDown", %(clusterLabel)s!=""})
   ||| % q,
 
+  // Without the exporter, members that have no target show only as the peers of others.
+  unscrapedPeers: |||
+    cluster_member_id:etcd_peer_connected:max{etcd_job!="", %(chosen)s} == 1
+    unless on (%(clusterLabels)s, server_id) cluster_member:etcd_server_id:info
+  ||| % q,
+
   // By cluster: the worst of statusWords that applies. The label `from` keeps `or` from dropping
   // the results that follow it.
   status: |||
@@ -70,6 +76,7 @@ function(config, d, chosen) config {
       or
       label_replace(
         5 * group by (%(clusterLabels)s) (cluster:etcdops_unhealthy:sum{%(chosen)s} > 0)
+        or 4 * group by (%(clusterLabels)s) (%(unscrapedPeers)s)
         or 4 * (min by (%(clusterLabels)s) (%(health)s) < bool 1)
         or group by (%(clusterLabels)s) (cluster:apiserver_storage_size_bytes:unmonitored{%(chosen)s} unless cluster:etcdops_exporter:remembered)
         or 4 * (%(clusters)s),

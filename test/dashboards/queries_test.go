@@ -172,6 +172,11 @@ func TestClusters(t *testing.T) {
 				alert("firing", `cluster="both", severity="critical"`),
 		},
 		{name: "shop/etcd", want: "healthy", input: scraped(`job="etcd", namespace="shop"`, always, always, always)},
+		{
+			name: "one-target", want: "unknown",
+			input: scraped(`job="one-target"`, always).
+				with(`etcd_network_active_peers{job="one-target", instance="host0", Local="1", Remote="2"}`, always),
+		},
 		{name: "kube-etcd", want: "degraded", input: scraped(`job="kube-etcd"`, always, always, fails)},
 		{name: "edge/main", want: "down", input: scraped(`cluster="edge", job="main"`, fails, fails, fails)},
 		{name: "edge/events", want: "unknown", input: scraped(`cluster="edge", job="events"`, vanishes)},
