@@ -17,7 +17,7 @@ import (
 func backupCollector() Collector {
 	return Collector{
 		Name: "backup", Default: true,
-		Help: "Age and soundness of backups. In the background, stores are listed at each check_interval, and each new file is read once.",
+		Help: "Age and validity of backups. In the background, stores are listed at each check_interval, and each new file is read once.",
 		Metrics: []Metric{
 			gauge("backup_store_up", "Whether the last listing of the store succeeded.", "store"),
 			gauge("backup_files", "Files in the store that may be snapshots.", "store"),
@@ -26,13 +26,13 @@ func backupCollector() Collector {
 			gauge("backup_age_seconds", "Age of that file at the time of the scrape.", "store"),
 			gauge("backup_size_bytes", "Size of that file as stored.", "store"),
 			gauge("backup_uncompressed_size_bytes", "Size of the snapshot in that file.", "store"),
-			gauge("backup_verified", "1 if that file is sound: its sha256 is right and, where the contents could be read, they are readable. 0 if it is not sound. Absent until it was read.", "store"),
+			gauge("backup_verified", "1 if that file is valid: its sha256 is right and, where the contents could be read, they are readable. 0 if it is not valid. Absent until it was read.", "store"),
 			gauge("backup_verified_timestamp_seconds", "Unix time at which that file was verified.", "store"),
 			gauge("backup_revision", "Revision of the key space in that file.", "store"),
 			gauge("backup_keys", "Keys in that file, without deleted ones.", "store"),
-			gauge("backup_group_bytes", "Size of all stored revisions of a group of keys, in the newest sound snapshot whose contents could be read. prefix and group are those of keyspace_group_keys.", "store", "prefix", "group"),
+			gauge("backup_group_bytes", "Size of all stored revisions of a group of keys, in the newest valid snapshot whose contents could be read. prefix and group are those of keyspace_group_keys.", "store", "prefix", "group"),
 			gauge("backup_problem", "Always 1. A problem with that file or with another entry of the store. docs/backups.md explains the reasons.", "store", "reason"),
-			gauge("backup_sound_timestamp_seconds", "Unix time of the newest file that was verified to be sound.", "store"),
+			gauge("backup_valid_timestamp_seconds", "Unix time of the newest file that was verified to be valid.", "store"),
 			gauge("backup_unverified_timestamp_seconds", "Unix time of the newest complete file that is not empty. Only for stores with verify: false.", "store"),
 			gauge("backup_restore_drill_success", "1 if the last restore drill (etcd_restore_drill) restored a snapshot of the store, 0 if it failed.", "store"),
 			gauge("backup_restore_drill_timestamp_seconds", "Unix time at which the last restore drill ended.", "store"),
@@ -99,8 +99,8 @@ func updateBackup(out *Output, store backup.Config, r backup.Report) error {
 			addVerdict(out, store.Name, f.Verdict)
 		}
 	}
-	if r.Sound != nil {
-		out.Add("backup_sound_timestamp_seconds", seconds(r.Sound.Time), store.Name)
+	if r.Valid != nil {
+		out.Add("backup_valid_timestamp_seconds", seconds(r.Valid.Time), store.Name)
 	}
 	if r.Unverified != nil {
 		out.Add("backup_unverified_timestamp_seconds", seconds(r.Unverified.Time), store.Name)
@@ -124,7 +124,7 @@ func updateBackup(out *Output, store backup.Config, r backup.Report) error {
 }
 
 func addVerdict(out *Output, store string, v *backup.Verdict) {
-	out.AddBool("backup_verified", v.Sound(), store)
+	out.AddBool("backup_verified", v.Valid(), store)
 	out.Add("backup_verified_timestamp_seconds", seconds(v.At), store)
 	if v.Size > 0 {
 		out.Add("backup_uncompressed_size_bytes", float64(v.Size), store)

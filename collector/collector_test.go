@@ -284,7 +284,7 @@ func TestBackup(t *testing.T) {
 		got, err := export()
 		check(t, "listed", got, map[string]float64{
 			`backup_store_up{store="local"}`: 1, `backup_files{store="local"}`: 1, `backup_age_seconds{store="local"}`: 3630,
-			`backup_size_bytes{store="local"}`: 2080, `backup_sound_timestamp_seconds{store="local"}`: absent, `backup_restore_drill_success{store="local"}`: absent,
+			`backup_size_bytes{store="local"}`: 2080, `backup_valid_timestamp_seconds{store="local"}`: absent, `backup_restore_drill_success{store="local"}`: absent,
 		})
 		if err := errors.Join(err, backup.WriteDrill(drill, backup.Drill{
 			Success: true, Time: time.Unix(1_800_000_000, 0), Objects: 7, Recovery: map[string]float64{"start etcd": 1.5}, Failures: map[string]int64{"unknown_api": 2},

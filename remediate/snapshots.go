@@ -61,23 +61,23 @@ func (c *Cluster) unusable(r backup.Report) string {
 	switch {
 	case r.Err != nil:
 		return r.Err.Error()
-	case r.Sound == nil && len(r.Problems) > 0:
+	case r.Valid == nil && len(r.Problems) > 0:
 		return "no file is a verified snapshot: " + r.Problems[0].Error()
-	case r.Sound == nil:
+	case r.Valid == nil:
 		return "no file is a verified snapshot"
-	case r.Sound.Time.After(now.Add(time.Minute)):
-		return fmt.Sprintf("the time of %s is in the future", r.Sound.Name)
-	case now.Sub(r.Sound.Time) >= limit:
-		return fmt.Sprintf("%s is %s old", r.Sound.Name, now.Sub(r.Sound.Time).Round(time.Second))
-	case r.Sound.Verdict.Contents == nil:
+	case r.Valid.Time.After(now.Add(time.Minute)):
+		return fmt.Sprintf("the time of %s is in the future", r.Valid.Name)
+	case now.Sub(r.Valid.Time) >= limit:
+		return fmt.Sprintf("%s is %s old", r.Valid.Name, now.Sub(r.Valid.Time).Round(time.Second))
+	case r.Valid.Verdict.Contents == nil:
 		return ""
 	}
-	revision := r.Sound.Verdict.Contents.StartRevision // the newest record may have been compacted
+	revision := r.Valid.Verdict.Contents.StartRevision // the newest record may have been compacted
 	if head := c.Seen.Revision(); revision > head {
-		return fmt.Sprintf("%s has revision %d and the cluster has %d: it is from another cluster, or from before a restore", r.Sound.Name, revision, head)
+		return fmt.Sprintf("%s has revision %d and the cluster has %d: it is from another cluster, or from before a restore", r.Valid.Name, revision, head)
 	}
 	if past, ok := c.History.RevisionAt(now.Add(-limit)); ok && revision < past {
-		return fmt.Sprintf("%s has revision %d, which is older than %s: it is a copy of an older snapshot", r.Sound.Name, revision, limit)
+		return fmt.Sprintf("%s has revision %d, which is older than %s: it is a copy of an older snapshot", r.Valid.Name, revision, limit)
 	}
 	return ""
 }

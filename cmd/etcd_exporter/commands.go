@@ -31,7 +31,7 @@ func (f *flags) commands() {
 
 	f.app.Command(serveCommand, "Serve metrics. This is the default command.").Default()
 
-	v := f.app.Command(verifyCommand, "Verify snapshot files. The exit status is 0 if all are sound.")
+	v := f.app.Command(verifyCommand, "Verify snapshot files. The exit status is 0 if all are valid.")
 	v.Arg("FILE", "Snapshot files. Compressed ones are unpacked into $TMPDIR.").Required().StringsVar(&f.files)
 	v.Flag("output", "Output format: text or json.").Default("text").SetValue(cli.Word("--output", &f.output, "text", "json"))
 	v.Flag("contents", "Also print what fills the snapshot, or the difference of two snapshots. (default: off)").BoolVar(&f.contents)
@@ -53,11 +53,11 @@ func (f *flags) verifySnapshots(ctx context.Context, stdout, stderr io.Writer) i
 	if terminal(stderr) != nil {
 		progress = stderr
 	}
-	sound, err := verify.Run(ctx, f.files, f.output, f.contents, stdout, progress)
+	valid, err := verify.Run(ctx, f.files, f.output, f.contents, stdout, progress)
 	if err != nil {
 		fmt.Fprintf(stderr, "etcd_exporter: %v\n", err)
 	}
-	if err != nil || !sound {
+	if err != nil || !valid {
 		return 1
 	}
 	return 0

@@ -1,4 +1,4 @@
-# Restores the newest sound snapshot of a store every Sunday, and starts the cluster's own
+# Restores the newest valid snapshot of a store every Sunday, and starts the cluster's own
 # kube-apiserver on it. See docs/restore-drill.md.
 # Change the images (kube-apiserver has the version of the cluster), the two claims (snapshots,
 # and results, which etcd_exporter must mount as well) and the size of the work volume: three

@@ -11,7 +11,7 @@ homepage: https://github.com/etcdops/etcdops
 license: Apache-2.0
 description: |
   Restore drill of etcd backups
-  Restores the newest sound snapshot of a store into a temporary
+  Restores the newest valid snapshot of a store into a temporary
   directory, starts etcd with it, checks that it is complete, and
   removes it again. It connects to no cluster.
 recommends: [ca-certificates]

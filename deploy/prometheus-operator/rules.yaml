@@ -994,7 +994,7 @@ spec:
       rules:
         - expr: |
             max by (cluster, store) (
-              last_over_time(etcdops_backup_sound_timestamp_seconds[5m])
+              last_over_time(etcdops_backup_valid_timestamp_seconds[5m])
               or
               last_over_time(etcdops_backup_unverified_timestamp_seconds[5m])
             )

@@ -41,7 +41,7 @@ type Store struct {
 	files   []File // newest first
 	states  map[string]*state
 	sniffed map[string]bool // whether a file that does not match the pattern is a snapshot
-	usage   *usage.Usage    // of the sound snapshot that was read last; nil before
+	usage   *usage.Usage    // of the valid snapshot that was read last; nil before
 	change  *usage.Usage    // since the one before it; nil if there was none
 }
 
@@ -118,7 +118,7 @@ const (
 	ReasonNameTime   = "no_time_in_name"
 	ReasonNoMatch    = "no_match"
 
-	// Found by reading: the file is not sound.
+	// Found by reading: the file is not valid.
 	ReasonEmpty       = "empty"
 	ReasonNotSnapshot = "not_a_snapshot"
 	ReasonNoChecksum  = "no_checksum"

@@ -120,8 +120,8 @@ func (p *place) write(name string, content []byte, age time.Duration) {
 	check(p.T, os.MkdirAll(filepath.Dir(p.path(name)), 0o700), os.WriteFile(p.path(name), content, 0o600), os.Chtimes(p.path(name), at, at))
 }
 
-// look returns the report of a check. Newest and sound are names.
-func (p *place) look() (r Report, newest, sound, problems string) {
+// look returns the report of a check. Newest and valid are names.
+func (p *place) look() (r Report, newest, valid, problems string) {
 	p.Helper()
 	check(p.T, p.store.Refresh(p.Context()))
 	p.store.Verify(p.Context())
@@ -129,20 +129,20 @@ func (p *place) look() (r Report, newest, sound, problems string) {
 	if r.Newest != nil {
 		newest = r.Newest.Name
 	}
-	if r.Sound != nil {
-		sound = r.Sound.Name
+	if r.Valid != nil {
+		valid = r.Valid.Name
 	}
 	for _, found := range r.Problems {
 		problems += found.Reason + " "
 	}
-	return r, newest, sound, strings.TrimSpace(problems)
+	return r, newest, valid, strings.TrimSpace(problems)
 }
 
-func (p *place) want(newest, sound, problems string) Report {
+func (p *place) want(newest, valid, problems string) Report {
 	p.Helper()
-	r, isNewest, isSound, isProblems := p.look()
-	if isNewest != newest || isSound != sound || isProblems != problems {
-		p.Fatalf("newest %q, sound %q, problems %q (%v); want %q, %q, %q", isNewest, isSound, isProblems, r.Problems, newest, sound, problems)
+	r, isNewest, isValid, isProblems := p.look()
+	if isNewest != newest || isValid != valid || isProblems != problems {
+		p.Fatalf("newest %q, valid %q, problems %q (%v); want %q, %q, %q", isNewest, isValid, isProblems, r.Problems, newest, valid, problems)
 	}
 	return r
 }
@@ -195,7 +195,7 @@ func TestPlainCopy(t *testing.T) {
 	for _, content := range [][]byte{good[:len(good)-32], gzipped(good[:len(good)-32])} {
 		check(t, os.WriteFile(path, content, 0o600))
 		v, err := VerifyFile(t.Context(), path, t.TempDir(), nil)
-		if err != nil || v.Sound() || v.Problem.Reason != ReasonNoChecksum || v.Contents == nil || v.Contents.Keys != 51 {
+		if err != nil || v.Valid() || v.Problem.Reason != ReasonNoChecksum || v.Contents == nil || v.Contents.Keys != 51 {
 			t.Errorf("%+v, %v", v, err)
 		}
 	}
@@ -218,7 +218,7 @@ func TestWithoutScratch(t *testing.T) {
 	}
 }
 
-func TestUnsound(t *testing.T) {
+func TestInvalid(t *testing.T) {
 	good := etcdSnapshot(t)
 	for name, c := range map[string]struct {
 		content []byte
@@ -328,12 +328,12 @@ func TestOddEntries(t *testing.T) {
 	p.write("future.db", good, -time.Hour)
 	check(t, syscall.Mkfifo(p.path("fifo.db"), 0o600), os.Mkdir(p.path("dir.db"), 0o700), os.Mkdir(p.path("lost+found"), 0o700),
 		os.Symlink("/missing.db", p.path("dangling.db")), os.Symlink(p.path("loop.db"), p.path("loop.db")), os.Symlink("good.db", p.path("latest.db")))
-	r, newest, sound, problems := p.look()
+	r, newest, valid, problems := p.look()
 	got := strings.Fields(problems)
 	slices.Sort(got)
 	want := []string{ReasonNotRegular, ReasonNotRegular, ReasonFuture, ReasonUnreadable}
-	if newest != "good.db" || sound != "good.db" || r.Files != 1 || !slices.Equal(got, want) {
-		t.Errorf("newest %s, sound %s, %d files, problems %q", newest, sound, r.Files, got)
+	if newest != "good.db" || valid != "good.db" || r.Files != 1 || !slices.Equal(got, want) {
+		t.Errorf("newest %s, valid %s, %d files, problems %q", newest, valid, r.Files, got)
 	}
 }
 
@@ -382,7 +382,7 @@ func TestTimeFromName(t *testing.T) {
 	}
 }
 
-// TestPassingFailure: a file that cannot be read now is not unsound, and is read later.
+// TestPassingFailure: a file that cannot be read now is not invalid, and is read later.
 func TestPassingFailure(t *testing.T) {
 	p := newPlace(t, Config{})
 	p.write("a.db", etcdSnapshot(t), time.Hour)
@@ -450,7 +450,7 @@ func TestObjectStore(t *testing.T) {
 		t.Errorf("report %+v", r)
 	}
 	s.Verify(t.Context())
-	if r := s.Report(); r.Sound == nil || r.Sound.Name != "a.db" || r.Sound.Verdict.Contents == nil {
+	if r := s.Report(); r.Valid == nil || r.Valid.Name != "a.db" || r.Valid.Verdict.Contents == nil {
 		t.Errorf("report %+v", r)
 	}
 }

@@ -18,8 +18,8 @@ const (
 	settleTime         = time.Minute
 	settleTimeComplete = 10 * time.Second
 	retryAfter         = 5 * time.Minute
-	// maxUnsound is the maximum number of files that are read to find a sound one.
-	maxUnsound = 10
+	// maxInvalid is the maximum number of files that are read to find a valid one.
+	maxInvalid = 10
 	// keptDirectories limits the memory between two backups.
 	keptDirectories = 2000
 )
@@ -30,14 +30,14 @@ type Report struct {
 	Err      error     // of the last listing; the other fields are older then
 	Files    int       // that may be snapshots
 	Newest   *File     // that is complete
-	Sound    *File     // the newest that was verified to be sound
+	Valid    *File     // the newest that was verified to be valid
 	Problems []Problem // with the newest file, and with other entries
 
 	// Unverified is the newest complete file that is not empty, if the store has verify: false.
-	// It takes the place of Sound for the age of the backups.
+	// It takes the place of Valid for the age of the backups.
 	Unverified *File
 
-	Usage  *usage.Usage // of the newest sound snapshot whose contents were read, or nil
+	Usage  *usage.Usage // of the newest valid snapshot whose contents were read, or nil
 	Change *usage.Usage // since the one before it, or nil
 
 	Drill    Drill // the last restore drill; without a time if there was none
@@ -48,7 +48,7 @@ type Report struct {
 type state struct {
 	since   time.Time // when it was first listed, or its modification time in the first listing
 	verdict *Verdict
-	growing bool      // not sound, but may still be written
+	growing bool      // not valid, but may still be written
 	err     error     // why there is no verdict
 	retry   time.Time // do not retry before
 }
@@ -88,7 +88,7 @@ func (s *Store) Refresh(ctx context.Context) error {
 	return nil
 }
 
-// Verify reads the newest complete files until one is sound. It reads each file only once.
+// Verify reads the newest complete files until one is valid. It reads each file only once.
 func (s *Store) Verify(ctx context.Context) {
 	for s.Config.Verify {
 		f, ok := s.next()
@@ -106,17 +106,17 @@ func (s *Store) Verify(ctx context.Context) {
 func (s *Store) next() (File, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	unsound := 0
+	invalid := 0
 	for _, f := range s.files {
 		known := s.states[f.key()]
 		switch {
 		case f.Problem != nil, !s.complete(f, known):
-		case known.verdict.Sound(), unsound == maxUnsound:
+		case known.verdict.Valid(), invalid == maxInvalid:
 			return File{}, false
 		case known.verdict == nil && !s.now().Before(known.retry):
 			return f, true
 		default:
-			unsound++
+			invalid++
 		}
 	}
 	return File{}, false
@@ -129,12 +129,12 @@ func (s *Store) record(f File, v Verdict, err error) {
 	log := s.log.With("file", f.Name)
 	switch {
 	case known == nil: // changed or removed meanwhile
-	case errors.Is(err, errChanged), err == nil && !v.Sound() && s.unchangedFor(known) < settleTimeComplete:
+	case errors.Is(err, errChanged), err == nil && !v.Valid() && s.unchangedFor(known) < settleTimeComplete:
 		known.growing, known.retry = true, s.now().Add(settleTimeComplete)
 	case err != nil:
 		known.err, known.retry = err, s.now().Add(retryAfter)
 		log.Warn("cannot read snapshot", "err", err)
-	case v.Sound():
+	case v.Valid():
 		known.verdict = &v
 		args := []any{"size", v.Size}
 		if v.Contents != nil {
@@ -206,8 +206,8 @@ func (s *Store) Report() Report {
 				r.Problems = append(r.Problems, *v.Skipped)
 			}
 		}
-		if r.Sound == nil && f.Verdict.Sound() {
-			r.Sound = &f
+		if r.Valid == nil && f.Verdict.Valid() {
+			r.Valid = &f
 		}
 
 		countsUnverified := !s.Config.Verify && f.Size != 0

@@ -20,16 +20,16 @@ const sectorSize = 512 // every page size of a database is a multiple of it
 // Verdict is the result of verifying a snapshot.
 type Verdict struct {
 	At          time.Time
-	Problem     *Problem  // why it is not sound, or nil
+	Problem     *Problem  // why it is not valid, or nil
 	Contents    *Contents // nil if only the sha256 was verified
-	Skipped     *Problem  // why the contents of a sound snapshot could not be read, or nil
+	Skipped     *Problem  // why the contents of a valid snapshot could not be read, or nil
 	Compression string
 	Size        int64    // decompressed
 	SHA256      [32]byte // of the database; zero if the file was not read completely
 }
 
-// Sound reports whether no problem was found.
-func (v *Verdict) Sound() bool { return v != nil && v.Problem == nil }
+// Valid reports whether no problem was found.
+func (v *Verdict) Valid() bool { return v != nil && v.Problem == nil }
 
 // VerifyFile verifies a local file. It follows links. scratch may be empty.
 func VerifyFile(ctx context.Context, path, scratch string, progress func(read int64)) (Verdict, error) {

@@ -176,10 +176,10 @@ func backupProblems(store backup.Config, r backup.Report, now time.Time, add add
 		add(Warning, "EtcdBackupStale", "There is no backup", "%s", store.Name)
 	default:
 		newest := r.Newest
-		if newest.Verdict != nil && !newest.Verdict.Sound() {
+		if newest.Verdict != nil && !newest.Verdict.Valid() {
 			add(Warning, "EtcdBackupInvalid", "The newest backup cannot be restored", "%s: %s", store.Name, newest.Name)
 		}
-		newest = cmp.Or(r.Sound, r.Unverified, newest)
+		newest = cmp.Or(r.Valid, r.Unverified, newest)
 		if now.Sub(newest.Time) > overdueIntervals*store.Interval {
 			add(Warning, "EtcdBackupStale", "There is no recent backup", "%s: the last one is from %s, one is due every %s", store.Name, humanize.RelTime(newest.Time, now, "ago", "from now"), model.Duration(store.Interval))
 		}

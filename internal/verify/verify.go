@@ -27,7 +27,7 @@ const maxRows = 10 // per table
 // Result is what --output=json prints for each file.
 type Result struct {
 	File             string           `json:"file"`
-	Sound            bool             `json:"sound"`
+	Valid            bool             `json:"valid"`
 	SizeBytes        int64            `json:"size_bytes"`     // of the file
 	SnapshotBytes    int64            `json:"snapshot_bytes"` // decompressed; 0 if unknown
 	Compression      string           `json:"compression"`    // empty, gzip, zstd or zip
@@ -38,7 +38,7 @@ type Result struct {
 	Keys             int64            `json:"keys"`
 	Contents         []usage.Table    `json:"contents"`
 	Secrets          map[string]int64 `json:"secrets"` // of Kubernetes, by the way they are encrypted
-	Reason           string           `json:"reason"`  // why it is not sound
+	Reason           string           `json:"reason"`  // why it is not valid
 	Problem          string           `json:"problem"` // details of the reason
 	NotWalkedBecause string           `json:"not_walked_because"`
 
@@ -46,44 +46,44 @@ type Result struct {
 }
 
 // Run verifies the files, prints a line or a JSON object for each, and reports whether all are
-// sound. It writes the progress to terminal, which may be nil.
-func Run(ctx context.Context, files []string, output string, contents bool, out, terminal io.Writer) (sound bool, err error) {
+// valid. It writes the progress to terminal, which may be nil.
+func Run(ctx context.Context, files []string, output string, contents bool, out, terminal io.Writer) (valid bool, err error) {
 	if contents && len(files) > 2 {
 		return false, errors.New("--contents takes one snapshot, or two to compare")
 	}
-	sound = true
+	valid = true
 	var results []Result
 	for _, name := range files {
 		r := verify(ctx, name, terminal)
 		if ctx.Err() != nil {
 			return false, fmt.Errorf("interrupted while reading %s", name)
 		}
-		sound = sound && r.Sound
+		valid = valid && r.Valid
 		results = append(results, r)
 	}
 	if output == "json" {
 		encoder := json.NewEncoder(out)
 		encoder.SetIndent("", "  ")
-		return sound, encoder.Encode(results)
+		return valid, encoder.Encode(results)
 	}
 	w := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
 	fmt.Fprintln(w, "FILE\tSIZE\tREVISION\tKEYS\tSHA256\tVERDICT")
 	for _, r := range results {
-		revision, keys, verdict := "-", "-", "sound"
+		revision, keys, verdict := "-", "-", "valid"
 		if r.Walked {
 			revision, keys = strconv.FormatInt(r.Revision, 10), strconv.FormatInt(r.Keys, 10)
 		}
-		if !r.Sound {
-			verdict = "NOT SOUND: " + r.Reason + ": " + display.Clean(r.Problem, 300)
+		if !r.Valid {
+			verdict = "INVALID: " + r.Reason + ": " + display.Clean(r.Problem, 300)
 		} else if r.NotWalkedBecause != "" {
-			verdict = "sound (sha256 only: " + display.Clean(r.NotWalkedBecause, 300) + ")"
+			verdict = "valid (sha256 only: " + display.Clean(r.NotWalkedBecause, 300) + ")"
 		}
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%.12s\t%s\n", display.Clean(r.File, 300), display.Size(max(r.SnapshotBytes, r.SizeBytes)), revision, keys, cmp.Or(r.SHA256, "-"), verdict)
 	}
 	if err := w.Flush(); err != nil || !contents {
-		return sound, err
+		return valid, err
 	}
-	return sound, writeContents(out, results)
+	return valid, writeContents(out, results)
 }
 
 func verify(ctx context.Context, name string, terminal io.Writer) Result {
@@ -101,7 +101,7 @@ func verify(ctx context.Context, name string, terminal io.Writer) Result {
 	if terminal != nil {
 		fmt.Fprint(terminal, "\r\x1b[K")
 	}
-	r := Result{File: name, Sound: err == nil && v.Sound(), SizeBytes: size, SnapshotBytes: v.Size, Compression: v.Compression}
+	r := Result{File: name, Valid: err == nil && v.Valid(), SizeBytes: size, SnapshotBytes: v.Size, Compression: v.Compression}
 	if v.SHA256 != [32]byte{} {
 		r.SHA256 = fmt.Sprintf("%x", v.SHA256)
 	}

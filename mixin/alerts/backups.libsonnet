@@ -5,7 +5,7 @@ function(config) [
     record: 'cluster_store:etcdops_backup_timestamp_seconds:max',
     expr: |||
       max by (%(clusterLabel)s, store) (
-        last_over_time(etcdops_backup_sound_timestamp_seconds{%(exporterSelector)s}[5m])
+        last_over_time(etcdops_backup_valid_timestamp_seconds{%(exporterSelector)s}[5m])
         or
         last_over_time(etcdops_backup_unverified_timestamp_seconds{%(exporterSelector)s}[5m])
       )

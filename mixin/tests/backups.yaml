@@ -5,21 +5,21 @@ evaluation_interval: 1m
 group_eval_order: [etcdops-backups]
 
 tests:
-  - name: regular, stopped, never sound, unreadable; two exporters
+  - name: regular, stopped, never valid, unreadable; two exporters
     interval: 1m
     input_series:
       - {series: 'etcdops_backup_interval_seconds{job="etcd_cluster",cluster="prod",instance="x",store="regular"}', values: '3600x600'}
-      - {series: 'etcdops_backup_sound_timestamp_seconds{job="etcd_cluster",cluster="prod",instance="x",store="regular"}', values: '1x59 3600x59 7200x59 10800x59 14400x59 18000x59'}
+      - {series: 'etcdops_backup_valid_timestamp_seconds{job="etcd_cluster",cluster="prod",instance="x",store="regular"}', values: '1x59 3600x59 7200x59 10800x59 14400x59 18000x59'}
       - {series: 'etcdops_backup_store_up{job="etcd_cluster",cluster="prod",instance="x",store="regular"}', values: '1x600'}
       - {series: 'etcdops_backup_interval_seconds{job="etcd_cluster",cluster="prod",instance="y",store="regular"}', values: '3600x600'}
       - {series: 'etcdops_backup_store_up{job="etcd_cluster",cluster="prod",instance="y",store="regular"}', values: '1x600'}
       - {series: 'etcdops_backup_interval_seconds{job="etcd_cluster",cluster="prod",instance="x",store="stopped"}', values: '3600x600'}
-      - {series: 'etcdops_backup_sound_timestamp_seconds{job="etcd_cluster",cluster="prod",instance="x",store="stopped"}', values: '1x600'}
+      - {series: 'etcdops_backup_valid_timestamp_seconds{job="etcd_cluster",cluster="prod",instance="x",store="stopped"}', values: '1x600'}
       - {series: 'etcdops_backup_store_up{job="etcd_cluster",cluster="prod",instance="x",store="stopped"}', values: '1x600'}
       - {series: 'etcdops_backup_interval_seconds{job="etcd_cluster",cluster="prod",instance="x",store="never"}', values: '3600x600'}
       - {series: 'etcdops_backup_store_up{job="etcd_cluster",cluster="prod",instance="x",store="never"}', values: '1x600'}
       - {series: 'etcdops_backup_interval_seconds{job="etcd_cluster",cluster="prod",instance="x",store="offsite"}', values: '3600x600'}
-      - {series: 'etcdops_backup_sound_timestamp_seconds{job="etcd_cluster",cluster="prod",instance="x",store="offsite"}', values: '1x59 3600x59 7200x59 10800x59 14400x600'}
+      - {series: 'etcdops_backup_valid_timestamp_seconds{job="etcd_cluster",cluster="prod",instance="x",store="offsite"}', values: '1x59 3600x59 7200x59 10800x59 14400x600'}
       - {series: 'etcdops_backup_store_up{job="etcd_cluster",cluster="prod",instance="x",store="offsite"}', values: '1x99 0x500'}
     alert_rule_test:
       - {eval_time: 60m, alertname: EtcdBackupStale}

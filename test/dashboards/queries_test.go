@@ -141,7 +141,7 @@ func TestClusters(t *testing.T) {
 			input: exported("fine", always, always, always).
 				alert("firing", `cluster="fine", severity="none"`).
 				with(`etcdops_backup_interval_seconds{cluster="fine", store="s3"}`, always).
-				with(`etcdops_backup_sound_timestamp_seconds{cluster="fine", store="s3"}`, "0+60x5").
+				with(`etcdops_backup_valid_timestamp_seconds{cluster="fine", store="s3"}`, "0+60x5").
 				with(`etcdops_certificate_not_after_timestamp_seconds{cluster="fine", role="peer"}`, "1e9x5"),
 		},
 		{name: "one-dead", want: "degraded", input: exported("one-dead", always, always, fails)},

@@ -86,13 +86,13 @@ func TestSnapshots(t *testing.T) {
 			must(t, os.WriteFile(flipped, data, 0o600))
 			status, stdout, stderr := runExporter(t, "verify-snapshot", "--output=json", file, compacted, flipped)
 			var files []struct {
-				Sound          bool
+				Valid          bool
 				Revision, Keys int64
 				Reason         string
 				Contents       []usage.Table
 			}
 			must(t, json.Unmarshal([]byte(stdout), &files))
-			if len(files) != 3 || status != 1 || !files[0].Sound || files[0].Keys != all.Count || files[0].Revision != all.Header.Revision || files[2].Reason != "checksum_mismatch" {
+			if len(files) != 3 || status != 1 || !files[0].Valid || files[0].Keys != all.Count || files[0].Revision != all.Header.Revision || files[2].Reason != "checksum_mismatch" {
 				t.Fatalf("exit status %d: %s%s", status, stdout, stderr)
 			}
 			before, after := files[0].Contents[0].Rows[0], files[1].Contents[0].Rows[0]
@@ -154,7 +154,7 @@ func TestBackupStores(t *testing.T) {
 	await(t, "all stores are checked", func() error {
 		s := scrape()
 		return errors.Join(s.has(verified("s3", 50, 51)...), s.has(`backup_verified{store="damaged"} 0`, `backup_problem{store="damaged",reason="checksum_mismatch"} 1`,
-			fmt.Sprintf(`backup_sound_timestamp_seconds{store="damaged"} %d`, past.Add(-time.Hour).Unix()), `backup_verified{store="hanging"} none`))
+			fmt.Sprintf(`backup_valid_timestamp_seconds{store="damaged"} %d`, past.Add(-time.Hour).Unix()), `backup_verified{store="hanging"} none`))
 	})
 	s3.CloseClientConnections()
 	s3.Close()
@@ -190,7 +190,7 @@ func TestEncryptedBackups(t *testing.T) {
 			fmt.Sprintf(`backup_unverified_timestamp_seconds{store="trusted"} %d`, taken.Unix()),
 			`backup_verified{store="checked"} 0`,
 			`backup_unverified_timestamp_seconds{store="checked"} none`,
-			`backup_sound_timestamp_seconds none`,
+			`backup_valid_timestamp_seconds none`,
 		)
 	})
 }

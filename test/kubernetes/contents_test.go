@@ -57,7 +57,7 @@ resources:
 	must(t, w.lab.Snapshot(t.Context(), file))
 	v, err := backup.VerifyFile(t.Context(), file, "", nil)
 	must(t, err)
-	if !v.Sound() {
+	if !v.Valid() {
 		t.Fatal(v.Problem)
 	}
 	u := v.Contents.Usage

@@ -25,7 +25,7 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-const help = `Restores the newest sound snapshot of a backup store into a temporary directory, starts an etcd member on it, compares revision and keys, and removes everything again. With --kube-apiserver it also starts an API server and reads every object. Writes the result file that etcd_exporter reads.
+const help = `Restores the newest valid snapshot of a backup store into a temporary directory, starts an etcd member on it, compares revision and keys, and removes everything again. With --kube-apiserver it also starts an API server and reads every object. Writes the result file that etcd_exporter reads.
 
 The drill connects to no cluster. Only kube-apiserver opens a port, on a loopback address. Exit status: 0 if it succeeded, 1 if it failed (the result file has the reason), 2 if it could not run (usage, configuration, disk space, backup store unavailable, signal). With exit status 2 the result file is unchanged.`
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Command etcd_restore_drill restores the newest sound snapshot of a backup store into a
+// Command etcd_restore_drill restores the newest valid snapshot of a backup store into a
 // temporary directory, starts an etcd member on it, compares the contents with the
 // snapshot, and removes everything again. It writes the result file that etcd_exporter
 // reads.

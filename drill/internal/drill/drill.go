@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package drill checks that the newest sound snapshot of a store can be restored: it
+// Package drill checks that the newest valid snapshot of a store can be restored: it
 // copies the snapshot, starts a member on it and, if wanted, a kube-apiserver, and compares
 // revision, keys and objects.
 package drill
@@ -117,7 +117,7 @@ func (d *drill) run(ctx context.Context) error {
 	return d.compare(v.Contents, found)
 }
 
-// choose returns the newest sound snapshot, verified.
+// choose returns the newest valid snapshot, verified.
 func (d *drill) choose(ctx context.Context) (*backup.File, error) {
 	if err := d.Store.Refresh(ctx); err != nil {
 		return nil, err
@@ -127,19 +127,19 @@ func (d *drill) choose(ctx context.Context) (*backup.File, error) {
 		return nil, fmt.Errorf("verify the snapshots: %w", context.Cause(ctx))
 	}
 	report := d.Store.Report()
-	if report.Sound == nil {
-		return nil, d.noneSound(report)
+	if report.Valid == nil {
+		return nil, d.noneValid(report)
 	}
-	if report.Sound.Name != report.Newest.Name {
-		d.Log.Warn("the newest snapshot is not sound or cannot be read, using an older one", "newest", report.Newest.Name, "used", report.Sound.Name)
+	if report.Valid.Name != report.Newest.Name {
+		d.Log.Warn("the newest snapshot is not valid or cannot be read, using an older one", "newest", report.Newest.Name, "used", report.Valid.Name)
 	}
-	d.result.Snapshot = report.Sound.Name
-	return report.Sound, nil
+	d.result.Snapshot = report.Valid.Name
+	return report.Valid, nil
 }
 
-// noneSound returns the reason why there is nothing to restore. The drill has failed only
+// noneValid returns the reason why there is nothing to restore. The drill has failed only
 // if the snapshots are the reason, not if they could not be verified.
-func (d *drill) noneSound(r backup.Report) error {
+func (d *drill) noneValid(r backup.Report) error {
 	for _, p := range r.Problems {
 		if p.Reason == backup.ReasonUnreadable {
 			return fmt.Errorf("cannot verify all snapshots in the store: %w", &p)
@@ -155,7 +155,7 @@ func (d *drill) noneSound(r backup.Report) error {
 	}
 	d.result.Snapshot = r.Newest.Name
 	if v := r.Newest.Verdict; v != nil {
-		return member.Failed("no sound snapshot in the store: %w", v.Problem)
+		return member.Failed("no valid snapshot in the store: %w", v.Problem)
 	}
 	return fmt.Errorf("cannot verify %s: it changed meanwhile", r.Newest.Name)
 }
@@ -165,7 +165,7 @@ const (
 	walRoom = 256 << 20 // bytes for the WAL: two segments of 64 MB, doubled
 )
 
-// prepare returns an error if this program cannot restore a sound snapshot.
+// prepare returns an error if this program cannot restore a valid snapshot.
 func (d *drill) prepare(v *backup.Verdict) error {
 	if v.Contents == nil {
 		return fmt.Errorf("cannot count the snapshot's keys: %w", v.Skipped)
@@ -185,7 +185,7 @@ func (d *drill) prepare(v *backup.Verdict) error {
 }
 
 // restorable returns an error for snapshots of an etcd that is newer than the one in this
-// program: they may be sound and still not start here. Snapshots have a storage version
+// program: they may be valid and still not start here. Snapshots have a storage version
 // since 3.6. Those of 3.4 and 3.5 have none and are known to start.
 func restorable(storage string) error {
 	theirs, err := semver.NewVersion(cmp.Or(storage, "3.5.0"))

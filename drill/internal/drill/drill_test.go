@@ -98,7 +98,7 @@ func TestSnapshots(t *testing.T) {
 	}
 }
 
-// TestChoice restores the newest sound snapshot of a store, and compares the restored member
+// TestChoice restores the newest valid snapshot of a store, and compares the restored member
 // with it.
 func TestChoice(t *testing.T) {
 	good, err := os.ReadFile(drilltest.Snapshot(t, lab.DefaultVersion, nil))
@@ -110,7 +110,7 @@ func TestChoice(t *testing.T) {
 	_, err = w.Write(good)
 	drilltest.Must(t, err, w.Close())
 	same := member.Found{Revision: drilltest.Revision, Keys: drilltest.Keys}
-	sound := map[string][]byte{"a.db": good}
+	valid := map[string][]byte{"a.db": good}
 	lost := []member.Problem{{Resource: "secrets", Reason: member.ReasonEncryption, Objects: 3}, {Resource: "x.io/y", Reason: member.ReasonWebhook, Objects: 1}}
 	for name, c := range map[string]struct {
 		files  map[string][]byte // the newest is the first in the alphabet
@@ -124,14 +124,14 @@ func TestChoice(t *testing.T) {
 		"the newest":     {files: map[string][]byte{"a.db": good, "b.db": flipped}, found: same, taken: "a.db"},
 		"an older one":   {files: map[string][]byte{"a.db": flipped, "b.db": good}, found: same, taken: "b.db"},
 		"compressed":     {files: map[string][]byte{"a.db.gz": packed.Bytes()}, found: same, taken: "a.db.gz"},
-		"none is sound":  {files: map[string][]byte{"a.db": flipped, "b.db": good[:len(good)/2]}, taken: "a.db", reason: "checksum_mismatch"},
+		"none is valid":  {files: map[string][]byte{"a.db": flipped, "b.db": good[:len(good)/2]}, taken: "a.db", reason: "checksum_mismatch"},
 		"no files":       {reason: "no snapshot"},
-		"other revision": {files: sound, found: member.Found{Revision: 310, Keys: same.Keys}, taken: "a.db", reason: "revision 310"},
-		"fewer keys":     {files: sound, found: member.Found{Revision: same.Revision, Keys: 303}, taken: "a.db", reason: "303 keys"},
-		"lost objects":   {files: sound, found: member.Found{Revision: same.Revision, Keys: same.Keys, Problems: lost}, taken: "a.db", reason: "not return all objects: 3 secrets (encryption_key)"},
-		"member failed":  {files: sound, err: member.Failed("start etcd: it panicked"), taken: "a.db", reason: "start etcd: it panicked"},
-		"no child":       {files: sound, err: errors.New("fork failed"), cannot: "fork failed"},
-		"no space":       {files: sound, free: 200 << 20, cannot: "200 MiB are free"},
+		"other revision": {files: valid, found: member.Found{Revision: 310, Keys: same.Keys}, taken: "a.db", reason: "revision 310"},
+		"fewer keys":     {files: valid, found: member.Found{Revision: same.Revision, Keys: 303}, taken: "a.db", reason: "303 keys"},
+		"lost objects":   {files: valid, found: member.Found{Revision: same.Revision, Keys: same.Keys, Problems: lost}, taken: "a.db", reason: "not return all objects: 3 secrets (encryption_key)"},
+		"member failed":  {files: valid, err: member.Failed("start etcd: it panicked"), taken: "a.db", reason: "start etcd: it panicked"},
+		"no child":       {files: valid, err: errors.New("fork failed"), cannot: "fork failed"},
+		"no space":       {files: valid, free: 200 << 20, cannot: "200 MiB are free"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			backups := t.TempDir()
