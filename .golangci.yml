@@ -146,8 +146,8 @@ linters:
           files: ["${config-path}/internal/etcd/**"]
           deny:
             - {pkg: github.com/prometheus, desc: internal/etcd returns plain types}
-        client: # internal/usage decodes stored records; tests may talk to an etcd of their own
-          files: ["${config-path}/**", "!${config-path}/internal/{etcd,usage}/**", "!${config-path}/{test,drill}/**", "!$test"]
+        client: # internal/usage and backup/schema.go decode stored records; tests may talk to an etcd of their own
+          files: ["${config-path}/**", "!${config-path}/internal/{etcd,usage}/**", "!${config-path}/internal/backup/schema.go", "!${config-path}/{test,drill}/**", "!$test"]
           deny:
             - {pkg: go.etcd.io/etcd, desc: only internal/etcd talks to etcd}
             - {pkg: google.golang.org/grpc$, desc: only internal/etcd talks to etcd}

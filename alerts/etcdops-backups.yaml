@@ -4,6 +4,12 @@ groups:
     rules:
       - expr: |
           max by (cluster, store) (
+            (
+              last_over_time(etcdops_backup_unverified_timestamp_seconds[5m])
+              >
+              last_over_time(etcdops_backup_valid_timestamp_seconds[5m])
+            )
+            or
             last_over_time(etcdops_backup_valid_timestamp_seconds[5m])
             or
             last_over_time(etcdops_backup_unverified_timestamp_seconds[5m])
@@ -18,19 +24,44 @@ groups:
         record: "cluster_store:etcdops_backup_age:intervals"
       - alert: "EtcdBackupStale"
         annotations:
-          description: "Store {{ $labels.store }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if $value }}has no valid backup of the last 2 intervals{{ else }}cannot be read{{ end }}."
+          description: "Store {{ $labels.store }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if gt $value 0.0 }}has no valid backup of the last 2 intervals{{ else if lt $value 0.0 }}has a new file with old data{{ else }}cannot be read{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupStale.md"
           summary: "There is no recent etcd backup."
         expr: |
-          cluster_store:etcdops_backup_age:intervals > 2
-          or
           max by (cluster, store) (last_over_time(etcdops_backup_store_up[5m])) == 0
+          or
+          (
+            0 * max by (cluster, store) (last_over_time(etcdops_backup_problem{reason=~"unreadable|link_outside"}[5m]))
+            and
+            cluster_store:etcdops_backup_age:intervals > 2
+          )
+          or
+          -1 + (max by (cluster, store) (last_over_time(etcdops_backup_matches_cluster{check="age"}[5m])) == 0)
+          or
+          cluster_store:etcdops_backup_age:intervals > 2
         for: "15m"
         labels:
           severity: "warning"
+      - alert: "EtcdBackupStale"
+        annotations:
+          description: "Store {{ $labels.store }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has had no restore drill {{ if $value }}since {{ $value | humanizeTimestamp }}{{ else }}yet, or its result cannot be read{{ end }}."
+          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupStale.md"
+          summary: "There is no recent restore drill."
+        expr: |
+          (
+            max by (cluster, store) (last_over_time(etcdops_backup_restore_drill_timestamp_seconds[5m]))
+            or
+            0 * max by (cluster, store) (last_over_time(etcdops_backup_restore_drill_interval_seconds[5m]))
+          )
+          <
+          time() - 2 * max by (cluster, store) (last_over_time(etcdops_backup_restore_drill_interval_seconds[5m]))
+        for: "30m"
+        labels:
+          reason: "restore_drill"
+          severity: "warning"
       - alert: "EtcdBackupInvalid"
         annotations:
-          description: "The newest backup of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} in {{ $labels.store }} is damaged, or its restore drill failed{{ with printf `sum(max by (reason) (etcdops_backup_restore_drill_failures{cluster=%q, store=%q, })) > 0` $labels.cluster $labels.store | query }}: kube-apiserver cannot read {{ . | first | value }} of its objects{{ end }}."
+          description: "The newest backup of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} in {{ $labels.store }} is damaged or of another cluster, or its restore drill failed{{ with printf `sum(max by (reason) (etcdops_backup_restore_drill_failures{cluster=%q, store=%q, })) > 0` $labels.cluster $labels.store | query }}: kube-apiserver cannot read {{ . | first | value }} of its objects{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupInvalid.md"
           summary: "The newest etcd backup cannot be restored."
         expr: |

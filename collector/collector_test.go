@@ -287,7 +287,7 @@ func TestBackup(t *testing.T) {
 			`backup_size_bytes{store="local"}`: 2080, `backup_valid_timestamp_seconds{store="local"}`: absent, `backup_restore_drill_success{store="local"}`: absent,
 		})
 		if err := errors.Join(err, backup.WriteDrill(drill, backup.Drill{
-			Success: true, Time: time.Unix(1_800_000_000, 0), Objects: 7, Recovery: map[string]float64{"start etcd": 1.5}, Failures: map[string]int64{"unknown_api": 2},
+			Success: true, Time: time.Unix(900_000_000, 0), Objects: 7, Recovery: map[string]float64{"start etcd": 1.5}, Failures: map[string]int64{"unknown_api": 2},
 		}), os.Rename(file, file+".gone"), os.Rename(dir, dir+"-gone")); err != nil {
 			t.Fatal(err)
 		}
@@ -302,7 +302,7 @@ func TestBackup(t *testing.T) {
 		time.Sleep(time.Minute)
 		got, _ = export()
 		check(t, "drilled", got, map[string]float64{
-			`backup_restore_drill_success{store="local"}`: 1, `backup_restore_drill_timestamp_seconds{store="local"}`: 1_800_000_000,
+			`backup_restore_drill_success{store="local"}`: 1, `backup_restore_drill_timestamp_seconds{store="local"}`: 900_000_000,
 			`backup_restore_drill_objects{store="local"}`: 7, `backup_restore_drill_recovery_seconds{phase="start etcd",store="local"}`: 1.5,
 			`backup_restore_drill_failures{reason="unknown_api",store="local"}`: 2,
 		})

@@ -127,7 +127,7 @@
 
     // ---- Backups ----------------------------------------------------------------
 
-    // EtcdBackupStale: age of the newest valid backup, in intervals of its store.
+    // EtcdBackupStale: age of the newest valid backup, and of the last restore drill, in their intervals.
     backupIntervals: 2,
     // Clusters that `etcdctl make-mirror` copies, such as
     //   { source: 'prod', mirror: 'standby', sourcePrefix: '/registry/' }

@@ -38,6 +38,7 @@ func (c *Cluster) NoSnapshot(ctx context.Context) (reason string) {
 	defer cancel()
 	reason = "the cluster has no backups"
 	for _, b := range c.Backups {
+		b.Observe(c.Seen)
 		if r := b.Report(); c.Now().Sub(r.Checked) < listAge && c.unusable(r) == "" {
 			return ""
 		}
@@ -67,10 +68,8 @@ func (c *Cluster) unusable(r backup.Report) string {
 		return "no file is a verified snapshot"
 	case r.Valid.Time.After(now.Add(time.Minute)):
 		return fmt.Sprintf("the time of %s is in the future", r.Valid.Name)
-	case now.Sub(r.Valid.Time) >= limit:
-		return fmt.Sprintf("%s is %s old", r.Valid.Name, now.Sub(r.Valid.Time).Round(time.Second))
-	case r.Valid.Verdict.Contents == nil:
-		return ""
+	case now.Sub(r.Valid.Comparison.DataTime) >= limit:
+		return fmt.Sprintf("%s is %s old", r.Valid.Name, now.Sub(r.Valid.Comparison.DataTime).Round(time.Second))
 	}
 	revision := r.Valid.Verdict.Contents.StartRevision // the newest record may have been compacted
 	if head := c.Seen.Revision(); revision > head {

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -31,18 +32,23 @@ type Store struct {
 
 	log     *slog.Logger
 	now     func() time.Time
-	limiter *rate.Limiter // nil: no limit
-	bucket  *bucket       // nil: local files
+	limiter *rate.Limiter  // nil: no limit
+	bucket  *bucket        // nil: local files
+	zone    *time.Location // of times in names
 
-	listing, verifying chan struct{} // hold a value while a call is running
+	listing, verifying, readingDrill chan struct{} // hold a value while a call is running
+
+	// sniffed says whether a file that does not match the pattern is a snapshot. It belongs to the
+	// running listing.
+	sniffed map[string]bool
 
 	mu      sync.Mutex
+	history history
 	report  Report // without the results of the files
 	files   []File // newest first
 	states  map[string]*state
-	sniffed map[string]bool // whether a file that does not match the pattern is a snapshot
-	usage   *usage.Usage    // of the valid snapshot that was read last; nil before
-	change  *usage.Usage    // since the one before it; nil if there was none
+	usage   *usage.Usage // of the valid snapshot that was read last; nil before
+	change  *usage.Usage // since the one before it; nil if there was none
 }
 
 // Open returns the stores of a cluster without contacting them.
@@ -61,12 +67,24 @@ func Open(c config.Cluster, log *slog.Logger) ([]*Store, error) {
 // New returns a store without contacting it. Errors name the field of the
 // configuration and contain no secrets.
 func New(cfg Config, log *slog.Logger) (*Store, error) {
-	s := &Store{Config: cfg, log: log, now: time.Now, listing: make(chan struct{}, 1), verifying: make(chan struct{}, 1), sniffed: map[string]bool{}}
+	s := &Store{
+		Config:       cfg,
+		log:          log,
+		now:          time.Now,
+		listing:      make(chan struct{}, 1),
+		verifying:    make(chan struct{}, 1),
+		readingDrill: make(chan struct{}, 1),
+	}
 	if cfg.MaxBytesPerSecond > 0 {
 		s.limiter = rate.NewLimiter(rate.Limit(cfg.MaxBytesPerSecond), int(min(cfg.MaxBytesPerSecond, 64<<10)))
 	}
+
+	var err error
+	if s.zone, err = time.LoadLocation(cfg.TimeZone); err != nil {
+		return nil, fmt.Errorf("time_zone: %w", err)
+	}
+
 	if cfg.ObjStore != nil {
-		var err error
 		if s.bucket, err = newBucket(*cfg.ObjStore); err != nil {
 			return nil, fmt.Errorf("objstore: %w", err)
 		}
@@ -84,14 +102,17 @@ func (s *Store) String() string {
 
 // File is one file or object in a store.
 type File struct {
-	Name     string
-	Size     int64     // as stored; -1: unknown
-	Time     time.Time // from the name if the configuration says so, else Modified
-	Modified time.Time
-	Problem  *Problem // why it cannot be a snapshot, or nil
-	Verdict  *Verdict // nil: not verified
+	Name       string
+	Size       int64     // as stored; -1: unknown
+	Time       time.Time // from the name if the configuration says so, else Modified
+	Modified   time.Time
+	Problem    *Problem   // why it cannot be a snapshot, or nil
+	Verdict    *Verdict   // nil: not verified
+	Comparison Comparison // with the cluster, if the contents are known
 
-	path    string // of a local file
+	root    string // directory that a local file must not be outside of, or empty
+	path    string // of a local file, below root and without links
+	link    bool   // Name is a link to path
 	version string // changes with the content
 }
 
@@ -105,6 +126,11 @@ type Problem struct { //nolint:errname // mostly stored, seldom returned
 
 func (p *Problem) Error() string { return p.Reason + ": " + p.Err.Error() }
 
+// isLimit reports whether the problem is one of this program, which says nothing about the file.
+func (p *Problem) isLimit() bool {
+	return slices.Contains([]string{ReasonScratch, ReasonWalk, ReasonTooLarge, ReasonFormat}, p.Reason)
+}
+
 func problem(reason, format string, args ...any) *Problem {
 	return &Problem{reason, fmt.Errorf(format, args...)}
 }
@@ -114,24 +140,36 @@ const (
 	// Found by listing.
 	ReasonNotRegular = "not_a_regular_file"
 	ReasonUnreadable = "unreadable"
+	ReasonLink       = "link_outside"
 	ReasonFuture     = "time_in_future"
 	ReasonNameTime   = "no_time_in_name"
 	ReasonNoMatch    = "no_match"
 
-	// Found by reading: the file is not valid.
+	// Found by reading: the file is invalid.
 	ReasonEmpty       = "empty"
 	ReasonNotSnapshot = "not_a_snapshot"
 	ReasonNoChecksum  = "no_checksum"
 	ReasonTruncated   = "truncated"
 	ReasonChecksum    = "checksum_mismatch"
 	ReasonDecompress  = "cannot_decompress"
-	ReasonTooLarge    = "too_large"
 	ReasonDamaged     = "damaged"
 	ReasonNoKeySpace  = "no_keyspace"
 
-	// The sha256 is right, but the content could not be read.
-	ReasonScratch = "scratch_directory"
-	ReasonWalk    = "walk_failed"
+	// The file could not be verified completely: it is neither valid nor invalid.
+	ReasonScratch  = "scratch_directory"
+	ReasonWalk     = "walk_failed"
+	ReasonTooLarge = "too_large"
+	ReasonFormat   = "unsupported_format"
+
+	// Found by comparing the file with the cluster.
+	ReasonOtherCluster = "other_cluster"
+	ReasonOutdated     = "outdated"
+
+	// Warnings: the file is valid, but a restore needs another step.
+	ReasonNoSpace = "nospace_alarm"
+	ReasonCorrupt = "corrupt_alarm"
+	ReasonQuota   = "exceeds_quota"
+	ReasonVersion = "newer_version"
 )
 
 // errChanged means that a file has changed since it was listed.

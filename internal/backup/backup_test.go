@@ -3,8 +3,10 @@
 package backup
 
 import (
+	"archive/tar"
 	"archive/zip"
 	"bytes"
+	"context"
 	"crypto/rand"
 	"crypto/rsa"
 	"crypto/sha256"
@@ -26,6 +28,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/iotest"
+	"testing/synctest"
 	"time"
 
 	"github.com/klauspost/compress/gzip"
@@ -77,10 +81,35 @@ func zstandard(content []byte) []byte {
 func zipped(content []byte) []byte {
 	var b bytes.Buffer
 	archive := zip.NewWriter(&b)
-	w, _ := archive.Create("etcd-snapshot-node1-1796043200")
+	_, _ = archive.Create("backup/")
+	w, _ := archive.Create("backup/cluster.rkestate")
+	_, _ = w.Write([]byte("{}"))
+	w, _ = archive.Create("backup/etcd-snapshot-node1-1796043200")
 	_, _ = w.Write(content)
 	_ = archive.Close()
 	return b.Bytes()
+}
+
+// tarred returns an archive that also has the database file of a data directory.
+func tarred(content []byte) []byte {
+	var b bytes.Buffer
+	archive := tar.NewWriter(&b)
+	add := func(name string, content []byte) {
+		_ = archive.WriteHeader(&tar.Header{Name: name, Size: int64(len(content))})
+		_, _ = archive.Write(content)
+	}
+
+	add("pki/ca.crt", []byte("certificate"))
+	add("member/snap/db", content[:len(content)-sha256.Size])
+	add("etcd-snapshot.db", content)
+	_ = archive.Close()
+	return b.Bytes()
+}
+
+// resealed gives a damaged database the right sha256, as a member would.
+func resealed(database []byte) []byte {
+	sum := sha256.Sum256(database)
+	return slices.Concat(database, sum[:])
 }
 
 func flipped(content []byte) []byte {
@@ -149,7 +178,10 @@ func (p *place) want(newest, valid, problems string) Report {
 
 func TestContents(t *testing.T) {
 	scratch, good := t.TempDir(), etcdSnapshot(t)
-	for name, content := range map[string][]byte{"": good, "gzip": gzipped(good), "zstd": zstandard(good), "zip": zipped(good)} {
+	files := map[string][]byte{
+		"": good, "gzip": gzipped(good), "zstd": zstandard(good), "zip": zipped(good), "tar": tarred(good), "tar+gzip": gzipped(tarred(good)),
+	}
+	for name, content := range files {
 		p := newPlace(t, Config{ScratchDirectory: scratch})
 		p.write("a.db", content, time.Hour)
 		r := p.want("a.db", "a.db", "")
@@ -184,7 +216,7 @@ func TestChange(t *testing.T) {
 	}
 	p.write("tuesday.db", databaseOf(t, []record{{2, "/registry/pods/shop/a", 1, false}, {3, "/registry/events/ci/a", 1, false}}, 0, 0), time.Minute)
 	r := p.want("tuesday.db", "tuesday.db", "")
-	if r.Usage.Total().Keys != 2 || r.Change.Total().Keys != 1 || !strings.Contains(p.log.String(), `change="+42 B, 100 % of it events in ci"`) {
+	if r.Usage.Total().Keys != 2 || r.Change.Total().Keys != 1 || !strings.Contains(p.log.String(), `change="+44 B, 100 % of it events in ci"`) {
 		t.Errorf("%+v, change %+v: %s", r.Usage.Total(), r.Change.Total(), p.log.String())
 	}
 }
@@ -201,20 +233,38 @@ func TestPlainCopy(t *testing.T) {
 	}
 }
 
-// TestWithoutScratch: the sha256 decides about a compressed file that cannot be unpacked.
+// TestWithoutScratch: a compressed file that cannot be unpacked counts for the age, but is not
+// called valid until it can.
 func TestWithoutScratch(t *testing.T) {
-	for scratch, problems := range map[string]string{"": "", "/nowhere": ReasonScratch} {
-		p := newPlace(t, Config{ScratchDirectory: scratch})
-		p.write("a.db", gzipped(etcdSnapshot(t)), time.Hour)
-		if v := p.want("a.db", "a.db", problems).Newest.Verdict; v.Contents != nil {
-			t.Errorf("contents of %+v", v)
-		}
+	directory := filepath.Join(t.TempDir(), "scratch")
+	p := newPlace(t, Config{ScratchDirectory: directory})
+	p.write("a.db", gzipped(etcdSnapshot(t)), time.Hour)
+	if r := p.want("a.db", "", ReasonScratch); r.Unverified == nil || r.Newest.Invalid() {
+		t.Errorf("report %+v", r)
 	}
-	full, err := newScratch(t.TempDir())
-	check(t, err)
+
+	check(t, os.Mkdir(directory, 0o700))
+	p.now = p.now.Add(minRetryPause)
+	p.want("a.db", "a.db", "")
+
+	full := newScratch(directory)
+	defer full.Close()
 	full.left = 10
 	if n, err := full.Write(make([]byte, 100)); n != 100 || err != nil || full.err == nil {
 		t.Errorf("a full scratch file takes %d bytes: %v, %v", n, err, full.err)
+	}
+}
+
+// TestUnsupportedFormat: what we cannot unpack is neither valid nor invalid.
+func TestUnsupportedFormat(t *testing.T) {
+	const zstdWithHugeWindow = "\x28\xb5\x2f\xfd\x00\xa0\x09\x00\x00x"
+
+	for _, content := range []string{"\xfd7zXZ\x00 and more", zstdWithHugeWindow} {
+		p := newPlace(t, Config{})
+		p.write("a.db", []byte(content), time.Hour)
+		if r := p.want("a.db", "", ReasonFormat); r.Newest.Invalid() || r.Unverified != nil {
+			t.Errorf("report %+v", r)
+		}
 	}
 }
 
@@ -224,22 +274,25 @@ func TestInvalid(t *testing.T) {
 		content []byte
 		reason  string
 	}{
-		"empty":              {nil, ReasonEmpty},
-		"text":               {bytes.Repeat([]byte("text"), 5000), ReasonNotSnapshot},
-		"zeros":              {gzipped(make([]byte, 1<<20)), ReasonNotSnapshot},
-		"short":              {good[:17], ReasonNotSnapshot},
-		"only a header":      {good[:25], ReasonTruncated},
-		"cut":                {good[:len(good)/2+1], ReasonTruncated},
-		"cut at a page":      {good[:8192], ReasonTruncated},
-		"cut to a good size": {good[:8192+32], ReasonTruncated},
-		"cut in the sha256":  {good[:len(good)-1], ReasonTruncated},
-		"without sha256":     {good[:len(good)-32], ReasonNoChecksum},
-		"flipped byte":       {flipped(good), ReasonChecksum},
-		"flipped, in a zip":  {zipped(flipped(good)), ReasonChecksum},
-		"cut gzip":           {gzipped(good)[:1000], ReasonDecompress},
-		"cut zstd":           {zstandard(good)[:1000], ReasonDecompress},
-		"cut zip":            {zipped(good)[:1000], ReasonDecompress},
-		"damaged gzip":       {flipped(gzipped(good)), ReasonDecompress},
+		"empty":                  {nil, ReasonEmpty},
+		"text":                   {bytes.Repeat([]byte("text"), 5000), ReasonNotSnapshot},
+		"zeros":                  {gzipped(make([]byte, 1<<20)), ReasonNotSnapshot},
+		"short":                  {good[:17], ReasonNotSnapshot},
+		"only a header":          {good[:25], ReasonTruncated},
+		"cut":                    {good[:len(good)/2+1], ReasonTruncated},
+		"cut at a page":          {good[:8192], ReasonTruncated},
+		"cut to a good size":     {good[:8192+32], ReasonTruncated},
+		"cut in the sha256":      {good[:len(good)-1], ReasonTruncated},
+		"without sha256":         {good[:len(good)-32], ReasonNoChecksum},
+		"flipped byte":           {flipped(good), ReasonChecksum},
+		"flipped, in a zip":      {zipped(flipped(good)), ReasonChecksum},
+		"cut before it was sent": {resealed(good[:len(good)-32-4096]), ReasonTruncated},
+		"odd size":               {resealed(good[:len(good)-31]), ReasonTruncated},
+		"damaged, in a zip":      {zipped(resealed(slices.Concat(good[:8192], make([]byte, len(good)-8192-32)))), ReasonDamaged},
+		"cut gzip":               {gzipped(good)[:1000], ReasonDecompress},
+		"cut zstd":               {zstandard(good)[:1000], ReasonDecompress},
+		"cut zip":                {zipped(good)[:1000], ReasonDecompress},
+		"damaged gzip":           {flipped(gzipped(good)), ReasonDecompress},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := newPlace(t, Config{})
@@ -327,13 +380,63 @@ func TestOddEntries(t *testing.T) {
 	p.write("good.db", good, time.Hour)
 	p.write("future.db", good, -time.Hour)
 	check(t, syscall.Mkfifo(p.path("fifo.db"), 0o600), os.Mkdir(p.path("dir.db"), 0o700), os.Mkdir(p.path("lost+found"), 0o700),
-		os.Symlink("/missing.db", p.path("dangling.db")), os.Symlink(p.path("loop.db"), p.path("loop.db")), os.Symlink("good.db", p.path("latest.db")))
+		os.Symlink("/missing.db", p.path("dangling.db")), os.Symlink(p.path("loop.db"), p.path("loop.db")), os.Symlink("good.db", p.path("latest.db")),
+		os.Symlink(p.path("good.db"), p.path("absolute.db")))
 	r, newest, valid, problems := p.look()
 	got := strings.Fields(problems)
 	slices.Sort(got)
-	want := []string{ReasonNotRegular, ReasonNotRegular, ReasonFuture, ReasonUnreadable}
+	want := []string{ReasonNotRegular, ReasonFuture, ReasonUnreadable}
 	if newest != "good.db" || valid != "good.db" || r.Files != 1 || !slices.Equal(got, want) {
 		t.Errorf("newest %s, valid %s, %d files, problems %q", newest, valid, r.Files, got)
+	}
+}
+
+// TestLinks: links are followed within the store, and reported if they lead out of it.
+func TestLinks(t *testing.T) {
+	outside := newPlace(t, Config{})
+	outside.write("a.db", etcdSnapshot(t), time.Hour)
+
+	p := newPlace(t, Config{})
+	check(t, os.Symlink(outside.path("a.db"), p.path("a.db")))
+	if r := p.want("", "", ReasonLink); !r.Partial() {
+		t.Error("the store is reported as empty")
+	}
+
+	p = newPlace(t, Config{Path: "/*/*.db", Glob: true})
+	check(t, os.Symlink(outside.dir, p.path("node1")))
+	p.want("", "", ReasonLink)
+
+	p = newPlace(t, Config{})
+	p.write("..data/a.db", etcdSnapshot(t), time.Hour)
+	check(t, os.Symlink("..data/a.db", p.path("a.db")))
+	p.want("a.db", "a.db", "")
+
+	// It becomes a link between the listing and the read.
+	p = newPlace(t, Config{})
+	p.write("a.db", etcdSnapshot(t), time.Hour)
+	check(t, p.store.Refresh(t.Context()), os.Remove(p.path("a.db")), os.Symlink(outside.path("a.db"), p.path("a.db")))
+	if p.store.Verify(t.Context()) {
+		t.Error("a file outside of the store was read")
+	}
+
+	p = newPlace(t, Config{Path: "/store"})
+	check(t, os.Symlink(outside.dir, p.path("store")))
+	p.want("a.db", "a.db", "")
+}
+
+// TestKinds: a backup with another name than *.db is found behind any number of other files, and a
+// damaged one of the same kind is not overlooked.
+func TestKinds(t *testing.T) {
+	p := newPlace(t, Config{})
+	for i := range 3 * maxOlderSniffed {
+		p.write(fmt.Sprintf("job-%x.log", i), []byte("text"), time.Minute)
+	}
+	p.write("etcd-snapshot-1", etcdSnapshot(t), 3*time.Hour)
+	p.write("etcd-snapshot-9", etcdSnapshot(t), 2*time.Hour)
+	p.write("etcd-snapshot-10", nil, time.Hour)
+
+	if r := p.want("etcd-snapshot-10", "etcd-snapshot-9", ReasonEmpty); r.Files != 3 {
+		t.Errorf("%d files", r.Files)
 	}
 }
 
@@ -348,11 +451,20 @@ func TestPlaces(t *testing.T) {
 		{Config{Path: "/*/*.db", Glob: true}, "a.db", ""},
 		{Config{Path: "/.//*.db", Glob: true}, "a.db", "a.db"},
 		{Config{Pattern: "etcd-*.db"}, "etcd-1.db", "etcd-1.db"},
+		{Config{}, "2026/12/25/snapshot", "2026/12/25/snapshot"},
+		{Config{}, "etcd-2026-12-25/member/snap/db", ""},
+		{Config{Pattern: "*/etcd.backup.gz"}, "1/etcd.backup.gz", "1/etcd.backup.gz"},
+		{Config{Pattern: "./*.db"}, "a.db", "a.db"},
 	} {
 		p := newPlace(t, c.cfg)
 		p.write(c.file, good, time.Hour)
 		p.want(c.newest, c.newest, "")
 	}
+
+	p := newPlace(t, Config{Pattern: "./*.db"})
+	p.write("other/a.db", good, time.Hour)
+	p.want("", "", ReasonNoMatch)
+
 	for _, cfg := range []Config{{Path: "/missing"}, {Path: "/missing/*.db", Glob: true}} {
 		p := newPlace(t, cfg)
 		if err := p.store.Refresh(t.Context()); !errors.Is(err, fs.ErrNotExist) || p.store.Report().Err == nil {
@@ -368,8 +480,11 @@ func TestTimeFromName(t *testing.T) {
 		{"2006-01-02T15-04-05", "2026-11-23T02-00-00_node1.db"},
 		{"2006-01-02T15:04:05Z07:00", "a-2026-11-23T04:00:00+02:00.db.gz"},
 		{"Jan-02-2006-15h", "Nov-23-2026-02h.db"},
+		{"January-2-2006-15h", "November-23-2026-02h.db"},
+		{"2006-01-02T15:04:05Z07:00", "2026-11-23T02:00:00Z-000001/etcd.backup.gz"},
+		{"unix", "Full-00000000-1000000021-1795399200.gz"},
 	} {
-		if got, ok := timeInName(c.layout, c.name); !ok || !got.Equal(want) {
+		if got, ok := timeInName(c.layout, c.name, time.UTC); !ok || !got.Equal(want) {
 			t.Errorf("%s in %s: %v, %v", c.layout, c.name, got, ok)
 		}
 	}
@@ -379,6 +494,23 @@ func TestTimeFromName(t *testing.T) {
 	p.write("etcd.db", etcdSnapshot(t), 0)
 	if r := p.want("etcd-20261123.db", "etcd-20261123.db", ReasonNameTime); !r.Newest.Time.Equal(want.Truncate(24 * time.Hour)) {
 		t.Errorf("time %v", r.Newest.Time)
+	}
+}
+
+// TestTimeZone: east of Greenwich, a new backup would otherwise be from the future.
+func TestTimeZone(t *testing.T) {
+	for zone, valid := range map[string]bool{"Asia/Tokyo": true, "UTC": false} {
+		p := newPlace(t, Config{TimeFromName: "2006-01-02_15:04", TimeZone: zone})
+		p.now = time.Date(2026, 11, 23, 2, 5, 0, 0, time.UTC)
+		p.write("etcd-2026-11-23_11:00/snapshot", etcdSnapshot(t), 0)
+
+		r, _, _, _ := p.look()
+		if valid && (r.Valid == nil || p.now.Sub(r.Valid.Time) != 5*time.Minute) {
+			t.Errorf("%s: report %+v", zone, r)
+		}
+		if !valid && !strings.Contains(fmt.Sprint(r.Problems), "check time_zone") {
+			t.Errorf("%s: problems %v", zone, r.Problems)
+		}
 	}
 }
 
@@ -392,7 +524,7 @@ func TestPassingFailure(t *testing.T) {
 		t.Errorf("newest %+v, problems %v", r.Newest, r.Problems)
 	}
 	check(t, os.Rename(p.path("b"), p.path("a.db")))
-	p.now = p.now.Add(retryAfter)
+	p.now = p.now.Add(minRetryPause)
 	p.want("a.db", "a.db", "")
 }
 
@@ -410,7 +542,8 @@ func TestChangedWhileRead(t *testing.T) {
 		past := time.Now().Add(-time.Hour)
 		check(t, os.WriteFile(path, good, 0o600), os.Chtimes(path, past, past))
 		v, err := VerifyFile(t.Context(), path, "", func(read int64) {
-			if changes++; read == int64(len(good)) && changes == 1 {
+			if read == int64(len(good)) && changes == 0 {
+				changes++
 				check(t, change(path))
 			}
 		})
@@ -426,32 +559,73 @@ func TestMemory(t *testing.T) {
 	check(t, os.WriteFile(path, append(gzipped(etcdSnapshot(t)), bytes.Repeat(gzipped(make([]byte, 1<<20)), 300)...), 0o600))
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	v, err := VerifyFile(t.Context(), path, "", nil)
+	v, err := VerifyFile(t.Context(), path, "/nowhere", nil)
 	runtime.ReadMemStats(&after)
 	if used := after.TotalAlloc - before.TotalAlloc; err != nil || v.Size < 300<<20 || used > 8<<20 {
 		t.Errorf("%d bytes allocated for %d: %v", used, v.Size, err)
 	}
 }
 
-// TestObjectStore uses a bucket in memory.
-func TestObjectStore(t *testing.T) {
-	objects := objstore.NewInMemBucket()
-	good := etcdSnapshot(t)
-	for name, content := range map[string][]byte{"prod/a.db": good, "prod/deep/b.db": flipped(good), "other/c.db": flipped(good)} {
-		check(t, objects.Upload(t.Context(), name, bytes.NewReader(content)))
+// faultyBucket is a bucket in memory whose downloads can be replaced.
+type faultyBucket struct {
+	*objstore.InMemBucket
+	get func(ctx context.Context, content io.Reader) (io.Reader, error)
+}
+
+func (b *faultyBucket) Get(ctx context.Context, name string) (io.ReadCloser, error) {
+	content, err := b.InMemBucket.Get(ctx, name)
+	if err != nil || b.get == nil {
+		return content, err
 	}
-	s, err := New(Config{Pattern: DefaultPattern, Verify: true, ScratchDirectory: t.TempDir(), ObjStore: &config.ObjStore{
-		Type: "S3", Prefix: "/prod/", Config: []byte("{bucket: b, endpoint: s3.invalid, access_key: a, secret_key: s}"),
-	}}, slog.New(slog.DiscardHandler))
-	check(t, err)
-	s.bucket.reader = objects
-	check(t, s.Refresh(t.Context()))
-	if r := s.Report(); r.Files != 1 || r.Newest == nil || r.Newest.Size != int64(len(good)) {
-		t.Errorf("report %+v", r)
+
+	r, err := b.get(ctx, content)
+	return io.NopCloser(r), err
+}
+
+// TestFaultyDownloads: a download that fails gives no verdict, and is repeated.
+func TestFaultyDownloads(t *testing.T) {
+	faults := map[string]func(context.Context, io.Reader) (io.Reader, error){
+		"denied": func(context.Context, io.Reader) (io.Reader, error) { return nil, errors.New("access denied") },
+		"breaks off": func(_ context.Context, content io.Reader) (io.Reader, error) {
+			return io.MultiReader(io.LimitReader(content, 20_000), iotest.ErrReader(io.ErrUnexpectedEOF)), nil
+		},
+		"hangs": func(ctx context.Context, _ io.Reader) (io.Reader, error) {
+			<-ctx.Done()
+			return nil, ctx.Err()
+		},
 	}
-	s.Verify(t.Context())
-	if r := s.Report(); r.Valid == nil || r.Valid.Name != "a.db" || r.Valid.Verdict.Contents == nil {
-		t.Errorf("report %+v", r)
+
+	for fault, get := range faults {
+		for _, name := range []string{"a.db", "1/etcd.backup"} {
+			t.Run(fault+" "+name, func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					objects := &faultyBucket{InMemBucket: objstore.NewInMemBucket(), get: get}
+					check(t, objects.Upload(t.Context(), "prod/"+name, bytes.NewReader(etcdSnapshot(t))))
+					check(t, objects.Upload(t.Context(), "production/b.db", strings.NewReader("of another prefix")))
+					s, err := New(Config{Pattern: DefaultPattern, Verify: true, ObjStore: &config.ObjStore{
+						Type: "S3", Prefix: "/prod/", Config: []byte("{bucket: b, endpoint: s3.invalid, access_key: a, secret_key: s}"),
+					}}, slog.New(slog.DiscardHandler))
+					check(t, err)
+					s.bucket.reader = objects
+
+					_ = s.Refresh(t.Context()) // the report has the error
+					s.Verify(t.Context())
+					r := s.Report()
+					hasVerdict := r.Newest != nil && r.Newest.Verdict != nil
+					if hasVerdict || !r.Partial() || r.Unverified != nil || (r.Err != nil) != (fault == "hangs") {
+						t.Errorf("report %+v", r)
+					}
+
+					time.Sleep(minRetryPause)
+					objects.get = nil
+					check(t, s.Refresh(t.Context()))
+					s.Verify(t.Context())
+					if r := s.Report(); r.Valid == nil || r.Files != 1 || r.Partial() {
+						t.Errorf("afterwards: report %+v", r)
+					}
+				})
+			})
+		}
 	}
 }
 
@@ -465,8 +639,8 @@ func TestGCS(t *testing.T) {
 			fmt.Fprint(w, `{"access_token": "t", "token_type": "Bearer", "expires_in": 3600}`)
 		case r.Header.Get("Authorization") != "Bearer t":
 			w.WriteHeader(http.StatusUnauthorized)
-		case url == "/storage/v1/b/etcd/o" && query.Get("prefix") == "prod/" && query.Get("delimiter") == "/" && query.Get("pageToken") == "":
-			fmt.Fprint(w, `{"kind": "storage#objects", "nextPageToken": "n", "prefixes": ["prod/deep/"], "items": [{"name": "prod/a b.db", "size": "5", "updated": "2026-01-02T03:04:05.678Z"}]}`)
+		case url == "/storage/v1/b/etcd/o" && query.Get("prefix") == "prod/" && query.Get("delimiter") == "" && query.Get("pageToken") == "":
+			fmt.Fprint(w, `{"kind": "storage#objects", "nextPageToken": "n", "items": [{"name": "prod/a b.db", "size": "5", "updated": "2026-01-02T03:04:05.678Z"}]}`)
 		case url == "/storage/v1/b/etcd/o" && query.Get("pageToken") == "n":
 			fmt.Fprint(w, `{"items": [{"name": "prod/c.db", "size": "6", "updated": "2026-01-03T03:04:05Z"}]}`)
 		case url == "/storage/v1/b/etcd/o/prod%2Fa%20b.db" && query.Get("alt") == "media":
@@ -493,7 +667,7 @@ func TestGCS(t *testing.T) {
 	b, err := newBucket(config.ObjStore{Type: "GCS", Prefix: "prod", Config: []byte("bucket: etcd")})
 	check(t, err)
 	b.reader = g
-	files, err := b.list(t.Context())
+	files, err := b.list(t.Context(), func() {})
 	if err != nil || len(files) != 2 || files[0].Name != "a b.db" || files[1].Modified.Day() != 3 {
 		t.Errorf("files %+v, %v", files, err)
 	}

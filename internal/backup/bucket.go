@@ -12,6 +12,7 @@ import (
 	"os"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -117,19 +118,29 @@ func (b *bucket) open() (reader, error) {
 	return b.reader, err
 }
 
-func (b *bucket) list(ctx context.Context) ([]File, error) {
+// list returns all objects below the prefix. It calls progress for each.
+func (b *bucket) list(ctx context.Context, progress func()) ([]File, error) {
 	reader, err := b.open()
 	if err != nil {
 		return nil, clean(err)
 	}
 	var files []File
 	err = reader.IterWithAttributes(ctx, b.Prefix, func(o objstore.IterObjectAttributes) error {
-		if name := strings.TrimPrefix(o.Name, b.Prefix); name != "" && !strings.HasSuffix(name, "/") {
-			modified, _ := o.LastModified()
-			files = append(files, File{Name: name, Size: -1, Modified: modified, version: objectVersion(modified)})
+		progress()
+
+		name := strings.TrimPrefix(o.Name, b.Prefix)
+		isDirectory := name == "" || strings.HasSuffix(name, "/")
+		if isDirectory || slices.ContainsFunc(strings.Split(path.Dir(name), "/"), isIgnoredDirectory) {
+			return nil
 		}
+		if len(files) == maxFiles {
+			return errTooManyFiles
+		}
+
+		modified, _ := o.LastModified()
+		files = append(files, File{Name: name, Size: -1, Modified: modified, version: objectVersion(modified)})
 		return ctx.Err()
-	}, objstore.WithUpdatedAt())
+	}, objstore.WithUpdatedAt(), objstore.WithRecursiveIter())
 	if err != nil {
 		return nil, clean(err)
 	}
@@ -144,7 +155,7 @@ func (b *bucket) get(ctx context.Context, name string) (io.ReadCloser, error) {
 	if err != nil {
 		return nil, clean(err)
 	}
-	r, err := reader.Get(ctx, path.Join(b.Prefix, name))
+	r, err := reader.Get(ctx, b.Prefix+name)
 	if err != nil {
 		return nil, clean(err)
 	}
@@ -156,7 +167,7 @@ func (b *bucket) stat(ctx context.Context, name string) (size int64, version str
 	if err != nil {
 		return 0, "", clean(err)
 	}
-	a, err := reader.Attributes(ctx, path.Join(b.Prefix, name))
+	a, err := reader.Attributes(ctx, b.Prefix+name)
 	if err != nil {
 		return 0, "", clean(err)
 	}

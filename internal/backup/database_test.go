@@ -4,78 +4,161 @@ package backup
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
+	"encoding/json"
 	"errors"
-	"hash/fnv"
+	"fmt"
+	"math/rand/v2"
+	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
 	bolt "go.etcd.io/bbolt"
 	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// page is one of a database made by hand. Child pages make it a branch.
-func page(id uint64, kind uint16, elements ...[]byte) []byte {
-	p := make([]byte, 4096)
-	binary.LittleEndian.PutUint64(p, id)
-	binary.LittleEndian.PutUint16(p[8:], kind)
-	binary.LittleEndian.PutUint16(p[10:], uint16(len(elements)))
-	for i, e := range elements {
-		copy(p[16+16*i:], e)
+// TestEveryBit flips each bit of the structure of a database. The contents must then be the same,
+// or the file invalid.
+func TestEveryBit(t *testing.T) {
+	var records []record
+	for revision := range uint64(200) {
+		records = append(records, record{revision: revision + 2, key: fmt.Sprint("/app/", revision), version: 1})
 	}
-	return p
-}
+	file := databaseOf(t, records, 0, 0)
+	want, err := readContents(bytes.NewReader(file))
+	check(t, err)
 
-func child(id uint64) []byte {
-	return binary.LittleEndian.AppendUint64(make([]byte, 8, 16), id)
-}
+	invalid := 0
+	for start := 2 * os.Getpagesize(); start+sha256.Size < len(file); start += os.Getpagesize() {
+		for bit := range 8 * (headerSize + 2*elementSize) {
+			file[start+bit/8] ^= 1 << (bit % 8)
+			got, err := readContents(bytes.NewReader(file))
+			file[start+bit/8] ^= 1 << (bit % 8)
 
-func metaPage(id uint64) []byte {
-	p := page(id, 4)
-	b := p[metaOffset:]
-	binary.LittleEndian.PutUint32(b, metaMagic)
-	binary.LittleEndian.PutUint32(b[4:], 2)
-	binary.LittleEndian.PutUint32(b[8:], 4096)
-	binary.LittleEndian.PutUint64(b[16:], 2) // root
-	binary.LittleEndian.PutUint64(b[40:], 8) // pages
-	binary.LittleEndian.PutUint64(b[48:], id)
-	sum := fnv.New64a()
-	sum.Write(b[:56])
-	binary.LittleEndian.PutUint64(b[56:], sum.Sum64())
-	return p
-}
-
-// TestDamagedPages: bbolt would recurse or allocate until the process ends.
-func TestDamagedPages(t *testing.T) {
-	root := page(2, leafPage, []byte{bucketFlag, 0, 0, 0, 16, 0, 0, 0, 3, 0, 0, 0, 16, 0, 0, 0, 'k', 'e', 'y', 3})
-	far := []byte{0, 0, 0, 0, 0, 0xff, 0xff, 0x7f, 17, 0, 0, 0, 1, 0, 0, 0}
-	for name, c := range map[string]struct {
-		pages [][]byte // from 2 on
-		text  string
-	}{
-		"a branch to itself":        {[][]byte{root, page(3, branchPage, child(3))}, "cycle"},
-		"the root to itself":        {[][]byte{page(2, branchPage, child(2))}, "cycle"},
-		"the same pages endlessly":  {[][]byte{root, page(3, branchPage, slices.Repeat([][]byte{child(4)}, 250)...), page(4, leafPage)}, "cycle"},
-		"a page that is missing":    {[][]byte{root, page(3, branchPage, child(1<<60))}, "does not exist"},
-		"a page of another number":  {[][]byte{root, page(4, leafPage)}, "has the id 4"},
-		"a page of unknown kind":    {[][]byte{root, page(3, 0)}, "flags"},
-		"a key outside of its page": {[][]byte{root, page(3, leafPage, far)}, "out of range"},
-		"a file that ends early":    {[][]byte{root}, "EOF"},
-		"a huge page": {[][]byte{root, func() []byte {
-			p := page(3, leafPage)
-			binary.LittleEndian.PutUint32(p[12:], 1<<31)
-			return p
-		}()}, "bytes"},
-	} {
-		file := slices.Concat(append([][]byte{metaPage(0), metaPage(1)}, c.pages...)...)
-		_, err := readContents(bytes.NewReader(file))
-		if p := (*Problem)(nil); !errors.As(err, &p) || p.Reason != ReasonDamaged || !strings.Contains(err.Error(), c.text) {
-			t.Errorf("%s: %v", name, err)
+			p, isProblem := errors.AsType[*Problem](err)
+			switch {
+			case isProblem && p.Reason == ReasonDamaged:
+				invalid++
+			case err != nil:
+				t.Fatalf("bit %d of the page at %d: %v", bit, start, err)
+			case got.Keys != want.Keys || got.Revision != want.Revision:
+				t.Fatalf("bit %d of the page at %d: %d keys at revision %d", bit, start, got.Keys, got.Revision)
+			}
 		}
 	}
+	if invalid < 1000 {
+		t.Errorf("only %d flips were detected", invalid)
+	}
+}
+
+// TestCycle has a branch that refers to itself. bbolt would recurse until the process ends.
+func TestCycle(t *testing.T) {
+	file := etcdSnapshot(t)
+	for start := 0; start+4096 <= len(file); start += 4096 {
+		if p := page(file[start:]); p.flags() == branchPage && p.id() == uint64(start/4096) {
+			binary.LittleEndian.PutUint64(p[headerSize+8:], p.id())
+		}
+	}
+
+	if _, err := readContents(bytes.NewReader(file)); err == nil || !strings.Contains(err.Error(), "is used twice") {
+		t.Error(err)
+	}
+}
+
+// TestIntactTrees shows that bbolt keeps the rules that we check, whatever is written and deleted.
+func TestIntactTrees(t *testing.T) {
+	for seed := range uint64(4) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		db := openBolt(t, &bolt.Options{NoSync: true, NoFreelistSync: seed%2 == 0})
+
+		for round := range 60 {
+			check(t, db.Update(func(tx *bolt.Tx) error {
+				b, err := tx.CreateBucketIfNotExists([]byte("other"))
+				check(t, err)
+				b.FillPercent = random.Float64()
+
+				first := random.IntN(3000)
+				for i := range random.IntN(1500) {
+					key := fmt.Appendf(nil, "%0100d", first+i)
+					if round%3 == 0 {
+						check(t, b.Put(key, make([]byte, 1<<random.IntN(14)/(1+i%7))))
+					} else {
+						check(t, b.Delete(key))
+					}
+				}
+				return nil
+			}))
+
+			if _, err := readContents(bytes.NewReader(snapshotOf(t, db))); err != nil {
+				t.Fatalf("seed %d, round %d: %v", seed, round, err)
+			}
+		}
+	}
+}
+
+// TestEntries has entries on which etcd panics, or with which it does not start.
+func TestEntries(t *testing.T) {
+	type entries map[string]string // BUCKET/KEY: value
+	const term = "12345678"
+	tests := map[string]struct {
+		entries entries
+		problem string
+	}{
+		"3.4":                     {entries: entries{"cluster/clusterVersion": "3.4.0"}},
+		"upgrade to 3.5":          {entries: entries{"cluster/clusterVersion": "3.4.0", "meta/term": term}},
+		"upgrade to 3.6":          {entries: entries{"cluster/clusterVersion": "3.6.0", "meta/term": term}},
+		"downgrade":               {entries: entries{"cluster/clusterVersion": "3.6.0", "meta/storageVersion": "3.7.0", "cluster/downgrade": `{"enabled": true, "target-version": "3.6.0"}`}},
+		"future field of a lease": {entries: entries{"lease/\x00\x00\x00\x00\x00\x00\x00\x07": "\x08\x07\x22\x01x"}},
+
+		"cluster version too high": {entries: entries{"cluster/clusterVersion": "3.7.0", "meta/storageVersion": "3.6.0"}, problem: "contradicts"},
+		"storage version too high": {entries: entries{"cluster/clusterVersion": "3.6.0", "meta/storageVersion": "3.7.0"}, problem: "contradicts"},
+		"no version":               {entries: entries{"cluster/clusterVersion": "3,6.0"}, problem: "clusterVersion is malformed"},
+		"downgrade to nothing":     {entries: entries{"cluster/downgrade": `{"enabled": true}`}, problem: "downgrade is malformed"},
+		"short index":              {entries: entries{"meta/consistent_index": "1"}, problem: "consistent_index is malformed"},
+		"raft configuration":       {entries: entries{"meta/confState": `{"voters": [1.5]}`}, problem: "confState is malformed"},
+		"member":                   {entries: entries{"members/a": `{"id": 11}`}, problem: "a member is malformed"},
+		"removed member":           {entries: entries{"members_removed/x": "removed"}, problem: "ID of a member"},
+		"alarm":                    {entries: entries{"alarm/\x0a\x00": ""}, problem: "an alarm"},
+		"type of a TTL":            {entries: entries{"lease/\x00\x00\x00\x00\x00\x00\x00\x07": "\x08\x07\x12\x00"}, problem: "a lease"},
+		"type of a password":       {entries: entries{"authUsers/a": "\x0a\x01a\x10\x01"}, problem: "a user"},
+		"type of a permission":     {entries: entries{"authRoles/a": "\x0a\x01a\x12\x02\x10\x01"}, problem: "a role"},
+		"nobody can log in":        {entries: entries{"auth/authEnabled": "\x01"}, problem: "no user root"},
+		"name of a record":         {entries: entries{"key/12345678-12345678": ""}, problem: "not a revision"},
+		"record of another time":   {entries: entries{"key/12345678_12345678": "\x0a\x01a\x18\x02"}, problem: "is malformed"},
+	}
+
+	for name, test := range tests {
+		db := openBolt(t, nil)
+		check(t, db.Update(func(tx *bolt.Tx) error {
+			for path, value := range test.entries {
+				bucket, key, _ := strings.Cut(path, "/")
+				check(t, tx.Bucket([]byte(bucket)).Put([]byte(key), []byte(value)))
+			}
+			return nil
+		}))
+
+		_, err := readContents(bytes.NewReader(snapshotOf(t, db)))
+		if (err == nil) != (test.problem == "") || !strings.Contains(fmt.Sprint(err), test.problem) {
+			t.Errorf("%s: got %v, want %q", name, err, test.problem)
+		}
+	}
+}
+
+// FuzzContents checks that no content makes the reader panic.
+func FuzzContents(f *testing.F) {
+	f.Add(uint(2*4096+8), []byte{branchPage})
+	f.Add(uint(3*4096+10), []byte{0xff, 0xff})
+
+	f.Fuzz(func(t *testing.T, offset uint, data []byte) {
+		file := etcdSnapshot(t)
+		copy(file[offset%uint(len(file)):], data)
+		_, _ = readContents(bytes.NewReader(file))
+	})
 }
 
 type record struct {
@@ -97,7 +180,7 @@ func TestCountDuringCompaction(t *testing.T) {
 			if err != nil || c.Keys != 2 || c.Revision != 9 {
 				t.Fatalf("without the first %d: %+v, %v", removed, c, err)
 			}
-			if total := c.Usage.Total(); total.Bytes-total.OldBytes != 2*22 { // bytes of a record
+			if total := c.Usage.Total(); total.Bytes-total.OldBytes != 2*24 { // bytes of a record
 				t.Errorf("without the first %d: %+v", removed, total)
 			}
 		}
@@ -112,39 +195,71 @@ func TestCountDuringCompaction(t *testing.T) {
 	}
 }
 
-func contentsOf(t *testing.T, records []record, finished, scheduled uint64) (Contents, error) {
+func contentsOf(t *testing.T, records []record, finished, scheduled uint64) (*Contents, error) {
 	t.Helper()
 	return readContents(bytes.NewReader(databaseOf(t, records, finished, scheduled)))
 }
 
-// databaseOf writes the records with bbolt, as etcd does, and returns a snapshot.
-func databaseOf(t *testing.T, records []record, finished, scheduled uint64) []byte {
+// openBolt returns a database with etcd's buckets.
+func openBolt(t *testing.T, options *bolt.Options) *bolt.DB {
+	t.Helper()
+	db, err := bolt.Open(filepath.Join(t.TempDir(), "db"), 0o600, cmp.Or(options, &bolt.Options{NoSync: true}))
+	check(t, err)
+	t.Cleanup(func() { check(t, db.Close()) })
+
+	check(t, db.Update(func(tx *bolt.Tx) error {
+		for name := range strings.FieldsSeq("alarm auth authRoles authUsers cluster key lease members members_removed meta") {
+			_, err := tx.CreateBucket([]byte(name))
+			check(t, err)
+		}
+		return nil
+	}))
+	return db
+}
+
+func snapshotOf(t *testing.T, db *bolt.DB) []byte {
+	t.Helper()
+	var out bytes.Buffer
+	check(t, db.View(func(tx *bolt.Tx) error {
+		_, err := tx.WriteTo(&out)
+		return err
+	}))
+
+	sum := sha256.Sum256(out.Bytes())
+	return append(out.Bytes(), sum[:]...)
+}
+
+// databaseOf writes records and members with bbolt, as etcd does, and returns a snapshot.
+func databaseOf(t *testing.T, records []record, finished, scheduled uint64, members ...etcd.Member) []byte {
 	t.Helper()
 	name := func(revision uint64) []byte {
 		return binary.BigEndian.AppendUint64(append(binary.BigEndian.AppendUint64(nil, revision), '_'), 0)
 	}
-	db, err := bolt.Open(filepath.Join(t.TempDir(), "db"), 0o600, &bolt.Options{NoSync: true})
-	check(t, err)
-	defer db.Close()
-	var out bytes.Buffer
+
+	db := openBolt(t, nil)
 	check(t, db.Update(func(tx *bolt.Tx) error {
-		meta, err := tx.CreateBucket([]byte("meta"))
-		check(t, err, meta.Put([]byte("scheduledCompactRev"), name(scheduled)))
+		meta := tx.Bucket([]byte("meta"))
+		check(t, meta.Put([]byte("scheduledCompactRev"), name(scheduled)))
 		if finished > 0 {
 			check(t, meta.Put([]byte("finishedCompactRev"), name(finished)))
 		}
-		keys, err := tx.CreateBucket([]byte("key"))
+
+		for _, m := range members {
+			value, err := json.Marshal(map[string]any{"id": m.ID, "name": m.Name, "peerURLs": m.PeerURLs})
+			check(t, err, tx.Bucket([]byte("members")).Put(fmt.Appendf(nil, "%x", m.ID), value))
+		}
+
 		for _, r := range records {
 			value := protowire.AppendString(protowire.AppendTag(nil, 1, protowire.BytesType), r.key)
+			value = protowire.AppendVarint(protowire.AppendTag(value, 3, protowire.VarintType), r.revision)
 			value = protowire.AppendVarint(protowire.AppendTag(value, 4, protowire.VarintType), r.version)
 			id := name(r.revision)
 			if r.tombstone {
 				id = append(id, 't')
 			}
-			check(t, keys.Put(id, value))
+			check(t, tx.Bucket([]byte("key")).Put(id, value))
 		}
-		return err
-	}), db.View(func(tx *bolt.Tx) error { _, err := tx.WriteTo(&out); return err }))
-	sum := sha256.Sum256(out.Bytes())
-	return append(out.Bytes(), sum[:]...)
+		return nil
+	}))
+	return snapshotOf(t, db)
 }

@@ -79,13 +79,13 @@ func (g *gcs) connect(ctx context.Context) (*storage.ObjectsService, error) {
 	return g.objects, nil
 }
 
-// IterWithAttributes lists the objects of a directory.
+// IterWithAttributes lists all objects below a directory.
 func (g *gcs) IterWithAttributes(ctx context.Context, dir string, f func(objstore.IterObjectAttributes) error, _ ...objstore.IterOption) error {
 	objects, err := g.connect(ctx)
 	if err != nil {
 		return err
 	}
-	return objects.List(g.bucket).Prefix(dir).Delimiter("/").Pages(ctx, func(page *storage.Objects) error {
+	return objects.List(g.bucket).Prefix(dir).Pages(ctx, func(page *storage.Objects) error {
 		for _, o := range page.Items {
 			updated, err := time.Parse(time.RFC3339, o.Updated)
 			if err != nil {

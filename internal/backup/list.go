@@ -3,191 +3,241 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
+	"maps"
 	"path"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 )
 
 const (
-	listTimeout = time.Minute
-	// maxAhead is how far the time of a file may be ahead of our clock.
-	maxAhead = 10 * time.Minute
-	// maxSniffed is the maximum number of files with other names that are opened per listing.
-	maxSniffed = 100
+	// maxFiles limits the memory of a listing.
+	maxFiles = 200_000
+	// maxOlderSniffed is how many files that are older than a snapshot are opened per listing.
+	maxOlderSniffed = 100
+	// maxFailures is how many unreadable files of one kind are tried per listing.
+	maxFailures = 10
 )
 
-// temporary matches incomplete files: etcdctl writes NAME.part, the remediator .partial-NAME, and
-// rsync hidden files.
-var temporary = regexp.MustCompile(`(?i)^\.|^tmp[.\d]|\.(part|partial|tmp|temp)\d*(\.|$)|~$`)
+var errTooManyFiles = fmt.Errorf("more than %d files: use a path or prefix that has only the backups", maxFiles)
 
-// list returns the snapshots in the store, newest first. It includes entries with the name of a
-// snapshot that cannot be one. An error means that the store cannot be read.
+var (
+	// temporary matches incomplete files: etcdctl writes NAME.part, the remediator .partial-NAME,
+	// and rsync hidden files.
+	temporary = regexp.MustCompile(`(?i)^\.|^tmp[.\d]|\.(part|partial|tmp|temp)\d*(\.|$)|~$`)
+	// delta matches the files with changes that etcd-druid writes between two snapshots.
+	delta = regexp.MustCompile(`^Incr-\d+-\d+-\d+`)
+	// opaque matches files whose content cannot be recognized.
+	opaque = regexp.MustCompile(`\.(aes|age|enc|gpg|pgp|lz4|xz)$`)
+
+	digits = regexp.MustCompile(`\d+`)
+)
+
+// isIgnoredDirectory reports whether a subdirectory has no backups: it is hidden, belongs to the
+// file system, or is part of a data directory of etcd.
+func isIgnoredDirectory(name string) bool {
+	isHidden := strings.HasPrefix(name, ".") && name != "."
+	return isHidden || name == "lost+found" || name == "member" || name == "snap"
+}
+
+// list returns the snapshots in the store, newest first. It includes entries that have a Problem.
+// An error means that the store cannot be read.
 func (s *Store) list(ctx context.Context) ([]File, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, listTimeout, fmt.Errorf("no answer within %s", listTimeout))
+	ctx, stalled, cancel := withStallTimeout(ctx)
 	defer cancel()
+	progress := func() { stalled.Reset(stallTimeout) }
+
 	files, err := await(ctx, s.listing, func() ([]File, error) {
-		all, err := s.listAll(ctx)
+		all, err := s.listAll(ctx, progress)
 		if err != nil {
 			return nil, err
 		}
+
 		for i := range all {
 			s.setTime(&all[i])
 		}
 		slices.SortFunc(all, func(a, b File) int {
-			if c := b.Time.Compare(a.Time); c != 0 {
-				return c
-			}
-			return strings.Compare(b.Name, a.Name)
+			return cmp.Or(b.Time.Compare(a.Time), strings.Compare(b.Name, a.Name))
 		})
-		files := s.filter(ctx, all)
-		if s.bucket != nil && len(files) > 0 && files[0].Problem == nil { // listings of object stores have no sizes
-			if size, _, err := s.bucket.stat(ctx, files[0].Name); err == nil {
-				files[0].Size = size
-			}
+
+		files, err := s.filter(ctx, all, progress)
+		if err != nil {
+			return nil, err
 		}
-		return files, nil
+		s.addSizes(ctx, files)
+		return files, context.Cause(ctx)
 	})
 	if err != nil {
-		return nil, fmt.Errorf("list %s: %w", s, err)
+		return nil, fmt.Errorf("list %s: %w", s, cmp.Or(context.Cause(ctx), err))
 	}
 	return files, nil
 }
 
-// listAll follows links, but omits those to other files of the same directory, such as latest.db.
-// It returns an error if the directory is missing or unreadable, unlike filepath.Glob.
-func (s *Store) listAll(ctx context.Context) ([]File, error) {
+func (s *Store) listAll(ctx context.Context, progress func()) ([]File, error) {
 	if s.bucket != nil {
-		return s.bucket.list(ctx)
+		return s.bucket.list(ctx, progress)
 	}
-	dir, pattern := s.Config.Path, "*"
-	if s.Config.Glob {
-		for strings.ContainsAny(dir, `*?[\`) {
-			dir = filepath.Dir(dir)
-		}
-		pattern, _ = filepath.Rel(dir, s.Config.Path) // dir is the beginning of the path
-	} else if info, err := os.Stat(dir); err == nil && info.Mode().IsRegular() {
-		return []File{newFile(filepath.Base(dir), dir, info)}, nil
-	}
-	if _, err := os.ReadDir(dir); err != nil {
-		return nil, err
-	}
-	names, err := fs.Glob(os.DirFS(dir), pattern)
-	if err != nil {
-		return nil, err
-	}
-	var files []File
-	for _, name := range names {
-		path := filepath.Join(dir, name)
-		if target, err := os.Readlink(path); err == nil && filepath.Base(target) == target {
+	return s.listLocal(progress)
+}
+
+// addSizes asks an object store for the sizes of the newest files, up to one that is not empty.
+// Its listings have none.
+func (s *Store) addSizes(ctx context.Context, files []File) {
+	for i := range files {
+		if s.bucket == nil || files[i].Problem != nil {
 			continue
 		}
-		info, err := os.Stat(path)
-		switch {
-		case errors.Is(err, fs.ErrNotExist): // removed meanwhile
-		case err != nil:
-			files = append(files, File{Name: name, Size: -1, Problem: problem(ReasonUnreadable, "%w", err)})
-		default:
-			files = append(files, newFile(name, path, info))
-		}
-	}
-	return files, nil
-}
 
-func newFile(name, path string, info fs.FileInfo) File {
-	f := File{Name: name, path: path, Size: info.Size(), Modified: info.ModTime(), version: fmt.Sprint(info.Size(), info.ModTime().UnixNano())}
-	if !info.Mode().IsRegular() {
-		f.Problem = problem(ReasonNotRegular, "not a regular file (%s)", info.Mode().Type())
-	}
-	return f
-}
-
-// setTime sets the time at which the snapshot was taken.
-func (s *Store) setTime(f *File) {
-	f.Time = f.Modified
-	if s.Config.TimeFromName != "" {
-		t, ok := timeInName(s.Config.TimeFromName, path.Base(f.Name))
-		switch {
-		case ok:
-			f.Time = t
-		case f.Problem == nil:
-			f.Problem = problem(ReasonNameTime, "the name has no time in the layout %q", s.Config.TimeFromName)
+		size, _, err := s.bucket.stat(ctx, files[i].Name)
+		if err != nil {
+			return
 		}
-	}
-	if ahead := f.Time.Sub(s.now()); ahead > maxAhead && f.Problem == nil {
-		f.Problem = problem(ReasonFuture, "its time is %s ahead of the clock of this host", ahead.Round(time.Second))
+		files[i].Size = size
+		if size > 0 {
+			return
+		}
 	}
 }
 
-// timeInName finds a time anywhere in a name. If the layout has no zone, the time is UTC.
-func timeInName(layout, name string) (time.Time, bool) {
-	for end := len(layout); end <= len(name); end++ {
-		if t, err := time.Parse(layout, name[end-len(layout):end]); err == nil {
-			return t, true
-		}
+// filter returns the files that may be snapshots, and the entries whose problem may hide one.
+func (s *Store) filter(ctx context.Context, all []File, progress func()) ([]File, error) {
+	isSingleFile := len(all) == 1 && s.bucket == nil && all[0].root == "" && all[0].path != ""
+	if isSingleFile {
+		return all, nil // it may have any name
 	}
-	return time.Time{}, false
-}
 
-// filter returns the files that may be snapshots. With the default pattern, that includes files with
-// other names: k3s, RKE2, Bitnami and Talos write snapshots without the suffix .db.
-func (s *Store) filter(ctx context.Context, all []File) []File {
-	if len(all) == 1 && all[0].path == s.Config.Path && s.bucket == nil {
-		return all // a single file may have any name
-	}
-	var found []File
-	var others, sniffed int
-	known := map[string]bool{}
-	for _, f := range all {
-		matches, _ := path.Match(s.Config.Pattern, path.Base(f.Name))
-		switch {
-		case temporary.MatchString(path.Base(f.Name)):
-			others++
-			continue
-		case matches, s.Config.Glob:
-			found = append(found, f)
-			continue
-		case f.Problem != nil && f.Problem.Reason != ReasonNameTime:
-			continue // a directory, for example
-		}
-		isSnapshot, ok := s.sniffed[f.key()]
-		if !ok && s.Config.Pattern == DefaultPattern && sniffed < maxSniffed {
-			sniffed++
-			isSnapshot, ok = s.sniff(ctx, f), true
-		}
-		if ok {
-			known[f.key()] = isSnapshot
-		}
-		if isSnapshot {
-			found = append(found, f)
-		} else {
-			others++
+	found := slices.DeleteFunc(slices.Clone(all), func(f File) bool {
+		name := path.Base(f.Name)
+		return temporary.MatchString(name) || delta.MatchString(name)
+	})
+
+	var kinds map[string]bool
+	if s.Config.Pattern == DefaultPattern && !s.Config.Glob {
+		var err error
+		if kinds, err = s.recognize(ctx, found, progress); err != nil {
+			return nil, err
 		}
 	}
-	s.sniffed = known
-	if len(found) == 0 && others > 0 {
+	found = slices.DeleteFunc(found, func(f File) bool {
+		return !s.matches(f) && !kinds[kind(f)] && !f.Problem.hidesFiles()
+	})
+	found = withoutDuplicateLinks(found)
+
+	if len(found) == 0 && len(all) > 0 {
 		pattern := s.Config.Pattern
 		if s.Config.Glob {
 			pattern = s.Config.Path
 		}
-		found = append(found, File{Name: s.String(), Size: -1, Problem: problem(ReasonNoMatch, "%d files, none is a complete snapshot that matches %s", others, pattern)})
+		return []File{{Name: s.String(), Size: -1, Problem: problem(ReasonNoMatch,
+			"%d files, none is a complete snapshot that matches %s; encrypted files need verify: false", len(all), pattern)}}, nil
 	}
-	return found
+	return found, nil
 }
 
-// sniff reports whether a file begins like a snapshot.
-func (s *Store) sniff(ctx context.Context, f File) bool {
-	r, err := s.Open(ctx, f)
-	if err != nil {
-		return false
+// hidesFiles reports whether there may be backups behind the problem.
+func (p *Problem) hidesFiles() bool {
+	return p != nil && (p.Reason == ReasonUnreadable || p.Reason == ReasonLink)
+}
+
+// matches reports whether a file counts because of its name.
+func (s *Store) matches(f File) bool {
+	name := f.Name
+	if !strings.Contains(s.Config.Pattern, "/") {
+		name = path.Base(name)
 	}
+	matches, _ := path.Match(path.Clean(s.Config.Pattern), name) // the configuration was checked
+
+	trusted := !s.Config.Verify && s.Config.Pattern == DefaultPattern && opaque.MatchString(name)
+	return matches || trusted || s.Config.Glob
+}
+
+// kind is the same for files whose names differ only in numbers: those that one job writes.
+func kind(f File) string { return digits.ReplaceAllLiteralString(f.Name, "0") }
+
+// recognize finds the kinds of files that are snapshots although their names do not match. If one
+// file of a kind begins like a snapshot, all count. That saves a request for each old backup, and a
+// damaged new one is not overlooked.
+//
+// It opens every file that is newer than the newest snapshot, and one of each kind among the older
+// ones. It sets the Problem of a newer file that cannot be read. An error means that the store hangs.
+func (s *Store) recognize(ctx context.Context, files []File, progress func()) (map[string]bool, error) {
+	kinds := map[string]bool{}
+	failures := map[string]int{}
+	sniffed := map[string]bool{}
+	hasNewerSnapshot := false
+	budget := maxOlderSniffed
+
+	for i, f := range files {
+		k := kind(f)
+		isSnapshot, triedKind := kinds[k]
+		hasContent := f.version != "" && (f.Problem == nil || f.Problem.Reason != ReasonNotRegular)
+		if s.matches(f) || isSnapshot {
+			hasNewerSnapshot = hasNewerSnapshot || f.Problem == nil
+			continue
+		}
+		if !hasContent || failures[k] == maxFailures || hasNewerSnapshot && triedKind {
+			continue
+		}
+
+		isSnapshot, known := s.sniffed[f.key()]
+		if !known && hasNewerSnapshot {
+			budget--
+		}
+		if !known && budget < 0 {
+			continue
+		}
+
+		var err error
+		if !known {
+			isSnapshot, err = s.sniff(ctx, f, progress)
+		}
+		if errors.Is(err, errStalled) {
+			maps.Copy(sniffed, s.sniffed) // the next listing continues here
+			s.sniffed = sniffed
+			return nil, err
+		}
+		if err != nil {
+			failures[k]++
+			if !hasNewerSnapshot {
+				files[i].Problem = problem(ReasonUnreadable, "%s: %w", f.Name, err)
+			}
+			continue
+		}
+
+		sniffed[f.key()] = isSnapshot
+		kinds[k] = isSnapshot
+		hasNewerSnapshot = hasNewerSnapshot || isSnapshot && f.Problem == nil
+	}
+
+	s.sniffed = sniffed
+	return kinds, nil
+}
+
+// sniff reports whether a file begins like a snapshot. An error is one of the store.
+func (s *Store) sniff(ctx context.Context, f File, progress func()) (bool, error) {
+	r, err := s.open(ctx, f, func(int64) { progress() })
+	if _, isProblem := errors.AsType[*Problem](err); isProblem {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+
 	defer r.Close()
-	return r.isDatabase()
+	return r.isDatabase(), nil
+}
+
+// withoutDuplicateLinks removes links to other files of the list, such as latest.db.
+func withoutDuplicateLinks(files []File) []File {
+	targets := map[string]bool{}
+	for _, f := range files {
+		if !f.link {
+			targets[f.path] = true
+		}
+	}
+	return slices.DeleteFunc(files, func(f File) bool { return f.link && targets[f.path] })
 }

@@ -5,9 +5,12 @@ package backup
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
+	"slices"
 	"time"
 
+	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/usage"
 )
 
@@ -17,9 +20,16 @@ const (
 	// space before they copy.
 	settleTime         = time.Minute
 	settleTimeComplete = 10 * time.Second
-	retryAfter         = 5 * time.Minute
-	// maxInvalid is the maximum number of files that are read to find a valid one.
-	maxInvalid = 10
+
+	// The pause after a failed read doubles from the first to the second of these.
+	minRetryPause = 5 * time.Second
+	maxRetryPause = 5 * time.Minute
+
+	// To find a valid file, that many others are read at most. The second limit applies to files
+	// of the last two intervals.
+	maxInvalid       = 10
+	maxRecentInvalid = 100
+
 	// keptDirectories limits the memory between two backups.
 	keptDirectories = 2000
 )
@@ -27,42 +37,57 @@ const (
 // Report has the results of listing and verifying a store.
 type Report struct {
 	Checked  time.Time // of the last listing; zero: none yet
-	Err      error     // of the last listing; the other fields are older then
+	Err      error     // why the store is down; the other fields may be older then
 	Files    int       // that may be snapshots
 	Newest   *File     // that is complete
-	Valid    *File     // the newest that was verified to be valid
+	Valid    *File     // the newest valid snapshot that is not known to be of another cluster
 	Problems []Problem // with the newest file, and with other entries
 
-	// Unverified is the newest complete file that is not empty, if the store has verify: false.
-	// It takes the place of Valid for the age of the backups.
+	// Unverified counts for the age of the backups although it is not known to be valid. It is the
+	// newest file with a right sha256 if that is all that could be verified, or the newest one that
+	// is not empty if the store has verify: false or its first file is still being read.
 	Unverified *File
 
-	Usage  *usage.Usage // of the newest valid snapshot whose contents were read, or nil
+	Usage  *usage.Usage // of the newest valid snapshot that was read, or nil
 	Change *usage.Usage // since the one before it, or nil
 
 	Drill    Drill // the last restore drill; without a time if there was none
 	DrillErr error
 }
 
+// Partial reports whether the store may have backups that could not be read.
+func (r Report) Partial() bool {
+	return r.Err != nil || slices.ContainsFunc(r.Problems, func(p Problem) bool { return p.hidesFiles() })
+}
+
+// Invalid reports whether the file is known not to restore its cluster.
+func (f File) Invalid() bool {
+	return f.Verdict != nil && f.Verdict.Problem != nil || f.Comparison.SameCluster.Status == etcd.False
+}
+
+// Valid reports whether the file was verified, and nothing contradicts that it is of its cluster.
+func (f File) Valid() bool { return f.Verdict.Valid() && !f.Invalid() }
+
 // state is the state of one version of a file.
 type state struct {
 	since   time.Time // when it was first listed, or its modification time in the first listing
 	verdict *Verdict
-	growing bool      // not valid, but may still be written
-	err     error     // why there is no verdict
-	retry   time.Time // do not retry before
+	growing bool     // invalid, but may still be written
+	logged  []string // reasons of the problems that are in the log
+
+	err   error         // why the last read failed
+	pause time.Duration // after that read
+	retry time.Time     // do not read it again before
 }
 
 // Refresh lists the store for the next report.
 func (s *Store) Refresh(ctx context.Context) error {
 	files, err := s.list(ctx)
+	drill, drillErr := s.readDrill(ctx)
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	drill, drillErr := ReadDrill(s.Config.DrillResultFile)
-	if errors.Is(drillErr, fs.ErrNotExist) { // before the first drill
-		drillErr = nil
-	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := s.now()
@@ -70,7 +95,9 @@ func (s *Store) Refresh(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	states := make(map[string]*state, len(files))
+	logged := map[string]bool{} // a wrong setting affects every file
 	for _, f := range files {
 		known := s.states[f.key()]
 		if known == nil {
@@ -78,84 +105,166 @@ func (s *Store) Refresh(ctx context.Context) error {
 			if s.states == nil {
 				known.since = f.Modified
 			}
-			if f.Problem != nil {
-				s.log.Warn("backup problem", "file", f.Name, "reason", f.Problem.Reason, "err", f.Problem.Err)
-			}
 		}
 		states[f.key()] = known
+
+		if f.Problem != nil && !logged[f.Problem.Reason] {
+			logged[f.Problem.Reason] = true
+			s.logOnce(f, known, *f.Problem)
+		}
 	}
-	s.files, s.states = files, states
+
+	s.files = files
+	s.states = states
 	return nil
 }
 
-// Verify reads the newest complete files until one is valid. It reads each file only once.
-func (s *Store) Verify(ctx context.Context) {
-	for s.Config.Verify {
-		f, ok := s.next()
-		if !ok {
-			return
-		}
-		v, err := s.verifyFile(ctx, f, nil)
-		if ctx.Err() != nil {
-			return
-		}
-		s.record(f, v, err)
+// readDrill returns no error before the first drill.
+func (s *Store) readDrill(ctx context.Context) (Drill, error) {
+	name := s.Config.DrillResultFile
+	if name == "" {
+		return Drill{}, nil
+	}
+
+	ctx, cancel := context.WithTimeoutCause(ctx, stallTimeout, fmt.Errorf("%s: %w", name, errStalled))
+	defer cancel()
+	drill, err := await(ctx, s.readingDrill, func() (Drill, error) { return ReadDrill(name) })
+
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return Drill{}, nil
+	case drill.Time.Sub(s.now()) > maxAhead:
+		return Drill{}, fmt.Errorf("%s: the time of the drill is in the future: check the clocks", name)
+	}
+	return drill, err
+}
+
+func (s *Store) logOnce(f File, known *state, p Problem) {
+	if !slices.Contains(known.logged, p.Reason) {
+		known.logged = append(known.logged, p.Reason)
+		s.log.Warn("backup problem", "file", f.Name, "reason", p.Reason, "err", p.Err)
 	}
 }
 
+// Verify reads the newest complete files until one is valid, and reports whether it has found a
+// new valid one. It reads a file again only if it could not be verified.
+func (s *Store) Verify(ctx context.Context) (found bool) {
+	for s.Config.Verify {
+		f, ok := s.next()
+		if !ok {
+			break
+		}
+
+		v, err := s.verifyFile(ctx, f, nil)
+		if ctx.Err() != nil {
+			break
+		}
+		s.record(f, v, err)
+		found = found || err == nil && v.Valid()
+	}
+	return found
+}
+
+// next returns the file to read now. It logs what the comparison finds on the way.
 func (s *Store) next() (File, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	invalid := 0
+
+	passed := 0
 	for _, f := range s.files {
 		known := s.states[f.key()]
-		switch {
-		case f.Problem != nil, !s.complete(f, known):
-		case known.verdict.Valid(), invalid == maxInvalid:
-			return File{}, false
-		case known.verdict == nil && !s.now().Before(known.retry):
-			return f, true
-		default:
-			invalid++
+		if f.Problem != nil || !s.complete(f, known) {
+			continue
 		}
+
+		// Older files do not change whether the store has a recent backup.
+		isRecent := s.now().Sub(f.Time) < 2*s.Config.Interval && passed < maxRecentInvalid
+		if passed >= maxInvalid && !isRecent {
+			break
+		}
+		if s.isDue(known) {
+			return f, true
+		}
+
+		f = s.withResults(f)
+		if f.Verdict.Valid() {
+			for _, p := range s.history.problems(f) {
+				s.logOnce(f, known, p)
+			}
+		}
+
+		// What keeps one file from being verified applies to older ones, too.
+		if f.Valid() || f.Verdict.hasRightChecksum() && f.Verdict.Skipped != nil || errors.Is(known.err, errStalled) {
+			break
+		}
+		passed++
 	}
 	return File{}, false
+}
+
+// isDue reports whether a file should be read now.
+func (s *Store) isDue(known *state) bool {
+	if s.now().Before(known.retry) {
+		return false
+	}
+	v := known.verdict
+	if v == nil {
+		return true
+	}
+	if v.Skipped == nil || v.Skipped.Reason != ReasonScratch {
+		return false
+	}
+
+	known.retry = s.now().Add(minRetryPause)
+	return hasRoom(s.scratchDirectory(), v.Size)
 }
 
 func (s *Store) record(f File, v Verdict, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	known := s.states[f.key()]
-	log := s.log.With("file", f.Name)
+	if known == nil { // changed or removed meanwhile
+		return
+	}
+
+	mayBeGrowing := err == nil && v.Problem != nil && s.unchangedFor(known) < settleTimeComplete
+	if mayBeGrowing || errors.Is(err, errChanged) {
+		known.growing = true
+		known.retry = s.now().Add(settleTimeComplete)
+		return
+	}
+
+	known.err = err
+	known.pause = min(max(2*known.pause, minRetryPause), maxRetryPause)
+	known.retry = s.now().Add(known.pause)
+	if err != nil {
+		s.logOnce(f, known, Problem{ReasonUnreadable, err})
+		return
+	}
+
+	known.verdict = &v
 	switch {
-	case known == nil: // changed or removed meanwhile
-	case errors.Is(err, errChanged), err == nil && !v.Valid() && s.unchangedFor(known) < settleTimeComplete:
-		known.growing, known.retry = true, s.now().Add(settleTimeComplete)
-	case err != nil:
-		known.err, known.retry = err, s.now().Add(retryAfter)
-		log.Warn("cannot read snapshot", "err", err)
-	case v.Valid():
-		known.verdict = &v
-		args := []any{"size", v.Size}
-		if v.Contents != nil {
-			args = append(args, "revision", v.Contents.Revision, "keys", v.Contents.Keys)
-			s.compare(v.Contents.Usage)
-			v.Contents.Usage = nil // only the newest one is kept
-			if s.change != nil {
-				args = append(args, "change", s.change.Change())
-			}
-		}
-		if v.Skipped != nil {
-			args = append(args, "contents_not_read", v.Skipped)
-		}
-		log.Info("snapshot verified", args...)
+	case v.Problem != nil:
+		s.log.Warn("snapshot verification failed", "file", f.Name, "reason", v.Problem.Reason, "err", v.Problem.Err)
+	case v.Skipped != nil:
+		s.logOnce(f, known, *v.Skipped)
 	default:
-		known.verdict = &v
-		log.Warn("snapshot verification failed", "reason", v.Problem.Reason, "err", v.Problem.Err)
+		args := []any{"file", f.Name, "size", v.Size, "revision", v.Contents.Revision, "keys", v.Contents.Keys}
+		if s.withResults(f).Valid() {
+			s.keepUsage(v.Contents.Usage)
+		}
+		if s.change != nil && s.usage == v.Contents.Usage {
+			args = append(args, "change", s.change.Change())
+		}
+		s.log.Info("snapshot verified", args...)
+	}
+
+	if v.Contents != nil {
+		v.Contents.Usage = nil // only the newest one is kept
 	}
 }
 
-func (s *Store) compare(newest *usage.Usage) {
+func (s *Store) keepUsage(newest *usage.Usage) {
 	newest.Shrink(keptDirectories)
 	if s.usage != nil {
 		s.change = newest.Since(s.usage)
@@ -178,42 +287,80 @@ func (s *Store) unchangedFor(known *state) time.Duration {
 	return s.now().Sub(known.since)
 }
 
-// Report returns the results of the last calls of Refresh and Verify.
+// withResults adds the verdict and the comparison to a file.
+func (s *Store) withResults(f File) File {
+	f.Verdict = s.states[f.key()].verdict
+	f.Comparison = Comparison{DataTime: f.Time}
+	if f.Verdict.Valid() {
+		f.Comparison = s.history.compare(f, s.Config.Interval)
+	}
+	return f
+}
+
+// Report returns the results of the last calls of Refresh, Verify and Observe.
 func (s *Store) Report() Report {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r := s.report
-	r.Usage, r.Change = s.usage, s.change
+
 	for _, f := range s.files {
-		known := s.states[f.key()]
 		if f.Problem != nil {
-			r.Problems = append(r.Problems, *f.Problem)
+			r.addProblems(*f.Problem)
 			continue
 		}
 		r.Files++
-		if !s.complete(f, known) {
+
+		known := s.states[f.key()]
+		if r.Valid != nil || !s.complete(f, known) {
 			continue
 		}
-		f.Verdict = known.verdict
+		f = s.withResults(f)
+
 		if r.Newest == nil {
 			r.Newest = &f
-			switch v := known.verdict; {
-			case v == nil && known.err != nil:
-				r.Problems = append(r.Problems, Problem{ReasonUnreadable, known.err})
-			case v != nil && v.Problem != nil:
-				r.Problems = append(r.Problems, *v.Problem)
-			case v != nil && v.Skipped != nil:
-				r.Problems = append(r.Problems, *v.Skipped)
-			}
+			r.addProblems(s.problems(f, known)...)
 		}
-		if r.Valid == nil && f.Verdict.Valid() {
-			r.Valid = &f
+		if r.Err == nil && errors.Is(known.err, errStalled) {
+			r.Err = fmt.Errorf("read %s: %w", f.Name, known.err)
 		}
 
-		countsUnverified := !s.Config.Verify && f.Size != 0
-		if r.Unverified == nil && countsUnverified {
+		isBeingRead := r.Newest == &f && f.Verdict == nil && known.err == nil && s.usage == nil
+		isTrusted := f.Size != 0 && (!s.Config.Verify || isBeingRead)
+		switch {
+		case f.Valid():
+			r.Valid = &f
+		case r.Unverified == nil && (isTrusted || f.Verdict.hasRightChecksum() && !f.Invalid()):
 			r.Unverified = &f
 		}
 	}
+
+	if r.Valid != nil || r.Newest == nil || !r.Newest.Invalid() {
+		r.Usage = s.usage
+		r.Change = s.change
+	}
 	return r
+}
+
+// addProblems keeps the first problem of each reason.
+func (r *Report) addProblems(problems ...Problem) {
+	for _, p := range problems {
+		if !slices.ContainsFunc(r.Problems, func(known Problem) bool { return known.Reason == p.Reason }) {
+			r.Problems = append(r.Problems, p)
+		}
+	}
+}
+
+// problems returns those of a complete file.
+func (s *Store) problems(f File, known *state) []Problem {
+	switch v := f.Verdict; {
+	case known.err != nil:
+		return []Problem{{ReasonUnreadable, known.err}}
+	case v == nil:
+		return nil
+	case v.Problem != nil:
+		return []Problem{*v.Problem}
+	case v.Skipped != nil:
+		return []Problem{*v.Skipped}
+	}
+	return s.history.problems(f)
 }

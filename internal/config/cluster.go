@@ -16,6 +16,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	_ "time/tzdata" // for time_zone: the images have no files but the program
 
 	"github.com/alecthomas/units"
 )
@@ -236,7 +237,7 @@ type Backup struct {
 	Path string `yaml:"path" type:"file or directory"`
 	// Object store.
 	ObjStore *ObjStore `yaml:"objstore"`
-	// Pattern of the file names.
+	// Pattern of the file names, also in subdirectories. With a slash, it is a pattern of the whole path below the store, such as `*/etcd.backup.gz` or `./*.db`.
 	Pattern string `yaml:"pattern" default:"\"*.db\""`
 	// Expected time between two snapshots.
 	Interval time.Duration `yaml:"interval" default:"24h"`
@@ -244,18 +245,25 @@ type Backup struct {
 	CheckInterval time.Duration `yaml:"check_interval"`
 	// Verify the newest snapshot.
 	Verify bool `yaml:"verify" default:"true"`
-	// Layout of the time in the file names, in Go's format, such as `etcd-20060102-150405.db`. Default: use the modification time.
+	// Layout of the time in the file names, in Go's format, such as `20060102-150405`, or `unix` for seconds since 1970. It may also be in the name of a directory. Default: use the modification time.
 	TimeFromName string `yaml:"time_from_name"`
+	// Time zone of those times if the layout has none, such as `Europe/Berlin`.
+	TimeZone string `yaml:"time_zone" default:"UTC"`
 	// Maximum read rate. 0: no limit.
 	MaxBytesPerSecond units.Base2Bytes `yaml:"max_bytes_per_second"`
-	// Directory to unpack compressed and remote snapshots. If it is not set, only their checksums are verified.
+	// Directory to unpack compressed and remote snapshots. Default: `$TMPDIR`, or `/var/tmp`.
 	ScratchDirectory string `yaml:"scratch_directory" type:"directory"`
 	// Result file of `etcd_restore_drill`.
 	DrillResultFile string `yaml:"drill_result_file" type:"file"`
+	// Expected time between two restore drills, if `drill_result_file` is set.
+	DrillInterval time.Duration `yaml:"drill_interval" default:"168h"`
 
 	// Glob says that Path is one.
 	Glob bool `yaml:"-"`
 }
+
+// UnixTime is the value of time_from_name for seconds since 1970.
+const UnixTime = "unix"
 
 // Directory is the path if new snapshots can be written there, and otherwise empty.
 func (b *Backup) Directory() string {
@@ -284,7 +292,14 @@ func (b *Backup) check(at place) {
 			at.field(name).errorf("invalid pattern: a [ is not closed")
 		}
 	}
-	if b.TimeFromName != "" && time.Unix(0, 0).Format(b.TimeFromName) == b.TimeFromName {
+	if _, err := time.LoadLocation(b.TimeZone); err != nil {
+		at.field("time_zone").errorf("unknown time zone %q: use a name such as Europe/Berlin, or UTC", b.TimeZone)
+	}
+	if at.field("time_zone").given() && b.TimeFromName == "" {
+		at.field("time_zone").errorf("it only applies to times in file names: set time_from_name")
+	}
+	isLayout := b.TimeFromName != "" && b.TimeFromName != UnixTime
+	if isLayout && time.Unix(0, 0).Format(b.TimeFromName) == b.TimeFromName {
 		at.field("time_from_name").errorf("the layout has no time: use Go's reference time 2006-01-02 15:04:05, in the format of the file names")
 	}
 }

@@ -106,6 +106,8 @@ const (
 	False
 )
 
+func (s ConditionStatus) String() string { return [...]string{"Unknown", "True", "False"}[s] }
+
 // Condition is the answer to a question about the cluster. Reason says why it is False
 // or Unknown.
 type Condition struct {

@@ -167,23 +167,58 @@ func Problems(r *collector.Results, now time.Time) []Problem {
 }
 
 func backupProblems(store backup.Config, r backup.Report, now time.Time, add addProblem) {
-	switch {
-	case r.Checked.IsZero():
+	if r.Checked.IsZero() {
 		return
-	case r.Err != nil:
-		add(Warning, "EtcdBackupStale", "A backup store cannot be listed", "%s: %v", store.Name, r.Err)
-	case r.Newest == nil, !store.Verify && r.Unverified == nil:
-		add(Warning, "EtcdBackupStale", "There is no backup", "%s", store.Name)
-	default:
-		newest := r.Newest
-		if newest.Verdict != nil && !newest.Verdict.Valid() {
-			add(Warning, "EtcdBackupInvalid", "The newest backup cannot be restored", "%s: %s", store.Name, newest.Name)
-		}
-		newest = cmp.Or(r.Valid, r.Unverified, newest)
-		if now.Sub(newest.Time) > overdueIntervals*store.Interval {
-			add(Warning, "EtcdBackupStale", "There is no recent backup", "%s: the last one is from %s, one is due every %s", store.Name, humanize.RelTime(newest.Time, now, "ago", "from now"), model.Duration(store.Interval))
-		}
 	}
+
+	details := []string{store.Name}
+	for _, p := range r.Problems {
+		details = append(details, p.Error())
+	}
+
+	var last time.Time
+	if r.Unverified != nil {
+		last = r.Unverified.Time
+	} else if r.Valid != nil {
+		last = r.Valid.Comparison.DataTime
+	}
+	overdue := now.Sub(last) > overdueIntervals*store.Interval
+
+	switch {
+	case r.Err != nil:
+		add(Warning, "EtcdBackupStale", "A backup store cannot be read", "%s: %v", store.Name, r.Err)
+	case overdue && r.Partial():
+		add(Warning, "EtcdBackupStale", "A backup store cannot be read", "%s", strings.Join(details, ": "))
+	case r.Newest != nil && r.Newest.Comparison.Current.Status == etcd.False:
+		add(Warning, "EtcdBackupStale", "The newest backup has old data", "%s: %s: %s", store.Name, r.Newest.Name, r.Newest.Comparison.Current.Reason)
+	case last.IsZero():
+		add(Warning, "EtcdBackupStale", "There is no valid backup", "%s", strings.Join(details, ": "))
+	case overdue:
+		add(Warning, "EtcdBackupStale", "There is no recent backup", "%s: the last one is from %s, one is due every %s", store.Name, humanize.RelTime(last, now, "ago", "from now"), model.Duration(store.Interval))
+	}
+
+	if f := r.Newest; f != nil && f.Verdict.Valid() && f.Invalid() {
+		add(Warning, "EtcdBackupInvalid", "The newest backup is of another cluster", "%s: %s: %s", store.Name, f.Name, f.Comparison.SameCluster.Reason)
+	} else if f != nil && f.Invalid() {
+		add(Warning, "EtcdBackupInvalid", "The newest backup cannot be restored", "%s: %s: %v", store.Name, f.Name, f.Verdict.Problem)
+	}
+
+	drillProblems(store, r, now, add)
+}
+
+func drillProblems(store backup.Config, r backup.Report, now time.Time, add addProblem) {
+	const stale = "There is no recent restore drill"
+
+	switch {
+	case store.DrillResultFile == "":
+	case r.DrillErr != nil:
+		add(Warning, "EtcdBackupStale", stale, "%s: %v", store.Name, r.DrillErr)
+	case r.Drill.Time.IsZero():
+		add(Warning, "EtcdBackupStale", stale, "%s: there is no result yet; run etcd_restore_drill", store.Name)
+	case now.Sub(r.Drill.Time) > overdueIntervals*store.DrillInterval:
+		add(Warning, "EtcdBackupStale", stale, "%s: the last one ended %s, one is due every %s", store.Name, humanize.RelTime(r.Drill.Time, now, "ago", "from now"), model.Duration(store.DrillInterval))
+	}
+
 	if !r.Drill.Time.IsZero() && !r.Drill.Success {
 		add(Warning, "EtcdBackupInvalid", "The last restore drill failed", "%s", store.Name)
 	}

@@ -3,14 +3,10 @@
 package usage
 
 import (
-	"bytes"
-	"encoding/binary"
-	"errors"
 	"fmt"
 	"hash/maphash"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
-	"google.golang.org/protobuf/proto"
 )
 
 // maxTracked limits the memory to tell old revisions from current ones to about 80 MB.
@@ -29,7 +25,6 @@ type Records struct {
 
 	compacted  int64 // revision of the last compaction; 0 if one is running
 	compacting bool
-	last       []byte // name of the last record
 	seed       maphash.Seed
 	written    map[uint64]struct{} // keys that were written since the compaction, as hashes
 	tracked    int                 // maximum size of written
@@ -43,28 +38,17 @@ func NewRecords(compacted int64, compacting bool) *Records {
 	return &Records{Usage: New(), compacted: compacted, compacting: compacting, seed: maphash.MakeSeed(), written: map[uint64]struct{}{}, tracked: maxTracked}
 }
 
-// Add adds a record. Its name is its main revision, an underscore, the sub revision and, for a
-// tombstone, a t.
-func (r *Records) Add(name, value []byte) error {
-	if len(name) != 17 && len(name) != 18 || name[8] != '_' {
-		return errors.New("the name of a record is not a revision")
-	}
-	if r.last != nil && bytes.Compare(r.last, name) <= 0 {
-		return errors.New("the records are not in order")
-	}
-	r.last = append(r.last[:0], name...)
-	revision := int64(binary.BigEndian.Uint64(name))
+// Add adds a record of size bytes. A tombstone is the record of a deletion. The only error is
+// ErrTooManyKeys.
+func (r *Records) Add(revision int64, kv *mvccpb.KeyValue, size int64, tombstone bool) error {
 	r.Revision = max(r.Revision, revision)
-	var kv mvccpb.KeyValue
-	if err := proto.Unmarshal(value, &kv); err != nil { // etcd would panic
-		return fmt.Errorf("at revision %d: %w", revision, err)
-	}
 	if len(kv.GetKey()) == 0 { // etcdutl snapshot restore --bump-revision writes one
 		return nil
 	}
+
 	hash := maphash.Bytes(r.seed, kv.GetKey())
 	_, replaced := r.written[hash]
-	tombstone, keys := len(name) == 18, int64(0)
+	var keys int64
 	switch {
 	case replaced:
 	case revision > r.compacted && len(r.written) == r.tracked:
@@ -86,6 +70,6 @@ func (r *Records) Add(name, value []byte) error {
 			keys = 1
 		}
 	}
-	r.Usage.Add(kv.GetKey(), kv.GetValue(), int64(len(name)+len(value)), keys, !replaced && !tombstone)
+	r.Usage.Add(kv.GetKey(), kv.GetValue(), size, keys, !replaced && !tombstone)
 	return nil
 }

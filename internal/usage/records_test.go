@@ -3,12 +3,10 @@
 package usage
 
 import (
-	"encoding/binary"
 	"errors"
 	"testing"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
-	"google.golang.org/protobuf/proto"
 )
 
 // TestTooManyKeys: the keys are counted without remembering them, but not during a compaction.
@@ -27,13 +25,8 @@ func TestTooManyKeys(t *testing.T) {
 			r.tracked = tracked
 			var err error
 			for i, record := range records {
-				name := binary.BigEndian.AppendUint64(nil, uint64(len(records)-i))
-				name = binary.BigEndian.AppendUint64(append(name, '_'), 0)
-				if record.tombstone {
-					name = append(name, 't')
-				}
-				value, encoded := proto.Marshal(&mvccpb.KeyValue{Key: []byte(record.key), Version: record.version})
-				err = errors.Join(err, encoded, r.Add(name, value))
+				kv := &mvccpb.KeyValue{Key: []byte(record.key), Version: record.version}
+				err = errors.Join(err, r.Add(int64(len(records)-i), kv, 1, record.tombstone))
 			}
 			if compacting && tracked < 4 {
 				if !errors.Is(err, ErrTooManyKeys) {

@@ -1,10 +1,16 @@
 // Whether etcd could be restored.
 function(config) [
   {
-    // A store with verify: false has only the second metric, any other only the first.
+    // The later of the two times. A store may have either.
     record: 'cluster_store:etcdops_backup_timestamp_seconds:max',
     expr: |||
       max by (%(clusterLabel)s, store) (
+        (
+          last_over_time(etcdops_backup_unverified_timestamp_seconds{%(exporterSelector)s}[5m])
+          >
+          last_over_time(etcdops_backup_valid_timestamp_seconds{%(exporterSelector)s}[5m])
+        )
+        or
         last_over_time(etcdops_backup_valid_timestamp_seconds{%(exporterSelector)s}[5m])
         or
         last_over_time(etcdops_backup_unverified_timestamp_seconds{%(exporterSelector)s}[5m])
@@ -26,18 +32,50 @@ function(config) [
     |||,
   },
   {
+    // The value selects the description: 0 if the store cannot be read, -1 if the data is old.
     alert: 'EtcdBackupStale',
     sources:: ['exporter'],
     expr: |||
-      cluster_store:etcdops_backup_age:intervals > %(backupIntervals)g
-      or
       max by (%(clusterLabel)s, store) (last_over_time(etcdops_backup_store_up{%(exporterSelector)s}[5m])) == 0
+      or
+      (
+        0 * max by (%(clusterLabel)s, store) (last_over_time(etcdops_backup_problem{reason=~"unreadable|link_outside", %(exporterSelector)s}[5m]))
+        and
+        cluster_store:etcdops_backup_age:intervals > %(backupIntervals)g
+      )
+      or
+      -1 + (max by (%(clusterLabel)s, store) (last_over_time(etcdops_backup_matches_cluster{check="age", %(exporterSelector)s}[5m])) == 0)
+      or
+      cluster_store:etcdops_backup_age:intervals > %(backupIntervals)g
     ||| % config,
     'for': '15m',
     labels: { severity: 'warning' },
     annotations: {
       summary: 'There is no recent etcd backup.',
-      description: 'Store {{ $labels.store }} of cluster %(clusterName)s {{ if $value }}has no valid backup of the last %(backupIntervals)g intervals{{ else }}cannot be read{{ end }}.' % config,
+      description: (
+        'Store {{ $labels.store }} of cluster %(clusterName)s {{ if gt $value 0.0 }}has no valid backup of the last %(backupIntervals)g intervals'
+        + '{{ else if lt $value 0.0 }}has a new file with old data{{ else }}cannot be read{{ end }}.'
+      ) % config,
+    },
+  },
+  {
+    // The value is the time of the last drill, or 0 if there is no result.
+    alert: 'EtcdBackupStale',
+    sources:: ['exporter'],
+    expr: |||
+      (
+        max by (%(clusterLabel)s, store) (last_over_time(etcdops_backup_restore_drill_timestamp_seconds{%(exporterSelector)s}[5m]))
+        or
+        0 * max by (%(clusterLabel)s, store) (last_over_time(etcdops_backup_restore_drill_interval_seconds{%(exporterSelector)s}[5m]))
+      )
+      <
+      time() - %(backupIntervals)g * max by (%(clusterLabel)s, store) (last_over_time(etcdops_backup_restore_drill_interval_seconds{%(exporterSelector)s}[5m]))
+    ||| % config,
+    'for': '30m',
+    labels: { severity: 'warning', reason: 'restore_drill' },
+    annotations: {
+      summary: 'There is no recent restore drill.',
+      description: 'Store {{ $labels.store }} of cluster %(clusterName)s has had no restore drill {{ if $value }}since {{ $value | humanizeTimestamp }}{{ else }}yet, or its result cannot be read{{ end }}.' % config,
     },
   },
   {
@@ -52,7 +90,7 @@ function(config) [
     labels: { severity: 'warning' },
     annotations: {
       summary: 'The newest etcd backup cannot be restored.',
-      description: 'The newest backup of cluster %(clusterName)s in {{ $labels.store }} is damaged, or its restore drill failed{{ with printf `sum(max by (reason) (etcdops_backup_restore_drill_failures{%(clusterLabel)s=%%q, store=%%q, %(exporterSelector)s})) > 0` $labels.%(clusterLabel)s $labels.store | query }}: kube-apiserver cannot read {{ . | first | value }} of its objects{{ end }}.' % config,
+      description: 'The newest backup of cluster %(clusterName)s in {{ $labels.store }} is damaged or of another cluster, or its restore drill failed{{ with printf `sum(max by (reason) (etcdops_backup_restore_drill_failures{%(clusterLabel)s=%%q, store=%%q, %(exporterSelector)s})) > 0` $labels.%(clusterLabel)s $labels.store | query }}: kube-apiserver cannot read {{ . | first | value }} of its objects{{ end }}.' % config,
     },
   },
 ] + [

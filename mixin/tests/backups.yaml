@@ -65,17 +65,17 @@ tests:
           - exp_labels: {severity: 'warning', cluster: 'prod', store: 'local'}
             exp_annotations:
               summary: The newest etcd backup cannot be restored.
-              description: 'The newest backup of cluster prod in local is damaged, or its restore drill failed.'
+              description: 'The newest backup of cluster prod in local is damaged or of another cluster, or its restore drill failed.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupInvalid.md
           - exp_labels: {severity: 'warning', cluster: 'prod', store: 'keys'}
             exp_annotations:
               summary: The newest etcd backup cannot be restored.
-              description: 'The newest backup of cluster prod in keys is damaged, or its restore drill failed: kube-apiserver cannot read 4 of its objects.'
+              description: 'The newest backup of cluster prod in keys is damaged or of another cluster, or its restore drill failed: kube-apiserver cannot read 4 of its objects.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupInvalid.md
           - exp_labels: {severity: 'warning', cluster: 'prod', store: 'remote'}
             exp_annotations:
               summary: The newest etcd backup cannot be restored.
-              description: 'The newest backup of cluster prod in remote is damaged, or its restore drill failed.'
+              description: 'The newest backup of cluster prod in remote is damaged or of another cluster, or its restore drill failed.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupInvalid.md
 
   - name: without verification the newest file counts; with it, a damaged one does not
@@ -93,3 +93,61 @@ tests:
         exp_samples:
           - {labels: '{store="old"}', value: 1}
           - {labels: '{store="damaged"}', value: 1}
+
+  - name: what cannot be read is not called missing; old data; a file of which only the sha256 is known
+    interval: 1m
+    input_series:
+      - {series: 'etcdops_backup_interval_seconds{cluster="prod",store="down"}', values: '3600x240'}
+      - {series: 'etcdops_backup_store_up{cluster="prod",store="down"}', values: '0x240'}
+      - {series: 'etcdops_backup_interval_seconds{cluster="prod",store="denied"}', values: '3600x240'}
+      - {series: 'etcdops_backup_problem{cluster="prod",store="denied",reason="unreadable"}', values: '1x240'}
+      - {series: 'etcdops_backup_interval_seconds{cluster="prod",store="copied"}', values: '3600x240'}
+      - {series: 'etcdops_backup_valid_timestamp_seconds{cluster="prod",store="copied"}', values: '0+60x240'}
+      - {series: 'etcdops_backup_matches_cluster{cluster="prod",store="copied",check="age"}', values: '0x240'}
+      - {series: 'etcdops_backup_interval_seconds{cluster="prod",store="fine"}', values: '3600x240'}
+      - {series: 'etcdops_backup_problem{cluster="prod",store="fine",reason="unreadable"}', values: '1x240'}
+      - {series: 'etcdops_backup_matches_cluster{cluster="prod",store="fine",check="age"}', values: '1x240'}
+      - {series: 'etcdops_backup_valid_timestamp_seconds{cluster="prod",store="fine"}', values: '1x240'}
+      - {series: 'etcdops_backup_unverified_timestamp_seconds{cluster="prod",store="fine"}', values: '0+60x240'}
+    alert_rule_test:
+      - eval_time: 240m
+        alertname: EtcdBackupStale
+        exp_alerts:
+          - exp_labels: {severity: 'warning', cluster: 'prod', store: 'down'}
+            exp_annotations:
+              summary: There is no recent etcd backup.
+              description: Store down of cluster prod cannot be read.
+              runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupStale.md
+          - exp_labels: {severity: 'warning', cluster: 'prod', store: 'denied'}
+            exp_annotations:
+              summary: There is no recent etcd backup.
+              description: Store denied of cluster prod cannot be read.
+              runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupStale.md
+          - exp_labels: {severity: 'warning', cluster: 'prod', store: 'copied'}
+            exp_annotations:
+              summary: There is no recent etcd backup.
+              description: Store copied of cluster prod has a new file with old data.
+              runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupStale.md
+
+  - name: restore drills that run, have stopped, and never ran
+    interval: 1m
+    input_series:
+      - {series: 'etcdops_backup_restore_drill_interval_seconds{cluster="prod",store="regular"}', values: '3600x240'}
+      - {series: 'etcdops_backup_restore_drill_timestamp_seconds{cluster="prod",store="regular"}', values: '1x99 6000x99 12000x40'}
+      - {series: 'etcdops_backup_restore_drill_interval_seconds{cluster="prod",store="stopped"}', values: '3600x240'}
+      - {series: 'etcdops_backup_restore_drill_timestamp_seconds{cluster="prod",store="stopped"}', values: '60x240'}
+      - {series: 'etcdops_backup_restore_drill_interval_seconds{cluster="prod",store="never"}', values: '3600x240'}
+    alert_rule_test:
+      - eval_time: 240m
+        alertname: EtcdBackupStale
+        exp_alerts:
+          - exp_labels: {severity: 'warning', cluster: 'prod', store: 'stopped', reason: 'restore_drill'}
+            exp_annotations:
+              summary: There is no recent restore drill.
+              description: Store stopped of cluster prod has had no restore drill since 1970-01-01 00:01:00 +0000 UTC.
+              runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupStale.md
+          - exp_labels: {severity: 'warning', cluster: 'prod', store: 'never', reason: 'restore_drill'}
+            exp_annotations:
+              summary: There is no recent restore drill.
+              description: Store never of cluster prod has had no restore drill yet, or its result cannot be read.
+              runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupStale.md

@@ -125,10 +125,15 @@ func newStore(t *testing.T, age time.Duration, damaged bool) *backup.Store {
 	return store
 }
 
+// snapshotMember is the ID of the member in the snapshot of newStore.
+const snapshotMember = 0xae97826a0762107c
+
 func TestSnapshot(t *testing.T) {
 	with := func(more func(*scene), stores ...*backup.Store) func(*scene) {
 		return func(s *scene) {
 			s.step.Action, s.Policy.RequireSnapshot, s.Now, s.Backups = remediate.StepPrune, 24*time.Hour, time.Now, stores
+			s.Seen.At = time.Now()
+			s.m(1).List.Members[3].ID = snapshotMember
 			more(s)
 		}
 	}
@@ -149,7 +154,8 @@ func TestSnapshot(t *testing.T) {
 			for n := range 4 {
 				s.m(n + 1).Status.Revision = 83
 			}
-		}, recent), "a.db has revision 84 and the cluster has 83", 0},
+		}, newStore(t, time.Hour, false)), "a.db has revision 84 and the cluster has 83", 0},
+		{"snapshot", "other members", with(func(s *scene) { s.m(1).List.Members[3].ID = 4 }, newStore(t, time.Hour, false)), "other_cluster", 0},
 		{"snapshot", "a copy", with(func(s *scene) { s.revision = 85 }, recent), "it is a copy of an older snapshot", 0},
 		{"snapshot", "no copy", with(func(s *scene) { s.revision = 84 }, recent), "", 0},
 		{"snapshot", "taken by this run", with(taken), "", 0},
@@ -162,6 +168,8 @@ func TestSnapshot(t *testing.T) {
 func TestSnapshotList(t *testing.T) {
 	s, store, now := newScene(), newStore(t, time.Hour, false), time.Now()
 	s.step.Action, s.Policy.RequireSnapshot, s.Backups = remediate.StepPrune, 24*time.Hour, []*backup.Store{store}
+	s.Seen.At = time.Now()
+	s.m(1).List.Members[3].ID = snapshotMember
 	s.Now = func() time.Time { return now }
 	stopped, cancel := context.WithCancel(t.Context())
 	cancel()

@@ -57,7 +57,7 @@ remediation:
       require_snapshot: "off"
       <<: *fast
     - name: backup
-      matchers: ['alertname="EtcdBackupStale"', 'store="local"']
+      matchers: ['alertname="EtcdBackupStale"', 'store="local"', 'reason!="restore_drill"']
       action: snapshot
       snapshot: {store: local, keep: 3}
       <<: *fast

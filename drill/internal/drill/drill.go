@@ -145,7 +145,15 @@ func (d *drill) noneValid(r backup.Report) error {
 			return fmt.Errorf("cannot verify all snapshots in the store: %w", &p)
 		}
 	}
+	for _, f := range []*backup.File{r.Newest, r.Unverified} {
+		if f != nil && f.Verdict != nil && f.Verdict.Skipped != nil {
+			return fmt.Errorf("cannot verify %s: %w", f.Name, f.Verdict.Skipped)
+		}
+	}
+
 	switch {
+	case r.Err != nil:
+		return r.Err
 	case r.Files == 0 && len(r.Problems) > 0:
 		return member.Failed("no snapshot in the store: %w", &r.Problems[0])
 	case r.Files == 0:
@@ -167,9 +175,6 @@ const (
 
 // prepare returns an error if this program cannot restore a valid snapshot.
 func (d *drill) prepare(v *backup.Verdict) error {
-	if v.Contents == nil {
-		return fmt.Errorf("cannot count the snapshot's keys: %w", v.Skipped)
-	}
 	if err := restorable(v.Contents.StorageVersion); err != nil {
 		return err
 	}

@@ -21,9 +21,11 @@ clusters:
         check_interval: 1m
         verify: true
         time_from_name: etcd-20060102-150405.db.gz
+        time_zone: Europe/Berlin
         max_bytes_per_second: 50MiB
         scratch_directory: /var/tmp
         drill_result_file: /var/lib/etcd_restore_drill/local.json
+        drill_interval: 7d
       - name: offsite
         objstore: {type: S3, config: {bucket: etcd, endpoint: s3.example.org, access_key: "", secret_key: ""}, prefix: prod/}
         interval: 1d
@@ -81,7 +83,7 @@ remediation:
       min_quota_used: 0.5
       compact: {keep: 10m}
     - name: backup
-      matchers: ['alertname="EtcdBackupStale"', 'store="local"']
+      matchers: ['alertname="EtcdBackupStale"', 'store="local"', 'reason!="restore_drill"']
       clusters: [prod]
       action: snapshot
       snapshot: {store: local, keep: 7}

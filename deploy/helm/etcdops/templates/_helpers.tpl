@@ -68,9 +68,7 @@ enableServiceLinks: false
 {{- $directory := regexReplaceAll "/([^/]*[*?[].*|[^/]*[.][^/]*)$" . "" }}
 - {path: {{ $directory }}, volume: {hostPath: {path: {{ $directory }}, type: DirectoryOrCreate}}}
 {{- end }}
-{{- with .scratch_directory }}
-- {path: {{ . }}, volume: {emptyDir: {}}}
-{{- end }}
+- {path: {{ .scratch_directory | default "/var/tmp" }}, volume: {emptyDir: {}}}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package backup
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"golang.org/x/sys/unix"
+)
+
+// maxDirectoryDepth is enough for YEAR/MONTH/DAY/HOUR/FILE.
+const maxDirectoryDepth = 5
+
+// listLocal returns the files of a store with a path, and calls progress for each. It returns an
+// error if the directory is missing or unreadable, unlike filepath.Glob.
+func (s *Store) listLocal(progress func()) ([]File, error) {
+	root := filepath.Clean(s.Config.Path)
+	var glob []string // one pattern for each level below root
+	for s.Config.Glob && strings.ContainsAny(root, `*?[\`) {
+		glob = append([]string{filepath.Base(root)}, glob...)
+		root = filepath.Dir(root)
+	}
+
+	info, err := os.Stat(root)
+	if err != nil {
+		return nil, err
+	}
+	if !info.IsDir() && glob == nil {
+		return []File{newFile(filepath.Base(root), "", root, info)}, nil
+	}
+
+	// The configured path may have links.
+	if root, err = filepath.Abs(root); err != nil {
+		return nil, err
+	}
+	if root, err = filepath.EvalSymlinks(root); err != nil {
+		return nil, err
+	}
+
+	var files []File
+	err = fs.WalkDir(os.DirFS(root), ".", func(name string, entry fs.DirEntry, err error) error {
+		progress()
+
+		switch {
+		case name == ".":
+			return err
+		case errors.Is(err, fs.ErrNotExist): // removed meanwhile
+			return nil
+		case err != nil:
+			files = append(files, unreadable(name, err))
+			return nil
+		case len(files) >= maxFiles:
+			return errTooManyFiles
+		}
+
+		isFile, isDirectory := wanted(name, glob)
+		if entry.IsDir() && !isDirectory {
+			return fs.SkipDir
+		}
+		isLink := entry.Type()&fs.ModeSymlink != 0
+		isWanted := isFile || isLink && isDirectory
+		if entry.IsDir() || !isWanted {
+			return nil
+		}
+
+		if f, ok := statLocal(root, name, isLink); ok {
+			files = append(files, f)
+		}
+		return nil
+	})
+	return files, err
+}
+
+// wanted reports whether a file with that name belongs to the store, and whether a directory does.
+func wanted(name string, glob []string) (file, directory bool) {
+	depth := strings.Count(name, "/") + 1
+	if glob == nil {
+		return true, depth < maxDirectoryDepth && !isIgnoredDirectory(path.Base(name))
+	}
+
+	matches, _ := path.Match(glob[depth-1], path.Base(name)) // the configuration was checked
+	return matches && depth == len(glob), matches && depth < len(glob)
+}
+
+// statLocal returns an entry of a directory. ok is false if it is gone, or a link to a directory
+// of the store.
+func statLocal(root, name string, isLink bool) (f File, ok bool) {
+	target := name
+	var err error
+	if isLink {
+		target, err = resolve(root, name)
+	}
+	if err == nil && !filepath.IsLocal(target) {
+		return File{Name: name, Size: -1, Problem: problem(ReasonLink, "%s is a link out of the store, which is not followed: use its target as path", name)}, true
+	}
+
+	var info fs.FileInfo
+	if err == nil {
+		info, err = os.Lstat(filepath.Join(root, target))
+	}
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return File{}, false
+	case err != nil:
+		return unreadable(name, err), true
+	case info.IsDir():
+		return File{}, false
+	}
+
+	f = newFile(name, root, target, info)
+	f.link = isLink
+	return f, true
+}
+
+// resolve returns the target of a link, relative to root.
+func resolve(root, name string) (string, error) {
+	target, err := filepath.EvalSymlinks(filepath.Join(root, name))
+	if err != nil {
+		return "", err
+	}
+	return filepath.Rel(root, target)
+}
+
+func newFile(name, root, path string, info fs.FileInfo) File {
+	f := File{Name: name, Size: info.Size(), Modified: info.ModTime(), root: root, path: path, version: fileVersion(info)}
+	if !info.Mode().IsRegular() {
+		f.Problem = problem(ReasonNotRegular, "not a regular file (%s)", info.Mode().Type())
+	}
+	return f
+}
+
+func unreadable(name string, err error) File {
+	return File{Name: name, Size: -1, Problem: &Problem{ReasonUnreadable, err}}
+}
+
+func fileVersion(info fs.FileInfo) string { return fmt.Sprint(info.Size(), info.ModTime().UnixNano()) }
+
+func (f File) localPath() string { return filepath.Join(f.root, f.path) }
+
+// openLocal is safe if the file was replaced since the listing: it does not wait for a FIFO, and
+// follows no link out of the store.
+func openLocal(f File) (*os.File, error) {
+	open := os.OpenFile
+	if f.root != "" {
+		root, err := os.OpenRoot(f.root)
+		if err != nil {
+			return nil, err
+		}
+		defer root.Close()
+		open = root.OpenFile
+	}
+
+	file, err := open(f.path, os.O_RDONLY|unix.O_NONBLOCK, 0)
+	if err != nil {
+		return nil, err
+	}
+	if info, err := file.Stat(); err != nil || !info.Mode().IsRegular() {
+		_ = file.Close()
+		return nil, errChanged
+	}
+	return file, nil
+}

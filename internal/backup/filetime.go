@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package backup
+
+import (
+	"errors"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/etcdops/etcdops/internal/config"
+)
+
+// maxAhead is how far the time of a file may be ahead of our clock.
+const maxAhead = 10 * time.Minute
+
+// setTime sets the time at which the snapshot was taken.
+func (s *Store) setTime(f *File) {
+	f.Time = f.Modified
+	if f.Problem != nil {
+		return
+	}
+
+	hint := "check the clocks"
+	if layout := s.Config.TimeFromName; layout != "" {
+		t, ok := timeInName(layout, path.Base(f.Name), s.zone)
+		if !ok {
+			t, ok = timeInName(layout, f.Name, s.zone)
+		}
+		if !ok {
+			f.Problem = problem(ReasonNameTime, "%s has no time in the layout %q", f.Name, layout)
+			return
+		}
+
+		f.Time = t
+		hint = "check time_zone, which is " + s.zone.String()
+	}
+
+	if ahead := f.Time.Sub(s.now()); ahead > maxAhead {
+		f.Problem = problem(ReasonFuture, "the time of %s is %s ahead of the clock of this host: %s", f.Name, ahead.Round(time.Second), hint)
+	}
+}
+
+// timeInName returns the first time in a name. zone applies if the layout has none.
+func timeInName(layout, name string, zone *time.Location) (time.Time, bool) {
+	if layout == config.UnixTime {
+		return unixTimeInName(name)
+	}
+
+	for start := range len(name) {
+		text := name[start:]
+		t, err := time.ParseInLocation(layout, text, zone)
+
+		// Zones and names of months vary in length, so only the parser knows where a time ends.
+		if parsed, ok := errors.AsType[*time.ParseError](err); ok && strings.HasPrefix(parsed.Message, ": extra text") {
+			t, err = time.ParseInLocation(layout, strings.TrimSuffix(text, parsed.ValueElem), zone)
+		}
+		if err == nil {
+			return t, true
+		}
+	}
+	return time.Time{}, false
+}
+
+// unixTimeInName returns the last number with ten digits. In the names of etcd-druid, revisions
+// come before it.
+func unixTimeInName(name string) (time.Time, bool) {
+	for _, number := range slices.Backward(digits.FindAllString(name, -1)) {
+		seconds, err := strconv.ParseInt(number, 10, 64)
+		if err == nil && len(number) == 10 {
+			return time.Unix(seconds, 0), true
+		}
+	}
+	return time.Time{}, false
+}

@@ -1,0 +1,280 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package backup
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+
+	"github.com/coreos/go-semver/semver"
+	"go.etcd.io/etcd/api/v3/authpb"
+	"go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/usage"
+)
+
+const (
+	revisionSize = 17 // the main revision, an underscore, and the sub revision
+	maxMembers   = 1000
+)
+
+// minorVersion matches the versions that etcd stores.
+var minorVersion = regexp.MustCompile(`^[1-9]\.(0|[1-9]\d?)\.0$`)
+
+// schema decodes the entries that etcd reads when it starts, and on most of which it panics if they
+// are malformed. The source is the package server/storage/schema of etcd. Its errors contain no
+// keys, values or names of users.
+type schema struct {
+	*Contents
+
+	scheduledRevision int64 // of the last compaction that was started
+	hasTerm           bool  // stored since 3.5
+	hasDowngrade      bool  // one was enabled at some time
+	authEnabled       bool
+	hasRoot           bool // the user root has the root role
+}
+
+type bucketDecoder struct {
+	name  string
+	visit func(key, value []byte) error
+}
+
+// buckets returns the buckets that every member creates, except the one with the keys.
+func (s *schema) buckets() []bucketDecoder {
+	return []bucketDecoder{
+		{"meta", s.addMeta},
+		{"cluster", s.addCluster},
+		{"members", s.addMember},
+		{"members_removed", checkRemovedMember},
+		{"alarm", s.addAlarm},
+		{"lease", checkLease},
+		{"auth", s.addAuth},
+		{"authUsers", s.addUser},
+		{"authRoles", checkRole},
+	}
+}
+
+func (s *schema) addMeta(key, value []byte) error {
+	ok := true
+	switch string(key) {
+	case "consistent_index":
+		ok = len(value) == 8
+	case "term":
+		ok = len(value) == 8
+		s.hasTerm = true
+	case "finishedCompactRev":
+		s.CompactRevision, ok = parseRevision(value)
+	case "scheduledCompactRev":
+		s.scheduledRevision, ok = parseRevision(value)
+	case "storageVersion":
+		ok = len(value) == 0 || minorVersion.Match(value)
+		s.StorageVersion = string(value)
+	case "confState":
+		var state struct {
+			Voters   []uint64 `json:"voters"`
+			Learners []uint64 `json:"learners"`
+		}
+		ok = json.Unmarshal(value, &state) == nil
+	}
+	return malformedUnless(ok, string(key))
+}
+
+func (s *schema) addCluster(key, value []byte) error {
+	ok := true
+	switch string(key) {
+	case "clusterVersion":
+		ok = minorVersion.Match(value)
+		s.ClusterVersion = string(value)
+	case "downgrade":
+		var downgrade struct {
+			Enabled bool   `json:"enabled"`
+			Target  string `json:"target-version"`
+		}
+		ok = json.Unmarshal(value, &downgrade) == nil && (!downgrade.Enabled || minorVersion.MatchString(downgrade.Target))
+		s.hasDowngrade = true
+	}
+	return malformedUnless(ok, string(key))
+}
+
+func (s *schema) addMember(key, value []byte) error {
+	var member struct {
+		ID       uint64   `json:"id"`
+		Name     string   `json:"name"`
+		PeerURLs []string `json:"peerURLs"`
+	}
+	ok := json.Unmarshal(value, &member) == nil && strconv.FormatUint(member.ID, 16) == string(key)
+
+	if len(s.Members) < maxMembers {
+		s.Members = append(s.Members, etcd.Member{ID: member.ID, Name: member.Name, PeerURLs: member.PeerURLs})
+	}
+	return malformedUnless(ok, "a member")
+}
+
+func checkRemovedMember(key, _ []byte) error {
+	_, err := strconv.ParseUint(string(key), 16, 64)
+	return malformedUnless(err == nil, "the ID of a member")
+}
+
+func (s *schema) addAlarm(key, _ []byte) error {
+	var alarm etcdserverpb.AlarmMember
+	if !decodes(key, &alarm) {
+		return malformedUnless(false, "an alarm")
+	}
+
+	kind := alarm.GetAlarm().String()
+	stopsRequests := kind == etcd.AlarmNoSpace || kind == etcd.AlarmCorrupt
+	if stopsRequests && !slices.Contains(s.Alarms, kind) {
+		s.Alarms = append(s.Alarms, kind)
+		slices.Sort(s.Alarms)
+	}
+	return nil
+}
+
+// checkLease decodes a lease by hand, because its type is part of etcd's server. It has three
+// integers: the ID, the TTL and the remaining TTL.
+func checkLease(key, value []byte) error {
+	var id uint64
+	for len(value) > 0 {
+		number, kind, length := protowire.ConsumeField(value)
+		if length < 0 || number <= 3 && kind != protowire.VarintType || kind == protowire.StartGroupType {
+			return malformedUnless(false, "a lease")
+		}
+
+		if number == 1 {
+			id, _ = protowire.ConsumeVarint(value[1:])
+		}
+		value = value[length:]
+	}
+	return malformedUnless(len(key) == 8 && binary.BigEndian.Uint64(key) == id, "a lease")
+}
+
+func (s *schema) addAuth(key, value []byte) error {
+	ok := true
+	switch string(key) {
+	case "authEnabled":
+		ok = len(value) == 1 && value[0] <= 1
+		s.authEnabled = bytes.Equal(value, []byte{1})
+	case "authRevision":
+		ok = len(value) == 8
+	}
+	return malformedUnless(ok, string(key))
+}
+
+func (s *schema) addUser(name, value []byte) error {
+	var user authpb.User
+	ok := decodes(value, &user) && hasRightTypes(user.GetOptions()) && bytes.Equal(user.GetName(), name)
+
+	if string(name) == "root" {
+		s.hasRoot = slices.Contains(user.GetRoles(), "root")
+	}
+	return malformedUnless(ok, "a user")
+}
+
+func checkRole(name, value []byte) error {
+	var role authpb.Role
+	ok := decodes(value, &role) && bytes.Equal(role.GetName(), name)
+
+	for _, permission := range role.GetKeyPermission() {
+		ok = ok && hasRightTypes(permission)
+	}
+	return malformedUnless(ok, "a role")
+}
+
+// check finds entries that contradict each other.
+func (s *schema) check() error {
+	if s.authEnabled && !s.hasRoot {
+		return errors.New("authentication is enabled, but there is no user root with the root role")
+	}
+	if s.ClusterVersion == "" {
+		return nil
+	}
+
+	// etcd does not start if one of the two versions is newer than itself.
+	format := "3.4.0"
+	if s.hasTerm {
+		format = "3.5.0"
+	}
+	storage := semver.New(cmp.Or(s.StorageVersion, format))
+	cluster := semver.New(s.ClusterVersion)
+
+	// The storage version follows the cluster version at once, except that the step to 3.6 may
+	// wait for a raft snapshot. A new cluster has the version 3.0 until all members have started.
+	awaitsMigration := storage.String() == "3.5.0" && s.ClusterVersion == "3.6.0"
+	mayBeLower := s.StorageVersion == "" || s.hasDowngrade || s.ClusterVersion == "3.0.0"
+	tooHigh := storage.LessThan(*cluster) && !awaitsMigration
+	tooLow := cluster.LessThan(*storage) && !mayBeLower
+	if tooHigh || tooLow {
+		return fmt.Errorf("the cluster version %s contradicts the storage version %s", cluster, storage)
+	}
+	return nil
+}
+
+// addRecord decodes an entry of the bucket with the keys. Its name is its revision, followed by a t
+// for a deletion.
+func addRecord(records *usage.Records, name, value []byte) error {
+	tombstone := len(name) == revisionSize+1 && name[revisionSize] == 't'
+	size := int64(len(name) + len(value))
+	if tombstone {
+		name = name[:revisionSize]
+	}
+	revision, ok := parseRevision(name)
+	if !ok {
+		return errors.New("the name of a record is not a revision")
+	}
+
+	// etcdutl snapshot restore --bump-revision writes an empty record.
+	var kv mvccpb.KeyValue
+	complete := decodes(value, &kv) && len(kv.GetKey()) > 0 && (tombstone || kv.GetModRevision() == revision)
+	if !complete && len(value) > 0 {
+		return fmt.Errorf("the record of revision %d is malformed", revision)
+	}
+	return records.Add(revision, &kv, size, tombstone)
+}
+
+// parseRevision returns the main revision.
+func parseRevision(data []byte) (revision int64, ok bool) {
+	if len(data) != revisionSize || data[8] != '_' {
+		return 0, false
+	}
+
+	main := int64(binary.BigEndian.Uint64(data))
+	sub := int64(binary.BigEndian.Uint64(data[9:]))
+	return main, main >= 0 && sub >= 0
+}
+
+// decodes reports whether every version of etcd can decode a message.
+func decodes(data []byte, into proto.Message) bool {
+	return proto.Unmarshal(data, into) == nil && hasRightTypes(into)
+}
+
+// hasRightTypes reports whether all fields of a decoded message had the right wire type. Our
+// decoder keeps others as unknown fields, while that of etcd 3.6 and earlier fails.
+func hasRightTypes(message proto.Message) bool {
+	m := message.ProtoReflect()
+	for unknown := m.GetUnknown(); len(unknown) > 0; {
+		number, kind, length := protowire.ConsumeField(unknown)
+		if length < 0 || kind == protowire.StartGroupType || m.Descriptor().Fields().ByNumber(number) != nil {
+			return false
+		}
+		unknown = unknown[length:]
+	}
+	return true
+}
+
+func malformedUnless(ok bool, what string) error {
+	if ok {
+		return nil
+	}
+	return fmt.Errorf("%s is malformed", what)
+}
