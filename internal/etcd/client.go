@@ -43,6 +43,9 @@ type Client struct {
 	login   *login
 	member  uint64 // that advertised the URL, if it was discovered
 	pinned  bool   // connects only once, so that all requests reach the same member
+	// loginErr is why the first login of a pinned client has failed. Without a quorum, each of its
+	// requests would otherwise wait for a login again.
+	loginErr error
 
 	metricsHTTP *http.Client
 	clockHTTP   *http.Client // separate, because the timeout of a sample closes the connection

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"strings"
 	"syscall"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -38,6 +39,13 @@ var (
 
 // tokenErrors are returned for a request whose auth token is missing or has expired.
 var tokenErrors = []error{rpctypes.ErrInvalidAuthToken, rpctypes.ErrAuthOldRevision, rpctypes.ErrUserEmpty}
+
+// isTokenError reports whether a member has refused a request because of its auth token. The
+// Snapshot call of etcd 3.4 and 3.5 returns these errors with another prefix.
+func isTokenError(err error) bool {
+	text := strings.Replace(status.Convert(err).Message(), "auth: ", "etcdserver: ", 1)
+	return slices.ContainsFunc(tokenErrors, func(known error) bool { return known.Error() == text })
+}
 
 // Error is a failed request to one endpoint.
 type Error struct {
@@ -75,6 +83,9 @@ func wrap(method string, err error) error {
 		if code > codes.Unauthenticated { // a server can send any number, and each would be a series
 			code = codes.Unknown
 		}
+		if code == codes.Unknown && s.Message() == context.DeadlineExceeded.Error() { // etcd 3.4 may notice our deadline first
+			code = codes.DeadlineExceeded
+		}
 		if code == codes.DeadlineExceeded {
 			e.Err = context.DeadlineExceeded
 		}
@@ -101,9 +112,9 @@ func isAnswer(err error) bool {
 }
 
 // contextError returns the error of ctx if its end interrupted a request. gRPC reports that in
-// different ways.
+// different ways. The error of a login that the request needed keeps its method.
 func contextError(ctx context.Context, err error) error {
-	if ctx.Err() == nil || isAnswer(err) {
+	if ctx.Err() == nil || isAnswer(err) || IsLoginTimeout(err) {
 		return err
 	}
 	return ctx.Err()
@@ -123,6 +134,13 @@ func IsTransient(err error) bool {
 
 	e, ok := errors.AsType[*Error](err)
 	return ok && slices.Contains(transient, e.Code)
+}
+
+// IsLoginTimeout reports whether a member has asked for an auth token and then could not issue
+// one, which needs a quorum.
+func IsLoginTimeout(err error) bool {
+	e, ok := errors.AsType[*Error](err)
+	return ok && e.Method == "Authenticate" && (isTimeout(err) || e.Answered && IsTransient(err))
 }
 
 // IsTooLarge reports whether a response exceeded the size limit of the client.

@@ -5,7 +5,6 @@ package etcd
 import (
 	"context"
 	"errors"
-	"slices"
 	"sync/atomic"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -33,7 +32,7 @@ func (c *Client) withToken(ctx context.Context, conn *connection, f func(context
 			}
 		}
 	}
-	if c.login.token.Load() == nil {
+	if c.login.token.Load() == nil && c.loginErr == nil {
 		some, cancel := share(ctx, 1./3)
 		err := c.authenticate(some, conn, nil)
 		cancel()
@@ -43,10 +42,16 @@ func (c *Client) withToken(ctx context.Context, conn *connection, f func(context
 		}
 		// Without a quorum the cluster cannot issue a token. The request is sent without:
 		// Status needs none.
+		if c.pinned {
+			c.loginErr = err
+		}
 	}
 	token := c.login.token.Load()
 	err := f(addToken(ctx, token), conn.ClientConn)
-	if slices.Contains(tokenErrors, rpctypes.Error(err)) {
+	if isTokenError(err) {
+		if c.loginErr != nil {
+			return c.loginErr
+		}
 		if err = c.authenticate(ctx, conn, token); err == nil {
 			err = f(addToken(ctx, c.login.token.Load()), conn.ClientConn)
 		}
