@@ -94,7 +94,7 @@ func lasts(err error) bool {
 func Preflight(ctx context.Context, c Cluster, guards []Guard) []Verdict {
 	noSpace := c.Seen.NoSpace()
 	preventive := c.Policy.Explicit.MinQuotaUsed && !noSpace
-	c.Outage = c.Policy.EndsOutage() && !preventive
+	c.Outage = c.Policy.EndsOutage() && !preventive || c.OnlyRescues() || c.NeedsRescue()
 
 	kinds := []string{c.Policy.Action}
 	if c.Policy.Action == config.ActionRecoverSpace {

@@ -22,10 +22,12 @@ type Cluster struct {
 	Backups  []*backup.Store
 	Live     Live
 	History  History
+	// DefaultRescueDirectory takes the rescue snapshots that no store takes; empty: there is none.
+	DefaultRescueDirectory string
 
 	Policy config.Policy
 	Run    *Run
-	Outage bool              // the rules for NOSPACE apply instead of those for maintenance
+	Outage bool              // the rules for NOSPACE or a rescue apply instead of those for maintenance
 	Seen   *etcd.Observation // the newest observation
 	Ledger Ledger
 	Now    func() time.Time
@@ -64,7 +66,8 @@ func (c *Cluster) AlarmSteps() []*Step {
 
 	steps := slices.Clone(c.Run.Steps)
 	for _, r := range c.Ledger.Runs {
-		if r.Cluster != c.Name || r.ID == c.Run.ID || !r.Applied() || !r.Outage() {
+		isRecovery := r.Applied() && r.Outage() && !r.Rescues()
+		if r.Cluster != c.Name || r.ID == c.Run.ID || !isRecovery {
 			continue
 		}
 		if r.Last(StepDisarm) != nil || r.StartedAt.Before(writable) {

@@ -74,8 +74,8 @@ func (l Ledger) Recoveries(cluster, policy string, after time.Time) (count int) 
 	return count
 }
 
-// Snapshots returns the steps that wrote snapshots of the cluster, oldest first, except those whose
-// files were deleted by later steps.
+// Snapshots returns the steps that wrote regular snapshots of the cluster, oldest first, except those
+// whose files were deleted by later steps.
 func (l Ledger) Snapshots(cluster string) (all []*Step) {
 	var removed []string
 	for s := range l.steps(cluster) {
@@ -88,12 +88,12 @@ func (l Ledger) Snapshots(cluster string) (all []*Step) {
 	return all
 }
 
-// steps are the steps that were started in the cluster, newest first.
+// steps are the steps that were started in the cluster, newest first, except those of rescues.
 func (l Ledger) steps(cluster string) func(yield func(*Step) bool) {
 	return func(yield func(*Step) bool) {
 		for _, r := range l.Runs {
 			for _, s := range slices.Backward(r.Steps) {
-				if r.Cluster == cluster && !s.StartedAt.IsZero() && !yield(s) {
+				if r.Cluster == cluster && !r.Rescues() && !s.StartedAt.IsZero() && !yield(s) {
 					return
 				}
 			}

@@ -15,9 +15,11 @@ const DisarmBelow = 0.9
 
 // Plan is the most that a run may do. It is printed, approved and stored as it is.
 type Plan struct {
-	Outage  bool    `json:"outage"`  // the rules for NOSPACE apply instead of those for maintenance
+	Outage  bool    `json:"outage"`  // the rules for NOSPACE or a rescue apply instead of those for maintenance
 	Summary string  `json:"summary"` // what was measured; without phases, why there is nothing to do
 	Phases  []Phase `json:"phases"`
+	// Revision is the newest one that a survivor had when a rescue was planned.
+	Revision int64 `json:"revision,omitempty"`
 	// Basis identifies the cluster and the policy. An approval ends when either changes.
 	Basis string `json:"basis"`
 }

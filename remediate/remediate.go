@@ -40,7 +40,7 @@ type Guard struct {
 	// if it cannot be evaluated, which refuses, too.
 	Check func(ctx context.Context, c *Cluster, s *Step) error
 
-	MaintenanceOnly bool // it does not apply to a recovery from NOSPACE
+	MaintenanceOnly bool // it does not apply to a recovery from NOSPACE or a rescue
 	DuringStep      bool // it is also asked during long steps
 }
 

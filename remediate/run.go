@@ -40,6 +40,8 @@ type Trigger struct {
 	Alert       string `json:"alert"`
 	Fingerprint string `json:"fingerprint"`
 	By          string `json:"by,omitempty"` // the local user of a run by hand
+
+	FiringSince time.Time `json:"firing_since,omitzero"` // the first notification since the alert was last resolved
 }
 
 // The verdicts of a guard.
@@ -137,8 +139,11 @@ func (r *Run) Pruned() int64 {
 	return sum
 }
 
-// Outage reports whether the run follows the rules for NOSPACE.
+// Outage reports whether the run follows the rules for NOSPACE or a rescue.
 func (r *Run) Outage() bool { return r.Plan != nil && r.Plan.Outage }
+
+// Rescues reports whether the run takes a snapshot because the cluster has lost its quorum.
+func (r *Run) Rescues() bool { return r.Outage() && r.Action == config.ActionSnapshot }
 
 // Manual reports whether a person has started the run.
 func (r *Run) Manual() bool { return r.Trigger.Kind == TriggerHand }

@@ -107,9 +107,10 @@ func (r *Runner) Execute(ctx context.Context) error {
 		return r.finish(ctx, Failed, err)
 	}
 
-	// A cluster that the guards distrust is no evidence that there is nothing to do.
+	// A cluster that the guards distrust is no evidence that there is nothing to do. They trust
+	// every cluster with a snapshot.
 	phases := r.Cluster.Run.Plan.Phases
-	if len(phases) == 0 {
+	if len(phases) == 0 && r.Cluster.Policy.Action != config.ActionSnapshot {
 		r.Cluster.Outage = r.Cluster.Policy.EndsOutage()
 		if refusal := worstRefusal(Check(ctx, r.Cluster, r.Guards, &Step{Action: StepWait})); lasts(refusal) {
 			return r.finish(ctx, Refused, refusal)
@@ -145,7 +146,11 @@ func (r *Runner) prepare(ctx context.Context) (steps []*Step, err error) {
 // plan makes a plan if the run has none, and verifies that it still applies.
 func (r *Runner) plan(ctx context.Context) error {
 	c := r.Cluster
-	if !c.Seen.AnyUp() || c.Seen.ListErr != nil {
+	rescues := c.NeedsRescue()
+	if c.Policy.Action == config.ActionSnapshot && !c.Seen.AnyUp() {
+		return noSnapshotSource(c.Seen)
+	}
+	if !rescues && (!c.Seen.AnyUp() || c.Seen.ListErr != nil) {
 		return r.refusalOr(ctx, &Blocked{Guard: RefusedPlan, Reason: "no member answers"})
 	}
 
@@ -156,7 +161,7 @@ func (r *Runner) plan(ctx context.Context) error {
 	basis := fmt.Sprintf("%x-%.8x", c.Seen.ClusterID, sha256.Sum256(policy))
 
 	if c.Run.Plan == nil {
-		c.Outage = c.Policy.EndsOutage() && c.Seen.NoSpace()
+		c.Outage = rescues || c.Policy.EndsOutage() && c.Seen.NoSpace()
 		plan, err := r.Action.Plan(ctx, c)
 		if err != nil {
 			return r.refusalOr(ctx, err)
@@ -250,9 +255,12 @@ func (r *Runner) executePhase(ctx context.Context, phase Phase) error {
 		if err == nil && step.Action == StepDisarm {
 			return nil // the alarm is gone because of this run
 		}
+		if err == nil && r.Cluster.Rescues() {
+			return nil // without a quorum, another observation takes seconds
+		}
 		if err != nil {
 			retries++
-			if !r.Cluster.Outage || !mayContinue(step, err) || retries > maxRetries {
+			if !mayContinue(r.Cluster, step, err) || retries > maxRetries {
 				return err
 			}
 		}
@@ -261,12 +269,14 @@ func (r *Runner) executePhase(ctx context.Context, phase Phase) error {
 	}
 }
 
-// mayContinue reports whether a recovery from NOSPACE goes on after a step has failed.
-func mayContinue(s *Step, err error) bool {
-	switch s.Action {
-	case StepDefrag:
+// mayContinue reports whether a run goes on after a step has failed.
+func mayContinue(c *Cluster, s *Step, err error) bool {
+	switch {
+	case !c.Outage, s.Action == StepDefrag:
 		return false
-	case StepMoveLeader: // the leader can be defragmented without it
+	case s.Action == StepMoveLeader: // the leader can be defragmented without it
+		return true
+	case c.Rescues(): // with the next survivor
 		return true
 	default:
 		return etcd.IsTransient(err)
@@ -524,7 +534,7 @@ func (r *Runner) finish(ctx context.Context, outcome Outcome, err error) error {
 
 	run.Outcome = outcome
 	run.Interrupted = outcome == Interrupted
-	run.Reason = printable(reason(run, err))
+	run.Reason = printable(reason(run, err)) + snapshotResult(run)
 	run.StartedAt = cmp.Or(run.StartedAt, r.began)
 	run.FinishedAt = c.Now()
 
@@ -593,6 +603,22 @@ func reason(run *Run, err error) string {
 		result += ", and etcd accepts writes again"
 	}
 	return strings.Join(append([]string{result}, notes...), "; ")
+}
+
+// snapshotResult ends the reason of a snapshot run with its file, or with the fact that it has none.
+func snapshotResult(run *Run) string {
+	switch written := run.Last(StepSnapshot); {
+	case run.Action != config.ActionSnapshot, run.Outcome == NothingToDo:
+		return ""
+	case written != nil:
+		return "; the verified snapshot is " + printable(written.File)
+	case slices.ContainsFunc(run.Steps, func(s *Step) bool { return s.File != "" }): // only the rotation failed
+		return ""
+	case run.Rescues() && run.Outcome == Planned:
+		return "; no file was written, because this is a dry run: take the rescue snapshot now with `etcd_remediator run snapshot`"
+	default:
+		return "; no file was written"
+	}
 }
 
 // printable makes one line of a text that may hold names and errors from outside.

@@ -15,8 +15,15 @@ const (
 	listAge    = 30 * time.Second // the list of a store is used for this long: a prune has many steps
 )
 
+// SnapshotTime is the layout of the time in the names of snapshots, in UTC.
+const SnapshotTime = "20060102T150405Z"
+
 // SnapshotStore returns the directory store to which the policy writes snapshots; nil if there is none.
 func (c *Cluster) SnapshotStore() *backup.Store {
+	if c.Policy.OnlyRescues() {
+		return nil
+	}
+
 	for _, store := range c.Backups {
 		chosen := c.Policy.Snapshot == nil || c.Policy.Snapshot.Store == store.Config.Name
 		if chosen && store.Config.Directory() != "" {
@@ -28,7 +35,7 @@ func (c *Cluster) SnapshotStore() *backup.Store {
 
 // SnapshotName returns the file name for a snapshot that is taken now.
 func (c *Cluster) SnapshotName() string {
-	return c.Name + "-" + c.Now().UTC().Format("20060102T150405Z") + ".db"
+	return c.Name + "-" + c.Now().UTC().Format(SnapshotTime) + ".db"
 }
 
 // NoSnapshot says why there is no verified snapshot that is younger than Policy.RequireSnapshot; empty:

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"time"
 
@@ -22,6 +23,8 @@ import (
 const help = `Defragments, compacts, deletes old Kubernetes events, disarms alarms, takes snapshots and recovers from NOSPACE, when an Alertmanager alert fires (serve) or manually (run). Safety checks run before each step. serve runs in dry-run mode by default.
 
 If etcd answers "mvcc: database space exceeded", run this on a control plane node: sudo etcd_remediator run recover_space
+
+If etcd has lost its quorum, do not restart the members that still run. First save their data: sudo etcd_remediator run snapshot
 
 Exit status: 0 done, or nothing to do; 1 failed; 2 invalid usage or configuration; 3 refused by a safety check.`
 
@@ -124,14 +127,17 @@ func (f *flags) clusterFlags(c *kingpin.CmdClause) {
 	}
 
 	etcdflags.Add(flag, &f.request.Etcd)
-	flag("backup.path", "Directory for the snapshot action and for --require-snapshot. (default: none)").PlaceHolder("DIR").
-		SetValue(cli.Value(func(path string) error {
-			store := config.Default[config.Backup]()
-			store.Name = path
-			store.Path = path
-			f.request.Etcd.Backups = []config.Backup{store}
-			return nil
-		}))
+	flag("backup.path", "Directory for the snapshot action and for --require-snapshot. (default: the working directory for the snapshot action, else none)").
+		PlaceHolder("DIR").SetValue(cli.Value(f.setBackupPath))
+}
+
+// setBackupPath makes a directory the only backup store.
+func (f *flags) setBackupPath(path string) error {
+	store := config.Default[config.Backup]()
+	store.Name = path
+	store.Path = path
+	f.request.Etcd.Backups = []config.Backup{store}
+	return nil
 }
 
 // parse reads the command line. Each error is one line.
@@ -167,6 +173,12 @@ func (f *flags) parse(args []string) error {
 		return errors.New("--config.file is empty")
 	case hasFile && f.clusterFlag != "":
 		return fmt.Errorf("--config.file cannot be used with --%s: set it in the file", f.clusterFlag)
+	case !hasFile && f.request.Action == config.ActionSnapshot && len(f.request.Etcd.Backups) == 0:
+		dir, err := os.Getwd()
+		if err != nil {
+			return fmt.Errorf("the working directory is unknown: use --backup.path: %w", err)
+		}
+		return f.setBackupPath(dir)
 	}
 	return nil
 }

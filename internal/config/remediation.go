@@ -20,7 +20,7 @@ import (
 
 // Remediation says what etcd_remediator may do.
 type Remediation struct {
-	// Directory for accepted alerts, runs and pauses. Only the user of the program may have write access.
+	// Directory for accepted alerts, runs, pauses and rescue snapshots. Only the user of the program may have write access.
 	StateDir string `yaml:"state_dir" type:"directory" default:"/var/lib/etcd_remediator"`
 	// Label of alerts with the name of the cluster. Optional if there is only one cluster.
 	AlertClusterLabel string `yaml:"alert_cluster_label" default:"cluster"`
@@ -30,9 +30,9 @@ type Remediation struct {
 	AdminTokenFile string `yaml:"admin_token_file" type:"file"`
 	// Leader election. Of several remediators for a cluster, one acts.
 	Election Election `yaml:"election"`
-	// Maximum number of clusters in maintenance at the same time. Recoveries from NOSPACE do not count.
+	// Maximum number of clusters in maintenance at the same time. Recoveries from NOSPACE and rescue snapshots do not count.
 	MaxConcurrentClusters int `yaml:"max_concurrent_clusters" default:"1"`
-	// Times in which alerts may start a run, as [time intervals](https://prometheus.io/docs/alerting/latest/configuration/#time_interval-0) of Alertmanager. Empty: always. They do not apply to a recovery from NOSPACE.
+	// Times in which alerts may start a run, as [time intervals](https://prometheus.io/docs/alerting/latest/configuration/#time_interval-0) of Alertmanager. Empty: always. They do not apply to a recovery from NOSPACE or a rescue snapshot.
 	Windows []timeinterval.TimeInterval `yaml:"windows"`
 	// Prometheus server for `require_queries`.
 	Prometheus Prometheus `yaml:"prometheus"`
@@ -120,9 +120,9 @@ type Policy struct {
 	Clusters []string `yaml:"clusters"`
 	// `defrag`, `compact`, `prune_events`, `disarm`, `snapshot` or `recover_space`.
 	Action string `yaml:"action"`
-	// Minimum time between two runs on a cluster. 0: no cooldown. It does not apply to a recovery from NOSPACE.
+	// Minimum time between two runs on a cluster. 0: no cooldown. It does not apply to a recovery from NOSPACE or a rescue snapshot.
 	Cooldown time.Duration `yaml:"cooldown" default:"6h" zero:"no cooldown"`
-	// Maximum number of runs on a cluster within 24 hours. It does not apply to a recovery from NOSPACE.
+	// Maximum number of runs on a cluster within 24 hours. It does not apply to a recovery from NOSPACE or a rescue snapshot.
 	MaxRunsPerDay int `yaml:"max_runs_per_day" default:"4"`
 	// Maximum duration of a run, without its waits. After that, it stops after the current step.
 	MaxDuration time.Duration `yaml:"max_duration" default:"1h"`
@@ -146,7 +146,7 @@ type Policy struct {
 	Compact Compact `yaml:"compact"`
 	// Events to delete, for `prune_events` and, optionally, `recover_space`.
 	PruneEvents *PruneEvents `yaml:"prune_events"`
-	// Destination, for `snapshot`.
+	// Destination, for `snapshot`. Without it, the policy must match EtcdQuorumLost, and only writes rescue snapshots to `rescue/` in `state_dir`.
 	Snapshot *Snapshot `yaml:"snapshot"`
 
 	Explicit Explicit `yaml:"-"`
@@ -202,7 +202,7 @@ type PruneEvents struct {
 type Snapshot struct {
 	// Name of a store in the cluster's `backups` whose `path` is a directory.
 	Store string `yaml:"store"`
-	// How many of the remediator's own snapshots to keep. 0: all.
+	// How many of the remediator's own snapshots to keep. 0: all. Rescue snapshots do not count.
 	Keep int `yaml:"keep"`
 }
 
@@ -216,6 +216,15 @@ func DefaultPolicy(action string) Policy {
 
 // EndsOutage reports whether the action of the policy can end a NOSPACE alarm.
 func (p Policy) EndsOutage() bool { return p.Action == ActionRecoverSpace || p.Action == ActionDisarm }
+
+// QuorumLostAlert is the alert that asks for a rescue snapshot.
+const QuorumLostAlert = "EtcdQuorumLost"
+
+// OnlyRescues reports whether the policy is a configured one that takes snapshots and has no store
+// for regular ones.
+func (p Policy) OnlyRescues() bool {
+	return p.Action == ActionSnapshot && p.Name != "" && p.Snapshot == nil
+}
 
 // Account is the name that cooldown and budget are kept under: the policy's, or one
 // per action for runs by hand, so that a compaction by hand does not use up the budget
@@ -278,8 +287,11 @@ func (p *Policy) check(at place, clusters []Cluster) {
 			at.errorf("require_snapshot is needed because events are deleted: set a maximum age such as 24h, or off")
 		}
 	}
-	if p.Action == ActionSnapshot && p.Snapshot == nil {
-		at.errorf("snapshot is needed, such as snapshot: {store: NAME}")
+	answersQuorumLoss := slices.ContainsFunc(p.Matchers, func(m *labels.Matcher) bool {
+		return m.Name == "alertname" && m.Matches(QuorumLostAlert)
+	})
+	if p.OnlyRescues() && !answersQuorumLoss {
+		at.errorf("snapshot is needed, such as snapshot: {store: NAME}, unless the policy matches %s", QuorumLostAlert)
 	}
 	names := unique{}
 	for i, name := range p.Clusters {

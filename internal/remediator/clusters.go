@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"path/filepath"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -88,6 +89,9 @@ func (a *app) newCluster(life context.Context, wanted config.Cluster, r *config.
 		store.Config.Verify = true
 	}
 	c.Name, c.DataDirs, c.Live = wanted.Name, wanted.DataDirs, remediate.NewLive(client)
+	if r.StateDir != "" {
+		c.DefaultRescueDirectory = filepath.Join(r.StateDir, "rescue")
+	}
 	c.history = watch.New(watch.Options{
 		Cluster: wanted.Name, Store: a.state, Log: log,
 		Observe: func(ctx context.Context, extra etcd.Extra) *etcd.Observation {

@@ -201,10 +201,13 @@ func (c Command) connect(ctx context.Context, v *config.Config) (api client, end
 	if err != nil {
 		return api, nil, err
 	}
+	if c.Action != config.ActionSnapshot { // which needs no history, and may be urgent
+		a.firstLook(ctx)
+	}
 	return client{inProcess{a.handler(true)}}, end, nil
 }
 
-// startApp starts what serve has without its servers, and observes the clusters once.
+// startApp starts what serve has without its servers.
 func startApp(ctx context.Context, v *config.Config, plan bool, log *slog.Logger) (a *app, end func(), err error) {
 	var s *state.State
 	o, quiet := Options{Mode: config.ModeEnforce, Logger: log}, *v
@@ -230,7 +233,6 @@ func startApp(ctx context.Context, v *config.Config, plan bool, log *slog.Logger
 		end()
 		return nil, nil, err
 	}
-	a.firstLook(ctx)
 	return a, end, nil
 }
 
@@ -241,6 +243,7 @@ func Preflight(ctx context.Context, v *config.Config, log *slog.Logger) (problem
 		return nil, err
 	}
 	defer end()
+	a.firstLook(ctx)
 
 	for _, c := range v.Clusters {
 		for _, refusal := range a.dispatcher.Preflight(ctx, c.Name) {

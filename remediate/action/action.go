@@ -56,7 +56,7 @@ func (a *action) Plan(ctx context.Context, c *remediate.Cluster) (*remediate.Pla
 	case config.ActionDisarm:
 		return planDisarm(c), nil
 	case config.ActionSnapshot:
-		return planSnapshot(c), nil
+		return planSnapshot(ctx, c), nil
 	case config.ActionRecoverSpace:
 		return planRecoverSpace(ctx, c)
 	}

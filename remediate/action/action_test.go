@@ -48,6 +48,7 @@ type fake struct {
 	writable            time.Time
 	snapshots           []*remediate.Step
 	content             []byte // of a snapshot
+	hangs               string // URL of a member that never sends its snapshot
 
 	calls []string         // requests that change something
 	fail  map[string]error // by the first word of a call
@@ -225,9 +226,13 @@ func (f *fake) Disarm(_ context.Context, url string, member uint64) error {
 
 func (f *fake) TryWrite(context.Context, string) error { return f.call("try_write") }
 
-func (f *fake) Snapshot(_ context.Context, url string, _ uint64, w io.Writer) error {
+func (f *fake) Snapshot(ctx context.Context, url string, _ uint64, w io.Writer) error {
 	if err := f.call("snapshot %s", url); err != nil {
 		return err
+	}
+	if url == f.hangs {
+		<-ctx.Done()
+		return ctx.Err()
 	}
 	_, err := w.Write(f.content)
 	return err

@@ -3,9 +3,11 @@
 package action
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,7 +20,14 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-func planSnapshot(c *remediate.Cluster) *remediate.Plan {
+func planSnapshot(ctx context.Context, c *remediate.Cluster) *remediate.Plan {
+	if c.Rescues() {
+		return planRescue(ctx, c)
+	}
+	if c.OnlyRescues() {
+		return &remediate.Plan{Summary: "the cluster has a quorum, so no rescue snapshot is needed"}
+	}
+
 	phase := remediate.Phase{Action: remediate.StepSnapshot, Description: "write a snapshot and verify it"}
 	if s := c.Policy.Snapshot; s != nil && s.Keep > 0 {
 		phase.Description += fmt.Sprintf(", then delete all but the newest %d of the remediator's own snapshots", s.Keep)
@@ -41,11 +50,23 @@ func withSnapshot(c *remediate.Cluster, prune remediate.Phase) []remediate.Phase
 	return []remediate.Phase{{Action: remediate.StepSnapshot, Description: description}, prune}
 }
 
-// snapshotSteps needs only one voter that answers, also without a quorum.
+// snapshotSteps needs only one member that answers.
 func snapshotSteps(ctx context.Context, c *remediate.Cluster) ([]*remediate.Step, error) {
+	if c.Rescues() {
+		return rescueSteps(ctx, c)
+	}
+
 	beforePruning := c.Policy.Action != config.ActionSnapshot
 	if beforePruning && c.NoSnapshot(ctx) == "" {
 		return nil, nil
+	}
+
+	// A snapshot without a quorum must not take part in the rotation.
+	switch lostQuorum := len(c.Seen.Survivors()) > 0; {
+	case lostQuorum && beforePruning:
+		return nil, refuse(remediate.RefusedPlan, retrySoon, "no voter answers a linearizable read")
+	case lostQuorum:
+		return nil, refuse(remediate.RefusedPlan, 0, "the cluster has lost its quorum since the plan was made: plan again for a rescue snapshot")
 	}
 
 	store := c.SnapshotStore()
@@ -75,6 +96,10 @@ func snapshotSteps(ctx context.Context, c *remediate.Cluster) ([]*remediate.Step
 
 // snapshot gives the file its name when it is complete and verified.
 func snapshot(ctx context.Context, c *remediate.Cluster, s *remediate.Step) error {
+	if source, ok := s.Detail.(rescueSource); ok {
+		return rescue(ctx, c, s, source)
+	}
+
 	m, _ := remediate.Target(c.Seen, s)
 	name := s.Detail.(string)
 	partial := filepath.Join(filepath.Dir(name), ".partial-"+c.Name) // stores ignore it, and the next snapshot replaces it after a crash
@@ -115,7 +140,23 @@ func write(ctx context.Context, c *remediate.Cluster, s *remediate.Step, m etcd.
 		return nil, err
 	}
 	defer func() { _ = file.Close() }()
-	err = c.Live.Snapshot(ctx, m.URL, m.ID, writerFunc(func(data []byte) (int, error) {
+
+	return download(ctx, c, s, m, file, 0)
+}
+
+// download writes a snapshot to an empty file and verifies it. It fails if the member sends nothing
+// for stallTime; 0: no limit.
+func download(ctx context.Context, c *remediate.Cluster, s *remediate.Step, m etcd.MemberState, file *os.File, stallTime time.Duration) (*backup.Contents, error) {
+	stallTime = cmp.Or(stallTime, math.MaxInt64)
+	stream, cancel := context.WithCancel(ctx)
+	defer cancel()
+	stalled := time.AfterFunc(stallTime, cancel)
+	defer stalled.Stop()
+
+	err := c.Live.Snapshot(stream, m.URL, m.ID, writerFunc(func(data []byte) (int, error) {
+		stalled.Stop() // a slow disk is not the member's fault
+		defer stalled.Reset(stallTime)
+
 		s.AfterBytes += int64(len(data))
 		c.Progress("snapshot: %s of %s", display.Size(s.AfterBytes), display.Size(m.Status.DBSize))
 		if err := c.StillAllowed(ctx, s); err != nil {
@@ -123,13 +164,17 @@ func write(ctx context.Context, c *remediate.Cluster, s *remediate.Step, m etcd.
 		}
 		return file.Write(data)
 	}))
+	if err != nil && stream.Err() != nil && ctx.Err() == nil {
+		return nil, fmt.Errorf("the member has sent nothing for %s", stallTime)
+	}
 	if err != nil {
 		return nil, err
 	}
+
 	if err := file.Sync(); err != nil {
 		return nil, err
 	}
-	verdict, err := backup.VerifyFile(ctx, name, "", nil)
+	verdict, err := backup.VerifyFile(ctx, file.Name(), "", nil)
 	switch {
 	case err != nil:
 		return nil, err

@@ -24,7 +24,7 @@ const (
 	// After a refusal that does not say how long it lasts, the pause doubles.
 	firstRetry = time.Minute
 	lastRetry  = 10 * time.Minute
-	// outageRetry is the pause between two attempts to end NOSPACE.
+	// outageRetry is the pause between two attempts to end NOSPACE or to take a rescue snapshot.
 	outageRetry = 15 * time.Second
 )
 
@@ -171,12 +171,12 @@ func (d *Dispatcher) startDue(ctx context.Context) {
 		case busy[[2]string{a.Policy, a.Cluster}]:
 		case a.Handled:
 			if err == nil {
-				d.reopenIfFull(a, policy, cluster.History.Latest())
+				d.reopenIfNeeded(a, policy, cluster.History.Latest())
 			}
 		case err != nil:
 			d.handled(a, "the configuration does not allow it any more: "+err.Error())
 		case d.LastAttempt(a).isDue(policy, cluster.History.Latest()):
-			run := d.newRun(a.Cluster, policy, remediate.Trigger{Kind: remediate.TriggerAlert, Alert: a.Name, Fingerprint: a.Fingerprint})
+			run := d.newRun(a.Cluster, policy, remediate.Trigger{Kind: remediate.TriggerAlert, Alert: a.Name, Fingerprint: a.Fingerprint, FiringSince: a.FiringSince})
 			run.Mode = policy.Mode
 			run.AcceptedAt = a.AcceptedAt
 			if _, err := d.start(ctx, run, request); err != nil {
@@ -205,17 +205,23 @@ func (d *Dispatcher) busyAlerts() map[[2]string]bool {
 	return busy
 }
 
-// reopenIfFull keeps looking after a recovery. If the database fills up again at once, the alert
-// never resolves, and Alertmanager sends no new notification.
-func (d *Dispatcher) reopenIfFull(a state.Alert, policy config.Policy, latest *etcd.Observation) {
-	if !policy.EndsOutage() || policy.Mode == config.ModePlan || !latest.NoSpace() {
+// reopenIfNeeded keeps looking after a run. If the database fills up again or the quorum is lost
+// again at once, the alert never resolves, and Alertmanager sends no new notification.
+func (d *Dispatcher) reopenIfNeeded(a state.Alert, policy config.Policy, latest *etcd.Observation) {
+	if !policy.EndsOutage() && policy.Action != config.ActionSnapshot {
 		return
 	}
 
-	outdated := slices.ContainsFunc(d.State.Runs(), func(r *remediate.Run) bool {
-		return r.Cluster == a.Cluster && r.Policy == a.Policy && !latest.At.After(r.FinishedAt)
-	})
-	if outdated {
+	runs := slices.DeleteFunc(d.State.Runs(), func(r *remediate.Run) bool { return r.Cluster != a.Cluster || r.Policy != a.Policy })
+	outdated := slices.ContainsFunc(runs, func(r *remediate.Run) bool { return !latest.At.After(r.FinishedAt) })
+	last := &remediate.Run{}
+	if len(runs) > 0 {
+		last = runs[0]
+	}
+
+	isFull := policy.EndsOutage() && policy.Mode != config.ModePlan && latest.NoSpace()
+	needsRun := isFull || hasNewDataToRescue(policy, latest, last)
+	if outdated || !needsRun {
 		return
 	}
 
@@ -224,6 +230,17 @@ func (d *Dispatcher) reopenIfFull(a state.Alert, policy config.Policy, latest *e
 		return
 	}
 	d.Wake()
+}
+
+// hasNewDataToRescue reports whether the quorum is lost, and a survivor has other data than the
+// last run of a policy for snapshots has seen.
+func hasNewDataToRescue(policy config.Policy, latest *etcd.Observation, last *remediate.Run) bool {
+	if policy.Action != config.ActionSnapshot {
+		return false
+	}
+
+	survivors := latest.Survivors()
+	return len(survivors) > 0 && (!last.Rescues() || last.Plan.Revision != survivors[0].Status.Revision)
 }
 
 // isDue reports whether it is time for another attempt.
@@ -236,6 +253,8 @@ func (a Attempt) isDue(policy config.Policy, latest *etcd.Observation) bool {
 	alarmChanged := policy.EndsOutage() && a.Run.Plan != nil && latest.NoSpace() != a.Run.Outage()
 	switch {
 	case isNewer && alarmChanged:
+		return true
+	case latest.At.After(a.Run.FinishedAt) && hasNewDataToRescue(policy, latest, a.Run):
 		return true
 	case a.Run.StalledAt == remediate.Fingerprint(latest):
 		return false
@@ -284,10 +303,13 @@ func (d *Dispatcher) settle(run *remediate.Run) {
 // retryPause returns the time between a run that did not succeed and the next attempt.
 func retryPause(run *remediate.Run, earlierAttempts int) time.Duration {
 	backoff := min(firstRetry<<min(earlierAttempts, 10), lastRetry)
-	unreachable := run.Plan == nil && config.Policy{Action: run.Action}.EndsOutage()
+	isUrgent := config.Policy{Action: run.Action}.EndsOutage() || run.Trigger.Alert == config.QuorumLostAlert
+	unreachable := run.Plan == nil && isUrgent
 	lastStepFailed := len(run.Steps) > 0 && !run.Steps[len(run.Steps)-1].Done()
 
 	switch {
+	case run.Rescues() && run.Applied(): // each attempt may read the whole database
+		return min(outageRetry<<min(earlierAttempts, 10), time.Minute)
 	case run.Outage() && run.StepRejected:
 		return backoff
 	case run.Outage() && run.RetryAfter > 0:

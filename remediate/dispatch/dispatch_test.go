@@ -36,6 +36,7 @@ type world struct {
 	refuse       atomic.Pointer[remediate.Blocked]
 	stepErr      error
 	noSpace      atomic.Bool
+	noQuorum     atomic.Bool
 	stalls       bool // runs say that another attempt is useless
 	writes       atomic.Int64
 
@@ -51,6 +52,9 @@ func (w *world) Latest() *etcd.Observation {
 	o.Endpoints[0].Status.Revision += w.writes.Load()
 	if w.noSpace.Load() {
 		o.Endpoints[0].Status.Errors = []string{"memberID:1 alarm:NOSPACE "}
+	}
+	if w.noQuorum.Load() {
+		o.Endpoints[0].ReadErr = context.DeadlineExceeded
 	}
 
 	o.Join(nil, nil)
@@ -68,7 +72,7 @@ func (w *world) check(context.Context, *remediate.Cluster, *remediate.Step) erro
 type once struct{ *world }
 
 func (once) Plan(_ context.Context, c *remediate.Cluster) (*remediate.Plan, error) {
-	plan := &remediate.Plan{}
+	plan := &remediate.Plan{Revision: c.Seen.Revision()}
 	if c.Policy.Explicit.Keep {
 		plan.Add(remediate.Phase{Action: remediate.StepWait, Keep: c.Policy.Compact.Keep})
 	}
@@ -93,9 +97,10 @@ func (o once) Apply(ctx context.Context, c *remediate.Cluster, phase remediate.P
 
 	o.mu.Lock()
 	o.most.Store(max(o.most.Load(), o.atWork.Add(1)))
+	took := o.took
 	o.mu.Unlock()
 	defer o.atWork.Add(-1)
-	time.Sleep(o.took) // of a synctest bubble
+	time.Sleep(took) // of a synctest bubble
 	o.applied.Add(1)
 
 	if c.Outage && o.stepErr == nil {

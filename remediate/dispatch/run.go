@@ -54,8 +54,9 @@ func (c Config) choose(q Request) (p config.Policy, cluster remediate.Cluster, e
 	cluster = c.Clusters[i]
 	for _, p := range c.Policies {
 		fits := (q.Action == "" || p.Action == q.Action) && slices.Contains(p.Clusters, q.Cluster)
+		isDefault := q.Policy == "" && !p.OnlyRescues() // a person who asks for a snapshot also wants one with a quorum
 		switch {
-		case fits && (q.Policy == "" || q.Policy == p.Name):
+		case fits && (isDefault || q.Policy == p.Name):
 			return p, cluster, nil
 		case q.Policy == p.Name && q.Action != "" && p.Action != q.Action:
 			return p, cluster, usage("policy %s is for %s, not for %s", p.Name, p.Action, q.Action)
@@ -321,6 +322,9 @@ func (d *Dispatcher) finished(run *remediate.Run) {
 	case remediate.Failed, remediate.Interrupted:
 		log = d.Log.Error
 	case remediate.Refused, remediate.AwaitingApproval, remediate.Expired:
+		log = d.Log.Warn
+	}
+	if run.Rescues() && run.Outcome == remediate.Planned {
 		log = d.Log.Warn
 	}
 	if run.Manual() { // the person is shown the result

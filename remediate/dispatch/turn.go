@@ -36,6 +36,11 @@ type turn struct {
 }
 
 func (t *turn) Take(ctx context.Context, c *remediate.Cluster, s *remediate.Step) (isNew bool, err error) {
+	// A rescue only reads, and the survivor may be restarted while it waits for other runs.
+	if c.Rescues() {
+		return false, t.checkStillWanted(c.Policy)
+	}
+
 	if t.Err() != nil {
 		t.Release()
 	}

@@ -97,6 +97,32 @@ func TestRecoveryIgnoresOtherClusters(t *testing.T) {
 	})
 }
 
+// TestRescueWaitsForNobody: a rescue takes no turn, and is repeated only for new data.
+func TestRescueWaitsForNobody(t *testing.T) {
+	inWorld(t, config.ModeEnforce, 1, func(w *world) {
+		w.took = time.Hour
+		w.startManually(t, Request{Action: config.ActionDefrag, Cluster: "a"})
+
+		w.mu.Lock()
+		w.took = 0
+		w.mu.Unlock()
+		w.editPolicy(func(p *config.Policy) { p.Action = config.ActionSnapshot })
+		w.noQuorum.Store(true)
+		firingSince := time.Now()
+		w.notify(t, "a", "1", false)
+		w.wantAfter(t, time.Second, remediate.Succeeded)
+		w.wantAfter(t, time.Minute, remediate.Succeeded)
+
+		w.writes.Add(1)
+		w.wantAfter(t, 5*time.Second, remediate.Succeeded, remediate.Succeeded)
+		w.notify(t, "a", "1", false)
+		settle(time.Second)
+		if got := w.State.Runs()[0].Trigger.FiringSince; !got.Equal(firingSince) {
+			t.Errorf("the alert has fired since %s, want %s", got, firingSince)
+		}
+	})
+}
+
 func TestWaitingBlocksNobody(t *testing.T) {
 	inWorld(t, config.ModeEnforce, 1, func(w *world) {
 		w.startManually(t, Request{Action: config.ActionCompact, Cluster: "a", Overrides: &config.Overrides{Keep: new(time.Hour)}})

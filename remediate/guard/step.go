@@ -33,7 +33,7 @@ func voters(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
 // permission refuses if the etcd user lacks the root role, before other steps are taken in vain.
 func permission(ctx context.Context, c *remediate.Cluster, _ *remediate.Step) error {
 	m, ok := c.Seen.Reader()
-	if !ok || len(c.Run.Steps) > 0 {
+	if !ok || len(c.Run.Steps) > 0 || c.NeedsRescue() {
 		return nil
 	}
 
@@ -223,6 +223,10 @@ func snapshot(ctx context.Context, c *remediate.Cluster, s *remediate.Step) erro
 
 // store refuses to write a snapshot that its store would ignore, or that would fill the disk.
 func store(_ context.Context, c *remediate.Cluster, s *remediate.Step) error {
+	if c.Rescues() && c.RescueDirectory() != "" {
+		return checkRescueDirectory(c, s)
+	}
+
 	destination := c.SnapshotStore()
 	if destination == nil {
 		return remediate.Refuse("cluster %s has no backup store whose path is a directory: add one to backups, or use --backup.path", c.Name)
@@ -240,6 +244,33 @@ func store(_ context.Context, c *remediate.Cluster, s *remediate.Step) error {
 	free, _, err := diskSpace(dir)
 	if need := 2 * float64(s.BeforeBytes); err == nil && free < need {
 		return remediate.Refuse("%s has %s free, and a snapshot of %s needs %s", dir, display.Size(free), s.Member, display.Size(need))
+	}
+	return err
+}
+
+// walRoom is the space that a member needs for two more files of its write-ahead log, in bytes.
+const walRoom = 128e6
+
+// checkRescueDirectory leaves room for a survivor that may use the same disk: for its write-ahead
+// log, and for a database that a new leader sends.
+func checkRescueDirectory(c *remediate.Cluster, s *remediate.Step) error {
+	dir := c.RescueDirectory()
+	existing := remediate.ExistingAncestor(dir)
+	if err := unix.Access(existing, unix.W_OK); err != nil {
+		return remediate.Refuse("cannot write a rescue snapshot to %s: %v", dir, err)
+	}
+
+	size := s.BeforeBytes
+	if s.Tentative {
+		for _, m := range c.Seen.Reachable() {
+			size = max(size, m.Status.DBSize)
+		}
+	}
+
+	free, volume, err := diskSpace(existing)
+	if need := 2*float64(size) + min(reserve(volume), walRoom); err == nil && free < need {
+		return remediate.Refuse("%s has %s free, and a rescue snapshot of %s needs %s so that it does not fill the disk: free some space, or use `etcd_remediator run snapshot --backup.path=DIR`",
+			dir, display.Size(free), display.Size(size), display.Size(need))
 	}
 	return err
 }

@@ -21,13 +21,14 @@ const (
 type Alert struct {
 	Policy      string               `json:"policy"`
 	Cluster     string               `json:"cluster"`
-	Name        string               `json:"name"`        // of the alert that came first
-	Fingerprint string               `json:"fingerprint"` // likewise
-	AcceptedAt  time.Time            `json:"accepted_at"` // likewise
-	NotifiedAt  time.Time            `json:"notified_at"` // the last notification
-	Firing      map[string]time.Time `json:"firing"`      // last notification of all that are not resolved, by fingerprint
-	Handled     bool                 `json:"handled"`     // nothing is left to do until the next notification
-	Resolved    bool                 `json:"-"`           // for Accept: the alert does not fire any more
+	Name        string               `json:"name"`         // of the alert that came first
+	Fingerprint string               `json:"fingerprint"`  // likewise
+	AcceptedAt  time.Time            `json:"accepted_at"`  // likewise
+	FiringSince time.Time            `json:"firing_since"` // unlike AcceptedAt, it stays until all are resolved
+	NotifiedAt  time.Time            `json:"notified_at"`  // the last notification
+	Firing      map[string]time.Time `json:"firing"`       // last notification of all that are not resolved, by fingerprint
+	Handled     bool                 `json:"handled"`      // nothing is left to do until the next notification
+	Resolved    bool                 `json:"-"`            // for Accept: the alert does not fire any more
 }
 
 func (a Alert) key() []byte { return []byte(a.Policy + "\x00" + a.Cluster) }
@@ -55,9 +56,13 @@ func (s *State) Accept(notified []Alert) error {
 				continue
 			}
 			if known.Handled || len(known.Firing) == 0 {
-				firing := known.Firing
+				n.AcceptedAt = now
+				n.FiringSince = known.FiringSince
+				n.Firing = known.Firing
 				*known = n
-				known.AcceptedAt, known.Firing = now, firing
+			}
+			if len(known.Firing) == 0 {
+				known.FiringSince = now
 			}
 			known.NotifiedAt = now
 			if _, ok := known.Firing[n.Fingerprint]; ok || len(known.Firing) < maxFiring {

@@ -1,0 +1,269 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package action
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/etcdops/etcdops/internal/backup"
+	"github.com/etcdops/etcdops/internal/display"
+	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/remediate"
+)
+
+const (
+	// newestRescues is how many rescue snapshots are kept in addition to the first ones of an outage.
+	newestRescues = 3
+	// rescueStallTime is how long a survivor may send nothing before the next one is asked.
+	rescueStallTime = 15 * time.Second
+)
+
+// rescueFile is a rescue snapshot. Its name has all that is needed to find duplicates and to
+// limit their number, so both work without the state of the remediator.
+type rescueFile struct {
+	path      string
+	time      time.Time
+	clusterID string // in hex
+	revision  int64
+	index     uint64 // of the last applied raft entry: leases, users and members change no revision
+}
+
+// newRescueFile returns the file for a snapshot of a survivor that is taken now.
+func newRescueFile(c *remediate.Cluster, m etcd.MemberState) rescueFile {
+	f := rescueFile{
+		time:      c.Now().UTC().Truncate(time.Second),
+		clusterID: etcd.FormatID(m.Status.ClusterID),
+		revision:  m.Status.Revision,
+		index:     m.Status.RaftAppliedIndex,
+	}
+
+	name := fmt.Sprintf("%s-rescue-%s-%s-rev%d-index%d.db", c.Name, f.time.Format(remediate.SnapshotTime), f.clusterID, f.revision, f.index)
+	f.path = filepath.Join(c.RescueDirectory(), name)
+	return f
+}
+
+// rescueFiles returns the rescue snapshots of the cluster in a directory, oldest first.
+func rescueFiles(c *remediate.Cluster, dir string) []rescueFile {
+	pattern := regexp.MustCompile(`^` + regexp.QuoteMeta(c.Name) + `-rescue-(\w+)-([0-9a-f]+)-rev(\d+)-index(\d+)\.db$`)
+	entries, _ := os.ReadDir(dir) // the guard `store` reports a directory that cannot be used
+
+	var files []rescueFile
+	for _, entry := range entries {
+		parts := pattern.FindStringSubmatch(entry.Name())
+		if parts == nil || !entry.Type().IsRegular() {
+			continue
+		}
+
+		taken, timeErr := time.Parse(remediate.SnapshotTime, parts[1])
+		revision, revisionErr := strconv.ParseInt(parts[3], 10, 64)
+		index, indexErr := strconv.ParseUint(parts[4], 10, 64)
+		if errors.Join(timeErr, revisionErr, indexErr) == nil {
+			files = append(files, rescueFile{path: filepath.Join(dir, entry.Name()), time: taken, clusterID: parts[2], revision: revision, index: index})
+		}
+	}
+
+	slices.SortFunc(files, func(a, b rescueFile) int { return cmp.Or(a.time.Compare(b.time), cmp.Compare(a.index, b.index)) })
+	return files
+}
+
+// findRescued returns a valid rescue snapshot with the current data of a survivor; empty if there is none.
+func findRescued(ctx context.Context, c *remediate.Cluster, m etcd.MemberState) string {
+	wanted := newRescueFile(c, m)
+
+	for _, f := range rescueFiles(c, filepath.Dir(wanted.path)) {
+		sameData := f.clusterID == wanted.clusterID && f.revision == wanted.revision && f.index == wanted.index
+		if !sameData {
+			continue
+		}
+		if verdict, err := backup.VerifyFile(ctx, f.path, "", nil); err == nil && verdict.Valid() {
+			return f.path
+		}
+	}
+	return ""
+}
+
+// planRescue plans a snapshot of a cluster that has survivors.
+func planRescue(ctx context.Context, c *remediate.Cluster) *remediate.Plan {
+	survivors := c.Seen.Survivors()
+	newest := survivors[0]
+
+	var revisions []string
+	for _, m := range survivors {
+		revisions = append(revisions, fmt.Sprintf("%s has revision %d", m.Label(), m.Status.Revision))
+	}
+	plan := &remediate.Plan{
+		Summary:  "no member answers a linearizable read, so the quorum is lost: " + strings.Join(revisions, ", "),
+		Revision: newest.Status.Revision,
+	}
+
+	if file := findRescued(ctx, c, newest); file != "" {
+		plan.Summary += "; this data is already in the verified rescue snapshot " + file
+		return plan
+	}
+
+	plan.Add(remediate.Phase{
+		Action: remediate.StepSnapshot,
+		Description: fmt.Sprintf("write a rescue snapshot of the member with the newest data and verify it, then delete rescue snapshots other than the newest %d and the first of the outage",
+			newestRescues),
+	})
+	return plan
+}
+
+// rescueSteps chooses the survivor with the newest data that has not failed in this run.
+func rescueSteps(ctx context.Context, c *remediate.Cluster) ([]*remediate.Step, error) {
+	failed := c.Run.Steps // a step that succeeds ends the run
+	survivors := slices.DeleteFunc(c.Seen.Survivors(), func(m etcd.MemberState) bool {
+		return slices.ContainsFunc(failed, func(s *remediate.Step) bool { return s.MemberID == etcd.FormatID(m.ID) })
+	})
+
+	switch {
+	case len(survivors) == 0 && len(failed) > 0:
+		return nil, errors.New(failed[0].Error)
+	case len(survivors) == 0:
+		return nil, refuse(remediate.RefusedPlan, 0, "the cluster has a quorum again: plan again")
+	}
+
+	m := survivors[0]
+	if len(failed) > 0 {
+		if file := findRescued(ctx, c, m); file != "" {
+			return nil, fmt.Errorf("%s; the data of %s is already in %s", failed[0].Error, m.Label(), file)
+		}
+	}
+
+	file := newRescueFile(c, m)
+	s := remediate.MemberStep(remediate.StepSnapshot, m, "write %s of %s to %s", display.Size(m.Status.DBSize), m.Label(), file.path)
+	s.Detail = rescueSource{member: m, file: file}
+	return []*remediate.Step{s}, nil
+}
+
+// rescueSource is the Detail of a step. A survivor may be missing from Observation.Members.
+type rescueSource struct {
+	member etcd.MemberState
+	file   rescueFile
+}
+
+// rescue writes a rescue snapshot, and gives it its name when it is complete and verified.
+func rescue(ctx context.Context, c *remediate.Cluster, s *remediate.Step, source rescueSource) error {
+	m := source.member
+	name := source.file.path
+
+	partial, err := createPartial(filepath.Dir(name), ".partial-rescue-"+c.Name+"-")
+	if err != nil {
+		return err
+	}
+	defer func() {
+		_ = os.Remove(partial.Name())
+		_ = partial.Close()
+	}()
+
+	contents, err := download(ctx, c, s, m, partial, rescueStallTime)
+	if etcd.IsLoginTimeout(err) {
+		return fmt.Errorf("cannot log in at %s: %s", m.URL, remediate.LoginNeedsQuorum)
+	}
+	if err != nil {
+		return fmt.Errorf("snapshot of %s: %w", m.Label(), err)
+	}
+
+	if err := os.Rename(partial.Name(), name); err != nil {
+		return err
+	}
+	if err := syncDirectory(filepath.Dir(name)); err != nil {
+		return err
+	}
+	s.File = name
+	s.Revision = contents.StartRevision
+	s.Keys = contents.Keys
+	s.ClusterID = source.file.clusterID
+
+	var warnings []string
+	if len(c.Run.Steps) > 1 {
+		warnings = append(warnings, "another member may have newer data: "+c.Run.Steps[0].Error)
+	}
+	if c.Seen.HasAlarm(etcd.AlarmCorrupt) {
+		warnings = append(warnings, "the CORRUPT alarm is raised, so this member may have the wrong data")
+	}
+	if err := deleteOldRescues(c, s, source.file); err != nil {
+		warnings = append(warnings, err.Error())
+	}
+	s.Warning = strings.Join(warnings, "; ")
+	return nil
+}
+
+// createPartial creates a file that stores ignore, and removes those that a crash has left behind.
+// Several processes may write to the directory at the same time, so each locks its own file.
+func createPartial(dir, prefix string) (*os.File, error) {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return nil, err
+	}
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, entry := range entries {
+		if entry.Type().IsRegular() && strings.HasPrefix(entry.Name(), prefix) {
+			removeUnlocked(filepath.Join(dir, entry.Name()))
+		}
+	}
+
+	file, err := os.CreateTemp(dir, prefix) // with mode 0600: it has every secret of the cluster
+	if err != nil {
+		return nil, err
+	}
+	_ = unix.Flock(int(file.Fd()), unix.LOCK_EX) // where locks do not work, nobody removes the file
+	return file, nil
+}
+
+func removeUnlocked(name string) {
+	file, err := os.OpenFile(name, os.O_WRONLY, 0)
+	if err != nil {
+		return
+	}
+	defer func() { _ = file.Close() }()
+
+	if unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB) == nil {
+		_ = os.Remove(name)
+	}
+}
+
+// deleteOldRescues keeps the newest rescue snapshots and the first one of the outage. That is the
+// first since the alert began to fire. Attempts to repair the cluster may resolve the alert in
+// between, and the state may be lost, so the first of the last 24 hours is kept, too.
+//
+// A manual run has no alert, and keeps the oldest file. It also keeps the files of other cluster
+// IDs: without a configuration file, all clusters have the same name.
+func deleteOldRescues(c *remediate.Cluster, s *remediate.Step, written rescueFile) error {
+	older := slices.DeleteFunc(rescueFiles(c, filepath.Dir(written.path)), func(f rescueFile) bool {
+		return f.path == written.path || c.Run.Manual() && f.clusterID != written.clusterID
+	})
+	firstSince := func(t time.Time) int {
+		return slices.IndexFunc(older, func(f rescueFile) bool { return !f.time.Before(t.Truncate(time.Second)) })
+	}
+	firstOfAlert := firstSince(c.Run.Trigger.FiringSince)
+	firstOfDay := firstSince(written.time.Add(-24 * time.Hour))
+
+	for i, f := range older {
+		isRecent := len(older)-i < newestRescues
+		if isRecent || i == firstOfAlert || i == firstOfDay {
+			continue
+		}
+
+		if err := os.Remove(f.path); err != nil && !errors.Is(err, os.ErrNotExist) {
+			return fmt.Errorf("cannot delete an old rescue snapshot: %w", err)
+		}
+		s.Removed = append(s.Removed, f.path)
+	}
+	return nil
+}

@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package action_test
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/etcdops/etcdops/internal/config"
+	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/remediate"
+)
+
+// rescued is the file that a rescue of withoutQuorum writes.
+const rescued = "prod-rescue-20261123T120000Z-0-rev84-index0.db"
+
+// withoutQuorum is like store, but no member answers a linearizable read.
+func withoutQuorum(t *testing.T) (f *fake, c *remediate.Cluster, dir string) {
+	t.Helper()
+	f, c = store(t)
+	f.leader = 0
+	for i := range f.members {
+		f.members[i].ReadErr = context.DeadlineExceeded
+	}
+
+	c.Run.Action = config.ActionSnapshot
+	return f, c, c.Backups[1].Config.Path
+}
+
+func touch(t *testing.T, dir string, names ...string) {
+	t.Helper()
+	for _, name := range names {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte("x"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// wantRescues also expects the files of store, which no rescue may delete.
+func wantRescues(t *testing.T, c *remediate.Cluster, want ...string) {
+	t.Helper()
+	wantFiles(t, c, append([]string{"other.db", "prod-20261121T120000Z.db", "prod-20261122T120000Z.db"}, want...)...)
+}
+
+func TestRescueRetention(t *testing.T) {
+	name := func(dayAndHour, clusterID string) string {
+		return fmt.Sprintf("prod-rescue-202611%s0000Z-%s-rev7-index9.db", dayAndHour, clusterID)
+	}
+	files := []string{
+		name("01T00", "0"), name("02T00", "ab"), name("20T00", "0"), name("21T00", "0"),
+		name("23T01", "0"), name("23T02", "0"), name("23T03", "0"), name("23T04", "0"), name("23T05", "0"),
+	}
+	const renamed = "prod-rescue-keep.db"
+
+	for title, test := range map[string]struct {
+		trigger remediate.Trigger
+		kept    []int
+	}{
+		"the alert has fired for days":      {remediate.Trigger{FiringSince: time.Date(2026, 11, 20, 0, 0, 0, 5, time.UTC)}, []int{2, 4, 7, 8}},
+		"the second outage of the day":      {remediate.Trigger{FiringSince: time.Date(2026, 11, 23, 1, 30, 0, 0, time.UTC)}, []int{4, 5, 7, 8}},
+		"the state was lost a moment ago":   {remediate.Trigger{FiringSince: time.Date(2026, 11, 23, 11, 59, 0, 0, time.UTC)}, []int{4, 7, 8}},
+		"a person may have another cluster": {remediate.Trigger{Kind: remediate.TriggerHand}, []int{0, 1, 4, 7, 8}},
+	} {
+		t.Run(title, func(t *testing.T) {
+			_, c, dir := withoutQuorum(t)
+			touch(t, dir, append(files, renamed)...)
+			c.Run.Trigger = test.trigger
+
+			wantOutcome(t, execute(t.Context(), t, c), remediate.Succeeded, rescued)
+
+			var want []string
+			for _, i := range test.kept {
+				want = append(want, files[i])
+			}
+			wantRescues(t, c, append(want, rescued, renamed)...)
+		})
+	}
+}
+
+// TestRescueWritesDataOnce: only a valid file with the same data makes a rescue unnecessary.
+func TestRescueWritesDataOnce(t *testing.T) {
+	const earlier = "prod-rescue-20261123T110000Z-0-rev84-index0.db"
+	for title, test := range map[string]struct {
+		edit    func(f *fake, file []byte)
+		outcome remediate.Outcome
+	}{
+		"same data":       {func(*fake, []byte) {}, remediate.NothingToDo},
+		"damaged file":    {func(_ *fake, file []byte) { file[5000] ^= 1 }, remediate.Succeeded},
+		"restored":        {func(f *fake, _ []byte) { f.revision = 80 }, remediate.Succeeded},
+		"another user":    {func(f *fake, _ []byte) { f.members[2].Status.RaftAppliedIndex++ }, remediate.Succeeded},
+		"another cluster": {func(f *fake, _ []byte) { f.members = f.members[:1]; f.members[0].Status.ClusterID = 7 }, remediate.Succeeded},
+	} {
+		t.Run(title, func(t *testing.T) {
+			f, c, dir := withoutQuorum(t)
+			content := etcdSnapshot(t)
+			test.edit(f, content)
+			if err := os.WriteFile(filepath.Join(dir, earlier), content, 0o600); err != nil {
+				t.Fatal(err)
+			}
+
+			wantOutcome(t, execute(t.Context(), t, c), test.outcome, "")
+		})
+	}
+}
+
+func TestRescueTriesNextSurvivor(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, c, _ := withoutQuorum(t)
+		f.hangs = "http://m1"
+		f.members[0].List = &etcd.MemberList{Members: []etcd.Member{f.members[0].Member}}
+
+		wantOutcome(t, execute(t.Context(), t, c), remediate.Succeeded, "another member may have newer data: snapshot of m1: the member has sent nothing for 15s")
+		wantCalls(t, f, "snapshot http://m1", "snapshot http://m2")
+		wantRescues(t, c, rescued)
+	})
+}
+
+func TestRescueErrors(t *testing.T) {
+	for want, test := range map[string]struct {
+		edit    func(*fake)
+		outcome remediate.Outcome
+	}{
+		"verification failed: checksum_mismatch":     {func(f *fake) { f.content[5000] ^= 1 }, remediate.Failed},
+		"a rescue snapshot of 1.0 EiB needs 2.0 EiB": {func(f *fake) { f.members[0].Status.DBSize = 1 << 60 }, remediate.Refused},
+	} {
+		t.Run(want, func(t *testing.T) {
+			f, c, _ := withoutQuorum(t)
+			test.edit(f)
+
+			run := execute(t.Context(), t, c)
+			wantOutcome(t, run, test.outcome, want)
+			wantOutcome(t, run, test.outcome, "no file was written")
+			wantRescues(t, c)
+		})
+	}
+}
+
+// TestRescueUnderCorruptAlarm: of members with the same revision, the one that the alarm names is last.
+func TestRescueUnderCorruptAlarm(t *testing.T) {
+	f, c, _ := withoutQuorum(t)
+	f.alarms = []etcd.Alarm{{MemberID: 1, Type: etcd.AlarmCorrupt}}
+
+	wantOutcome(t, execute(t.Context(), t, c), remediate.Succeeded, "the CORRUPT alarm is raised")
+	wantCalls(t, f, "snapshot http://m2")
+}
+
+// TestRescuePartialFiles: the file of a crashed process is removed, that of a running one is not.
+func TestRescuePartialFiles(t *testing.T) {
+	_, c, dir := withoutQuorum(t)
+	const inUse = ".partial-rescue-prod-2"
+	touch(t, dir, ".partial-rescue-prod-1", inUse)
+	file, err := os.Open(filepath.Join(dir, inUse))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	if err := unix.Flock(int(file.Fd()), unix.LOCK_EX); err != nil {
+		t.Fatal(err)
+	}
+
+	wantOutcome(t, execute(t.Context(), t, c), remediate.Succeeded, "")
+	wantFiles(t, c, inUse, "other.db", "prod-20261121T120000Z.db", "prod-20261122T120000Z.db", rescued)
+}
+
+// TestQuorumLostAfterPlan: a snapshot without a quorum never becomes a regular one.
+func TestQuorumLostAfterPlan(t *testing.T) {
+	f, c := store(t)
+	c.Run.Mode = config.ModePlan
+	plan := execute(t.Context(), t, c).Plan
+
+	c.Run = &remediate.Run{Cluster: "prod", Plan: plan}
+	for i := range f.members {
+		f.members[i].ReadErr = context.DeadlineExceeded
+	}
+	wantOutcome(t, execute(t.Context(), t, c), remediate.Refused, "lost its quorum since the plan was made")
+	wantRescues(t, c)
+}

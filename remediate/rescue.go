@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package remediate
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/etcdops/etcdops/internal/config"
+	"github.com/etcdops/etcdops/internal/etcd"
+)
+
+// LoginNeedsQuorum explains a login that has timed out during a rescue.
+const LoginNeedsQuorum = "a login with a password needs a quorum: use a client certificate whose common name is a user with the root role, or copy the member's data directory"
+
+// Rescues reports whether the run takes a snapshot because the cluster has lost its quorum.
+func (c *Cluster) Rescues() bool { return c.Outage && c.Policy.Action == config.ActionSnapshot }
+
+// OnlyRescues reports whether the run has nothing to do while the cluster has a quorum.
+func (c *Cluster) OnlyRescues() bool {
+	answersAlert := c.Policy.Action == config.ActionSnapshot && c.Run.Trigger.Alert == config.QuorumLostAlert
+	return answersAlert || c.Policy.OnlyRescues()
+}
+
+// NeedsRescue reports whether the policy takes snapshots, and a member answers without a quorum.
+func (c *Cluster) NeedsRescue() bool {
+	return c.Policy.Action == config.ActionSnapshot && len(c.Seen.Survivors()) > 0
+}
+
+// RescueDirectory returns the directory for rescue snapshots, which may not exist yet: that of the
+// policy's store if this process can write there, and otherwise c.DefaultRescueDirectory.
+func (c *Cluster) RescueDirectory() string {
+	store := c.SnapshotStore()
+	if store == nil {
+		return c.DefaultRescueDirectory
+	}
+
+	dir := store.Config.Directory()
+	if c.DefaultRescueDirectory != "" && unix.Access(ExistingAncestor(dir), unix.W_OK) != nil {
+		return c.DefaultRescueDirectory
+	}
+	return dir
+}
+
+// ExistingAncestor returns dir if it exists, and otherwise the directory in which it would be created.
+func ExistingAncestor(dir string) string {
+	for errors.Is(unix.Access(dir, unix.F_OK), fs.ErrNotExist) && dir != filepath.Dir(dir) {
+		dir = filepath.Dir(dir)
+	}
+	return dir
+}
+
+// noSnapshotSource explains why no member can be asked for a snapshot.
+func noSnapshotSource(o *etcd.Observation) error {
+	for _, e := range o.Endpoints {
+		if etcd.IsLoginTimeout(e.StatusErr) {
+			return &Blocked{Guard: RefusedPlan, Reason: fmt.Sprintf("cannot log in at %s: %s", e.URL, LoginNeedsQuorum)}
+		}
+	}
+
+	reasons := []string{"no member answers"}
+	for _, e := range o.Endpoints {
+		if e.StatusErr != nil {
+			reasons = append(reasons, fmt.Sprintf("%s: %v", e.URL, e.StatusErr))
+		}
+	}
+	return &Blocked{Guard: RefusedPlan, Reason: strings.Join(reasons, "; ")}
+}
