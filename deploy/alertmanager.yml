@@ -37,6 +37,14 @@ route:
       group_interval: 1m
       repeat_interval: 10m
       continue: true
+    # The rescue snapshot must be taken before somebody restarts the surviving member.
+    - matchers: [alertname="EtcdQuorumLost", source!="apiserver", etcd_job=""]
+      receiver: etcd_remediator
+      group_by: [cluster]
+      group_wait: 0s
+      group_interval: 10s
+      repeat_interval: 10m
+      continue: true
     # remediator: end
     - matchers: [severity="critical"]
       receiver: critical

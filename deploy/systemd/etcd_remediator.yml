@@ -43,3 +43,9 @@ remediation:
       require_snapshot: "off"
       accept_unknown_disk: true
       prune_events: {older_than: 30m}
+    # Saves the data of a surviving member in rescue/ below state_dir. It only reads from etcd.
+    - name: rescue
+      mode: enforce                        # a dry run until the flag --mode is enforce, too
+      matchers: ['alertname="EtcdQuorumLost"']
+      clusters: [default]
+      action: snapshot

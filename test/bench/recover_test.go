@@ -74,7 +74,7 @@ func BenchmarkCannotHelp(b *testing.B) {
 		server := o.serve()
 
 		begun := time.Now()
-		o.notify(server)
+		o.notify(server, "EtcdAlarmNoSpace")
 		must(b, stack.Await(b.Context(), 2*time.Minute, "a diagnosis", func() error {
 			if !strings.Contains(server.Log(), diagnosis) {
 				return errors.New("not in the log")
@@ -202,7 +202,7 @@ func (o *outage) recoverByAlert() {
 	server := o.serve()
 
 	begun := time.Now()
-	o.notify(server)
+	o.notify(server, "EtcdAlarmNoSpace")
 	seconds := o.awaitWrite(begun, server.Process)
 
 	if o.refill {
@@ -329,8 +329,8 @@ func (o *outage) serve() *stack.Program {
 }
 
 // notify sends the alert as Alertmanager does.
-func (o *outage) notify(server *stack.Program) {
-	const message = `{"version":"4","alerts":[{"status":"firing","labels":{"alertname":"EtcdAlarmNoSpace","severity":"critical"}}]}`
+func (o *outage) notify(server *stack.Program, alert string) {
+	message := fmt.Sprintf(`{"version":"4","alerts":[{"status":"firing","labels":{"alertname":%q,"severity":"critical"}}]}`, alert)
 	request, err := http.NewRequestWithContext(o.b.Context(), http.MethodPost, server.URL+"/api/v1/alerts", strings.NewReader(message))
 	must(o.b, err)
 	request.Header.Set("Content-Type", "application/json")

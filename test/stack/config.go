@@ -25,7 +25,7 @@ const token = "the-token-of-this-stack"
 
 // Triggers are the alerts that deploy/alertmanager.yml sends to the remediator at any severity.
 var Triggers = []string{
-	"EtcdAlarmNoSpace", "EtcdBackupStale", "EtcdCompactionStalled", "EtcdFragmented", "EtcdKeysFlood",
+	"EtcdAlarmNoSpace", "EtcdBackupStale", "EtcdCompactionStalled", "EtcdFragmented", "EtcdKeysFlood", "EtcdQuorumLost",
 }
 
 // config follows the lab's part of the configuration. The policies are those of the
@@ -61,6 +61,10 @@ remediation:
       action: snapshot
       snapshot: {store: local, keep: 3}
       <<: *fast
+    - name: rescue
+      matchers: ['alertname="EtcdQuorumLost"']
+      clusters: [lab]
+      action: snapshot
 `
 
 // configure writes the configuration of both programs. Their client certificate is a copy,
@@ -184,6 +188,7 @@ func (s *Stack) writeAlertmanager(webhook string) error {
 		"group_wait: 10s", "group_wait: 100ms",
 		"group_interval: 5m", "group_interval: 1s",
 		"group_interval: 1m", "group_interval: 1s",
+		"group_interval: 10s", "group_interval: 1s",
 		"repeat_interval: 10m", "repeat_interval: "+s.options.Repeat.String(),
 	)...)
 }

@@ -102,14 +102,14 @@ remediator:
   webSecret: etcd-remediator-web
   # A Secret with ca.crt, for Prometheus.
   scrapeSecret: etcd-remediator-scrape
-  # Volume for the state.
+  # Volume for the state and for rescue snapshots.
   persistence:
     # Use this PersistentVolumeClaim instead of creating one.
     existingClaim: ""
     # Default: the default class.
     storageClassName: ""
-    # Size of the volume.
-    size: 1Gi
+    # Size of the volume. A rescue snapshot needs twice the size of the database.
+    size: 5Gi
   # `remediation.policies` of etcdops.yml. See docs/remediator.md. Default of `clusters`: all.
   # The free disk space of the nodes is unknown; to check it, use `require_queries` instead of
   # `accept_unknown_disk`.
@@ -139,6 +139,10 @@ remediator:
       action: prune_events
       require_snapshot: "off"
       prune_events: {older_than: 30m}
+    # Saves the data of a surviving member on the volume for the state. It only reads from etcd.
+    - name: rescue
+      matchers: ['alertname="EtcdQuorumLost"']
+      action: snapshot
   # More fields of `remediation`, such as windows, prometheus and election.
   extra: {}
   # The remediator uses 60 to 90 MB.

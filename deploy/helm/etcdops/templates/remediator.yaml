@@ -1,5 +1,5 @@
 {{- if and .Values.enabled .Values.remediator.enabled }}
-{{- $extra := include "etcdops.volumes" (list . (.Values.remediator.policies | toYaml | contains "action: snapshot")) | fromYaml }}
+{{- $extra := include "etcdops.volumes" (list . (.Values.remediator.policies | toYaml | contains "store: ")) | fromYaml }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -101,7 +101,7 @@ spec:
     - {name: https, port: {{ .Values.remediator.port }}, targetPort: https}
 {{- if not .Values.remediator.persistence.existingClaim }}
 ---
-# State: runs, cooldowns and pending alerts. Helm keeps it when the release is uninstalled.
+# State: runs, cooldowns, pending alerts and rescue snapshots. Helm keeps it when the release is uninstalled.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

@@ -88,7 +88,7 @@ spec:
         - name: state
           persistentVolumeClaim: {claimName: etcd-remediator}
 ---
-# State: runs, cooldowns and pending alerts.
+# State: runs, cooldowns and pending alerts. A rescue snapshot needs twice the size of the database.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -100,7 +100,7 @@ metadata:
 spec:
   accessModes: [ReadWriteOnce]
   resources:
-    requests: {storage: 1Gi}
+    requests: {storage: 5Gi}
 ---
 apiVersion: v1
 kind: Service

@@ -44,3 +44,8 @@ remediation:
       action: prune_events
       require_snapshot: "off"
       prune_events: {older_than: 30m}
+    # Saves the data of a surviving member in rescue/ below state_dir. It only reads from etcd.
+    - name: rescue
+      matchers: ['alertname="EtcdQuorumLost"']
+      clusters: [prod]
+      action: snapshot
