@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcdops/etcdops/test/lab"
@@ -58,4 +59,19 @@ func Snapshot(t *testing.T, version string, more func(ctx context.Context, l *la
 	name := filepath.Join(t.TempDir(), "etcd.db")
 	Must(t, l.Snapshot(ctx, name))
 	return name
+}
+
+// Raise raises alarms, each for another member ID.
+func Raise(ctx context.Context, client *clientv3.Client, alarms ...etcdserverpb.AlarmType) error {
+	maintenance := etcdserverpb.NewMaintenanceClient(client.ActiveConnection())
+
+	var id uint64
+	for _, alarm := range alarms {
+		id++
+		request := &etcdserverpb.AlarmRequest{Action: etcdserverpb.AlarmRequest_ACTIVATE, MemberID: id, Alarm: alarm}
+		if _, err := maintenance.Alarm(ctx, request); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -90,22 +90,29 @@ func (c *cluster) serve(encryption string, write func()) {
 }
 
 func (c *cluster) request(method, path, body string) error {
+	_, err := c.send(method, path, "application/json", body)
+	return err
+}
+
+// send returns the answer of the API server.
+func (c *cluster) send(method, path, contentType, body string) (string, error) {
 	request, err := http.NewRequestWithContext(c.Context(), method, "https://"+c.address+path, strings.NewReader(body))
 	if err != nil {
-		return err
+		return "", err
 	}
 	request.Header.Set("Authorization", "Bearer token")
-	request.Header.Set("Content-Type", "application/json")
+	request.Header.Set("Content-Type", contentType)
 	client := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}}
 	response, err := client.Do(request)
 	if err != nil {
-		return err
+		return "", err
 	}
 	defer response.Body.Close()
-	if text, err := io.ReadAll(response.Body); err != nil || response.StatusCode >= 300 {
-		return fmt.Errorf("%s: %s: %w", path, text, err)
+	text, err := io.ReadAll(response.Body)
+	if err != nil || response.StatusCode >= 300 {
+		return "", fmt.Errorf("%s: %s: %w", path, text, err)
 	}
-	return nil
+	return string(text), nil
 }
 
 func (c *cluster) await(path string) {

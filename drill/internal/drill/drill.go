@@ -14,6 +14,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -108,6 +109,7 @@ func (d *drill) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	d.warnOfAlarms(found.Alarms)
 	d.result.Revision, d.result.Keys = found.Revision, found.Keys
 	d.result.Resources, d.result.Objects = found.Resources, found.Objects
 	if found.Object != "" {
@@ -115,6 +117,18 @@ func (d *drill) run(ctx context.Context) error {
 		return err
 	}
 	return d.compare(v.Contents, found)
+}
+
+// warnOfAlarms logs the alarms of the snapshot. They do not fail the drill, because an operator
+// can disarm them as the drill did.
+func (d *drill) warnOfAlarms(alarms []string) {
+	for _, alarm := range alarms {
+		d.Log.Warn("the snapshot contains an alarm: after a restore, etcd refuses requests until you run etcdctl alarm disarm", "alarm", alarm)
+	}
+
+	if slices.Contains(alarms, "CORRUPT") {
+		d.Log.Warn("the members had different data when the snapshot was taken, and the drill cannot tell whether this member had the correct data")
+	}
 }
 
 // choose returns the newest valid snapshot, verified.
@@ -235,8 +249,6 @@ func (d *drill) copySnapshot(ctx context.Context, f *backup.File) error {
 // kube-apiserver does not return every object.
 func (d *drill) compare(c *backup.Contents, f member.Found) error {
 	switch {
-	case len(f.Alarms) > 0:
-		return member.Failed("the snapshot contains the alarm %s: a cluster restored from it refuses requests until the alarm is disarmed", strings.Join(f.Alarms, ", "))
 	case f.Revision != c.StartRevision:
 		return member.Failed("the restored member has revision %d, the snapshot has %d", f.Revision, c.StartRevision)
 	case f.Keys != c.Keys:

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -49,8 +50,8 @@ func runDrill(t *testing.T, backups string, change func(*drill)) (backup.Drill, 
 	return result, err
 }
 
-// TestSnapshots restores snapshots of each version, and of clusters with authentication,
-// leases that expire at once, and an alarm.
+// TestSnapshots restores snapshots of each version, and of clusters with authentication
+// and with leases that expire at once.
 func TestSnapshots(t *testing.T) {
 	type change = func(ctx context.Context, l *lab.Lab, client *clientv3.Client) error
 	changes := map[string]change{
@@ -61,12 +62,6 @@ func TestSnapshots(t *testing.T) {
 			lease, err := client.Grant(ctx, 1)
 			drilltest.Must(t, err)
 			_, err = client.Put(ctx, "/registry/pods/default/pod-0001", "", clientv3.WithLease(lease.ID))
-			return err
-		},
-		"alarm": func(ctx context.Context, l *lab.Lab, client *clientv3.Client) error {
-			_, err := etcdserverpb.NewMaintenanceClient(client.ActiveConnection()).Alarm(ctx, &etcdserverpb.AlarmRequest{
-				Action: etcdserverpb.AlarmRequest_ACTIVATE, MemberID: l.Member(0).ID(), Alarm: etcdserverpb.AlarmType_NOSPACE,
-			})
 			return err
 		},
 	}
@@ -82,17 +77,49 @@ func TestSnapshots(t *testing.T) {
 			}
 			result, err := runDrill(t, filepath.Dir(drilltest.Snapshot(t, version, change)), nil)
 			drilltest.Must(t, err)
-			if name == "alarm" {
-				if result.Success || !strings.Contains(result.Reason, "NOSPACE") {
-					t.Errorf("%+v", result)
-				}
-				return
-			}
 			if !result.Success || result.Keys != drilltest.Keys || result.Snapshot != "etcd.db" || result.Store != "local" || result.Seconds <= 0 {
 				t.Errorf("%+v", result)
 			}
 			if change == nil && result.Revision != drilltest.Revision {
 				t.Errorf("revision %d", result.Revision)
+			}
+		})
+	}
+}
+
+// TestAlarms: the drill warns once of each kind of alarm in a snapshot, and checks the rest.
+func TestAlarms(t *testing.T) {
+	const noSpace, corrupt = etcdserverpb.AlarmType_NOSPACE, etcdserverpb.AlarmType_CORRUPT
+
+	for name, alarms := range map[string][]etcdserverpb.AlarmType{
+		"none":                      nil,
+		"NOSPACE":                   {noSpace},
+		"CORRUPT":                   {corrupt},
+		"NOSPACE twice and CORRUPT": {noSpace, noSpace, corrupt},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			snapshot := drilltest.Snapshot(t, lab.DefaultVersion, func(ctx context.Context, _ *lab.Lab, client *clientv3.Client) error {
+				return drilltest.Raise(ctx, client, alarms...)
+			})
+
+			var log bytes.Buffer
+			result, err := runDrill(t, filepath.Dir(snapshot), func(d *drill) {
+				d.Log = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))
+			})
+			if err != nil || !result.Success || result.Keys != drilltest.Keys {
+				t.Errorf("%+v, %v", result, err)
+			}
+
+			for text, wanted := range map[string]bool{
+				"alarm=NOSPACE":  slices.Contains(alarms, noSpace),
+				"alarm=CORRUPT":  slices.Contains(alarms, corrupt),
+				"different data": slices.Contains(alarms, corrupt),
+			} {
+				count := strings.Count(log.String(), text)
+				if count > 1 || (count == 1) != wanted {
+					t.Errorf("%d warnings with %q:\n%s", count, text, &log)
+				}
 			}
 		})
 	}

@@ -47,7 +47,7 @@ type Found struct {
 	Stage    Stage
 	Revision int64    // after the restore
 	Keys     int64    // that exist at Revision and could be read
-	Alarms   []string // in the snapshot
+	Alarms   []string // in the snapshot, each kind once; they are disarmed in the restored data
 
 	Resources int       // that kube-apiserver listed
 	Objects   int64     // that it returned
@@ -146,15 +146,8 @@ func (m *member) work(ctx context.Context, r Request) error {
 	// it became leader. So this is the restored revision.
 	m.kv = etcd.Server.KV()
 	m.found.Revision = m.kv.Rev()
-	alarms, err := m.client.AlarmList(ctx)
-	if err != nil {
-		return fmt.Errorf("ask for alarms: %w", err)
-	}
-	for _, a := range alarms.Alarms {
-		m.found.Alarms = append(m.found.Alarms, a.Alarm.String())
-	}
-	if len(m.found.Alarms) > 0 { // the drill has failed, and etcd may refuse reads
-		return nil
+	if err := m.disarm(ctx); err != nil {
+		return err
 	}
 	m.begin(StageRead)
 	err = m.read(ctx, []byte{0}, []byte{}, func(kv *mvccpb.KeyValue) {
@@ -165,6 +158,22 @@ func (m *member) work(ctx context.Context, r Request) error {
 		return err
 	}
 	return m.askAPIServer(ctx, *r.APIServer)
+}
+
+// disarm disarms the alarms that the snapshot has brought along, like `etcdctl alarm disarm`.
+// Until then etcd refuses writes, and with CORRUPT also reads.
+func (m *member) disarm(ctx context.Context) error {
+	disarmed, err := m.client.AlarmDisarm(ctx, &clientv3.AlarmMember{}) // all of them
+	if err != nil {
+		return fmt.Errorf("disarm the alarms of the snapshot: %w", err)
+	}
+
+	for _, a := range disarmed.Alarms {
+		m.found.Alarms = append(m.found.Alarms, a.Alarm.String())
+	}
+	slices.Sort(m.found.Alarms)
+	m.found.Alarms = slices.Compact(m.found.Alarms)
+	return nil
 }
 
 // read reads the keys of a range and their values, one page at a time. It does not use the

@@ -256,9 +256,7 @@ func (m *member) print(ctx context.Context, config *rest.Config, served map[stri
 			return "", fmt.Errorf("%s %s: %w", r.Name, n.Name, err)
 		}
 		object := list.Items[0]
-		object.SetManagedFields(nil)
-		object.SetResourceVersion("") // an API server refuses new objects with this or a UID
-		object.SetUID("")
+		removeGenerated(&object)
 		text, err := yaml.Marshal(object.Object)
 		return string(text), err
 	}

@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build slow
+
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"path"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"github.com/etcdops/etcdops/test/drilltest"
+	"github.com/etcdops/etcdops/test/stack"
+)
+
+const (
+	core = "/api/v1/namespaces/default/"
+	apps = "/apis/apps/v1/namespaces/default/"
+	jobs = "/apis/batch/v1/namespaces/default/"
+
+	containers  = `"containers": [{"name": "c", "image": "i"}]`
+	jobSpec     = `{"template": {"spec": {"restartPolicy": "Never", ` + containers + `}}}`
+	workload    = `"spec": {"selector": {"matchLabels": {"app": "a"}}, "template": {"metadata": {"labels": {"app": "a"}}, "spec": {` + containers + `}}}`
+	priorities  = "/apis/scheduling.k8s.io/v1/priorityclasses"
+	definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+)
+
+// lostObject is created, saved in a snapshot, deleted, and created from the output of get.
+type lostObject struct {
+	collection, name string
+	metadata, fields string // JSON without the outer braces
+	stays, goes      string // in the object that is created again
+}
+
+func (o lostObject) path() string { return o.collection + "/" + o.name }
+
+func lostObjects() []lostObject {
+	return []lostObject{
+		{collection: core + "configmaps", name: "terminating", metadata: `"finalizers": ["example.com/keep"]`, fields: `"data": {"a": "b"}`, stays: `"finalizers":["example.com/keep"]`, goes: "deletionTimestamp"},
+		{collection: "/api/v1/namespaces", name: "shop", fields: `"spec": {}`, stays: `"phase":"Active"`},
+		{collection: jobs + "jobs", name: "migrate", fields: `"spec": ` + jobSpec},
+		{collection: jobs + "cronjobs", name: "nightly", fields: `"spec": {"schedule": "@daily", "jobTemplate": {"spec": ` + jobSpec + `}}`},
+		{collection: apps + "deployments", name: "web", fields: workload},
+		{collection: apps + "statefulsets", name: "db", fields: workload},
+		{collection: apps + "daemonsets", name: "agent", fields: workload},
+		{collection: core + "pods", name: "debugged", fields: `"spec": {"priorityClassName": "high", ` + containers + `}`, stays: `"priority":2`, goes: `"nodeName"`},
+		{collection: core + "pods", name: "pinned", fields: `"spec": {"nodeName": "worker", ` + containers + `}`, stays: `"nodeName":"worker"`},
+		{collection: core + "services", name: "chosen", fields: `"spec": {"type": "NodePort", "clusterIP": "10.43.0.10", "ports": [{"port": 53, "nodePort": 30053}]}`, stays: `"nodePort":30053}],"clusterIP":"10.43.0.10"`},
+		{collection: core + "services", name: "allocated", fields: `"spec": {"type": "LoadBalancer", "externalTrafficPolicy": "Local", "ports": [{"port": 80}]}`},
+		{collection: core + "services", name: "headless", fields: `"spec": {"clusterIP": "None"}`, stays: `"clusterIP":"None"`},
+		{
+			collection: "/api/v1/persistentvolumes", name: "disk", stays: `"claimRef":{"namespace":"default","name":"data"}`,
+			fields: `"spec": {"capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"], "hostPath": {"path": "/data"}, "claimRef": {"namespace": "default", "name": "data", "uid": "old"}}`,
+		},
+		{
+			collection: core + "persistentvolumeclaims", name: "data", metadata: `"annotations": {"pv.kubernetes.io/bind-completed": "yes"}`, stays: `"volumeName":"disk"`, goes: "bind-completed",
+			fields: `"spec": {"volumeName": "disk", "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}`,
+		},
+		{collection: core + "serviceaccounts", name: "ci", fields: `"secrets": [{"name": "ci"}]`},
+		{
+			collection: core + "secrets", name: "ci", metadata: `"annotations": {"kubernetes.io/service-account.name": "ci", "kubernetes.io/service-account.uid": "old"}`,
+			fields: `"type": "kubernetes.io/service-account-token", "stringData": {"token": "old"}`, goes: "service-account.uid",
+		},
+		{
+			collection: definitions, name: "widgets.example.com",
+			fields: `"spec": {"group": "example.com", "scope": "Namespaced", "names": {"plural": "widgets", "kind": "Widget"},
+				"versions": [{"name": "v1", "served": true, "storage": true, "schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": true}}}]}`,
+		},
+		{collection: "/apis/example.com/v1/namespaces/default/widgets", name: "a", fields: `"apiVersion": "example.com/v1", "kind": "Widget", "status": {"size": 3}`, stays: `"status":{"size":3}`},
+	}
+}
+
+// TestKubernetesGet: get prints objects of a snapshot that contains both alarms, and the API
+// server accepts them after they were deleted and the cluster has moved on.
+func TestKubernetesGet(t *testing.T) {
+	c := newCluster(t)
+	encryption := c.encryption("one")
+
+	c.serve(encryption, func() {
+		c.createLostObjects()
+		snapshot := c.snapshotWithAlarms()
+		c.loseObjects()
+
+		for _, o := range lostObjects() {
+			_, process, printed, log := c.drill(snapshot, encryption, "get", path.Base(o.collection), o.name, "--show-secrets")
+			if !process.Success() || !strings.Contains(log, "alarm=NOSPACE") || !strings.Contains(log, "alarm=CORRUPT") {
+				t.Fatalf("%s: %v\n%s", o.path(), process, log)
+			}
+
+			c.await(o.collection)
+			created, err := c.send(http.MethodPost, o.collection, "application/yaml", printed)
+			hasTooMuch := o.goes != "" && strings.Contains(created, o.goes)
+			if err != nil || !strings.Contains(created, o.stays) || hasTooMuch {
+				t.Errorf("%s: %v, want %q and not %q in %s\n%s", o.path(), err, o.stays, o.goes, created, printed)
+			}
+		}
+	})
+}
+
+// createLostObjects also does to the objects what the scheduler and users do later.
+func (c *cluster) createLostObjects() {
+	c.Helper()
+	c.create(priorities, `{"metadata": {"name": "high"}, "value": 1}`)
+	c.await(priorities + "/high")
+
+	for _, o := range lostObjects() {
+		metadata := strings.TrimSuffix(fmt.Sprintf(`"name": %q,%s`, o.name, o.metadata), ",")
+		c.await(o.collection)
+		c.create(o.collection, `{"metadata": {%s}, %s}`, metadata, o.fields)
+	}
+
+	c.create(core+"pods/debugged/binding", `{"metadata": {"name": "debugged"}, "target": {"name": "worker"}}`)
+	c.patch(core+"pods/debugged/ephemeralcontainers", `{"spec": {"ephemeralContainers": [{"name": "debug", "image": "i"}]}}`)
+	drilltest.Must(c, c.request(http.MethodDelete, core+"configmaps/terminating?propagationPolicy=Foreground", ""))
+	drilltest.Must(c, c.request(http.MethodDelete, "/api/v1/namespaces/shop", ""))
+}
+
+func (c *cluster) snapshotWithAlarms() string {
+	c.Helper()
+	client, err := c.Client()
+	drilltest.Must(c, err)
+
+	drilltest.Must(c, drilltest.Raise(c.Context(), client, etcdserverpb.AlarmType_NOSPACE, etcdserverpb.AlarmType_CORRUPT))
+	snapshot := c.snapshot("alarms")
+	drilltest.Must(c, c.Disarm(c.Context()))
+	return snapshot
+}
+
+// loseObjects deletes the objects, gives the allocated addresses to another Service, and
+// changes the PriorityClass.
+func (c *cluster) loseObjects() {
+	c.Helper()
+	var service struct{ Spec json.RawMessage }
+	text, err := c.send(http.MethodGet, core+"services/allocated", "", "")
+	drilltest.Must(c, err, json.Unmarshal([]byte(text), &service))
+
+	drilltest.Must(c, c.request(http.MethodPut, "/api/v1/namespaces/shop/finalize", `{"metadata": {"name": "shop"}, "spec": {"finalizers": []}}`))
+	for _, o := range slices.Backward(lostObjects()) {
+		c.purge(o.path())
+	}
+
+	c.create(core+"services", `{"metadata": {"name": "successor"}, "spec": %s}`, service.Spec)
+	c.purge(priorities + "/high")
+	c.create(priorities, `{"metadata": {"name": "high"}, "value": 2}`)
+}
+
+// purge deletes an object, although no controller removes its finalizers.
+func (c *cluster) purge(object string) {
+	c.Helper()
+	drilltest.Must(c, stack.Await(c.Context(), time.Minute, "the deletion of "+object, func() error {
+		_ = c.request(http.MethodDelete, object+"?gracePeriodSeconds=0", "")
+		_, err := c.send(http.MethodPatch, object, "application/merge-patch+json", `{"metadata": {"finalizers": null}}`)
+		if err != nil && strings.Contains(err.Error(), `"NotFound"`) {
+			return nil
+		}
+		return fmt.Errorf("it still exists: %w", err)
+	}))
+}
+
+func (c *cluster) patch(object, patch string) {
+	c.Helper()
+	_, err := c.send(http.MethodPatch, object, "application/merge-patch+json", patch)
+	drilltest.Must(c, err)
+}

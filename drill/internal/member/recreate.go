@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+)
+
+// removeGenerated removes what Kubernetes generated for the old object, and what would make it
+// refuse or remove a new one. The status stays: an API server ignores it, except where it is
+// data, as in some custom resources.
+func removeGenerated(object *unstructured.Unstructured) {
+	switch object.GroupVersionKind().GroupKind().String() {
+	case "Job.batch":
+		removeJobSelector(object)
+	case "Service":
+		removeServiceAddresses(object)
+	case "Pod":
+		removePodPlacement(object)
+	case "PersistentVolume":
+		// The volume stays reserved for the name of its claim. With the UID of a deleted claim,
+		// Kubernetes would release the volume, and possibly delete its data.
+		remove(object, "spec", "claimRef", "uid")
+		remove(object, "spec", "claimRef", "resourceVersion")
+	case "PersistentVolumeClaim":
+		// With these annotations, a claim is lost if its volume does not refer to it yet.
+		remove(object, "metadata", "annotations", "pv.kubernetes.io/bind-completed")
+		remove(object, "metadata", "annotations", "pv.kubernetes.io/bound-by-controller")
+	case "Secret":
+		removeServiceAccountToken(object)
+	}
+
+	for _, field := range []string{"uid", "resourceVersion", "generation", "creationTimestamp", "deletionTimestamp", "deletionGracePeriodSeconds", "managedFields"} {
+		remove(object, "metadata", field)
+	}
+
+	// An API server adds these finalizers during a deletion. They would decide how the next one works.
+	finalizers := slices.DeleteFunc(object.GetFinalizers(), func(name string) bool {
+		return name == metav1.FinalizerDeleteDependents || name == metav1.FinalizerOrphanDependents
+	})
+	remove(object, "metadata", "finalizers")
+	if len(finalizers) > 0 {
+		object.SetFinalizers(finalizers)
+	}
+}
+
+// removeJobSelector removes the selector and the labels that contain the UID and the name of a Job.
+func removeJobSelector(job *unstructured.Unstructured) {
+	if manual, _, _ := unstructured.NestedBool(job.Object, "spec", "manualSelector"); manual {
+		return
+	}
+
+	remove(job, "spec", "selector")
+	for _, label := range []string{"controller-uid", "job-name", "batch.kubernetes.io/controller-uid", "batch.kubernetes.io/job-name"} {
+		remove(job, "metadata", "labels", label)
+		remove(job, "spec", "template", "metadata", "labels", label)
+	}
+}
+
+// removeServiceAddresses removes the addresses and ports that the API server allocated, because
+// another Service may have them by now.
+func removeServiceAddresses(service *unstructured.Unstructured) {
+	address, _, _ := unstructured.NestedString(service.Object, "spec", "clusterIP")
+	keepAddress := address == "None" || setByClient(service, "f:clusterIP") || setByClient(service, "f:clusterIPs")
+	if !keepAddress {
+		remove(service, "spec", "clusterIP")
+		remove(service, "spec", "clusterIPs")
+	}
+
+	if !setByClient(service, "f:healthCheckNodePort") {
+		remove(service, "spec", "healthCheckNodePort")
+	}
+
+	field, _, _ := unstructured.NestedFieldNoCopy(service.Object, "spec", "ports")
+	ports, _ := field.([]any)
+	for _, item := range ports {
+		port, _ := item.(map[string]any)
+		key := fmt.Sprintf(`k:{"port":%d,"protocol":%q}`, port["port"], port["protocol"])
+		if !setByClient(service, "f:ports", key, "f:nodePort") {
+			delete(port, "nodePort")
+		}
+	}
+}
+
+// removePodPlacement removes what the scheduler, admission and `kubectl debug` added to a pod.
+func removePodPlacement(pod *unstructured.Unstructured) {
+	if !setByClient(pod, "f:nodeName") {
+		remove(pod, "spec", "nodeName")
+	}
+
+	// The first three must match the PriorityClass and the RuntimeClass, which may have changed.
+	for _, field := range []string{"priority", "preemptionPolicy", "overhead", "ephemeralContainers"} {
+		remove(pod, "spec", field)
+	}
+}
+
+// removeServiceAccountToken makes Kubernetes issue the token again. It deletes a Secret that has
+// the UID of a former ServiceAccount.
+func removeServiceAccountToken(secret *unstructured.Unstructured) {
+	if secret.Object["type"] != "kubernetes.io/service-account-token" {
+		return
+	}
+
+	remove(secret, "metadata", "annotations", "kubernetes.io/service-account.uid")
+	remove(secret, "data", "token")
+}
+
+// setByClient returns whether a client chose a field below spec. The path is in the notation of
+// managedFields, which do not list what the API server allocates.
+func setByClient(object *unstructured.Unstructured, path ...string) bool {
+	path = append([]string{"f:spec"}, path...)
+
+	return slices.ContainsFunc(object.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
+		var fields map[string]any
+		text, err := json.Marshal(entry.FieldsV1)
+		if err != nil || json.Unmarshal(text, &fields) != nil {
+			return false
+		}
+
+		_, found, _ := unstructured.NestedFieldNoCopy(fields, path...)
+		return found
+	})
+}
+
+func remove(object *unstructured.Unstructured, path ...string) {
+	unstructured.RemoveNestedField(object.Object, path...)
+}
