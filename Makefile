@@ -146,6 +146,10 @@ mutants: etcd-binaries ## Remove each guard of the remediator in turn, and name 
 handbook: etcd-binaries ## Run the commands of docs/operations and print their output (one page: PAGE=NAME).
 	$(GO) -C test test -count=1 -v -run 'TestHandbook$(if $(PAGE),/pages/$(PAGE))' ./operations
 
+.PHONY: lost-writes
+lost-writes: etcd-binaries ## Measure how many acknowledged writes each recovery from a lost quorum loses (20 runs, 6 minutes).
+	$(GO) -C test test -tags slow -count=1 -timeout=1h -v -run TestLostWrites ./operations
+
 .PHONY: dashboards
 dashboards: viewer ## Draw all dashboards to bin/dashboards/ with data of PROMETHEUS_URL (needs Node and Chromium).
 	@node tools/dashboards/look.mjs '$(PROMETHEUS_URL)' bin/dashboards $(LOOKBACK)

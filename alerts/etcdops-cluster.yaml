@@ -4,7 +4,7 @@ groups:
     rules:
       - alert: "EtcdQuorumLost"
         annotations:
-          description: "{{ if $labels.etcd_job }}At least half of the members of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} have no leader, or Prometheus cannot reach them{{ else }}No member of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} can serve a linearizable read{{ end }}."
+          description: "{{ if $labels.etcd_job }}At least half of the members of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} have no leader, or Prometheus cannot reach them{{ else }}No member of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} can serve a linearizable read{{ end }}. Do not restart a member that still runs: save a snapshot of it first."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuorumLost.md"
           summary: "etcd has lost its quorum: all writes fail."
         expr: |

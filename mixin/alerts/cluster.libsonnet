@@ -22,7 +22,7 @@ function(config) [
     labels: { severity: 'critical' },
     annotations: {
       summary: 'etcd has lost its quorum: all writes fail.',
-      description: '{{ if $labels.etcd_job }}At least half of the members of cluster %(clusterName)s have no leader, or Prometheus cannot reach them{{ else }}No member of cluster %(clusterName)s can serve a linearizable read{{ end }}.' % config,
+      description: '{{ if $labels.etcd_job }}At least half of the members of cluster %(clusterName)s have no leader, or Prometheus cannot reach them{{ else }}No member of cluster %(clusterName)s can serve a linearizable read{{ end }}. Do not restart a member that still runs: save a snapshot of it first.' % config,
     },
   },
   {

@@ -25,7 +25,7 @@ tests:
           - exp_labels: {severity: 'critical', cluster: 'prod'}
             exp_annotations:
               summary: 'etcd has lost its quorum: all writes fail.'
-              description: No member of cluster prod can serve a linearizable read.
+              description: 'No member of cluster prod can serve a linearizable read. Do not restart a member that still runs: save a snapshot of it first.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuorumLost.md
 
   - name: one of three members is down
@@ -62,7 +62,7 @@ tests:
           - exp_labels: {severity: 'critical', cluster: 'prod'}
             exp_annotations:
               summary: 'etcd has lost its quorum: all writes fail.'
-              description: No member of cluster prod can serve a linearizable read.
+              description: 'No member of cluster prod can serve a linearizable read. Do not restart a member that still runs: save a snapshot of it first.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuorumLost.md
 
   - name: the exporter restarts during an outage and cannot read the member list
@@ -83,7 +83,7 @@ tests:
           - exp_labels: {severity: 'critical', cluster: 'prod'}
             exp_annotations:
               summary: 'etcd has lost its quorum: all writes fail.'
-              description: No member of cluster prod can serve a linearizable read.
+              description: 'No member of cluster prod can serve a linearizable read. Do not restart a member that still runs: save a snapshot of it first.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuorumLost.md
 
   - name: the certificate of the exporter has expired

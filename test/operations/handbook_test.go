@@ -22,7 +22,7 @@
 // Each host has a directory and a loopback address. Addresses (db1 is 10.0.0.1), standard
 // ports and absolute paths in the pages are replaced by these, and back in the output.
 // Connections between hosts come from 127.0.0.1, so that certificates need localhost. The
-// programs in standin/ replace systemctl, journalctl, scp, hostname and chown.
+// programs in standin/ replace systemctl, journalctl, scp, hostname, chown, crictl and the kubelet.
 package operations
 
 import (

@@ -1,0 +1,324 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build slow && linux
+
+package operations
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
+
+	"github.com/etcdops/etcdops/test/child"
+	"github.com/etcdops/etcdops/test/etcdbin"
+	"github.com/etcdops/etcdops/test/lab"
+	"github.com/etcdops/etcdops/test/stack"
+)
+
+var outages = flag.Int("outages", 20, "number of runs of TestLostWrites")
+
+const (
+	outageVersion = "3.6.16"
+	writers       = 16
+	writtenPrefix = "/written/"
+	backupAge     = 3 * time.Second // when the quorum is lost
+	patience      = time.Minute
+)
+
+// The ways to recover, in the order of the table.
+const (
+	memberReturns   = "start one of the killed members again"
+	rescueSnapshot  = "snapshot of the running survivor"
+	stoppedSurvivor = "`member/snap/db` of the survivor, stopped"
+	killedSurvivor  = "`member/snap/db` of the survivor, killed later"
+	killedMember    = "`member/snap/db` of a killed member"
+	highestRevision = "the one of these files with the highest revision"
+	forcedSurvivor  = "`--force-new-cluster` on the survivor"
+	forcedMember    = "`--force-new-cluster` on a killed member"
+	lastBackup      = "a backup that is 3 seconds old"
+)
+
+// outage is the result of one run.
+type outage struct {
+	leaderSurvived bool
+	rate           float64        // acknowledged writes per second
+	lost           map[string]int // acknowledged writes that are missing, by the way to recover
+}
+
+// TestLostWrites measures the table of docs/operations/quorum-loss.md: it kills two of three
+// members during writes, recovers in each way, and counts the missing acknowledged writes.
+func TestLostWrites(t *testing.T) {
+	var results []outage
+	for run := range *outages {
+		t.Run(strconv.Itoa(run), func(t *testing.T) {
+			result := measureOutage(t, run%2 == 0)
+			t.Logf("%+v", result)
+			results = append(results, result)
+
+			if lost := result.lost[memberReturns]; lost > 0 {
+				t.Errorf("%d writes are lost although a majority has its data", lost)
+			}
+			if result.lost[lastBackup] == 0 {
+				t.Error("no write is missing in the old backup: the count is wrong")
+			}
+		})
+	}
+
+	if len(results) > 1 {
+		printOutages(results)
+	}
+}
+
+func measureOutage(t *testing.T, leaderSurvives bool) outage {
+	t.Helper()
+	ctx := t.Context()
+	dir := t.TempDir()
+	l, err := lab.Start(ctx, lab.Options{Version: outageVersion, TLS: lab.Plain, Fsync: true})
+	must(t, err)
+	defer l.Close()
+
+	client, err := l.Client()
+	must(t, err)
+	began := time.Now()
+	stopWriters := startWriters(ctx, client)
+	defer stopWriters()
+
+	backup := saveSnapshot(t, l.Member(0), filepath.Join(dir, "backup.db"))
+	time.Sleep(backupAge) // the load that is measured
+
+	survivor, killed := chooseSurvivor(t, l, leaderSurvives)
+	must(t, syscall.Kill(killed[0].PID(), syscall.SIGKILL), syscall.Kill(killed[1].PID(), syscall.SIGKILL))
+	writing := time.Since(began)
+	must(t, killed[0].Kill(), killed[1].Kill())
+
+	awaitNoLeader(t, client, survivor)
+	acknowledged := stopWriters()
+
+	// The files of a paused process are those that SIGKILL would leave.
+	must(t, survivor.Pause())
+	killedLater := copyData(t, survivor)
+	must(t, survivor.Resume())
+
+	rescue := saveSnapshot(t, survivor, filepath.Join(dir, "rescue.db"))
+	must(t, survivor.Stop(ctx))
+	stopped := copyData(t, survivor)
+	first := copyData(t, killed[0])
+	second := copyData(t, killed[1])
+
+	must(t, survivor.Restart(ctx), killed[0].Restart(ctx))
+	returned := readMember(t, survivor.ClientURL(), acknowledged)
+	must(t, l.Close())
+
+	files := map[string]recovered{
+		rescueSnapshot:  restoreFile(t, acknowledged, rescue),
+		stoppedSurvivor: restoreDatabase(t, acknowledged, stopped),
+		killedSurvivor:  restoreDatabase(t, acknowledged, killedLater),
+		killedMember:    restoreDatabase(t, acknowledged, first),
+	}
+	candidates := append(slices.Collect(maps.Values(files)), restoreDatabase(t, acknowledged, second))
+	newest := slices.MaxFunc(candidates, func(a, b recovered) int { return int(a.revision - b.revision) })
+
+	lost := map[string]int{
+		memberReturns:   returned.lost,
+		highestRevision: newest.lost,
+		forcedSurvivor:  startMember(t, acknowledged, stopped, "--force-new-cluster").lost,
+		forcedMember:    startMember(t, acknowledged, first, "--force-new-cluster").lost,
+		lastBackup:      restoreFile(t, acknowledged, backup).lost,
+	}
+	for way, file := range files {
+		lost[way] = file.lost
+	}
+	return outage{leaderSurvived: leaderSurvives, rate: float64(len(acknowledged)) / writing.Seconds(), lost: lost}
+}
+
+// startWriters writes new keys as fast as etcd answers. The function that it returns stops
+// the writers and returns the keys that etcd has acknowledged.
+func startWriters(ctx context.Context, client *clientv3.Client) func() []string {
+	ctx, cancel := context.WithCancel(ctx)
+	logs := make([][]string, writers)
+
+	var group sync.WaitGroup
+	for writer := range writers {
+		group.Go(func() {
+			for n := 0; ctx.Err() == nil; n++ {
+				key := fmt.Sprintf("%s%d/%d", writtenPrefix, writer, n)
+				if _, err := client.Put(ctx, key, "value"); err == nil {
+					logs[writer] = append(logs[writer], key)
+				}
+			}
+		})
+	}
+
+	return func() []string {
+		cancel()
+		group.Wait()
+		return slices.Concat(logs...)
+	}
+}
+
+// chooseSurvivor divides the members. If the leader does not survive, it is the first of the others.
+func chooseSurvivor(t *testing.T, l *lab.Lab, leaderSurvives bool) (survivor *lab.Member, others []*lab.Member) {
+	t.Helper()
+	i, err := l.Leader(t.Context())
+	must(t, err)
+
+	followers := slices.Delete(l.Members(), i, i+1)
+	if leaderSurvives {
+		return l.Member(i), followers
+	}
+	return followers[0], []*lab.Member{l.Member(i), followers[1]}
+}
+
+func awaitNoLeader(t *testing.T, client *clientv3.Client, m *lab.Member) {
+	t.Helper()
+	must(t, stack.Await(t.Context(), patience, "the loss of the leader", func() error {
+		status, err := client.Status(t.Context(), m.ClientURL())
+		if err == nil && status.Leader != 0 {
+			return fmt.Errorf("the leader is %x", status.Leader)
+		}
+		return err
+	}))
+}
+
+func etcdCommand(t *testing.T, program string, args ...string) *exec.Cmd {
+	t.Helper()
+	file, err := etcdbin.Path(t.Context(), outageVersion, program)
+	must(t, err)
+	return exec.CommandContext(t.Context(), file, args...)
+}
+
+func runEtcdCommand(t *testing.T, program string, args ...string) {
+	t.Helper()
+	if output, err := etcdCommand(t, program, args...).CombinedOutput(); err != nil {
+		t.Fatalf("%s %v: %v\n%s", program, args, err, output)
+	}
+}
+
+func saveSnapshot(t *testing.T, m *lab.Member, file string) string {
+	t.Helper()
+	runEtcdCommand(t, etcdbin.Etcdctl, "--endpoints="+m.ClientURL(), "snapshot", "save", file)
+	return file
+}
+
+func copyData(t *testing.T, m *lab.Member) string {
+	t.Helper()
+	dir := t.TempDir()
+	must(t, os.CopyFS(dir, os.DirFS(m.DataDir())))
+	return dir
+}
+
+// recovered is what a cluster has after a recovery.
+type recovered struct {
+	revision int64
+	lost     int
+}
+
+func restoreDatabase(t *testing.T, acknowledged []string, dataDir string) recovered {
+	t.Helper()
+	return restoreFile(t, acknowledged, filepath.Join(dataDir, "member", "snap", "db"), "--skip-hash-check")
+}
+
+func restoreFile(t *testing.T, acknowledged []string, file string, flags ...string) recovered {
+	t.Helper()
+	dataDir := filepath.Join(t.TempDir(), "restored")
+	args := []string{"snapshot", "restore", file, "--data-dir=" + dataDir, "--bump-revision=1000000000", "--mark-compacted"}
+	runEtcdCommand(t, etcdbin.Etcdutl, append(args, flags...)...)
+	return startMember(t, acknowledged, dataDir)
+}
+
+// startMember starts a cluster of one member, reads it, and kills it.
+func startMember(t *testing.T, acknowledged []string, dataDir string, flags ...string) recovered {
+	t.Helper()
+	address, release, err := lab.FreeAddress()
+	must(t, err)
+	defer release()
+
+	url := "http://" + address
+	args := []string{
+		"--data-dir=" + dataDir, "--listen-client-urls=" + url, "--advertise-client-urls=" + url,
+		"--listen-peer-urls=http://127.0.0.1:0", "--heartbeat-interval=10", "--election-timeout=100",
+	}
+	process, err := child.Start(etcdCommand(t, etcdbin.Etcd, append(args, flags...)...))
+	must(t, err)
+	defer func() { must(t, process.Kill()) }()
+
+	return readMember(t, url, acknowledged)
+}
+
+func readMember(t *testing.T, url string, acknowledged []string) recovered {
+	t.Helper()
+
+	var response *clientv3.GetResponse
+	must(t, stack.Await(t.Context(), patience, "a linearizable read", func() error {
+		client, err := clientv3.New(clientv3.Config{Endpoints: []string{url}, Logger: zap.NewNop()})
+		if err != nil {
+			return err
+		}
+		defer client.Close()
+
+		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+		defer cancel()
+		response, err = client.Get(ctx, writtenPrefix, clientv3.WithPrefix(), clientv3.WithKeysOnly())
+		return err
+	}))
+
+	present := map[string]bool{}
+	for _, kv := range response.Kvs {
+		present[string(kv.Key)] = true
+	}
+
+	result := recovered{revision: response.Header.Revision}
+	for _, key := range acknowledged {
+		if !present[key] {
+			result.lost++
+		}
+	}
+	return result
+}
+
+func printOutages(results []outage) {
+	var rates []float64
+	for _, result := range results {
+		rates = append(rates, result.rate)
+	}
+
+	var table strings.Builder
+	fmt.Fprintf(&table, "etcd %s, %d runs, %d writers, %.0f to %.0f acknowledged writes per second (median %.0f)\n\n",
+		outageVersion, len(results), writers, slices.Min(rates), slices.Max(rates), median(rates))
+	table.WriteString("| way | runs with a loss, the leader survived | runs with a loss, a follower survived | lost writes, median | maximum |\n|---|---|---|---|---|\n")
+
+	ways := []string{memberReturns, rescueSnapshot, stoppedSurvivor, killedSurvivor, killedMember, highestRevision, forcedSurvivor, forcedMember, lastBackup}
+	for _, way := range ways {
+		var lost []float64
+		runs := map[bool]int{}
+		losses := map[bool]int{}
+		for _, result := range results {
+			lost = append(lost, float64(result.lost[way]))
+			runs[result.leaderSurvived]++
+			if result.lost[way] > 0 {
+				losses[result.leaderSurvived]++
+			}
+		}
+		fmt.Fprintf(&table, "| %s | %d of %d | %d of %d | %g | %g |\n", way, losses[true], runs[true], losses[false], runs[false], median(lost), slices.Max(lost))
+	}
+	fmt.Fprint(os.Stdout, table.String())
+}
+
+func median(values []float64) float64 {
+	sorted := slices.Sorted(slices.Values(values))
+	return (sorted[(len(sorted)-1)/2] + sorted[len(sorted)/2]) / 2
+}
