@@ -37,6 +37,9 @@ RUNS ?= 1
 PARALLEL ?= 2
 WITHOUT ?=
 
+# make corpus damages this many snapshots of each of the four versions.
+DAMAGED ?= 400
+
 # make dashboards draws the last LOOKBACK seconds of this Prometheus.
 PROMETHEUS_URL ?= http://127.0.0.1:9090
 LOOKBACK ?= 1800
@@ -141,6 +144,14 @@ campaign: bin/etcd_remediator etcd-binaries ## Run the remediator under random f
 .PHONY: mutants
 mutants: etcd-binaries ## Remove each guard of the remediator in turn, and name the test that catches it (one of them: GUARD=NAME).
 	$(GO) -C test/remediator test -tags slow -count=1 -timeout=1h -parallel=$(PARALLEL) -run 'TestMutants$(if $(GUARD),/without/^$(GUARD)$$)'
+
+.PHONY: corpus
+corpus: etcd-binaries ## Damage DAMAGED snapshots of each etcd version from SEED, and restore and start all that are called valid (5 minutes).
+	$(GO) -C test test ./e2e -count=1 -timeout=2h -v -run TestCorpus -damaged=$(DAMAGED) -seed=$(SEED)
+
+.PHONY: object-stores
+object-stores: etcd-binaries ## Test the layouts of common backup tools on MinIO (needs minio in PATH).
+	$(GO) -C test test ./e2e -tags slow -count=1 -timeout=20m -v -run TestMinIO
 
 .PHONY: handbook
 handbook: etcd-binaries ## Run the commands of docs/operations and print their output (one page: PAGE=NAME).
