@@ -63,7 +63,7 @@ func noSnapshotSource(o *etcd.Observation) error {
 		}
 	}
 
-	reasons := []string{"no member answers"}
+	reasons := []string{"no member answers a status request (one that was restarted without a quorum does not: stop it and copy its member/snap/db)"}
 	for _, e := range o.Endpoints {
 		if e.StatusErr != nil {
 			reasons = append(reasons, fmt.Sprintf("%s: %v", e.URL, e.StatusErr))
