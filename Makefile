@@ -146,7 +146,7 @@ mutants: etcd-binaries ## Remove each guard of the remediator in turn, and name 
 	$(GO) -C test/remediator test -tags slow -count=1 -timeout=1h -parallel=$(PARALLEL) -run 'TestMutants$(if $(GUARD),/without/^$(GUARD)$$)'
 
 .PHONY: corpus
-corpus: etcd-binaries ## Damage DAMAGED snapshots of each etcd version from SEED, and restore and start all that are called valid (5 minutes).
+corpus: etcd-binaries ## Damage DAMAGED snapshots of each etcd version from SEED, and restore and start all that are called valid (3 minutes).
 	$(GO) -C test test ./e2e -count=1 -timeout=2h -v -run TestCorpus -damaged=$(DAMAGED) -seed=$(SEED)
 
 .PHONY: object-stores

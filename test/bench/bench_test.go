@@ -18,6 +18,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -311,16 +312,21 @@ func BenchmarkSnapshot(b *testing.B) {
 	} {
 		for _, cached := range []bool{true, false} {
 			b.Run(fmt.Sprintf("%s/cached=%t", name, cached), func(b *testing.B) {
-				var cpu time.Duration
+				var cpu []time.Duration
+				var memory int64
 				for b.Loop() {
 					if !cached { // dd without blocks to copy drops the file from the page cache
 						must(b, exec.CommandContext(b.Context(), "dd", "if="+file, "iflag=nocache", "count=0").Run())
 					}
 					program := exec.CommandContext(b.Context(), args[0], args[1:]...)
 					must(b, program.Run())
-					cpu += program.ProcessState.UserTime() + program.ProcessState.SystemTime()
+					cpu = append(cpu, program.ProcessState.UserTime()+program.ProcessState.SystemTime())
+					memory = max(memory, program.ProcessState.SysUsage().(*syscall.Rusage).Maxrss)
 				}
-				b.ReportMetric(cpu.Seconds()/float64(b.N), "cpu-s/op")
+
+				slices.Sort(cpu)
+				b.ReportMetric(cpu[len(cpu)/2].Seconds(), "median-cpu-s")
+				b.ReportMetric(float64(memory)*1024/1e6, "max-MB")
 			})
 		}
 	}
