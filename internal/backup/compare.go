@@ -4,6 +4,8 @@ package backup
 
 import (
 	"cmp"
+	"crypto/sha1" //nolint:gosec // etcd derives the ID of a cluster with it
+	"encoding/binary"
 	"fmt"
 	"slices"
 	"strings"
@@ -33,6 +35,21 @@ type Comparison struct {
 	SameCluster etcd.Condition // the snapshot is of this cluster
 	Current     etcd.Condition // its data is less than one interval older than its file
 	DataTime    time.Time      // of the file, or earlier if the cluster had newer data before
+}
+
+// keeping returns c with the findings of an earlier comparison whose evidence is gone: a restore of
+// the cluster does not make a wrong backup right.
+func (c Comparison) keeping(earlier Comparison) Comparison {
+	if c.SameCluster.Status == etcd.Unknown && earlier.SameCluster.Status == etcd.False {
+		c.SameCluster = earlier.SameCluster
+	}
+	if earlier.Current.Status == etcd.False {
+		c.Current = earlier.Current
+	}
+	if !earlier.DataTime.IsZero() && earlier.DataTime.Before(c.DataTime) {
+		c.DataTime = earlier.DataTime
+	}
+	return c
 }
 
 // history is what has been observed of the cluster of a store.
@@ -180,6 +197,7 @@ func (h *history) sameCluster(f File) etcd.Condition {
 		current = append(current, m.Member)
 	}
 	sharesID := overlap(contents.Members, current, func(a, b etcd.Member) bool { return a.ID == b.ID })
+	sharesID = sharesID || hasFounders(contents, h.last.ClusterID)
 	resembles := overlap(contents.Members, slices.Concat(current, h.former), func(a, b etcd.Member) bool {
 		sharesURL := slices.ContainsFunc(a.PeerURLs, func(url string) bool { return slices.Contains(b.PeerURLs, url) })
 		return sharesURL || a.ID == b.ID || a.Name != "" && a.Name == b.Name
@@ -205,6 +223,39 @@ func (h *history) sameCluster(f File) etcd.Condition {
 		return etcd.Condition{Reason: "its revision is higher than that of the cluster, which may have been restored since"}
 	}
 	return etcd.Condition{Status: etcd.True}
+}
+
+// hasFounders reports whether the members with which a cluster began are among the present and
+// removed members of a snapshot. That recognizes a cluster whose members have all been replaced:
+// its ID is the start of the SHA-1 of their sorted IDs (RaftCluster.genID in etcd).
+func hasFounders(c *Contents, clusterID uint64) bool {
+	ids := slices.Clone(c.RemovedMembers)
+	for _, m := range c.Members {
+		ids = append(ids, m.ID)
+	}
+	slices.Sort(ids)
+
+	// These limits keep the search below about 5,000 hashes.
+	maxFounders := 1
+	switch {
+	case len(ids) <= 15:
+		maxFounders = 5
+	case len(ids) <= 30:
+		maxFounders = 3
+	}
+
+	var search func(founders []byte, rest []uint64) bool
+	search = func(founders []byte, rest []uint64) bool {
+		for i, id := range rest {
+			chosen := binary.BigEndian.AppendUint64(founders, id)
+			sum := sha1.Sum(chosen) //nolint:gosec // etcd's choice
+			if binary.BigEndian.Uint64(sum[:]) == clusterID || len(chosen) < 8*maxFounders && search(chosen, rest[i+1:]) {
+				return true
+			}
+		}
+		return false
+	}
+	return search(nil, ids)
 }
 
 func overlap(these, those []etcd.Member, equal func(a, b etcd.Member) bool) bool {

@@ -140,6 +140,22 @@ func TestOtherClusterHidesNothing(t *testing.T) {
 	p.want("theirs-19.db", "ours.db", ReasonOtherCluster)
 }
 
+// TestRestoreKeepsContradictions: a wrong backup is most harmful when somebody looks for one to
+// restore.
+func TestRestoreKeepsContradictions(t *testing.T) {
+	for reason, of := range map[string]etcd.Member{ReasonOtherCluster: moved, ReasonOutdated: original} {
+		p := newPlace(t, Config{Interval: time.Hour})
+		p.observe(sighting{ago: 5 * time.Hour, member: original, revision: 200})
+		p.write("a.db", databaseOf(t, []record{{revision: 100, key: "a", version: 1}}, 0, 0, of), time.Hour)
+		_, _, _, before := p.look()
+
+		p.observe(sighting{member: restored, revision: 1e9})
+		if _, _, _, after := p.look(); before != reason || after != reason {
+			t.Errorf("%q before the restore and %q after it, want %s", before, after, reason)
+		}
+	}
+}
+
 // TestLongHistory: after weeks of scrapes, the revisions of the last intervals are still known.
 func TestLongHistory(t *testing.T) {
 	const day = 24 * time.Hour

@@ -25,6 +25,7 @@ type Contents struct {
 	StorageVersion string        // from etcd 3.6 on
 	ClusterVersion string        // such as 3.5.0; empty in the first seconds of a cluster
 	Members        []etcd.Member // of the cluster at that time; a restore replaces them
+	RemovedMembers []uint64      // their IDs
 	Alarms         []string      // their types, sorted; a restore keeps them
 
 	Buckets   map[string]Bucket // by etcd's name for them, such as key and lease

@@ -14,9 +14,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// maxDirectoryDepth is enough for YEAR/MONTH/DAY/HOUR/FILE.
-const maxDirectoryDepth = 5
-
 // listLocal returns the files of a store with a path, and calls progress for each. It returns an
 // error if the directory is missing or unreadable, unlike filepath.Glob.
 func (s *Store) listLocal(progress func()) ([]File, error) {
@@ -79,11 +76,11 @@ func (s *Store) listLocal(progress func()) ([]File, error) {
 
 // wanted reports whether a file with that name belongs to the store, and whether a directory does.
 func wanted(name string, glob []string) (file, directory bool) {
-	depth := strings.Count(name, "/") + 1
 	if glob == nil {
-		return true, depth < maxDirectoryDepth && !isIgnoredDirectory(path.Base(name))
+		return true, !isIgnoredDirectory(path.Base(name))
 	}
 
+	depth := strings.Count(name, "/") + 1
 	matches, _ := path.Match(glob[depth-1], path.Base(name)) // the configuration was checked
 	return matches && depth == len(glob), matches && depth < len(glob)
 }

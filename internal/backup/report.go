@@ -70,10 +70,11 @@ func (f File) Valid() bool { return f.Verdict.Valid() && !f.Invalid() }
 
 // state is the state of one version of a file.
 type state struct {
-	since   time.Time // when it was first listed, or its modification time in the first listing
-	verdict *Verdict
-	growing bool     // invalid, but may still be written
-	logged  []string // reasons of the problems that are in the log
+	since      time.Time // when it was first listed, or its modification time in the first listing
+	verdict    *Verdict
+	growing    bool       // invalid, but may still be written
+	comparison Comparison // the last one
+	logged     []string   // reasons of the problems that are in the log
 
 	err   error         // why the last read failed
 	pause time.Duration // after that read
@@ -289,10 +290,13 @@ func (s *Store) unchangedFor(known *state) time.Duration {
 
 // withResults adds the verdict and the comparison to a file.
 func (s *Store) withResults(f File) File {
-	f.Verdict = s.states[f.key()].verdict
+	known := s.states[f.key()]
+	f.Verdict = known.verdict
 	f.Comparison = Comparison{DataTime: f.Time}
+
 	if f.Verdict.Valid() {
-		f.Comparison = s.history.compare(f, s.Config.Interval)
+		known.comparison = s.history.compare(f, s.Config.Interval).keeping(known.comparison)
+		f.Comparison = known.comparison
 	}
 	return f
 }

@@ -56,7 +56,7 @@ func (s *schema) buckets() []bucketDecoder {
 		{"meta", s.addMeta},
 		{"cluster", s.addCluster},
 		{"members", s.addMember},
-		{"members_removed", checkRemovedMember},
+		{"members_removed", s.addRemovedMember},
 		{"alarm", s.addAlarm},
 		{"lease", checkLease},
 		{"auth", s.addAuth},
@@ -121,8 +121,11 @@ func (s *schema) addMember(key, value []byte) error {
 	return malformedUnless(ok, "a member")
 }
 
-func checkRemovedMember(key, _ []byte) error {
-	_, err := strconv.ParseUint(string(key), 16, 64)
+func (s *schema) addRemovedMember(key, _ []byte) error {
+	id, err := strconv.ParseUint(string(key), 16, 64)
+	if len(s.RemovedMembers) < maxMembers {
+		s.RemovedMembers = append(s.RemovedMembers, id)
+	}
 	return malformedUnless(err == nil, "the ID of a member")
 }
 

@@ -175,7 +175,8 @@ func (v *Verdict) checksum(r io.Reader) error {
 			if n == 0 {
 				return problem(ReasonEmpty, "the file is empty")
 			}
-			if !hasMagic(buffer[:n]) {
+			secondPage := buffer[min(n, os.Getpagesize()):n]
+			if !hasMagic(buffer[:n]) && !hasMagic(secondPage) {
 				return problem(ReasonNotSnapshot, "it does not begin like an etcd database: it is encrypted, or another kind of file")
 			}
 			header = parseMeta(buffer[:n])

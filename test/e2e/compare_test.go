@@ -65,6 +65,27 @@ func TestBackupComparison(t *testing.T) {
 	expect("a new member does no harm", `cluster_members{role="learner"} 1`, `backup_matches_cluster{store="right",check="identity"} 1`)
 }
 
+// TestBackupOfReplacedMembers starts the exporter after every member in the backup has left, as
+// after a rolling replacement of the control plane nodes.
+func TestBackupOfReplacedMembers(t *testing.T) {
+	t.Parallel()
+	l := startLab(t, lab.Options{Members: 1, TLS: lab.Plain, Args: []string{"--strict-reconfig-check=false"}})
+	file := filepath.Join(t.TempDir(), "a.db")
+	must(t, l.Snapshot(t.Context(), file))
+
+	founder := l.Member(0)
+	successor, err := l.AddLearner(t.Context())
+	must(t, err)
+	must(t, l.Promote(t.Context(), successor))
+	must(t, l.MoveLeader(t.Context(), 1))
+	must(t, l.Remove(t.Context(), founder))
+
+	e := startExporter(t, "--etcd.endpoints="+successor.ClientURL(), "--backup.path="+file)
+	await(t, "the backup is recognized", func() error {
+		return e.scrape(t, "/metrics").has(`cluster_members{role="voter"} 1`, "backup_verified 1", `backup_matches_cluster{check="identity"} 1`)
+	})
+}
+
 // TestSnapshotWarnings has a snapshot with the NOSPACE alarm, whose space is taken up by leases.
 func TestSnapshotWarnings(t *testing.T) {
 	t.Parallel()
