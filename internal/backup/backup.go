@@ -48,6 +48,7 @@ type Store struct {
 	files   []File // newest first
 	states  map[string]*state
 	usage   *usage.Usage // of the valid snapshot that was read last; nil before
+	usageOf File         // that snapshot
 	change  *usage.Usage // since the one before it; nil if there was none
 }
 

@@ -140,6 +140,24 @@ func TestOtherClusterHidesNothing(t *testing.T) {
 	p.want("theirs-19.db", "ours.db", ReasonOtherCluster)
 }
 
+// TestContentsOfOtherCluster: a snapshot may be read before the cluster has answered.
+func TestContentsOfOtherCluster(t *testing.T) {
+	p := newPlace(t, Config{Interval: 6 * time.Hour})
+	records := []record{{revision: 100, key: "a", version: 1}}
+	p.write("theirs.db", databaseOf(t, records, 0, 0, unrelated), time.Hour)
+	p.want("theirs.db", "theirs.db", "")
+
+	p.observe(sighting{member: original, revision: 200})
+	if r := p.want("theirs.db", "", ReasonOtherCluster); r.Usage != nil {
+		t.Error("its contents are reported")
+	}
+
+	p.write("ours.db", databaseOf(t, records, 0, 0, original), time.Minute)
+	if r := p.want("ours.db", "ours.db", ""); r.Usage == nil || r.Change != nil {
+		t.Errorf("contents %v, change %v", r.Usage, r.Change)
+	}
+}
+
 // TestRestoreKeepsContradictions: a wrong backup is most harmful when somebody looks for one to
 // restore.
 func TestRestoreKeepsContradictions(t *testing.T) {

@@ -251,8 +251,8 @@ func (s *Store) record(f File, v Verdict, err error) {
 		s.logOnce(f, known, *v.Skipped)
 	default:
 		args := []any{"file", f.Name, "size", v.Size, "revision", v.Contents.Revision, "keys", v.Contents.Keys}
-		if s.withResults(f).Valid() {
-			s.keepUsage(v.Contents.Usage)
+		if f = s.withResults(f); f.Valid() {
+			s.keepUsage(f)
 		}
 		if s.change != nil && s.usage == v.Contents.Usage {
 			args = append(args, "change", s.change.Change())
@@ -265,12 +265,21 @@ func (s *Store) record(f File, v Verdict, err error) {
 	}
 }
 
-func (s *Store) keepUsage(newest *usage.Usage) {
+func (s *Store) keepUsage(f File) {
+	newest := f.Verdict.Contents.Usage
 	newest.Shrink(keptDirectories)
-	if s.usage != nil {
+
+	s.change = nil
+	if s.hasUsage() {
 		s.change = newest.Since(s.usage)
 	}
 	s.usage = newest
+	s.usageOf = f
+}
+
+// hasUsage is false if the snapshot that was read last has turned out to be of another cluster.
+func (s *Store) hasUsage() bool {
+	return s.usage != nil && s.history.compare(s.usageOf, s.Config.Interval).SameCluster.Status != etcd.False
 }
 
 // complete reports whether a file is no longer being written.
@@ -338,7 +347,7 @@ func (s *Store) Report() Report {
 		}
 	}
 
-	if r.Valid != nil || r.Newest == nil || !r.Newest.Invalid() {
+	if s.hasUsage() {
 		r.Usage = s.usage
 		r.Change = s.change
 	}
