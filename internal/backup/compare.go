@@ -174,7 +174,7 @@ func (h *history) compare(f File, interval time.Duration) Comparison {
 	switch {
 	case lag > max(interval, clockError):
 		c.Current = etcd.Condition{Status: etcd.False, Reason: fmt.Sprintf(
-			"it has revision %d, but the cluster had revision %d already %s before the time of the file: it is a copy of an old snapshot, or of a member that is cut off",
+			"it has revision %d, but the cluster had revision %d already %s before the time of the file: check whether the job copies an old file, or saves a member that is cut off or of another cluster",
 			revision, h.samples[next].revision, lag.Round(time.Second))}
 	case next > 0 && f.Time.Sub(h.samples[next-1].at) <= interval:
 		c.Current = etcd.Condition{Status: etcd.True}

@@ -49,7 +49,7 @@ func readContents(file io.ReaderAt) (*Contents, error) {
 	_, isProblem := errors.AsType[*Problem](err)
 	_, isReadError := errors.AsType[*fs.PathError](err)
 	if err != nil && !isProblem && !isReadError {
-		return nil, problem(ReasonDamaged, "%w: the database was damaged before it was saved; take a snapshot of another member, and check the disk of this one", err)
+		return nil, problem(ReasonDamaged, "%w; take a snapshot of another member, and check the disk of the one that this file is from", err)
 	}
 	return c, err
 }
