@@ -23,8 +23,10 @@ import (
 
 // Cluster is one etcd cluster.
 type Cluster struct {
-	// Name of the cluster, unique in the file: the label `cluster` and the parameter of `/probe`.
+	// Name of the cluster, unique in all files: the label `cluster` and the parameter of `/probe`.
 	Name string `yaml:"name"`
+	// Labels that `/sd` and `/sd/native` add to the targets of the cluster, such as `team: payments`. Names that metrics or alerts use are rejected.
+	Labels map[string]string `yaml:"labels" type:"mapping of label names to values"`
 	// Client URLs of the members, with ports.
 	Endpoints []string `yaml:"endpoints" type:"list of URLs"`
 	// Also use the client URLs in the member list.
@@ -79,9 +81,10 @@ func (c Cluster) Equal(other Cluster) bool { return reflect.DeepEqual(c, other) 
 
 func (c *Cluster) check(at place) {
 	checkName(at.field("name"), c.Name)
+	c.Labels = checkLabels(at.field("labels"), c.Labels)
 	if c.KubeadmManifest != "" {
 		if err := c.applyKubeadm(); err != nil {
-			at.field("kubeadm_manifest").errorf("%v", err)
+			at.field("kubeadm_manifest").fileErrorf("%v", err)
 			return
 		}
 	}
@@ -169,7 +172,7 @@ func (t *TLS) check(at place) {
 			err = errors.New("the file has no certificate (PEM)")
 		}
 		if err != nil {
-			at.field("ca_file").errorf("%v", err)
+			at.field("ca_file").fileErrorf("%v", err)
 		}
 	}
 	switch {
@@ -179,7 +182,7 @@ func (t *TLS) check(at place) {
 		at.field("key_file").errorf("a key needs its client certificate: set cert_file")
 	case t.CertFile != "":
 		if _, err := tls.LoadX509KeyPair(t.CertFile, t.KeyFile); err != nil {
-			at.field("cert_file").errorf("cannot use the certificate and its key: %v", withoutName(err))
+			at.field("cert_file").fileErrorf("cannot use the certificate and its key: %v", withoutName(err))
 		}
 		at.field("key_file").checkPrivate(t.KeyFile)
 	}
@@ -204,9 +207,9 @@ func (a *Auth) check(at place) {
 		at.field("password_file").errorf("a password needs a user: set username")
 	case a.PasswordFile != "":
 		if password, err := readFile(a.PasswordFile); err != nil {
-			at.field("password_file").errorf("%v", err)
+			at.field("password_file").fileErrorf("%v", err)
 		} else if strings.TrimSpace(string(password)) == "" {
-			at.field("password_file").errorf("the file is empty")
+			at.field("password_file").fileErrorf("the file is empty")
 		}
 		at.field("password_file").checkPrivate(a.PasswordFile)
 	}

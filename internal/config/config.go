@@ -9,12 +9,12 @@ package config
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -24,62 +24,34 @@ import (
 
 // Config is the whole file.
 type Config struct {
-	// The etcd clusters. At least one is needed.
+	// The etcd clusters. At least one is needed, unless `cluster_files` is set.
 	Clusters []Cluster `yaml:"clusters"`
+	// Files with more clusters, as patterns such as `clusters/*.yml`. Changes apply within 5 seconds, without a reload. A file has the field `clusters`, only its list, or only one cluster.
+	ClusterFiles []string `yaml:"cluster_files" type:"list of file patterns"`
 	// Automated remediation. Only etcd_remediator uses it.
 	Remediation *Remediation `yaml:"remediation"`
 
+	// Failed are the clusters with a bad file or missing credentials. One that was valid before is
+	// also in Clusters, with its last valid settings.
+	Failed []Failure `yaml:"-"`
 	// Warnings are settings that are valid but probably wrong, one line each.
 	Warnings []string `yaml:"-"`
 }
 
-// Load reads a configuration file. Its error has one line per problem.
-func Load(file string) (*Config, error) {
-	data, err := readFile(file)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", file, err)
-	}
-	return Parse(file, data)
-}
+// Load reads a configuration file and its cluster files. Unlike Loader.Load, it also returns an
+// error if one cluster fails. The error has one line per problem.
+func Load(file string) (*Config, error) { return strict(NewLoader(file).Load()) }
 
 // Parse is like Load for a file that has been read already.
-func Parse(file string, data []byte) (*Config, error) {
-	r := &report{file: file, lines: map[string]int{}}
-	root, err := parseYAML(data)
-	if err != nil {
-		return nil, r.yamlError(err)
-	}
-	c := &Config{}
-	if err := (place{report: r}).decode(root, reflect.ValueOf(c).Elem()); err != nil {
-		return nil, fmt.Errorf("%s: %w", file, err)
-	}
-	return c.check(r)
-}
+func Parse(file string, data []byte) (*Config, error) { return strict(NewLoader(file).parse(data)) }
 
-// check validates what was decoded. A problem with a value is reported before
-// any that could follow from it.
-func (c *Config) check(r *report) (*Config, error) {
-	if err := r.err(); err != nil {
+func strict(c *Config, err error) (*Config, error) {
+	if err != nil {
 		return nil, err
 	}
-	at := place{report: r}
-	if len(c.Clusters) == 0 {
-		at.field("clusters").errorf("at least one cluster is needed")
-	}
-	names := unique{}
-	for i := range c.Clusters {
-		where := at.field("clusters").item(i)
-		c.Clusters[i].check(where)
-		names.add(where.field("name"), c.Clusters[i].Name)
-	}
-	if c.Remediation == nil {
-		c.Remediation = new(Default[Remediation]())
-	}
-	c.Remediation.check(at.field("remediation"), c.Clusters)
-	if err := r.err(); err != nil {
+	if err := c.Err(); err != nil {
 		return nil, err
 	}
-	c.Warnings = r.warnings
 	return c, nil
 }
 
@@ -113,13 +85,14 @@ type report struct {
 }
 
 type problem struct {
-	line int
-	text string
+	line     int
+	text     string
+	external bool // it is in another file, which may be fixed while this one stays the same
 }
 
 // err has the first problems: later ones often follow from them.
 func (r *report) err() error {
-	slices.SortStableFunc(r.problems, func(a, b problem) int { return a.line - b.line })
+	slices.SortStableFunc(r.problems, func(a, b problem) int { return cmp.Or(a.line-b.line, strings.Compare(a.text, b.text)) })
 	var errs []error
 	for _, p := range r.problems[:min(len(r.problems), 10)] {
 		errs = append(errs, errors.New(p.text))
@@ -161,7 +134,13 @@ func (p place) given() bool { return p.lines[p.path] > 0 }
 
 func (p place) errorf(format string, args ...any) {
 	line, text := p.message(format, args...)
-	p.problems = append(p.problems, problem{line, text})
+	p.problems = append(p.problems, problem{line: line, text: text})
+}
+
+// fileErrorf is errorf for a problem with the file that the field names.
+func (p place) fileErrorf(format string, args ...any) {
+	line, text := p.message(format, args...)
+	p.problems = append(p.problems, problem{line: line, text: text, external: true})
 }
 
 func (p place) warnf(format string, args ...any) {

@@ -131,7 +131,7 @@ func TestMisspelledFields(t *testing.T) {
 			key := n.Content[i-1]
 			name := strings.TrimPrefix(path+"."+key.Value, ".")
 			seen[name] = true
-			if strings.Contains(name, "objstore.config.") { // Thanos checks these
+			if strings.Contains(name, "objstore.config.") || strings.Contains(name, "labels.") { // Thanos checks these, or the user chooses them
 				continue
 			}
 			key.Value += "x"

@@ -76,7 +76,7 @@ func (p place) decode(n *yaml.Node, v reflect.Value) error {
 // kinds are the names of types in errors.
 var kinds = map[reflect.Kind]string{
 	reflect.String: "text", reflect.Bool: "true or false", reflect.Int: "a whole number", reflect.Float64: "a number",
-	reflect.Map: "a mapping of client URLs to values",
+	reflect.Map: "a mapping of names to values",
 }
 
 func (p place) decodeList(n *yaml.Node, v reflect.Value) error {

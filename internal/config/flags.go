@@ -2,8 +2,6 @@
 
 package config
 
-import "slices"
-
 // flagOf maps fields to flags, for errors.
 var flagOf = map[string]string{
 	"clusters[0].endpoints":          "--etcd.endpoints",
@@ -23,7 +21,5 @@ func FromFlags(c Cluster) (*Config, error) { return single(c, flagOf) }
 // single validates a cluster without a file. origins maps fields to what has set them, for errors.
 func single(c Cluster, origins map[string]string) (*Config, error) {
 	c.Name = "default"
-	// A reload validates the same flags again, while the cluster is in use.
-	c.Endpoints, c.Backups = slices.Clone(c.Endpoints), slices.Clone(c.Backups)
-	return (&Config{Clusters: []Cluster{c}}).check(&report{flags: origins})
+	return NewLoader("").load(&Config{Clusters: []Cluster{c}}, &report{flags: origins})
 }

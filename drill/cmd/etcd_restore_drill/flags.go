@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -210,10 +211,17 @@ func (f *flags) backup() (config.Backup, error) {
 		}
 		return config.Backup{Path: path}, nil
 	}
-	validated, err := config.Load(f.configFile)
+	validated, err := config.NewLoader(f.configFile).Load()
 	if err != nil {
 		return config.Backup{}, err
 	}
+
+	// In a fleet, a bad file of another cluster does not matter.
+	validated.Failed = slices.DeleteFunc(validated.Failed, func(failed config.Failure) bool { return f.cluster != "" && failed.Name != f.cluster })
+	if err := validated.Err(); err != nil {
+		return config.Backup{}, err
+	}
+
 	var selected []config.Backup
 	var names []string
 	for _, cluster := range validated.Clusters {

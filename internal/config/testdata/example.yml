@@ -1,5 +1,6 @@
 clusters:
   - name: prod
+    labels: {team: payments}
     endpoints: [https://10.0.0.1:2379, https://10.0.0.2:2379]
     discover: true
     allow_cidrs: [10.0.0.0/8]
@@ -34,6 +35,7 @@ clusters:
         interval: 7d
   - name: this-host # a control plane node that kubeadm set up
     kubeadm_manifest: /etc/kubernetes/manifests/etcd.yaml
+cluster_files: [clusters/*.yml]
 remediation:
   state_dir: /var/lib/etcd_remediator
   alert_cluster_label: cluster

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package config
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func writeFiles(t *testing.T, dir string, files map[string]string) {
+	t.Helper()
+	for name, text := range files {
+		path := filepath.Join(dir, name)
+		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// summary has the clusters with their ports, and the failed ones.
+func summary(c *Config) string {
+	var words []string
+	for _, cluster := range c.Clusters {
+		endpoint := cluster.Endpoints[0]
+		words = append(words, cluster.Name+endpoint[strings.LastIndex(endpoint, ":"):])
+	}
+	for _, f := range c.Failed {
+		words = append(words, "failed:"+f.Name)
+	}
+	return strings.Join(words, " ")
+}
+
+func clusterText(name string, port int, more string) string {
+	return fmt.Sprintf("{name: %s, endpoints: ['https://10.0.0.1:%d'], %s}", name, port, more)
+}
+
+func TestClustersComeAndGo(t *testing.T) {
+	dir := t.TempDir()
+	writeFiles(t, dir, map[string]string{"etcdops.yml": "cluster_files: ['*.yml', 'c/*']"})
+	loader := NewLoader(filepath.Join(dir, "etcdops.yml"))
+	c, err := loader.Load()
+	if err != nil || len(c.Warnings) != 1 {
+		t.Fatalf("without cluster files: %+v, %v", c, err)
+	}
+
+	const password = "auth: {username: u, password_file: ../password}"
+	for _, step := range []struct {
+		name    string
+		write   map[string]string
+		remove  string
+		want    string // empty: no change
+		wantErr string
+	}{
+		{name: "one cluster", write: map[string]string{"c/m.yml": clusterText("m", 1, "")}, want: "m:1"},
+		{name: "nothing"},
+		{name: "an editor's file and a directory", write: map[string]string{"c/.m.yml.swp": "\x00", "c/old/m.yml": "x"}},
+		{name: "a list", write: map[string]string{"c/n.yml": "[" + clusterText("n", 1, "") + "]"}, want: "m:1 n:1"},
+		{name: "a changed file", write: map[string]string{"c/n.yml": "clusters: [" + clusterText("n", 2, "") + "]"}, want: "m:1 n:2"},
+		{name: "a half-written file", write: map[string]string{"c/n.yml": ""}, want: "m:1 n:2 failed:n", wantErr: "n.yml: the file is empty (cluster n)"},
+		{name: "a misspelled name", write: map[string]string{"c/n.yml": "nmae: n"}, want: "m:1 n:2 failed:n", wantErr: "nmae: unknown field"},
+		{name: "a removed file", remove: "c/n.yml", want: "m:1"},
+		{name: "a file that was never valid", write: map[string]string{"c/x y.yml": "a: ["}, want: "m:1 failed:x_y", wantErr: "x y.yml:1: invalid YAML"},
+		{name: "policies in a cluster file", write: map[string]string{"c/x y.yml": "clusters: []\nremediation: {}"}, want: "m:1 failed:x_y", wantErr: "only the field clusters"},
+		{name: "a file without clusters", write: map[string]string{"c/x y.yml": "clusters: []"}, want: "m:1"},
+		{
+			name:    "a missing password, next to a valid cluster",
+			write:   map[string]string{"c/p.yml": "[" + clusterText("p", 1, password) + "," + clusterText("q", 1, "") + "]"},
+			want:    "m:1 q:1 failed:p",
+			wantErr: "p.yml:1: clusters[0].auth.password_file: cannot read the file: no such file or directory (cluster p)",
+		},
+		{name: "the password is still missing"},
+		{name: "the password arrives", write: map[string]string{"password": "secret"}, want: "m:1 p:1 q:1"},
+		{name: "a label of our metrics", write: map[string]string{"c/p.yml": clusterText("p", 2, "labels: {role: x}")}, want: "m:1 p:1 failed:p", wantErr: "the label role is used"},
+		{name: "an internal label", write: map[string]string{"c/p.yml": clusterText("p", 2, "labels: {__address__: x}")}, want: "m:1 p:1 failed:p", wantErr: "invalid label name"},
+		{name: "a name that is in use", remove: "c/p.yml", write: map[string]string{"c/a.yml": clusterText("m", 9, "")}, want: "m:1 failed:m", wantErr: "already used in"},
+		{name: "the name becomes free", remove: "c/m.yml", want: "m:9"},
+	} {
+		writeFiles(t, dir, step.write)
+		if step.remove != "" {
+			if err := os.Remove(filepath.Join(dir, step.remove)); err != nil {
+				t.Fatal(err)
+			}
+		}
+
+		c, changed := loader.Refresh()
+		if changed != (step.want != "") {
+			t.Fatalf("%s: changed is %t", step.name, changed)
+		}
+		if changed && (summary(c) != step.want || !strings.Contains(fmt.Sprint(c.Err()), step.wantErr)) {
+			t.Fatalf("%s: %s, %v; want %s, %s", step.name, summary(c), c.Err(), step.want, step.wantErr)
+		}
+	}
+}
+
+func TestMissingCredentialsFailOneCluster(t *testing.T) {
+	dir := t.TempDir()
+	file := filepath.Join(dir, "etcdops.yml")
+	setSecond := func(more string) {
+		writeFiles(t, dir, map[string]string{"etcdops.yml": "clusters: [" + clusterText("a", 1, "") + "," + clusterText("b", 1, more) + "]"})
+	}
+
+	setSecond("auth: {username: u, password_file: password}")
+	loader := NewLoader(file)
+	if c, err := loader.Load(); err != nil || summary(c) != "a:1 failed:b" {
+		t.Fatalf("Loader.Load: %+v, %v", c, err)
+	}
+	if _, err := Load(file); !strings.Contains(fmt.Sprint(err), "(cluster b)") {
+		t.Errorf("Load: %v, want an error that names the cluster", err)
+	}
+
+	setSecond("auth: {username: u}")
+	if _, err := loader.Load(); err == nil {
+		t.Error("a mistake in the configuration file itself was accepted")
+	}
+
+	writeFiles(t, dir, map[string]string{"password": "secret"})
+	if c, changed := loader.Refresh(); !changed || summary(c) != "a:1 b:1" {
+		t.Errorf("after the password has arrived: %+v", c)
+	}
+}

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package config
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/prometheus/common/model"
+)
+
+// usedLabels belong to the exporter's metrics, etcd's metrics or the alerts. If a target had one,
+// Prometheus would rename the label of the metric to exported_NAME, and rules would miss it.
+const usedLabels = `cluster instance job via
+	alarm check client_urls cluster_id code collector disk group issue learner member member_id method name of peer_urls
+	phase prefix reason resource role severity shard shards storage_version store subject url version writer
+	From To Local Remote cluster_version grpc_code grpc_method grpc_service grpc_type le op quantile server_id server_version type
+	action alertname etcd_job guard host peer policy source`
+
+// checkLabels reports invalid labels and returns the others.
+func checkLabels(at place, labels map[string]string) map[string]string {
+	var valid map[string]string
+	for name, value := range labels {
+		switch {
+		case !model.LegacyValidation.IsValidLabelName(name) || strings.HasPrefix(name, "__"):
+			at.errorf("invalid label name %.80q: use letters, digits and underscores, and begin with a letter", name)
+		case !model.LabelValue(value).IsValid():
+			at.errorf("the value of %s is not UTF-8", name)
+		case slices.Contains(strings.Fields(usedLabels), name):
+			at.errorf("the label %s is used by metrics or alerts: choose another name, such as tenant_%s", name, name)
+		case valid == nil:
+			valid = map[string]string{name: value}
+		default:
+			valid[name] = value
+		}
+	}
+	return valid
+}
