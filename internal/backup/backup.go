@@ -16,6 +16,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/etcdops/etcdops/internal/config"
+	"github.com/etcdops/etcdops/internal/limit"
 	"github.com/etcdops/etcdops/internal/usage"
 )
 
@@ -28,7 +29,8 @@ type Config = config.Backup
 // Store is a directory or an object store with snapshots.
 type Store struct {
 	Config   Config
-	Complete bool // the files are complete, regardless of their age
+	Complete bool         // the files are complete, regardless of their age
+	Limit    *limit.Limit // of the files that Verify reads, shared with other stores; nil: none
 
 	log     *slog.Logger
 	now     func() time.Time

@@ -26,6 +26,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"testing/iotest"
@@ -39,6 +40,7 @@ import (
 	"google.golang.org/api/option"
 
 	"github.com/etcdops/etcdops/internal/config"
+	"github.com/etcdops/etcdops/internal/limit"
 )
 
 // etcdSnapshot is a snapshot of etcd 3.7.3, taken after 40 events and 11 pods were left
@@ -581,6 +583,60 @@ func (b *faultyBucket) Get(ctx context.Context, name string) (io.ReadCloser, err
 
 	r, err := b.get(ctx, content)
 	return io.NopCloser(r), err
+}
+
+// TestLimit: of three stores that share one turn, one hangs and two take longer than the patience.
+func TestLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		snapshot := etcdSnapshot(t)
+		const readTime = 20 * time.Second
+		turns := limit.New(1)
+		start := time.Now()
+
+		var began [3]time.Duration
+		var stores sync.WaitGroup
+		for i := range began {
+			objects := &faultyBucket{InMemBucket: objstore.NewInMemBucket()}
+			check(t, objects.Upload(t.Context(), "a.db", bytes.NewReader(snapshot)))
+			objects.get = func(ctx context.Context, content io.Reader) (io.Reader, error) {
+				began[i] = time.Since(start)
+				if i == 0 {
+					<-ctx.Done()
+				}
+				return slowReader{content: iotest.OneByteReader(content), pause: readTime / time.Duration(len(snapshot))}, ctx.Err()
+			}
+
+			s, err := New(Config{Pattern: DefaultPattern, Verify: true, ObjStore: &config.ObjStore{
+				Type: "S3", Config: []byte("{bucket: b, endpoint: s3.invalid, access_key: a, secret_key: s}"),
+			}}, slog.New(slog.DiscardHandler))
+			check(t, err)
+			s.bucket.reader = objects
+			s.Limit = turns
+			check(t, s.Refresh(t.Context()))
+
+			stores.Go(func() {
+				if valid := s.Verify(t.Context()); valid != (i > 0) {
+					t.Errorf("store %d: valid is %t", i, valid)
+				}
+			})
+			synctest.Wait()
+		}
+
+		stores.Wait()
+		if began[1] != readPatience || began[2].Round(time.Second) != readPatience+readTime {
+			t.Errorf("the reads began after %v", began)
+		}
+	})
+}
+
+type slowReader struct {
+	content io.Reader
+	pause   time.Duration
+}
+
+func (r slowReader) Read(p []byte) (int, error) {
+	time.Sleep(r.pause)
+	return r.content.Read(p)
 }
 
 // TestFaultyDownloads: a download that fails gives no verdict, and is repeated.

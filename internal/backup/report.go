@@ -8,9 +8,11 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/limit"
 	"github.com/etcdops/etcdops/internal/usage"
 )
 
@@ -29,6 +31,10 @@ const (
 	// of the last two intervals.
 	maxInvalid       = 10
 	maxRecentInvalid = 100
+
+	// readPatience is how long a read may hang before that of another store begins. If it
+	// continues later, it waits for a new turn.
+	readPatience = 5 * time.Second
 
 	// keptDirectories limits the memory between two backups.
 	keptDirectories = 2000
@@ -156,14 +162,47 @@ func (s *Store) Verify(ctx context.Context) (found bool) {
 			break
 		}
 
-		v, err := s.verifyFile(ctx, f, nil)
-		if ctx.Err() != nil {
+		valid, err := s.verifyInTurn(ctx, f)
+		if err != nil {
 			break
 		}
-		s.record(f, v, err)
-		found = found || err == nil && v.Valid()
+		found = found || valid
 	}
 	return found
+}
+
+// verifyInTurn waits for a turn and reads a file. The error is that of ctx.
+func (s *Store) verifyInTurn(ctx context.Context, f File) (valid bool, err error) {
+	first, err := s.Limit.Wait(ctx, readPatience)
+	if err != nil {
+		return false, err
+	}
+
+	var turn atomic.Pointer[limit.Turn] // a read that hangs can outlast this function
+	turn.Store(first)
+	defer func() { turn.Load().End() }()
+	keepTurn := func(int64) {
+		if turn.Load().Extend(readPatience) {
+			return
+		}
+		if again, err := s.Limit.Wait(ctx, readPatience); err == nil {
+			turn.Store(again)
+		}
+	}
+
+	s.mu.Lock()
+	_, isStillListed := s.states[f.key()]
+	s.mu.Unlock()
+	if !isStillListed {
+		return false, nil
+	}
+
+	v, err := s.verifyFile(ctx, f, keepTurn)
+	if ctx.Err() != nil {
+		return false, ctx.Err()
+	}
+	s.record(f, v, err)
+	return err == nil && v.Valid(), nil
 }
 
 // next returns the file to read now. It logs what the comparison finds on the way.

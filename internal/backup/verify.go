@@ -153,8 +153,22 @@ func (s *Store) verify(ctx context.Context, f File, v *Verdict, progress func(re
 		return cmp.Or[error](checksumErr, problem(ReasonScratch, "the sha256 is right, but there is no place to unpack the file: %w", copied.err))
 	}
 
-	v.Contents, err = readContents(file)
+	v.Contents, err = readContents(pages{file: file, source: r.source})
 	return cmp.Or(err, checksumErr)
+}
+
+// pages reads a database after its source has been read to the end. It keeps calling the progress
+// function, which shows that the work does not hang.
+type pages struct {
+	file   io.ReaderAt
+	source *source
+}
+
+func (p pages) ReadAt(buffer []byte, offset int64) (int, error) {
+	if p.source.progress != nil {
+		p.source.progress(p.source.read)
+	}
+	return p.file.ReadAt(buffer, offset)
 }
 
 // checksum reads the whole snapshot, and checks its size and the sha256 that follows the database.
