@@ -29,10 +29,12 @@ func clockCollector() Collector {
 
 const (
 	// samplePause is the minimum time between two samples once the error is below lowError.
-	// Before that, it is samplePauseHigh.
+	// Before that, it is samplePauseHigh, but only for maxFastSamples: the error of a slow or
+	// distant member stays higher.
 	samplePause     = 5 * time.Second
 	samplePauseHigh = 500 * time.Millisecond
 	lowError        = 50 * time.Millisecond
+	maxFastSamples  = 20
 	sampleTimeout   = 3 * time.Second
 	readyTimeout    = 200 * time.Millisecond // how long a scrape waits for the first samples
 	sampleIdle      = time.Minute            // how long sampling continues after the last scrape
@@ -60,6 +62,7 @@ type memberClock struct {
 	mu        sync.Mutex
 	estimator clockskew.Estimator
 	samples   int
+	imprecise int   // samples in a row that left the error above lowError
 	failures  int   // in a row
 	err       error // of the newest sample
 }
@@ -123,9 +126,16 @@ func (m *memberClock) sample(ctx context.Context) time.Duration {
 		// the error starts at half a second and not above.
 		return max(2*at.Received.Sub(at.Sent), 5*time.Millisecond)
 	}
-	now, pause := time.Now(), samplePauseHigh
+
+	now := time.Now()
+	m.imprecise++
 	if _, width, _ := m.estimator.Estimate(now); width <= lowError {
-		pause = samplePause
+		m.imprecise = 0
+	}
+
+	pause := samplePause
+	if m.imprecise > 0 && m.imprecise <= maxFastSamples {
+		pause = samplePauseHigh
 	}
 	return time.Until(m.estimator.Next(now.Add(pause)))
 }
