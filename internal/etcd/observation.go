@@ -23,6 +23,10 @@ type Observation struct {
 	Took      time.Duration // until the last answer
 	Endpoints []Answers     // configured endpoints first
 
+	// Stalled says that requests timed out while this process was waiting for a CPU for most of the
+	// time. The members may be healthy.
+	Stalled bool
+
 	// ClusterID is the one that most voters report; 0 if no voter answers.
 	ClusterID uint64
 	// Members is the member list that most endpoints report, in the order of the ids, each
