@@ -69,6 +69,8 @@ func backupCollector() Collector {
 // watchStore lists and reads the store in two jobs: reading may take hours if it is limited.
 // They do not wait for a scrape, since reading a snapshot takes a while.
 func watchStore(store *backup.Store, d Deps) {
+	store.Limit = d.Limits.Snapshots
+
 	list := &job{jobs: d.Jobs, log: d.Log, run: func(ctx context.Context) time.Duration {
 		_ = store.Refresh(ctx) // the report has the error
 		return store.Config.CheckInterval

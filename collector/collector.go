@@ -18,6 +18,7 @@ import (
 	"github.com/etcdops/etcdops/internal/backup"
 	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/limit"
 )
 
 // Namespace is the prefix of every metric.
@@ -49,6 +50,7 @@ func All() []Collector {
 // Deps is what collectors need besides the observation.
 type Deps struct {
 	Jobs             *Jobs
+	Limits           Limits
 	Cluster          *etcd.Cluster
 	DataDirs         map[string]string // client URL: data directory of the member on this host
 	WALDirs          map[string]string // client URL: its --wal-dir
@@ -56,6 +58,13 @@ type Deps struct {
 	Keyspaces        []config.Keyspace
 	Backups          []*backup.Store
 	Log              *slog.Logger
+}
+
+// Limits bound the work of all clusters together. One that is nil bounds nothing.
+type Limits struct {
+	Connecting *limit.Limit // first scrapes; see Scraper.Start
+	KeyCounts  *limit.Limit
+	Snapshots  *limit.Limit // that are being read
 }
 
 // Metric is one row of a collector's table. Scrapes and docs/metrics.md use it.
@@ -76,18 +85,23 @@ func gauge(name, help string, labels ...string) Metric {
 // ExporterMetrics are added to the metrics of every cluster.
 func ExporterMetrics() []Metric {
 	return []Metric{
-		gauge("exporter_collector_success", "Whether the collector could export all of its metrics. An endpoint that is down is no failure: endpoint_up reports it.", "collector"),
+		gauge("exporter_collector_success", "Whether the collector could export all of its metrics. An endpoint that is down is no failure: endpoint_up reports it. The collector \"etcd\" is 0, and all metrics of the cluster are absent, if the exporter was too busy to measure them or has not connected yet.", "collector"),
 		gauge("exporter_collector_duration_seconds", "Duration of the collector. The requests to etcd, which all collectors share, are the collector \"etcd\".", "collector"),
 		{"exporter_rpc_errors_total", "Failed requests to the endpoints of the cluster, without expected refusals. code is the gRPC code.", prometheus.CounterValue, []string{"method", "code"}},
 	}
 }
 
-// ProcessMetrics are only on /metrics: whether the last reload succeeded, and when one did.
+// The metrics that the exporter has besides those of its scrapers.
+var (
+	ReloadSuccessful = gauge("exporter_config_last_reload_successful", "Whether the last configuration reload attempt was successful.")
+	ReloadTimestamp  = gauge("exporter_config_last_reload_success_timestamp_seconds", "Timestamp of the last successful configuration reload.")
+	ConfigValid      = gauge("exporter_cluster_config_valid", "0 if the cluster has a bad file or missing credentials; the log and the status page have the error. name is that of the cluster. /metrics has a series for each cluster of the shard, and /probe for its own.", "name")
+	ShardInfo        = gauge("exporter_shard_info", "Always 1. shard and shards are I and N of --shard=I/N, or 0 and 1.", "shard", "shards")
+)
+
+// ProcessMetrics are on /metrics, however many clusters there are.
 func ProcessMetrics() []Metric {
-	return []Metric{
-		gauge("exporter_config_last_reload_successful", "Whether the last configuration reload attempt was successful."),
-		gauge("exporter_config_last_reload_success_timestamp_seconds", "Timestamp of the last successful configuration reload."),
-	}
+	return []Metric{ReloadSuccessful, ReloadTimestamp, ConfigValid, ShardInfo}
 }
 
 // Output receives the metrics of one scrape, and the results that the status page shows.

@@ -13,6 +13,7 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/keyspace"
+	"github.com/etcdops/etcdops/internal/limit"
 )
 
 func keyspaceCollector() Collector {
@@ -33,7 +34,7 @@ func keyspaceCollector() Collector {
 			}
 			var all []*Keyspace
 			for _, c := range d.Keyspaces {
-				k := &Keyspace{Keyspace: c, cluster: d.Cluster, counter: keyspace.New(c.Prefix, c.MaxGroups)}
+				k := &Keyspace{Keyspace: c, cluster: d.Cluster, limit: d.Limits.KeyCounts, counter: keyspace.New(c.Prefix, c.MaxGroups)}
 				k.job = job{jobs: d.Jobs, log: d.Log, run: k.scan, idle: idleScans * k.Interval}
 				all = append(all, k)
 			}
@@ -55,6 +56,8 @@ const (
 	longestPause = 15 * time.Minute
 	// idleScans is how many intervals scans continue without a scrape.
 	idleScans = 10
+	// scanPatience is how long a request may hang before another scan begins.
+	scanPatience = 3 * time.Second
 	// defaultRoot is the prefix of the Kubernetes API server without --etcd-prefix.
 	defaultRoot = "/registry/"
 )
@@ -64,6 +67,7 @@ type Keyspace struct {
 	config.Keyspace
 	job
 	cluster *etcd.Cluster
+	limit   *limit.Limit
 	counter *keyspace.Counter
 	load    time.Duration // request time of the previous scan
 
@@ -120,16 +124,23 @@ func (k *Keyspace) update(o *etcd.Observation, out *Output) error {
 
 // scan counts the keys once. If a member fails, the next one is asked.
 func (k *Keyspace) scan(ctx context.Context) time.Duration {
+	turn, err := k.limit.Wait(ctx, scanPatience)
+	if err != nil {
+		return 0
+	}
+	defer turn.End()
+
 	k.mu.Lock()
 	latest := k.latest
 	k.mu.Unlock()
 	start, requestTime := time.Now(), time.Duration(0)
 	var errs []error
 	for _, e := range backgroundEndpoints(latest) {
-		scanner := k.cluster.Client(e.URL)
-		if scanner == nil {
+		client := k.cluster.Client(e.URL)
+		if client == nil {
 			continue
 		}
+		scanner := withTurn{client: client, turn: turn}
 		result, err := k.counter.Scan(ctx, scanner)
 		requestTime += result.RequestTime
 		switch {
@@ -158,6 +169,18 @@ func (k *Keyspace) scan(ctx context.Context) time.Duration {
 	}
 	k.finish(keyspace.Result{}, start, errors.Join(errs...))
 	return k.pause(requestTime)
+}
+
+// withTurn keeps the turn of a scan for as long as its requests are answered.
+type withTurn struct {
+	client *etcd.Client
+	turn   *limit.Turn
+}
+
+func (w withTurn) Range(ctx context.Context, q etcd.RangeQuestion) (etcd.RangeAnswer, error) {
+	defer w.turn.Extend(scanPatience)
+	w.turn.Extend(scanPatience)
+	return w.client.Range(ctx, q)
 }
 
 // useRoot changes the prefix if the API server uses another root than defaultRoot, as OpenShift does.

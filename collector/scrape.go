@@ -4,6 +4,7 @@ package collector
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -17,11 +18,20 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/limit"
 )
 
 // maxScrapes is how many different scrapes of a cluster may run at the same time: etcd must not
 // suffer from its monitoring.
 const maxScrapes = 10
+
+// connectPatience is how long a first scrape may take before that of another cluster begins.
+const connectPatience = time.Second
+
+// requestsCollector is the name of the requests to etcd in the metrics about collectors.
+const requestsCollector = "etcd"
+
+var errStalled = errors.New("requests timed out while the exporter was waiting for a CPU, so the state of the cluster is unknown: give it more CPU, or use --shard")
 
 // Scraper collects the metrics of one cluster.
 type Scraper struct {
@@ -32,6 +42,9 @@ type Scraper struct {
 	slots   *semaphore.Weighted
 	running singleflight.Group
 	last    atomic.Pointer[Results]
+
+	connecting *limit.Limit
+	started    chan struct{} // closed when the cluster may connect; nil without a limit
 
 	mu      sync.Mutex
 	failing map[string]bool // collectors
@@ -45,6 +58,11 @@ type enabledCollector struct {
 // NewScraper prepares the named collectors.
 func NewScraper(names []string, deps Deps) *Scraper {
 	s := &Scraper{cluster: deps.Cluster, log: deps.Log, slots: semaphore.NewWeighted(maxScrapes), descs: map[string]desc{}, failing: map[string]bool{}}
+	if deps.Limits.Connecting != nil {
+		s.connecting = deps.Limits.Connecting
+		s.started = make(chan struct{})
+	}
+
 	s.describe(ExporterMetrics())
 	for _, c := range All() {
 		if !slices.Contains(names, c.Name) {
@@ -75,6 +93,36 @@ func (s *Scraper) Names() []string {
 
 // Last gives the results of the newest scrape of all collectors, nil before the first.
 func (s *Scraper) Last() *Results { return s.last.Load() }
+
+// Start waits for a turn of Limits.Connecting, and scrapes for the first time. That opens the
+// connections, starts the key counts and fills the status page. With that limit, it must be called
+// once, and scrapes send no request before the turn has come.
+func (s *Scraper) Start(ctx context.Context, timeout time.Duration) {
+	turn, err := s.connecting.Wait(ctx, connectPatience)
+	if err != nil {
+		return
+	}
+	defer turn.End()
+
+	if s.started != nil {
+		close(s.started)
+	}
+	_, _ = s.Scrape(ctx, nil, timeout)
+}
+
+// awaitStart reports whether the cluster may connect within d.
+func (s *Scraper) awaitStart(d time.Duration) bool {
+	if s.started == nil {
+		return true
+	}
+
+	select {
+	case <-s.started:
+		return true
+	case <-time.After(d):
+		return false
+	}
+}
 
 // Scrape observes the cluster within timeout and returns the metrics. only selects
 // collectors; empty means all. Equal scrapes at the same time share one observation, which
@@ -110,12 +158,31 @@ func (s *Scraper) scrape(ctx context.Context, only []string) ([]*dto.MetricFamil
 			needs |= c.Needs
 		}
 	}
-	// Requests end a little before the scrape does, so that there is time left to answer it.
+
 	deadline, _ := ctx.Deadline()
+	if !s.awaitStart(time.Until(deadline) / 4) {
+		return s.unmeasured()
+	}
+
+	// Requests end a little before the scrape does, so that there is time left to answer it.
 	left := time.Until(deadline)
 	requests, cancel := context.WithTimeout(ctx, left-min(left/5, 500*time.Millisecond))
 	defer cancel()
-	return s.Collect(s.cluster.Observe(requests, needs), only)
+	o := s.cluster.Observe(requests, needs)
+
+	if o.Stalled {
+		s.logFailure(requestsCollector, errStalled)
+		return s.unmeasured()
+	}
+	s.logFailure(requestsCollector, nil)
+	return s.Collect(o, only)
+}
+
+// unmeasured returns the metrics of a scrape that has learned nothing about the cluster.
+func (s *Scraper) unmeasured() ([]*dto.MetricFamily, error) {
+	out := &Output{descs: s.descs, seen: map[string]bool{}}
+	out.AddBool("exporter_collector_success", false, requestsCollector)
+	return out.gather()
 }
 
 // Collect turns an observation into metrics. only selects collectors; empty means all.
@@ -137,13 +204,18 @@ func (s *Scraper) Collect(o *etcd.Observation, only []string) ([]*dto.MetricFami
 		out.AddBool("exporter_collector_success", err == nil, c.Name)
 		out.Add("exporter_collector_duration_seconds", time.Since(start).Seconds(), c.Name)
 	}
-	out.Add("exporter_collector_duration_seconds", o.Took.Seconds(), "etcd")
+	out.Add("exporter_collector_duration_seconds", o.Took.Seconds(), requestsCollector)
 	for call, count := range o.RPCErrors {
 		out.Add("exporter_rpc_errors_total", float64(count), call.Method, call.Code)
 	}
 	if len(only) == 0 {
-		s.last.Store(&out.Results)
+		out.AddBool("exporter_collector_success", true, requestsCollector)
+		s.last.Store(new(out.Results)) // a pointer into out would keep all of its metrics
 	}
+	return out.gather()
+}
+
+func (out *Output) gather() ([]*dto.MetricFamily, error) {
 	registry := prometheus.NewRegistry()
 	if err := registry.Register(out); err != nil {
 		return nil, err

@@ -82,6 +82,12 @@ func (f *flags) programFlags() {
 	f.flag("config.file", "YAML configuration file. Cannot be used with --etcd.* and --backup.*. (default: none)").
 		PlaceHolder("FILE").StringVar(&f.options.ConfigFile)
 	f.flag("config.check", "Validate the configuration, print errors and exit with status 0 or 1. (default: off)").BoolVar(&f.check)
+	f.flag("shard", "Only monitor the share I of N of the clusters, selected by a hash of their names. I is from 0 to N-1. Run N processes with the same configuration. (default: all clusters)").
+		PlaceHolder("I/N").SetValue(&f.options.Shard)
+	f.flag("limit.snapshot-reads", "Maximum number of snapshots that are read at a time, of all clusters. One that hangs for 5s no longer counts.").
+		Default("4").IntVar(&f.options.MaxSnapshotReads)
+	f.flag("limit.key-counts", "Maximum number of key counts that run at a time, of all clusters. One that hangs for 3s no longer counts.").
+		Default("8").IntVar(&f.options.MaxKeyCounts)
 	f.flag("scrape.timeout", "Maximum duration of a scrape. A shorter timeout sent by Prometheus takes precedence.").Default("5s").SetValue(cli.Duration("--scrape.timeout", &f.options.ScrapeTimeout))
 	f.flag("scrape.timeout-offset", "Offset to subtract from the timeout sent by Prometheus.").
 		Default("250ms").SetValue(cli.Duration("--scrape.timeout-offset", &f.options.TimeoutOffset))
@@ -170,6 +176,10 @@ func (f *flags) validate() error {
 		return errors.New("--config.file is empty")
 	case o.ConfigFile != "" && len(both) > 0:
 		return fmt.Errorf("--config.file cannot be used with %s: set it in the file", strings.Join(both, ", "))
+	case *f.set["shard"] && o.ConfigFile == "":
+		return errors.New("--shard needs --config.file, which lists the clusters")
+	case o.MaxSnapshotReads < 1 || o.MaxKeyCounts < 1:
+		return errors.New("--limit.snapshot-reads and --limit.key-counts must be at least 1")
 	case o.Cluster.ProbeKey == "":
 		return errors.New("--etcd.probe-key is empty: use a key that the user may read; it need not exist")
 	case o.ScrapeTimeout < 10*time.Millisecond:

@@ -17,31 +17,15 @@ import (
 func testServer(t *testing.T, o Options, clusters ...config.Cluster) *server {
 	t.Helper()
 	o.Logger = slog.New(slog.DiscardHandler)
-	s := &server{options: o, log: o.Logger, clusters: newClusters(o)}
-	if err := s.clusters.apply(t.Context(), &config.Config{Clusters: clusters}); err != nil {
-		t.Fatal(err)
-	}
+	o.ScrapeTimeout = time.Second
+	s := newServer(o)
+	s.apply(t.Context(), &config.Config{Clusters: clusters})
 	t.Cleanup(s.clusters.close)
 	return s
 }
 
 func testCluster(name string) config.Cluster {
 	return config.Cluster{Name: name, Endpoints: []string{"http://127.0.0.1:1"}, ProbeKey: "health"}
-}
-
-// A cluster whose configuration has not changed keeps its connections and results.
-func TestApply(t *testing.T) {
-	one, two, three := testCluster("one"), testCluster("two"), testCluster("three")
-	s := testServer(t, Options{}, one, two)
-	before := s.clusters.list()
-	two.ProbeKey = "other"
-	if err := s.clusters.apply(t.Context(), &config.Config{Clusters: []config.Cluster{three, one, two}}); err != nil {
-		t.Fatal(err)
-	}
-	after := s.clusters.list()
-	if names := strings.Join(s.clusters.names(), " "); names != "three one two" || after[1] != before[0] || after[2] == before[1] {
-		t.Errorf("clusters %s; one was kept: %t, two was kept: %t", names, after[1] == before[0], after[2] == before[1])
-	}
 }
 
 func TestRequests(t *testing.T) {

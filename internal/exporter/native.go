@@ -29,13 +29,13 @@ func (s *server) nativeMetrics(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	endpoint := strings.TrimSuffix(given[0], "/")
-	if !slices.ContainsFunc(c.etcd.Endpoints(), func(e etcd.Endpoint) bool { return e.URL == endpoint }) {
-		http.Error(w, fmt.Sprintf("%.200q is not an endpoint of cluster %s; /sd/native lists them", endpoint, c.config.Name), http.StatusNotFound)
+	if !slices.ContainsFunc(c.endpoints(), func(e etcd.Endpoint) bool { return e.URL == endpoint }) {
+		http.Error(w, fmt.Sprintf("%.200q is not an endpoint of cluster %s; /sd/native lists them", endpoint, c.name), http.StatusNotFound)
 		return
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), s.timeout(r))
 	defer cancel()
-	resp, err := c.etcd.Metrics(ctx, endpoint, r.Header.Get("Accept-Encoding"))
+	resp, err := c.monitor.etcd.Metrics(ctx, endpoint, r.Header.Get("Accept-Encoding"))
 	if err != nil {
 		code := http.StatusBadGateway
 		if errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil {
@@ -55,7 +55,7 @@ func (s *server) nativeMetrics(w http.ResponseWriter, r *http.Request) {
 		_ = http.NewResponseController(w).SetWriteDeadline(deadline.Add(time.Second))
 	}
 	if _, err := io.Copy(w, resp.Body); err != nil {
-		s.log.Debug("native metrics interrupted", "cluster", c.config.Name, "url", endpoint, "err", err)
+		s.log.Debug("native metrics interrupted", "cluster", c.name, "url", endpoint, "err", err)
 		panic(http.ErrAbortHandler) // so that the client notices that the response is incomplete
 	}
 }

@@ -3,14 +3,17 @@
 package exporter
 
 import (
+	"cmp"
 	_ "embed" // the templates
 	"fmt"
 	"html/template"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/dustin/go-humanize"
+	"github.com/dustin/go-humanize/english"
 	"github.com/prometheus/common/model"
 
 	"github.com/etcdops/etcdops/collector"
@@ -28,8 +31,10 @@ var (
 
 // Cluster is a cluster on the status page.
 type Cluster struct {
-	Name string
-	Last *collector.Results // nil before the first scrape
+	Name      string
+	Labels    map[string]string
+	ConfigErr error              // a bad file or missing credentials
+	Last      *collector.Results // nil before the first scrape
 }
 
 // clusterView is what the template shows of a cluster.
@@ -38,15 +43,51 @@ type clusterView struct {
 	State    string
 	Level    Level
 	Problems []Problem
-	Facts    [][2]string // name and value
-	Scrape   string      // path of its metrics
+	Facts    [][2]string   // name and value
+	Voters   string        // healthy ones, such as "2 of 3"; empty if no member is known
+	Largest  *etcd.Answers // the endpoint with the largest database, or nil
 	Age      string
 }
 
-// WritePage writes the status page.
-func WritePage(w io.Writer, now time.Time, version string, clusters []Cluster) error {
-	page := template.New("page").Funcs(template.FuncMap{
+// page is a status page.
+type page struct {
+	Version string
+	Shard   string // I/N, or empty
+	Now     time.Time
+	IsFleet bool // /metrics has no cluster, and / is a list
+	IsList  bool // one row for each cluster, instead of the details of one
+
+	Clusters []clusterView // worst first
+	Counts   []stateCount  // likewise
+}
+
+// stateCount is the number of clusters in a state.
+type stateCount struct {
+	State    string
+	Level    Level
+	Clusters int
+}
+
+func (p page) write(w io.Writer, clusters []Cluster) error {
+	now := p.Now
+	for _, c := range clusters {
+		p.Clusters = append(p.Clusters, viewOf(c, now))
+	}
+	slices.SortStableFunc(p.Clusters, func(a, b clusterView) int {
+		return cmp.Or(cmp.Compare(b.Level, a.Level), cmp.Compare(b.State, a.State))
+	})
+
+	for i, c := range p.Clusters {
+		if i == 0 || c.State != p.Clusters[i-1].State {
+			p.Counts = append(p.Counts, stateCount{State: c.State, Level: c.Level})
+		}
+		p.Counts[len(p.Counts)-1].Clusters++
+	}
+
+	html := template.New("page").Funcs(template.FuncMap{
 		"clean":        func(s string) string { return display.Clean(s, 200) },
+		"detail":       func(s string) string { return display.Clean(s, 500) },
+		"plural":       english.Plural,
 		"bytes":        display.Size[int64],
 		"comma":        humanize.Comma,
 		"ago":          func(t time.Time) string { return humanize.RelTime(t, now, "ago", "from now") },
@@ -58,34 +99,53 @@ func WritePage(w io.Writer, now time.Time, version string, clusters []Cluster) e
 		"group":        keyspace.Label,
 		"first":        func(n int, groups []keyspace.Group) []keyspace.Group { return groups[:min(n, len(groups))] },
 	})
-	if _, err := page.Parse(pageHTML); err != nil {
+	if _, err := html.Parse(pageHTML); err != nil {
 		return err
 	}
-	views := make([]clusterView, len(clusters))
-	for i, c := range clusters {
-		views[i] = viewOf(c, now)
-		if len(clusters) == 1 {
-			views[i].Scrape = "/metrics"
-		}
+	return html.Execute(w, p)
+}
+
+// configProblem is that of a cluster with a bad file or missing credentials.
+func configProblem(c Cluster) Problem {
+	summary := "The configuration is invalid: the last valid one is in use"
+	if c.Last == nil {
+		summary = "The configuration is invalid: the cluster is not monitored"
 	}
-	return page.Execute(w, map[string]any{"Version": version, "Clusters": views})
+	return Problem{Level: Warning, Alert: "EtcdMonitoringDegraded", Summary: summary, Details: strings.Split(c.ConfigErr.Error(), "\n")}
 }
 
 func viewOf(c Cluster, now time.Time) clusterView {
-	v := clusterView{Cluster: c, State: "not scraped yet", Level: Unknown, Scrape: "/probe?cluster=" + template.URLQueryEscaper(c.Name)}
-	if c.Last == nil {
-		return v
+	v := clusterView{Cluster: c, State: "not scraped yet", Level: Unknown}
+	if c.Last != nil {
+		v.Problems = Problems(c.Last, now)
+		v.describe(now)
 	}
-	v.Problems = Problems(c.Last, now)
+	if c.ConfigErr != nil {
+		v.Problems = append(v.Problems, configProblem(c))
+	}
+
+	if len(v.Problems) > 0 {
+		v.Level = v.Problems[0].Level
+		v.State = v.Level.String()
+	}
+	return v
+}
+
+// describe adds what the last scrape has found, apart from problems.
+func (v *clusterView) describe(now time.Time) {
+	c := v.Cluster
+	for i := range c.Last.Endpoints {
+		e := &c.Last.Endpoints[i]
+		if e.Up() && (v.Largest == nil || e.Status.DBSize > v.Largest.Status.DBSize) {
+			v.Largest = e
+		}
+	}
+
 	v.Age = now.Sub(c.Last.At).Round(time.Second).String()
 	v.State, v.Level = "healthy", OK
 	quorum := c.Last.HasQuorum()
 	if quorum.Status == etcd.Unknown {
 		v.State, v.Level = "unknown", Unknown
-	}
-	if len(v.Problems) > 0 {
-		v.Level = v.Problems[0].Level
-		v.State = v.Level.String()
 	}
 
 	fact := func(name, format string, args ...any) {
@@ -109,7 +169,8 @@ func viewOf(c Cluster, now time.Time) clusterView {
 		}
 	}
 	if len(voters) > 0 {
-		fact("Healthy voters", "%d of %d", healthy, len(voters))
+		v.Voters = fmt.Sprintf("%d of %d", healthy, len(voters))
+		fact("Healthy voters", "%s", v.Voters)
 	}
 	switch n, unknown := c.Last.FailureTolerance(); {
 	case unknown == "":
@@ -135,5 +196,4 @@ func viewOf(c Cluster, now time.Time) clusterView {
 	if len(alarms) > 0 {
 		fact("Alarms", "%s", strings.Join(alarms, ", "))
 	}
-	return v
 }

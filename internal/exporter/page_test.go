@@ -98,16 +98,16 @@ func TestPage(t *testing.T) {
 	o.Join(nil, nil)
 	o.At = now.Add(-12 * time.Second)
 	r := &collector.Results{Observation: o, Keys: []*collector.Keyspace{{Keyspace: config.Keyspace{Prefix: "/registry/"}}}}
-	var page strings.Builder
-	if err := WritePage(&page, now, "1.2.3", []Cluster{{Name: "prod", Last: r}, {Name: "new"}}); err != nil {
+	var text strings.Builder
+	if err := (page{Now: now, IsFleet: true}).write(&text, []Cluster{{Name: "prod", Last: r}, {Name: "new"}}); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"&lt;script&gt;", "Last scrape 12s ago", "EtcdMemberDown.md", "known issues: ", "not scraped yet", "2 of 3", "/probe?cluster=prod"} {
-		if !strings.Contains(page.String(), want) {
+	for _, want := range []string{"&lt;script&gt;", "Last scrape 12s ago", "EtcdMemberDown.md", "known issues: ", "not scraped yet", "2 of 3", "probe?cluster=prod"} {
+		if !strings.Contains(text.String(), want) {
 			t.Errorf("the page does not contain %q", want)
 		}
 	}
-	if strings.ContainsAny(page.String(), "\x1b\u202e") || strings.Contains(page.String(), "<script") {
+	if strings.ContainsAny(text.String(), "\x1b\u202e") || strings.Contains(text.String(), "<script") {
 		t.Error("the page contains control characters or scripts")
 	}
 }
@@ -120,13 +120,13 @@ func TestPageFormats(t *testing.T) {
 	}
 	r.Endpoints[1].Status.DBSize = r.Endpoints[1].Quota * 97 / 100
 
-	var page strings.Builder
-	if err := WritePage(&page, now, "1.2.3", []Cluster{{Name: "prod", Last: r}}); err != nil {
+	var text strings.Builder
+	if err := (page{Now: now}).write(&text, []Cluster{{Name: "prod", Last: r}}); err != nil {
 		t.Fatal(err)
 	}
 
 	for _, want := range []string{">status: first<", ">status: second<", "due every 6h<", `<progress class="critical"`, `<progress class="ok"`} {
-		if !strings.Contains(page.String(), want) {
+		if !strings.Contains(text.String(), want) {
 			t.Errorf("the page does not contain %q", want)
 		}
 	}

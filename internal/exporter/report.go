@@ -54,9 +54,7 @@ func Report(ctx context.Context, o Options, out io.Writer) error {
 	o.Logger = slog.New(slog.DiscardHandler) // errors are part of the report
 	all := newClusters(o)
 	defer all.close()
-	if err := all.apply(ctx, cfg); err != nil {
-		return err
-	}
+	all.apply(ctx, cfg)
 	r := report{
 		Version: version.Info(), Platform: runtime.GOOS + "/" + runtime.GOARCH, Written: time.Now().UTC(), Collectors: o.Collectors,
 		Contains: "addresses; names of members, backups and built-in Kubernetes resources; subjects and file names of certificates",
@@ -65,7 +63,7 @@ func Report(ctx context.Context, o Options, out io.Writer) error {
 	}
 	var group sync.WaitGroup
 	for i, c := range all.list() {
-		group.Go(func() { r.Clusters[i] = c.report(ctx, o.ScrapeTimeout) })
+		group.Go(func() { r.Clusters[i] = c.monitor.report(ctx, o.ScrapeTimeout) })
 	}
 	group.Wait()
 	if ctx.Err() != nil {
@@ -77,7 +75,7 @@ func Report(ctx context.Context, o Options, out io.Writer) error {
 }
 
 // report scrapes until the background jobs have results.
-func (c *cluster) report(ctx context.Context, timeout time.Duration) clusterReport {
+func (c *monitor) report(ctx context.Context, timeout time.Duration) clusterReport {
 	ctx, cancel := context.WithTimeout(ctx, reportTime)
 	defer cancel()
 	for {

@@ -4,6 +4,7 @@ package exporter
 
 import (
 	"encoding/json"
+	"maps"
 	"net/http"
 	"net/url"
 )
@@ -18,9 +19,9 @@ type targetGroup struct {
 func (s *server) sd(w http.ResponseWriter, r *http.Request) {
 	groups := []targetGroup{}
 	for _, c := range s.clusters.list() {
-		groups = append(groups, s.target(r, "/probe", map[string]string{
-			"__param_cluster": c.config.Name,
-			"cluster":         c.config.Name,
+		groups = append(groups, s.target(r, c, "/probe", map[string]string{
+			"__param_cluster": c.name,
+			"cluster":         c.name,
 		}))
 	}
 	writeJSON(w, groups)
@@ -32,15 +33,15 @@ func (s *server) sd(w http.ResponseWriter, r *http.Request) {
 func (s *server) sdNative(w http.ResponseWriter, r *http.Request) {
 	groups := []targetGroup{}
 	for _, c := range s.clusters.list() {
-		for _, e := range c.etcd.Endpoints() {
+		for _, e := range c.endpoints() {
 			u, err := url.Parse(e.URL)
 			if err != nil {
 				continue // it was parsed when it became known
 			}
-			groups = append(groups, s.target(r, "/native", map[string]string{
-				"__param_cluster": c.config.Name,
+			groups = append(groups, s.target(r, c, "/native", map[string]string{
+				"__param_cluster": c.name,
 				"__param_url":     e.URL,
-				"cluster":         c.config.Name,
+				"cluster":         c.name,
 				"instance":        u.Host,
 				"via":             "etcd_exporter",
 			}))
@@ -50,7 +51,7 @@ func (s *server) sdNative(w http.ResponseWriter, r *http.Request) {
 }
 
 // target makes a target group that leads back to this exporter.
-func (s *server) target(r *http.Request, path string, labels map[string]string) targetGroup {
+func (s *server) target(r *http.Request, c cluster, path string, labels map[string]string) targetGroup {
 	scheme, host := "http", r.Host
 	if r.TLS != nil {
 		scheme = "https"
@@ -58,6 +59,8 @@ func (s *server) target(r *http.Request, path string, labels map[string]string) 
 	if own := s.options.ExternalURL; own != nil {
 		scheme, host, path = own.Scheme, own.Host, own.JoinPath(path).Path
 	}
+
+	maps.Copy(labels, c.labels)
 	labels["__scheme__"] = scheme
 	labels["__metrics_path__"] = path
 	return targetGroup{Targets: []string{host}, Labels: labels}

@@ -35,7 +35,7 @@ func TestClusters(t *testing.T) {
 	check(t, s.up(a), e.get(t, "/probe?cluster=b").has(404, `"b"`, "a"), e.get(t, "/probe").has(400), e.get(t, "/-/healthy").has(200), e.get(t, "/-/ready").has(200))
 
 	write(t, config, two)
-	check(t, e.reload(t).has(200), e.scrape(t, "/probe?cluster=a").up(a), e.scrape(t, "/probe?cluster=b").up(b), e.get(t, "/").has(200, a, b))
+	check(t, e.reload(t).has(200), e.scrape(t, "/probe?cluster=a").up(a), e.scrape(t, "/probe?cluster=b").up(b), e.get(t, "/?cluster=a").has(200, a), e.get(t, "/?cluster=b").has(200, b))
 	s = e.scrape(t, "/metrics") // with several clusters it has only the exporter's own metrics
 	check(t, s.has("endpoint_up none", "exporter_config_last_reload_successful 1"))
 	now := s.value(t, loaded)

@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package e2e
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/etcdops/etcdops/test/lab"
+)
+
+// fleet is a directory with a configuration file that follows the cluster files next to it.
+type fleet struct {
+	dir string
+	lab *lab.Lab
+}
+
+func newFleet(t *testing.T) fleet {
+	t.Helper()
+	f := fleet{dir: t.TempDir(), lab: startLab(t, lab.Options{Members: 1})}
+	write(t, f.file("etcdops"), "cluster_files: ['*.yml']")
+	return f
+}
+
+func (f fleet) file(name string) string { return filepath.Join(f.dir, name+".yml") }
+
+func (f fleet) flag() string { return "--config.file=" + f.file("etcdops") }
+
+// add writes the file of a cluster. more has further lines of YAML.
+func (f fleet) add(t *testing.T, name, certificate, more string) {
+	t.Helper()
+	write(t, f.file(name), fmt.Sprintf("name: %s\nendpoints: [%s]\ntls: {ca_file: %s, cert_file: %s, key_file: %s}\n%s",
+		name, f.lab.Endpoints()[0], f.lab.CAFile(), certificate, f.lab.ClientKey(), more))
+}
+
+// discovered returns the values of a label in /sd.
+func (e *exporter) discovered(t *testing.T, label string) []string {
+	t.Helper()
+	var groups []struct{ Labels map[string]string }
+	must(t, json.Unmarshal([]byte(e.get(t, "/sd").body), &groups))
+
+	var values []string
+	for _, group := range groups {
+		values = append(values, group.Labels[label])
+	}
+	return values
+}
+
+func TestClusterFiles(t *testing.T) {
+	t.Parallel()
+	f := newFleet(t)
+	url := f.lab.Endpoints()[0]
+	late := filepath.Join(f.dir, "late.crt")
+	f.add(t, "a", f.lab.ClientCert(), "labels: {team: red}")
+	f.add(t, "b", late, "labels: {team: blue}")
+	write(t, f.file("c"), "name: [")
+
+	status, _, stderr := runExporter(t, f.flag(), "--config.check")
+	if status != 1 || !strings.Contains(stderr, "(cluster b)") || !strings.Contains(stderr, "c.yml:1") {
+		t.Errorf("--config.check: status %d: %s", status, stderr)
+	}
+
+	e := startExporter(t, f.flag())
+	await(t, "the valid cluster is up", func() error { return e.scrape(t, "/probe?cluster=a").up(url) })
+	check(t,
+		e.scrape(t, "/metrics").has(`exporter_cluster_config_valid{name="a"} 1`, `exporter_cluster_config_valid{name="b"} 0`, `exporter_cluster_config_valid{name="c"} 0`),
+		e.scrape(t, "/probe?cluster=b").has(`exporter_cluster_config_valid{name="b"} 0`),
+		e.get(t, "/sd/native").has(http.StatusOK, `"team":"red"`),
+		e.get(t, "/native?cluster=b&url="+url).has(http.StatusNotFound),
+		e.get(t, "/?cluster=b").has(http.StatusOK, "cert_file", "not monitored"),
+		e.reload(t).has(http.StatusOK, "cluster b has an invalid configuration"),
+	)
+	if teams := e.discovered(t, "team"); !slices.Equal(teams, []string{"red", "blue", ""}) {
+		t.Errorf("/sd has the teams %q", teams)
+	}
+	if page := e.get(t, "/").body; !strings.Contains(page, "3 clusters") || strings.Index(page, "?cluster=b") > strings.Index(page, "?cluster=a") {
+		t.Errorf("the page does not list the worst cluster first:\n%s", page)
+	}
+
+	certificate, err := os.ReadFile(f.lab.ClientCert())
+	must(t, err, os.Remove(f.file("c")))
+	write(t, late, string(certificate))
+	write(t, f.file("a"), "endpoints: {")
+	f.add(t, "d", f.lab.ClientCert(), "")
+
+	await(t, "the changes apply without a reload", func() error {
+		if names := e.discovered(t, "cluster"); !slices.Equal(names, []string{"a", "b", "d"}) {
+			return fmt.Errorf("/sd lists %q", names)
+		}
+		kept := e.scrape(t, "/probe?cluster=a")
+		return errors.Join(kept.up(url), kept.has(`exporter_cluster_config_valid{name="a"} 0`),
+			e.scrape(t, "/probe?cluster=b").up(url), e.scrape(t, "/probe?cluster=d").up(url))
+	})
+	check(t,
+		e.get(t, "/probe?cluster=c").has(http.StatusNotFound),
+		e.logged(t.Context(), 1, "not monitored", "cluster=b"),
+		e.logged(t.Context(), 0, "cluster changed"),
+	)
+}
+
+func TestShardsDivideClusters(t *testing.T) {
+	t.Parallel()
+	f := newFleet(t)
+	for _, name := range strings.Fields("a b c d e f g h") {
+		f.add(t, name, f.lab.ClientCert(), "")
+	}
+
+	// The first 8 bytes of the sha256, modulo 3. Other versions must select the same.
+	for shard, want := range []string{"f", "a b", "c d e g h"} {
+		e := startExporter(t, f.flag(), fmt.Sprintf("--shard=%d/3", shard))
+		if got := strings.Join(e.discovered(t, "cluster"), " "); got != want {
+			t.Errorf("shard %d lists %q, want %q", shard, got, want)
+		}
+		check(t, e.scrape(t, "/metrics").has(fmt.Sprintf(`exporter_shard_info{shard="%d",shards="3"} 1`, shard)))
+		if !strings.Contains(want, "a") {
+			check(t, e.get(t, "/probe?cluster=a").has(http.StatusNotFound, "belongs to shard"))
+		}
+	}
+
+	for _, bad := range []string{"3/3", "1", "0/0", "-1/2", "a/b"} {
+		if status, _, stderr := runExporter(t, f.flag(), "--shard="+bad, "--config.check"); status == 0 || !strings.Contains(stderr, "from 0 to N-1") {
+			t.Errorf("--shard=%s: status %d: %s", bad, status, stderr)
+		}
+	}
+}
+
+func TestKeyCountsTakeTurns(t *testing.T) {
+	t.Parallel()
+	f := newFleet(t)
+	must(t, f.lab.Load(t.Context(), lab.LoadOptions{Events: 5000, Namespaces: 50}))
+	names := strings.Fields("a b c d e f")
+	for _, name := range names {
+		f.add(t, name, f.lab.ClientCert(), "keyspaces: [{prefix: /registry/events/, interval: 1h}]")
+	}
+	e := startExporter(t, f.flag(), "--limit.key-counts=1")
+
+	type span struct{ began, ended float64 }
+	var scans []span
+	for _, name := range names {
+		await(t, "the keys of "+name+" are counted", func() error {
+			return e.scrape(t, "/probe?cluster="+name).has("keyspace_keys 5000")
+		})
+		m := e.scrape(t, "/probe?cluster="+name)
+		ended := m.value(t, "keyspace_scan_timestamp_seconds")
+		scans = append(scans, span{began: ended - m.value(t, "keyspace_scan_duration_seconds"), ended: ended})
+	}
+
+	const rounding, patience = 0.002, 3 // seconds
+	for i, a := range scans {
+		for _, b := range scans[:i] {
+			overlap := min(a.ended, b.ended) - max(a.began, b.began)
+			mayHaveHung := max(a.ended-a.began, b.ended-b.began) > patience
+			if overlap > rounding && !mayHaveHung {
+				t.Errorf("two counts overlap by %.3f s", overlap)
+			}
+		}
+	}
+}
+
+// A timeout while the exporter does not run says nothing about the member.
+func TestStalledExporter(t *testing.T) {
+	t.Parallel()
+	silent, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	must(t, err)
+	defer silent.Close()
+
+	url := "http://" + silent.Addr().String()
+	e := startExporter(t, "--etcd.endpoints="+url)
+	conn, err := silent.Accept()
+	must(t, err)
+	defer conn.Close()
+
+	// The first scrape is running. Its deadline passes while the process is stopped.
+	must(t, e.Signal(syscall.SIGSTOP))
+	time.Sleep(6 * time.Second)
+	must(t, e.Signal(syscall.SIGCONT))
+
+	await(t, "the scrape ends", func() error { return e.logged(t.Context(), 1, "waiting for a CPU") })
+	check(t, e.logged(t.Context(), 0, "endpoint is down"))
+	await(t, "a scrape with a CPU finds the endpoint down", func() error {
+		return e.scrape(t, "/metrics", "X-Prometheus-Scrape-Timeout-Seconds", "1").down(url, "timeout")
+	})
+}
