@@ -11,6 +11,7 @@ import (
 
 	"github.com/etcdops/etcdops/internal/clockskew"
 	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/limit"
 )
 
 func clockCollector() Collector {
@@ -36,6 +37,7 @@ const (
 	lowError        = 50 * time.Millisecond
 	maxFastSamples  = 20
 	sampleTimeout   = 3 * time.Second
+	samplePatience  = time.Second            // how long a sample may hang before another one begins
 	readyTimeout    = 200 * time.Millisecond // how long a scrape waits for the first samples
 	sampleIdle      = time.Minute            // how long sampling continues after the last scrape
 	// maxFailures in a row make an estimate too old to be exported.
@@ -57,6 +59,7 @@ type memberClock struct {
 	job
 	url     string
 	cluster *etcd.Cluster
+	limit   *limit.Limit
 	ready   chan struct{} // closed after two samples
 
 	mu        sync.Mutex
@@ -78,7 +81,7 @@ func (c *clocks) update(o *etcd.Observation, out *Output) error {
 		}
 		m := known[e.URL]
 		if m == nil {
-			m = &memberClock{url: e.URL, cluster: c.deps.Cluster, ready: make(chan struct{})}
+			m = &memberClock{url: e.URL, cluster: c.deps.Cluster, limit: c.deps.Limits.ClockSamples, ready: make(chan struct{})}
 			m.job = job{jobs: c.deps.Jobs, log: c.deps.Log, run: m.sample, idle: sampleIdle}
 		}
 		m.want()
@@ -105,9 +108,16 @@ func (m *memberClock) sample(ctx context.Context) time.Duration {
 	if client == nil { // it was removed meanwhile
 		return samplePause
 	}
+
+	turn, err := m.limit.Wait(ctx, samplePatience)
+	if err != nil {
+		return 0
+	}
 	ctx, cancel := context.WithTimeout(ctx, sampleTimeout)
 	defer cancel()
 	at, err := client.ServerTime(ctx)
+	turn.End()
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if err == nil {

@@ -62,9 +62,10 @@ type Deps struct {
 
 // Limits bound the work of all clusters together. One that is nil bounds nothing.
 type Limits struct {
-	Connecting *limit.Limit // first scrapes; see Scraper.Start
-	KeyCounts  *limit.Limit
-	Snapshots  *limit.Limit // that are being read
+	Connecting   *limit.Limit // first scrapes; see Scraper.Start
+	ClockSamples *limit.Limit
+	KeyCounts    *limit.Limit
+	Snapshots    *limit.Limit // that are being read
 }
 
 // Metric is one row of a collector's table. Scrapes and docs/metrics.md use it.

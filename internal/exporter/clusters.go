@@ -18,8 +18,12 @@ import (
 	"github.com/etcdops/etcdops/internal/limit"
 )
 
-// maxConnecting is how many clusters open their first connections at a time.
-const maxConnecting = 4
+const (
+	// maxConnecting is how many clusters open their first connections at a time.
+	maxConnecting = 4
+	// maxClockSamples at a time. Samples are most of the requests, and so a busy host gets fewer.
+	maxClockSamples = 32
+)
 
 // clusters holds the clusters of this shard.
 type clusters struct {
@@ -60,9 +64,10 @@ type monitor struct {
 
 func newClusters(o Options) *clusters {
 	limits := collector.Limits{
-		Connecting: limit.New(maxConnecting),
-		KeyCounts:  limit.New(o.MaxKeyCounts),
-		Snapshots:  limit.New(o.MaxSnapshotReads),
+		Connecting:   limit.New(maxConnecting),
+		ClockSamples: limit.New(maxClockSamples),
+		KeyCounts:    limit.New(o.MaxKeyCounts),
+		Snapshots:    limit.New(o.MaxSnapshotReads),
 	}
 	return &clusters{options: o, log: o.Logger, limits: limits}
 }
