@@ -6,6 +6,7 @@
 package dispatch
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -26,6 +27,13 @@ const (
 	lastRetry  = 10 * time.Minute
 	// outageRetry is the pause between two attempts to end NOSPACE or to take a rescue snapshot.
 	outageRetry = 15 * time.Second
+
+	// Each run reads its cluster, so alerts for many clusters start gradually: maxStarting at a
+	// time. A run that takes longer than startTime makes room for the next one.
+	maxStarting = 4
+	startTime   = 2 * time.Second
+
+	noSpaceAlert = "EtcdAlarmNoSpace"
 )
 
 // Config is what a reload replaces.
@@ -82,6 +90,7 @@ type Attempt struct {
 type running struct {
 	cluster     string
 	alertPolicy string // empty for a manual run
+	since       time.Time
 	stop        context.CancelCauseFunc
 	ended       chan struct{}
 	progress    string
@@ -158,14 +167,23 @@ func (d *Dispatcher) Wait() {
 	d.runs.Wait()
 }
 
-// startDue starts a run for each alert that needs one now.
+// dueAlert is an alert that needs a run now.
+type dueAlert struct {
+	state.Alert
+	policy config.Policy
+	since  time.Time
+}
+
+// startDue starts runs for the alerts that need one now: all that are urgent, and of the others the
+// few that have waited longest.
 func (d *Dispatcher) startDue(ctx context.Context) {
 	configuration := d.current()
 	busy := d.busyAlerts() // before the alerts are read: a run settles its alert before it ends
 
+	var urgent, routine []dueAlert
 	for _, a := range d.State.Alerts() {
-		request := Request{Cluster: a.Cluster, Policy: a.Policy}
-		policy, cluster, err := configuration.choose(request)
+		policy, cluster, err := configuration.choose(Request{Cluster: a.Cluster, Policy: a.Policy})
+		attempt := d.LastAttempt(a)
 
 		switch {
 		case busy[[2]string{a.Policy, a.Cluster}]:
@@ -175,16 +193,52 @@ func (d *Dispatcher) startDue(ctx context.Context) {
 			}
 		case err != nil:
 			d.handled(a, "the configuration does not allow it any more: "+err.Error())
-		case d.LastAttempt(a).isDue(policy, cluster.History.Latest()):
-			run := d.newRun(a.Cluster, policy, remediate.Trigger{Kind: remediate.TriggerAlert, Alert: a.Name, Fingerprint: a.Fingerprint, FiringSince: a.FiringSince})
-			run.Mode = policy.Mode
-			run.AcceptedAt = a.AcceptedAt
-			if _, err := d.start(ctx, run, request); err != nil {
-				d.Log.Error("run failed to start", "policy", a.Policy, "cluster", a.Cluster, "err", err)
-				d.settle(run)
-			}
+		case !attempt.isDue(policy, cluster.History.Latest()):
+		case isUrgent(a, policy, cluster.History.Latest()):
+			urgent = append(urgent, dueAlert{Alert: a, policy: policy})
+		default:
+			routine = append(routine, dueAlert{Alert: a, policy: policy, since: cmp.Or(attempt.Next, a.AcceptedAt)})
 		}
 	}
+
+	slices.SortStableFunc(routine, func(a, b dueAlert) int { return a.since.Compare(b.since) })
+	room := max(maxStarting-d.starting(), 0)
+
+	for _, a := range slices.Concat(urgent, routine[:min(len(routine), room)]) {
+		run := d.newRun(a.Cluster, a.policy, remediate.Trigger{Kind: remediate.TriggerAlert, Alert: a.Name, Fingerprint: a.Fingerprint, FiringSince: a.FiringSince})
+		run.Mode = a.policy.Mode
+		run.AcceptedAt = a.AcceptedAt
+		if _, err := d.start(ctx, run, Request{Cluster: a.Cluster, Policy: a.Policy}); err != nil {
+			d.Log.Error("run failed to start", "policy", a.Policy, "cluster", a.Cluster, "err", err)
+			d.settle(run)
+		}
+	}
+}
+
+// isUrgent reports whether the run for an alert may end NOSPACE or take a rescue snapshot. The name of
+// the alert counts too, because the cluster may not have been observed yet.
+func isUrgent(a state.Alert, policy config.Policy, latest *etcd.Observation) bool {
+	switch {
+	case policy.Mode == config.ModePlan:
+		return false
+	case policy.Action == config.ActionSnapshot:
+		return a.Name == config.QuorumLostAlert || len(latest.Survivors()) > 0
+	default:
+		return policy.EndsOutage() && (a.Name == noSpaceAlert || latest.NoSpace())
+	}
+}
+
+// starting returns the number of runs in progress that have begun within startTime.
+func (d *Dispatcher) starting() (count int) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+
+	for _, r := range d.running {
+		if time.Since(r.since) < startTime {
+			count++
+		}
+	}
+	return count
 }
 
 // busyAlerts returns policy and cluster of the alerts whose run is in progress or awaits approval.
@@ -264,12 +318,8 @@ func (a Attempt) isDue(policy config.Policy, latest *etcd.Observation) bool {
 }
 
 func (d *Dispatcher) pending(policy, cluster string) (state.Alert, bool) {
-	for _, a := range d.State.Alerts() {
-		if a.Policy == policy && a.Cluster == cluster && !a.Handled {
-			return a, true
-		}
-	}
-	return state.Alert{}, false
+	a, firing := d.State.Alert(policy, cluster)
+	return a, firing && !a.Handled
 }
 
 // settle decides what becomes of a pending alert after its run.
@@ -303,8 +353,8 @@ func (d *Dispatcher) settle(run *remediate.Run) {
 // retryPause returns the time between a run that did not succeed and the next attempt.
 func retryPause(run *remediate.Run, earlierAttempts int) time.Duration {
 	backoff := min(firstRetry<<min(earlierAttempts, 10), lastRetry)
-	isUrgent := config.Policy{Action: run.Action}.EndsOutage() || run.Trigger.Alert == config.QuorumLostAlert
-	unreachable := run.Plan == nil && isUrgent
+	forOutage := config.Policy{Action: run.Action}.EndsOutage() || run.Trigger.Alert == config.QuorumLostAlert
+	unreachable := run.Plan == nil && forOutage
 	lastStepFailed := len(run.Steps) > 0 && !run.Steps[len(run.Steps)-1].Done()
 
 	switch {

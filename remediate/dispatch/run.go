@@ -192,7 +192,7 @@ func (d *Dispatcher) newRun(cluster string, p config.Policy, t remediate.Trigger
 // start stores a run, executes it in the background, and returns it as it is now.
 func (d *Dispatcher) start(ctx context.Context, run *remediate.Run, q Request) (*remediate.Run, error) {
 	ctx, stop := context.WithCancelCause(ctx)
-	entry := &running{cluster: run.Cluster, stop: stop, ended: make(chan struct{})}
+	entry := &running{cluster: run.Cluster, since: time.Now(), stop: stop, ended: make(chan struct{})}
 	if !run.Manual() {
 		entry.alertPolicy = run.Policy
 	}

@@ -4,12 +4,14 @@ package dispatch
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/remediate"
+	"github.com/etcdops/etcdops/remediate/state"
 )
 
 // editPolicy reloads the configuration with a change.
@@ -180,5 +182,40 @@ func TestStalled(t *testing.T) {
 
 		w.writes.Add(1)
 		w.wantAfter(t, time.Minute, remediate.Failed, remediate.Failed)
+	})
+}
+
+// TestManyAlerts: routine runs start gradually, also if they hang, and a recovery does not wait for them.
+func TestManyAlerts(t *testing.T) {
+	const routine = 40
+	inWorld(t, config.ModeEnforce, routine, func(w *world) {
+		w.took = time.Hour
+		c := w.current()
+		c.Policies = []config.Policy{{Name: "recover", Mode: config.ModeEnforce, Action: config.ActionRecoverSpace, Clusters: []string{"a"}}}
+
+		var alerts []state.Alert
+		for i := range routine {
+			name := fmt.Sprint(i)
+			c.Policies = append(c.Policies, config.Policy{Name: name, Mode: config.ModeEnforce, Action: config.ActionCompact, Clusters: []string{name}})
+			c.Clusters = append(c.Clusters, remediate.Cluster{Name: name, Live: w, History: w})
+			alerts = append(alerts, state.Alert{Policy: name, Cluster: name})
+		}
+		w.Configure(c)
+		settle(0)
+
+		w.noSpace.Store(true)
+		if err := w.State.Accept(append(alerts, state.Alert{Policy: "recover", Cluster: "a"})); err != nil {
+			t.Fatal(err)
+		}
+		settle(1500 * time.Millisecond)
+		runs := w.State.Runs()
+		if len(runs) != 1+maxStarting || !runs[len(runs)-1].Outage() {
+			t.Errorf("%d runs have started, want the recovery and then %d others", len(runs), maxStarting)
+		}
+
+		settle(time.Minute)
+		if n := w.atWork.Load(); n != 1+routine {
+			t.Errorf("%d runs are at work after a minute, want all", n)
+		}
 	})
 }

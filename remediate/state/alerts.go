@@ -109,6 +109,25 @@ func (s *State) updateAlert(a Alert, update func(*Alert)) error {
 	})
 }
 
+// Alert returns the alert of a policy on a cluster, if it fires.
+func (s *State) Alert(policy, cluster string) (a Alert, firing bool) {
+	if s.db == nil {
+		return a, false
+	}
+
+	key := Alert{Policy: policy, Cluster: cluster}.key()
+	err := s.db.View(func(tx *bbolt.Tx) error {
+		if tx.Bucket(alertsBucket).Get(key) == nil {
+			return nil
+		}
+		return get(tx, alertsBucket, key, &a)
+	})
+	if err != nil {
+		s.log.Error("cannot read an alert", "policy", policy, "cluster", cluster, "err", err)
+	}
+	return a, err == nil && s.now().Sub(a.NotifiedAt) < AlertAge
+}
+
 // Alerts returns the alerts that fire, by policy and cluster.
 func (s *State) Alerts() []Alert {
 	if s.db == nil {
