@@ -4,9 +4,10 @@ package remediator
 
 import (
 	"context"
-	"crypto/rand"
+	cryptorand "crypto/rand"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -37,6 +38,7 @@ type cluster struct {
 	history  *watch.History
 	election *mutate.Election                   // nil: this process does not campaign
 	refusals atomic.Pointer[[]dispatch.Refusal] // of the last preflight; nil before the first
+	recheck  chan struct{}                      // asks for a preflight now
 	stop     context.CancelFunc
 	ended    sync.WaitGroup
 }
@@ -45,7 +47,10 @@ const (
 	watchTime   = 4 * time.Second  // for one observation of the stability watcher
 	electionTTL = 15 * time.Second // how long the lease of a leader that was killed lasts
 
-	preflightInterval = time.Minute
+	preflightInterval = time.Minute // on average
+
+	// turnTime is how long a cluster that connects or is checked may keep the next one waiting.
+	turnTime = 250 * time.Millisecond
 )
 
 // replaceClusters connects to the configured clusters, and returns the old ones to close. Unchanged
@@ -59,7 +64,7 @@ func (a *app) replaceClusters(v *config.Config) (removed []*cluster, err error) 
 			next = append(next, old[i])
 			continue
 		}
-		c, err := a.newCluster(a.life, wanted, v.Remediation)
+		c, err := a.newCluster(wanted, v.Remediation)
 		if err != nil {
 			for _, m := range made {
 				m.close()
@@ -74,13 +79,13 @@ func (a *app) replaceClusters(v *config.Config) (removed []*cluster, err error) 
 	return slices.DeleteFunc(old, func(c *cluster) bool { return slices.Contains(next, c) }), nil
 }
 
-func (a *app) newCluster(life context.Context, wanted config.Cluster, r *config.Remediation) (*cluster, error) {
+func (a *app) newCluster(wanted config.Cluster, r *config.Remediation) (*cluster, error) {
 	log := a.Logger.With("cluster", wanted.Name)
 	client, err := etcd.NewCluster(wanted, log)
 	if err != nil {
 		return nil, fmt.Errorf("cluster %s: %w", wanted.Name, err)
 	}
-	c := &cluster{config: wanted, etcd: client}
+	c := &cluster{config: wanted, etcd: client, recheck: make(chan struct{}, 1)}
 	if c.Backups, err = backup.Open(wanted, log); err != nil {
 		c.close()
 		return nil, err
@@ -107,24 +112,67 @@ func (a *app) newCluster(life context.Context, wanted config.Cluster, r *config.
 			return nil, fmt.Errorf("cluster %s: %w", wanted.Name, err)
 		}
 	}
-	life, c.stop = context.WithCancel(life)
-	c.ended.Go(func() { c.history.Run(life) })
-	if c.election != nil {
-		c.ended.Go(func() { a.campaign(life, c) })
-	}
-	if a.serving() {
-		c.ended.Go(func() { a.preflight(life, c) })
-	}
 	return c, nil
 }
 
+// watch observes a cluster until it is closed. Clusters connect one after the other, which also
+// spreads their observations over time.
+func (a *app) watch(ctx context.Context, c *cluster) {
+	ctx, c.stop = context.WithCancel(ctx)
+
+	c.ended.Go(func() {
+		a.inTurn(ctx, func() {
+			c.ended.Go(func() { c.history.Run(ctx) })
+			c.awaitObservation(ctx)
+			if a.serving() {
+				a.preflight(ctx, c)
+			}
+		})
+
+		if c.election != nil {
+			c.ended.Go(func() { a.campaign(ctx, c) })
+		}
+		for a.serving() && ctx.Err() == nil {
+			select {
+			case <-time.After(preflightInterval*3/4 + rand.N(preflightInterval/2)): // spreads the clusters
+				a.preflight(ctx, c)
+			case <-c.recheck:
+				a.inTurn(ctx, func() { a.preflight(ctx, c) })
+			case <-ctx.Done():
+			}
+		}
+	})
+}
+
+// inTurn calls f when the call before it has returned or has taken turnTime, unless ctx ends first.
+func (a *app) inTurn(ctx context.Context, f func()) {
+	select {
+	case a.turn <- struct{}{}:
+	case <-ctx.Done():
+		return
+	}
+
+	release := sync.OnceFunc(func() { <-a.turn })
+	defer release()
+	defer time.AfterFunc(turnTime, release).Stop()
+	f()
+}
+
+// awaitObservation waits until the cluster was observed once, or ctx ends.
+func (c *cluster) awaitObservation(ctx context.Context) {
+	for ctx.Err() == nil && !c.history.Observed() {
+		time.Sleep(10 * time.Millisecond)
+	}
+}
+
 // campaign takes part in the election of a cluster whenever this process can act on its alerts.
+// The first observation must have discovered the endpoints.
 func (a *app) campaign(ctx context.Context, c *cluster) {
 	const interval = 250 * time.Millisecond
 
 	for remediate.Sleep(ctx, interval) == nil {
-		// The first observation discovers the endpoints. Under NOSPACE etcd grants no lease.
-		if !a.canAct(c) || !c.history.Observed() || c.history.Latest().NoSpace() {
+		// Under NOSPACE etcd grants no lease.
+		if !a.canAct(c) || c.history.Latest().NoSpace() {
 			continue
 		}
 
@@ -147,48 +195,39 @@ func (a *app) campaign(ctx context.Context, c *cluster) {
 
 // canAct reports whether an alert could make this process change a cluster.
 func (a *app) canAct(c *cluster) bool {
-	router := a.router.Load()
-	ledger := a.state.Ledger()
-	if router == nil || ledger.Fault != nil || !ledger.Paused.IsZero() {
-		return false
-	}
-
-	return slices.ContainsFunc(router.Policies, func(p config.Policy) bool {
+	hasPolicy := slices.ContainsFunc(a.router.Load().Policies, func(p config.Policy) bool {
 		changesCluster := p.Mode != config.ModePlan && p.Action != config.ActionSnapshot
 		return changesCluster && len(p.Matchers) > 0 && slices.Contains(p.Clusters, c.Name)
 	})
+	if !hasPolicy {
+		return false
+	}
+
+	ledger := a.state.Ledger()
+	return ledger.Fault == nil && ledger.Paused.IsZero()
 }
 
-// preflight finds the lasting refusals of a cluster's policies, at the start, after each reload and
-// periodically. It logs the new ones.
+// preflight finds the lasting refusals of a cluster's policies, and logs the new ones.
 func (a *app) preflight(ctx context.Context, c *cluster) {
-	var (
-		checked *config.Config
-		next    time.Time
-		known   []dispatch.Refusal
-	)
+	refusals := a.dispatcher.Preflight(ctx, c.Name)
+	if ctx.Err() != nil {
+		return
+	}
 
-	for remediate.Sleep(ctx, 250*time.Millisecond) == nil {
-		current := a.config.Load()
-		if current == nil || a.find(c.Name) != c {
-			continue
+	known := c.refusals.Swap(&refusals)
+	for _, r := range refusals {
+		logged := known != nil && slices.ContainsFunc(*known, func(k dispatch.Refusal) bool { return k.Policy == r.Policy && k.Guard == r.Guard })
+		if !logged {
+			a.Logger.Warn("policy would be refused", "cluster", r.Cluster, "policy", r.Policy, "guard", r.Guard, "reason", r.Reason)
 		}
-		if current == checked && time.Now().Before(next) {
-			continue
-		}
+	}
+}
 
-		refusals := a.dispatcher.Preflight(ctx, c.Name)
-		for _, r := range refusals {
-			logged := slices.ContainsFunc(known, func(k dispatch.Refusal) bool { return k.Policy == r.Policy && k.Guard == r.Guard })
-			if !logged && ctx.Err() == nil {
-				a.Logger.Warn("policy would be refused", "cluster", r.Cluster, "policy", r.Policy, "guard", r.Guard, "reason", r.Reason)
-			}
-		}
-
-		c.refusals.Store(&refusals)
-		known = refusals
-		checked = current
-		next = time.Now().Add(preflightInterval)
+// checkAgain asks for a preflight, without waiting for it.
+func (c *cluster) checkAgain() {
+	select {
+	case c.recheck <- struct{}{}:
+	default:
 	}
 }
 
@@ -274,16 +313,14 @@ func (a *app) firstLook(ctx context.Context) {
 	defer cancel()
 
 	for _, c := range a.present() {
-		for ctx.Err() == nil && !c.history.Observed() {
-			time.Sleep(20 * time.Millisecond)
-		}
+		c.awaitObservation(ctx)
 	}
 }
 
 // replicaName tells replicas apart, also two on one host.
 func replicaName() string {
 	host, _ := os.Hostname()
-	return fmt.Sprintf("%.200s-%s", host, rand.Text()[:6])
+	return fmt.Sprintf("%.200s-%s", host, cryptorand.Text()[:6])
 }
 
 // guards are all of them, for a configuration.

@@ -70,6 +70,7 @@ type app struct {
 	reloading  sync.Mutex
 	replica    string // name in elections
 	requestLog *limitedLog
+	turn       chan struct{} // see inTurn
 
 	mu       sync.Mutex
 	clusters []*cluster
@@ -78,6 +79,7 @@ type app struct {
 // newApp connects to the clusters.
 func newApp(life, working context.Context, o Options, v *config.Config, s *state.State) (*app, error) {
 	a := &app{Options: o, life: life, working: working, state: s, replica: replicaName(), requestLog: newLimitedLog(o.Logger)}
+	a.turn = make(chan struct{}, 1)
 	a.metrics = newMetrics(a)
 	a.dispatcher = dispatch.New(dispatch.Options{
 		State: s, Action: action.New, Lock: a.lock, Concurrent: v.Remediation.MaxConcurrentClusters, Finished: a.metrics.finished, Log: o.Logger,
@@ -188,6 +190,13 @@ func (a *app) apply(v *config.Config) error {
 	a.metrics.expect(names, policies, refusalNames())
 	a.dispatcher.Configure(d)
 	a.config.Store(v)
+	for _, c := range a.present() {
+		if c.stop == nil {
+			a.watch(a.life, c)
+		} else {
+			c.checkAgain()
+		}
+	}
 	for _, old := range removed { // runs that have started use it
 		a.dispatcher.WhenIdle(old.Name, old.close)
 	}
