@@ -226,6 +226,8 @@ func TestErrors(t *testing.T) {
 		{"prune without snapshot rule", policies + "    - {name: p, action: recover_space, prune_events: {prefix: /registry/events/}}\n", "require_snapshot is needed"},
 		{"prune pods", policies + "    - {name: p, action: prune_events, require_snapshot: off, prune_events: {prefix: /registry/pods/}}\n", "prefix: invalid prefix"},
 		{"prune a deeper key", policies + "    - {name: p, action: prune_events, require_snapshot: off, prune_events: {prefix: /registry/events/a/b/}}\n", "prefix: invalid prefix"},
+		{"pattern without a cluster", policies + "    - {name: p, action: disarm, clusters: [b*]}\n", `clusters[0]: there is no cluster "b*"`},
+		{"invalid pattern", policies + "    - {name: p, action: disarm, clusters: ['[ab]']}\n", `clusters[0]: invalid name "[ab]"`},
 		{"snapshot without backups", policies + "    - {name: p, action: recover_space, clusters: [a], require_snapshot: 1d}\n", "require_snapshot: cluster a has no backups"},
 		{"snapshot without a store", policies + "    - {name: p, action: snapshot, matchers: ['alertname=\"EtcdBackupStale\"']}\n", "snapshot is needed"},
 		{"snapshot to nowhere", policies + "    - {name: p, action: snapshot, clusters: [a], snapshot: {store: x}}\n", `snapshot: cluster a has no backup store "x"`},

@@ -92,19 +92,15 @@ func (l *Loader) load(main *Config, r *report) (*Config, error) {
 	next := &Loader{file: l.file, main: main, inline: main.checkClusters(at), current: l.current}
 	next.files = maps.Clone(l.files)
 	next.readFiles(true)
-	c := next.config()
 
-	// Policies may name a cluster that has failed.
-	all := slices.Clone(c.Clusters)
-	for _, d := range next.definitions() {
-		if _, inUse := next.current[d.cluster.Name]; !inUse {
-			all = append(all, d.cluster)
-		}
-	}
 	if main.Remediation == nil {
 		main.Remediation = new(Default[Remediation]())
 	}
-	main.Remediation.check(at.field("remediation"), all)
+	validated := &Config{ClusterFiles: main.ClusterFiles}
+	for _, d := range next.inline {
+		validated.Clusters = append(validated.Clusters, d.cluster)
+	}
+	main.Remediation.check(at.field("remediation"), validated)
 	if err := r.err(); err != nil {
 		return nil, err
 	}

@@ -124,3 +124,31 @@ func TestMissingCredentialsFailOneCluster(t *testing.T) {
 		t.Errorf("after the password has arrived: %+v", c)
 	}
 }
+
+func TestPoliciesOfClusterFiles(t *testing.T) {
+	dir := t.TempDir()
+	writeFiles(t, dir, map[string]string{
+		"etcdops.yml": `
+cluster_files: [c/*]
+remediation:
+  policies:
+    - {name: p, action: recover_space, require_snapshot: 1d, clusters: [t-*, later], matchers: ['cluster="t-a"']}`,
+		"c/a": clusterText("t-a", 1, "backups: [{name: s, path: s, interval: 1d}]"),
+		"c/b": clusterText("t-b", 2, ""),
+		"c/c": clusterText("not-t-c", 3, ""),
+	})
+
+	c, err := Load(filepath.Join(dir, "etcdops.yml"))
+	if err != nil || summary(c) != "t-a:1 t-b:2 not-t-c:3" {
+		t.Fatalf("the exporter does not get all clusters: %+v, %v", c, err)
+	}
+
+	c = c.ForRemediator(func(Cluster) error { return nil })
+	covered := strings.Join(c.Remediation.Policies[0].Clusters, " ")
+	if summary(c) != "t-a:1 not-t-c:3 failed:t-b" || covered != "t-a" {
+		t.Errorf("the remediator gets %s, and the policy covers %s", summary(c), covered)
+	}
+	if len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], `"later"`) {
+		t.Errorf("warnings: %q", c.Warnings)
+	}
+}

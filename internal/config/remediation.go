@@ -4,8 +4,10 @@ package config
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"math"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -22,7 +24,7 @@ import (
 type Remediation struct {
 	// Directory for accepted alerts, runs, pauses and rescue snapshots. Only the user of the program may have write access.
 	StateDir string `yaml:"state_dir" type:"directory" default:"/var/lib/etcd_remediator"`
-	// Label of alerts with the name of the cluster. Optional if there is only one cluster.
+	// Label of alerts with the name of the cluster. Optional if there is only one cluster and no `cluster_files`.
 	AlertClusterLabel string `yaml:"alert_cluster_label" default:"cluster"`
 	// File with the token that Alertmanager sends, at least 16 bytes. It is reloaded when it changes.
 	BearerTokenFile string `yaml:"bearer_token_file" type:"file"`
@@ -54,7 +56,7 @@ type Prometheus struct {
 	URL string `yaml:"url" type:"URL"`
 }
 
-func (r *Remediation) check(at place, clusters []Cluster) {
+func (r *Remediation) check(at place, file *Config) {
 	if !regexp.MustCompile(`^[a-zA-Z_][a-zA-Z0-9_]*$`).MatchString(r.AlertClusterLabel) {
 		at.field("alert_cluster_label").errorf("invalid label name %q", r.AlertClusterLabel)
 	}
@@ -75,7 +77,7 @@ func (r *Remediation) check(at place, clusters []Cluster) {
 	for i := range r.Policies {
 		p, where := &r.Policies[i], at.field("policies").item(i)
 		names.add(where.field("name"), p.Name)
-		p.check(where, clusters)
+		p.check(where, file)
 		if len(p.RequireQueries) > 0 && r.Prometheus.URL == "" {
 			where.field("require_queries").errorf("queries need a server: set remediation.prometheus.url")
 		}
@@ -116,7 +118,7 @@ type Policy struct {
 	Mode string `yaml:"mode"`
 	// Alertmanager matchers. An alert that matches all of them starts the policy. Without matchers, the policy can only be run by hand.
 	Matchers labels.Matchers `yaml:"matchers"`
-	// Clusters to which the policy applies.
+	// Clusters to which the policy applies: names, or patterns such as `tenant-*`, in which `*` stands for any text. A pattern also covers clusters that are added to `cluster_files` later.
 	Clusters []string `yaml:"clusters"`
 	// `defrag`, `compact`, `prune_events`, `disarm`, `snapshot` or `recover_space`.
 	Action string `yaml:"action"`
@@ -242,7 +244,7 @@ func ParseEventsPrefix(prefix string) (string, error) {
 	return prefix, nil
 }
 
-func (p *Policy) check(at place, clusters []Cluster) {
+func (p *Policy) check(at place, file *Config) {
 	checkName(at.field("name"), p.Name)
 	if p.Mode != "" && !slices.Contains(Modes, p.Mode) {
 		at.field("mode").errorf("invalid mode %q: use %s", p.Mode, strings.Join(Modes, ", "))
@@ -293,17 +295,93 @@ func (p *Policy) check(at place, clusters []Cluster) {
 	if p.OnlyRescues() && !answersQuorumLoss {
 		at.errorf("snapshot is needed, such as snapshot: {store: NAME}, unless the policy matches %s", QuorumLostAlert)
 	}
+	p.checkClusters(at, file)
+}
+
+// checkClusters compares the policy with the clusters of the configuration file. Those of cluster
+// files may change at any time, and are left to ForRemediator.
+func (p *Policy) checkClusters(at place, file *Config) {
 	names := unique{}
-	for i, name := range p.Clusters {
+	for i, pattern := range p.Clusters {
 		where := at.field("clusters").item(i)
-		names.add(where, name)
-		found := slices.IndexFunc(clusters, func(c Cluster) bool { return c.Name == name })
-		if found < 0 {
-			where.errorf("there is no cluster %q", name)
-			continue
+		names.add(where, pattern)
+
+		exists := slices.ContainsFunc(file.Clusters, func(c Cluster) bool { return matchesName(pattern, c.Name) })
+		switch {
+		case !validName.MatchString(strings.ReplaceAll(pattern, "*", "x")):
+			where.errorf("invalid name %q: use that of a cluster, or a pattern with *, such as tenant-*", pattern)
+		case !exists && len(file.ClusterFiles) == 0:
+			where.errorf("there is no cluster %q", pattern)
 		}
-		p.checkBackups(at, clusters[found])
 	}
+
+	for _, c := range file.Clusters {
+		if field, problem := p.missingBackups(c); problem != "" && p.covers(c.Name) {
+			at.field(field).errorf("%s", problem)
+		}
+	}
+}
+
+// matchesName reports whether a valid item of Policy.Clusters stands for a cluster.
+func matchesName(pattern, cluster string) bool {
+	matches, _ := path.Match(pattern, cluster)
+	return matches
+}
+
+func (p *Policy) covers(cluster string) bool {
+	return slices.ContainsFunc(p.Clusters, func(pattern string) bool { return matchesName(pattern, cluster) })
+}
+
+// ForRemediator returns a copy of the configuration in which each policy lists the names of the
+// clusters that it covers now. A cluster moves to Failed if it lacks what one of its policies needs, or
+// if check returns an error: without that policy, a manual run would use the defaults instead of its
+// limits.
+func (c *Config) ForRemediator(check func(Cluster) error) *Config {
+	resolved := *c
+	resolved.Clusters = nil
+	resolved.Failed = slices.Clone(c.Failed)
+	resolved.Warnings = slices.Clone(c.Warnings)
+	resolved.Remediation = new(*c.Remediation)
+	resolved.Remediation.Policies = nil
+
+	for _, cluster := range c.Clusters {
+		err := check(cluster)
+		for _, p := range c.Remediation.Policies {
+			if field, problem := p.missingBackups(cluster); problem != "" && p.covers(cluster.Name) {
+				err = errors.Join(err, fmt.Errorf("policy %s: %s: %s", p.Name, field, problem))
+			}
+		}
+
+		known := slices.IndexFunc(resolved.Failed, func(f Failure) bool { return f.Name == cluster.Name })
+		switch {
+		case err == nil:
+			resolved.Clusters = append(resolved.Clusters, cluster)
+		case known >= 0:
+			resolved.Failed[known].Err = errors.Join(resolved.Failed[known].Err, err)
+		default:
+			resolved.Failed = append(resolved.Failed, Failure{Name: cluster.Name, Labels: cluster.Labels, Err: err})
+		}
+	}
+
+	for _, p := range c.Remediation.Policies {
+		for _, pattern := range p.Clusters {
+			exists := slices.ContainsFunc(resolved.Clusters, func(c Cluster) bool { return matchesName(pattern, c.Name) })
+			hasFailed := slices.ContainsFunc(resolved.Failed, func(f Failure) bool { return matchesName(pattern, f.Name) })
+			if !exists && !hasFailed {
+				resolved.Warnings = append(resolved.Warnings, fmt.Sprintf("policy %s: no cluster in cluster_files matches %q at the moment", p.Name, pattern))
+			}
+		}
+
+		var names []string
+		for _, cluster := range resolved.Clusters {
+			if p.covers(cluster.Name) {
+				names = append(names, cluster.Name)
+			}
+		}
+		p.Clusters = names
+		resolved.Remediation.Policies = append(resolved.Remediation.Policies, p)
+	}
+	return &resolved
 }
 
 func (p place) checkShare(share float64) {
@@ -312,16 +390,18 @@ func (p place) checkShare(share float64) {
 	}
 }
 
-// checkBackups finds a cluster whose stores do not fit the policy.
-func (p *Policy) checkBackups(at place, c Cluster) {
+// missingBackups returns the field of the policy that the stores of a cluster do not fit, and why.
+// Both are empty if they fit.
+func (p *Policy) missingBackups(c Cluster) (field, problem string) {
 	if p.RequireSnapshot > 0 && len(c.Backups) == 0 {
-		at.field("require_snapshot").errorf("cluster %s has no backups: add them or write off", c.Name)
+		return "require_snapshot", fmt.Sprintf("cluster %s has no backups: add them or write off", c.Name)
 	}
-	if p.Snapshot != nil && !slices.ContainsFunc(c.Backups, func(b Backup) bool {
-		return b.Name == p.Snapshot.Store && b.Directory() != ""
-	}) {
-		at.field("snapshot").errorf("cluster %s has no backup store %q whose path is a directory", c.Name, p.Snapshot.Store)
+
+	isDestination := func(b Backup) bool { return b.Name == p.Snapshot.Store && b.Directory() != "" }
+	if p.Snapshot != nil && !slices.ContainsFunc(c.Backups, isDestination) {
+		return "snapshot", fmt.Sprintf("cluster %s has no backup store %q whose path is a directory", c.Name, p.Snapshot.Store)
 	}
+	return "", ""
 }
 
 // neverStarts returns why no alert can start the policy, or an empty string.
@@ -332,9 +412,10 @@ func (p *Policy) neverStarts(clusterLabel string) string {
 	if len(p.Clusters) == 0 {
 		return "it names no clusters"
 	}
+	hasPattern := slices.ContainsFunc(p.Clusters, func(name string) bool { return strings.Contains(name, "*") })
 	for _, m := range p.Matchers {
 		values := []string{m.Value}
-		if m.Name == clusterLabel {
+		if m.Name == clusterLabel && !hasPattern {
 			values = append([]string{""}, p.Clusters...) // with one cluster, alerts may lack the label
 		} else if m.Type != labels.MatchEqual {
 			values = nil
