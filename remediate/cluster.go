@@ -18,6 +18,7 @@ import (
 // Cluster is an etcd cluster as one run sees it. Each run has its own copy.
 type Cluster struct {
 	Name     string
+	Address  string            // a hash of the endpoints: it changes if the name is given to another etcd
 	DataDirs map[string]string // data directories on this host, by client URL
 	Backups  []*backup.Store
 	Live     Live

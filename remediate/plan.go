@@ -4,6 +4,7 @@ package remediate
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/etcdops/etcdops/internal/etcd"
@@ -95,3 +96,7 @@ func (p Phase) tentativeSteps(o *etcd.Observation) []*Step {
 	}
 	return steps
 }
+
+// IsFor reports whether the plan was made for the endpoints that a cluster has now. The cluster ID is
+// not enough: etcd derives it from peer URLs and a token, which tenants often share.
+func (p *Plan) IsFor(c Cluster) bool { return strings.HasPrefix(p.Basis, c.Address+"-") }

@@ -158,7 +158,7 @@ func (r *Runner) plan(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	basis := fmt.Sprintf("%x-%.8x", c.Seen.ClusterID, sha256.Sum256(policy))
+	basis := fmt.Sprintf("%s-%x-%.8x", c.Address, c.Seen.ClusterID, sha256.Sum256(policy))
 
 	if c.Run.Plan == nil {
 		c.Outage = rescues || c.Policy.EndsOutage() && c.Seen.NoSpace()
@@ -174,7 +174,7 @@ func (r *Runner) plan(ctx context.Context) error {
 	c.Outage = c.Run.Plan.Outage
 
 	if c.Run.Plan.Basis != basis {
-		return &Blocked{Guard: RefusedPlan, Reason: "the policy or the cluster ID has changed since the plan was made: plan again"}
+		return &Blocked{Guard: RefusedPlan, Reason: "the policy, an endpoint or the cluster ID has changed since the plan was made: plan again"}
 	}
 	if c.RulesChanged() {
 		return errRulesChanged

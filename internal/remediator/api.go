@@ -70,6 +70,7 @@ func (a *app) handler(local bool) http.Handler {
 	})
 	post("/api/v1/runs", func(r *http.Request) (any, error) { return a.startRun(r, local) })
 	post("/api/v1/runs/{id}/approve", func(r *http.Request) (any, error) {
+		a.refresh()
 		return a.dispatcher.Approve(a.working, r.PathValue("id"), a.caller(r))
 	})
 	post("/api/v1/runs/{id}/stop", func(r *http.Request) (any, error) {
@@ -120,6 +121,11 @@ func (a *app) startRun(r *http.Request, local bool) (*remediate.Run, error) {
 		return nil, errPlanMode
 	case q.Overrides != nil || q.Confirmed != nil:
 		return nil, errLocalOnly
+	}
+
+	a.refresh() // the caller may have just edited the file of the cluster
+	if err := failure(a.config.Load(), q.Cluster); err != nil && a.find(q.Cluster) == nil {
+		return nil, dispatch.UsageError(err.Error())
 	}
 	return a.dispatcher.Start(a.working, q, a.caller(r)) // the run outlives the request
 }

@@ -5,6 +5,7 @@ package remediator
 import (
 	"context"
 	cryptorand "crypto/rand"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -53,13 +54,20 @@ const (
 	turnTime = 250 * time.Millisecond
 )
 
-// replaceClusters connects to the configured clusters, and returns the old ones to close. Unchanged
+// replaceClusters prepares the configured clusters, and returns the old ones to close. Unchanged
 // clusters are kept with their history.
 func (a *app) replaceClusters(v *config.Config) (removed []*cluster, err error) {
 	old := a.present()
 	var next, made []*cluster
 	for _, wanted := range v.Clusters {
-		i := slices.IndexFunc(old, func(c *cluster) bool { return c.config.Equal(wanted) })
+		// Only the exporter uses these, so a change must not stop a run or a stability timer.
+		wanted.Labels = nil
+		wanted.Keyspaces = nil
+		wanted.WALDirs = nil
+		wanted.CertificateFiles = nil
+		wanted.KubeadmCertificates = nil
+
+		i := slices.IndexFunc(old, func(c *cluster) bool { return c.Name == wanted.Name && c.config.Equal(wanted) })
 		if i >= 0 {
 			next = append(next, old[i])
 			continue
@@ -94,11 +102,12 @@ func (a *app) newCluster(wanted config.Cluster, r *config.Remediation) (*cluster
 		store.Config.Verify = true
 	}
 	c.Name, c.DataDirs, c.Live = wanted.Name, wanted.DataDirs, remediate.NewLive(client)
+	c.Address = address(wanted)
 	if r.StateDir != "" {
 		c.DefaultRescueDirectory = filepath.Join(r.StateDir, "rescue")
 	}
 	c.history = watch.New(watch.Options{
-		Cluster: wanted.Name, Store: a.state, Log: log,
+		Cluster: c.sampleKey(), Store: a.state, Log: log,
 		Observe: func(ctx context.Context, extra etcd.Extra) *etcd.Observation {
 			ctx, cancel := context.WithTimeout(ctx, watchTime)
 			defer cancel()
@@ -114,6 +123,16 @@ func (a *app) newCluster(wanted config.Cluster, r *config.Remediation) (*cluster
 	}
 	return c, nil
 }
+
+// address returns a hash of where a cluster is. A proxy may choose the cluster by the server name.
+func address(c config.Cluster) string {
+	text := fmt.Sprint(slices.Sorted(slices.Values(c.Endpoints)), c.TLS.ServerName)
+	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(text)))
+}
+
+// sampleKey names the revision samples of the cluster in the state. Another etcd under the same name
+// must not get them, also if the file was changed while the program did not run.
+func (c *cluster) sampleKey() string { return c.Name + "@" + c.Address }
 
 // watch observes a cluster until it is closed. Clusters connect one after the other, which also
 // spreads their observations over time.
@@ -260,13 +279,11 @@ func (a *app) find(name string) *cluster {
 	return nil
 }
 
-var errRemoved = errors.New("the cluster was removed from the configuration")
-
 // leader implements guard.Options.Leader.
 func (a *app) leader(ctx context.Context, run *remediate.Cluster) (name string, isSelf bool, err error) {
 	c := a.find(run.Name)
 	if c == nil {
-		return "", false, errRemoved
+		return "", false, dispatch.ErrRemoved
 	}
 	if c.leads() {
 		return a.replica, true, nil
@@ -288,7 +305,7 @@ func (a *app) lock(ctx context.Context, name string) (dispatch.Lock, error) {
 	}
 	c := a.find(name)
 	if c == nil {
-		return nil, errRemoved
+		return nil, dispatch.ErrRemoved
 	}
 
 	lock, err := mutate.New(c.etcd).TryLock(ctx, election.Prefix, electionTTL)

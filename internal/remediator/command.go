@@ -17,6 +17,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/etcdops/etcdops/internal/config"
@@ -82,11 +83,10 @@ func (c Command) run(ctx context.Context) (*remediate.Run, error) {
 	if err != nil {
 		return nil, usageError{err}
 	}
-	if c.Cluster == "" && len(v.Clusters) == 1 {
-		c.Cluster = v.Clusters[0].Name
-	}
-	if c.Cluster == "" && c.Approve == "" {
-		return nil, usageError{errors.New("several clusters are configured: choose one with --cluster")}
+	if c.Approve == "" {
+		if c.Cluster, err = chooseCluster(v, c.Cluster); err != nil {
+			return nil, usageError{err}
+		}
 	}
 	for _, cluster := range v.Clusters {
 		if cluster.Name == c.Cluster && c.Approve == "" {
@@ -117,10 +117,31 @@ func (c Command) run(ctx context.Context) (*remediate.Run, error) {
 	return c.follow(ctx, api, run.ID)
 }
 
+// chooseCluster returns the name of the cluster for plan or run. Other clusters may have failed.
+func chooseCluster(v *config.Config, name string) (string, error) {
+	if name == "" {
+		switch count := len(v.Clusters) + len(v.Failed); {
+		case count == 0:
+			return "", errors.New("no file in cluster_files has a cluster")
+		case count > 1:
+			return "", errors.New("several clusters are configured: choose one with --cluster")
+		case len(v.Failed) == 1:
+			name = v.Failed[0].Name
+		default:
+			name = v.Clusters[0].Name
+		}
+	}
+
+	if err := failure(v, name); err != nil {
+		return "", fmt.Errorf("the configuration of cluster %s is invalid: %w", name, err)
+	}
+	return name, nil
+}
+
 // load returns the configuration, and where it is from.
 func (c Command) load() (v *config.Config, source string, err error) {
 	if c.ConfigFile != "" {
-		v, err = Check(c.ConfigFile)
+		v, err = load(c.ConfigFile, config.NewLoader(c.ConfigFile))
 		return v, c.ConfigFile, err
 	}
 
@@ -210,8 +231,6 @@ func (c Command) connect(ctx context.Context, v *config.Config) (api client, end
 // startApp starts what serve has without its servers.
 func startApp(ctx context.Context, v *config.Config, plan bool, log *slog.Logger) (a *app, end func(), err error) {
 	var s *state.State
-	o, quiet := Options{Mode: config.ModeEnforce, Logger: log}, *v
-	quiet.Warnings = nil
 	switch {
 	case v.Remediation.StateDir == "":
 		s = state.InMemory(log)
@@ -224,7 +243,7 @@ func startApp(ctx context.Context, v *config.Config, plan bool, log *slog.Logger
 	}
 
 	life, stop := context.WithCancel(context.WithoutCancel(ctx))
-	a, err = newApp(life, life, o, &quiet, s)
+	a, err = newApp(life, life, Options{Mode: config.ModeEnforce, Logger: log}, v, s)
 	end = func() {
 		a.close(stop)
 		_ = s.Close()
@@ -245,10 +264,15 @@ func Preflight(ctx context.Context, v *config.Config, log *slog.Logger) (problem
 	defer end()
 	a.firstLook(ctx)
 
-	for _, c := range v.Clusters {
-		for _, refusal := range a.dispatcher.Preflight(ctx, c.Name) {
-			problems = append(problems, refusal.String())
-		}
+	refusals := make([][]dispatch.Refusal, len(v.Clusters))
+	var checking sync.WaitGroup
+	for i, c := range v.Clusters {
+		checking.Go(func() { a.inTurn(ctx, func() { refusals[i] = a.dispatcher.Preflight(ctx, c.Name) }) })
+	}
+	checking.Wait()
+
+	for _, refusal := range slices.Concat(refusals...) {
+		problems = append(problems, refusal.String())
 	}
 	return problems, nil
 }

@@ -78,9 +78,20 @@ func (m *metrics) expect(clusters []string, policies []config.Policy, guards []s
 	}
 }
 
+// forget deletes the counters of a cluster.
+func (m *metrics) forget(cluster string) {
+	for _, counter := range m.counters {
+		counter.DeletePartialMatch(prometheus.Labels{"cluster": cluster})
+	}
+}
+
 // finished counts a run that has an outcome. A run that awaits approval is counted again
 // when it has ended.
 func (m *metrics) finished(r *remediate.Run) {
+	if m.app.find(r.Cluster) == nil { // its series are gone
+		return
+	}
+
 	m.counters["runs_total"].WithLabelValues(r.Cluster, r.Policy, r.Action, string(r.Outcome)).Inc()
 	if r.RefusedBy != "" {
 		m.counters["refused_total"].WithLabelValues(r.Cluster, r.Policy, r.RefusedBy).Inc()

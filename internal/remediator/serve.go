@@ -7,14 +7,12 @@ package remediator
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"net"
 	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -23,7 +21,6 @@ import (
 	"github.com/prometheus/common/version"
 	toolkit "github.com/prometheus/exporter-toolkit/web"
 
-	"github.com/etcdops/etcdops/internal/backup"
 	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/remediate/action"
 	"github.com/etcdops/etcdops/remediate/dispatch"
@@ -67,10 +64,12 @@ type app struct {
 	metrics    *metrics
 	config     atomic.Pointer[config.Config]
 	router     atomic.Pointer[webhook.Router]
-	reloading  sync.Mutex
 	replica    string // name in elections
 	requestLog *limitedLog
 	turn       chan struct{} // see inTurn
+
+	reloading sync.Mutex
+	loader    config.Loader // guarded by reloading; only serve has one
 
 	mu       sync.Mutex
 	clusters []*cluster
@@ -109,7 +108,8 @@ func (a *app) close(stop func()) {
 // Serve serves until ctx ends, and then until the current step is done. Each signal from
 // reload reloads the configuration.
 func Serve(ctx context.Context, o Options, reload <-chan os.Signal) error {
-	v, err := load(o)
+	loader := config.NewLoader(o.ConfigFile)
+	v, err := loadServe(o, loader)
 	if err != nil {
 		return usageError{err}
 	}
@@ -129,6 +129,7 @@ func Serve(ctx context.Context, o Options, reload <-chan os.Signal) error {
 	if err != nil {
 		return err
 	}
+	a.loader = *loader
 	if l := s.Ledger(); !l.Paused.IsZero() {
 		o.Logger.Warn("paused: no run starts until it is resumed", "since", l.Paused, "by", l.PausedBy)
 	}
@@ -136,74 +137,6 @@ func Serve(ctx context.Context, o Options, reload <-chan os.Signal) error {
 		o.Logger.Error("only dry runs are allowed", "err", err)
 	}
 	return a.serve(end, reload) //nolint:contextcheck // it has the contexts
-}
-
-// load reads and validates the configuration of serve.
-func load(o Options) (*config.Config, error) {
-	v, err := Check(o.ConfigFile)
-	if err != nil {
-		return nil, err
-	}
-	return v, checkServe(o, v)
-}
-
-// Check reads and validates the configuration file.
-func Check(file string) (*config.Config, error) {
-	v, err := config.Load(file)
-	if err != nil {
-		return nil, err
-	}
-	var errs []error
-	for field, file := range map[string]string{"bearer_token_file": v.Remediation.BearerTokenFile, "admin_token_file": v.Remediation.AdminTokenFile} {
-		if _, err := hasToken(file, ""); err != nil {
-			errs = append(errs, fmt.Errorf("remediation.%s: %w", field, err))
-		}
-	}
-	for _, c := range v.Clusters {
-		_, err := backup.Open(c, slog.New(slog.DiscardHandler))
-		errs = append(errs, err)
-	}
-	if err := errors.Join(errs...); err != nil {
-		return nil, fmt.Errorf("%s: %w", file, err)
-	}
-	return v, nil
-}
-
-// apply puts a configuration into force.
-func (a *app) apply(v *config.Config) error {
-	r := v.Remediation
-	policies := limitModes(r.Policies, a.Mode)
-	guards, err := a.guards(r)
-	if err != nil {
-		return usageError{err}
-	}
-	removed, err := a.replaceClusters(v)
-	if err != nil {
-		return err
-	}
-	d := dispatch.Config{Policies: policies, Guards: guards}
-	var names []string
-	for _, c := range a.present() {
-		d.Clusters, names = append(d.Clusters, c.Cluster), append(names, c.Name)
-	}
-	a.router.Store(&webhook.Router{ClusterLabel: r.AlertClusterLabel, Clusters: names, Policies: policies})
-	a.metrics.expect(names, policies, refusalNames())
-	a.dispatcher.Configure(d)
-	a.config.Store(v)
-	for _, c := range a.present() {
-		if c.stop == nil {
-			a.watch(a.life, c)
-		} else {
-			c.checkAgain()
-		}
-	}
-	for _, old := range removed { // runs that have started use it
-		a.dispatcher.WhenIdle(old.Name, old.close)
-	}
-	for _, warning := range v.Warnings {
-		a.Logger.Warn("configuration", "warning", warning)
-	}
-	return nil
 }
 
 // limitModes returns the policies with the modes that --mode allows.
@@ -245,8 +178,12 @@ func (a *app) serve(end func(), reload <-chan os.Signal) error {
 		return nil
 	}, func(error) { end() })
 	group.Add(func() error {
+		tick := time.NewTicker(config.RefreshInterval)
+		defer tick.Stop()
 		for {
 			select {
+			case <-tick.C:
+				a.refresh()
 			case <-reload:
 				_, _ = a.reload() // it has logged the reason
 			case <-a.working.Done():
@@ -283,36 +220,4 @@ func (a *app) listenSocket() (net.Listener, error) {
 		return nil, err
 	}
 	return socket, os.Chmod(name, 0o600)
-}
-
-// reload reads the configuration again, and returns a text for the caller. An invalid configuration
-// changes nothing.
-func (a *app) reload() (text string, err error) {
-	a.reloading.Lock()
-	defer a.reloading.Unlock()
-	v, err := load(a.Options)
-	var pending []string // fields that need a restart
-	if err == nil {
-		was, is := a.config.Load().Remediation, v.Remediation
-		if was.StateDir != is.StateDir {
-			pending = append(pending, "remediation.state_dir")
-		}
-		if was.Election != is.Election {
-			pending = append(pending, "remediation.election")
-		}
-		if was.MaxConcurrentClusters != is.MaxConcurrentClusters {
-			pending = append(pending, "remediation.max_concurrent_clusters")
-		}
-		is.StateDir, is.Election, is.MaxConcurrentClusters = was.StateDir, was.Election, was.MaxConcurrentClusters
-		err = a.apply(v)
-	}
-	if err != nil {
-		a.Logger.Error("reload failed", "err", err)
-		return "", fmt.Errorf("%w: %w", errReload, err)
-	}
-	a.Logger.Info("configuration reloaded", "clusters", len(v.Clusters), "policies", len(v.Remediation.Policies), "restart_needed_for", strings.Join(pending, ","))
-	if len(pending) > 0 {
-		return "reloaded, a restart is needed for " + strings.Join(pending, ", "), nil
-	}
-	return "reloaded", nil
 }

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"log/slog"
 	"maps"
+	"reflect"
 	"slices"
 	"sync"
 	"time"
@@ -35,6 +36,11 @@ const (
 
 	noSpaceAlert = "EtcdAlarmNoSpace"
 )
+
+// ErrRemoved is why the runs of a cluster end when it leaves the configuration.
+var ErrRemoved = errors.New("the cluster was removed from the configuration, or its settings are invalid")
+
+var errChanged = errors.New("the settings of the cluster have changed")
 
 // Config is what a reload replaces.
 type Config struct {
@@ -107,13 +113,45 @@ func New(o Options) *Dispatcher {
 	}
 }
 
-// Configure replaces the configuration. Runs that have started keep theirs, and refused
-// alerts are tried again.
+// Configure replaces the configuration. Runs on a cluster that was removed, or has another Live, end
+// after their current step, and the others keep their configuration. Refused alerts are tried again
+// if their policy has changed.
 func (d *Dispatcher) Configure(c Config) {
+	defer d.Wake()
 	d.mu.Lock()
+	defer d.mu.Unlock()
+
+	old := d.config
 	d.config = c
-	d.mu.Unlock()
-	d.Retry()
+
+	whyGone := func(name string) error {
+		was, existed := old.cluster(name)
+		is, exists := c.cluster(name)
+		switch {
+		case !exists:
+			return ErrRemoved
+		case existed && is.Live != was.Live:
+			return errChanged
+		default:
+			return nil
+		}
+	}
+	for _, r := range d.running {
+		if cause := whyGone(r.cluster); cause != nil {
+			r.stop(cause)
+		}
+	}
+
+	maps.DeleteFunc(d.attempts, func(key alertKey, _ Attempt) bool { return whyGone(key.cluster) != nil })
+	for key, attempt := range d.attempts {
+		request := Request{Cluster: key.cluster, Policy: key.policy}
+		was, _, _ := old.choose(request)
+		is, _, _ := c.choose(request)
+		if !reflect.DeepEqual(is, was) {
+			attempt.Next = time.Time{}
+			d.attempts[key] = attempt
+		}
+	}
 }
 
 func (d *Dispatcher) current() Config {
@@ -423,7 +461,16 @@ func (d *Dispatcher) whyExpired(r *remediate.Run) string {
 		return "not approved in time"
 	}
 
-	policy, cluster, err := d.current().choose(Request{Cluster: r.Cluster, Policy: r.Policy})
+	configuration := d.current()
+	cluster, exists := configuration.cluster(r.Cluster)
+	if !exists {
+		return ErrRemoved.Error()
+	}
+	if !r.Plan.IsFor(cluster) {
+		return "the plan was not made for the current endpoints of the cluster"
+	}
+
+	policy, _, err := configuration.choose(Request{Cluster: r.Cluster, Policy: r.Policy})
 	if err != nil || !policy.EndsOutage() {
 		return ""
 	}

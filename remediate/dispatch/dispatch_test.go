@@ -229,7 +229,7 @@ func TestRetries(t *testing.T) {
 }
 
 // TestRetryAfter: a refusal that lasts five hours is tried again in five hours, or when
-// the configuration changes.
+// its policy changes.
 func TestRetryAfter(t *testing.T) {
 	inWorld(t, config.ModeEnforce, 1, func(w *world) {
 		w.refuse.Store(&remediate.Blocked{Reason: "cooldown", After: 5 * time.Hour})
@@ -247,7 +247,7 @@ func TestRetryAfter(t *testing.T) {
 		w.notify(t, "a", "1", false)
 		settle(time.Minute)
 		w.refuse.Store(nil)
-		w.configure(config.ModeEnforce, "a")
+		w.editPolicy(func(p *config.Policy) { p.Cooldown = time.Minute })
 		settle(time.Second)
 		if n := w.applied.Load(); n != 2 {
 			t.Errorf("%d runs after a reload", n)

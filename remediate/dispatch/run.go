@@ -45,18 +45,28 @@ func (e UsageError) Error() string { return string(e) }
 
 func usage(format string, args ...any) error { return UsageError(fmt.Sprintf(format, args...)) }
 
+// cluster returns the cluster with a name.
+func (c Config) cluster(name string) (cluster remediate.Cluster, exists bool) {
+	for i := range c.Clusters {
+		if c.Clusters[i].Name == name {
+			return c.Clusters[i], true
+		}
+	}
+	return cluster, false
+}
+
 // choose finds the cluster and the parameters of a run.
 func (c Config) choose(q Request) (p config.Policy, cluster remediate.Cluster, err error) {
-	i := slices.IndexFunc(c.Clusters, func(one remediate.Cluster) bool { return one.Name == q.Cluster })
-	if i < 0 {
+	cluster, exists := c.cluster(q.Cluster)
+	if !exists {
 		return p, cluster, usage("unknown cluster %q", q.Cluster)
 	}
-	cluster = c.Clusters[i]
 	for _, p := range c.Policies {
 		fits := (q.Action == "" || p.Action == q.Action) && slices.Contains(p.Clusters, q.Cluster)
 		isDefault := q.Policy == "" && !p.OnlyRescues() // a person who asks for a snapshot also wants one with a quorum
 		switch {
 		case fits && (isDefault || q.Policy == p.Name):
+			p.Clusters = []string{q.Cluster} // plans and approvals outlast changes of the other ones
 			return p, cluster, nil
 		case q.Policy == p.Name && q.Action != "" && p.Action != q.Action:
 			return p, cluster, usage("policy %s is for %s, not for %s", p.Name, p.Action, q.Action)

@@ -219,3 +219,21 @@ func TestManyAlerts(t *testing.T) {
 		}
 	})
 }
+
+// TestOtherClustersChange: a queued run and the pause after a refusal do not notice it.
+func TestOtherClustersChange(t *testing.T) {
+	inWorld(t, config.ModeEnforce, 1, func(w *world) {
+		w.took = time.Minute
+		w.startManually(t, Request{Action: config.ActionCompact, Cluster: "b"})
+		w.notify(t, "a", "1", false)
+		settle(time.Second)
+		w.configure(config.ModeEnforce, "a", "b", "c")
+		w.wantAfter(t, 5*time.Minute, remediate.Succeeded, remediate.Succeeded)
+
+		w.refuse.Store(&remediate.Blocked{Reason: "ill"})
+		w.notify(t, "a", "1", false)
+		settle(time.Second)
+		w.configure(config.ModeEnforce, "a")
+		w.wantAfter(t, 30*time.Second, remediate.Succeeded, remediate.Succeeded, remediate.Refused)
+	})
+}

@@ -14,10 +14,12 @@ import (
 	"hash/crc32"
 	"io/fs"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
 	"runtime/debug"
 	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -384,4 +386,42 @@ func (s *State) Samples(cluster string) []watch.Sample {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.samples[cluster]
+}
+
+// Retain deletes the alerts of all clusters but these, and all samples but those with these keys. Runs
+// stay: a cluster that is removed and added again gets no new budget.
+func (s *State) Retain(clusters, sampleKeys []string) error {
+	if s.db == nil {
+		return nil
+	}
+
+	s.mu.Lock()
+	maps.DeleteFunc(s.samples, func(key string, _ []watch.Sample) bool { return !slices.Contains(sampleKeys, key) })
+	s.mu.Unlock()
+
+	return s.write(func(tx *bbolt.Tx) error {
+		return errors.Join(
+			retain(tx.Bucket(samplesBucket), func(key string) bool { return slices.Contains(sampleKeys, key) }),
+			retain(tx.Bucket(alertsBucket), func(key string) bool {
+				_, cluster, _ := strings.Cut(key, "\x00")
+				return slices.Contains(clusters, cluster)
+			}),
+		)
+	})
+}
+
+// retain deletes the keys that are not wanted.
+func retain(bucket *bbolt.Bucket, wanted func(key string) bool) error {
+	var unwanted []string
+	err := bucket.ForEach(func(key, _ []byte) error {
+		if !wanted(string(key)) {
+			unwanted = append(unwanted, string(key))
+		}
+		return nil
+	})
+
+	for _, key := range unwanted {
+		err = errors.Join(err, bucket.Delete([]byte(key)))
+	}
+	return err
 }

@@ -10,6 +10,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/prometheus/common/model"
 
@@ -77,8 +78,15 @@ func Parse(body []byte) (m Message, err error) {
 // Router knows which alerts start which policies.
 type Router struct {
 	ClusterLabel string   // the label that names the cluster
-	Clusters     []string // all that are configured
+	Clusters     []string // all that are in use
 	Policies     []config.Policy
+
+	// NeedsLabel says that the only cluster may be just one of several, so an alert has to name it.
+	NeedsLabel bool
+	// Invalid are clusters that are configured, but cannot be used.
+	Invalid []string
+	// Leaving are clusters that were removed, with the time until which their alerts may still arrive.
+	Leaving map[string]time.Time
 }
 
 // Match returns what an alert asks for: one entry per policy. If policies match but the cluster of the
@@ -88,12 +96,15 @@ func (r *Router) Match(a Alert) (matched []state.Alert, problem string) {
 		return nil, ""
 	}
 	cluster := string(a.Labels[model.LabelName(r.ClusterLabel)])
-	if cluster == "" && len(r.Clusters) == 1 {
+	if cluster == "" && len(r.Clusters) == 1 && !r.NeedsLabel {
 		cluster = r.Clusters[0]
 	}
 	for _, p := range r.Policies {
 		switch {
 		case len(p.Matchers) == 0 || !p.Matchers.Matches(a.Labels):
+		case slices.Contains(r.Invalid, cluster):
+			problem = fmt.Sprintf("the configuration of cluster %s is invalid: see the status page", cluster)
+		case time.Now().Before(r.Leaving[cluster]):
 		case !slices.Contains(r.Clusters, cluster):
 			problem = fmt.Sprintf("the label %s is %.100q: it must be the name of a configured cluster; see alert_cluster_label", r.ClusterLabel, cluster)
 		case slices.Contains(p.Clusters, cluster):
