@@ -139,6 +139,12 @@ func (m *metrics) Collect(ch chan<- prometheus.Metric) {
 	for _, mode := range config.Modes {
 		put("mode", number(mode == s.Mode), mode)
 	}
+	inUse := map[string]bool{}
+	for _, c := range s.Clusters {
+		put("cluster_config_valid", number(c.Invalid == nil), c.Name)
+		inUse[c.Name] = c.InUse
+	}
+
 	running, last := map[[2]string]int{}, map[[3]string]time.Time{}
 	for _, p := range s.Policies {
 		running[[2]string{p.Cluster, p.Action}] = 0
@@ -154,9 +160,10 @@ func (m *metrics) Collect(ch chan<- prometheus.Metric) {
 		put("alert_firing", number(p.Firing), p.Cluster, p.Name)
 	}
 	for _, r := range slices.Backward(s.Runs) { // newest last
-		if r.Outcome != "" {
+		switch {
+		case r.Outcome != "" && inUse[r.Cluster]:
 			last[[3]string{r.Cluster, r.Policy, string(r.Outcome)}] = r.FinishedAt
-		} else if !r.StartedAt.IsZero() {
+		case r.Outcome == "" && !r.StartedAt.IsZero():
 			running[[2]string{r.Cluster, r.Action}]++
 		}
 	}

@@ -40,6 +40,7 @@ func Metrics() []Metric {
 		{"budget_remaining", "Runs left for the policy on the cluster: max_runs_per_day minus the runs of the last 24 hours that changed something.", Gauge, []string{"cluster", "policy"}},
 		{"breaker_open", "1 if the policy is blocked on the cluster, because its last two runs reclaimed less than a tenth of what they should. POST /-/resume unblocks it.", Gauge, []string{"cluster", "policy"}},
 		{"alert_firing", "1 if an alert that starts the policy on the cluster is firing.", Gauge, []string{"cluster", "policy"}},
+		{"cluster_config_valid", "0 if the cluster has a bad file, lacks its credentials, or lacks a backup store that one of its policies needs. It is then not remediated, or only with its last valid settings. The log and the status page have the reason.", Gauge, []string{"cluster"}},
 		{"paused", "1 if all runs are paused.", Gauge, nil},
 		{"state_writable", "0 if the state file is damaged or cannot be written. Only dry runs are allowed then.", Gauge, nil},
 		{"leader", "1 if this process may change a cluster. Always 1 without leader election.", Gauge, nil},
