@@ -10,6 +10,7 @@ import (
 	"math"
 	"os"
 	"os/signal"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"syscall"
@@ -41,6 +42,12 @@ func (f *flags) checkConfig(ctx context.Context, stdout, stderr io.Writer) int {
 
 // serve is the command serve.
 func (f *flags) serve(ctx context.Context, stderr io.Writer) int {
+	// With many clusters, a scrape briefly needs half as much memory again as everything else. By
+	// default the heap could then grow to twice the sum.
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(50)
+	}
+
 	reload := make(chan os.Signal, 1)
 	signal.Notify(reload, syscall.SIGHUP)
 	err := remediator.Serve(ctx, f.options, reload)
