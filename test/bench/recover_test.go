@@ -330,16 +330,20 @@ func (o *outage) serve() *stack.Program {
 
 // notify sends the alert as Alertmanager does.
 func (o *outage) notify(server *stack.Program, alert string) {
-	message := fmt.Sprintf(`{"version":"4","alerts":[{"status":"firing","labels":{"alertname":%q,"severity":"critical"}}]}`, alert)
-	request, err := http.NewRequestWithContext(o.b.Context(), http.MethodPost, server.URL+"/api/v1/alerts", strings.NewReader(message))
-	must(o.b, err)
+	postAlerts(o.b, server, firing(alert, "prod"))
+}
+
+func postAlerts(b *testing.B, server *stack.Program, alerts ...string) {
+	message := `{"version":"4","alerts":[` + strings.Join(alerts, ",") + `]}`
+	request, err := http.NewRequestWithContext(b.Context(), http.MethodPost, server.URL+"/api/v1/alerts", strings.NewReader(message))
+	must(b, err)
 	request.Header.Set("Content-Type", "application/json")
 
 	response, err := http.DefaultClient.Do(request)
-	must(o.b, err)
+	must(b, err)
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		o.b.Fatalf("the webhook answers %s", response.Status)
+		b.Fatalf("the webhook answers %s", response.Status)
 	}
 }
 
@@ -351,13 +355,19 @@ func etcdctlPath(b *testing.B) string {
 
 // reportPeakMemory reports the largest resident size that a process has had, if it still runs.
 func reportPeakMemory(b *testing.B, pid int) {
+	if peak := peakBytes(pid); peak > 0 {
+		b.ReportMetric(peak/1e6, "MB")
+	}
+}
+
+// peakBytes returns the largest resident size that a process has had; 0 if it has ended.
+func peakBytes(pid int) float64 {
 	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	_, peak, _ := strings.Cut(string(status), "VmHWM:")
 
 	var kibibytes float64
-	if _, err := fmt.Sscan(peak, &kibibytes); err == nil {
-		b.ReportMetric(kibibytes*1024/1e6, "MB")
-	}
+	_, _ = fmt.Sscan(peak, &kibibytes)
+	return kibibytes * 1024
 }
 
 // reportLoad reports the host's load average of the last minute, instead of a time that includes the setup.

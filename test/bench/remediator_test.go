@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package bench
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"sigs.k8s.io/yaml"
+
+	"github.com/etcdops/etcdops/test/lab"
+	"github.com/etcdops/etcdops/test/stack"
+)
+
+// BenchmarkRemediatorFleet measures serve with the shipped policies as dry runs on 100 clusters, which
+// are three members under 90 names, and 10 dead clusters. Two alerts fire for each of them, and then
+// one more cluster has to be recovered from NOSPACE. Run it with -benchtime=1x.
+func BenchmarkRemediatorFleet(b *testing.B) {
+	const (
+		tenants = 100
+		phase   = time.Minute
+
+		maxCores    = 1.0 / 3
+		maxBytes    = 200e6
+		maxRecovery = 30 * time.Second
+	)
+
+	shared := startLab(b, lab.LoadOptions{Keys: 2000, Events: 3000})
+	full := startOutage(b, scenario{quota: smallQuota, fill: (*outage).writeHistory})
+	file := writeTenants(b, shared, full.lab, tenants)
+
+	// New revisions make the remediator store samples.
+	ctx, stop := context.WithCancel(b.Context())
+	put := putter(connect(b, shared, shared.Endpoints()...))
+	var writer sync.WaitGroup
+	writer.Go(func() {
+		for ctx.Err() == nil {
+			_ = put(ctx)
+			time.Sleep(time.Second)
+		}
+	})
+	defer writer.Wait()
+	defer stop()
+
+	started := time.Now()
+	server, err := stack.StartProgram(b.Context(), remediator, "serve", "--config.file="+file,
+		"--mode=enforce", "--web.listen-address=127.0.0.1:0", "--web.allow-unauthenticated")
+	must(b, err)
+	defer func() { must(b, server.Kill()) }()
+	b.ReportMetric(time.Since(started).Seconds(), "s-to-listen")
+
+	// scrapeUntil scrapes every 30 seconds, and returns the share of a core since its last call.
+	var (
+		metrics map[string]float64
+		slowest time.Duration
+		used    float64
+		since   = started
+	)
+	scrapeUntil := func(end time.Time) float64 {
+		for time.Now().Before(end) {
+			time.Sleep(min(30*time.Second, time.Until(end)))
+			begun := time.Now()
+			metrics = scrape(b, http.DefaultClient, server.URL)
+			slowest = max(slowest, time.Since(begun))
+		}
+
+		total := cpuSeconds(server.Process.Process.Pid)
+		cores := (total - used) / time.Since(since).Seconds()
+		used = total
+		since = time.Now()
+		return cores
+	}
+	starting := scrapeUntil(started.Add(phase))
+
+	var alerts []string
+	for i := range tenants {
+		alerts = append(alerts, firing("EtcdFragmented", tenantName(i)), firing("EtcdQuotaLow", tenantName(i)))
+	}
+	alerted := time.Now()
+	postAlerts(b, server, alerts...)
+	postAlerts(b, server, firing("EtcdAlarmNoSpace", "prod"))
+	recovery := full.awaitWrite(alerted, server.Process)
+	alerting := scrapeUntil(alerted.Add(phase))
+
+	peak := peakBytes(server.Process.Process.Pid)
+	reportPeakMemory(b, server.Process.Process.Pid)
+	b.ReportMetric(starting, "cores-starting")
+	b.ReportMetric(alerting, "cores-alerting")
+	b.ReportMetric(recovery, "s-to-recover")
+	b.ReportMetric(slowest.Seconds(), "s-to-scrape")
+	b.ReportMetric(metrics["etcdops_remediation_runs_total"], "runs")
+	falselyDown := strings.Count(server.Log(), `msg="endpoint is down" cluster=tenant-live`)
+	b.ReportMetric(float64(falselyDown), "falsely-down")
+
+	// A benchmark that fails prints no metrics.
+	if max(starting, alerting) > maxCores || peak > maxBytes || recovery > maxRecovery.Seconds() {
+		b.Errorf("%.2f cores at the start and %.2f with alerts, %.0f MB and a recovery in %.1f s, want at most %.2f cores, %.0f MB and %s",
+			starting, alerting, peak/1e6, recovery, maxCores, maxBytes/1e6, maxRecovery)
+	}
+}
+
+// tenantName returns the name of a cluster. Every tenth is dead: it refuses connections, or it hangs.
+func tenantName(i int) string {
+	switch i % 20 {
+	case 0:
+		return fmt.Sprintf("tenant-refusing-%d", i)
+	case 10:
+		return fmt.Sprintf("tenant-hanging-%d", i)
+	default:
+		return fmt.Sprintf("tenant-live-%d", i)
+	}
+}
+
+// writeTenants writes the configuration that is shipped for kubeadm, with a file for each tenant and
+// a dry run of each policy for them.
+func writeTenants(b *testing.B, shared, prod *lab.Lab, tenants int) (file string) {
+	dir := b.TempDir()
+	write := func(name string, value any) {
+		text, err := yaml.Marshal(value)
+		must(b, err, os.WriteFile(filepath.Join(dir, name), text, 0o600))
+	}
+	cluster := func(name string, l *lab.Lab, endpoints []string) map[string]any {
+		tls := map[string]string{"ca_file": l.CAFile(), "cert_file": l.ClientCert(), "key_file": l.ClientKey()}
+		return map[string]any{"name": name, "endpoints": endpoints, "discover": true, "tls": tls}
+	}
+
+	var refusing, hanging []string
+	for range 3 {
+		address, release, err := lab.FreeAddress()
+		must(b, err)
+		b.Cleanup(release)
+		refusing = append(refusing, "https://"+address)
+
+		silent, err := (&net.ListenConfig{}).Listen(b.Context(), "tcp", "127.0.0.1:0")
+		must(b, err)
+		b.Cleanup(func() { _ = silent.Close() })
+		hanging = append(hanging, "https://"+silent.Addr().String())
+	}
+
+	for i := range tenants {
+		name := tenantName(i)
+		endpoints := shared.Endpoints()
+		switch {
+		case strings.Contains(name, "refusing"):
+			endpoints = refusing
+		case strings.Contains(name, "hanging"):
+			endpoints = hanging
+		}
+		write("cluster-"+name+".yml", cluster(name, shared, endpoints))
+	}
+
+	text, err := os.ReadFile("../../deploy/kubernetes/overlays/kubeadm/etcdops.yml")
+	must(b, err)
+	var shipped struct {
+		Remediation struct {
+			Policies []map[string]any `json:"policies"`
+		} `json:"remediation"`
+	}
+	must(b, yaml.Unmarshal(text, &shipped))
+
+	var policies []map[string]any
+	for _, policy := range shipped.Remediation.Policies {
+		dry := maps.Clone(policy)
+		dry["name"] = fmt.Sprint("dry-", policy["name"])
+		dry["mode"] = "plan"
+		dry["clusters"] = []string{"tenant-*"}
+		policies = append(policies, dry, policy)
+	}
+
+	write("etcdops.yml", map[string]any{
+		"clusters":      []any{cluster("prod", prod, prod.Endpoints())},
+		"cluster_files": []string{"cluster-*.yml"},
+		"remediation":   map[string]any{"state_dir": "state", "policies": policies},
+	})
+	return filepath.Join(dir, "etcdops.yml")
+}
+
+func firing(alert, cluster string) string {
+	return fmt.Sprintf(`{"status":"firing","labels":{"alertname":%q,"severity":"critical","cluster":%q}}`, alert, cluster)
+}
