@@ -27,7 +27,7 @@ type Cluster struct {
 	Name string `yaml:"name"`
 	// Labels that `/sd` and `/sd/native` add to the targets of the cluster, such as `team: payments`. Names that metrics or alerts use are rejected.
 	Labels map[string]string `yaml:"labels" type:"mapping of label names to values"`
-	// Client URLs of the members, with ports.
+	// Client URLs of the members, as for etcdctl: `https://HOST:PORT`, `http://HOST:PORT`, `HOST:PORT`, or a socket such as `unix:///run/etcd.sock` or `unixs://NAME:PORT`. `HOST:PORT` and `unix:` use TLS if `tls` is set. The path of a socket is relative to the working directory.
 	Endpoints []string `yaml:"endpoints" type:"list of URLs"`
 	// Also use the client URLs in the member list.
 	Discover bool `yaml:"discover"`
@@ -95,7 +95,7 @@ func (c *Cluster) check(at place) {
 	}
 	urls := unique{}
 	for i, endpoint := range c.Endpoints {
-		u, err := clientURL(endpoint)
+		u, err := c.clientURL(endpoint)
 		if err != nil {
 			endpoints.item(i).errorf("%v", err)
 		}
@@ -139,7 +139,7 @@ func (c *Cluster) check(at place) {
 func (c *Cluster) byMember(at place, in map[string]string) map[string]string {
 	out := map[string]string{}
 	for key, value := range in {
-		u, err := clientURL(key)
+		u, err := c.clientURL(key)
 		if err == nil && !c.Discover && !slices.Contains(c.Endpoints, u) {
 			err = fmt.Errorf("%s is not an endpoint of this cluster: add it to endpoints or set discover: true", u)
 		}
@@ -319,11 +319,35 @@ type ObjStore struct {
 	Prefix string `yaml:"prefix"`
 }
 
-// clientURL normalizes the client URL of a member.
-func clientURL(raw string) (string, error) {
+// SocketPath returns the file of a URL such as unix:///run/etcd.sock, unix://NAME:PORT or
+// unixs:etcd.sock. ok is false if the URL has another scheme.
+func SocketPath(url string) (path string, ok bool) {
+	scheme, rest, _ := strings.Cut(url, ":")
+	return strings.TrimPrefix(rest, "//"), scheme == "unix" || scheme == "unixs"
+}
+
+// clientURL normalizes the client URL of a member. As in etcdctl, HOST:PORT and unix: use TLS if
+// there is a setting for it.
+func (c *Cluster) clientURL(raw string) (string, error) {
+	hasTLS := c.TLS != TLS{}
+	switch path, isSocket := SocketPath(raw); {
+	case isSocket && (path == "" || strings.HasSuffix(path, "/")):
+		return "", errors.New("invalid socket URL: want unix:///PATH with the path of a file")
+	case isSocket && hasTLS:
+		_, rest, _ := strings.Cut(raw, ":")
+		return "unixs:" + rest, nil
+	case isSocket:
+		return raw, nil
+	case strings.Contains(raw, "://"):
+	case hasTLS:
+		raw = "https://" + raw
+	default:
+		raw = "http://" + raw
+	}
+
 	u, err := parseURL(raw)
 	if err == nil && (u.Port() == "" || strings.Trim(u.Path, "/") != "") {
-		err = errors.New("invalid client URL: want https://HOST:PORT without a path")
+		err = errors.New("invalid client URL: want HOST:PORT, https://HOST:PORT or unix:///PATH")
 	}
 	if err != nil {
 		return "", err

@@ -196,7 +196,9 @@ func TestErrors(t *testing.T) {
 		{"name", "clusters: [{name: a/b, endpoints: [http://h:1]}]\n", `:1: clusters[0].name: invalid name "a/b"`},
 		{"same name", base + "  - {name: a, endpoints: [http://h:1]}\n", `:4: clusters[1].name: duplicate value "a"`},
 		{"no endpoints", "clusters: [{name: a}]\n", "clusters[0].endpoints: at least one"},
-		{"no scheme", "clusters: [{name: a, endpoints: ['h:2379']}]\n", "endpoints[0]: invalid URL"},
+		{"unknown scheme", "clusters: [{name: a, endpoints: ['tcp://h:2379']}]\n", "endpoints[0]: invalid URL"},
+		{"only a host", "clusters: [{name: a, endpoints: [h]}]\n", "endpoints[0]: invalid client URL"},
+		{"socket without a path", "clusters: [{name: a, endpoints: ['unix://']}]\n", "endpoints[0]: invalid socket URL"},
 		{"no port", "clusters: [{name: a, endpoints: [http://h]}]\n", "endpoints[0]: invalid client URL"},
 		{"password in a URL", "clusters: [{name: a, endpoints: ['http://root:hunter2@h:1']}]\n", "endpoints[0]: a URL must not have a user"},
 		{"same endpoint", "clusters: [{name: a, endpoints: [http://h:1, http://H:1/]}]\n", `endpoints[1]: duplicate value "http://h:1"`},
@@ -313,6 +315,28 @@ func TestEqual(t *testing.T) {
 	}
 }
 
+// As in etcdctl, HOST:PORT and unix: use TLS if there is a setting for it.
+func TestEndpointForms(t *testing.T) {
+	for endpoint, want := range map[string][2]string{
+		"Host:2379":             {"http://host:2379", "https://host:2379"},
+		"[::1]:2379":            {"http://[::1]:2379", "https://[::1]:2379"},
+		"unix://name:2379":      {"unix://name:2379", "unixs://name:2379"},
+		"unix:///run/Etcd.sock": {"unix:///run/Etcd.sock", "unixs:///run/Etcd.sock"},
+		"unix:run/etcd.sock":    {"unix:run/etcd.sock", "unixs:run/etcd.sock"},
+		"unixs://name:2379":     {"unixs://name:2379", "unixs://name:2379"},
+	} {
+		for i, tls := range []TLS{{}, {ServerName: "etcd"}} {
+			c, err := FromFlags(Cluster{Endpoints: []string{endpoint}, TLS: tls, DataDirs: map[string]string{endpoint: "/data"}})
+			if err != nil {
+				t.Fatalf("%s: %v", endpoint, err)
+			}
+			if got := c.Clusters[0]; got.Endpoints[0] != want[i] || got.DataDirs[want[i]] == "" {
+				t.Errorf("%s with %+v: got %v and %v, want %s", endpoint, tls, got.Endpoints, got.DataDirs, want[i])
+			}
+		}
+	}
+}
+
 func TestFlags(t *testing.T) {
 	dir := directory(t)
 	in := func(name string) string { return filepath.Join(dir, name) }
@@ -322,7 +346,7 @@ func TestFlags(t *testing.T) {
 	}
 	https := []string{"https://h:1"}
 	for want, cluster := range map[string]Cluster{
-		"--etcd.endpoints: invalid URL":                        {Endpoints: []string{"h:2379"}},
+		"--etcd.endpoints: invalid URL":                        {Endpoints: []string{"tcp://h:2379"}},
 		"--etcd.ca-file: cannot read the file":                 {Endpoints: https, TLS: TLS{CAFile: "hunter2"}},
 		"--etcd.key-file: a key needs its":                     {Endpoints: https, TLS: TLS{KeyFile: in("client.key")}},
 		"--etcd.username: a user needs":                        {Endpoints: https, Auth: Auth{Username: "u"}},

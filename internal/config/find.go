@@ -148,7 +148,7 @@ func (f *finder) findEndpoints(root string) (source string, err error) {
 	const variable = "ETCDCTL_ENDPOINTS"
 	if text := f.getenv(variable); text != "" {
 		for endpoint := range strings.SplitSeq(text, ",") {
-			c.Endpoints = append(c.Endpoints, f.withScheme(strings.TrimSpace(endpoint)))
+			c.Endpoints = append(c.Endpoints, strings.TrimSpace(endpoint))
 		}
 		f.origins[onlyCluster+"endpoints"] = variable
 		return variable, nil
@@ -158,20 +158,8 @@ func (f *finder) findEndpoints(root string) (source string, err error) {
 		return source, err
 	}
 
-	c.Endpoints = []string{f.withScheme("127.0.0.1:2379")}
+	c.Endpoints = []string{"127.0.0.1:2379"}
 	return "etcd's default address", nil
-}
-
-// withScheme turns HOST:PORT into a URL. Like etcdctl, it uses TLS if there is a setting for it.
-func (f *finder) withScheme(endpoint string) string {
-	switch {
-	case strings.Contains(endpoint, "://"):
-		return endpoint
-	case f.cluster.TLS == TLS{}:
-		return "http://" + endpoint
-	default:
-		return "https://" + endpoint
-	}
 }
 
 // readHost reads the files of a Kubernetes distribution. source is empty if there is none.
