@@ -26,7 +26,7 @@ func statusCollector() Collector {
 			gauge("endpoint_raft_index", "Committed raft index that the member knows.", "url"),
 			gauge("endpoint_raft_applied_index", "Raft index that the member has applied.", "url"),
 			gauge("endpoint_revision", "Revision of the member's key space.", "url"),
-			gauge("endpoint_failure", "Always 1, while endpoint_up is 0. reason: refused, timeout, defragmenting (the member answers other requests, but not Status), tls, auth, dns, not_etcd (kine, which emulates etcd), other (also if the name of an endpoint that has answered no longer exists).", "url", "reason"),
+			gauge("endpoint_failure", "Always 1, while endpoint_up is 0. reason: refused, timeout, defragmenting (a timeout while the member's /metrics report a defragmentation), tls, auth, dns, not_etcd (kine, which emulates etcd), other (also if the name of an endpoint that has answered no longer exists).", "url", "reason"),
 			gauge("endpoint_known_issue", "Always 1, if the member's version has a known issue that a patch release fixes. issue: number in etcd's issue tracker, CVE or GHSA; severity: critical, warning.", "url", "issue", "severity"),
 			gauge("endpoint_disk_free_bytes", "Free bytes of the file system with the member's data directory, if data_dirs names it. Also while the member is down.", "url"),
 			gauge("endpoint_disk_size_bytes", "Size of the file system with the member's data directory.", "url"),

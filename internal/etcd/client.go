@@ -4,25 +4,17 @@ package etcd
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"net/netip"
-	"net/url"
-	"path"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/backoff"
-	"google.golang.org/grpc/credentials"
-	"google.golang.org/grpc/credentials/insecure"
-	"google.golang.org/grpc/keepalive"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc/connectivity"
 )
 
 const (
@@ -50,6 +42,7 @@ type Client struct {
 	metricsHTTP *http.Client
 	clockHTTP   *http.Client // separate, because the timeout of a sample closes the connection
 	httpURL     string       // base URL of /metrics
+	scraped     atomic.Bool  // /metrics is read regularly, so its connection is worth keeping
 
 	mu     sync.Mutex
 	conn   *connection // nil before the first request
@@ -59,165 +52,104 @@ type Client struct {
 	certificates cached[chain]
 }
 
-// connection is a gRPC connection. gRPC reconnects once if it is lost.
-type connection struct {
-	*grpc.ClientConn
-	secrets *secrets  // that it was made with
-	heard   time.Time // when the latest answer arrived
-	failed  time.Time // requests that start later need a new connection; zero: it works
-
-	requests sync.WaitGroup // in flight
-}
-
-// drain closes the connection when its requests have ended, or after requestTimeout. gRPC cancels
-// the requests of a closed connection, which would hide their answers or why they failed.
-func (c *connection) drain() {
-	deadline := time.AfterFunc(requestTimeout, func() { _ = c.Close() })
-	defer deadline.Stop()
-
-	c.requests.Wait()
-	_ = c.Close() // takes up to five seconds if the server does not read
-}
-
 // newClient returns a client that is not connected yet. allowed checks the addresses of a
 // discovered URL; it is nil for a configured one.
-func (c *Cluster) newClient(u *url.URL, allowed func(netip.Addr) error) (*Client, error) {
-	d := &dialer{url: u, secrets: c.currentSecrets, allowed: allowed}
-	client := &Client{cluster: c, dialer: d, login: newLogin(), httpURL: u.String()}
-	if configured := c.cfg.MetricsURLs[u.String()]; configured != "" {
-		m, err := url.Parse(strings.TrimSuffix(strings.TrimSuffix(configured, "/"), "/metrics"))
-		if err != nil {
-			return nil, fmt.Errorf("metrics URL of %s: %w", u, err)
-		}
-		d = &dialer{url: m, secrets: c.currentSecrets}
-		client.httpURL = m.String()
+func (c *Cluster) newClient(url string, allowed func(netip.Addr) error) *Client {
+	d := &dialer{url: url, secrets: c.currentSecrets, allowed: allowed}
+	client := &Client{cluster: c, dialer: d, login: newLogin()}
+	if configured := c.cfg.MetricsURLs[url]; configured != "" {
+		d = &dialer{url: strings.TrimSuffix(strings.TrimSuffix(configured, "/"), "/metrics"), secrets: c.currentSecrets}
 	}
 
+	client.httpURL = d.httpURL()
 	client.metricsHTTP = d.httpClient()
 	client.clockHTTP = d.httpClient()
-	return client, nil
+	return client
 }
 
-// connect returns the connection for a request that began at that time. The caller must call
-// requests.Done when the request has ended.
-func (c *Client) connect(began time.Time) (*connection, error) {
+// connect returns the connection for a request. The caller must call requests.Done when the request
+// has ended.
+func (c *Client) connect() (*connection, error) {
 	secrets, err := c.cluster.currentSecrets()
 	if err != nil {
 		return nil, err
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {
 		return nil, errClosed
 	}
-	if old := c.conn; old != nil {
-		works := old.failed.IsZero() || began.Before(old.failed)
-		reusable := works && old.secrets == secrets
-		if reusable || c.pinned {
-			old.requests.Add(1)
-			return old, nil
+
+	old := c.conn
+	reusable := old != nil && (c.pinned || old.secrets == secrets && !old.isBroken())
+	if !reusable {
+		conn, err := c.newConnection(secrets)
+		if err != nil {
+			return nil, err
 		}
+		if old != nil {
+			go old.drain()
+		}
+		c.conn = conn
 	}
 
-	transport := insecure.NewCredentials()
-	if c.dialer.isTLS() {
-		conf := c.dialer.tlsConfig(secrets)
-		conf.VerifyConnection = func(state tls.ConnectionState) error {
-			c.certificates.set(state.PeerCertificates, nil)
-			return nil
-		}
-		transport = credentials.NewTLS(conf)
-	}
-	var dialed atomic.Bool
-	dialed.Store(c.conn != nil)
-	dial := func(ctx context.Context, _ string) (net.Conn, error) {
-		reconnecting := dialed.Swap(true)
-		if reconnecting && c.pinned {
-			return nil, errors.New("the connection was lost")
-		}
-
-		conn, err := c.dialer.dial(ctx)
-		if reconnecting && err == nil {
-			c.quota.expire() // the member may have been restarted with another quota
-		}
-		return conn, err
-	}
-	conn, err := grpc.NewClient("passthrough:///"+c.dialer.url.Host,
-		grpc.WithTransportCredentials(transport),
-		grpc.WithContextDialer(dial),
-		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxAnswer)),
-		grpc.WithMaxHeaderListSize(maxHeader),
-		// The defaults are 32 KiB each. Answers are small, and there may be hundreds of endpoints.
-		grpc.WithReadBufferSize(4<<10),
-		grpc.WithWriteBufferSize(4<<10),
-		// A long request, such as a snapshot, ends if its member has disappeared.
-		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 30 * time.Second, Timeout: 30 * time.Second}),
-		// After a failure the next scrape reconnects, not gRPC.
-		grpc.WithConnectParams(grpc.ConnectParams{Backoff: backoff.Config{BaseDelay: time.Hour, Multiplier: 1, MaxDelay: time.Hour}}),
-	)
-	if err != nil {
-		return nil, err
-	}
-
-	if c.conn != nil {
-		go c.conn.drain()
-	}
-	c.conn = &connection{ClientConn: conn, secrets: secrets}
 	c.conn.requests.Add(1)
 	return c.conn, nil
 }
 
-// invoke sends a request that only reads, and stores its answer.
-func (c *Client) invoke(ctx context.Context, method string, request, answer any, options ...grpc.CallOption) error {
+// isConnected reports whether the member has completed a handshake.
+func (c *Client) isConnected() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	return c.conn != nil && c.conn.client.ActiveConnection().GetState() == connectivity.Ready
+}
+
+// read sends a request that only reads, and returns its answer.
+func read[T any](ctx context.Context, c *Client, method string, f func(context.Context, *clientv3.Client) (T, error)) (answer T, err error) {
 	timeout := requestTimeout
-	if method == pb.Maintenance_HashKV_FullMethodName {
+	if method == "HashKV" {
 		timeout = hashTimeout
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	return c.send(ctx, path.Base(method), func(ctx context.Context, conn *grpc.ClientConn) error {
-		return conn.Invoke(ctx, method, request, answer, options...)
+
+	err = c.send(ctx, method, func(ctx context.Context, client *clientv3.Client) (err error) {
+		answer, err = f(ctx, client)
+		return err
 	})
+	return answer, err
 }
 
 // send calls f to send a request. If the member refuses the auth token, it requests a new one and
 // calls f once more.
-func (c *Client) send(ctx context.Context, method string, f func(context.Context, *grpc.ClientConn) error) error {
+func (c *Client) send(ctx context.Context, method string, f func(context.Context, *clientv3.Client) error) error {
 	began := time.Now()
-	conn, err := c.connect(began)
+	hasTime := ctx.Err() == nil // otherwise nothing is sent, which says nothing about the connection
+
+	conn, err := c.connect()
 	if err == nil {
 		defer conn.requests.Done()
 		err = contextError(ctx, c.withToken(ctx, conn, f))
 	}
+
 	err = wrap(method, err)
-	if conn != nil {
-		c.note(conn, began, err)
+	if conn != nil && hasTime && isTimeout(err) {
+		conn.noteTimeout(began)
 	}
 	c.cluster.count(err)
 	return err
-}
-
-// note notes whether a connection works. If a request timed out and no other one was answered
-// meanwhile, the connection may be dead, and TCP would need minutes to notice.
-func (c *Client) note(conn *connection, began time.Time, err error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	switch failed, _ := errors.AsType[*Error](err); {
-	case failed == nil || failed.Answered:
-		conn.heard = time.Now()
-	case conn.failed.IsZero() && (failed.isLost() || isTimeout(err) && conn.heard.Before(began)):
-		conn.failed = time.Now()
-	}
 }
 
 // Close closes the connections.
 func (c *Client) Close() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.closed = true
-	if c.conn != nil {
-		go c.conn.Close()
+	if c.conn != nil && !c.closed {
+		go c.conn.client.Close()
 	}
+	c.closed = true
 	if c.metricsHTTP != nil {
 		c.closeIdleHTTP()
 	}
@@ -229,8 +161,8 @@ func (c *Client) Close() {
 //
 // member is the one that must receive the request; 0 stands for any. Then the request has a
 // connection of its own, over which the member has just answered. Send returns ErrOtherMember
-// if there is no such connection.
-func (c *Cluster) Send(ctx context.Context, endpoint string, member uint64, method string, f func(context.Context, *grpc.ClientConn) error) error {
+// if there is no such connection. Only the package mutate may call it.
+func (c *Cluster) Send(ctx context.Context, endpoint string, member uint64, method string, f func(context.Context, *clientv3.Client) error) error {
 	c.reloadSecrets()
 	client := c.Client(endpoint)
 	if client == nil {

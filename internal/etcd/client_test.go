@@ -8,12 +8,16 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"net/http"
+	"net/http/httptest"
+	"net/netip"
 	"runtime"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -90,47 +94,98 @@ func TestMemberRestarts(t *testing.T) {
 	}
 }
 
-// A request gets its own result, even if another one fails and the connection is replaced.
-func TestReconnectingCancelsNoRequest(t *testing.T) {
+// clientv3 would repeat these requests, and so hide that they fail.
+func TestNoRequestIsRetried(t *testing.T) {
 	server := startFake(t, nil)
-	url := "http://" + server.address
-	client := clusterAt(t, config.Cluster{}, url).Client(url)
+	server.answer = func(context.Context, string) error { return rpctypes.ErrGRPCLeaderChanged }
+	c := clusterAt(t, config.Cluster{}, "http://"+server.address)
 
-	arrived := make(chan struct{})
-	release := make(chan struct{})
-	answer := func(_ context.Context, method string) error {
-		switch method {
-		case "Status":
-			close(arrived)
-			<-release
-		case "Range":
-			return status.Error(codes.Unavailable, "connection lost")
+	if _, err := scrape(t, c, time.Minute); !errors.Is(err, rpctypes.ErrLeaderChanged) {
+		t.Errorf("error %v", err)
+	}
+	for method, want := range map[string]int{"Status": 1, "MemberList": 1, "Range": 2} {
+		if got := server.called(method); got != want {
+			t.Errorf("%d requests of %s, want %d", got, method, want)
 		}
-		return nil
 	}
-	server.set(func() { server.answer = answer })
+}
 
-	result := make(chan error, 1)
-	go func() {
-		_, err := client.Status(t.Context())
-		result <- err
-	}()
-	<-arrived
+// gate forwards connections to a server. While it is locked, it holds back what the server sends.
+type gate struct {
+	sync.Mutex
+	url   string
+	conns atomic.Int32
+}
 
-	if err := client.Read(t.Context(), false, 0); err == nil {
-		t.Error("Read succeeded")
+func (g *gate) forward(to, from net.Conn) {
+	buffer := make([]byte, 4096)
+	for {
+		n, err := from.Read(buffer)
+		if err != nil {
+			return
+		}
+
+		g.Lock()
+		_, _ = to.Write(buffer[:n])
+		g.Unlock()
 	}
-	if _, err := client.MemberList(t.Context()); err != nil {
-		t.Error(err)
+}
+
+func startGate(t *testing.T, server *fake) *gate {
+	t.Helper()
+	g := &gate{}
+	g.url = "http://" + startHostile(t, func(client net.Conn) {
+		g.conns.Add(1)
+		conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", server.address)
+		if err != nil {
+			return
+		}
+		defer conn.Close()
+
+		go g.forward(client, conn)
+		_, _ = io.Copy(conn, client)
+	})
+	return g
+}
+
+// A timeout replaces a connection only if it was established and has been silent since.
+func TestSlowConnectionStays(t *testing.T) {
+	g := startGate(t, startFake(t, nil))
+	client := clusterAt(t, config.Cluster{}, g.url).Client(g.url)
+	timesOut := func() {
+		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+		defer cancel()
+		if _, err := client.Status(ctx); Classify(err) != ReasonTimeout {
+			t.Errorf("error %v, want a timeout", err)
+		}
 	}
-	if n := server.conns.n.Load(); n != 2 {
-		t.Errorf("%d connections, want 2", n)
+	answers := func(what string, conns int32) {
+		if _, err := client.Status(t.Context()); err != nil || g.conns.Load() != conns {
+			t.Fatalf("%s: %d connections, want %d (%v)", what, g.conns.Load(), conns, err)
+		}
 	}
 
-	close(release)
-	if err := <-result; err != nil {
-		t.Errorf("the request on the old connection failed: %v", err)
-	}
+	g.Lock()
+	timesOut()
+	timesOut()
+	g.Unlock()
+	answers("slow handshake", 1)
+
+	g.Lock()
+	timesOut()
+	g.Unlock()
+	eventually(t, "the late answer has arrived", func() bool {
+		_ = client.conn.client.ActiveConnection().Invoke(t.Context(), "/none/None", &pb.StatusRequest{}, nil) // if the request was never sent
+		return !client.conn.isBroken()
+	})
+	answers("late answer", 1)
+
+	g.Lock()
+	timesOut()
+	timesOut()
+	timesOut()
+	g.Unlock()
+	answers("no answer", 2)
 }
 
 // Every request to a closed port replaces the connection that the others are using.
@@ -151,23 +206,103 @@ func TestConcurrentScrapesOfClosedPort(t *testing.T) {
 	scrapers.Wait()
 }
 
-// If only one kind of request hangs, the connection stays.
-func TestDefragmentingMemberKeepsItsConnection(t *testing.T) {
-	server := startFake(t, nil)
-	c := clusterAt(t, config.Cluster{}, "http://"+server.address)
-	if _, err := scrape(t, c, time.Second); err != nil {
-		t.Fatal(err)
+// withMetrics gives a server /metrics at another port, and returns how often they were read.
+func withMetrics(t *testing.T, server *fake, text string) (*Cluster, *atomic.Int32) {
+	t.Helper()
+	var reads atomic.Int32
+	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/metrics" {
+			reads.Add(1)
+			_, _ = io.WriteString(w, text)
+		}
+	}))
+	t.Cleanup(web.Close)
+
+	url := "http://" + server.address
+	return clusterAt(t, config.Cluster{MetricsURLs: map[string]string{url: web.URL}}, url), &reads
+}
+
+// Only the member's /metrics tell a defragmentation from a slow disk. Without them, a change waits.
+func TestDefragmentingNeedsEvidence(t *testing.T) {
+	const started = "process_start_time_seconds 1\n"
+	for name, test := range map[string]struct {
+		metrics string
+		extra   Extra
+		want    Reason
+		waits   bool
+	}{
+		"in flight":             {started + "etcd_disk_defrag_inflight 1\n", 0, ReasonDefragmenting, true},
+		"in flight, processes":  {started + "etcd_disk_defrag_inflight 1\n", Processes, ReasonDefragmenting, true},
+		"slow":                  {started + "etcd_disk_defrag_inflight 0\n", 0, ReasonTimeout, true},
+		"slow, processes":       {started + "etcd_disk_defrag_inflight 0\n", Processes, ReasonTimeout, false},
+		"no metrics, processes": {"", Processes, ReasonTimeout, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			server := startFake(t, nil)
+			server.answer = hang("Status")
+			c, _ := withMetrics(t, server, test.metrics)
+
+			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+			defer cancel()
+			e := c.Observe(ctx, test.extra).Endpoints[0]
+			if e.Failure != test.want || e.Defragmenting() != test.waits || c.wasDown(e.URL) {
+				t.Errorf("reason %q, waits %t, down %t", e.Failure, e.Defragmenting(), c.wasDown(e.URL))
+			}
+
+			server.set(func() { server.answer = nil })
+			if _, err := scrape(t, c, time.Minute); err != nil || server.conns.n.Load() != 1 {
+				t.Errorf("%d connections, %v", server.conns.n.Load(), err)
+			}
+		})
 	}
-	server.set(func() { server.answer = hang("Status") })
-	if reason, err := scrape(t, c, 300*time.Millisecond); reason != ReasonDefragmenting {
-		t.Errorf("reason %q (%v), want defragmenting", reason, err)
+}
+
+// Since 3.6, Status has the quota.
+func TestMetricsAreReadOnlyForAnUnknownQuota(t *testing.T) {
+	for inStatus, want := range map[int64]struct {
+		quota int64
+		reads int32
+	}{0: {100, 1}, 200: {200, 0}} {
+		server := startFake(t, nil)
+		server.quota = inStatus
+		c, reads := withMetrics(t, server, "etcd_server_quota_backend_bytes 100\n")
+
+		for range 2 {
+			if e := c.Observe(t.Context(), 0).Endpoints[0]; e.Quota != want.quota || reads.Load() != want.reads {
+				t.Errorf("quota %d after %d requests, want %+v", e.Quota, reads.Load(), want)
+			}
+		}
 	}
-	server.set(func() { server.answer = nil })
-	if _, err := scrape(t, c, time.Second); err != nil {
+}
+
+// The client of the election verifies server_name, and checks the addresses of discovered URLs.
+func TestBalancedClient(t *testing.T) {
+	ca := newAuthority(t, "ca")
+	conf := ca.server(t, time.Now().Add(time.Hour), ca, "etcd.example.org")
+	server, forbidden := startFake(t, conf), startFake(t, conf)
+	cfg := ca.files(t, t.TempDir())
+	cfg.TLS.ServerName = "etcd.example.org"
+	c := clusterAt(t, cfg, "https://"+server.address)
+
+	var refused atomic.Bool
+	url := "https://" + forbidden.address
+	c.discovered = []string{url}
+	c.clients[url] = c.newClient(url, func(netip.Addr) error {
+		refused.Store(true)
+		return errForbidden
+	})
+
+	client := must(c.NewBalancedClient())(t)
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	defer cancel()
+	if _, err := client.Get(ctx, "key"); err != nil {
 		t.Error(err)
 	}
-	if n := server.conns.n.Load(); n > 3 { // gRPC, and HTTP that this server refuses
-		t.Errorf("%d connections: that of gRPC was closed", n)
+	eventually(t, "the discovered address was checked", refused.Load)
+	if n := forbidden.conns.n.Load(); n > 0 {
+		t.Errorf("%d connections to a forbidden address", n)
 	}
 }
 

@@ -10,7 +10,6 @@ import (
 	"log/slog"
 	"maps"
 	"net/http"
-	"net/url"
 	"sync"
 
 	"github.com/etcdops/etcdops/internal/config"
@@ -34,6 +33,7 @@ type Cluster struct {
 	list       *MemberList       // the last one; nil before the first
 	served     map[string]uint64 // by endpoint: the member that answered last
 	down       map[string]Reason // by endpoint, as logged
+	stalled    map[string]bool   // by endpoint: Answers.Stalled in the last observation
 	failed     map[Call]uint64   // requests since start
 	peers      map[string]*cached[chain]
 	compaction compaction
@@ -45,17 +45,12 @@ func NewCluster(cfg config.Cluster, log *slog.Logger) (*Cluster, error) {
 	c := &Cluster{
 		cfg: cfg, log: log, policy: newPolicy(&cfg),
 		clients: map[string]*Client{}, refused: map[string]bool{},
-		served: map[string]uint64{}, down: map[string]Reason{}, failed: map[Call]uint64{}, peers: map[string]*cached[chain]{},
+		served: map[string]uint64{}, down: map[string]Reason{}, stalled: map[string]bool{},
+		failed: map[Call]uint64{}, peers: map[string]*cached[chain]{},
 	}
 	c.reloadSecrets()
 	for _, endpoint := range cfg.Endpoints {
-		u, err := url.Parse(endpoint)
-		if err != nil {
-			return nil, fmt.Errorf("endpoint %q: %w", endpoint, err)
-		}
-		if c.clients[endpoint], err = c.newClient(u, nil); err != nil {
-			return nil, err
-		}
+		c.clients[endpoint] = c.newClient(endpoint, nil)
 	}
 	return c, nil
 }
@@ -117,6 +112,7 @@ func (c *Cluster) Metrics(ctx context.Context, endpoint, encoding string) (*http
 		return nil, c.unknownEndpoint(endpoint)
 	}
 	c.reloadSecrets()
+	client.scraped.Store(true)
 	resp, _, err := client.metrics(ctx, encoding)
 	return resp, err
 }

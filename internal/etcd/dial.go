@@ -3,6 +3,7 @@
 package etcd
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -11,11 +12,13 @@ import (
 	"io"
 	"net"
 	"net/netip"
-	"net/url"
+	"path"
 	"strings"
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/etcdops/etcdops/internal/config"
 )
 
 const (
@@ -27,15 +30,36 @@ const (
 
 // dialer opens connections to one URL. It ignores the environment variables that name a proxy.
 type dialer struct {
-	url     *url.URL
+	url     string
 	secrets func() (*secrets, error)
 	allowed func(netip.Addr) error // nil: any address
 }
 
-func (d *dialer) isTLS() bool { return d.url.Scheme == "https" }
+func usesTLS(url string) bool {
+	return strings.HasPrefix(url, "https:") || strings.HasPrefix(url, "unixs:")
+}
 
-// dial opens a TCP connection. The address is checked after a name has been resolved, so that
-// no answer of a name server leads to a forbidden one.
+func isSocket(url string) bool {
+	_, ok := config.SocketPath(url)
+	return ok
+}
+
+func (d *dialer) isTLS() bool { return usesTLS(d.url) }
+
+func (d *dialer) address() string { return Endpoint{URL: d.url}.Address() }
+
+// serverName returns the name that the server's certificate must have by default. For a socket,
+// clientv3 takes the name of the file without a port.
+func (d *dialer) serverName() string {
+	name := path.Base(d.address())
+	if host, _, err := net.SplitHostPort(name); err == nil {
+		return host
+	}
+	return strings.Trim(name, "[]")
+}
+
+// dial opens a connection. The address is checked after a name has been resolved, so that no
+// answer of a name server leads to a forbidden one.
 func (d *dialer) dial(ctx context.Context) (net.Conn, error) {
 	nd := net.Dialer{KeepAlive: 30 * time.Second}
 	if d.allowed != nil {
@@ -47,18 +71,13 @@ func (d *dialer) dial(ctx context.Context) (net.Conn, error) {
 			return d.allowed(at.Addr())
 		}
 	}
-	return nd.DialContext(ctx, "tcp", d.url.Host)
-}
-
-func (d *dialer) tlsConfig(s *secrets) *tls.Config {
-	conf := s.tls.Clone()
-	if conf.ServerName == "" {
-		conf.ServerName = d.url.Hostname()
+	if isSocket(d.url) {
+		return nd.DialContext(ctx, "unix", d.address())
 	}
-	return conf
+	return nd.DialContext(ctx, "tcp", d.address())
 }
 
-// connect opens a connection, and performs the TLS handshake if the URL is https.
+// connect opens a connection, and performs the TLS handshake if the URL is https or unixs.
 func (d *dialer) connect(ctx context.Context, protocol string) (net.Conn, error) {
 	secrets, err := d.secrets()
 	if err != nil {
@@ -68,12 +87,13 @@ func (d *dialer) connect(ctx context.Context, protocol string) (net.Conn, error)
 	if err != nil || !d.isTLS() {
 		return raw, err
 	}
-	conf := d.tlsConfig(secrets)
+	conf := secrets.tls.Clone()
+	conf.ServerName = cmp.Or(conf.ServerName, d.serverName())
 	conf.NextProtos = []string{protocol}
 	conn := tls.Client(raw, conf)
 	if err := conn.HandshakeContext(ctx); err != nil {
 		_ = raw.Close()
-		return nil, fmt.Errorf("TLS handshake with %s: %w", d.url.Host, err)
+		return nil, fmt.Errorf("TLS handshake with %s: %w", d.address(), err)
 	}
 	return conn, nil
 }
@@ -90,10 +110,14 @@ func (d *dialer) probe(ctx context.Context) error {
 		_, err = firstFrame(ctx, conn)
 	}
 	isCut := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
+	speaksTLS, speaksPlain := errSpeaksTLS, errSpeaksPlain
+	if isSocket(d.url) {
+		speaksTLS, speaksPlain = errSocketTLS, errSocketPlain
+	}
 	switch {
 	case !d.isTLS():
 		if chain, _ := d.certificates(ctx); len(chain) > 0 {
-			return errSpeaksTLS
+			return speaksTLS
 		}
 		return nil
 	case err == nil || isTimeout(err):
@@ -103,7 +127,7 @@ func (d *dialer) probe(ctx context.Context) error {
 	}
 	if raw, dialErr := d.dial(ctx); dialErr == nil {
 		if answer, readErr := firstFrame(ctx, raw); readErr == nil && (strings.HasPrefix(answer, "HTTP/") || answer[3] == settingsFrame) {
-			return errSpeaksPlain
+			return speaksPlain
 		}
 	}
 	return err
@@ -131,7 +155,7 @@ func (d *dialer) certificates(ctx context.Context) (chain, error) {
 		return nil, err
 	}
 	defer raw.Close()
-	conf := &tls.Config{ServerName: d.url.Hostname(), InsecureSkipVerify: true} //nolint:gosec // nothing is sent over it
+	conf := &tls.Config{ServerName: d.serverName(), InsecureSkipVerify: true} //nolint:gosec // nothing is sent over it
 	if own, err := d.secrets(); err == nil {
 		conf.GetClientCertificate = own.tls.GetClientCertificate
 		if own.tls.ServerName != "" {
@@ -165,7 +189,9 @@ func (c *cached[T]) get(request func() (T, error)) (T, error) {
 		return value, err
 	}
 	value, err = request()
-	c.set(value, err)
+	if !errors.Is(err, context.Canceled) {
+		c.set(value, err)
+	}
 	return value, err
 }
 

@@ -31,6 +31,9 @@ func (c *Cluster) discover(list *MemberList) {
 	var found []string
 	for _, member := range list.Members {
 		for _, advertised := range member.ClientURLs {
+			if slices.Contains(c.cfg.Endpoints, advertised) {
+				continue
+			}
 			u, err := c.policy.accept(advertised, c.isLocal(member.ID))
 			if err == nil {
 				isSame := func(e string) bool { return strings.EqualFold(e, u.String()) }
@@ -53,6 +56,7 @@ func (c *Cluster) discover(list *MemberList) {
 			delete(c.clients, gone)
 			delete(c.served, gone)
 			delete(c.down, gone)
+			delete(c.stalled, gone)
 		}
 	}
 	c.discovered = found
@@ -67,10 +71,7 @@ func (c *Cluster) add(u *url.URL, member uint64, found int) error {
 	case old != nil && old.member == member:
 		return nil
 	}
-	client, err := c.newClient(u, c.allows(member))
-	if err != nil {
-		return err
-	}
+	client := c.newClient(u.String(), c.allows(member))
 	if old != nil {
 		old.Close()
 	}
@@ -109,13 +110,13 @@ func (c *Cluster) isLocal(member uint64) bool {
 // policy decides which advertised URLs may be used. Everybody who can add a member controls the
 // member list, so it must not lead the exporter with its client certificate to another service.
 type policy struct {
-	scheme   string         // https as soon as one configured endpoint has it
+	scheme   string         // https as soon as one configured endpoint uses TLS
 	prefixes []netip.Prefix // allow_cidrs; empty: any
 }
 
 func newPolicy(cfg *config.Cluster) policy {
 	p := policy{scheme: "http", prefixes: cfg.AllowCIDRs}
-	if slices.ContainsFunc(cfg.Endpoints, func(e string) bool { return strings.HasPrefix(e, "https://") }) {
+	if slices.ContainsFunc(cfg.Endpoints, usesTLS) {
 		p.scheme = "https"
 	}
 	return p
@@ -127,6 +128,9 @@ var hostName = regexp.MustCompile(`^[a-z0-9_]([a-z0-9_.-]{0,251}[a-z0-9_])?$`)
 // accept checks an advertised client URL and normalizes it. local says that its member runs on
 // this host.
 func (p policy) accept(advertised string, local bool) (*url.URL, error) {
+	if isSocket(advertised) {
+		return nil, errors.New("a unix socket is only used if it is a configured endpoint")
+	}
 	u, err := url.Parse(advertised)
 	if err != nil {
 		return nil, errors.New("invalid URL")
@@ -174,10 +178,10 @@ func (p policy) address(addr netip.Addr, local bool) error {
 // plainHost returns a URL's host in lower case, without trailing dots.
 func plainHost(u *url.URL) string { return strings.ToLower(strings.TrimRight(u.Hostname(), ".")) }
 
-// isLoopback says whether the host of a URL is a loopback address.
+// isLoopback says whether the host of a URL is a loopback address, or the URL is a unix socket.
 func isLoopback(raw string) bool {
 	u, err := url.Parse(raw)
-	return err == nil && isLoopbackHost(plainHost(u))
+	return isSocket(raw) || err == nil && isLoopbackHost(plainHost(u))
 }
 
 func isLoopbackHost(host string) bool {

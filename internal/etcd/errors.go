@@ -34,6 +34,8 @@ var (
 	errUnverified  = &reasonError{ReasonAuth, errors.New("the password is only sent over verified TLS, but insecure_skip_verify is set")}
 	errSpeaksTLS   = &reasonError{ReasonTLS, errors.New("the endpoint speaks TLS: use https:// in its URL")}
 	errSpeaksPlain = &reasonError{ReasonTLS, errors.New("the endpoint does not speak TLS: use http:// in its URL")}
+	errSocketTLS   = &reasonError{ReasonTLS, errors.New("the socket speaks TLS: use unixs:// in its URL")}
+	errSocketPlain = &reasonError{ReasonTLS, errors.New("the socket does not speak TLS: use unix:// in its URL, and no TLS setting")}
 	errNotEtcd     = &reasonError{ReasonNotEtcd, errors.New("the endpoint is not an etcd member: it emulates etcd, as kine does")}
 )
 
@@ -71,15 +73,14 @@ func wrap(method string, err error) error {
 	}
 
 	e := &Error{Method: method, Code: codes.Unavailable.String(), Answered: isAnswer(err), Err: rpctypes.Error(err)}
+	known, isKnown := errors.AsType[rpctypes.EtcdError](e.Err)
 	s, isStatus := status.FromError(err)
 	switch {
+	case isKnown:
+		e.Code = known.Code().String()
 	case isStatus:
 		code := s.Code()
-		if known, ok := errors.AsType[rpctypes.EtcdError](e.Err); ok {
-			code = known.Code() // the error of a watch is only a text
-		} else {
-			e.Err = fmt.Errorf("%.300s", s.Message())
-		}
+		e.Err = fmt.Errorf("%.300s", s.Message())
 		if code > codes.Unauthenticated { // a server can send any number, and each would be a series
 			code = codes.Unknown
 		}
@@ -154,9 +155,9 @@ type Reason string
 
 // The reasons of a failure.
 const (
-	ReasonRefused       Reason = "refused"       // no process listens on the port
+	ReasonRefused       Reason = "refused"       // no process listens on the port or socket
 	ReasonTimeout       Reason = "timeout"       // no answer before the deadline
-	ReasonDefragmenting Reason = "defragmenting" // the member answers other requests, but not Status
+	ReasonDefragmenting Reason = "defragmenting" // no answer to Status, and the member's /metrics report a defragmentation
 	ReasonTLS           Reason = "tls"           // the two ends do not agree on TLS or trust
 	ReasonAuth          Reason = "auth"          // user, password or token refused
 	ReasonDNS           Reason = "dns"           // the host name never had an address, or the name server fails
@@ -182,7 +183,7 @@ func Classify(err error) Reason {
 	}
 	e, ok := errors.AsType[*Error](err)
 	switch {
-	case errors.Is(err, syscall.ECONNREFUSED):
+	case errors.Is(err, syscall.ECONNREFUSED), errors.Is(err, syscall.ENOENT): // etcd removes its socket when it stops
 		return ReasonRefused
 	case ok && (e.Code == codes.Unauthenticated.String() || e.Code == codes.PermissionDenied.String()),
 		errors.Is(err, rpctypes.ErrAuthFailed), errors.Is(err, rpctypes.ErrUserEmpty), errors.Is(err, rpctypes.ErrAuthOldRevision):

@@ -3,19 +3,34 @@
 // Package etcd reads from etcd clusters.
 //
 // A Cluster has a Client for each endpoint, so that an endpoint that hangs does not delay
-// others. Cluster.Observe asks all of them and returns an Observation, which everything else
-// reads. Only the package mutate sends requests that change something.
+// others. Each sends its requests with a clientv3 client of its own, without retries.
+// Cluster.Observe asks all of them and returns an Observation, which everything else reads.
+// Only the package mutate sends requests that change something.
 package etcd
 
 import (
+	"net/url"
 	"strconv"
 	"time"
+
+	"github.com/etcdops/etcdops/internal/config"
 )
 
 // Endpoint is one client URL.
 type Endpoint struct {
 	URL        string // without a trailing slash
 	Discovered bool   // learned from the member list, not configured
+}
+
+// Address returns HOST:PORT, or the path of a unix socket.
+func (e Endpoint) Address() string {
+	if path, ok := config.SocketPath(e.URL); ok {
+		return path
+	}
+	if u, err := url.Parse(e.URL); err == nil && u.Host != "" {
+		return u.Host
+	}
+	return e.URL
 }
 
 // Member is one row of the member list (Cluster.MemberList).

@@ -46,8 +46,9 @@ type fake struct {
 	count    int                              // of tokens issued
 	known    bool                             // the client's certificate names a user: a token is not needed
 
-	emulated bool // without ids, as kine
-	balanced bool // each request goes to another one of two members
+	quota    int64 // in Status
+	emulated bool  // without ids, as kine
+	balanced bool  // each request goes to another one of two members
 	turn     atomic.Uint64
 }
 
@@ -140,7 +141,7 @@ func (f *fake) intercept(ctx context.Context, req any, info *grpc.UnaryServerInf
 }
 
 func (f *fake) Status(context.Context, *pb.StatusRequest) (*pb.StatusResponse, error) {
-	return &pb.StatusResponse{Header: f.header(), Version: "3.6.16", Leader: 1}, nil
+	return &pb.StatusResponse{Header: f.header(), Version: "3.6.16", Leader: 1, DbSizeQuota: f.quota}, nil
 }
 
 func (f *fake) Alarm(context.Context, *pb.AlarmRequest) (*pb.AlarmResponse, error) {

@@ -42,6 +42,7 @@ func TestFailureReason(t *testing.T) {
 		want Reason
 	}{
 		{"nothing listens", client, "https://127.0.0.1:1", ReasonRefused},
+		{"no such socket", config.Cluster{}, "unix:///no/such.sock", ReasonRefused},
 		{"no such name", config.Cluster{}, "http://no-such-host.invalid:2379", ReasonDNS},
 		{"silent", client, "https://" + silent, ReasonTimeout},
 		{"closes connections", client, "https://" + closing, ReasonOther},

@@ -48,10 +48,22 @@ func (d *dialer) httpClient() *http.Client {
 			DialTLSContext:         dial,
 			MaxResponseHeaderBytes: maxHeader,
 			MaxConnsPerHost:        1,
-			IdleConnTimeout:        5 * time.Minute,
+			IdleConnTimeout:        2 * time.Minute,
 			DisableCompression:     true, // the caller chooses
 		},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
+}
+
+// httpURL returns the base URL of HTTP requests.
+func (d *dialer) httpURL() string {
+	switch {
+	case !isSocket(d.url):
+		return d.url
+	case d.isTLS():
+		return "https://localhost"
+	default:
+		return "http://localhost"
 	}
 }
 
@@ -105,6 +117,7 @@ func (c *Client) Quota(ctx context.Context) (int64, error) {
 
 // Process reads the endpoint's own /metrics, and its clock from the Date header.
 func (c *Client) Process(ctx context.Context) (Process, error) {
+	c.scraped.Store(true)
 	values, at, err := c.readMetrics(ctx, metricStarted, metricDefrag, metricSlowWatchers)
 	if err != nil {
 		return Process{}, err
@@ -116,6 +129,15 @@ func (c *Client) Process(ctx context.Context) (Process, error) {
 		// The server wrote the header in the second that it names.
 		SkewMin: at.Date.Sub(at.Received), SkewMax: at.Date.Add(time.Second).Sub(at.Sent),
 	}, nil
+}
+
+// isDefragmenting reports whether the endpoint's /metrics say that it is being defragmented.
+func (c *Client) isDefragmenting(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+
+	values, _, err := c.readMetrics(ctx, metricDefrag)
+	return err == nil && values[metricDefrag] > 0
 }
 
 // readMetrics reads metrics without labels from the endpoint's /metrics. The first one is required.
@@ -166,6 +188,7 @@ func (c *Client) get(ctx context.Context, client *http.Client, method, path, enc
 		req.Header.Set("Accept-Encoding", encoding)
 	}
 	req.Header.Set("User-Agent", "etcdops")
+	req.Close = client == c.metricsHTTP && !c.scraped.Load()
 	resp, err := client.Do(req)
 	if failed, ok := errors.AsType[*url.Error](err); ok { // its text repeats the URL
 		err = failed.Err

@@ -9,12 +9,16 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
-	"google.golang.org/grpc"
+	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc/metadata"
 )
 
 // login is the auth token of an endpoint. Authenticate writes a raft entry, so a token is used
 // until a member refuses it.
+//
+// That is why clientv3 is not given the password. It would log in when it is created and before
+// each stream, so that neither Status nor a snapshot would work without a quorum. It would also log
+// in once for each of several concurrent requests, and again for each new connection of Send.
 type login struct {
 	token atomic.Pointer[string] // nil: none was requested yet; empty: auth is disabled
 	turn  chan struct{}          // has an element during Authenticate, so that requests share one
@@ -23,11 +27,11 @@ type login struct {
 func newLogin() *login { return &login{turn: make(chan struct{}, 1)} }
 
 // withToken calls f with the auth token, if a user is configured.
-func (c *Client) withToken(ctx context.Context, conn *connection, f func(context.Context, *grpc.ClientConn) error) error {
+func (c *Client) withToken(ctx context.Context, conn *connection, f func(context.Context, *clientv3.Client) error) error {
 	if c.cluster.cfg.Auth.Username == "" {
 		// With --client-cert-auth, a member refuses what it was answering while a user or a role changed.
 		for try := 1; ; try++ {
-			if err := f(ctx, conn.ClientConn); try == 3 || !errors.Is(rpctypes.Error(err), rpctypes.ErrAuthOldRevision) {
+			if err := f(ctx, conn.client); try == 3 || !errors.Is(rpctypes.Error(err), rpctypes.ErrAuthOldRevision) {
 				return err
 			}
 		}
@@ -47,13 +51,13 @@ func (c *Client) withToken(ctx context.Context, conn *connection, f func(context
 		}
 	}
 	token := c.login.token.Load()
-	err := f(addToken(ctx, token), conn.ClientConn)
+	err := f(addToken(ctx, token), conn.client)
 	if isTokenError(err) {
 		if c.loginErr != nil {
 			return c.loginErr
 		}
 		if err = c.authenticate(ctx, conn, token); err == nil {
-			err = f(addToken(ctx, c.login.token.Load()), conn.ClientConn)
+			err = f(addToken(ctx, c.login.token.Load()), conn.client)
 		}
 	}
 	return err
@@ -84,9 +88,9 @@ func (c *Client) authenticate(ctx context.Context, conn *connection, stale *stri
 	}
 	// The stale token stays until there is a new one: etcd may take a request without any for
 	// one of the certificate's user.
-	r, err := pb.NewAuthClient(conn).Authenticate(ctx, &pb.AuthenticateRequest{Name: c.cluster.cfg.Auth.Username, Password: conn.secrets.password})
-	if err == nil || errors.Is(rpctypes.Error(err), rpctypes.ErrAuthNotEnabled) {
-		c.login.token.Store(new(r.GetToken()))
+	r, err := conn.client.Authenticate(ctx, c.cluster.cfg.Auth.Username, conn.secrets.password)
+	if err == nil || errors.Is(err, rpctypes.ErrAuthNotEnabled) {
+		c.login.token.Store(new((*pb.AuthenticateResponse)(r).GetToken()))
 		return nil
 	}
 	err = wrap(method, contextError(ctx, err))

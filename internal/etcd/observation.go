@@ -53,6 +53,9 @@ type Answers struct {
 	Status    Status
 	StatusErr error
 	Failure   Reason // why there is no Status; empty if the endpoint is up
+	// Stalled says that Status timed out, but the member answered a request that needs no database.
+	// A member that is being defragmented does that, and so does one with a slow disk.
+	Stalled bool
 
 	List    *MemberList // as the endpoint sees it
 	ListErr error
@@ -148,11 +151,12 @@ func (a *Answers) Fragmentation() float64 {
 	return float64(a.Reclaimable()) / float64(a.Status.DBSize)
 }
 
-// Defragmenting reports whether the member is being defragmented. Without its /metrics, a member
-// that answers everything but Status is assumed to be.
+// Defragmenting reports whether a change has to wait because the member may be being defragmented.
+// Unless Processes were read, a stalled member is assumed to be. To state it as a fact, use
+// Failure or Process.DefragInflight.
 func (a *Answers) Defragmenting() bool {
 	if a.Process.Started.IsZero() {
-		return a.Failure == ReasonDefragmenting
+		return a.Failure == ReasonDefragmenting || a.Stalled
 	}
 	return a.Process.DefragInflight
 }

@@ -62,14 +62,27 @@ func (c *Cluster) observe(ctx context.Context, extra Extra) *Observation {
 	brief, cancelBrief := context.WithTimeout(first, failFastTimeout)
 	defer cancelBrief()
 
+	evidence, cancelEvidence := context.WithCancel(ctx)
+	defer cancelEvidence()
+
 	var group sync.WaitGroup
 	failFast := make([]bool, len(clients))
+	defragmenting := make([]func() bool, len(clients))
 	for i, client := range clients {
-		failFast[i] = extra&FailFast != 0 && c.wasDown(o.Endpoints[i].URL)
+		e := &o.Endpoints[i]
+		defragmenting[i] = sync.OnceValue(func() bool { return client.isDefragmenting(evidence) })
+		wasConnected := client.isConnected() // otherwise the handshake may be what takes long
+		ifLate := func() {
+			if extra&Processes == 0 && wasConnected {
+				defragmenting[i]()
+			}
+		}
+
+		failFast[i] = extra&FailFast != 0 && c.wasDown(e.URL)
 		if failFast[i] {
-			client.observe(brief, &group, &o.Endpoints[i], extra)
+			client.observe(brief, &group, e, extra, ifLate)
 		} else {
-			client.observe(first, &group, &o.Endpoints[i], extra)
+			client.observe(first, &group, e, extra, ifLate)
 		}
 	}
 	group.Wait()
@@ -84,18 +97,25 @@ func (c *Cluster) observe(ctx context.Context, extra Extra) *Observation {
 		c.askPeerCertificates(ctx, &group, o)
 	}
 	for i, client := range clients {
-		// During a defragmentation a member only answers requests that need no database.
-		switch e := &o.Endpoints[i]; {
-		case e.Failure != ReasonTimeout:
-		case e.ListErr == nil:
-			e.Failure = ReasonDefragmenting
-		case !failFast[i]:
+		e := &o.Endpoints[i]
+		if e.Failure != ReasonTimeout {
+			continue
+		}
+
+		e.Stalled = e.ListErr == nil
+		if !e.Stalled && !failFast[i] {
 			group.Go(func() {
-				if _, err := client.ServerTime(ctx); err == nil {
-					e.Failure = ReasonDefragmenting
-				}
+				_, err := client.ServerTime(ctx)
+				e.Stalled = err == nil
 			})
 		}
+
+		needsMetrics := extra&Processes == 0 && (e.ListErr == nil || !failFast[i]) && client.isConnected()
+		group.Go(func() {
+			if e.Process.DefragInflight || needsMetrics && defragmenting[i]() {
+				e.Failure = ReasonDefragmenting
+			}
+		})
 	}
 	group.Wait()
 	c.join(o) // again, with the changed reasons
@@ -115,7 +135,7 @@ func (c *Cluster) wasDown(endpoint string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	return c.down[endpoint] != "" && c.down[endpoint] != ReasonDefragmenting
+	return c.down[endpoint] != "" && c.down[endpoint] != ReasonDefragmenting && !c.stalled[endpoint]
 }
 
 // join interprets the answers with what earlier observations have shown.
@@ -130,34 +150,49 @@ func (c *Cluster) join(o *Observation) {
 	o.Join(c.list, c.served)
 }
 
-// observe sends all requests to one endpoint.
-func (c *Client) observe(ctx context.Context, group *sync.WaitGroup, e *Answers, extra Extra) {
+// observe sends all requests to one endpoint. It calls ifLate if Status has used half of its time:
+// after all of it, a defragmentation that has blocked it may be over.
+func (c *Client) observe(ctx context.Context, group *sync.WaitGroup, e *Answers, extra Extra, ifLate func()) {
 	group.Go(func() {
-		if e.Status, e.StatusErr = c.Status(ctx); e.StatusErr == nil {
-			return
+		c.askStatus(ctx, e, ifLate)
+
+		if extra&Processes != 0 {
+			c.quota.expire()
 		}
-		e.Failure = Classify(e.StatusErr)
-		if failed, ok := errors.AsType[*Error](e.StatusErr); ok && failed.isLost() && e.Failure == ReasonOther {
-			// gRPC reports only a text, so one more connection is opened to find the reason.
-			if cause := c.dialer.probe(ctx); cause != nil {
-				e.StatusErr, e.Failure = wrap("Status", cause), Classify(cause)
-			}
+		if e.Up() && e.Status.DBQuota == 0 { // Status has it since 3.6
+			group.Go(func() { e.Quota, _ = c.Quota(ctx) })
+		}
+
+		// A new connection has just shown the certificates, which saves a handshake.
+		if extra&Certificates != 0 && c.dialer.isTLS() && ctx.Err() == nil {
+			e.Certificates, _ = c.certificates.get(func() (chain, error) { return c.dialer.certificates(ctx) }) // StatusErr says if the endpoint is down
 		}
 	})
 	group.Go(func() { e.List, e.ListErr = c.MemberList(ctx) })
 	group.Go(func() { e.ReadTook, e.ReadErr = c.probe(ctx, true) })
 	group.Go(func() { e.SerializableTook, e.SerializableErr = c.probe(ctx, false) })
 	if extra&Processes != 0 {
-		c.quota.expire()
-	}
-	group.Go(func() { e.Quota, _ = c.Quota(ctx) })
-	if extra&Certificates != 0 && c.dialer.isTLS() {
-		group.Go(func() {
-			e.Certificates, _ = c.certificates.get(func() (chain, error) { return c.dialer.certificates(ctx) }) // StatusErr says if the endpoint is down
-		})
-	}
-	if extra&Processes != 0 {
 		group.Go(func() { e.Process, e.ProcessErr = c.Process(ctx) })
+	}
+}
+
+// askStatus requests the status, and finds the reason of a failure.
+func (c *Client) askStatus(ctx context.Context, e *Answers, ifLate func()) {
+	if deadline, ok := ctx.Deadline(); ok {
+		late := time.AfterFunc(time.Until(deadline)/2, ifLate)
+		defer late.Stop()
+	}
+
+	if e.Status, e.StatusErr = c.Status(ctx); e.StatusErr == nil {
+		return
+	}
+
+	e.Failure = Classify(e.StatusErr)
+	if failed, ok := errors.AsType[*Error](e.StatusErr); ok && failed.isLost() && e.Failure == ReasonOther {
+		// gRPC reports only a text, so one more connection is opened to find the reason.
+		if cause := c.dialer.probe(ctx); cause != nil {
+			e.StatusErr, e.Failure = wrap("Status", cause), Classify(cause)
+		}
 	}
 }
 
@@ -217,7 +252,7 @@ func (c *Cluster) askPeerCertificates(ctx context.Context, group *sync.WaitGroup
 			}
 			certificates := cmp.Or(known[peerURL], &cached[chain]{})
 			c.peers[peerURL] = certificates
-			d := &dialer{url: u, secrets: c.currentSecrets, allowed: c.allows(m.ID)}
+			d := &dialer{url: u.String(), secrets: c.currentSecrets, allowed: c.allows(m.ID)}
 			group.Go(func() {
 				found, _ := certificates.get(func() (chain, error) { return d.certificates(ctx) })
 				if len(found) > 0 {
@@ -236,7 +271,12 @@ func (c *Cluster) logFailures(o *Observation) {
 	defer c.mu.Unlock()
 	for i := range o.Endpoints {
 		e := &o.Endpoints[i]
-		if c.closed || c.clients[e.URL] == nil || c.down[e.URL] == e.Failure { // we may have closed the connections
+		if c.closed || c.clients[e.URL] == nil { // we may have closed the connections
+			continue
+		}
+
+		c.stalled[e.URL] = e.Stalled
+		if c.down[e.URL] == e.Failure {
 			continue
 		}
 		c.down[e.URL] = e.Failure

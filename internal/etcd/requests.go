@@ -14,6 +14,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -25,10 +26,14 @@ const maxRows = 1024
 
 // Status requests Maintenance.Status.
 func (c *Client) Status(ctx context.Context) (Status, error) {
-	r := &pb.StatusResponse{}
-	if err := c.invoke(ctx, pb.Maintenance_Status_FullMethodName, &pb.StatusRequest{}, r); err != nil {
+	answer, err := read(ctx, c, "Status", func(ctx context.Context, client *clientv3.Client) (*clientv3.StatusResponse, error) {
+		return client.Status(ctx, c.dialer.url)
+	})
+	if err != nil {
 		return Status{}, err
 	}
+
+	r := (*pb.StatusResponse)(answer)
 	if r.GetHeader().GetClusterId() == 0 && r.GetHeader().GetMemberId() == 0 {
 		return Status{}, wrap("Status", errNotEtcd)
 	}
@@ -45,13 +50,15 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 // MemberList requests the member list as the member itself has it (serializable), which needs no
 // leader.
 func (c *Client) MemberList(ctx context.Context) (*MemberList, error) {
-	const method = pb.Cluster_MemberList_FullMethodName
-	r := &pb.MemberListResponse{}
-	if err := c.invoke(ctx, method, &pb.MemberListRequest{Linearizable: false}, r); err != nil {
+	r, err := read(ctx, c, "MemberList", func(ctx context.Context, client *clientv3.Client) (*clientv3.MemberListResponse, error) {
+		return client.MemberList(ctx, clientv3.WithSerializable())
+	})
+	if err != nil {
 		return nil, err
 	}
-	list, rows := &MemberList{ClusterID: r.GetHeader().GetClusterId()}, 0
-	for _, m := range r.GetMembers() {
+
+	list, rows := &MemberList{ClusterID: r.Header.GetClusterId()}, 0
+	for _, m := range r.Members {
 		if m.GetID() == 0 {
 			return nil, wrap("MemberList", errors.New("the endpoint is an etcd grpc-proxy, which reports itself instead of the members"))
 		}
@@ -82,17 +89,33 @@ func withoutUser(advertised []string) []string {
 // Read counts the probe key, so that no value is read or sent. A linearizable read goes through
 // the leader and a quorum, others are answered by the member alone. Revision 0 is the current one.
 func (c *Client) Read(ctx context.Context, linearizable bool, revision int64) error {
-	return c.invoke(ctx, pb.KV_Range_FullMethodName, &pb.RangeRequest{
-		Key: []byte(c.cluster.cfg.ProbeKey), CountOnly: true, Serializable: !linearizable, Revision: revision,
-	}, &pb.RangeResponse{})
+	options := []clientv3.OpOption{clientv3.WithCountOnly(), clientv3.WithRev(revision)}
+	if !linearizable {
+		options = append(options, clientv3.WithSerializable())
+	}
+
+	_, err := c.getKeys(ctx, c.cluster.cfg.ProbeKey, options)
+	return err
+}
+
+func (c *Client) getKeys(ctx context.Context, key string, options []clientv3.OpOption) (*pb.RangeResponse, error) {
+	answer, err := read(ctx, c, "Range", func(ctx context.Context, client *clientv3.Client) (*clientv3.GetResponse, error) {
+		return client.Get(ctx, key, options...)
+	})
+	return (*pb.RangeResponse)(answer), err
 }
 
 // Range requests keys.
 func (c *Client) Range(ctx context.Context, q RangeQuestion) (RangeAnswer, error) {
-	r := &pb.RangeResponse{}
-	err := c.invoke(ctx, pb.KV_Range_FullMethodName, &pb.RangeRequest{
-		Key: q.From, RangeEnd: q.To, Revision: q.Revision, Limit: q.Limit, CountOnly: q.CountOnly, KeysOnly: q.KeysOnly, Serializable: true,
-	}, r, grpc.MaxCallRecvMsgSize(maxKeys))
+	options := []clientv3.OpOption{clientv3.WithRange(string(q.To)), clientv3.WithRev(q.Revision), clientv3.WithLimit(q.Limit), clientv3.WithSerializable()}
+	if q.CountOnly {
+		options = append(options, clientv3.WithCountOnly())
+	}
+	if q.KeysOnly {
+		options = append(options, clientv3.WithKeysOnly())
+	}
+
+	r, err := c.getKeys(ctx, string(q.From), options)
 	answer := RangeAnswer{Count: r.GetCount(), Revision: r.GetHeader().GetRevision()}
 	for _, kv := range r.GetKvs() {
 		answer.Keys = append(answer.Keys, KeyValue{Key: kv.GetKey(), Value: kv.GetValue(), ModRevision: kv.GetModRevision(), Size: proto.Size(kv)})
@@ -102,8 +125,11 @@ func (c *Client) Range(ctx context.Context, q RangeQuestion) (RangeAnswer, error
 
 // HashKV requests the hash of the keys at a revision. If auth is enabled it needs the root role.
 func (c *Client) HashKV(ctx context.Context, revision int64) (KVHash, error) {
-	r := &pb.HashKVResponse{}
-	err := c.invoke(ctx, pb.Maintenance_HashKV_FullMethodName, &pb.HashKVRequest{Revision: revision}, r)
+	answer, err := read(ctx, c, "HashKV", func(ctx context.Context, client *clientv3.Client) (*clientv3.HashKVResponse, error) {
+		return client.HashKV(ctx, c.dialer.url, revision)
+	})
+
+	r := (*pb.HashKVResponse)(answer)
 	return KVHash{
 		MemberID: r.GetHeader().GetMemberId(), ClusterID: r.GetHeader().GetClusterId(),
 		Hash: r.GetHash(), CompactRevision: r.GetCompactRevision(), HashRevision: r.GetHashRevision(),
@@ -118,8 +144,8 @@ func (c *Client) Watch(ctx context.Context, span Span, revision int64, f func(Wa
 	watch, cancel := context.WithCancel(ctx) // ends the stream
 	defer cancel()
 	var stream pb.Watch_WatchClient
-	err := c.send(watch, method, func(ctx context.Context, conn *grpc.ClientConn) (err error) {
-		stream, err = openWatch(ctx, conn, &pb.WatchCreateRequest{Key: span.From, RangeEnd: span.To, StartRevision: revision, Fragment: true})
+	err := c.send(watch, method, func(ctx context.Context, client *clientv3.Client) (err error) {
+		stream, err = openWatch(ctx, client.ActiveConnection(), &pb.WatchCreateRequest{Key: span.From, RangeEnd: span.To, StartRevision: revision, Fragment: true})
 		return err
 	})
 	if err != nil {
@@ -149,7 +175,8 @@ func (c *Client) Watch(ctx context.Context, span Span, revision int64, f func(Wa
 }
 
 // openWatch waits until the server has created the watch, so that an expired token is noticed
-// while it can be renewed.
+// while it can be renewed. It uses the stub because clientv3's Watch reconnects forever, which would
+// make a member that is down look like one without writes.
 func openWatch(ctx context.Context, conn *grpc.ClientConn, create *pb.WatchCreateRequest) (pb.Watch_WatchClient, error) {
 	stream, err := pb.NewWatchClient(conn).Watch(ctx, grpc.MaxCallRecvMsgSize(maxKeys))
 	if err != nil {

@@ -32,7 +32,7 @@ func TestPrefixSpan(t *testing.T) {
 	}
 }
 
-// After a request without an answer, the next one uses a new connection.
+// A request without an answer is counted, and does not delay the next one.
 func TestRangeThatHangs(t *testing.T) {
 	server := startFake(t, nil)
 	url := "http://" + server.address
@@ -46,9 +46,6 @@ func TestRangeThatHangs(t *testing.T) {
 	server.set(func() { server.answer = nil })
 	if _, err := c.Client(url).Range(t.Context(), RangeQuestion{}); err != nil {
 		t.Error(err)
-	}
-	if n := server.conns.n.Load(); n != 2 {
-		t.Errorf("%d connections, want a second one after the first hung", n)
 	}
 	if n := c.rpcErrors()[Call{"Range", "DeadlineExceeded"}]; n != 1 {
 		t.Errorf("errors counted: %v", c.rpcErrors())

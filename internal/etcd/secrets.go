@@ -156,14 +156,3 @@ func (c *Cluster) reloadSecrets() {
 		}
 	}
 }
-
-// Credentials returns the current TLS configuration and password, for a client that cannot use
-// the connections of this one.
-func (c *Cluster) Credentials() (conf *tls.Config, username, password string, err error) {
-	c.reloadSecrets()
-	s, err := c.currentSecrets()
-	if err != nil {
-		return nil, "", "", err
-	}
-	return s.tls.Clone(), c.cfg.Auth.Username, s.password, nil
-}

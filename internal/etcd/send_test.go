@@ -8,9 +8,8 @@ import (
 	"testing"
 	"time"
 
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
-	"google.golang.org/grpc"
+	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/status"
@@ -20,8 +19,8 @@ import (
 
 // send sends an Alarm request, which stands for one that changes something.
 func send(ctx context.Context, c *Cluster, url string, member uint64) error {
-	return c.Send(ctx, url, member, "Alarm", func(ctx context.Context, conn *grpc.ClientConn) error {
-		_, err := pb.NewMaintenanceClient(conn).Alarm(ctx, &pb.AlarmRequest{})
+	return c.Send(ctx, url, member, "Alarm", func(ctx context.Context, client *clientv3.Client) error {
+		_, err := client.AlarmList(ctx)
 		return err
 	})
 }
@@ -34,7 +33,7 @@ func TestSendNeedsTheMember(t *testing.T) {
 	c := clusterAt(t, config.Cluster{}, url)
 	sent := 0
 	change := func(member uint64) error {
-		return c.Send(t.Context(), url, member, "Defragment", func(context.Context, *grpc.ClientConn) error {
+		return c.Send(t.Context(), url, member, "Defragment", func(context.Context, *clientv3.Client) error {
 			sent++
 			return nil
 		})
@@ -101,11 +100,11 @@ func TestSendStaysWithTheMember(t *testing.T) {
 	server := startFake(t, nil)
 	url := "http://" + server.address
 	c := clusterAt(t, config.Cluster{}, url)
-	err := c.Send(t.Context(), url, 1, "Alarm", func(ctx context.Context, conn *grpc.ClientConn) error {
+	err := c.Send(t.Context(), url, 1, "Alarm", func(ctx context.Context, client *clientv3.Client) error {
 		server.stop()
 		server.start(t, nil)
-		conn.WaitForStateChange(ctx, connectivity.Ready)
-		_, err := pb.NewMaintenanceClient(conn).Alarm(ctx, &pb.AlarmRequest{})
+		client.ActiveConnection().WaitForStateChange(ctx, connectivity.Ready)
+		_, err := client.AlarmList(ctx)
 		return err
 	})
 	if err == nil || server.called("Alarm") > 0 {

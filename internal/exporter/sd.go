@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"maps"
 	"net/http"
-	"net/url"
 )
 
 // targetGroup is one entry of Prometheus' http_sd_configs.
@@ -34,15 +33,11 @@ func (s *server) sdNative(w http.ResponseWriter, r *http.Request) {
 	groups := []targetGroup{}
 	for _, c := range s.clusters.list() {
 		for _, e := range c.endpoints() {
-			u, err := url.Parse(e.URL)
-			if err != nil {
-				continue // it was parsed when it became known
-			}
 			groups = append(groups, s.target(r, c, "/native", map[string]string{
 				"__param_cluster": c.name,
 				"__param_url":     e.URL,
 				"cluster":         c.name,
-				"instance":        u.Host,
+				"instance":        e.Address(),
 				"via":             "etcd_exporter",
 			}))
 		}

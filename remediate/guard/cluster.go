@@ -264,8 +264,12 @@ func stableLeader(c *remediate.Cluster) error {
 // defragmenting refuses while any member is being defragmented, by anybody.
 func defragmenting(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
 	for _, m := range c.Seen.Members {
-		if m.Defragmenting() {
+		switch {
+		case !m.Defragmenting():
+		case m.Process.DefragInflight || m.Failure == etcd.ReasonDefragmenting:
 			return remediate.RefuseFor(soon, "%s is being defragmented", m.Label())
+		default:
+			return remediate.RefuseFor(soon, "%s does not report its status, and its /metrics cannot be read to rule out a defragmentation", m.Label())
 		}
 	}
 	return nil

@@ -346,6 +346,7 @@ func TestCluster(t *testing.T) {
 
 		{"defragmenting", "in flight", func(s *scene) { s.m(4).Process.DefragInflight = true }, "m4 is being defragmented", soon},
 		{"defragmenting", "no status", func(s *scene) { etcdtest.Fail(s.m(3), etcd.ReasonDefragmenting) }, "m3 is being defragmented", soon},
+		{"defragmenting", "no evidence", func(s *scene) { etcdtest.Fail(s.m(3), etcd.ReasonTimeout); s.m(3).Stalled = true }, "to rule out a defragmentation", soon},
 
 		{"clock", "may be right", skew(5*time.Second, 6*time.Second), "", 0},
 		{"clock", "ahead", skew(5001*time.Millisecond, 6*time.Second), "clock of m4 differs from ours by more than 5s", 0},

@@ -4,11 +4,14 @@ package e2e
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
+	neturl "net/url"
+	"os"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -51,6 +54,60 @@ func newTrap(t *testing.T) *trap {
 		}
 	}()
 	return c
+}
+
+// TestEndpointForms uses a member by HOST:PORT and by its socket, in the forms that etcdctl accepts.
+func TestEndpointForms(t *testing.T) {
+	t.Parallel()
+	for name, options := range map[string]lab.Options{
+		"3.4 plain":      {Members: 1, Version: "3.4.23", TLS: lab.Plain, Socket: true},
+		"3.7 mutual TLS": {Members: 1, Version: "3.7.3", Socket: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			l := startLab(t, options)
+			m := l.Member(0)
+			scheme, path, _ := strings.Cut(m.SocketURL(), "://")
+			_, address, _ := strings.Cut(m.ClientURL(), "://")
+			dir, err := os.Getwd()
+			must(t, err)
+			relative, err := filepath.Rel(dir, path)
+			must(t, err)
+
+			forms := []struct{ given, url, instance string }{
+				{address, m.ClientURL(), address},
+				{"unix://" + path, scheme + "://" + path, path},
+				{"unix:" + relative, scheme + ":" + relative, relative},
+				{scheme + "://" + relative, scheme + "://" + relative, relative},
+			}
+			for _, form := range forms {
+				e := startExporter(t, append(flagsFor(l, form.given), "--no-etcd.discover")...)
+				await(t, form.given+" is scraped", func() error {
+					s := e.scrape(t, "/metrics")
+					want := []string{"endpoint_db_quota_bytes", "endpoint_clock_skew_seconds"}
+					if options.TLS != lab.Plain {
+						want = append(want, notAfter)
+					}
+					for _, name := range want {
+						if len(s.find(fmt.Sprintf("%s{url=%q}", name, form.url))) == 0 {
+							return errors.Join(s.up(form.url), fmt.Errorf("%s is missing", name))
+						}
+					}
+					return errors.Join(s.up(form.url), s.failing())
+				})
+				check(t, e.get(t, "/native?cluster=default&url="+neturl.QueryEscape(form.url)).has(200, "\netcd_server_has_leader 1\n"))
+				check(t, e.get(t, "/sd/native").has(200, fmt.Sprintf(`"instance":%q`, form.instance)))
+			}
+
+			// A member list never leads to a socket.
+			e := startExporter(t, append(flagsFor(l, address), "--etcd.discover")...)
+			check(t, e.scrape(t, "/metrics").endpoints(m.ClientURL()), e.logged(t.Context(), 1, "is not used", "unix socket"))
+
+			e = startExporter(t, flagsFor(l, m.SocketURL())...)
+			must(t, m.Stop(t.Context()))
+			await(t, "the socket is gone", func() error { return e.scrape(t, "/metrics").down(m.SocketURL(), "refused") })
+		})
+	}
 }
 
 // TestDiscover has a member that advertises addresses which the exporter must not use.

@@ -172,7 +172,7 @@ func testConnectionsLost(t *testing.T, l *lab.Lab, url string, others []string) 
 		must(t, e.upAgain(t, p.url))
 		p.lose()
 		s := e.scrape(t, "/metrics")
-		check(t, s.up(others...), s.at(p.url, "endpoint_up 0"))
+		check(t, s.up(others...), s.down(p.url, "timeout")) // although the member answers on new connections
 	}
 	check(t, e.upAgain(t, p.url), e.reload(t).has(http.StatusOK)) // with flags only
 }

@@ -51,6 +51,7 @@ type Options struct {
 	Fsync      bool     // sync to disk, as 3.4 always does
 	Args       []string // additional flags
 	Relay      bool     // between the members, for Isolate, Cut and Delay; needs Plain
+	Socket     bool     // members also listen on a unix socket, and advertise it
 	Member     map[int]MemberOptions
 }
 

@@ -123,10 +123,16 @@ func (m *Member) flags() []string {
 	if len(advertise) == 0 {
 		advertise = []string{m.clientURL}
 	}
+	listen := m.clientURL
+	if o.Socket {
+		socket := strings.Replace(m.SocketURL(), m.lab.path("members")+"/", "", 1) // etcd advertises only NAME:PORT
+		listen += "," + socket
+		advertise = append(slices.Clone(advertise), socket)
+	}
 	flags := []string{
 		"--name=" + m.name,
 		"--data-dir=" + m.DataDir(),
-		"--listen-client-urls=" + m.clientURL,
+		"--listen-client-urls=" + listen,
 		"--advertise-client-urls=" + strings.Join(advertise, ","),
 		"--listen-peer-urls=" + m.listenPeerURL,
 		"--initial-advertise-peer-urls=" + m.peerURL,
@@ -160,6 +166,16 @@ func (m *Member) flags() []string {
 
 // Name is the member's name in the cluster.
 func (m *Member) Name() string { return m.name }
+
+// SocketURL is the URL of the member's socket, if Options.Socket is set. The name of the file is
+// one that the member's certificate has.
+func (m *Member) SocketURL() string {
+	scheme := "unixs"
+	if m.lab.options.TLS == Plain {
+		scheme = "unix"
+	}
+	return scheme + "://" + m.lab.path("members", "localhost:"+strings.TrimPrefix(m.name, "m"))
+}
 
 // ClientURL is the member's client URL.
 func (m *Member) ClientURL() string { return m.clientURL }

@@ -117,6 +117,23 @@ func TestOneURL(t *testing.T) {
 	}
 }
 
+// TestSockets: the lock and all steps work over unix sockets.
+func TestSockets(t *testing.T) {
+	t.Parallel()
+	c := start(t, lab.Options{Socket: true})
+	c.fragment()
+
+	var sockets []string
+	for _, m := range c.Members() {
+		sockets = append(sockets, m.SocketURL())
+	}
+	tls := fmt.Sprintf("{ca_file: %q, cert_file: %q, key_file: %q}", c.CAFile(), c.ClientCert(), c.ClientKey())
+	c.file = writeConfig(t, "clusters:\n  - {name: lab, tls: "+tls+", endpoints: ['"+strings.Join(sockets, "', '")+"']}\n", "name: reclaim, "+defrag)
+	if members := done(c.succeeds("defrag")); len(members) != 3 {
+		t.Errorf("defragmented %v", members)
+	}
+}
+
 // TestDefragThresholds: a member that would free too little is left alone.
 func TestDefragThresholds(t *testing.T) {
 	t.Parallel()

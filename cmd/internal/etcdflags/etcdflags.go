@@ -20,7 +20,7 @@ func Add(flag func(name, help string) *kingpin.FlagClause, c *config.Cluster) {
 		discover = "on; disable with --no-etcd.discover"
 	}
 
-	flag("etcd.endpoints", "Client URLs of the members, separated by commas. Repeatable.").SetValue((*list)(&c.Endpoints))
+	flag("etcd.endpoints", "Client URLs of the members, separated by commas. As in etcdctl, HOST:PORT and unix sockets also work. Repeatable.").SetValue((*list)(&c.Endpoints))
 	flag("etcd.discover", "Also use the client URLs in the member list. (default: "+discover+")").
 		Default(strconv.FormatBool(c.Discover)).BoolVar(&c.Discover)
 	flag("etcd.kubeadm-manifest", "Read the endpoint, CA and client certificate from kubeadm's static pod manifest, such as /etc/kubernetes/manifests/etcd.yaml. (default: none)").

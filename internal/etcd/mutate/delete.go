@@ -8,7 +8,7 @@ import (
 	"fmt"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"google.golang.org/grpc"
+	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcdops/etcdops/internal/etcd"
 )
@@ -66,22 +66,18 @@ func (m *Client) Delete(ctx context.Context, url string, keys []etcd.KeyValue) (
 
 // deleteUnchanged deletes the keys with these indexes if none has changed, else it reads them.
 func (m *Client) deleteUnchanged(ctx context.Context, url string, keys []etcd.KeyValue, indexes []int) (r *pb.TxnResponse, err error) {
-	txn := &pb.TxnRequest{}
+	var unchanged []clientv3.Cmp
+	var deletes, reads []clientv3.Op
 	for _, i := range indexes {
-		k := keys[i]
-		txn.Compare = append(txn.Compare, &pb.Compare{
-			Key: k.Key, Target: pb.Compare_MOD, Result: pb.Compare_EQUAL,
-			TargetUnion: &pb.Compare_ModRevision{ModRevision: k.ModRevision},
-		})
-		txn.Success = append(txn.Success, &pb.RequestOp{Request: &pb.RequestOp_RequestDeleteRange{
-			RequestDeleteRange: &pb.DeleteRangeRequest{Key: k.Key},
-		}})
-		txn.Failure = append(txn.Failure, &pb.RequestOp{Request: &pb.RequestOp_RequestRange{
-			RequestRange: &pb.RangeRequest{Key: k.Key, KeysOnly: true},
-		}})
+		key := string(keys[i].Key)
+		unchanged = append(unchanged, clientv3.Compare(clientv3.ModRevision(key), "=", keys[i].ModRevision))
+		deletes = append(deletes, clientv3.OpDelete(key))
+		reads = append(reads, clientv3.OpGet(key, clientv3.WithKeysOnly()))
 	}
-	err = m.send(ctx, url, 0, "Txn", func(ctx context.Context, conn *grpc.ClientConn) (err error) {
-		r, err = pb.NewKVClient(conn).Txn(ctx, txn)
+
+	err = m.send(ctx, url, 0, "Txn", func(ctx context.Context, client *clientv3.Client) error {
+		answer, err := client.Txn(ctx).If(unchanged...).Then(deletes...).Else(reads...).Commit()
+		r = (*pb.TxnResponse)(answer)
 		return err
 	})
 	return r, err

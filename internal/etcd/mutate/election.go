@@ -101,7 +101,7 @@ func (e *Election) Run(ctx context.Context) {
 }
 
 func (e *Election) run(ctx context.Context) error {
-	client, err := e.client.newClientV3()
+	client, err := e.client.cluster.NewBalancedClient()
 	if err != nil {
 		return err
 	}

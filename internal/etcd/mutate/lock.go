@@ -26,7 +26,7 @@ type Lock struct {
 // TryLock takes the lock below a prefix and keeps it until Unlock. The TTL is in whole seconds. It
 // returns ErrLocked if the lock is taken, and etcd.ErrNoSpace under NOSPACE.
 func (m *Client) TryLock(ctx context.Context, prefix string, ttl time.Duration) (*Lock, error) {
-	client, err := m.newClientV3()
+	client, err := m.cluster.NewBalancedClient()
 	if err != nil {
 		return nil, err
 	}

@@ -15,13 +15,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
-	"go.uber.org/zap"
-	"google.golang.org/grpc"
 
 	"github.com/etcdops/etcdops/internal/etcd"
 )
@@ -42,7 +39,7 @@ type Client struct {
 func New(cluster *etcd.Cluster) *Client { return &Client{cluster: cluster} }
 
 // send sends a short request to a member, 0: to any.
-func (m *Client) send(ctx context.Context, url string, member uint64, method string, f func(context.Context, *grpc.ClientConn) error) error {
+func (m *Client) send(ctx context.Context, url string, member uint64, method string, f func(context.Context, *clientv3.Client) error) error {
 	ctx, cancel := context.WithTimeout(ctx, shortTimeout)
 	defer cancel()
 	return m.cluster.Send(ctx, url, member, method, f)
@@ -55,8 +52,8 @@ func (m *Client) Defragment(ctx context.Context, url string, member uint64) erro
 	if member == 0 {
 		return errors.New("defragment: no member")
 	}
-	return m.cluster.Send(ctx, url, member, "Defragment", func(ctx context.Context, conn *grpc.ClientConn) error {
-		_, err := pb.NewMaintenanceClient(conn).Defragment(ctx, &pb.DefragmentRequest{})
+	return m.cluster.Send(ctx, url, member, "Defragment", func(ctx context.Context, client *clientv3.Client) error {
+		_, err := client.Defragment(ctx, url)
 		return err
 	})
 }
@@ -64,8 +61,8 @@ func (m *Client) Defragment(ctx context.Context, url string, member uint64) erro
 // MoveLeader makes the leader, which must be the named member at url, transfer leadership to
 // target. It returns when target leads. If the member does not lead, it returns etcd.ErrNotLeader.
 func (m *Client) MoveLeader(ctx context.Context, url string, leader, target uint64) error {
-	return m.send(ctx, url, leader, "MoveLeader", func(ctx context.Context, conn *grpc.ClientConn) error {
-		_, err := pb.NewMaintenanceClient(conn).MoveLeader(ctx, &pb.MoveLeaderRequest{TargetID: target})
+	return m.send(ctx, url, leader, "MoveLeader", func(ctx context.Context, client *clientv3.Client) error {
+		_, err := client.MoveLeader(ctx, target)
 		return err
 	})
 }
@@ -75,8 +72,8 @@ func (m *Client) MoveLeader(ctx context.Context, url string, leader, target uint
 // compacted before, so etcd's ErrCompacted counts as success. A timeout does not stop the
 // compaction: call Compact again to keep waiting.
 func (m *Client) Compact(ctx context.Context, url string, member uint64, revision int64) error {
-	err := m.send(ctx, url, member, "Compact", func(ctx context.Context, conn *grpc.ClientConn) error {
-		_, err := pb.NewKVClient(conn).Compact(ctx, &pb.CompactionRequest{Revision: revision, Physical: true})
+	err := m.send(ctx, url, member, "Compact", func(ctx context.Context, client *clientv3.Client) error {
+		_, err := client.Compact(ctx, revision, clientv3.WithCompactPhysical())
 		return err
 	})
 	if errors.Is(err, etcd.ErrCompacted) {
@@ -87,10 +84,8 @@ func (m *Client) Compact(ctx context.Context, url string, member uint64, revisio
 
 // Disarm clears the alarm NOSPACE of one member.
 func (m *Client) Disarm(ctx context.Context, url string, member uint64) error {
-	return m.send(ctx, url, 0, "Alarm", func(ctx context.Context, conn *grpc.ClientConn) error {
-		_, err := pb.NewMaintenanceClient(conn).Alarm(ctx, &pb.AlarmRequest{
-			Action: pb.AlarmRequest_DEACTIVATE, MemberID: member, Alarm: pb.AlarmType_NOSPACE,
-		})
+	return m.send(ctx, url, 0, "Alarm", func(ctx context.Context, client *clientv3.Client) error {
+		_, err := client.AlarmDisarm(ctx, &clientv3.AlarmMember{MemberID: member, Alarm: pb.AlarmType_NOSPACE})
 		return err
 	})
 }
@@ -98,17 +93,16 @@ func (m *Client) Disarm(ctx context.Context, url string, member uint64) error {
 // TryWrite checks that the cluster accepts writes: it grants a lease, which needs space like a
 // key, and revokes it. If there is no space, it returns etcd.ErrNoSpace.
 func (m *Client) TryWrite(ctx context.Context, url string) error {
-	var lease int64
-	err := m.send(ctx, url, 0, "LeaseGrant", func(ctx context.Context, conn *grpc.ClientConn) error {
-		r, err := pb.NewLeaseClient(conn).LeaseGrant(ctx, &pb.LeaseGrantRequest{TTL: tryTTL})
-		lease = r.GetID()
+	var lease *clientv3.LeaseGrantResponse
+	err := m.send(ctx, url, 0, "LeaseGrant", func(ctx context.Context, client *clientv3.Client) (err error) {
+		lease, err = client.Grant(ctx, tryTTL)
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	return m.send(ctx, url, 0, "LeaseRevoke", func(ctx context.Context, conn *grpc.ClientConn) error {
-		_, err := pb.NewLeaseClient(conn).LeaseRevoke(ctx, &pb.LeaseRevokeRequest{ID: lease})
+	return m.send(ctx, url, 0, "LeaseRevoke", func(ctx context.Context, client *clientv3.Client) error {
+		_, err := client.Revoke(ctx, lease.ID)
 		return err
 	})
 }
@@ -117,8 +111,9 @@ func (m *Client) TryWrite(ctx context.Context, url string) error {
 // sends it. Nothing is verified, and after an error w has no usable snapshot. It changes nothing,
 // but keeps a transaction of the member open, and needs the same permissions as Defragment.
 func (m *Client) Snapshot(ctx context.Context, url string, member uint64, w io.Writer) error {
-	return m.cluster.Send(ctx, url, member, "Snapshot", func(ctx context.Context, conn *grpc.ClientConn) error {
-		stream, err := pb.NewMaintenanceClient(conn).Snapshot(ctx, &pb.SnapshotRequest{})
+	return m.cluster.Send(ctx, url, member, "Snapshot", func(ctx context.Context, client *clientv3.Client) error {
+		// clientv3's Snapshot retries without a limit, which would hide a lost connection or a refused token.
+		stream, err := pb.NewMaintenanceClient(client.ActiveConnection()).Snapshot(ctx, &pb.SnapshotRequest{})
 		if err != nil {
 			return err
 		}
@@ -135,23 +130,6 @@ func (m *Client) Snapshot(ctx context.Context, url string, member uint64, w io.W
 			}
 		}
 	})
-}
-
-// newClientV3 returns etcd's own client, which its election needs. It uses the current credentials:
-// create a new one after a failure.
-func (m *Client) newClientV3() (*clientv3.Client, error) {
-	conf, username, password, err := m.cluster.Credentials()
-	if err != nil {
-		return nil, err
-	}
-	config := clientv3.Config{
-		Endpoints: m.endpoints(), Username: username, Password: password, Logger: zap.NewNop(),
-		DialTimeout: 5 * time.Second, DialKeepAliveTime: 5 * time.Second, DialKeepAliveTimeout: 5 * time.Second,
-	}
-	if strings.HasPrefix(config.Endpoints[0], "https:") {
-		config.TLS = conf
-	}
-	return clientv3.New(config)
 }
 
 // endpoints returns the configured and the discovered client URLs.
