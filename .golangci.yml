@@ -194,6 +194,13 @@ linters:
         - {pattern: '^(os\.StartProcess|syscall\.(Exec|ForkExec|StartProcess))$', msg: the programs start no other program}
         - {pattern: '^prometheus\.(DefaultRegisterer|DefaultGatherer|MustRegister|Register|Unregister)$', msg: no package-level registry}
         - {pattern: '^(promhttp\.Handler|http\.(DefaultServeMux|Handle|HandleFunc))$', msg: no package-level registry}
+        # The exporter links clientv3 and the stubs, so these keep it from calling what changes etcd.
+        - pattern: '\.(Put|Delete|DeleteRange|Txn|Do|Compact|Defragment|MoveLeader|Downgrade|Alarm(Disarm)?|Member(Add\w*|Remove|Update|Promote)|(Lease)?(Grant|Revoke|KeepAlive\w*)|Auth(Enable|Disable)|(User|Role)(Add|Delete|Change|Grant|Revoke)\w*)$'
+          pkg: '^go\.etcd\.io/etcd/(client/v3|api/v3/etcdserverpb)$'
+          msg: only mutate changes etcd
+        - {pattern: '.', pkg: '^go\.etcd\.io/etcd/client/v3/', msg: only mutate changes etcd}
+        - {pattern: '\.(Invoke|NewStream)$', pkg: '^google\.golang\.org/grpc$', msg: only mutate changes etcd}
+        - {pattern: '^etcd\.Cluster\.(Send|NewBalancedClient)$', msg: only mutate changes etcd}
 
     funlen:
       lines: 100
@@ -231,6 +238,9 @@ linters:
       - path: ^(cmd|drill/cmd|internal/metricsdoc)/
         linters: [forbidigo]
         text: only cmd
+      - path: ^(internal/etcd/mutate|drill)/
+        linters: [forbidigo]
+        text: only mutate
       - path: _test\.go$
         linters: [bodyclose, containedctx, contextcheck, errcheck, forbidigo, funlen, gosec, promlinter, unparam]
       # The nested module drives real processes, and its programs are for developers.
