@@ -127,6 +127,10 @@ type KeyValue struct {
 	Size        int  // bytes of the record as etcd stores it (only Range with values)
 	Created     bool // this change created the key (only Watch)
 	Deleted     bool // this change deleted it (only Watch)
+
+	// Previous is the value before this change (only Watch). It is nil for a new key, and if
+	// that revision has been compacted.
+	Previous []byte
 }
 
 // RangeAnswer is the keys of a span.

@@ -145,7 +145,7 @@ func (c *Client) Watch(ctx context.Context, span Span, revision int64, f func(Wa
 	defer cancel()
 	var stream pb.Watch_WatchClient
 	err := c.send(watch, method, func(ctx context.Context, client *clientv3.Client) (err error) {
-		stream, err = openWatch(ctx, client.ActiveConnection(), &pb.WatchCreateRequest{Key: span.From, RangeEnd: span.To, StartRevision: revision, Fragment: true})
+		stream, err = openWatch(ctx, client.ActiveConnection(), &pb.WatchCreateRequest{Key: span.From, RangeEnd: span.To, StartRevision: revision, Fragment: true, PrevKv: true})
 		return err
 	})
 	if err != nil {
@@ -166,6 +166,7 @@ func (c *Client) Watch(ctx context.Context, span Span, revision int64, f func(Wa
 			batch.Keys = append(batch.Keys, KeyValue{
 				Key: e.GetKv().GetKey(), Value: e.GetKv().GetValue(), ModRevision: e.GetKv().GetModRevision(),
 				Deleted: e.GetType() == mvccpb.Event_DELETE, Created: e.GetType() == mvccpb.Event_PUT && e.GetKv().GetVersion() == 1,
+				Previous: e.GetPrevKv().GetValue(),
 			})
 		}
 		if err := f(batch); err != nil {
@@ -178,7 +179,7 @@ func (c *Client) Watch(ctx context.Context, span Span, revision int64, f func(Wa
 // while it can be renewed. It uses the stub because clientv3's Watch reconnects forever, which would
 // make a member that is down look like one without writes.
 func openWatch(ctx context.Context, conn *grpc.ClientConn, create *pb.WatchCreateRequest) (pb.Watch_WatchClient, error) {
-	stream, err := pb.NewWatchClient(conn).Watch(ctx, grpc.MaxCallRecvMsgSize(maxKeys))
+	stream, err := pb.NewWatchClient(conn).Watch(ctx, grpc.MaxCallRecvMsgSize(2*maxKeys)) // a change has two values
 	if err != nil {
 		return nil, err
 	}
