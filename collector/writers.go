@@ -23,7 +23,7 @@ func writersCollector() Collector {
 		Name: "writers",
 		Help: "Who writes to etcd (Watch of all keys on a follower, for 10 s every 5 minutes; with authentication enabled the user needs read permission for all keys).",
 		Metrics: []Metric{
-			gauge("keyspace_writes_per_second", "Writes during the last sample, for the 20 largest pairs of writer and resource. writer: the newest field manager of the object, the holder of a lease, or the reporter of an event; deletes and encrypted values do not name any.", "writer", "resource"),
+			gauge("keyspace_writes_per_second", "Writes during the last sample, for the 20 largest pairs of writer and resource. writer: the field manager that changed the object, the holder that renewed a lease, the reporter of an event, or (unknown: REASON) if comparing the object with its previous version does not decide.", "writer", "resource"),
 			gauge("keyspace_writes_timestamp_seconds", "Unix time at which the last sample ended."),
 		},
 		New: func(d Deps) Update {

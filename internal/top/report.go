@@ -5,7 +5,6 @@ package top
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -24,9 +23,8 @@ import (
 )
 
 const (
-	maxNames      = 5000    // that a table keeps when it drops the rest
-	maxObjects    = 100_000 // whose last version is known
-	maxTouched    = 5       // resources that are listed per writer
+	maxNames      = 5000 // that a table keeps when it drops the rest
+	maxTouched    = 5    // resources that are listed per writer
 	maxNameLength = 256
 	maxNotes      = 10
 )
@@ -47,7 +45,8 @@ type Count struct {
 	Writes  int `json:"writes"`
 	Created int `json:"created"`
 	Deleted int `json:"deleted"`
-	// Unchanged objects are the same as before, except for times and managed fields.
+	// Unchanged objects are the same as before, except for times and managed fields. It is an
+	// estimate: times are recognized by their form.
 	Unchanged int `json:"unchanged"`
 	Bytes     int `json:"bytes"`
 }
@@ -125,13 +124,15 @@ type report struct {
 	mu sync.Mutex
 	Report
 	started, stopped time.Time
-	next             int64             // revision to watch from
-	objects          map[string]uint64 // fingerprint by key
+	next             int64 // revision to watch from
 	touched          map[touch]int
 }
 
 func (r *report) start(revision int64) {
-	r.started, r.next, r.objects, r.touched = time.Now(), revision+1, map[string]uint64{}, map[touch]int{}
+	r.started = time.Now()
+	r.next = revision + 1
+	r.touched = map[touch]int{}
+
 	for _, by := range []string{"writer", "resource", "namespace", "key", "key by bytes", "event reason", "event object"} {
 		r.Tables = append(r.Tables, Table{By: by, counts: map[string]*Count{}})
 	}
@@ -190,14 +191,20 @@ func (r *report) count(kv etcd.KeyValue) {
 	if kv.Created {
 		c.Created = 1
 	}
-	key := usage.ParseKey(string(kv.Key))
-	writer, subresource, unchanged := r.writer(kv, key)
-	if unchanged {
+
+	write := kubernetes.Attribute(kv)
+	if write.Unchanged {
 		c.Unchanged = 1
 	}
+	if write.Unknown == kubernetes.Encrypted {
+		r.Encrypted++
+	}
+
+	key := usage.ParseKey(string(kv.Key))
+	writer := writerName(write, key)
 	r.Total.add(c)
 	r.Tables[byWriter].add(writer, c)
-	r.touch(writer, key, subresource)
+	r.touch(writer, key, write.Subresource)
 	r.Tables[byResource].add(key.Resource, c)
 	r.Tables[byNamespace].add(key.Namespace, c)
 	r.Tables[byKey].add(string(kv.Key), c)
@@ -213,26 +220,16 @@ func (r *report) count(kv etcd.KeyValue) {
 	}
 }
 
-// writer returns who wrote a change, and whether the object is the same as before.
-func (r *report) writer(kv etcd.KeyValue, key usage.Key) (name, subresource string, unchanged bool) {
-	if kv.Deleted {
-		delete(r.objects, string(kv.Key))
-		return "(unknown: deleted)", "", false
+// writerName returns the name of a write in the table of writers.
+func writerName(w kubernetes.Write, key usage.Key) string {
+	switch w.Unknown {
+	case "":
+		return w.Writer
+	case kubernetes.Encrypted:
+		return fmt.Sprintf("(unknown: %s %s)", w.Unknown, key.Resource)
+	default:
+		return fmt.Sprintf("(unknown: %s)", w.Unknown)
 	}
-	w, err := kubernetes.DecodeWrite(kv.Value)
-	switch {
-	case errors.Is(err, kubernetes.ErrEncrypted):
-		r.Encrypted++
-		return "(unknown: encrypted " + key.Resource + ")", "", false
-	case err != nil:
-		return "(unknown)", "", false
-	}
-	last, known := r.objects[string(kv.Key)]
-	if known || len(r.objects) < maxObjects {
-		r.objects[string(kv.Key)] = w.Fingerprint
-	}
-	// To renew a lease is to change its time.
-	return cmp.Or(w.Writer, "(unknown)"), w.Subresource, known && last == w.Fingerprint && key.Resource != "leases"
 }
 
 // touch is what a writer writes.

@@ -4,11 +4,11 @@
 // counts them by writer, Kubernetes resource, namespace and key, and events also by reason and
 // object.
 //
-// etcd does not know its callers. The writer is the newest field manager of the object. Deletes
-// and encrypted values do not name any.
+// etcd does not know its callers. The writer follows from a comparison of the object with its
+// previous version, or is unknown: see kubernetes.Attribute.
 //
 // It opens one watch on one member, preferably a follower. The server sends every change
-// once more, including the value. The watch ends when maxBytes have been received.
+// once more, with the new and the previous value. The watch ends when maxBytes have been received.
 package top
 
 import (

@@ -50,7 +50,7 @@ func DecodeEvent(value []byte) (event Event, err error) {
 	}()
 	var stored corev1.Event
 	switch {
-	case bytes.HasPrefix(value, []byte("k8s:enc:")):
+	case isEncrypted(value):
 		return Event{}, ErrEncrypted
 	case len(value) > maxEventBytes:
 		err = fmt.Errorf("%d bytes", len(value))

@@ -5,153 +5,146 @@ package kubernetes
 import (
 	"bytes"
 	"cmp"
-	"errors"
-	"fmt"
-	"hash/fnv"
-	"time"
 
-	"google.golang.org/protobuf/encoding/protowire"
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/util/json"
+
+	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// ErrNotObject says that a value is not a Kubernetes object.
-var ErrNotObject = errors.New("value is not a Kubernetes object")
+// Unknown is the reason why the writer of a change is unknown.
+type Unknown string
 
-// Write is what a stored object says about the request that wrote it.
+// The reasons. The API server records no field manager for deletes, removed fields and bindings.
+const (
+	Deleted         Unknown = "deleted" // also the start of a graceful deletion
+	RemovedFields   Unknown = "removed fields"
+	Binding         Unknown = "pod binding"
+	Encrypted       Unknown = "encrypted"
+	Unrecognized    Unknown = "unrecognized value"
+	NoManagedFields Unknown = "no managed fields"
+	Compacted       Unknown = "previous version compacted"
+	Undecided       Unknown = "undecided"
+)
+
+const (
+	eventKind = "v1 Event"
+	leaseKind = "coordination.k8s.io/v1 Lease"
+	podKind   = "v1 Pod"
+)
+
+// Write is what two versions of an object say about the request between them.
 type Write struct {
-	Writer      string // field manager; for a Lease its holder, for an Event its reporter; empty if unknown
-	Subresource string // that was written, such as status
-	Fingerprint uint64 // of the object without managed fields and times
+	// Writer is a field manager, the holder that renewed a Lease, or the reporter of an Event.
+	// Clients choose these names themselves.
+	Writer      string
+	Unknown     Unknown // empty if there is a Writer
+	Subresource string  // that was written, such as status
+	Unchanged   bool    // except for times and managed fields
 }
 
-// DecodeWrite reads a stored value: Kubernetes' protobuf envelope, or JSON as for custom
-// resources. Other values return ErrEncrypted or ErrNotObject.
-func DecodeWrite(value []byte) (w Write, err error) {
+// Attribute finds out who made a change, by comparing the value with the previous one.
+func Attribute(change etcd.KeyValue) (w Write) {
 	defer func() { // the generated decoders may panic
-		if r := recover(); r != nil {
-			w, err = Write{}, fmt.Errorf("%w: decoder panicked: %.200v", ErrNotObject, r)
+		if recover() != nil {
+			w = Write{Unknown: Unrecognized}
 		}
 	}()
-	var envelope runtime.Unknown
-	decode := func(object interface{ Unmarshal(data []byte) error }) error { return object.Unmarshal(envelope.Raw) }
+
+	if change.Deleted {
+		return Write{Unknown: Deleted}
+	}
+	if isEncrypted(change.Value) || isEncrypted(change.Previous) {
+		return Write{Unknown: Encrypted}
+	}
+
+	after, err := decodeObject(change.Value)
 	switch {
-	case bytes.HasPrefix(value, []byte("k8s:enc:")):
-		return Write{}, ErrEncrypted
-	case bytes.HasPrefix(value, []byte("k8s\x00")):
-		err = envelope.Unmarshal(value[4:])
-	default:
-		decode = func(object interface{ Unmarshal(data []byte) error }) error { return json.Unmarshal(value, object) }
+	case err != nil:
+		return Write{Unknown: Unrecognized}
+	case change.Created:
+		return writerOf(&object{protobuf: true}, after) // an empty message
+	case change.Previous == nil:
+		return Write{Unknown: Compacted}
 	}
-	var object metav1.PartialObjectMetadata
-	if err == nil {
-		err = decode(&object)
-	}
+
+	before, err := decodeObject(change.Previous)
 	if err != nil {
-		return Write{}, fmt.Errorf("%w: %.200s", ErrNotObject, err.Error())
-	}
-	if object.Name == "" {
-		return Write{}, fmt.Errorf("%w: it has no name", ErrNotObject)
+		return Write{Unknown: Unrecognized}
 	}
 
-	var newest metav1.ManagedFieldsEntry
-	for _, entry := range object.ManagedFields {
-		if newest.Time == nil || entry.Time != nil && !entry.Time.Before(newest.Time) {
-			newest = entry
-		}
-	}
-	w = Write{Writer: newest.Manager, Subresource: newest.Subresource}
-	switch cmp.Or(envelope.Kind, object.Kind) {
-	case "Lease":
-		var lease coordinationv1.Lease
-		if decode(&lease) == nil && lease.Spec.HolderIdentity != nil {
-			w.Writer = cmp.Or(*lease.Spec.HolderIdentity, w.Writer)
-		}
-	case "Event":
-		var event corev1.Event
-		if decode(&event) == nil {
-			w.Writer = cmp.Or(event.Source.Component, event.ReportingController, w.Writer)
-		}
-	}
-
-	hash := fnv.New64a()
-	object.ManagedFields = nil
-	if envelope.Raw != nil {
-		metadata, _ := object.ObjectMeta.Marshal()
-		_, _, size := protowire.ConsumeField(envelope.Raw) // the metadata is the first field of every object
-		_, _ = hash.Write(fields(fields(nil, metadata), envelope.Raw[size:]))
-	} else {
-		var all map[string]any
-		_ = json.Unmarshal(value, &all) // it was read before
-		if metadata, ok := all["metadata"].(map[string]any); ok {
-			delete(metadata, "managedFields")
-		}
-		text, _ := json.Marshal(withoutTimes(all))
-		_, _ = hash.Write(text)
-	}
-	w.Fingerprint = hash.Sum64()
-	return w, nil
+	w = writerOf(before, after)
+	// To renew a lease is to change its time.
+	w.Unchanged = after.fullKind() != leaseKind && bytes.Equal(before.timeless(), after.timeless())
+	return w
 }
 
-// fields appends the fields of a protobuf message to out, without times and lengths. What is not a
-// message is appended as it is.
-func fields(out, message []byte) []byte {
-	start, rest := len(out), message
-	for len(rest) > 0 {
-		number, kind, tag := protowire.ConsumeTag(rest)
-		size := -1
-		if tag > 0 {
-			size = protowire.ConsumeFieldValue(number, kind, rest[tag:])
-		}
-		if size < 0 {
-			return append(out[:start], message...)
-		}
-		out = append(out, rest[:tag]...)
-		if value, n := protowire.ConsumeBytes(rest[tag:]); kind == protowire.BytesType && n > 0 {
-			if !isTime(value) {
-				out = fields(out, value)
-			}
-		} else {
-			out = append(out, rest[tag:tag+size]...)
-		}
-		rest = rest[tag+size:]
+func isEncrypted(value []byte) bool { return bytes.HasPrefix(value, []byte("k8s:enc:")) }
+
+// writerOf returns who turned one version of an object into the next.
+func writerOf(before, after *object) Write {
+	if !before.DeletionTimestamp.Equal(after.DeletionTimestamp) {
+		return Write{Unknown: Deleted}
 	}
-	return out
+
+	// These names say more than the field manager: which node, or which controller of a program.
+	if name := cmp.Or(renewingHolder(before, after), eventReporter(before, after)); name != "" {
+		return Write{Writer: name}
+	}
+
+	if recorded := recordedManagers(before, after); len(recorded) > 0 {
+		return onlyManager(recorded)
+	}
+
+	switch {
+	case isBinding(before, after):
+		return Write{Unknown: Binding, Subresource: "binding"}
+	case len(before.ManagedFields)+len(after.ManagedFields) == 0:
+		return Write{Unknown: NoManagedFields}
+	default:
+		return ownerOfChanges(before, after)
+	}
 }
 
-// isTime says whether a message looks like a Time of Kubernetes: the seconds since 1970 after 2001,
-// and nanoseconds.
-func isTime(message []byte) bool {
-	number, kind, tag := protowire.ConsumeTag(message)
-	if number != 1 || kind != protowire.VarintType {
+// renewingHolder returns the holder of a Lease if the change acquired or renewed it.
+func renewingHolder(before, after *object) string {
+	var old, lease coordinationv1.Lease
+	if after.fullKind() != leaseKind || before.decode(&old) != nil || after.decode(&lease) != nil {
+		return ""
+	}
+
+	if lease.Spec.HolderIdentity == nil || lease.Spec.RenewTime.Equal(old.Spec.RenewTime) {
+		return ""
+	}
+	return *lease.Spec.HolderIdentity
+}
+
+// eventReporter returns the reporter of an Event if the change created or repeated it.
+func eventReporter(before, after *object) string {
+	var old, event corev1.Event
+	if after.fullKind() != eventKind || before.decode(&old) != nil || after.decode(&event) != nil {
+		return ""
+	}
+
+	created := old.Name == ""
+	if !created && occurrences(&event) == occurrences(&old) {
+		return ""
+	}
+	return cmp.Or(event.Source.Component, event.ReportingController)
+}
+
+func occurrences(event *corev1.Event) int32 {
+	if event.Series != nil {
+		return event.Series.Count
+	}
+	return event.Count
+}
+
+// isBinding reports whether an existing Pod got its node. Only pods/binding can do that.
+func isBinding(before, after *object) bool {
+	var old, pod corev1.Pod
+	if before.fullKind() != podKind || before.decode(&old) != nil || after.decode(&pod) != nil {
 		return false
 	}
-	seconds, size := protowire.ConsumeVarint(message[tag:])
-	if size < 0 || seconds < 1e9 || seconds > 1e10 {
-		return false
-	}
-	rest := message[tag+size:]
-	number, kind, tag = protowire.ConsumeTag(rest)
-	return number == 2 && kind == protowire.VarintType && protowire.ConsumeFieldValue(number, kind, rest[tag:]) == len(rest)-tag
-}
-
-func withoutTimes(value any) any {
-	switch v := value.(type) {
-	case map[string]any:
-		for name, field := range v {
-			v[name] = withoutTimes(field)
-		}
-	case []any:
-		for i, element := range v {
-			v[i] = withoutTimes(element)
-		}
-	case string:
-		if _, err := time.Parse(time.RFC3339, v); err == nil {
-			return nil
-		}
-	}
-	return value
+	return old.Spec.NodeName != pod.Spec.NodeName
 }

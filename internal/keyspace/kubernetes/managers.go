@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kubernetes
+
+import (
+	"bytes"
+	"reflect"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/json"
+)
+
+// An object has one entry in managedFields for each manager, operation and subresource. When a
+// request adds a field or changes its value, the API server gives that field to the request's entry,
+// takes it from all others, and sets the entry's time, in whole seconds. Entries of the scale
+// subresource have no time. A removed field disappears from its entry, whoever removed it.
+
+// recordedManagers returns the entries that are new, have a later time, or have more fields.
+func recordedManagers(before, after *object) []metav1.ManagedFieldsEntry {
+	var recorded []metav1.ManagedFieldsEntry
+	for _, entry := range after.ManagedFields {
+		// The API server makes up these two, for fields whose manager it has forgotten.
+		if entry.Manager == "before-first-apply" || entry.Manager == "ancient-changes" {
+			continue
+		}
+
+		old, found := before.entryLike(entry)
+		if !found || old.Time.Before(entry.Time) || hasMoreFields(entry, old) {
+			recorded = append(recorded, entry)
+		}
+	}
+	return recorded
+}
+
+// ownerOfChanges returns the manager that owns the changed values. It finds the writers that leave
+// the entries as they are, because they write the same fields again within a second.
+func ownerOfChanges(before, after *object) Write {
+	all := fieldSet{}
+	for _, entry := range slices.Concat(before.ManagedFields, after.ManagedFields) {
+		all.add(fieldsOf(entry))
+	}
+
+	old := before.content()
+	current := after.content()
+	var owners []metav1.ManagedFieldsEntry
+	for _, entry := range after.ManagedFields {
+		if fieldsOf(entry).changed(all, old, current) {
+			owners = append(owners, entry)
+		}
+	}
+
+	switch {
+	case len(owners) == 0 && lostFields(before, after):
+		return Write{Unknown: RemovedFields}
+	case len(owners) == 0:
+		return Write{Unknown: Undecided}
+	}
+
+	// A writer would have the newest time. Admission webhooks change values without being recorded.
+	for _, entry := range after.ManagedFields {
+		if owners[0].Time.Before(entry.Time) {
+			return Write{Unknown: Undecided}
+		}
+	}
+	return onlyManager(owners)
+}
+
+// onlyManager returns the manager of some entries, if they all have the same.
+func onlyManager(entries []metav1.ManagedFieldsEntry) Write {
+	w := Write{Writer: entries[0].Manager, Subresource: entries[0].Subresource}
+	for _, entry := range entries {
+		if entry.Manager != w.Writer || entry.Manager == "" {
+			return Write{Unknown: Undecided}
+		}
+		if entry.Subresource != w.Subresource {
+			w.Subresource = ""
+		}
+	}
+	return w
+}
+
+func lostFields(before, after *object) bool {
+	return slices.ContainsFunc(before.ManagedFields, func(old metav1.ManagedFieldsEntry) bool {
+		entry, found := after.entryLike(old)
+		return !found || hasMoreFields(old, entry)
+	})
+}
+
+// entryLike returns the entry that corresponds to one of another version of the object.
+func (o *object) entryLike(other metav1.ManagedFieldsEntry) (metav1.ManagedFieldsEntry, bool) {
+	for _, entry := range o.ManagedFields {
+		sameRequest := entry.Operation == other.Operation && entry.Subresource == other.Subresource
+		if sameRequest && entry.Manager == other.Manager && entry.APIVersion == other.APIVersion {
+			return entry, true
+		}
+	}
+	return metav1.ManagedFieldsEntry{}, false
+}
+
+func hasMoreFields(entry, other metav1.ManagedFieldsEntry) bool {
+	if bytes.Equal(entry.FieldsV1.GetRawBytes(), other.FieldsV1.GetRawBytes()) {
+		return false
+	}
+	return !fieldsOf(other).contains(fieldsOf(entry))
+}
+
+// fieldSet is a tree of fields in the format FieldsV1. A step is "f:NAME" in a map, "k:KEYS" or
+// "v:VALUE" in a list, or "." for the parent itself.
+type fieldSet map[string]fieldSet
+
+func fieldsOf(entry metav1.ManagedFieldsEntry) fieldSet {
+	var set fieldSet
+	if json.Unmarshal(entry.FieldsV1.GetRawBytes(), &set) != nil {
+		return nil
+	}
+	return set
+}
+
+func (s fieldSet) add(other fieldSet) {
+	for step, below := range other {
+		if s[step] == nil {
+			s[step] = fieldSet{}
+		}
+		s[step].add(below)
+	}
+}
+
+func (s fieldSet) contains(other fieldSet) bool {
+	for step, below := range other {
+		own, found := s[step]
+		if step != "." && (!found || !own.contains(below)) {
+			return false
+		}
+	}
+	return true
+}
+
+// changed reports whether a field of the set has a new value. all has the fields of all managers: to
+// own a map or a list whose elements have owners of their own says nothing about these elements.
+func (s fieldSet) changed(all fieldSet, before, after any) bool {
+	if after == nil {
+		return false
+	}
+	if len(all) == 0 {
+		return len(s) == 0 && !reflect.DeepEqual(before, after)
+	}
+
+	for step, below := range s {
+		if below.changed(all[step], follow(before, step), follow(after, step)) {
+			return true
+		}
+	}
+	return false
+}
+
+// follow returns the part of a value that a step selects, or nil. A "v:" step selects nothing: such
+// an element cannot change without a change of the set.
+func follow(value any, step string) any {
+	kind, selector, _ := strings.Cut(step, ":")
+	switch value := value.(type) {
+	case map[string]any:
+		if kind == "f" {
+			return value[selector]
+		}
+	case []any:
+		var keys map[string]any
+		if kind == "k" && json.Unmarshal([]byte(selector), &keys) == nil {
+			return elementWith(keys, value)
+		}
+	}
+	return nil
+}
+
+func elementWith(keys map[string]any, list []any) any {
+	for _, element := range list {
+		fields, matches := element.(map[string]any)
+		for name, want := range keys {
+			matches = matches && reflect.DeepEqual(fields[name], want)
+		}
+		if matches {
+			return element
+		}
+	}
+	return nil
+}

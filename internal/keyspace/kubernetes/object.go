@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kubernetes
+
+import (
+	"bytes"
+	"errors"
+	"time"
+
+	"google.golang.org/protobuf/encoding/protowire"
+	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
+	appsv1 "k8s.io/api/apps/v1"
+	autoscalingv2 "k8s.io/api/autoscaling/v2"
+	batchv1 "k8s.io/api/batch/v1"
+	coordinationv1 "k8s.io/api/coordination/v1"
+	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
+	networkingv1 "k8s.io/api/networking/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/util/json"
+)
+
+// object is a stored object of any kind.
+type object struct {
+	metav1.PartialObjectMetadata
+	encoded  []byte // without the envelope
+	protobuf bool   // otherwise JSON, as for custom resources
+}
+
+type message interface{ Unmarshal(data []byte) error }
+
+// decodeObject decodes the kind and the metadata of a stored value.
+func decodeObject(value []byte) (*object, error) {
+	o := &object{encoded: value}
+
+	var envelope runtime.Unknown
+	if rest, ok := bytes.CutPrefix(value, []byte("k8s\x00")); ok {
+		if err := envelope.Unmarshal(rest); err != nil {
+			return nil, err
+		}
+		o.encoded = envelope.Raw
+		o.protobuf = true
+		o.APIVersion = envelope.APIVersion
+		o.Kind = envelope.Kind
+	}
+
+	if err := o.decode(&o.PartialObjectMetadata); err != nil {
+		return nil, err
+	}
+	if o.Name == "" {
+		return nil, errors.New("the object has no name")
+	}
+	return o, nil
+}
+
+func (o *object) decode(into message) error {
+	if o.protobuf {
+		return into.Unmarshal(o.encoded)
+	}
+	return json.Unmarshal(o.encoded, into)
+}
+
+// fullKind returns the API version and the kind, such as "apps/v1 Deployment".
+func (o *object) fullKind() string { return o.APIVersion + " " + o.Kind }
+
+// content returns the fields by their names in JSON, without the managed fields. It is nil if the
+// object cannot be decoded.
+func (o *object) content() map[string]any {
+	var content map[string]any
+	if o.protobuf {
+		typed := newMessage(o.fullKind())
+		if o.decode(typed) != nil {
+			return nil
+		}
+		content, _ = runtime.DefaultUnstructuredConverter.ToUnstructured(typed)
+	} else if json.Unmarshal(o.encoded, &content) != nil {
+		return nil
+	}
+
+	if metadata, ok := content["metadata"].(map[string]any); ok {
+		delete(metadata, "managedFields")
+	}
+	return content
+}
+
+// newMessage returns the type of a kind: protobuf does not store the names of fields. Each type
+// makes the program larger, so only the metadata is known of kinds that are rarely updated.
+func newMessage(fullKind string) message {
+	switch fullKind {
+	case "v1 ConfigMap":
+		return &corev1.ConfigMap{}
+	case "v1 Endpoints":
+		return &corev1.Endpoints{} //nolint:staticcheck // deprecated, but clusters still write it
+	case "v1 Event":
+		return &corev1.Event{}
+	case "v1 Node":
+		return &corev1.Node{}
+	case "v1 PersistentVolume":
+		return &corev1.PersistentVolume{}
+	case "v1 PersistentVolumeClaim":
+		return &corev1.PersistentVolumeClaim{}
+	case "v1 Pod":
+		return &corev1.Pod{}
+	case "v1 ResourceQuota":
+		return &corev1.ResourceQuota{}
+	case "v1 Secret":
+		return &corev1.Secret{}
+	case "v1 Service":
+		return &corev1.Service{}
+	case "v1 ServiceAccount":
+		return &corev1.ServiceAccount{}
+	case "admissionregistration.k8s.io/v1 MutatingWebhookConfiguration":
+		return &admissionregistrationv1.MutatingWebhookConfiguration{}
+	case "admissionregistration.k8s.io/v1 ValidatingWebhookConfiguration":
+		return &admissionregistrationv1.ValidatingWebhookConfiguration{}
+	case "apps/v1 DaemonSet":
+		return &appsv1.DaemonSet{}
+	case "apps/v1 Deployment":
+		return &appsv1.Deployment{}
+	case "apps/v1 ReplicaSet":
+		return &appsv1.ReplicaSet{}
+	case "apps/v1 StatefulSet":
+		return &appsv1.StatefulSet{}
+	case "autoscaling/v2 HorizontalPodAutoscaler":
+		return &autoscalingv2.HorizontalPodAutoscaler{}
+	case "batch/v1 CronJob":
+		return &batchv1.CronJob{}
+	case "batch/v1 Job":
+		return &batchv1.Job{}
+	case "coordination.k8s.io/v1 Lease":
+		return &coordinationv1.Lease{}
+	case "discovery.k8s.io/v1 EndpointSlice":
+		return &discoveryv1.EndpointSlice{}
+	case "networking.k8s.io/v1 Ingress":
+		return &networkingv1.Ingress{}
+	case "policy/v1 PodDisruptionBudget":
+		return &policyv1.PodDisruptionBudget{}
+	case "rbac.authorization.k8s.io/v1 ClusterRole":
+		return &rbacv1.ClusterRole{}
+	default:
+		return &metav1.PartialObjectMetadata{}
+	}
+}
+
+// timeless returns the object without times and managed fields, in a form that serves only for
+// comparison. Times are recognized by their form.
+func (o *object) timeless() []byte {
+	if !o.protobuf {
+		text, _ := json.Marshal(withoutTimes(o.content()))
+		return text
+	}
+
+	metadata := o.ObjectMeta
+	metadata.ManagedFields = nil
+	encoded, _ := metadata.Marshal()
+	_, _, size := protowire.ConsumeField(o.encoded) // the metadata is the first field of every object
+	return fields(fields(nil, encoded), o.encoded[size:])
+}
+
+// fields appends the fields of a protobuf message to out, without times and lengths. What is not a
+// message is appended as it is.
+func fields(out, message []byte) []byte {
+	start, rest := len(out), message
+	for len(rest) > 0 {
+		number, kind, tag := protowire.ConsumeTag(rest)
+		size := -1
+		if tag > 0 {
+			size = protowire.ConsumeFieldValue(number, kind, rest[tag:])
+		}
+		if size < 0 {
+			return append(out[:start], message...)
+		}
+		out = append(out, rest[:tag]...)
+		if value, n := protowire.ConsumeBytes(rest[tag:]); kind == protowire.BytesType && n > 0 {
+			if !isTime(value) {
+				out = fields(out, value)
+			}
+		} else {
+			out = append(out, rest[tag:tag+size]...)
+		}
+		rest = rest[tag+size:]
+	}
+	return out
+}
+
+// isTime says whether a message looks like a Time of Kubernetes: the seconds since 1970 after 2001,
+// and nanoseconds.
+func isTime(message []byte) bool {
+	number, kind, tag := protowire.ConsumeTag(message)
+	if number != 1 || kind != protowire.VarintType {
+		return false
+	}
+	seconds, size := protowire.ConsumeVarint(message[tag:])
+	if size < 0 || seconds < 1e9 || seconds > 1e10 {
+		return false
+	}
+	rest := message[tag+size:]
+	number, kind, tag = protowire.ConsumeTag(rest)
+	return number == 2 && kind == protowire.VarintType && protowire.ConsumeFieldValue(number, kind, rest[tag:]) == len(rest)-tag
+}
+
+func withoutTimes(value any) any {
+	switch v := value.(type) {
+	case map[string]any:
+		for name, field := range v {
+			v[name] = withoutTimes(field)
+		}
+	case []any:
+		for i, element := range v {
+			v[i] = withoutTimes(element)
+		}
+	case string:
+		if _, err := time.Parse(time.RFC3339, v); err == nil {
+			return nil
+		}
+	}
+	return value
+}
