@@ -39,18 +39,18 @@ type writers struct {
 	job
 	cluster *etcd.Cluster
 
-	mu     sync.Mutex
-	ended  time.Time
-	counts []top.WriterCount
-	err    error
+	mu    sync.Mutex
+	ended time.Time
+	rates []top.WriterRate
+	err   error
 }
 
 func (w *writers) update(_ *etcd.Observation, out *Output) error {
 	w.want()
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for _, c := range w.counts {
-		out.Add("keyspace_writes_per_second", float64(c.Writes)/writersSample.Seconds(), keyspace.Label([]byte(c.Writer)), keyspace.Label([]byte(c.Resource)))
+	for _, c := range w.rates {
+		out.Add("keyspace_writes_per_second", c.PerSecond, keyspace.Label([]byte(c.Writer)), keyspace.Label([]byte(c.Resource)))
 	}
 	if !w.ended.IsZero() {
 		out.Add("keyspace_writes_timestamp_seconds", seconds(w.ended))
@@ -59,11 +59,12 @@ func (w *writers) update(_ *etcd.Observation, out *Output) error {
 }
 
 func (w *writers) sample(ctx context.Context) time.Duration {
-	counts, err := top.Writers(ctx, w.cluster, writersSample)
+	rates, err := top.Writers(ctx, w.cluster, writersSample)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.err = err; err == nil {
-		w.ended, w.counts = time.Now(), counts[:min(len(counts), maxWriters)]
+		w.ended = time.Now()
+		w.rates = rates[:min(len(rates), maxWriters)]
 	}
 	return writersInterval - writersSample
 }

@@ -91,8 +91,14 @@ func (t *Table) add(name string, c Count) {
 	t.counts[name].add(c)
 }
 
-// short limits the memory that a name takes: it may be part of a large key or value.
-func short(name string) string { return strings.Clone(name[:min(len(name), maxNameLength)]) }
+// short limits the memory that a name takes: it may be part of a large key or value. A shortened
+// name ends with dots, because it can stand for several.
+func short(name string) string {
+	if len(name) > maxNameLength {
+		return name[:maxNameLength] + "..."
+	}
+	return strings.Clone(name)
+}
 
 func (t *Table) sorted() []Row {
 	rows := make([]Row, 0, len(t.counts))
@@ -261,21 +267,24 @@ func (r *report) touches(writer string) []string {
 	return names[:min(maxTouched, len(names))]
 }
 
-// writers returns the pairs of writer and resource, the most active first.
-func (r *report) writers() []WriterCount {
+// writers returns the pairs of writer and resource, the most active first. The watch must have stopped,
+// which it does early after maxBytes.
+func (r *report) writers() []WriterRate {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	pairs := map[WriterCount]int{}
+
+	pairs := map[WriterRate]int{}
 	for t, writes := range r.touched {
-		pairs[WriterCount{Writer: t.writer, Resource: t.resource}] += writes
+		pairs[WriterRate{Writer: t.writer, Resource: t.resource}] += writes
 	}
-	var all []WriterCount
+
+	var all []WriterRate
 	for pair, writes := range pairs {
-		pair.Writes = writes
+		pair.PerSecond = float64(writes) / r.stopped.Sub(r.started).Seconds()
 		all = append(all, pair)
 	}
-	slices.SortFunc(all, func(a, b WriterCount) int {
-		return cmp.Or(b.Writes-a.Writes, cmp.Compare(a.Writer, b.Writer), cmp.Compare(a.Resource, b.Resource))
+	slices.SortFunc(all, func(a, b WriterRate) int {
+		return cmp.Or(cmp.Compare(b.PerSecond, a.PerSecond), cmp.Compare(a.Writer, b.Writer), cmp.Compare(a.Resource, b.Resource))
 	})
 	return all
 }

@@ -43,19 +43,25 @@ func Run(ctx context.Context, cluster *etcd.Cluster, o Options, out io.Writer) e
 	return run(ctx, &watcher{observe: members(cluster), prefix: o.Prefix}, o, out)
 }
 
-// WriterCount is how often a writer wrote objects of a resource.
-type WriterCount struct {
+// WriterRate is how often a writer wrote objects of a resource.
+type WriterRate struct {
 	Writer, Resource string
-	Writes           int
+	PerSecond        float64
 }
 
 // Writers watches the whole cluster for a while and returns who wrote, the most active first.
-func Writers(ctx context.Context, cluster *etcd.Cluster, d time.Duration) ([]WriterCount, error) {
-	w := &watcher{observe: members(cluster)}
+func Writers(ctx context.Context, cluster *etcd.Cluster, d time.Duration) ([]WriterRate, error) {
+	return writers(ctx, &watcher{observe: members(cluster)}, d)
+}
+
+func writers(ctx context.Context, w *watcher, d time.Duration) ([]WriterRate, error) {
 	ended, err := w.start(ctx, d)
-	if err == nil {
-		err = <-ended
+	if err != nil {
+		return nil, err
 	}
+
+	err = <-ended
+	w.report.stop()
 	return w.report.writers(), err
 }
 

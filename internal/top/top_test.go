@@ -228,3 +228,33 @@ func TestTerminal(t *testing.T) {
 		}
 	})
 }
+
+// TestRates writes once per second. Neither a slow start nor an early end may change that rate.
+func TestRates(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newCluster().follower
+		m.watch = func(from int64, f func(etcd.WatchBatch) error) error {
+			for revision := from; ; revision++ {
+				if revision > m.status.Revision {
+					time.Sleep(time.Second)
+				}
+				b := put(revision, "/registry/pods/a/b")
+				b.Bytes = maxBytes / 4
+				if err := f(b); err != nil {
+					return err
+				}
+			}
+		}
+		observe := func(context.Context) []member {
+			all := []member{{etcd.Answers{Status: m.status}, m}}
+			time.Sleep(statusTimeout) // another member hangs
+			m.status.Revision += 3
+			return all
+		}
+
+		rates, err := writers(t.Context(), &watcher{observe: observe}, 10*time.Second)
+		if err != nil || len(rates) != 1 || rates[0].PerSecond != 1 {
+			t.Errorf("%+v (%v), want one write per second", rates, err)
+		}
+	})
+}

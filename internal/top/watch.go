@@ -46,6 +46,14 @@ func (w *watcher) start(ctx context.Context, d time.Duration) (ended chan error,
 	if err != nil {
 		return nil, err
 	}
+
+	// The choice may have waited for a member that hangs. Writes of that time must not be counted.
+	asking, done := context.WithTimeout(ctx, statusTimeout)
+	defer done()
+	if status, err := first.client.Status(asking); err == nil {
+		first.Status = status
+	}
+
 	// Not a deadline: gRPC would send it to the server, which could end the watch first.
 	watching, cancel := context.WithCancel(ctx)
 	timer := time.AfterFunc(d, cancel)
