@@ -59,6 +59,7 @@ type Counter struct {
 	prefix    string
 	maxGroups int    // in a Result
 	parts     []part // of the last complete scan, in the order of keys
+	scanned   bool
 }
 
 // New returns a Counter. Results have at most maxGroups groups.
@@ -69,16 +70,22 @@ func New(prefix string, maxGroups int) *Counter {
 // Scan counts the keys. An error leaves the Counter unchanged. Each scan can use another member.
 func (c *Counter) Scan(ctx context.Context, api API) (Result, error) {
 	s := &scan{api: api, prefix: c.prefix, search: maxParts - len(c.parts), page: 1}
+	if len(c.parts) == 0 {
+		s.cuts = cutsOf(c.prefix)
+	}
+
 	var err error
-	if len(c.parts) > 0 {
-		err = s.run(ctx, c.parts)
+	if c.scanned {
+		err = s.run(ctx, c.prefix, c.parts)
 	} else {
 		err = s.first(ctx)
 	}
 	if err != nil {
 		return Result{Requests: s.requests, RequestTime: s.requestTime}, fmt.Errorf("count keys below %q: %w", s.prefix, err)
 	}
+
 	c.parts = s.parts
+	c.scanned = true
 	return s.result(c.maxGroups), nil
 }
 

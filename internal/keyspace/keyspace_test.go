@@ -270,3 +270,77 @@ func TestRoot(t *testing.T) {
 		}
 	}
 }
+
+// withoutEvents returns the keys of a cluster that keeps its events in another etcd.
+func withoutEvents(root string) *store {
+	s := newStore(numbered(root+"namespaces/team-%d", 500)...)
+	for _, resource := range []string{"configmaps", "endpointslices", "pods", "replicasets", "secrets"} {
+		s.put(numbered(root+resource+"/team-1/%d", 10_000)...)
+	}
+	return s
+}
+
+// TestNoRequestWalksAllKeys scans as the collector does when a prefix is empty.
+func TestNoRequestWalksAllKeys(t *testing.T) {
+	onlyEvents := newStore()
+	for _, namespace := range []string{"apps", "default", "kube-system", "monitoring", "shop"} {
+		onlyEvents.put(numbered("/registry/events/"+namespace+"/%d", 10_000)...)
+	}
+
+	for name, test := range map[string]struct {
+		store *store
+		root  string
+	}{
+		"no events":            {withoutEvents("/registry/"), "/registry/"},
+		"OpenShift, no events": {withoutEvents("/kubernetes.io/"), "/kubernetes.io/"},
+		"only events":          {onlyEvents, "/registry/"},
+	} {
+		s := test.store
+		var finder Finder
+		counters := []*Counter{New(test.root, 100), New(test.root+"events/", 100)}
+		for scan := range 3 {
+			s.requests = 0
+			for _, c := range counters {
+				exact(t, c, s)
+			}
+			if root, _, err := finder.Root(t.Context(), s); root != test.root || err != nil {
+				t.Errorf("%s: the root is %q (%v)", name, root, err)
+			}
+
+			if s.largest > windowKeys+500 || scan > 0 && s.requests > 50 {
+				t.Errorf("%s, scan %d: %d requests, the largest walked %d of %d keys", name, scan, s.requests, s.largest, len(s.keys))
+			}
+		}
+	}
+}
+
+// TestOtherApplications counts keys that are not Kubernetes', in few and short requests.
+func TestOtherApplications(t *testing.T) {
+	s := newStore("compact_rev_key", "/etcdops/remediator/leader/1")
+	var finder Finder
+	expect := func(wantRoot string, wantKeys int64) {
+		t.Helper()
+		s.requests = 0
+		s.largest = 0
+		if root, keys, err := finder.Root(t.Context(), s); root != wantRoot || keys != wantKeys || err != nil {
+			t.Fatalf("root %q and %d keys (%v), want %q and %d", root, keys, err, wantRoot, wantKeys)
+		}
+	}
+	expect("", 0)
+
+	s.put("\x00", "\xff\xff")
+	s.put(numbered("by-dev/meta/%d", 50_000)...)
+	s.put(numbered("/apisix/routes/%d", 50_000)...)
+	s.put(numbered("token-%d", 50_000)...)
+	for range 3 {
+		expect("", 150_002)
+	}
+	if s.largest > windowKeys || s.requests > 100 {
+		t.Errorf("%d requests, the largest walked %d keys", s.requests, s.largest)
+	}
+
+	s.delete(func(string) bool { return true })
+	expect("", 0)
+	s.put("/k8s/prod/namespaces/default")
+	expect("/k8s/prod/", 0)
+}

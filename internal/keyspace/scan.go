@@ -31,8 +31,24 @@ type scan struct {
 	page    int64 // how many keys an answer contains; more than one among keys directly below the prefix
 	unknown int64 // keys that the search did not reach
 
+	cuts      []string // keys at which the search of an unknown span is divided, in order
+	totalOnly bool     // do not look for groups
+
 	requests    int
 	requestTime time.Duration
+}
+
+// cutsOf returns where to divide the keys of some directories as long as nothing is known about them.
+// The letters separate Kubernetes' large resources: configmaps, events, pods, replicasets, secrets.
+func cutsOf(directories ...string) []string {
+	var cuts []string
+	for _, directory := range directories {
+		for _, letter := range "defmpqs" {
+			cuts = append(cuts, directory+string(letter))
+		}
+	}
+	slices.Sort(cuts)
+	return cuts
 }
 
 // first is the first scan. Most keys of Kubernetes are events, so it counts them by namespace. A
@@ -58,14 +74,23 @@ func (s *scan) first(ctx context.Context) error {
 		}
 		known = merged
 	}
-	return s.run(ctx, known)
+	if len(known) == 0 {
+		if s.prefix == root { // an etcd only for events has no namespaces
+			s.cuts = cutsOf(root, root+"events/")
+		}
+		return s.run(ctx, s.prefix, nil)
+	}
+
+	if err := s.explore(ctx, s.prefix, known[0].from); err != nil {
+		return err
+	}
+	return s.run(ctx, known[0].from, known)
 }
 
-// run counts the known parts, and searches for groups between them.
-func (s *scan) run(ctx context.Context, known []part) error {
-	at := s.prefix
+// run counts the known parts from a key on, and searches for groups between them.
+func (s *scan) run(ctx context.Context, at string, known []part) error {
 	for _, p := range known {
-		if err := s.recount(ctx, at, p); err != nil {
+		if err := s.recount(ctx, at, p); err != nil || p.to == "" {
 			return err
 		}
 		at = p.to
@@ -117,6 +142,15 @@ func (s *scan) split(ctx context.Context, p part, first string) error {
 
 // explore finds the groups of an unknown span.
 func (s *scan) explore(ctx context.Context, from, to string) error {
+	for _, cut := range s.cuts {
+		if from < cut && before(cut, to) {
+			if err := s.explore(ctx, from, cut); err != nil {
+				return err
+			}
+			from = cut
+		}
+	}
+
 	n, keys, err := s.look(ctx, from, to, s.page)
 	if err != nil {
 		return err
@@ -195,6 +229,9 @@ func (s *scan) visit(ctx context.Context, from, to string, n, few int64, visit v
 // partOf returns the part that begins with the first key: a group that is not counted yet, or the
 // given keys that are directly below the prefix.
 func (s *scan) partOf(keys []string) part {
+	if s.totalOnly { // the rest of the span; only parts with the same first byte are merged
+		return part{from: keys[0], group: keys[0][:1]}
+	}
 	if name, _, nested := strings.Cut(keys[0][len(s.prefix):], "/"); nested {
 		return s.partBelow(s.prefix + name + "/")
 	}
@@ -231,6 +268,9 @@ func (s *scan) add(p part) {
 // waited for the request, and it pauses for as long as that took.
 func (s *scan) look(ctx context.Context, from, to string, limit int64) (int64, []string, error) {
 	q := etcd.RangeQuestion{Span: etcd.Span{From: []byte(from), To: []byte(to)}, Limit: limit, KeysOnly: limit > 0, CountOnly: limit == 0}
+	if from == "" { // etcd rejects an empty key
+		q.From = []byte{0}
+	}
 	if to == "" {
 		q.To = etcd.NoEnd
 	}
