@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package e2e
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/etcdops/etcdops/test/lab"
+)
+
+// TestUnmatchedKeys shows that the exporter counts keys outside its prefixes and names the setting,
+// but only if the prefixes are wrong.
+func TestUnmatchedKeys(t *testing.T) {
+	t.Parallel()
+	l := startLab(t, lab.Options{Members: 1, TLS: lab.Plain})
+	client, err := l.Client()
+	must(t, err)
+
+	for name, test := range map[string]struct {
+		keyspaces string // default: those of Kubernetes
+		keys      []string
+		unmatched int
+	}{
+		"empty":                      {},
+		"events in another etcd":     {keys: []string{"/registry/namespaces/a", "/registry/pods/a/b", "compact_rev_key"}},
+		"only their prefix":          {keyspaces: "[{prefix: /registry/events/}]", keys: []string{"/registry/namespaces/a"}},
+		"only events":                {keys: []string{"/registry/events/a/b", "compact_rev_key"}},
+		"only events, all expired":   {keys: []string{"compact_rev_key"}},
+		"one of two prefixes in use": {keyspaces: "[{prefix: /a/}, {prefix: /b/}]", keys: []string{"/b/1", "/c/1"}},
+		"other applications":         {keys: []string{"PRIVATE/meta/1", "/PRIVATE/routes/1", "PRIVATE"}, unmatched: 3},
+		"typing error":               {keyspaces: "[{prefix: /regisrty/}]", keys: []string{"/registry/namespaces/a"}, unmatched: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			_, err := client.Delete(t.Context(), "", clientv3.WithFromKey())
+			must(t, err)
+			for _, key := range test.keys {
+				_, err := client.Put(t.Context(), key, "value")
+				must(t, err)
+			}
+
+			text := fmt.Sprintf("clusters:\n  - name: lab\n    endpoints: [%s]\n", l.Endpoints()[0])
+			prefixes := 2
+			if test.keyspaces != "" {
+				text += "    keyspaces: " + test.keyspaces + "\n"
+				prefixes = strings.Count(test.keyspaces, "prefix")
+			}
+			config := filepath.Join(t.TempDir(), "config.yml")
+			write(t, config, text)
+
+			e := startExporter(t, "--config.file="+config)
+			await(t, "all prefixes are counted", func() error {
+				if strings.Count(e.get(t, "/metrics").body, "etcdops_keyspace_scan_timestamp_seconds{") < prefixes {
+					return errors.New("not yet")
+				}
+				return nil
+			})
+
+			if test.unmatched == 0 {
+				if strings.Contains(e.get(t, "/metrics").body, `prefix=""`) || strings.Contains(e.Log(), "keyspaces") {
+					t.Errorf("a false hint:\n%s", e.Log())
+				}
+				return
+			}
+			check(t, e.scrape(t, "/metrics").has(fmt.Sprintf(`keyspace_keys{prefix=""} %d`, test.unmatched)))
+			check(t, e.logged(t.Context(), 1, "match none", "keyspaces"), e.hides(t, "PRIVATE"))
+		})
+	}
+}
