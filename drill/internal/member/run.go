@@ -144,14 +144,17 @@ func printable(text string) string {
 	return strings.ToValidUTF8(text[:min(len(text), textBytes)], "")
 }
 
-// tail keeps the end of what is written to it.
-type tail struct{ bytes.Buffer }
+// tail keeps the end of what is written to it. It does not embed its buffer: io.Copy would call the
+// buffer's ReadFrom, which has no limit.
+type tail struct{ buffer bytes.Buffer }
 
 // Write implements io.Writer.
 func (t *tail) Write(p []byte) (int, error) {
-	_, _ = t.Buffer.Write(p)
-	if over := t.Len() - tailBytes; over > tailBytes { // not for each line
-		t.Next(over)
+	_, _ = t.buffer.Write(p)
+	if over := t.buffer.Len() - tailBytes; over > tailBytes { // not for each line
+		t.buffer.Next(over)
 	}
 	return len(p), nil
 }
+
+func (t *tail) String() string { return t.buffer.String() }

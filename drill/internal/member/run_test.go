@@ -60,3 +60,17 @@ func TestResult(t *testing.T) {
 		}
 	}
 }
+
+// TestTail shows that a child cannot fill the memory with its log.
+func TestTail(t *testing.T) {
+	var log tail
+	cmd := exec.CommandContext(t.Context(), "sh", "-c", "head -c 1000000 /dev/zero; echo last")
+	cmd.Stdout = &log
+	if err := cmd.Run(); err != nil {
+		t.Fatal(err)
+	}
+
+	if kept := log.String(); len(kept) > 2*tailBytes || !strings.HasSuffix(kept, "last\n") {
+		t.Errorf("%d bytes are kept, want the last %d at most", len(kept), 2*tailBytes)
+	}
+}
