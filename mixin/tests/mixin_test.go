@@ -189,6 +189,26 @@ func TestRules(t *testing.T) {
 	}
 }
 
+// TestEtcdSelector shows that the rules read the metrics that every Go program has only with the
+// configured selector. With a fixed job name, EtcdMemoryHigh was silent for all other names.
+func TestEtcdSelector(t *testing.T) {
+	m, _ := render(t, `(import 'mixin/mixin.libsonnet') { _config+:: { etcdSelector: 'job="store"' } }`)
+
+	selectors := regexp.MustCompile(`\b(?:go|process)_\w+(\{[^}]*\})?`)
+	var found int
+	for _, r := range m.rules() {
+		for _, match := range selectors.FindAllStringSubmatch(r.Expr, -1) {
+			found++
+			if match[1] != `{job="store"}` {
+				t.Errorf("%s%s reads %s", r.Alert, r.Record, match[0])
+			}
+		}
+	}
+	if found == 0 {
+		t.Error("no rule reads such a metric")
+	}
+}
+
 // TestConfig changes settings of mixin/config.libsonnet.
 func TestConfig(t *testing.T) {
 	m, text := render(t, `(import 'mixin/mixin.libsonnet') { _config+:: {
