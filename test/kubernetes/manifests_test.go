@@ -147,3 +147,30 @@ func TestInvalidValues(t *testing.T) {
 		}
 	}
 }
+
+// TestBackupMount shows that the remediator can write to a backup directory only if a policy may
+// take a snapshot.
+func TestBackupMount(t *testing.T) {
+	const directory = "/var/backups/etcd"
+	backups := cluster(map[string]any{"backups": []any{map[string]any{"name": "local", "path": directory}}})
+
+	for name, test := range map[string]struct {
+		policy   map[string]any
+		writable bool
+	}{
+		"defrag":               {policy: map[string]any{"action": "defrag"}},
+		"no required snapshot": {policy: map[string]any{"action": "recover_space", "require_snapshot": "off"}},
+		"required snapshot":    {policy: map[string]any{"action": "recover_space", "require_snapshot": "24h"}, writable: true},
+		"snapshot":             {policy: map[string]any{"action": "snapshot", "snapshot": map[string]any{"store": "local"}}, writable: true},
+	} {
+		test.policy["name"] = "policy"
+		manifests, err := helm(backups.with(values{"remediator.enabled": true, "remediator.policies": []any{test.policy}}))
+		must(t, err)
+
+		mounts := decode(t, manifests).deployments[remediator].Spec.Template.Spec.Containers[0].VolumeMounts
+		i := slices.IndexFunc(mounts, func(m corev1.VolumeMount) bool { return m.MountPath == directory })
+		if i < 0 || mounts[i].ReadOnly == test.writable {
+			t.Errorf("%s: mounts %+v, want writable: %t", name, mounts, test.writable)
+		}
+	}
+}

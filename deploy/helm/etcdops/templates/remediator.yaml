@@ -1,5 +1,12 @@
 {{- if and .Values.enabled .Values.remediator.enabled }}
-{{- $extra := include "etcdops.volumes" (list . (.Values.remediator.policies | toYaml | contains "store: ")) | fromYaml }}
+{{- /* A policy with require_snapshot writes one if there is none. YAML reads an unquoted off as false. */}}
+{{- $writesSnapshots := false }}
+{{- range .Values.remediator.policies }}
+{{- if or .snapshot (ne (.require_snapshot | default "off" | toString) "off") }}
+{{- $writesSnapshots = true }}
+{{- end }}
+{{- end }}
+{{- $extra := include "etcdops.volumes" (list . $writesSnapshots) | fromYaml }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
