@@ -158,6 +158,12 @@ func (r *report) watching(url string) int64 {
 	return r.next
 }
 
+func (r *report) hasCounted(revision int64) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return revision < r.next
+}
+
 // skip continues after a revision because earlier ones have been compacted.
 func (r *report) skip(revision int64) {
 	r.note("revisions %d to %d were compacted before they could be read", r.next, revision)

@@ -229,6 +229,21 @@ func TestTerminal(t *testing.T) {
 	})
 }
 
+// TestBehind shows that top says so if changes arrive late, but not if they may be those of other keys.
+func TestBehind(t *testing.T) {
+	for prefix, want := range map[string]bool{"": true, "/registry/": false} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newCluster()
+			c.follower.change(func() { c.follower.status.Revision = 200 })
+
+			text, err := c.run(t, Options{Prefix: prefix})
+			if err != nil || strings.Contains(text, "the rates are too low") != want {
+				t.Errorf("prefix %q: %v:\n%s", prefix, err, text)
+			}
+		})
+	}
+}
+
 // TestRates writes once per second. Neither a slow start nor an early end may change that rate.
 func TestRates(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -169,6 +169,7 @@ func (w *watcher) watch(ctx context.Context, m member) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	go func() {
+		var earlier int64 // the member's revision one interval ago
 		for {
 			select {
 			case <-ctx.Done():
@@ -176,10 +177,18 @@ func (w *watcher) watch(ctx context.Context, m member) error {
 			case <-time.After(statusInterval):
 			}
 			asking, done := context.WithTimeout(ctx, statusTimeout)
-			if err := usable(m.client.Status(asking)); err != nil {
-				cancel(err)
-			}
+			status, err := m.client.Status(asking)
 			done()
+			if err := usable(status, err); err != nil {
+				cancel(err)
+				return
+			}
+
+			// With a prefix, the missing revisions may be those of other keys.
+			if w.prefix == "" && !w.report.hasCounted(earlier) {
+				w.report.note("the watch is more than %s behind: the rates are too low", statusInterval)
+			}
+			earlier = status.Revision
 		}
 	}()
 	err := m.client.Watch(ctx, etcd.PrefixSpan(w.prefix), w.report.watching(m.URL), func(b etcd.WatchBatch) error {
