@@ -49,7 +49,7 @@ type Cluster struct {
 	WALDirs map[string]string `yaml:"wal_dirs" type:"mapping of client URLs to directories"`
 	// More certificates (PEM) whose expiry is exported, such as those of etcd's clients. They are read at every scrape. A missing or invalid file fails only the `tls` collector, which still exports the others.
 	CertificateFiles []string `yaml:"certificate_files" type:"list of files"`
-	// Prefixes whose keys are counted. `[]` disables key counts.
+	// Prefixes whose keys are counted. If none of them has keys, all keys are counted without groups. `[]` disables key counts.
 	Keyspaces []Keyspace `yaml:"keyspaces" default:"[{prefix: /registry/}, {prefix: /registry/events/, interval: 30s, max_groups: 500}]"`
 	// Stores with the cluster's snapshots.
 	Backups []Backup `yaml:"backups"`
