@@ -63,7 +63,7 @@ func TestClustersComeAndGo(t *testing.T) {
 		{name: "a list", write: map[string]string{"c/n.yml": "[" + clusterText("n", 1, "") + "]"}, want: "m:1 n:1"},
 		{name: "a changed file", write: map[string]string{"c/n.yml": "clusters: [" + clusterText("n", 2, "") + "]"}, want: "m:1 n:2"},
 		{name: "a half-written file", write: map[string]string{"c/n.yml": ""}, want: "m:1 n:2 failed:n", wantErr: "n.yml: the file is empty (cluster n)"},
-		{name: "a misspelled name", write: map[string]string{"c/n.yml": "nmae: n"}, want: "m:1 n:2 failed:n", wantErr: "nmae: unknown field"},
+		{name: "a misspelled name", write: map[string]string{"c/n.yml": "title: n"}, want: "m:1 n:2 failed:n", wantErr: "title: unknown field"},
 		{name: "a removed file", remove: "c/n.yml", want: "m:1"},
 		{name: "a file that was never valid", write: map[string]string{"c/x y.yml": "a: ["}, want: "m:1 failed:x_y", wantErr: "x y.yml:1: invalid YAML"},
 		{name: "policies in a cluster file", write: map[string]string{"c/x y.yml": "clusters: []\nremediation: {}"}, want: "m:1 failed:x_y", wantErr: "only the field clusters"},

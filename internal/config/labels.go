@@ -3,10 +3,10 @@
 package config
 
 import (
+	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/prometheus/common/model"
+	"unicode/utf8"
 )
 
 // usedLabels belong to the exporter's metrics, etcd's metrics or the alerts. If a target had one,
@@ -17,14 +17,17 @@ const usedLabels = `cluster instance job via
 	From To Local Remote cluster_version grpc_code grpc_method grpc_service grpc_type le op quantile server_id server_version type
 	action alertname etcd_job guard host peer policy source`
 
+// validLabel excludes Prometheus' internal labels, which begin with underscores.
+var validLabel = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_]*$`)
+
 // checkLabels reports invalid labels and returns the others.
 func checkLabels(at place, labels map[string]string) map[string]string {
 	var valid map[string]string
 	for name, value := range labels {
 		switch {
-		case !model.LegacyValidation.IsValidLabelName(name) || strings.HasPrefix(name, "__"):
+		case !validLabel.MatchString(name):
 			at.errorf("invalid label name %.80q: use letters, digits and underscores, and begin with a letter", name)
-		case !model.LabelValue(value).IsValid():
+		case !utf8.ValidString(value):
 			at.errorf("the value of %s is not UTF-8", name)
 		case slices.Contains(strings.Fields(usedLabels), name):
 			at.errorf("the label %s is used by metrics or alerts: choose another name, such as tenant_%s", name, name)
