@@ -16,13 +16,36 @@ import (
 const (
 	firstValues    = 3        // per request; a value may have 1.5 MiB
 	recordOverhead = 50       // approximate bytes that etcd stores next to a key and its value
-	searchRequests = 6000     // after so many requests, no further directory is opened
-	directoryParts = 1000     // the rest of a directory is estimated as a whole
-	sampleRequests = 3000     // shared by all regions
 	sampleBytes    = 16 << 20 // read per region
 	listedBytes    = 64 << 20 // of the values whose keys one request lists
-	sampleKeys     = 10_000   // samples are drawn from so many keys at the start of a region
+	largestObjects = 3        // in an Estimate
 )
+
+// Effort is roughly the number of requests that an estimate may send.
+type Effort int
+
+// Thorough tells more directories apart, and reads more values.
+const (
+	Quick    Effort = 1500
+	Thorough Effort = 9000
+)
+
+// searchRequests is the number of requests after which no further directory is opened.
+func (e Effort) searchRequests() int { return int(e) * 2 / 3 }
+
+// sampleRequests are shared by all regions.
+func (e Effort) sampleRequests() int { return int(e) / 3 }
+
+// sampleKeys is the number of keys at the start of a region from which samples are drawn.
+func (e Effort) sampleKeys() int64 {
+	if e == Quick {
+		return 300
+	}
+	return 10_000
+}
+
+// directoryParts is the number of parts after which the rest of a directory is estimated as a whole.
+func (e Effort) directoryParts() int { return int(e) / 9 }
 
 // region is a span of keys below one directory, with an estimate of their size.
 type region struct {
@@ -41,26 +64,47 @@ func (r region) bytes() int64 { return r.keys * r.keyBytes }
 // directory cannot hide a few large ones in another.
 type estimator struct {
 	api      API
+	effort   Effort
 	requests int
+	objects  []Object // the largest that were read, in descending order
 }
 
-// Range counts the requests, and lets a span begin before the first key: etcd rejects an empty key.
+// Range counts the requests and notes large values. It lets a span begin before the first key: etcd
+// rejects an empty key.
 func (e *estimator) Range(ctx context.Context, q etcd.RangeQuestion) (etcd.RangeAnswer, error) {
 	e.requests++
 	if len(q.From) == 0 {
 		q.From = []byte{0}
 	}
-	return e.api.Range(ctx, q)
+
+	answer, err := e.api.Range(ctx, q)
+	if !q.KeysOnly {
+		for _, kv := range answer.Keys {
+			e.remember(Object{Key: string(kv.Key), Bytes: int64(len(kv.Value))})
+		}
+	}
+	return answer, err
 }
 
-// estimate returns regions that together have all keys.
-func (e *estimator) estimate(ctx context.Context) ([]region, error) {
+// remember keeps an object if it is among the largest.
+func (e *estimator) remember(object Object) {
+	if slices.ContainsFunc(e.objects, func(known Object) bool { return known.Key == object.Key }) {
+		return
+	}
+
+	e.objects = append(e.objects, object)
+	slices.SortStableFunc(e.objects, func(a, b Object) int { return cmp.Compare(b.Bytes, a.Bytes) })
+	e.objects = e.objects[:min(len(e.objects), largestObjects)]
+}
+
+// estimate returns regions that together have all keys below a directory.
+func (e *estimator) estimate(ctx context.Context, directory string) ([]region, error) {
 	var regions []region
-	pending := []region{{nested: true}}
+	pending := []region{{directory: directory, nested: true}}
 	for len(pending) > 0 {
 		r := pending[0]
 		pending = pending[1:]
-		if !r.nested || e.requests >= searchRequests {
+		if !r.nested || e.requests >= e.effort.searchRequests() {
 			regions = append(regions, r)
 			continue
 		}
@@ -75,7 +119,7 @@ func (e *estimator) estimate(ctx context.Context) ([]region, error) {
 
 	// Small regions come first, and leave the requests that they do not need to the others.
 	slices.SortFunc(regions, func(a, b region) int { return cmp.Compare(a.keys, b.keys) })
-	limit := e.requests + sampleRequests
+	limit := e.requests + e.effort.sampleRequests()
 	for i := range regions {
 		samples := (limit - e.requests) / (len(regions) - i)
 		if err := e.sample(ctx, &regions[i], samples); err != nil {
@@ -87,7 +131,7 @@ func (e *estimator) estimate(ctx context.Context) ([]region, error) {
 
 // open returns the regions of a directory.
 func (e *estimator) open(ctx context.Context, parent region) ([]region, error) {
-	s := &scan{api: e, prefix: parent.directory, search: directoryParts, page: 1}
+	s := &scan{api: e, prefix: parent.directory, search: e.effort.directoryParts(), page: 1}
 	if err := s.explore(ctx, s.prefix, endOf(s.prefix)); err != nil {
 		return nil, err
 	}
@@ -154,7 +198,7 @@ func (e *estimator) sample(ctx context.Context, r *region, n int) error {
 	}
 
 	// etcd may load the values of the keys that it lists.
-	limit := min(sampleKeys, listedBytes/r.keyBytes+1)
+	limit := min(e.effort.sampleKeys(), listedBytes/r.keyBytes+1)
 	listing, err := e.Range(ctx, etcd.RangeQuestion{Span: r.span, Limit: limit, KeysOnly: true})
 	if err != nil {
 		return err

@@ -3,84 +3,131 @@
 package keyspace
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 )
 
-// Usage is an estimate of what takes the most bytes among the live keys.
+// largestGroups is the number of groups in an Estimate.
+const largestGroups = 10
+
+// Estimate says what takes the most bytes among the live keys. Old revisions are not included.
+type Estimate struct {
+	Keys    int64    // counted
+	Bytes   int64    // estimated
+	Groups  []Usage  // the largest, in descending order
+	Objects []Object // the largest among those that were read, in descending order
+}
+
+// Object is a key with the size of its value.
+type Object struct {
+	Key   string
+	Bytes int64
+}
+
+// Usage is the estimated size of a Kubernetes resource, or of another directory.
 type Usage struct {
 	Resource  string  // kubectl's name, such as reports.example.com; empty for other keys
 	Namespace string  // has more than half of the resource's bytes; empty if none has
 	Prefix    string  // of the keys, in all namespaces; empty if they have no directory of their own
 	Share     float64 // of the bytes of all live keys, from 0 to 1; 0 if there are no keys
+	Keys      int64   // counted
+	Bytes     int64   // estimated
 }
 
 // String returns a phrase such as "about 78 % reports.example.com, mostly in namespace ci".
 func (u Usage) String() string {
-	percent := 100 * u.Share
-	switch {
-	case u.Share == 0:
+	if u.Share == 0 {
 		return "no keys"
+	}
+	return fmt.Sprintf("about %.0f %% %s", 100*u.Share, u.Name())
+}
+
+// Name returns a phrase such as "reports.example.com, mostly in namespace ci".
+func (u Usage) Name() string {
+	switch {
 	case u.Namespace != "":
-		return fmt.Sprintf("about %.0f %% %s, mostly in namespace %s", percent, Label([]byte(u.Resource)), Label([]byte(u.Namespace)))
+		return Label([]byte(u.Resource)) + ", mostly in namespace " + Label([]byte(u.Namespace))
 	case u.Resource != "":
-		return fmt.Sprintf("about %.0f %% %s", percent, Label([]byte(u.Resource)))
+		return Label([]byte(u.Resource))
 	case u.Prefix != "":
-		return fmt.Sprintf("about %.0f %% keys below %s", percent, Label([]byte(u.Prefix)))
+		return "keys below " + Label([]byte(u.Prefix))
 	default:
-		return fmt.Sprintf("about %.0f %% keys without a common prefix", percent)
+		return "keys without a common prefix"
 	}
 }
 
-// Largest estimates which Kubernetes resource, or which other directory, takes the most bytes. It
-// counts the keys of each directory and samples their values, so it can miss a few large values
-// among very many small ones of the same directory. It needs permission to read all keys.
+// Largest returns the largest group of a thorough estimate of all keys.
 func Largest(ctx context.Context, api API) (Usage, error) {
-	regions, err := (&estimator{api: api}).estimate(ctx)
+	estimate, err := EstimateSizes(ctx, api, "", Thorough)
+	if err != nil || len(estimate.Groups) == 0 {
+		return Usage{}, err
+	}
+	return estimate.Groups[0], nil
+}
+
+// EstimateSizes estimates which Kubernetes resources, or which other directories, take the most
+// bytes. It counts the keys of each directory and samples their values, so it can miss a few large
+// values among very many small ones of the same directory. It needs permission to read all keys
+// below the given directory, which is empty or ends with a slash.
+func EstimateSizes(ctx context.Context, api API, directory string, effort Effort) (Estimate, error) {
+	e := &estimator{api: api, effort: effort}
+	regions, err := e.estimate(ctx, directory)
 	if err != nil {
-		return Usage{}, fmt.Errorf("estimate the size of the keys: %w", err)
+		return Estimate{}, fmt.Errorf("estimate the size of the keys: %w", err)
 	}
 
-	var total int64
-	var largest Usage
+	estimate := Estimate{Objects: e.objects}
+	owned := map[Usage][]region{}
 	sizes := map[Usage]int64{}
 	for _, r := range regions {
 		owner := ownerOf(r)
-		total += r.bytes()
+		owned[owner] = append(owned[owner], r)
 		sizes[owner] += r.bytes()
-		if sizes[owner] > sizes[largest] {
-			largest = owner
-		}
+		estimate.Keys += r.keys
+		estimate.Bytes += r.bytes()
 	}
-	if total == 0 {
-		return Usage{}, nil
-	}
-
-	size := sizes[largest]
-	for name, part := range subdirectories(regions, largest) {
-		switch hasMost := 2*part > sizes[largest]; {
-		case hasMost && largest.Resource != "":
-			return Usage{Resource: largest.Resource, Namespace: name, Prefix: largest.Prefix, Share: float64(size) / float64(total)}, nil
-		case hasMost:
-			return Usage{Prefix: largest.Prefix + name + "/", Share: float64(part) / float64(total)}, nil
-		}
+	if estimate.Bytes == 0 {
+		return Estimate{}, nil
 	}
 
-	largest.Share = float64(size) / float64(total)
-	return largest, nil
+	owners := slices.SortedFunc(maps.Keys(owned), func(a, b Usage) int {
+		return cmp.Or(cmp.Compare(sizes[b], sizes[a]), strings.Compare(a.Prefix, b.Prefix))
+	})
+	for _, owner := range owners[:min(len(owners), largestGroups)] {
+		group := describe(owner, owned[owner])
+		group.Share = float64(group.Bytes) / float64(estimate.Bytes)
+		estimate.Groups = append(estimate.Groups, group)
+	}
+	return estimate, nil
 }
 
-// subdirectories returns the bytes in each directory right below the prefix of an owner.
-func subdirectories(regions []region, owner Usage) map[string]int64 {
-	sizes := map[string]int64{}
+// describe sums up the regions of an owner. A directory right below its prefix that has most of the
+// bytes becomes the namespace of a resource, and replaces any other owner.
+func describe(owner Usage, regions []region) Usage {
+	subdirectories := map[string]Usage{}
 	for _, r := range regions {
-		name, _, _ := strings.Cut(strings.TrimPrefix(r.directory, owner.Prefix), "/")
-		if name != "" && ownerOf(r) == owner {
-			sizes[name] += r.bytes()
+		owner.Keys += r.keys
+		owner.Bytes += r.bytes()
+
+		if name, _, _ := strings.Cut(strings.TrimPrefix(r.directory, owner.Prefix), "/"); name != "" {
+			sum := subdirectories[name]
+			subdirectories[name] = Usage{Prefix: owner.Prefix + name + "/", Keys: sum.Keys + r.keys, Bytes: sum.Bytes + r.bytes()}
 		}
 	}
-	return sizes
+
+	for name, part := range subdirectories {
+		switch hasMost := 2*part.Bytes > owner.Bytes; {
+		case hasMost && owner.Resource != "":
+			owner.Namespace = name
+		case hasMost:
+			return part
+		}
+	}
+	return owner
 }
 
 // ownerOf returns the resource that a region belongs to, or else its top directory.

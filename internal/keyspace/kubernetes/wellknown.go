@@ -10,9 +10,9 @@ func WellKnown(name string) bool {
 		"apiextensions.k8s.io", "apiextensions.k8s.io/customresourcedefinitions",
 		"apiregistration.k8s.io", "apiregistration.k8s.io/apiservices",
 		"certificatesigningrequests", "clusterrolebindings", "clusterroles", "configmaps",
-		"controllerrevisions", "cronjobs", "csinodes", "daemonsets", "deployments", "endpointslices",
+		"controllerrevisions", "cronjobs", "csinodes", "daemonsets", "deployments", "endpoints", "endpointslices",
 		"events", "flowschemas", "horizontalpodautoscalers", "ingress", "jobs", "leases", "limitranges",
-		"masterleases", "minions", "namespaces", "networkpolicies", "persistentvolumeclaims",
+		"masterleases", "minions", "namespaces", "networkpolicies", "nodes", "persistentvolumeclaims",
 		"persistentvolumes", "poddisruptionbudgets", "pods", "priorityclasses", "ranges", "replicasets",
 		"resourcequotas", "rolebindings", "roles", "secrets", "serviceaccounts", "services",
 		"services/endpoints", "services/specs", "statefulsets", "storageclasses", "volumeattachments":
