@@ -25,6 +25,8 @@ import (
 
 const help = `A Prometheus exporter for etcd clusters: database size, health, clock skew, membership, quorum, alarms, compaction, certificates, key counts, and the age and integrity of backups. It is read-only.
 
+To see what is wrong with the etcd of this host, run: sudo etcd_exporter status
+
 Without flags it monitors http://127.0.0.1:2379. On a kubeadm control plane, use --etcd.kubeadm-manifest=/etc/kubernetes/manifests/etcd.yaml. For several clusters, use --config.file.`
 
 // flags are the command line of etcd_exporter.
@@ -42,10 +44,11 @@ type flags struct {
 	done           bool // --help or --version was printed
 	command        string
 	files          []string // of verify-snapshot
-	output         string   // of verify-snapshot
+	output         string   // of status and verify-snapshot
 	contents       bool     // of verify-snapshot
 	top            top.Options
-	cluster        string // of top
+	cluster        string        // of status, top and report
+	timeout        time.Duration // of status and report
 	set            map[string]*bool
 	stderr         io.Writer
 }
@@ -184,6 +187,8 @@ func (f *flags) validate() error {
 		return errors.New("--etcd.probe-key is empty: use a key that the user may read; it need not exist")
 	case o.ScrapeTimeout < 10*time.Millisecond:
 		return fmt.Errorf("--scrape.timeout=%s is too short: use at least 10ms", o.ScrapeTimeout)
+	case (f.command == statusCommand || f.command == reportCommand) && f.timeout < time.Second:
+		return fmt.Errorf("--timeout=%s is too short: use at least 1s", f.timeout)
 	case f.backupInterval <= 0:
 		return errors.New("--backup.interval must be positive")
 	}

@@ -70,7 +70,7 @@ func TestBadCommandLines(t *testing.T) {
 
 // TestCommandHelp: the help of a command lists only its own flags.
 func TestCommandHelp(t *testing.T) {
-	for command, want := range map[string]string{"top": "--prefix", "verify-snapshot": "--output", "serve": "--web.listen-address"} {
+	for command, want := range map[string]string{"status": "--timeout", "top": "--prefix", "verify-snapshot": "--output", "serve": "--web.listen-address"} {
 		var stdout, stderr bytes.Buffer
 		if code := run([]string{command, "--help"}, &stdout, &stderr); code != 0 || stderr.Len() > 0 {
 			t.Errorf("%s: exit status %d, %s", command, code, stderr.String())

@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"slices"
 	"syscall"
 
 	"github.com/dustin/go-humanize/english"
@@ -20,12 +21,15 @@ func main() {
 	os.Exit(run(os.Args[1:], os.Stdout, os.Stderr))
 }
 
-// run returns the exit status: 0 for success, 1 for any error.
+// run returns the exit status: 0 for success, 1 for any error. The command status has its own.
 func run(args []string, stdout, stderr io.Writer) int {
 	flags := newFlags(stdout, stderr)
 	options, err := flags.parse(args)
 	if err != nil {
 		fmt.Fprintf(stderr, "etcd_exporter: %v; see etcd_exporter --help\n", err)
+		if slices.Contains(args, statusCommand) { // 1 would be a warning about the cluster
+			return exitUnknown
+		}
 		return 1
 	}
 	if flags.done {
@@ -38,10 +42,12 @@ func run(args []string, stdout, stderr io.Writer) int {
 		return flags.verifySnapshots(ctx, stdout, stderr)
 	case flags.check:
 		return check(options, stdout, stderr)
+	case flags.command == statusCommand:
+		return flags.showStatus(ctx, options, stdout, stderr)
 	case flags.command == topCommand:
-		return flags.showTop(ctx, options, stdout, stderr)
+		return flags.showTop(ctx, stdout, stderr)
 	case flags.command == reportCommand:
-		if err := exporter.Report(ctx, options, stdout); err != nil {
+		if err := exporter.Report(ctx, options, flags.target(), flags.timeout, stdout); err != nil {
 			fmt.Fprintf(stderr, "etcd_exporter: %v\n", err)
 			return 1
 		}

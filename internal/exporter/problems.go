@@ -5,6 +5,7 @@ package exporter
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -31,7 +32,7 @@ const (
 
 func (l Level) String() string { return [...]string{"ok", "unknown", "warning", "critical"}[l] }
 
-// MarshalText makes reports readable.
+// MarshalText makes JSON readable.
 func (l Level) MarshalText() ([]byte, error) { return []byte(l.String()), nil }
 
 // Problem is something that is wrong with a cluster. It has the name and the severity of the
@@ -41,6 +42,13 @@ type Problem struct {
 	Alert   string
 	Summary string
 	Details []string // affected members, endpoints or stores
+	Next    string   // what to do first, in whole sentences
+	Command string   // that does it, without the flags that select the cluster; may be empty
+}
+
+// Runbook returns the URL of the alert's runbook.
+func (p Problem) Runbook() string {
+	return "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/" + p.Alert + ".md"
 }
 
 // These limits are the defaults of the alerts.
@@ -85,11 +93,13 @@ func Problems(r *collector.Results, now time.Time) []Problem {
 				return
 			}
 		}
-		all = append(all, Problem{level, alert, summary, []string{detail}})
+		all = append(all, Problem{Level: level, Alert: alert, Summary: summary, Details: []string{detail}}.withNextStep())
 	}
 
 	quorum := r.HasQuorum()
-	if leader := r.HasLeader(); quorum.Status == etcd.False {
+	if leader := r.HasLeader(); quorum.Status == etcd.False && len(r.Members) == 0 && !r.AnyUp() {
+		add(Critical, "EtcdQuorumLost", noAnswer, "the member list is unknown, so members at other addresses may still have a quorum")
+	} else if quorum.Status == etcd.False {
 		add(Critical, "EtcdQuorumLost", "The cluster has lost its quorum: writes fail", "%s", quorum.Reason)
 	} else if leader.Status == etcd.False && quorum.Status != etcd.True && len(r.Members) == len(r.Endpoints) {
 		add(Critical, "EtcdQuorumLost", "The cluster has no leader: writes fail", "%s", leader.Reason)
@@ -131,7 +141,7 @@ func Problems(r *collector.Results, now time.Time) []Problem {
 		e := &r.Endpoints[i]
 		switch {
 		case e.CannotConnect():
-			add(Warning, "EtcdMonitoringDegraded", "The exporter cannot connect to an endpoint", "%s: %v", e.URL, e.StatusErr)
+			add(Warning, "EtcdMonitoringDegraded", cannotConnect, "%s: %v", e.URL, e.StatusErr)
 		case !e.Up() && len(r.Members) == 0:
 			add(Warning, "EtcdMemberDown", "A member is down or unhealthy", "%s: %v", e.URL, e.StatusErr)
 		}
@@ -155,15 +165,72 @@ func Problems(r *collector.Results, now time.Time) []Problem {
 	for _, b := range r.Backups {
 		backupProblems(b.Config, b.Report(), now, add)
 	}
-	for name, err := range r.Failing {
+	for _, name := range slices.Sorted(maps.Keys(r.Failing)) {
 		if name != "backup" && quorum.Status != etcd.False {
-			for line := range strings.SplitSeq(err.Error(), "\n") { // one for each joined error
+			for line := range strings.SplitSeq(r.Failing[name].Error(), "\n") { // one for each joined error
 				add(Warning, "EtcdMonitoringDegraded", "A collector of the exporter is failing", "%s: %s", name, line)
 			}
 		}
 	}
 	slices.SortStableFunc(all, func(a, b Problem) int { return cmp.Compare(b.Level, a.Level) })
 	return all
+}
+
+// Summaries of problems that have another next step than the rest of their alert.
+const (
+	noAnswer      = "No endpoint answers"
+	cannotConnect = "The exporter cannot connect to an endpoint"
+)
+
+// Commands of next steps. Those that change etcd show their plan and ask first.
+const (
+	snapshotCommand     = "etcd_remediator run snapshot"
+	recoverSpaceCommand = "etcd_remediator run recover_space"
+)
+
+// withNextStep adds the first step of the runbook.
+func (p Problem) withNextStep() Problem {
+	switch p.Alert {
+	case "EtcdQuorumLost":
+		p.Next = "Do not restart the members that still run. Save a snapshot, then start those that are down."
+		p.Command = snapshotCommand
+	case "EtcdAlarmNoSpace":
+		p.Next = "Compact, defragment and disarm the alarm. The remediator asks first, and deletes no key."
+		p.Command = recoverSpaceCommand
+	case "EtcdQuotaLow":
+		p.Next = "Delete keys that are not needed, then compact and defragment. Or raise --quota-backend-bytes."
+	case "EtcdMembersDisagree":
+		p.Next = "Check that all endpoints are of one cluster, and the network of the member that differs."
+	case "EtcdDataInconsistent":
+		p.Next = "Do not disarm the alarm. Save a snapshot of every member, then compare their hashes."
+	case "EtcdMemberNotJoined":
+		p.Next = "Start a new member or remove it. Promote a learner once it has caught up."
+	case "EtcdMemberDown":
+		p.Next = "On its host, read the end of etcd's log, and check disk space, memory and network."
+	case "EtcdDiskLow":
+		p.Next = "Delete files that are not etcd's, or enlarge the disk. Never touch member/wal or member/snap."
+	case "EtcdRequestsSlow":
+		p.Next = "Check the disk latency and the CPU of the members, and the network between them."
+	case "EtcdClockSkew":
+		p.Next = "Check the time service on the member's host and on the exporter's."
+	case "EtcdCertificateExpiring":
+		p.Next = "Renew the certificate with the same names. A CA takes several steps."
+	case "EtcdBackupStale":
+		p.Next = "Check the store and the job that writes to it or tests it, then run that job."
+	case "EtcdBackupInvalid":
+		p.Next = "Keep the older backups. Take a new one from another member, and verify it."
+	case "EtcdMonitoringDegraded":
+		p.Next = "Correct the setting or the permission that the error names."
+	}
+
+	switch p.Summary {
+	case noAnswer:
+		p.Next = "Check the endpoints, and whether etcd runs there. Ask another member before you restart any."
+		p.Command = ""
+	case cannotConnect:
+		p.Next = "Check the URL, the CA, the client certificate, and the user and password."
+	}
+	return p
 }
 
 func backupProblems(store backup.Config, r backup.Report, now time.Time, add addProblem) {

@@ -4,172 +4,160 @@ package exporter
 
 import (
 	"context"
-	"crypto/x509"
-	"encoding/json"
-	"fmt"
 	"io"
-	"log/slog"
-	"reflect"
+	"regexp"
 	"runtime"
-	"strings"
-	"sync"
 	"time"
 
 	"github.com/prometheus/common/version"
+	"golang.org/x/sync/errgroup"
 
-	"github.com/etcdops/etcdops/collector"
-	"github.com/etcdops/etcdops/internal/backup"
-	"github.com/etcdops/etcdops/internal/etcd"
-	"github.com/etcdops/etcdops/internal/usage"
+	"github.com/etcdops/etcdops/internal/keyspace/kubernetes"
 )
 
-// reportTime is how long a report waits for key counts and backups.
-const reportTime = 30 * time.Second
+const (
+	// maxReported is how many clusters a report may have. They are all inspected at the same time.
+	maxReported = 4
+	// redacted replaces private text in a report.
+	redacted = "(redacted)"
 
-// report is what the command report writes. Its data is that of the exporter's own types.
+	reportContains = "addresses; names of clusters, members, backup stores and files; error messages; subjects, issuers and hosts of certificates; " +
+		"numbers and sizes of keys; names of built-in Kubernetes resources and the default prefixes"
+	reportLeavesOut = "passwords, tokens and private keys; values; all other parts of keys, including prefixes, namespaces and custom resources; " +
+		"fields whose value is unknown"
+)
+
+// report is the output of the command report. It is meant to be published, so each field is copied
+// by name.
 type report struct {
-	Version, Platform string
-	Written           time.Time
-	Collectors        []string
-	Contains, LeftOut string
-	Clusters          []clusterReport
+	Version  string          `json:"version"`
+	Platform string          `json:"platform"`
+	Contains string          `json:"contains"`
+	LeftOut  string          `json:"left_out"`
+	Clusters []clusterReport `json:"clusters"`
 }
 
 type clusterReport struct {
-	Name, State       string
-	Facts             [][2]string
-	Problems          []Problem
-	Results           any
-	ClientCertificate any // of the exporter
-	CACertificates    any // that it trusts
+	clusterFacts
+	keyFacts
+	BackupContents []backupContents `json:"backup_contents,omitempty"`
 }
 
-// Report writes what the exporter knows about its clusters, to attach it to an issue. The clusters
-// may be down.
-func Report(ctx context.Context, o Options, out io.Writer) error {
-	cfg, err := load(o)
+// backupContents are the largest resources in the newest valid snapshot of a store.
+type backupContents struct {
+	Store     string          `json:"store"`
+	Resources []resourceUsage `json:"resources"`
+}
+
+type resourceUsage struct {
+	Name     string `json:"name"`
+	Keys     int64  `json:"keys"`
+	Bytes    int64  `json:"bytes"`
+	OldBytes int64  `json:"old_bytes"`
+}
+
+// Report looks at clusters for at most timeout, and writes what it has found, to attach it to an
+// issue. The clusters may be down.
+func Report(ctx context.Context, o Options, target Target, timeout time.Duration, out io.Writer) error {
+	found, source, err := target.find(maxReported)
 	if err != nil {
 		return err
 	}
-	o.Logger = slog.New(slog.DiscardHandler) // errors are part of the report
-	all := newClusters(o)
-	defer all.close()
-	all.apply(ctx, cfg)
+
 	r := report{
-		Version: version.Info(), Platform: runtime.GOOS + "/" + runtime.GOARCH, Written: time.Now().UTC(), Collectors: o.Collectors,
-		Contains: "addresses; names of members, backups and built-in Kubernetes resources; subjects and file names of certificates",
-		LeftOut:  "passwords, tokens, private keys, the configuration, names and values of etcd's keys, including prefixes, namespaces and custom resources; fields that are empty, 0 or false",
-		Clusters: make([]clusterReport, len(all.list())),
+		Version:  version.Info(),
+		Platform: runtime.GOOS + "/" + runtime.GOARCH,
+		Contains: reportContains,
+		LeftOut:  reportLeavesOut,
+		Clusters: make([]clusterReport, len(found)),
 	}
-	var group sync.WaitGroup
-	for i, c := range all.list() {
-		group.Go(func() { r.Clusters[i] = c.monitor.report(ctx, o.ScrapeTimeout) })
+
+	group, ctx := errgroup.WithContext(ctx)
+	for i, cfg := range found {
+		group.Go(func() error {
+			in, err := inspect(ctx, o, cfg, timeout)
+			if err == nil {
+				r.Clusters[i] = in.report(source)
+			}
+			return err
+		})
 	}
-	group.Wait()
-	if ctx.Err() != nil {
-		return context.Cause(ctx)
+	if err := group.Wait(); err != nil {
+		return err
 	}
-	encoder := json.NewEncoder(out)
-	encoder.SetIndent("", "  ")
-	return encoder.Encode(r)
+	return printJSON(out, r)
 }
 
-// report scrapes until the background jobs have results.
-func (c *monitor) report(ctx context.Context, timeout time.Duration) clusterReport {
-	ctx, cancel := context.WithTimeout(ctx, reportTime)
-	defer cancel()
-	for {
-		_, err := c.scraper.Scrape(ctx, nil, timeout)
-		last := c.scraper.Last()
-		if err != nil && last == nil {
-			return clusterReport{Name: c.config.Name, State: err.Error()}
-		}
-		if last == nil {
-			return clusterReport{Name: c.config.Name, State: "no collector is enabled"}
-		}
-
-		pending := false
-		for _, k := range last.Keys {
-			pending = pending || !k.Count().Tried
-		}
-		for _, store := range last.Backups {
-			r := store.Report()
-			pending = pending || r.Checked.IsZero() || store.Config.Verify && r.Newest != nil && r.Newest.Verdict == nil && len(r.Problems) == 0
-		}
-		if !pending || ctx.Err() != nil {
-			last = withoutPrefixes(last)
-			view := viewOf(Cluster{Name: c.config.Name, Last: last}, time.Now())
-
-			var leaf *x509.Certificate
-			own, cas := c.etcd.OwnCertificates()
-			if len(own) > 0 {
-				leaf = own[0]
-			}
-			return clusterReport{view.Name, view.State, view.Facts, view.Problems, plain(last), plain(leaf), plain(cas)}
-		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(time.Second):
-		}
+func (in *inspection) report(source string) clusterReport {
+	r := clusterReport{clusterFacts: in.facts(source, time.Now()), keyFacts: publicKeyFacts(in.keyFacts())}
+	for i, p := range r.Problems {
+		r.Problems[i].Command = "" // it would need flags, which name users and files
+		r.Problems[i].Details = withoutBuckets(p.Details)
 	}
+	for i, b := range r.Backups {
+		r.Backups[i].Problems = withoutBuckets(b.Problems)
+	}
+
+	for _, s := range in.stores {
+		if s.Usage == nil {
+			continue
+		}
+
+		contents := backupContents{Store: s.config.Name, Resources: []resourceUsage{}}
+		for _, row := range s.Usage.Tables(listedGroups)[0].Rows {
+			contents.Resources = append(contents.Resources, resourceUsage{Name: publicName(row.Name), Keys: row.Keys, Bytes: row.Bytes, OldBytes: row.OldBytes})
+		}
+		r.BackupContents = append(r.BackupContents, contents)
+	}
+	return r
 }
 
-// plain returns data that encoding/json can write: errors and durations as text, certificates without
-// keys, and no empty fields, because the zero of a missing answer would be misleading.
-func plain(data any) any {
-	v := reflect.ValueOf(data)
-	if !v.IsValid() || v.IsZero() {
-		return nil
-	}
-	switch x := data.(type) {
-	case time.Time:
-		return x.UTC()
-	case *x509.Certificate:
-		return map[string]any{"Subject": x.Subject.String(), "Issuer": x.Issuer.String(), "NotBefore": x.NotBefore, "NotAfter": x.NotAfter, "DNSNames": x.DNSNames, "IPAddresses": x.IPAddresses}
-	case *collector.Keyspace:
-		return plain(publicCount(x.Count()))
-	case *backup.Store:
-		return map[string]any{"Name": x.Config.Name, "Report": plain(publicBackups(x.Report()))}
-	case etcd.MemberState:
-		return plain(x.Member) // the endpoints have the answers
-	case *usage.Usage:
-		return publicUsage(x)
-	case []byte: // of a key
-		return publicName(string(x))
-	case [32]byte:
-		return fmt.Sprintf("%x", x)
-	case error:
-		return x.Error()
-	case fmt.Stringer:
-		return x.String()
-	case uint64:
-		if x > 1<<53 { // a random id, which other programs would round
-			return etcd.FormatID(x)
-		}
-	}
-	switch v.Kind() {
-	case reflect.Pointer:
-		return plain(v.Elem().Interface())
-	case reflect.Slice, reflect.Array:
-		list := []any{}
-		for i := range v.Len() {
-			list = append(list, plain(v.Index(i).Interface()))
-		}
-		return list
-	case reflect.Map:
-		object := map[string]any{}
-		for key, value := range v.Seq2() {
-			object[strings.Trim(fmt.Sprint(key), "{}")] = plain(value.Interface())
-		}
-		return object
-	case reflect.Struct:
-		object := map[string]any{}
-		for i := range v.NumField() {
-			if field := v.Type().Field(i); field.IsExported() && !v.Field(i).IsZero() {
-				object[field.Name] = plain(v.Field(i).Interface())
+// publicKeyFacts copies the numbers, the errors, which name no keys, and the public names.
+func publicKeyFacts(private keyFacts) keyFacts {
+	public := keyFacts{KeyCounts: []keyCountFacts{}}
+	for _, c := range private.KeyCounts {
+		count := keyCountFacts{Prefix: publicName(c.Prefix), Keys: c.Keys, Error: c.Error}
+		hasResources := c.Prefix == "/registry/" || c.Prefix == "/kubernetes.io/" // a namespace may be called secrets
+		for _, g := range c.Groups {
+			group := groupCount{Name: redacted, Keys: g.Keys}
+			if hasResources {
+				group.Name = publicName(g.Name)
 			}
+			count.Groups = append(count.Groups, group)
 		}
-		return object
+		public.KeyCounts = append(public.KeyCounts, count)
 	}
-	return v.Interface()
+
+	if e := private.Estimate; e != nil {
+		public.Estimate = &estimateFacts{Keys: e.Keys, Bytes: e.Bytes, UnexplainedBytes: e.UnexplainedBytes, Error: e.Error}
+		if e.Prefix != "" {
+			public.Estimate.Prefix = publicName(e.Prefix)
+		}
+		for _, g := range e.Groups {
+			public.Estimate.Groups = append(public.Estimate.Groups, groupSize{Resource: publicName(g.Resource), Keys: g.Keys, Bytes: g.Bytes, Share: g.Share})
+		}
+	}
+	return public
+}
+
+// publicName returns a part of a key only if it is the same in every Kubernetes cluster. The
+// position in the key proves nothing: applications put tokens and addresses in any segment,
+// and some use /registry/ as well.
+func publicName(name string) string {
+	if kubernetes.WellKnown(name) {
+		return name
+	}
+	return redacted
+}
+
+// bucketName matches the name of a bucket in the error of a snapshot. In a damaged file it can be
+// any data.
+var bucketName = regexp.MustCompile(`bucket "(?:[^"\\]|\\.)*"`)
+
+func withoutBuckets(messages []string) []string {
+	var public []string
+	for _, message := range messages {
+		public = append(public, bucketName.ReplaceAllLiteralString(message, "bucket "+redacted))
+	}
+	return public
 }

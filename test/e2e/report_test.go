@@ -51,7 +51,7 @@ func TestReport(t *testing.T) {
 	report := func(want ...string) {
 		t.Helper()
 		began := time.Now()
-		status, stdout, stderr := runExporter(t, "report", "--config.file="+config, "--scrape.timeout=3s")
+		status, stdout, stderr := runExporter(t, "report", "--config.file="+config, "--scrape.timeout=3s", "--timeout=10s")
 		if took := time.Since(began); status != 0 || stderr != "" || !json.Valid([]byte(stdout)) || took > 50*time.Second {
 			t.Fatalf("exit status %d after %s: %s%s", status, took, stdout, stderr)
 		}
@@ -70,12 +70,12 @@ func TestReport(t *testing.T) {
 			t.Errorf("%v in\n%s", err, stdout)
 		}
 	}
-	report(`"Alert": "EtcdMemberDown"`, `"Alert": "EtcdCertificateExpiring"`, `"NotAfter": "`+expired.Format(time.RFC3339), `"Failure": "timeout"`, `"Failure": "refused"`, `"Failure": "tls"`,
-		`"Version": "`+lab.DefaultVersion, `"name": "secrets"`, `"Name": "monday.db"`)
+	report(`"alert": "EtcdMemberDown"`, `"alert": "EtcdCertificateExpiring"`, `"not_after": "`+expired.Format(time.RFC3339), `"failure": "timeout"`, `"failure": "refused"`, `"failure": "tls"`,
+		`"version": "`+lab.DefaultVersion, `"name": "secrets"`, `"name": "monday.db"`)
 	for _, m := range l.Members() {
 		must(t, m.Kill())
 	}
-	report(`"State": "critical"`, `"Alert": "EtcdQuorumLost"`, `"Name": "monday.db"`)
+	report(`"state": "critical"`, `"alert": "EtcdQuorumLost"`, `"name": "monday.db"`)
 }
 
 // TestReportKeyNames has private text in every segment of a key, in prefixes that can and cannot
@@ -96,6 +96,10 @@ func TestReportKeyNames(t *testing.T) {
 	dir := t.TempDir()
 	must(t, l.Snapshot(t.Context(), filepath.Join(dir, "monday.db")))
 	must(t, backup.WriteDrill(filepath.Join(dir, "drill.json"), backup.Drill{Time: time.Now(), Reason: "cannot read /registry/secrets/a/PRIVATE"}))
+	if status, stdout, stderr := runExporter(t, "report", "--etcd.endpoints="+l.Endpoints()[0]); status != 0 || strings.Contains(stdout, "PRIVATE") {
+		t.Fatalf("with permission for all keys: exit status %d, want 0 and nothing private: %s%s", status, stdout, stderr)
+	}
+
 	must(t, l.EnableAuth(t.Context(), rootPassword, lab.User{Name: "reader", Password: firstPassword, Prefix: "/registry/"}))
 	write(t, filepath.Join(dir, "password"), firstPassword)
 	config := filepath.Join(dir, "etcdops.yml")
@@ -112,7 +116,7 @@ func TestReportKeyNames(t *testing.T) {
 	if status != 0 || strings.Contains(stdout, "PRIVATE") {
 		t.Fatalf("exit status %d, want 0 and nothing private: %s%s", status, stdout, stderr)
 	}
-	for _, want := range []string{`"name": "events"`, `"Name": "events"`, "count keys below (redacted)", `"Reason": "(redacted)"`} {
+	for _, want := range []string{`"name": "events"`, `"resource": "events"`, `"prefix": "(redacted)"`, "permission denied", `"success": false`} {
 		if !strings.Contains(stdout, want) {
 			t.Errorf("%s is missing in\n%s", want, stdout)
 		}
