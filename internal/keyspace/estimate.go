@@ -21,31 +21,28 @@ const (
 	largestObjects = 3        // in an Estimate
 )
 
-// Effort is roughly the number of requests that an estimate may send.
+// Effort selects how many requests an estimate may send.
 type Effort int
 
-// Thorough tells more directories apart, and reads more values.
+// Thorough tells more directories apart than Quick, and reads more values.
 const (
-	Quick    Effort = 1500
-	Thorough Effort = 9000
+	Quick Effort = iota
+	Thorough
 )
 
-// searchRequests is the number of requests after which no further directory is opened.
-func (e Effort) searchRequests() int { return int(e) * 2 / 3 }
-
-// sampleRequests are shared by all regions.
-func (e Effort) sampleRequests() int { return int(e) / 3 }
-
-// sampleKeys is the number of keys at the start of a region from which samples are drawn.
-func (e Effort) sampleKeys() int64 {
-	if e == Quick {
-		return 300
-	}
-	return 10_000
+type limits struct {
+	searchRequests int   // after so many requests, no further directory is opened
+	directoryParts int   // the rest of a directory is estimated as a whole
+	sampleRequests int   // shared by all regions
+	sampleKeys     int64 // samples are drawn from so many keys at the start of a region
 }
 
-// directoryParts is the number of parts after which the rest of a directory is estimated as a whole.
-func (e Effort) directoryParts() int { return int(e) / 9 }
+func (e Effort) limits() limits {
+	if e == Quick {
+		return limits{searchRequests: 800, directoryParts: 200, sampleRequests: 150, sampleKeys: 200}
+	}
+	return limits{searchRequests: 6000, directoryParts: 1000, sampleRequests: 3000, sampleKeys: 10_000}
+}
 
 // region is a span of keys below one directory, with an estimate of their size.
 type region struct {
@@ -63,8 +60,8 @@ func (r region) bytes() int64 { return r.keys * r.keyBytes }
 // estimator divides the keys into regions. Each has its own sample, so that many small keys in one
 // directory cannot hide a few large ones in another.
 type estimator struct {
+	limits
 	api      API
-	effort   Effort
 	requests int
 	objects  []Object // the largest that were read, in descending order
 }
@@ -104,7 +101,7 @@ func (e *estimator) estimate(ctx context.Context, directory string) ([]region, e
 	for len(pending) > 0 {
 		r := pending[0]
 		pending = pending[1:]
-		if !r.nested || e.requests >= e.effort.searchRequests() {
+		if !r.nested || e.requests >= e.searchRequests {
 			regions = append(regions, r)
 			continue
 		}
@@ -119,7 +116,7 @@ func (e *estimator) estimate(ctx context.Context, directory string) ([]region, e
 
 	// Small regions come first, and leave the requests that they do not need to the others.
 	slices.SortFunc(regions, func(a, b region) int { return cmp.Compare(a.keys, b.keys) })
-	limit := e.requests + e.effort.sampleRequests()
+	limit := e.requests + e.sampleRequests
 	for i := range regions {
 		samples := (limit - e.requests) / (len(regions) - i)
 		if err := e.sample(ctx, &regions[i], samples); err != nil {
@@ -131,7 +128,7 @@ func (e *estimator) estimate(ctx context.Context, directory string) ([]region, e
 
 // open returns the regions of a directory.
 func (e *estimator) open(ctx context.Context, parent region) ([]region, error) {
-	s := &scan{api: e, prefix: parent.directory, search: e.effort.directoryParts(), page: 1}
+	s := &scan{api: e, prefix: parent.directory, search: e.directoryParts, page: 1}
 	if err := s.explore(ctx, s.prefix, endOf(s.prefix)); err != nil {
 		return nil, err
 	}
@@ -198,7 +195,7 @@ func (e *estimator) sample(ctx context.Context, r *region, n int) error {
 	}
 
 	// etcd may load the values of the keys that it lists.
-	limit := min(e.effort.sampleKeys(), listedBytes/r.keyBytes+1)
+	limit := min(e.sampleKeys, listedBytes/r.keyBytes+1)
 	listing, err := e.Range(ctx, etcd.RangeQuestion{Span: r.span, Limit: limit, KeysOnly: true})
 	if err != nil {
 		return err
