@@ -64,23 +64,40 @@ type estimator struct {
 	api      API
 	requests int
 	objects  []Object // the largest that were read, in descending order
+
+	large map[[2]string]etcd.RangeAnswer // count and first values of spans with many keys
 }
 
-// Range counts the requests and notes large values. It lets a span begin before the first key: etcd
-// rejects an empty key.
+// Range counts the requests, and lets a span begin before the first key: etcd rejects an empty key.
+// A directory is counted, read and opened, and etcd would walk all its keys each time. So the first
+// of these requests fetches what the others need.
 func (e *estimator) Range(ctx context.Context, q etcd.RangeQuestion) (etcd.RangeAnswer, error) {
 	e.requests++
 	if len(q.From) == 0 {
 		q.From = []byte{0}
 	}
 
-	answer, err := e.api.Range(ctx, q)
-	if !q.KeysOnly {
-		for _, kv := range answer.Keys {
-			e.remember(Object{Key: string(kv.Key), Bytes: int64(len(kv.Value))})
-		}
+	span := [2]string{string(q.From), string(q.To)}
+	if answer, ok := e.large[span]; ok && q.Limit <= firstValues {
+		answer.Keys = answer.Keys[:min(int(q.Limit), len(answer.Keys))]
+		return answer, nil
 	}
-	return answer, err
+
+	if q.CountOnly {
+		q = etcd.RangeQuestion{Span: q.Span, Limit: firstValues}
+	}
+	answer, err := e.api.Range(ctx, q)
+	if err != nil || q.KeysOnly {
+		return answer, err
+	}
+
+	if answer.Count > fewKeys {
+		e.large[span] = answer
+	}
+	for _, kv := range answer.Keys {
+		e.remember(Object{Key: string(kv.Key), Bytes: int64(len(kv.Value))})
+	}
+	return answer, nil
 }
 
 // remember keeps an object if it is among the largest.

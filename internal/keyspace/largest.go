@@ -9,6 +9,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/etcdops/etcdops/internal/etcd"
 )
 
 // largestGroups is the number of groups in an Estimate.
@@ -74,7 +76,7 @@ func Largest(ctx context.Context, api API) (Usage, error) {
 // values among very many small ones of the same directory. It needs permission to read all keys
 // below the given directory, which is empty or ends with a slash.
 func EstimateSizes(ctx context.Context, api API, directory string, effort Effort) (Estimate, error) {
-	e := &estimator{limits: effort.limits(), api: api}
+	e := &estimator{limits: effort.limits(), api: api, large: map[[2]string]etcd.RangeAnswer{}}
 	regions, err := e.estimate(ctx, directory)
 	if err != nil {
 		return Estimate{}, fmt.Errorf("estimate the size of the keys: %w", err)

@@ -119,6 +119,15 @@ func TestLargest(t *testing.T) {
 			if s.requests > 15_000 {
 				t.Errorf("%d requests", s.requests)
 			}
+
+			s.requests = 0
+			quick, err := EstimateSizes(t.Context(), s, "", Quick)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if keys := int64(test.largest.count + test.others.count); quick.Keys != keys || quick.Groups[0].Prefix != test.prefix || s.requests > 2500 {
+				t.Errorf("quick estimate after %d requests: %+v, want %d keys and the prefix %q", s.requests, quick, keys, test.prefix)
+			}
 		})
 	}
 }
