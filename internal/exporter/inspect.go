@@ -31,6 +31,8 @@ const (
 	// maxOverhead: two values of a little more than half a page need two pages.
 	usualOverhead = 0.6
 	maxOverhead   = 1.2
+
+	stalledReason = "requests timed out while this program was waiting for a CPU"
 )
 
 // inspection is one look at a cluster, for the commands status and report.
@@ -282,6 +284,11 @@ func (in *inspection) estimate(ctx context.Context, cluster *etcd.Cluster, o *et
 func (in *inspection) problems(now time.Time) []Problem {
 	var all []Problem
 	for _, p := range Problems(in.Results, now) {
+		mayBeOurTimeout := in.Stalled && (p.Alert == "EtcdQuorumLost" || p.Alert == "EtcdMemberDown")
+		if mayBeOurTimeout {
+			continue
+		}
+
 		if p.Alert == "EtcdMonitoringDegraded" { // it says nothing about the cluster
 			p.Level = Unknown
 		}
@@ -294,6 +301,9 @@ func (in *inspection) problems(now time.Time) []Problem {
 		if len(details) > 0 {
 			all = append(all, Problem{Level: Unknown, Alert: "EtcdMonitoringDegraded", Summary: summary, Details: details, Next: next})
 		}
+	}
+	if in.Stalled {
+		unknown("Members that timed out may be healthy", "Run the command again, or on a host that is less busy.", []string{stalledReason})
 	}
 	if in.AnyUp() { // otherwise one cause would be repeated
 		unknown("The view of the members is incomplete", "Configure one endpoint for each member and no others, or enable discovery.", in.memberGaps())

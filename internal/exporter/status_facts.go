@@ -152,12 +152,16 @@ func (in *inspection) facts(source string, now time.Time) clusterFacts {
 	}
 
 	quorum := in.HasQuorum()
-	if quorum.Status != etcd.True && len(in.Members) == 0 { // the endpoints may be a minority
+	switch {
+	case quorum.Status == etcd.True:
+	case in.Stalled:
+		quorum = etcd.Condition{Reason: stalledReason}
+	case len(in.Members) == 0: // the endpoints may be a minority
 		quorum = etcd.Condition{Reason: etcd.ErrNoMemberList.Error()}
 	}
 	f.Quorum = answerOf(quorum)
 
-	if n, unknown := in.FailureTolerance(); unknown == "" && len(in.Members) > 0 {
+	if n, unknown := in.FailureTolerance(); unknown == "" && len(in.Members) > 0 && !in.Stalled {
 		f.FailureTolerance = new(max(n, 0))
 	}
 	if in.ClusterID != 0 {
@@ -168,8 +172,13 @@ func (in *inspection) facts(source string, now time.Time) clusterFacts {
 	}
 
 	for _, m := range in.Members {
+		health := m.Healthy()
+		if in.Stalled && health.Status == etcd.False {
+			health = etcd.Condition{Reason: stalledReason}
+		}
+
 		f.Members = append(f.Members, memberFacts{
-			Name: m.Name, ID: etcd.FormatID(m.ID), Learner: m.Learner, Healthy: answerOf(m.Healthy()),
+			Name: m.Name, ID: etcd.FormatID(m.ID), Learner: m.Learner, Healthy: answerOf(health),
 			Endpoint: m.URL, PeerURLs: m.PeerURLs, ClientURLs: m.ClientURLs,
 		})
 	}

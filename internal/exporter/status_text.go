@@ -170,7 +170,9 @@ func memberState(m memberFacts, e endpointFacts) string {
 		return "unknown: " + e.Failure
 	case !e.Up:
 		return "down: " + e.Failure
-	case m.Healthy.Status != "yes":
+	case m.Healthy.Status == "unknown":
+		return "unknown"
+	case m.Healthy.Status == "no":
 		return "unhealthy"
 	case m.Learner:
 		return "learner"

@@ -25,12 +25,21 @@ func (t Target) find(most int) (found []config.Cluster, source string, err error
 	var all *config.Config
 	if t.ConfigFile != "" {
 		source = t.ConfigFile
-		all, err = config.Load(t.ConfigFile)
+		all, err = config.NewLoader(t.ConfigFile).Load()
 	} else {
 		all, source, err = config.Find(t.Flags, t.Getenv)
 	}
 	if err != nil {
 		return nil, "", err
+	}
+
+	for _, failed := range all.Failed {
+		switch t.Name {
+		case failed.Name:
+			return nil, "", failed.Err
+		case "": // it may be the one that is meant
+			return nil, "", fmt.Errorf("cluster %s is invalid: correct it, or choose another one with --cluster: %w", failed.Name, failed.Err)
+		}
 	}
 
 	var names []string

@@ -176,6 +176,7 @@ func TestStatusConfigFile(t *testing.T) {
 	for i := range 100 {
 		cluster(fmt.Sprint("tenant", i), "reader", "")
 	}
+	cluster("broken", "reader", "kubeadm_manifest: missing.yaml")
 	file := filepath.Join(dir, "etcdops.yml")
 	write(t, file, text)
 	config := "--config.file=" + file
@@ -183,8 +184,9 @@ func TestStatusConfigFile(t *testing.T) {
 	runStatus(t, []string{config, "--cluster=reader"}, exitHealthy, "3 keys below /registry/", "etcdops.yml")
 	runStatus(t, []string{config, "--cluster=nobody"}, exitUnknown, "Largest +unknown: .*permission denied", "unknown below /registry/: .*permission denied")
 	runStatus(t, []string{config, "--cluster=slow", "--timeout=6s"}, exitUnknown, "local: not finished within 6s")
-	runStatus(t, []string{config}, exitUnknown, "--cluster: reader, nobody, .* and 93 more")
-	runStatus(t, []string{config, "--cluster=typo"}, exitUnknown, `unknown cluster "typo"`)
+	runStatus(t, []string{config}, exitUnknown, "--cluster")
+	runStatus(t, []string{config, "--cluster=broken"}, exitUnknown, "kubeadm_manifest")
+	runStatus(t, []string{config, "--cluster=typo"}, exitUnknown, `unknown cluster "typo".* and 93 more`)
 	runStatus(t, []string{"--output=xml"}, exitUnknown, "--output")
 
 	if status, _, stderr := runExporter(t, "report", config); status != 1 || !strings.Contains(stderr, "--cluster") {
