@@ -105,9 +105,10 @@ linters:
             - github.com/etcdops/etcdops/internal/etcd$
             - github.com/etcdops/etcdops/internal/etcd/etcdtest
             - github.com/etcdops/etcdops/internal/keyspace
+            - github.com/etcdops/etcdops/internal/limit
             - github.com/etcdops/etcdops/internal/top
           deny:
-            - {pkg: github.com/etcdops/etcdops, desc: "collector imports only internal/backup, clockskew, config, etcd, keyspace and top"}
+            - {pkg: github.com/etcdops/etcdops, desc: "collector imports only internal/backup, clockskew, config, etcd, keyspace, limit and top"}
         remediate:
           files: ["${config-path}/remediate/**"]
           list-mode: lax
