@@ -31,7 +31,7 @@ const connectPatience = time.Second
 // requestsCollector is the name of the requests to etcd in the metrics about collectors.
 const requestsCollector = "etcd"
 
-var errStalled = errors.New("requests timed out while the exporter was waiting for a CPU, so the state of the cluster is unknown: give it more CPU, or use --shard")
+var errStarved = errors.New("requests timed out while the exporter was waiting for a CPU, so the state of the cluster is unknown: give it more CPU, or use --shard")
 
 // Scraper collects the metrics of one cluster.
 type Scraper struct {
@@ -170,8 +170,8 @@ func (s *Scraper) scrape(ctx context.Context, only []string) ([]*dto.MetricFamil
 	defer cancel()
 	o := s.cluster.Observe(requests, needs)
 
-	if o.Stalled {
-		s.logFailure(requestsCollector, errStalled)
+	if o.Starved {
+		s.logFailure(requestsCollector, errStarved)
 		return s.unmeasured()
 	}
 	s.logFailure(requestsCollector, nil)

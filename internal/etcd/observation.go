@@ -23,9 +23,9 @@ type Observation struct {
 	Took      time.Duration // until the last answer
 	Endpoints []Answers     // configured endpoints first
 
-	// Stalled says that requests timed out while this process was waiting for a CPU for most of the
+	// Starved says that requests timed out while this process was waiting for a CPU for most of the
 	// time. The members may be healthy.
-	Stalled bool
+	Starved bool
 
 	// ClusterID is the one that most voters report; 0 if no voter answers.
 	ClusterID uint64

@@ -48,7 +48,7 @@ func (c *Cluster) Observe(ctx context.Context, extra Extra) *Observation {
 
 func (c *Cluster) observe(ctx context.Context, extra Extra) *Observation {
 	o := &Observation{At: time.Now()}
-	stalled := watchStalls()
+	starved := watchScheduling()
 	var clients []*Client
 	for _, e := range c.Endpoints() {
 		if client := c.Client(e.URL); client != nil {
@@ -86,7 +86,7 @@ func (c *Cluster) observe(ctx context.Context, extra Extra) *Observation {
 		}
 	}
 	group.Wait()
-	o.Stalled = stalled() && o.hasTimeout()
+	o.Starved = starved() && o.hasTimeout()
 	c.join(o)
 
 	o.Alarms, o.AlarmsErr = statusAlarms(o)
@@ -120,7 +120,7 @@ func (c *Cluster) observe(ctx context.Context, extra Extra) *Observation {
 	group.Wait()
 	c.join(o) // again, with the changed reasons
 	o.Took = time.Since(o.At)
-	if !errors.Is(ctx.Err(), context.Canceled) && !o.Stalled { // what was cut short says nothing about the cluster
+	if !errors.Is(ctx.Err(), context.Canceled) && !o.Starved { // what was cut short says nothing about the cluster
 		c.logFailures(o)
 		if o.ListErr == nil {
 			c.discover(o.memberList())

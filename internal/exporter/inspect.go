@@ -32,7 +32,7 @@ const (
 	usualOverhead = 0.6
 	maxOverhead   = 1.2
 
-	stalledReason = "requests timed out while this program was waiting for a CPU"
+	starvedReason = "requests timed out while this program was waiting for a CPU"
 )
 
 // inspection is one look at a cluster, for the commands status and report.
@@ -284,7 +284,7 @@ func (in *inspection) estimate(ctx context.Context, cluster *etcd.Cluster, o *et
 func (in *inspection) problems(now time.Time) []Problem {
 	var all []Problem
 	for _, p := range Problems(in.Results, now) {
-		mayBeOurTimeout := in.Stalled && (p.Alert == "EtcdQuorumLost" || p.Alert == "EtcdMemberDown")
+		mayBeOurTimeout := in.Starved && (p.Alert == "EtcdQuorumLost" || p.Alert == "EtcdMemberDown")
 		if mayBeOurTimeout {
 			continue
 		}
@@ -302,8 +302,8 @@ func (in *inspection) problems(now time.Time) []Problem {
 			all = append(all, Problem{Level: Unknown, Alert: "EtcdMonitoringDegraded", Summary: summary, Details: details, Next: next})
 		}
 	}
-	if in.Stalled {
-		unknown("Members that timed out may be healthy", "Run the command again, or on a host that is less busy.", []string{stalledReason})
+	if in.Starved {
+		unknown("Members that timed out may be healthy", "Run the command again, or on a host that is less busy.", []string{starvedReason})
 	}
 	if in.AnyUp() { // otherwise one cause would be repeated
 		unknown("The view of the members is incomplete", "Configure one endpoint for each member and no others, or enable discovery.", in.memberGaps())

@@ -154,14 +154,14 @@ func (in *inspection) facts(source string, now time.Time) clusterFacts {
 	quorum := in.HasQuorum()
 	switch {
 	case quorum.Status == etcd.True:
-	case in.Stalled:
-		quorum = etcd.Condition{Reason: stalledReason}
+	case in.Starved:
+		quorum = etcd.Condition{Reason: starvedReason}
 	case len(in.Members) == 0: // the endpoints may be a minority
 		quorum = etcd.Condition{Reason: etcd.ErrNoMemberList.Error()}
 	}
 	f.Quorum = answerOf(quorum)
 
-	if n, unknown := in.FailureTolerance(); unknown == "" && len(in.Members) > 0 && !in.Stalled {
+	if n, unknown := in.FailureTolerance(); unknown == "" && len(in.Members) > 0 && !in.Starved {
 		f.FailureTolerance = new(max(n, 0))
 	}
 	if in.ClusterID != 0 {
@@ -173,8 +173,8 @@ func (in *inspection) facts(source string, now time.Time) clusterFacts {
 
 	for _, m := range in.Members {
 		health := m.Healthy()
-		if in.Stalled && health.Status == etcd.False {
-			health = etcd.Condition{Reason: stalledReason}
+		if in.Starved && health.Status == etcd.False {
+			health = etcd.Condition{Reason: starvedReason}
 		}
 
 		f.Members = append(f.Members, memberFacts{

@@ -168,7 +168,7 @@ func TestKeyCountsTakeTurns(t *testing.T) {
 }
 
 // A timeout while the exporter does not run says nothing about the member.
-func TestStalledExporter(t *testing.T) {
+func TestStarvedExporter(t *testing.T) {
 	t.Parallel()
 	silent, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	must(t, err)

@@ -8,19 +8,19 @@ import (
 	"time"
 )
 
-// stallProbe is how long watchStalls sleeps at a time.
-const stallProbe = 50 * time.Millisecond
+// schedulingProbe is how long watchScheduling sleeps at a time.
+const schedulingProbe = 50 * time.Millisecond
 
-// watchStalls measures how late this process is woken from short sleeps. The function that it
+// watchScheduling measures how late this process is woken from short sleeps. The function that it
 // returns ends that, and reports whether the process has waited for a CPU for most of the time.
-func watchStalls() (stalled func() bool) {
+func watchScheduling() (starved func() bool) {
 	began := time.Now()
 	stop := make(chan struct{})
 	sleeps := make(chan int)
 	go func() {
 		for n := 0; ; n++ {
 			select {
-			case <-time.After(stallProbe):
+			case <-time.After(schedulingProbe):
 				runtime.Gosched() // a goroutine that a timer wakes would skip the queue
 			case <-stop:
 				sleeps <- n
@@ -32,7 +32,7 @@ func watchStalls() (stalled func() bool) {
 	return func() bool {
 		took := time.Since(began)
 		close(stop)
-		slept := time.Duration(<-sleeps+1) * stallProbe
+		slept := time.Duration(<-sleeps+1) * schedulingProbe
 		return slept < took/2
 	}
 }
