@@ -111,7 +111,9 @@ func configProblem(c Cluster) Problem {
 	if c.Last == nil {
 		summary = "The configuration is invalid: the cluster is not monitored"
 	}
-	return Problem{Level: Warning, Alert: "EtcdMonitoringDegraded", Summary: summary, Details: strings.Split(c.ConfigErr.Error(), "\n")}
+
+	p := Problem{Level: Warning, Alert: "EtcdMonitoringDegraded", Summary: summary, Details: strings.Split(c.ConfigErr.Error(), "\n")}
+	return p.withNextStep()
 }
 
 func viewOf(c Cluster, now time.Time) clusterView {
@@ -144,6 +146,9 @@ func (v *clusterView) describe(now time.Time) {
 	v.Age = now.Sub(c.Last.At).Round(time.Second).String()
 	v.State, v.Level = "healthy", OK
 	quorum := c.Last.HasQuorum()
+	if quorum.Status == etcd.False && len(c.Last.Members) == 0 { // the endpoints may be a minority
+		quorum = etcd.Condition{Reason: etcd.ErrNoMemberList.Error()}
+	}
 	if quorum.Status == etcd.Unknown {
 		v.State, v.Level = "unknown", Unknown
 	}

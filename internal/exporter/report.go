@@ -116,7 +116,7 @@ func (in *inspection) report(source string) clusterReport {
 func publicKeyFacts(private keyFacts) keyFacts {
 	public := keyFacts{KeyCounts: []keyCountFacts{}}
 	for _, c := range private.KeyCounts {
-		count := keyCountFacts{Prefix: publicName(c.Prefix), Keys: c.Keys, Error: c.Error}
+		count := keyCountFacts{Prefix: publicName(c.Prefix), Keys: c.Keys, Hint: c.Hint, Error: c.Error}
 		hasResources := c.Prefix == "/registry/" || c.Prefix == "/kubernetes.io/" // a namespace may be called secrets
 		for _, g := range c.Groups {
 			group := groupCount{Name: redacted, Keys: g.Keys}

@@ -35,6 +35,7 @@ type keyCountFacts struct {
 	Prefix string       `json:"prefix"`
 	Keys   *int64       `json:"keys,omitempty"`
 	Groups []groupCount `json:"groups,omitempty"`
+	Hint   string       `json:"hint,omitempty"`
 	Error  string       `json:"error,omitempty"`
 }
 
@@ -97,7 +98,7 @@ func Status(ctx context.Context, o Options, target Target, timeout time.Duration
 func (in *inspection) keyFacts() keyFacts {
 	facts := keyFacts{KeyCounts: []keyCountFacts{}}
 	for _, count := range in.counts {
-		c := keyCountFacts{Prefix: keyName(count.Prefix), Error: errorText(count.Err)}
+		c := keyCountFacts{Prefix: keyName(count.Prefix), Hint: count.Hint(), Error: errorText(count.Err)}
 		if count.Err == nil {
 			c.Keys = new(count.Keys)
 		}

@@ -332,6 +332,9 @@ func (s status) objectTexts() []string {
 func (s status) countTexts() []string {
 	var texts []string
 	for _, c := range s.KeyCounts {
+		if c.Hint != "" { // all counts are 0
+			return []string{c.Hint}
+		}
 		if c.Keys == nil {
 			texts = append(texts, fmt.Sprintf("unknown below %s: %s", c.Prefix, c.Error))
 			continue

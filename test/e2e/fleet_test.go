@@ -111,7 +111,7 @@ func TestClusterFiles(t *testing.T) {
 func TestShardsDivideClusters(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
-	for _, name := range strings.Fields("a b c d e f g h") {
+	for name := range strings.FieldsSeq("a b c d e f g h") {
 		f.add(t, name, f.lab.ClientCert(), "")
 	}
 
