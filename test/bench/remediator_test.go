@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -108,18 +107,6 @@ func BenchmarkRemediatorFleet(b *testing.B) {
 	}
 }
 
-// tenantName returns the name of a cluster. Every tenth is dead: it refuses connections, or it hangs.
-func tenantName(i int) string {
-	switch i % 20 {
-	case 0:
-		return fmt.Sprintf("tenant-refusing-%d", i)
-	case 10:
-		return fmt.Sprintf("tenant-hanging-%d", i)
-	default:
-		return fmt.Sprintf("tenant-live-%d", i)
-	}
-}
-
 // writeTenants writes the configuration that is shipped for kubeadm, with a file for each tenant and
 // a dry run of each policy for them.
 func writeTenants(b *testing.B, shared, prod *lab.Lab, tenants int) (file string) {
@@ -133,29 +120,8 @@ func writeTenants(b *testing.B, shared, prod *lab.Lab, tenants int) (file string
 		return map[string]any{"name": name, "endpoints": endpoints, "discover": true, "tls": tls}
 	}
 
-	var refusing, hanging []string
-	for range 3 {
-		address, release, err := lab.FreeAddress()
-		must(b, err)
-		b.Cleanup(release)
-		refusing = append(refusing, "https://"+address)
-
-		silent, err := (&net.ListenConfig{}).Listen(b.Context(), "tcp", "127.0.0.1:0")
-		must(b, err)
-		b.Cleanup(func() { _ = silent.Close() })
-		hanging = append(hanging, "https://"+silent.Addr().String())
-	}
-
-	for i := range tenants {
-		name := tenantName(i)
-		endpoints := shared.Endpoints()
-		switch {
-		case strings.Contains(name, "refusing"):
-			endpoints = refusing
-		case strings.Contains(name, "hanging"):
-			endpoints = hanging
-		}
-		write("cluster-"+name+".yml", cluster(name, shared, endpoints))
+	for i, endpoints := range tenantEndpoints(b, shared, tenants) {
+		write("cluster-"+tenantName(i)+".yml", cluster(tenantName(i), shared, endpoints))
 	}
 
 	text, err := os.ReadFile("../../deploy/kubernetes/overlays/kubeadm/etcdops.yml")
