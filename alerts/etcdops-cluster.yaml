@@ -42,6 +42,7 @@ groups:
           max by (cluster, etcd_job, member) (cluster_member_alarm:etcdops_alarm_active:max{alarm="CORRUPT"}) == 1
           or
           min by (cluster) (last_over_time(etcdops_cluster_hash_consistent[1h])) == 0
+          unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
         labels:
           severity: "critical"
       - expr: |
@@ -49,14 +50,16 @@ groups:
           unless on (cluster, etcd_job)
           cluster_member:etcdops_revision:max >= last_over_time(cluster_member:etcdops_revision:max1d[10m])
         record: "cluster:etcdops_revision:lost"
+      - expr: "cluster:etcdops_revision:lost unless cluster:etcdops_revision:lost offset 1h"
+        record: "cluster:etcdops_revision:newly_lost"
       - alert: "EtcdRevisionRegressed"
         annotations:
           description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} went back by {{ $value | humanize }} revisions. Watches, such as those of Kubernetes, miss every change until restarted."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRevisionRegressed.md"
           summary: "etcd was restored without a revision bump: clients miss changes."
         expr: |
-          cluster:etcdops_revision:lost unless cluster:etcdops_revision:lost offset 1h
-        keep_firing_for: "1h"
+          last_over_time(cluster:etcdops_revision:newly_lost[1h])
+          unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
         labels:
           severity: "critical"
 

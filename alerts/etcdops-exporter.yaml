@@ -2,21 +2,21 @@
 groups:
   - name: "etcdops-exporter"
     rules:
+      - expr: "group by (cluster) (cluster:etcdops_endpoints:count or cluster_instance:etcdops_config_valid:probed)"
+        record: "cluster:etcdops_exporter:answering"
       - alert: "EtcdExporterDown"
         annotations:
           description: "Prometheus has no metrics{{ with $labels.cluster }} of cluster {{ . }}{{ end }} from etcd_exporter. Only alerts with another source can fire."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdExporterDown.md"
           summary: "The etcd exporter cannot be scraped."
         expr: |
-          group by (cluster) (cluster:etcdops_exporter:info or cluster:etcdops_exporter:remembered)
-          unless cluster:etcdops_endpoints:count
-          or
-          group by (cluster) (up{job=~"etcd_cluster|(.*[-/])?etcd[-_]exporter", cluster!=""} == 0)
-          unless cluster:etcdops_endpoints:count
+          group by (cluster) (cluster:etcdops_exporter:expected or up{job=~"etcd_cluster|(.*[-/])?etcd[-_]exporter", cluster!=""} == 0)
+          unless (cluster:etcdops_exporter:answering or cluster:etcdops_exporter:removed)
+          unless on (cluster) cluster_instance:etcdops_config_valid:listed == 0
           or on ()
-          group(up{job=~"etcd_cluster|(.*[-/])?etcd[-_]exporter"} == 0) unless on () cluster:etcdops_endpoints:count
+          group(up{job=~"etcd_cluster|(.*[-/])?etcd[-_]exporter"} == 0) unless on () cluster:etcdops_exporter:answering
           or on ()
-          absent(cluster:etcdops_known:info or cluster_group:apiserver_keys:max)
+          absent(cluster:etcdops_known:info or cluster_group:apiserver_keys:max or instance:etcdops_shard:info)
         for: "5m"
         labels:
           severity: "warning"
@@ -38,7 +38,8 @@ groups:
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
           summary: "Part of the etcd monitoring does not work."
         expr: |
-          max by (cluster, collector) (avg_over_time(etcdops_exporter_collector_success[15m])) < 0.5
+          max by (cluster, collector) (avg_over_time(etcdops_exporter_collector_success{collector!="etcd"}[15m])) < 0.5
+          unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
         for: "15m"
         labels:
           reason: "collector"
@@ -101,6 +102,49 @@ groups:
         for: "15m"
         labels:
           reason: "configuration"
+          severity: "warning"
+      - alert: "EtcdMonitoringDegraded"
+        annotations:
+          description: "The configuration of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is invalid, or its credentials are missing. See the log of the {{ if eq $value 1.0 }}exporter{{ else if eq $value 2.0 }}remediator{{ else }}exporter and of the remediator{{ end }}."
+          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
+          summary: "Part of the etcd monitoring does not work."
+        expr: |
+          sum by (cluster) (
+            group by (cluster) (
+              (last_over_time(cluster_instance:etcdops_config_valid:probed[2m]) or on (name) cluster_instance:etcdops_config_valid:listed) == 0
+            )
+            or
+            label_replace(
+              2 * group by (cluster) (last_over_time(etcdops_remediation_cluster_config_valid[2m]) == 0),
+              "program", "remediator", "", ""
+            )
+          )
+        for: "5m"
+        labels:
+          reason: "cluster_configuration"
+          severity: "warning"
+      - alert: "EtcdMonitoringDegraded"
+        annotations:
+          description: "The exporter is too busy to check cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} in most scrapes. Give it more CPU, or add shards."
+          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
+          summary: "Part of the etcd monitoring does not work."
+        expr: |
+          max by (cluster) (avg_over_time(etcdops_exporter_collector_success{collector="etcd"}[10m])) < 0.5
+          unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
+        for: "15m"
+        labels:
+          reason: "busy"
+          severity: "warning"
+      - alert: "EtcdMonitoringDegraded"
+        annotations:
+          description: "Prometheus scrapes only {{ $value }} of the {{ $labels.shards }} shards of the exporter{{ with $labels.cluster }} in cluster {{ . }}{{ end }}. The clusters of the others are not monitored."
+          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
+          summary: "Part of the etcd monitoring does not work."
+        expr: |
+          shards:etcdops_running:incomplete
+        for: "15m"
+        labels:
+          reason: "shards"
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:

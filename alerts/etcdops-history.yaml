@@ -3,8 +3,8 @@ groups:
   - interval: "4m"
     name: "etcdops-history"
     rules:
-      - expr: "group by (cluster) (last_over_time(cluster:etcdops_endpoints:count[3d]))"
-        record: "cluster:etcdops_exporter:remembered"
+      - expr: "last_over_time(cluster_instance:etcdops_owner:state[3d])"
+        record: "cluster_instance:etcdops_owner:remembered"
       - expr: "last_over_time(cluster_member:etcd_server_id:info{etcd_job!=\"\"}[3d])"
         record: "cluster_member:etcd_server_id:remembered"
       - expr: "group by (cluster) (last_over_time(cluster:apiserver_storage_size_bytes:unmonitored[3d]))"

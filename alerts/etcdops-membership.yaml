@@ -11,8 +11,10 @@ groups:
           avg_over_time(cluster_member:etcdops_healthy:max{member!=""}[2m]) <= 0.5 and cluster_member:etcdops_healthy:max
           or
           avg_over_time(cluster_member:etcdops_healthy:max{member!=""}[10m]) < 0.5 and cluster_member:etcdops_healthy:max offset 10m
+          unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
           or
           changes(cluster_member:etcdops_healthy:max{member!=""}[1h]) >= 2 * 3
+          unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
         for: "3m30s"
         keep_firing_for: "5m"
         labels:
@@ -54,6 +56,7 @@ groups:
           summary: "The etcd leader changes too often."
         expr: |
           cluster:etcdops_elections:increase15m >= 4
+          unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
           or
           max by (cluster, etcd_job) (cluster_member:etcd_leader_changes:increase15m)
           >= 3 + sum by (cluster, etcd_job) (cluster_member:etcd_restarts:increase15m)

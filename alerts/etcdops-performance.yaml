@@ -37,7 +37,7 @@ groups:
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdErrorBudgetBurn.md"
           summary: "Too many etcd requests fail."
         expr: |
-          cluster:etcd_errors:burning
+          cluster:etcd_errors:burning unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
           or on (cluster)
           cluster:apiserver_etcd_errors:ratio_5m > 0.01
           unless on (cluster) cluster:etcdops_outage:info

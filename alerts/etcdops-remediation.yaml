@@ -12,10 +12,18 @@ groups:
         labels:
           severity: "none"
       - expr: |
+          increase(etcdops_remediation_webhook_alerts_total{matched="unknown_cluster"}[30m])
+          unless (
+            (increase(etcdops_remediation_webhook_alerts_total{matched="unknown_cluster"}[15m]) == 0
+            or increase(etcdops_remediation_webhook_alerts_total{matched="unknown_cluster"}[15m] offset 15m) == 0)
+            and on () (cluster:etcdops_exporter:removed unless cluster:etcdops_exporter:removed offset 1h)
+          )
+        record: "remediator:etcdops_webhook_unknown:increase"
+      - expr: |
           sum(
             increase(etcdops_remediation_webhook_requests_total{code!="200"}[30m])
             or
-            increase(etcdops_remediation_webhook_alerts_total{matched="unknown_cluster"}[30m])
+            remediator:etcdops_webhook_unknown:increase
           )
         record: "remediator:etcdops_webhook_rejected:increase"
       - alert: "EtcdRemediatorUnreachable"
@@ -39,6 +47,7 @@ groups:
           summary: "An automated remediation did not help."
         expr: |
           sum by (cluster, policy) (increase(etcdops_remediation_runs_total{outcome="failed"}[1h])) > 0
+          unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
         labels:
           reason: "failed"
           severity: "warning"

@@ -3,9 +3,94 @@ groups:
   - name: "etcdops-sources"
     rules:
       - expr: |
+          min by (cluster, instance, name) (
+            etcdops_exporter_cluster_config_valid
+            unless on (cluster, job, namespace, instance) (
+              etcdops_exporter_shard_info
+              unless on (cluster, job, namespace, instance) etcdops_exporter_collector_success{collector="etcd"}
+            )
+            or
+            etcdops_exporter_cluster_config_valid{name="default", cluster!=""} == 0
+          )
+        record: "cluster_instance:etcdops_config_valid:probed"
+      - expr: |
+          label_replace(
+            min without (cluster) (min by (cluster, instance, name, exporter_job, shards) (label_join(
+              etcdops_exporter_cluster_config_valid
+              * on (cluster, job, namespace, instance) group_left (shards) topk by (cluster, job, namespace, instance) (1, etcdops_exporter_shard_info),
+              "exporter_job", "/", "namespace", "job"
+            ))),
+            "cluster", "$1", "name", "(.*)"
+          )
+        record: "cluster_instance:etcdops_config_valid:listed"
+      - expr: |
+          group by (cluster, instance, exporter_job, shards) (
+            last_over_time(cluster_instance:etcdops_config_valid:probed[2m])
+            * on (instance, name) group_left (exporter_job, shards)
+            topk without (exporter_job, shards) (1, cluster_instance:etcdops_config_valid:listed)
+            or
+            cluster_instance:etcdops_config_valid:listed
+            unless on (name) (
+              last_over_time(cluster_instance:etcdops_config_valid:probed[2m])
+              unless on (cluster, name) cluster_instance:etcdops_config_valid:listed
+            )
+          )
+        record: "cluster_instance:etcdops_owner:info"
+      - expr: |
+          group by (cluster, instance, exporter_job, shard, shards) (
+            label_join(etcdops_exporter_shard_info, "exporter_job", "/", "namespace", "job")
+          )
+        record: "instance:etcdops_shard:info"
+      - expr: "count by (cluster, shards) (group by (cluster, shards, shard) (instance:etcdops_shard:info))"
+        record: "shards:etcdops_running:count"
+      - expr: |
+          max without (running) (
+            label_replace(shards:etcdops_running:count, "running", "$1", "shards", "(.*)")
+            unless count_values by (cluster, shards) ("running", shards:etcdops_running:count)
+          )
+        record: "shards:etcdops_running:incomplete"
+      - expr: |
+          sum without (shards) (
+            min without (shard) (count without (cluster, instance) (instance:etcdops_shard:info))
+            unless on (shards) shards:etcdops_running:incomplete
+          )
+        record: "job:etcdops_exporters:count"
+      - expr: |
+          (
+            cluster_instance:etcdops_owner:last and on (cluster) cluster_instance:etcdops_owner:info
+            or
+            cluster_instance:etcdops_owner:last and on (instance, exporter_job, shards) instance:etcdops_shard:info
+            or
+            cluster_instance:etcdops_owner:last
+            <= on (exporter_job) group_left () (min_over_time(job:etcdops_exporters:count[5m]) and job:etcdops_exporters:count)
+            unless on (instance) up == 0
+          ) > 0
+          unless last_over_time(cluster_instance:etcdops_owner:info[2m])
+        record: "cluster_instance:etcdops_owner:released"
+      - expr: |
+          cluster_instance:etcdops_owner:info * on (exporter_job) group_left ceil(quantile_over_time(0.5, job:etcdops_exporters:count[15m]))
+          or
+          cluster_instance:etcdops_owner:info
+          or
+          group by (cluster) (etcdops_endpoint_up or cluster_instance:etcdops_config_valid:probed)
+          unless on (cluster) last_over_time(cluster_instance:etcdops_owner:info[15m])
+          or
+          0 * cluster_instance:etcdops_owner:released
+        record: "cluster_instance:etcdops_owner:state"
+      - expr: |
+          last_over_time(cluster_instance:etcdops_owner:state[15m]) or last_over_time(cluster_instance:etcdops_owner:remembered[1h])
+        record: "cluster_instance:etcdops_owner:last"
+      - expr: "group by (cluster) (cluster_instance:etcdops_owner:last > 0)"
+        record: "cluster:etcdops_exporter:expected"
+      - expr: |
+          group by (cluster) (cluster_instance:etcdops_owner:last)
+          unless on (cluster) (cluster:etcdops_exporter:expected or etcdops_endpoint_up)
+        record: "cluster:etcdops_exporter:removed"
+      - expr: |
           count by (cluster) (
             group by (cluster, url) (last_over_time(etcdops_endpoint_up[5m]))
           )
+          unless cluster:etcdops_exporter:removed
         record: "cluster:etcdops_endpoints:count"
       - expr: |
           topk by (cluster, job, namespace, instance, url) (1,
@@ -36,7 +121,7 @@ groups:
         record: "cluster_member:etcdops_endpoint_up:max"
       - expr: |
           label_replace(
-            group by (cluster) (last_over_time(cluster:etcdops_endpoints:count[1h])),
+            group by (cluster) (last_over_time(cluster:etcdops_endpoints:count[1h])) unless cluster:etcdops_exporter:removed,
             "resolved_cluster", "$1", "cluster", "(.*)"
           )
         record: "cluster:etcdops_exporter:info"
@@ -571,7 +656,7 @@ groups:
         record: "cluster:etcdops_lost:info"
       - expr: |
           group by (cluster, etcd_job) (
-            cluster:etcdops_monitored:info or cluster:etcdops_lost:info or cluster:etcdops_exporter:info or cluster:etcdops_exporter:remembered
+            cluster:etcdops_monitored:info or cluster:etcdops_lost:info or cluster:etcdops_exporter:expected
           )
         record: "cluster:etcdops_known:info"
 

@@ -15,14 +15,15 @@ alerting:
         - targets: ['127.0.0.1:9093']
 
 scrape_configs:
-  # The exporter itself. Its /metrics also has the metrics of a single cluster; the job
-  # etcd_cluster adds the label `cluster` to them.
+  # The exporter itself, with its list of clusters: by it, the alerts tell a removed cluster from a
+  # dead exporter. Its /metrics also has the metrics of a single cluster; the job etcd_cluster adds
+  # the label `cluster` to them.
   - job_name: etcd_exporter
     static_configs:
       - targets: ['127.0.0.1:10379']
     metric_relabel_configs:
       - source_labels: [__name__]
-        regex: etcdops_exporter_config_.+|etcd_exporter_.+|(go|process|promhttp)_.+
+        regex: etcdops_exporter_(config|cluster_config|shard)_.+|etcd_exporter_.+|(go|process|promhttp)_.+
         action: keep
 
   # Every cluster of the exporter. A new one needs no change here.

@@ -38,6 +38,8 @@
     namespace: '',
     // More labels for every alert.
     alertLabels: {},
+    // Names of the exporter's `labels` of a cluster that its alerts get too, such as ['team'].
+    routingLabels: [],
     // The URL of a runbook; %s is the name of the alert.
     runbookURLPattern: 'https://github.com/etcdops/etcdops/blob/main/docs/runbooks/%s.md',
 
@@ -192,7 +194,8 @@
 
     // ---- Monitoring -------------------------------------------------------------
 
-    // EtcdExporterDown, EtcdMonitoringDegraded: how long a cluster without metrics is remembered.
+    // EtcdExporterDown, EtcdMonitoringDegraded: how long a cluster without metrics is remembered,
+    // unless it was removed from a running exporter.
     forgetAfter: '3d',
     // EtcdMonitoringDegraded: age of the last complete count of keys.
     scanAgeSeconds: 1800,

@@ -13,9 +13,94 @@ spec:
     - name: "etcdops-sources"
       rules:
         - expr: |
+            min by (cluster, instance, name) (
+              etcdops_exporter_cluster_config_valid
+              unless on (cluster, job, namespace, instance) (
+                etcdops_exporter_shard_info
+                unless on (cluster, job, namespace, instance) etcdops_exporter_collector_success{collector="etcd"}
+              )
+              or
+              etcdops_exporter_cluster_config_valid{name="default", cluster!=""} == 0
+            )
+          record: "cluster_instance:etcdops_config_valid:probed"
+        - expr: |
+            label_replace(
+              min without (cluster) (min by (cluster, instance, name, exporter_job, shards) (label_join(
+                etcdops_exporter_cluster_config_valid
+                * on (cluster, job, namespace, instance) group_left (shards) topk by (cluster, job, namespace, instance) (1, etcdops_exporter_shard_info),
+                "exporter_job", "/", "namespace", "job"
+              ))),
+              "cluster", "$1", "name", "(.*)"
+            )
+          record: "cluster_instance:etcdops_config_valid:listed"
+        - expr: |
+            group by (cluster, instance, exporter_job, shards) (
+              last_over_time(cluster_instance:etcdops_config_valid:probed[2m])
+              * on (instance, name) group_left (exporter_job, shards)
+              topk without (exporter_job, shards) (1, cluster_instance:etcdops_config_valid:listed)
+              or
+              cluster_instance:etcdops_config_valid:listed
+              unless on (name) (
+                last_over_time(cluster_instance:etcdops_config_valid:probed[2m])
+                unless on (cluster, name) cluster_instance:etcdops_config_valid:listed
+              )
+            )
+          record: "cluster_instance:etcdops_owner:info"
+        - expr: |
+            group by (cluster, instance, exporter_job, shard, shards) (
+              label_join(etcdops_exporter_shard_info, "exporter_job", "/", "namespace", "job")
+            )
+          record: "instance:etcdops_shard:info"
+        - expr: "count by (cluster, shards) (group by (cluster, shards, shard) (instance:etcdops_shard:info))"
+          record: "shards:etcdops_running:count"
+        - expr: |
+            max without (running) (
+              label_replace(shards:etcdops_running:count, "running", "$1", "shards", "(.*)")
+              unless count_values by (cluster, shards) ("running", shards:etcdops_running:count)
+            )
+          record: "shards:etcdops_running:incomplete"
+        - expr: |
+            sum without (shards) (
+              min without (shard) (count without (cluster, instance) (instance:etcdops_shard:info))
+              unless on (shards) shards:etcdops_running:incomplete
+            )
+          record: "job:etcdops_exporters:count"
+        - expr: |
+            (
+              cluster_instance:etcdops_owner:last and on (cluster) cluster_instance:etcdops_owner:info
+              or
+              cluster_instance:etcdops_owner:last and on (instance, exporter_job, shards) instance:etcdops_shard:info
+              or
+              cluster_instance:etcdops_owner:last
+              <= on (exporter_job) group_left () (min_over_time(job:etcdops_exporters:count[5m]) and job:etcdops_exporters:count)
+              unless on (instance) up == 0
+            ) > 0
+            unless last_over_time(cluster_instance:etcdops_owner:info[2m])
+          record: "cluster_instance:etcdops_owner:released"
+        - expr: |
+            cluster_instance:etcdops_owner:info * on (exporter_job) group_left ceil(quantile_over_time(0.5, job:etcdops_exporters:count[15m]))
+            or
+            cluster_instance:etcdops_owner:info
+            or
+            group by (cluster) (etcdops_endpoint_up or cluster_instance:etcdops_config_valid:probed)
+            unless on (cluster) last_over_time(cluster_instance:etcdops_owner:info[15m])
+            or
+            0 * cluster_instance:etcdops_owner:released
+          record: "cluster_instance:etcdops_owner:state"
+        - expr: |
+            last_over_time(cluster_instance:etcdops_owner:state[15m]) or last_over_time(cluster_instance:etcdops_owner:remembered[1h])
+          record: "cluster_instance:etcdops_owner:last"
+        - expr: "group by (cluster) (cluster_instance:etcdops_owner:last > 0)"
+          record: "cluster:etcdops_exporter:expected"
+        - expr: |
+            group by (cluster) (cluster_instance:etcdops_owner:last)
+            unless on (cluster) (cluster:etcdops_exporter:expected or etcdops_endpoint_up)
+          record: "cluster:etcdops_exporter:removed"
+        - expr: |
             count by (cluster) (
               group by (cluster, url) (last_over_time(etcdops_endpoint_up[5m]))
             )
+            unless cluster:etcdops_exporter:removed
           record: "cluster:etcdops_endpoints:count"
         - expr: |
             topk by (cluster, job, namespace, instance, url) (1,
@@ -46,7 +131,7 @@ spec:
           record: "cluster_member:etcdops_endpoint_up:max"
         - expr: |
             label_replace(
-              group by (cluster) (last_over_time(cluster:etcdops_endpoints:count[1h])),
+              group by (cluster) (last_over_time(cluster:etcdops_endpoints:count[1h])) unless cluster:etcdops_exporter:removed,
               "resolved_cluster", "$1", "cluster", "(.*)"
             )
           record: "cluster:etcdops_exporter:info"
@@ -581,7 +666,7 @@ spec:
           record: "cluster:etcdops_lost:info"
         - expr: |
             group by (cluster, etcd_job) (
-              cluster:etcdops_monitored:info or cluster:etcdops_lost:info or cluster:etcdops_exporter:info or cluster:etcdops_exporter:remembered
+              cluster:etcdops_monitored:info or cluster:etcdops_lost:info or cluster:etcdops_exporter:expected
             )
           record: "cluster:etcdops_known:info"
     - name: "etcdops-requests"
@@ -957,8 +1042,8 @@ spec:
     - interval: "4m"
       name: "etcdops-history"
       rules:
-        - expr: "group by (cluster) (last_over_time(cluster:etcdops_endpoints:count[3d]))"
-          record: "cluster:etcdops_exporter:remembered"
+        - expr: "last_over_time(cluster_instance:etcdops_owner:state[3d])"
+          record: "cluster_instance:etcdops_owner:remembered"
         - expr: "last_over_time(cluster_member:etcd_server_id:info{etcd_job!=\"\"}[3d])"
           record: "cluster_member:etcd_server_id:remembered"
         - expr: "group by (cluster) (last_over_time(cluster:apiserver_storage_size_bytes:unmonitored[3d]))"
@@ -1108,6 +1193,7 @@ spec:
             max by (cluster, etcd_job, member) (cluster_member_alarm:etcdops_alarm_active:max{alarm="CORRUPT"}) == 1
             or
             min by (cluster) (last_over_time(etcdops_cluster_hash_consistent[1h])) == 0
+            unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
           labels:
             namespace: "etcdops"
             severity: "critical"
@@ -1116,34 +1202,36 @@ spec:
             unless on (cluster, etcd_job)
             cluster_member:etcdops_revision:max >= last_over_time(cluster_member:etcdops_revision:max1d[10m])
           record: "cluster:etcdops_revision:lost"
+        - expr: "cluster:etcdops_revision:lost unless cluster:etcdops_revision:lost offset 1h"
+          record: "cluster:etcdops_revision:newly_lost"
         - alert: "EtcdRevisionRegressed"
           annotations:
             description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} went back by {{ $value | humanize }} revisions. Watches, such as those of Kubernetes, miss every change until restarted."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRevisionRegressed.md"
             summary: "etcd was restored without a revision bump: clients miss changes."
           expr: |
-            cluster:etcdops_revision:lost unless cluster:etcdops_revision:lost offset 1h
-          keep_firing_for: "1h"
+            last_over_time(cluster:etcdops_revision:newly_lost[1h])
+            unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
           labels:
             namespace: "etcdops"
             severity: "critical"
     - name: "etcdops-exporter"
       rules:
+        - expr: "group by (cluster) (cluster:etcdops_endpoints:count or cluster_instance:etcdops_config_valid:probed)"
+          record: "cluster:etcdops_exporter:answering"
         - alert: "EtcdExporterDown"
           annotations:
             description: "Prometheus has no metrics{{ with $labels.cluster }} of cluster {{ . }}{{ end }} from etcd_exporter. Only alerts with another source can fire."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdExporterDown.md"
             summary: "The etcd exporter cannot be scraped."
           expr: |
-            group by (cluster) (cluster:etcdops_exporter:info or cluster:etcdops_exporter:remembered)
-            unless cluster:etcdops_endpoints:count
-            or
-            group by (cluster) (up{job=~"etcd_cluster|(.*[-/])?etcd[-_]exporter", cluster!=""} == 0)
-            unless cluster:etcdops_endpoints:count
+            group by (cluster) (cluster:etcdops_exporter:expected or up{job=~"etcd_cluster|(.*[-/])?etcd[-_]exporter", cluster!=""} == 0)
+            unless (cluster:etcdops_exporter:answering or cluster:etcdops_exporter:removed)
+            unless on (cluster) cluster_instance:etcdops_config_valid:listed == 0
             or on ()
-            group(up{job=~"etcd_cluster|(.*[-/])?etcd[-_]exporter"} == 0) unless on () cluster:etcdops_endpoints:count
+            group(up{job=~"etcd_cluster|(.*[-/])?etcd[-_]exporter"} == 0) unless on () cluster:etcdops_exporter:answering
             or on ()
-            absent(cluster:etcdops_known:info or cluster_group:apiserver_keys:max)
+            absent(cluster:etcdops_known:info or cluster_group:apiserver_keys:max or instance:etcdops_shard:info)
           for: "5m"
           labels:
             namespace: "etcdops"
@@ -1167,7 +1255,8 @@ spec:
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
             summary: "Part of the etcd monitoring does not work."
           expr: |
-            max by (cluster, collector) (avg_over_time(etcdops_exporter_collector_success[15m])) < 0.5
+            max by (cluster, collector) (avg_over_time(etcdops_exporter_collector_success{collector!="etcd"}[15m])) < 0.5
+            unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
           for: "15m"
           labels:
             namespace: "etcdops"
@@ -1239,6 +1328,52 @@ spec:
             severity: "warning"
         - alert: "EtcdMonitoringDegraded"
           annotations:
+            description: "The configuration of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is invalid, or its credentials are missing. See the log of the {{ if eq $value 1.0 }}exporter{{ else if eq $value 2.0 }}remediator{{ else }}exporter and of the remediator{{ end }}."
+            runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
+            summary: "Part of the etcd monitoring does not work."
+          expr: |
+            sum by (cluster) (
+              group by (cluster) (
+                (last_over_time(cluster_instance:etcdops_config_valid:probed[2m]) or on (name) cluster_instance:etcdops_config_valid:listed) == 0
+              )
+              or
+              label_replace(
+                2 * group by (cluster) (last_over_time(etcdops_remediation_cluster_config_valid[2m]) == 0),
+                "program", "remediator", "", ""
+              )
+            )
+          for: "5m"
+          labels:
+            namespace: "etcdops"
+            reason: "cluster_configuration"
+            severity: "warning"
+        - alert: "EtcdMonitoringDegraded"
+          annotations:
+            description: "The exporter is too busy to check cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} in most scrapes. Give it more CPU, or add shards."
+            runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
+            summary: "Part of the etcd monitoring does not work."
+          expr: |
+            max by (cluster) (avg_over_time(etcdops_exporter_collector_success{collector="etcd"}[10m])) < 0.5
+            unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
+          for: "15m"
+          labels:
+            namespace: "etcdops"
+            reason: "busy"
+            severity: "warning"
+        - alert: "EtcdMonitoringDegraded"
+          annotations:
+            description: "Prometheus scrapes only {{ $value }} of the {{ $labels.shards }} shards of the exporter{{ with $labels.cluster }} in cluster {{ . }}{{ end }}. The clusters of the others are not monitored."
+            runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
+            summary: "Part of the etcd monitoring does not work."
+          expr: |
+            shards:etcdops_running:incomplete
+          for: "15m"
+          labels:
+            namespace: "etcdops"
+            reason: "shards"
+            severity: "warning"
+        - alert: "EtcdMonitoringDegraded"
+          annotations:
             description: "Prometheus no longer has any metrics of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
             summary: "Part of the etcd monitoring does not work."
@@ -1281,8 +1416,10 @@ spec:
             avg_over_time(cluster_member:etcdops_healthy:max{member!=""}[2m]) <= 0.5 and cluster_member:etcdops_healthy:max
             or
             avg_over_time(cluster_member:etcdops_healthy:max{member!=""}[10m]) < 0.5 and cluster_member:etcdops_healthy:max offset 10m
+            unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
             or
             changes(cluster_member:etcdops_healthy:max{member!=""}[1h]) >= 2 * 3
+            unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
           for: "3m30s"
           keep_firing_for: "5m"
           labels:
@@ -1327,6 +1464,7 @@ spec:
             summary: "The etcd leader changes too often."
           expr: |
             cluster:etcdops_elections:increase15m >= 4
+            unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
             or
             max by (cluster, etcd_job) (cluster_member:etcd_leader_changes:increase15m)
             >= 3 + sum by (cluster, etcd_job) (cluster_member:etcd_restarts:increase15m)
@@ -1414,7 +1552,7 @@ spec:
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdErrorBudgetBurn.md"
             summary: "Too many etcd requests fail."
           expr: |
-            cluster:etcd_errors:burning
+            cluster:etcd_errors:burning unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
             or on (cluster)
             cluster:apiserver_etcd_errors:ratio_5m > 0.01
             unless on (cluster) cluster:etcdops_outage:info

@@ -14,14 +14,24 @@
 
   // Prometheus evaluates the rules of a group in order, and each file reads those before it.
   local sources =
+    (import '../rules/fleet.libsonnet')(config) +
     (import '../rules/identity.libsonnet')(config) +
     (import '../rules/members.libsonnet')(config) +
     (import '../rules/database.libsonnet')(config),
 
   local withoutEmptySelectors(expr) = std.strReplace(std.strReplace(expr, ', }', '}'), '{}', ''),
 
+  local withRoutingLabels(expr) = |||
+    (%(expr)s)
+    * on (%(clusterLabel)s) group_left (%(labels)s) group by (%(clusterLabel)s, %(labels)s) (cluster:etcdops_routing_labels:timestamp)
+    or ignoring (%(labels)s)
+    (%(expr)s)
+  ||| % config { expr: std.rstripChars(expr, '\n'), labels: std.join(', ', config.routingLabels) },
+
   local complete(rule) = rule {
-    expr: withoutEmptySelectors(rule.expr),
+    local routed = 'alert' in rule && config.routingLabels != [],
+
+    expr: withoutEmptySelectors(if routed then withRoutingLabels(rule.expr) else rule.expr),
     [if 'alert' in rule then 'labels']+: { [if config.namespace != '' then 'namespace']: config.namespace } + config.alertLabels,
     [if 'alert' in rule then 'annotations']+: { runbook_url: config.runbookURLPattern % rule.alert },
   },

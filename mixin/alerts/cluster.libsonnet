@@ -51,6 +51,7 @@ function(config) [
       max by (%(memberLabels)s) (cluster_member_alarm:etcdops_alarm_active:max{alarm="CORRUPT"}) == 1
       or
       min by (%(clusterLabel)s) (last_over_time(etcdops_cluster_hash_consistent{%(exporterSelector)s}[1h])) == 0
+      unless on (%(clusterLabels)s) cluster:etcdops_exporter:removed
     ||| % config,
     labels: { severity: 'critical' },
     annotations: {
@@ -69,12 +70,17 @@ function(config) [
     ||| % config,
   },
   {
+    record: 'cluster:etcdops_revision:newly_lost',
+    expr: 'cluster:etcdops_revision:lost unless cluster:etcdops_revision:lost offset 1h',
+  },
+  {
+    // Unlike keep_firing_for, the range lets the alert end when the cluster is removed.
     alert: 'EtcdRevisionRegressed',
     sources:: ['exporter', 'etcd'],
     expr: |||
-      cluster:etcdops_revision:lost unless cluster:etcdops_revision:lost offset 1h
-    |||,
-    keep_firing_for: '1h',
+      last_over_time(cluster:etcdops_revision:newly_lost[1h])
+      unless on (%(clusterLabels)s) cluster:etcdops_exporter:removed
+    ||| % config,
     labels: { severity: 'critical' },
     annotations: {
       summary: 'etcd was restored without a revision bump: clients miss changes.',

@@ -1,20 +1,24 @@
 // Whether the other alerts have their data.
 function(config) [
   {
-    // An exporter that has stopped, even if its target no longer exists; one that has never
-    // answered; or no source at all. A setup without an exporter is not a fault.
+    // The probe of a cluster that is starting, or whose configuration is invalid, has no endpoints.
+    record: 'cluster:etcdops_exporter:answering',
+    expr: 'group by (%(clusterLabel)s) (cluster:etcdops_endpoints:count or cluster_instance:etcdops_config_valid:probed)' % config,
+  },
+  {
+    // An exporter that has stopped, even if its target no longer exists; a cluster that it lists but
+    // Prometheus does not scrape; an exporter that has never answered; or no source at all. A setup
+    // without an exporter is not a fault, nor is an exporter without clusters.
     alert: 'EtcdExporterDown',
     sources:: ['exporter'],
     expr: |||
-      group by (%(clusterLabel)s) (cluster:etcdops_exporter:info or cluster:etcdops_exporter:remembered)
-      unless cluster:etcdops_endpoints:count
-      or
-      group by (%(clusterLabel)s) (up{job=~"%(exporterJobs)s", %(clusterLabel)s!=""} == 0)
-      unless cluster:etcdops_endpoints:count
+      group by (%(clusterLabel)s) (cluster:etcdops_exporter:expected or up{job=~"%(exporterJobs)s", %(clusterLabel)s!=""} == 0)
+      unless (cluster:etcdops_exporter:answering or cluster:etcdops_exporter:removed)
+      unless on (%(clusterLabel)s) cluster_instance:etcdops_config_valid:listed == 0
       or on ()
-      group(up{job=~"%(exporterJobs)s"} == 0) unless on () cluster:etcdops_endpoints:count
+      group(up{job=~"%(exporterJobs)s"} == 0) unless on () cluster:etcdops_exporter:answering
       or on ()
-      absent(cluster:etcdops_known:info or cluster_group:apiserver_keys:max)
+      absent(cluster:etcdops_known:info or cluster_group:apiserver_keys:max or instance:etcdops_shard:info)
     ||| % config,
     'for': '5m',
     labels: { severity: 'warning' },
@@ -42,7 +46,8 @@ function(config) [
     alert: 'EtcdMonitoringDegraded',
     sources:: ['exporter'],
     expr: |||
-      max by (%(clusterLabel)s, collector) (avg_over_time(etcdops_exporter_collector_success{%(exporterSelector)s}[15m])) < 0.5
+      max by (%(clusterLabel)s, collector) (avg_over_time(etcdops_exporter_collector_success{collector!="etcd", %(exporterSelector)s}[15m])) < 0.5
+      unless on (%(clusterLabels)s) cluster:etcdops_exporter:removed
     ||| % config,
     'for': '15m',
     labels: { severity: 'warning', reason: 'collector' },
@@ -118,6 +123,61 @@ function(config) [
     annotations: {
       summary: 'Part of the etcd monitoring does not work.',
       description: 'The exporter {{ $labels.%(instanceLabel)s }}{{ with $labels.%(clusterLabel)s }} of cluster {{ . }}{{ end }} rejected its new configuration and uses the old one.' % config,
+    },
+  },
+  {
+    // The value selects the description: 1 for the exporter, 2 for the remediator, 3 for both.
+    alert: 'EtcdMonitoringDegraded',
+    sources:: ['exporter'],
+    expr: |||
+      sum by (%(clusterLabel)s) (
+        group by (%(clusterLabel)s) (
+          (last_over_time(cluster_instance:etcdops_config_valid:probed[2m]) or on (name) cluster_instance:etcdops_config_valid:listed) == 0
+        )
+        or
+        label_replace(
+          2 * group by (%(clusterLabel)s) (last_over_time(etcdops_remediation_cluster_config_valid{%(remediatorSelector)s}[2m]) == 0),
+          "program", "remediator", "", ""
+        )
+      )
+    ||| % config,
+    'for': '5m',
+    labels: { severity: 'warning', reason: 'cluster_configuration' },
+    annotations: {
+      summary: 'Part of the etcd monitoring does not work.',
+      description: (
+        'The configuration of cluster %(clusterName)s is invalid, or its credentials are missing. See the log of the '
+        + '{{ if eq $value 1.0 }}exporter{{ else if eq $value 2.0 }}remediator{{ else }}exporter and of the remediator{{ end }}.'
+      ) % config,
+    },
+  },
+  {
+    // The delay covers the start of a large fleet.
+    alert: 'EtcdMonitoringDegraded',
+    sources:: ['exporter'],
+    expr: |||
+      max by (%(clusterLabel)s) (avg_over_time(etcdops_exporter_collector_success{collector="etcd", %(exporterSelector)s}[10m])) < 0.5
+      unless on (%(clusterLabels)s) cluster:etcdops_exporter:removed
+    ||| % config,
+    'for': '15m',
+    labels: { severity: 'warning', reason: 'busy' },
+    annotations: {
+      summary: 'Part of the etcd monitoring does not work.',
+      description: 'The exporter is too busy to check cluster %(clusterName)s in most scrapes. Give it more CPU, or add shards.' % config,
+    },
+  },
+  {
+    // Nothing else shows a shard that has never run: its clusters are unknown.
+    alert: 'EtcdMonitoringDegraded',
+    sources:: ['exporter'],
+    expr: |||
+      shards:etcdops_running:incomplete
+    |||,
+    'for': '15m',
+    labels: { severity: 'warning', reason: 'shards' },
+    annotations: {
+      summary: 'Part of the etcd monitoring does not work.',
+      description: 'Prometheus scrapes only {{ $value }} of the {{ $labels.shards }} shards of the exporter{{ with $labels.%(clusterLabel)s }} in cluster {{ . }}{{ end }}. The clusters of the others are not monitored.' % config,
     },
   },
   {

@@ -9,8 +9,10 @@ function(config) [
       avg_over_time(cluster_member:etcdops_healthy:max{member!=""}[2m]) <= 0.5 and cluster_member:etcdops_healthy:max
       or
       avg_over_time(cluster_member:etcdops_healthy:max{member!=""}[10m]) < 0.5 and cluster_member:etcdops_healthy:max offset 10m
+      unless on (%(clusterLabels)s) cluster:etcdops_exporter:removed
       or
       changes(cluster_member:etcdops_healthy:max{member!=""}[1h]) >= 2 * %(memberOutages)d
+      unless on (%(clusterLabels)s) cluster:etcdops_exporter:removed
     ||| % config,
     'for': '3m30s',
     keep_firing_for: '5m',
@@ -64,6 +66,7 @@ function(config) [
     sources:: ['exporter', 'etcd'],
     expr: |||
       cluster:etcdops_elections:increase15m >= %(leaderChanges)d
+      unless on (%(clusterLabels)s) cluster:etcdops_exporter:removed
       or
       max by (%(clusterLabels)s) (cluster_member:etcd_leader_changes:increase15m)
       >= %(leaderChangesSeen)d + sum by (%(clusterLabels)s) (cluster_member:etcd_restarts:increase15m)

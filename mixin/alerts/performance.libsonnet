@@ -48,7 +48,7 @@ function(config) [
     alert: 'EtcdErrorBudgetBurn',
     sources:: ['etcd', 'apiserver'],
     expr: |||
-      cluster:etcd_errors:burning
+      cluster:etcd_errors:burning unless on (%(clusterLabels)s) cluster:etcdops_exporter:removed
       or on (%(clusterLabel)s)
       cluster:apiserver_etcd_errors:ratio_5m > %(methodFailures)g
       unless on (%(clusterLabel)s) cluster:etcdops_outage:info

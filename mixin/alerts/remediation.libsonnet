@@ -14,12 +14,25 @@ function(config) [
     },
   },
   {
+    // Alerts of a removed cluster arrive for a few minutes more. So after a removal, alerts of unknown
+    // clusters count only if they keep arriving.
+    record: 'remediator:etcdops_webhook_unknown:increase',
+    expr: |||
+      increase(%(unknown)s[30m])
+      unless (
+        (increase(%(unknown)s[15m]) == 0
+        or increase(%(unknown)s[15m] offset 15m) == 0)
+        and on () (cluster:etcdops_exporter:removed unless cluster:etcdops_exporter:removed offset 1h)
+      )
+    ||| % { unknown: 'etcdops_remediation_webhook_alerts_total{matched="unknown_cluster", %(remediatorSelector)s}' % config },
+  },
+  {
     record: 'remediator:etcdops_webhook_rejected:increase',
     expr: |||
       sum(
         increase(etcdops_remediation_webhook_requests_total{code!="200", %(remediatorSelector)s}[30m])
         or
-        increase(etcdops_remediation_webhook_alerts_total{matched="unknown_cluster", %(remediatorSelector)s}[30m])
+        remediator:etcdops_webhook_unknown:increase
       )
     ||| % config,
   },
@@ -45,6 +58,7 @@ function(config) [
     sources:: ['remediator'],
     expr: |||
       sum by (%(clusterLabel)s, policy) (increase(etcdops_remediation_runs_total{outcome="failed", %(remediatorSelector)s}[1h])) > 0
+      unless on (%(clusterLabels)s) cluster:etcdops_exporter:removed
     ||| % config,
     labels: { severity: 'warning', reason: 'failed' },
     annotations: {

@@ -556,7 +556,7 @@ function(config, d)
       queries=[
         {
           legend: 'scrape',
-          expr: 'group(etcdops_endpoint_up{%(chosen)s, %(exporterSelector)s}) or 0 * group(cluster:etcdops_exporter:remembered{%(chosen)s})' % q,
+          expr: 'group(etcdops_endpoint_up{%(chosen)s, %(exporterSelector)s}) or 0 * group(cluster:etcdops_exporter:expected{%(chosen)s})' % q,
         },
         { legend: '{{collector}}', expr: 'max by (collector) (etcdops_exporter_collector_success{%(chosen)s, %(exporterSelector)s})' % q },
       ],

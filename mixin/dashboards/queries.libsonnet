@@ -78,7 +78,7 @@ function(config, d, chosen) config {
         5 * group by (%(clusterLabels)s) (cluster:etcdops_unhealthy:sum{%(chosen)s} > 0)
         or 4 * group by (%(clusterLabels)s) (%(unscrapedPeers)s)
         or 4 * (min by (%(clusterLabels)s) (%(health)s) < bool 1)
-        or group by (%(clusterLabels)s) (cluster:apiserver_storage_size_bytes:unmonitored{%(chosen)s} unless cluster:etcdops_exporter:remembered)
+        or group by (%(clusterLabels)s) (cluster:apiserver_storage_size_bytes:unmonitored{%(chosen)s} unless cluster:etcdops_exporter:expected)
         or 4 * (%(clusters)s),
         "from", "members", "", ""
       )

@@ -217,7 +217,7 @@ function(config)
       record: 'cluster:etcdops_known:info',
       expr: |||
         group by (%(clusterLabels)s) (
-          cluster:etcdops_monitored:info or cluster:etcdops_lost:info or cluster:etcdops_exporter:info or cluster:etcdops_exporter:remembered
+          cluster:etcdops_monitored:info or cluster:etcdops_lost:info or cluster:etcdops_exporter:expected
         )
       ||| % config,
     },

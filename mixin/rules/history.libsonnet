@@ -1,8 +1,8 @@
 // Rules that read many hours or days. Their group runs less often than the others.
 function(config) [
   {
-    record: 'cluster:etcdops_exporter:remembered',
-    expr: 'group by (%(clusterLabel)s) (last_over_time(cluster:etcdops_endpoints:count[%(forgetAfter)s]))' % config,
+    record: 'cluster_instance:etcdops_owner:remembered',
+    expr: 'last_over_time(cluster_instance:etcdops_owner:state[%(forgetAfter)s])' % config,
   },
   {
     record: 'cluster_member:etcd_server_id:remembered',

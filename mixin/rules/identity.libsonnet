@@ -11,6 +11,7 @@ function(config)
         count by (%(clusterLabel)s) (
           group by (%(clusterLabel)s, url) (last_over_time(etcdops_endpoint_up{%(exporterSelector)s}[5m]))
         )
+        unless cluster:etcdops_exporter:removed
       ||| % config,
     },
     {
@@ -51,7 +52,7 @@ function(config)
       record: 'cluster:etcdops_exporter:info',
       expr: |||
         label_replace(
-          group by (%(clusterLabel)s) (last_over_time(cluster:etcdops_endpoints:count[1h])),
+          group by (%(clusterLabel)s) (last_over_time(cluster:etcdops_endpoints:count[1h])) unless cluster:etcdops_exporter:removed,
           "resolved_cluster", "$1", "%(clusterLabel)s", "(.*)"
         )
       ||| % config,

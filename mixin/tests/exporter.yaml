@@ -110,3 +110,43 @@ tests:
     alert_rule_test:
       - {eval_time: 60m, alertname: EtcdMonitoringDegraded}
       - {eval_time: 60m, alertname: EtcdExporterDown}
+
+  - name: a fleet
+    interval: 1m
+    input_series:
+      - {series: 'etcdops_exporter_shard_info{job="etcd_exporter",instance="x",shard="0",shards="3"}', values: '1x30'}
+      - {series: 'etcdops_exporter_cluster_config_valid{job="etcd_exporter",instance="x",name="a"}', values: '0x30'}
+      - {series: 'etcdops_exporter_cluster_config_valid{job="etcd_exporter",instance="x",name="b"}', values: '0x30'}
+      - {series: 'etcdops_remediation_cluster_config_valid{job="etcd_remediator",instance="r",cluster="b"}', values: '0x30'}
+      - {series: 'etcdops_remediation_cluster_config_valid{job="etcd_remediator",instance="r",cluster="c"}', values: '0x30'}
+      - {series: 'etcdops_exporter_collector_success{job="etcd_cluster",cluster="d",instance="x",collector="etcd"}', values: '0x30'}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: EtcdMonitoringDegraded}
+      - eval_time: 20m
+        alertname: EtcdMonitoringDegraded
+        exp_alerts:
+          - exp_labels: {severity: 'warning', cluster: 'a', reason: 'cluster_configuration'}
+            exp_annotations:
+              summary: Part of the etcd monitoring does not work.
+              description: The configuration of cluster a is invalid, or its credentials are missing. See the log of the exporter.
+              runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
+          - exp_labels: {severity: 'warning', cluster: 'b', reason: 'cluster_configuration'}
+            exp_annotations:
+              summary: Part of the etcd monitoring does not work.
+              description: The configuration of cluster b is invalid, or its credentials are missing. See the log of the exporter and of the remediator.
+              runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
+          - exp_labels: {severity: 'warning', cluster: 'c', reason: 'cluster_configuration'}
+            exp_annotations:
+              summary: Part of the etcd monitoring does not work.
+              description: The configuration of cluster c is invalid, or its credentials are missing. See the log of the remediator.
+              runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
+          - exp_labels: {severity: 'warning', cluster: 'd', reason: 'busy'}
+            exp_annotations:
+              summary: Part of the etcd monitoring does not work.
+              description: The exporter is too busy to check cluster d in most scrapes. Give it more CPU, or add shards.
+              runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
+          - exp_labels: {severity: 'warning', shards: '3', reason: 'shards'}
+            exp_annotations:
+              summary: Part of the etcd monitoring does not work.
+              description: Prometheus scrapes only 1 of the 3 shards of the exporter. The clusters of the others are not monitored.
+              runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md

@@ -157,6 +157,17 @@ func TestClusters(t *testing.T) {
 			},
 		},
 		{
+			name: "invalid", want: "unknown",
+			input: input{`etcdops_exporter_cluster_config_valid{cluster="invalid", name="invalid"}`: never},
+		},
+		{
+			name: "starting", want: "unknown",
+			input: input{
+				`etcdops_exporter_cluster_config_valid{cluster="starting", name="starting"}`: always,
+				`etcdops_exporter_collector_success{cluster="starting", collector="etcd"}`:   never,
+			},
+		},
+		{
 			name: "never-scraped", want: "unknown",
 			input: input{`ALERTS{alertname="EtcdExporterDown", alertstate="pending", cluster="never-scraped"}`: always},
 		},

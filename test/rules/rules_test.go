@@ -18,7 +18,10 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-const root = "../.."
+const (
+	root      = "../.."
+	heartbeat = "etcdops_remediation_heartbeat_timestamp_seconds"
+)
 
 // series maps each series to its values in promtool's notation, one per minute.
 type series map[string]string
@@ -133,42 +136,67 @@ func vanishing(s series, minute int) series {
 // Each is written as NAME{LABELS}, without the severity.
 func expectAlerts(t *testing.T, input series, minutes int, want []string) {
 	t.Helper()
+	expectPeriods(t, filepath.Join(root, "alerts"), input, period{to: minutes, want: want})
+}
+
+// period has all alerts that fire at some time between two minutes, inclusive.
+type period struct {
+	from, to int
+	want     []string
+}
+
+// expectPeriods is like expectAlerts, for the rule files in a directory. The alerts on the
+// remediator are loaded if the input has its heartbeat, and the heartbeat's own alert is ignored.
+func expectPeriods(t *testing.T, dir string, input series, periods ...period) {
+	t.Helper()
 	type object = map[string]any
 
 	promtool, err := stack.Tool(root, "promtool")
 	if err != nil {
 		t.Fatal(err)
 	}
-	dir, err := filepath.Abs(filepath.Join(root, "alerts"))
+	dir, err = filepath.Abs(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	// Readers run before the groups that they read, which gives the longest delays.
+	names := "performance exporter membership space cluster history hosts requests sources"
+	if input[heartbeat] != "" {
+		names = "remediation " + names
+	}
 	var files, groups []string
-	for name := range strings.FieldsSeq("performance exporter membership space cluster history hosts requests sources") {
-		groups = append(groups, "etcdops-"+name)
-		files = append(files, filepath.Join(dir, "etcdops-"+name+".yaml"))
+	for name := range strings.FieldsSeq(names) {
+		file := filepath.Join(dir, "etcdops-"+name+".yaml")
+		if _, err := os.Stat(file); err == nil { // a knob may turn the group off
+			groups = append(groups, "etcdops-"+name)
+			files = append(files, file)
+		}
 	}
 
-	var inputs, samples []object
+	var inputs, checks []object
 	for _, name := range slices.Sorted(maps.Keys(input)) {
 		inputs = append(inputs, object{"series": name, "values": input[name]})
 	}
-	for _, alert := range want {
-		name, labels, _ := strings.Cut(alert, "{")
-		samples = append(samples, object{"labels": fmt.Sprintf("{alertname=%q,%s", name, labels), "value": 1})
+	for _, p := range periods {
+		var samples []object
+		for _, alert := range p.want {
+			name, labels, _ := strings.Cut(alert, "{")
+			samples = append(samples, object{"labels": fmt.Sprintf("{alertname=%q,%s", name, labels), "value": 1})
+		}
+
+		const fired = `group without (alertstate, severity) (last_over_time(ALERTS{alertstate="firing", severity!="none"}[%dm1s]))`
+		checks = append(checks, object{
+			"expr":        fmt.Sprintf(fired, p.to-p.from),
+			"eval_time":   fmt.Sprintf("%dm", p.to),
+			"exp_samples": samples,
+		})
 	}
 
-	check := object{
-		"expr":        `group without (alertstate, severity) (count_over_time(ALERTS{alertstate="firing"}[1d]))`,
-		"eval_time":   fmt.Sprintf("%dm", minutes),
-		"exp_samples": samples,
-	}
 	text, err := json.Marshal(object{
 		"rule_files":       files,
 		"group_eval_order": groups,
-		"tests":            []object{{"interval": "1m", "input_series": inputs, "promql_expr_test": []object{check}}},
+		"tests":            []object{{"interval": "1m", "input_series": inputs, "promql_expr_test": checks}},
 	})
 	if err != nil {
 		t.Fatal(err)

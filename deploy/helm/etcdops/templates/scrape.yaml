@@ -12,7 +12,7 @@ tlsConfig:
 
 {{/* The exporter's /metrics also has the metrics of a single cluster; the job etcd_cluster adds the label `cluster` to them. */}}
 {{- define "etcdops.exporterMetrics" -}}
-- {sourceLabels: [__name__], regex: etcdops_exporter_config_.+|etcd_exporter_.+|(go|process|promhttp)_.+, action: keep}
+- {sourceLabels: [__name__], regex: etcdops_exporter_(config|cluster_config|shard)_.+|etcd_exporter_.+|(go|process|promhttp)_.+, action: keep}
 {{- end }}
 
 {{/* etcd's own series that alerts and dashboards need: a copy of the list in deploy/prometheus.yml. */}}

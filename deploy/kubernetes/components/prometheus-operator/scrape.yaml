@@ -84,5 +84,5 @@ spec:
     - targets: ['etcd-exporter.etcdops.svc:10379']
   metricRelabelings:
     - sourceLabels: [__name__]
-      regex: etcdops_exporter_config_.+|etcd_exporter_.+|(go|process|promhttp)_.+
+      regex: etcdops_exporter_(config|cluster_config|shard)_.+|etcd_exporter_.+|(go|process|promhttp)_.+
       action: keep

@@ -1,0 +1,348 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package rules
+
+import (
+	"fmt"
+	"maps"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/etcdops/etcdops/test/stack"
+)
+
+// forever is later than the end of any test.
+const forever = 999
+
+// process is an exporter that the shipped configuration scrapes for some time. Its target vanishes
+// afterwards.
+type process struct {
+	instance string
+	shard    string // I/N; default: 0/1
+	job      string // of /metrics; default: etcd_exporter
+	from, to int    // minutes; without `to`, it never stops
+}
+
+// during returns the values of a series that exists while the process runs, but not from minute end.
+func (p process) during(value string, end int) string {
+	if p.to != 0 {
+		end = min(end, p.to)
+	}
+	return strings.Repeat("_ ", p.from) + fmt.Sprintf("%sx%d stale", value, end-p.from-1)
+}
+
+// target returns the labels of /metrics.
+func (p process) target() string {
+	if p.job == "" {
+		p.job = "etcd_exporter"
+	}
+	return fmt.Sprintf("job=%q,instance=%q", p.job, p.instance)
+}
+
+// probe returns the labels of a cluster's /probe.
+func (p process) probe(name string) string {
+	return fmt.Sprintf(`job="etcd_cluster",instance=%q,cluster=%q`, p.instance, name)
+}
+
+func valid(name, target string) string {
+	return fmt.Sprintf("etcdops_exporter_cluster_config_valid{name=%q,%s}", name, target)
+}
+
+func reached(target string) string {
+	return `etcdops_exporter_collector_success{collector="etcd",` + target + "}"
+}
+
+// shardInfo returns the series of the process itself.
+func (p process) shardInfo(target string) series {
+	if p.shard == "" {
+		p.shard = "0/1"
+	}
+	shard, shards, _ := strings.Cut(p.shard, "/")
+	return series{
+		fmt.Sprintf("etcdops_exporter_shard_info{shard=%q,shards=%q,%s}", shard, shards, target): p.during("1", forever),
+		"up{" + target + "}": p.during("1", forever),
+	}
+}
+
+// scrape returns the series of a healthy cluster, up to the minute before end.
+func (p process) scrape(name, target string, end int) series {
+	values := p.during("1", end)
+	return series{
+		valid(name, target): values,
+		reached(target):     values,
+		`etcdops_endpoint_up{url="a",` + target + "}": values,
+	}
+}
+
+// until returns the series of a process with a cluster that is removed in minute end.
+func (p process) until(end int, name string) series {
+	return merge(p.shardInfo(p.target()), p.scrape(name, p.probe(name), end), series{valid(name, p.target()): p.during("1", end)})
+}
+
+// with returns the series of a process with healthy clusters.
+func (p process) with(names ...string) series {
+	s := p.shardInfo(p.target())
+	for _, name := range names {
+		maps.Copy(s, p.until(forever, name))
+	}
+	return s
+}
+
+// alone returns the series of a process whose /metrics has its only cluster.
+func (p process) alone(labels string) series {
+	return merge(p.shardInfo(p.target()+labels), p.scrape("default", p.target()+labels, forever))
+}
+
+func down(name string) string { return fmt.Sprintf("EtcdExporterDown{cluster=%q}", name) }
+
+func degraded(name, reason string) string {
+	return fmt.Sprintf("EtcdMonitoringDegraded{cluster=%q,reason=%q}", name, reason)
+}
+
+// render returns a directory with the rules for other knobs.
+func render(t *testing.T, knobs map[string]string) string {
+	t.Helper()
+	dir := t.TempDir()
+	if err := stack.Render(t.Context(), root, dir, knobs); err != nil {
+		t.Fatal(err)
+	}
+	return filepath.Join(dir, "alerts")
+}
+
+// TestFleet changes clusters and exporters in minute 10.
+func TestFleet(t *testing.T) {
+	t.Parallel()
+
+	// Without this group, nothing asks for etcd's own metrics.
+	rules := render(t, map[string]string{"groups+": "{ performance: false }"})
+
+	const shardMissing = `EtcdMonitoringDegraded{reason="shards",shards="2"}`
+	x := process{instance: "x"}
+	y := process{instance: "y"}
+	dying := process{instance: "x", to: 10}
+	late := process{instance: "x", from: 10}
+
+	for _, test := range []struct {
+		name    string
+		input   series
+		minutes int      // default: 30
+		want    []string // they fire at the end, and no others before
+	}{
+		{name: "a cluster is removed", input: merge(x.with("a"), x.until(10, "b"))},
+		{
+			name:  "a cluster is removed, but not its target",
+			input: merge(x.with("a"), x.until(10, "b"), series{"up{" + x.probe("b") + "}": "1x9 0x99"}),
+		},
+		{name: "the last cluster is removed", input: x.until(10, "a")},
+		{name: "a cluster is renamed", input: merge(x.until(10, "a"), late.with("b"), x.with())},
+		{
+			name:  "a cluster is removed while the pod is replaced",
+			input: merge(dying.with("a", "b"), process{instance: "y", from: 12}.with("a")),
+		},
+		{
+			name:    "the exporter's target vanishes, after a cluster was removed",
+			input:   merge(dying.with("a"), dying.until(3, "b")),
+			minutes: 150,
+			want:    []string{down("a")},
+		},
+		{
+			name:    "one of two exporters in a job vanishes, and the other is replaced later",
+			input:   merge(dying.with("a"), process{instance: "y", to: 22}.with("b"), process{instance: "z", from: 20}.with("b")),
+			minutes: 40,
+			want:    []string{down("a")},
+		},
+		{
+			name:  "an exporter vanishes, and one of another job starts",
+			input: merge(dying.with("a"), process{instance: "y", job: "other", from: 11}.with("b")),
+			want:  []string{down("a")},
+		},
+		{
+			name: "an exporter fails, and another starts in its job",
+			input: merge(dying.with("a"), process{instance: "y", from: 11}.with("b"), series{
+				"up{" + x.target() + "}": "1x9 0x99",
+			}),
+			want: []string{down("a")},
+		},
+		{
+			name:  "one of two exporters of the same clusters dies, and a cluster is removed from the other",
+			input: merge(dying.with("a", "b"), y.with("a"), y.until(15, "b")),
+		},
+		{
+			name: "a shard vanishes, and a cluster is removed from the other",
+			input: merge(
+				process{instance: "x", shard: "0/2", to: 10}.with("a"),
+				process{instance: "y", shard: "1/2"}.until(11, "b"),
+			),
+			minutes: 45,
+			want:    []string{down("a"), shardMissing},
+		},
+		{name: "a shard never starts", input: process{instance: "x", shard: "0/2"}.with("a"), want: []string{shardMissing}},
+		{
+			name: "two shards become one, without one of the clusters",
+			input: merge(
+				process{instance: "x", shard: "0/2", to: 10}.with("a"),
+				process{instance: "y", shard: "1/2", to: 10}.with("b", "c"),
+				process{instance: "z", from: 11}.with("a", "b"),
+			),
+		},
+		{
+			name: "a cluster moves to a shard that never starts",
+			input: merge(
+				process{instance: "x", shard: "0/2", from: 10}.with(), dying.with("b"), x.scrape("a", x.probe("a"), forever),
+				series{valid("a", x.target()): "1x99", "up{" + x.target() + "}": "1x99"},
+			),
+			want: []string{down("b"), shardMissing},
+		},
+		{
+			name:  "listed clusters are not scraped: one any more, one never",
+			input: merge(x.until(10, "a"), series{valid("a", x.target()): "1x99", valid("b", x.target()): "1x99"}),
+			want:  []string{down("a"), down("b")},
+		},
+		{
+			name:  "Prometheus does not scrape /metrics",
+			input: merge(x.scrape("a", x.probe("a"), 10), x.scrape("b", x.probe("b"), forever)),
+			want:  []string{down("a")},
+		},
+		{
+			name: "Prometheus relabels the clusters, and one is removed",
+			input: merge(
+				x.with(), x.scrape("a", x.probe("eu-a"), forever), x.scrape("b", x.probe("eu-b"), 10),
+				series{valid("a", x.target()): "1x99", valid("b", x.target()): "1x9 stale"},
+			),
+		},
+		{
+			name:  "/metrics and /probe have different instances",
+			input: merge(x.with(), y.scrape("a", y.probe("a"), 10), series{valid("a", x.target()): "1x9 stale"}),
+		},
+		{name: "a cluster at /metrics has no label", input: x.alone("")},
+		{name: "a cluster at /metrics gets another label", input: merge(dying.alone(inProd), late.alone(`,cluster="eu"`))},
+		{
+			name:  "one of two clusters at /metrics vanishes",
+			input: merge(dying.alone(inProd), y.alone(`,cluster="eu"`)),
+			want:  []string{down("prod")},
+		},
+		{
+			name:  "a cluster at /metrics is invalid",
+			input: merge(x.shardInfo(x.target()+inProd), series{valid("default", x.target()+inProd): "0x99"}),
+			want:  []string{degraded("prod", "cluster_configuration")},
+		},
+		{
+			name: "clusters are invalid: from the start, later, with the last valid file, and in the remediator",
+			input: merge(x.until(10, "b"), x.with("c", "d"), series{
+				valid("a", x.target()):   "0x99",
+				valid("a", x.probe("a")): "0x99",
+				valid("b", x.target()):   "1x9 0x99",
+				valid("b", x.probe("b")): "1x9 0x99",
+				valid("c", x.target()):   "1x9 0x99",
+				valid("c", x.probe("c")): "1x9 0x99",
+
+				`etcdops_remediation_cluster_config_valid{cluster="a"}`: "0x99",
+				`etcdops_remediation_cluster_config_valid{cluster="d"}`: "0x99",
+			}),
+			want: []string{
+				degraded("a", "cluster_configuration"), degraded("b", "cluster_configuration"),
+				degraded("c", "cluster_configuration"), degraded("d", "cluster_configuration"),
+			},
+		},
+		{
+			name: "one cluster waits eight minutes for its turn, the other forever",
+			input: merge(x.with("a", "b"), series{
+				reached(x.probe("a")): "0x7 1x99",
+				reached(x.probe("b")): "0x99",
+
+				`etcdops_endpoint_up{url="a",` + x.probe("a") + "}": "_x8 1x99",
+				`etcdops_endpoint_up{url="a",` + x.probe("b") + "}": "_",
+			}),
+			want: []string{degraded("b", "busy")},
+		},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			end := max(30, test.minutes)
+			expectPeriods(t, rules, test.input, period{to: end, want: test.want}, period{from: end, to: end, want: test.want})
+		})
+	}
+}
+
+// TestRemovedWithFaults removes a cluster whose alerts would last for an hour or more.
+func TestRemovedWithFaults(t *testing.T) {
+	t.Parallel()
+
+	const (
+		removed  = 25
+		endpoint = `{url="https://10.0.0.1:2379",` + exporter + "}"
+		requests = `grpc_server_handled_total{grpc_type="unary",grpc_method="Put",instance="10.0.0.1:2381",` + forwarded
+	)
+	p := process{instance: "exporter"}
+	c := cluster{id: "a"}
+
+	input := merge(
+		vanishing(merge(c.exporter(exporter), c.own(forwarded)), removed),
+		p.with(),
+		series{
+			valid("prod", p.target()): "1x24 stale",
+			valid("prod", exporter):   "1x24 stale",
+
+			`etcdops_member_healthy{member="m1",member_id="a1",` + exporter + "}":       strings.Repeat("1 1 0 0 0 ", 5) + "stale",
+			`etcdops_exporter_collector_success{collector="keyspace",` + exporter + "}": "0x24 stale",
+			"etcdops_cluster_hash_consistent{" + exporter + "}":                         "0x24 stale",
+			"etcdops_endpoint_revision" + endpoint:                                      "900x14 100x9 stale",
+			"etcdops_endpoint_raft_term" + endpoint:                                     "1+9x24 stale",
+			requests + `,grpc_code="OK"}`:                                               "0+1000x24 stale",
+			requests + `,grpc_code="Unavailable"}`:                                      "0+12x24 stale",
+
+			heartbeat: "0+60x99",
+			`etcdops_remediation_runs_total{cluster="prod",policy="p",outcome="failed"}`: "0x5 1x18 stale",
+			`etcdops_remediation_webhook_alerts_total{matched="unknown_cluster"}`:        "0x25 1 2 3x99",
+		},
+		// The remediator's alerts need a cluster that stays.
+		p.with("other"),
+		series{`etcd_server_has_leader{job="etcd",cluster="other",instance="o"}`: "1x99"},
+	)
+
+	expectPeriods(t, filepath.Join(root, "alerts"), input,
+		period{from: removed, to: removed, want: []string{
+			`EtcdDataInconsistent{cluster="prod"}`,
+			`EtcdErrorBudgetBurn{cluster="prod"}`,
+			`EtcdLeaderChanges{cluster="prod"}`,
+			`EtcdMemberDown{cluster="prod",member="m1"}`,
+			`EtcdMonitoringDegraded{cluster="prod",reason="collector",collector="keyspace"}`,
+			`EtcdRemediationFailed{cluster="prod",policy="p",reason="failed"}`,
+			`EtcdRevisionRegressed{cluster="prod"}`,
+		}},
+		period{from: removed + 10, to: removed + 40},
+	)
+}
+
+// TestUnknownAfterRemoval checks that a removal does not hide alerts that the remediator keeps rejecting.
+func TestUnknownAfterRemoval(t *testing.T) {
+	p := process{instance: "exporter"}
+	input := merge(p.with("prod"), p.until(3, "old"), series{
+		heartbeat: "0+60x99",
+		`etcdops_remediation_webhook_alerts_total{matched="unknown_cluster"}`: "0+0.1x99",
+		`etcd_server_has_leader{instance="a",` + direct + "}":                 "1x99",
+	})
+
+	expectPeriods(t, filepath.Join(root, "alerts"), input,
+		period{from: 35, to: 35, want: []string{`EtcdRemediatorUnreachable{cluster="prod"}`}})
+}
+
+// TestRemovedButScraped checks that etcd's own metrics still alert after the exporter has left.
+func TestRemovedButScraped(t *testing.T) {
+	p := process{instance: "exporter"}
+	input := merge(p.until(2, "prod"), cluster{id: "a", down: 1}.own(direct))
+
+	expectPeriods(t, filepath.Join(root, "alerts"), input,
+		period{from: 15, to: 15, want: []string{`EtcdMemberDown{cluster="prod",etcd_job="etcd",member="10.0.0.1:2381"}`}})
+}
+
+// TestRoutingLabels checks that alerts have the labels of their cluster, also without its exporter.
+func TestRoutingLabels(t *testing.T) {
+	t.Parallel()
+
+	p := process{instance: "x", to: 3}
+	input := merge(p.with("b"), p.scrape("a", p.probe("a")+`,team="red"`, forever), series{valid("a", p.target()): "1x2 stale"})
+
+	expectPeriods(t, render(t, map[string]string{"routingLabels": "['team', 'tier']"}), input,
+		period{to: 70, want: []string{`EtcdExporterDown{cluster="a",team="red"}`, down("b")}})
+}
