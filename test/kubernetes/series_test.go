@@ -29,6 +29,10 @@ const maxSeries = 1200
 // TestSeriesLists checks that all manifests keep the same series of etcd as deploy/prometheus.yml.
 func TestSeriesLists(t *testing.T) {
 	want := formatYAML(t, hostJob(t, "etcd")["metric_relabel_configs"])
+	sharded := field[[]any](parseYAML(t, shipped(t, "deploy/prometheus-shards.yml")), "scrape_configs")
+	if got := formatYAML(t, field[[]any](sharded[len(sharded)-1], "metric_relabel_configs")); got != want {
+		t.Errorf("deploy/prometheus-shards.yml has the list\n%s\nwant\n%s", got, want)
+	}
 	want = strings.ReplaceAll(want, "source_labels", "sourceLabels")
 
 	all := examples(t)

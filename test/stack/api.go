@@ -128,6 +128,20 @@ func (s *Stack) Series(ctx context.Context, query string, since time.Time) (int,
 	return len(answer.Data.Result), err
 }
 
+// Sample is one result of a query.
+type Sample struct {
+	Labels map[string]string `json:"metric"`
+}
+
+// Query returns the current result of a query from a program that is a Prometheus.
+func (p *Program) Query(ctx context.Context, query string) ([]Sample, error) {
+	var answer struct {
+		Data struct{ Result []Sample }
+	}
+	err := get(ctx, p.URL+"/api/v1/query?query="+url.QueryEscape(query), &answer)
+	return answer.Data.Result, err
+}
+
 // Run is a run of the remediator.
 type Run struct {
 	ID         string    `json:"id"`

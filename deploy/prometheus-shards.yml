@@ -1,0 +1,58 @@
+# Prometheus with three exporters that share the same configuration files:
+#
+#   etcd_exporter --config.file=etcdops.yml --shard=0/3    # on exporter-0; 1/3 and 2/3 on the others
+#
+# Take `alerting` and the other jobs from prometheus.yml. docs/exporter.md explains shards.
+global:
+  scrape_interval: 30s
+  scrape_timeout: 10s
+  evaluation_interval: 30s
+
+rule_files:
+  - alerts/*.yaml
+
+scrape_configs:
+  # The exporters themselves. By their lists of clusters, the alerts tell a removed cluster from a
+  # dead exporter.
+  - job_name: etcd_exporter
+    static_configs:
+      - targets: ['exporter-0:10379', 'exporter-1:10379', 'exporter-2:10379']
+
+  # Each shard lists only its own clusters, so each needs its own address: no load balancer.
+  - job_name: etcd_cluster
+    http_sd_configs:
+      - {url: 'http://exporter-0:10379/sd', refresh_interval: 1m}
+      - {url: 'http://exporter-1:10379/sd', refresh_interval: 1m}
+      - {url: 'http://exporter-2:10379/sd', refresh_interval: 1m}
+
+  - job_name: etcd
+    http_sd_configs:
+      - {url: 'http://exporter-0:10379/sd/native', refresh_interval: 1m}
+      - {url: 'http://exporter-1:10379/sd/native', refresh_interval: 1m}
+      - {url: 'http://exporter-2:10379/sd/native', refresh_interval: 1m}
+    # The series that alerts and dashboards need: a copy of the list in deploy/prometheus.yml.
+    metric_relabel_configs:
+      - source_labels: [__name__]
+        action: keep
+        regex: "etcd_server_(id|version|has_leader|is_leader|is_learner|quota_backend_bytes)\
+          |etcd_server_(leader_changes_seen_total|heartbeat_send_failures_total|proposals_.+|slow_.+)\
+          |etcd_mvcc_(db_total_size_.+|(put|delete|range|txn)_total)\
+          |etcd_debugging_mvcc_((current|compact)_revision|(keys|watcher|slow_watcher)_total)\
+          |etcd_disk_(defrag_inflight|(wal_fsync|backend_commit)_duration_seconds_.+)\
+          |etcd_network_(active_peers|client_grpc_.+|peer_.+)\
+          |grpc_server_(started_total|handled_total|handling_seconds_bucket)\
+          |process_(cpu_seconds_total|resident_memory_bytes|open_fds|max_fds|start_time_seconds)\
+          |go_gc_gomemlimit_bytes|go_memstats_heap_inuse_bytes"
+      # Requests of administrators.
+      - source_labels: [grpc_method]
+        action: drop
+        regex: Auth[A-Z].*|User.*|Role.*|Member.*|Hash.*|Alarm|Defragment|Downgrade|MoveLeader|Snapshot
+      # Errors that the client caused. Streams keep all codes: open ones are started minus handled.
+      - source_labels: [grpc_type, grpc_code]
+        action: drop
+        regex: "unary;(Aborted|AlreadyExists|Canceled|FailedPrecondition|InvalidArgument\
+          |NotFound|OutOfRange|PermissionDenied|Unauthenticated|Unimplemented)"
+      # Of the histograms by method (--metrics=extensive), only those of reads, writes and logins.
+      - source_labels: [grpc_method, le]
+        action: keep
+        regex: ;.*|.*;|(Range|Put|DeleteRange|Txn|Lease(Grant|Revoke|TimeToLive)|Authenticate);.+
