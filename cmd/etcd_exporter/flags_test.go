@@ -52,7 +52,7 @@ func TestBadCommandLines(t *testing.T) {
 		"--backup.interval=0s":                   "--backup.interval",
 		"argument":                               "argument",
 		"--config.file=/nonexistent/etcdops.yml": "/nonexistent/etcdops.yml",
-		"--etcd.endpoints=10.0.0.1":         "--etcd.endpoints",
+		"--etcd.endpoints=10.0.0.1":              "--etcd.endpoints",
 		"--etcd.endpoints=http://u:p@10.0.0.1:1": "--etcd.endpoints",
 
 		"--etcd.endpoints=https://a:1 --etcd.cert-file=/nonexistent": "--etcd.",

@@ -71,7 +71,7 @@ type objectSize struct {
 }
 
 // Status looks at a cluster for at most timeout, and prints what it has found as text or json. It
-// returns the level of the worst problem. Faults of the cluster are no errors.
+// returns the level of the worst problem. A fault of the cluster is not an error.
 func Status(ctx context.Context, o Options, target Target, timeout time.Duration, output string, out io.Writer) (Level, error) {
 	found, source, err := target.find(1)
 	if err != nil {

@@ -31,10 +31,10 @@ const (
 )
 
 type limits struct {
-	searchRequests int   // after so many requests, no further directory is opened
+	searchRequests int   // after that many requests, no further directory is opened
 	directoryParts int   // the rest of a directory is estimated as a whole
 	sampleRequests int   // shared by all regions
-	sampleKeys     int64 // samples are drawn from so many keys at the start of a region
+	sampleKeys     int64 // samples are drawn from that many keys at the start of a region
 }
 
 func (e Effort) limits() limits {
