@@ -23,6 +23,9 @@ import (
 // on network file systems, and with the links by which the kubelet updates a volume.
 const RefreshInterval = 5 * time.Second
 
+// readTimeout is how long the credentials of one cluster can delay the others.
+const readTimeout = 5 * time.Second
+
 // Failure is a cluster with a bad file or missing credentials.
 type Failure struct {
 	// Name is that of the cluster. If no version of its file could be read, it is the name of the
@@ -184,13 +187,18 @@ func (l *Loader) config() *Config {
 	current := map[string]definition{}
 	for _, name := range names {
 		previous, wasInUse := l.current[name]
-		d, err := choose(byName[name], previous)
+		preferred := l.file
+		if wasInUse {
+			preferred = previous.at.file
+		}
+
+		d, isAmbiguous, err := choose(byName[name], preferred)
 		if err != nil {
 			c.Failed = append(c.Failed, Failure{Name: name, Labels: d.cluster.Labels, Err: err})
 		}
 
 		switch {
-		case d.err == nil:
+		case d.err == nil && !isAmbiguous:
 			current[name] = *d
 		case wasInUse:
 			current[name] = previous
@@ -208,27 +216,28 @@ func (l *Loader) config() *Config {
 	return &c
 }
 
-// choose returns one of the definitions of a name, and what is wrong with any of them. A second
-// file cannot take over a cluster that is in use.
-func choose(all []*definition, previous definition) (*definition, error) {
-	chosen := all[0]
-	inUse := slices.IndexFunc(all, func(d *definition) bool { return previous.at.report != nil && d.at.file == previous.at.file })
-	valid := slices.IndexFunc(all, func(d *definition) bool { return d.err == nil })
-	if inUse >= 0 {
-		chosen = all[inUse]
-	} else if valid >= 0 {
-		chosen = all[valid]
+// choose returns one of the definitions of a name, and what is wrong with any of them. The preferred
+// file wins, so that a second one cannot take over a cluster. Among others, it is ambiguous which
+// etcd the name stands for, and none may be used.
+func choose(all []*definition, preferred string) (chosen *definition, isAmbiguous bool, err error) {
+	candidates := slices.DeleteFunc(slices.Clone(all), func(d *definition) bool { return d.at.file != preferred })
+	if len(candidates) == 0 {
+		candidates = slices.DeleteFunc(slices.Clone(all), func(d *definition) bool { return d.nameIsGuessed })
+	}
+	chosen = all[0]
+	if len(candidates) > 0 {
+		chosen = candidates[0]
 	}
 
 	var errs []error
 	for _, d := range all {
 		errs = append(errs, d.err)
-		if d != chosen && d.err == nil {
+		if d != chosen && !d.nameIsGuessed {
 			_, text := d.at.field("name").message("the name is already used in %s: rename or remove one of the two", chosen.at.file)
 			errs = append(errs, errors.New(text))
 		}
 	}
-	return chosen, errors.Join(errs...)
+	return chosen, len(candidates) > 1, errors.Join(errs...)
 }
 
 // definition is a cluster as one file has it.
@@ -239,22 +248,57 @@ type definition struct {
 	cluster  Cluster // validated; with an error, only its name and labels can be used
 	err      error
 	warnings []string
+
+	nameIsGuessed bool         // from the name of a bad file
+	checking      chan checked // of a validation that hangs, or nil
 }
 
-// check validates the cluster and reads its credentials.
+// checked is the result of a validation.
+type checked struct {
+	cluster Cluster
+	report  *report
+}
+
+// check validates the cluster and reads its credentials. If those are on a dead file system, it
+// fails after readTimeout, and later calls only look whether that attempt has ended.
 func (d *definition) check() []problem {
-	r := &report{file: d.at.file, lines: d.at.lines, flags: d.at.flags}
+	newPlace := func() place {
+		return place{report: &report{file: d.at.file, lines: d.at.lines, flags: d.at.flags}, path: d.at.path}
+	}
+	if d.checking != nil && len(d.checking) == 0 {
+		return nil
+	}
 
-	// The validation changes lists, and an earlier result may still be in use.
-	c := *d.decoded
-	c.Endpoints = slices.Clone(c.Endpoints)
-	c.Backups = slices.Clone(c.Backups)
-	c.check(place{report: r, path: d.at.path})
+	if d.checking == nil {
+		// The validation changes lists, and an earlier result may still be in use.
+		c := *d.decoded
+		c.Endpoints = slices.Clone(c.Endpoints)
+		c.Backups = slices.Clone(c.Backups)
 
-	d.cluster = c
-	d.err = r.err()
-	d.warnings = r.warnings
-	return r.problems
+		at := newPlace()
+		done := make(chan checked, 1)
+		d.checking = done
+		go func() {
+			c.check(at)
+			done <- checked{cluster: c, report: at.report}
+		}()
+	}
+
+	var result checked
+	select {
+	case result = <-d.checking:
+		d.checking = nil
+	case <-time.After(readTimeout):
+		at := newPlace()
+		at.fileErrorf("reading its certificates or its password takes more than %s: check the file system", readTimeout)
+		result = checked{cluster: *d.decoded, report: at.report}
+		result.cluster.Labels = nil // not validated
+	}
+
+	d.cluster = result.cluster
+	d.err = result.report.err()
+	d.warnings = result.report.warnings
+	return result.report.problems
 }
 
 // clusterFile is a file that matches cluster_files.
@@ -269,7 +313,7 @@ type clusterFile struct {
 func (l *Loader) readFiles(all bool) (changed bool) {
 	files := map[string]*clusterFile{}
 	for _, path := range l.paths() {
-		data, err := readRegularFile(path)
+		data, err := readClusterFile(path)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
@@ -305,9 +349,13 @@ func (l *Loader) paths() []string {
 		found, _ := filepath.Glob(pattern) // the pattern is valid
 		paths = append(paths, found...)
 
-		// Glob ignores a directory that cannot be read, but its clusters were not removed.
+		// Glob ignores a directory that cannot be read. That is an error, and its clusters were not
+		// removed.
+		if _, err := os.ReadDir(filepath.Dir(pattern)); errors.Is(err, fs.ErrPermission) {
+			paths = append(paths, filepath.Dir(pattern)+"/")
+		}
 		for known := range l.files {
-			if matches, _ := filepath.Match(filepath.Clean(pattern), known); matches {
+			if matches, _ := filepath.Match(filepath.Clean(pattern), known); matches && !strings.HasSuffix(known, "/") {
 				paths = append(paths, known)
 			}
 		}
@@ -319,9 +367,17 @@ func (l *Loader) paths() []string {
 	})
 }
 
-// readRegularFile treats a directory, or a pipe that might block, as missing.
-func readRegularFile(path string) ([]byte, error) {
-	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
+// readClusterFile returns fs.ErrNotExist only for what is no mistake: a file that was removed, a
+// subdirectory, or a pipe. A path that ends with a slash is a directory that cannot be read.
+func readClusterFile(path string) ([]byte, error) {
+	info, err := os.Stat(path)
+	_, linkErr := os.Lstat(path)
+	switch {
+	case strings.HasSuffix(path, "/"):
+		return nil, errors.New("cannot read the directory: permission denied")
+	case errors.Is(err, fs.ErrNotExist) && linkErr == nil:
+		return nil, errors.New("the target of the link does not exist")
+	case err == nil && !info.Mode().IsRegular():
 		return nil, fs.ErrNotExist
 	}
 	return readFile(path)
@@ -395,12 +451,12 @@ func failAll(path string, old *clusterFile, err error) []*definition {
 	at := place{report: &report{file: path}}
 	if old == nil || len(old.clusters) == 0 {
 		name := strings.TrimSuffix(filepath.Base(path), filepath.Ext(path))
-		return []*definition{{at: at, cluster: Cluster{Name: invalidInName.ReplaceAllString(name, "_")}, err: err}}
+		return []*definition{{at: at, cluster: Cluster{Name: invalidInName.ReplaceAllString(name, "_")}, err: err, nameIsGuessed: true}}
 	}
 
 	var all []*definition
 	for _, d := range old.clusters {
-		all = append(all, &definition{at: at, cluster: d.cluster, err: err})
+		all = append(all, &definition{at: at, cluster: d.cluster, err: err, nameIsGuessed: d.nameIsGuessed})
 	}
 	return all
 }

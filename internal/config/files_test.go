@@ -3,11 +3,14 @@
 package config
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 )
 
 func writeFiles(t *testing.T, dir string, files map[string]string) {
@@ -80,6 +83,8 @@ func TestClustersComeAndGo(t *testing.T) {
 		{name: "an internal label", write: map[string]string{"c/p.yml": clusterText("p", 2, "labels: {__address__: x}")}, want: "m:1 p:1 failed:p", wantErr: "invalid label name"},
 		{name: "a name that is in use", remove: "c/p.yml", write: map[string]string{"c/a.yml": clusterText("m", 9, "")}, want: "m:1 failed:m", wantErr: "already used in"},
 		{name: "the name becomes free", remove: "c/m.yml", want: "m:9"},
+		{name: "a new name twice", write: map[string]string{"c/y.yml": clusterText("z", 1, ""), "c/z.yml": clusterText("z", 2, "")}, want: "m:9 failed:z", wantErr: "already used in"},
+		{name: "one of them is removed", remove: "c/y.yml", want: "m:9 z:2"},
 	} {
 		writeFiles(t, dir, step.write)
 		if step.remove != "" {
@@ -95,6 +100,34 @@ func TestClustersComeAndGo(t *testing.T) {
 		if changed && (summary(c) != step.want || !strings.Contains(fmt.Sprint(c.Err()), step.wantErr)) {
 			t.Fatalf("%s: %s, %v; want %s, %s", step.name, summary(c), c.Err(), step.want, step.wantErr)
 		}
+	}
+}
+
+func TestUnreadableFiles(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	writeFiles(t, dir, map[string]string{
+		"etcdops.yml": "cluster_files: [c/*]",
+		"c/a":         clusterText("a", 1, "auth: {username: u, password_file: ../pipe}"),
+		"c/b":         clusterText("b", 1, ""),
+	})
+	pipe := filepath.Join(dir, "pipe") // blocks as a dead file system does
+	if err := errors.Join(syscall.Mkfifo(pipe, 0o600), os.Symlink("nowhere", filepath.Join(dir, "c/link"))); err != nil {
+		t.Fatal(err)
+	}
+
+	loader := NewLoader(filepath.Join(dir, "etcdops.yml"))
+	c, err := loader.Load()
+	if err != nil || summary(c) != "b:1 failed:a failed:link" {
+		t.Fatalf("%+v, %v", c, err)
+	}
+
+	writeFiles(t, dir, map[string]string{"pipe": "secret"})
+	for changed := false; !changed; time.Sleep(time.Millisecond) {
+		c, changed = loader.Refresh()
+	}
+	if summary(c) != "a:1 b:1 failed:link" {
+		t.Errorf("after the file system has answered: %s", summary(c))
 	}
 }
 
