@@ -329,6 +329,10 @@ func SocketPath(url string) (path string, ok bool) {
 // clientURL normalizes the client URL of a member. As in etcdctl, HOST:PORT and unix: use TLS if
 // there is a setting for it.
 func (c *Cluster) clientURL(raw string) (string, error) {
+	if strings.HasPrefix(raw, ":") {
+		raw = "127.0.0.1" + raw
+	}
+
 	hasTLS := c.TLS != TLS{}
 	switch path, isSocket := SocketPath(raw); {
 	case isSocket && (path == "" || strings.HasSuffix(path, "/")):

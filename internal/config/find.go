@@ -147,11 +147,13 @@ func (f *finder) findEndpoints(root string) (source string, err error) {
 
 	const variable = "ETCDCTL_ENDPOINTS"
 	if text := f.getenv(variable); text != "" {
-		for endpoint := range strings.SplitSeq(text, ",") {
-			c.Endpoints = append(c.Endpoints, strings.TrimSpace(endpoint))
-		}
+		c.Endpoints = AppendEndpoints(nil, text)
 		f.origins[onlyCluster+"endpoints"] = variable
 		return variable, nil
+	}
+
+	if f.getenv("ETCDCTL_DISCOVERY_SRV") != "" { // any other cluster would be the wrong one
+		return "ETCDCTL_DISCOVERY_SRV", errors.New("SRV records are not supported: name a member with --etcd.endpoints")
 	}
 
 	if source, err := f.readHost(root); source != "" {
@@ -160,6 +162,18 @@ func (f *finder) findEndpoints(root string) (source string, err error) {
 
 	c.Endpoints = []string{"127.0.0.1:2379"}
 	return "etcd's default address", nil
+}
+
+// AppendEndpoints appends those of a flag or variable, which are separated by commas. Like etcdctl,
+// it accepts quotes, and empty and repeated entries.
+func AppendEndpoints(endpoints []string, text string) []string {
+	for endpoint := range strings.SplitSeq(text, ",") {
+		endpoint = strings.Trim(endpoint, " \t\"")
+		if endpoint != "" && !slices.Contains(endpoints, endpoint) {
+			endpoints = append(endpoints, endpoint)
+		}
+	}
+	return endpoints
 }
 
 // readHost reads the files of a Kubernetes distribution. source is empty if there is none.

@@ -4,6 +4,7 @@
 package etcdflags
 
 import (
+	"errors"
 	"strconv"
 	"strings"
 
@@ -37,11 +38,14 @@ func Add(flag func(name, help string) *kingpin.FlagClause, c *config.Cluster) {
 	flag("etcd.probe-key", "Key that health checks read, without its value. It need not exist.").Default("health").StringVar(&c.ProbeKey)
 }
 
-// list is a kingpin.Value that collects values that are separated by commas.
+// list is a kingpin.Value that collects endpoints that are separated by commas.
 type list []string
 
 func (l *list) Set(text string) error {
-	*l = append(*l, strings.Split(text, ",")...)
+	*l = config.AppendEndpoints(*l, text)
+	if len(*l) == 0 { // such as an unset variable of the shell, which must not select another cluster
+		return errors.New("--etcd.endpoints is empty")
+	}
 	return nil
 }
 
