@@ -178,6 +178,7 @@ func (v *clusterView) describe(now time.Time) {
 		fact("Healthy voters", "%s", v.Voters)
 	}
 	switch n, unknown := c.Last.FailureTolerance(); {
+	case len(voters) == 0:
 	case unknown == "":
 		fact("Failure tolerance", "%d", max(n, 0))
 	case seen < len(voters):

@@ -97,7 +97,10 @@ func Problems(r *collector.Results, now time.Time) []Problem {
 	}
 
 	quorum := r.HasQuorum()
-	if leader := r.HasLeader(); quorum.Status == etcd.False && len(r.Members) == 0 && !r.AnyUp() {
+	survivor := slices.IndexFunc(r.Endpoints, func(e etcd.Answers) bool { return e.Stalled && etcd.IsLoginTimeout(e.StatusErr) })
+	if leader := r.HasLeader(); survivor >= 0 && !r.AnyUp() {
+		add(Critical, "EtcdQuorumLost", noLogin, "%s", r.Endpoints[survivor].URL)
+	} else if quorum.Status == etcd.False && len(r.Members) == 0 && !r.AnyUp() {
 		add(Critical, "EtcdQuorumLost", noAnswer, "the member list is unknown, so members at other addresses may still have a quorum")
 	} else if quorum.Status == etcd.False {
 		add(Critical, "EtcdQuorumLost", "The cluster has lost its quorum: writes fail", "%s", quorum.Reason)
@@ -179,6 +182,7 @@ func Problems(r *collector.Results, now time.Time) []Problem {
 // Summaries of problems that have another next step than the rest of their alert.
 const (
 	noAnswer      = "No endpoint answers"
+	noLogin       = "A member is running, but the login times out, as it does without a quorum"
 	cannotConnect = "The exporter cannot connect to an endpoint"
 )
 
@@ -226,6 +230,9 @@ func (p Problem) withNextStep() Problem {
 	switch p.Summary {
 	case noAnswer:
 		p.Next = "Check the endpoints, and whether etcd runs there. Ask another member before you restart any."
+		p.Command = ""
+	case noLogin:
+		p.Next = "Do not restart this member. Check the others, and start those that are down."
 		p.Command = ""
 	case cannotConnect:
 		p.Next = "Check the URL, the CA, the client certificate, and the user and password."
