@@ -24,13 +24,6 @@ import (
 const (
 	// collectInterval is how often an inspection asks the collectors whether they are done.
 	collectInterval = 50 * time.Millisecond
-	// minUnexplained is the size in bytes below which it does not matter what else a database has
-	// than its keys.
-	minUnexplained = 4 << 20
-	// Partly empty pages usually add less than usualOverhead to the size of the keys, and at most
-	// maxOverhead: two values of a little more than half a page need two pages.
-	usualOverhead = 0.6
-	maxOverhead   = 1.2
 
 	starvedReason = "requests timed out while this program was waiting for a CPU"
 )
@@ -51,18 +44,7 @@ type inspection struct {
 type sizes struct {
 	keyspace.Estimate
 	prefix string // empty, unless the user may only read the keys below it
-	rest   int64  // bytes in use that the estimate does not explain; 0 if that is the usual overhead
 	err    error
-}
-
-// unexplained returns the bytes of a database that are not in live keys, or 0 if they are less than
-// the given share of their size.
-func (s *sizes) unexplained(inUse int64, overhead float64) int64 {
-	rest := inUse - s.Bytes
-	if s.err != nil || s.prefix != "" || rest < minUnexplained || float64(rest) < overhead*float64(s.Bytes) {
-		return 0
-	}
-	return rest
 }
 
 // storeResult is what is known about a backup store.
@@ -237,8 +219,8 @@ func checkStore(ctx context.Context, store *backup.Store, o *etcd.Observation) s
 	return storeResult{Report: store.Report(), config: store.Config, done: done}
 }
 
-// estimate finds what fills the database. If that matters, or a quick estimate does not explain the
-// size, it makes the same thorough one as etcd_remediator.
+// estimate finds what fills the database. If it is nearly full, the estimate is the same thorough one
+// as that of etcd_remediator.
 func (in *inspection) estimate(ctx context.Context, cluster *etcd.Cluster, o *etcd.Observation) *sizes {
 	reader, ok := o.Reader()
 	if reachable := o.Reachable(); !ok && len(reachable) > 0 { // its reads need no quorum
@@ -255,22 +237,11 @@ func (in *inspection) estimate(ctx context.Context, cluster *etcd.Cluster, o *et
 	}
 
 	s := &sizes{}
-	s.Estimate, s.err = keyspace.EstimateSizes(ctx, client, "", effort)
+	s.Estimate, s.err = keyspace.EstimateDatabase(ctx, client, reader.Status.DBInUse, effort)
 	if prefix := in.config.Keyspaces[0].Prefix; errors.Is(s.err, etcd.ErrPermissionDenied) && strings.HasSuffix(prefix, "/") {
 		s.prefix = prefix
 		s.Estimate, s.err = keyspace.EstimateSizes(ctx, client, prefix, effort)
 	}
-
-	inUse := reader.Status.DBInUse
-	s.rest = s.unexplained(inUse, usualOverhead)
-	if s.rest > 0 && effort == keyspace.Quick {
-		better, err := keyspace.EstimateSizes(ctx, client, "", keyspace.Thorough)
-		if err != nil { // the quick one is still true, with its rest
-			return s
-		}
-		s.Estimate = better
-	}
-	s.rest = s.unexplained(inUse, maxOverhead)
 
 	if s.err != nil && ctx.Err() != nil {
 		s.err = in.late

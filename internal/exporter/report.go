@@ -129,7 +129,7 @@ func publicKeyFacts(private keyFacts) keyFacts {
 	}
 
 	if e := private.Estimate; e != nil {
-		public.Estimate = &estimateFacts{Keys: e.Keys, Bytes: e.Bytes, UnexplainedBytes: e.UnexplainedBytes, Error: e.Error}
+		public.Estimate = &estimateFacts{Keys: e.Keys, Bytes: e.Bytes, Complete: e.Complete, UnexplainedBytes: e.UnexplainedBytes, Error: e.Error}
 		if e.Prefix != "" {
 			public.Estimate.Prefix = publicName(e.Prefix)
 		}

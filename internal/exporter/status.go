@@ -48,6 +48,7 @@ type estimateFacts struct {
 	Prefix           string       `json:"prefix,omitempty"`
 	Keys             *int64       `json:"keys,omitempty"`
 	Bytes            *int64       `json:"bytes,omitempty"`
+	Complete         bool         `json:"all_values_read"`
 	UnexplainedBytes int64        `json:"unexplained_bytes,omitempty"`
 	Groups           []groupSize  `json:"groups,omitempty"`
 	Objects          []objectSize `json:"largest_sampled_keys,omitempty"`
@@ -117,7 +118,7 @@ func (in *inspection) keyFacts() keyFacts {
 		return facts
 	}
 
-	e := &estimateFacts{Prefix: keyName(s.prefix), Keys: new(s.Keys), Bytes: new(s.Bytes), UnexplainedBytes: s.rest}
+	e := &estimateFacts{Prefix: keyName(s.prefix), Keys: new(s.Keys), Bytes: new(s.Bytes), UnexplainedBytes: s.Unexplained, Complete: s.Effort == keyspace.Complete}
 	for _, g := range s.Groups {
 		e.Groups = append(e.Groups, groupSize{
 			Resource: keyName(g.Resource), Namespace: keyName(g.Namespace), Prefix: keyName(g.Prefix),

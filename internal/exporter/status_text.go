@@ -294,7 +294,11 @@ func (s status) sizeTexts() []string {
 		return append(texts, keys)
 	}
 
-	texts = append(texts, fmt.Sprintf("about %s in %s (an estimate from samples):", display.Size(*e.Bytes), keys))
+	source := "samples"
+	if e.Complete {
+		source = "all values"
+	}
+	texts = append(texts, fmt.Sprintf("about %s in %s (an estimate from %s):", display.Size(*e.Bytes), keys, source))
 	for _, g := range e.Groups[:min(len(e.Groups), shownItems)] {
 		texts = append(texts, fmt.Sprintf("%.0f %% %s: %s in %s", 100*g.Share, g.name, display.Size(g.Bytes), keysText(g.Keys)))
 	}

@@ -18,16 +18,19 @@ const (
 	recordOverhead = 50       // approximate bytes that etcd stores next to a key and its value
 	sampleBytes    = 16 << 20 // read per region
 	listedBytes    = 64 << 20 // of the values whose keys one request lists
+	pageValues     = 100      // per request of Complete
+	safePageValues = 10       // fit in an answer, whatever their size is
 	largestObjects = 3        // in an Estimate
 )
 
 // Effort selects how many requests an estimate may send.
 type Effort int
 
-// Thorough tells more directories apart than Quick, and reads more values.
+// Thorough tells more directories apart than Quick, and reads more values. Complete reads all.
 const (
 	Quick Effort = iota
 	Thorough
+	Complete
 )
 
 type limits struct {
@@ -35,13 +38,14 @@ type limits struct {
 	directoryParts int   // the rest of a directory is estimated as a whole
 	sampleRequests int   // shared by all regions
 	sampleKeys     int64 // samples are drawn from that many keys at the start of a region
+	readAll        bool  // instead of samples
 }
 
 func (e Effort) limits() limits {
 	if e == Quick {
 		return limits{searchRequests: 800, directoryParts: 200, sampleRequests: 150, sampleKeys: 200}
 	}
-	return limits{searchRequests: 6000, directoryParts: 1000, sampleRequests: 3000, sampleKeys: 10_000}
+	return limits{searchRequests: 6000, directoryParts: 1000, sampleRequests: 3000, sampleKeys: 10_000, readAll: e == Complete}
 }
 
 // region is a span of keys below one directory, with an estimate of their size.
@@ -129,6 +133,15 @@ func (e *estimator) estimate(ctx context.Context, directory string) ([]region, e
 		}
 		pending = append(pending, children...)
 		slices.SortFunc(pending, func(a, b region) int { return cmp.Compare(b.bytes(), a.bytes()) })
+	}
+
+	if e.readAll {
+		for i := range regions {
+			if err := e.measure(ctx, &regions[i]); err != nil {
+				return nil, err
+			}
+		}
+		return regions, nil
 	}
 
 	// Small regions come first, and leave the requests that they do not need to the others.
@@ -235,6 +248,38 @@ func (e *estimator) sample(ctx context.Context, r *region, n int) error {
 		if total >= sampleBytes {
 			break
 		}
+	}
+	return nil
+}
+
+// measure replaces the estimate of a region with the size of all its values.
+func (e *estimator) measure(ctx context.Context, r *region) error {
+	if r.keys <= firstValues { // they were read already
+		return nil
+	}
+
+	var total, values int64
+	rest := r.span
+	if len(rest.From) == 0 {
+		rest.From = []byte{0}
+	}
+	for limit := int64(pageValues); values < r.keys; {
+		answer, err := e.api.Range(ctx, etcd.RangeQuestion{Span: rest, Limit: limit})
+		if etcd.IsTooLarge(err) && limit > safePageValues {
+			limit = safePageValues
+			continue
+		}
+		if err != nil || len(answer.Keys) == 0 { // the others were just deleted
+			return err
+		}
+
+		for _, kv := range answer.Keys {
+			e.remember(Object{Key: string(kv.Key), Bytes: int64(len(kv.Value))})
+			total += storedBytes(kv)
+			values++
+		}
+		r.keyBytes = total / values
+		rest.From = slices.Concat(answer.Keys[len(answer.Keys)-1].Key, []byte{0})
 	}
 	return nil
 }

@@ -13,8 +13,19 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// largestGroups is the number of groups in an Estimate.
-const largestGroups = 10
+const (
+	// largestGroups is the number of groups in an Estimate.
+	largestGroups = 10
+	// maxComplete is the size in bytes of the largest database whose values may all be read.
+	maxComplete = 512 << 20
+	// minMismatch is the difference in bytes between a database and its keys below which it does not
+	// matter.
+	minMismatch = 4 << 20
+	// Partly empty pages usually add less than usualOverhead to the size of the keys, and at most
+	// maxOverhead: two values of a little more than half a page need two pages.
+	usualOverhead = 0.6
+	maxOverhead   = 1.2
+)
 
 // Estimate says what takes the most bytes among the live keys. Old revisions are not included.
 type Estimate struct {
@@ -22,6 +33,21 @@ type Estimate struct {
 	Bytes   int64    // estimated
 	Groups  []Usage  // the largest, in descending order
 	Objects []Object // the largest among those that were read, in descending order
+
+	Effort Effort // that it was made with
+	// Unexplained is the bytes of the database that are not in live keys, if they are more than any
+	// overhead. Only EstimateDatabase sets it.
+	Unexplained int64
+}
+
+// rest returns the bytes of a database that are not in live keys, or 0 if they are less than the
+// given share of their size.
+func (e *Estimate) rest(inUse int64, overhead float64) int64 {
+	rest := inUse - e.Bytes
+	if rest < minMismatch || float64(rest) < overhead*float64(e.Bytes) {
+		return 0
+	}
+	return rest
 }
 
 // Object is a key with the size of its value.
@@ -62,13 +88,49 @@ func (u Usage) Name() string {
 	}
 }
 
-// Largest returns the largest group of a thorough estimate of all keys.
-func Largest(ctx context.Context, api API) (Usage, error) {
-	estimate, err := EstimateSizes(ctx, api, "", Thorough)
+// Largest returns the largest group of a thorough EstimateDatabase.
+func Largest(ctx context.Context, api API, inUse int64) (Usage, error) {
+	estimate, err := EstimateDatabase(ctx, api, inUse, Thorough)
 	if err != nil || len(estimate.Groups) == 0 {
 		return Usage{}, err
 	}
 	return estimate.Groups[0], nil
+}
+
+// EstimateDatabase is EstimateSizes for all keys, checked against the bytes that the database has in
+// use; 0 if they are unknown. Samples miss a few large values among many small ones, or count them
+// many times. So if the two do not fit, it tries again with more effort: up to 512 MiB, it reads all
+// values.
+func EstimateDatabase(ctx context.Context, api API, inUse int64, effort Effort) (Estimate, error) {
+	estimate, err := EstimateSizes(ctx, api, "", effort)
+	if err != nil || inUse == 0 {
+		return estimate, err
+	}
+
+	more := Thorough
+	if inUse <= maxComplete {
+		more = Complete
+	}
+	overhead := usualOverhead
+	isTooHigh := estimate.Bytes > inUse+minMismatch
+	if more > effort && (isTooHigh || estimate.rest(inUse, overhead) > 0) {
+		if better, err := EstimateSizes(ctx, api, "", more); err == nil { // else the first one stays, with its rest
+			estimate = better
+		}
+	}
+	if estimate.Effort > Quick {
+		overhead = maxOverhead
+	}
+	estimate.Unexplained = estimate.rest(inUse, overhead)
+
+	// The size in use lags behind the latest writes, so only samples can be too high.
+	if estimate.Effort != Complete && estimate.Bytes > inUse+minMismatch {
+		estimate.Bytes = inUse
+		for i, g := range estimate.Groups {
+			estimate.Groups[i].Bytes = int64(g.Share * float64(inUse))
+		}
+	}
+	return estimate, nil
 }
 
 // EstimateSizes estimates which Kubernetes resources, or which other directories, take the most
@@ -82,7 +144,7 @@ func EstimateSizes(ctx context.Context, api API, directory string, effort Effort
 		return Estimate{}, fmt.Errorf("estimate the size of the keys: %w", err)
 	}
 
-	estimate := Estimate{Objects: e.objects}
+	estimate := Estimate{Objects: e.objects, Effort: effort}
 	owned := map[Usage][]region{}
 	sizes := map[Usage]int64{}
 	for _, r := range regions {
@@ -93,7 +155,7 @@ func EstimateSizes(ctx context.Context, api API, directory string, effort Effort
 		estimate.Bytes += r.bytes()
 	}
 	if estimate.Bytes == 0 {
-		return Estimate{}, nil
+		return Estimate{Effort: effort}, nil
 	}
 
 	owners := slices.SortedFunc(maps.Keys(owned), func(a, b Usage) int {

@@ -107,7 +107,7 @@ func TestLargest(t *testing.T) {
 			size := put(test.largest)
 			share := size / (size + put(test.others))
 
-			got, err := Largest(t.Context(), s)
+			got, err := Largest(t.Context(), s, 0)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -133,7 +133,7 @@ func TestLargest(t *testing.T) {
 }
 
 func TestLargestWithoutKeys(t *testing.T) {
-	if got, err := Largest(t.Context(), newStore()); err != nil || got != (Usage{}) {
+	if got, err := Largest(t.Context(), newStore(), 0); err != nil || got != (Usage{}) {
 		t.Errorf("got %v, %v", got, err)
 	}
 }

@@ -189,7 +189,7 @@ func (a *action) explainIfStillFull(ctx context.Context, c *remediate.Cluster) e
 		return nil // the quota guard names the member
 	}
 
-	usage, err := keyspace.Largest(ctx, c.Keys(m.URL))
+	usage, err := keyspace.Largest(ctx, c.Keys(m.URL), size)
 	contents := usage.String()
 	if err != nil {
 		contents = fmt.Sprintf("its contents are unknown (%v)", err)

@@ -131,6 +131,36 @@ func TestStatusLargeObjects(t *testing.T) {
 	runStatus(t, flags, exitHealthy, `Largest +about \d\d MiB in use are not explained by live keys: they may be old\s+revisions`)
 }
 
+// TestStatusScatteredObjects has one large object in some of many namespaces, where samples miss it.
+func TestStatusScatteredObjects(t *testing.T) {
+	t.Parallel()
+	l := startLab(t, lab.Options{Members: 1, TLS: lab.Plain})
+	client, err := l.Client()
+	must(t, err, l.Load(t.Context(), lab.LoadOptions{Events: 3000}))
+
+	for namespace := range 100 {
+		var puts []clientv3.Op
+		for i := range 50 {
+			value := "x"
+			if namespace%5 == 0 && i == 10+namespace/5 {
+				value = strings.Repeat("x", 1<<20)
+			}
+			puts = append(puts, clientv3.OpPut(fmt.Sprintf("/registry/configmaps/team-%02d/c%02d", namespace, i), value))
+		}
+		_, err := client.Txn(t.Context()).Then(puts...).Commit()
+		must(t, err)
+	}
+
+	await(t, "etcd has committed the writes", func() error {
+		status, err := client.Status(t.Context(), l.Endpoints()[0])
+		if err == nil && status.DbSizeInUse < 21<<20 {
+			err = fmt.Errorf("%d bytes are in use", status.DbSizeInUse)
+		}
+		return err
+	})
+	runStatus(t, flagsFor(l, l.Endpoints()...), exitHealthy, `all values.*\n +\d\d % configmaps: 20 MiB in 5,000 keys`, `1.0 MiB /registry/configmaps/team-`)
+}
+
 // TestStatusNoSpace runs the command that status prints.
 func TestStatusNoSpace(t *testing.T) {
 	t.Parallel()

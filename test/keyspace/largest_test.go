@@ -58,11 +58,11 @@ func TestLargest(t *testing.T) {
 	t.Cleanup(cluster.Close)
 
 	begun := time.Now()
-	got, err := keyspace.Largest(t.Context(), cluster.Client(l.Endpoints()[0]))
+	got, err := keyspace.Largest(t.Context(), cluster.Client(l.Endpoints()[0]), 0)
 	check(err)
 	t.Logf("%s after %s; the listing gives %.3f", got, time.Since(begun), share)
 
-	want := keyspace.Usage{Resource: "reports.example.com", Namespace: "ci", Prefix: reports, Share: got.Share}
+	want := keyspace.Usage{Resource: "reports.example.com", Namespace: "ci", Prefix: reports, Keys: 25, Share: got.Share, Bytes: got.Bytes}
 	if got != want || math.Abs(got.Share-share) > 0.05 {
 		t.Errorf("got %#v, want reports in ci with a share of %.2f", got, share)
 	}
