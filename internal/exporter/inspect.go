@@ -34,6 +34,7 @@ type inspection struct {
 	config config.Cluster
 	late   error // the error of whatever was not done in time
 
+	onlyForwards bool // no collector is enabled
 	checksClocks bool
 	counts       []collector.KeyCount
 	sizes        *sizes // nil if the keyspace collector is disabled
@@ -97,6 +98,8 @@ func inspect(ctx context.Context, o Options, cfg config.Cluster, timeout time.Du
 	})
 
 	in := &inspection{config: cfg, late: fmt.Errorf("not finished within %s", timeout), checksClocks: slices.Contains(names, "clock")}
+	in.onlyForwards = len(o.Collectors) == 0
+
 	var group sync.WaitGroup
 	group.Go(func() { finishes(limited, func() { collectAll(limited, scraper, observation, in.checksClocks) }) })
 	if slices.Contains(names, "keyspace") && len(cfg.Keyspaces) > 0 {
@@ -253,6 +256,13 @@ func (in *inspection) estimate(ctx context.Context, cluster *etcd.Cluster, o *et
 // problems returns those of the status page, and one with the level Unknown for everything that
 // could not be checked. The worst come first. A cluster without any is healthy.
 func (in *inspection) problems(now time.Time) []Problem {
+	if in.onlyForwards { // the endpoint may be a port with only metrics, which would look down
+		return []Problem{{
+			Level: Unknown, Alert: "EtcdMonitoringDegraded", Summary: "The cluster was not checked",
+			Details: []string{"no collector is enabled"}, Next: "Remove --collector.disable-defaults, and use a client URL as the endpoint.",
+		}}
+	}
+
 	var all []Problem
 	for _, p := range Problems(in.Results, now) {
 		mayBeOurTimeout := in.Starved && (p.Alert == "EtcdQuorumLost" || p.Alert == "EtcdMemberDown")
