@@ -44,7 +44,7 @@ func (f fleet) add(t *testing.T, name, certificate, more string) {
 }
 
 // discovered returns the values of a label in /sd.
-func (e *exporter) discovered(t *testing.T, label string) []string {
+func (e *exporter) discovered(t testing.TB, label string) []string {
 	t.Helper()
 	var groups []struct{ Labels map[string]string }
 	must(t, json.Unmarshal([]byte(e.get(t, "/sd").body), &groups))

@@ -124,7 +124,7 @@ func TestCertificateFiles(t *testing.T) {
 				`exporter_collector_success{collector="tls"} 0`, expires("file", "file://"+dir+"/app.crt", inAYear))
 		})
 	}
-	check(t, e.get(t, "/").has(200, "bad.crt", "apiserver certificate CN=other"), e.hides(t, "PRIVATE KEY"))
+	check(t, e.get(t, "/?cluster=configured").has(200, "bad.crt"), e.get(t, "/?cluster=found").has(200, "apiserver certificate CN=other"), e.hides(t, "PRIVATE KEY"))
 }
 
 // diskSize returns the bytes of the file system of a directory.

@@ -226,10 +226,14 @@ func (e *exporter) logged(ctx context.Context, n int, texts ...string) error {
 	})
 }
 
-// hides returns an error if the log, the metrics or the status page contain one of the secrets.
+// hides returns an error if the log, the metrics or a status page contain one of the secrets.
 func (e *exporter) hides(t testing.TB, secrets ...string) error {
 	t.Helper()
 	all := e.Log() + e.get(t, "/metrics").body + e.get(t, "/").body
+	for _, cluster := range e.discovered(t, "cluster") {
+		all += e.get(t, "/?cluster="+cluster).body
+	}
+
 	for _, secret := range secrets {
 		if strings.Contains(all, secret) {
 			return fmt.Errorf("%q is visible", secret)
