@@ -98,13 +98,14 @@ func Problems(r *collector.Results, now time.Time) []Problem {
 
 	quorum := r.HasQuorum()
 	survivor := slices.IndexFunc(r.Endpoints, func(e etcd.Answers) bool { return e.Stalled && etcd.IsLoginTimeout(e.StatusErr) })
-	if leader := r.HasLeader(); survivor >= 0 && !r.AnyUp() {
+	switch leader := r.HasLeader(); {
+	case survivor >= 0 && !r.AnyUp():
 		add(Critical, "EtcdQuorumLost", noLogin, "%s", r.Endpoints[survivor].URL)
-	} else if quorum.Status == etcd.False && len(r.Members) == 0 && !r.AnyUp() {
+	case quorum.Status == etcd.False && len(r.Members) == 0 && !r.AnyUp():
 		add(Critical, "EtcdQuorumLost", noAnswer, "the member list is unknown, so members at other addresses may still have a quorum")
-	} else if quorum.Status == etcd.False {
+	case quorum.Status == etcd.False:
 		add(Critical, "EtcdQuorumLost", "The cluster has lost its quorum: writes fail", "%s", quorum.Reason)
-	} else if leader.Status == etcd.False && quorum.Status != etcd.True && len(r.Members) == len(r.Endpoints) {
+	case leader.Status == etcd.False && quorum.Status != etcd.True && len(r.Members) == len(r.Endpoints):
 		add(Critical, "EtcdQuorumLost", "The cluster has no leader: writes fail", "%s", leader.Reason)
 	}
 	for _, of := range []string{etcd.ViewClusterID, etcd.ViewMembership, etcd.ViewLeader} {
