@@ -213,7 +213,7 @@ check-generated: $(JSONNET)
 	for page in metrics.md configuration.md; do diff -u "docs/$$page" "$$fresh/$$page" || { echo "docs/$$page is stale: run make generate"; exit 1; }; done; \
 	$(CHART_README) | diff -u $(CHART)/README.md - || { echo '$(CHART)/README.md is stale: run make generate'; exit 1; }; \
 	$(JSONNET) -c -S -m "$$fresh" mixin/render.jsonnet >/dev/null; \
-	for kind in 'alerts *.yaml' 'dashboards *.json' 'docs alerts.md' 'deploy/prometheus-operator *.yaml' 'deploy/prometheus-operator/remediation *.yaml'; do \
+	for kind in 'alerts *.yaml' 'dashboards *.json' 'docs alerts.md' '$(CHART)/files *.yaml' 'deploy/prometheus-operator *.yaml' 'deploy/prometheus-operator/remediation *.yaml'; do \
 		read -r dir names <<<"$$kind"; \
 		diff -u --label committed --label rendered <(cd $$dir && tail -n +1 $$names) <(cd "$$fresh/$$dir" && tail -n +1 $$names) || { echo "$$dir/ is stale: run make generate"; exit 1; }; \
 	done

@@ -6,6 +6,7 @@ function(config={})
   local yaml(value) = std.manifestYamlDoc(value, indent_array_in_object=true, quote_keys=false) + '\n';
   local groups = mixin.prometheusAlerts.groups;
   local operatorGroups = (mixin { _config+:: { namespace: operator.namespace } }).prometheusAlerts.groups;
+  local chart = (import 'lib/chart.libsonnet')(mixin);
   local dashboards = std.objectFields(mixin.grafanaDashboards);
   // Separate, because without a remediator these alerts fire forever.
   local remediation = 'etcdops-remediation';
@@ -40,6 +41,14 @@ function(config={})
   {
     ['dashboards/' + name]: std.manifestJsonEx(mixin.grafanaDashboards[name], '  ') + '\n'
     for name in dashboards
+  } +
+  {
+    'deploy/helm/etcdops/files/rules.yaml': note + yaml(chart.rules),
+    'deploy/helm/etcdops/files/thresholds.yaml':
+      note + '# The names and defaults of alerts.thresholds. mixin/config.libsonnet explains them.\n' + std.join('', [
+        '%s: %s\n' % [name, chart.thresholds[name]]
+        for name in std.objectFields(chart.thresholds)
+      ]),
   } +
   {
     'deploy/prometheus-operator/kustomization.yaml': kustomization(['rules.yaml', 'dashboards.yaml']),

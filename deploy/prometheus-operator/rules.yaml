@@ -1633,7 +1633,7 @@ spec:
             severity: "warning"
         - alert: "EtcdWatchersHigh"
           annotations:
-            description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has {{ $value | humanize }} watchers{{ if le $value 1000000.0 }}, and their number keeps growing{{ end }}."
+            description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has {{ $value | humanize }} watchers{{ if le $value 1000000e0 }}, and their number keeps growing{{ end }}."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdWatchersHigh.md"
             summary: "An etcd member has too many watchers, or slow ones."
           expr: |

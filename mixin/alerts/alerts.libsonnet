@@ -1,6 +1,8 @@
 // The rule groups. Recording rules are part of prometheusAlerts, because no alert works without them.
 {
-  local config = $._config,
+  // Rules insert numbers as text, so that the Helm chart's placeholders can take their place.
+  local text(number) = (if number == std.floor(number) then '%d' else '%.12g') % number,
+  local config = $._config + { [name]: text($._config[name]) for name in std.objectFields($._config) if std.isNumber($._config[name]) },
 
   local alerts = {
     backups: import 'backups.libsonnet',
@@ -21,17 +23,10 @@
 
   local withoutEmptySelectors(expr) = std.strReplace(std.strReplace(expr, ', }', '}'), '{}', ''),
 
-  local withRoutingLabels(expr) = |||
-    (%(expr)s)
-    * on (%(clusterLabel)s) group_left (%(labels)s) group by (%(clusterLabel)s, %(labels)s) (cluster:etcdops_routing_labels:timestamp)
-    or ignoring (%(labels)s)
-    (%(expr)s)
-  ||| % config { expr: std.rstripChars(expr, '\n'), labels: std.join(', ', config.routingLabels) },
-
   local complete(rule) = rule {
     local routed = 'alert' in rule && config.routingLabels != [],
 
-    expr: withoutEmptySelectors(if routed then withRoutingLabels(rule.expr) else rule.expr),
+    expr: withoutEmptySelectors(if routed then (import '../lib/routing.libsonnet')(config, rule.expr) else rule.expr),
     [if 'alert' in rule then 'labels']+: { [if config.namespace != '' then 'namespace']: config.namespace } + config.alertLabels,
     [if 'alert' in rule then 'annotations']+: { runbook_url: config.runbookURLPattern % rule.alert },
   },

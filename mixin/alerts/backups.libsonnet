@@ -41,19 +41,19 @@ function(config) [
       (
         0 * max by (%(clusterLabel)s, store) (last_over_time(etcdops_backup_problem{reason=~"unreadable|link_outside", %(exporterSelector)s}[5m]))
         and
-        cluster_store:etcdops_backup_age:intervals > %(backupIntervals)g
+        cluster_store:etcdops_backup_age:intervals > %(backupIntervals)s
       )
       or
       -1 + (max by (%(clusterLabel)s, store) (last_over_time(etcdops_backup_matches_cluster{check="age", %(exporterSelector)s}[5m])) == 0)
       or
-      cluster_store:etcdops_backup_age:intervals > %(backupIntervals)g
+      cluster_store:etcdops_backup_age:intervals > %(backupIntervals)s
     ||| % config,
     'for': '15m',
     labels: { severity: 'warning' },
     annotations: {
       summary: 'There is no recent etcd backup.',
       description: (
-        'Store {{ $labels.store }} of cluster %(clusterName)s {{ if gt $value 0.0 }}has no valid backup of the last %(backupIntervals)g intervals'
+        'Store {{ $labels.store }} of cluster %(clusterName)s {{ if gt $value 0.0 }}has no valid backup of the last %(backupIntervals)s intervals'
         + '{{ else if lt $value 0.0 }}has a new file with old data{{ else }}cannot be read{{ end }}.'
       ) % config,
     },
@@ -69,7 +69,7 @@ function(config) [
         0 * max by (%(clusterLabel)s, store) (last_over_time(etcdops_backup_restore_drill_interval_seconds{%(exporterSelector)s}[5m]))
       )
       <
-      time() - %(backupIntervals)g * max by (%(clusterLabel)s, store) (last_over_time(etcdops_backup_restore_drill_interval_seconds{%(exporterSelector)s}[5m]))
+      time() - %(backupIntervals)s * max by (%(clusterLabel)s, store) (last_over_time(etcdops_backup_restore_drill_interval_seconds{%(exporterSelector)s}[5m]))
     ||| % config,
     'for': '30m',
     labels: { severity: 'warning', reason: 'restore_drill' },
@@ -102,7 +102,7 @@ function(config) [
       abs(
         1 - max(etcdops_keyspace_keys{%(clusterLabel)s="%(mirror)s", prefix="%(mirrorPrefix)s", %(exporterSelector)s})
         / max(etcdops_keyspace_keys{%(clusterLabel)s="%(source)s", prefix="%(sourcePrefix)s", %(exporterSelector)s})
-      ) > %(mirrorDifference)g
+      ) > %(mirrorDifference)s
     ||| % (config { sourcePrefix: '/registry/', mirrorPrefix: self.sourcePrefix } + pair),
     'for': '1h',
     labels: { severity: 'warning', [config.clusterLabel]: pair.source, store: pair.mirror },

@@ -61,7 +61,7 @@ function(config) [
     sources:: ['exporter'],
     expr: |||
       time() - max by (%(clusterLabel)s, prefix) (last_over_time(etcdops_keyspace_scan_timestamp_seconds{%(exporterSelector)s}[5m]))
-      > %(scanAgeSeconds)g
+      > %(scanAgeSeconds)s
     ||| % config,
     'for': '15m',
     labels: { severity: 'warning', reason: 'keys' },
@@ -103,7 +103,7 @@ function(config) [
     expr: |||
       min by (%(clusterLabel)s) (
         instance_url:etcdops_clock_skew_seconds:min > 0 or -instance_url:etcdops_clock_skew_seconds:max
-      ) > %(clockSkew)g
+      ) > %(clockSkew)s
     ||| % config,
     'for': '15m',
     labels: { severity: 'warning', reason: 'clock' },

@@ -11,7 +11,7 @@ function(config) [
       avg_over_time(cluster_member:etcdops_healthy:max{member!=""}[10m]) < 0.5 and cluster_member:etcdops_healthy:max offset 10m
       unless on (%(clusterLabels)s) cluster:etcdops_exporter:removed
       or
-      changes(cluster_member:etcdops_healthy:max{member!=""}[1h]) >= 2 * %(memberOutages)d
+      changes(cluster_member:etcdops_healthy:max{member!=""}[1h]) >= 2 * %(memberOutages)s
       unless on (%(clusterLabels)s) cluster:etcdops_exporter:removed
     ||| % config,
     'for': '3m30s',
@@ -48,7 +48,7 @@ function(config) [
       (
         0 * (avg_over_time(cluster_member_peer:etcd_peer_connected:min[3m]) <= 0.5)
         or
-        cluster_member_peer:etcd_round_trip_seconds:p99 > %(roundTripSlow)g
+        cluster_member_peer:etcd_round_trip_seconds:p99 > %(roundTripSlow)s
       )
       unless on (%(memberLabels)s) avg_over_time(cluster_member:etcdops_healthy:max[3m]) < 0.5
     ||| % config,
@@ -65,11 +65,11 @@ function(config) [
     alert: 'EtcdLeaderChanges',
     sources:: ['exporter', 'etcd'],
     expr: |||
-      cluster:etcdops_elections:increase15m >= %(leaderChanges)d
+      cluster:etcdops_elections:increase15m >= %(leaderChanges)s
       unless on (%(clusterLabels)s) cluster:etcdops_exporter:removed
       or
       max by (%(clusterLabels)s) (cluster_member:etcd_leader_changes:increase15m)
-      >= %(leaderChangesSeen)d + sum by (%(clusterLabels)s) (cluster_member:etcd_restarts:increase15m)
+      >= %(leaderChangesSeen)s + sum by (%(clusterLabels)s) (cluster_member:etcd_restarts:increase15m)
       unless cluster:etcdops_elections:increase15m
     ||| % config,
     'for': '5m',
@@ -84,7 +84,7 @@ function(config) [
     alert: 'EtcdClockSkew',
     sources:: ['exporter'],
     expr: |||
-      cluster_member:etcdops_clock_difference:seconds > %(clockSkew)g
+      cluster_member:etcdops_clock_difference:seconds > %(clockSkew)s
     ||| % config,
     'for': '10m',
     keep_firing_for: '5m',
@@ -98,8 +98,8 @@ function(config) [
     alert: 'EtcdCertificateExpiring',
     sources:: ['exporter'],
     expr: |||
-      cluster_certificate:etcdops_seconds_left:min < %(certificateCriticalDays)g * 86400
-      unless cluster_certificate:etcdops_lifetime_left:ratio > %(certificateCriticalShare)g
+      cluster_certificate:etcdops_seconds_left:min < %(certificateCriticalDays)s * 86400
+      unless cluster_certificate:etcdops_lifetime_left:ratio > %(certificateCriticalShare)s
     ||| % config,
     'for': '5m',
     labels: { severity: 'critical' },
@@ -113,11 +113,11 @@ function(config) [
     sources:: ['exporter'],
     expr: |||
       (
-        cluster_certificate:etcdops_seconds_left:min < %(certificateWarningDays)g * 86400
+        cluster_certificate:etcdops_seconds_left:min < %(certificateWarningDays)s * 86400
         or
-        cluster_certificate:etcdops_seconds_left:min{role="issuer"} < %(caWarningDays)g * 86400
+        cluster_certificate:etcdops_seconds_left:min{role="issuer"} < %(caWarningDays)s * 86400
       )
-      unless cluster_certificate:etcdops_lifetime_left:ratio > %(certificateWarningShare)g
+      unless cluster_certificate:etcdops_lifetime_left:ratio > %(certificateWarningShare)s
     ||| % config,
     'for': '5m',
     labels: { severity: 'warning' },

@@ -8,8 +8,8 @@ function(config) [
   {
     record: 'cluster:etcd_errors:burning_fast',
     expr: |||
-      cluster:etcd_errors:ratio_1h > 14.4 * (1 - %(errorBudgetTarget)g)
-      and cluster:etcd_errors:ratio_5m > 14.4 * (1 - %(errorBudgetTarget)g)
+      cluster:etcd_errors:ratio_1h > 14.4 * (1 - %(errorBudgetTarget)s)
+      and cluster:etcd_errors:ratio_5m > 14.4 * (1 - %(errorBudgetTarget)s)
     ||| % config,
   },
   {
@@ -20,7 +20,7 @@ function(config) [
     expr: |||
       cluster:etcd_errors:burning_fast unless cluster:etcdops_outage:info
       or on (%(clusterLabel)s)
-      cluster:apiserver_etcd_errors:ratio_5m > %(apiserverFailuresCritical)g
+      cluster:apiserver_etcd_errors:ratio_5m > %(apiserverFailuresCritical)s
       unless on (%(clusterLabel)s) cluster:etcdops_outage:info
       unless on () (etcdops:single_cluster:info and on () (cluster:etcd_errors:burning_fast or cluster:etcdops_outage:info))
     ||| % config,
@@ -28,20 +28,20 @@ function(config) [
     labels: { severity: 'critical' },
     annotations: {
       summary: 'Too many etcd requests fail.',
-      description: '{{ $value | humanizePercentage }} of the requests to cluster %(clusterName)s fail. The objective is that {{ %(errorBudgetTarget)g | humanizePercentage }} succeed.' % config,
+      description: '{{ $value | humanizePercentage }} of the requests to cluster %(clusterName)s fail. The objective is that {{ %(errorBudgetTarget)s | humanizePercentage }} succeed.' % config,
     },
   },
   {
     // The share of failed requests, or 0 if only proposals fail.
     record: 'cluster:etcd_errors:burning',
     expr: |||
-      cluster:etcd_errors:ratio_6h > 6 * (1 - %(errorBudgetTarget)g) and cluster:etcd_errors:ratio_30m > 6 * (1 - %(errorBudgetTarget)g)
+      cluster:etcd_errors:ratio_6h > 6 * (1 - %(errorBudgetTarget)s) and cluster:etcd_errors:ratio_30m > 6 * (1 - %(errorBudgetTarget)s)
       or
-      cluster:etcd_errors:ratio_3d > 1 - %(errorBudgetTarget)g and cluster:etcd_errors:ratio_6h > 1 - %(errorBudgetTarget)g
+      cluster:etcd_errors:ratio_3d > 1 - %(errorBudgetTarget)s and cluster:etcd_errors:ratio_6h > 1 - %(errorBudgetTarget)s
       or
-      cluster:etcd_method_errors:ratio_5m > %(methodFailures)g
+      cluster:etcd_method_errors:ratio_5m > %(methodFailures)s
       or
-      0 * max by (%(clusterLabels)s) (cluster_member:etcd_proposals_failed:rate5m > %(proposalsFailed)g)
+      0 * max by (%(clusterLabels)s) (cluster_member:etcd_proposals_failed:rate5m > %(proposalsFailed)s)
     ||| % config,
   },
   {
@@ -50,7 +50,7 @@ function(config) [
     expr: |||
       cluster:etcd_errors:burning unless on (%(clusterLabels)s) cluster:etcdops_exporter:removed
       or on (%(clusterLabel)s)
-      cluster:apiserver_etcd_errors:ratio_5m > %(methodFailures)g
+      cluster:apiserver_etcd_errors:ratio_5m > %(methodFailures)s
       unless on (%(clusterLabel)s) cluster:etcdops_outage:info
       unless on () (etcdops:single_cluster:info and on () (cluster:etcd_errors:burning or cluster:etcdops_outage:info))
     ||| % config,
@@ -58,7 +58,7 @@ function(config) [
     labels: { severity: 'warning' },
     annotations: {
       summary: 'Too many etcd requests fail.',
-      description: '{{ if $value }}{{ $value | humanizePercentage }} of the requests to cluster %(clusterName)s fail, in total or of one method on one member. The objective is that {{ %(errorBudgetTarget)g | humanizePercentage }} succeed{{ else }}More than %(proposalsFailed)g raft proposals per second fail on a member of cluster %(clusterName)s{{ end }}.' % config,
+      description: '{{ if $value }}{{ $value | humanizePercentage }} of the requests to cluster %(clusterName)s fail, in total or of one method on one member. The objective is that {{ %(errorBudgetTarget)s | humanizePercentage }} succeed{{ else }}More than %(proposalsFailed)s raft proposals per second fail on a member of cluster %(clusterName)s{{ end }}.' % config,
     },
   },
   {
@@ -66,14 +66,14 @@ function(config) [
     record: 'cluster_member:etcdops_request_seconds:slow',
     expr: |||
       (
-        cluster_member:etcdops_read_seconds:median > %(typicalRequestSlow)g
+        cluster_member:etcdops_read_seconds:median > %(typicalRequestSlow)s
         or on (%(clusterLabels)s)
         (
-          cluster_member:etcd_request_seconds:p99 > %(requestSlow)g
+          cluster_member:etcd_request_seconds:p99 > %(requestSlow)s
           or
-          0 * (cluster_member:etcd_slow_requests:increase5m > %(slowRequestsLeast)g)
+          0 * (cluster_member:etcd_slow_requests:increase5m > %(slowRequestsLeast)s)
           unless
-          cluster_member:etcd_slow_requests:increase5m <= %(slowRequestsShare)g * cluster_member:etcd_operations:increase5m
+          cluster_member:etcd_slow_requests:increase5m <= %(slowRequestsShare)s * cluster_member:etcd_operations:increase5m
         )
       )
       unless avg_over_time(cluster_member:etcdops_healthy:max[3m]) < 0.5
@@ -86,7 +86,7 @@ function(config) [
     expr: |||
       cluster_member:etcdops_request_seconds:slow
       or on (%(clusterLabel)s)
-      (cluster:apiserver_etcd_request_seconds:mean > %(typicalRequestSlow)g or cluster:apiserver_etcd_list_seconds:mean > %(listSlow)g)
+      (cluster:apiserver_etcd_request_seconds:mean > %(typicalRequestSlow)s or cluster:apiserver_etcd_list_seconds:mean > %(listSlow)s)
       unless on (%(clusterLabel)s) cluster:etcdops_outage:info
       unless on () (etcdops:single_cluster:info and on () (cluster_member:etcdops_request_seconds:slow or cluster:etcdops_outage:info))
     ||| % config,
@@ -102,11 +102,11 @@ function(config) [
     alert: 'EtcdDiskSlow',
     sources:: ['etcd'],
     expr: |||
-      cluster_member:etcd_wal_fsync_seconds:p99 > %(fsyncSlow)g
+      cluster_member:etcd_wal_fsync_seconds:p99 > %(fsyncSlow)s
       or
-      cluster_member:etcd_backend_commit_seconds:p99 > %(commitSlow)g
+      cluster_member:etcd_backend_commit_seconds:p99 > %(commitSlow)s
       or
-      cluster_member:etcd_wal_fsync_seconds:p99 and cluster_member:etcd_wal_fsync_seconds:median > %(typicalFsyncSlow)g
+      cluster_member:etcd_wal_fsync_seconds:p99 and cluster_member:etcd_wal_fsync_seconds:median > %(typicalFsyncSlow)s
     ||| % config,
     'for': '10m',
     keep_firing_for: '5m',
@@ -121,7 +121,7 @@ function(config) [
     sources:: ['etcd'],
     limits:: { etcd: 'if a limit is known' },
     expr: |||
-      cluster_member:etcd_memory_bytes:max / cluster_member:etcd_memory_limit_bytes:min > %(memoryShare)g
+      cluster_member:etcd_memory_bytes:max / cluster_member:etcd_memory_limit_bytes:min > %(memoryShare)s
     ||| % config,
     'for': '15m',
     keep_firing_for: '5m',
@@ -135,7 +135,7 @@ function(config) [
     alert: 'EtcdFileDescriptorsLow',
     sources:: ['etcd'],
     expr: |||
-      cluster_member:etcd_file_descriptors:used > %(fileDescriptorShare)g
+      cluster_member:etcd_file_descriptors:used > %(fileDescriptorShare)s
     ||| % config,
     'for': '5m',
     keep_firing_for: '5m',
@@ -148,34 +148,34 @@ function(config) [
   {
     // Clients that move over from another member, or return after a restart, are no leak: the total
     // of the cluster must have gained at least half as many watchers as the member. A single step
-    // is growth for only 15 minutes.
+    // is growth for only 15 minutes. In the description, e0 makes the threshold a float.
     alert: 'EtcdWatchersHigh',
     sources:: ['etcd'],
     expr: |||
-      cluster_member:etcd_watchers:max > %(watchersLeast)d
-      and cluster_member:etcd_watchers:max > %(watchersFactor)g * cluster_member:etcd_watchers:min1d
+      cluster_member:etcd_watchers:max > %(watchersLeast)s
+      and cluster_member:etcd_watchers:max > %(watchersFactor)s * cluster_member:etcd_watchers:min1d
       and
       (cluster_member:etcd_watchers:max - cluster_member:etcd_watchers:min1d) / 2 < on (%(clusterLabels)s) group_left
       sum by (%(clusterLabels)s) (cluster_member:etcd_watchers:max) - cluster:etcd_watchers:min1d
       and avg_over_time(cluster_member:etcd_watchers:max[5m]) > 1.002 * avg_over_time(cluster_member:etcd_watchers:max[5m] offset 10m)
       or
-      cluster_member:etcd_watchers:max > %(watchersMost)d
+      cluster_member:etcd_watchers:max > %(watchersMost)s
     ||| % config,
     'for': '20m',
     keep_firing_for: '10m',
     labels: { severity: 'warning', reason: 'growing' },
     annotations: {
       summary: 'An etcd member has too many watchers, or slow ones.',
-      description: 'Member {{ $labels.member }} of cluster %(clusterName)s has {{ $value | humanize }} watchers{{ if le $value %(watchersMost).1f }}, and their number keeps growing{{ end }}.' % config,
+      description: 'Member {{ $labels.member }} of cluster %(clusterName)s has {{ $value | humanize }} watchers{{ if le $value %(watchersMost)se0 }}, and their number keeps growing{{ end }}.' % config,
     },
   },
   {
     alert: 'EtcdWatchersHigh',
     sources:: ['etcd'],
     expr: |||
-      quantile_over_time(0.5, cluster_member:etcd_slow_watchers:max[5m]) > %(slowWatchers)d
+      quantile_over_time(0.5, cluster_member:etcd_slow_watchers:max[5m]) > %(slowWatchers)s
       or
-      quantile_over_time(0.5, cluster_member:etcd_slow_watchers:max[5m]) > %(slowWatchersLeast)d > %(slowWatchersShare)g * cluster_member:etcd_watchers:max
+      quantile_over_time(0.5, cluster_member:etcd_slow_watchers:max[5m]) > %(slowWatchersLeast)s > %(slowWatchersShare)s * cluster_member:etcd_watchers:max
     ||| % config,
     'for': '15m',
     keep_firing_for: '5m',

@@ -42,7 +42,7 @@ function(config) [
     expr: |||
       cluster:etcdops_endpoints:count
       unless on () (
-        time() - max(last_over_time(etcdops_remediation_heartbeat_timestamp_seconds{%(remediatorSelector)s}[5m])) < 2 * %(triggerRepeatSeconds)g
+        time() - max(last_over_time(etcdops_remediation_heartbeat_timestamp_seconds{%(remediatorSelector)s}[5m])) < 2 * %(triggerRepeatSeconds)s
         unless remediator:etcdops_webhook_rejected:increase > 0
       )
     ||| % config,
@@ -97,7 +97,7 @@ function(config) [
     alert: 'EtcdRemediationFailed',
     sources:: ['remediator'],
     expr: |||
-      sum by (%(clusterLabel)s) (etcdops_remediation_recent_recoveries{%(remediatorSelector)s}) >= %(repeatedRecoveries)d
+      sum by (%(clusterLabel)s) (etcdops_remediation_recent_recoveries{%(remediatorSelector)s}) >= %(repeatedRecoveries)s
     ||| % config,
     keep_firing_for: '5m',
     labels: { severity: 'warning', reason: 'repeated' },

@@ -23,14 +23,14 @@ function(config) [
     // has not grown during a whole compaction cycle of Kubernetes has leveled off.
     record: 'cluster_member:etcdops_quota:full_soon',
     expr: |||
-      predict_linear(cluster_member:etcdops_quota:in_use_peak[1h], %(quotaCriticalHours)g * 3600) > 1
-      and cluster_member:etcdops_quota:in_use > %(quotaPredictFrom)g
+      predict_linear(cluster_member:etcdops_quota:in_use_peak[1h], %(quotaCriticalHours)s * 3600) > 1
+      and cluster_member:etcdops_quota:in_use > %(quotaPredictFrom)s
       and
       max_over_time(cluster_member:etcdops_quota:in_use[15m]) - min_over_time(cluster_member:etcdops_quota:in_use[15m])
-      > (1 - cluster_member:etcdops_quota:in_use) / (%(quotaCriticalHours)g * 4) / 2
+      > (1 - cluster_member:etcdops_quota:in_use) / (%(quotaCriticalHours)s * 4) / 2
       or
-      predict_linear(cluster_member:etcdops_quota:used[10m], %(quotaSurgeMinutes)g * 60) > 1
-      and cluster_member:etcdops_quota:in_use > %(quotaSurgeFrom)g
+      predict_linear(cluster_member:etcdops_quota:used[10m], %(quotaSurgeMinutes)s * 60) > 1
+      and cluster_member:etcdops_quota:in_use > %(quotaSurgeFrom)s
       and delta(cluster_member:etcdops_quota:used[6m]) > 0
     ||| % config,
   },
@@ -41,7 +41,7 @@ function(config) [
     limits:: { apiserver: 'with an assumed quota' },
     expr: |||
       (
-        cluster_member:etcdops_quota:used > %(quotaCriticalUsed)g
+        cluster_member:etcdops_quota:used > %(quotaCriticalUsed)s
         or
         cluster_member:etcdops_quota:used and cluster_member:etcdops_quota:full_soon
       )
@@ -52,7 +52,7 @@ function(config) [
     labels: { severity: 'critical' },
     annotations: {
       summary: 'The etcd database is close to its quota.',
-      description: 'The database of {{ with $labels.member }}member {{ . }} of {{ end }}cluster %(clusterName)s uses {{ $value | humanizePercentage }} of its {{ if not $labels.member }}assumed {{ end }}quota: more than {{ %(quotaCriticalUsed)g | humanizePercentage }}, or full within %(quotaCriticalHours)g hours at this rate.' % config,
+      description: 'The database of {{ with $labels.member }}member {{ . }} of {{ end }}cluster %(clusterName)s uses {{ $value | humanizePercentage }} of its {{ if not $labels.member }}assumed {{ end }}quota: more than {{ %(quotaCriticalUsed)s | humanizePercentage }}, or full within %(quotaCriticalHours)s hours at this rate.' % config,
     },
   },
   {
@@ -60,18 +60,18 @@ function(config) [
     sources:: ['exporter', 'etcd', 'apiserver'],
     limits:: { apiserver: 'with an assumed quota' },
     expr: |||
-      cluster_member:etcdops_quota:used > %(quotaWarningUsed)g
+      cluster_member:etcdops_quota:used > %(quotaWarningUsed)s
       or
       cluster_member:etcdops_quota:used
       and cluster_member:etcdops_quota:predicted > 1
-      and cluster_member:etcdops_quota:in_use > %(quotaPredictFrom)g
+      and cluster_member:etcdops_quota:in_use > %(quotaPredictFrom)s
     ||| % config,
     'for': '30m',
     keep_firing_for: '5m',
     labels: { severity: 'warning' },
     annotations: {
       summary: 'The etcd database is close to its quota.',
-      description: 'The database of {{ with $labels.member }}member {{ . }} of {{ end }}cluster %(clusterName)s uses {{ $value | humanizePercentage }} of its {{ if not $labels.member }}assumed {{ end }}quota: more than {{ %(quotaWarningUsed)g | humanizePercentage }}, or full within %(quotaWarningHours)g hours at this rate.' % config,
+      description: 'The database of {{ with $labels.member }}member {{ . }} of {{ end }}cluster %(clusterName)s uses {{ $value | humanizePercentage }} of its {{ if not $labels.member }}assumed {{ end }}quota: more than {{ %(quotaWarningUsed)s | humanizePercentage }}, or full within %(quotaWarningHours)s hours at this rate.' % config,
     },
   },
   {
@@ -79,12 +79,12 @@ function(config) [
     alert: 'EtcdFragmented',
     sources:: ['exporter', 'etcd'],
     expr: |||
-      1 - cluster_member:etcdops_db_in_use_bytes:max / cluster_member:etcdops_db_size_bytes:max > %(fragmentedFile)g
+      1 - cluster_member:etcdops_db_in_use_bytes:max / cluster_member:etcdops_db_size_bytes:max > %(fragmentedFile)s
       and
       (
-        cluster_member:etcdops_quota:reclaimable > %(fragmentedQuota)g
+        cluster_member:etcdops_quota:reclaimable > %(fragmentedQuota)s
         or
-        cluster_member:etcdops_db_in_use_bytes:max > %(fragmentedInUseBytes)d
+        cluster_member:etcdops_db_in_use_bytes:max > %(fragmentedInUseBytes)s
       )
     ||| % config,
     'for': '2h',
@@ -98,7 +98,7 @@ function(config) [
     alert: 'EtcdCompactionStalled',
     sources:: ['exporter', 'etcd'],
     expr: |||
-      cluster:etcdops_revision:max - cluster:etcdops_revision:max offset %(compactionWithin)s > %(compactionRevisions)d
+      cluster:etcdops_revision:max - cluster:etcdops_revision:max offset %(compactionWithin)s > %(compactionRevisions)s
       and
       cluster:etcdops_compact_revision:max == cluster:etcdops_compact_revision:max offset %(compactionWithin)s
     ||| % config,
@@ -116,12 +116,12 @@ function(config) [
     record: 'cluster_source_group:etcdops_keys:multiplied',
     expr: |||
       (
-        cluster_source_group:etcdops_keys:max > %(floodKeysLeast)d
+        cluster_source_group:etcdops_keys:max > %(floodKeysLeast)s
         or
         cluster_source_group:etcdops_keys:max > on (%(clusterLabel)s) group_left
-        %(floodKeysLeast)d * clamp_min(max by (%(clusterLabel)s) (cluster_member:etcdops_db_quota_bytes:max) / 2 ^ 31, 0.1)
+        %(floodKeysLeast)s * clamp_min(max by (%(clusterLabel)s) (cluster_member:etcdops_db_quota_bytes:max) / 2 ^ 31, 0.1)
       )
-      > %(floodFactor)g * cluster_source_group:etcdops_keys:usual
+      > %(floodFactor)s * cluster_source_group:etcdops_keys:usual
     ||| % config,
   },
   {
@@ -129,18 +129,18 @@ function(config) [
     record: 'cluster_source_group:etcdops_keys:excessive',
     expr: |||
       (
-        cluster_source_group:etcdops_keys:max > %(floodKeysSteady)d
+        cluster_source_group:etcdops_keys:max > %(floodKeysSteady)s
         unless on (%(clusterLabels)s) (
-          cluster_member:etcdops_quota:in_use{member!=""} < %(floodQuotaShare)g
+          cluster_member:etcdops_quota:in_use{member!=""} < %(floodQuotaShare)s
           unless on (%(clusterLabel)s) cluster_source_group:etcdops_keys:max{group="pods"}
         )
         or
-        cluster_source_group:etcdops_keys:max{group="events"} > %(floodKeys)d
+        cluster_source_group:etcdops_keys:max{group="events"} > %(floodKeys)s
         or
-        cluster_source_group:etcdops_keys:max > %(floodKeys)d > %(floodGrowth)g * cluster_source_group:etcdops_keys:usual
+        cluster_source_group:etcdops_keys:max > %(floodKeys)s > %(floodGrowth)s * cluster_source_group:etcdops_keys:usual
       )
       unless
-      cluster_source_group:etcdops_keys:max <= ignoring (group) group_left %(floodKeysPerPod)g * cluster_source_group:etcdops_keys:max{group="pods"}
+      cluster_source_group:etcdops_keys:max <= ignoring (group) group_left %(floodKeysPerPod)s * cluster_source_group:etcdops_keys:max{group="pods"}
     ||| % config,
   },
   {
@@ -173,9 +173,9 @@ function(config) [
     record: 'cluster_member_disk:etcdops_disk_spare_bytes:min',
     expr: |||
       cluster_member_disk:etcdops_disk_free_bytes:min
-      - clamp(%(diskReserveShare)g * cluster_member_disk:etcdops_disk_size_bytes:min, %(diskReserveMinBytes)d, %(diskReserveMaxBytes)d)
+      - clamp(%(diskReserveShare)s * cluster_member_disk:etcdops_disk_size_bytes:min, %(diskReserveMinBytes)s, %(diskReserveMaxBytes)s)
       or
-      cluster_member_disk:etcdops_disk_free_bytes:min - %(diskReserveMaxBytes)d
+      cluster_member_disk:etcdops_disk_free_bytes:min - %(diskReserveMaxBytes)s
     ||| % config,
   },
   {
@@ -190,7 +190,7 @@ function(config) [
         cluster_member_disk:etcdops_disk_spare_bytes:min < 0
         or
         cluster_member_disk:etcdops_disk_spare_bytes:min{disk!="wal"}
-        < ignoring (disk) group_left %(diskFactor)g * cluster_member:etcdops_db_in_use_bytes:max
+        < ignoring (disk) group_left %(diskFactor)s * cluster_member:etcdops_db_in_use_bytes:max
       )
     ||| % config,
     'for': '10m',
@@ -206,7 +206,7 @@ function(config) [
     alert: 'EtcdDiskLow',
     sources:: ['exporter'],
     expr: |||
-      cluster_member_disk:etcdops_disk_free_inodes:min < %(diskInodesLeast)d
+      cluster_member_disk:etcdops_disk_free_inodes:min < %(diskInodesLeast)s
     ||| % config,
     'for': '10m',
     keep_firing_for: '5m',

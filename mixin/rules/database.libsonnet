@@ -66,9 +66,9 @@ function(config)
       expr: |||
         cluster_member:etcdops_db_size_bytes:max / cluster_member:etcdops_db_quota_bytes:max
         or
-        cluster:apiserver_storage_size_bytes:unmonitored / %(selfManagedQuotaBytes)d < 1.1 and on (%(clusterLabel)s) up{job="kube-etcd"}
+        cluster:apiserver_storage_size_bytes:unmonitored / %(selfManagedQuotaBytes)s < 1.1 and on (%(clusterLabel)s) up{job="kube-etcd"}
         or
-        cluster:apiserver_storage_size_bytes:unmonitored / %(apiserverQuotaBytes)d
+        cluster:apiserver_storage_size_bytes:unmonitored / %(apiserverQuotaBytes)s
       ||| % config,
     },
     {

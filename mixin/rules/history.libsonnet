@@ -31,7 +31,7 @@ function(config) [
   },
   {
     record: 'cluster_member:etcdops_quota:predicted',
-    expr: 'predict_linear(cluster_member:etcdops_quota:in_use_peak[6h], %(quotaWarningHours)g * 3600)' % config,
+    expr: 'predict_linear(cluster_member:etcdops_quota:in_use_peak[6h], %(quotaWarningHours)s * 3600)' % config,
   },
   {
     // A copy with fewer samples, for the next rule.
@@ -53,14 +53,14 @@ function(config) [
   {
     record: 'cluster:etcd_errors:ratio_6h',
     expr: |||
-      (avg_over_time(cluster:etcd_failures:increase5m[6h]) > %(errorBudgetLeast)g / 72)
+      (avg_over_time(cluster:etcd_failures:increase5m[6h]) > %(errorBudgetLeast)s / 72)
       / avg_over_time(cluster:etcd_requests:increase5m[6h])
     ||| % config,
   },
   {
     record: 'cluster:etcd_errors:ratio_3d',
     expr: |||
-      (avg_over_time(cluster:etcd_failures:increase5m[3d]) > %(errorBudgetLeast)g / 864)
+      (avg_over_time(cluster:etcd_failures:increase5m[3d]) > %(errorBudgetLeast)s / 864)
       / avg_over_time(cluster:etcd_requests:increase5m[3d])
     ||| % config,
   },

@@ -136,7 +136,7 @@ function(config)
       record: 'cluster_member:etcd_memory_limit_bytes:min',
       expr: |||
         min by (%(memberLabels)s) (cluster_member_limit:etcd_memory_limit_bytes:min)
-        or 0 * cluster_member:etcd_memory_bytes:max + %(memoryLimitBytes)d > 0
+        or 0 * cluster_member:etcd_memory_bytes:max + %(memoryLimitBytes)s > 0
       ||| % config,
     },
     {

@@ -43,14 +43,14 @@ function(config)
     {
       record: 'cluster:etcd_errors:ratio_30m',
       expr: |||
-        (avg_over_time(cluster:etcd_failures:increase5m[30m]) > %(errorBudgetLeast)g / 6)
+        (avg_over_time(cluster:etcd_failures:increase5m[30m]) > %(errorBudgetLeast)s / 6)
         / avg_over_time(cluster:etcd_requests:increase5m[30m])
       ||| % config,
     },
     {
       record: 'cluster:etcd_errors:ratio_1h',
       expr: |||
-        (avg_over_time(cluster:etcd_failures:increase5m[1h]) > %(errorBudgetLeast)g / 12)
+        (avg_over_time(cluster:etcd_failures:increase5m[1h]) > %(errorBudgetLeast)s / 12)
         / avg_over_time(cluster:etcd_requests:increase5m[1h])
       ||| % config,
     },
@@ -58,7 +58,7 @@ function(config)
       // Streams also end with Unavailable or Unknown when a client disconnects: those do not count.
       record: 'cluster_member:etcd_stream_errors:ratio_5m',
       expr: sources.etcd(|||
-        (increase(grpc_server_handled_total{grpc_method=~"Watch|LeaseKeepAlive", grpc_code=~"Internal|DataLoss|ResourceExhausted", %(etcdSelector)s}[5m]) > %(errorBudgetLeast)g)
+        (increase(grpc_server_handled_total{grpc_method=~"Watch|LeaseKeepAlive", grpc_code=~"Internal|DataLoss|ResourceExhausted", %(etcdSelector)s}[5m]) > %(errorBudgetLeast)s)
         / ignoring (grpc_code) group_left
         sum without (grpc_code) (increase(grpc_server_handled_total{grpc_method=~"Watch|LeaseKeepAlive", %(etcdSelector)s}[5m]))
       ||| % config),
@@ -68,7 +68,7 @@ function(config)
       record: 'cluster:etcd_method_errors:ratio_5m',
       expr: |||
         max by (%(clusterLabels)s) (
-          (cluster_member_method:etcd_failures:increase5m > %(methodFailuresLeast)g) / cluster_member_method:etcd_requests:increase5m
+          (cluster_member_method:etcd_failures:increase5m > %(methodFailuresLeast)s) / cluster_member_method:etcd_requests:increase5m
           or cluster_member:etcd_stream_errors:ratio_5m
         )
       ||| % config,
@@ -76,7 +76,7 @@ function(config)
     {
       record: 'cluster:apiserver_etcd_errors:ratio_5m',
       expr: |||
-        (sum by (%(clusterLabel)s) (increase(etcd_request_errors_total{%(apiserverSelector)s}[5m])) > %(errorBudgetLeast)g)
+        (sum by (%(clusterLabel)s) (increase(etcd_request_errors_total{%(apiserverSelector)s}[5m])) > %(errorBudgetLeast)s)
         / sum by (%(clusterLabel)s) (increase(etcd_requests_total{%(apiserverSelector)s}[5m]))
       ||| % config,
     },
@@ -103,7 +103,7 @@ function(config)
         or
         histogram_quantile(0.99, rate(
           grpc_server_handling_seconds_bucket{grpc_method="Authenticate", %(etcdSelector)s}[5m]
-        )) > %(loginSlow)g
+        )) > %(loginSlow)s
       ||| % config),
     },
     {

@@ -10,11 +10,5 @@ metadata:
     {{- end }}
 spec:
   groups:
-    {{- range $file, $_ := .Files.Glob "files/alerts/*.yaml" }}
-    {{- if or $.Values.remediator.enabled (ne (base $file) "etcdops-remediation.yaml") }}
-    {{- $groups := ($.Files.Get $file | fromYaml).groups }}
-    {{- range $groups }}{{ range .rules }}{{ if .alert }}{{ $_ := set .labels "namespace" $.Release.Namespace }}{{ end }}{{ end }}{{ end }}
-    {{- toYaml $groups | nindent 4 }}
-    {{- end }}
-    {{- end }}
+    {{- include "etcdops.ruleGroups" . | nindent 4 }}
 {{- end }}
