@@ -1,18 +1,35 @@
-# Either program, as user 65532. `make release` builds the same images without Docker.
-#   docker build --build-arg PROGRAM=etcd_exporter -t etcd_exporter .
-FROM golang:1.26 AS build
+# One target for each program, which runs as user 65532. `make release` builds the same images
+# without Docker.
+#   docker build --target etcd_exporter -t etcd_exporter .
+FROM golang:1.26 AS source
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
-ARG PROGRAM=etcd_exporter
 ARG VERSION=devel
-RUN CGO_ENABLED=0 go build -trimpath -tags disable_grpc_modules -o /program \
-    -ldflags "-s -w -X github.com/prometheus/common/version.Version=${VERSION}" ./cmd/${PROGRAM}
+ENV CGO_ENABLED=0 GOFLAGS="-trimpath -tags=disable_grpc_modules"
+ENV LDFLAGS="-s -w -X github.com/prometheus/common/version.Version=${VERSION}"
 
-FROM scratch
-COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
-# An exec-form entrypoint sees no ARG, so the program has one name in every image.
-COPY --from=build /program /bin/program
+FROM source AS build
+RUN go build -ldflags "$LDFLAGS" -o /out/ ./cmd/etcd_exporter ./cmd/etcd_remediator
+
+FROM source AS build_drill
+RUN go -C drill build -ldflags "$LDFLAGS" -o /out/ ./cmd/etcd_restore_drill
+
+FROM scratch AS base
+COPY --from=source /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
+ENV PATH=/bin
 USER 65532:65532
-ENTRYPOINT ["/bin/program"]
+
+FROM base AS etcd_restore_drill
+COPY --from=build_drill /out/etcd_restore_drill /bin/
+ENTRYPOINT ["/bin/etcd_restore_drill"]
+
+FROM base AS etcd_remediator
+COPY --from=build /out/etcd_remediator /bin/
+ENTRYPOINT ["/bin/etcd_remediator"]
+
+# The last target is the default.
+FROM base AS etcd_exporter
+COPY --from=build /out/etcd_exporter /bin/
+ENTRYPOINT ["/bin/etcd_exporter"]

@@ -14,7 +14,7 @@ services:
   etcd_exporter:
     <<: *service
     image: ghcr.io/etcdops/etcd_exporter:0.1.0
-    build: {context: ../.., args: {PROGRAM: etcd_exporter}}
+    build: {context: ../.., target: etcd_exporter}
     command: [--config.file=/etc/etcdops/etcdops.yml, '--web.listen-address=127.0.0.1:10379']
     volumes:
       - ./etcdops:/etc/etcdops:ro
@@ -25,7 +25,7 @@ services:
   etcd_remediator:
     <<: *service
     image: ghcr.io/etcdops/etcd_remediator:0.1.0
-    build: {context: ../.., args: {PROGRAM: etcd_remediator}}
+    build: {context: ../.., target: etcd_remediator}
     command: [serve, --config.file=/etc/etcdops/etcdops.yml, '--web.listen-address=127.0.0.1:10380']
     stop_grace_period: 5m # the current step, such as a defragmentation, is finished first
     volumes:

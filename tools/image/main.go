@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Command image writes a container image of each program in DIR/linux_ARCH, as an OCI image
-// layout DIR/images/PROGRAM. Images contain the program and CA certificates.
+// layout DIR/images/PROGRAM. Images contain /bin/PROGRAM and CA certificates.
 //
 //	image DIR VERSION TIME
 package main
@@ -73,7 +73,7 @@ func image(file, program, arch, version string, created time.Time) v1.Image {
 		_, writeErr := archive.Write(text)
 		must(errors.Join(err, writeErr))
 	}
-	add("bin/program", 0o755, binary)
+	add("bin/"+program, 0o755, binary)
 	add("etc/ssl/certs/ca-certificates.crt", 0o644, certificates.Bytes())
 	must(archive.Close())
 	layer, err := tarball.LayerFromOpener(func() (io.ReadCloser, error) {
@@ -86,7 +86,8 @@ func image(file, program, arch, version string, created time.Time) v1.Image {
 		OS: "linux", Architecture: arch, Created: v1.Time{Time: created}, RootFS: v1.RootFS{Type: "layers"},
 		Config: v1.Config{
 			User:       "65532:65532",
-			Entrypoint: []string{"/bin/program"},
+			Entrypoint: []string{"/bin/" + program},
+			Env:        []string{"PATH=/bin"},
 			Labels: map[string]string{
 				"org.opencontainers.image.title":    program,
 				"org.opencontainers.image.version":  version,
