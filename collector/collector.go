@@ -31,6 +31,8 @@ type Collector struct {
 	Default bool   // whether it is on by default
 	Metrics []Metric
 	Needs   etcd.Extra // what the observation must hold beyond the usual answers
+	// Expensive says that one exporter per cluster runs it; see Duty. New must start no job.
+	Expensive bool
 	// New prepares the collector for one cluster; nil if the cluster has nothing for it.
 	New func(Deps) Update
 }
@@ -52,6 +54,7 @@ type Deps struct {
 	Jobs             *Jobs
 	Limits           Limits
 	Cluster          *etcd.Cluster
+	OwnMember        string            // its endpoint if every member has an exporter, and otherwise empty
 	DataDirs         map[string]string // client URL: data directory of the member on this host
 	WALDirs          map[string]string // client URL: its --wal-dir
 	CertificateFiles []config.CertificateFile
@@ -121,6 +124,7 @@ type Results struct {
 	Certificates []Certificate        // in the order of their expiry
 	SlowReads    map[string]SlowReads // by endpoint
 	Hash         *HashResult          // nil if the data of the members was not compared
+	Duty         *Duty                // nil unless every member has an exporter
 	Keys         []*Keyspace
 	Backups      []*backup.Store
 	Failing      map[string]error // by collector

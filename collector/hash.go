@@ -14,7 +14,7 @@ import (
 
 func hashCollector() Collector {
 	return Collector{
-		Name:  "hash",
+		Name: "hash", Expensive: true,
 		Help:  "Whether the voters have the same data (Maintenance.HashKV at the compacted revision, one voter at a time, at least 30 s after a compaction; etcd 3.5.5 and later; with authentication enabled the user needs the root role).",
 		Needs: etcd.Compaction,
 		Metrics: []Metric{

@@ -33,6 +33,16 @@ func (j *Jobs) Go(f func(ctx context.Context)) {
 	}
 }
 
+// child returns jobs that can be canceled on their own. Stop of j also stops them.
+func (j *Jobs) child() *Jobs {
+	child := NewJobs(j.ctx)
+	j.Go(func(context.Context) {
+		<-child.ctx.Done()
+		child.Stop()
+	})
+	return child
+}
+
 // Stop cancels all jobs and waits for them.
 func (j *Jobs) Stop() {
 	j.mu.Lock()

@@ -22,7 +22,7 @@ import (
 
 func keyspaceCollector() Collector {
 	return Collector{
-		Name: "keyspace", Default: true,
+		Name: "keyspace", Default: true, Expensive: true,
 		Help: "Number of keys by group (KV.Range, serializable, keys only or count only, on a follower, in the background).",
 		Metrics: []Metric{
 			gauge("keyspace_keys", "Keys below the prefix. If no configured prefix has keys although etcd has some, a series with an empty prefix counts those.", "prefix"),

@@ -43,21 +43,25 @@ type Scraper struct {
 	running singleflight.Group
 	last    atomic.Pointer[Results]
 
+	ownMember  string // see Deps
 	connecting *limit.Limit
 	started    chan struct{} // closed when the cluster may connect; nil without a limit
 
 	mu      sync.Mutex
 	failing map[string]bool // collectors
+	duty    Duty            // as logged
 }
 
 type enabledCollector struct {
 	Collector
-	update Update
+	update  Update
+	standby *standby // if not nil, it has the function to use instead of update
 }
 
 // NewScraper prepares the named collectors.
 func NewScraper(names []string, deps Deps) *Scraper {
 	s := &Scraper{cluster: deps.Cluster, log: deps.Log, slots: semaphore.NewWeighted(maxScrapes), descs: map[string]desc{}, failing: map[string]bool{}}
+	s.ownMember = deps.OwnMember
 	if deps.Limits.Connecting != nil {
 		s.connecting = deps.Limits.Connecting
 		s.started = make(chan struct{})
@@ -68,10 +72,16 @@ func NewScraper(names []string, deps Deps) *Scraper {
 		if !slices.Contains(names, c.Name) {
 			continue
 		}
-		if update := c.New(deps); update != nil {
-			s.enabled = append(s.enabled, enabledCollector{c, update})
-			s.describe(c.Metrics)
+
+		enabled := enabledCollector{Collector: c, update: c.New(deps)}
+		if enabled.update == nil {
+			continue
 		}
+		if c.Expensive && s.ownMember != "" {
+			enabled.standby = &standby{collector: c, deps: deps}
+		}
+		s.enabled = append(s.enabled, enabled)
+		s.describe(c.Metrics)
 	}
 	return s
 }
@@ -191,10 +201,23 @@ func (s *Scraper) Collect(o *etcd.Observation, only []string) ([]*dto.MetricFami
 		Results: Results{Observation: o, Clocks: map[string]ClockSkew{}, Disks: map[string][]Disk{}, Failing: map[string]error{}},
 		descs:   s.descs, seen: map[string]bool{},
 	}
+	if s.ownMember != "" {
+		out.Duty = new(dutyOf(o, s.ownMember))
+		s.logDuty(*out.Duty)
+	}
+
 	for _, c := range s.enabled {
+		if c.standby != nil && !out.Duty.IsOurs {
+			c.standby.deactivate()
+			continue
+		}
 		if len(only) > 0 && !slices.Contains(only, c.Name) {
 			continue
 		}
+		if c.standby != nil {
+			c.update = c.standby.activate()
+		}
+
 		start := time.Now()
 		err := safely(func() error { return c.update(o, out) })
 		if err != nil {
@@ -245,6 +268,17 @@ func safely(f func() error) (err error) {
 		}
 	}()
 	return f()
+}
+
+// logDuty logs when another exporter gets the duty.
+func (s *Scraper) logDuty(duty Duty) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if duty != s.duty && duty.Member != "" {
+		s.log.Info("the exporter of one member counts the keys", "member", duty.Member, "is_this_exporter", duty.IsOurs)
+	}
+	s.duty = duty
 }
 
 // logFailure logs when a collector starts to fail, and when it works again.

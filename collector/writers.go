@@ -20,7 +20,7 @@ const (
 
 func writersCollector() Collector {
 	return Collector{
-		Name: "writers",
+		Name: "writers", Expensive: true,
 		Help: "Who writes to etcd (Watch of all keys on a follower, for 10 s every 5 minutes; with authentication enabled the user needs read permission for all keys).",
 		Metrics: []Metric{
 			gauge("keyspace_writes_per_second", "Writes during the last sample, for the 20 largest pairs of writer and resource. writer: the field manager that changed the object, the holder that renewed a lease, the reporter of an event, or (unknown: REASON) if comparing the object with its previous version does not decide.", "writer", "resource"),

@@ -121,6 +121,11 @@ func (s *Store) Refresh(ctx context.Context) error {
 		}
 	}
 
+	isNewlyEmpty := len(files) == 0 && (s.states == nil || len(s.files) > 0)
+	if isNewlyEmpty {
+		s.log.Info("the backup store has no snapshot", "location", s.String())
+	}
+
 	s.files = files
 	s.states = states
 	return nil

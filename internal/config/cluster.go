@@ -35,6 +35,8 @@ type Cluster struct {
 	AllowCIDRs []netip.Prefix `yaml:"allow_cidrs"`
 	// Static pod manifest of kubeadm on this host. `endpoints`, `tls`, `data_dirs` and `wal_dirs` are read from it if they are not set. The exporter also watches the certificates that it names, and the API server's client certificate, if their files exist.
 	KubeadmManifest string `yaml:"kubeadm_manifest" type:"file"`
+	// An exporter runs next to every member, as in a DaemonSet. Its own member is that of `kubeadm_manifest`, or else the first of `endpoints`. Each exporter checks all members, but only one of them runs the collectors `keyspace`, `hash` and `writers`, and `/sd/native` lists only its own member. The remediator ignores this field.
+	ExporterPerMember bool `yaml:"exporter_per_member"`
 	// TLS of the client connections.
 	TLS TLS `yaml:"tls"`
 	// User, if etcd's authentication is enabled.
@@ -56,6 +58,21 @@ type Cluster struct {
 
 	// KubeadmCertificates are found through KubeadmManifest.
 	KubeadmCertificates []CertificateFile `yaml:"-"`
+	// KubeadmEndpoint is the endpoint of the member of KubeadmManifest; empty if none is known to be.
+	KubeadmEndpoint string `yaml:"-"`
+}
+
+// LocalEndpoint returns the endpoint of the member that this program runs next to, or "" if that
+// is unknown.
+func (c Cluster) LocalEndpoint() string {
+	switch {
+	case c.KubeadmEndpoint != "":
+		return c.KubeadmEndpoint
+	case c.ExporterPerMember || len(c.Endpoints) == 1:
+		return c.Endpoints[0]
+	default:
+		return ""
+	}
 }
 
 // CertificateFile is a PEM file whose certificates must not expire.
@@ -86,6 +103,15 @@ func (c *Cluster) check(at place) {
 		if err := c.applyKubeadm(); err != nil {
 			at.field("kubeadm_manifest").fileErrorf("%v", err)
 			return
+		}
+
+		const fix = "add its advertised client URL to endpoints, or set discover: true"
+		switch {
+		case c.KubeadmEndpoint != "":
+		case c.ExporterPerMember:
+			at.field("exporter_per_member").errorf("no endpoint is that of the member of kubeadm_manifest: %s", fix)
+		case len(c.DataDirs) == 0:
+			at.field("kubeadm_manifest").warnf("no endpoint is that of its member, so the free disk space is unknown: %s", fix)
 		}
 	}
 	endpoints := at.field("endpoints")

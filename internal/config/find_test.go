@@ -63,6 +63,7 @@ func TestFind(t *testing.T) {
 	kubeadm := Cluster{
 		Endpoints:       node,
 		KubeadmManifest: kubeadmFile,
+		KubeadmEndpoint: node[0],
 		TLS:             TLS{CAFile: "ca.crt", CertFile: "healthcheck-client.crt", KeyFile: "healthcheck-client.key"},
 		DataDirs:        k3s.DataDirs,
 		KubeadmCertificates: []CertificateFile{

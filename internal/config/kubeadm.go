@@ -126,12 +126,6 @@ func (c *Cluster) applyKubeadm() error {
 
 	if len(c.Endpoints) == 0 {
 		c.Endpoints = []string{endpoint}
-		if dir := p.hostPath("data-dir"); dir != "" && len(c.DataDirs) == 0 {
-			c.DataDirs = map[string]string{endpoint: dir}
-		}
-		if dir := p.hostPath("wal-dir"); dir != "" && len(c.WALDirs) == 0 {
-			c.WALDirs = map[string]string{endpoint: dir}
-		}
 	}
 	c.KubeadmCertificates = kubeadmCertificates(p, filepath.Dir(c.KubeadmManifest), endpoint)
 
@@ -150,5 +144,37 @@ func (c *Cluster) applyKubeadm() error {
 			return fmt.Errorf("it names %s: %w", file, err)
 		}
 	}
+
+	c.KubeadmEndpoint = c.endpointOf(p) // after TLS, which decides the scheme of HOST:PORT
+	if c.KubeadmEndpoint == "" {
+		return nil
+	}
+	if dir := p.hostPath("data-dir"); dir != "" && len(c.DataDirs) == 0 {
+		c.DataDirs = map[string]string{c.KubeadmEndpoint: dir}
+	}
+	if dir := p.hostPath("wal-dir"); dir != "" && len(c.WALDirs) == 0 {
+		c.WALDirs = map[string]string{c.KubeadmEndpoint: dir}
+	}
 	return nil
+}
+
+// endpointOf returns the endpoint that leads to the member of a manifest: a configured one that it
+// advertises or listens on, or else the one that will be discovered. It returns "" if there is none.
+func (c *Cluster) endpointOf(etcd *pod) string {
+	var own []string
+	for raw := range strings.SplitSeq(etcd.flag("advertise-client-urls")+","+etcd.flag("listen-client-urls"), ",") {
+		if u, err := c.clientURL(raw); err == nil {
+			own = append(own, u)
+		}
+	}
+
+	for _, endpoint := range c.Endpoints {
+		if u, err := c.clientURL(endpoint); err == nil && slices.Contains(own, u) {
+			return u
+		}
+	}
+	if c.Discover && len(own) > 0 {
+		return own[0]
+	}
+	return ""
 }

@@ -177,6 +177,10 @@ func (c *clusters) open(ctx context.Context, cfg config.Cluster) (*monitor, erro
 		Backups:          backups,
 		Log:              log,
 	}
+	if cfg.ExporterPerMember {
+		deps.OwnMember = cfg.LocalEndpoint()
+	}
+
 	m := &monitor{config: cfg, etcd: client, jobs: deps.Jobs, scraper: collector.NewScraper(c.options.Collectors, deps)}
 	m.jobs.Go(func(ctx context.Context) { m.scraper.Start(ctx, c.options.ScrapeTimeout) })
 	return m, nil

@@ -34,6 +34,8 @@ func TestRequests(t *testing.T) {
 		t.Fatal(err)
 	}
 	internal := testServer(t, Options{Collectors: []string{"status"}}, testCluster("one"))
+	twoEndpoints := testCluster("one")
+	twoEndpoints.Endpoints = append(twoEndpoints.Endpoints, "http://127.0.0.1:2")
 	behindProxy := testServer(t, Options{ExternalURL: external}, testCluster("one"))
 	for _, test := range []struct {
 		server  *server
@@ -49,7 +51,9 @@ func TestRequests(t *testing.T) {
 		{internal, "GET /probe?cluster=one&cluster=two", 400, "exactly once"},
 		{internal, "GET /probe?cluster=http://10.0.0.1:2379", 404, "unknown cluster"},
 		{internal, "GET /probe?cluster=one&collect[]=tls", 400, "not an enabled collector"},
-		{internal, "GET /native?cluster=one", 400, "url"},
+		{internal, "GET /native?cluster=one", 502, "127.0.0.1:1"},
+		{internal, "GET /native?cluster=one&url=", 400, "url"},
+		{testServer(t, Options{}, twoEndpoints), "GET /native?cluster=one", 400, "url"},
 		{internal, "GET /native?cluster=one&url=http://10.0.0.9:1", 404, "not an endpoint"},
 		{internal, "GET /native?cluster=two&url=http://127.0.0.1:1", 404, "unknown cluster"},
 		{internal, "POST /metrics", 405, ""},

@@ -179,6 +179,9 @@ func (in *inspection) keep(last *collector.Results, o *etcd.Observation, stores 
 	if last != nil {
 		results = *last
 	}
+	if in.config.ExporterPerMember {
+		results.Duty = &collector.Duty{IsOurs: true} // a command always counts the keys itself
+	}
 	results.Backups = stores
 	results.Failing = maps.Clone(results.Failing)
 	delete(results.Failing, "keyspace") // its error names prefixes

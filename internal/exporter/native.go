@@ -16,7 +16,7 @@ import (
 )
 
 // nativeMetrics streams a member's own /metrics, fetched with the cluster's credentials. The URL
-// must be one of the cluster's known endpoints.
+// must be one of the cluster's known endpoints. Without one, it is that of the local member.
 func (s *server) nativeMetrics(w http.ResponseWriter, r *http.Request) {
 	c, release, ok := s.findCluster(w, r)
 	if !ok {
@@ -24,6 +24,9 @@ func (s *server) nativeMetrics(w http.ResponseWriter, r *http.Request) {
 	}
 	defer release()
 	given := r.URL.Query()["url"]
+	if len(given) == 0 && c.monitor != nil {
+		given = []string{c.monitor.config.LocalEndpoint()}
+	}
 	if len(given) != 1 || given[0] == "" {
 		http.Error(w, "the parameter url must be given, once; /sd/native lists the endpoints", http.StatusBadRequest)
 		return

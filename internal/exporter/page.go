@@ -195,6 +195,15 @@ func (v *clusterView) describe(now time.Time) {
 	if c.Last.CompactErr == nil && c.Last.CompactRevision > 0 {
 		fact("Compacted at", "%s", humanize.Comma(c.Last.CompactRevision))
 	}
+	switch duty := c.Last.Duty; {
+	case duty == nil:
+	case duty.IsOurs:
+		fact("Keys are counted by", "this exporter, of member %s", duty.Member)
+	case duty.Member != "":
+		fact("Keys are counted by", "the exporter of member %s", duty.Member)
+	default:
+		fact("Keys are counted by", "unknown: no voter answers")
+	}
 	var alarms []string
 	for _, a := range c.Last.Alarms {
 		alarms = append(alarms, a.Type)

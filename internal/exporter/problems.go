@@ -167,7 +167,17 @@ func Problems(r *collector.Results, now time.Time) []Problem {
 		}
 	}
 	for _, b := range r.Backups {
-		backupProblems(b.Config, b.Report(), now, add)
+		// With an exporter for each member, backups and drills may be on any of their hosts. Only the
+		// alerts can tell that all of them have none.
+		store, report := b.Config, b.Report()
+		isEmpty := store.Path != "" && report.Err == nil && report.Files == 0 && len(report.Problems) == 0
+		hasNoDrill := report.DrillErr == nil && report.Drill.Time.IsZero()
+		if r.Duty == nil || !isEmpty {
+			backupProblems(store, report, now, add)
+		}
+		if !report.Checked.IsZero() && (r.Duty == nil || !hasNoDrill) {
+			drillProblems(store, report, now, add)
+		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Failing)) {
 		if name != "backup" && quorum.Status != etcd.False {
@@ -277,8 +287,6 @@ func backupProblems(store backup.Config, r backup.Report, now time.Time, add add
 	} else if f != nil && f.Invalid() {
 		add(Warning, "EtcdBackupInvalid", "The newest backup cannot be restored", "%s: %s: %v", store.Name, f.Name, f.Verdict.Problem)
 	}
-
-	drillProblems(store, r, now, add)
 }
 
 func drillProblems(store backup.Config, r backup.Report, now time.Time, add addProblem) {

@@ -33,6 +33,10 @@ func (s *server) sdNative(w http.ResponseWriter, r *http.Request) {
 	groups := []targetGroup{}
 	for _, c := range s.clusters.list() {
 		for _, e := range c.endpoints() {
+			if cfg := c.monitor.config; cfg.ExporterPerMember && e.URL != cfg.LocalEndpoint() {
+				continue // its own exporter lists it
+			}
+
 			groups = append(groups, s.target(r, c, "/native", map[string]string{
 				"__param_cluster": c.name,
 				"__param_url":     e.URL,

@@ -62,6 +62,7 @@ func (a *app) replaceClusters(v *config.Config) (removed []*cluster, err error) 
 	for _, wanted := range v.Clusters {
 		// Only the exporter uses these, so a change must not stop a run or a stability timer.
 		wanted.Labels = nil
+		wanted.ExporterPerMember = false
 		wanted.Keyspaces = nil
 		wanted.WALDirs = nil
 		wanted.CertificateFiles = nil

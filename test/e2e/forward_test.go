@@ -20,7 +20,7 @@ func TestForwardOnly(t *testing.T) {
 	l := startLab(t, lab.Options{Members: 1, Member: map[int]lab.MemberOptions{0: {Args: []string{"--listen-metrics-urls=" + url}}}})
 	e := startExporter(t, "--etcd.endpoints="+url, "--collector.disable-defaults")
 	await(t, "metrics are forwarded", func() error {
-		return e.get(t, "/native?cluster=default&url="+url).has(200, "etcd_server_has_leader 1")
+		return e.get(t, "/native?cluster=default").has(200, "etcd_server_has_leader 1")
 	})
 	check(t, e.scrape(t, "/metrics").has("endpoint_up none"), e.hides(t, "level=warn", "EtcdMemberDown"))
 

@@ -144,12 +144,13 @@ func TestDisks(t *testing.T) {
 	must(t, os.MkdirAll(dir+"/same/member/wal", 0o700), os.MkdirAll(dir+"/link/member", 0o700), os.Symlink(otherDisk, dir+"/link/member/wal"))
 	write(t, dir+"/etcdops.yml", fmt.Sprintf(`clusters:
   - {name: manifest, kubeadm_manifest: etcd.yaml}
-  - &same {name: same, kubeadm_manifest: etcd.yaml, endpoints: [%[1]q], data_dirs: {%[1]q: same}}
+  - {name: endpoints, kubeadm_manifest: etcd.yaml, endpoints: [%[1]q]}
+  - &same {name: same, endpoints: [%[1]q], data_dirs: {%[1]q: same}, tls: {ca_file: %[3]q, cert_file: %[4]q, key_file: %[5]q}}
   - {<<: *same, name: link, data_dirs: {%[1]q: link}}
   - {<<: *same, name: hidden, data_dirs: {%[1]q: pki}}
   - {<<: *same, name: field, wal_dirs: {%[1]q: %[2]s}}
   - {<<: *same, name: wrong, wal_dirs: {%[1]q: missing}}
-`, l.Endpoints()[0], otherDisk))
+`, l.Endpoints()[0], otherDisk, l.CAFile(), l.ClientCert(), l.ClientKey()))
 	e := startExporter(t, "--config.file="+dir+"/etcdops.yml")
 
 	data := fmt.Sprint("endpoint_disk_size_bytes ", diskSize(t, dir))
@@ -159,12 +160,13 @@ func TestDisks(t *testing.T) {
 		wal     string
 		success int
 	}{
-		"manifest": {wal: wal, success: 1},
-		"link":     {wal: wal, success: 1},
-		"field":    {wal: wal, success: 1},
-		"same":     {wal: noWAL, success: 1},
-		"hidden":   {wal: noWAL, success: 1},
-		"wrong":    {wal: noWAL, success: 0},
+		"manifest":  {wal: wal, success: 1},
+		"endpoints": {wal: wal, success: 1},
+		"link":      {wal: wal, success: 1},
+		"field":     {wal: wal, success: 1},
+		"same":      {wal: noWAL, success: 1},
+		"hidden":    {wal: noWAL, success: 1},
+		"wrong":     {wal: noWAL, success: 0},
 	} {
 		success := fmt.Sprint(`exporter_collector_success{collector="status"} `, want.success)
 		await(t, "the disks of "+cluster, func() error {

@@ -35,6 +35,7 @@ clusters:
         interval: 7d
   - name: this-host # a control plane node that kubeadm set up
     kubeadm_manifest: /etc/kubernetes/manifests/etcd.yaml
+    exporter_per_member: true
 cluster_files: [clusters/*.yml]
 remediation:
   state_dir: /var/lib/etcd_remediator
