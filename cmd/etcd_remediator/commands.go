@@ -63,6 +63,21 @@ func (f *flags) serve(ctx context.Context, stderr io.Writer) int {
 	}
 }
 
+// setPaused runs the commands pause and resume.
+func (f *flags) setPaused(ctx context.Context, stdout, stderr io.Writer) int {
+	result, err := remediator.SetPaused(ctx, f.options.ConfigFile, f.command == pauseCommand)
+	if err == nil {
+		fmt.Fprintln(stdout, result)
+		return remediator.ExitDone
+	}
+
+	fmt.Fprintf(stderr, "etcd_remediator: %v\n", err)
+	if remediator.IsUsage(err) {
+		return remediator.ExitUsage
+	}
+	return remediator.ExitFailed
+}
+
 // manual runs the commands plan, run and approve.
 func (f *flags) manual(ctx context.Context, stdin *os.File, stdout, stderr io.Writer) int {
 	c := f.request

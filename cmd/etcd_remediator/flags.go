@@ -34,6 +34,8 @@ const (
 	runCommand     = "run"
 	planCommand    = "plan"
 	approveCommand = "approve"
+	pauseCommand   = "pause"
+	resumeCommand  = "resume"
 	checkCommand   = "check-config"
 )
 
@@ -72,6 +74,8 @@ func newFlags(stdout, stderr io.Writer) *flags {
 	f.app.Flag("log.format", "Format of log lines: logfmt or json.").Default("logfmt").SetValue(cli.Word("--log.format", &f.format, "logfmt", "json"))
 	f.serveFlags()
 	f.manualFlags()
+	f.app.Command(pauseCommand, "Pause the serve on this host: runs stop after their current step, and none starts until resume, also after a restart.")
+	f.app.Command(resumeCommand, "End the pause of the serve on this host, and close its circuit breakers.")
 	f.app.Command(checkCommand, "Validate the configuration, and exit 0 or 2. Warn of what would refuse each policy when it is needed.")
 	return f
 }
@@ -151,7 +155,7 @@ func (f *flags) parse(args []string) error {
 	case f.done && asked: // arguments may be missing
 		return nil
 	case f.done: // kingpin has printed its help
-		return errors.New("a command is required: serve, plan, run, approve or check-config")
+		return errors.New("a command is required: serve, plan, run, approve, pause, resume or check-config")
 	case err != nil:
 		return err
 	}

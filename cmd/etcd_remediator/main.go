@@ -39,6 +39,8 @@ func run(args []string, stdin *os.File, stdout, stderr io.Writer) int {
 		return flags.checkConfig(ctx, stdout, stderr)
 	case serveCommand:
 		return flags.serve(ctx, stderr)
+	case pauseCommand, resumeCommand:
+		return flags.setPaused(ctx, stdout, stderr)
 	default:
 		return flags.manual(ctx, stdin, stdout, stderr)
 	}

@@ -71,17 +71,45 @@ func (l *Loader) Load() (*Config, error) {
 }
 
 func (l *Loader) parse(data []byte) (*Config, error) {
-	r := &report{file: l.file, lines: map[string]int{}}
+	main, r, err := decodeConfig(l.file, data)
+	if err != nil {
+		return nil, err
+	}
+	return l.load(main, r)
+}
+
+// decodeConfig decodes a configuration file without validating it. The report has the bad values.
+func decodeConfig(file string, data []byte) (*Config, *report, error) {
+	r := &report{file: file, lines: map[string]int{}}
 	root, err := parseYAML(data)
 	if err != nil {
-		return nil, r.yamlError(err)
+		return nil, nil, r.yamlError(err)
 	}
 
 	main := &Config{}
 	if err := (place{report: r}).decode(root, reflect.ValueOf(main).Elem()); err != nil {
-		return nil, fmt.Errorf("%s: %w", l.file, err)
+		return nil, nil, fmt.Errorf("%s: %w", file, err)
 	}
-	return l.load(main, r)
+	return main, r, nil
+}
+
+// StateDir returns remediation.state_dir of a configuration file. It reads no other file, and
+// ignores errors in other fields.
+func StateDir(file string) (string, error) {
+	data, err := readFile(file)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", file, err)
+	}
+
+	main, _, err := decodeConfig(file, data)
+	switch {
+	case err != nil:
+		return "", err
+	case main.Remediation == nil:
+		return Default[Remediation]().StateDir, nil
+	default:
+		return main.Remediation.StateDir, nil
+	}
 }
 
 // load validates what was decoded. A problem with a value is reported before any that could follow

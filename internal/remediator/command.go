@@ -202,15 +202,9 @@ func (c Command) confirm(ctx context.Context, api client) (*remediate.Run, dispa
 
 // connect returns the API of the process that serves with the same state, or of this one.
 func (c Command) connect(ctx context.Context, v *config.Config) (api client, end func(), err error) {
-	socket := filepath.Join(v.Remediation.StateDir, socketName)
-	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return (&net.Dialer{Timeout: 5 * time.Second}).DialContext(ctx, "unix", socket)
-	}
 	if c.ConfigFile != "" {
-		if conn, err := dial(ctx, "", ""); err == nil {
-			_ = conn.Close()
-			transport := &http.Transport{DialContext: dial}
-			return client{transport}, transport.CloseIdleConnections, nil
+		if api, end, err := dialServe(ctx, v.Remediation.StateDir); err == nil {
+			return api, end, nil
 		}
 	}
 	if c.Approve != "" {
@@ -226,6 +220,22 @@ func (c Command) connect(ctx context.Context, v *config.Config) (api client, end
 		a.firstLook(ctx)
 	}
 	return client{inProcess{a.handler(true)}}, end, nil
+}
+
+// dialServe returns the API of the process that serves with a state directory.
+func dialServe(ctx context.Context, stateDir string) (api client, end func(), err error) {
+	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
+		return (&net.Dialer{Timeout: 5 * time.Second}).DialContext(ctx, "unix", filepath.Join(stateDir, socketName))
+	}
+
+	conn, err := dial(ctx, "", "")
+	if err != nil {
+		return api, nil, err
+	}
+	_ = conn.Close()
+
+	transport := &http.Transport{DialContext: dial}
+	return client{transport}, transport.CloseIdleConnections, nil
 }
 
 // startApp starts what serve has without its servers.
@@ -347,6 +357,17 @@ type client struct{ http.RoundTripper }
 
 // do sends a request, and returns the run in the answer.
 func (c client) do(ctx context.Context, method, path string, body any) (*remediate.Run, error) {
+	text, err := c.send(ctx, method, path, body)
+	if err != nil {
+		return nil, err
+	}
+
+	run := &remediate.Run{}
+	return run, json.Unmarshal(text, run)
+}
+
+// send sends a request, and returns the body of a successful answer.
+func (c client) send(ctx context.Context, method, path string, body any) ([]byte, error) {
 	data, err := json.Marshal(body)
 	if err != nil {
 		return nil, err
@@ -369,8 +390,7 @@ func (c client) do(ctx context.Context, method, path string, body any) (*remedia
 		return nil, err
 	}
 	if response.StatusCode == http.StatusOK {
-		run := &remediate.Run{}
-		return run, json.Unmarshal(text, run)
+		return text, nil
 	}
 	err = errors.New(strings.TrimSpace(string(text)))
 	if response.StatusCode < http.StatusInternalServerError {

@@ -15,6 +15,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/oklog/run"
@@ -48,7 +49,7 @@ type usageError struct{ error }
 
 func (e usageError) Unwrap() error { return e.error }
 
-// IsUsage says whether Serve failed because of its flags or configuration.
+// IsUsage says whether Serve or SetPaused failed because of its flags or configuration.
 func IsUsage(err error) bool {
 	_, usage := errors.AsType[usageError](err)
 	return usage
@@ -167,7 +168,7 @@ func (a *app) serve(end func(), reload <-chan os.Signal) error {
 	server := a.server(false)
 	serve(server, func() error { return toolkit.ListenAndServe(server, a.Web, a.Logger) })
 	if socket, err := a.listenSocket(); err != nil {
-		a.Logger.Warn("commands such as run and approve cannot reach this process", "err", err)
+		a.Logger.Warn("commands such as run, approve and pause cannot reach this process", "err", err)
 	} else {
 		local := a.server(true)
 		serve(local, func() error { return local.Serve(socket) })
@@ -215,7 +216,13 @@ func (a *app) listenSocket() (net.Listener, error) {
 	if err := os.Remove(name); err != nil && !errors.Is(err, os.ErrNotExist) { // of a process that was killed: the state file is locked by this one
 		return nil, err
 	}
-	socket, err := (&net.ListenConfig{}).Listen(a.working, "unix", name)
+
+	// Others may be able to enter the directory. On Linux, the file is created with the mode of the
+	// socket, so that they cannot connect before Chmod either, whatever the umask is.
+	private := func(_, _ string, conn syscall.RawConn) error {
+		return conn.Control(func(fd uintptr) { _ = syscall.Fchmod(int(fd), 0o600) })
+	}
+	socket, err := (&net.ListenConfig{Control: private}).Listen(a.working, "unix", name)
 	if err != nil {
 		return nil, err
 	}
