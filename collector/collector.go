@@ -101,11 +101,12 @@ var (
 	ReloadTimestamp  = gauge("exporter_config_last_reload_success_timestamp_seconds", "Timestamp of the last successful configuration reload.")
 	ConfigValid      = gauge("exporter_cluster_config_valid", "0 if the cluster has a bad file or missing credentials; the log and the status page have the error. name is that of the cluster. /metrics has a series for each cluster of the shard, and /probe for its own.", "name")
 	ShardInfo        = gauge("exporter_shard_info", "Always 1. shard and shards are I and N of --shard=I/N, or 0 and 1.", "shard", "shards")
+	LastScrape       = gauge("exporter_last_scrape_timestamp_seconds", "Unix time of the last request for /metrics, /probe or /native that had the header X-Prometheus-Scrape-Timeout-Seconds, which Prometheus sends. 0: none since the start.")
 )
 
 // ProcessMetrics are on /metrics, however many clusters there are.
 func ProcessMetrics() []Metric {
-	return []Metric{ReloadSuccessful, ReloadTimestamp, ConfigValid, ShardInfo}
+	return []Metric{ReloadSuccessful, ReloadTimestamp, ConfigValid, ShardInfo, LastScrape}
 }
 
 // Output receives the metrics of one scrape, and the results that the status page shows.

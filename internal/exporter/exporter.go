@@ -64,6 +64,7 @@ type server struct {
 
 	successful prometheus.Gauge // the last reload
 	reloadTime prometheus.Gauge
+	lastScrape prometheus.Gauge
 }
 
 // Check reads the configuration and the flags of the web server, and reports errors.
@@ -119,11 +120,12 @@ func newServer(o Options) *server {
 
 	s.successful = prometheus.NewGauge(gaugeOpts(collector.ReloadSuccessful))
 	s.reloadTime = prometheus.NewGauge(gaugeOpts(collector.ReloadTimestamp))
+	s.lastScrape = prometheus.NewGauge(gaugeOpts(collector.LastScrape))
 	shard := prometheus.NewGaugeVec(gaugeOpts(collector.ShardInfo), collector.ShardInfo.Labels)
 	shard.WithLabelValues(strconv.Itoa(o.Shard.index), strconv.Itoa(o.Shard.total())).Set(1)
 
 	s.registry.MustRegister(versioncollector.NewCollector("etcd_exporter"), collectors.NewGoCollector(),
-		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), s.successful, s.reloadTime, shard)
+		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), s.successful, s.reloadTime, s.lastScrape, shard)
 	return s
 }
 

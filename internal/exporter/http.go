@@ -26,13 +26,16 @@ import (
 // up before any answer could arrive.
 const minTimeout = 50 * time.Millisecond
 
+// timeoutHeader is sent by Prometheus with every scrape.
+const timeoutHeader = "X-Prometheus-Scrape-Timeout-Seconds"
+
 func (s *server) routes() http.Handler {
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /metrics", s.metrics)
-	mux.HandleFunc("GET /probe", s.probe)
+	mux.HandleFunc("GET /metrics", s.recordScrape(s.metrics))
+	mux.HandleFunc("GET /probe", s.recordScrape(s.probe))
 	mux.HandleFunc("GET /sd", s.sd)
 	mux.HandleFunc("GET /sd/native", s.sdNative)
-	mux.HandleFunc("GET /native", s.nativeMetrics)
+	mux.HandleFunc("GET /native", s.recordScrape(s.nativeMetrics))
 	mux.HandleFunc("GET /{$}", s.statusPage)
 	mux.HandleFunc("GET /style.css", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/css; charset=utf-8")
@@ -52,6 +55,16 @@ func (s *server) routes() http.Handler {
 	// A page in an operator's browser must not be able to POST here. Clients that send neither
 	// Origin nor Sec-Fetch-Site, such as curl, are not affected.
 	return http.NewCrossOriginProtection().Handler(mux)
+}
+
+// recordScrape records when Prometheus, as opposed to a person or a check, last sent a request.
+func (s *server) recordScrape(next http.HandlerFunc) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get(timeoutHeader) != "" {
+			s.lastScrape.SetToCurrentTime()
+		}
+		next(w, r)
+	}
 }
 
 func text(body string) http.HandlerFunc {
@@ -181,7 +194,7 @@ func (s *server) knownClusters() string {
 // timeout is the shorter one of --scrape.timeout and the timeout that Prometheus sends, minus
 // the offset. An invalid header is ignored.
 func (s *server) timeout(r *http.Request) time.Duration {
-	seconds, _ := strconv.ParseFloat(r.Header.Get("X-Prometheus-Scrape-Timeout-Seconds"), 64)
+	seconds, _ := strconv.ParseFloat(r.Header.Get(timeoutHeader), 64)
 	timeout := time.Duration(seconds*float64(time.Second)) - s.options.TimeoutOffset
 	if timeout < minTimeout || timeout > s.options.ScrapeTimeout {
 		return s.options.ScrapeTimeout
