@@ -140,9 +140,15 @@ func (m *metrics) Collect(ch chan<- prometheus.Metric) {
 		put("mode", number(mode == s.Mode), mode)
 	}
 	inUse := map[string]bool{}
+	refusals := map[[2]string]int{}
 	for _, c := range s.Clusters {
 		put("cluster_config_valid", number(c.Invalid == nil), c.Name)
 		inUse[c.Name] = c.InUse
+		if c.Refusals != nil {
+			for _, r := range *c.Refusals {
+				refusals[[2]string{r.Cluster, r.Policy}]++
+			}
+		}
 	}
 
 	running, last := map[[2]string]int{}, map[[3]string]time.Time{}
@@ -153,6 +159,7 @@ func (m *metrics) Collect(ch chan<- prometheus.Metric) {
 		}
 		put("budget_remaining", float64(p.Budget), p.Cluster, p.Name)
 		put("breaker_open", number(p.Breaker != ""), p.Cluster, p.Name)
+		put("lasting_refusals", float64(refusals[[2]string{p.Cluster, p.Name}]), p.Cluster, p.Name)
 		put("recent_recoveries", float64(p.Recoveries), p.Cluster, p.Name)
 		for _, guard := range guards {
 			put("blocked", number(guard == p.BlockedBy), p.Cluster, p.Name, guard)

@@ -31,6 +31,7 @@ func Metrics() []Metric {
 		{"runs_total", "Finished runs. outcome: succeeded, failed, refused (by a guard), planned (dry run), nothing_to_do, interrupted (the program stopped), awaiting_approval, expired (not approved in time). policy is empty for a manual run without one.", Counter, []string{"cluster", "policy", "action", "outcome"}},
 		{"refused_total", "Refused runs by the first guard that refused. Pending alerts are retried, so one alert may count several times.", Counter, []string{"cluster", "policy", "guard"}},
 		{"blocked", "1 if this guard refused the last attempt to handle an alert that is still firing. A replica that leaves the alert to the leader is not blocked.", Gauge, []string{"cluster", "policy", "guard"}},
+		{"lasting_refusals", "Number of reasons for which the policy would be refused if its alert fired, and that do not end by themselves. It is checked about once a minute, and 0 before that. The log and the status page have the reasons.", Gauge, []string{"cluster", "policy"}},
 		{"recent_recoveries", "Number of NOSPACE alarms that this replica has ended with the policy in the last hour.", Gauge, []string{"cluster", "policy"}},
 		{"in_progress", "Runs in progress.", Gauge, []string{"cluster", "action"}},
 		{"last_run_timestamp_seconds", "Unix time of the last run with this outcome, also before a restart. 0: never.", Gauge, []string{"cluster", "policy", "outcome"}},
