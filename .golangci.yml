@@ -63,6 +63,7 @@ linters:
             - github.com/etcdops/etcdops/internal/cli
             - github.com/etcdops/etcdops/internal/config
             - github.com/etcdops/etcdops/internal/exporter
+            - github.com/etcdops/etcdops/internal/installation
             - github.com/etcdops/etcdops/internal/top
             - github.com/etcdops/etcdops/internal/verify
             - github.com/alecthomas/kingpin/v2

@@ -20,6 +20,7 @@ import (
 	"github.com/etcdops/etcdops/internal/cli"
 	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/exporter"
+	"github.com/etcdops/etcdops/internal/installation"
 	"github.com/etcdops/etcdops/internal/top"
 )
 
@@ -47,6 +48,7 @@ type flags struct {
 	output         string   // of status and verify-snapshot
 	contents       bool     // of verify-snapshot
 	top            top.Options
+	installation   installation.Options
 	cluster        string        // of status, top and report
 	timeout        time.Duration // of status and report
 	set            map[string]*bool
@@ -62,6 +64,7 @@ func newFlags(stdout, stderr io.Writer) *flags {
 	f.etcdFlags()
 	f.programFlags()
 	f.commands()
+	f.installationFlags()
 	return f
 }
 

@@ -56,6 +56,10 @@ func TestBadCommandLines(t *testing.T) {
 		"--etcd.endpoints=http://u:p@10.0.0.1:1": "--etcd.endpoints",
 
 		"--etcd.endpoints=https://a:1 --etcd.cert-file=/nonexistent": "--etcd.",
+
+		"check-installation --exporter=exporter:10379":           "--exporter",
+		"check-installation --node=10.0.0.1:10380":               "--node",
+		"check-installation --exporter.credentials=/nonexistent": "--exporter.credentials",
 	} {
 		var stdout, stderr bytes.Buffer
 		if code := run(append(strings.Fields(args), "--config.check"), &stdout, &stderr); code != 1 {

@@ -40,6 +40,8 @@ func run(args []string, stdout, stderr io.Writer) int {
 	switch {
 	case flags.command == verifyCommand:
 		return flags.verifySnapshots(ctx, stdout, stderr)
+	case flags.command == installationCommand:
+		return flags.checkInstallation(ctx, stdout, stderr)
 	case flags.check:
 		return check(options, stdout, stderr)
 	case flags.command == statusCommand:

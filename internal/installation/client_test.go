@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package installation
+
+import (
+	"context"
+	"crypto/x509"
+	"fmt"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"net/netip"
+	"net/url"
+	"testing"
+)
+
+// TestHeadlessService: each address is asked, and the certificate must be that of the Service.
+// The tests in test/e2e cannot give a name several addresses.
+func TestHeadlessService(t *testing.T) {
+	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "up 1") }))
+	defer server.Close()
+
+	c := client{roots: x509.NewCertPool()}
+	c.roots.AddCert(server.Certificate()) // for example.com
+	_, port, _ := net.SplitHostPort(server.Listener.Addr().String())
+	resolve := func(context.Context, string, string) ([]netip.Addr, error) {
+		return []netip.Addr{netip.MustParseAddr("::ffff:127.0.0.1"), netip.MustParseAddr("::1")}, nil
+	}
+
+	for host, isTrusted := range map[string]bool{"example.com": true, "other.example": false} {
+		all, err := c.processes(t.Context(), resolve, &url.URL{Scheme: "https", Host: net.JoinHostPort(host, port)})
+		if err != nil || len(all) != 2 {
+			t.Fatalf("%s: %d processes, %v", host, len(all), err)
+		}
+
+		for _, p := range all {
+			listens := p.name() == "127.0.0.1"
+			if p.has("up") != (listens && isTrusted) || listens && isRejected(p.err) == isTrusted {
+				t.Errorf("%s at %s: %v", host, p.name(), p.err)
+			}
+		}
+	}
+}
