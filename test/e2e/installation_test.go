@@ -81,6 +81,7 @@ basic_auth_users: {prometheus: '$2a$04$bUK/bLqk2vrViGO7pQ2oNOFfDYM.m4W5BG3iBD3R0
   - name: prod
     endpoints: [%q]
     discover: true
+    exporter_per_member: true
     tls: {ca_file: %q, cert_file: %q, key_file: %q}
     data_dirs: {%[1]q: %[5]q}
     backups: [{name: local, path: backups, check_interval: 1s, drill_result_file: drill.json}]
