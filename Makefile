@@ -26,6 +26,7 @@ FUZZTIME ?= 20s
 METRICSDOC ?= $(GO) run ./internal/metricsdoc
 CHART := deploy/helm/etcdops
 CHART_README = $(GO) -C test run ./kubernetes/readme ../$(CHART)
+CHART_MANIFESTS = $(GO) -C test run ./kubernetes/manifests ../$(CHART)
 ETCD_BINARIES ?= $(GO) -C test run ./cmd/etcd_binaries
 LISTEN ?= localhost:10379
 # Flags of make demo, such as --once; see bin/etcd_demo --help.
@@ -196,12 +197,13 @@ fmt: $(GOLANGCI_LINT) $(JSONNETFMT) ## Format Go files and the mixin.
 	@for module in . $(NESTED); do (cd $$module && $(GOLANGCI_LINT) fmt ./...); done
 
 .PHONY: generate
-generate: $(JSONNET) ## Generate docs/metrics.md, docs/configuration.md and the README of the Helm chart; alerts, dashboards and docs/alerts.md from mixin/.
-	@mkdir -p docs alerts dashboards deploy/prometheus-operator/remediation
+generate: $(JSONNET) ## Generate docs/metrics.md, docs/configuration.md, the README of the Helm chart and deploy/kubernetes; alerts, dashboards and docs/alerts.md from mixin/.
+	@mkdir -p docs alerts dashboards deploy/kubernetes deploy/prometheus-operator/remediation
 	$(METRICSDOC) docs
 	$(CHART_README) >$(CHART)/README.md
 	@rm -f alerts/*.yaml dashboards/*.json deploy/prometheus-operator/{,remediation/}*.yaml
 	@$(JSONNET) -S -m . mixin/render.jsonnet >/dev/null
+	$(CHART_MANIFESTS) ../deploy/kubernetes
 
 .PHONY: check
 check: check-generated check-mixin ## Check generated files, the mixin and its rules.
@@ -213,7 +215,8 @@ check-generated: $(JSONNET)
 	for page in metrics.md configuration.md; do diff -u "docs/$$page" "$$fresh/$$page" || { echo "docs/$$page is stale: run make generate"; exit 1; }; done; \
 	$(CHART_README) | diff -u $(CHART)/README.md - || { echo '$(CHART)/README.md is stale: run make generate'; exit 1; }; \
 	$(JSONNET) -c -S -m "$$fresh" mixin/render.jsonnet >/dev/null; \
-	for kind in 'alerts *.yaml' 'dashboards *.json' 'docs alerts.md' '$(CHART)/files *.yaml' 'deploy/prometheus-operator *.yaml' 'deploy/prometheus-operator/remediation *.yaml'; do \
+	mkdir -p "$$fresh/deploy/kubernetes"; $(CHART_MANIFESTS) "$$fresh/deploy/kubernetes"; \
+	for kind in 'deploy/kubernetes *.yaml' 'alerts *.yaml' 'dashboards *.json' 'docs alerts.md' '$(CHART)/files *.yaml' 'deploy/prometheus-operator *.yaml' 'deploy/prometheus-operator/remediation *.yaml'; do \
 		read -r dir names <<<"$$kind"; \
 		diff -u --label committed --label rendered <(cd $$dir && tail -n +1 $$names) <(cd "$$fresh/$$dir" && tail -n +1 $$names) || { echo "$$dir/ is stale: run make generate"; exit 1; }; \
 	done

@@ -262,12 +262,13 @@ func checkError(t *testing.T, err error, want string) {
 
 func TestWarnings(t *testing.T) {
 	for policy, want := range map[string]string{
-		`matchers: ['alertname="A"'], clusters: [a]`:                 "",
-		`matchers: ['alertname="A"', 'cluster!="b"'], clusters: [a]`: "",
-		`matchers: ['alertname="EtcdFragmented"'], clusters: [a]`:    "",
-		`matchers: ['alertname="EtcdFragmentedd"'], clusters: [a]`:   `there is no alert "EtcdFragmentedd"`,
-		`clusters: [a]`:               "it has no matchers",
-		`matchers: ['alertname="A"']`: "it names no clusters",
+		`matchers: ['alertname="A"'], clusters: [a]`:                                "",
+		`matchers: ['alertname="A"', 'cluster!="b"'], clusters: [a]`:                "",
+		`matchers: ['alertname="EtcdFragmented"'], clusters: [a]`:                   "",
+		`matchers: ['alertname="EtcdFragmentedd"'], clusters: [a]`:                  `there is no alert "EtcdFragmentedd"`,
+		`matchers: [], clusters: [a]`:                                               "",
+		`clusters: [a]`:                                                             "it has no matchers",
+		`matchers: ['alertname="A"']`:                                               "it names no clusters",
 		`matchers: ['alertname="A"', 'alertname="B"'], clusters: [a]`:               "no alert can match all matchers for alertname",
 		`matchers: ['alertname="A"', 'cluster="b"'], clusters: [a]`:                 "no alert can match all matchers for cluster",
 		`matchers: ['alertname="A"'], clusters: [a], compact: {keep: 1m}`:           "keep: below 5m",
@@ -393,8 +394,7 @@ func TestShippedConfigurations(t *testing.T) {
 				blocks = fenced.FindAllStringSubmatch(string(data), -1)
 			}
 			for i, block := range blocks {
-				chartValues := strings.HasPrefix(block[1], "# values.yaml\n")
-				if !chartValues && regexp.MustCompile(`(?m)^clusters:`).MatchString(block[1]) {
+				if regexp.MustCompile(`(?m)^clusters:`).MatchString(block[1]) {
 					texts[fmt.Sprintf("%s[%d]", path, i)] = block[1]
 				}
 			}

@@ -248,7 +248,7 @@ func ParseSize(text string) (units.Base2Bytes, error) {
 // ParseMatchers parses Alertmanager's syntax. It rejects matchers that match an alert without
 // labels, because nearly every alert would start the policy.
 func ParseMatchers(texts []string) (labels.Matchers, error) {
-	var all labels.Matchers
+	all := labels.Matchers{} // not nil: an empty list says that a policy is for manual runs
 	for _, text := range texts {
 		parsed, err := labels.ParseMatchers(text)
 		if err != nil || len(parsed) == 0 {

@@ -116,7 +116,7 @@ type Policy struct {
 	Name string `yaml:"name"`
 	// `plan` is a dry run, `approve` waits for an approval, `enforce` runs the action. Limited by the flag `--mode`, which is also the default.
 	Mode string `yaml:"mode"`
-	// Alertmanager matchers. An alert that matches all of them starts the policy. Without matchers, the policy can only be run by hand.
+	// Alertmanager matchers. An alert that matches all of them starts the policy. With `[]`, the policy can only be run by hand.
 	Matchers labels.Matchers `yaml:"matchers"`
 	// Clusters to which the policy applies: names, or patterns such as `tenant-*`, in which `*` stands for any text. A pattern also covers clusters that are added to `cluster_files` later.
 	Clusters []string `yaml:"clusters"`
@@ -406,8 +406,8 @@ func (p *Policy) missingBackups(c Cluster) (field, problem string) {
 
 // neverStarts returns why no alert can start the policy, or an empty string.
 func (p *Policy) neverStarts(clusterLabel string) string {
-	if len(p.Matchers) == 0 {
-		return "it has no matchers"
+	if p.Matchers == nil {
+		return "it has no matchers; write `matchers: []` if it is only for manual runs"
 	}
 	if len(p.Clusters) == 0 {
 		return "it names no clusters"

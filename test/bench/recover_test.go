@@ -300,22 +300,14 @@ func (o *outage) command(program string, args ...string) *exec.Cmd {
 
 // serve starts a remediator with the policies that are shipped for kubeadm.
 func (o *outage) serve() *stack.Program {
-	text, err := os.ReadFile("../../deploy/kubernetes/overlays/kubeadm/etcdops.yml")
-	must(o.b, err)
-	var shipped struct {
-		Clusters    []map[string]any `json:"clusters"`
-		Remediation map[string]any   `json:"remediation"`
+	tls := map[string]string{"ca_file": o.lab.CAFile(), "cert_file": o.lab.ClientCert(), "key_file": o.lab.ClientKey()}
+	config := map[string]any{
+		"clusters":    []any{map[string]any{"name": "prod", "endpoints": o.lab.Endpoints(), "discover": true, "tls": tls}},
+		"remediation": map[string]any{"state_dir": "state", "policies": shippedPolicies(o.b)},
 	}
-	must(o.b, yaml.Unmarshal(text, &shipped))
-
-	shipped.Clusters[0]["endpoints"] = o.lab.Endpoints()
-	shipped.Clusters[0]["tls"] = map[string]string{"ca_file": o.lab.CAFile(), "cert_file": o.lab.ClientCert(), "key_file": o.lab.ClientKey()}
-	shipped.Remediation["state_dir"] = "state"
-	delete(shipped.Remediation, "bearer_token_file")
-	delete(shipped.Remediation, "admin_token_file")
 
 	file := filepath.Join(o.lab.Dir(), "shipped.yml")
-	text, err = yaml.Marshal(shipped)
+	text, err := yaml.Marshal(config)
 	must(o.b, err, os.WriteFile(file, text, 0o600))
 
 	server, err := stack.StartProgram(o.b.Context(), remediator, "serve", "--config.file="+file,

@@ -124,17 +124,8 @@ func writeTenants(b *testing.B, shared, prod *lab.Lab, tenants int) (file string
 		write("cluster-"+tenantName(i)+".yml", cluster(tenantName(i), shared, endpoints))
 	}
 
-	text, err := os.ReadFile("../../deploy/kubernetes/overlays/kubeadm/etcdops.yml")
-	must(b, err)
-	var shipped struct {
-		Remediation struct {
-			Policies []map[string]any `json:"policies"`
-		} `json:"remediation"`
-	}
-	must(b, yaml.Unmarshal(text, &shipped))
-
 	var policies []map[string]any
-	for _, policy := range shipped.Remediation.Policies {
+	for _, policy := range shippedPolicies(b) {
 		dry := maps.Clone(policy)
 		dry["name"] = fmt.Sprint("dry-", policy["name"])
 		dry["mode"] = "plan"
@@ -152,4 +143,23 @@ func writeTenants(b *testing.B, shared, prod *lab.Lab, tenants int) (file string
 
 func firing(alert, cluster string) string {
 	return fmt.Sprintf(`{"status":"firing","labels":{"alertname":%q,"severity":"critical","cluster":%q}}`, alert, cluster)
+}
+
+// shippedPolicies returns the policies of the Helm chart, for the cluster prod.
+func shippedPolicies(b *testing.B) []map[string]any {
+	text, err := os.ReadFile("../../deploy/kubernetes/remediator.yaml")
+	must(b, err)
+
+	var configMap struct{ Data map[string]string }
+	var config struct {
+		Remediation struct{ Policies []map[string]any }
+	}
+	first := strings.Split(string(text), "---\n")[1]
+	must(b, yaml.Unmarshal([]byte(first), &configMap))
+	must(b, yaml.Unmarshal([]byte(configMap.Data["etcdops.yml"]), &config))
+
+	if len(config.Remediation.Policies) == 0 {
+		b.Fatal("the first object of deploy/kubernetes/remediator.yaml has no policies")
+	}
+	return config.Remediation.Policies
 }

@@ -122,7 +122,7 @@ func (a *apiServer) apply(t testing.TB, document []byte, dryRun ...string) error
 	return err
 }
 
-// TestAPIServerManifests applies the manifests of all variants, and creates their pods,
+// TestAPIServerManifests applies the manifests of all examples, and creates their pods,
 // with --dry-run=server.
 func TestAPIServerManifests(t *testing.T) {
 	a := newAPIServer(t, newWorld(t, lab.Options{Members: 1}))
@@ -133,31 +133,24 @@ func TestAPIServerManifests(t *testing.T) {
 	if output, err := exec.CommandContext(t.Context(), generator, "crd", apis+"v1", apis+"v1alpha1", "output:crd:dir="+dir).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, output)
 	}
-	for kind, version := range map[string]string{"prometheusrules": "v1", "scrapeconfigs": "v1alpha1", "servicemonitors": "v1", "podmonitors": "v1"} {
+	for kind, version := range map[string]string{"prometheusrules": "v1", "scrapeconfigs": "v1alpha1", "alertmanagerconfigs": "v1alpha1", "podmonitors": "v1"} {
 		must(t, a.apply(t, read(t, filepath.Join(dir, "monitoring.coreos.com_"+kind+".yaml"))))
 		must(t, stack.Await(t.Context(), time.Minute, kind+" are served", func() error {
 			_, err := a.RESTClient().Get().AbsPath("/apis/monitoring.coreos.com/" + version + "/" + kind).DoRaw(t.Context())
 			return err
 		}))
 	}
-	must(t, a.apply(t, read(t, filepath.Join(deploy, "kubernetes/base/namespace.yaml"))))
-	all := examples(t)
-	for _, name := range []string{"restore-drill-cronjob.yaml", "etcd-metrics.yaml"} {
-		all[name] = read(t, filepath.Join(deploy, "kubernetes", name))
-	}
-	for _, v := range variants() {
-		all[v.name] = v.manifests(t)
-	}
-	for name, manifests := range all {
+	a.createNamespace(t, "etcdops")
+	for name, manifests := range examples(t) {
 		for _, document := range documents(t, manifests) {
 			if err := a.apply(t, document, metav1.DryRunAll); err != nil {
 				t.Errorf("%s: %v\n%.1000s", name, err, document)
 			}
 		}
-		for container, d := range decode(t, manifests).deployments { // a Deployment does not validate its pods
-			pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: container, Labels: d.Spec.Template.Labels}, Spec: d.Spec.Template.Spec}
+		for workload, template := range decode(t, manifests).pods { // a workload does not validate its pods
+			pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: workload, Labels: template.Labels}, Spec: template.Spec}
 			if _, err := a.CoreV1().Pods("etcdops").Create(t.Context(), pod, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}}); err != nil {
-				t.Errorf("%s: the pod of %s: %v", name, container, err)
+				t.Errorf("%s: the pod of %s: %v", name, workload, err)
 			}
 		}
 	}
@@ -166,24 +159,24 @@ func TestAPIServerManifests(t *testing.T) {
 // installation is the chart with a remediator that may act.
 type installation struct {
 	t                    testing.TB
-	w                    *world
-	o                    *objects
 	exporter, remediator client
 }
 
-// install uses the chart's own policies if none is given.
-func install(t testing.TB, w *world, policies ...any) *installation {
+// install sets more values, as with --set.
+func install(t testing.TB, w *world, values ...string) *installation {
 	t.Helper()
-	settings := values{"remediator.enabled": true, "remediator.mode": "enforce"}
-	if len(policies) > 0 {
-		settings["remediator.policies"] = policies
-	}
+	values = append(values, "remediator.enabled=true,remediator.mode=enforce",
+		"cluster.keyspaces[0].prefix=/registry/events/,cluster.keyspaces[0].interval=1s",
+		"cluster.exporter_per_member=false") // only the first node has pods
 
-	keyspaces := []any{map[string]any{"prefix": "/registry/events/", "interval": "1s"}}
-	manifests, err := helm(cluster(map[string]any{"keyspaces": keyspaces}).with(settings))
-	must(t, err)
-	o := decode(t, manifests)
-	return &installation{t, w, o, client{t, w, newPod(t, o, exporter, w).start()}, client{t, w, newPod(t, o, remediator, w).start()}}
+	o := decode(t, kubeadm(t, true).helm(t, strings.Join(values, ",")).manifests)
+	return &installation{t: t, exporter: startClient(t, o, w, exporter, exporter), remediator: startClient(t, o, w, remediator, remediator)}
+}
+
+func (i *installation) scrape() string {
+	i.t.Helper()
+	_, metrics := i.exporter.get(exporterURL + "/metrics")
+	return metrics
 }
 
 // counted returns the exporter's number of events per namespace.
@@ -191,7 +184,7 @@ func (i *installation) counted() map[string]int {
 	i.t.Helper()
 	all := map[string]int{}
 	group := regexp.MustCompile(`(?m)^etcdops_keyspace_group_keys\{group="([^"]*)",prefix="/registry/events/"\} (\S+)$`)
-	for _, found := range group.FindAllStringSubmatch(i.exporter.scrape(i.o, "etcd_cluster"), -1) {
+	for _, found := range group.FindAllStringSubmatch(i.scrape(), -1) {
 		if n, err := strconv.ParseFloat(found[2], 64); err == nil && n > 0 {
 			all[found[1]] = int(n)
 		}
@@ -210,11 +203,11 @@ func (i *installation) remediate(alert string) {
 		}},
 	})
 	must(i.t, err)
-	if status, body := i.request(http.MethodPost, "/api/v1/alerts", string(message)); status != http.StatusOK {
+	if status, body := i.remediator.do(http.MethodPost, remediatorURL+"/api/v1/alerts", string(message)); status != http.StatusOK {
 		i.t.Fatalf("the webhook answers %d: %s", status, body)
 	}
 	must(i.t, stack.Await(i.t.Context(), 5*time.Minute, "a remediation", func() error {
-		_, body := i.request(http.MethodGet, "/api/v1/runs", "")
+		_, body := i.remediator.get(remediatorURL + "/api/v1/runs")
 		var runs []stack.Run
 		succeeded := func(r stack.Run) bool { return r.Outcome == "succeeded" }
 		if err := json.Unmarshal([]byte(body), &runs); err != nil || !slices.ContainsFunc(runs, succeeded) {
@@ -222,16 +215,6 @@ func (i *installation) remediate(alert string) {
 		}
 		return nil
 	}))
-}
-
-func (i *installation) request(method, path, body string) (status int, answer string) {
-	i.t.Helper()
-	spec := i.o.scrapes["etcd_remediator"].Spec
-	request, err := http.NewRequestWithContext(i.t.Context(), method, "https://"+string(spec.StaticConfigs[0].Targets[0])+path, strings.NewReader(body))
-	must(i.t, err)
-	request.Header.Set("Authorization", "Bearer "+strings.TrimSpace(string(i.w.secrets["etcd-remediator-tokens"]["bearer"])))
-	request.Header.Set("Content-Type", "application/json")
-	return i.remediator.do(request, spec.TLSConfig)
 }
 
 // writeEvents writes events in twelve namespaces of different size.
@@ -281,11 +264,9 @@ func TestAPIServerEvents(t *testing.T) {
 	for i := range 5 {
 		a.createNamespace(t, fmt.Sprintf("team-%02d", i))
 	}
-	i := install(t, w, map[string]any{
-		"name": "test", "require_snapshot": "off", "stable_for": "2s", "cooldown": "1s",
-		"matchers": []any{`alertname="EtcdKeysFlood"`}, "action": "prune_events",
-		"prune_events": map[string]any{"prefix": "/registry/events/", "older_than": "1m", "keys_per_second": 10000, "min_keys": 1000},
-	})
+	const policy = "remediator.policies.flood."
+	i := install(t, w, policy+`matchers={alertname="EtcdKeysFlood"}`, policy+"stable_for=2s", policy+"cooldown=1s",
+		policy+"prune_events.older_than=1m", policy+"prune_events.keys_per_second=10000", policy+"prune_events.min_keys=1000")
 	a.writeEvents(t, "old", oldEvents)
 	if n := i.agree(a); n != oldEvents {
 		t.Errorf("%d events, want %d", n, oldEvents)
@@ -367,7 +348,7 @@ func TestAPIServerNoSpace(t *testing.T) {
 	}
 	awaitNoSpace(t, update)
 	must(t, stack.Await(t.Context(), time.Minute, "the exporter reports the alarm", func() error {
-		if !regexp.MustCompile(`(?m)^etcdops_alarm_active\{alarm="NOSPACE".*\} 1$`).MatchString(i.exporter.scrape(i.o, "etcd_cluster")) {
+		if !regexp.MustCompile(`(?m)^etcdops_alarm_active\{alarm="NOSPACE".*\} 1$`).MatchString(i.scrape()) {
 			return errors.New("no alarm")
 		}
 		return nil

@@ -23,13 +23,6 @@ var (
 )
 
 func TestMain(m *testing.M) {
-	if command := commands[filepath.Base(os.Args[0])]; command != nil {
-		if err := command(os.Args[1:]); err != nil {
-			fmt.Fprintln(os.Stderr, err)
-			os.Exit(1)
-		}
-		os.Exit(0)
-	}
 	log.SetOutput(io.Discard) // helm logs every symbolic link of the chart
 	os.Exit(runTests(m))
 }

@@ -4,7 +4,11 @@ package kubernetes
 
 import (
 	"bytes"
+	"encoding/json"
+	"maps"
 	"path/filepath"
+	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -18,159 +22,313 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 )
 
-const (
-	exporter   = "etcd-exporter"
-	remediator = "etcd-remediator"
-)
-
-// TestManifests decodes the manifests of all variants, and checks that selectors match and
-// that pods have no more rights than they need.
+// TestManifests checks that each Service selects one workload, and that pods have no more rights
+// than they need.
 func TestManifests(t *testing.T) {
-	rules, err := filepath.Glob(filepath.Join(root, "alerts", "*.yaml"))
-	must(t, err)
-	for _, v := range variants() {
-		t.Run(v.name, func(t *testing.T) {
-			o := decode(t, v.manifests(t))
-			for name, d := range o.deployments {
-				pod, set := d.Spec.Template.Spec, labels.Set(d.Spec.Template.Labels)
-				services := 0
-				for _, s := range o.services {
-					if labels.SelectorFromSet(s.Spec.Selector).Matches(set) {
-						services++
-					}
-				}
-				if services != 1 || !labels.SelectorFromSet(d.Spec.Selector.MatchLabels).Matches(set) {
-					t.Errorf("%s: %d services and the selector %v match the pod", name, services, d.Spec.Selector)
-				}
-				isRestricted(t, name, pod)
-				// Only root can read the key of kubeadm's certificate.
-				if asRoot := name == exporter && !v.own; (*pod.SecurityContext.RunAsUser == 0) != asRoot {
-					t.Errorf("%s runs as user %d", name, *pod.SecurityContext.RunAsUser)
+	for name, manifests := range examples(t) {
+		t.Run(name, func(t *testing.T) {
+			o := decode(t, manifests)
+			for _, service := range o.services {
+				if selected := o.selected(service.Spec.Selector); !slices.Equal(selected, []string{service.Name}) {
+					t.Errorf("the Service %s selects %v", service.Name, selected)
 				}
 			}
-			if _, ok := o.deployments[remediator]; ok != v.remediator || o.deployments[exporter] == nil {
-				t.Errorf("the deployments are %v", o.deployments)
-			}
-			var want []string
-			for _, file := range rules {
-				if name := strings.TrimSuffix(filepath.Base(file), ".yaml"); v.operator && (v.remediator || name != "etcdops-remediation") {
-					want = append(want, name)
-				}
-			}
-			if slices.Sort(o.groups); !slices.Equal(o.groups, want) {
-				t.Errorf("the rule groups are %v, want %v", o.groups, want)
+
+			for workload, pod := range o.pods {
+				isRestricted(t, workload, pod.Spec)
 			}
 		})
 	}
-	decode(t, read(t, filepath.Join(deploy, "kubernetes", "restore-drill-cronjob.yaml")))
+}
+
+// selected returns the workloads whose pods have these labels.
+func (o *objects) selected(selector map[string]string) (names []string) {
+	for name, pod := range o.pods {
+		if labels.SelectorFromSet(selector).Matches(labels.Set(pod.Labels)) {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 func isRestricted(t *testing.T, name string, pod corev1.PodSpec) {
 	t.Helper()
-	c := pod.Containers[0].SecurityContext
-	if *pod.AutomountServiceAccountToken || pod.HostPID || pod.HostIPC || pod.SecurityContext.SeccompProfile.Type != corev1.SeccompProfileTypeRuntimeDefault ||
-		c.Privileged != nil || *c.AllowPrivilegeEscalation || !*c.ReadOnlyRootFilesystem ||
-		!slices.Equal(c.Capabilities.Drop, []corev1.Capability{"ALL"}) || len(c.Capabilities.Add) > 0 {
-		t.Errorf("%s is not restricted: %+v %+v", name, pod.SecurityContext, c)
+	if *pod.AutomountServiceAccountToken || pod.HostPID || pod.HostIPC || pod.SecurityContext.SeccompProfile.Type != corev1.SeccompProfileTypeRuntimeDefault {
+		t.Errorf("%s is not restricted: %+v", name, pod)
 	}
-	for _, m := range pod.Containers[0].VolumeMounts {
-		if !m.ReadOnly && m.Name != "state" {
-			t.Errorf("%s can write to %s", name, m.Name)
+
+	for _, container := range slices.Concat(pod.InitContainers, pod.Containers) {
+		c := container.SecurityContext
+		hasCapabilities := !slices.Equal(c.Capabilities.Drop, []corev1.Capability{"ALL"}) || len(c.Capabilities.Add) > 0
+		if hasCapabilities || c.Privileged != nil || *c.AllowPrivilegeEscalation || !*c.ReadOnlyRootFilesystem {
+			t.Errorf("%s is not restricted: %+v", name, c)
 		}
 	}
+
+	writable := map[string][]string{
+		remediator: {"/var/lib/etcd_remediator", "/var/backups/etcd"},
+		drill:      {"/var/lib/etcd_restore_drill"},
+	}
+	usesNode := false
 	for _, volume := range pod.Volumes {
-		if volume.HostPath != nil && *volume.HostPath.Type != corev1.HostPathFile {
-			t.Errorf("%s mounts %s, which is not a file", name, volume.HostPath.Path)
+		if volume.PersistentVolumeClaim != nil {
+			t.Errorf("%s needs a storage class", name)
 		}
+		if volume.HostPath == nil {
+			continue
+		}
+		usesNode = true
+
+		path := volume.HostPath.Path
+		exposesCAKey := strings.HasPrefix(path, "/etc/") && *volume.HostPath.Type != corev1.HostPathFile || strings.HasSuffix(path, "ca.key")
+		if exposesCAKey {
+			t.Errorf("%s mounts %s", name, path)
+		}
+		for _, mount := range pod.Containers[0].VolumeMounts {
+			if mount.Name == volume.Name && !mount.ReadOnly && !slices.Contains(writable[name], path) {
+				t.Errorf("%s can write to %s", name, path)
+			}
+		}
+	}
+
+	if asRoot := *pod.SecurityContext.RunAsUser == 0; asRoot != usesNode {
+		t.Errorf("%s: runs as root: %t, mounts files of the node: %t", name, asRoot, usesNode)
+	}
+}
+
+// TestPlainManifests: nothing that is committed contains a key or a token.
+func TestPlainManifests(t *testing.T) {
+	if secrets := decode(t, examples(t)["plain"]).secrets; len(secrets) > 0 {
+		t.Errorf("deploy/kubernetes has the Secrets %v", slices.Collect(maps.Keys(secrets)))
 	}
 }
 
 // TestChart runs `helm lint --strict`, and renders the chart after `helm package`, which
 // replaces its symbolic links.
 func TestChart(t *testing.T) {
-	dir, v := filepath.Join(deploy, "helm", "etcdops"), minimal.with(values{"remediator.enabled": true})
-	for _, message := range lint.AllWithKubeVersion(dir, v.tree(), "etcdops", nil).Messages {
+	values, err := chartutil.ReadValuesFile(filepath.Join(chartDir, "ci", "gitops-values.yaml"))
+	must(t, err)
+	for _, message := range lint.AllWithKubeVersion(chartDir, values, "etcdops", nil).Messages {
 		if message.Severity > support.InfoSev {
 			t.Error(message)
 		}
 	}
-	loaded, err := loader.Load(dir)
+
+	loaded, err := loader.Load(chartDir)
 	must(t, err)
 	archive, err := chartutil.Save(loaded, t.TempDir())
 	must(t, err)
 	packed, err := loader.LoadFile(archive)
 	must(t, err)
-	want, err := template(loaded, v)
+
+	want, err := target{}.render(loaded, values)
 	must(t, err)
-	got, err := template(packed, v)
+	got, err := target{}.render(packed, values)
 	must(t, err)
-	if !bytes.Equal(got, want) {
-		t.Error("the package renders other manifests than the chart")
+	if !bytes.Equal(got.manifests, want.manifests) {
+		t.Error("the values for GitOps render differently each time, or the package differs from the chart")
 	}
 }
 
 // TestUmbrella renders the chart as a dependency of another one.
 func TestUmbrella(t *testing.T) {
 	for _, enabled := range []bool{true, false} {
-		loaded, err := loader.Load(filepath.Join(deploy, "helm", "etcdops"))
+		loaded, err := loader.Load(chartDir)
 		must(t, err)
 		parent := &chart.Chart{Metadata: &chart.Metadata{APIVersion: "v2", Name: "platform", Version: "1.0.0"}}
 		parent.SetDependencies(loaded)
-		manifests, err := template(parent, values{"global.imageRegistry": "registry.example.org", "etcdops.enabled": enabled})
+
+		values := mapping{"global": mapping{"imageRegistry": "registry.example.org"}, "etcdops": mapping{"enabled": enabled}}
+		rendered, err := target{}.render(parent, values)
 		must(t, err)
-		if o := decode(t, manifests); (len(o.deployments)+len(o.configs)+len(o.scrapes)+len(o.groups) > 0) != enabled {
-			t.Errorf("enabled: %t, but the objects are %+v", enabled, o)
+
+		if count := len(documents(t, rendered.manifests)); (count > 0) != enabled {
+			t.Errorf("enabled: %t, but there are %d objects", enabled, count)
 		}
-		if bytes.Contains(manifests, []byte("image: registry.example.org/etcdops/etcd_exporter:")) != enabled {
+		if bytes.Contains(rendered.manifests, []byte("image: registry.example.org/etcdops/etcd_exporter:")) != enabled {
 			t.Errorf("enabled: %t, but the image is another one", enabled)
 		}
 	}
 }
 
-// TestInvalidValues: the chart's schema rejects mistakes before anything is installed.
-func TestInvalidValues(t *testing.T) {
-	for _, tc := range []struct {
-		values values
-		want   string
-	}{
-		{cluster(map[string]any{"endpoints": []any{"10.0.0.1:2379"}}), "endpoints"},
-		{values{"exporter.port": "10379"}, "port"},
-		{values{"exporter.imagee": "x"}, "imagee"},
-		{values{"exporter.args": []any{"--config.file=x"}}, "args"},
-		{values{"exporter.web.secret": ""}, "allowUnauthenticated"},
-		{values{"remediator.mode": "act"}, "mode"},
-		{values{"remediator.policies": []any{map[string]any{"name": "x", "action": "reboot"}}}, "action"},
-		{values{"remediator.extra": map[string]any{"state_dir": "/tmp"}}, "extra"},
-	} {
-		if _, err := helm(minimal.with(tc.values)); err == nil || !strings.Contains(err.Error(), tc.want) {
-			t.Errorf("%v: %v", tc.values, err)
+// TestSecretsAreKept: each installation has its own credentials, and an upgrade keeps them.
+func TestSecretsAreKept(t *testing.T) {
+	const set = "remediator.enabled=true"
+	first := decode(t, kubeadm(t, true).helm(t, set).manifests).secrets
+	other := decode(t, kubeadm(t, true).helm(t, set).manifests).secrets
+
+	installed := kubeadm(t, true, formatYAML(t, first[exporter]), formatYAML(t, first[remediator]))
+	upgraded := decode(t, installed.helm(t, set+",remediator.mode=enforce").manifests).secrets
+
+	for _, name := range []string{exporter, remediator} {
+		if !reflect.DeepEqual(upgraded[name].Data, first[name].Data) {
+			t.Errorf("an upgrade changes the Secret %s", name)
+		}
+		for key, value := range first[name].Data {
+			if key != "username" && bytes.Equal(value, other[name].Data[key]) {
+				t.Errorf("two installations have the same %s in %s", key, name)
+			}
 		}
 	}
 }
 
-// TestBackupMount shows that the remediator can write to a backup directory only if a policy may
-// take a snapshot.
-func TestBackupMount(t *testing.T) {
-	const directory = "/var/backups/etcd"
-	backups := cluster(map[string]any{"backups": []any{map[string]any{"name": "local", "path": directory}}})
+// TestOperatorLabels: our objects get the labels that the cluster's Prometheus and Alertmanager select.
+func TestOperatorLabels(t *testing.T) {
+	const start = "{apiVersion: monitoring.coreos.com/v1, metadata: {name: main, namespace: monitoring}, "
+	cluster := kubeadm(t, true,
+		start+"kind: Prometheus, spec: {ruleSelector: {matchLabels: {release: mine}}, podMonitorSelector: {}}}",
+		start+"kind: Alertmanager, spec: {alertmanagerConfigSelector: {matchLabels: {route: main}}}}")
 
-	for name, test := range map[string]struct {
-		policy   map[string]any
-		writable bool
+	o := decode(t, cluster.helm(t, "remediator.enabled=true").manifests)
+	if o.rules.Labels["release"] != "mine" || o.route.Labels["route"] != "main" {
+		t.Errorf("the rules have the labels %v, and the route %v", o.rules.Labels, o.route.Labels)
+	}
+
+	o = decode(t, cluster.helm(t, "operator.labels.team=etcd").manifests)
+	if got := o.monitors[0].Labels; got["team"] != "etcd" || got["release"] != "" {
+		t.Errorf("with operator.labels, a PodMonitor has the labels %v", got)
+	}
+}
+
+// TestWebhooks: Alertmanager notifies the remediator of every control plane node, about the alerts
+// that the policies match.
+func TestWebhooks(t *testing.T) {
+	for _, test := range []struct {
+		set    string
+		hosts  []string
+		routed string
 	}{
-		"defrag":               {policy: map[string]any{"action": "defrag"}},
-		"no required snapshot": {policy: map[string]any{"action": "recover_space", "require_snapshot": "off"}},
-		"required snapshot":    {policy: map[string]any{"action": "recover_space", "require_snapshot": "24h"}, writable: true},
-		"snapshot":             {policy: map[string]any{"action": "snapshot", "snapshot": map[string]any{"store": "local"}}, writable: true},
+		{hosts: []string{"10.0.0.1", "10.0.0.2", "10.0.0.3"}, routed: "EtcdAlarmNoSpace"},
+		{set: ",nodeAddresses={fd00::1}", hosts: []string{"[fd00::1]"}, routed: "EtcdQuorumLost"},
+		{
+			set:    `,nodeAddresses={10.1.0.1},backups.directory=/backups,remediator.policies.backup.matchers={alertname="EtcdBackupStale"}`,
+			hosts:  []string{"10.1.0.1"},
+			routed: "EtcdBackupStale",
+		},
 	} {
-		test.policy["name"] = "policy"
-		manifests, err := helm(backups.with(values{"remediator.enabled": true, "remediator.policies": []any{test.policy}}))
-		must(t, err)
+		spec := decode(t, kubeadm(t, true).helm(t, "remediator.enabled=true"+test.set).manifests).route.Spec
 
-		mounts := decode(t, manifests).deployments[remediator].Spec.Template.Spec.Containers[0].VolumeMounts
-		i := slices.IndexFunc(mounts, func(m corev1.VolumeMount) bool { return m.MountPath == directory })
-		if i < 0 || mounts[i].ReadOnly == test.writable {
-			t.Errorf("%s: mounts %+v, want writable: %t", name, mounts, test.writable)
+		var hosts []string
+		for _, webhook := range spec.Receivers[1].WebhookConfigs {
+			hosts = append(hosts, strings.TrimSuffix(strings.TrimPrefix(*webhook.URL, "https://"), ":10380/api/v1/alerts"))
+		}
+		if slices.Sort(hosts); !slices.Equal(hosts, test.hosts) {
+			t.Errorf("%s: the webhooks are at %v, want %v", test.set, hosts, test.hosts)
+		}
+
+		if names := spec.Route.Matchers[0].Value; !slices.Contains(strings.Split(names, "|"), test.routed) {
+			t.Errorf("%s: the route matches %s", test.set, names)
+		}
+	}
+}
+
+// TestPolicyFields sets single fields of policies, as --set passes them.
+func TestPolicyFields(t *testing.T) {
+	const prefix = ",remediator.policies."
+	set := "remediator.enabled=true" + prefix + "prevent.min_quota_used=0.7" + prefix + "prevent.allow_small_cluster=true" + prefix + "flood=null"
+	config := parseYAML(t, decode(t, kubeadm(t, true).helm(t, set).manifests).configs[remediator].Data["etcdops.yml"])
+
+	policies := mapping{}
+	for _, policy := range field[[]any](config, "remediation", "policies") {
+		policies[field[string](policy, "name")] = policy
+	}
+
+	if names := slices.Sorted(maps.Keys(policies)); !slices.Equal(names, []string{"full", "prevent", "reclaim", "rescue"}) {
+		t.Errorf("the policies are %v", names)
+	}
+	prevent := field[mapping](policies, "prevent")
+	if prevent["min_quota_used"] != 0.7 || prevent["allow_small_cluster"] != true || prevent["cooldown"] != "10m" {
+		t.Errorf("the policy is %v", prevent)
+	}
+}
+
+// TestNewClusterRestartsNothing: Kubernetes replaces pods only if their template changes.
+func TestNewClusterRestartsNothing(t *testing.T) {
+	const set = "remediator.enabled=true,fleet.enabled=true,fleet.shards=2,fleet.remediate=true"
+	before := decode(t, kubeadm(t, true).helm(t, set).manifests)
+	after := decode(t, kubeadm(t, true).helm(t, set+",fleet.clusters.shop.endpoints={http://10.1.0.1:2379}").manifests)
+
+	if !strings.Contains(after.configs["etcdops-clusters"].Data["shop.yml"], "10.1.0.1") {
+		t.Error("the cluster has no file")
+	}
+	if !reflect.DeepEqual(after.pods, before.pods) {
+		t.Error("a new cluster changes the pods")
+	}
+}
+
+// TestDrillImage: the drill uses the API server's image, which the node already has.
+func TestDrillImage(t *testing.T) {
+	const image = "mirror.example.org/kube-apiserver:v1.34.3"
+	cluster := kubeadm(t, false, `{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: kube-system, labels: {component: kube-apiserver}},
+		spec: {nodeName: cp2, containers: [{image: "`+image+`"}]}}`)
+
+	o := decode(t, cluster.helm(t, "backups.directory=/backups,drill.enabled=true,drill.node=cp2").manifests)
+	if got := o.pods[drill].Spec.Containers[0].Image; got != image {
+		t.Errorf("the drill runs in %s", got)
+	}
+}
+
+// TestInvalidValues: the chart rejects mistakes before anything is installed, and names the value.
+func TestInvalidValues(t *testing.T) {
+	for set, want := range map[string]string{
+		"exporter.port=https":                                       "port",
+		"exporter.imagee=x":                                         "imagee",
+		"exporter.args={--config.file=x}":                           "exporter.args",
+		"cluster.name=a b":                                          "name",
+		"backups.directory=backups":                                 "directory",
+		"backups.intervall=1h":                                      "intervall",
+		"backups.directory=/b,exporter.metricsOnly=true":            "backups need the exporter",
+		"nodeAddresses={10.0.0.1:10380}":                            "nodeAddresses",
+		"remediator.mode=act":                                       "mode",
+		"remediator.policies.full.action=reboot":                    "action",
+		"remediator.policies.full.allow_small=true":                 "allow_small",
+		"remediator.policies.full.compact.kep=1m":                   "kep",
+		"remediator.extra.state_dir=/tmp":                           "state_dir",
+		"remediator.enabled=true,remediator.policies.ful.mode=plan": "remediator.policies.ful has no action",
+		"remediator.enabled=true,exporter.metricsOnly=true":         "the remediator needs the exporter",
+		"remediator.enabled=true,nodeSelector.disk=fast":            "nodeAddresses is empty",
+		"drill.enabled=true":                                        "set backups.directory",
+		"drill.enabled=true,backups.directory=/b":                   "drill.node is empty",
+		"drill.enabled=true,backups.directory=/b,drill.node=cp":     `there is no node "cp"`,
+		"fleet.clusters.shop.discover=true":                         "fleet.enabled=true",
+		"fleet.enabled=true,fleet.clusters.prod.discover=true":      "has the name of this cluster",
+	} {
+		if _, err := kubeadm(t, true).tryHelm(set); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("--set %s: %v, want %q", set, err, want)
+		}
+	}
+}
+
+// TestSchemaFields: the schema accepts every field of the configuration file that a value stands for.
+func TestSchemaFields(t *testing.T) {
+	var schema mapping
+	must(t, json.Unmarshal(read(t, filepath.Join(chartDir, "values.schema.json")), &schema))
+	policy := field[mapping](schema, "definitions", "policy")
+	setByChart := []string{"name", "path", "objstore", "drill_result_file", "state_dir", "bearer_token_file", "admin_token_file", "policies"}
+
+	sections := mapping{
+		"clusters[]":             field[mapping](schema, "definitions", "cluster"),
+		"clusters[].backups[]":   field[mapping](schema, "properties", "backups"),
+		"remediation":            field[mapping](schema, "properties", "remediator", "properties", "extra"),
+		"remediation.policies[]": policy,
+	}
+	for _, name := range []string{"defrag", "compact", "prune_events", "snapshot"} {
+		sections["remediation.policies[]."+name] = field[mapping](policy, "properties", name)
+	}
+
+	for heading, section := range sections {
+		_, table, _ := strings.Cut(shipped(t, "docs/configuration.md"), "## `"+heading+"`\n")
+		table, _, _ = strings.Cut(table, "\n## ")
+		rows := regexp.MustCompile("(?m)^\\| `(\\w+)`").FindAllStringSubmatch(table, -1)
+		if len(rows) == 0 {
+			t.Errorf("docs/configuration.md has no fields of %s", heading)
+		}
+
+		for _, row := range rows {
+			accepted := slices.Contains(field[[]any](section, "propertyNames", "enum"), any(row[1]))
+			if !accepted && !slices.Contains(setByChart, row[1]) {
+				t.Errorf("add %s.%s to values.schema.json", heading, row[1])
+			}
 		}
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 
-	"helm.sh/helm/v3/pkg/strvals"
 	"sigs.k8s.io/kustomize/api/krusty"
 	"sigs.k8s.io/kustomize/kyaml/filesys"
 )
@@ -42,18 +41,21 @@ func (s *setup) kubeEtcd(addresses ...string) {
 	s.jobs["kube-etcd"] = mapping{"static_configs": targets}
 }
 
-// install follows the kubectl and helm commands of a block.
+// install follows the kubectl and helm commands of a block, in a cluster with the operator.
 func (s *setup) install(block string) {
 	for line := range strings.Lines(strings.ReplaceAll(block, "\\\n", "")) {
-		words := strings.Fields(strings.ReplaceAll(line, "'", ""))
+		words := strings.Fields(line)
 		switch {
 		case strings.HasPrefix(line, "kubectl create namespace "):
 			s.namespaces[words[3]] = true
 		case strings.HasPrefix(line, "kubectl apply "):
 			s.kubectlApply(words)
-		case strings.HasPrefix(line, "helm upgrade --install etcdops "):
-			s.helmInstall(words)
-		case strings.Contains(line, "images import"):
+		case strings.HasPrefix(line, "helm upgrade "):
+			if slices.Contains(words, "--create-namespace") {
+				s.namespaces[flagValues(words, "--namespace")[0]] = true
+			}
+			s.apply(kubeadm(s.t, true).helm(s.t, setValues(line)).manifests)
+		case strings.Contains(line, "images import"), strings.HasPrefix(line, "helm test "): // make acceptance runs these
 		default:
 			s.t.Fatalf("unknown command %s", line)
 		}
@@ -74,16 +76,9 @@ func (s *setup) kubectlApply(words []string) {
 	}
 }
 
-func (s *setup) helmInstall(words []string) {
-	if slices.Contains(words, "--create-namespace") {
-		s.namespaces[flagValues(words, "--namespace")[0]] = true
-	}
-
-	set, err := strvals.Parse(strings.Join(flagValues(words, "--set"), ","))
-	must(s.t, err)
-	manifests, err := helm(set)
-	must(s.t, err)
-	s.apply(manifests)
+// setValues joins the values of all --set flags of a command.
+func setValues(command string) string {
+	return strings.Join(flagValues(strings.Fields(strings.ReplaceAll(command, "'", "")), "--set"), ",")
 }
 
 func flagValues(words []string, flag string) (found []string) {
@@ -95,25 +90,60 @@ func flagValues(words []string, flag string) (found []string) {
 	return found
 }
 
+// installWithoutOperator installs the chart, and does what its notes say.
+func (s *setup) installWithoutOperator(set string) {
+	rendered := kubeadm(s.t, false).helm(s.t, set)
+	s.startPods(decode(s.t, rendered.manifests))
+
+	saveCommand := regexp.MustCompile(`(?m)^kubectl -n etcdops get (\w+) (\S+) -o 'jsonpath=\{\.data\.(\S+)\}'.* >(\S+)$`)
+	for _, found := range saveCommand.FindAllStringSubmatch(rendered.notes, -1) {
+		key := strings.ReplaceAll(found[3], `\.`, ".")
+		if found[1] == "secret" {
+			s.write(found[4], s.secret(found[2], key))
+		} else { // where the test scales the timers of rules
+			s.write("alerts/"+key+".yaml", s.objects.configs[found[2]].Data[key])
+		}
+	}
+
+	for text := range strings.SplitSeq(rendered.notes, "\n\n") {
+		if strings.HasPrefix(text, "rule_files:") {
+			s.addJobs(parseYAML(s.t, text))
+		}
+		if strings.HasPrefix(text, "route:") {
+			s.addRoutes(parseYAML(s.t, text))
+		}
+	}
+}
+
+// startPods starts the pods behind each Service: those of a DaemonSet on every node.
+func (s *setup) startPods(o *objects) {
+	s.objects = o
+	for _, service := range o.services {
+		port := service.Spec.Ports[0].Port
+		if !o.pods[service.Name].Spec.HostNetwork {
+			s.replace(fmt.Sprintf("%s.%s.svc:%d", service.Name, service.Namespace, port), newPod(s.t, o, service.Name, s.world, 0).start())
+			continue
+		}
+
+		for node := range s.world.lab.Endpoints() {
+			address := fmt.Sprintf("10.0.0.%d:%d", node+1, port)
+			s.pods[service.Name] = append(s.pods[service.Name], address)
+			s.replace(address, newPod(s.t, o, service.Name, s.world, node).start())
+		}
+	}
+}
+
 // apply starts the pods of manifests, and loads the objects that kube-prometheus-stack selects.
 func (s *setup) apply(manifests []byte) {
-	o := decode(s.t, manifests)
-	for _, service := range o.services {
-		program := service.Spec.Selector["app.kubernetes.io/name"]
-		s.pods[program] = newPod(s.t, o, program, s.world).start()
-		s.replace(fmt.Sprintf("%s.%s.svc:%d", service.Name, service.Namespace, service.Spec.Ports[0].Port), s.pods[program])
-	}
+	s.startPods(decode(s.t, manifests))
 
 	for _, document := range documents(s.t, manifests) {
 		object := parseYAML(s.t, string(document))
 		name := field[string](object, "metadata", "name")
 		namespace := field[string](object, "metadata", "namespace")
-		if object["kind"] == "Namespace" {
-			s.namespaces[name] = true
-		} else if !s.namespaces[namespace] {
+		if !s.namespaces[namespace] {
 			s.t.Fatalf("%s %s: namespace %q not found", object["kind"], name, namespace)
 		}
-
 		if field[string](object, "metadata", "labels", "release") != "kube-prometheus-stack" {
 			continue
 		}
@@ -123,58 +153,57 @@ func (s *setup) apply(manifests []byte) {
 		case "PrometheusRule":
 			s.write("alerts/"+name+".yaml", formatYAML(s.t, spec))
 		case "ScrapeConfig":
-			s.jobs[field[string](spec, "jobName")] = s.translate(spec)
-		case "ServiceMonitor":
-			program := field[string](spec, "selector", "matchLabels", "app.kubernetes.io/name")
-			for _, endpoint := range field[[]any](spec, "endpoints") {
-				s.monitor(field[mapping](endpoint), s.pods[program])
-			}
+			s.jobs[name] = s.translate(spec)
 		case "PodMonitor":
-			s.monitorNodes(string(manifests))
+			s.podMonitor(name, spec)
+		case "AlertmanagerConfig":
+			s.alertmanagerConfig(namespace, spec)
 		}
 	}
 }
 
-// monitorNodes runs the pod of a DaemonSet for each member, and scrapes it as the PodMonitor says.
-func (s *setup) monitorNodes(manifests string) {
-	for _, address := range s.metrics {
-		o := decode(s.t, []byte(strings.ReplaceAll(manifests, "127.0.0.1:2381", address)))
-		s.monitor(parseYAML(s.t, formatYAML(s.t, o.pods[0])), newPod(s.t, o, exporter, s.world).start())
+// podMonitor adds a job for a PodMonitor with one endpoint.
+func (s *setup) podMonitor(name string, spec mapping) {
+	selector := map[string]string{}
+	for label, value := range field[mapping](spec, "selector", "matchLabels") {
+		selector[label] = field[string](value)
 	}
-}
+	endpoint := field[mapping](field[[]any](spec, "podMetricsEndpoints")[0])
 
-// monitor adds a job for an endpoint of a ServiceMonitor or PodMonitor.
-func (s *setup) monitor(endpoint mapping, address string) {
-	name := fmt.Sprint("monitor-", len(s.jobs))
-	labels := mapping{"namespace": "etcdops", "pod": name, "container": "program", "endpoint": endpoint["port"]}
+	var targets []mapping
+	for _, workload := range s.objects.selected(selector) {
+		for _, address := range s.pods[workload] {
+			labels := mapping{"namespace": "etcdops", "pod": fmt.Sprint(workload, len(targets)), "container": workload, "endpoint": endpoint["port"]}
+			targets = append(targets, mapping{"targets": []string{address}, "labels": labels})
+		}
+	}
+
 	delete(endpoint, "port")
-
 	s.jobs[name] = s.translate(endpoint)
-	s.jobs[name]["static_configs"] = []mapping{{"targets": []string{address}, "labels": labels}}
+	s.jobs[name]["static_configs"] = targets
 }
 
 // alertmanagerConfig adds an AlertmanagerConfig object. Its route comes first, continues, and
 // matches only alerts of the object's namespace.
-func (s *setup) alertmanagerConfig(text string) {
-	decode(s.t, []byte(text))
-	object := parseYAML(s.t, text)
-	spec := s.translate(field[mapping](object, "spec"))
-	route := field[mapping](spec, "route")
+func (s *setup) alertmanagerConfig(namespace string, spec mapping) {
+	config := s.translate(spec)
+	route := field[mapping](config, "route")
 
-	matchers := []string{"namespace=" + field[string](object, "metadata", "namespace")}
-	for _, item := range field[[]any](route, "matchers") {
-		matcher := field[mapping](item)
-		matchers = append(matchers, fmt.Sprintf("%s%s%q", matcher["name"], matcher["match_type"], matcher["value"]))
+	for _, each := range append(field[[]any](route, "routes"), route) {
+		matchers := []string{"namespace=" + namespace}
+		for _, item := range field[[]any](each, "matchers") {
+			matcher := field[mapping](item)
+			matchers = append(matchers, fmt.Sprintf("%s%s%q", matcher["name"], matcher["match_type"], matcher["value"]))
+		}
+		field[mapping](each)["matchers"] = matchers
 	}
-	route["matchers"] = matchers
 	route["continue"] = true
 
-	s.addRoutes(mapping{"receivers": spec["receivers"], "route": mapping{"routes": []any{route}}})
+	s.addRoutes(mapping{"receivers": config["receivers"], "route": mapping{"routes": []any{route}}})
 }
 
 var (
-	serviceName = regexp.MustCompile(`[\w-]+\.etcdops\.svc`)
-	capital     = regexp.MustCompile(`[A-Z]`)
+	capital = regexp.MustCompile(`[A-Z]`)
 
 	// renamed has the fields whose names differ by more than their case.
 	renamed = map[string]string{
@@ -186,13 +215,9 @@ var (
 	}
 )
 
-// translate turns a spec into the configuration that it stands for. Certificates are verified for
-// the name of the Service in it, whose address is replaced later.
+// translate turns a spec into the configuration that it stands for.
 func (s *setup) translate(spec mapping) mapping {
 	config := field[mapping](s.translateValue(spec))
-	for _, tls := range findAll(config, "tls_config") {
-		field[mapping](tls)["server_name"] = serviceName.FindString(formatYAML(s.t, spec))
-	}
 	if scheme := field[string](config, "scheme"); scheme != "" {
 		config["scheme"] = strings.ToLower(scheme)
 	}
@@ -227,9 +252,9 @@ func (s *setup) translateValue(value any) any {
 	}
 }
 
-// secret returns a value of a Secret that docs/install-kubernetes.md creates.
+// secret returns a value of a Secret.
 func (s *setup) secret(name, key string) string {
-	content, ok := s.world.secrets[name][key]
+	content, ok := s.world.secret(s.objects, name)[key]
 	if !ok {
 		s.t.Fatalf("the Secret %s has no %s", name, key)
 	}

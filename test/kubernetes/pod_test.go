@@ -4,9 +4,11 @@ package kubernetes
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -18,12 +20,12 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-// world is a cluster before the installation: etcd, kubeadm's files on the host, and the
-// Secrets that docs/install-kubernetes.md creates.
+// world is a cluster before the installation: etcd, with one node for each member, and the Secrets
+// that the examples expect.
 type world struct {
 	lab     *lab.Lab
-	host    map[string][]byte
-	secrets map[string]map[string][]byte
+	metrics []string                     // the address that stands for 127.0.0.1:2381 on each node
+	secrets map[string]map[string][]byte // by name and key
 }
 
 func newWorld(t testing.TB, options lab.Options) *world {
@@ -31,75 +33,131 @@ func newWorld(t testing.TB, options lab.Options) *world {
 	l, err := lab.Start(t.Context(), options)
 	must(t, err)
 	t.Cleanup(func() { must(t, l.Close()) })
-	const dir = "/etc/kubernetes/pki/etcd/"
-	w := &world{lab: l, secrets: map[string]map[string][]byte{}, host: map[string][]byte{
-		dir + "ca.crt":                 read(t, l.CAFile()),
-		dir + "healthcheck-client.crt": read(t, l.ClientCert()),
-		dir + "healthcheck-client.key": read(t, l.ClientKey()),
-		"/etc/kubernetes/manifests/etcd.yaml": []byte("spec: {containers: [{command: [etcd, --data-dir=/var/lib/etcd," +
-			" --advertise-client-urls=" + l.Endpoints()[0] + ", --trusted-ca-file=" + dir + "ca.crt]}]}"),
+
+	ca := read(t, l.CAFile())
+	cert := read(t, l.ClientCert())
+	key := read(t, l.ClientKey())
+	w := &world{lab: l, secrets: map[string]map[string][]byte{
+		"etcdops-client":            {"tls.crt": cert, "tls.key": key},
+		"etcdops-fleet-credentials": {"staging-ca.crt": ca, "staging.crt": cert, "staging.key": key},
+		"etcd-backups":              {"objstore.yml": []byte("{type: S3, config: {bucket: etcd, endpoint: '127.0.0.1:1'}}")},
 	}}
-	for _, name := range []string{exporter, remediator} {
-		pair, err := l.CA().Client(pki.Spec{CommonName: name})
-		must(t, err)
-		w.secrets[name+"-etcd"] = map[string][]byte{"ca.crt": l.CA().PEM(), "tls.crt": pair.Cert, "tls.key": pair.Key}
+
+	// As the guide generates them for GitOps.
+	for name, secret := range decode(t, target{}.helm(t, "remediator.enabled=true,nodeAddresses={10.0.0.1}").manifests).secrets {
+		w.secrets[name] = secret.Data
 	}
-	// For the examples of the chart.
-	w.secrets["etcd-staging"] = w.secrets["etcd-exporter-etcd"]
-	w.secrets["etcd-backups"] = map[string][]byte{"objstore.yml": []byte("{type: S3, config: {bucket: etcd, endpoint: '127.0.0.1:1'}}")}
-	w.runInstructions(t, "3. Namespace and Secrets", "etcd-exporter-web")
-	w.runInstructions(t, "The remediator", "etcd-remediator-web")
 	return w
+}
+
+// secret returns the data of a Secret of the installation, or else of the world.
+func (w *world) secret(o *objects, name string) map[string][]byte {
+	if secret := o.secrets[name]; secret != nil {
+		return secret.Data
+	}
+	return w.secrets[name]
+}
+
+// kubeadmFile returns a file of a node. Each node has the member with the same index.
+func (w *world) kubeadmFile(t testing.TB, node int, name string) []byte {
+	t.Helper()
+	switch filepath.Base(name) {
+	case "etcd.yaml":
+		return []byte("spec: {containers: [{command: [etcd, --data-dir=/var/lib/etcd, --trusted-ca-file=/etc/kubernetes/pki/etcd/ca.crt," +
+			" --advertise-client-urls=" + w.lab.Endpoints()[node] + "]}]}")
+	case "ca.crt":
+		return read(t, w.lab.CAFile())
+	case "apiserver-etcd-client.crt":
+		pair, err := w.lab.CA().Client(pki.Spec{CommonName: "kube-apiserver-etcd-client"})
+		must(t, err)
+		return pair.Cert
+	case "healthcheck-client.crt":
+		return read(t, w.lab.ClientCert())
+	case "healthcheck-client.key":
+		return read(t, w.lab.ClientKey())
+	}
+
+	t.Fatalf("a node has no file %s", name)
+	return nil
 }
 
 // pod is a container on this host. Its volumes are below a directory, and its program runs
 // with the user and the rights of the manifest if the test runs as root.
 type pod struct {
 	t       testing.TB
+	world   *world
+	objects *objects
+	node    int
 	dir     string
-	program string
 	spec    corev1.PodSpec
 }
 
-func newPod(t testing.TB, o *objects, name string, w *world) *pod {
+func newPod(t testing.TB, o *objects, name string, w *world, node int) *pod {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "etcdops-pod-") //nolint:usetesting // other users cannot read t.TempDir
 	must(t, err)
 	t.Cleanup(func() { must(t, os.RemoveAll(dir)) })
-	p := &pod{t, dir, filepath.Join(programs, strings.ReplaceAll(name, "-", "_")), o.deployments[name].Spec.Template.Spec}
 	must(t, os.Chmod(dir, 0o755))
+
+	p := &pod{t: t, world: w, objects: o, node: node, dir: dir, spec: o.pods[name].Spec}
 	for _, mount := range p.spec.Containers[0].VolumeMounts {
 		for _, volume := range p.spec.Volumes {
 			if volume.Name == mount.Name {
-				p.mount(o, w, volume, filepath.Join(dir, mount.MountPath))
+				p.mount(volume, filepath.Join(dir, mount.MountPath))
 			}
 		}
 	}
 	return p
 }
 
-func (p *pod) mount(o *objects, w *world, volume corev1.Volume, path string) {
+func (p *pod) mount(volume corev1.Volume, path string) {
 	p.t.Helper()
+	if volume.HostPath != nil && *volume.HostPath.Type == corev1.HostPathFile {
+		content := p.inside(string(p.world.kubeadmFile(p.t, p.node, volume.HostPath.Path)))
+		must(p.t, os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(content), 0o600))
+		return
+	}
+
+	must(p.t, os.MkdirAll(path, 0o755))
 	switch {
-	case volume.HostPath != nil && *volume.HostPath.Type == corev1.HostPathFile:
-		mode := os.FileMode(0o644)
-		if strings.HasSuffix(path, ".key") {
-			mode = 0o600
-		}
-		must(p.t, os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(p.inside(string(w.host[volume.HostPath.Path]))), mode))
+	case volume.EmptyDir != nil:
+		must(p.t, os.Chmod(path, 0o777))
 	case volume.Secret != nil:
-		for key, content := range w.secrets[volume.Secret.SecretName] {
-			p.write(filepath.Join(path, key), content, os.FileMode(*volume.Secret.DefaultMode))
-		}
+		p.writeSecret(path, volume.Secret.SecretName, volume.Secret.Items, *volume.Secret.DefaultMode)
 	case volume.ConfigMap != nil:
-		for key, text := range o.configs[volume.ConfigMap.Name].Data {
-			text = strings.ReplaceAll(text, "https://10.0.0.1:2379", w.lab.Endpoints()[0])
-			p.write(filepath.Join(path, key), []byte(p.inside(text)), 0o644)
+		p.writeConfigMap(path, volume.ConfigMap.Name)
+	case volume.Projected != nil:
+		for _, source := range volume.Projected.Sources {
+			if source.Secret != nil {
+				p.writeSecret(path, source.Secret.Name, source.Secret.Items, *volume.Projected.DefaultMode)
+			} else {
+				p.writeConfigMap(path, source.ConfigMap.Name)
+			}
 		}
-	default: // a directory
-		must(p.t, os.MkdirAll(path, 0o755))
-		p.chown(path)
-		must(p.t, os.Chmod(path, 0o775|os.ModeSetgid))
+	}
+}
+
+func (p *pod) writeSecret(dir, name string, items []corev1.KeyToPath, mode int32) {
+	p.t.Helper()
+	data := p.world.secret(p.objects, name)
+	if items == nil {
+		for _, key := range slices.Collect(maps.Keys(data)) {
+			items = append(items, corev1.KeyToPath{Key: key, Path: key})
+		}
+	}
+
+	for _, item := range items {
+		if data[item.Key] == nil {
+			p.t.Fatalf("the Secret %s has no %s", name, item.Key)
+		}
+		p.write(filepath.Join(dir, item.Path), data[item.Key], os.FileMode(mode))
+	}
+}
+
+func (p *pod) writeConfigMap(dir, name string) {
+	p.t.Helper()
+	for key, text := range p.objects.configs[name].Data {
+		p.write(filepath.Join(dir, key), []byte(p.inside(text)), 0o644)
 	}
 }
 
@@ -107,19 +165,17 @@ func (p *pod) mount(o *objects, w *world, volume corev1.Volume, path string) {
 func (p *pod) write(name string, content []byte, mode os.FileMode) {
 	p.t.Helper()
 	must(p.t, os.MkdirAll(filepath.Dir(name), 0o755), os.WriteFile(name, content, mode), os.Chmod(name, mode))
-	p.chown(name)
-}
-
-func (p *pod) chown(name string) {
-	p.t.Helper()
 	if group := p.spec.SecurityContext.FSGroup; group != nil && os.Geteuid() == 0 {
 		must(p.t, os.Chown(name, 0, int(*group)))
 	}
 }
 
-// inside replaces the paths of volumes in the container by those on this host.
+// inside replaces the paths of volumes in the container, and the addresses of etcd, by those on this host.
 func (p *pod) inside(text string) string {
-	var pairs []string
+	pairs := []string{"https://10.0.0.1:2379", p.world.lab.Endpoints()[0]}
+	if p.world.metrics != nil {
+		pairs = append(pairs, "127.0.0.1:2381", p.world.metrics[p.node])
+	}
 	for _, mount := range p.spec.Containers[0].VolumeMounts {
 		pairs = append(pairs, mount.MountPath, p.dir+mount.MountPath)
 	}
@@ -137,13 +193,19 @@ func (p *pod) args() (args []string) {
 	return args
 }
 
-// command returns a command that runs the program as the container runtime would.
+// command returns a command that runs the program of the image as the container runtime would.
 func (p *pod) command(args ...string) []string {
-	args = append([]string{p.program}, args...)
+	program := "etcd_exporter"
+	if strings.Contains(p.spec.Containers[0].Image, "etcd_remediator") {
+		program = "etcd_remediator"
+	}
+	args = append([]string{filepath.Join(programs, program)}, args...)
 	if os.Geteuid() != 0 {
 		return args
 	}
-	s, groups := p.spec.SecurityContext, "--clear-groups"
+
+	s := p.spec.SecurityContext
+	groups := "--clear-groups"
 	if s.FSGroup != nil {
 		groups = fmt.Sprintf("--groups=%d", *s.FSGroup)
 	}
@@ -159,34 +221,39 @@ func (p *pod) start() (address string) {
 	args := p.command(p.args()...)
 	program, err := stack.StartProgram(p.t.Context(), args[0], args[1:]...)
 	must(p.t, err)
+
 	p.t.Cleanup(func() {
 		must(p.t, program.Stop())
 		if text := program.Log(); p.t.Failed() {
-			p.t.Logf("the log of %s ends with\n%s", filepath.Base(p.program), text[max(0, len(text)-8000):])
+			p.t.Logf("the log of %s ends with\n%s", p.spec.Containers[0].Name, text[max(0, len(text)-2000):])
 		}
 	})
 	return strings.TrimPrefix(program.URL, "http://")
 }
 
-// TestConfiguration: both programs accept the arguments and the configuration of all
-// variants and examples without a warning.
+// TestConfiguration: the programs accept the arguments and the configuration of all examples
+// without a warning.
 func TestConfiguration(t *testing.T) {
 	w := newWorld(t, lab.Options{Members: 1})
-	all := examples(t)
-	for _, v := range variants() {
-		all[v.name] = v.manifests(t)
-	}
-	for name, manifests := range all {
+	for name, manifests := range examples(t) {
 		o := decode(t, manifests)
-		p := newPod(t, o, exporter, w)
-		commands := [][]string{p.command(append(p.args(), "--config.check")...)}
-		if o.deployments[remediator] != nil {
-			p = newPod(t, o, remediator, w)
-			commands = append(commands, p.command("check-config", p.args()[1]))
-		}
-		for _, args := range commands {
+		for workload := range o.pods {
+			p := newPod(t, o, workload, w, 0)
+
+			var args []string
+			switch workload {
+			case remediator:
+				args = p.command("check-config", p.args()[1])
+			case drill: // it reads the same file as the exporter
+				args = p.command(p.args()[0], "--config.check")
+			case helmTest: // kingpin parses the other flags first
+				args = p.command(append(p.args(), "--help")...)
+			default:
+				args = p.command(append(p.args(), "--config.check")...)
+			}
+
+			// The remediator warns of the test's cluster, which has one member, but not of the configuration.
 			output, err := exec.CommandContext(t.Context(), args[0], args[1:]...).CombinedOutput()
-			// The program warns of the test's clusters, which have one member or none, but not of the configuration.
 			if err != nil || strings.Count(string(output), "warning: ") > strings.Count(string(output), " would be refused on cluster ") {
 				t.Errorf("%s: %q: %v\n%s", name, args, err, output)
 			}

@@ -70,13 +70,13 @@ func (a *apiServer) scenarios() []scenario {
 	return []scenario{
 		{name: "API server only", apiServerOnly: true, steps: func(s *setup) {
 			s.kubePrometheusStack()
-			s.install(s.block("README.md", "kubectl apply"))
+			s.install(s.block("README.md", "exporter.enabled=false"))
 			scrape(s)
 		}},
 		{name: "API server and unreachable kube-etcd", apiServerOnly: true, downTargets: 3, steps: func(s *setup) {
 			s.kubePrometheusStack()
 			s.kubeEtcd(s.freeAddress(), s.freeAddress(), s.freeAddress())
-			s.install(s.block("README.md", "kubectl apply"))
+			s.install(s.block("README.md", "exporter.enabled=false"))
 			scrape(s)
 		}},
 		{name: "API server and no certificate", downTargets: 3, steps: func(s *setup) {

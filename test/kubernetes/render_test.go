@@ -6,9 +6,9 @@ import (
 	"bufio"
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -20,179 +20,166 @@ import (
 	"helm.sh/helm/v3/pkg/chart/loader"
 	"helm.sh/helm/v3/pkg/chartutil"
 	"helm.sh/helm/v3/pkg/engine"
+	"helm.sh/helm/v3/pkg/strvals"
 	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/runtime/serializer"
 	"k8s.io/apimachinery/pkg/util/yaml"
+	"k8s.io/client-go/dynamic"
+	"k8s.io/client-go/dynamic/fake"
 	"k8s.io/client-go/kubernetes/scheme"
-	"sigs.k8s.io/kustomize/api/krusty"
-	"sigs.k8s.io/kustomize/kyaml/filesys"
 )
 
-// kustomize builds the overlay kubeadm with these components.
-func kustomize(t testing.TB, components ...string) []byte {
+var chartDir = filepath.Join(deploy, "helm", "etcdops")
+
+// target is what Helm can see of a Kubernetes cluster. The zero value is `helm template`.
+type target struct {
+	operator bool      // it has the resource definitions of prometheus-operator
+	objects  []mapping // for `lookup`
+}
+
+// kubeadm returns a cluster with the control plane nodes cp1 to cp3, a worker, and more objects.
+func kubeadm(t testing.TB, operator bool, more ...string) target {
 	t.Helper()
-	dir := t.TempDir()
-	must(t, os.CopyFS(filepath.Join(dir, "kubernetes"), os.DirFS(filepath.Join(deploy, "kubernetes"))),
-		os.CopyFS(filepath.Join(dir, "prometheus-operator"), os.DirFS(filepath.Join(deploy, "prometheus-operator"))))
-	overlay := filepath.Join(dir, "kubernetes", "overlays", "kubeadm")
-	file := filepath.Join(overlay, "kustomization.yaml")
-	before, rest, _ := strings.Cut(string(read(t, file)), "components:\n")
-	_, after, _ := strings.Cut(rest, "configMapGenerator:\n")
-	if len(components) > 0 {
-		before += "components:\n  - ../../components/" + strings.Join(components, "\n  - ../../components/") + "\n"
+	const node = `{apiVersion: v1, kind: Node, metadata: {name: %s, labels: {kubernetes.io/os: linux, %s: ""}},
+	  status: {addresses: [{type: Hostname, address: host}, {type: InternalIP, address: 10.0.0.%d}]}}`
+
+	texts := slices.Concat(more, []string{
+		"{apiVersion: v1, kind: Namespace, metadata: {name: kube-system}}",
+		fmt.Sprintf(node, "worker", "node-role.kubernetes.io/worker", 9),
+	})
+	for i := 1; i <= 3; i++ {
+		texts = append(texts, fmt.Sprintf(node, fmt.Sprint("cp", i), "node-role.kubernetes.io/control-plane", i))
 	}
-	must(t, os.WriteFile(file, []byte(before+"configMapGenerator:\n"+after), 0o600))
-	built, err := krusty.MakeKustomizer(krusty.MakeDefaultOptions()).Run(filesys.MakeFsOnDisk(), overlay)
-	must(t, err)
-	text, err := built.AsYaml()
-	must(t, err)
-	return text
+
+	c := target{operator: operator}
+	for _, text := range texts {
+		c.objects = append(c.objects, parseYAML(t, strings.ReplaceAll(text, "\t", " ")))
+	}
+	return c
 }
 
-// values are values of the chart by dotted name.
-type values map[string]any
+// GetClientFor implements engine.ClientProvider.
+func (c target) GetClientFor(apiVersion, kind string) (dynamic.NamespaceableResourceInterface, bool, error) {
+	resource, _ := meta.UnsafeGuessKindToResource(schema.FromAPIVersionAndKind(apiVersion, kind))
 
-// cluster has the fields of a cluster that all variants need, and others.
-func cluster(fields map[string]any) values {
-	all := map[string]any{"name": "prod", "endpoints": []any{"https://10.0.0.1:2379"}}
-	maps.Copy(all, fields)
-	return values{"clusters": []any{all}}
-}
-
-var minimal = cluster(nil)
-
-func (v values) with(others values) values {
-	all := maps.Clone(v)
-	maps.Copy(all, others)
-	return all
-}
-
-// tree is the content of a values file.
-func (v values) tree() map[string]any {
-	all := map[string]any{}
-	for name, value := range v {
-		at, keys := all, strings.Split(name, ".")
-		for _, key := range keys[:len(keys)-1] {
-			if at[key] == nil {
-				at[key] = map[string]any{}
-			}
-			at = at[key].(map[string]any)
+	var objects []runtime.Object
+	for _, object := range c.objects {
+		if object["kind"] == kind {
+			objects = append(objects, &unstructured.Unstructured{Object: object})
 		}
-		at[keys[len(keys)-1]] = value
 	}
-	return all
+
+	lists := map[schema.GroupVersionResource]string{resource: kind + "List"}
+	client := fake.NewSimpleDynamicClientWithCustomListKinds(runtime.NewScheme(), lists, objects...)
+	return client.Resource(resource), kind != "Node" && kind != "Namespace", nil
 }
 
-// helm renders the chart as `helm template etcdops` does.
-func helm(v values) ([]byte, error) {
-	loaded, err := loader.Load(filepath.Join(deploy, "helm", "etcdops"))
+// release is a rendered chart.
+type release struct {
+	manifests []byte
+	notes     string
+}
+
+// helm renders the chart as `helm install etcdops --set SET` does.
+func (c target) helm(t testing.TB, set string) release {
+	t.Helper()
+	rendered, err := c.tryHelm(set)
+	must(t, err)
+	return rendered
+}
+
+func (c target) tryHelm(set string) (release, error) {
+	values, err := strvals.Parse(set)
 	if err != nil {
-		return nil, err
+		return release{}, err
 	}
-	return template(loaded, v)
+	loaded, err := loader.Load(chartDir)
+	if err != nil {
+		return release{}, err
+	}
+	return c.render(loaded, values)
 }
 
-func template(loaded *chart.Chart, v values) (manifests []byte, err error) {
+func (c target) render(loaded *chart.Chart, values mapping) (release, error) {
+	capabilities := chartutil.DefaultCapabilities.Copy()
+	if c.operator {
+		const group = "monitoring.coreos.com/v1"
+		capabilities.APIVersions = slices.Concat(capabilities.APIVersions, []string{group, group + "/Prometheus", group + "/Alertmanager"})
+	}
+
 	options := chartutil.ReleaseOptions{Name: "etcdops", Namespace: "etcdops", Revision: 1, IsInstall: true}
-	complete, err := chartutil.ToRenderValues(loaded, v.tree(), options, chartutil.DefaultCapabilities)
+	complete, err := chartutil.ToRenderValues(loaded, values, options, capabilities)
 	if err != nil {
-		return nil, err
+		return release{}, err
 	}
-	files, err := engine.Render(loaded, complete)
+	files, err := engine.RenderWithClientProvider(loaded, complete, c)
 	if err != nil {
-		return nil, err
+		return release{}, err
 	}
+
+	var rendered release
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		if !strings.HasSuffix(name, "NOTES.txt") {
-			manifests = append(manifests, "---\n"+files[name]+"\n"...)
+		if strings.HasSuffix(name, "NOTES.txt") {
+			rendered.notes = files[name]
+		} else {
+			rendered.manifests = append(rendered.manifests, "---\n"+files[name]+"\n"...)
 		}
 	}
-	return manifests, nil
+	return rendered, nil
 }
 
-// examples returns the manifests with default values, and with those of each file in ci/.
+// examples returns the manifests for a cluster with the operator: those of the main choices, of
+// each file in ci/, and of deploy/kubernetes.
 func examples(t testing.TB) map[string][]byte {
 	t.Helper()
-	files, err := filepath.Glob(filepath.Join(deploy, "helm", "etcdops", "ci", "*.yaml"))
-	must(t, err)
-	all := map[string][]byte{}
-	all["default values"], err = helm(values{})
+	cluster := kubeadm(t, true)
+	all := map[string][]byte{
+		"default":      cluster.helm(t, "").manifests,
+		"metrics only": cluster.helm(t, "exporter.metricsOnly=true").manifests,
+		"remediated fleet": cluster.helm(t, "remediator.enabled=true,remediator.certificateSecret=etcdops-client,"+
+			"fleet.enabled=true,fleet.remediate=true,fleet.clusters.other.endpoints={http://127.0.0.1:1}").manifests,
+		"plain": []byte(shipped(t, "deploy/kubernetes/exporter.yaml") + shipped(t, "deploy/kubernetes/remediator.yaml")),
+	}
+
+	files, err := filepath.Glob(filepath.Join(chartDir, "ci", "*.yaml"))
 	must(t, err)
 	for _, file := range files {
-		v, err := chartutil.ReadValuesFile(file)
+		values, err := chartutil.ReadValuesFile(file)
 		must(t, err)
-		all[filepath.Base(file)], err = helm(values(v))
+		loaded, err := loader.Load(chartDir)
 		must(t, err)
+
+		rendered, err := cluster.render(loaded, values)
+		must(t, err)
+		all[filepath.Base(file)] = rendered.manifests
 	}
 	return all
 }
 
-// variant is one way to install.
-type variant struct {
-	name       string
-	manifests  func(t testing.TB) []byte
-	operator   bool // with objects of prometheus-operator
-	remediator bool
-	own        bool // with a separate client certificate for the exporter
-	open       bool // without TLS and authentication
-}
-
-// variants returns every combination of options, with both tools.
-func variants() (all []variant) {
-	for bits := range 16 {
-		v := variant{operator: bits&1 != 0, remediator: bits&2 != 0, own: bits&4 != 0, open: bits&8 != 0}
-		options := ""
-		for i, name := range []string{"+operator", "+remediator", "+own", "+open"} {
-			if bits&(1<<i) != 0 {
-				options += name
-			}
-		}
-		v.name, v.manifests = "helm"+options, v.helm
-		all = append(all, v)
-		if !v.open { // kustomize has no such option
-			v.name, v.manifests = "kustomize"+options, v.kustomize
-			all = append(all, v)
-		}
-	}
-	return all
-}
-
-func (v variant) helm(t testing.TB) []byte {
-	t.Helper()
-	set := minimal.with(values{"operator.enabled": v.operator, "remediator.enabled": v.remediator})
-	if v.own {
-		set["exporter.certificate.secret"] = "etcd-exporter-etcd"
-	}
-	if v.open {
-		set["exporter.web.secret"], set["exporter.web.allowUnauthenticated"] = "", true
-	}
-	text, err := helm(set)
-	must(t, err)
-	return text
-}
-
-func (v variant) kustomize(t testing.TB) []byte {
-	t.Helper()
-	var components []string
-	for i, name := range []string{"prometheus-operator", "own-certificate", "remediator", "remediator-prometheus-operator"} {
-		if []bool{v.operator, v.own, v.remediator, v.remediator && v.operator}[i] {
-			components = append(components, name)
-		}
-	}
-	return kustomize(t, components...)
-}
+// Names of workloads, Services and Secrets.
+const (
+	exporter   = "etcdops-exporter"
+	remediator = "etcdops-remediator"
+	drill      = "etcdops-drill"
+	helmTest   = "etcdops-test"
+)
 
 // objects are the manifests of one installation.
 type objects struct {
-	deployments map[string]*appsv1.Deployment // and DaemonSets, by the name of their container
-	services    []*corev1.Service
-	configs     map[string]*corev1.ConfigMap
-	scrapes     map[string]*monitoringv1alpha1.ScrapeConfig // by job
-	endpoints   []monitoringv1.Endpoint                     // of ServiceMonitors
-	pods        []monitoringv1.PodMetricsEndpoint           // of PodMonitors
-	groups      []string                                    // of rules
+	pods     map[string]corev1.PodTemplateSpec // by the name of their workload
+	services []*corev1.Service
+	configs  map[string]*corev1.ConfigMap
+	secrets  map[string]*corev1.Secret
+	monitors []*monitoringv1.PodMonitor
+	scrapes  []*monitoringv1alpha1.ScrapeConfig
+	route    *monitoringv1alpha1.AlertmanagerConfig
+	rules    *monitoringv1.PrometheusRule
 }
 
 // decode decodes all documents. Unknown and duplicate fields are errors.
@@ -201,36 +188,37 @@ func decode(t testing.TB, manifests []byte) *objects {
 	types := runtime.NewScheme()
 	must(t, scheme.AddToScheme(types), monitoringv1.AddToScheme(types), monitoringv1alpha1.AddToScheme(types))
 	decoder := serializer.NewCodecFactory(types, serializer.EnableStrict).UniversalDeserializer()
-	o := &objects{
-		deployments: map[string]*appsv1.Deployment{}, configs: map[string]*corev1.ConfigMap{},
-		scrapes: map[string]*monitoringv1alpha1.ScrapeConfig{},
-	}
+
+	o := &objects{pods: map[string]corev1.PodTemplateSpec{}, configs: map[string]*corev1.ConfigMap{}, secrets: map[string]*corev1.Secret{}}
 	for _, document := range documents(t, manifests) {
 		object, _, err := decoder.Decode(document, nil, nil)
 		if err != nil {
 			t.Fatalf("%v in\n%.2000s", err, document)
 		}
+
 		switch object := object.(type) {
 		case *appsv1.Deployment:
-			o.deployments[object.Spec.Template.Spec.Containers[0].Name] = object
+			o.pods[object.Name] = object.Spec.Template
 		case *appsv1.DaemonSet:
-			o.deployments[object.Spec.Template.Spec.Containers[0].Name] = &appsv1.Deployment{
-				Spec: appsv1.DeploymentSpec{Selector: object.Spec.Selector, Template: object.Spec.Template},
-			}
+			o.pods[object.Name] = object.Spec.Template
+		case *batchv1.CronJob:
+			o.pods[object.Name] = object.Spec.JobTemplate.Spec.Template
+		case *corev1.Pod:
+			o.pods[object.Name] = corev1.PodTemplateSpec{ObjectMeta: object.ObjectMeta, Spec: object.Spec}
 		case *corev1.Service:
 			o.services = append(o.services, object)
 		case *corev1.ConfigMap:
 			o.configs[object.Name] = object
-		case *monitoringv1alpha1.ScrapeConfig:
-			o.scrapes[*object.Spec.JobName] = object
-		case *monitoringv1.ServiceMonitor:
-			o.endpoints = append(o.endpoints, object.Spec.Endpoints...)
+		case *corev1.Secret:
+			o.secrets[object.Name] = object
 		case *monitoringv1.PodMonitor:
-			o.pods = append(o.pods, object.Spec.PodMetricsEndpoints...)
+			o.monitors = append(o.monitors, object)
+		case *monitoringv1alpha1.ScrapeConfig:
+			o.scrapes = append(o.scrapes, object)
+		case *monitoringv1alpha1.AlertmanagerConfig:
+			o.route = object
 		case *monitoringv1.PrometheusRule:
-			for _, group := range object.Spec.Groups {
-				o.groups = append(o.groups, group.Name)
-			}
+			o.rules = object
 		}
 	}
 	return o

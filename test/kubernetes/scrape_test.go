@@ -3,56 +3,63 @@
 package kubernetes
 
 import (
-	"bytes"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/json"
-	"errors"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
-	"net/url"
+	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
-
-	monitoringv1 "github.com/prometheus-operator/prometheus-operator/pkg/apis/monitoring/v1"
 
 	"github.com/etcdops/etcdops/test/lab"
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-// client sends requests as Prometheus does with a ScrapeConfig. All names resolve to one
-// address, and certificates are verified for the name.
+// client sends requests to one address, and verifies its certificate for the name in the URL.
 type client struct {
 	t       testing.TB
-	w       *world
 	address string
+	secret  map[string][]byte // with ca.crt, and a password or a token if it has one
 }
 
-func (c client) get(url string, auth *monitoringv1.BasicAuth, config *monitoringv1.SafeTLSConfig) (status int, body string) {
+// startClient starts the pod of a workload on the first node, and returns a client with a Secret.
+func startClient(t testing.TB, o *objects, w *world, workload, secret string) client {
+	t.Helper()
+	return client{t: t, address: newPod(t, o, workload, w, 0).start(), secret: w.secret(o, secret)}
+}
+
+func (c client) get(url string) (status int, body string) {
 	c.t.Helper()
-	request, err := http.NewRequestWithContext(c.t.Context(), http.MethodGet, url, nil)
+	return c.do(http.MethodGet, url, "")
+}
+
+func (c client) do(method, url, body string) (status int, answer string) {
+	c.t.Helper()
+	request, err := http.NewRequestWithContext(c.t.Context(), method, url, strings.NewReader(body))
 	must(c.t, err)
-	if auth != nil {
-		request.SetBasicAuth(string(c.w.secrets[auth.Username.Name][auth.Username.Key]), string(c.w.secrets[auth.Password.Name][auth.Password.Key]))
+	request.Header.Set("Content-Type", "application/json")
+	if password := c.secret["password"]; password != nil {
+		request.SetBasicAuth(string(c.secret["username"]), string(password))
 	}
-	return c.do(request, config)
-}
+	if token := c.secret["bearer"]; token != nil {
+		request.Header.Set("Authorization", "Bearer "+string(token))
+	}
 
-func (c client) do(request *http.Request, config *monitoringv1.SafeTLSConfig) (status int, body string) {
-	c.t.Helper()
-	transport := &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, network, _ string) (net.Conn, error) {
-		return (&net.Dialer{}).DialContext(ctx, network, c.address)
-	}}
-	if config != nil {
-		pool := x509.NewCertPool()
-		pool.AppendCertsFromPEM(c.w.secrets[config.CA.Secret.Name][config.CA.Secret.Key])
-		transport.TLSClientConfig = &tls.Config{RootCAs: pool}
+	authorities := x509.NewCertPool()
+	authorities.AppendCertsFromPEM(c.secret["ca.crt"])
+	transport := &http.Transport{
+		DisableKeepAlives: true,
+		TLSClientConfig:   &tls.Config{RootCAs: authorities},
+		DialContext: func(ctx context.Context, network, _ string) (net.Conn, error) {
+			return (&net.Dialer{}).DialContext(ctx, network, c.address)
+		},
 	}
+
 	response, err := (&http.Client{Transport: transport}).Do(request)
 	must(c.t, err)
 	defer response.Body.Close()
@@ -61,143 +68,59 @@ func (c client) do(request *http.Request, config *monitoringv1.SafeTLSConfig) (s
 	return response.StatusCode, string(text)
 }
 
-// scrape scrapes the targets of a job.
-func (c client) scrape(o *objects, job string) string {
+// await waits until the answer contains all of the texts.
+func (c client) await(url string, texts ...string) {
 	c.t.Helper()
-	if o.scrapes[job] == nil {
-		return c.scrapeServices(o, job)
-	}
-	var text strings.Builder
-	spec := o.scrapes[job].Spec
-	for _, sd := range spec.HTTPSDConfigs {
-		status, body := c.get(string(sd.URL), sd.BasicAuth, sd.TLSConfig)
-		var groups []struct {
-			Targets []string
-			Labels  map[string]string
-		}
-		if err := json.Unmarshal([]byte(body), &groups); err != nil || len(groups) == 0 {
-			c.t.Fatalf("%s: %d %s", sd.URL, status, body)
-		}
-		for _, group := range groups {
-			parameters := url.Values{}
-			for name, value := range group.Labels {
-				if name, ok := strings.CutPrefix(name, "__param_"); ok {
-					parameters.Set(name, value)
-				}
+	must(c.t, stack.Await(c.t.Context(), time.Minute, url, func() error {
+		_, body := c.get(url)
+		for _, text := range texts {
+			if !strings.Contains(body, text) {
+				return fmt.Errorf("no %q in\n%.3000s", text, body)
 			}
-			target := url.URL{Scheme: group.Labels["__scheme__"], Host: group.Targets[0], Path: group.Labels["__metrics_path__"], RawQuery: parameters.Encode()}
-			_, body := c.get(target.String(), spec.BasicAuth, spec.TLSConfig)
-			text.WriteString(body)
 		}
-	}
-	for _, static := range spec.StaticConfigs {
-		_, body := c.get(strings.ToLower(string(*spec.Scheme))+"://"+string(static.Targets[0])+"/metrics", spec.BasicAuth, spec.TLSConfig)
-		text.WriteString(body)
-	}
-	return text.String()
+		return nil
+	}))
 }
 
-// scrapeServices scrapes the targets of a job that ServiceMonitors describe.
-func (c client) scrapeServices(o *objects, job string) string {
-	c.t.Helper()
-	var text strings.Builder
-	for _, endpoint := range o.endpoints {
-		if !slices.ContainsFunc(endpoint.RelabelConfigs, func(r monitoringv1.RelabelConfig) bool {
-			return r.TargetLabel == "job" && *r.Replacement == job
-		}) {
-			continue
-		}
-		parameters := url.Values(endpoint.Params)
-		if parameters.Has("url") {
-			parameters.Set("url", c.w.lab.Endpoints()[0])
-		}
-		target := url.URL{Scheme: string(*endpoint.Scheme), Host: *endpoint.TLSConfig.ServerName, Path: endpoint.Path, RawQuery: parameters.Encode()}
-		_, body := c.get(target.String(), endpoint.BasicAuth, &endpoint.TLSConfig.SafeTLSConfig)
-		text.WriteString(body)
-	}
-	return text.String()
-}
+const (
+	exporterURL   = "https://etcdops-exporter.etcdops.svc"
+	remediatorURL = "https://etcdops-remediator.etcdops.svc"
+)
 
-// TestExamples scrapes the exporter with default values and with each file in ci/.
-func TestExamples(t *testing.T) {
+// TestSecureByDefault: without the generated credentials, the pods answer nothing of etcd.
+func TestSecureByDefault(t *testing.T) {
 	w := newWorld(t, lab.Options{Members: 1})
-	for name, manifests := range examples(t) {
-		t.Run(name, func(t *testing.T) {
-			o := decode(t, manifests)
-			e := client{t, w, newPod(t, o, exporter, w).start()}
-			want := map[string]string{
-				"etcd_cluster":  `etcdops_endpoint_up{url="` + w.lab.Endpoints()[0] + `"} 1`,
-				"etcd":          "etcd_server_has_leader 1",
-				"etcd_exporter": "etcd_exporter_build_info",
-			}
-			for job, series := range want {
-				if got := e.scrape(o, job); !strings.Contains(got, series) {
-					t.Errorf("%s: no %q in\n%.3000s", job, series, got)
-				}
-			}
-			if !bytes.Contains(manifests, []byte("name: nightly")) {
-				return
-			}
-			must(t, stack.Await(t.Context(), time.Minute, "the backups are listed", func() error {
-				if got := e.scrape(o, "etcd_cluster"); !strings.Contains(got, `etcdops_backup_store_up{store="nightly"} 1`) {
-					return errors.New("the store is not up")
-				}
-				return nil
-			}))
-		})
-	}
-}
+	o := decode(t, kubeadm(t, true).helm(t, "remediator.enabled=true").manifests)
 
-// TestScrape runs the pods and scrapes them as the ScrapeConfigs say.
-func TestScrape(t *testing.T) {
-	w := newWorld(t, lab.Options{Members: 1})
-	for _, v := range variants() {
-		if !v.operator || !v.remediator {
-			continue // the programs do not differ
+	for workload, url := range map[string]string{exporter: exporterURL + "/metrics", remediator: remediatorURL + "/api/v1/runs"} {
+		c := startClient(t, o, w, workload, workload)
+		if status, body := c.get(url); status != http.StatusOK {
+			t.Errorf("%s: status %d with credentials: %s", url, status, body)
 		}
-		t.Run(v.name, func(t *testing.T) {
-			o := decode(t, v.manifests(t))
-			e, r := client{t, w, newPod(t, o, exporter, w).start()}, client{t, w, newPod(t, o, remediator, w).start()}
-			for _, tc := range []struct {
-				client    client
-				job, want string
-			}{
-				{e, "etcd_cluster", `etcdops_endpoint_up{url="` + w.lab.Endpoints()[0] + `"} 1`},
-				{e, "etcd", "etcd_server_has_leader 1"},
-				{e, "etcd_exporter", "etcdops_exporter_config_last_reload_successful 1"},
-				{r, "etcd_remediator", `etcdops_remediation_mode{mode="plan"} 1`},
-			} {
-				if got := tc.client.scrape(o, tc.job); !strings.Contains(got, tc.want) {
-					t.Errorf("%s: no %q in\n%.3000s", tc.job, tc.want, got)
-				}
-			}
-			spec := o.scrapes["etcd_remediator"].Spec
-			if status, _ := r.get("https://"+string(spec.StaticConfigs[0].Targets[0])+"/api/v1/runs", nil, spec.TLSConfig); status != http.StatusUnauthorized {
-				t.Errorf("status %d for runs without a token, want 401", status)
-			}
-			if v.open {
-				return
-			}
-			spec = o.scrapes["etcd_exporter"].Spec
-			if status, _ := e.get("https://"+string(spec.StaticConfigs[0].Targets[0])+"/metrics", nil, spec.TLSConfig); status != http.StatusUnauthorized {
-				t.Errorf("status %d for metrics without a password, want 401", status)
-			}
-		})
+
+		c.secret = map[string][]byte{"ca.crt": c.secret["ca.crt"]}
+		if status, _ := c.get(url); status != http.StatusUnauthorized {
+			t.Errorf("%s: status %d without credentials, want 401", url, status)
+		}
 	}
 }
 
-// TestMetricsOnly scrapes etcd's own metrics without a certificate.
-func TestMetricsOnly(t *testing.T) {
-	address, release, err := lab.FreeAddress()
-	must(t, err)
-	t.Cleanup(release)
-	w := newWorld(t, lab.Options{Members: 1, Args: []string{"--listen-metrics-urls=http://" + address}})
-	manifests := read(t, filepath.Join(deploy, "kubernetes", "etcd-metrics.yaml"))
-	o := decode(t, bytes.ReplaceAll(manifests, []byte("127.0.0.1:2381"), []byte(address)))
-	isRestricted(t, exporter, o.deployments[exporter].Spec.Template.Spec)
-	e := client{t, w, newPod(t, o, exporter, w).start()}
-	target := o.pods[0]
-	if status, body := e.get("http://pod"+target.Path+"?"+url.Values(target.Params).Encode(), nil, nil); !strings.Contains(body, "etcd_server_has_leader 1") {
-		t.Errorf("status %d: %.3000s", status, body)
+// TestNodeIsWatched: the exporter reports the disk, the API server's certificate and private backups
+// of its node, also with a separate certificate and with configured endpoints.
+func TestNodeIsWatched(t *testing.T) {
+	w := newWorld(t, lab.Options{Members: 1})
+	for _, set := range []string{"", ",exporter.certificateSecret=etcdops-client,cluster.endpoints={https://10.0.0.1:2379}"} {
+		o := decode(t, kubeadm(t, true).helm(t, "backups.directory=/var/backups/etcd"+set).manifests)
+		p := newPod(t, o, exporter, w, 0)
+
+		backups := p.inside("/var/backups/etcd")
+		must(t, os.Chmod(backups, 0o700), os.WriteFile(filepath.Join(backups, "nightly.db"), []byte("damaged"), 0o600))
+
+		c := client{t: t, address: p.start(), secret: w.secret(o, exporter)}
+		c.await(exporterURL+"/metrics",
+			`etcdops_endpoint_up{url="`+w.lab.Endpoints()[0]+`"} 1`,
+			"etcdops_endpoint_disk_free_bytes{",
+			`etcdops_certificate_not_after_timestamp_seconds{role="apiserver"`,
+			`etcdops_backup_files{store="local"} 1`)
 	}
 }

@@ -35,23 +35,18 @@ func TestSeriesLists(t *testing.T) {
 	}
 	want = strings.ReplaceAll(want, "source_labels", "sourceLabels")
 
-	all := examples(t)
-	all["kustomize"] = kustomize(t, "prometheus-operator")
-	all["etcd-metrics.yaml"] = []byte(shipped(t, "deploy/kubernetes/etcd-metrics.yaml"))
-
-	for name, manifests := range all {
+	for name, manifests := range examples(t) {
 		o := decode(t, manifests)
 		var lists []any
-		if scrape := o.scrapes["etcd"]; scrape != nil {
-			lists = append(lists, scrape.Spec.MetricRelabelConfigs)
-		}
-		for _, endpoint := range o.endpoints {
-			if endpoint.Path == "/native" {
-				lists = append(lists, endpoint.MetricRelabelConfigs)
+		for _, scrape := range o.scrapes {
+			if strings.HasSuffix(scrape.Name, "-etcd") {
+				lists = append(lists, scrape.Spec.MetricRelabelConfigs)
 			}
 		}
-		for _, endpoint := range o.pods {
-			lists = append(lists, endpoint.MetricRelabelConfigs)
+		for _, monitor := range o.monitors {
+			if endpoint := monitor.Spec.PodMetricsEndpoints[0]; endpoint.Path == "/native" {
+				lists = append(lists, endpoint.MetricRelabelConfigs)
+			}
 		}
 
 		if len(lists) == 0 {
@@ -177,7 +172,7 @@ func freezeMetrics(t *testing.T, member *lab.Member) string {
 	var metrics string
 	direct := client{t: t, address: strings.TrimPrefix(member.HTTPURL(), "http://")}
 	must(t, stack.Await(t.Context(), time.Minute, "round trips are measured", func() error {
-		_, metrics = direct.get(member.HTTPURL()+"/metrics", nil, nil)
+		_, metrics = direct.get(member.HTTPURL() + "/metrics")
 		if peers := strings.Count(metrics, "etcd_network_peer_round_trip_time_seconds_count{"); peers < 2 {
 			return fmt.Errorf("only to %d peers", peers)
 		}

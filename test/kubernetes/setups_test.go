@@ -30,6 +30,7 @@ type scenario struct {
 }
 
 const (
+	guide         = "docs/install-kubernetes.md"
 	composeConfig = "deploy/compose/etcdops/etcdops.yml"
 	packageConfig = "deploy/systemd/etcd_exporter.yml"
 )
@@ -75,44 +76,37 @@ var scenarios = []scenario{
 	}},
 	{name: "kube-etcd and chart", steps: chartOfReadme},
 	{name: "without a certificate", downTargets: 3, steps: withoutCertificate},
-	{name: "chart with ServiceMonitor and AlertmanagerConfig", remediator: true, steps: func(s *setup) {
+	{name: "chart with remediator", remediator: true, steps: func(s *setup) {
 		s.kubePrometheusStack()
-		s.install("kubectl apply -f deploy/kubernetes/base/namespace.yaml") // step 3
-		s.install(strings.TrimSpace(s.block("docs/install-kubernetes.md", "helm upgrade --install")) +
-			" --set operator.scrape=ServiceMonitor,remediator.enabled=true" +
-			" --set clusters[0].endpoints={" + strings.Join(s.world.lab.Endpoints(), ",") + "}")
-
-		object := s.block("docs/alerting.md", "kind: AlertmanagerConfig")
-		s.alertmanagerConfig(strings.Replace(object, "//etcd-remediator", "//etcdops-remediator", 1))
-		s.addRoutes(parseYAML(s.t, s.block("docs/alerting.md", "name: discard")))
+		s.install("kubectl create namespace etcdops")
+		// In dry-run mode, so that the database stays full for the other setups.
+		s.install(strings.Replace(s.block(guide, "remediator.mode=enforce"), "mode=enforce", "mode=plan", 1))
+		s.addRoutes(parseYAML(s.t, s.block(guide, "routes:")))
 	}},
-	{name: "kustomize with remediator", remediator: true, steps: func(s *setup) {
-		s.apply(kustomize(s.t, "prometheus-operator", "remediator", "remediator-prometheus-operator"))
-
-		const secret = "etcd-remediator-alertmanager"
-		for _, key := range []string{"token", "ca.crt"} {
-			s.replace("/etc/alertmanager/secrets/"+secret+"/"+key, s.write(key, s.secret(secret, key)))
-		}
-		access := parseYAML(s.t, s.block("docs/install-kubernetes.md", "credentials_file"))
-		field[mapping](access, "tls_config")["server_name"] = "etcd-remediator.etcdops.svc"
-
-		s.routing = parseYAML(s.t, shipped(s.t, "deploy/alertmanager.yml"))
-		maps.Copy(field[mapping](findAll(s.routing, "http_config")[0]), access)
-		s.replace("http://127.0.0.1:10380", "https://"+s.pods[remediator])
+	{name: "chart without the operator", remediator: true, steps: func(s *setup) {
+		s.installWithoutOperator("remediator.enabled=true")
+	}},
+	{name: "plain manifests", steps: func(s *setup) {
+		s.install("kubectl create namespace etcdops")
+		s.install(s.block(guide, "deploy/kubernetes/exporter.yaml"))
+	}},
+	{name: "fleet", steps: func(s *setup) {
+		s.install("kubectl create namespace etcdops")
+		s.apply(examples(s.t)["fleet-values.yaml"])
 	}},
 }
 
 func chartOfReadme(s *setup) {
 	s.kubePrometheusStack()
 	s.kubeEtcd(s.metrics...)
-	s.install(s.block("README.md", "helm upgrade"))
+	s.install(s.block("README.md", "helm test"))
 }
 
 // withoutCertificate is for kubeadm's defaults, with which the job kube-etcd reaches no member.
 func withoutCertificate(s *setup) {
 	s.kubePrometheusStack()
 	s.kubeEtcd(s.freeAddress(), s.freeAddress(), s.freeAddress())
-	s.install(s.block("docs/install-kubernetes.md", "etcd-metrics.yaml"))
+	s.install(s.block(guide, "exporter.metricsOnly"))
 }
 
 // TestSetups runs the documented setups with shorter timers. TestSetupsInRealTime adds those that
@@ -248,7 +242,7 @@ func (s *site) fillDatabase() {
 		if !s.remediator || s.unknownEtcd {
 			return nil
 		}
-		return s.prometheus.returns(s.t, `etcdops_remediation_alert_firing{policy="full"} == 1`, 1)
+		return s.prometheus.returns(s.t, `min(etcdops_remediation_alert_firing{policy="full"}) == 1`, 1)
 	})
 }
 
@@ -319,7 +313,7 @@ func (s *setup) checkOnce(t *testing.T) {
 var unhealthyGroup = regexp.MustCompile(`(?m)^prometheus_rule_(evaluation_failures_total{.*} [^0].*|evaluations_total{.*} 0)$`)
 
 func (s *setup) rulesAreHealthy() error {
-	_, metrics := client{t: s.t, address: string(s.prometheus)}.get("http://prometheus/metrics", nil, nil)
+	_, metrics := client{t: s.t, address: string(s.prometheus)}.get("http://prometheus/metrics")
 	if !strings.Contains(metrics, "prometheus_rule_evaluation_failures_total{") {
 		return errors.New("no rules are loaded")
 	}

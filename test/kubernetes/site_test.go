@@ -44,6 +44,7 @@ func newSite(t *testing.T, scale int) *site {
 	}
 
 	s.world = newWorld(t, options)
+	s.world.metrics = s.metrics
 	return s
 }
 
@@ -80,12 +81,13 @@ type setup struct {
 	scenario
 
 	dir          string
-	config       mapping            // of Prometheus, without the jobs
-	jobs         map[string]mapping // by name
-	routing      mapping            // the configuration of Alertmanager
-	replacements []string           // pairs of a printed address or path and the real one
-	namespaces   map[string]bool    // that exist in Kubernetes
-	pods         map[string]string  // addresses by program
+	config       mapping             // of Prometheus, without the jobs
+	jobs         map[string]mapping  // by name
+	routing      mapping             // the configuration of Alertmanager
+	replacements []string            // pairs of a printed address or path and the real one
+	namespaces   map[string]bool     // that exist in Kubernetes
+	objects      *objects            // that were applied last
+	pods         map[string][]string // addresses on the nodes, by DaemonSet
 
 	prometheus prometheus
 	mu         sync.Mutex
@@ -114,7 +116,7 @@ func (s *site) add(c scenario) {
 		jobs:       map[string]mapping{},
 		routing:    parseYAML(s.t, ownAlertmanager),
 		namespaces: map[string]bool{},
-		pods:       map[string]string{},
+		pods:       map[string][]string{},
 		notified:   map[string]stack.Alert{},
 	}
 

@@ -2,130 +2,117 @@
 
 # For umbrella charts: use `condition: etcdops.enabled` for the dependency.
 enabled: true
-# For umbrella charts: `imageRegistry` replaces the registry of both images, and
+# For umbrella charts: `imageRegistry` replaces the registry of our images, and
 # `imagePullSecrets` are added to those below.
 global: {}
 
-# Clusters to monitor, with the fields of `clusters` in docs/configuration.md. By default,
-# `discover` is true, `tls` uses the certificate below, and `endpoints` is the client URL in
-# kubeadm's manifest on the exporter's node. The chart mounts the directories of `backups` from
-# that node, and an empty volume at `scratch_directory`.
-clusters:
-  - name: prod
+# The etcd of this Kubernetes cluster. Each pod reads its address from kubeadm's manifest on its
+# node. You can add the fields of `clusters[]` in docs/configuration.md, such as `labels`,
+# `keyspaces`, or `backups` in an object store.
+cluster:
+  # The label `cluster` of its metrics and alerts.
+  name: prod
 
-# Existing Secrets that `clusters` refers to, such as client certificates and credentials of
-# object stores. Both programs mount them at `/etc/etcdops/secrets/NAME`.
+# Directories on the nodes, as in kubeadm's ClusterConfiguration.
+kubeadm:
+  # `certificatesDir`. The pods mount only the certificates that they need, and one key.
+  certificatesDir: /etc/kubernetes/pki
+  # `etcd.local.dataDir`. The pods mount it read-only, to measure the free disk space.
+  dataDir: /var/lib/etcd
+
+# The backup store `local`. You can add the fields of `clusters[].backups[]` in
+# docs/configuration.md, such as `time_from_name`.
+backups:
+  # Directory with snapshots on any of the nodes. It may be readable only for root. If empty, no
+  # directory is watched.
+  directory: ""
+  # Pattern of the file names.
+  pattern: "*.db"
+  # Expected time between two snapshots.
+  interval: 24h
+
+# Nodes of the exporter, the remediator and the drill. Default: kubeadm's control plane nodes.
+nodeSelector:
+  kubernetes.io/os: linux
+  node-role.kubernetes.io/control-plane: ""
+# Their tolerations.
+tolerations:
+  - {key: node-role.kubernetes.io/control-plane, operator: Exists, effect: NoSchedule}
+# The InternalIP of each of these nodes, at which Alertmanager notifies the remediators. If empty,
+# Helm reads them from the cluster, which `helm template` and Argo CD cannot do.
+nodeAddresses: []
+# PriorityClass of the exporter and the remediator, so that they are not evicted from a full node.
+priorityClassName: system-cluster-critical
+# Secrets to pull the images, such as `{name: registry}`.
+imagePullSecrets: []
+# Annotations of the workloads and their pods.
+annotations: {}
+# Existing Secrets that the configuration refers to, such as the settings of an object store. All
+# programs mount them at `/etc/etcdops/secrets/NAME`.
 secrets: []
-# More volumes of both programs, such as a PersistentVolumeClaim with backups.
+# More volumes of all programs.
 volumes: []
 # Where to mount `volumes`.
 volumeMounts: []
 
-# Nodes for both programs. Default: kubeadm's control plane nodes.
-nodeSelector:
-  kubernetes.io/os: linux
-  node-role.kubernetes.io/control-plane: ""
-# Tolerations of both programs.
-tolerations:
-  - {key: node-role.kubernetes.io/control-plane, operator: Exists, effect: NoSchedule}
-# PriorityClass of both programs, such as `system-cluster-critical`.
-priorityClassName: ""
-# Secrets to pull the images, such as `{name: registry}`.
-imagePullSecrets: []
-# Annotations of the Deployments and their pods.
-annotations: {}
-
+# A DaemonSet that monitors `cluster`.
 exporter:
+  # Install it. Without it, the alerts use the metrics that Prometheus already has.
+  enabled: true
+  # Use no certificate, and only forward etcd's own metrics from http://127.0.0.1:2381.
+  metricsOnly: false
   # Image. Default of `tag`: the chart's appVersion. With `digest`, such as `sha256:...`, the tag
   # is not used.
   image: {registry: ghcr.io, repository: etcdops/etcd_exporter, tag: "", digest: "", pullPolicy: IfNotPresent}
   # Port on the node.
   port: 10379
-  # The client certificate for etcd. If etcd's authentication is disabled, every certificate
-  # signed by etcd's CA allows reading every Secret and deleting every key. See docs/security.md.
-  certificate:
-    # A Secret with ca.crt, tls.crt and tls.key, for a separate certificate. If empty, the
-    # exporter uses kubeadm's healthcheck-client certificate and runs as root without
-    # capabilities, because only root can read the key.
-    secret: ""
-    # Directory of the CA and of kubeadm's certificate.
-    directory: /etc/kubernetes/pki/etcd
-  web:
-    # A Secret with web.yml, tls.crt and tls.key, for TLS and basic authentication. A
-    # NetworkPolicy has no effect on the host network.
-    secret: etcd-exporter-web
-    # Allow an empty `secret`: everybody who can reach the node can read the metrics.
-    allowUnauthenticated: false
-  # Additional flags.
+  # A Secret with web.yml, tls.crt, tls.key, ca.crt, username and password, for TLS and basic
+  # authentication. If empty, the chart creates one and keeps it across upgrades.
+  existingSecret: ""
+  # A Secret with tls.crt and tls.key: a separate client certificate for etcd. Default: kubeadm's
+  # healthcheck-client certificate. See docs/security.md.
+  certificateSecret: ""
+  # Additional flags, also for the fleet.
   args: []
   # The exporter uses 50 to 110 MB, and more while it verifies backups.
   resources:
     requests: {cpu: 50m, memory: 64Mi}
     limits: {memory: 512Mi}
 
-# Objects for prometheus-operator and Grafana's sidecar.
-operator:
-  # Create them.
-  enabled: true
-  # Labels that the selectors of your Prometheus object match. For kube-prometheus-stack, its
-  # release name.
-  labels: {release: kube-prometheus-stack}
-  # `ScrapeConfig` or `ServiceMonitor`. A ServiceMonitor does not discover members: it scrapes
-  # their own metrics only for the client URLs in `endpoints`.
-  scrape: ScrapeConfig
-  # Time between two scrapes.
-  scrapeInterval: 30s
-  # A Secret with username, password and ca.crt, with which Prometheus scrapes the exporter.
-  scrapeSecret: etcd-exporter-scrape
-  # Create a PrometheusRule with the alerts.
-  rules: true
-  # Create ConfigMaps with the dashboards.
-  dashboards: true
-  # Labels that Grafana's sidecar looks for.
-  dashboardLabels: {grafana_dashboard: "1"}
-
-# Runs maintenance on etcd when an alert fires.
+# A DaemonSet that runs maintenance on etcd when an alert fires.
 remediator:
-  # Install it. It needs `endpoints` in `clusters`.
+  # Install it.
   enabled: false
+  # Limit of every policy's mode: `plan` (dry run), `approve` or `enforce`.
+  mode: plan
   # Image, as for the exporter.
   image: {registry: ghcr.io, repository: etcdops/etcd_remediator, tag: "", digest: "", pullPolicy: IfNotPresent}
   # Port on the node.
   port: 10380
-  # Limit of every policy's mode: `plan` (dry run), `approve` or `enforce`.
-  mode: plan
-  # A Secret with ca.crt, tls.crt and tls.key: the client certificate for etcd.
-  certificateSecret: etcd-remediator-etcd
-  # A Secret with the tokens bearer and admin.
-  tokensSecret: etcd-remediator-tokens
-  # A Secret with web.yml, tls.crt and tls.key. No basic authentication.
-  webSecret: etcd-remediator-web
-  # A Secret with ca.crt, for Prometheus.
-  scrapeSecret: etcd-remediator-scrape
-  # Volume for the state and for rescue snapshots.
-  persistence:
-    # Use this PersistentVolumeClaim instead of creating one.
-    existingClaim: ""
-    # Default: the default class.
-    storageClassName: ""
-    # Size of the volume. A rescue snapshot needs twice the size of the database.
-    size: 5Gi
-  # `remediation.policies` of etcdops.yml. See docs/remediator.md. Default of `clusters`: all.
-  # The free disk space of the nodes is unknown; to check it, use `require_queries` instead of
-  # `accept_unknown_disk`.
+  # A Secret with tls.crt, tls.key, ca.crt, and the tokens bearer and admin. If empty, the chart
+  # creates one and keeps it across upgrades.
+  existingSecret: ""
+  # A separate client certificate for etcd, as for the exporter.
+  certificateSecret: ""
+  # Directory on each node for the state and for rescue snapshots. It stays after an uninstallation.
+  stateDirectory: /var/lib/etcd_remediator
+  # Policies by name, with the fields of `remediation.policies[]` in docs/configuration.md. `null`
+  # removes one. With `backups.directory` there is also the policy `backup`, for manual snapshots.
+  # A remediator knows the free disk space only of its own node; to check that of the others, use
+  # `require_queries` instead of `accept_unknown_disk`.
   policies:
-    - name: reclaim
+    reclaim:
       matchers: ['alertname="EtcdFragmented"']
       action: defrag
       accept_unknown_disk: true
-    - name: full
+    full:
       matchers: ['alertname="EtcdAlarmNoSpace"']
       action: recover_space
       require_snapshot: "off"
       accept_unknown_disk: true
       prune_events: {} # events of any age, but only if nothing else helps
     # Frees space before the database is full. Deletes old events only if nothing else helps.
-    - name: prevent
+    prevent:
       matchers: ['alertname="EtcdQuotaLow"', 'severity="critical"']
       action: recover_space
       min_quota_used: 0.5
@@ -134,13 +121,13 @@ remediator:
       require_snapshot: "off"
       accept_unknown_disk: true
       prune_events: {older_than: 30m}
-    - name: flood
+    flood:
       matchers: ['alertname="EtcdKeysFlood"', 'group="events"']
       action: prune_events
       require_snapshot: "off"
       prune_events: {older_than: 30m}
-    # Saves the data of a surviving member on the volume for the state. It only reads from etcd.
-    - name: rescue
+    # Saves the data of a surviving member in rescue/ below stateDirectory. It only reads from etcd.
+    rescue:
       matchers: ['alertname="EtcdQuorumLost"']
       action: snapshot
   # More fields of `remediation`, such as windows, prometheus and election.
@@ -149,3 +136,89 @@ remediator:
   resources:
     requests: {cpu: 50m, memory: 64Mi}
     limits: {memory: 512Mi}
+
+# A CronJob that restores the newest backup and reads every object. See docs/restore-drill.md.
+drill:
+  # Install it.
+  enabled: false
+  # The node that has the backups. Required for the store `local`.
+  node: ""
+  # The file on the node that kube-apiserver gets as `--encryption-provider-config`, if any.
+  encryptionConfig: ""
+  # The backup store: `local`, or one of `cluster.backups`.
+  store: local
+  # When it runs. If that is not weekly, also set the store's `drill_interval`.
+  schedule: "0 4 * * 0"
+  # Image, as for the exporter.
+  image: {registry: ghcr.io, repository: etcdops/etcd_restore_drill, tag: "", digest: "", pullPolicy: IfNotPresent}
+  # Image of kube-apiserver. Default: the one that the cluster runs at the time of `helm upgrade`.
+  apiServerImage: ""
+  # Additional flags.
+  args: []
+  # Limit of the temporary data: three times the snapshot and 256 MiB.
+  workSize: 8Gi
+  # A snapshot of 1 GB needs about 1 GB of memory.
+  resources:
+    requests: {cpu: 100m, memory: 512Mi}
+    limits: {memory: 4Gi}
+
+# Deployments that monitor other etcd clusters over the network, on any node.
+fleet:
+  # Install them.
+  enabled: false
+  # Number of exporters that share the clusters.
+  shards: 1
+  # Clusters by name, with the fields of `clusters[]` in docs/configuration.md. Each becomes a
+  # cluster file, so that a change restarts nothing.
+  clusters: {}
+  # Existing ConfigMaps with more cluster files, whose keys end with `.yml`.
+  configMaps: []
+  # A Secret with the certificates and passwords of all clusters, mounted at
+  # `/etc/etcdops/credentials`. It may be created or changed later.
+  credentialsSecret: etcdops-fleet-credentials
+  # Let the remediator act on these clusters too.
+  remediate: false
+  # Nodes. They need the exporter's image.
+  nodeSelector: {}
+  # Tolerations.
+  tolerations: []
+  # For each shard. A cluster needs about 1 MB.
+  resources:
+    requests: {cpu: 100m, memory: 128Mi}
+    limits: {memory: 1Gi}
+
+# Alerts and their recording rules.
+alerts:
+  # Install them.
+  enabled: true
+  # Thresholds that differ from those in files/thresholds.yaml, such as `{quotaWarningUsed: 0.6}`.
+  # mixin/config.libsonnet explains them.
+  thresholds: {}
+  # Names of alerts to leave out.
+  disabled: []
+  # More labels for every alert.
+  labels: {}
+  # Names of a cluster's `labels` that its alerts get too, such as `[team]`.
+  routingLabels: []
+
+# ConfigMaps for Grafana's sidecar.
+dashboards:
+  # Create them.
+  enabled: true
+  # Labels that the sidecar looks for.
+  labels: {grafana_dashboard: "1"}
+
+# Your Prometheus.
+prometheus:
+  # Time between two scrapes.
+  scrapeInterval: 30s
+  # Its URL in the cluster. With it, `helm test` also checks that the rules are loaded.
+  url: ""
+
+# Objects for prometheus-operator. Without them, the chart prints the configuration to add.
+operator:
+  # `true`, `false`, or `auto`: if the cluster has the operator's resource definitions.
+  enabled: auto
+  # Labels by which your Prometheus and Alertmanager objects select ours. Default: those that they
+  # ask for, or `release: kube-prometheus-stack` unless Helm finds exactly one Prometheus.
+  labels: {}

@@ -1,16 +1,26 @@
-{{/* Names. In a release of an umbrella chart they contain the name of this chart too. */}}
-{{- define "etcdops.prefix" -}}
+{{/* The start of all names. In a release of an umbrella chart it contains the name of this chart too. */}}
+{{- define "etcdops.name" -}}
 {{ contains "etcdops" .Release.Name | ternary .Release.Name (printf "%s-etcdops" .Release.Name) | trunc 40 | trimSuffix "-" }}
 {{- end }}
-{{- define "etcdops.exporter" -}}{{ include "etcdops.prefix" . }}-exporter{{- end }}
-{{- define "etcdops.remediator" -}}{{ include "etcdops.prefix" . }}-remediator{{- end }}
 
-{{/* Metadata of an object: the arguments are the context, its name and the program. More labels may follow. */}}
-{{- define "etcdops.metadata" -}}
-name: {{ index . 1 }}
-namespace: {{ (index . 0).Release.Namespace }}
-labels:
-  {{- include "etcdops.labels" (list (index . 0) (index . 2)) | nindent 2 }}
+{{/* The following templates take a list: the root context, and a component such as "exporter". */}}
+
+{{/* The DNS name of the component's Service, for which its certificate is valid. */}}
+{{- define "etcdops.host" -}}
+{{- $ := index . 0 -}}
+{{ include "etcdops.name" $ }}-{{ index . 1 }}.{{ $.Release.Namespace }}.svc
+{{- end }}
+
+{{/* The name of the Secret of the exporter or the remediator. */}}
+{{- define "etcdops.secret" -}}
+{{- $ := index . 0 -}}
+{{- $component := index . 1 -}}
+{{ (get $.Values $component).existingSecret | default (printf "%s-%s" (include "etcdops.name" $) $component) }}
+{{- end }}
+
+{{- define "etcdops.selector" -}}
+app.kubernetes.io/name: etcd-{{ index . 1 }}
+app.kubernetes.io/instance: {{ (index . 0).Release.Name }}
 {{- end }}
 
 {{- define "etcdops.labels" -}}
@@ -19,79 +29,83 @@ labels:
 app.kubernetes.io/part-of: etcdops
 app.kubernetes.io/version: {{ $.Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ $.Release.Service }}
-helm.sh/chart: {{ $.Chart.Name }}-{{ $.Chart.Version }}
+helm.sh/chart: {{ $.Chart.Name }}-{{ $.Chart.Version | replace "+" "_" }}
 {{- end }}
 
-{{- define "etcdops.selector" -}}
+{{/* Metadata of an object. A third argument ends its name instead of the component. More labels may follow. */}}
+{{- define "etcdops.metadata" -}}
 {{- $ := index . 0 -}}
-app.kubernetes.io/name: {{ index . 1 }}
-app.kubernetes.io/instance: {{ $.Release.Name }}
+name: {{ include "etcdops.name" $ }}-{{ last . }}
+namespace: {{ $.Release.Namespace }}
+labels:
+  {{- include "etcdops.labels" . | nindent 2 }}
 {{- end }}
 
+{{/* The image of the exporter, the remediator or the drill, as fields of a container. */}}
 {{- define "etcdops.image" -}}
-{{- $ := index . 0 -}}{{- $image := index . 1 -}}
-{{ $.Values.global.imageRegistry | default $image.registry }}/{{ $image.repository }}
-{{- if $image.digest }}@{{ $image.digest }}{{ else }}:{{ $image.tag | default $.Chart.AppVersion }}{{ end }}
+{{- $ := index . 0 -}}
+{{- $image := (get $.Values (index . 1)).image -}}
+{{- $version := $image.digest | empty | ternary (printf ":%s" ($image.tag | default $.Chart.AppVersion)) (printf "@%s" $image.digest) -}}
+image: {{ $.Values.global.imageRegistry | default $image.registry }}/{{ $image.repository }}{{ $version }}
+imagePullPolicy: {{ $image.pullPolicy }}
 {{- end }}
 
-{{/* What the pods of both programs have in common. */}}
-{{- define "etcdops.pod" -}}
-{{- with concat .Values.imagePullSecrets (.Values.global.imagePullSecrets | default list) -}}
-imagePullSecrets:
-  {{- toYaml . | nindent 2 }}
-{{ end -}}
-{{- with .Values.priorityClassName -}}
-priorityClassName: {{ . }}
-{{ end -}}
-nodeSelector:
-  {{- toYaml .Values.nodeSelector | nindent 2 }}
-hostNetwork: true
-dnsPolicy: ClusterFirstWithHostNet
-automountServiceAccountToken: false
-enableServiceLinks: false
+{{/* The following templates take the root context. */}}
+
+{{/* The addresses of the nodes, separated by spaces. Empty if they are unknown. */}}
+{{- define "etcdops.nodeAddresses" -}}
+{{- $addresses := .Values.nodeAddresses -}}
+{{- if not $addresses -}}
+  {{- range $node := (lookup "v1" "Node" "" "").items -}}
+    {{- $selected := true -}}
+    {{- range $label, $value := $.Values.nodeSelector -}}
+      {{- $selected = and $selected (hasKey $node.metadata.labels $label) (eq (get $node.metadata.labels $label) $value) -}}
+    {{- end -}}
+
+    {{- /* Pods on the host network get the first one. */ -}}
+    {{- $internal := list -}}
+    {{- range $node.status.addresses -}}
+      {{- if eq .type "InternalIP" }}{{ $internal = append $internal .address }}{{ end -}}
+    {{- end -}}
+
+    {{- if and $selected $internal }}{{ $addresses = append $addresses (first $internal) }}{{ end -}}
+  {{- end -}}
+{{- end -}}
+{{ join " " $addresses }}
 {{- end }}
 
-{{/* The volumes that `secrets` and `clusters` need, as a list with the path of each. */}}
-{{- define "etcdops.paths" -}}
-{{- range .Values.secrets }}
-- {path: /etc/etcdops/secrets/{{ . }}, volume: {secret: {secretName: {{ . }}, defaultMode: 0440}}}
-{{- end }}
-{{- range .Values.clusters }}
-{{- if not .endpoints }}
-- {path: /etc/etcdops/kubeadm/etcd.yaml, volume: {hostPath: {path: /etc/kubernetes/manifests/etcd.yaml, type: File}}}
-# The manifest names this directory. The exporter reports its free space.
-- {path: /var/lib/etcd, volume: {hostPath: {path: /var/lib/etcd, type: DirectoryOrCreate}}}
-{{- end }}
-{{- range .backups }}
-{{- with .path }}
-{{- /* It may be a glob, or a file, which has a dot in its name. */}}
-{{- $directory := regexReplaceAll "/([^/]*[*?[].*|[^/]*[.][^/]*)$" . "" }}
-- {path: {{ $directory }}, volume: {hostPath: {path: {{ $directory }}, type: DirectoryOrCreate}}}
-{{- end }}
-- {path: {{ .scratch_directory | default "/var/tmp" }}, volume: {emptyDir: {}}}
-{{- end }}
+{{/* HOST:PORT on each node, as a YAML list. The arguments are the root context and the port. */}}
+{{- define "etcdops.nodeTargets" -}}
+{{- $port := index . 1 -}}
+{{- range include "etcdops.nodeAddresses" (index . 0) | splitList " " | compact }}
+- {{ printf (contains ":" . | ternary "[%s]:%v" "%s:%v") . $port | quote }}
 {{- end }}
 {{- end }}
 
-{{/*
-The volumes above, except below a path in `volumeMounts`, and those in the values. The arguments
-are the context and whether the program writes snapshots.
-*/}}
-{{- define "etcdops.volumes" -}}
-{{- $values := (index . 0).Values -}}
-{{- $volumes := $values.volumes -}}
-{{- $mounts := $values.volumeMounts -}}
-{{- range $i, $needed := include "etcdops.paths" (index . 0) | fromYamlArray | uniq -}}
-{{- $mounted := false -}}
-{{- range $values.volumeMounts -}}
-{{- $mounted = or $mounted (hasPrefix (printf "%s/" .mountPath) (printf "%s/" $needed.path)) -}}
+{{/* Not empty if the objects of prometheus-operator are created. */}}
+{{- define "etcdops.operator" -}}
+{{- $setting := toString .Values.operator.enabled -}}
+{{- $detected := .Capabilities.APIVersions.Has "monitoring.coreos.com/v1" -}}
+{{- if or (eq $setting "true") (and (eq $setting "auto") $detected) }}true{{ end -}}
+{{- end }}
+
+{{/* The labels by which the operator's Prometheus and Alertmanager select our objects. */}}
+{{- define "etcdops.operatorLabels" -}}
+{{- $labels := deepCopy .Values.operator.labels -}}
+{{- if not $labels -}}
+  {{- range $kind := list "Prometheus" "Alertmanager" -}}
+    {{- $found := list -}}
+    {{- if $.Capabilities.APIVersions.Has (printf "monitoring.coreos.com/v1/%s" $kind) -}}
+      {{- $found = (lookup "monitoring.coreos.com/v1" $kind "" "").items | default list -}}
+    {{- end -}}
+
+    {{- if eq (len $found) 1 -}}
+      {{- range list "ruleSelector" "podMonitorSelector" "scrapeConfigSelector" "alertmanagerConfigSelector" -}}
+        {{- $labels = merge $labels (dig "spec" . "matchLabels" dict (first $found)) -}}
+      {{- end -}}
+    {{- end -}}
+  {{- end -}}
+  {{- $labels = merge $labels (dict "release" "kube-prometheus-stack") -}}
 {{- end -}}
-{{- if not $mounted -}}
-{{- $name := printf "extra-%d" $i -}}
-{{- $readOnly := or (hasKey .volume "secret") (and (hasKey .volume "hostPath") (not (index $ 1))) -}}
-{{- $volumes = append $volumes (set .volume "name" $name) -}}
-{{- $mounts = append $mounts (dict "name" $name "mountPath" .path "readOnly" $readOnly) -}}
-{{- end -}}
-{{- end -}}
-{{ toYaml (dict "volumes" $volumes "volumeMounts" $mounts) }}
+{{ toYaml $labels }}
 {{- end }}

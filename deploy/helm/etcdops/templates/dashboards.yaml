@@ -1,13 +1,15 @@
-{{- if and .Values.enabled .Values.operator.enabled .Values.operator.dashboards }}
+{{- if and .Values.enabled .Values.dashboards.enabled }}
 {{- range $file, $_ := .Files.Glob "files/dashboards/*.json" }}
-{{- if or $.Values.remediator.enabled (ne (base $file) "etcdops-remediation.json") }}
+{{- $name := base $file | trimSuffix ".json" | trimPrefix "etcdops-" }}
+{{- if or $.Values.remediator.enabled (ne $name "remediation") }}
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- $name := printf "%s-%s-dashboard" (include "etcdops.prefix" $) (base $file | trimSuffix ".json" | trimPrefix "etcdops-") }}
-  {{- include "etcdops.metadata" (list $ $name "etcdops") | nindent 2 }}
-    {{- toYaml $.Values.operator.dashboardLabels | nindent 4 }}
+  {{- include "etcdops.metadata" (list $ "dashboards" (printf "%s-dashboard" $name)) | nindent 2 }}
+    {{- with $.Values.dashboards.labels }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
 data:
   {{ base $file }}: |
     {{- $.Files.Get $file | nindent 4 }}

@@ -1,0 +1,15 @@
+# Backups on the nodes, a weekly drill, and a remediator that acts
+backups:
+  directory: /var/backups/etcd
+drill:
+  enabled: true
+  node: cp2
+remediator:
+  enabled: true
+  mode: enforce
+  policies:
+    reclaim: {cooldown: 12h}
+alerts:
+  thresholds: {quotaWarningUsed: 0.6}
+  disabled: [EtcdClockSkew]
+nodeAddresses: [10.0.0.1, 10.0.0.2, 10.0.0.3] # helm install finds them itself

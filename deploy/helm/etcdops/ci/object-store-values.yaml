@@ -1,0 +1,11 @@
+# Backups in an object store, and a separate client certificate
+cluster:
+  backups:
+    - name: offsite
+      objstore: {config_file: /etc/etcdops/secrets/etcd-backups/objstore.yml}
+secrets: [etcd-backups]
+drill:
+  enabled: true
+  store: offsite
+exporter:
+  certificateSecret: etcdops-client

@@ -1,0 +1,76 @@
+{{/* YAML for a configuration file. `--set` makes a string of 0.5, so the quotes are removed again. */}}
+{{- define "etcdops.yaml" -}}
+{{ regexReplaceAll `(?m)(min_quota_used|min_quota_share|min_fragmentation): "([0-9.]+)"$` (toYaml .) "${1}: ${2}" }}
+{{- end }}
+
+{{/* The backup stores of the cluster, as a YAML list. */}}
+{{- define "etcdops.stores" -}}
+{{- $stores := deepCopy (.Values.cluster.backups | default list) -}}
+{{- with .Values.backups.directory -}}
+  {{- $local := merge (dict "name" "local" "path" .) (omit $.Values.backups "directory") -}}
+  {{- $stores = prepend $stores $local -}}
+{{- end -}}
+
+{{- range $stores -}}
+  {{- if and $.Values.drill.enabled (eq .name $.Values.drill.store) -}}
+    {{- $_ := set . "drill_result_file" (printf "/var/lib/etcd_restore_drill/%s.json" .name) -}}
+  {{- end -}}
+{{- end -}}
+{{ toYaml $stores }}
+{{- end }}
+
+{{/* The item of `clusters` for the etcd on the nodes. The arguments are the root context and the program's values. */}}
+{{- define "etcdops.cluster" -}}
+{{- $ := index . 0 -}}
+{{- $cluster := dict "kubeadm_manifest" "/etc/kubernetes/manifests/etcd.yaml" "discover" true "exporter_per_member" true -}}
+{{- if (index . 1).certificateSecret -}}
+  {{- $_ := set $cluster "tls" (dict "cert_file" "/etc/etcdops/etcd-client/tls.crt" "key_file" "/etc/etcdops/etcd-client/tls.key") -}}
+{{- end -}}
+
+{{- $cluster = mergeOverwrite $cluster $.Values.cluster -}}
+{{- with include "etcdops.stores" $ | fromYamlArray -}}
+  {{- $_ := set $cluster "backups" . -}}
+{{- end -}}
+{{ toYaml $cluster }}
+{{- end }}
+
+{{/* `remediation.policies`, as a YAML list. */}}
+{{- define "etcdops.policies" -}}
+{{- $byName := deepCopy .Values.remediator.policies -}}
+{{- if and .Values.exporter.enabled .Values.backups.directory -}}
+  {{- $backup := dict "matchers" list "action" "snapshot" "snapshot" (dict "store" "local") "clusters" (list .Values.cluster.name) -}}
+  {{- $_ := set $byName "backup" (mergeOverwrite $backup ($byName.backup | default dict)) -}}
+{{- end -}}
+
+{{- $clusters := list (.Values.fleet.remediate | ternary "*" .Values.cluster.name) -}}
+{{- $policies := list -}}
+{{- range $name, $fields := $byName -}}
+  {{- if $fields -}}
+    {{- $_ := required (printf "remediator.policies.%s has no action: set one, or correct the name of the policy" $name) $fields.action -}}
+    {{- $policies = append $policies (mergeOverwrite (dict "name" $name "clusters" $clusters) $fields) -}}
+  {{- end -}}
+{{- end -}}
+{{ toYaml $policies }}
+{{- end }}
+
+{{- define "etcdops.exporterConfig" -}}
+{{- $cluster := include "etcdops.cluster" (list . .Values.exporter) | fromYaml -}}
+{{ include "etcdops.yaml" (dict "clusters" (list $cluster)) }}
+{{- end }}
+
+{{- define "etcdops.remediatorConfig" -}}
+{{- $remediation := deepCopy .Values.remediator.extra -}}
+{{- $_ := set $remediation "state_dir" .Values.remediator.stateDirectory -}}
+{{- $_ := set $remediation "bearer_token_file" "/etc/etcdops/web/bearer" -}}
+{{- $_ := set $remediation "admin_token_file" "/etc/etcdops/web/admin" -}}
+{{- $_ := set $remediation "policies" (include "etcdops.policies" . | fromYamlArray) -}}
+
+{{- $config := dict "remediation" $remediation -}}
+{{- if .Values.exporter.enabled -}}
+  {{- $_ := set $config "clusters" (list (include "etcdops.cluster" (list . .Values.remediator) | fromYaml)) -}}
+{{- end -}}
+{{- if .Values.fleet.remediate -}}
+  {{- $_ := set $config "cluster_files" (list "/etc/etcdops/clusters/*.yml") -}}
+{{- end -}}
+{{ include "etcdops.yaml" $config }}
+{{- end }}

@@ -1,0 +1,193 @@
+{{/*
+The scrape jobs, as a YAML list. operator.yaml turns them into objects, and "etcdops.scrapeConfigs"
+into Prometheus's own format. A job has the pods of the DaemonSet `component` as its targets, or
+the shards of the fleet, or what they list at the path `discovery`.
+*/}}
+{{- define "etcdops.jobs" -}}
+{{- $name := .Values.cluster.name -}}
+{{- $labels := merge (dict "cluster" $name) (.Values.cluster.labels | default dict) -}}
+
+{{- if and .Values.exporter.enabled .Values.exporter.metricsOnly }}
+- name: etcd
+  component: exporter
+  path: /native
+  params: {cluster: [default]}
+  labels: {{ merge (dict "job" "etcd") $labels | toJson }}
+  keepsEtcdSeries: true
+{{- else if .Values.exporter.enabled }}
+- name: exporter
+  component: exporter
+  path: /metrics
+  labels: {{ merge (dict "job" "etcd_exporter") $labels | toJson }}
+# `via` tells the rules that a failed scrape may be the fault of the exporter, not of the member.
+- name: etcd
+  component: exporter
+  path: /native
+  params: {cluster: [{{ quote $name }}]}
+  labels: {{ merge (dict "job" "etcd" "via" "etcd_exporter") $labels | toJson }}
+  keepsEtcdSeries: true
+{{- end }}
+
+{{- if .Values.remediator.enabled }}
+- {name: remediator, component: remediator, path: /metrics, labels: {job: etcd_remediator}}
+{{- end }}
+
+{{- if .Values.fleet.enabled }}
+- {name: fleet, component: fleet, path: /metrics, labels: {job: fleet/etcd_exporter}}
+- {name: fleet-clusters, component: fleet, discovery: /sd, labels: {job: etcd_cluster}}
+- {name: fleet-etcd, component: fleet, discovery: /sd/native, labels: {job: etcd}, keepsEtcdSeries: true}
+{{- end }}
+{{- end }}
+
+{{/* HOST:PORT of each shard, as a YAML list. */}}
+{{- define "etcdops.shardTargets" -}}
+{{- range until (int .Values.fleet.shards) }}
+- {{ include "etcdops.host" (list $ (printf "fleet-%d" .)) }}:{{ $.Values.exporter.port }}
+{{- end }}
+{{- end }}
+
+{{/* etcd's own series that alerts and dashboards need: a copy of the list in deploy/prometheus.yml. */}}
+{{- define "etcdops.etcdSeries" -}}
+- source_labels: [__name__]
+  action: keep
+  regex: "etcd_server_(id|version|has_leader|is_leader|is_learner|quota_backend_bytes)\
+    |etcd_server_(leader_changes_seen_total|heartbeat_send_failures_total|proposals_.+|slow_.+)\
+    |etcd_mvcc_(db_total_size_.+|(put|delete|range|txn)_total)\
+    |etcd_debugging_mvcc_((current|compact)_revision|(keys|watcher|slow_watcher)_total)\
+    |etcd_disk_(defrag_inflight|(wal_fsync|backend_commit)_duration_seconds_.+)\
+    |etcd_network_(active_peers|client_grpc_.+|peer_.+)\
+    |grpc_server_(started_total|handled_total|handling_seconds_bucket)\
+    |process_(cpu_seconds_total|resident_memory_bytes|open_fds|max_fds|start_time_seconds)\
+    |go_gc_gomemlimit_bytes|go_memstats_heap_inuse_bytes"
+- source_labels: [grpc_method]
+  action: drop
+  regex: Auth[A-Z].*|User.*|Role.*|Member.*|Hash.*|Alarm|Defragment|Downgrade|MoveLeader|Snapshot
+- source_labels: [grpc_type, grpc_code]
+  action: drop
+  regex: "unary;(Aborted|AlreadyExists|Canceled|FailedPrecondition|InvalidArgument\
+    |NotFound|OutOfRange|PermissionDenied|Unauthenticated|Unimplemented)"
+- source_labels: [grpc_method, le]
+  action: keep
+  regex: ;.*|.*;|(Range|Put|DeleteRange|Txn|Lease(Grant|Revoke|TimeToLive)|Authenticate);.+
+{{- end }}
+
+{{/* A regular expression for the names of the alerts that policies match, and of the heartbeat. */}}
+{{- define "etcdops.triggers" -}}
+{{- $names := list "EtcdRemediationHeartbeat" -}}
+{{- range include "etcdops.policies" . | fromYamlArray -}}
+  {{- if .matchers -}}
+    {{- $name := "Etcd.+" -}}
+    {{- range .matchers -}}
+      {{- $matcher := `^\s*alertname\s*=~?\s*"?([^"]+)"?\s*$` -}}
+      {{- if regexMatch $matcher . }}{{ $name = regexReplaceAll $matcher . "${1}" }}{{ end -}}
+    {{- end -}}
+    {{- $names = append $names $name -}}
+  {{- end -}}
+{{- end -}}
+{{ $names | uniq | sortAlpha | join "|" }}
+{{- end }}
+
+{{/* A regular expression for the clusters that the remediator knows. */}}
+{{- define "etcdops.remediatedClusters" -}}
+{{ .Values.fleet.remediate | ternary ".+" (regexQuoteMeta .Values.cluster.name) }}
+{{- end }}
+
+{{/* The route that keeps our alerts on their way to people. It belongs after all others. */}}
+{{- define "etcdops.lastRoute" -}}
+- matchers: [alertname=~"Etcd.+", severity!="none"]
+{{- end }}
+
+{{/* How Prometheus connects to a program. The arguments are the root context and the component. */}}
+{{- define "etcdops.clientConfig" -}}
+{{- if eq (index . 1) "remediator" -}}
+tls_config: {ca_file: etcdops/remediator-ca.crt, server_name: {{ include "etcdops.host" . }}}
+{{- else -}}
+tls_config: {ca_file: etcdops/exporter-ca.crt, server_name: {{ include "etcdops.host" (list (index . 0) "exporter") }}}
+basic_auth: {username: prometheus, password_file: etcdops/exporter-password}
+{{- end -}}
+{{- end }}
+
+{{/* What to add to prometheus.yml without the operator. */}}
+{{- define "etcdops.prometheusConfig" -}}
+{{- if .Values.alerts.enabled -}}
+rule_files:
+  - etcdops/rules.yml
+{{- end }}
+{{- $jobs := include "etcdops.jobs" . | fromYamlArray }}
+{{- if $jobs }}
+scrape_configs:
+{{- end }}
+{{- range $job := $jobs }}
+  {{- $client := include "etcdops.clientConfig" (list $ .component) }}
+  {{- $onNodes := ne .component "fleet" }}
+  {{- $needsPods := and $onNodes (not (include "etcdops.nodeAddresses" $)) }}
+  - job_name: {{ include "etcdops.name" $ }}-{{ .name }}
+    scrape_interval: {{ $.Values.prometheus.scrapeInterval }}
+    scheme: https
+    {{- with .path }}
+    metrics_path: {{ . }}
+    {{- end }}
+    {{- with .params }}
+    params: {{ toJson . }}
+    {{- end }}
+    {{- $client | nindent 4 }}
+    {{- if $needsPods }}
+    kubernetes_sd_configs:
+      - role: pod
+        namespaces: {names: [{{ $.Release.Namespace }}]}
+        selectors: [{role: pod, label: "app.kubernetes.io/name=etcd-{{ .component }},app.kubernetes.io/instance={{ $.Release.Name }}"}]
+    {{- else if $onNodes }}
+    static_configs:
+      - targets: {{ include "etcdops.nodeTargets" (list $ (get $.Values .component).port) | fromYamlArray | toJson }}
+    {{- else if .discovery }}
+    http_sd_configs:
+      {{- range include "etcdops.shardTargets" $ | fromYamlArray }}
+      - url: https://{{ . }}{{ $job.discovery }}
+        {{- $client | nindent 8 }}
+      {{- end }}
+    {{- else }}
+    static_configs:
+      - targets: {{ include "etcdops.shardTargets" $ | fromYamlArray | toJson }}
+    {{- end }}
+    relabel_configs:
+      {{- range $label, $value := .labels }}
+      - {target_label: {{ $label }}, replacement: {{ quote $value }}}
+      {{- end }}
+    {{- if .keepsEtcdSeries }}
+    metric_relabel_configs:
+      {{- include "etcdops.etcdSeries" $ | nindent 6 }}
+    {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* What to add to alertmanager.yml without the operator. */}}
+{{- define "etcdops.alertmanagerConfig" -}}
+route:
+  routes:
+    - matchers: [{{ printf "alertname=~%q" (include "etcdops.triggers" .) | squote }}, source!="apiserver", etcd_job=""]
+      receiver: etcdops_discard
+      continue: true
+      routes:
+        - matchers: [{{ printf "cluster=~%q" (include "etcdops.remediatedClusters" .) | squote }}]
+          receiver: etcdops_remediator
+          group_by: [cluster, alertname]
+          group_wait: 0s # a rescue snapshot must not wait
+          group_interval: 10s
+          repeat_interval: 10m
+    - matchers: [alertname="EtcdRemediationHeartbeat"]
+      receiver: etcdops_discard
+    # Your own routes go here. Without the last one, alerts that have matched the first would no
+    # longer reach the root receiver.
+    {{- include "etcdops.lastRoute" . | nindent 4 }}
+receivers:
+  - name: etcdops_discard
+  - name: etcdops_remediator
+    webhook_configs:
+      {{- range include "etcdops.nodeTargets" (list . .Values.remediator.port) | fromYamlArray }}
+      - url: https://{{ . }}/api/v1/alerts
+        max_alerts: 100
+        http_config:
+          authorization: {credentials_file: etcdops/remediator-bearer}
+          {{- include "etcdops.clientConfig" (list $ "remediator") | nindent 10 }}
+      {{- end }}
+{{- end }}

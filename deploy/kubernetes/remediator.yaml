@@ -1,0 +1,312 @@
+# Generated from deploy/helm/etcdops by make generate: do not edit it in this repository.
+# It needs prometheus-operator, the Secret etcdops-remediator, and the rules of deploy/prometheus-operator.
+# See docs/install-kubernetes.md.
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: etcdops-remediator
+  namespace: etcdops
+  labels:
+    app.kubernetes.io/name: etcd-remediator
+    app.kubernetes.io/instance: etcdops
+    app.kubernetes.io/part-of: etcdops
+    app.kubernetes.io/version: "0.1.0"
+data:
+  etcdops.yml: |
+    clusters:
+    - discover: true
+      exporter_per_member: true
+      kubeadm_manifest: /etc/kubernetes/manifests/etcd.yaml
+      name: prod
+    remediation:
+      admin_token_file: /etc/etcdops/web/admin
+      bearer_token_file: /etc/etcdops/web/bearer
+      policies:
+      - action: prune_events
+        clusters:
+        - prod
+        matchers:
+        - alertname="EtcdKeysFlood"
+        - group="events"
+        name: flood
+        prune_events:
+          older_than: 30m
+        require_snapshot: "off"
+      - accept_unknown_disk: true
+        action: recover_space
+        clusters:
+        - prod
+        matchers:
+        - alertname="EtcdAlarmNoSpace"
+        name: full
+        prune_events: {}
+        require_snapshot: "off"
+      - accept_unknown_disk: true
+        action: recover_space
+        clusters:
+        - prod
+        cooldown: 10m
+        matchers:
+        - alertname="EtcdQuotaLow"
+        - severity="critical"
+        max_runs_per_day: 48
+        min_quota_used: 0.5
+        name: prevent
+        prune_events:
+          older_than: 30m
+        require_snapshot: "off"
+      - accept_unknown_disk: true
+        action: defrag
+        clusters:
+        - prod
+        matchers:
+        - alertname="EtcdFragmented"
+        name: reclaim
+      - action: snapshot
+        clusters:
+        - prod
+        matchers:
+        - alertname="EtcdQuorumLost"
+        name: rescue
+      state_dir: /var/lib/etcd_remediator
+  web.yml: |
+    tls_server_config: {cert_file: /etc/etcdops/web/tls.crt, key_file: /etc/etcdops/web/tls.key}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: etcdops-remediator
+  namespace: etcdops
+  labels:
+    app.kubernetes.io/name: etcd-remediator
+    app.kubernetes.io/instance: etcdops
+    app.kubernetes.io/part-of: etcdops
+    app.kubernetes.io/version: "0.1.0"
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector:
+    app.kubernetes.io/name: etcd-remediator
+    app.kubernetes.io/instance: etcdops
+  ports:
+    - {name: https, port: 10380, targetPort: https}
+---
+# Alertmanager notifies all pods. They elect one that acts, and each keeps its state on its node.
+apiVersion: apps/v1
+kind: DaemonSet
+metadata:
+  name: etcdops-remediator
+  namespace: etcdops
+  labels:
+    app.kubernetes.io/name: etcd-remediator
+    app.kubernetes.io/instance: etcdops
+    app.kubernetes.io/part-of: etcdops
+    app.kubernetes.io/version: "0.1.0"
+spec:
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: etcd-remediator
+      app.kubernetes.io/instance: etcdops
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: etcd-remediator
+        app.kubernetes.io/instance: etcdops
+        app.kubernetes.io/part-of: etcdops
+        app.kubernetes.io/version: "0.1.0"
+      annotations:
+        checksum/config: 07cf5f934819b51d35c64c97ca1229101b7aae07bb861906d1809784d3bed358
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      nodeSelector:
+        kubernetes.io/os: linux
+        node-role.kubernetes.io/control-plane: ""
+      tolerations:
+        - effect: NoSchedule
+          key: node-role.kubernetes.io/control-plane
+          operator: Exists
+      priorityClassName: "system-cluster-critical"
+      hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet
+      terminationGracePeriodSeconds: 300 # the current step, such as a defragmentation, is finished first
+      # Only root can read kubeadm's files and private backups. Without capabilities, it cannot read
+      # private files of other users.
+      securityContext:
+        runAsUser: 0
+        runAsGroup: 0
+        seccompProfile: {type: RuntimeDefault}
+      containers:
+        - name: etcd-remediator
+          image: ghcr.io/etcdops/etcd_remediator:0.1.0
+          imagePullPolicy: IfNotPresent
+          args:
+            - serve
+            - --config.file=/etc/etcdops/config/etcdops.yml
+            - --mode=plan
+            - --web.config.file=/etc/etcdops/config/web.yml
+            - --web.listen-address=:10380
+          ports:
+            - {name: https, containerPort: 10380}
+          # These paths need no token, and the kubelet does not verify the certificate.
+          livenessProbe:
+            httpGet: {path: /-/healthy, port: https, scheme: HTTPS}
+            periodSeconds: 20
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /-/ready, port: https, scheme: HTTPS}
+            timeoutSeconds: 5
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          resources:
+            limits:
+              memory: 512Mi
+            requests:
+              cpu: 50m
+              memory: 64Mi
+          volumeMounts:
+            - {name: config, mountPath: /etc/etcdops/config, readOnly: true}
+            - {name: web, mountPath: /etc/etcdops/web, readOnly: true}
+            - {name: state, mountPath: /var/lib/etcd_remediator, readOnly: false}
+            - {name: scratch, mountPath: /var/tmp, readOnly: false}
+            - {name: apiserver-cert, mountPath: /etc/kubernetes/pki/apiserver-etcd-client.crt, readOnly: true}
+            - {name: etcd-ca, mountPath: /etc/kubernetes/pki/etcd/ca.crt, readOnly: true}
+            - {name: etcd-cert, mountPath: /etc/kubernetes/pki/etcd/healthcheck-client.crt, readOnly: true}
+            - {name: etcd-key, mountPath: /etc/kubernetes/pki/etcd/healthcheck-client.key, readOnly: true}
+            - {name: manifest, mountPath: /etc/kubernetes/manifests/etcd.yaml, readOnly: true}
+            - {name: etcd-data, mountPath: /var/lib/etcd, readOnly: true}
+      volumes:
+        - configMap:
+            name: etcdops-remediator
+          name: config
+        - name: web
+          secret:
+            defaultMode: 288
+            secretName: etcdops-remediator
+        - hostPath:
+            path: /var/lib/etcd_remediator
+            type: DirectoryOrCreate
+          name: state
+        - emptyDir: {}
+          name: scratch
+        - hostPath:
+            path: /etc/kubernetes/pki/apiserver-etcd-client.crt
+            type: File
+          name: apiserver-cert
+        - hostPath:
+            path: /etc/kubernetes/pki/etcd/ca.crt
+            type: File
+          name: etcd-ca
+        - hostPath:
+            path: /etc/kubernetes/pki/etcd/healthcheck-client.crt
+            type: File
+          name: etcd-cert
+        - hostPath:
+            path: /etc/kubernetes/pki/etcd/healthcheck-client.key
+            type: File
+          name: etcd-key
+        - hostPath:
+            path: /etc/kubernetes/manifests/etcd.yaml
+            type: File
+          name: manifest
+        - hostPath:
+            path: /var/lib/etcd
+            type: Directory
+          name: etcd-data
+---
+# The operator puts this route first, with `continue: true`, and limits it to alerts with this
+# namespace as label. The webhooks use the addresses of the nodes: while etcd is down, neither DNS
+# nor the endpoints of a Service can change.
+apiVersion: monitoring.coreos.com/v1alpha1
+kind: AlertmanagerConfig
+metadata:
+  name: etcdops-remediator
+  namespace: etcdops
+  labels:
+    app.kubernetes.io/name: etcd-remediator
+    app.kubernetes.io/instance: etcdops
+    app.kubernetes.io/part-of: etcdops
+    app.kubernetes.io/version: "0.1.0"
+    release: kube-prometheus-stack
+spec:
+  route:
+    receiver: discard
+    matchers:
+      - {name: alertname, matchType: "=~", value: "EtcdAlarmNoSpace|EtcdFragmented|EtcdKeysFlood|EtcdQuorumLost|EtcdQuotaLow|EtcdRemediationHeartbeat"}
+      - {name: source, matchType: "!=", value: apiserver}
+      - {name: etcd_job, matchType: "=", value: ""}
+    routes:
+      - receiver: remediator
+        matchers:
+          - {name: cluster, matchType: "=~", value: "prod"}
+        groupBy: [cluster, alertname]
+        groupWait: 0s # a rescue snapshot must not wait
+        groupInterval: 10s
+        repeatInterval: 10m
+  receivers:
+    - name: discard
+    - name: remediator
+      webhookConfigs:
+        - url: https://10.0.0.1:10380/api/v1/alerts
+          sendResolved: true
+          maxAlerts: 100
+          httpConfig:
+            authorization:
+              credentials: {name: etcdops-remediator, key: bearer}
+            tlsConfig:
+              ca:
+                secret: {name: etcdops-remediator, key: ca.crt}
+              serverName: etcdops-remediator.etcdops.svc
+        - url: https://10.0.0.2:10380/api/v1/alerts
+          sendResolved: true
+          maxAlerts: 100
+          httpConfig:
+            authorization:
+              credentials: {name: etcdops-remediator, key: bearer}
+            tlsConfig:
+              ca:
+                secret: {name: etcdops-remediator, key: ca.crt}
+              serverName: etcdops-remediator.etcdops.svc
+        - url: https://10.0.0.3:10380/api/v1/alerts
+          sendResolved: true
+          maxAlerts: 100
+          httpConfig:
+            authorization:
+              credentials: {name: etcdops-remediator, key: bearer}
+            tlsConfig:
+              ca:
+                secret: {name: etcdops-remediator, key: ca.crt}
+              serverName: etcdops-remediator.etcdops.svc
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: etcdops-remediator
+  namespace: etcdops
+  labels:
+    app.kubernetes.io/name: etcd-remediator
+    app.kubernetes.io/instance: etcdops
+    app.kubernetes.io/part-of: etcdops
+    app.kubernetes.io/version: "0.1.0"
+    release: kube-prometheus-stack
+spec:
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: etcd-remediator
+      app.kubernetes.io/instance: etcdops
+  podMetricsEndpoints:
+    - port: https
+      interval: 30s
+      scheme: https
+      path: /metrics
+      tlsConfig:
+        ca:
+          secret: {name: etcdops-remediator, key: ca.crt}
+        serverName: etcdops-remediator.etcdops.svc
+      relabelings:
+        - {action: labeldrop, regex: namespace|pod|container|endpoint}
+        - {targetLabel: job, replacement: "etcd_remediator"}
