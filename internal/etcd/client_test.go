@@ -276,6 +276,16 @@ func TestMetricsAreReadOnlyForAnUnknownQuota(t *testing.T) {
 	}
 }
 
+func TestProcessesNeedOneReadOfMetrics(t *testing.T) {
+	c, reads := withMetrics(t, startFake(t, nil), "process_start_time_seconds 1\netcd_server_quota_backend_bytes 100\n")
+
+	for i := range int32(2) {
+		if e := c.Observe(t.Context(), Processes).Endpoints[0]; e.Quota != 100 || e.ProcessErr != nil || reads.Load() != i+1 {
+			t.Errorf("observation %d: quota %d after %d requests, %v", i, e.Quota, reads.Load(), e.ProcessErr)
+		}
+	}
+}
+
 // The client of the election verifies server_name, and checks the addresses of discovered URLs.
 func TestBalancedClient(t *testing.T) {
 	ca := newAuthority(t, "ca")

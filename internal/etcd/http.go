@@ -115,12 +115,17 @@ func (c *Client) Quota(ctx context.Context) (int64, error) {
 	})
 }
 
-// Process reads the endpoint's own /metrics, and its clock from the Date header.
+// Process reads the endpoint's own /metrics, and its clock from the Date header. It also renews
+// the answer of Quota.
 func (c *Client) Process(ctx context.Context) (Process, error) {
 	c.scraped.Store(true)
-	values, at, err := c.readMetrics(ctx, metricStarted, metricDefrag, metricSlowWatchers)
+	values, at, err := c.readMetrics(ctx, metricStarted, metricDefrag, metricSlowWatchers, metricQuota)
 	if err != nil {
 		return Process{}, err
+	}
+
+	if quota, ok := values[metricQuota]; ok {
+		c.quota.set(int64(quota), nil)
 	}
 	return Process{
 		Started:        time.UnixMilli(int64(values[metricStarted] * 1000)),

@@ -153,14 +153,22 @@ func (c *Cluster) join(o *Observation) {
 // observe sends all requests to one endpoint. It calls ifLate if Status has used half of its time:
 // after all of it, a defragmentation that has blocked it may be over.
 func (c *Client) observe(ctx context.Context, group *sync.WaitGroup, e *Answers, extra Extra, ifLate func()) {
+	askProcess := sync.OnceFunc(func() {
+		if extra&Processes != 0 {
+			c.quota.expire()
+			e.Process, e.ProcessErr = c.Process(ctx)
+		}
+	})
+	group.Go(askProcess)
+
 	group.Go(func() {
 		c.askStatus(ctx, e, ifLate)
 
-		if extra&Processes != 0 {
-			c.quota.expire()
-		}
 		if e.Up() && e.Status.DBQuota == 0 { // Status has it since 3.6
-			group.Go(func() { e.Quota, _ = c.Quota(ctx) })
+			group.Go(func() {
+				askProcess() // waits for it, which saves a second read of /metrics
+				e.Quota, _ = c.Quota(ctx)
+			})
 		}
 
 		// A new connection has just shown the certificates, which saves a handshake.
@@ -171,9 +179,6 @@ func (c *Client) observe(ctx context.Context, group *sync.WaitGroup, e *Answers,
 	group.Go(func() { e.List, e.ListErr = c.MemberList(ctx) })
 	group.Go(func() { e.ReadTook, e.ReadErr = c.probe(ctx, true) })
 	group.Go(func() { e.SerializableTook, e.SerializableErr = c.probe(ctx, false) })
-	if extra&Processes != 0 {
-		group.Go(func() { e.Process, e.ProcessErr = c.Process(ctx) })
-	}
 }
 
 // askStatus requests the status, and finds the reason of a failure.
