@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -82,4 +83,17 @@ func TestOnControlPlaneNode(t *testing.T) {
 		return err
 	}))
 	mentions(t, strings.Join(names, " "), "api.sock", "state.db", "rescue/")
+}
+
+// TestSingleMemberWarning: serve says at its start which policies can never act on one member.
+func TestSingleMemberWarning(t *testing.T) {
+	t.Parallel()
+	c := single(t, full, `name: reclaim, action: defrag, matchers: ['alertname="EtcdFragmented"'], clusters: [lab], accept_unknown_disk: true`)
+	s := serve(t, c.file, "--mode=enforce", open)
+
+	warning := regexp.MustCompile(`level=warn .*policy would be refused.* policy=reclaim .*allow_small_cluster`)
+	await(t, "the log has a warning", isTrue(func() bool { return warning.MatchString(s.Log()) }))
+	if strings.Contains(s.Log(), "policy=full guard=voters") {
+		t.Error("the log warns of the policy for NOSPACE, which works with one member")
+	}
 }
