@@ -236,8 +236,8 @@ fuzz: ## Run each fuzz test for FUZZTIME (20s).
 
 .PHONY: bench
 bench: build bench-recovery ## Take the measurements of docs/benchmarks.md.
-	$(GO) -C test test ./bench -run='^$$' -bench=. -skip='$(RECOVERY_BENCHMARKS)|MoveLeader|Rescue|RemediatorFleet' -timeout=2h
-	$(GO) -C test test ./bench -run='^$$' -bench='Rescue|RemediatorFleet' -benchtime=1x -timeout=1h
+	$(GO) -C test test ./bench -run='^$$' -bench=. -skip='$(RECOVERY_BENCHMARKS)|MoveLeader|Rescue|RemediatorFleet|PerMember' -timeout=2h
+	$(GO) -C test test ./bench -run='^$$' -bench='Rescue|RemediatorFleet|PerMember' -benchtime=1x -timeout=1h
 	$(GO) -C test test ./bench -run='^$$' -bench=MoveLeader -benchtime=5x -timeout=1h
 
 RECOVERY_BENCHMARKS := Recover|CannotHelp|FirstDefrag
