@@ -167,17 +167,7 @@ func Problems(r *collector.Results, now time.Time) []Problem {
 		}
 	}
 	for _, b := range r.Backups {
-		// With an exporter for each member, backups and drills may be on any of their hosts. Only the
-		// alerts can tell that all of them have none.
-		store, report := b.Config, b.Report()
-		isEmpty := store.Path != "" && report.Err == nil && report.Files == 0 && len(report.Problems) == 0
-		hasNoDrill := report.DrillErr == nil && report.Drill.Time.IsZero()
-		if r.Duty == nil || !isEmpty {
-			backupProblems(store, report, now, add)
-		}
-		if !report.Checked.IsZero() && (r.Duty == nil || !hasNoDrill) {
-			drillProblems(store, report, now, add)
-		}
+		storeProblems(b.Config, b.Report(), r.Duty != nil, now, add)
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Failing)) {
 		if name != "backup" && quorum.Status != etcd.False {
@@ -251,11 +241,25 @@ func (p Problem) withNextStep() Problem {
 	return p
 }
 
-func backupProblems(store backup.Config, r backup.Report, now time.Time, add addProblem) {
+// storeProblems adds those of a store's backups and drills. With an exporter for each member they
+// may be on any of their hosts, and only the alerts can tell that all have none.
+func storeProblems(store backup.Config, r backup.Report, perMember bool, now time.Time, add addProblem) {
 	if r.Checked.IsZero() {
 		return
 	}
 
+	isEmpty := store.Path != "" && r.Err == nil && r.Files == 0 && len(r.Problems) == 0
+	if !perMember || !isEmpty {
+		backupProblems(store, r, now, add)
+	}
+
+	hasNoDrill := r.DrillErr == nil && r.Drill.Time.IsZero()
+	if !perMember || !hasNoDrill {
+		drillProblems(store, r, now, add)
+	}
+}
+
+func backupProblems(store backup.Config, r backup.Report, now time.Time, add addProblem) {
 	details := []string{store.Name}
 	for _, p := range r.Problems {
 		details = append(details, p.Error())
