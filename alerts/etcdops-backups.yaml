@@ -3,7 +3,10 @@ groups:
   - name: "etcdops-backups"
     rules:
       - expr: |
-          max by (cluster, store) (
+          max by (cluster, store) (last_over_time(etcdops_backup_interval_seconds[5m]))
+        record: "cluster_store:etcdops_backup_interval_seconds:max"
+      - expr: |
+          max by (cluster, job, namespace, instance, store) (
             (
               last_over_time(etcdops_backup_unverified_timestamp_seconds[5m])
               >
@@ -14,21 +17,51 @@ groups:
             or
             last_over_time(etcdops_backup_unverified_timestamp_seconds[5m])
           )
+          or
+          last_over_time(instance_store:etcdops_backup_timestamp_seconds:max[1h]) and on (cluster, job, namespace, instance) up == 0
+        record: "instance_store:etcdops_backup_timestamp_seconds:max"
+      - expr: |
+          max by (cluster, store) (instance_store:etcdops_backup_timestamp_seconds:max)
+          and cluster_store:etcdops_backup_interval_seconds:max
         record: "cluster_store:etcdops_backup_timestamp_seconds:max"
       - expr: |
-          max by (cluster, store) (last_over_time(etcdops_backup_interval_seconds[5m]))
-        record: "cluster_store:etcdops_backup_interval_seconds:max"
+          instance_store:etcdops_backup_timestamp_seconds:max
+          == on (cluster, store) group_left cluster_store:etcdops_backup_timestamp_seconds:max
+        record: "instance_store:etcdops_backup:newest"
+      - expr: |
+          max by (cluster, job, namespace, instance, store) (last_over_time(etcdops_backup_timestamp_seconds[5m]))
+          < on (cluster, store) group_left cluster_store:etcdops_backup_timestamp_seconds:max
+          unless instance_store:etcdops_backup:newest
+        record: "instance_store:etcdops_backup:superseded"
+      - expr: |
+          max by (cluster, job, namespace, instance, store) (last_over_time(etcdops_backup_restore_drill_timestamp_seconds[5m]))
+          or
+          last_over_time(instance_store:etcdops_drill_timestamp_seconds:max[1h]) and on (cluster, job, namespace, instance) up == 0
+        record: "instance_store:etcdops_drill_timestamp_seconds:max"
+      - expr: |
+          instance_store:etcdops_drill_timestamp_seconds:max
+          < on (cluster, store) group_left max by (cluster, store) (instance_store:etcdops_drill_timestamp_seconds:max)
+        record: "instance_store:etcdops_drill:superseded"
       - expr: |
           (time() - (cluster_store:etcdops_backup_timestamp_seconds:max or 0 * cluster_store:etcdops_backup_interval_seconds:max))
           / cluster_store:etcdops_backup_interval_seconds:max
         record: "cluster_store:etcdops_backup_age:intervals"
+      - expr: |
+          min by (cluster, store) (
+            last_over_time(etcdops_backup_store_up[5m]) == 1
+            and on (cluster, job, namespace, instance, store) instance_store:etcdops_backup:newest
+            and on (cluster, store) cluster_store:etcdops_backup_age:intervals <= 2
+          )
+          or
+          min by (cluster, store) (last_over_time(etcdops_backup_store_up[5m]))
+        record: "cluster_store:etcdops_backup_store_up:min"
       - alert: "EtcdBackupStale"
         annotations:
           description: "Store {{ $labels.store }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if gt $value 0.0 }}has no valid backup of the last 2 intervals{{ else if lt $value 0.0 }}has a new file with old data{{ else }}cannot be read{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupStale.md"
           summary: "There is no recent etcd backup."
         expr: |
-          max by (cluster, store) (last_over_time(etcdops_backup_store_up[5m])) == 0
+          cluster_store:etcdops_backup_store_up:min == 0
           or
           (
             0 * max by (cluster, store) (last_over_time(etcdops_backup_problem{reason=~"unreadable|link_outside"}[5m]))
@@ -36,7 +69,10 @@ groups:
             cluster_store:etcdops_backup_age:intervals > 2
           )
           or
-          -1 + (max by (cluster, store) (last_over_time(etcdops_backup_matches_cluster{check="age"}[5m])) == 0)
+          -1 + (max by (cluster, store) (
+            last_over_time(etcdops_backup_matches_cluster{check="age"}[5m])
+            unless on (cluster, job, namespace, instance, store) (instance_store:etcdops_backup_timestamp_seconds:max unless instance_store:etcdops_backup:newest)
+          ) == 0)
           or
           cluster_store:etcdops_backup_age:intervals > 2
         for: "15m"
@@ -49,7 +85,7 @@ groups:
           summary: "There is no recent restore drill."
         expr: |
           (
-            max by (cluster, store) (last_over_time(etcdops_backup_restore_drill_timestamp_seconds[5m]))
+            max by (cluster, store) (instance_store:etcdops_drill_timestamp_seconds:max)
             or
             0 * max by (cluster, store) (last_over_time(etcdops_backup_restore_drill_interval_seconds[5m]))
           )
@@ -61,13 +97,19 @@ groups:
           severity: "warning"
       - alert: "EtcdBackupInvalid"
         annotations:
-          description: "The newest backup of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} in {{ $labels.store }} is damaged or of another cluster, or its restore drill failed{{ with printf `sum(max by (reason) (etcdops_backup_restore_drill_failures{cluster=%q, store=%q, })) > 0` $labels.cluster $labels.store | query }}: kube-apiserver cannot read {{ . | first | value }} of its objects{{ end }}."
+          description: "The newest backup of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} in {{ $labels.store }} is damaged or of another cluster, or its restore drill failed{{ with printf `sum(max by (reason) (etcdops_backup_restore_drill_failures{cluster=%q, store=%q, } unless on (cluster, job, namespace, instance, store) instance_store:etcdops_drill:superseded)) > 0` $labels.cluster $labels.store | query }}: kube-apiserver cannot read {{ . | first | value }} of its objects{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupInvalid.md"
           summary: "The newest etcd backup cannot be restored."
         expr: |
-          min by (cluster, store) (last_over_time(etcdops_backup_verified[5m])) == 0
+          min by (cluster, store) (
+            last_over_time(etcdops_backup_verified[5m])
+            unless on (cluster, job, namespace, instance, store) instance_store:etcdops_backup:superseded
+          ) == 0
           or
-          min by (cluster, store) (last_over_time(etcdops_backup_restore_drill_success[5m])) == 0
+          min by (cluster, store) (
+            last_over_time(etcdops_backup_restore_drill_success[5m])
+            unless on (cluster, job, namespace, instance, store) instance_store:etcdops_drill:superseded
+          ) == 0
         for: "5m"
         labels:
           severity: "warning"

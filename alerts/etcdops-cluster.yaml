@@ -26,9 +26,9 @@ groups:
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMembersDisagree.md"
           summary: "Members of one etcd cluster disagree about it."
         expr: |
-          max by (cluster, of) (last_over_time(etcdops_endpoint_view[2m]))
+          max by (cluster, of) (last_over_time(etcdops_endpoint_view[2m]) unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off)
           !=
-          min by (cluster, of) (last_over_time(etcdops_endpoint_view[2m]))
+          min by (cluster, of) (last_over_time(etcdops_endpoint_view[2m]) unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off)
         for: "5m"
         keep_firing_for: "5m"
         labels:
@@ -41,7 +41,12 @@ groups:
         expr: |
           max by (cluster, etcd_job, member) (cluster_member_alarm:etcdops_alarm_active:max{alarm="CORRUPT"}) == 1
           or
-          min by (cluster) (last_over_time(etcdops_cluster_hash_consistent[1h])) == 0
+          min by (cluster) (
+            last_over_time(etcdops_cluster_hash_consistent[1h])
+            unless
+            last_over_time(etcdops_cluster_hash_timestamp_seconds[1h]) < on (cluster) group_left
+            max by (cluster) (last_over_time(etcdops_cluster_hash_timestamp_seconds[1h]))
+          ) == 0
           unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
         labels:
           severity: "critical"

@@ -20,6 +20,29 @@ groups:
         for: "5m"
         labels:
           severity: "warning"
+      - expr: |
+          group by (cluster, job, namespace, instance) (
+            up{job=~"etcd_cluster|(.*[-/])?etcd[-_]exporter"} == 0
+            and on (cluster, job, namespace) etcdops_exporter_shard_info
+            and on (cluster, job, namespace) etcdops_endpoint_up
+          )
+        record: "instance:etcdops_exporter:down"
+      - alert: "EtcdMonitoringDegraded"
+        annotations:
+          description: "Prometheus cannot scrape the exporter {{ $labels.instance }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}. The disk and the backups of its node are not monitored, and keys may not be counted."
+          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
+          summary: "Part of the etcd monitoring does not work."
+        expr: |
+          group by (cluster, instance) (
+            instance:etcdops_exporter:down unless on (cluster, etcd_job) cluster:etcdops_unhealthy:sum > 0
+            or
+            instance:etcdops_exporter:down
+            and on (cluster, instance) (instance:etcdops_target:identified and on (cluster, etcd_job, member) cluster_member:etcdops_healthy:max == 1)
+          )
+        for: "15m"
+        labels:
+          reason: "exporter"
+          severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
           description: "The exporter cannot connect to {{ $labels.url }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} ({{ $labels.reason }} error), so it cannot check that member."
@@ -38,7 +61,11 @@ groups:
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
           summary: "Part of the etcd monitoring does not work."
         expr: |
-          max by (cluster, collector) (avg_over_time(etcdops_exporter_collector_success{collector!="etcd"}[15m])) < 0.5
+          min by (cluster, collector) (
+            avg_over_time(etcdops_exporter_collector_success{collector!="etcd"}[15m])
+            and last_over_time(etcdops_exporter_collector_success[5m])
+            unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
+          ) < 0.5
           unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
         for: "15m"
         labels:
@@ -62,7 +89,11 @@ groups:
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
           summary: "Part of the etcd monitoring does not work."
         expr: |
-          max by (cluster, member) (last_over_time(etcdops_member_info{learner="false"}[5m]))
+          max by (cluster, member) (
+            etcdops_member_info{learner="false"} unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
+            or on (cluster)
+            last_over_time(etcdops_member_info{learner="false"}[5m])
+          )
           unless cluster_member:etcdops_healthy:max
         for: "15m"
         labels:
@@ -94,11 +125,11 @@ groups:
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "The exporter {{ $labels.instance }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} rejected its new configuration and uses the old one."
+          description: "{{ if gt $value 1.0 }}{{ $value }} exporters{{ else }}An exporter{{ end }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} rejected a new configuration and kept the old one."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
           summary: "Part of the etcd monitoring does not work."
         expr: |
-          max by (cluster, instance) (last_over_time(etcdops_exporter_config_last_reload_successful[5m])) == 0
+          count by (cluster) (last_over_time(etcdops_exporter_config_last_reload_successful[5m]) == 0)
         for: "15m"
         labels:
           reason: "configuration"

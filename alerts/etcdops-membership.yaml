@@ -14,6 +14,7 @@ groups:
           unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
           or
           changes(cluster_member:etcdops_healthy:max{member!=""}[1h]) >= 2 * 3
+          and last_over_time(cluster_member:etcdops_healthy:max[5m])
           unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
         for: "3m30s"
         keep_firing_for: "5m"
@@ -25,9 +26,17 @@ groups:
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberNotJoined.md"
           summary: "A new etcd member has not joined."
         expr: |
-          max by (cluster, member_id) (last_over_time(etcdops_member_started[5m])) == 0
+          max by (cluster, member_id) (
+            etcdops_member_started unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
+            or on (cluster)
+            last_over_time(etcdops_member_started[5m])
+          ) == 0
           or
-          max by (cluster, member_id) (last_over_time(etcdops_member_info{learner="true"}[5m]))
+          max by (cluster, member_id) ((
+            etcdops_member_info unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
+            or on (cluster)
+            last_over_time(etcdops_member_info[5m])
+          ) and last_over_time(etcdops_member_info{learner="true"}[5m]))
           or on (cluster, etcd_job)
           cluster_member:etcd_is_learner:max == 1
         for: "30m"

@@ -26,6 +26,13 @@ groups:
             remediator:etcdops_webhook_unknown:increase
           )
         record: "remediator:etcdops_webhook_rejected:increase"
+      - expr: |
+          max by (cluster, job, namespace, instance) (etcdops_remediation_heartbeat_timestamp_seconds > 0)
+          or
+          last_over_time(instance:etcdops_heartbeat:timestamp[10m]) and on (cluster, job, namespace, instance) etcdops_remediation_heartbeat_timestamp_seconds
+          or
+          max by (cluster, job, namespace, instance) (timestamp(etcdops_remediation_heartbeat_timestamp_seconds))
+        record: "instance:etcdops_heartbeat:timestamp"
       - alert: "EtcdRemediatorUnreachable"
         annotations:
           description: "Alerts of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} may not start a remediation: the remediator is down, Alertmanager does not reach it, or it rejects notifications."
@@ -34,7 +41,7 @@ groups:
         expr: |
           cluster:etcdops_endpoints:count
           unless on () (
-            time() - max(last_over_time(etcdops_remediation_heartbeat_timestamp_seconds[5m])) < 2 * 600
+            time() - min(instance:etcdops_heartbeat:timestamp or on () last_over_time(instance:etcdops_heartbeat:timestamp[5m])) < 2 * 600
             unless remediator:etcdops_webhook_rejected:increase > 0
           )
         for: "15m"
@@ -84,7 +91,13 @@ groups:
           reason: "repeated"
           severity: "warning"
       - expr: |
-          max by (cluster, policy, guard) (last_over_time(etcdops_remediation_blocked{guard!="cooldown"}[5m]))
+          max by (cluster, policy, guard) (
+            (last_over_time(etcdops_remediation_blocked{guard!="cooldown"}[2m]) or on (cluster) last_over_time(etcdops_remediation_blocked{guard!="cooldown"}[5m]))
+            unless (
+              etcdops_remediation_blocked{guard="election"} and on (job, namespace, instance) etcdops_remediation_leader == 0
+              and on (cluster) (etcdops_remediation_blocked{guard="election"} and on (job, namespace, instance) etcdops_remediation_leader == 1)
+            )
+          )
         record: "cluster_policy_guard:etcdops_remediation_blocked:max"
       - expr: |
           max by (cluster, policy) (cluster_policy_guard:etcdops_remediation_blocked:max)

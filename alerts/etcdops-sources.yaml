@@ -93,6 +93,11 @@ groups:
           unless cluster:etcdops_exporter:removed
         record: "cluster:etcdops_endpoints:count"
       - expr: |
+          group by (cluster, job, namespace, instance) (
+            etcdops_cluster_has_quorum == 0 and on (cluster) etcdops_cluster_has_quorum == 1
+          )
+        record: "instance:etcdops_exporter:cut_off"
+      - expr: |
           topk by (cluster, job, namespace, instance, url) (1,
             group by (cluster, job, namespace, instance, url, member) (last_over_time(etcdops_endpoint_info{member!=""}[15m]))
             or on (cluster, job, namespace, instance, url)
@@ -112,6 +117,13 @@ groups:
           )
         record: "instance_url:etcdops_endpoint:info"
       - expr: |
+          max by (cluster, etcd_job, member) (
+            (etcdops_endpoint_up
+            unless on (cluster, job, namespace, instance, url)
+            last_over_time(etcdops_endpoint_failure{reason=~"tls|auth|dns|not_etcd"}[2m]))
+            * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info
+          )
+          or
           max by (cluster, etcd_job, member) (
             (last_over_time(etcdops_endpoint_up[2m])
             unless on (cluster, job, namespace, instance, url)
@@ -344,9 +356,17 @@ groups:
       - expr: "sum by (cluster, etcd_job) (1 - cluster_member:etcdops_healthy:max)"
         record: "cluster:etcdops_unhealthy:sum"
       - expr: |
-          max by (cluster) (last_over_time(etcdops_cluster_members{role="voter"}[15m]))
+          max by (cluster) (
+            etcdops_cluster_members{role="voter"} unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
+            or on (cluster)
+            last_over_time(etcdops_cluster_members{role="voter"}[15m])
+          )
           -
-          max by (cluster) (last_over_time(etcdops_cluster_quorum_size[15m]))
+          max by (cluster) (
+            etcdops_cluster_quorum_size unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
+            or on (cluster)
+            last_over_time(etcdops_cluster_quorum_size[15m])
+          )
         record: "cluster:etcdops_tolerated:max"
       - expr: |
           topk by (cluster, etcd_job, server_id) (1,
@@ -461,6 +481,11 @@ groups:
         record: "cluster_certificate:etcdops_lifetime_left:ratio"
       - expr: |
           max by (cluster, etcd_job, member) (
+            (etcdops_endpoint_db_size_bytes)
+            * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info
+          )
+          or
+          max by (cluster, etcd_job, member) (
             (last_over_time(etcdops_endpoint_db_size_bytes[5m]))
             * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info
           )
@@ -476,6 +501,11 @@ groups:
         record: "cluster_member:etcdops_db_size_bytes:max"
       - expr: |
           max by (cluster, etcd_job, member) (
+            (etcdops_endpoint_db_in_use_bytes)
+            * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info
+          )
+          or
+          max by (cluster, etcd_job, member) (
             (last_over_time(etcdops_endpoint_db_in_use_bytes[5m]))
             * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info
           )
@@ -490,6 +520,11 @@ groups:
           unless cluster_member:etcdops_unidentified:info
         record: "cluster_member:etcdops_db_in_use_bytes:max"
       - expr: |
+          max by (cluster, etcd_job, member) (
+            (etcdops_endpoint_db_quota_bytes > 0)
+            * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info
+          )
+          or
           max by (cluster, etcd_job, member) (
             (last_over_time(etcdops_endpoint_db_quota_bytes[5m]) > 0)
             * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info
@@ -589,7 +624,11 @@ groups:
           alarm: "CORRUPT"
         record: "cluster_alarm:etcd_alarm_active:max"
       - expr: |
-          max by (cluster, member, alarm) (last_over_time(etcdops_alarm_active[5m]))
+          max by (cluster, member, alarm) (
+            etcdops_alarm_active unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
+            or on (cluster, alarm)
+            last_over_time(etcdops_alarm_active[5m])
+          )
           or on (cluster, etcd_job)
           cluster_alarm:etcd_alarm_active:max
         record: "cluster_member_alarm:etcdops_alarm_active:max"
@@ -625,7 +664,11 @@ groups:
           max by (cluster, etcd_job) (cluster_member:etcd_compact_revision:max)
         record: "cluster:etcdops_compact_revision:max"
       - expr: |
-          max by (cluster, group) (last_over_time(etcdops_keyspace_group_keys{prefix!~".+/events/"}[5m]))
+          max by (cluster, group) (
+            etcdops_keyspace_group_keys{prefix!~".+/events/"} unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
+            or on (cluster, prefix)
+            last_over_time(etcdops_keyspace_group_keys{prefix!~".+/events/"}[5m])
+          )
         record: "cluster_group:etcdops_keys:max"
       - expr: |
           max by (cluster, group) (label_replace(

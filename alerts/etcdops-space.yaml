@@ -8,7 +8,11 @@ groups:
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdAlarmNoSpace.md"
           summary: "The etcd database is full: all writes fail."
         expr: |
-          max by (cluster, member) (last_over_time(etcdops_alarm_active{alarm="NOSPACE"}[5m])) == 1
+          max by (cluster, member) (
+            etcdops_alarm_active{alarm="NOSPACE"} unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
+            or on (cluster)
+            last_over_time(etcdops_alarm_active{alarm="NOSPACE"}[5m])
+          ) == 1
           or on (cluster, etcd_job)
           max by (cluster, etcd_job) (cluster_alarm:etcd_alarm_active:max{alarm="NOSPACE"})
         labels:

@@ -3507,7 +3507,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "(max by (group) (label_join((apiserver_resource_objects{cluster=\"$cluster_label\", }\n  or apiserver_resource_objects{} and on () etcdops:single_cluster:info\n  ) * ((apiserver_resource_size_estimate_bytes{cluster=\"$cluster_label\", }\n  or apiserver_resource_size_estimate_bytes{} and on () etcdops:single_cluster:info\n  ) > 0), \"group\", \" \", \"resource\", \"group\"))\n  or on ()\n  max by (group) (label_replace(\n    etcdops_backup_group_bytes{prefix!~\".+/events/\", cluster=\"$cluster_label\", etcd_job=\"$job_label\", }, \"group\", \"$1 (last backup)\", \"group\", \"(.*)\"\n  )))\nand topk(8, max_over_time((max by (group) (label_join((apiserver_resource_objects{cluster=\"$cluster_label\", }\n  or apiserver_resource_objects{} and on () etcdops:single_cluster:info\n  ) * ((apiserver_resource_size_estimate_bytes{cluster=\"$cluster_label\", }\n  or apiserver_resource_size_estimate_bytes{} and on () etcdops:single_cluster:info\n  ) > 0), \"group\", \" \", \"resource\", \"group\"))\n  or on ()\n  max by (group) (label_replace(\n    etcdops_backup_group_bytes{prefix!~\".+/events/\", cluster=\"$cluster_label\", etcd_job=\"$job_label\", }, \"group\", \"$1 (last backup)\", \"group\", \"(.*)\"\n  )))[$__range:$__interval] @ end()))",
+                  "expr": "(max by (group) (label_join((apiserver_resource_objects{cluster=\"$cluster_label\", }\n  or apiserver_resource_objects{} and on () etcdops:single_cluster:info\n  ) * ((apiserver_resource_size_estimate_bytes{cluster=\"$cluster_label\", }\n  or apiserver_resource_size_estimate_bytes{} and on () etcdops:single_cluster:info\n  ) > 0), \"group\", \" \", \"resource\", \"group\"))\n  or on ()\n  max by (group) (label_replace(\n    etcdops_backup_group_bytes{prefix!~\".+/events/\", cluster=\"$cluster_label\", etcd_job=\"$job_label\", }\n    unless on (cluster, job, namespace, instance, store) instance_store:etcdops_backup:superseded,\n    \"group\", \"$1 (last backup)\", \"group\", \"(.*)\"\n  )))\nand topk(8, max_over_time((max by (group) (label_join((apiserver_resource_objects{cluster=\"$cluster_label\", }\n  or apiserver_resource_objects{} and on () etcdops:single_cluster:info\n  ) * ((apiserver_resource_size_estimate_bytes{cluster=\"$cluster_label\", }\n  or apiserver_resource_size_estimate_bytes{} and on () etcdops:single_cluster:info\n  ) > 0), \"group\", \" \", \"resource\", \"group\"))\n  or on ()\n  max by (group) (label_replace(\n    etcdops_backup_group_bytes{prefix!~\".+/events/\", cluster=\"$cluster_label\", etcd_job=\"$job_label\", }\n    unless on (cluster, job, namespace, instance, store) instance_store:etcdops_backup:superseded,\n    \"group\", \"$1 (last backup)\", \"group\", \"(.*)\"\n  )))[$__range:$__interval] @ end()))",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
@@ -4406,7 +4406,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Whether it is scraped (EtcdExporterDown), and whether its collectors succeed (EtcdMonitoringDegraded).",
+              "description": "Whether all exporters are scraped (EtcdExporterDown), and whether their collectors succeed (EtcdMonitoringDegraded).",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -4471,7 +4471,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "group(etcdops_endpoint_up{cluster=\"$cluster_label\", etcd_job=\"$job_label\", }) or 0 * group(cluster:etcdops_exporter:expected{cluster=\"$cluster_label\", etcd_job=\"$job_label\"})",
+                  "expr": "0 * group(instance:etcdops_exporter:down{cluster=\"$cluster_label\", etcd_job=\"$job_label\"})\nor group(etcdops_endpoint_up{cluster=\"$cluster_label\", etcd_job=\"$job_label\", })\nor 0 * group(cluster:etcdops_exporter:expected{cluster=\"$cluster_label\", etcd_job=\"$job_label\"})",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
@@ -4484,7 +4484,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (collector) (etcdops_exporter_collector_success{cluster=\"$cluster_label\", etcd_job=\"$job_label\", })",
+                  "expr": "min by (collector) (etcdops_exporter_collector_success{cluster=\"$cluster_label\", etcd_job=\"$job_label\", })",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",
@@ -4806,7 +4806,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (store) (etcdops_backup_store_up{cluster=\"$cluster_label\", etcd_job=\"$job_label\", })",
+                  "expr": "min by (store) (cluster_store:etcdops_backup_store_up:min{cluster=\"$cluster_label\", etcd_job=\"$job_label\"})",
                   "format": "table",
                   "instant": true,
                   "interval": "30s",
@@ -4819,7 +4819,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "min by (store) (etcdops_backup_verified{cluster=\"$cluster_label\", etcd_job=\"$job_label\", })",
+                  "expr": "min by (store) (etcdops_backup_verified{cluster=\"$cluster_label\", etcd_job=\"$job_label\", } unless on (cluster, job, namespace, instance, store) instance_store:etcdops_backup:superseded\n)",
                   "format": "table",
                   "instant": true,
                   "interval": "30s",
@@ -4832,7 +4832,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "min by (store) (etcdops_backup_restore_drill_success{cluster=\"$cluster_label\", etcd_job=\"$job_label\", })",
+                  "expr": "min by (store) (etcdops_backup_restore_drill_success{cluster=\"$cluster_label\", etcd_job=\"$job_label\", } unless on (cluster, job, namespace, instance, store) instance_store:etcdops_drill:superseded\n)",
                   "format": "table",
                   "instant": true,
                   "interval": "30s",
@@ -4845,7 +4845,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (store) (etcdops_backup_size_bytes{cluster=\"$cluster_label\", etcd_job=\"$job_label\", })",
+                  "expr": "max by (store) (etcdops_backup_size_bytes{cluster=\"$cluster_label\", etcd_job=\"$job_label\", } unless on (cluster, job, namespace, instance, store) instance_store:etcdops_backup:superseded\n)",
                   "format": "table",
                   "instant": true,
                   "interval": "30s",
@@ -4964,7 +4964,7 @@ data:
                     "type": "prometheus",
                     "uid": "${datasource}"
                   },
-                  "expr": "max by (store, phase) (etcdops_backup_restore_drill_recovery_seconds{cluster=\"$cluster_label\", etcd_job=\"$job_label\", })",
+                  "expr": "max by (store, phase) (etcdops_backup_restore_drill_recovery_seconds{cluster=\"$cluster_label\", etcd_job=\"$job_label\", } unless on (cluster, job, namespace, instance, store) instance_store:etcdops_drill:superseded\n)",
                   "format": "time_series",
                   "instant": false,
                   "interval": "30s",

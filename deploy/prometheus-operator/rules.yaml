@@ -103,6 +103,11 @@ spec:
             unless cluster:etcdops_exporter:removed
           record: "cluster:etcdops_endpoints:count"
         - expr: |
+            group by (cluster, job, namespace, instance) (
+              etcdops_cluster_has_quorum == 0 and on (cluster) etcdops_cluster_has_quorum == 1
+            )
+          record: "instance:etcdops_exporter:cut_off"
+        - expr: |
             topk by (cluster, job, namespace, instance, url) (1,
               group by (cluster, job, namespace, instance, url, member) (last_over_time(etcdops_endpoint_info{member!=""}[15m]))
               or on (cluster, job, namespace, instance, url)
@@ -122,6 +127,13 @@ spec:
             )
           record: "instance_url:etcdops_endpoint:info"
         - expr: |
+            max by (cluster, etcd_job, member) (
+              (etcdops_endpoint_up
+              unless on (cluster, job, namespace, instance, url)
+              last_over_time(etcdops_endpoint_failure{reason=~"tls|auth|dns|not_etcd"}[2m]))
+              * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info
+            )
+            or
             max by (cluster, etcd_job, member) (
               (last_over_time(etcdops_endpoint_up[2m])
               unless on (cluster, job, namespace, instance, url)
@@ -354,9 +366,17 @@ spec:
         - expr: "sum by (cluster, etcd_job) (1 - cluster_member:etcdops_healthy:max)"
           record: "cluster:etcdops_unhealthy:sum"
         - expr: |
-            max by (cluster) (last_over_time(etcdops_cluster_members{role="voter"}[15m]))
+            max by (cluster) (
+              etcdops_cluster_members{role="voter"} unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
+              or on (cluster)
+              last_over_time(etcdops_cluster_members{role="voter"}[15m])
+            )
             -
-            max by (cluster) (last_over_time(etcdops_cluster_quorum_size[15m]))
+            max by (cluster) (
+              etcdops_cluster_quorum_size unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
+              or on (cluster)
+              last_over_time(etcdops_cluster_quorum_size[15m])
+            )
           record: "cluster:etcdops_tolerated:max"
         - expr: |
             topk by (cluster, etcd_job, server_id) (1,
@@ -471,6 +491,11 @@ spec:
           record: "cluster_certificate:etcdops_lifetime_left:ratio"
         - expr: |
             max by (cluster, etcd_job, member) (
+              (etcdops_endpoint_db_size_bytes)
+              * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info
+            )
+            or
+            max by (cluster, etcd_job, member) (
               (last_over_time(etcdops_endpoint_db_size_bytes[5m]))
               * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info
             )
@@ -486,6 +511,11 @@ spec:
           record: "cluster_member:etcdops_db_size_bytes:max"
         - expr: |
             max by (cluster, etcd_job, member) (
+              (etcdops_endpoint_db_in_use_bytes)
+              * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info
+            )
+            or
+            max by (cluster, etcd_job, member) (
               (last_over_time(etcdops_endpoint_db_in_use_bytes[5m]))
               * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info
             )
@@ -500,6 +530,11 @@ spec:
             unless cluster_member:etcdops_unidentified:info
           record: "cluster_member:etcdops_db_in_use_bytes:max"
         - expr: |
+            max by (cluster, etcd_job, member) (
+              (etcdops_endpoint_db_quota_bytes > 0)
+              * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info
+            )
+            or
             max by (cluster, etcd_job, member) (
               (last_over_time(etcdops_endpoint_db_quota_bytes[5m]) > 0)
               * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info
@@ -599,7 +634,11 @@ spec:
             alarm: "CORRUPT"
           record: "cluster_alarm:etcd_alarm_active:max"
         - expr: |
-            max by (cluster, member, alarm) (last_over_time(etcdops_alarm_active[5m]))
+            max by (cluster, member, alarm) (
+              etcdops_alarm_active unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
+              or on (cluster, alarm)
+              last_over_time(etcdops_alarm_active[5m])
+            )
             or on (cluster, etcd_job)
             cluster_alarm:etcd_alarm_active:max
           record: "cluster_member_alarm:etcdops_alarm_active:max"
@@ -635,7 +674,11 @@ spec:
             max by (cluster, etcd_job) (cluster_member:etcd_compact_revision:max)
           record: "cluster:etcdops_compact_revision:max"
         - expr: |
-            max by (cluster, group) (last_over_time(etcdops_keyspace_group_keys{prefix!~".+/events/"}[5m]))
+            max by (cluster, group) (
+              etcdops_keyspace_group_keys{prefix!~".+/events/"} unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
+              or on (cluster, prefix)
+              last_over_time(etcdops_keyspace_group_keys{prefix!~".+/events/"}[5m])
+            )
           record: "cluster_group:etcdops_keys:max"
         - expr: |
             max by (cluster, group) (label_replace(
@@ -1078,7 +1121,10 @@ spec:
     - name: "etcdops-backups"
       rules:
         - expr: |
-            max by (cluster, store) (
+            max by (cluster, store) (last_over_time(etcdops_backup_interval_seconds[5m]))
+          record: "cluster_store:etcdops_backup_interval_seconds:max"
+        - expr: |
+            max by (cluster, job, namespace, instance, store) (
               (
                 last_over_time(etcdops_backup_unverified_timestamp_seconds[5m])
                 >
@@ -1089,21 +1135,51 @@ spec:
               or
               last_over_time(etcdops_backup_unverified_timestamp_seconds[5m])
             )
+            or
+            last_over_time(instance_store:etcdops_backup_timestamp_seconds:max[1h]) and on (cluster, job, namespace, instance) up == 0
+          record: "instance_store:etcdops_backup_timestamp_seconds:max"
+        - expr: |
+            max by (cluster, store) (instance_store:etcdops_backup_timestamp_seconds:max)
+            and cluster_store:etcdops_backup_interval_seconds:max
           record: "cluster_store:etcdops_backup_timestamp_seconds:max"
         - expr: |
-            max by (cluster, store) (last_over_time(etcdops_backup_interval_seconds[5m]))
-          record: "cluster_store:etcdops_backup_interval_seconds:max"
+            instance_store:etcdops_backup_timestamp_seconds:max
+            == on (cluster, store) group_left cluster_store:etcdops_backup_timestamp_seconds:max
+          record: "instance_store:etcdops_backup:newest"
+        - expr: |
+            max by (cluster, job, namespace, instance, store) (last_over_time(etcdops_backup_timestamp_seconds[5m]))
+            < on (cluster, store) group_left cluster_store:etcdops_backup_timestamp_seconds:max
+            unless instance_store:etcdops_backup:newest
+          record: "instance_store:etcdops_backup:superseded"
+        - expr: |
+            max by (cluster, job, namespace, instance, store) (last_over_time(etcdops_backup_restore_drill_timestamp_seconds[5m]))
+            or
+            last_over_time(instance_store:etcdops_drill_timestamp_seconds:max[1h]) and on (cluster, job, namespace, instance) up == 0
+          record: "instance_store:etcdops_drill_timestamp_seconds:max"
+        - expr: |
+            instance_store:etcdops_drill_timestamp_seconds:max
+            < on (cluster, store) group_left max by (cluster, store) (instance_store:etcdops_drill_timestamp_seconds:max)
+          record: "instance_store:etcdops_drill:superseded"
         - expr: |
             (time() - (cluster_store:etcdops_backup_timestamp_seconds:max or 0 * cluster_store:etcdops_backup_interval_seconds:max))
             / cluster_store:etcdops_backup_interval_seconds:max
           record: "cluster_store:etcdops_backup_age:intervals"
+        - expr: |
+            min by (cluster, store) (
+              last_over_time(etcdops_backup_store_up[5m]) == 1
+              and on (cluster, job, namespace, instance, store) instance_store:etcdops_backup:newest
+              and on (cluster, store) cluster_store:etcdops_backup_age:intervals <= 2
+            )
+            or
+            min by (cluster, store) (last_over_time(etcdops_backup_store_up[5m]))
+          record: "cluster_store:etcdops_backup_store_up:min"
         - alert: "EtcdBackupStale"
           annotations:
             description: "Store {{ $labels.store }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if gt $value 0.0 }}has no valid backup of the last 2 intervals{{ else if lt $value 0.0 }}has a new file with old data{{ else }}cannot be read{{ end }}."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupStale.md"
             summary: "There is no recent etcd backup."
           expr: |
-            max by (cluster, store) (last_over_time(etcdops_backup_store_up[5m])) == 0
+            cluster_store:etcdops_backup_store_up:min == 0
             or
             (
               0 * max by (cluster, store) (last_over_time(etcdops_backup_problem{reason=~"unreadable|link_outside"}[5m]))
@@ -1111,7 +1187,10 @@ spec:
               cluster_store:etcdops_backup_age:intervals > 2
             )
             or
-            -1 + (max by (cluster, store) (last_over_time(etcdops_backup_matches_cluster{check="age"}[5m])) == 0)
+            -1 + (max by (cluster, store) (
+              last_over_time(etcdops_backup_matches_cluster{check="age"}[5m])
+              unless on (cluster, job, namespace, instance, store) (instance_store:etcdops_backup_timestamp_seconds:max unless instance_store:etcdops_backup:newest)
+            ) == 0)
             or
             cluster_store:etcdops_backup_age:intervals > 2
           for: "15m"
@@ -1125,7 +1204,7 @@ spec:
             summary: "There is no recent restore drill."
           expr: |
             (
-              max by (cluster, store) (last_over_time(etcdops_backup_restore_drill_timestamp_seconds[5m]))
+              max by (cluster, store) (instance_store:etcdops_drill_timestamp_seconds:max)
               or
               0 * max by (cluster, store) (last_over_time(etcdops_backup_restore_drill_interval_seconds[5m]))
             )
@@ -1138,13 +1217,19 @@ spec:
             severity: "warning"
         - alert: "EtcdBackupInvalid"
           annotations:
-            description: "The newest backup of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} in {{ $labels.store }} is damaged or of another cluster, or its restore drill failed{{ with printf `sum(max by (reason) (etcdops_backup_restore_drill_failures{cluster=%q, store=%q, })) > 0` $labels.cluster $labels.store | query }}: kube-apiserver cannot read {{ . | first | value }} of its objects{{ end }}."
+            description: "The newest backup of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} in {{ $labels.store }} is damaged or of another cluster, or its restore drill failed{{ with printf `sum(max by (reason) (etcdops_backup_restore_drill_failures{cluster=%q, store=%q, } unless on (cluster, job, namespace, instance, store) instance_store:etcdops_drill:superseded)) > 0` $labels.cluster $labels.store | query }}: kube-apiserver cannot read {{ . | first | value }} of its objects{{ end }}."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupInvalid.md"
             summary: "The newest etcd backup cannot be restored."
           expr: |
-            min by (cluster, store) (last_over_time(etcdops_backup_verified[5m])) == 0
+            min by (cluster, store) (
+              last_over_time(etcdops_backup_verified[5m])
+              unless on (cluster, job, namespace, instance, store) instance_store:etcdops_backup:superseded
+            ) == 0
             or
-            min by (cluster, store) (last_over_time(etcdops_backup_restore_drill_success[5m])) == 0
+            min by (cluster, store) (
+              last_over_time(etcdops_backup_restore_drill_success[5m])
+              unless on (cluster, job, namespace, instance, store) instance_store:etcdops_drill:superseded
+            ) == 0
           for: "5m"
           labels:
             namespace: "etcdops"
@@ -1176,9 +1261,9 @@ spec:
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMembersDisagree.md"
             summary: "Members of one etcd cluster disagree about it."
           expr: |
-            max by (cluster, of) (last_over_time(etcdops_endpoint_view[2m]))
+            max by (cluster, of) (last_over_time(etcdops_endpoint_view[2m]) unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off)
             !=
-            min by (cluster, of) (last_over_time(etcdops_endpoint_view[2m]))
+            min by (cluster, of) (last_over_time(etcdops_endpoint_view[2m]) unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off)
           for: "5m"
           keep_firing_for: "5m"
           labels:
@@ -1192,7 +1277,12 @@ spec:
           expr: |
             max by (cluster, etcd_job, member) (cluster_member_alarm:etcdops_alarm_active:max{alarm="CORRUPT"}) == 1
             or
-            min by (cluster) (last_over_time(etcdops_cluster_hash_consistent[1h])) == 0
+            min by (cluster) (
+              last_over_time(etcdops_cluster_hash_consistent[1h])
+              unless
+              last_over_time(etcdops_cluster_hash_timestamp_seconds[1h]) < on (cluster) group_left
+              max by (cluster) (last_over_time(etcdops_cluster_hash_timestamp_seconds[1h]))
+            ) == 0
             unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
           labels:
             namespace: "etcdops"
@@ -1236,6 +1326,30 @@ spec:
           labels:
             namespace: "etcdops"
             severity: "warning"
+        - expr: |
+            group by (cluster, job, namespace, instance) (
+              up{job=~"etcd_cluster|(.*[-/])?etcd[-_]exporter"} == 0
+              and on (cluster, job, namespace) etcdops_exporter_shard_info
+              and on (cluster, job, namespace) etcdops_endpoint_up
+            )
+          record: "instance:etcdops_exporter:down"
+        - alert: "EtcdMonitoringDegraded"
+          annotations:
+            description: "Prometheus cannot scrape the exporter {{ $labels.instance }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}. The disk and the backups of its node are not monitored, and keys may not be counted."
+            runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
+            summary: "Part of the etcd monitoring does not work."
+          expr: |
+            group by (cluster, instance) (
+              instance:etcdops_exporter:down unless on (cluster, etcd_job) cluster:etcdops_unhealthy:sum > 0
+              or
+              instance:etcdops_exporter:down
+              and on (cluster, instance) (instance:etcdops_target:identified and on (cluster, etcd_job, member) cluster_member:etcdops_healthy:max == 1)
+            )
+          for: "15m"
+          labels:
+            namespace: "etcdops"
+            reason: "exporter"
+            severity: "warning"
         - alert: "EtcdMonitoringDegraded"
           annotations:
             description: "The exporter cannot connect to {{ $labels.url }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} ({{ $labels.reason }} error), so it cannot check that member."
@@ -1255,7 +1369,11 @@ spec:
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
             summary: "Part of the etcd monitoring does not work."
           expr: |
-            max by (cluster, collector) (avg_over_time(etcdops_exporter_collector_success{collector!="etcd"}[15m])) < 0.5
+            min by (cluster, collector) (
+              avg_over_time(etcdops_exporter_collector_success{collector!="etcd"}[15m])
+              and last_over_time(etcdops_exporter_collector_success[5m])
+              unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
+            ) < 0.5
             unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
           for: "15m"
           labels:
@@ -1281,7 +1399,11 @@ spec:
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
             summary: "Part of the etcd monitoring does not work."
           expr: |
-            max by (cluster, member) (last_over_time(etcdops_member_info{learner="false"}[5m]))
+            max by (cluster, member) (
+              etcdops_member_info{learner="false"} unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
+              or on (cluster)
+              last_over_time(etcdops_member_info{learner="false"}[5m])
+            )
             unless cluster_member:etcdops_healthy:max
           for: "15m"
           labels:
@@ -1316,11 +1438,11 @@ spec:
             severity: "warning"
         - alert: "EtcdMonitoringDegraded"
           annotations:
-            description: "The exporter {{ $labels.instance }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} rejected its new configuration and uses the old one."
+            description: "{{ if gt $value 1.0 }}{{ $value }} exporters{{ else }}An exporter{{ end }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} rejected a new configuration and kept the old one."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
             summary: "Part of the etcd monitoring does not work."
           expr: |
-            max by (cluster, instance) (last_over_time(etcdops_exporter_config_last_reload_successful[5m])) == 0
+            count by (cluster) (last_over_time(etcdops_exporter_config_last_reload_successful[5m]) == 0)
           for: "15m"
           labels:
             namespace: "etcdops"
@@ -1419,6 +1541,7 @@ spec:
             unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
             or
             changes(cluster_member:etcdops_healthy:max{member!=""}[1h]) >= 2 * 3
+            and last_over_time(cluster_member:etcdops_healthy:max[5m])
             unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
           for: "3m30s"
           keep_firing_for: "5m"
@@ -1431,9 +1554,17 @@ spec:
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberNotJoined.md"
             summary: "A new etcd member has not joined."
           expr: |
-            max by (cluster, member_id) (last_over_time(etcdops_member_started[5m])) == 0
+            max by (cluster, member_id) (
+              etcdops_member_started unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
+              or on (cluster)
+              last_over_time(etcdops_member_started[5m])
+            ) == 0
             or
-            max by (cluster, member_id) (last_over_time(etcdops_member_info{learner="true"}[5m]))
+            max by (cluster, member_id) ((
+              etcdops_member_info unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
+              or on (cluster)
+              last_over_time(etcdops_member_info[5m])
+            ) and last_over_time(etcdops_member_info{learner="true"}[5m]))
             or on (cluster, etcd_job)
             cluster_member:etcd_is_learner:max == 1
           for: "30m"
@@ -1674,7 +1805,11 @@ spec:
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdAlarmNoSpace.md"
             summary: "The etcd database is full: all writes fail."
           expr: |
-            max by (cluster, member) (last_over_time(etcdops_alarm_active{alarm="NOSPACE"}[5m])) == 1
+            max by (cluster, member) (
+              etcdops_alarm_active{alarm="NOSPACE"} unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
+              or on (cluster)
+              last_over_time(etcdops_alarm_active{alarm="NOSPACE"}[5m])
+            ) == 1
             or on (cluster, etcd_job)
             max by (cluster, etcd_job) (cluster_alarm:etcd_alarm_active:max{alarm="NOSPACE"})
           labels:

@@ -1,10 +1,17 @@
 // Whether etcd could be restored.
 function(config) [
   {
-    // The later of the two times. A store may have either.
-    record: 'cluster_store:etcdops_backup_timestamp_seconds:max',
+    record: 'cluster_store:etcdops_backup_interval_seconds:max',
     expr: |||
-      max by (%(clusterLabel)s, store) (
+      max by (%(clusterLabel)s, store) (last_over_time(etcdops_backup_interval_seconds{%(exporterSelector)s}[5m]))
+    ||| % config,
+  },
+  {
+    // The later of the two times. A store may have either. The backups of a node that is off count
+    // until they are too old, or until its target is removed.
+    record: 'instance_store:etcdops_backup_timestamp_seconds:max',
+    expr: |||
+      max by (%(targetLabels)s, store) (
         (
           last_over_time(etcdops_backup_unverified_timestamp_seconds{%(exporterSelector)s}[5m])
           >
@@ -15,12 +22,48 @@ function(config) [
         or
         last_over_time(etcdops_backup_unverified_timestamp_seconds{%(exporterSelector)s}[5m])
       )
+      or
+      last_over_time(instance_store:etcdops_backup_timestamp_seconds:max[1h]) and on (%(targetLabels)s) up{%(exporterSelector)s} == 0
     ||| % config,
   },
   {
-    record: 'cluster_store:etcdops_backup_interval_seconds:max',
+    record: 'cluster_store:etcdops_backup_timestamp_seconds:max',
     expr: |||
-      max by (%(clusterLabel)s, store) (last_over_time(etcdops_backup_interval_seconds{%(exporterSelector)s}[5m]))
+      max by (%(clusterLabel)s, store) (instance_store:etcdops_backup_timestamp_seconds:max)
+      and cluster_store:etcdops_backup_interval_seconds:max
+    ||| % config,
+  },
+  {
+    // Exporters that have the newest backup of a store.
+    record: 'instance_store:etcdops_backup:newest',
+    expr: |||
+      instance_store:etcdops_backup_timestamp_seconds:max
+      == on (%(clusterLabel)s, store) group_left cluster_store:etcdops_backup_timestamp_seconds:max
+    ||| % config,
+  },
+  {
+    // Exporters whose newest file, valid or not, is older than a backup on another node.
+    record: 'instance_store:etcdops_backup:superseded',
+    expr: |||
+      max by (%(targetLabels)s, store) (last_over_time(etcdops_backup_timestamp_seconds{%(exporterSelector)s}[5m]))
+      < on (%(clusterLabel)s, store) group_left cluster_store:etcdops_backup_timestamp_seconds:max
+      unless instance_store:etcdops_backup:newest
+    ||| % config,
+  },
+  {
+    record: 'instance_store:etcdops_drill_timestamp_seconds:max',
+    expr: |||
+      max by (%(targetLabels)s, store) (last_over_time(etcdops_backup_restore_drill_timestamp_seconds{%(exporterSelector)s}[5m]))
+      or
+      last_over_time(instance_store:etcdops_drill_timestamp_seconds:max[1h]) and on (%(targetLabels)s) up{%(exporterSelector)s} == 0
+    ||| % config,
+  },
+  {
+    // Exporters whose drill result is older than one on another node.
+    record: 'instance_store:etcdops_drill:superseded',
+    expr: |||
+      instance_store:etcdops_drill_timestamp_seconds:max
+      < on (%(clusterLabel)s, store) group_left max by (%(clusterLabel)s, store) (instance_store:etcdops_drill_timestamp_seconds:max)
     ||| % config,
   },
   {
@@ -32,11 +75,24 @@ function(config) [
     |||,
   },
   {
+    // 0 if an exporter cannot read the store, unless another one reads the newest backup, and that is recent.
+    record: 'cluster_store:etcdops_backup_store_up:min',
+    expr: |||
+      min by (%(clusterLabel)s, store) (
+        last_over_time(etcdops_backup_store_up{%(exporterSelector)s}[5m]) == 1
+        and on (%(targetLabels)s, store) instance_store:etcdops_backup:newest
+        and on (%(clusterLabel)s, store) cluster_store:etcdops_backup_age:intervals <= %(backupIntervals)s
+      )
+      or
+      min by (%(clusterLabel)s, store) (last_over_time(etcdops_backup_store_up{%(exporterSelector)s}[5m]))
+    ||| % config,
+  },
+  {
     // The value selects the description: 0 if the store cannot be read, -1 if the data is old.
     alert: 'EtcdBackupStale',
     sources:: ['exporter'],
     expr: |||
-      max by (%(clusterLabel)s, store) (last_over_time(etcdops_backup_store_up{%(exporterSelector)s}[5m])) == 0
+      cluster_store:etcdops_backup_store_up:min == 0
       or
       (
         0 * max by (%(clusterLabel)s, store) (last_over_time(etcdops_backup_problem{reason=~"unreadable|link_outside", %(exporterSelector)s}[5m]))
@@ -44,7 +100,10 @@ function(config) [
         cluster_store:etcdops_backup_age:intervals > %(backupIntervals)s
       )
       or
-      -1 + (max by (%(clusterLabel)s, store) (last_over_time(etcdops_backup_matches_cluster{check="age", %(exporterSelector)s}[5m])) == 0)
+      -1 + (max by (%(clusterLabel)s, store) (
+        last_over_time(etcdops_backup_matches_cluster{check="age", %(exporterSelector)s}[5m])
+        unless on (%(targetLabels)s, store) (instance_store:etcdops_backup_timestamp_seconds:max unless instance_store:etcdops_backup:newest)
+      ) == 0)
       or
       cluster_store:etcdops_backup_age:intervals > %(backupIntervals)s
     ||| % config,
@@ -64,7 +123,7 @@ function(config) [
     sources:: ['exporter'],
     expr: |||
       (
-        max by (%(clusterLabel)s, store) (last_over_time(etcdops_backup_restore_drill_timestamp_seconds{%(exporterSelector)s}[5m]))
+        max by (%(clusterLabel)s, store) (instance_store:etcdops_drill_timestamp_seconds:max)
         or
         0 * max by (%(clusterLabel)s, store) (last_over_time(etcdops_backup_restore_drill_interval_seconds{%(exporterSelector)s}[5m]))
       )
@@ -82,15 +141,21 @@ function(config) [
     alert: 'EtcdBackupInvalid',
     sources:: ['exporter'],
     expr: |||
-      min by (%(clusterLabel)s, store) (last_over_time(etcdops_backup_verified{%(exporterSelector)s}[5m])) == 0
+      min by (%(clusterLabel)s, store) (
+        last_over_time(etcdops_backup_verified{%(exporterSelector)s}[5m])
+        unless on (%(targetLabels)s, store) instance_store:etcdops_backup:superseded
+      ) == 0
       or
-      min by (%(clusterLabel)s, store) (last_over_time(etcdops_backup_restore_drill_success{%(exporterSelector)s}[5m])) == 0
+      min by (%(clusterLabel)s, store) (
+        last_over_time(etcdops_backup_restore_drill_success{%(exporterSelector)s}[5m])
+        unless on (%(targetLabels)s, store) instance_store:etcdops_drill:superseded
+      ) == 0
     ||| % config,
     'for': '5m',
     labels: { severity: 'warning' },
     annotations: {
       summary: 'The newest etcd backup cannot be restored.',
-      description: 'The newest backup of cluster %(clusterName)s in {{ $labels.store }} is damaged or of another cluster, or its restore drill failed{{ with printf `sum(max by (reason) (etcdops_backup_restore_drill_failures{%(clusterLabel)s=%%q, store=%%q, %(exporterSelector)s})) > 0` $labels.%(clusterLabel)s $labels.store | query }}: kube-apiserver cannot read {{ . | first | value }} of its objects{{ end }}.' % config,
+      description: 'The newest backup of cluster %(clusterName)s in {{ $labels.store }} is damaged or of another cluster, or its restore drill failed{{ with printf `sum(max by (reason) (etcdops_backup_restore_drill_failures{%(clusterLabel)s=%%q, store=%%q, %(exporterSelector)s} unless on (%(targetLabels)s, store) instance_store:etcdops_drill:superseded)) > 0` $labels.%(clusterLabel)s $labels.store | query }}: kube-apiserver cannot read {{ . | first | value }} of its objects{{ end }}.' % config,
     },
   },
 ] + [

@@ -30,10 +30,12 @@ function(config) [
     alert: 'EtcdMembersDisagree',
     sources:: ['exporter'],
     expr: |||
-      max by (%(clusterLabel)s, of) (last_over_time(etcdops_endpoint_view{%(exporterSelector)s}[2m]))
+      max by (%(clusterLabel)s, of) (%(views)s)
       !=
-      min by (%(clusterLabel)s, of) (last_over_time(etcdops_endpoint_view{%(exporterSelector)s}[2m]))
-    ||| % config,
+      min by (%(clusterLabel)s, of) (%(views)s)
+    ||| % config {
+      views: 'last_over_time(etcdops_endpoint_view{%(exporterSelector)s}[2m]) unless on (%(targetLabels)s) instance:etcdops_exporter:cut_off' % config,
+    },
     'for': '5m',
     keep_firing_for: '5m',
     labels: { severity: 'critical' },
@@ -43,14 +45,20 @@ function(config) [
     },
   },
   {
-    // A hash comparison runs after a compaction only, so its result stands for an hour.
+    // A hash comparison runs after a compaction only, so its result stands for an hour, or until
+    // another exporter has a newer one.
     alert: 'EtcdDataInconsistent',
     sources:: ['exporter', 'etcd'],
     limits:: { etcd: 'the alarm, while clients write' },
     expr: |||
       max by (%(memberLabels)s) (cluster_member_alarm:etcdops_alarm_active:max{alarm="CORRUPT"}) == 1
       or
-      min by (%(clusterLabel)s) (last_over_time(etcdops_cluster_hash_consistent{%(exporterSelector)s}[1h])) == 0
+      min by (%(clusterLabel)s) (
+        last_over_time(etcdops_cluster_hash_consistent{%(exporterSelector)s}[1h])
+        unless
+        last_over_time(etcdops_cluster_hash_timestamp_seconds{%(exporterSelector)s}[1h]) < on (%(clusterLabel)s) group_left
+        max by (%(clusterLabel)s) (last_over_time(etcdops_cluster_hash_timestamp_seconds{%(exporterSelector)s}[1h]))
+      ) == 0
       unless on (%(clusterLabels)s) cluster:etcdops_exporter:removed
     ||| % config,
     labels: { severity: 'critical' },

@@ -1,4 +1,6 @@
 // Whether the other alerts have their data.
+local sources = import '../lib/sources.libsonnet';
+
 function(config) [
   {
     // The probe of a cluster that is starting, or whose configuration is invalid, has no endpoints.
@@ -28,6 +30,37 @@ function(config) [
     },
   },
   {
+    // Targets that fail in a job whose other targets serve the same cluster at /metrics.
+    record: 'instance:etcdops_exporter:down',
+    expr: |||
+      group by (%(targetLabels)s) (
+        up{job=~"%(exporterJobs)s"} == 0
+        and on (%(jobLabels)s) etcdops_exporter_shard_info{%(exporterSelector)s}
+        and on (%(jobLabels)s) etcdops_endpoint_up{%(exporterSelector)s}
+      )
+    ||| % config,
+  },
+  {
+    // EtcdMemberDown reports a node that is off. So while any member is unhealthy, an exporter counts
+    // only if its own member, whose metrics it forwards under the same instance, is healthy.
+    alert: 'EtcdMonitoringDegraded',
+    sources:: ['exporter'],
+    expr: |||
+      group by (%(clusterLabel)s, %(instanceLabel)s) (
+        instance:etcdops_exporter:down unless on (%(clusterLabels)s) cluster:etcdops_unhealthy:sum > 0
+        or
+        instance:etcdops_exporter:down
+        and on (%(clusterLabel)s, %(instanceLabel)s) (instance:etcdops_target:identified and on (%(memberLabels)s) cluster_member:etcdops_healthy:max == 1)
+      )
+    ||| % config,
+    'for': '15m',
+    labels: { severity: 'warning', reason: 'exporter' },
+    annotations: {
+      summary: 'Part of the etcd monitoring does not work.',
+      description: 'Prometheus cannot scrape the exporter {{ $labels.%(instanceLabel)s }} of cluster %(clusterName)s. The disk and the backups of its node are not monitored, and keys may not be counted.' % config,
+    },
+  },
+  {
     alert: 'EtcdMonitoringDegraded',
     sources:: ['exporter'],
     expr: |||
@@ -43,10 +76,15 @@ function(config) [
     },
   },
   {
+    // The worst exporter counts, since each has its own disk, backups and certificate files.
     alert: 'EtcdMonitoringDegraded',
     sources:: ['exporter'],
     expr: |||
-      max by (%(clusterLabel)s, collector) (avg_over_time(etcdops_exporter_collector_success{collector!="etcd", %(exporterSelector)s}[15m])) < 0.5
+      min by (%(clusterLabel)s, collector) (
+        avg_over_time(etcdops_exporter_collector_success{collector!="etcd", %(exporterSelector)s}[15m])
+        and last_over_time(etcdops_exporter_collector_success{%(exporterSelector)s}[5m])
+        unless on (%(targetLabels)s) instance:etcdops_exporter:cut_off
+      ) < 0.5
       unless on (%(clusterLabels)s) cluster:etcdops_exporter:removed
     ||| % config,
     'for': '15m',
@@ -74,9 +112,11 @@ function(config) [
     alert: 'EtcdMonitoringDegraded',
     sources:: ['exporter'],
     expr: |||
-      max by (%(clusterLabel)s, member) (last_over_time(etcdops_member_info{learner="false", %(exporterSelector)s}[5m]))
+      max by (%(clusterLabel)s, member) (
+        %(voters)s
+      )
       unless cluster_member:etcdops_healthy:max
-    ||| % config,
+    ||| % config { voters: sources(config).current('etcdops_member_info', ['learner="false"']) },
     'for': '15m',
     labels: { severity: 'warning', reason: 'member' },
     annotations: {
@@ -116,13 +156,13 @@ function(config) [
     alert: 'EtcdMonitoringDegraded',
     sources:: ['exporter'],
     expr: |||
-      max by (%(clusterLabel)s, %(instanceLabel)s) (last_over_time(etcdops_exporter_config_last_reload_successful{%(exporterSelector)s}[5m])) == 0
+      count by (%(clusterLabel)s) (last_over_time(etcdops_exporter_config_last_reload_successful{%(exporterSelector)s}[5m]) == 0)
     ||| % config,
     'for': '15m',
     labels: { severity: 'warning', reason: 'configuration' },
     annotations: {
       summary: 'Part of the etcd monitoring does not work.',
-      description: 'The exporter {{ $labels.%(instanceLabel)s }}{{ with $labels.%(clusterLabel)s }} of cluster {{ . }}{{ end }} rejected its new configuration and uses the old one.' % config,
+      description: '{{ if gt $value 1.0 }}{{ $value }} exporters{{ else }}An exporter{{ end }}{{ with $labels.%(clusterLabel)s }} of cluster {{ . }}{{ end }} rejected a new configuration and kept the old one.' % config,
     },
   },
   {

@@ -1,4 +1,6 @@
 // Each member: health, membership, peers, clock and certificates.
+local sources = import '../lib/sources.libsonnet';
+
 function(config) [
   {
     // Averages and counts: a good sample does not hide a crash loop. A member without a name has
@@ -12,6 +14,7 @@ function(config) [
       unless on (%(clusterLabels)s) cluster:etcdops_exporter:removed
       or
       changes(cluster_member:etcdops_healthy:max{member!=""}[1h]) >= 2 * %(memberOutages)s
+      and last_over_time(cluster_member:etcdops_healthy:max[5m])
       unless on (%(clusterLabels)s) cluster:etcdops_exporter:removed
     ||| % config,
     'for': '3m30s',
@@ -27,12 +30,16 @@ function(config) [
     sources:: ['exporter', 'etcd'],
     limits:: { etcd: 'learners' },
     expr: |||
-      max by (%(clusterLabel)s, member_id) (last_over_time(etcdops_member_started{%(exporterSelector)s}[5m])) == 0
+      max by (%(clusterLabel)s, member_id) (
+        %(started)s
+      ) == 0
       or
-      max by (%(clusterLabel)s, member_id) (last_over_time(etcdops_member_info{learner="true", %(exporterSelector)s}[5m]))
+      max by (%(clusterLabel)s, member_id) ((
+        %(members)s
+      ) and last_over_time(etcdops_member_info{learner="true", %(exporterSelector)s}[5m]))
       or on (%(clusterLabels)s)
       cluster_member:etcd_is_learner:max == 1
-    ||| % config,
+    ||| % config { started: sources(config).current('etcdops_member_started'), members: sources(config).current('etcdops_member_info') },
     'for': '30m',
     labels: { severity: 'warning' },
     annotations: {

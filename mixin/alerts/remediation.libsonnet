@@ -37,12 +37,25 @@ function(config) [
     ||| % config,
   },
   {
+    // For each running remediator, the time of its last heartbeat, also from before a restart. Until
+    // the first one, which Alertmanager sends only at its next repetition, the time of its first scrape.
+    record: 'instance:etcdops_heartbeat:timestamp',
+    expr: |||
+      max by (%(targetLabels)s) (%(heartbeat)s > 0)
+      or
+      last_over_time(instance:etcdops_heartbeat:timestamp[10m]) and on (%(targetLabels)s) %(heartbeat)s
+      or
+      max by (%(targetLabels)s) (timestamp(%(heartbeat)s))
+    ||| % config { heartbeat: 'etcdops_remediation_heartbeat_timestamp_seconds{%(remediatorSelector)s}' % config },
+  },
+  {
+    // One remediator must run, and all that run must get the heartbeat: any of them may be elected.
     alert: 'EtcdRemediatorUnreachable',
     sources:: ['remediator'],
     expr: |||
       cluster:etcdops_endpoints:count
       unless on () (
-        time() - max(last_over_time(etcdops_remediation_heartbeat_timestamp_seconds{%(remediatorSelector)s}[5m])) < 2 * %(triggerRepeatSeconds)s
+        time() - min(instance:etcdops_heartbeat:timestamp or on () last_over_time(instance:etcdops_heartbeat:timestamp[5m])) < 2 * %(triggerRepeatSeconds)s
         unless remediator:etcdops_webhook_rejected:increase > 0
       )
     ||| % config,
@@ -107,11 +120,23 @@ function(config) [
     },
   },
   {
-    // A cooldown follows every run.
+    // A cooldown follows every run. The guard `election` rightly refuses a replica while another one
+    // leads. A replica that has died soon stops counting if others run.
     record: 'cluster_policy_guard:etcdops_remediation_blocked:max',
     expr: |||
-      max by (%(clusterLabel)s, policy, guard) (last_over_time(etcdops_remediation_blocked{guard!="cooldown", %(remediatorSelector)s}[5m]))
-    ||| % config,
+      max by (%(clusterLabel)s, policy, guard) (
+        (last_over_time(%(blocked)s[2m]) or on (%(clusterLabel)s) last_over_time(%(blocked)s[5m]))
+        unless (
+          %(election)s and on (%(replica)s) %(leader)s == 0
+          and on (%(clusterLabel)s) (%(election)s and on (%(replica)s) %(leader)s == 1)
+        )
+      )
+    ||| % config {
+      blocked: 'etcdops_remediation_blocked{guard!="cooldown", %(remediatorSelector)s}' % config,
+      election: 'etcdops_remediation_blocked{guard="election", %(remediatorSelector)s}' % config,
+      leader: 'etcdops_remediation_leader{%(remediatorSelector)s}' % config,
+      replica: 'job, namespace, %(instanceLabel)s' % config,
+    },
   },
   {
     // By policy, so that the time does not start over when another guard refuses.

@@ -1,4 +1,6 @@
 // The quota, what fills it, and the disks.
+local sources = import '../lib/sources.libsonnet';
+
 function(config) [
   {
     // Reads the exporter's metric itself, so that a recovery does not wait for another rule group.
@@ -6,10 +8,12 @@ function(config) [
     sources:: ['exporter', 'etcd'],
     limits:: { etcd: 'inferred from size and rejected writes' },
     expr: |||
-      max by (%(clusterLabel)s, member) (last_over_time(etcdops_alarm_active{alarm="NOSPACE", %(exporterSelector)s}[5m])) == 1
+      max by (%(clusterLabel)s, member) (
+        %(alarms)s
+      ) == 1
       or on (%(clusterLabels)s)
       max by (%(clusterLabels)s) (cluster_alarm:etcd_alarm_active:max{alarm="NOSPACE"})
-    ||| % config,
+    ||| % config { alarms: sources(config).current('etcdops_alarm_active', ['alarm="NOSPACE"']) },
     labels: { severity: 'critical' },
     annotations: {
       summary: 'The etcd database is full: all writes fail.',

@@ -443,7 +443,9 @@ function(config, d)
           max by (group) (label_join((%(objects)s) * ((%(sizes)s) > 0), "group", " ", "resource", "group"))
           or on ()
           max by (group) (label_replace(
-            etcdops_backup_group_bytes{prefix!~".+/events/", %(chosen)s, %(exporterSelector)s}, "group", "$1 (last backup)", "group", "(.*)"
+            etcdops_backup_group_bytes{prefix!~".+/events/", %(chosen)s, %(exporterSelector)s}
+            unless on (%(targetLabels)s, store) instance_store:etcdops_backup:superseded,
+            "group", "$1 (last backup)", "group", "(.*)"
           ))
         ||| % q {
           objects: apiserver('apiserver_resource_objects', config.apiserverSelector),
@@ -552,19 +554,28 @@ function(config, d)
     ),
     d.timeline(
       title='Exporter',
-      description='Whether it is scraped (EtcdExporterDown), and whether its collectors succeed (EtcdMonitoringDegraded).',
+      description='Whether all exporters are scraped (EtcdExporterDown), and whether their collectors succeed (EtcdMonitoringDegraded).',
       queries=[
         {
           legend: 'scrape',
-          expr: 'group(etcdops_endpoint_up{%(chosen)s, %(exporterSelector)s}) or 0 * group(cluster:etcdops_exporter:expected{%(chosen)s})' % q,
+          expr: |||
+            0 * group(instance:etcdops_exporter:down{%(chosen)s})
+            or group(etcdops_endpoint_up{%(chosen)s, %(exporterSelector)s})
+            or 0 * group(cluster:etcdops_exporter:expected{%(chosen)s})
+          ||| % q,
         },
-        { legend: '{{collector}}', expr: 'max by (collector) (etcdops_exporter_collector_success{%(chosen)s, %(exporterSelector)s})' % q },
+        { legend: '{{collector}}', expr: 'min by (collector) (etcdops_exporter_collector_success{%(chosen)s, %(exporterSelector)s})' % q },
       ],
       mappings=d.words([{ value: 0, text: 'fails', color: d.colors.warning }, { value: 1, text: 'works', color: d.colors.good }]),
       empty='needs the exporter',
       height=8,
     ),
   ];
+
+  // A metric of the backup or the drill, without the nodes that have only an older one.
+  local newest(of, metric) = |||
+    %(metric)s{%(chosen)s, %(exporterSelector)s} unless on (%(targetLabels)s, store) instance_store:etcdops_%(of)s:superseded
+  ||| % q { of: of, metric: metric };
 
   local backups = [
     d.table(
@@ -578,14 +589,14 @@ function(config, d)
           expr: 'max by (store) (cluster_store:etcdops_backup_age:intervals{%(chosen)s}) <= bool %(backupIntervals)g' % q,
           mappings: yesOrNo,
         },
-        { title: 'Readable', expr: 'max by (store) (etcdops_backup_store_up{%(chosen)s, %(exporterSelector)s})' % q, mappings: yesOrNo },
-        { title: 'Valid', expr: 'min by (store) (etcdops_backup_verified{%(chosen)s, %(exporterSelector)s})' % q, mappings: yesOrNo },
+        { title: 'Readable', expr: 'min by (store) (cluster_store:etcdops_backup_store_up:min{%(chosen)s})' % q, mappings: yesOrNo },
+        { title: 'Valid', expr: 'min by (store) (%s)' % newest('backup', 'etcdops_backup_verified'), mappings: yesOrNo },
         {
           title: 'Restored',
-          expr: 'min by (store) (etcdops_backup_restore_drill_success{%(chosen)s, %(exporterSelector)s})' % q,
+          expr: 'min by (store) (%s)' % newest('drill', 'etcdops_backup_restore_drill_success'),
           mappings: yesOrNo,
         },
-        { title: 'Size', expr: 'max by (store) (etcdops_backup_size_bytes{%(chosen)s, %(exporterSelector)s})' % q, unit: 'bytes' },
+        { title: 'Size', expr: 'max by (store) (%s)' % newest('backup', 'etcdops_backup_size_bytes'), unit: 'bytes' },
       ],
       sort=[{ field: 'Age', desc: true }],
       empty='no store is configured',
@@ -595,7 +606,7 @@ function(config, d)
       description='Measured by restore drills in the last 12 weeks: from the stored file until etcd and, if the drill starts it, kube-apiserver are ready.',
       queries=[{
         legend: '{{store}}: {{phase}}',
-        expr: 'max by (store, phase) (etcdops_backup_restore_drill_recovery_seconds{%(chosen)s, %(exporterSelector)s})' % q,
+        expr: 'max by (store, phase) (%s)' % newest('drill', 'etcdops_backup_restore_drill_recovery_seconds'),
       }],
       unit='s',
       empty='no restore drill',

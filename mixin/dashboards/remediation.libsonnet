@@ -4,11 +4,15 @@ function(config, d)
 
   // What a counter has gained in each step. increase() would extrapolate, and count a run in
   // several steps.
-  local counted(counter, label) = |||
+  local counted(series, label) = |||
     sum by (%(clusterLabel)s, policy, %(label)s) (
       %(series)s - %(series)s offset $__interval > 0
     )
-  ||| % q { series: counter + '{%(chosen)s, %(remediatorSelector)s}' % q, label: label };
+  ||| % q { series: series, label: label };
+
+  // Every standby replica counts a refusal by the guard `election` whenever it leaves an alert to the leader.
+  local refusals = 'etcdops_remediation_refused_total{guard!="election", %(chosen)s, %(remediatorSelector)s}' % q;
+  local runs = 'etcdops_remediation_runs_total{outcome!="refused", %(chosen)s, %(remediatorSelector)s}' % q;
 
   local panels = [
     d.stat(
@@ -31,9 +35,13 @@ function(config, d)
     ),
     d.stat(
       title='Last heartbeat',
-      description='Alerts reach the remediator if it is recent. EtcdRemediationHeartbeat, EtcdRemediatorUnreachable.',
+      description='Of the replica that has waited longest. Alerts reach all replicas if it is recent. EtcdRemediationHeartbeat, EtcdRemediatorUnreachable.',
       expr=|||
-        time() - max(etcdops_remediation_heartbeat_timestamp_seconds{%(remediatorSelector)s} > 0)
+        %(never)d * group(
+          etcdops_remediation_heartbeat_timestamp_seconds{%(remediatorSelector)s} == 0
+          and on (%(targetLabels)s) time() - instance:etcdops_heartbeat:timestamp > 2 * %(triggerRepeatSeconds)g
+        )
+        or time() - min(etcdops_remediation_heartbeat_timestamp_seconds{%(remediatorSelector)s} > 0)
         or %(never)d * group(etcdops_remediation_heartbeat_timestamp_seconds{%(remediatorSelector)s})
       ||| % q,
       unit='s',
@@ -44,9 +52,13 @@ function(config, d)
     ),
     d.stat(
       title='Paused',
-      description='No policy runs until someone resumes.',
-      expr='max(etcdops_remediation_paused{%(remediatorSelector)s})' % q,
-      mappings=d.words([{ value: 0, text: 'no', color: d.colors.good }, { value: 1, text: 'paused', color: d.colors.warning }]),
+      description='A paused replica runs no policy until someone resumes it. The others still do.',
+      expr='(min(etcdops_remediation_paused{%(remediatorSelector)s}) + max(etcdops_remediation_paused{%(remediatorSelector)s})) / 2' % q,
+      mappings=d.words([
+        { value: 0, text: 'no', color: d.colors.good },
+        { value: 0.5, text: 'some replicas', color: d.colors.warning },
+        { value: 1, text: 'paused', color: d.colors.warning },
+      ]),
       empty='no remediator',
       width=6,
     ),
@@ -90,7 +102,7 @@ function(config, d)
         },
         {
           title: 'Refusals in a day',
-          expr: 'round(sum by (%(clusterLabel)s, policy) (increase(etcdops_remediation_runs_total{outcome="refused", %(chosen)s, %(remediatorSelector)s}[1d])))' % q,
+          expr: 'round(sum by (%(clusterLabel)s, policy) (increase(%(refusals)s[1d])))' % q { refusals: refusals },
         },
         {
           title: 'Runs left today',
@@ -110,19 +122,19 @@ function(config, d)
     ),
     d.graph(
       title='Runs by outcome',
-      description='EtcdRemediationFailed. planned: a dry run, which changed nothing.',
-      queries=[{ legend: '{{%(clusterLabel)s}} {{policy}} {{outcome}}' % q, expr: counted('etcdops_remediation_runs_total', 'outcome') }],
+      description='EtcdRemediationFailed. planned: a dry run, which changed nothing. Refusals have their own graph.',
+      queries=[{ legend: '{{%(clusterLabel)s}} {{policy}} {{outcome}}' % q, expr: counted(runs, 'outcome') }],
       empty='no run',
     ) + d.bars({
       '.* succeeded': d.colors.good,
       '.* (failed|interrupted)': d.colors.critical,
-      '.* (refused|expired)': d.colors.warning,
+      '.* expired': d.colors.warning,
       '.* (planned|nothing_to_do|awaiting_approval)': d.colors.notice,
     }),
     d.graph(
       title='Refusals by guard',
-      description='EtcdRemediationBlocked fires if the alert of the policy goes on.',
-      queries=[{ legend: '{{%(clusterLabel)s}} {{policy}} {{guard}}' % q, expr: counted('etcdops_remediation_refused_total', 'guard') }],
+      description='EtcdRemediationBlocked fires if the alert of the policy goes on. Without the guard election, which refuses every standby replica.',
+      queries=[{ legend: '{{%(clusterLabel)s}} {{policy}} {{guard}}' % q, expr: counted(refusals, 'guard') }],
       empty='no refusal',
     ) + d.bars(),
     d.graph(

@@ -26,9 +26,21 @@ function(config) {
     )
   ||| % fields(expr, labels),
 
-  // Each member's value according to the exporter, or else according to etcd's own metrics.
+  // Each member's value according to the first of the exporter's expressions that has one, or else
+  // according to etcd's own metrics.
   best(exporter, etcd)::
-    self.exporter(exporter) + 'or\n' + self.etcd(etcd) + 'unless cluster_member:etcdops_unidentified:info\n',
+    std.join('or\n', std.map(self.exporter, exporter) + [self.etcd(etcd)]) + 'unless cluster_member:etcdops_unidentified:info\n',
+
+  // A metric that several exporters report about the whole cluster. What a dead or cut-off exporter
+  // has said counts only if no other has a series for that cluster and the given labels.
+  current(metric, matchers=[], labels=[], range='5m'):: std.strReplace(std.rstripChars(|||
+    %(series)s unless on (%(targetLabels)s) instance:etcdops_exporter:cut_off
+    or on (%(clusterLabel)s%(labels)s)
+    last_over_time(%(series)s[%(range)s])
+  ||| % fields('', labels) {
+    series: '%s{%s}' % [metric, std.join(', ', matchers + [config.exporterSelector])],
+    range: range,
+  }, '\n'), '\n', '\n  '),
 
   // The same for a recorded series that has the label `host`. A host without a cluster label may
   // belong to any cluster.

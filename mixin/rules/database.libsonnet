@@ -2,18 +2,24 @@
 function(config)
   local sources = (import '../lib/sources.libsonnet')(config);
 
+  // The current value comes first: an exporter that has died may have seen a full database.
+  local size(metric, filter='') = [
+    '%s{%s}%s' % [metric, config.exporterSelector, filter],
+    'last_over_time(%s{%s}[5m])%s' % [metric, config.exporterSelector, filter],
+  ];
+
   [
     {
       record: 'cluster_member:etcdops_db_size_bytes:max',
       expr: sources.best(
-        exporter='last_over_time(etcdops_endpoint_db_size_bytes{%(exporterSelector)s}[5m])' % config,
+        exporter=size('etcdops_endpoint_db_size_bytes'),
         etcd='last_over_time(etcd_mvcc_db_total_size_in_bytes{%(etcdSelector)s}[5m])' % config,
       ),
     },
     {
       record: 'cluster_member:etcdops_db_in_use_bytes:max',
       expr: sources.best(
-        exporter='last_over_time(etcdops_endpoint_db_in_use_bytes{%(exporterSelector)s}[5m])' % config,
+        exporter=size('etcdops_endpoint_db_in_use_bytes'),
         etcd='last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{%(etcdSelector)s}[5m])' % config,
       ),
     },
@@ -21,7 +27,7 @@ function(config)
       // A negative quota turns it off.
       record: 'cluster_member:etcdops_db_quota_bytes:max',
       expr: sources.best(
-        exporter='last_over_time(etcdops_endpoint_db_quota_bytes{%(exporterSelector)s}[5m]) > 0' % config,
+        exporter=size('etcdops_endpoint_db_quota_bytes', ' > 0'),
         etcd='last_over_time(etcd_server_quota_backend_bytes{%(etcdSelector)s}[5m]) > 0' % config,
       ),
     },
@@ -131,16 +137,18 @@ function(config)
       // Only the exporter knows which member has raised an alarm.
       record: 'cluster_member_alarm:etcdops_alarm_active:max',
       expr: |||
-        max by (%(clusterLabel)s, member, alarm) (last_over_time(etcdops_alarm_active{%(exporterSelector)s}[5m]))
+        max by (%(clusterLabel)s, member, alarm) (
+          %(alarms)s
+        )
         or on (%(clusterLabels)s)
         cluster_alarm:etcd_alarm_active:max
-      ||| % config,
+      ||| % config { alarms: sources.current('etcdops_alarm_active', labels=['alarm']) },
     },
     {
       // A member reports 0 while it starts.
       record: 'cluster_member:etcdops_revision:max',
       expr: sources.best(
-        exporter='max_over_time(etcdops_endpoint_revision{%(exporterSelector)s}[2m])' % config,
+        exporter=['max_over_time(etcdops_endpoint_revision{%(exporterSelector)s}[2m])' % config],
         etcd='max_over_time(etcd_debugging_mvcc_current_revision{%(etcdSelector)s}[2m]) > 0' % config,
       ),
     },
@@ -165,8 +173,10 @@ function(config)
       // Below .../events/ the groups are namespaces, which the group `events` contains.
       record: 'cluster_group:etcdops_keys:max',
       expr: |||
-        max by (%(clusterLabel)s, group) (last_over_time(etcdops_keyspace_group_keys{prefix!~".+/events/", %(exporterSelector)s}[5m]))
-      ||| % config,
+        max by (%(clusterLabel)s, group) (
+          %(keys)s
+        )
+      ||| % config { keys: sources.current('etcdops_keyspace_group_keys', ['prefix!~".+/events/"'], ['prefix']) },
     },
     {
       // The group is RESOURCE.APIGROUP, as in kubectl. Kubernetes 1.34 added apiserver_resource_objects,

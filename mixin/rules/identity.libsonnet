@@ -15,6 +15,15 @@ function(config)
       ||| % config,
     },
     {
+      // Exporters on the small side of a partition. What they say about the cluster is out of date.
+      record: 'instance:etcdops_exporter:cut_off',
+      expr: |||
+        group by (%(targetLabels)s) (
+          etcdops_cluster_has_quorum{%(exporterSelector)s} == 0 and on (%(clusterLabel)s) etcdops_cluster_has_quorum{%(exporterSelector)s} == 1
+        )
+      ||| % config,
+    },
+    {
       // An endpoint that does not answer has its name from the member list, or keeps its last one.
       // Otherwise the URL stands in for it.
       record: 'instance_url:etcdops_endpoint:info',
@@ -42,6 +51,10 @@ function(config)
       // TLS, authentication and DNS errors are those of the exporter, not of the member.
       record: 'cluster_member:etcdops_endpoint_up:max',
       expr: sources.exporter(|||
+        etcdops_endpoint_up{%(exporterSelector)s}
+        unless on (%(targetLabels)s, url)
+        last_over_time(etcdops_endpoint_failure{reason=~"tls|auth|dns|not_etcd", %(exporterSelector)s}[2m])
+      ||| % config) + 'or\n' + sources.exporter(|||
         last_over_time(etcdops_endpoint_up{%(exporterSelector)s}[2m])
         unless on (%(targetLabels)s, url)
         last_over_time(etcdops_endpoint_failure{reason=~"tls|auth|dns|not_etcd", %(exporterSelector)s}[2m])

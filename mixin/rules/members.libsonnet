@@ -81,10 +81,17 @@ function(config)
       // Members that may fail without a loss of the quorum.
       record: 'cluster:etcdops_tolerated:max',
       expr: |||
-        max by (%(clusterLabel)s) (last_over_time(etcdops_cluster_members{role="voter", %(exporterSelector)s}[15m]))
+        max by (%(clusterLabel)s) (
+          %(voters)s
+        )
         -
-        max by (%(clusterLabel)s) (last_over_time(etcdops_cluster_quorum_size{%(exporterSelector)s}[15m]))
-      ||| % config,
+        max by (%(clusterLabel)s) (
+          %(quorum)s
+        )
+      ||| % config {
+        voters: sources.current('etcdops_cluster_members', ['role="voter"'], range='15m'),
+        quorum: sources.current('etcdops_cluster_quorum_size', range='15m'),
+      },
     },
     {
       // The names of the members that are running and not unhealthy, by ID.

@@ -82,10 +82,10 @@ tests:
               summary: Part of the etcd monitoring does not work.
               description: The quota of member https://10.0.0.1:2379 of cluster prod is unknown, so EtcdQuotaLow cannot fire. Configure metrics_urls, or keep the metric etcd_server_quota_backend_bytes.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
-          - exp_labels: {severity: 'warning', cluster: 'prod', reason: 'configuration', instance: 'x'}
+          - exp_labels: {severity: 'warning', cluster: 'prod', reason: 'configuration'}
             exp_annotations:
               summary: Part of the etcd monitoring does not work.
-              description: The exporter x of cluster prod rejected its new configuration and uses the old one.
+              description: An exporter of cluster prod rejected a new configuration and kept the old one.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
           - exp_labels: {severity: 'warning', cluster: 'prod', reason: 'etcd_metrics'}
             exp_annotations:

@@ -142,11 +142,12 @@ func expectAlerts(t *testing.T, input series, minutes int, want []string) {
 // period has all alerts that fire at some time between two minutes, inclusive.
 type period struct {
 	from, to int
+	pending  bool // pending alerts count too
 	want     []string
 }
 
 // expectPeriods is like expectAlerts, for the rule files in a directory. The alerts on the
-// remediator are loaded if the input has its heartbeat, and the heartbeat's own alert is ignored.
+// remediator and on backups are loaded if the input has their series. The heartbeat's alert is ignored.
 func expectPeriods(t *testing.T, dir string, input series, periods ...period) {
 	t.Helper()
 	type object = map[string]any
@@ -162,8 +163,12 @@ func expectPeriods(t *testing.T, dir string, input series, periods ...period) {
 
 	// Readers run before the groups that they read, which gives the longest delays.
 	names := "performance exporter membership space cluster history hosts requests sources"
-	if input[heartbeat] != "" {
+	selectors := strings.Join(slices.Collect(maps.Keys(input)), " ")
+	if strings.Contains(selectors, heartbeat) {
 		names = "remediation " + names
+	}
+	if strings.Contains(selectors, "etcdops_backup_") {
+		names = "backups " + names
 	}
 	var files, groups []string
 	for name := range strings.FieldsSeq(names) {
@@ -185,9 +190,14 @@ func expectPeriods(t *testing.T, dir string, input series, periods ...period) {
 			samples = append(samples, object{"labels": fmt.Sprintf("{alertname=%q,%s", name, labels), "value": 1})
 		}
 
-		const fired = `group without (alertstate, severity) (last_over_time(ALERTS{alertstate="firing", severity!="none"}[%dm1s]))`
+		states := "firing"
+		if p.pending {
+			states += "|pending"
+		}
+
+		const fired = `group without (alertstate, severity) (last_over_time(ALERTS{alertstate=~%q, severity!="none"}[%dm1s]))`
 		checks = append(checks, object{
-			"expr":        fmt.Sprintf(fired, p.to-p.from),
+			"expr":        fmt.Sprintf(fired, states, p.to-p.from),
 			"eval_time":   fmt.Sprintf("%dm", p.to),
 			"exp_samples": samples,
 		})

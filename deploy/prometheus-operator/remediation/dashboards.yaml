@@ -165,7 +165,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Alerts reach the remediator if it is recent. EtcdRemediationHeartbeat, EtcdRemediatorUnreachable.",
+          "description": "Of the replica that has waited longest. Alerts reach all replicas if it is recent. EtcdRemediationHeartbeat, EtcdRemediatorUnreachable.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -234,7 +234,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "time() - max(etcdops_remediation_heartbeat_timestamp_seconds{} > 0)\nor 10000000000 * group(etcdops_remediation_heartbeat_timestamp_seconds{})",
+              "expr": "10000000000 * group(\n  etcdops_remediation_heartbeat_timestamp_seconds{} == 0\n  and on (cluster, job, namespace, instance) time() - instance:etcdops_heartbeat:timestamp > 2 * 600\n)\nor time() - min(etcdops_remediation_heartbeat_timestamp_seconds{} > 0)\nor 10000000000 * group(etcdops_remediation_heartbeat_timestamp_seconds{})",
               "format": "time_series",
               "instant": true,
               "interval": "30s",
@@ -252,7 +252,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "No policy runs until someone resumes.",
+          "description": "A paused replica runs no policy until someone resumes it. The others still do.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -265,6 +265,10 @@ data:
                     "0": {
                       "color": "#009E73",
                       "text": "no"
+                    },
+                    "0.5": {
+                      "color": "#F2CC0C",
+                      "text": "some replicas"
                     },
                     "1": {
                       "color": "#F2CC0C",
@@ -321,7 +325,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "max(etcdops_remediation_paused{})",
+              "expr": "(min(etcdops_remediation_paused{}) + max(etcdops_remediation_paused{})) / 2",
               "format": "time_series",
               "instant": true,
               "interval": "30s",
@@ -692,7 +696,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "round(sum by (cluster, policy) (increase(etcdops_remediation_runs_total{outcome=\"refused\", cluster=~\"$clusters\", }[1d])))",
+              "expr": "round(sum by (cluster, policy) (increase(etcdops_remediation_refused_total{guard!=\"election\", cluster=~\"$clusters\", }[1d])))",
               "format": "table",
               "instant": true,
               "interval": "30s",
@@ -796,7 +800,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "EtcdRemediationFailed. planned: a dry run, which changed nothing.",
+          "description": "EtcdRemediationFailed. planned: a dry run, which changed nothing. Refusals have their own graph.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -851,7 +855,7 @@ data:
               {
                 "matcher": {
                   "id": "byRegexp",
-                  "options": ".* (refused|expired)"
+                  "options": ".* expired"
                 },
                 "properties": [
                   {
@@ -911,7 +915,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "sum by (cluster, policy, outcome) (\n  etcdops_remediation_runs_total{cluster=~\"$clusters\", } - etcdops_remediation_runs_total{cluster=~\"$clusters\", } offset $__interval > 0\n)",
+              "expr": "sum by (cluster, policy, outcome) (\n  etcdops_remediation_runs_total{outcome!=\"refused\", cluster=~\"$clusters\", } - etcdops_remediation_runs_total{outcome!=\"refused\", cluster=~\"$clusters\", } offset $__interval > 0\n)",
               "format": "time_series",
               "instant": false,
               "interval": "30s",
@@ -929,7 +933,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "EtcdRemediationBlocked fires if the alert of the policy goes on.",
+          "description": "EtcdRemediationBlocked fires if the alert of the policy goes on. Without the guard election, which refuses every standby replica.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -985,7 +989,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "expr": "sum by (cluster, policy, guard) (\n  etcdops_remediation_refused_total{cluster=~\"$clusters\", } - etcdops_remediation_refused_total{cluster=~\"$clusters\", } offset $__interval > 0\n)",
+              "expr": "sum by (cluster, policy, guard) (\n  etcdops_remediation_refused_total{guard!=\"election\", cluster=~\"$clusters\", } - etcdops_remediation_refused_total{guard!=\"election\", cluster=~\"$clusters\", } offset $__interval > 0\n)",
               "format": "time_series",
               "instant": false,
               "interval": "30s",

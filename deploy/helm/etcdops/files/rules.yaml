@@ -101,6 +101,11 @@ groups:
           unless cluster:etcdops_exporter:removed
         record: "cluster:etcdops_endpoints:count"
       - expr: |
+          group by (cluster, job, namespace, instance) (
+            etcdops_cluster_has_quorum == 0 and on (cluster) etcdops_cluster_has_quorum == 1
+          )
+        record: "instance:etcdops_exporter:cut_off"
+      - expr: |
           topk by (cluster, job, namespace, instance, url) (1,
             group by (cluster, job, namespace, instance, url, member) (last_over_time(etcdops_endpoint_info{member!=""}[15m]))
             or on (cluster, job, namespace, instance, url)
@@ -120,6 +125,13 @@ groups:
           )
         record: "instance_url:etcdops_endpoint:info"
       - expr: |
+          max by (cluster, etcd_job, member) (
+            (etcdops_endpoint_up
+            unless on (cluster, job, namespace, instance, url)
+            last_over_time(etcdops_endpoint_failure{reason=~"tls|auth|dns|not_etcd"}[2m]))
+            * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info
+          )
+          or
           max by (cluster, etcd_job, member) (
             (last_over_time(etcdops_endpoint_up[2m])
             unless on (cluster, job, namespace, instance, url)
@@ -352,9 +364,17 @@ groups:
       - expr: "sum by (cluster, etcd_job) (1 - cluster_member:etcdops_healthy:max)"
         record: "cluster:etcdops_unhealthy:sum"
       - expr: |
-          max by (cluster) (last_over_time(etcdops_cluster_members{role="voter"}[15m]))
+          max by (cluster) (
+            etcdops_cluster_members{role="voter"} unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
+            or on (cluster)
+            last_over_time(etcdops_cluster_members{role="voter"}[15m])
+          )
           -
-          max by (cluster) (last_over_time(etcdops_cluster_quorum_size[15m]))
+          max by (cluster) (
+            etcdops_cluster_quorum_size unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
+            or on (cluster)
+            last_over_time(etcdops_cluster_quorum_size[15m])
+          )
         record: "cluster:etcdops_tolerated:max"
       - expr: |
           topk by (cluster, etcd_job, server_id) (1,
@@ -469,6 +489,11 @@ groups:
         record: "cluster_certificate:etcdops_lifetime_left:ratio"
       - expr: |
           max by (cluster, etcd_job, member) (
+            (etcdops_endpoint_db_size_bytes)
+            * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info
+          )
+          or
+          max by (cluster, etcd_job, member) (
             (last_over_time(etcdops_endpoint_db_size_bytes[5m]))
             * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info
           )
@@ -484,6 +509,11 @@ groups:
         record: "cluster_member:etcdops_db_size_bytes:max"
       - expr: |
           max by (cluster, etcd_job, member) (
+            (etcdops_endpoint_db_in_use_bytes)
+            * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info
+          )
+          or
+          max by (cluster, etcd_job, member) (
             (last_over_time(etcdops_endpoint_db_in_use_bytes[5m]))
             * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info
           )
@@ -498,6 +528,11 @@ groups:
           unless cluster_member:etcdops_unidentified:info
         record: "cluster_member:etcdops_db_in_use_bytes:max"
       - expr: |
+          max by (cluster, etcd_job, member) (
+            (etcdops_endpoint_db_quota_bytes > 0)
+            * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info
+          )
+          or
           max by (cluster, etcd_job, member) (
             (last_over_time(etcdops_endpoint_db_quota_bytes[5m]) > 0)
             * on (cluster, job, namespace, instance, url) group_left (member) instance_url:etcdops_endpoint:info
@@ -597,7 +632,11 @@ groups:
           alarm: "CORRUPT"
         record: "cluster_alarm:etcd_alarm_active:max"
       - expr: |
-          max by (cluster, member, alarm) (last_over_time(etcdops_alarm_active[5m]))
+          max by (cluster, member, alarm) (
+            etcdops_alarm_active unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
+            or on (cluster, alarm)
+            last_over_time(etcdops_alarm_active[5m])
+          )
           or on (cluster, etcd_job)
           cluster_alarm:etcd_alarm_active:max
         record: "cluster_member_alarm:etcdops_alarm_active:max"
@@ -633,7 +672,11 @@ groups:
           max by (cluster, etcd_job) (cluster_member:etcd_compact_revision:max)
         record: "cluster:etcdops_compact_revision:max"
       - expr: |
-          max by (cluster, group) (last_over_time(etcdops_keyspace_group_keys{prefix!~".+/events/"}[5m]))
+          max by (cluster, group) (
+            etcdops_keyspace_group_keys{prefix!~".+/events/"} unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
+            or on (cluster, prefix)
+            last_over_time(etcdops_keyspace_group_keys{prefix!~".+/events/"}[5m])
+          )
         record: "cluster_group:etcdops_keys:max"
       - expr: |
           max by (cluster, group) (label_replace(
@@ -1076,7 +1119,10 @@ groups:
   - name: "etcdops-backups"
     rules:
       - expr: |
-          max by (cluster, store) (
+          max by (cluster, store) (last_over_time(etcdops_backup_interval_seconds[5m]))
+        record: "cluster_store:etcdops_backup_interval_seconds:max"
+      - expr: |
+          max by (cluster, job, namespace, instance, store) (
             (
               last_over_time(etcdops_backup_unverified_timestamp_seconds[5m])
               >
@@ -1087,21 +1133,51 @@ groups:
             or
             last_over_time(etcdops_backup_unverified_timestamp_seconds[5m])
           )
+          or
+          last_over_time(instance_store:etcdops_backup_timestamp_seconds:max[1h]) and on (cluster, job, namespace, instance) up == 0
+        record: "instance_store:etcdops_backup_timestamp_seconds:max"
+      - expr: |
+          max by (cluster, store) (instance_store:etcdops_backup_timestamp_seconds:max)
+          and cluster_store:etcdops_backup_interval_seconds:max
         record: "cluster_store:etcdops_backup_timestamp_seconds:max"
       - expr: |
-          max by (cluster, store) (last_over_time(etcdops_backup_interval_seconds[5m]))
-        record: "cluster_store:etcdops_backup_interval_seconds:max"
+          instance_store:etcdops_backup_timestamp_seconds:max
+          == on (cluster, store) group_left cluster_store:etcdops_backup_timestamp_seconds:max
+        record: "instance_store:etcdops_backup:newest"
+      - expr: |
+          max by (cluster, job, namespace, instance, store) (last_over_time(etcdops_backup_timestamp_seconds[5m]))
+          < on (cluster, store) group_left cluster_store:etcdops_backup_timestamp_seconds:max
+          unless instance_store:etcdops_backup:newest
+        record: "instance_store:etcdops_backup:superseded"
+      - expr: |
+          max by (cluster, job, namespace, instance, store) (last_over_time(etcdops_backup_restore_drill_timestamp_seconds[5m]))
+          or
+          last_over_time(instance_store:etcdops_drill_timestamp_seconds:max[1h]) and on (cluster, job, namespace, instance) up == 0
+        record: "instance_store:etcdops_drill_timestamp_seconds:max"
+      - expr: |
+          instance_store:etcdops_drill_timestamp_seconds:max
+          < on (cluster, store) group_left max by (cluster, store) (instance_store:etcdops_drill_timestamp_seconds:max)
+        record: "instance_store:etcdops_drill:superseded"
       - expr: |
           (time() - (cluster_store:etcdops_backup_timestamp_seconds:max or 0 * cluster_store:etcdops_backup_interval_seconds:max))
           / cluster_store:etcdops_backup_interval_seconds:max
         record: "cluster_store:etcdops_backup_age:intervals"
+      - expr: |
+          min by (cluster, store) (
+            last_over_time(etcdops_backup_store_up[5m]) == 1
+            and on (cluster, job, namespace, instance, store) instance_store:etcdops_backup:newest
+            and on (cluster, store) cluster_store:etcdops_backup_age:intervals <= ${backupIntervals}
+          )
+          or
+          min by (cluster, store) (last_over_time(etcdops_backup_store_up[5m]))
+        record: "cluster_store:etcdops_backup_store_up:min"
       - alert: "EtcdBackupStale"
         annotations:
           description: "Store {{ $labels.store }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if gt $value 0.0 }}has no valid backup of the last ${backupIntervals} intervals{{ else if lt $value 0.0 }}has a new file with old data{{ else }}cannot be read{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupStale.md"
           summary: "There is no recent etcd backup."
         expr: |
-          max by (cluster, store) (last_over_time(etcdops_backup_store_up[5m])) == 0
+          cluster_store:etcdops_backup_store_up:min == 0
           or
           (
             0 * max by (cluster, store) (last_over_time(etcdops_backup_problem{reason=~"unreadable|link_outside"}[5m]))
@@ -1109,7 +1185,10 @@ groups:
             cluster_store:etcdops_backup_age:intervals > ${backupIntervals}
           )
           or
-          -1 + (max by (cluster, store) (last_over_time(etcdops_backup_matches_cluster{check="age"}[5m])) == 0)
+          -1 + (max by (cluster, store) (
+            last_over_time(etcdops_backup_matches_cluster{check="age"}[5m])
+            unless on (cluster, job, namespace, instance, store) (instance_store:etcdops_backup_timestamp_seconds:max unless instance_store:etcdops_backup:newest)
+          ) == 0)
           or
           cluster_store:etcdops_backup_age:intervals > ${backupIntervals}
         for: "15m"
@@ -1122,7 +1201,7 @@ groups:
           summary: "There is no recent restore drill."
         expr: |
           (
-            max by (cluster, store) (last_over_time(etcdops_backup_restore_drill_timestamp_seconds[5m]))
+            max by (cluster, store) (instance_store:etcdops_drill_timestamp_seconds:max)
             or
             0 * max by (cluster, store) (last_over_time(etcdops_backup_restore_drill_interval_seconds[5m]))
           )
@@ -1134,13 +1213,19 @@ groups:
           severity: "warning"
       - alert: "EtcdBackupInvalid"
         annotations:
-          description: "The newest backup of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} in {{ $labels.store }} is damaged or of another cluster, or its restore drill failed{{ with printf `sum(max by (reason) (etcdops_backup_restore_drill_failures{cluster=%q, store=%q, })) > 0` $labels.cluster $labels.store | query }}: kube-apiserver cannot read {{ . | first | value }} of its objects{{ end }}."
+          description: "The newest backup of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} in {{ $labels.store }} is damaged or of another cluster, or its restore drill failed{{ with printf `sum(max by (reason) (etcdops_backup_restore_drill_failures{cluster=%q, store=%q, } unless on (cluster, job, namespace, instance, store) instance_store:etcdops_drill:superseded)) > 0` $labels.cluster $labels.store | query }}: kube-apiserver cannot read {{ . | first | value }} of its objects{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupInvalid.md"
           summary: "The newest etcd backup cannot be restored."
         expr: |
-          min by (cluster, store) (last_over_time(etcdops_backup_verified[5m])) == 0
+          min by (cluster, store) (
+            last_over_time(etcdops_backup_verified[5m])
+            unless on (cluster, job, namespace, instance, store) instance_store:etcdops_backup:superseded
+          ) == 0
           or
-          min by (cluster, store) (last_over_time(etcdops_backup_restore_drill_success[5m])) == 0
+          min by (cluster, store) (
+            last_over_time(etcdops_backup_restore_drill_success[5m])
+            unless on (cluster, job, namespace, instance, store) instance_store:etcdops_drill:superseded
+          ) == 0
         for: "5m"
         labels:
           severity: "warning"
@@ -1170,9 +1255,9 @@ groups:
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMembersDisagree.md"
           summary: "Members of one etcd cluster disagree about it."
         expr: |
-          max by (cluster, of) (last_over_time(etcdops_endpoint_view[2m]))
+          max by (cluster, of) (last_over_time(etcdops_endpoint_view[2m]) unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off)
           !=
-          min by (cluster, of) (last_over_time(etcdops_endpoint_view[2m]))
+          min by (cluster, of) (last_over_time(etcdops_endpoint_view[2m]) unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off)
         for: "5m"
         keep_firing_for: "5m"
         labels:
@@ -1185,7 +1270,12 @@ groups:
         expr: |
           max by (cluster, etcd_job, member) (cluster_member_alarm:etcdops_alarm_active:max{alarm="CORRUPT"}) == 1
           or
-          min by (cluster) (last_over_time(etcdops_cluster_hash_consistent[1h])) == 0
+          min by (cluster) (
+            last_over_time(etcdops_cluster_hash_consistent[1h])
+            unless
+            last_over_time(etcdops_cluster_hash_timestamp_seconds[1h]) < on (cluster) group_left
+            max by (cluster) (last_over_time(etcdops_cluster_hash_timestamp_seconds[1h]))
+          ) == 0
           unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
         labels:
           severity: "critical"
@@ -1226,6 +1316,29 @@ groups:
         for: "5m"
         labels:
           severity: "warning"
+      - expr: |
+          group by (cluster, job, namespace, instance) (
+            up{job=~"etcd_cluster|(.*[-/])?etcd[-_]exporter"} == 0
+            and on (cluster, job, namespace) etcdops_exporter_shard_info
+            and on (cluster, job, namespace) etcdops_endpoint_up
+          )
+        record: "instance:etcdops_exporter:down"
+      - alert: "EtcdMonitoringDegraded"
+        annotations:
+          description: "Prometheus cannot scrape the exporter {{ $labels.instance }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}. The disk and the backups of its node are not monitored, and keys may not be counted."
+          runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
+          summary: "Part of the etcd monitoring does not work."
+        expr: |
+          group by (cluster, instance) (
+            instance:etcdops_exporter:down unless on (cluster, etcd_job) cluster:etcdops_unhealthy:sum > 0
+            or
+            instance:etcdops_exporter:down
+            and on (cluster, instance) (instance:etcdops_target:identified and on (cluster, etcd_job, member) cluster_member:etcdops_healthy:max == 1)
+          )
+        for: "15m"
+        labels:
+          reason: "exporter"
+          severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
           description: "The exporter cannot connect to {{ $labels.url }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} ({{ $labels.reason }} error), so it cannot check that member."
@@ -1244,7 +1357,11 @@ groups:
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
           summary: "Part of the etcd monitoring does not work."
         expr: |
-          max by (cluster, collector) (avg_over_time(etcdops_exporter_collector_success{collector!="etcd"}[15m])) < 0.5
+          min by (cluster, collector) (
+            avg_over_time(etcdops_exporter_collector_success{collector!="etcd"}[15m])
+            and last_over_time(etcdops_exporter_collector_success[5m])
+            unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
+          ) < 0.5
           unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
         for: "15m"
         labels:
@@ -1268,7 +1385,11 @@ groups:
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
           summary: "Part of the etcd monitoring does not work."
         expr: |
-          max by (cluster, member) (last_over_time(etcdops_member_info{learner="false"}[5m]))
+          max by (cluster, member) (
+            etcdops_member_info{learner="false"} unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
+            or on (cluster)
+            last_over_time(etcdops_member_info{learner="false"}[5m])
+          )
           unless cluster_member:etcdops_healthy:max
         for: "15m"
         labels:
@@ -1300,11 +1421,11 @@ groups:
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "The exporter {{ $labels.instance }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} rejected its new configuration and uses the old one."
+          description: "{{ if gt $value 1.0 }}{{ $value }} exporters{{ else }}An exporter{{ end }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} rejected a new configuration and kept the old one."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
           summary: "Part of the etcd monitoring does not work."
         expr: |
-          max by (cluster, instance) (last_over_time(etcdops_exporter_config_last_reload_successful[5m])) == 0
+          count by (cluster) (last_over_time(etcdops_exporter_config_last_reload_successful[5m]) == 0)
         for: "15m"
         labels:
           reason: "configuration"
@@ -1397,6 +1518,7 @@ groups:
           unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
           or
           changes(cluster_member:etcdops_healthy:max{member!=""}[1h]) >= 2 * ${memberOutages}
+          and last_over_time(cluster_member:etcdops_healthy:max[5m])
           unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
         for: "3m30s"
         keep_firing_for: "5m"
@@ -1408,9 +1530,17 @@ groups:
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberNotJoined.md"
           summary: "A new etcd member has not joined."
         expr: |
-          max by (cluster, member_id) (last_over_time(etcdops_member_started[5m])) == 0
+          max by (cluster, member_id) (
+            etcdops_member_started unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
+            or on (cluster)
+            last_over_time(etcdops_member_started[5m])
+          ) == 0
           or
-          max by (cluster, member_id) (last_over_time(etcdops_member_info{learner="true"}[5m]))
+          max by (cluster, member_id) ((
+            etcdops_member_info unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
+            or on (cluster)
+            last_over_time(etcdops_member_info[5m])
+          ) and last_over_time(etcdops_member_info{learner="true"}[5m]))
           or on (cluster, etcd_job)
           cluster_member:etcd_is_learner:max == 1
         for: "30m"
@@ -1655,6 +1785,13 @@ groups:
             remediator:etcdops_webhook_unknown:increase
           )
         record: "remediator:etcdops_webhook_rejected:increase"
+      - expr: |
+          max by (cluster, job, namespace, instance) (etcdops_remediation_heartbeat_timestamp_seconds > 0)
+          or
+          last_over_time(instance:etcdops_heartbeat:timestamp[10m]) and on (cluster, job, namespace, instance) etcdops_remediation_heartbeat_timestamp_seconds
+          or
+          max by (cluster, job, namespace, instance) (timestamp(etcdops_remediation_heartbeat_timestamp_seconds))
+        record: "instance:etcdops_heartbeat:timestamp"
       - alert: "EtcdRemediatorUnreachable"
         annotations:
           description: "Alerts of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} may not start a remediation: the remediator is down, Alertmanager does not reach it, or it rejects notifications."
@@ -1663,7 +1800,7 @@ groups:
         expr: |
           cluster:etcdops_endpoints:count
           unless on () (
-            time() - max(last_over_time(etcdops_remediation_heartbeat_timestamp_seconds[5m])) < 2 * ${triggerRepeatSeconds}
+            time() - min(instance:etcdops_heartbeat:timestamp or on () last_over_time(instance:etcdops_heartbeat:timestamp[5m])) < 2 * ${triggerRepeatSeconds}
             unless remediator:etcdops_webhook_rejected:increase > 0
           )
         for: "15m"
@@ -1713,7 +1850,13 @@ groups:
           reason: "repeated"
           severity: "warning"
       - expr: |
-          max by (cluster, policy, guard) (last_over_time(etcdops_remediation_blocked{guard!="cooldown"}[5m]))
+          max by (cluster, policy, guard) (
+            (last_over_time(etcdops_remediation_blocked{guard!="cooldown"}[2m]) or on (cluster) last_over_time(etcdops_remediation_blocked{guard!="cooldown"}[5m]))
+            unless (
+              etcdops_remediation_blocked{guard="election"} and on (job, namespace, instance) etcdops_remediation_leader == 0
+              and on (cluster) (etcdops_remediation_blocked{guard="election"} and on (job, namespace, instance) etcdops_remediation_leader == 1)
+            )
+          )
         record: "cluster_policy_guard:etcdops_remediation_blocked:max"
       - expr: |
           max by (cluster, policy) (cluster_policy_guard:etcdops_remediation_blocked:max)
@@ -1744,7 +1887,11 @@ groups:
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdAlarmNoSpace.md"
           summary: "The etcd database is full: all writes fail."
         expr: |
-          max by (cluster, member) (last_over_time(etcdops_alarm_active{alarm="NOSPACE"}[5m])) == 1
+          max by (cluster, member) (
+            etcdops_alarm_active{alarm="NOSPACE"} unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
+            or on (cluster)
+            last_over_time(etcdops_alarm_active{alarm="NOSPACE"}[5m])
+          ) == 1
           or on (cluster, etcd_job)
           max by (cluster, etcd_job) (cluster_alarm:etcd_alarm_active:max{alarm="NOSPACE"})
         labels:
