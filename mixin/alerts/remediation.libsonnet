@@ -50,12 +50,14 @@ function(config) [
   },
   {
     // One remediator must run, and all that run must get the heartbeat: any of them may be elected.
+    // A new one gets time only if the route has worked before.
     alert: 'EtcdRemediatorUnreachable',
     sources:: ['remediator'],
     expr: |||
       cluster:etcdops_endpoints:count
       unless on () (
         time() - min(instance:etcdops_heartbeat:timestamp or on () last_over_time(instance:etcdops_heartbeat:timestamp[5m])) < 2 * %(triggerRepeatSeconds)s
+        and max(max_over_time(etcdops_remediation_heartbeat_timestamp_seconds{%(remediatorSelector)s}[1h])) > 0
         unless remediator:etcdops_webhook_rejected:increase > 0
       )
     ||| % config,

@@ -172,7 +172,7 @@ func drill(minute int, succeeded bool) samples {
 // sends a heartbeat every 11 minutes.
 func replica(started, minute int) samples {
 	last := minute - minute%11
-	return samples{heartbeat: 60 * float64(last) * number(last >= started)}
+	return samples{heartbeat: (1 + 60*float64(last)) * number(last >= started)} // 0 means never
 }
 
 func memberDown(name string) string {
@@ -204,7 +204,7 @@ func TestNodes(t *testing.T) {
 			change: func(minute int, n *nodes) {
 				for i := range n {
 					n[i].exporter = store()
-					n[i].remediator = replica(1, minute)
+					n[i].remediator = replica(0, minute) // Alertmanager sends a new alert at once
 					if minute >= 23+i {
 						n[i].remediator = replica(23+i, minute)
 					}
@@ -352,6 +352,16 @@ func TestNodes(t *testing.T) {
 				n[2].remediator[heartbeat] = 0
 			},
 			periods: []period{{from: 1, to: 19, pending: true}, {to: 36, want: []string{unreachable}}},
+		},
+		{
+			name: "the route has never worked",
+			change: func(minute int, n *nodes) {
+				for i := range n {
+					n[i].remediator = replica(0, minute)
+					n[i].remediator[heartbeat] = 0
+				}
+			},
+			periods: []period{{to: 17, want: []string{unreachable}}},
 		},
 		{
 			name: "no remediator is elected",

@@ -53,6 +53,7 @@ spec:
             cluster:etcdops_endpoints:count
             unless on () (
               time() - min(instance:etcdops_heartbeat:timestamp or on () last_over_time(instance:etcdops_heartbeat:timestamp[5m])) < 2 * 600
+              and max(max_over_time(etcdops_remediation_heartbeat_timestamp_seconds[1h])) > 0
               unless remediator:etcdops_webhook_rejected:increase > 0
             )
           for: "15m"
