@@ -1,14 +1,15 @@
 {{- $hasExporters := or .Values.exporter.enabled .Values.fleet.enabled }}
 {{- if and .Values.enabled (or $hasExporters .Values.prometheus.url) }}
-# Helm prints the log and deletes the pod, which an uninstallation would leave behind.
 apiVersion: v1
 kind: Pod
 metadata:
   {{- include "etcdops.metadata" (list . "test") | nindent 2 }}
   annotations:
     helm.sh/hook: test
-    helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
+    {{- /* An uninstallation leaves this pod behind. But older versions delete it before `--logs` reads it. */}}
+    {{- if semverCompare ">=4.2.0-0" .Capabilities.HelmVersion.Version }}
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    {{- end }}
 spec:
   {{- include "etcdops.pod" . | nindent 2 }}
   {{- if .Values.exporter.enabled }}
