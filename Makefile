@@ -52,10 +52,17 @@ TAGS ?= disable_grpc_modules
 BIN ?= bin
 ARCHES ?= amd64 arm64
 
+# make acceptance runs the scenarios that match SCENARIO, with the programs of Kubernetes, Helm and
+# CoreDNS from KUBERNETES_BIN. With ACCEPTANCE_DIR, the nodes keep running there for the next run.
+SCENARIO ?=
+ACCEPTANCE_DIR ?=
+KUBERNETES_VERSION := 1.34
+KUBERNETES_BIN ?= $(dir $(TOOLS))kubernetes-$(KUBERNETES_VERSION)/bin
+
 # Tools are pinned in tools/go.mod, or in a module of their own where they need other
 # versions of shared dependencies. They are built once, to NAME-VERSION.
 TOOLS := $(abspath $(or $(ETCDOPS_TOOLS),.tools))/bin
-modfile = $(firstword $(wildcard tools/$(1)/go.mod) tools/go.mod)
+modfile = $(firstword $(shell grep -l '/$(1)$$' tools/*/go.mod) tools/go.mod)
 tool = $(TOOLS)/$(1)-$(shell awk '$$NF ~ "/$(1)$$" {t = $$NF "/"} $$2 ~ /^v/ && t && index(t, $$1 "/") == 1 {print $$2; exit}' $(call modfile,$(1)))
 GOLANGCI_LINT := $(call tool,golangci-lint)
 GOTESTSUM := $(call tool,gotestsum)
@@ -73,6 +80,9 @@ CYCLONEDX_GOMOD := $(call tool,cyclonedx-gomod)
 PACKING := $(NFPM) $(CYCLONEDX_GOMOD)
 # Tools that the tests run.
 TEST_TOOLS := $(ALERTMANAGER) $(AMTOOL) $(PROMETHEUS) $(PROMTOOL) $(JSONNET)
+# Tools that run on the nodes of make acceptance.
+KUBERNETES_PROMETHEUS := $(TOOLS)/kubernetes_sd/$(notdir $(PROMETHEUS))
+NODE_TOOLS := $(KUBERNETES_PROMETHEUS) $(ALERTMANAGER) $(call tool,operator) $(call tool,prometheus-config-reloader) $(call tool,crictl)
 MIXIN = $(shell find mixin -name '*.jsonnet' -o -name '*.libsonnet')
 # One test run and summary for all modules.
 TEST := $(GOTESTSUM) --format=pkgname --format-hide-empty-pkg --raw-command -- tools/go_test.sh
@@ -121,6 +131,21 @@ e2e: build etcd-binaries $(GOTESTSUM) $(TEST_TOOLS) $(PACKING) ## Run the tests 
 e2e-kubernetes: build etcd-binaries $(KUBE_APISERVER) $(CONTROLLER_GEN) ## Test manifests, remediation and restore drills with a real API server (10 minutes, and 6 to build it).
 	$(GO) -C test test -tags slow -count=1 -timeout=30m -v -run TestAPIServer ./kubernetes
 	$(GO) -C drill test -tags slow -count=1 -timeout=30m -v -run TestKubernetes ./cmd/etcd_restore_drill
+
+.PHONY: acceptance
+acceptance: acceptance-host $(KUBERNETES_BIN)/kubeadm $(NODE_TOOLS) ## Run the commands of the documentation on three real Kubernetes nodes (root, Debian 12, cgroup v1; some scenarios: SCENARIO=REGEXP).
+	@$(MAKE) --no-print-directory release VERSION=0.1.0 ARCHES=$$($(GO) env GOHOSTARCH) >/dev/null
+	KUBERNETES_BIN='$(abspath $(KUBERNETES_BIN))' NODE_TOOLS='$(NODE_TOOLS)' ACCEPTANCE_DIR='$(abspath $(ACCEPTANCE_DIR))' \
+		$(GO) -C test/acceptance test -tags slow -count=1 -timeout=3h -v -run 'TestAcceptance/($(SCENARIO))'
+
+.PHONY: acceptance-host
+acceptance-host:
+	@test/acceptance/node.sh check
+
+$(KUBERNETES_BIN)/kubeadm:
+	@[ '$(origin KUBERNETES_BIN)' = file ] && command -v micromamba >/dev/null || \
+		{ echo '$@ is missing: set KUBERNETES_BIN to a directory with Kubernetes $(KUBERNETES_VERSION), helm and coredns, or leave it unset and install micromamba.' >&2; exit 1; }
+	micromamba create -q -y -p $(dir $(@D)) --override-channels -c conda-forge kubernetes-{server,node,client}=$(KUBERNETES_VERSION) kubernetes-helm coredns
 
 .PHONY: setups
 setups: bin/etcd_exporter bin/etcd_remediator etcd-binaries $(TEST_TOOLS) $(KUBE_APISERVER) ## Test every documented setup in real time, with a real API server (50 minutes).
@@ -262,10 +287,12 @@ tools: $(GOLANGCI_LINT) $(GOTESTSUM) $(TEST_TOOLS) $(PACKING) $(JSONNETFMT) $(JS
 	@$(GO) -C tools build -o /dev/null ./image
 
 # Prometheus without most of its service discovery builds in half the time.
+TOOL_TAGS := remove_all_sd
+$(KUBERNETES_PROMETHEUS): TOOL_TAGS := remove_all_sd,enable_kubernetes_sd
 $(TOOLS)/%:
 	@echo 'Building $(@F); this happens only once.'
-	@name='$(@F)'; name=$${name%-v*}; module=tools/$$name; [ -d "$$module" ] || module=tools; \
-	CGO_ENABLED=0 $(GO) -C "$$module" build -trimpath -tags remove_all_sd -ldflags=-s -o '$@' "$$($(GO) -C "$$module" list tool | grep "/$$name$$")"
+	@name='$(@F)'; name=$${name%-v*}; module=$$(dirname "$$(grep -l "/$$name$$" tools/*/go.mod || echo tools/go.mod)"); \
+	CGO_ENABLED=0 $(GO) -C "$$module" build -trimpath -tags $(TOOL_TAGS) -ldflags=-s -o '$@' "$$($(GO) -C "$$module" list tool | grep "/$$name$$")"
 
 .PHONY: etcd-binaries
 etcd-binaries: ## Build the etcd versions that the tests need.

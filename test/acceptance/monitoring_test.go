@@ -1,0 +1,230 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build slow && linux
+
+package acceptance
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/prometheus/common/model"
+	"golang.org/x/sys/unix"
+)
+
+// Addresses in the network of the nodes, as in testdata/.
+const (
+	prometheusURL   = "http://10.0.0.1:30090"
+	alertmanagerURL = "http://10.0.0.1:30093"
+	personAddress   = "10.0.0.254:9099"
+)
+
+// startMonitoring installs the operator, and starts Prometheus and Alertmanager without history.
+func (c *cluster) startMonitoring() {
+	c.logf("starting prometheus-operator, Prometheus and Alertmanager")
+
+	module, err := exec.CommandContext(c.ctx, "go", "-C", "../../tools/prometheus-operator", "list", "-f", "{{.Module.Dir}}",
+		"github.com/prometheus-operator/prometheus-operator/cmd/operator").Output()
+	c.check(err)
+
+	c.quietly(fmt.Sprintf(`example=%q/example testdata=%q
+		kubectl apply --server-side -f "$example/prometheus-operator-crd" -f "$testdata/monitoring.yaml" \
+			-f "$example/rbac/prometheus-operator/prometheus-operator-cluster-role.yaml"
+		kubectl wait --for=condition=Established crd --all
+		kubectl apply --server-side -f "$testdata/operator.yaml"
+		kubectl -n monitoring delete pods -l 'app.kubernetes.io/name in (prometheus,alertmanager)' --grace-period=1`,
+		strings.TrimSpace(string(module)), c.testdata()))
+	c.awaitMonitoring()
+}
+
+func (c *cluster) removeMonitoring() {
+	c.quietly(`kubectl delete namespace monitoring --ignore-not-found
+		kubectl get crd -o name | { grep monitoring.coreos.com || true; } | xargs -r kubectl delete`)
+}
+
+// awaitMonitoring waits until Prometheus knows Alertmanager, and both answer.
+func (c *cluster) awaitMonitoring() {
+	c.await("Prometheus and Alertmanager are ready", patience, func() error {
+		var found struct {
+			Data struct{ ActiveAlertmanagers []any }
+		}
+		if err := c.get(prometheusURL+"/api/v1/alertmanagers", &found); err != nil {
+			return err
+		}
+		if len(found.Data.ActiveAlertmanagers) == 0 {
+			return errors.New("no Alertmanager is discovered")
+		}
+		return c.get(alertmanagerURL+"/api/v2/status", new(any))
+	})
+}
+
+// query returns the result of an instant query.
+func (c *cluster) query(promql string) (model.Vector, error) {
+	var answer struct{ Data struct{ Result model.Vector } }
+	err := c.get(prometheusURL+"/api/v1/query?query="+url.QueryEscape(promql), &answer)
+	return answer.Data.Result, err
+}
+
+// awaitQuery waits until a query has a result, and returns it.
+func (c *cluster) awaitQuery(promql string) model.Vector {
+	c.t.Helper()
+
+	var result model.Vector
+	c.await("Prometheus has "+promql, patience, func() (err error) {
+		result, err = c.query(promql)
+		if err == nil && len(result) == 0 {
+			return errors.New("no result")
+		}
+		return err
+	})
+	return result
+}
+
+// get decodes the JSON at a URL in the network of the nodes.
+func (c *cluster) get(address string, answer any) error {
+	dial := func(ctx context.Context, network, address string) (conn net.Conn, err error) {
+		err = c.inNetwork(func() error {
+			conn, err = new(net.Dialer).DialContext(ctx, network, address)
+			return err
+		})
+		return conn, err
+	}
+	client := http.Client{Timeout: 20 * time.Second, Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}
+
+	request, err := http.NewRequestWithContext(c.ctx, http.MethodGet, address, nil)
+	if err != nil {
+		return err
+	}
+	response, err := client.Do(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+
+	if response.StatusCode != http.StatusOK {
+		return fmt.Errorf("%s: %s", address, response.Status)
+	}
+	return json.NewDecoder(response.Body).Decode(answer)
+}
+
+// inNetwork calls open on a thread in the network of the nodes. Its sockets stay in that network.
+func (c *cluster) inNetwork(open func() error) error {
+	text, err := os.ReadFile(filepath.Join(c.dir, "nodes/switch.pid"))
+	if err != nil {
+		return err
+	}
+	pid, _, _ := strings.Cut(string(text), " ")
+	namespace, err := os.Open("/proc/" + pid + "/ns/net")
+	if err != nil {
+		return err
+	}
+	defer namespace.Close()
+
+	result := make(chan error)
+	go func() {
+		runtime.LockOSThread() // never unlocked, so that no other goroutine gets this thread
+		if err := unix.Setns(int(namespace.Fd()), unix.CLONE_NEWNET); err != nil {
+			result <- err
+			return
+		}
+		result <- open()
+	}()
+	return <-result
+}
+
+// notification is one alert that reached the person's receiver.
+type notification struct {
+	Received    time.Time
+	Status      string // firing or resolved
+	Labels      map[string]string
+	Annotations map[string]string
+}
+
+// person is Alertmanager's root receiver.
+type person struct {
+	mu       sync.Mutex
+	received []notification
+}
+
+func (p *person) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	var message struct{ Alerts []notification }
+	if err := json.NewDecoder(r.Body).Decode(&message); err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, alert := range message.Alerts {
+		alert.Received = time.Now()
+		p.received = append(p.received, alert)
+	}
+}
+
+func (c *cluster) listen() *person {
+	var listener net.Listener
+	c.check(c.inNetwork(func() (err error) {
+		listener, err = new(net.ListenConfig).Listen(c.ctx, "tcp4", personAddress)
+		return err
+	}))
+
+	p := &person{}
+	server := &http.Server{Handler: p}
+	go server.Serve(listener)
+	c.t.Cleanup(func() { server.Close() })
+	return p
+}
+
+// notifications returns what the person has received in this scenario, oldest first.
+func (c *cluster) notifications() []notification {
+	c.person.mu.Lock()
+	defer c.person.mu.Unlock()
+	return slices.Clone(c.person.received)
+}
+
+// awaitNotification returns the person's first notification that this alert is firing.
+func (c *cluster) awaitNotification(alert string) notification {
+	c.t.Helper()
+
+	var found notification
+	c.await("the person is notified of "+alert, patience, func() error {
+		all := c.notifications()
+		for _, found = range all {
+			if found.Status == "firing" && found.Labels["alertname"] == alert {
+				return nil
+			}
+		}
+		return fmt.Errorf("received only %v", all)
+	})
+	return found
+}
+
+// quietly is admin for the work of the harness: it logs only a failure.
+func (c *cluster) quietly(script string) string {
+	c.t.Helper()
+
+	output, err := c.tryAdmin(script)
+	if err != nil {
+		c.report("admin", script, output, err)
+	}
+	return output
+}
+
+func (c *cluster) testdata() string {
+	dir, err := filepath.Abs("testdata")
+	c.check(err)
+	return dir
+}

@@ -1,0 +1,7 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build slow && linux
+
+package acceptance
+
+func outageScenarios() []scenario { return nil }
