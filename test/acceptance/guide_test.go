@@ -5,12 +5,17 @@
 package acceptance
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 )
 
 const guide = "docs/install-kubernetes.md"
+
+// localEtcdctl is the command that reaches the member of a node.
+const localEtcdctl = `etcdctl --cacert=/etc/kubernetes/pki/etcd/ca.crt` +
+	` --cert=/etc/kubernetes/pki/etcd/healthcheck-client.crt --key=/etc/kubernetes/pki/etcd/healthcheck-client.key`
 
 // block returns the fenced block of a page that contains a text, without the indentation of its
 // fence. The page is relative to the repository. Exactly one block must contain the text.
@@ -50,7 +55,51 @@ func (c *cluster) block(page, text string) string {
 // route, and backups in /var/backups/etcd, where cp2 has one. It returns when all are scraped and
 // every remediator has received an alert.
 func (c *cluster) installAll() {
-	c.t.Fatal("not written yet")
+	c.t.Helper()
+
+	c.backUp(2)
+	c.install()
+	c.admin(c.block(guide, "--set backups.directory="))
+	c.admin(c.block(guide, "--set remediator.enabled=true,remediator.mode=enforce"))
+	c.awaitRollout()
+
+	c.awaitTargets("etcd_exporter", "etcd", "etcd_remediator")
+	c.awaitQuery(`etcdops_backup_valid_timestamp_seconds{instance="10.0.0.2:10379"} > 0`)
+	c.awaitHeartbeat()
+}
+
+// install runs the first two steps of the guide.
+func (c *cluster) install() {
+	c.t.Helper()
+
+	c.importImages()
+	c.admin(c.block(guide, "dist/etcdops-0.1.0.tgz --namespace etcdops --create-namespace\n"))
+}
+
+func (c *cluster) importImages() {
+	c.t.Helper()
+	c.admin(c.block(guide, "images import"))
+}
+
+// awaitRollout waits until all pods in the namespace etcdops are up to date and ready.
+func (c *cluster) awaitRollout() {
+	c.t.Helper()
+	c.quietly(`kubectl -n etcdops get daemonsets,deployments -o name | xargs -r -n1 kubectl -n etcdops rollout status --timeout=5m`)
+}
+
+// awaitTargets waits until each job has three targets that are up, and no others.
+func (c *cluster) awaitTargets(jobs ...string) {
+	c.t.Helper()
+
+	for _, job := range jobs {
+		c.awaitQuery(fmt.Sprintf(`sum(up{job=%[1]q}) == 3 and count(up{job=%[1]q}) == 3`, job))
+	}
+}
+
+// awaitHeartbeat waits until an alert has gone from Prometheus through Alertmanager to every remediator.
+func (c *cluster) awaitHeartbeat() {
+	c.t.Helper()
+	c.awaitQuery(`count(etcdops_remediation_heartbeat_timestamp_seconds > 0) == 3`)
 }
 
 // backUp takes a backup on a node that only root can read, and returns its path.
@@ -58,10 +107,7 @@ func (c *cluster) backUp(node int) string {
 	c.t.Helper()
 
 	const path = "/var/backups/etcd/backup.db"
-	c.root(node, `install -d -m 0700 /var/backups/etcd
-pki=/etc/kubernetes/pki/etcd
-etcdctl --cacert=$pki/ca.crt --cert=$pki/healthcheck-client.crt --key=$pki/healthcheck-client.key snapshot save `+path+` 2>/dev/null
-chmod 0600 `+path)
+	c.root(node, fmt.Sprintf("install -d -m 0700 /var/backups/etcd\n%[1]s snapshot save %[2]s 2>/dev/null\nchmod 0600 %[2]s", localEtcdctl, path))
 	return path
 }
 

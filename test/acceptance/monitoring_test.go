@@ -23,6 +23,7 @@ import (
 
 	"github.com/prometheus/common/model"
 	"golang.org/x/sys/unix"
+	"sigs.k8s.io/yaml"
 )
 
 // Addresses in the network of the nodes, as in testdata/.
@@ -40,14 +41,46 @@ func (c *cluster) startMonitoring() {
 		"github.com/prometheus-operator/prometheus-operator/cmd/operator").Output()
 	c.check(err)
 
+	c.configure("alertmanager.yml", c.block(guide, "Your own routes go here"))
 	c.quietly(fmt.Sprintf(`example=%q/example testdata=%q
 		kubectl apply --server-side -f "$example/prometheus-operator-crd" -f "$testdata/monitoring.yaml" \
 			-f "$example/rbac/prometheus-operator/prometheus-operator-cluster-role.yaml"
 		kubectl wait --for=condition=Established crd --all
+		kubectl -n monitoring create secret generic alertmanager-main --from-file=alertmanager.yaml=alertmanager.yml \
+			--dry-run=client -o yaml | kubectl apply --server-side -f -
 		kubectl apply --server-side -f "$testdata/operator.yaml"
 		kubectl -n monitoring delete pods -l 'app.kubernetes.io/name in (prometheus,alertmanager)' --grace-period=1`,
 		strings.TrimSpace(string(module)), c.testdata()))
 	c.awaitMonitoring()
+}
+
+// configure writes a file of testdata/ to the administrator's directory, with YAML added to it.
+func (c *cluster) configure(name, addition string) {
+	text, err := os.ReadFile(filepath.Join("testdata", name))
+	c.check(err)
+
+	var config, added any
+	c.check(yaml.Unmarshal(text, &config))
+	c.check(yaml.Unmarshal([]byte(addition), &added))
+
+	text, err = yaml.Marshal(merge(config, added))
+	c.check(err)
+	c.check(os.WriteFile(filepath.Join(c.dir, "home", name), text, 0o644))
+}
+
+// merge adds the fields of objects and the items of lists. It changes base.
+func merge(base, added any) any {
+	switch base := base.(type) {
+	case map[string]any:
+		for key, value := range added.(map[string]any) {
+			base[key] = merge(base[key], value)
+		}
+		return base
+	case []any:
+		return append(base, added.([]any)...)
+	default:
+		return added
+	}
 }
 
 func (c *cluster) removeMonitoring() {

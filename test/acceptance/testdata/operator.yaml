@@ -65,15 +65,6 @@ spec:
       bearerTokenFile: /var/run/secrets/kubernetes.io/serviceaccount/token
       tlsConfig: {caFile: /var/run/secrets/kubernetes.io/serviceaccount/ca.crt, serverName: kubernetes}
 ---
-apiVersion: v1
-kind: Secret
-metadata: {name: alertmanager-main, namespace: monitoring}
-stringData:
-  alertmanager.yaml: |
-    route: {receiver: person, group_by: [alertname]}
-    receivers:
-      - {name: person, webhook_configs: [{url: "http://10.0.0.254:9099/"}]}
----
 apiVersion: monitoring.coreos.com/v1
 kind: Alertmanager
 metadata: {name: main, namespace: monitoring}
@@ -85,4 +76,3 @@ spec:
   securityContext: {runAsNonRoot: true, runAsUser: 1000, runAsGroup: 2000, fsGroup: 2000}
   alertmanagerConfigSelector: {}
   alertmanagerConfigNamespaceSelector: {}
-  alertmanagerConfigMatcherStrategy: {type: None}
