@@ -15,6 +15,7 @@ import (
 const prelude = `<!-- lab
 export ETCDCTL_ENDPOINTS=http://10.0.0.1:2379,http://10.0.0.2:2379,http://10.0.0.3:2379
 mkdir -p /var/lib/etcd
+exporter() { etcd_exporter "$@"; }
 -->
 `
 
