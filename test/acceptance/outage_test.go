@@ -4,4 +4,404 @@
 
 package acceptance
 
-func outageScenarios() []scenario { return nil }
+import (
+	"context"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"net"
+	"net/http"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+)
+
+// The pages call the nodes db1 to db3.
+const (
+	runbooks       = "docs/runbooks/README.md"
+	noSpaceRunbook = "docs/runbooks/EtcdAlarmNoSpace.md"
+	quorumHandbook = "docs/operations/quorum-loss.md"
+)
+
+const (
+	// recoveryLimit is the promised time from the first rejected write to a working kubectl create.
+	recoveryLimit = 3 * time.Minute
+
+	// payloadBytes is the size of each object of a flood, without its metadata.
+	payloadBytes = 30_000
+
+	// minKeptShare is the share of the quota that the payload of the events must still fill after
+	// a recovery. That deletes down to 80 %, which includes metadata and all other objects.
+	minKeptShare = 0.7
+)
+
+func outageScenarios() []scenario {
+	return []scenario{
+		{name: "events", run: eventsFillTheQuota, destructive: true},
+		{name: "events-node-off", run: eventsFillTheQuotaWithoutOneNode, destructive: true},
+		{name: "custom-resources", run: customResourcesFillTheQuota, destructive: true},
+		{name: "nothing-installed", run: fullWithNothingInstalled, destructive: true, withoutOperator: true},
+		{name: "two-nodes-lost", run: twoNodesAreLost, destructive: true},
+	}
+}
+
+func eventsFillTheQuota(t *testing.T, c *cluster) {
+	c.installAll()
+
+	expectAutomaticRecovery(t, c, c.newFlood(event))
+}
+
+func eventsFillTheQuotaWithoutOneNode(t *testing.T, c *cluster) {
+	c.installAll()
+
+	// cp1 has Prometheus and the control plane endpoint, so it has to stay. After a restart, its
+	// remediator is the last in the election.
+	c.admin(`kubectl -n etcdops delete pod -l app.kubernetes.io/name=etcd-remediator --field-selector spec.nodeName=cp1`)
+	c.awaitRollout()
+
+	// Most events come first, so that the alarm follows the power cut soon.
+	events := c.newFlood(event)
+	events.write(quotaBytes * 7 / 10 / payloadBytes)
+
+	node := 3
+	elected := c.awaitQuery(`etcdops_remediation_leader{instance!="10.0.0.1:10380"} == 1`)
+	if elected[0].Metric["instance"] == "10.0.0.2:10380" {
+		node = 2
+	}
+	c.powerOff(node)
+	c.record("cp%d, whose remediator was elected, is off", node)
+
+	expectAutomaticRecovery(t, c, events)
+
+	// The runbooks' commands for a workstation must not depend on the node that is off.
+	workstation := strings.Replace(c.block(runbooks, "crictl exec"), "export KUBECONFIG=/etc/kubernetes/admin.conf\n", "", 1) +
+		strings.Replace(c.block(runbooks, "node=db1"), "db1", "cp1", 1)
+	expectText(t, c.admin(workstation+"etcdctl member list; remediator plan recover_space || true"), "started, cp1", "recover_space on cluster prod")
+	expectText(t, c.admin(c.block(runbooks, "--ignore-errors")), "[pod/etcdops-exporter-", "[pod/etcdops-remediator-")
+}
+
+// expectAutomaticRecovery fills the database with events, and then only watches.
+func expectAutomaticRecovery(t *testing.T, c *cluster, events *flood) {
+	began := events.fill()
+
+	outage := c.awaitWrites().Sub(began)
+	c.record("`kubectl create` worked %.0f s after the first rejected write", outage.Seconds())
+	if outage > recoveryLimit {
+		t.Errorf("the outage took %s, want at most %s", outage.Round(time.Second), recoveryLimit)
+	}
+
+	notified := c.awaitNotification("EtcdAlarmNoSpace").Received
+	c.record("the person was notified after %.0f s", notified.Sub(began).Seconds())
+
+	// Any remediator may delete more for as long as the alert is firing.
+	c.awaitQuery(`absent(ALERTS{alertname="EtcdAlarmNoSpace"})`)
+	for node := 1; node <= 3; node++ {
+		log, _ := c.tryRoot(node, remediatorLog)
+		c.logf("the remediator of cp%d:\n%s", node, log)
+	}
+
+	expectFewDeletions(t, c, events)
+	c.awaitWrites()
+}
+
+const remediatorLog = `cat /var/log/pods/etcdops_etcdops-remediator-*/etcd-remediator/*.log`
+
+func expectFewDeletions(t *testing.T, c *cluster, events *flood) {
+	count := c.onNode(1, `etcdctl get --prefix /registry/events/ci/ --count-only -w fields | sed -n 's/^"Count" : //p'`)
+	kept, err := strconv.Atoi(strings.TrimSpace(count))
+	c.check(err)
+
+	share := float64(kept*payloadBytes) / quotaBytes
+	c.record("%d of %d events were kept, whose messages fill %.0f %% of the quota", kept, events.written, 100*share)
+	if share < minKeptShare {
+		t.Errorf("too many events were deleted: want %.0f %% of the quota to stay", 100*minKeptShare)
+	}
+}
+
+func customResourcesFillTheQuota(t *testing.T, c *cluster) {
+	const named = "reports.example.com, mostly in namespace ci"
+
+	c.installAll()
+	c.admin(fmt.Sprintf("kubectl create -f %q\nkubectl wait --for=condition=Established crd/reports.example.com",
+		filepath.Join(c.testdata(), "reports.yaml")))
+
+	began := c.newFlood(report).fill()
+
+	notified := c.awaitNotification("EtcdAlarmNoSpace").Received
+	c.record("the person was notified after %.0f s", notified.Sub(began).Seconds())
+
+	c.awaitAdmin("a remediator names the resource", patience,
+		fmt.Sprintf(`for node in cp1 cp2 cp3; do ssh $node '%s'; done | grep -F %q`, remediatorLog, named))
+	c.record("the remediator's log named `reports.example.com` and its namespace after %.0f s", time.Since(began).Seconds())
+
+	// The runbook, from top to bottom.
+	started := time.Now()
+	expectText(t, c.onNode(1, "exporter status || true"), "NOSPACE", "reports.example.com")
+	expectText(t, c.onNode(1, c.block(noSpaceRunbook, "etcdctl alarm list")), "alarm:NOSPACE")
+
+	recoverSpace := onTerminal(c.block(runbooks, "crictl exec") + c.block(noSpaceRunbook, "remediator run recover_space\n"))
+	expectText(t, c.root(1, recoverSpace+" || true"), "[y/N]", named)
+
+	c.root(1, "set +o pipefail\n"+c.block(noSpaceRunbook, "resource=reports")+
+		"{\n"+c.block(noSpaceRunbook, "kubectl delete")+"} | wc -l")
+	c.root(1, recoverSpace)
+
+	c.record("the runbook ended the outage in %.0f s", c.awaitWrites().Sub(started).Seconds())
+
+	// EtcdQuotaLow shows what is left. The exporter's container must see etcdctl's file.
+	expectText(t, c.onNode(1, c.block("docs/runbooks/EtcdQuotaLow.md", "verify-snapshot")), "keys take up")
+}
+
+func fullWithNothingInstalled(t *testing.T, c *cluster) {
+	events := c.newFlood(event)
+	events.fill()
+
+	output, _ := c.tryAdmin(`helm upgrade --install etcdops dist/etcdops-0.1.0.tgz --namespace etcdops --create-namespace`)
+	expectText(t, output, "database space exceeded")
+
+	c.admin(`install -D dist/etcd_remediator-linux-"$(dpkg --print-architecture)" bin/etcd_remediator`)
+	started := time.Now()
+	expectText(t, c.admin(onTerminal(c.block(noSpaceRunbook, "scp "))), "[y/N]", "etcd accepts writes again")
+	c.record("`kubectl create` worked %.0f s after the program was copied", c.awaitWrites().Sub(started).Seconds())
+
+	expectFewDeletions(t, c, events)
+}
+
+func twoNodesAreLost(t *testing.T, c *cluster) {
+	const etcdContainer = `crictl ps -q --name '^etcd$'`
+
+	c.installAll()
+	c.backUp(1)
+	c.admin(`kubectl create configmap after-the-backup --from-literal=state=kept`)
+
+	survivor := c.root(1, etcdContainer)
+	lost := time.Now()
+	c.powerOff(2)
+	c.powerOff(3)
+
+	var rescue string
+	c.await("cp1 has a rescue snapshot", patience, func() (err error) {
+		rescue, err = c.tryRoot(1, `ls /var/lib/etcd_remediator/rescue/*.db | sed -n 1p`)
+		return err
+	})
+	c.record("the rescue snapshot was there %.0f s after the loss", time.Since(lost).Seconds())
+
+	notified := c.awaitNotification("EtcdQuorumLost").Received
+	c.record("the person was notified after %.0f s", notified.Sub(lost).Seconds())
+
+	// The runbooks' functions must work without an API server.
+	expectText(t, c.onNode(1, "exporter status || true"), "quorum")
+	expectText(t, c.onNode(1, "remediator run snapshot --yes"), "-rescue-")
+
+	step := func(node int, text string) string { return c.root(node, c.block(quorumHandbook, text)) }
+	step(1, "snapshot save /var/lib/etcd/survivor.db")
+	if c.root(1, etcdContainer) == survivor {
+		c.record("the survivor's etcd was not restarted, with kubeadm's probes")
+	} else {
+		c.record("the survivor's etcd was restarted, with kubeadm's probes")
+	}
+
+	// Steps 3 to 6. The nodes have etcdctl and etcdutl already.
+	started := time.Now()
+	file := path.Base(strings.TrimSpace(rescue))
+	step(1, "# on db1\nmkdir -p /etc/kubernetes/stopped")
+	expectHighestRevision(t, step(1, "for file in *.db"), file)
+	c.root(1, strings.Replace(c.block(quorumHandbook, "restore /var/backups/outage/survivor.db"), "survivor.db", file, 1))
+	step(1, "until etcdctl alarm list")
+	step(1, "# on db1\nmv /etc/kubernetes/stopped/kube-")
+	step(1, "until kubectl get nodes")
+
+	expectText(t, c.admin(`kubectl get configmap after-the-backup -o yaml`), "state: kept")
+	c.record("the handbook restored that snapshot in %.0f s, with a ConfigMap that is newer than the last backup", c.awaitWrites().Sub(started).Seconds())
+
+	// Step 7. One old member alone has no quorum.
+	for _, node := range []int{2, 3} {
+		c.powerOn(node)
+		c.await("the old member runs", patience, func() error {
+			_, err := c.tryRoot(node, etcdContainer+" | grep .")
+			return err
+		})
+		step(node, "# on db2 and db3\nmkdir -p /etc/kubernetes/stopped")
+	}
+	step(2, "member add $name")
+	step(3, "member add $name")
+
+	c.onNode(1, "etcdctl endpoint health")
+	c.awaitQuery(`count(etcdops_endpoint_up == 1) == 9`) // three exporters see three members
+	c.record("both nodes rejoined")
+}
+
+// expectHighestRevision checks that the handbook's list of candidates allows the choice of a file.
+func expectHighestRevision(t *testing.T, candidates, file string) {
+	t.Helper()
+
+	revisions := map[string]int{}
+	highest := 0
+	for _, found := range regexp.MustCompile(`(?m)^(\S+) "revision":(\d+)$`).FindAllStringSubmatch(candidates, -1) {
+		revision, _ := strconv.Atoi(found[2])
+		revisions[found[1]] = revision
+		highest = max(highest, revision)
+	}
+
+	if highest == 0 || revisions[file] != highest {
+		t.Errorf("%s does not have the highest revision of %v", file, revisions)
+	}
+}
+
+func expectText(t *testing.T, output string, texts ...string) {
+	t.Helper()
+
+	for _, text := range texts {
+		if !strings.Contains(output, text) {
+			t.Fatalf("the output lacks %q:\n%s", text, output)
+		}
+	}
+}
+
+// onNode is root in a shell that has the functions of the runbooks.
+func (c *cluster) onNode(node int, script string) string {
+	c.t.Helper()
+
+	output, err := c.tryRoot(node, c.block(runbooks, "crictl exec")+script)
+	c.report(fmt.Sprintf("root@cp%d", node), script, output, err)
+	return output
+}
+
+// onTerminal returns a command that runs shell text on a terminal, and answers one question with y.
+func onTerminal(script string) string {
+	return `work=$(mktemp -d)
+trap 'rm -r "$work"' EXIT
+cat >"$work/commands" <<'COMMANDS'
+` + script + `COMMANDS
+answer() {
+	until [ -e "$work/ended" ] || grep -qsF '[y/N]' "$work/screen"; do sleep 0.2; done
+	[ -e "$work/ended" ] || echo y
+	until [ -e "$work/ended" ]; do sleep 0.2; done
+}
+answer | work=$work script -qfe -c 'bash -e "$work/commands"; status=$?; touch "$work/ended"; exit $status' "$work/screen"`
+}
+
+// awaitWrites returns the time at which kubectl create has succeeded.
+func (c *cluster) awaitWrites() time.Time {
+	c.t.Helper()
+
+	c.awaitAdmin("kubectl create works", patience, `kubectl create configmap "probe-$(date +%s%N)" --request-timeout=10s`)
+	return time.Now()
+}
+
+// kind is what a flood creates: the path of a resource, and an object with verbs for its name and payload.
+type kind struct{ path, object string }
+
+var (
+	event = kind{
+		path:   "/api/v1/namespaces/ci/events",
+		object: `{"metadata": {"name": %q}, "involvedObject": {"kind": "Pod", "namespace": "ci", "name": "job"}, "reason": "BackOff", "message": %q}`,
+	}
+	report = kind{
+		path:   "/apis/example.com/v1/namespaces/ci/reports",
+		object: `{"apiVersion": "example.com/v1", "kind": "Report", "metadata": {"name": %q}, "spec": {"text": %q}}`,
+	}
+)
+
+var errNoSpace = errors.New("database space exceeded")
+
+// flood creates objects in the namespace ci through the API server of cp1, one after the other.
+type flood struct {
+	c       *cluster
+	kind    kind
+	client  *http.Client
+	written int
+}
+
+func (c *cluster) newFlood(k kind) *flood {
+	c.admin(`kubectl create namespace ci`)
+
+	// kubeadm makes this certificate a cluster administrator.
+	pki := filepath.Join(c.dir, "nodes/cp1/etc/upper/kubernetes/pki")
+	certificate, err := tls.LoadX509KeyPair(pki+"/apiserver-kubelet-client.crt", pki+"/apiserver-kubelet-client.key")
+	c.check(err)
+	ca, err := os.ReadFile(pki + "/ca.crt")
+	c.check(err)
+
+	config := &tls.Config{Certificates: []tls.Certificate{certificate}, RootCAs: x509.NewCertPool()}
+	config.RootCAs.AppendCertsFromPEM(ca)
+	dial := func(ctx context.Context, network, address string) (conn net.Conn, err error) {
+		err = c.inNetwork(func() error {
+			conn, err = new(net.Dialer).DialContext(ctx, network, address)
+			return err
+		})
+		return conn, err
+	}
+
+	transport := &http.Transport{TLSClientConfig: config, DialContext: dial}
+	return &flood{c: c, kind: k, client: &http.Client{Timeout: time.Minute, Transport: transport}}
+}
+
+// fill writes until etcd is full, and returns the time of the first write that it rejected for that.
+func (f *flood) fill() time.Time {
+	f.write(math.MaxInt)
+	rejected := time.Now()
+
+	// A small write may still succeed until the alarm has reached all members.
+	f.c.await("etcd has raised NOSPACE", patience, func() error {
+		_, err := f.c.tryRoot(1, f.c.block(runbooks, "crictl exec")+"etcdctl alarm list | grep NOSPACE")
+		return err
+	})
+	return rejected
+}
+
+// write creates objects until there are this many, or etcd is full. It outlasts other errors, such
+// as those during an election.
+func (f *flood) write(total int) {
+	f.c.await("the objects are written", patience, func() error {
+		for f.written < total {
+			err := f.create()
+			if errors.Is(err, errNoSpace) {
+				return nil
+			}
+			if err != nil {
+				f.c.logf("after %d objects: %v", f.written, err)
+				return err
+			}
+			f.written++
+		}
+		return nil
+	})
+	f.c.logf("%d objects are written", f.written)
+}
+
+func (f *flood) create() error {
+	object := fmt.Sprintf(f.kind.object, strings.ToLower(rand.Text()), strings.Repeat("x", payloadBytes))
+	request, err := http.NewRequestWithContext(f.c.ctx, http.MethodPost, "https://10.0.0.1:6443"+f.kind.path, strings.NewReader(object))
+	if err != nil {
+		return err
+	}
+	request.Header.Set("Content-Type", "application/json")
+
+	response, err := f.client.Do(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+
+	answer, err := io.ReadAll(response.Body)
+	switch {
+	case err != nil:
+		return err
+	case response.StatusCode == http.StatusCreated:
+		return nil
+	case strings.Contains(string(answer), errNoSpace.Error()):
+		return errNoSpace
+	default:
+		return fmt.Errorf("%s: %.300s", response.Status, answer)
+	}
+}
