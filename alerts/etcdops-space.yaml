@@ -15,6 +15,7 @@ groups:
           ) == 1
           or on (cluster, etcd_job)
           max by (cluster, etcd_job) (cluster_alarm:etcd_alarm_active:max{alarm="NOSPACE"})
+        keep_firing_for: "1m"
         labels:
           severity: "critical"
       - expr: |

@@ -1812,6 +1812,7 @@ spec:
             ) == 1
             or on (cluster, etcd_job)
             max by (cluster, etcd_job) (cluster_alarm:etcd_alarm_active:max{alarm="NOSPACE"})
+          keep_firing_for: "1m"
           labels:
             namespace: "etcdops"
             severity: "critical"

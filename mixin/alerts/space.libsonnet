@@ -14,6 +14,9 @@ function(config) [
       or on (%(clusterLabels)s)
       max by (%(clusterLabels)s) (cluster_alarm:etcd_alarm_active:max{alarm="NOSPACE"})
     ||| % config { alarms: sources(config).current('etcdops_alarm_active', ['alarm="NOSPACE"']) },
+    // The remediator can end the outage within Alertmanager's group_wait, and an alert that has
+    // resolved by then reaches nobody.
+    keep_firing_for: '1m',
     labels: { severity: 'critical' },
     annotations: {
       summary: 'The etcd database is full: all writes fail.',
