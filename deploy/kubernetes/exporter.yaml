@@ -3,24 +3,6 @@
 # See docs/install-kubernetes.md.
 ---
 apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: etcdops-exporter
-  namespace: etcdops
-  labels:
-    app.kubernetes.io/name: etcd-exporter
-    app.kubernetes.io/instance: etcdops
-    app.kubernetes.io/part-of: etcdops
-    app.kubernetes.io/version: "0.1.0"
-data:
-  etcdops.yml: |
-    clusters:
-    - discover: true
-      exporter_per_member: true
-      kubeadm_manifest: /etc/kubernetes/manifests/etcd.yaml
-      name: prod
----
-apiVersion: v1
 kind: Service
 metadata:
   name: etcdops-exporter
@@ -51,6 +33,8 @@ metadata:
     app.kubernetes.io/part-of: etcdops
     app.kubernetes.io/version: "0.1.0"
 spec:
+  updateStrategy:
+    rollingUpdate: {maxUnavailable: 2} # with 1, a node that is off would stop every upgrade
   selector:
     matchLabels:
       app.kubernetes.io/name: etcd-exporter
@@ -63,7 +47,12 @@ spec:
         app.kubernetes.io/part-of: etcdops
         app.kubernetes.io/version: "0.1.0"
       annotations:
-        checksum/config: 8cdae926c73562fc1bcbce5d728e9bfcd3257a7a30b180e00b0013fbe7d4105f
+        etcdops/etcdops.yml: |
+          clusters:
+          - discover: true
+            exporter_per_member: true
+            kubeadm_manifest: /etc/kubernetes/manifests/etcd.yaml
+            name: prod
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -131,8 +120,11 @@ spec:
             - key: tls.key
               path: tls.key
             secretName: etcdops-exporter
-        - configMap:
-            name: etcdops-exporter
+        - downwardAPI:
+            items:
+            - fieldRef:
+                fieldPath: metadata.annotations['etcdops/etcdops.yml']
+              path: etcdops.yml
           name: config
         - hostPath:
             path: /etc/kubernetes/pki/apiserver-etcd-client.crt

@@ -3,77 +3,6 @@
 # See docs/install-kubernetes.md.
 ---
 apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: etcdops-remediator
-  namespace: etcdops
-  labels:
-    app.kubernetes.io/name: etcd-remediator
-    app.kubernetes.io/instance: etcdops
-    app.kubernetes.io/part-of: etcdops
-    app.kubernetes.io/version: "0.1.0"
-data:
-  etcdops.yml: |
-    clusters:
-    - discover: true
-      exporter_per_member: true
-      kubeadm_manifest: /etc/kubernetes/manifests/etcd.yaml
-      name: prod
-    remediation:
-      admin_token_file: /etc/etcdops/web/admin
-      bearer_token_file: /etc/etcdops/web/bearer
-      policies:
-      - action: prune_events
-        clusters:
-        - prod
-        matchers:
-        - alertname="EtcdKeysFlood"
-        - group="events"
-        name: flood
-        prune_events:
-          older_than: 30m
-        require_snapshot: "off"
-      - accept_unknown_disk: true
-        action: recover_space
-        clusters:
-        - prod
-        matchers:
-        - alertname="EtcdAlarmNoSpace"
-        name: full
-        prune_events: {}
-        require_snapshot: "off"
-      - accept_unknown_disk: true
-        action: recover_space
-        clusters:
-        - prod
-        cooldown: 10m
-        matchers:
-        - alertname="EtcdQuotaLow"
-        - severity="critical"
-        max_runs_per_day: 48
-        min_quota_used: 0.5
-        name: prevent
-        prune_events:
-          older_than: 30m
-        require_snapshot: "off"
-      - accept_unknown_disk: true
-        action: defrag
-        clusters:
-        - prod
-        matchers:
-        - alertname="EtcdFragmented"
-        name: reclaim
-      - action: snapshot
-        clusters:
-        - prod
-        matchers:
-        - alertname="EtcdQuorumLost"
-        name: rescue
-      state_dir: /var/lib/etcd_remediator
-  web.yml: |
-    tls_server_config: {cert_file: /etc/etcdops/web/tls.crt, key_file: /etc/etcdops/web/tls.key}
----
-apiVersion: v1
 kind: Service
 metadata:
   name: etcdops-remediator
@@ -104,6 +33,8 @@ metadata:
     app.kubernetes.io/part-of: etcdops
     app.kubernetes.io/version: "0.1.0"
 spec:
+  updateStrategy:
+    rollingUpdate: {maxUnavailable: 2} # with 1, a node that is off would stop every upgrade
   selector:
     matchLabels:
       app.kubernetes.io/name: etcd-remediator
@@ -116,7 +47,65 @@ spec:
         app.kubernetes.io/part-of: etcdops
         app.kubernetes.io/version: "0.1.0"
       annotations:
-        checksum/config: 07cf5f934819b51d35c64c97ca1229101b7aae07bb861906d1809784d3bed358
+        etcdops/etcdops.yml: |
+          clusters:
+          - discover: true
+            exporter_per_member: true
+            kubeadm_manifest: /etc/kubernetes/manifests/etcd.yaml
+            name: prod
+          remediation:
+            admin_token_file: /etc/etcdops/web/admin
+            bearer_token_file: /etc/etcdops/web/bearer
+            policies:
+            - action: prune_events
+              clusters:
+              - prod
+              matchers:
+              - alertname="EtcdKeysFlood"
+              - group="events"
+              name: flood
+              prune_events:
+                older_than: 30m
+              require_snapshot: "off"
+            - accept_unknown_disk: true
+              action: recover_space
+              clusters:
+              - prod
+              matchers:
+              - alertname="EtcdAlarmNoSpace"
+              name: full
+              prune_events: {}
+              require_snapshot: "off"
+            - accept_unknown_disk: true
+              action: recover_space
+              clusters:
+              - prod
+              cooldown: 10m
+              matchers:
+              - alertname="EtcdQuotaLow"
+              - severity="critical"
+              max_runs_per_day: 48
+              min_quota_used: 0.5
+              name: prevent
+              prune_events:
+                older_than: 30m
+              require_snapshot: "off"
+            - accept_unknown_disk: true
+              action: defrag
+              clusters:
+              - prod
+              matchers:
+              - alertname="EtcdFragmented"
+              name: reclaim
+            - action: snapshot
+              clusters:
+              - prod
+              matchers:
+              - alertname="EtcdQuorumLost"
+              name: rescue
+            state_dir: /var/lib/etcd_remediator
+        etcdops/web.yml: |
+          tls_server_config: {cert_file: /etc/etcdops/web/tls.crt, key_file: /etc/etcdops/web/tls.key}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -180,8 +169,14 @@ spec:
             - {name: manifest, mountPath: /etc/kubernetes/manifests/etcd.yaml, readOnly: true}
             - {name: etcd-data, mountPath: /var/lib/etcd, readOnly: true}
       volumes:
-        - configMap:
-            name: etcdops-remediator
+        - downwardAPI:
+            items:
+            - fieldRef:
+                fieldPath: metadata.annotations['etcdops/etcdops.yml']
+              path: etcdops.yml
+            - fieldRef:
+                fieldPath: metadata.annotations['etcdops/web.yml']
+              path: web.yml
           name: config
         - name: web
           secret:

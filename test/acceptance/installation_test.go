@@ -97,7 +97,7 @@ func healthyWithRemediatorAndDrill(t *testing.T, c *cluster) {
 	c.installAll()
 
 	began := time.Now()
-	c.admin(c.block(guide, "--set drill.enabled=true"))
+	expectText(t, c.admin(c.block(guide, "--set drill.enabled=true")), "drill succeeded")
 	c.record("the drill's Job restored a backup that only root on cp2 can read, in %s", since(began))
 
 	c.awaitRollout()

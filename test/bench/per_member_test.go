@@ -92,23 +92,7 @@ func BenchmarkPerMember(b *testing.B) {
 
 // writeNodeConfig writes the configuration for the host of a member, with the policies of the chart.
 func writeNodeConfig(b *testing.B, l *lab.Lab, m *lab.Member, perMember bool) (file string) {
-	text, err := os.ReadFile("../../deploy/helm/etcdops/values.yaml")
-	must(b, err)
-	var values struct {
-		Remediator struct {
-			Policies map[string]map[string]any `json:"policies"`
-		} `json:"remediator"`
-	}
-	must(b, yaml.Unmarshal(text, &values))
-
-	var policies []map[string]any
-	for name, policy := range values.Remediator.Policies {
-		policy["name"] = name
-		policy["clusters"] = []string{"prod"}
-		policies = append(policies, policy)
-	}
-
-	text, err = yaml.Marshal(map[string]any{"remediation": map[string]any{"state_dir": "state", "policies": policies}})
+	text, err := yaml.Marshal(map[string]any{"remediation": map[string]any{"state_dir": "state", "policies": shippedPolicies(b)}})
 	must(b, err)
 	text = fmt.Appendf(text, "clusters: [{name: prod, endpoints: [%q], discover: true, exporter_per_member: %t, tls: {ca_file: %q, cert_file: %q, key_file: %q}}]\n",
 		m.ClientURL(), perMember, l.CAFile(), l.ClientCert(), l.ClientKey())

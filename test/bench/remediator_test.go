@@ -147,19 +147,20 @@ func firing(alert, cluster string) string {
 
 // shippedPolicies returns the policies of the Helm chart, for the cluster prod.
 func shippedPolicies(b *testing.B) []map[string]any {
-	text, err := os.ReadFile("../../deploy/kubernetes/remediator.yaml")
+	text, err := os.ReadFile("../../deploy/helm/etcdops/values.yaml")
 	must(b, err)
-
-	var configMap struct{ Data map[string]string }
-	var config struct {
-		Remediation struct{ Policies []map[string]any }
+	var values struct {
+		Remediator struct {
+			Policies map[string]map[string]any `json:"policies"`
+		} `json:"remediator"`
 	}
-	first := strings.Split(string(text), "---\n")[1]
-	must(b, yaml.Unmarshal([]byte(first), &configMap))
-	must(b, yaml.Unmarshal([]byte(configMap.Data["etcdops.yml"]), &config))
+	must(b, yaml.Unmarshal(text, &values))
 
-	if len(config.Remediation.Policies) == 0 {
-		b.Fatal("the first object of deploy/kubernetes/remediator.yaml has no policies")
+	var policies []map[string]any
+	for name, policy := range values.Remediator.Policies {
+		policy["name"] = name
+		policy["clusters"] = []string{"prod"}
+		policies = append(policies, policy)
 	}
-	return config.Remediation.Policies
+	return policies
 }

@@ -226,7 +226,7 @@ func TestWebhooks(t *testing.T) {
 func TestPolicyFields(t *testing.T) {
 	const prefix = ",remediator.policies."
 	set := "remediator.enabled=true" + prefix + "prevent.min_quota_used=0.7" + prefix + "prevent.allow_small_cluster=true" + prefix + "flood=null"
-	config := parseYAML(t, decode(t, kubeadm(t, true).helm(t, set).manifests).configs[remediator].Data["etcdops.yml"])
+	config := parseYAML(t, decode(t, kubeadm(t, true).helm(t, set).manifests).pods[remediator].Annotations["etcdops/etcdops.yml"])
 
 	policies := mapping{}
 	for _, policy := range field[[]any](config, "remediation", "policies") {
@@ -276,6 +276,8 @@ func TestInvalidValues(t *testing.T) {
 		"exporter.args={--config.file=x}":                           "exporter.args",
 		"cluster.name=a b":                                          "name",
 		"backups.directory=backups":                                 "directory",
+		"backups.interval=1day":                                     "interval",
+		"remediator.policies.reclaim.cooldown=12":                   "cooldown",
 		"backups.intervall=1h":                                      "intervall",
 		"backups.directory=/b,exporter.metricsOnly=true":            "backups need the exporter",
 		"nodeAddresses={10.0.0.1:10380}":                            "nodeAddresses",

@@ -90,6 +90,8 @@ type pod struct {
 	node    int
 	dir     string
 	spec    corev1.PodSpec
+
+	annotations map[string]string
 }
 
 func newPod(t testing.TB, o *objects, name string, w *world, node int) *pod {
@@ -99,7 +101,7 @@ func newPod(t testing.TB, o *objects, name string, w *world, node int) *pod {
 	t.Cleanup(func() { must(t, os.RemoveAll(dir)) })
 	must(t, os.Chmod(dir, 0o755))
 
-	p := &pod{t: t, world: w, objects: o, node: node, dir: dir, spec: o.pods[name].Spec}
+	p := &pod{t: t, world: w, objects: o, node: node, dir: dir, spec: o.pods[name].Spec, annotations: o.pods[name].Annotations}
 	for _, mount := range p.spec.Containers[0].VolumeMounts {
 		for _, volume := range p.spec.Volumes {
 			if volume.Name == mount.Name {
@@ -126,6 +128,11 @@ func (p *pod) mount(volume corev1.Volume, path string) {
 		p.writeSecret(path, volume.Secret.SecretName, volume.Secret.Items, *volume.Secret.DefaultMode)
 	case volume.ConfigMap != nil:
 		p.writeConfigMap(path, volume.ConfigMap.Name)
+	case volume.DownwardAPI != nil:
+		for _, item := range volume.DownwardAPI.Items {
+			annotation := strings.Split(item.FieldRef.FieldPath, "'")[1]
+			p.write(filepath.Join(path, item.Path), []byte(p.inside(p.annotations[annotation])), 0o644)
+		}
 	case volume.Projected != nil:
 		for _, source := range volume.Projected.Sources {
 			if source.Secret != nil {

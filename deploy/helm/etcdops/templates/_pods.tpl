@@ -59,6 +59,21 @@ Each pod has one list of its files, as YAML. An item has the fields of a volume,
 {{- end }}
 {{- end }}
 
+{{/*
+The configuration of a DaemonSet is an annotation of its pods. A ConfigMap would also change in the
+pods that still run, so that a mistake would break all of them, not just the first new ones.
+The argument is a list of file names.
+*/}}
+{{- define "etcdops.configFiles" }}
+- name: config
+  mountPath: /etc/etcdops/config
+  downwardAPI:
+    items:
+      {{- range . }}
+      - {path: {{ . }}, fieldRef: {fieldPath: "metadata.annotations['etcdops/{{ . }}']"}}
+      {{- end }}
+{{- end }}
+
 {{/* What `kubeadm_manifest` reads. The arguments are the root context and the program's values. */}}
 {{- define "etcdops.kubeadmFiles" -}}
 {{- $kubeadm := (index . 0).Values.kubeadm -}}

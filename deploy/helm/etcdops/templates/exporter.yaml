@@ -1,7 +1,7 @@
 {{- define "etcdops.exporterFiles" }}
 {{- include "etcdops.exporterWebFiles" . }}
 {{- if not .Values.exporter.metricsOnly }}
-- {name: config, mountPath: /etc/etcdops/config, configMap: {name: {{ include "etcdops.name" . }}-exporter}}
+{{- include "etcdops.configFiles" (list "etcdops.yml") }}
 {{- include "etcdops.kubeadmFiles" (list . .Values.exporter) }}
 {{- include "etcdops.secretFiles" . }}
 - {name: scratch, mountPath: /var/tmp, writable: true, emptyDir: {}}
@@ -17,18 +17,7 @@
 {{- if and .Values.enabled .Values.exporter.enabled }}
 {{- $component := list . "exporter" }}
 {{- $metricsOnly := .Values.exporter.metricsOnly }}
-{{- $config := include "etcdops.exporterConfig" . }}
 {{- $files := include "etcdops.exporterFiles" . }}
-{{- if not $metricsOnly }}
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  {{- include "etcdops.metadata" $component | nindent 2 }}
-data:
-  etcdops.yml: |
-    {{- $config | nindent 4 }}
----
-{{- end }}
 # No pod can be scheduled while etcd is down, so every control plane node already has one.
 apiVersion: apps/v1
 kind: DaemonSet
@@ -39,6 +28,8 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
+  updateStrategy:
+    rollingUpdate: {maxUnavailable: 2} # with 1, a node that is off would stop every upgrade
   selector:
     matchLabels:
       {{- include "etcdops.selector" $component | nindent 6 }}
@@ -47,7 +38,10 @@ spec:
       labels:
         {{- include "etcdops.labels" $component | nindent 8 }}
       annotations:
-        checksum/config: {{ sha256sum $config }}
+        {{- if not $metricsOnly }}
+        etcdops/etcdops.yml: |
+          {{- include "etcdops.exporterConfig" . | nindent 10 }}
+        {{- end }}
         {{- with .Values.annotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

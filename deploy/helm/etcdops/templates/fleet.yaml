@@ -17,7 +17,7 @@ data:
   etcdops.yml: |
     cluster_files: [/etc/etcdops/clusters/*.yml]
 ---
-# The programs follow these files, so the pods have no checksum of them.
+# The programs follow these files without a restart.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -1,6 +1,6 @@
 {{- define "etcdops.remediatorFiles" }}
 {{- $state := .Values.remediator.stateDirectory }}
-- {name: config, mountPath: /etc/etcdops/config, configMap: {name: {{ include "etcdops.name" . }}-remediator}}
+{{- include "etcdops.configFiles" (list "etcdops.yml" "web.yml") }}
 - {name: web, mountPath: /etc/etcdops/web, secret: {secretName: {{ include "etcdops.secret" (list . "remediator") }}, defaultMode: 0440}}
 - {name: state, mountPath: {{ $state }}, writable: true, hostPath: {path: {{ $state }}, type: DirectoryOrCreate}}
 - {name: scratch, mountPath: /var/tmp, writable: true, emptyDir: {}}
@@ -18,18 +18,7 @@
 
 {{- if and .Values.enabled .Values.remediator.enabled }}
 {{- $component := list . "remediator" }}
-{{- $config := include "etcdops.remediatorConfig" . }}
 {{- $files := include "etcdops.remediatorFiles" . }}
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  {{- include "etcdops.metadata" $component | nindent 2 }}
-data:
-  etcdops.yml: |
-    {{- $config | nindent 4 }}
-  web.yml: |
-    tls_server_config: {cert_file: /etc/etcdops/web/tls.crt, key_file: /etc/etcdops/web/tls.key}
----
 # Alertmanager notifies all pods. They elect one that acts, and each keeps its state on its node.
 apiVersion: apps/v1
 kind: DaemonSet
@@ -40,6 +29,8 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
+  updateStrategy:
+    rollingUpdate: {maxUnavailable: 2} # with 1, a node that is off would stop every upgrade
   selector:
     matchLabels:
       {{- include "etcdops.selector" $component | nindent 6 }}
@@ -48,7 +39,10 @@ spec:
       labels:
         {{- include "etcdops.labels" $component | nindent 8 }}
       annotations:
-        checksum/config: {{ sha256sum $config }}
+        etcdops/etcdops.yml: |
+          {{- include "etcdops.remediatorConfig" . | nindent 10 }}
+        etcdops/web.yml: |
+          tls_server_config: {cert_file: /etc/etcdops/web/tls.crt, key_file: /etc/etcdops/web/tls.key}
         {{- with .Values.annotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
