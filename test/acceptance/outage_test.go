@@ -235,7 +235,10 @@ func twoNodesAreLost(t *testing.T, c *cluster) {
 	step(2, "member add $name")
 	step(3, "member add $name")
 
-	c.onNode(1, "etcdctl endpoint health")
+	c.await("all members are healthy", patience, func() error {
+		_, err := c.tryRoot(1, c.block(runbooks, "crictl exec")+"etcdctl endpoint health")
+		return err
+	})
 	c.awaitQuery(`count(etcdops_endpoint_up == 1) == 9`) // three exporters see three members
 	c.record("both nodes rejoined")
 }
