@@ -99,7 +99,18 @@ func (c *cluster) prepare(s scenario) {
 	} else {
 		c.startMonitoring()
 	}
+	c.shrinkDatabase()
 	c.person = c.listen()
+}
+
+// shrinkDatabase removes what the operator's large resource definitions and earlier scenarios have
+// left behind. With so small a quota, that would rightly raise EtcdFragmented.
+func (c *cluster) shrinkDatabase() {
+	c.root(1, `revision=$(`+localEtcdctl+` get health -w fields | sed -n 's/^"Revision" : //p')
+		`+localEtcdctl+` compact --physical "$revision" || true # the API server may have done so`)
+	for node := 1; node <= 3; node++ {
+		c.root(node, localEtcdctl+` defrag --command-timeout=1m`)
+	}
 }
 
 func (c *cluster) startNodes() {
