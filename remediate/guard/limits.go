@@ -22,7 +22,7 @@ const (
 
 func paused(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
 	if l := c.Ledger; !l.Paused.IsZero() {
-		return remediate.Refuse("paused by %s since %s: resume to continue (POST /-/resume)", cmp.Or(l.PausedBy, "an unknown user"), l.Paused.UTC().Format(time.RFC3339))
+		return remediate.Refuse("paused by %s since %s: to continue, run etcd_remediator resume (POST /-/resume)", cmp.Or(l.PausedBy, "an unknown user"), l.Paused.UTC().Format(time.RFC3339))
 	}
 	return nil
 }
@@ -85,7 +85,7 @@ func (o Options) window(_ context.Context, c *remediate.Cluster, _ *remediate.St
 // breaker refuses after runs that achieved almost nothing.
 func breaker(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
 	if why := c.Ledger.Breaker(c.Name, c.Policy.Account()); why != "" {
-		return remediate.Refuse("the circuit breaker is open: %s: find out why, then resume (POST /-/resume)", why)
+		return remediate.Refuse("the circuit breaker is open: %s: find out why, then run etcd_remediator resume (POST /-/resume)", why)
 	}
 	return nil
 }
