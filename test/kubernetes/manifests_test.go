@@ -176,11 +176,11 @@ func TestSecretsAreKept(t *testing.T) {
 func TestOperatorLabels(t *testing.T) {
 	const start = "{apiVersion: monitoring.coreos.com/v1, metadata: {name: main, namespace: monitoring}, "
 	cluster := kubeadm(t, true,
-		start+"kind: Prometheus, spec: {ruleSelector: {matchLabels: {release: mine}}, podMonitorSelector: {}}}",
+		start+"kind: Prometheus, spec: {ruleSelector: {matchLabels: {release: mine}}, podMonitorSelector: {matchExpressions: [{key: role, operator: In, values: [pods]}]}}}",
 		start+"kind: Alertmanager, spec: {alertmanagerConfigSelector: {matchLabels: {route: main}}}}")
 
 	o := decode(t, cluster.helm(t, "remediator.enabled=true").manifests)
-	if o.rules.Labels["release"] != "mine" || o.route.Labels["route"] != "main" {
+	if o.rules.Labels["release"] != "mine" || o.rules.Labels["role"] != "pods" || o.route.Labels["route"] != "main" {
 		t.Errorf("the rules have the labels %v, and the route %v", o.rules.Labels, o.route.Labels)
 	}
 
@@ -289,6 +289,8 @@ func TestInvalidValues(t *testing.T) {
 		"remediator.enabled=true,remediator.policies.ful.mode=plan": "remediator.policies.ful has no action",
 		"remediator.enabled=true,exporter.metricsOnly=true":         "the remediator needs the exporter",
 		"remediator.enabled=true,nodeSelector.disk=fast":            "nodeAddresses is empty",
+		"remediator.enabled=true,exporter.port=10380":               "remediator.port",
+		"remediator.enabled=true,remediator.policies=null":          "remediator.policies is empty",
 		"drill.enabled=true":                                        "set backups.directory",
 		"drill.enabled=true,backups.directory=/b":                   "drill.node is empty",
 		"drill.enabled=true,backups.directory=/b,drill.node=cp":     `there is no node "cp"`,

@@ -36,7 +36,7 @@
 
 {{/* `remediation.policies`, as a YAML list. */}}
 {{- define "etcdops.policies" -}}
-{{- $byName := deepCopy .Values.remediator.policies -}}
+{{- $byName := deepCopy (required "remediator.policies is empty: keep at least one, or set remediator.enabled=false" .Values.remediator.policies) -}}
 {{- if and .Values.exporter.enabled .Values.backups.directory -}}
   {{- $backup := dict "matchers" list "action" "snapshot" "snapshot" (dict "store" "local") "clusters" (list .Values.cluster.name) -}}
   {{- $_ := set $byName "backup" (mergeOverwrite $backup ($byName.backup | default dict)) -}}

@@ -101,7 +101,13 @@ imagePullPolicy: {{ $image.pullPolicy }}
 
     {{- if eq (len $found) 1 -}}
       {{- range list "ruleSelector" "podMonitorSelector" "scrapeConfigSelector" "alertmanagerConfigSelector" -}}
-        {{- $labels = merge $labels (dig "spec" . "matchLabels" dict (first $found)) -}}
+        {{- $selector := get (first $found).spec . | default dict -}}
+        {{- $labels = merge $labels ($selector.matchLabels | default dict) -}}
+        {{- range $selector.matchExpressions -}}
+          {{- if has .operator (list "In" "Exists") -}}
+            {{- $labels = merge $labels (dict .key (.values | default (list "etcdops") | first)) -}}
+          {{- end -}}
+        {{- end -}}
       {{- end -}}
     {{- end -}}
   {{- end -}}

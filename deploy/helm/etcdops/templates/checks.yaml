@@ -24,6 +24,9 @@
   {{- if not (or $hasCertificate $onlyFleet) }}
     {{- fail "the remediator needs the exporter with a certificate: set exporter.enabled=true and exporter.metricsOnly=false" }}
   {{- end }}
+  {{- if eq (int .Values.remediator.port) (int .Values.exporter.port) }}
+    {{- fail "remediator.port is the same as exporter.port: both use the network of the node, so change one" }}
+  {{- end }}
   {{- if not (include "etcdops.nodeAddresses" .) }}
     {{- fail "nodeAddresses is empty and Helm found no node that matches nodeSelector (helm template and Argo CD cannot look): list the InternalIP of each control plane node, as in --set 'nodeAddresses={10.0.0.1,10.0.0.2,10.0.0.3}'" }}
   {{- end }}
