@@ -54,7 +54,7 @@ func healthyOnlyRules(_ *testing.T, c *cluster) {
 	c.admin(c.block("README.md", "--set exporter.enabled=false"))
 	c.admin(c.block(guide, "--set exporter.enabled=false"))
 
-	c.awaitQuery(`cluster:apiserver_quota:used > 0`)
+	c.awaitQuery(`cluster_member:etcdops_quota:used{source="apiserver"} > 0`)
 	c.record("the rules have the size of the database from the API servers")
 	c.staysQuiet()
 }
