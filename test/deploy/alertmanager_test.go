@@ -18,6 +18,8 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
+const kubernetesGuide = "install-kubernetes.md"
+
 // TestRoutes: every alert is sent to the receiver of its severity. The triggers are sent to
 // the remediator, too, and the heartbeat to the remediator only.
 func TestRoutes(t *testing.T) {
@@ -38,7 +40,7 @@ func TestRoutes(t *testing.T) {
 // TestDocumentedRoutes adds the routes of the documentation to a configuration whose root receiver
 // is the pager. People must still receive every alert but the heartbeat.
 func TestDocumentedRoutes(t *testing.T) {
-	for _, page := range []string{"remediator.md", "alerting.md"} {
+	for _, page := range []string{"remediator.md", kubernetesGuide} {
 		t.Run(page, func(t *testing.T) {
 			file := documentedRoutes(t, page)
 			for _, r := range alerts(t, "alerts/*.yaml") {
@@ -48,7 +50,9 @@ func TestDocumentedRoutes(t *testing.T) {
 					t.Errorf("%v is sent to %s", r.labels(), got)
 				}
 
-				needed := isHeartbeat || r.isTrigger()
+				// The chart routes only the alerts that its policies match.
+				hasNoPolicy := page == kubernetesGuide && (r.Alert == "EtcdBackupStale" || r.Alert == "EtcdCompactionStalled")
+				needed := isHeartbeat || r.isTrigger() && !hasNoPolicy
 				if needed && !strings.Contains(got, remediator) {
 					t.Errorf("%v is sent to %s, and not to the remediator", r.labels(), got)
 				}
@@ -63,7 +67,7 @@ func TestUnknownEtcd(t *testing.T) {
 	files := map[string]string{
 		"alertmanager.yml": alertmanagerFile,
 		"remediator.md":    documentedRoutes(t, "remediator.md"),
-		"alerting.md":      documentedRoutes(t, "alerting.md"),
+		kubernetesGuide:    documentedRoutes(t, kubernetesGuide),
 	}
 	triggers := slices.DeleteFunc(alerts(t, "alerts/*.yaml"), func(r rule) bool { return !r.isTrigger() })
 
@@ -85,16 +89,20 @@ func documentedRoutes(t *testing.T, page string) string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(root, "docs", page))
 	must(t, err)
-	_, config, _ := strings.Cut(string(text), "```yaml\nreceivers:\n")
-	config, _, _ = strings.Cut(config, "```")
+	block := regexp.MustCompile("(?s)```yaml\n((?:receivers|route):\n.*?)```").FindSubmatch(text)
+	if block == nil {
+		t.Fatalf("%s has no routes", page)
+	}
+	config := strings.TrimPrefix(string(block[1]), "receivers:\n")
 	config = strings.Replace(config, "route:\n", "route:\n  receiver: pager\n", 1)
 
-	// prometheus-operator turns an AlertmanagerConfig into a first route that continues.
-	var matchers []string
-	for _, found := range regexp.MustCompile(`{name: (\w+), matchType: "(.+)", value: "?([^"]*?)"?}`).FindAllSubmatch(text, -1) {
-		matchers = append(matchers, fmt.Sprintf("'%s%s%q'", found[1], found[2], found[3]))
-	}
-	if matchers != nil {
+	// prometheus-operator turns the chart's AlertmanagerConfig into a first route that continues.
+	if page == kubernetesGuide {
+		var matchers []string
+		for _, found := range regexp.MustCompile(`{name: (\w+), matchType: "(.+)", value: "?([^"]*?)"?}`).FindAllStringSubmatch(alertmanagerConfig(t), -1) {
+			matchers = append(matchers, fmt.Sprintf("'%s%s%q'", found[1], found[2], found[3]))
+		}
+
 		route := fmt.Sprintf("    - {matchers: [%s], receiver: %s, continue: true}\n", strings.Join(matchers, ", "), remediator)
 		config = "  - name: " + remediator + "\n" + strings.Replace(config, "routes:\n", "routes:\n"+route, 1)
 	}

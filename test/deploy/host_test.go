@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -105,8 +106,17 @@ func TestRelease(t *testing.T) {
 	first := release(t, "1.2.0", "etcd_exporter", "etcd_remediator", name)
 	chart, err := loader.Load(filepath.Join(first, "etcdops-1.2.0.tgz"))
 	must(t, err)
-	if chart.Metadata.Version != "1.2.0" || chart.Metadata.AppVersion != "1.2.0" || len(chart.Files) < 10 {
-		t.Errorf("the chart has %d files and %+v", len(chart.Files), chart.Metadata)
+	if chart.Metadata.Version != "1.2.0" || chart.Metadata.AppVersion != "1.2.0" {
+		t.Errorf("the chart has %+v", chart.Metadata)
+	}
+	var packed []string
+	for _, file := range chart.Files {
+		packed = append(packed, file.Name)
+	}
+	for _, want := range []string{"files/rules.yaml", "files/thresholds.yaml", "files/dashboards/etcdops-overview.json"} {
+		if !slices.Contains(packed, want) {
+			t.Errorf("the chart has the files %v, but not %s", packed, want)
+		}
 	}
 	for name, secrets := range map[string]bool{"etcd_exporter": true, "etcd_remediator": true, name: false} {
 		index, err := os.ReadFile(filepath.Join(first, "images", name, "index.json"))

@@ -70,18 +70,16 @@ func TestKubePrometheusStack(t *testing.T) {
 }
 
 // operatorMatcher finds the alert names in the route of an AlertmanagerConfig.
-var operatorMatcher = regexp.MustCompile(`name: alertname, matchType: "=~", value: (\S+)}`)
+var operatorMatcher = regexp.MustCompile(`name: alertname, matchType: "=~", value: "(\S+)"}`)
 
-// TestAlertmanagerConfig checks that the route of the object in docs/alerting.md matches alerts
+// TestAlertmanagerConfig checks that the route of the chart's object matches alerts
 // for prometheus-operator. The operator adds a matcher for the namespace of the object.
 func TestAlertmanagerConfig(t *testing.T) {
-	text, err := os.ReadFile(filepath.Join(root, "docs", "alerting.md"))
-	must(t, err)
-	_, object, _ := strings.Cut(string(text), "kind: AlertmanagerConfig\n")
+	object := alertmanagerConfig(t)
 	namespace := regexp.MustCompile(`namespace: (\S+)`).FindStringSubmatch(object)
 	names := operatorMatcher.FindStringSubmatch(object)
 	if namespace == nil || names == nil {
-		t.Fatal("docs/alerting.md has no AlertmanagerConfig with a namespace and a matcher")
+		t.Fatal("the manifests have no AlertmanagerConfig with a namespace and a matcher")
 	}
 	rules := slices.Concat(alerts(t, "deploy/prometheus-operator/rules.yaml"), alerts(t, "deploy/prometheus-operator/remediation/rules.yaml"))
 	for name := range strings.SplitSeq(names[1], "|") {
@@ -89,4 +87,15 @@ func TestAlertmanagerConfig(t *testing.T) {
 			t.Errorf("prometheus-operator has no alert %s with the namespace %s", name, namespace[1])
 		}
 	}
+}
+
+// alertmanagerConfig returns the text of that object in the plain manifests.
+func alertmanagerConfig(t *testing.T) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(root, "deploy", "kubernetes", "remediator.yaml"))
+	must(t, err)
+
+	_, rest, _ := strings.Cut(string(text), "kind: AlertmanagerConfig\n")
+	object, _, _ := strings.Cut(rest, "---\n")
+	return object
 }
