@@ -235,7 +235,7 @@ func TestLimits(t *testing.T) {
 		}
 	}
 	checkRows(t, []row{
-		{"paused", "by a person", func(s *scene) { s.Ledger.Paused, s.Ledger.PausedBy = noon, "ann" }, "paused by ann since 2026-11-24T12:00:00Z: resume", 0},
+		{"paused", "by a person", func(s *scene) { s.Ledger.Paused, s.Ledger.PausedBy = noon, "ann" }, "paused by ann since 2026-11-24T12:00:00Z: to continue, run etcd_remediator resume", 0},
 		{"state", "damaged", func(s *scene) { s.Ledger.Fault = errors.New("damaged") }, "state cannot be read or written: damaged", 0},
 
 		{"election", "leader", func(s *scene) { s.elect("r1") }, "", 0},
