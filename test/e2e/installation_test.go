@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -11,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -75,7 +77,11 @@ basic_auth_users: {prometheus: '$2a$04$bUK/bLqk2vrViGO7pQ2oNOFfDYM.m4W5BG3iBD3R0
 	flags := []string{"--exporter.credentials=" + secret, "--node=127.0.0.1"}
 	var exporters []*exporter
 	var node string // the directory of the last one
-	for _, m := range l.Members()[:2] {
+
+	// The last member has no exporter. That of the lowest ID counts the keys.
+	members := slices.SortedFunc(slices.Values(l.Members()), func(a, b *lab.Member) int { return cmp.Compare(a.ID(), b.ID()) })
+	watched := slices.Sorted(slices.Values([]string{members[0].Name(), members[1].Name()}))
+	for _, m := range members[:2] {
 		node = t.TempDir()
 		write(t, filepath.Join(node, "etcdops.yml"), fmt.Sprintf(`clusters:
   - name: prod
@@ -107,7 +113,7 @@ basic_auth_users: {prometheus: '$2a$04$bUK/bLqk2vrViGO7pQ2oNOFfDYM.m4W5BG3iBD3R0
 	must(t, l.Snapshot(t.Context(), filepath.Join(node, "backups", "a.db")))
 	must(t, backup.WriteDrill(filepath.Join(node, "drill.json"), backup.Drill{Time: time.Now(), Success: true}))
 	awaitChecked(t, flags, 0, "ok exporter", "ok scrapes", "ok etcd metrics", "ok members reached: 3 of 3", "ok collectors",
-		fmt.Sprintf(`ok disks .*\(%s, %s\)`, l.Member(0).Name(), l.Member(1).Name()), fmt.Sprintf(`not watched disks .*\(%s\)`, l.Member(2).Name()),
+		fmt.Sprintf(`ok disks .*\(%s, %s\)`, watched[0], watched[1]), fmt.Sprintf(`not watched disks .*\(%s\)`, members[2].Name()),
 		"ok keys counted below /registry/: 3", "ok certificates", "ok backups", "ok restore drill",
 		"not watched remediator not installed", "unknown rules", "Nothing failed")
 
@@ -118,9 +124,9 @@ basic_auth_users: {prometheus: '$2a$04$bUK/bLqk2vrViGO7pQ2oNOFfDYM.m4W5BG3iBD3R0
 	write(t, filepath.Join(secret, "password"), "opensesame")
 
 	write(t, filepath.Join(node, "backups", "b.db"), strings.Repeat("x", 4096+32)) // the size of a complete snapshot
-	must(t, backup.WriteDrill(filepath.Join(node, "drill.json"), backup.Drill{Time: time.Now()}), l.Member(2).Kill())
+	must(t, backup.WriteDrill(filepath.Join(node, "drill.json"), backup.Drill{Time: time.Now()}), members[2].Kill())
 	exporters[0].stop(t)
-	awaitChecked(t, flags, 1, "FAILED exporter .*connection refused", "FAILED members cannot reach "+l.Member(2).ClientURL(),
+	awaitChecked(t, flags, 1, "FAILED exporter .*connection refused", "FAILED members cannot reach "+members[2].ClientURL(),
 		"FAILED backups .*invalid", "FAILED restore drill", "unknown disks the member does not answer")
 }
 
