@@ -59,7 +59,7 @@ func awaitChecked(t testing.TB, flags []string, want int, patterns ...string) {
 // TestInstallationOnNodes has exporters with TLS and a password next to two of three members.
 func TestInstallationOnNodes(t *testing.T) {
 	t.Parallel()
-	l := startLab(t, lab.Options{Members: 3})
+	l := startLab(t, lab.Options{Members: 3, Version: "3.5.35"}) // newer ones get their storage version only after some seconds
 	putKeys(t, l, "/registry/pods/", 3)
 
 	secret := t.TempDir()
