@@ -23,7 +23,7 @@ RACE ?= $(if $(filter 1,$(shell $(GO) env CGO_ENABLED)),-race)
 UNITFLAGS ?= $(RACE) -shuffle=on
 E2EFLAGS ?= -count=1 -timeout=20m
 FUZZTIME ?= 20s
-METRICSDOC ?= $(GO) run ./internal/metricsdoc
+DOCGEN ?= $(GO) run ./cmd/internal/docgen
 CHART := deploy/helm/etcdops
 CHART_README = $(GO) -C test run ./kubernetes/readme ../$(CHART)
 CHART_MANIFESTS = $(GO) -C test run ./kubernetes/manifests ../$(CHART)
@@ -224,7 +224,7 @@ fmt: $(GOLANGCI_LINT) $(JSONNETFMT) ## Format Go files and the mixin.
 .PHONY: generate
 generate: $(JSONNET) ## Generate docs/metrics.md, docs/configuration.md, the README of the Helm chart and deploy/kubernetes; alerts, dashboards and docs/alerts.md from mixin/.
 	@mkdir -p docs alerts dashboards deploy/kubernetes deploy/prometheus-operator/remediation
-	$(METRICSDOC) docs
+	$(DOCGEN) docs
 	$(CHART_README) >$(CHART)/README.md
 	@rm -f alerts/*.yaml dashboards/*.json deploy/prometheus-operator/{,remediation/}*.yaml
 	@$(JSONNET) -S -m . mixin/render.jsonnet >/dev/null
@@ -236,7 +236,7 @@ check: check-generated check-mixin ## Check generated files, the mixin and its r
 .PHONY: check-generated
 check-generated: $(JSONNET)
 	@fresh=$$(mktemp -d); trap 'rm -rf "$$fresh"' EXIT; \
-	$(METRICSDOC) "$$fresh"; \
+	$(DOCGEN) "$$fresh"; \
 	for page in metrics.md configuration.md; do diff -u "docs/$$page" "$$fresh/$$page" || { echo "docs/$$page is stale: run make generate"; exit 1; }; done; \
 	$(CHART_README) | diff -u $(CHART)/README.md - || { echo '$(CHART)/README.md is stale: run make generate'; exit 1; }; \
 	$(JSONNET) -c -S -m "$$fresh" mixin/render.jsonnet >/dev/null; \

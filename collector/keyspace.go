@@ -231,7 +231,7 @@ type withTurn struct {
 	turn   *limit.Turn
 }
 
-func (w withTurn) Range(ctx context.Context, q etcd.RangeQuestion) (etcd.RangeAnswer, error) {
+func (w withTurn) Range(ctx context.Context, q etcd.RangeRequest) (etcd.RangeResponse, error) {
 	defer w.turn.Extend(scanPatience)
 	w.turn.Extend(scanPatience)
 	return w.client.Range(ctx, q)

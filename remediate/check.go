@@ -12,7 +12,7 @@ import (
 )
 
 // checks reports whether the guard applies to a step.
-func (g Guard) checks(c *Cluster, s *Step) bool {
+func (g Guard) checks(c *RunContext, s *Step) bool {
 	if g.MaintenanceOnly && c.Outage {
 		return false
 	}
@@ -20,22 +20,22 @@ func (g Guard) checks(c *Cluster, s *Step) bool {
 }
 
 // verdict asks the guard about a step.
-func (g Guard) verdict(ctx context.Context, c *Cluster, s *Step) Verdict {
+func (g Guard) verdict(ctx context.Context, c *RunContext, s *Step) Verdict {
 	err := g.Check(ctx, c, s)
 	if err == nil {
-		return Verdict{Guard: g.Name, Verdict: Allow}
+		return Verdict{Guard: g.Name, Verdict: VerdictAllow}
 	}
 	if _, ok := errors.AsType[Warning](err); ok {
-		return Verdict{Guard: g.Name, Verdict: Allow, Reason: printable(err.Error())}
+		return Verdict{Guard: g.Name, Verdict: VerdictAllow, Reason: printable(err.Error())}
 	}
 	if b, ok := AsBlocked(err); ok {
-		return Verdict{Guard: g.Name, Verdict: Refusal, Reason: printable(b.Reason), Ends: b.After}
+		return Verdict{Guard: g.Name, Verdict: VerdictRefuse, Reason: printable(b.Reason), Ends: b.After}
 	}
-	return Verdict{Guard: g.Name, Verdict: Unsure, Reason: printable(err.Error())}
+	return Verdict{Guard: g.Name, Verdict: VerdictError, Reason: printable(err.Error())}
 }
 
 // Lasting reports whether the verdict is a refusal that does not end by itself.
-func (v Verdict) Lasting() bool { return v.Verdict != Allow && v.Ends == 0 }
+func (v Verdict) Lasting() bool { return v.Verdict != VerdictAllow && v.Ends == 0 }
 
 // worseThan orders verdicts: a lasting refusal, a long one, a short one, a warning.
 func (v Verdict) worseThan(other Verdict) bool {
@@ -50,10 +50,10 @@ func (v Verdict) worseThan(other Verdict) bool {
 }
 
 // Check returns the worst verdict of each guard on some steps. A guard that does not apply allows.
-func Check(ctx context.Context, c *Cluster, guards []Guard, steps ...*Step) []Verdict {
+func Check(ctx context.Context, c *RunContext, guards []Guard, steps ...*Step) []Verdict {
 	verdicts := make([]Verdict, len(guards))
 	for i, g := range guards {
-		verdicts[i] = Verdict{Guard: g.Name, Verdict: Allow}
+		verdicts[i] = Verdict{Guard: g.Name, Verdict: VerdictAllow}
 		for _, s := range steps {
 			if !g.checks(c, s) || verdicts[i].Lasting() {
 				continue
@@ -68,14 +68,14 @@ func Check(ctx context.Context, c *Cluster, guards []Guard, steps ...*Step) []Ve
 
 // worstRefusal returns the refusal that lasts longest; nil if all verdicts allow.
 func worstRefusal(verdicts []Verdict) error {
-	worst := Verdict{Verdict: Allow}
+	worst := Verdict{Verdict: VerdictAllow}
 	for _, v := range verdicts {
 		if v.worseThan(worst) {
 			worst = v
 		}
 	}
 
-	if worst.Verdict == Allow {
+	if worst.Verdict == VerdictAllow {
 		return nil
 	}
 	return &Blocked{Guard: worst.Guard, Reason: worst.Reason, After: worst.Ends}
@@ -91,7 +91,7 @@ func lasts(err error) bool {
 
 // Preflight asks the guards about every kind of step that c.Policy can take, whether or not the
 // cluster needs it now. During an outage it is too late to change the configuration.
-func Preflight(ctx context.Context, c Cluster, guards []Guard) []Verdict {
+func Preflight(ctx context.Context, c RunContext, guards []Guard) []Verdict {
 	noSpace := c.Seen.NoSpace()
 	preventive := c.Policy.Explicit.MinQuotaUsed && !noSpace
 	c.Outage = c.Policy.EndsOutage() && !preventive || c.OnlyRescues() || c.NeedsRescue()

@@ -39,10 +39,10 @@ func (l *liveCluster) Compacted(ctx context.Context, m etcd.MemberState) (int64,
 	return l.cluster.CompactRevision(ctx, m.URL, m.Status)
 }
 
-func (l *liveCluster) Range(ctx context.Context, url string, q etcd.RangeQuestion) (etcd.RangeAnswer, error) {
+func (l *liveCluster) Range(ctx context.Context, url string, q etcd.RangeRequest) (etcd.RangeResponse, error) {
 	client := l.cluster.Client(url)
 	if client == nil {
-		return etcd.RangeAnswer{}, fmt.Errorf("%s is no longer an endpoint", url)
+		return etcd.RangeResponse{}, fmt.Errorf("%s is no longer an endpoint", url)
 	}
 	return client.Range(ctx, q)
 }

@@ -99,4 +99,4 @@ func (p Phase) tentativeSteps(o *etcd.Observation) []*Step {
 
 // IsFor reports whether the plan was made for the endpoints that a cluster has now. The cluster ID is
 // not enough: etcd derives it from peer URLs and a token, which tenants often share.
-func (p *Plan) IsFor(c Cluster) bool { return strings.HasPrefix(p.Basis, c.Address+"-") }
+func (p *Plan) IsFor(c RunContext) bool { return strings.HasPrefix(p.Basis, c.Address+"-") }

@@ -22,13 +22,13 @@ import (
 // Action plans and applies the changes of one run.
 type Action interface {
 	// Plan returns the most that a run of c.Policy may do, given c.Seen. It changes nothing.
-	Plan(ctx context.Context, c *Cluster) (*Plan, error)
+	Plan(ctx context.Context, c *RunContext) (*Plan, error)
 	// Steps returns the next steps of a phase, given c.Seen: none if the phase is complete or not
 	// needed. It changes nothing.
-	Steps(ctx context.Context, c *Cluster, phase Phase) ([]*Step, error)
+	Steps(ctx context.Context, c *RunContext, phase Phase) ([]*Step, error)
 	// Apply executes a step, verifies it, and adds the results to it. If ctx ends, it stops after
 	// the current transaction or member.
-	Apply(ctx context.Context, c *Cluster, phase Phase, s *Step) error
+	Apply(ctx context.Context, c *RunContext, phase Phase, s *Step) error
 }
 
 // Guard is a safety check. It is asked about all planned steps before the first one, and again
@@ -38,7 +38,7 @@ type Guard struct {
 	Steps []string // the kinds of steps that it checks
 	// Check returns nil or a Warning to allow a step, a *Blocked to refuse it, and any other error
 	// if it cannot be evaluated, which refuses, too.
-	Check func(ctx context.Context, c *Cluster, s *Step) error
+	Check func(ctx context.Context, c *RunContext, s *Step) error
 
 	MaintenanceOnly bool // it does not apply to a recovery from NOSPACE or a rescue
 	DuringStep      bool // it is also asked during long steps

@@ -19,22 +19,22 @@ import (
 const LoginNeedsQuorum = "a login with a password needs a quorum: use a client certificate whose common name is a user with the root role, or copy the member's data directory"
 
 // Rescues reports whether the run takes a snapshot because the cluster has lost its quorum.
-func (c *Cluster) Rescues() bool { return c.Outage && c.Policy.Action == config.ActionSnapshot }
+func (c *RunContext) Rescues() bool { return c.Outage && c.Policy.Action == config.ActionSnapshot }
 
 // OnlyRescues reports whether the run has nothing to do while the cluster has a quorum.
-func (c *Cluster) OnlyRescues() bool {
+func (c *RunContext) OnlyRescues() bool {
 	answersAlert := c.Policy.Action == config.ActionSnapshot && c.Run.Trigger.Alert == config.QuorumLostAlert
 	return answersAlert || c.Policy.OnlyRescues()
 }
 
 // NeedsRescue reports whether the policy takes snapshots, and a member answers without a quorum.
-func (c *Cluster) NeedsRescue() bool {
+func (c *RunContext) NeedsRescue() bool {
 	return c.Policy.Action == config.ActionSnapshot && len(c.Seen.Survivors()) > 0
 }
 
 // RescueDirectory returns the directory for rescue snapshots, which may not exist yet: that of the
 // policy's store if this process can write there, and otherwise c.DefaultRescueDirectory.
-func (c *Cluster) RescueDirectory() string {
+func (c *RunContext) RescueDirectory() string {
 	store := c.SnapshotStore()
 	if store == nil {
 		return c.DefaultRescueDirectory

@@ -46,9 +46,9 @@ type Trigger struct {
 
 // The verdicts of a guard.
 const (
-	Allow   = "allow"
-	Refusal = "refuse"
-	Unsure  = "error" // it could not be evaluated, which refuses
+	VerdictAllow  = "allow"
+	VerdictRefuse = "refuse"
+	VerdictError  = "error" // it could not be evaluated, which refuses
 )
 
 // Verdict is the answer of one guard.

@@ -56,7 +56,7 @@ type State interface {
 type Turn interface {
 	// Take makes sure that the run may take a step. It returns ErrQueued after a few seconds, or a
 	// *Blocked. isNew says that another run may have acted since the last call.
-	Take(ctx context.Context, c *Cluster, s *Step) (isNew bool, err error)
+	Take(ctx context.Context, c *RunContext, s *Step) (isNew bool, err error)
 	// Err returns a *Blocked if the turn was lost.
 	Err() error
 	// Release lets other runs act. It does nothing if the turn is not taken.
@@ -65,7 +65,7 @@ type Turn interface {
 
 // Runner plans and executes one run. Its outcome is in Cluster.Run.
 type Runner struct {
-	Cluster *Cluster
+	Cluster *RunContext
 	Action  Action
 	Guards  []Guard
 	State   State
@@ -270,7 +270,7 @@ func (r *Runner) executePhase(ctx context.Context, phase Phase) error {
 }
 
 // mayContinue reports whether a run goes on after a step has failed.
-func mayContinue(c *Cluster, s *Step, err error) bool {
+func mayContinue(c *RunContext, s *Step, err error) bool {
 	switch {
 	case !c.Outage, s.Action == StepDefrag:
 		return false
@@ -468,7 +468,7 @@ func (r *Runner) check(ctx context.Context, steps ...*Step) error {
 
 	run.Guards = Check(ctx, r.Cluster, r.Guards, steps...)
 	for _, v := range run.Guards {
-		if v.Verdict == Allow && v.Reason != "" {
+		if v.Verdict == VerdictAllow && v.Reason != "" {
 			r.warn(v.Reason)
 		}
 	}
@@ -558,11 +558,11 @@ func (r *Run) refuse(b *Blocked) {
 	r.RefusedBy = b.Guard
 	r.RetryAfter = b.After
 
-	verdict := Verdict{Guard: b.Guard, Verdict: Refusal, Reason: printable(b.Reason), Ends: b.After}
+	verdict := Verdict{Guard: b.Guard, Verdict: VerdictRefuse, Reason: printable(b.Reason), Ends: b.After}
 	i := slices.IndexFunc(r.Guards, func(v Verdict) bool { return v.Guard == b.Guard })
 	if i < 0 {
 		r.Guards = append(r.Guards, verdict)
-	} else if r.Guards[i].Verdict == Allow {
+	} else if r.Guards[i].Verdict == VerdictAllow {
 		r.Guards[i] = verdict
 	}
 }

@@ -31,7 +31,7 @@ type scene struct {
 	guard    func(*Step) error
 	apply    func()
 
-	c *Cluster
+	c *RunContext
 	r *Runner
 }
 
@@ -40,21 +40,21 @@ func (s *scene) call(format string, args ...any) string {
 	return s.calls[len(s.calls)-1]
 }
 
-func (s *scene) Plan(context.Context, *Cluster) (*Plan, error) {
+func (s *scene) Plan(context.Context, *RunContext) (*Plan, error) {
 	return &Plan{Phases: []Phase{s.phase}}, s.planErr
 }
 
-func (s *scene) Steps(_ context.Context, c *Cluster, _ Phase) ([]*Step, error) {
+func (s *scene) Steps(_ context.Context, c *RunContext, _ Phase) ([]*Step, error) {
 	return s.steps[len(c.Run.Steps):], nil
 }
 
-func (s *scene) Apply(_ context.Context, _ *Cluster, _ Phase, step *Step) error {
+func (s *scene) Apply(_ context.Context, _ *RunContext, _ Phase, step *Step) error {
 	s.call("apply %s", step.MemberID)
 	s.apply()
 	return s.applyErr
 }
 
-func (s *scene) check(_ context.Context, _ *Cluster, step *Step) error {
+func (s *scene) check(_ context.Context, _ *RunContext, step *Step) error {
 	s.call("check %s", step.MemberID)
 	return s.guard(step)
 }
@@ -86,9 +86,9 @@ func (s *scene) Observe(context.Context) *etcd.Observation {
 	return o
 }
 
-func (*scene) Take(context.Context, *Cluster, *Step) (bool, error) { return false, nil }
-func (s *scene) Err() error                                        { return s.turnErr }
-func (s *scene) Release()                                          { s.call("release") }
+func (*scene) Take(context.Context, *RunContext, *Step) (bool, error) { return false, nil }
+func (s *scene) Err() error                                           { return s.turnErr }
+func (s *scene) Release()                                             { s.call("release") }
 
 // newScene returns a run that defragments members.
 func newScene(members ...string) *scene {
@@ -102,7 +102,7 @@ func newScene(members ...string) *scene {
 		s.steps = append(s.steps, &Step{Action: StepDefrag, MemberID: id})
 	}
 
-	s.c = &Cluster{
+	s.c = &RunContext{
 		Name: "prod", Live: s, Now: time.Now, Progress: func(string, ...any) {},
 		Policy: config.Policy{MaxDuration: time.Hour, Defrag: config.Defrag{Settle: 30 * time.Second}},
 		Run:    &Run{ID: "r", Mode: config.ModeEnforce},
@@ -157,7 +157,7 @@ func TestPlan(t *testing.T) {
 	if run.Outcome != Refused || len(run.Steps) != 3 || run.Applied() || slices.Contains(s.calls, "apply 1") {
 		t.Errorf("%s with %d steps: %v", run.Outcome, len(run.Steps), s.calls)
 	}
-	if v := run.Guards[0]; v.Verdict != Refusal || v.Reason != "not the second" {
+	if v := run.Guards[0]; v.Verdict != VerdictRefuse || v.Reason != "not the second" {
 		t.Errorf("the refusal is hidden: %+v", v)
 	}
 
@@ -285,7 +285,7 @@ func TestMaxWait(t *testing.T) {
 		s := newScene("1")
 		s.r.MaxWait = test.maxWait
 		for _, refusal := range []error{RefuseFor(30*time.Second, "not stable"), test.other} {
-			atFirst := func(_ context.Context, c *Cluster, _ *Step) error {
+			atFirst := func(_ context.Context, c *RunContext, _ *Step) error {
 				if c.Run.Waited == 0 {
 					return refusal
 				}

@@ -19,7 +19,7 @@ const (
 const SnapshotTime = "20060102T150405Z"
 
 // SnapshotStore returns the directory store to which the policy writes snapshots; nil if there is none.
-func (c *Cluster) SnapshotStore() *backup.Store {
+func (c *RunContext) SnapshotStore() *backup.Store {
 	if c.Policy.OnlyRescues() {
 		return nil
 	}
@@ -34,13 +34,13 @@ func (c *Cluster) SnapshotStore() *backup.Store {
 }
 
 // SnapshotName returns the file name for a snapshot that is taken now.
-func (c *Cluster) SnapshotName() string {
+func (c *RunContext) SnapshotName() string {
 	return c.Name + "-" + c.Now().UTC().Format(SnapshotTime) + ".db"
 }
 
 // NoSnapshot says why there is no verified snapshot that is younger than Policy.RequireSnapshot; empty:
 // there is one.
-func (c *Cluster) NoSnapshot(ctx context.Context) (reason string) {
+func (c *RunContext) NoSnapshot(ctx context.Context) (reason string) {
 	ctx, cancel := context.WithTimeout(ctx, verifyTime)
 	defer cancel()
 	reason = "the cluster has no backups"
@@ -64,7 +64,7 @@ func (c *Cluster) NoSnapshot(ctx context.Context) (reason string) {
 
 // unusable says why the newest verified snapshot of a store is too old, or is not one of this
 // cluster. A copy has a recent time and old keys, so its revision is compared, too.
-func (c *Cluster) unusable(r backup.Report) string {
+func (c *RunContext) unusable(r backup.Report) string {
 	limit, now := c.Policy.RequireSnapshot, c.Now()
 	switch {
 	case r.Err != nil:

@@ -12,9 +12,9 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 	"golang.org/x/term"
 
+	"github.com/etcdops/etcdops/cmd/etcd_exporter/app"
+	"github.com/etcdops/etcdops/cmd/etcd_exporter/verifysnapshot"
 	"github.com/etcdops/etcdops/internal/cli"
-	"github.com/etcdops/etcdops/internal/exporter"
-	"github.com/etcdops/etcdops/internal/verify"
 )
 
 const (
@@ -64,8 +64,8 @@ func (f *flags) commands() {
 }
 
 // target returns the cluster of status, top and report. Unlike serve, they search for it.
-func (f *flags) target() exporter.Target {
-	t := exporter.Target{ConfigFile: f.options.ConfigFile, Name: f.cluster, Flags: f.options.Cluster, Getenv: os.Getenv}
+func (f *flags) target() app.Target {
+	t := app.Target{ConfigFile: f.options.ConfigFile, Name: f.cluster, Flags: f.options.Cluster, Getenv: os.Getenv}
 	if !*f.set["etcd.endpoints"] {
 		t.Flags.Endpoints = nil
 	}
@@ -89,19 +89,19 @@ func (f *flags) target() exporter.Target {
 // Monitoring Plugins, which Nagios and Icinga expect.
 const exitUnknown = 3
 
-func (f *flags) showStatus(ctx context.Context, options exporter.Options, stdout, stderr io.Writer) int {
-	level, err := exporter.Status(ctx, options, f.target(), f.timeout, f.output, stdout)
+func (f *flags) showStatus(ctx context.Context, options app.Options, stdout, stderr io.Writer) int {
+	level, err := app.Status(ctx, options, f.target(), f.timeout, f.output, stdout)
 	if err != nil {
 		fmt.Fprintf(stderr, "etcd_exporter: %v\n", err)
 		return exitUnknown
 	}
 
 	switch level {
-	case exporter.OK:
+	case app.OK:
 		return 0
-	case exporter.Warning:
+	case app.Warning:
 		return 1
-	case exporter.Critical:
+	case app.Critical:
 		return 2
 	default:
 		return exitUnknown
@@ -113,7 +113,7 @@ func (f *flags) verifySnapshots(ctx context.Context, stdout, stderr io.Writer) i
 	if terminal(stderr) != nil {
 		progress = stderr
 	}
-	valid, err := verify.Run(ctx, f.files, f.output, f.contents, stdout, progress)
+	valid, err := verifysnapshot.Run(ctx, f.files, f.output, f.contents, stdout, progress)
 	if err != nil {
 		fmt.Fprintf(stderr, "etcd_exporter: %v\n", err)
 	}
@@ -134,7 +134,7 @@ func (f *flags) showTop(ctx context.Context, stdout, stderr io.Writer) int {
 			return columns, lines
 		}
 	}
-	if err := exporter.Top(ctx, f.target(), f.top, stdout, stderr); err != nil {
+	if err := app.Top(ctx, f.target(), f.top, stdout, stderr); err != nil {
 		fmt.Fprintf(stderr, "etcd_exporter: %v\n", err)
 		return 1
 	}

@@ -15,12 +15,12 @@ import (
 	"github.com/prometheus/common/version"
 	"github.com/prometheus/exporter-toolkit/web/kingpinflag"
 
+	"github.com/etcdops/etcdops/cmd/etcd_exporter/app"
+	"github.com/etcdops/etcdops/cmd/etcd_exporter/installation"
 	"github.com/etcdops/etcdops/cmd/internal/etcdflags"
 	"github.com/etcdops/etcdops/collector"
 	"github.com/etcdops/etcdops/internal/cli"
 	"github.com/etcdops/etcdops/internal/config"
-	"github.com/etcdops/etcdops/internal/exporter"
-	"github.com/etcdops/etcdops/internal/installation"
 	"github.com/etcdops/etcdops/internal/top"
 )
 
@@ -33,7 +33,7 @@ Without flags it monitors http://127.0.0.1:2379. On a kubeadm control plane, use
 // flags are the command line of etcd_exporter.
 type flags struct {
 	app            *kingpin.Application
-	options        exporter.Options
+	options        app.Options
 	collectors     map[string]*bool
 	noDefaults     bool // only collectors that a flag enables
 	backups        []string
@@ -114,7 +114,7 @@ func (f *flags) programFlags() {
 }
 
 // parse reads the command line. Each error is one line.
-func (f *flags) parse(args []string) (exporter.Options, error) {
+func (f *flags) parse(args []string) (app.Options, error) {
 	o := &f.options
 	if err := f.checkValues(args); err != nil {
 		return *o, err

@@ -10,8 +10,8 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/etcdops/etcdops/cmd/etcd_exporter/installation"
 	"github.com/etcdops/etcdops/internal/cli"
-	"github.com/etcdops/etcdops/internal/installation"
 )
 
 const installationCommand = "check-installation"

@@ -14,7 +14,7 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 
-	"github.com/etcdops/etcdops/internal/exporter"
+	"github.com/etcdops/etcdops/cmd/etcd_exporter/app"
 )
 
 func main() {
@@ -49,7 +49,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	case flags.command == topCommand:
 		return flags.showTop(ctx, stdout, stderr)
 	case flags.command == reportCommand:
-		if err := exporter.Report(ctx, options, flags.target(), flags.timeout, stdout); err != nil {
+		if err := app.Report(ctx, options, flags.target(), flags.timeout, stdout); err != nil {
 			fmt.Fprintf(stderr, "etcd_exporter: %v\n", err)
 			return 1
 		}
@@ -57,7 +57,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	}
 	reload := make(chan os.Signal, 1)
 	signal.Notify(reload, syscall.SIGHUP)
-	if err := exporter.Run(ctx, options, reload); err != nil {
+	if err := app.Run(ctx, options, reload); err != nil {
 		options.Logger.Error("exiting", "err", err)
 		return 1
 	}
@@ -65,8 +65,8 @@ func run(args []string, stdout, stderr io.Writer) int {
 }
 
 // check is --config.check.
-func check(options exporter.Options, stdout, stderr io.Writer) int {
-	validated, err := exporter.Check(options)
+func check(options app.Options, stdout, stderr io.Writer) int {
+	validated, err := app.Check(options)
 	if err != nil {
 		fmt.Fprintln(stderr, err)
 		return 1

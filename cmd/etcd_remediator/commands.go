@@ -18,17 +18,17 @@ import (
 	"github.com/dustin/go-humanize/english"
 	"golang.org/x/term"
 
-	"github.com/etcdops/etcdops/internal/remediator"
+	"github.com/etcdops/etcdops/cmd/etcd_remediator/app"
 )
 
 // checkConfig is the command check-config.
 func (f *flags) checkConfig(ctx context.Context, stdout, stderr io.Writer) int {
-	v, err := remediator.Check(f.options.ConfigFile)
+	v, err := app.Check(f.options.ConfigFile)
 	if err != nil {
 		fmt.Fprintln(stderr, err)
-		return remediator.ExitUsage
+		return app.ExitUsage
 	}
-	problems, err := remediator.Preflight(ctx, v, f.options.Logger)
+	problems, err := app.Preflight(ctx, v, f.options.Logger)
 	if err != nil {
 		problems = append(problems, err.Error())
 	}
@@ -37,7 +37,7 @@ func (f *flags) checkConfig(ctx context.Context, stdout, stderr io.Writer) int {
 	}
 	fmt.Fprintf(stdout, "the configuration is valid: %s, %s\n",
 		english.Plural(len(v.Clusters), "cluster", ""), english.Plural(len(v.Remediation.Policies), "policy", "policies"))
-	return remediator.ExitDone
+	return app.ExitDone
 }
 
 // serve is the command serve.
@@ -50,32 +50,32 @@ func (f *flags) serve(ctx context.Context, stderr io.Writer) int {
 
 	reload := make(chan os.Signal, 1)
 	signal.Notify(reload, syscall.SIGHUP)
-	err := remediator.Serve(ctx, f.options, reload)
+	err := app.Serve(ctx, f.options, reload)
 	switch {
 	case err == nil:
-		return remediator.ExitDone
-	case remediator.IsUsage(err):
+		return app.ExitDone
+	case app.IsUsage(err):
 		fmt.Fprintf(stderr, "etcd_remediator: %v\n", err)
-		return remediator.ExitUsage
+		return app.ExitUsage
 	default:
 		f.options.Logger.Error("exiting", "err", err)
-		return remediator.ExitFailed
+		return app.ExitFailed
 	}
 }
 
 // setPaused runs the commands pause and resume.
 func (f *flags) setPaused(ctx context.Context, stdout, stderr io.Writer) int {
-	result, err := remediator.SetPaused(ctx, f.options.ConfigFile, f.command == pauseCommand)
+	result, err := app.SetPaused(ctx, f.options.ConfigFile, f.command == pauseCommand)
 	if err == nil {
 		fmt.Fprintln(stdout, result)
-		return remediator.ExitDone
+		return app.ExitDone
 	}
 
 	fmt.Fprintf(stderr, "etcd_remediator: %v\n", err)
-	if remediator.IsUsage(err) {
-		return remediator.ExitUsage
+	if app.IsUsage(err) {
+		return app.ExitUsage
 	}
-	return remediator.ExitFailed
+	return app.ExitFailed
 }
 
 // manual runs the commands plan, run and approve.
@@ -90,7 +90,7 @@ func (f *flags) manual(ctx context.Context, stdin *os.File, stdout, stderr io.Wr
 	if f.command == runCommand && !f.yes {
 		if !term.IsTerminal(int(stdin.Fd())) {
 			fmt.Fprintln(stderr, "etcd_remediator: cannot ask for confirmation without a terminal: use --yes")
-			return remediator.ExitUsage
+			return app.ExitUsage
 		}
 		c.Confirm = func(question string) bool { return confirm(ctx, stdin, stderr, question) }
 	}

@@ -14,10 +14,10 @@ import (
 	"github.com/prometheus/common/version"
 	"github.com/prometheus/exporter-toolkit/web/kingpinflag"
 
+	"github.com/etcdops/etcdops/cmd/etcd_remediator/app"
 	"github.com/etcdops/etcdops/cmd/internal/etcdflags"
 	"github.com/etcdops/etcdops/internal/cli"
 	"github.com/etcdops/etcdops/internal/config"
-	"github.com/etcdops/etcdops/internal/remediator"
 )
 
 const help = `Defragments, compacts, deletes old Kubernetes events, disarms alarms, takes snapshots and recovers from NOSPACE, when an Alertmanager alert fires (serve) or manually (run). Safety checks run before each step. serve runs in dry-run mode by default.
@@ -42,8 +42,8 @@ const (
 // flags are the command line of etcd_remediator.
 type flags struct {
 	app     *kingpin.Application
-	options remediator.Options
-	request remediator.Command
+	options app.Options
+	request app.Command
 	runID   string
 	output  string
 	yes     bool

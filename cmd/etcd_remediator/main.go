@@ -14,7 +14,7 @@ import (
 	"syscall"
 	_ "time/tzdata" // for remediation.windows: container images have no time zones
 
-	"github.com/etcdops/etcdops/internal/remediator"
+	"github.com/etcdops/etcdops/cmd/etcd_remediator/app"
 )
 
 func main() {
@@ -27,10 +27,10 @@ func run(args []string, stdin *os.File, stdout, stderr io.Writer) int {
 	flags := newFlags(stdout, stderr)
 	if err := flags.parse(args); err != nil {
 		fmt.Fprintf(stderr, "etcd_remediator: %v; see etcd_remediator --help\n", err)
-		return remediator.ExitUsage
+		return app.ExitUsage
 	}
 	if flags.done {
-		return remediator.ExitDone
+		return app.ExitDone
 	}
 	ctx, cancel := untilSignal(flags.options.Logger)
 	defer cancel()
@@ -58,7 +58,7 @@ func untilSignal(logger *slog.Logger) (context.Context, context.CancelFunc) {
 		cancel()
 		<-signals
 		logger.Error("exiting during a step; its run is recorded as interrupted at the next start")
-		os.Exit(remediator.ExitFailed)
+		os.Exit(app.ExitFailed)
 	}()
 	return ctx, cancel
 }

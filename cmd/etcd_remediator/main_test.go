@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcdops/etcdops/internal/remediator"
+	"github.com/etcdops/etcdops/cmd/etcd_remediator/app"
 )
 
 // TestBadCommandLines: each is one line that names the fault, and exit status 2.
@@ -45,7 +45,7 @@ func TestBadCommandLines(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if status := run(strings.Fields(args), stdin, &stdout, &stderr); status != remediator.ExitUsage {
+		if status := run(strings.Fields(args), stdin, &stdout, &stderr); status != app.ExitUsage {
 			t.Errorf("%q: exit status %d: %s", args, status, &stderr)
 		}
 		if !strings.Contains(stderr.String(), want) || stdout.Len() > 0 && want != "command" {

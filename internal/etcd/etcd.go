@@ -109,10 +109,10 @@ func PrefixSpan(prefix string) Span {
 	return Span{[]byte(prefix), NoEnd}
 }
 
-// RangeQuestion is a request for keys as the member itself has them (serializable). The server
+// RangeRequest is a request for keys as the member itself has them (serializable). The server
 // walks and counts the whole span whatever Limit is, and locks its index against writes
 // meanwhile, so spans should be short.
-type RangeQuestion struct {
+type RangeRequest struct {
 	Span
 	Revision  int64 // at which the keys are read; 0: the newest
 	Limit     int64 // the number of keys to return, in order; 0: all
@@ -133,8 +133,8 @@ type KeyValue struct {
 	Previous []byte
 }
 
-// RangeAnswer is the keys of a span.
-type RangeAnswer struct {
+// RangeResponse is the keys of a span.
+type RangeResponse struct {
 	Keys     []KeyValue
 	Count    int64 // of all keys in the span, whatever the limit was
 	Revision int64

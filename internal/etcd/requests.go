@@ -106,7 +106,7 @@ func (c *Client) getKeys(ctx context.Context, key string, options []clientv3.OpO
 }
 
 // Range requests keys.
-func (c *Client) Range(ctx context.Context, q RangeQuestion) (RangeAnswer, error) {
+func (c *Client) Range(ctx context.Context, q RangeRequest) (RangeResponse, error) {
 	options := []clientv3.OpOption{clientv3.WithRange(string(q.To)), clientv3.WithRev(q.Revision), clientv3.WithLimit(q.Limit), clientv3.WithSerializable()}
 	if q.CountOnly {
 		options = append(options, clientv3.WithCountOnly())
@@ -116,7 +116,7 @@ func (c *Client) Range(ctx context.Context, q RangeQuestion) (RangeAnswer, error
 	}
 
 	r, err := c.getKeys(ctx, string(q.From), options)
-	answer := RangeAnswer{Count: r.GetCount(), Revision: r.GetHeader().GetRevision()}
+	answer := RangeResponse{Count: r.GetCount(), Revision: r.GetHeader().GetRevision()}
 	for _, kv := range r.GetKvs() {
 		answer.Keys = append(answer.Keys, KeyValue{Key: kv.GetKey(), Value: kv.GetValue(), ModRevision: kv.GetModRevision(), Size: proto.Size(kv)})
 	}

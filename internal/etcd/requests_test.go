@@ -40,11 +40,11 @@ func TestRangeThatHangs(t *testing.T) {
 	server.set(func() { server.answer = hang("Range") })
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
-	if _, err := c.Client(url).Range(ctx, RangeQuestion{}); !errors.Is(err, context.DeadlineExceeded) {
+	if _, err := c.Client(url).Range(ctx, RangeRequest{}); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("error %v", err)
 	}
 	server.set(func() { server.answer = nil })
-	if _, err := c.Client(url).Range(t.Context(), RangeQuestion{}); err != nil {
+	if _, err := c.Client(url).Range(t.Context(), RangeRequest{}); err != nil {
 		t.Error(err)
 	}
 	if n := c.rpcErrors()[Call{"Range", "DeadlineExceeded"}]; n != 1 {

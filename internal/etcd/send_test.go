@@ -166,11 +166,11 @@ func TestSendKeepsItsConnection(t *testing.T) {
 	<-begun
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
-	if _, err := c.Client(url).Range(ctx, RangeQuestion{}); !errors.Is(err, context.DeadlineExceeded) {
+	if _, err := c.Client(url).Range(ctx, RangeRequest{}); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("error %v", err)
 	}
 	server.set(func() { server.answer = nil })
-	if _, err := c.Client(url).Range(t.Context(), RangeQuestion{}); err != nil {
+	if _, err := c.Client(url).Range(t.Context(), RangeRequest{}); err != nil {
 		t.Error(err)
 	}
 	close(end)

@@ -69,13 +69,13 @@ type estimator struct {
 	requests int
 	objects  []Object // the largest that were read, in descending order
 
-	large map[[2]string]etcd.RangeAnswer // count and first values of spans with many keys
+	large map[[2]string]etcd.RangeResponse // count and first values of spans with many keys
 }
 
 // Range counts the requests, and lets a span begin before the first key: etcd rejects an empty key.
 // A directory is counted, read and opened, and etcd would walk all its keys each time. So the first
 // of these requests fetches what the others need.
-func (e *estimator) Range(ctx context.Context, q etcd.RangeQuestion) (etcd.RangeAnswer, error) {
+func (e *estimator) Range(ctx context.Context, q etcd.RangeRequest) (etcd.RangeResponse, error) {
 	e.requests++
 	if len(q.From) == 0 {
 		q.From = []byte{0}
@@ -88,7 +88,7 @@ func (e *estimator) Range(ctx context.Context, q etcd.RangeQuestion) (etcd.Range
 	}
 
 	if q.CountOnly {
-		q = etcd.RangeQuestion{Span: q.Span, Limit: firstValues}
+		q = etcd.RangeRequest{Span: q.Span, Limit: firstValues}
 	}
 	answer, err := e.api.Range(ctx, q)
 	if err != nil || q.KeysOnly {
@@ -201,7 +201,7 @@ func (e *estimator) read(ctx context.Context, directory string, p part) (region,
 		r.directory += p.group + "/"
 	}
 
-	answer, err := e.Range(ctx, etcd.RangeQuestion{Span: r.span, Limit: firstValues})
+	answer, err := e.Range(ctx, etcd.RangeRequest{Span: r.span, Limit: firstValues})
 	if err != nil {
 		return region{}, err
 	}
@@ -226,7 +226,7 @@ func (e *estimator) sample(ctx context.Context, r *region, n int) error {
 
 	// etcd may load the values of the keys that it lists.
 	limit := min(e.sampleKeys, listedBytes/r.keyBytes+1)
-	listing, err := e.Range(ctx, etcd.RangeQuestion{Span: r.span, Limit: limit, KeysOnly: true})
+	listing, err := e.Range(ctx, etcd.RangeRequest{Span: r.span, Limit: limit, KeysOnly: true})
 	if err != nil {
 		return err
 	}
@@ -235,7 +235,7 @@ func (e *estimator) sample(ctx context.Context, r *region, n int) error {
 	order := rand.New(rand.NewPCG(1, 1)).Perm(len(listing.Keys)) // the same keys give the same estimate
 	for _, i := range order[:min(n, len(order))] {
 		key := listing.Keys[i].Key
-		answer, err := e.Range(ctx, etcd.RangeQuestion{Span: etcd.Span{From: key, To: slices.Concat(key, []byte{0})}, Limit: 1})
+		answer, err := e.Range(ctx, etcd.RangeRequest{Span: etcd.Span{From: key, To: slices.Concat(key, []byte{0})}, Limit: 1})
 		if err != nil {
 			return err
 		}
@@ -264,7 +264,7 @@ func (e *estimator) measure(ctx context.Context, r *region) error {
 		rest.From = []byte{0}
 	}
 	for limit := int64(pageValues); values < r.keys; {
-		answer, err := e.api.Range(ctx, etcd.RangeQuestion{Span: rest, Limit: limit})
+		answer, err := e.api.Range(ctx, etcd.RangeRequest{Span: rest, Limit: limit})
 		if etcd.IsTooLarge(err) && limit > safePageValues {
 			limit = safePageValues
 			continue

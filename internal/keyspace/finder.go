@@ -81,7 +81,7 @@ func (f *Finder) count(ctx context.Context, api API) (int64, error) {
 	// An API server writes compact_rev_key also to an etcd in which it has no objects.
 	keys := s.result(0).Keys
 	for _, prefix := range []string{"compact_rev_key", "/etcdops/"} {
-		answer, err := api.Range(ctx, etcd.RangeQuestion{Span: etcd.PrefixSpan(prefix), CountOnly: true})
+		answer, err := api.Range(ctx, etcd.RangeRequest{Span: etcd.PrefixSpan(prefix), CountOnly: true})
 		if err != nil {
 			return 0, fmt.Errorf("count all keys: %w", err)
 		}

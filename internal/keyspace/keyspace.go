@@ -33,7 +33,7 @@ const (
 
 // API is the request that a Counter needs.
 type API interface {
-	Range(ctx context.Context, q etcd.RangeQuestion) (etcd.RangeAnswer, error)
+	Range(ctx context.Context, q etcd.RangeRequest) (etcd.RangeResponse, error)
 }
 
 // Group is a path segment and the number of keys below it.
@@ -99,7 +99,7 @@ func Root(ctx context.Context, api API, above string) (string, error) {
 	for _, g := range top.Groups {
 		root := above + string(g.Name) + "/"
 		for _, resource := range []string{"namespaces/", "events/"} {
-			r, err := api.Range(ctx, etcd.RangeQuestion{Span: etcd.PrefixSpan(root + resource), CountOnly: true})
+			r, err := api.Range(ctx, etcd.RangeRequest{Span: etcd.PrefixSpan(root + resource), CountOnly: true})
 			if err != nil || r.Count > 0 {
 				return root, err
 			}

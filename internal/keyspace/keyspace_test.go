@@ -39,10 +39,10 @@ func (s *store) put(keys ...string) {
 
 func (s *store) delete(gone func(key string) bool) { s.keys = slices.DeleteFunc(s.keys, gone) }
 
-func (s *store) Range(ctx context.Context, q etcd.RangeQuestion) (etcd.RangeAnswer, error) {
+func (s *store) Range(ctx context.Context, q etcd.RangeRequest) (etcd.RangeResponse, error) {
 	from, to := string(q.From), string(q.To)
 	if s.denied != "" && strings.HasPrefix(from, s.denied) {
-		return etcd.RangeAnswer{}, etcd.ErrPermissionDenied
+		return etcd.RangeResponse{}, etcd.ErrPermissionDenied
 	}
 	first, end := sort.SearchStrings(s.keys, from), len(s.keys)
 	if to != "\x00" {
@@ -51,7 +51,7 @@ func (s *store) Range(ctx context.Context, q etcd.RangeQuestion) (etcd.RangeAnsw
 	s.requests++
 	s.largest = max(s.largest, end-first)
 	s.walked += end - first
-	a := etcd.RangeAnswer{Count: int64(end - first)}
+	a := etcd.RangeResponse{Count: int64(end - first)}
 	if !q.CountOnly {
 		for _, key := range s.keys[first:min(end, first+int(q.Limit))] {
 			a.Keys = append(a.Keys, etcd.KeyValue{Key: []byte(key)})

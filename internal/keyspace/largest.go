@@ -138,7 +138,7 @@ func EstimateDatabase(ctx context.Context, api API, inUse int64, effort Effort) 
 // values among very many small ones of the same directory. It needs permission to read all keys
 // below the given directory, which is empty or ends with a slash.
 func EstimateSizes(ctx context.Context, api API, directory string, effort Effort) (Estimate, error) {
-	e := &estimator{limits: effort.limits(), api: api, large: map[[2]string]etcd.RangeAnswer{}}
+	e := &estimator{limits: effort.limits(), api: api, large: map[[2]string]etcd.RangeResponse{}}
 	regions, err := e.estimate(ctx, directory)
 	if err != nil {
 		return Estimate{}, fmt.Errorf("estimate the size of the keys: %w", err)

@@ -19,7 +19,7 @@ type valueStore struct {
 	value []byte // each value is a prefix of it
 }
 
-func (s *valueStore) Range(ctx context.Context, q etcd.RangeQuestion) (etcd.RangeAnswer, error) {
+func (s *valueStore) Range(ctx context.Context, q etcd.RangeRequest) (etcd.RangeResponse, error) {
 	answer, err := s.store.Range(ctx, q)
 	if q.KeysOnly {
 		return answer, err
@@ -31,7 +31,7 @@ func (s *valueStore) Range(ctx context.Context, q etcd.RangeQuestion) (etcd.Rang
 		total += len(answer.Keys[i].Value)
 	}
 	if total > 5<<20 {
-		return etcd.RangeAnswer{}, errors.New("the response is too large")
+		return etcd.RangeResponse{}, errors.New("the response is too large")
 	}
 	return answer, err
 }

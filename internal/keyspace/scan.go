@@ -267,7 +267,7 @@ func (s *scan) add(p part) {
 // look returns the number of keys in a span, and up to limit keys. If there are many, writers have
 // waited for the request, and it pauses for as long as that took.
 func (s *scan) look(ctx context.Context, from, to string, limit int64) (int64, []string, error) {
-	q := etcd.RangeQuestion{Span: etcd.Span{From: []byte(from), To: []byte(to)}, Limit: limit, KeysOnly: limit > 0, CountOnly: limit == 0}
+	q := etcd.RangeRequest{Span: etcd.Span{From: []byte(from), To: []byte(to)}, Limit: limit, KeysOnly: limit > 0, CountOnly: limit == 0}
 	if from == "" { // etcd rejects an empty key
 		q.From = []byte{0}
 	}

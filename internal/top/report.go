@@ -18,8 +18,7 @@ import (
 
 	"github.com/etcdops/etcdops/internal/display"
 	"github.com/etcdops/etcdops/internal/etcd"
-	"github.com/etcdops/etcdops/internal/keyspace/kubernetes"
-	"github.com/etcdops/etcdops/internal/usage"
+	"github.com/etcdops/etcdops/internal/kubernetes"
 )
 
 const (
@@ -212,7 +211,7 @@ func (r *report) count(kv etcd.KeyValue) {
 		r.Encrypted++
 	}
 
-	key := usage.ParseKey(string(kv.Key))
+	key := kubernetes.ParseKey(string(kv.Key))
 	writer := writerName(write, key)
 	r.Total.add(c)
 	r.Tables[byWriter].add(writer, c)
@@ -233,7 +232,7 @@ func (r *report) count(kv etcd.KeyValue) {
 }
 
 // writerName returns the name of a write in the table of writers.
-func writerName(w kubernetes.Write, key usage.Key) string {
+func writerName(w kubernetes.Write, key kubernetes.Key) string {
 	switch w.Unknown {
 	case "":
 		return w.Writer
@@ -247,7 +246,7 @@ func writerName(w kubernetes.Write, key usage.Key) string {
 // touch is what a writer writes.
 type touch struct{ writer, resource, what string } // what also has the subresource and the namespace
 
-func (r *report) touch(writer string, key usage.Key, subresource string) {
+func (r *report) touch(writer string, key kubernetes.Key, subresource string) {
 	what := key.Resource
 	if subresource != "" {
 		what += "/" + subresource

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/etcdops/etcdops/internal/display"
+	"github.com/etcdops/etcdops/internal/kubernetes"
 )
 
 const (
@@ -173,7 +174,7 @@ func (u *Usage) Total() Sum {
 func (u *Usage) Tables(rows int) []Table {
 	resources, namespaces, pairs := sums{}, sums{}, sums{}
 	for directory, sum := range u.directories {
-		key := ParseKey(directory)
+		key := kubernetes.ParseKey(directory)
 		pair := key.Resource
 		if key.Namespace != "" {
 			pair += " in " + key.Namespace

@@ -45,7 +45,7 @@ type action struct {
 // New returns the action for one run. The policy of the run says what it plans.
 func New() remediate.Action { return &action{compacted: map[uint64]int64{}} }
 
-func (a *action) Plan(ctx context.Context, c *remediate.Cluster) (*remediate.Plan, error) {
+func (a *action) Plan(ctx context.Context, c *remediate.RunContext) (*remediate.Plan, error) {
 	switch c.Policy.Action {
 	case config.ActionDefrag:
 		return planDefrag(c), nil
@@ -63,7 +63,7 @@ func (a *action) Plan(ctx context.Context, c *remediate.Cluster) (*remediate.Pla
 	return nil, fmt.Errorf("unknown action %q", c.Policy.Action)
 }
 
-func (a *action) Steps(ctx context.Context, c *remediate.Cluster, phase remediate.Phase) ([]*remediate.Step, error) {
+func (a *action) Steps(ctx context.Context, c *remediate.RunContext, phase remediate.Phase) ([]*remediate.Step, error) {
 	a.pruner.startRevision = cmp.Or(a.pruner.startRevision, c.Seen.Revision())
 
 	repeats := phase.Action == remediate.StepDefrag || phase.Action == remediate.StepPrune
@@ -94,7 +94,7 @@ func (a *action) Steps(ctx context.Context, c *remediate.Cluster, phase remediat
 	return nil, fmt.Errorf("unknown phase %q", phase.Action)
 }
 
-func (a *action) Apply(ctx context.Context, c *remediate.Cluster, phase remediate.Phase, s *remediate.Step) error {
+func (a *action) Apply(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s *remediate.Step) error {
 	switch s.Action {
 	case remediate.StepWait:
 		if phase.Action == remediate.StepDefrag {
@@ -123,7 +123,7 @@ func refuse(name string, after time.Duration, format string, args ...any) error 
 }
 
 // reader returns the member for requests that any voter can answer.
-func reader(c *remediate.Cluster) (etcd.MemberState, error) {
+func reader(c *remediate.RunContext) (etcd.MemberState, error) {
 	m, ok := c.Seen.Reader()
 	if !ok {
 		return m, refuse(remediate.RefusedPlan, retrySoon, "no voter answers a linearizable read")
@@ -148,7 +148,7 @@ func describeSizes(o *etcd.Observation) string {
 
 // observeUntil observes the cluster until a condition is true, or returns false after the timeout.
 // It does not stop when ctx ends: the result of a step must be known.
-func observeUntil(ctx context.Context, c *remediate.Cluster, timeout time.Duration, condition func() bool) bool {
+func observeUntil(ctx context.Context, c *remediate.RunContext, timeout time.Duration, condition func() bool) bool {
 	for start := time.Now(); time.Since(start) < timeout; time.Sleep(250 * time.Millisecond) {
 		c.Observe(context.WithoutCancel(ctx))
 		if condition() {

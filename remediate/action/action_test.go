@@ -17,8 +17,8 @@ import (
 
 	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/etcd"
-	"github.com/etcdops/etcdops/internal/keyspace/kubernetes"
-	"github.com/etcdops/etcdops/internal/keyspace/kubernetes/kubernetestest"
+	"github.com/etcdops/etcdops/internal/kubernetes"
+	"github.com/etcdops/etcdops/internal/kubernetes/kubernetestest"
 	"github.com/etcdops/etcdops/remediate"
 	"github.com/etcdops/etcdops/remediate/action"
 	"github.com/etcdops/etcdops/remediate/guard"
@@ -260,11 +260,11 @@ func (f *fake) Delete(_ context.Context, _ string, keys []etcd.KeyValue) ([]bool
 	return deleted, f.revision, nil
 }
 
-func (f *fake) Range(_ context.Context, _ string, q etcd.RangeQuestion) (etcd.RangeAnswer, error) {
+func (f *fake) Range(_ context.Context, _ string, q etcd.RangeRequest) (etcd.RangeResponse, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if q.Revision > 0 && q.Revision < f.compacted {
-		return etcd.RangeAnswer{}, etcd.ErrCompacted
+		return etcd.RangeResponse{}, etcd.ErrCompacted
 	}
 	if !q.KeysOnly && !q.CountOnly {
 		f.walks = append(f.walks, q.Span)
@@ -285,7 +285,7 @@ func (f *fake) Range(_ context.Context, _ string, q etcd.RangeQuestion) (etcd.Ra
 			found = append(found, key)
 		}
 	}
-	answer := etcd.RangeAnswer{Count: int64(len(found)), Revision: f.revision}
+	answer := etcd.RangeResponse{Count: int64(len(found)), Revision: f.revision}
 	if q.CountOnly {
 		return answer, nil
 	}
@@ -325,7 +325,7 @@ func (f *fake) LastWritable() time.Time          { return f.writable }
 func (f *fake) LastActivity() time.Time          { return time.Time{} }
 func (f *fake) TermSince() time.Time             { return time.Time{} }
 
-func (f *fake) Take(context.Context, *remediate.Cluster, *remediate.Step) (bool, error) {
+func (f *fake) Take(context.Context, *remediate.RunContext, *remediate.Step) (bool, error) {
 	return true, nil
 }
 func (f *fake) Err() error { return nil }
@@ -343,15 +343,15 @@ func (f *fake) PutRun(run *remediate.Run) error {
 	return nil
 }
 
-func (f *fake) cluster(p config.Policy) *remediate.Cluster {
-	return &remediate.Cluster{
+func (f *fake) cluster(p config.Policy) *remediate.RunContext {
+	return &remediate.RunContext{
 		Name: "prod", Policy: p, Live: f, History: f, Now: time.Now, Progress: func(string, ...any) {},
 		Run: &remediate.Run{ID: fmt.Sprint(len(f.runs)), Cluster: "prod"},
 	}
 }
 
 // execute executes an action with the real runner, and the guards for alarms, sizes and stores.
-func execute(ctx context.Context, t *testing.T, c *remediate.Cluster) *remediate.Run {
+func execute(ctx context.Context, t *testing.T, c *remediate.RunContext) *remediate.Run {
 	t.Helper()
 
 	f := c.Live.(*fake)

@@ -16,7 +16,7 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-func planCompact(c *remediate.Cluster) *remediate.Plan {
+func planCompact(c *remediate.RunContext) *remediate.Plan {
 	plan := &remediate.Plan{Summary: fmt.Sprintf("the newest revision is %d", c.Seen.Revision())}
 	plan.Add(compactPhase(c.Policy.Compact.Keep))
 	return plan
@@ -31,7 +31,7 @@ func compactPhase(keep time.Duration) remediate.Phase {
 	return phase
 }
 
-func compactSteps(ctx context.Context, c *remediate.Cluster, phase remediate.Phase) ([]*remediate.Step, error) {
+func compactSteps(ctx context.Context, c *remediate.RunContext, phase remediate.Phase) ([]*remediate.Step, error) {
 	revision, err := compactionLimit(c, phase)
 	if err != nil && !c.Outage { // under NOSPACE, waiting is a phase of its own
 		return nil, err
@@ -53,7 +53,7 @@ func compactSteps(ctx context.Context, c *remediate.Cluster, phase remediate.Pha
 }
 
 // compactionLimit returns the highest revision to which a phase may compact now.
-func compactionLimit(c *remediate.Cluster, phase remediate.Phase) (int64, error) {
+func compactionLimit(c *remediate.RunContext, phase remediate.Phase) (int64, error) {
 	if phase.Keep > 0 || !c.Outage {
 		return revisionBefore(c, phase.Keep)
 	}
@@ -66,7 +66,7 @@ func compactionLimit(c *remediate.Cluster, phase remediate.Phase) (int64, error)
 }
 
 // revisionBefore returns the highest revision that is known to be older than age.
-func revisionBefore(c *remediate.Cluster, age time.Duration) (int64, error) {
+func revisionBefore(c *remediate.RunContext, age time.Duration) (int64, error) {
 	revision, ok := c.History.RevisionAt(c.Now().Add(-age))
 	if !ok {
 		var recorded time.Duration
@@ -84,7 +84,7 @@ func revisionBefore(c *remediate.Cluster, age time.Duration) (int64, error) {
 }
 
 // compactedRevision returns the lowest revision that can be read, and the member that was asked.
-func compactedRevision(ctx context.Context, c *remediate.Cluster) (etcd.MemberState, int64, error) {
+func compactedRevision(ctx context.Context, c *remediate.RunContext) (etcd.MemberState, int64, error) {
 	m, err := reader(c)
 	if err != nil {
 		return m, 0, err
@@ -95,7 +95,7 @@ func compactedRevision(ctx context.Context, c *remediate.Cluster) (etcd.MemberSt
 }
 
 // compact sends the same compaction to each healthy voter, which answers when it has finished.
-func (a *action) compact(ctx context.Context, c *remediate.Cluster, phase remediate.Phase, s *remediate.Step) error {
+func (a *action) compact(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s *remediate.Step) error {
 	for _, m := range c.Seen.Members { // a compaction slows all of them down
 		defer c.History.Maintain(m.ID)()
 	}
@@ -120,7 +120,7 @@ func (a *action) compact(ctx context.Context, c *remediate.Cluster, phase remedi
 
 // isStillOld reports whether a compaction may continue: after a restore, the same revision is new
 // again. During a long step the history gets ahead of c.Seen, which is no sign of a restore.
-func isStillOld(c *remediate.Cluster, phase remediate.Phase, revision int64) bool {
+func isStillOld(c *remediate.RunContext, phase remediate.Phase, revision int64) bool {
 	if c.Outage && phase.Keep == 0 {
 		return revision <= c.Seen.Revision()
 	}
@@ -137,7 +137,7 @@ func finishCompactionStep(m etcd.MemberState, compacted int64) *remediate.Step {
 	return s
 }
 
-func (a *action) finishCompaction(ctx context.Context, c *remediate.Cluster, s *remediate.Step) error {
+func (a *action) finishCompaction(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	m, _ := remediate.Target(c.Seen, s)
 	for range 2 { // see compact
 		if err := awaitCompaction(ctx, c, s, m); err != nil {
@@ -151,7 +151,7 @@ func (a *action) finishCompaction(ctx context.Context, c *remediate.Cluster, s *
 
 // awaitCompaction waits until a member has finished the compaction to the revision of a step. That
 // may take minutes, so it waits for as long as the same process keeps answering.
-func awaitCompaction(ctx context.Context, c *remediate.Cluster, s *remediate.Step, m etcd.MemberState) error {
+func awaitCompaction(ctx context.Context, c *remediate.RunContext, s *remediate.Step, m etcd.MemberState) error {
 	for {
 		err := c.Live.Compact(ctx, m.URL, m.ID, s.Revision)
 		if !errors.Is(err, context.DeadlineExceeded) {

@@ -21,7 +21,7 @@ import (
 // fragmented is the reclaimable share of a database from which remediate.IfFragmented holds.
 const fragmented = 0.05
 
-func planDefrag(c *remediate.Cluster) *remediate.Plan {
+func planDefrag(c *remediate.RunContext) *remediate.Plan {
 	var members []etcd.MemberState
 	var skipped []string
 	for _, m := range c.Seen.Voters() {
@@ -61,7 +61,7 @@ func reclaimable(m etcd.MemberState) string {
 
 // defragPhase moves the leadership also under NOSPACE: a leader that is being defragmented renews no
 // leases, but still lets them expire.
-func defragPhase(c *remediate.Cluster, members []etcd.MemberState) remediate.Phase {
+func defragPhase(c *remediate.RunContext, members []etcd.MemberState) remediate.Phase {
 	phase := remediate.Phase{Action: remediate.StepDefrag}
 	phase.MoveLeader = c.Policy.Defrag.MoveLeader && len(c.Seen.Voters()) > 1
 
@@ -92,7 +92,7 @@ func leaderLast(members []etcd.MemberState) []etcd.MemberState {
 
 func isLeader(m etcd.MemberState) bool { return m.Status.Leader == m.ID }
 
-func (a *action) defragSteps(ctx context.Context, c *remediate.Cluster, phase remediate.Phase) (steps []*remediate.Step, err error) {
+func (a *action) defragSteps(ctx context.Context, c *remediate.RunContext, phase remediate.Phase) (steps []*remediate.Step, err error) {
 	var compacted int64
 	if c.Outage {
 		if _, compacted, err = compactedRevision(ctx, c); err != nil {
@@ -134,7 +134,7 @@ func (a *action) defragSteps(ctx context.Context, c *remediate.Cluster, phase re
 	return steps, nil
 }
 
-func needsDefrag(c *remediate.Cluster, phase remediate.Phase, m etcd.MemberState, compacted int64) bool {
+func needsDefrag(c *remediate.RunContext, phase remediate.Phase, m etcd.MemberState, compacted int64) bool {
 	switch {
 	case !slices.Contains(phase.Members, etcd.FormatID(m.ID)), c.Run.Did(phase, remediate.StepDefrag, m.ID):
 		return false
@@ -153,7 +153,7 @@ func needsDefrag(c *remediate.Cluster, phase remediate.Phase, m etcd.MemberState
 
 // isPointless reports whether a member that stayed full has shown that the defragmentation of m would
 // gain nothing. A person may disarm the alarm right below the quota, so for them every page counts.
-func isPointless(c *remediate.Cluster, m etcd.MemberState, compacted int64) bool {
+func isPointless(c *remediate.RunContext, m etcd.MemberState, compacted int64) bool {
 	quota := c.Seen.LowestQuota()
 	smallest := stillFullSize(c, compacted)
 	if quota == 0 || smallest == 0 {
@@ -169,7 +169,7 @@ func isAbout(size, other int64) bool { return max(size-other, other-size) <= oth
 
 // lastDefrag returns the defragmentation of a member during this alarm, if nothing was compacted
 // since and its result is still there; otherwise nil.
-func lastDefrag(c *remediate.Cluster, m etcd.MemberState, compacted int64) *remediate.Step {
+func lastDefrag(c *remediate.RunContext, m etcd.MemberState, compacted int64) *remediate.Step {
 	for _, s := range slices.Backward(c.AlarmSteps()) {
 		if s.Action != remediate.StepDefrag || s.MemberID != etcd.FormatID(m.ID) || !s.Done() {
 			continue
@@ -184,7 +184,7 @@ func lastDefrag(c *remediate.Cluster, m etcd.MemberState, compacted int64) *reme
 }
 
 // moveLeaderStep chooses the healthy voter with the fastest read as the next leader.
-func moveLeaderStep(c *remediate.Cluster, phase remediate.Phase, leader etcd.MemberState) (*remediate.Step, error) {
+func moveLeaderStep(c *remediate.RunContext, phase remediate.Phase, leader etcd.MemberState) (*remediate.Step, error) {
 	tried := slices.ContainsFunc(c.Run.Steps, func(s *remediate.Step) bool {
 		return s.Phase == phase.Index && s.Action == remediate.StepMoveLeader && s.MemberID == etcd.FormatID(leader.ID)
 	})
@@ -203,7 +203,7 @@ func moveLeaderStep(c *remediate.Cluster, phase remediate.Phase, leader etcd.Mem
 	return s, nil
 }
 
-func moveLeader(ctx context.Context, c *remediate.Cluster, s *remediate.Step) error {
+func moveLeader(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	leader, _ := remediate.Target(c.Seen, s)
 	target := s.Detail.(uint64)
 
@@ -224,7 +224,7 @@ func moveLeader(ctx context.Context, c *remediate.Cluster, s *remediate.Step) er
 }
 
 // defragment does not stop if ctx ends: the member would continue, and nothing would wait for it.
-func defragment(ctx context.Context, c *remediate.Cluster, s *remediate.Step) error {
+func defragment(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	m, _ := remediate.Target(c.Seen, s)
 	defer c.History.Maintain(m.ID)()
 

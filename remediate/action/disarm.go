@@ -13,7 +13,7 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-func planDisarm(c *remediate.Cluster) *remediate.Plan {
+func planDisarm(c *remediate.RunContext) *remediate.Plan {
 	if !c.Outage {
 		return &remediate.Plan{Summary: "there is no NOSPACE alarm: " + describeSizes(c.Seen)}
 	}
@@ -28,7 +28,7 @@ func disarmPhase() remediate.Phase {
 }
 
 // disarmSteps disarms NOSPACE and no other alarm, also for members that are down or were removed.
-func disarmSteps(c *remediate.Cluster) ([]*remediate.Step, error) {
+func disarmSteps(c *remediate.RunContext) ([]*remediate.Step, error) {
 	m, err := reader(c)
 	if err != nil {
 		return nil, err
@@ -53,7 +53,7 @@ func disarmSteps(c *remediate.Cluster) ([]*remediate.Step, error) {
 	}}, nil
 }
 
-func disarm(ctx context.Context, c *remediate.Cluster, s *remediate.Step) error {
+func disarm(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	ctx = context.WithoutCancel(ctx)
 
 	for _, id := range s.Detail.([]uint64) {

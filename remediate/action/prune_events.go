@@ -15,7 +15,7 @@ import (
 	"github.com/etcdops/etcdops/internal/display"
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/keyspace"
-	"github.com/etcdops/etcdops/internal/keyspace/kubernetes"
+	"github.com/etcdops/etcdops/internal/kubernetes"
 	"github.com/etcdops/etcdops/remediate"
 	"github.com/etcdops/etcdops/remediate/events"
 )
@@ -65,7 +65,7 @@ type batch struct {
 	undated  bool                 // an event has no readable time, and its revision is not known to be old
 }
 
-func (p *pruner) plan(ctx context.Context, c *remediate.Cluster) (*remediate.Plan, error) {
+func (p *pruner) plan(ctx context.Context, c *remediate.RunContext) (*remediate.Plan, error) {
 	phase, whyNot, err := prunePhase(ctx, c)
 	if err != nil || whyNot != "" {
 		return &remediate.Plan{Summary: whyNot}, err
@@ -82,7 +82,7 @@ func (p *pruner) plan(ctx context.Context, c *remediate.Cluster) (*remediate.Pla
 }
 
 // prunePhase finds and counts the events. whyNot says that they are not a problem.
-func prunePhase(ctx context.Context, c *remediate.Cluster) (phase remediate.Phase, whyNot string, err error) {
+func prunePhase(ctx context.Context, c *remediate.RunContext) (phase remediate.Phase, whyNot string, err error) {
 	m, err := reader(c)
 	if err != nil {
 		return phase, "", err
@@ -130,7 +130,7 @@ func describeAge(phase remediate.Phase) string {
 }
 
 // countEvents uses one long request only if there are no writers that would have to wait for it.
-func countEvents(ctx context.Context, c *remediate.Cluster, api keyspace.API, prefix string) (int64, error) {
+func countEvents(ctx context.Context, c *remediate.RunContext, api keyspace.API, prefix string) (int64, error) {
 	if c.Outage {
 		return countKeys(ctx, api, prefix, 0)
 	}
@@ -140,12 +140,12 @@ func countEvents(ctx context.Context, c *remediate.Cluster, api keyspace.API, pr
 }
 
 func countKeys(ctx context.Context, api keyspace.API, prefix string, revision int64) (int64, error) {
-	answer, err := api.Range(ctx, etcd.RangeQuestion{Span: etcd.PrefixSpan(prefix), Revision: revision, CountOnly: true})
+	answer, err := api.Range(ctx, etcd.RangeRequest{Span: etcd.PrefixSpan(prefix), Revision: revision, CountOnly: true})
 	return answer.Count, err
 }
 
 // newFilter dates events by the revisions that this process has observed.
-func newFilter(c *remediate.Cluster, phase remediate.Phase) (events.Filter, error) {
+func newFilter(c *remediate.RunContext, phase remediate.Phase) (events.Filter, error) {
 	filter := events.Filter{Prefix: phase.Prefix, AcceptOpaque: c.Policy.PruneEvents.AcceptOpaqueValues}
 	if phase.OlderThan == 0 {
 		return filter, nil
@@ -164,7 +164,7 @@ func newFilter(c *remediate.Cluster, phase remediate.Phase) (events.Filter, erro
 }
 
 // helps evaluates remediate.IfEventsHelp for a cluster with a full database.
-func (p *pruner) helps(ctx context.Context, c *remediate.Cluster) (bool, error) {
+func (p *pruner) helps(ctx context.Context, c *remediate.RunContext) (bool, error) {
 	phase, planned := plannedPruning(c)
 	if !planned {
 		return false, nil
@@ -189,7 +189,7 @@ func (p *pruner) helps(ctx context.Context, c *remediate.Cluster) (bool, error) 
 
 // selectOldest selects as many events as a recovery needs, or none if they cannot end the alarm. It
 // reads at the compacted revision, so that a repeated run or a second actor selects the same events.
-func (p *pruner) selectOldest(ctx context.Context, c *remediate.Cluster, phase remediate.Phase) error {
+func (p *pruner) selectOldest(ctx context.Context, c *remediate.RunContext, phase remediate.Phase) error {
 	m, compacted, err := compactedRevision(ctx, c)
 	if err != nil {
 		return err
@@ -246,7 +246,7 @@ func (p *pruner) selectOldest(ctx context.Context, c *remediate.Cluster, phase r
 }
 
 // prunedDuringAlarm returns how many events this run and earlier ones have deleted.
-func prunedDuringAlarm(c *remediate.Cluster) (keys int64) {
+func prunedDuringAlarm(c *remediate.RunContext) (keys int64) {
 	for _, s := range c.AlarmSteps() {
 		if s.Action == remediate.StepPrune {
 			keys += s.Keys
@@ -256,7 +256,7 @@ func prunedDuringAlarm(c *remediate.Cluster) (keys int64) {
 }
 
 // addKeys adds the keys of some cursors to a survey.
-func addKeys(ctx context.Context, c *remediate.Cluster, api keyspace.API, phase remediate.Phase, survey *events.Survey, cursors ...events.Cursor) error {
+func addKeys(ctx context.Context, c *remediate.RunContext, api keyspace.API, phase remediate.Phase, survey *events.Survey, cursors ...events.Cursor) error {
 	filter, err := newFilter(c, phase)
 	if err != nil {
 		return err
@@ -283,7 +283,7 @@ func addKeys(ctx context.Context, c *remediate.Cluster, api keyspace.API, phase 
 // compaction may then be enough. A few keys always disappear, because their leases expire.
 func checkNoMassDelete(ctx context.Context, api keyspace.API, prefix string, compacted int64) error {
 	countOthers := func(revision int64) (int64, error) {
-		all, err := api.Range(ctx, etcd.RangeQuestion{Span: etcd.PrefixSpan(""), Revision: revision, CountOnly: true})
+		all, err := api.Range(ctx, etcd.RangeRequest{Span: etcd.PrefixSpan(""), Revision: revision, CountOnly: true})
 		if err != nil {
 			return 0, err
 		}
@@ -314,7 +314,7 @@ func refuseIfCompacted(err error) error {
 }
 
 // steps returns a step for the next batch of events.
-func (p *pruner) steps(ctx context.Context, c *remediate.Cluster, phase remediate.Phase) ([]*remediate.Step, error) {
+func (p *pruner) steps(ctx context.Context, c *remediate.RunContext, phase remediate.Phase) ([]*remediate.Step, error) {
 	m, err := reader(c)
 	if err != nil {
 		return nil, err
@@ -364,7 +364,7 @@ func (p *pruner) steps(ctx context.Context, c *remediate.Cluster, phase remediat
 }
 
 // readBatch reads on from a position until it has the keys for one step.
-func readBatch(ctx context.Context, c *remediate.Cluster, api keyspace.API, phase remediate.Phase, from position) (*batch, error) {
+func readBatch(ctx context.Context, c *remediate.RunContext, api keyspace.API, phase remediate.Phase, from position) (*batch, error) {
 	filter, err := newFilter(c, phase)
 	if err != nil {
 		return nil, err
@@ -430,7 +430,7 @@ func describeCause(event kubernetes.Event) string {
 
 // apply deletes the batch. If it is paced, it deletes no faster than keys_per_second, and pauses
 // for at least as long as each transaction takes: other writes wait for it.
-func (p *pruner) apply(ctx context.Context, c *remediate.Cluster, s *remediate.Step) error {
+func (p *pruner) apply(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	b := p.batch
 	perSecond := max(c.Policy.PruneEvents.KeysPerSecond, 1)
 	paced := !c.Outage || c.Policy.Explicit.KeysPerSecond
@@ -474,7 +474,7 @@ func (p *pruner) apply(ctx context.Context, c *remediate.Cluster, s *remediate.S
 }
 
 // deleteKeys sends one transaction and adds its result to the step.
-func deleteKeys(ctx context.Context, c *remediate.Cluster, s *remediate.Step, keys []etcd.KeyValue) error {
+func deleteKeys(ctx context.Context, c *remediate.RunContext, s *remediate.Step, keys []etcd.KeyValue) error {
 	deleted, revision, err := c.Live.Delete(context.WithoutCancel(ctx), s.URL, keys)
 
 	s.Revision = max(s.Revision, revision)

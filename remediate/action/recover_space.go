@@ -21,7 +21,7 @@ import (
 )
 
 // planRecoverSpace plans to end the NOSPACE alarm, or to prevent it.
-func planRecoverSpace(ctx context.Context, c *remediate.Cluster) (*remediate.Plan, error) {
+func planRecoverSpace(ctx context.Context, c *remediate.RunContext) (*remediate.Plan, error) {
 	if c.Outage {
 		return planRecovery(ctx, c)
 	}
@@ -29,7 +29,7 @@ func planRecoverSpace(ctx context.Context, c *remediate.Cluster) (*remediate.Pla
 }
 
 // planRecovery follows docs/runbooks/EtcdAlarmNoSpace.md.
-func planRecovery(ctx context.Context, c *remediate.Cluster) (*remediate.Plan, error) {
+func planRecovery(ctx context.Context, c *remediate.RunContext) (*remediate.Plan, error) {
 	plan := &remediate.Plan{Summary: "the NOSPACE alarm is active: " + describeSizes(c.Seen)}
 	if !isAnyFull(c) {
 		plan.Add(disarmPhase())
@@ -55,7 +55,7 @@ func planRecovery(ctx context.Context, c *remediate.Cluster) (*remediate.Plan, e
 }
 
 // planPrevention frees space under the maintenance rules.
-func planPrevention(ctx context.Context, c *remediate.Cluster) (*remediate.Plan, error) {
+func planPrevention(ctx context.Context, c *remediate.RunContext) (*remediate.Plan, error) {
 	plan := &remediate.Plan{Summary: "there is no NOSPACE alarm: " + describeSizes(c.Seen)}
 	plan.Summary += fmt.Sprintf(", and a database counts as full from %.0f %% of it (min_quota_used)", 100*c.Policy.MinQuotaUsed)
 	if !isAnyFull(c) {
@@ -75,7 +75,7 @@ func planPrevention(ctx context.Context, c *remediate.Cluster) (*remediate.Plan,
 }
 
 // addPruning adds the last resort, if the policy allows it and there are events.
-func addPruning(ctx context.Context, c *remediate.Cluster, plan *remediate.Plan, keep time.Duration) error {
+func addPruning(ctx context.Context, c *remediate.RunContext, plan *remediate.Plan, keep time.Duration) error {
 	if c.Policy.PruneEvents == nil {
 		return nil
 	}
@@ -95,7 +95,7 @@ func addPruning(ctx context.Context, c *remediate.Cluster, plan *remediate.Plan,
 }
 
 // reclaimPhases free the space of everything that was overwritten or deleted so far.
-func reclaimPhases(c *remediate.Cluster, keep time.Duration) []remediate.Phase {
+func reclaimPhases(c *remediate.RunContext, keep time.Duration) []remediate.Phase {
 	return []remediate.Phase{waitPhase(keep), compactPhase(keep), defragPhase(c, c.Seen.Voters())}
 }
 
@@ -116,7 +116,7 @@ func when(condition remediate.Condition, phases ...remediate.Phase) []remediate.
 }
 
 // isNeeded evaluates the condition of a phase. Fragmentation is checked for each member.
-func (a *action) isNeeded(ctx context.Context, c *remediate.Cluster, condition remediate.Condition) (bool, error) {
+func (a *action) isNeeded(ctx context.Context, c *remediate.RunContext, condition remediate.Condition) (bool, error) {
 	switch {
 	case condition == remediate.Always:
 		return true, nil
@@ -137,7 +137,7 @@ func (a *action) isNeeded(ctx context.Context, c *remediate.Cluster, condition r
 
 // isFull reports whether a database of that size is too large. Under NOSPACE it is unless the
 // quota shows the opposite.
-func isFull(c *remediate.Cluster, bytes int64) bool {
+func isFull(c *remediate.RunContext, bytes int64) bool {
 	quota := float64(c.Seen.LowestQuota())
 	if c.Outage {
 		return float64(bytes) >= remediate.DisarmBelow*quota
@@ -146,7 +146,7 @@ func isFull(c *remediate.Cluster, bytes int64) bool {
 }
 
 // isAnyFull counts a member that is being defragmented as full: it does not report its size.
-func isAnyFull(c *remediate.Cluster) bool {
+func isAnyFull(c *remediate.RunContext) bool {
 	return slices.ContainsFunc(c.Seen.Voters(), func(m etcd.MemberState) bool {
 		if !m.Up() {
 			return c.Outage && m.Defragmenting()
@@ -155,7 +155,7 @@ func isAnyFull(c *remediate.Cluster) bool {
 	})
 }
 
-func isAnyDefragmenting(c *remediate.Cluster) bool {
+func isAnyDefragmenting(c *remediate.RunContext) bool {
 	return slices.ContainsFunc(c.Seen.Members, func(m etcd.MemberState) bool { return !m.Up() && m.Defragmenting() })
 }
 
@@ -163,7 +163,7 @@ func isAnyDefragmenting(c *remediate.Cluster) bool {
 // revision and is still full; 0 if there is none. All members have the same data, so only then is it
 // known that compaction and defragmentation are not enough. The size in use does not show that: it
 // counts pages that are almost empty.
-func stillFullSize(c *remediate.Cluster, compacted int64) int64 {
+func stillFullSize(c *remediate.RunContext, compacted int64) int64 {
 	for _, m := range c.Seen.HealthyVoters() {
 		if s := lastDefrag(c, m, compacted); s != nil && isFull(c, s.AfterBytes) {
 			return s.AfterBytes
@@ -174,7 +174,7 @@ func stillFullSize(c *remediate.Cluster, compacted int64) int64 {
 
 // explainIfStillFull returns an error that says what fills the database and what to do next, if the
 // phases of a recovery have not freed enough.
-func (a *action) explainIfStillFull(ctx context.Context, c *remediate.Cluster) error {
+func (a *action) explainIfStillFull(ctx context.Context, c *remediate.RunContext) error {
 	quota := c.Seen.LowestQuota()
 	if c.Policy.Action != config.ActionRecoverSpace || quota == 0 || !isAnyFull(c) {
 		return nil
@@ -227,7 +227,7 @@ func describeLowestQuota(o *etcd.Observation) string {
 }
 
 // describePruning says in a sentence what a recovery that could not help did about events.
-func describePruning(c *remediate.Cluster, usage keyspace.Usage) string {
+func describePruning(c *remediate.RunContext, usage keyspace.Usage) string {
 	phase, planned := plannedPruning(c)
 	mayHaveEvents := usage.Resource != "" && usage.Resource != "events" && usage.Share < 0.95
 
@@ -244,7 +244,7 @@ func describePruning(c *remediate.Cluster, usage keyspace.Usage) string {
 }
 
 // nextCommand says what to do about a database that is full of live keys.
-func nextCommand(c *remediate.Cluster, usage keyspace.Usage) string {
+func nextCommand(c *remediate.RunContext, usage keyspace.Usage) string {
 	phase, _ := plannedPruning(c)
 	if usage.Resource == "events" && usage.Prefix != phase.Prefix {
 		command := "etcd_remediator run recover_space --prune-events"
@@ -273,7 +273,7 @@ func nextCommand(c *remediate.Cluster, usage keyspace.Usage) string {
 }
 
 // plannedPruning returns the phase of the plan that deletes events, if there is one.
-func plannedPruning(c *remediate.Cluster) (remediate.Phase, bool) {
+func plannedPruning(c *remediate.RunContext) (remediate.Phase, bool) {
 	for _, phase := range c.Run.Plan.Phases {
 		if phase.Action == remediate.StepPrune {
 			return phase, true

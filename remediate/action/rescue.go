@@ -41,7 +41,7 @@ type rescueFile struct {
 }
 
 // newRescueFile returns the file for a snapshot of a survivor that is taken now.
-func newRescueFile(c *remediate.Cluster, m etcd.MemberState) rescueFile {
+func newRescueFile(c *remediate.RunContext, m etcd.MemberState) rescueFile {
 	f := rescueFile{
 		time:      c.Now().UTC().Truncate(time.Second),
 		clusterID: etcd.FormatID(m.Status.ClusterID),
@@ -55,7 +55,7 @@ func newRescueFile(c *remediate.Cluster, m etcd.MemberState) rescueFile {
 }
 
 // rescueFiles returns the rescue snapshots of the cluster in a directory, oldest first.
-func rescueFiles(c *remediate.Cluster, dir string) []rescueFile {
+func rescueFiles(c *remediate.RunContext, dir string) []rescueFile {
 	pattern := regexp.MustCompile(`^` + regexp.QuoteMeta(c.Name) + `-rescue-(\w+)-([0-9a-f]+)-rev(\d+)-index(\d+)\.db$`)
 	entries, _ := os.ReadDir(dir) // the guard `store` reports a directory that cannot be used
 
@@ -79,7 +79,7 @@ func rescueFiles(c *remediate.Cluster, dir string) []rescueFile {
 }
 
 // findRescued returns a valid rescue snapshot with the current data of a survivor; empty if there is none.
-func findRescued(ctx context.Context, c *remediate.Cluster, m etcd.MemberState) string {
+func findRescued(ctx context.Context, c *remediate.RunContext, m etcd.MemberState) string {
 	wanted := newRescueFile(c, m)
 
 	for _, f := range rescueFiles(c, filepath.Dir(wanted.path)) {
@@ -95,7 +95,7 @@ func findRescued(ctx context.Context, c *remediate.Cluster, m etcd.MemberState) 
 }
 
 // planRescue plans a snapshot of a cluster that has survivors.
-func planRescue(ctx context.Context, c *remediate.Cluster) *remediate.Plan {
+func planRescue(ctx context.Context, c *remediate.RunContext) *remediate.Plan {
 	survivors := c.Seen.Survivors()
 	newest := survivors[0]
 
@@ -122,7 +122,7 @@ func planRescue(ctx context.Context, c *remediate.Cluster) *remediate.Plan {
 }
 
 // rescueSteps chooses the survivor with the newest data that has not failed in this run.
-func rescueSteps(ctx context.Context, c *remediate.Cluster) ([]*remediate.Step, error) {
+func rescueSteps(ctx context.Context, c *remediate.RunContext) ([]*remediate.Step, error) {
 	failed := c.Run.Steps // a step that succeeds ends the run
 	survivors := slices.DeleteFunc(c.Seen.Survivors(), func(m etcd.MemberState) bool {
 		return slices.ContainsFunc(failed, func(s *remediate.Step) bool { return s.MemberID == etcd.FormatID(m.ID) })
@@ -155,7 +155,7 @@ type rescueSource struct {
 }
 
 // rescue writes a rescue snapshot, and gives it its name when it is complete and verified.
-func rescue(ctx context.Context, c *remediate.Cluster, s *remediate.Step, source rescueSource) error {
+func rescue(ctx context.Context, c *remediate.RunContext, s *remediate.Step, source rescueSource) error {
 	m := source.member
 	name := source.file.path
 
@@ -244,7 +244,7 @@ func removeUnlocked(name string) {
 //
 // A manual run has no alert, and keeps the oldest file. It also keeps the files of other cluster
 // IDs: without a configuration file, all clusters have the same name.
-func deleteOldRescues(c *remediate.Cluster, s *remediate.Step, written rescueFile) error {
+func deleteOldRescues(c *remediate.RunContext, s *remediate.Step, written rescueFile) error {
 	older := slices.DeleteFunc(rescueFiles(c, filepath.Dir(written.path)), func(f rescueFile) bool {
 		return f.path == written.path || c.Run.Manual() && f.clusterID != written.clusterID
 	})

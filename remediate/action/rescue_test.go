@@ -22,7 +22,7 @@ import (
 const rescued = "prod-rescue-20261123T120000Z-0-rev84-index0.db"
 
 // withoutQuorum is like store, but no member answers a linearizable read.
-func withoutQuorum(t *testing.T) (f *fake, c *remediate.Cluster, dir string) {
+func withoutQuorum(t *testing.T) (f *fake, c *remediate.RunContext, dir string) {
 	t.Helper()
 	f, c = store(t)
 	f.leader = 0
@@ -44,7 +44,7 @@ func touch(t *testing.T, dir string, names ...string) {
 }
 
 // wantRescues also expects the files of store, which no rescue may delete.
-func wantRescues(t *testing.T, c *remediate.Cluster, want ...string) {
+func wantRescues(t *testing.T, c *remediate.RunContext, want ...string) {
 	t.Helper()
 	wantFiles(t, c, append([]string{"other.db", "prod-20261121T120000Z.db", "prod-20261122T120000Z.db"}, want...)...)
 }

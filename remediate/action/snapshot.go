@@ -20,7 +20,7 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-func planSnapshot(ctx context.Context, c *remediate.Cluster) *remediate.Plan {
+func planSnapshot(ctx context.Context, c *remediate.RunContext) *remediate.Plan {
 	if c.Rescues() {
 		return planRescue(ctx, c)
 	}
@@ -39,7 +39,7 @@ func planSnapshot(ctx context.Context, c *remediate.Cluster) *remediate.Plan {
 }
 
 // withSnapshot puts the snapshot that the policy requires before a phase that deletes events.
-func withSnapshot(c *remediate.Cluster, prune remediate.Phase) []remediate.Phase {
+func withSnapshot(c *remediate.RunContext, prune remediate.Phase) []remediate.Phase {
 	store := c.SnapshotStore()
 	if c.Policy.RequireSnapshot == 0 || store == nil {
 		prune.Description += "; no snapshot is taken"
@@ -51,7 +51,7 @@ func withSnapshot(c *remediate.Cluster, prune remediate.Phase) []remediate.Phase
 }
 
 // snapshotSteps needs only one member that answers.
-func snapshotSteps(ctx context.Context, c *remediate.Cluster) ([]*remediate.Step, error) {
+func snapshotSteps(ctx context.Context, c *remediate.RunContext) ([]*remediate.Step, error) {
 	if c.Rescues() {
 		return rescueSteps(ctx, c)
 	}
@@ -95,7 +95,7 @@ func snapshotSteps(ctx context.Context, c *remediate.Cluster) ([]*remediate.Step
 }
 
 // snapshot gives the file its name when it is complete and verified.
-func snapshot(ctx context.Context, c *remediate.Cluster, s *remediate.Step) error {
+func snapshot(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	if source, ok := s.Detail.(rescueSource); ok {
 		return rescue(ctx, c, s, source)
 	}
@@ -131,7 +131,7 @@ func snapshot(ctx context.Context, c *remediate.Cluster, s *remediate.Step) erro
 }
 
 // write writes a snapshot to a new file and verifies it.
-func write(ctx context.Context, c *remediate.Cluster, s *remediate.Step, m etcd.MemberState, name string) (*backup.Contents, error) {
+func write(ctx context.Context, c *remediate.RunContext, s *remediate.Step, m etcd.MemberState, name string) (*backup.Contents, error) {
 	if err := os.Remove(name); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, err
 	}
@@ -146,7 +146,7 @@ func write(ctx context.Context, c *remediate.Cluster, s *remediate.Step, m etcd.
 
 // download writes a snapshot to an empty file and verifies it. It fails if the member sends nothing
 // for stallTime; 0: no limit.
-func download(ctx context.Context, c *remediate.Cluster, s *remediate.Step, m etcd.MemberState, file *os.File, stallTime time.Duration) (*backup.Contents, error) {
+func download(ctx context.Context, c *remediate.RunContext, s *remediate.Step, m etcd.MemberState, file *os.File, stallTime time.Duration) (*backup.Contents, error) {
 	stallTime = cmp.Or(stallTime, math.MaxInt64)
 	stream, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -204,7 +204,7 @@ func syncDirectory(name string) error {
 // deleteOld deletes the oldest snapshots of earlier runs. If the cluster seems to have lost data, it
 // deletes none: they may be the only good ones. Each snapshot is compared with the next, since
 // a restored cluster soon has a higher revision than before.
-func deleteOld(c *remediate.Cluster, s *remediate.Step) error {
+func deleteOld(c *remediate.RunContext, s *remediate.Step) error {
 	older := slices.DeleteFunc(c.Ledger.Snapshots(c.Name), func(old *remediate.Step) bool {
 		_, err := os.Lstat(old.File)
 		return err != nil || old.File == s.File || filepath.Dir(old.File) != filepath.Dir(s.File)

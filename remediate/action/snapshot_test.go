@@ -40,7 +40,7 @@ func etcdSnapshot(t *testing.T) []byte {
 
 // store is a fake with a directory for snapshots that has two from earlier runs and a file of
 // somebody else.
-func store(t *testing.T) (*fake, *remediate.Cluster) {
+func store(t *testing.T) (*fake, *remediate.RunContext) {
 	t.Helper()
 	f, dir := newFake(), t.TempDir()
 	f.content, f.revision = etcdSnapshot(t), 84
@@ -64,7 +64,7 @@ func store(t *testing.T) (*fake, *remediate.Cluster) {
 	return f, c
 }
 
-func wantFiles(t *testing.T, c *remediate.Cluster, want ...string) {
+func wantFiles(t *testing.T, c *remediate.RunContext, want ...string) {
 	t.Helper()
 	entries, err := os.ReadDir(c.Backups[1].Config.Path)
 	if err != nil {
@@ -100,17 +100,17 @@ func TestSnapshot(t *testing.T) {
 // TestSnapshotErrors: no file is left, and no older one is deleted.
 func TestSnapshotErrors(t *testing.T) {
 	for want, test := range map[string]struct {
-		edit    func(*fake, *remediate.Cluster)
+		edit    func(*fake, *remediate.RunContext)
 		outcome remediate.Outcome
 	}{
-		"verification failed: checksum_mismatch": {func(f *fake, _ *remediate.Cluster) { f.content[5000] ^= 1 }, remediate.Failed},
-		"verification failed: empty":             {func(f *fake, _ *remediate.Cluster) { f.content = nil }, remediate.Failed},
-		"it ends at revision 84":                 {func(f *fake, _ *remediate.Cluster) { f.revision = 85 }, remediate.Failed},
-		"snapshot of m2: test error":             {func(f *fake, _ *remediate.Cluster) { f.fail["snapshot"] = errTest }, remediate.Failed},
-		`its pattern is "etcd-*.db"`:             {func(_ *fake, c *remediate.Cluster) { c.Backups[1].Config.Pattern = "etcd-*.db" }, remediate.Refused},
-		"whose path is a directory":              {func(_ *fake, c *remediate.Cluster) { c.Policy.Snapshot.Store = "offsite" }, remediate.Refused},
-		"and a snapshot of m2 needs 2.0 EiB":     {func(f *fake, _ *remediate.Cluster) { f.members[1].Status.DBSize = 1 << 60 }, remediate.Refused},
-		noon + " exists": {func(_ *fake, c *remediate.Cluster) {
+		"verification failed: checksum_mismatch": {func(f *fake, _ *remediate.RunContext) { f.content[5000] ^= 1 }, remediate.Failed},
+		"verification failed: empty":             {func(f *fake, _ *remediate.RunContext) { f.content = nil }, remediate.Failed},
+		"it ends at revision 84":                 {func(f *fake, _ *remediate.RunContext) { f.revision = 85 }, remediate.Failed},
+		"snapshot of m2: test error":             {func(f *fake, _ *remediate.RunContext) { f.fail["snapshot"] = errTest }, remediate.Failed},
+		`its pattern is "etcd-*.db"`:             {func(_ *fake, c *remediate.RunContext) { c.Backups[1].Config.Pattern = "etcd-*.db" }, remediate.Refused},
+		"whose path is a directory":              {func(_ *fake, c *remediate.RunContext) { c.Policy.Snapshot.Store = "offsite" }, remediate.Refused},
+		"and a snapshot of m2 needs 2.0 EiB":     {func(f *fake, _ *remediate.RunContext) { f.members[1].Status.DBSize = 1 << 60 }, remediate.Refused},
+		noon + " exists": {func(_ *fake, c *remediate.RunContext) {
 			_ = os.Rename(filepath.Join(c.Backups[1].Config.Path, "other.db"), filepath.Join(c.Backups[1].Config.Path, noon))
 		}, remediate.Refused},
 	} {

@@ -30,7 +30,7 @@ func waitPhase(keep time.Duration) remediate.Phase {
 }
 
 // waitSteps waits for the newest revision, unless that was compacted already.
-func waitSteps(ctx context.Context, c *remediate.Cluster, phase remediate.Phase) ([]*remediate.Step, error) {
+func waitSteps(ctx context.Context, c *remediate.RunContext, phase remediate.Phase) ([]*remediate.Step, error) {
 	_, compacted, err := compactedRevision(ctx, c)
 	newest := c.Seen.Revision()
 	if err != nil || newest <= compacted {
@@ -50,7 +50,7 @@ func waitSteps(ctx context.Context, c *remediate.Cluster, phase remediate.Phase)
 }
 
 // wait observes the cluster until the revision of the step may be compacted, or need not be.
-func wait(ctx context.Context, c *remediate.Cluster, phase remediate.Phase, s *remediate.Step) error {
+func wait(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s *remediate.Step) error {
 	// Revisions look up to 2 % younger than they are, and are sampled every few seconds.
 	limit := phase.Keep + phase.Keep/20 + time.Minute
 	waitedBefore := c.Run.Waited
@@ -87,7 +87,7 @@ func wait(ctx context.Context, c *remediate.Cluster, phase remediate.Phase, s *r
 	}
 }
 
-func mayCompact(c *remediate.Cluster, phase remediate.Phase, revision int64, waited time.Duration) bool {
+func mayCompact(c *remediate.RunContext, phase remediate.Phase, revision int64, waited time.Duration) bool {
 	if phase.Keep > 0 {
 		old, err := revisionBefore(c, phase.Keep)
 		return err == nil && old >= revision

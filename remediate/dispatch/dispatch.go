@@ -44,7 +44,7 @@ var errChanged = errors.New("the settings of the cluster have changed")
 
 // Config is what a reload replaces.
 type Config struct {
-	Clusters []remediate.Cluster // without the fields of a run
+	Clusters []remediate.RunContext // without the fields of a run
 	Policies []config.Policy
 	Guards   []remediate.Guard
 }

@@ -61,7 +61,7 @@ func (w *world) Latest() *etcd.Observation {
 	return o
 }
 
-func (w *world) check(context.Context, *remediate.Cluster, *remediate.Step) error {
+func (w *world) check(context.Context, *remediate.RunContext, *remediate.Step) error {
 	if b := w.refuse.Load(); b != nil {
 		return b
 	}
@@ -71,7 +71,7 @@ func (w *world) check(context.Context, *remediate.Cluster, *remediate.Step) erro
 // once is an action of one step. If the policy keeps history, it waits first.
 type once struct{ *world }
 
-func (once) Plan(_ context.Context, c *remediate.Cluster) (*remediate.Plan, error) {
+func (once) Plan(_ context.Context, c *remediate.RunContext) (*remediate.Plan, error) {
 	plan := &remediate.Plan{Revision: c.Seen.Revision()}
 	if c.Policy.Explicit.Keep {
 		plan.Add(remediate.Phase{Action: remediate.StepWait, Keep: c.Policy.Compact.Keep})
@@ -80,14 +80,14 @@ func (once) Plan(_ context.Context, c *remediate.Cluster) (*remediate.Plan, erro
 	return plan, nil
 }
 
-func (once) Steps(_ context.Context, c *remediate.Cluster, phase remediate.Phase) ([]*remediate.Step, error) {
+func (once) Steps(_ context.Context, c *remediate.RunContext, phase remediate.Phase) ([]*remediate.Step, error) {
 	if c.Run.Did(phase, phase.Action, 0) {
 		return nil, nil
 	}
 	return []*remediate.Step{{Action: phase.Action, URL: "http://" + c.Name}}, nil
 }
 
-func (o once) Apply(ctx context.Context, c *remediate.Cluster, phase remediate.Phase, _ *remediate.Step) error {
+func (o once) Apply(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, _ *remediate.Step) error {
 	if phase.Action == remediate.StepWait {
 		return remediate.Sleep(ctx, phase.Keep)
 	}
@@ -150,7 +150,7 @@ func inWorld(t *testing.T, mode string, concurrent int, f func(w *world)) {
 func (w *world) configure(mode string, clusters ...string) {
 	c := Config{Guards: []remediate.Guard{{Name: "guard", Steps: []string{remediate.StepCompact}, Check: w.check}}}
 	for _, name := range []string{"a", "b"} {
-		c.Clusters = append(c.Clusters, remediate.Cluster{Name: name, Live: w, History: w})
+		c.Clusters = append(c.Clusters, remediate.RunContext{Name: name, Live: w, History: w})
 	}
 	if mode != "" {
 		c.Policies = []config.Policy{{Name: "p", Mode: mode, Action: config.ActionCompact, Clusters: clusters}}

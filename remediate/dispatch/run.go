@@ -46,7 +46,7 @@ func (e UsageError) Error() string { return string(e) }
 func usage(format string, args ...any) error { return UsageError(fmt.Sprintf(format, args...)) }
 
 // cluster returns the cluster with a name.
-func (c Config) cluster(name string) (cluster remediate.Cluster, exists bool) {
+func (c Config) cluster(name string) (cluster remediate.RunContext, exists bool) {
 	for i := range c.Clusters {
 		if c.Clusters[i].Name == name {
 			return c.Clusters[i], true
@@ -56,7 +56,7 @@ func (c Config) cluster(name string) (cluster remediate.Cluster, exists bool) {
 }
 
 // choose finds the cluster and the parameters of a run.
-func (c Config) choose(q Request) (p config.Policy, cluster remediate.Cluster, err error) {
+func (c Config) choose(q Request) (p config.Policy, cluster remediate.RunContext, err error) {
 	cluster, exists := c.cluster(q.Cluster)
 	if !exists {
 		return p, cluster, usage("unknown cluster %q", q.Cluster)

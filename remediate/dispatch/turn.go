@@ -35,7 +35,7 @@ type turn struct {
 	lock   Lock
 }
 
-func (t *turn) Take(ctx context.Context, c *remediate.Cluster, s *remediate.Step) (isNew bool, err error) {
+func (t *turn) Take(ctx context.Context, c *remediate.RunContext, s *remediate.Step) (isNew bool, err error) {
 	// A rescue only reads, and the survivor may be restarted while it waits for other runs.
 	if c.Rescues() {
 		return false, t.checkStillWanted(c.Policy)

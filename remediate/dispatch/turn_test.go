@@ -197,7 +197,7 @@ func TestManyAlerts(t *testing.T) {
 		for i := range routine {
 			name := fmt.Sprint(i)
 			c.Policies = append(c.Policies, config.Policy{Name: name, Mode: config.ModeEnforce, Action: config.ActionCompact, Clusters: []string{name}})
-			c.Clusters = append(c.Clusters, remediate.Cluster{Name: name, Live: w, History: w})
+			c.Clusters = append(c.Clusters, remediate.RunContext{Name: name, Live: w, History: w})
 			alerts = append(alerts, state.Alert{Policy: name, Cluster: name})
 		}
 		w.Configure(c)

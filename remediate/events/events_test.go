@@ -23,7 +23,7 @@ type store struct {
 	longWalks int
 }
 
-func (s *store) Range(_ context.Context, q etcd.RangeQuestion) (etcd.RangeAnswer, error) {
+func (s *store) Range(_ context.Context, q etcd.RangeRequest) (etcd.RangeResponse, error) {
 	index := func(key []byte) int {
 		return sort.Search(len(s.keys), func(i int) bool { return bytes.Compare(s.keys[i].Key, key) >= 0 })
 	}
@@ -38,9 +38,9 @@ func (s *store) Range(_ context.Context, q etcd.RangeQuestion) (etcd.RangeAnswer
 	}
 
 	if totalSize(keys) > 16<<20 {
-		return etcd.RangeAnswer{}, &etcd.Error{Code: "ResourceExhausted", Err: errors.New("too large")}
+		return etcd.RangeResponse{}, &etcd.Error{Code: "ResourceExhausted", Err: errors.New("too large")}
 	}
-	return etcd.RangeAnswer{Keys: keys, Count: count}, nil
+	return etcd.RangeResponse{Keys: keys, Count: count}, nil
 }
 
 // TestCursor: each key below the prefix is read once, and few requests make etcd walk many keys.

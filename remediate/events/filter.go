@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/etcdops/etcdops/internal/etcd"
-	"github.com/etcdops/etcdops/internal/keyspace/kubernetes"
+	"github.com/etcdops/etcdops/internal/kubernetes"
 )
 
 // writeTime is how much older than its write an event may look: times in it are in whole seconds,

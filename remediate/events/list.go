@@ -40,7 +40,7 @@ func FindPrefix(ctx context.Context, api keyspace.API, policy config.Policy) (st
 
 	// While /registry/ is in use, any other root belongs to another Kubernetes cluster.
 	for _, prefix := range []string{defaultRoot + "namespaces/", defaultRoot} {
-		found, err := api.Range(ctx, etcd.RangeQuestion{Span: etcd.PrefixSpan(prefix), CountOnly: true})
+		found, err := api.Range(ctx, etcd.RangeRequest{Span: etcd.PrefixSpan(prefix), CountOnly: true})
 		if found.Count > 0 || errors.Is(err, etcd.ErrPermissionDenied) {
 			return configured, nil
 		}
@@ -138,7 +138,7 @@ func (c *Cursor) readSpan(ctx context.Context, api keyspace.API) ([]etcd.KeyValu
 	}
 
 	start := time.Now()
-	page, err := api.Range(ctx, etcd.RangeQuestion{Span: span, Revision: c.revision, Limit: int64(c.limit)})
+	page, err := api.Range(ctx, etcd.RangeRequest{Span: span, Revision: c.revision, Limit: int64(c.limit)})
 	if err != nil {
 		return nil, err
 	}
@@ -176,7 +176,7 @@ func namespaceEnds(ctx context.Context, api keyspace.API, prefix string) [][]byt
 		return ends
 	}
 
-	namespaces, _ := api.Range(ctx, etcd.RangeQuestion{Span: etcd.PrefixSpan(root + "namespaces/"), KeysOnly: true})
+	namespaces, _ := api.Range(ctx, etcd.RangeRequest{Span: etcd.PrefixSpan(root + "namespaces/"), KeysOnly: true})
 	for _, kv := range namespaces.Keys {
 		name := strings.TrimPrefix(string(kv.Key), root+"namespaces/")
 		ends = append(ends, etcd.PrefixSpan(prefix+name+"/").To)

@@ -25,7 +25,7 @@ const (
 )
 
 // members refuses maintenance if a member has never started or has no endpoint. Learners may exist.
-func members(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
+func members(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	if c.Outage {
 		return nil
 	}
@@ -44,7 +44,7 @@ func members(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
 }
 
 // agreement refuses if the reachable members are not of one cluster with one member list.
-func agreement(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
+func agreement(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	if all := c.Seen.Disagreements(); len(all) > 0 {
 		return remediate.Refuse("the endpoints disagree: %s: check that endpoints lead to one cluster", all[0])
 	}
@@ -53,7 +53,7 @@ func agreement(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error
 
 // health refuses maintenance unless every voter answers a linearizable read and all agree on the
 // leader. A recovery from NOSPACE needs only a quorum.
-func health(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
+func health(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	if c.Outage {
 		return quorum(c)
 	}
@@ -77,7 +77,7 @@ func health(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
 }
 
 // quorum refuses unless most voters are healthy, and names those that are skipped.
-func quorum(c *remediate.Cluster) error {
+func quorum(c *remediate.RunContext) error {
 	voters := c.Seen.Voters()
 	needed := etcd.QuorumSize(len(voters))
 
@@ -102,7 +102,7 @@ func quorum(c *remediate.Cluster) error {
 // lag refuses maintenance while a member, also a learner, is far behind: taking another one out of
 // service could cost the quorum for longer than a moment. A recovery from NOSPACE only waits for
 // the member of the step.
-func lag(_ context.Context, c *remediate.Cluster, s *remediate.Step) error {
+func lag(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	if !c.Outage {
 		for _, m := range c.Seen.Reachable() {
 			if entries := behind(c.Seen, m); entries > maxLag {
@@ -134,7 +134,7 @@ func isCatchingUp(o *etcd.Observation, m etcd.MemberState) bool {
 
 // corrupt refuses while the alarm CORRUPT is raised: members have different data, and any
 // change may spread or hide it. NOSPACE does not refuse.
-func corrupt(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
+func corrupt(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	for _, a := range c.Seen.Alarms {
 		if a.Type == etcd.AlarmNoSpace {
 			continue
@@ -158,7 +158,7 @@ func corrupt(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
 }
 
 // version refuses known issues that make the step dangerous, and maintenance during an upgrade.
-func version(_ context.Context, c *remediate.Cluster, s *remediate.Step) error {
+func version(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	reachable := c.Seen.Reachable()
 	for _, m := range reachable {
 		if err := checkKnownIssues(c, s, m); err != nil {
@@ -174,7 +174,7 @@ func version(_ context.Context, c *remediate.Cluster, s *remediate.Step) error {
 	return nil
 }
 
-func checkKnownIssues(c *remediate.Cluster, s *remediate.Step, m etcd.MemberState) error {
+func checkKnownIssues(c *remediate.RunContext, s *remediate.Step, m etcd.MemberState) error {
 	v, err := semver.NewVersion(m.Status.Version)
 	if err != nil {
 		return fmt.Errorf("invalid etcd version %q: %w", m.Status.Version, err)
@@ -217,7 +217,7 @@ func checkKnownIssues(c *remediate.Cluster, s *remediate.Step, m etcd.MemberStat
 
 // stable refuses until leader, term, members and versions have been the same for a while,
 // as observed by this process, and every member has run for as long.
-func stable(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
+func stable(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	now := c.Now()
 	required := c.Policy.StableFor
 	if required == 0 {
@@ -248,7 +248,7 @@ func stable(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
 
 // stableLeader is what a stable_for that the user has set means under NOSPACE, where members may
 // be down. It only delays the start.
-func stableLeader(c *remediate.Cluster) error {
+func stableLeader(c *remediate.RunContext) error {
 	if !c.Policy.Explicit.StableFor || len(c.Run.Steps) > 0 {
 		return nil
 	}
@@ -262,7 +262,7 @@ func stableLeader(c *remediate.Cluster) error {
 }
 
 // defragmenting refuses while any member is being defragmented, by anybody.
-func defragmenting(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
+func defragmenting(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	for _, m := range c.Seen.Members {
 		switch {
 		case !m.Defragmenting():
@@ -276,7 +276,7 @@ func defragmenting(_ context.Context, c *remediate.Cluster, _ *remediate.Step) e
 }
 
 // clock refuses maintenance if the clock of a member differs from ours.
-func clock(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
+func clock(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	for _, m := range c.Seen.Reachable() {
 		if m.Process.SkewMin > maxSkew || m.Process.SkewMax < -maxSkew {
 			return refuseMaintenance(c, "the clock of %s differs from ours by more than %s: check time synchronization on both hosts", m.Label(), maxSkew)

@@ -24,7 +24,7 @@ const UnknownDisk = "set data_dirs, query it in require_queries, or accept the r
 
 // disk refuses to defragment without room for the copy of the data in use: a full disk stops the
 // member.
-func (o Options) disk(ctx context.Context, c *remediate.Cluster, s *remediate.Step) error {
+func (o Options) disk(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	if s.MemberID == "" {
 		return nil
 	}
@@ -71,7 +71,7 @@ func (o Options) disk(ctx context.Context, c *remediate.Cluster, s *remediate.St
 	return nil
 }
 
-func unknownDisk(c *remediate.Cluster, members string) error {
+func unknownDisk(c *remediate.RunContext, members string) error {
 	switch {
 	case !c.Policy.AcceptUnknownDisk && c.Run.Manual():
 		return remediate.Refuse("the free disk space of %s is unknown: confirm the run at a terminal, %s", members, UnknownDisk)
@@ -103,7 +103,7 @@ var (
 )
 
 // queryDisk refuses unless a query returns a series about the file system of that member.
-func (o Options) queryDisk(ctx context.Context, c *remediate.Cluster, m etcd.MemberState, query string, copySize float64) error {
+func (o Options) queryDisk(ctx context.Context, c *remediate.RunContext, m etcd.MemberState, query string, copySize float64) error {
 	result, err := o.evaluate(ctx, query)
 	if err != nil {
 		return err
@@ -130,7 +130,7 @@ func (o Options) queryDisk(ctx context.Context, c *remediate.Cluster, m etcd.Mem
 }
 
 // isAbout says whether a label of a series identifies the member, and none another one.
-func isAbout(series model.Metric, c *remediate.Cluster, m etcd.MemberState) bool {
+func isAbout(series model.Metric, c *remediate.RunContext, m etcd.MemberState) bool {
 	if cluster := series["cluster"]; cluster != "" && string(cluster) != c.Name {
 		return false
 	}

@@ -25,7 +25,7 @@ type Query func(ctx context.Context, promql string) (model.Vector, error)
 type Options struct {
 	// Leader returns the replica that has won the election of a cluster (empty: none has a lease), and
 	// whether it is this process. It is nil without an election.
-	Leader  func(ctx context.Context, c *remediate.Cluster) (name string, isSelf bool, err error)
+	Leader  func(ctx context.Context, c *remediate.RunContext) (name string, isSelf bool, err error)
 	Windows []timeinterval.TimeInterval // when alerts may start a run; at any time if empty
 	Query   Query                       // nil if no Prometheus is configured
 }
@@ -83,7 +83,7 @@ func Names() []string {
 	return names
 }
 
-type check = func(context.Context, *remediate.Cluster, *remediate.Step) error
+type check = func(context.Context, *remediate.RunContext, *remediate.Step) error
 
 // part is a part of an observation that a guard needs. Each includes the ones before.
 type part int
@@ -95,7 +95,7 @@ const (
 
 // requires refuses if the observation is incomplete. A recovery from NOSPACE does not need /metrics.
 func requires(p part, f check) check {
-	return func(ctx context.Context, c *remediate.Cluster, s *remediate.Step) error {
+	return func(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 		if err := checkMemberList(c.Seen); err != nil {
 			return err
 		}
@@ -145,7 +145,7 @@ func checkProcesses(o *etcd.Observation) error {
 }
 
 // refuseMaintenance refuses maintenance, and only warns in a recovery from NOSPACE.
-func refuseMaintenance(c *remediate.Cluster, format string, args ...any) error {
+func refuseMaintenance(c *remediate.RunContext, format string, args ...any) error {
 	if c.Outage {
 		return remediate.Warn(format, args...)
 	}
@@ -153,7 +153,7 @@ func refuseMaintenance(c *remediate.Cluster, format string, args ...any) error {
 }
 
 // target returns the member that a step is for.
-func target(c *remediate.Cluster, s *remediate.Step) (etcd.MemberState, error) {
+func target(c *remediate.RunContext, s *remediate.Step) (etcd.MemberState, error) {
 	m, ok := remediate.Target(c.Seen, s)
 	switch {
 	case !ok:

@@ -29,7 +29,7 @@ const (
 // scene is a defragmentation of the follower m2 in a healthy cluster of three voters and the
 // learner m4. Every guard allows it.
 type scene struct {
-	*remediate.Cluster
+	*remediate.RunContext
 	step    *remediate.Step
 	options Options
 
@@ -65,7 +65,7 @@ func (h history) RevisionAt(time.Time) (int64, bool) { return h.revision, h.revi
 
 // elect makes a replica the leader. This process is r1.
 func (s *scene) elect(leader string) {
-	s.options.Leader = func(context.Context, *remediate.Cluster) (string, bool, error) { return leader, leader == "r1", nil }
+	s.options.Leader = func(context.Context, *remediate.RunContext) (string, bool, error) { return leader, leader == "r1", nil }
 }
 
 // root is a cluster whose user has the root role.
@@ -83,7 +83,7 @@ func newScene() *scene {
 		e.Status.RaftIndex, e.Status.RaftAppliedIndex = 9000, 9000
 		e.Process = etcd.Process{Started: noon.Add(-time.Hour), SkewMin: -time.Second, SkewMax: time.Second}
 	}
-	s.Cluster = &remediate.Cluster{
+	s.Cluster = &remediate.RunContext{
 		Name: "prod", Seen: o, History: history{scene: s}, Live: root{}, Now: func() time.Time { return noon },
 		Run: &remediate.Run{Action: config.ActionDefrag, Trigger: remediate.Trigger{Kind: remediate.TriggerAlert}},
 		Policy: config.Policy{
@@ -142,7 +142,7 @@ func (s *scene) verdict(ctx context.Context, guard string) remediate.Verdict {
 // ask returns the refusal of a guard, and when to retry.
 func (s *scene) ask(ctx context.Context, guard string) (reason string, after time.Duration) {
 	v := s.verdict(ctx, guard)
-	if v.Verdict == remediate.Allow {
+	if v.Verdict == remediate.VerdictAllow {
 		return "", 0
 	}
 	return v.Reason, v.Ends

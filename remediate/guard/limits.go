@@ -20,7 +20,7 @@ const (
 	takeoverTime = 15 * time.Second
 )
 
-func paused(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
+func paused(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	if l := c.Ledger; !l.Paused.IsZero() {
 		return remediate.Refuse("paused by %s since %s: to continue, run etcd_remediator resume (POST /-/resume)", cmp.Or(l.PausedBy, "an unknown user"), l.Paused.UTC().Format(time.RFC3339))
 	}
@@ -28,7 +28,7 @@ func paused(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
 }
 
 // state refuses if runs cannot be stored: what is not recorded must not be done.
-func state(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
+func state(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	if c.Ledger.Fault != nil {
 		return remediate.Refuse("state cannot be read or written: %v", c.Ledger.Fault)
 	}
@@ -38,7 +38,7 @@ func state(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
 // election lets the elected replica start runs for alerts. From its first step on, a run is
 // protected by its lock. Under NOSPACE etcd grants no lease, so a replica also acts if there is no
 // leader, or if the leader does nothing.
-func (o Options) election(ctx context.Context, c *remediate.Cluster, _ *remediate.Step) error {
+func (o Options) election(ctx context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	byPerson := c.Run.Manual() || c.Run.Trigger.By != ""
 	if o.Leader == nil || byPerson || c.Run.Mode == config.ModePlan || len(c.Run.Steps) > 0 {
 		return nil
@@ -65,7 +65,7 @@ func (o Options) election(ctx context.Context, c *remediate.Cluster, _ *remediat
 const Standby = "this process is not the leader: alerts are handled by"
 
 // window applies to alerts only. A person chooses the time.
-func (o Options) window(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
+func (o Options) window(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	open := func(t time.Time) bool { // a window without a location is in UTC, as in Alertmanager
 		return slices.ContainsFunc(o.Windows, func(w timeinterval.TimeInterval) bool { return w.ContainsTime(t.UTC()) })
 	}
@@ -83,7 +83,7 @@ func (o Options) window(_ context.Context, c *remediate.Cluster, _ *remediate.St
 }
 
 // breaker refuses after runs that achieved almost nothing.
-func breaker(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
+func breaker(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	if why := c.Ledger.Breaker(c.Name, c.Policy.Account()); why != "" {
 		return remediate.Refuse("the circuit breaker is open: %s: find out why, then run etcd_remediator resume (POST /-/resume)", why)
 	}
@@ -91,7 +91,7 @@ func breaker(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
 }
 
 // cooldown refuses for a while after a run that changed something.
-func cooldown(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
+func cooldown(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	runs := c.Ledger.RunTimes(c.Name, c.Policy.Account(), time.Time{})
 	if len(runs) == 0 || ignoresCooldown(c.Run) {
 		return nil
@@ -109,7 +109,7 @@ func ignoresCooldown(r *remediate.Run) bool {
 
 // budget refuses if a policy has used its runs of the last 24 hours. If earlier runs are
 // unknown, as after a takeover, one run is allowed until the first cooldown has passed.
-func budget(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
+func budget(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	limit, now := c.Policy.MaxRunsPerDay, c.Now()
 	if limit <= 0 {
 		return remediate.Refuse("max_runs_per_day is %d", limit)

@@ -23,7 +23,7 @@ import (
 
 // voters refuses to interrupt a member or the leadership if there are fewer than three
 // voters: the cluster would be unavailable meanwhile.
-func voters(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
+func voters(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	if n := len(c.Seen.Voters()); n < 3 && !c.Policy.AllowSmallCluster {
 		return remediate.Refuse("the cluster has %s and would be unavailable meanwhile: set allow_small_cluster: true or use --allow-small-cluster to accept that", english.Plural(n, "voter", ""))
 	}
@@ -31,7 +31,7 @@ func voters(_ context.Context, c *remediate.Cluster, _ *remediate.Step) error {
 }
 
 // permission refuses if the etcd user lacks the root role, before other steps are taken in vain.
-func permission(ctx context.Context, c *remediate.Cluster, _ *remediate.Step) error {
+func permission(ctx context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	m, ok := c.Seen.Reader()
 	if !ok || len(c.Run.Steps) > 0 || c.NeedsRescue() {
 		return nil
@@ -44,7 +44,7 @@ func permission(ctx context.Context, c *remediate.Cluster, _ *remediate.Step) er
 }
 
 // queries refuses unless each of the policy's PromQL expressions returns something.
-func (o Options) queries(ctx context.Context, c *remediate.Cluster, _ *remediate.Step) error {
+func (o Options) queries(ctx context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	for _, q := range c.Policy.RequireQueries {
 		if result, err := o.evaluate(ctx, q); err != nil {
 			return err
@@ -69,7 +69,7 @@ func (o Options) evaluate(ctx context.Context, query string) (model.Vector, erro
 }
 
 // quota refuses steps after which the database would soon be full again.
-func quota(_ context.Context, c *remediate.Cluster, s *remediate.Step) error {
+func quota(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	if s.Action == remediate.StepDisarm {
 		return checkDisarm(c, s)
 	}
@@ -90,7 +90,7 @@ func quota(_ context.Context, c *remediate.Cluster, s *remediate.Step) error {
 
 // checkDisarm wants every reachable database well below the lowest quota. A person may disarm below
 // the quota itself, or without knowing it.
-func checkDisarm(c *remediate.Cluster, s *remediate.Step) (warning error) {
+func checkDisarm(c *remediate.RunContext, s *remediate.Step) (warning error) {
 	if slices.ContainsFunc(c.Seen.Reachable(), func(m etcd.MemberState) bool { return m.Quota == 0 }) {
 		if !c.Run.Manual() {
 			return remediate.Refuse("the quota of a member is unknown: set metrics_urls if its /metrics is elsewhere")
@@ -134,7 +134,7 @@ const livenessPause = 75 * time.Second
 
 // pause refuses to defragment a member that would not answer for too long. The rate is that
 // of the slowest defragmentation in this run. Small databases (below 16 MiB) do not show it.
-func pause(_ context.Context, c *remediate.Cluster, s *remediate.Step) error {
+func pause(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	if s.Tentative {
 		return nil
 	}
@@ -177,7 +177,7 @@ func pause(_ context.Context, c *remediate.Cluster, s *remediate.Step) error {
 
 // values tells in advance that the events are encrypted at rest, from the first of them. A step
 // that deletes checks each value itself.
-func values(ctx context.Context, c *remediate.Cluster, s *remediate.Step) error {
+func values(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	m, ok := c.Seen.Reader()
 	if !s.Tentative || !ok {
 		return nil
@@ -203,7 +203,7 @@ func values(ctx context.Context, c *remediate.Cluster, s *remediate.Step) error 
 }
 
 // snapshot refuses to delete keys without a recent verified snapshot.
-func snapshot(ctx context.Context, c *remediate.Cluster, s *remediate.Step) error {
+func snapshot(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	maxAge := c.Policy.RequireSnapshot
 	willTakeOne := s.Tentative && c.SnapshotStore() != nil
 	if maxAge == 0 || willTakeOne || c.Run.Last(remediate.StepSnapshot) != nil {
@@ -222,7 +222,7 @@ func snapshot(ctx context.Context, c *remediate.Cluster, s *remediate.Step) erro
 }
 
 // store refuses to write a snapshot that its store would ignore, or that would fill the disk.
-func store(_ context.Context, c *remediate.Cluster, s *remediate.Step) error {
+func store(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	if c.Rescues() && c.RescueDirectory() != "" {
 		return checkRescueDirectory(c, s)
 	}
@@ -253,7 +253,7 @@ const walRoom = 128e6
 
 // checkRescueDirectory leaves room for a survivor that may use the same disk: for its write-ahead
 // log, and for a database that a new leader sends.
-func checkRescueDirectory(c *remediate.Cluster, s *remediate.Step) error {
+func checkRescueDirectory(c *remediate.RunContext, s *remediate.Step) error {
 	dir := c.RescueDirectory()
 	existing := remediate.ExistingAncestor(dir)
 	if err := unix.Access(existing, unix.W_OK); err != nil {

@@ -28,7 +28,7 @@ import (
 	bbolterrors "go.etcd.io/bbolt/errors"
 
 	"github.com/etcdops/etcdops/remediate"
-	"github.com/etcdops/etcdops/remediate/watch"
+	"github.com/etcdops/etcdops/remediate/history"
 )
 
 // ErrInUse says that another process has the file open.
@@ -47,7 +47,7 @@ var (
 	metaBucket    = []byte("meta")
 	alertsBucket  = []byte("alerts")  // policy and cluster: Alert
 	runsBucket    = []byte("runs")    // id: Run
-	samplesBucket = []byte("samples") // cluster: []watch.Sample
+	samplesBucket = []byte("samples") // cluster: []history.Sample
 
 	metaKey = []byte("meta")
 )
@@ -71,17 +71,17 @@ type State struct {
 
 	mu      sync.RWMutex
 	meta    meta
-	runs    []*remediate.Run          // newest first; never modified, only replaced
-	fault   error                     // why nothing can be stored until a restart
-	failed  error                     // of the last write
-	samples map[string][]watch.Sample // by cluster
+	runs    []*remediate.Run            // newest first; never modified, only replaced
+	fault   error                       // why nothing can be stored until a restart
+	failed  error                       // of the last write
+	samples map[string][]history.Sample // by cluster
 }
 
 // Open opens the state in a directory, and creates it if there is none. If the file is
 // damaged or not writable, only dry runs are allowed, and Fit returns the reason. ErrInUse
 // is the only error.
 func Open(dir string, log *slog.Logger) (*State, error) {
-	s := &State{dir: dir, log: log, now: time.Now, samples: map[string][]watch.Sample{}}
+	s := &State{dir: dir, log: log, now: time.Now, samples: map[string][]history.Sample{}}
 	err := s.open()
 	if errors.Is(err, errDamaged) {
 		log.Error("state file is damaged", "file", s.path(fileName), "renamed_to", s.path(damagedName), "err", err)
@@ -104,13 +104,13 @@ func Open(dir string, log *slog.Logger) (*State, error) {
 
 // InMemory returns a state without a file, for one manual run without a configuration file.
 func InMemory(log *slog.Logger) *State {
-	return &State{log: log, now: time.Now, inMemory: true, samples: map[string][]watch.Sample{}}
+	return &State{log: log, now: time.Now, inMemory: true, samples: map[string][]history.Sample{}}
 }
 
 // Read returns the state as it is, for a dry run. It creates and keeps open no file, so
 // that another process, perhaps of another user, can open it at any time.
 func Read(dir string, log *slog.Logger) *State {
-	s := &State{dir: dir, log: log, now: time.Now, samples: map[string][]watch.Sample{}}
+	s := &State{dir: dir, log: log, now: time.Now, samples: map[string][]history.Sample{}}
 	s.meta.Since = s.now()
 	db, err := openFile(s.path(fileName), &bbolt.Options{ReadOnly: true, Timeout: lockTime})
 	if errors.Is(err, fs.ErrNotExist) {
@@ -233,7 +233,7 @@ func (s *State) load(db *bbolt.DB) (err error) {
 		if err := each(tx, alertsBucket, func(string, *Alert) {}); err != nil {
 			return err
 		}
-		return each(tx, samplesBucket, func(cluster string, all *[]watch.Sample) { s.samples[cluster] = *all })
+		return each(tx, samplesBucket, func(cluster string, all *[]history.Sample) { s.samples[cluster] = *all })
 	})
 }
 
@@ -368,8 +368,8 @@ func (s *State) Ledger() remediate.Ledger {
 	}
 }
 
-// PutSamples implements watch.SampleStore.
-func (s *State) PutSamples(cluster string, all []watch.Sample) {
+// PutSamples implements history.SampleStore.
+func (s *State) PutSamples(cluster string, all []history.Sample) {
 	s.mu.Lock()
 	s.samples[cluster] = all
 	s.mu.Unlock()
@@ -381,8 +381,8 @@ func (s *State) PutSamples(cluster string, all []watch.Sample) {
 	}
 }
 
-// Samples implements watch.SampleStore.
-func (s *State) Samples(cluster string) []watch.Sample {
+// Samples implements history.SampleStore.
+func (s *State) Samples(cluster string) []history.Sample {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.samples[cluster]
@@ -396,7 +396,7 @@ func (s *State) Retain(clusters, sampleKeys []string) error {
 	}
 
 	s.mu.Lock()
-	maps.DeleteFunc(s.samples, func(key string, _ []watch.Sample) bool { return !slices.Contains(sampleKeys, key) })
+	maps.DeleteFunc(s.samples, func(key string, _ []history.Sample) bool { return !slices.Contains(sampleKeys, key) })
 	s.mu.Unlock()
 
 	return s.write(func(tx *bbolt.Tx) error {

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/etcdops/etcdops/remediate"
-	"github.com/etcdops/etcdops/remediate/watch"
+	"github.com/etcdops/etcdops/remediate/history"
 )
 
 var discard = slog.New(slog.DiscardHandler)
@@ -150,9 +150,9 @@ func TestAlerts(t *testing.T) {
 // TestMeta: pauses and samples are the same after a restart.
 func TestMeta(t *testing.T) {
 	s := open(t, t.TempDir())
-	sample := watch.Sample{At: time.Now().Round(0), Revision: 7}
-	s.PutSamples("prod", []watch.Sample{sample})
-	s.PutSamples("dev", []watch.Sample{sample})
+	sample := history.Sample{At: time.Now().Round(0), Revision: 7}
+	s.PutSamples("prod", []history.Sample{sample})
+	s.PutSamples("dev", []history.Sample{sample})
 	s.PutSamples("dev", nil)
 	if err := s.Pause("ann"); err != nil {
 		t.Fatal(err)

@@ -22,10 +22,10 @@ import (
 	dto "github.com/prometheus/client_model/go"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/etcdops/etcdops/cmd/etcd_exporter/app"
 	"github.com/etcdops/etcdops/collector"
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/etcd/etcdtest"
-	"github.com/etcdops/etcdops/internal/exporter"
 	"github.com/etcdops/etcdops/remediate"
 	"github.com/etcdops/etcdops/remediate/guard"
 	"github.com/etcdops/etcdops/test/stack"
@@ -155,7 +155,7 @@ func TestAgree(t *testing.T) {
 					t.Errorf("quorum %s, tolerance %q (%s), want %s and %q", quorum, tolerance, unknown, test.quorum, test.tolerance)
 				}
 				var page []string
-				for _, p := range exporter.Problems(scraper.Last(), time.Now()) {
+				for _, p := range app.Problems(scraper.Last(), time.Now()) {
 					if slices.Contains(alerts, p.Alert) {
 						page = append(page, p.Alert)
 					}
@@ -182,7 +182,7 @@ func refusal(t *testing.T, o *etcd.Observation) string {
 		if !slices.Contains([]string{"members", "agreement", "health", "lag", "corrupt"}, g.Name) {
 			continue
 		}
-		if err := g.Check(t.Context(), &remediate.Cluster{Name: "prod", Seen: o, Now: time.Now}, &remediate.Step{}); err != nil {
+		if err := g.Check(t.Context(), &remediate.RunContext{Name: "prod", Seen: o, Now: time.Now}, &remediate.Step{}); err != nil {
 			return g.Name + ": " + err.Error()
 		}
 	}

@@ -16,8 +16,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 
-	"github.com/etcdops/etcdops/internal/keyspace/kubernetes"
-	"github.com/etcdops/etcdops/internal/keyspace/kubernetes/kubernetestest"
+	"github.com/etcdops/etcdops/internal/kubernetes"
+	"github.com/etcdops/etcdops/internal/kubernetes/kubernetestest"
 )
 
 const (

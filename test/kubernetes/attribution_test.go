@@ -21,7 +21,7 @@ import (
 
 	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/etcd"
-	stored "github.com/etcdops/etcdops/internal/keyspace/kubernetes"
+	stored "github.com/etcdops/etcdops/internal/kubernetes"
 	"github.com/etcdops/etcdops/test/lab"
 	"github.com/etcdops/etcdops/test/stack"
 )

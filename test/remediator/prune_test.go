@@ -13,8 +13,8 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/etcdops/etcdops/internal/keyspace/kubernetes"
-	"github.com/etcdops/etcdops/internal/keyspace/kubernetes/kubernetestest"
+	"github.com/etcdops/etcdops/internal/kubernetes"
+	"github.com/etcdops/etcdops/internal/kubernetes/kubernetestest"
 	"github.com/etcdops/etcdops/remediate"
 	"github.com/etcdops/etcdops/test/lab"
 )

@@ -14,8 +14,8 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/etcdops/etcdops/internal/keyspace/kubernetes"
-	"github.com/etcdops/etcdops/internal/keyspace/kubernetes/kubernetestest"
+	"github.com/etcdops/etcdops/internal/kubernetes"
+	"github.com/etcdops/etcdops/internal/kubernetes/kubernetestest"
 )
 
 const (

@@ -27,7 +27,7 @@ import (
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/yaml"
 
-	"github.com/etcdops/etcdops/internal/usage"
+	"github.com/etcdops/etcdops/internal/kubernetes"
 )
 
 // Problem is why kube-apiserver does not return objects.
@@ -74,7 +74,7 @@ func (m *member) index(key []byte) {
 	if !bytes.HasPrefix(key, []byte(registry)) {
 		return
 	}
-	k := usage.ParseKey(string(key))
+	k := kubernetes.ParseKey(string(key))
 	m.resources[k.Resource]++
 	if k.Resource == "apiextensions.k8s.io/customresourcedefinitions" {
 		plural, group, _ := strings.Cut(k.Name, ".")
@@ -201,7 +201,7 @@ func (m *member) readEach(ctx context.Context, client metadata.Getter, r resourc
 	problems := map[string]*Problem{}
 	prefix := registry + r.stored + "/"
 	err := m.read(ctx, []byte(prefix), []byte(clientv3.GetPrefixRangeEnd(prefix)), func(kv *mvccpb.KeyValue) {
-		key := usage.ParseKey(string(kv.Key))
+		key := kubernetes.ParseKey(string(kv.Key))
 		_, err := client.Namespace(key.Namespace).List(ctx, m.options(key.Name))
 		if err == nil {
 			m.found.Objects++

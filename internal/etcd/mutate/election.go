@@ -75,7 +75,7 @@ func (m *Client) Leader(ctx context.Context, url, prefix string) (string, error)
 		return "", fmt.Errorf("%q is not an endpoint", url)
 	}
 
-	candidates, err := client.Range(ctx, etcd.RangeQuestion{Span: etcd.PrefixSpan(prefix + "election/")})
+	candidates, err := client.Range(ctx, etcd.RangeRequest{Span: etcd.PrefixSpan(prefix + "election/")})
 	if err != nil || len(candidates.Keys) == 0 {
 		return "", err
 	}

@@ -1,0 +1,253 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package app
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/etcdops/etcdops/collector"
+	"github.com/etcdops/etcdops/internal/backup"
+	"github.com/etcdops/etcdops/internal/config"
+	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/limit"
+)
+
+const (
+	// maxConnecting is how many clusters open their first connections at a time.
+	maxConnecting = 4
+	// maxClockSamples at a time. Samples are most of the requests, and so a busy host gets fewer.
+	maxClockSamples = 32
+)
+
+// clusters holds the clusters of this shard.
+type clusters struct {
+	options Options
+	log     *slog.Logger
+	limits  collector.Limits
+
+	mu      sync.RWMutex
+	byName  map[string]cluster // replaced, never changed
+	isFleet bool               // the number of clusters is not always one
+	closing sync.WaitGroup
+}
+
+// cluster is a configured cluster.
+type cluster struct {
+	name      string
+	labels    map[string]string
+	configErr error    // a bad file or missing credentials
+	monitor   *monitor // nil if the cluster has had no valid settings so far
+}
+
+// endpoints returns the configured and the discovered ones.
+func (c cluster) endpoints() []etcd.Endpoint {
+	if c.monitor == nil {
+		return nil
+	}
+	return c.monitor.etcd.Endpoints()
+}
+
+// monitor has the connections and background jobs of a cluster.
+type monitor struct {
+	config   config.Cluster // without labels, so that they can change while it runs
+	etcd     *etcd.Cluster
+	scraper  *collector.Scraper
+	jobs     *collector.Jobs
+	requests sync.WaitGroup // that use it
+}
+
+func newClusters(o Options) *clusters {
+	limits := collector.Limits{
+		Connecting:   limit.New(maxConnecting),
+		ClockSamples: limit.New(maxClockSamples),
+		KeyCounts:    limit.New(o.MaxKeyCounts),
+		Snapshots:    limit.New(o.MaxSnapshotReads),
+	}
+	return &clusters{options: o, log: o.Logger, limits: limits}
+}
+
+// apply opens new and changed clusters. An unchanged cluster keeps its connections and results.
+// One that was removed is closed when its last request has ended. Calls must not overlap.
+//
+// It returns false if a cluster could not be opened, which another call may fix.
+func (c *clusters) apply(ctx context.Context, cfg *config.Config) (complete bool) {
+	old := c.byName
+	next := map[string]cluster{}
+	complete = true
+
+	for _, wanted := range cfg.Clusters {
+		if !c.options.Shard.has(wanted.Name) {
+			continue
+		}
+
+		one := cluster{name: wanted.Name, labels: wanted.Labels, monitor: old[wanted.Name].monitor}
+		wanted.Labels = nil
+		if one.monitor == nil || !one.monitor.config.Equal(wanted) {
+			if opened, err := c.open(ctx, wanted); err == nil {
+				one.monitor = opened
+			} else {
+				one.configErr = err
+				complete = false
+			}
+		}
+		next[one.name] = one
+	}
+
+	for _, failed := range cfg.Failed {
+		if !c.options.Shard.has(failed.Name) {
+			continue
+		}
+
+		one, hasSettings := next[failed.Name]
+		if !hasSettings {
+			one = cluster{name: failed.Name, labels: failed.Labels}
+		}
+		one.configErr = failed.Err
+		next[one.name] = one
+	}
+
+	c.mu.Lock()
+	c.byName = next
+	c.isFleet = len(next) != 1 || len(cfg.ClusterFiles) > 0 || c.options.Shard != Shard{}
+	c.mu.Unlock()
+
+	for name, one := range old {
+		if one.monitor != nil && one.monitor != next[name].monitor {
+			c.closing.Go(one.monitor.close)
+		}
+	}
+	c.logChanges(old, next)
+	return complete
+}
+
+// logChanges logs each error once. old is nil at the start.
+func (c *clusters) logChanges(old, next map[string]cluster) {
+	for _, name := range slices.Sorted(maps.Keys(next)) {
+		before, existed := old[name]
+		now := next[name]
+		isNewErr := now.configErr != nil && now.configErr.Error() != fmt.Sprint(before.configErr)
+
+		switch {
+		case isNewErr && now.monitor == nil:
+			c.log.Error("invalid configuration, the cluster is not monitored", "cluster", name, "err", now.configErr)
+		case isNewErr:
+			c.log.Error("invalid configuration, keeping the last valid one of the cluster", "cluster", name, "err", now.configErr)
+		case now.configErr != nil || old == nil:
+		case !existed:
+			c.log.Info("cluster added", "cluster", name)
+		case before.configErr != nil:
+			c.log.Info("the configuration of the cluster is valid again", "cluster", name)
+		case before.monitor != now.monitor || !maps.Equal(before.labels, now.labels):
+			c.log.Info("cluster changed", "cluster", name)
+		}
+	}
+
+	for name := range old {
+		if _, kept := next[name]; !kept {
+			c.log.Info("cluster removed", "cluster", name)
+		}
+	}
+}
+
+func (c *clusters) open(ctx context.Context, cfg config.Cluster) (*monitor, error) {
+	log := c.log.With("cluster", cfg.Name)
+	backups, err := backup.Open(cfg, log)
+	if err != nil {
+		return nil, err
+	}
+	client, err := etcd.NewCluster(cfg, log)
+	if err != nil {
+		return nil, err
+	}
+
+	deps := collector.Deps{
+		Jobs:             collector.NewJobs(ctx),
+		Limits:           c.limits,
+		Cluster:          client,
+		DataDirs:         cfg.DataDirs,
+		WALDirs:          cfg.WALDirs,
+		CertificateFiles: cfg.WatchedCertificates(),
+		Keyspaces:        cfg.Keyspaces,
+		Backups:          backups,
+		Log:              log,
+	}
+	if cfg.ExporterPerMember {
+		deps.OwnMember = cfg.LocalEndpoint()
+	}
+
+	m := &monitor{config: cfg, etcd: client, jobs: deps.Jobs, scraper: collector.NewScraper(c.options.Collectors, deps)}
+	m.jobs.Go(func(ctx context.Context) { m.scraper.Start(ctx, c.options.ScrapeTimeout) })
+	return m, nil
+}
+
+// use returns the named cluster. It stays open until release is called.
+func (c *clusters) use(name string) (one cluster, release func(), ok bool) {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+
+	one, ok = c.byName[name]
+	if one.monitor == nil {
+		return one, func() {}, ok
+	}
+	one.monitor.requests.Add(1)
+	return one, one.monitor.requests.Done, true
+}
+
+// only returns the name of the one cluster, or "" for a fleet.
+func (c *clusters) only() string {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+
+	if c.isFleet {
+		return ""
+	}
+	for name := range c.byName {
+		return name
+	}
+	return ""
+}
+
+// list returns the clusters in the order of their names.
+func (c *clusters) list() []cluster {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+
+	var all []cluster
+	for _, name := range slices.Sorted(maps.Keys(c.byName)) {
+		all = append(all, c.byName[name])
+	}
+	return all
+}
+
+// close closes all clusters. It does not wait forever: a read from a dead file system never
+// returns.
+func (c *clusters) close() {
+	for _, one := range c.list() {
+		if one.monitor != nil {
+			c.closing.Go(one.monitor.close)
+		}
+	}
+
+	closed := make(chan struct{})
+	go func() {
+		c.closing.Wait()
+		close(closed)
+	}()
+	select {
+	case <-closed:
+	case <-time.After(shutdownTime):
+		c.log.Warn("timed out waiting for background jobs")
+	}
+}
+
+func (m *monitor) close() {
+	m.jobs.Stop()
+	m.requests.Wait()
+	m.etcd.Close()
+}

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package app
+
+import (
+	"context"
+	"io"
+	"regexp"
+	"runtime"
+	"time"
+
+	"github.com/prometheus/common/version"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/etcdops/etcdops/internal/kubernetes"
+)
+
+const (
+	// maxReported is how many clusters a report may have. They are all inspected at the same time.
+	maxReported = 4
+	// redacted replaces private text in a report.
+	redacted = "(redacted)"
+
+	reportContains = "addresses; names of clusters, members, backup stores and files; error messages; subjects, issuers and hosts of certificates; " +
+		"numbers and sizes of keys; names of built-in Kubernetes resources and the default prefixes"
+	reportLeavesOut = "passwords, tokens and private keys; values; all other parts of keys, including prefixes, namespaces and custom resources; " +
+		"fields whose value is unknown"
+)
+
+// report is the output of the command report. It is meant to be published, so each field is copied
+// by name.
+type report struct {
+	Version  string          `json:"version"`
+	Platform string          `json:"platform"`
+	Contains string          `json:"contains"`
+	LeftOut  string          `json:"left_out"`
+	Clusters []clusterReport `json:"clusters"`
+}
+
+type clusterReport struct {
+	clusterFacts
+	keyFacts
+	BackupContents []backupContents `json:"backup_contents,omitempty"`
+}
+
+// backupContents are the largest resources in the newest valid snapshot of a store.
+type backupContents struct {
+	Store     string          `json:"store"`
+	Resources []resourceUsage `json:"resources"`
+}
+
+type resourceUsage struct {
+	Name     string `json:"name"`
+	Keys     int64  `json:"keys"`
+	Bytes    int64  `json:"bytes"`
+	OldBytes int64  `json:"old_bytes"`
+}
+
+// Report looks at clusters for at most timeout, and writes what it has found, to attach it to an
+// issue. The clusters may be down.
+func Report(ctx context.Context, o Options, target Target, timeout time.Duration, out io.Writer) error {
+	found, source, err := target.find(maxReported)
+	if err != nil {
+		return err
+	}
+
+	r := report{
+		Version:  version.Info(),
+		Platform: runtime.GOOS + "/" + runtime.GOARCH,
+		Contains: reportContains,
+		LeftOut:  reportLeavesOut,
+		Clusters: make([]clusterReport, len(found)),
+	}
+
+	group, ctx := errgroup.WithContext(ctx)
+	for i, cfg := range found {
+		group.Go(func() error {
+			in, err := inspect(ctx, o, cfg, timeout)
+			if err == nil {
+				r.Clusters[i] = in.report(source)
+			}
+			return err
+		})
+	}
+	if err := group.Wait(); err != nil {
+		return err
+	}
+	return printJSON(out, r)
+}
+
+func (in *inspection) report(source string) clusterReport {
+	r := clusterReport{clusterFacts: in.facts(source, time.Now()), keyFacts: publicKeyFacts(in.keyFacts())}
+	for i, p := range r.Problems {
+		r.Problems[i].Command = "" // it would need flags, which name users and files
+		r.Problems[i].Details = withoutBuckets(p.Details)
+	}
+	for i, b := range r.Backups {
+		r.Backups[i].Problems = withoutBuckets(b.Problems)
+	}
+
+	for _, s := range in.stores {
+		if s.Usage == nil {
+			continue
+		}
+
+		contents := backupContents{Store: s.config.Name, Resources: []resourceUsage{}}
+		for _, row := range s.Usage.Tables(listedGroups)[0].Rows {
+			contents.Resources = append(contents.Resources, resourceUsage{Name: publicName(row.Name), Keys: row.Keys, Bytes: row.Bytes, OldBytes: row.OldBytes})
+		}
+		r.BackupContents = append(r.BackupContents, contents)
+	}
+	return r
+}
+
+// publicKeyFacts copies the numbers, the errors, which name no keys, and the public names.
+func publicKeyFacts(private keyFacts) keyFacts {
+	public := keyFacts{KeyCounts: []keyCountFacts{}}
+	for _, c := range private.KeyCounts {
+		count := keyCountFacts{Prefix: publicName(c.Prefix), Keys: c.Keys, Hint: c.Hint, Error: c.Error}
+		hasResources := c.Prefix == "/registry/" || c.Prefix == "/kubernetes.io/" // a namespace may be called secrets
+		for _, g := range c.Groups {
+			group := groupCount{Name: redacted, Keys: g.Keys}
+			if hasResources {
+				group.Name = publicName(g.Name)
+			}
+			count.Groups = append(count.Groups, group)
+		}
+		public.KeyCounts = append(public.KeyCounts, count)
+	}
+
+	if e := private.Estimate; e != nil {
+		public.Estimate = &estimateFacts{Keys: e.Keys, Bytes: e.Bytes, Complete: e.Complete, UnexplainedBytes: e.UnexplainedBytes, Error: e.Error}
+		if e.Prefix != "" {
+			public.Estimate.Prefix = publicName(e.Prefix)
+		}
+		for _, g := range e.Groups {
+			public.Estimate.Groups = append(public.Estimate.Groups, groupSize{Resource: publicName(g.Resource), Keys: g.Keys, Bytes: g.Bytes, Share: g.Share})
+		}
+	}
+	return public
+}
+
+// publicName returns a part of a key only if it is the same in every Kubernetes cluster. The
+// position in the key proves nothing: applications put tokens and addresses in any segment,
+// and some use /registry/ as well.
+func publicName(name string) string {
+	if kubernetes.WellKnown(name) {
+		return name
+	}
+	return redacted
+}
+
+// bucketName matches the name of a bucket in the error of a snapshot. In a damaged file it can be
+// any data.
+var bucketName = regexp.MustCompile(`bucket "(?:[^"\\]|\\.)*"`)
+
+func withoutBuckets(messages []string) []string {
+	var public []string
+	for _, message := range messages {
+		public = append(public, bucketName.ReplaceAllLiteralString(message, "bucket "+redacted))
+	}
+	return public
+}

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package app
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"strconv"
+	"strings"
+)
+
+// Shard is the share of the clusters that one process monitors. The zero value has all of them. It
+// is a kingpin.Value.
+type Shard struct {
+	index int // from 0
+	count int
+}
+
+// Set parses I/N.
+func (s *Shard) Set(text string) error {
+	first, second, _ := strings.Cut(text, "/")
+	index, indexErr := strconv.Atoi(first)
+	count, countErr := strconv.Atoi(second)
+	if indexErr != nil || countErr != nil || index < 0 || index >= count {
+		return fmt.Errorf("invalid --shard=%.40s: use I/N with I from 0 to N-1, such as 0/3, 1/3 and 2/3", text)
+	}
+
+	*s = Shard{index: index, count: count}
+	return nil
+}
+
+func (s *Shard) String() string { return fmt.Sprintf("%d/%d", s.index, s.total()) }
+
+func (s *Shard) total() int { return max(s.count, 1) }
+
+// of returns the index of the shard that has a cluster. Processes of different versions must
+// agree on it, so the hash cannot be changed.
+func (s *Shard) of(cluster string) int {
+	sum := sha256.Sum256([]byte(cluster))
+	return int(binary.BigEndian.Uint64(sum[:]) % uint64(s.total()))
+}
+
+func (s *Shard) has(cluster string) bool { return s.of(cluster) == s.index }

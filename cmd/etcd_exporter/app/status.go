@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package app
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf16"
+
+	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/keyspace"
+)
+
+// listedGroups is how many groups of keys the JSON of status and report lists.
+const listedGroups = 10
+
+// status is the output of the command status. docs/exporter.md describes its fields.
+type status struct {
+	clusterFacts
+	keyFacts
+}
+
+// keyFacts has everything that names keys.
+type keyFacts struct {
+	KeyCounts []keyCountFacts `json:"key_counts"`
+	Estimate  *estimateFacts  `json:"size_estimate,omitempty"`
+}
+
+type keyCountFacts struct {
+	Prefix string       `json:"prefix"`
+	Keys   *int64       `json:"keys,omitempty"`
+	Groups []groupCount `json:"groups,omitempty"`
+	Hint   string       `json:"hint,omitempty"`
+	Error  string       `json:"error,omitempty"`
+}
+
+type groupCount struct {
+	Name string `json:"name"`
+	Keys int64  `json:"keys"`
+}
+
+type estimateFacts struct {
+	Prefix           string       `json:"prefix,omitempty"`
+	Keys             *int64       `json:"keys,omitempty"`
+	Bytes            *int64       `json:"bytes,omitempty"`
+	Complete         bool         `json:"all_values_read"`
+	UnexplainedBytes int64        `json:"unexplained_bytes,omitempty"`
+	Groups           []groupSize  `json:"groups,omitempty"`
+	Objects          []objectSize `json:"largest_sampled_keys,omitempty"`
+	Error            string       `json:"error,omitempty"`
+}
+
+type groupSize struct {
+	Resource  string  `json:"resource,omitempty"`
+	Namespace string  `json:"namespace,omitempty"`
+	Prefix    string  `json:"prefix,omitempty"`
+	Keys      int64   `json:"keys"`
+	Bytes     int64   `json:"bytes"`
+	Share     float64 `json:"share"`
+
+	name string // for text
+}
+
+type objectSize struct {
+	Key   string `json:"key"`
+	Bytes int64  `json:"bytes"`
+}
+
+// Status looks at a cluster for at most timeout, and prints what it has found as text or json. It
+// returns the level of the worst problem. A fault of the cluster is not an error.
+func Status(ctx context.Context, o Options, target Target, timeout time.Duration, output string, out io.Writer) (Level, error) {
+	found, source, err := target.find(1)
+	if err != nil {
+		return Unknown, err
+	}
+
+	in, err := inspect(ctx, o, found[0], timeout)
+	if err != nil {
+		return Unknown, err
+	}
+
+	s := status{clusterFacts: in.facts(source, time.Now()), keyFacts: in.keyFacts()}
+	for i, p := range s.Problems {
+		s.Problems[i].Command = target.complete(p.Command, found[0], source)
+	}
+
+	if output == "json" {
+		return s.level, printJSON(out, s)
+	}
+	_, err = io.WriteString(out, s.text())
+	return s.level, err
+}
+
+func (in *inspection) keyFacts() keyFacts {
+	facts := keyFacts{KeyCounts: []keyCountFacts{}}
+	for _, count := range in.counts {
+		c := keyCountFacts{Prefix: keyName(count.Prefix), Hint: count.Hint(), Error: errorText(count.Err)}
+		if count.Err == nil {
+			c.Keys = new(count.Keys)
+		}
+		for _, g := range count.Groups[:min(len(count.Groups), listedGroups)] {
+			c.Groups = append(c.Groups, groupCount{Name: keyspace.Label(g.Name), Keys: g.Keys})
+		}
+		facts.KeyCounts = append(facts.KeyCounts, c)
+	}
+
+	s := in.sizes
+	switch {
+	case s == nil:
+		return facts
+	case s.err != nil:
+		facts.Estimate = &estimateFacts{Error: s.err.Error()}
+		return facts
+	}
+
+	e := &estimateFacts{Prefix: keyName(s.prefix), Keys: new(s.Keys), Bytes: new(s.Bytes), UnexplainedBytes: s.Unexplained, Complete: s.Effort == keyspace.Complete}
+	for _, g := range s.Groups {
+		e.Groups = append(e.Groups, groupSize{
+			Resource: keyName(g.Resource), Namespace: keyName(g.Namespace), Prefix: keyName(g.Prefix),
+			Keys: g.Keys, Bytes: g.Bytes, Share: g.Share, name: g.Name(),
+		})
+	}
+	for _, object := range s.Objects {
+		e.Objects = append(e.Objects, objectSize{Key: keyName(object.Key), Bytes: object.Bytes})
+	}
+	facts.Estimate = e
+	return facts
+}
+
+// keyName escapes a part of a key as the labels of metrics do. An empty one stays empty.
+func keyName(name string) string {
+	if name == "" {
+		return ""
+	}
+	return keyspace.Label([]byte(name))
+}
+
+func errorText(err error) string {
+	if err == nil {
+		return ""
+	}
+	return err.Error()
+}
+
+// answer is a Condition in JSON.
+type answer struct {
+	Status string `json:"status"` // yes, no or unknown
+	Reason string `json:"reason,omitempty"`
+}
+
+func answerOf(c etcd.Condition) answer {
+	words := map[etcd.ConditionStatus]string{etcd.True: "yes", etcd.False: "no", etcd.Unknown: "unknown"}
+	return answer{Status: words[c.Status], Reason: c.Reason}
+}
+
+// printJSON also escapes the invisible characters that JSON allows: a terminal may obey them.
+func printJSON(out io.Writer, value any) error {
+	encoded, err := json.MarshalIndent(value, "", "  ")
+	if err != nil {
+		return err
+	}
+
+	var text strings.Builder
+	for _, r := range string(encoded) {
+		if r == '\n' || unicode.IsGraphic(r) {
+			text.WriteRune(r)
+			continue
+		}
+		for _, unit := range utf16.AppendRune(nil, r) {
+			fmt.Fprintf(&text, `\u%04x`, unit)
+		}
+	}
+
+	_, err = fmt.Fprintln(out, text.String())
+	return err
+}

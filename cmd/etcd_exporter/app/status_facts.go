@@ -1,0 +1,284 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package app
+
+import (
+	"time"
+
+	"github.com/etcdops/etcdops/collector"
+	"github.com/etcdops/etcdops/internal/etcd"
+)
+
+// clusterFacts is the part of a status that report publishes too. No field may contain a secret, or
+// any part of a key or a value. What is unknown is omitted, because a zero would be a claim.
+type clusterFacts struct {
+	Cluster  string         `json:"cluster"`
+	State    string         `json:"state"`
+	Time     time.Time      `json:"time"`
+	Source   string         `json:"source"`
+	Problems []problemFacts `json:"problems"`
+
+	ClusterID        string `json:"cluster_id,omitempty"`
+	Quorum           answer `json:"quorum"`
+	FailureTolerance *int   `json:"failure_tolerance,omitempty"`
+	Revision         int64  `json:"revision,omitempty"`
+	CompactRevision  *int64 `json:"compact_revision,omitempty"`
+
+	Members      []memberFacts      `json:"members"`
+	Endpoints    []endpointFacts    `json:"endpoints"`
+	Alarms       []alarmFacts       `json:"alarms"`
+	AlarmsError  string             `json:"alarms_error,omitempty"`
+	Certificates []certificateFacts `json:"certificates"`
+	Backups      []storeFacts       `json:"backups"`
+
+	level Level
+	stray []string // URLs of the endpoints that lead to no known member
+}
+
+type problemFacts struct {
+	Level   Level    `json:"level"`
+	Alert   string   `json:"alert"`
+	Summary string   `json:"summary"`
+	Details []string `json:"details"`
+	Next    string   `json:"next_step"`
+	Command string   `json:"command,omitempty"`
+	Runbook string   `json:"runbook"`
+}
+
+type memberFacts struct {
+	Name       string   `json:"name"`
+	ID         string   `json:"id"`
+	Learner    bool     `json:"learner"`
+	Healthy    answer   `json:"healthy"`
+	Endpoint   string   `json:"endpoint,omitempty"`
+	PeerURLs   []string `json:"peer_urls"`
+	ClientURLs []string `json:"client_urls,omitempty"`
+}
+
+type endpointFacts struct {
+	URL        string        `json:"url"`
+	Discovered bool          `json:"discovered"`
+	Up         bool          `json:"up"`
+	Failure    string        `json:"failure,omitempty"`
+	Error      string        `json:"error,omitempty"`
+	Status     *answersFacts `json:"status,omitempty"`
+	Disks      []diskFacts   `json:"disks,omitempty"`
+}
+
+// answersFacts is what an endpoint that is up has answered.
+type answersFacts struct {
+	MemberID         string   `json:"member_id"`
+	ClusterID        string   `json:"cluster_id"`
+	LeaderID         string   `json:"leader_id,omitempty"`
+	Version          string   `json:"version"`
+	StorageVersion   string   `json:"storage_version,omitempty"`
+	KnownIssues      []string `json:"known_issues,omitempty"`
+	DBSizeBytes      int64    `json:"db_size_bytes"`
+	DBInUseBytes     int64    `json:"db_in_use_bytes"`
+	DBQuotaBytes     int64    `json:"db_quota_bytes,omitempty"`
+	Revision         int64    `json:"revision"`
+	RaftTerm         uint64   `json:"raft_term"`
+	RaftIndex        uint64   `json:"raft_index"`
+	RaftAppliedIndex uint64   `json:"raft_applied_index"`
+	ReadSeconds      float64  `json:"read_seconds"`
+	ReadError        string   `json:"read_error,omitempty"`
+	MemberListError  string   `json:"member_list_error,omitempty"`
+
+	ClockSkewSeconds      *float64 `json:"clock_skew_seconds,omitempty"`
+	ClockSkewErrorSeconds *float64 `json:"clock_skew_error_seconds,omitempty"`
+}
+
+type diskFacts struct {
+	Disk      string `json:"disk"`
+	FreeBytes int64  `json:"free_bytes"`
+	SizeBytes int64  `json:"size_bytes"`
+}
+
+type alarmFacts struct {
+	Alarm    string `json:"alarm"`
+	Member   string `json:"member,omitempty"`
+	MemberID string `json:"member_id"`
+}
+
+type certificateFacts struct {
+	Role      string    `json:"role"`
+	URL       string    `json:"url,omitempty"`
+	Subject   string    `json:"subject"`
+	Issuer    string    `json:"issuer"`
+	Hosts     []string  `json:"hosts,omitempty"`
+	NotBefore time.Time `json:"not_before"`
+	NotAfter  time.Time `json:"not_after"`
+}
+
+type storeFacts struct {
+	Store           string      `json:"store"`
+	IntervalSeconds float64     `json:"interval_seconds"`
+	Error           string      `json:"error,omitempty"`
+	Problems        []string    `json:"problems,omitempty"`
+	Newest          *fileFacts  `json:"newest,omitempty"`
+	LastValid       time.Time   `json:"last_valid,omitzero"`
+	Drill           *drillFacts `json:"restore_drill,omitempty"`
+}
+
+type fileFacts struct {
+	Name        string    `json:"name"`
+	Time        time.Time `json:"time"`
+	SizeBytes   *int64    `json:"size_bytes,omitempty"`
+	Valid       answer    `json:"valid"`
+	SameCluster answer    `json:"same_cluster"`
+	Revision    *int64    `json:"revision,omitempty"`
+	Keys        *int64    `json:"keys,omitempty"`
+}
+
+// drillFacts omits the reason of a failure, which can name keys.
+type drillFacts struct {
+	Time    time.Time `json:"time"`
+	Success bool      `json:"success"`
+}
+
+func (in *inspection) facts(source string, now time.Time) clusterFacts {
+	f := clusterFacts{
+		Cluster: in.config.Name, State: "healthy", Time: now.UTC().Truncate(time.Second), Source: source,
+		Revision: in.Revision(), AlarmsError: errorText(in.AlarmsErr),
+		Problems: []problemFacts{}, Members: []memberFacts{}, Alarms: []alarmFacts{}, Certificates: []certificateFacts{}, Backups: []storeFacts{},
+	}
+
+	for _, p := range in.problems(now) {
+		f.level = max(f.level, p.Level)
+		f.State = f.level.String()
+		f.Problems = append(f.Problems, problemFacts{
+			Level: p.Level, Alert: p.Alert, Summary: p.Summary, Details: p.Details, Next: p.Next, Command: p.Command, Runbook: p.Runbook(),
+		})
+	}
+
+	quorum := in.HasQuorum()
+	switch {
+	case quorum.Status == etcd.True:
+	case in.Starved:
+		quorum = etcd.Condition{Reason: starvedReason}
+	case len(in.Members) == 0: // the endpoints may be a minority
+		quorum = etcd.Condition{Reason: etcd.ErrNoMemberList.Error()}
+	}
+	f.Quorum = answerOf(quorum)
+
+	if n, unknown := in.FailureTolerance(); unknown == "" && len(in.Members) > 0 && !in.Starved {
+		f.FailureTolerance = new(max(n, 0))
+	}
+	if in.ClusterID != 0 {
+		f.ClusterID = etcd.FormatID(in.ClusterID)
+	}
+	if in.CompactErr == nil {
+		f.CompactRevision = new(in.CompactRevision)
+	}
+
+	for _, m := range in.Members {
+		health := m.Healthy()
+		if in.Starved && health.Status == etcd.False {
+			health = etcd.Condition{Reason: starvedReason}
+		}
+
+		f.Members = append(f.Members, memberFacts{
+			Name: m.Name, ID: etcd.FormatID(m.ID), Learner: m.Learner, Healthy: answerOf(health),
+			Endpoint: m.URL, PeerURLs: m.PeerURLs, ClientURLs: m.ClientURLs,
+		})
+	}
+	for _, e := range in.Endpoints {
+		f.Endpoints = append(f.Endpoints, in.endpointFacts(e))
+	}
+	for _, e := range in.strayEndpoints() {
+		f.stray = append(f.stray, e.URL)
+	}
+	for _, a := range in.Alarms {
+		f.Alarms = append(f.Alarms, alarmFacts{Alarm: a.Type, Member: in.MemberName(a.MemberID), MemberID: etcd.FormatID(a.MemberID)})
+	}
+	for _, c := range in.Certificates {
+		f.Certificates = append(f.Certificates, certificateFactsOf(c))
+	}
+	for _, s := range in.stores {
+		f.Backups = append(f.Backups, in.storeFacts(s))
+	}
+	return f
+}
+
+func (in *inspection) endpointFacts(e etcd.Answers) endpointFacts {
+	f := endpointFacts{URL: e.URL, Discovered: e.Discovered, Up: e.Up(), Failure: string(e.Failure), Error: errorText(e.StatusErr)}
+	for _, disk := range in.Disks[e.URL] {
+		f.Disks = append(f.Disks, diskFacts{Disk: disk.Name(), FreeBytes: int64(disk.Free), SizeBytes: int64(disk.Size)})
+	}
+	if !e.Up() {
+		return f
+	}
+
+	s := e.Status
+	f.Status = &answersFacts{
+		MemberID: etcd.FormatID(s.MemberID), ClusterID: etcd.FormatID(s.ClusterID), Version: s.Version, StorageVersion: s.StorageVersion,
+		DBSizeBytes: s.DBSize, DBInUseBytes: s.DBInUse, DBQuotaBytes: e.Quota,
+		Revision: s.Revision, RaftTerm: s.RaftTerm, RaftIndex: s.RaftIndex, RaftAppliedIndex: s.RaftAppliedIndex,
+		ReadSeconds: e.ReadTook.Seconds(), ReadError: errorText(e.ReadErr), MemberListError: errorText(e.ListErr),
+	}
+	if s.Leader != 0 {
+		f.Status.LeaderID = etcd.FormatID(s.Leader)
+	}
+	for _, issue := range etcd.KnownIssues(s.Version) {
+		f.Status.KnownIssues = append(f.Status.KnownIssues, issue.Number)
+	}
+	if clock, ok := in.Clocks[e.URL]; ok {
+		f.Status.ClockSkewSeconds = new(clock.Skew.Seconds())
+		f.Status.ClockSkewErrorSeconds = new(clock.MaxError.Seconds())
+	}
+	return f
+}
+
+func certificateFactsOf(c collector.Certificate) certificateFacts {
+	f := certificateFacts{Role: c.Role, URL: c.URL, Subject: c.Subject.String(), Issuer: c.Issuer.String(), NotBefore: c.NotBefore, NotAfter: c.NotAfter}
+	f.Hosts = append(f.Hosts, c.DNSNames...)
+	for _, address := range c.IPAddresses {
+		f.Hosts = append(f.Hosts, address.String())
+	}
+	return f
+}
+
+func (in *inspection) storeFacts(s storeResult) storeFacts {
+	f := storeFacts{Store: s.config.Name, IntervalSeconds: s.config.Interval.Seconds(), Error: errorText(s.Err)}
+	if s.Checked.IsZero() {
+		f.Error = in.late.Error()
+	}
+	for _, p := range s.Problems {
+		f.Problems = append(f.Problems, p.Error())
+	}
+	if s.Valid != nil {
+		f.LastValid = s.Valid.Comparison.DataTime.UTC()
+	}
+	if !s.Drill.Time.IsZero() {
+		f.Drill = &drillFacts{Time: s.Drill.Time.UTC(), Success: s.Drill.Success}
+	}
+
+	file := s.Newest
+	if file == nil {
+		return f
+	}
+
+	var valid etcd.Condition
+	switch {
+	case file.Valid():
+		valid.Status = etcd.True
+	case file.Invalid():
+		valid.Status = etcd.False
+	case !s.config.Verify:
+		valid.Reason = "verification is disabled"
+	case !s.done:
+		valid.Reason = in.late.Error()
+	default:
+		valid.Reason = "it could not be read completely"
+	}
+
+	f.Newest = &fileFacts{Name: file.Name, Time: file.Time.UTC(), Valid: answerOf(valid), SameCluster: answerOf(file.Comparison.SameCluster)}
+	if file.Size >= 0 {
+		f.Newest.SizeBytes = new(file.Size)
+	}
+	if v := file.Verdict; v != nil && v.Contents != nil {
+		f.Newest.Revision = new(v.Contents.Revision)
+		f.Newest.Keys = new(v.Contents.Keys)
+	}
+	return f
+}

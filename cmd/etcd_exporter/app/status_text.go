@@ -1,0 +1,365 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package app
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+	"unicode/utf8"
+
+	"github.com/dustin/go-humanize"
+	"github.com/dustin/go-humanize/english"
+
+	"github.com/etcdops/etcdops/internal/display"
+)
+
+// These limits keep a status on one screen. The JSON has everything.
+const (
+	screenColumns = 100
+	labelColumns  = 14
+	maxCellLength = 60  // characters
+	maxTextLength = 400 // characters
+	shownItems    = 3   // of groups of keys, and of the details of a problem
+	largeObject   = 100 << 10
+)
+
+// screen is text for a terminal. Its methods clean what they write, because names come from etcd.
+type screen struct{ strings.Builder }
+
+// paragraph writes a text after a prefix, and wraps it below its first word.
+func (s *screen) paragraph(prefix, text string) {
+	line := prefix
+	for i, word := range strings.Split(display.Clean(text, maxTextLength), " ") {
+		switch {
+		case i == 0:
+			line += word
+		case utf8.RuneCountInString(line+word) < screenColumns:
+			line += " " + word
+		default:
+			fmt.Fprintln(s, line)
+			line = strings.Repeat(" ", len(prefix)) + word
+		}
+	}
+	fmt.Fprintln(s, line)
+}
+
+// field writes a label with one paragraph for each text, and nothing if there is none.
+func (s *screen) field(label string, texts ...string) {
+	for _, text := range texts {
+		s.paragraph(fmt.Sprintf("%-*s", labelColumns, label), text)
+		label = ""
+	}
+}
+
+func (s *screen) table(rows [][]string) {
+	w := tabwriter.NewWriter(s, 0, 0, 2, ' ', 0)
+	for _, row := range rows {
+		for i := range row {
+			row[i] = display.Clean(row[i], maxCellLength)
+		}
+		fmt.Fprintln(w, strings.Join(row, "\t"))
+	}
+	w.Flush()
+}
+
+// text formats a status. The problems come last, where they stay visible on a small terminal.
+func (s status) text() string {
+	var out screen
+	out.field("Cluster", s.Cluster+" is "+s.stateText())
+	out.field("Endpoints", s.sourceText())
+
+	out.WriteString("\n")
+	out.table(s.memberRows())
+
+	out.WriteString("\n")
+	out.field("Quorum", s.quorumText())
+	out.field("Alarms", s.alarmsText())
+	out.field("Known issues", s.issueTexts()...)
+	out.field("Certificates", s.certificateTexts()...)
+	out.field("Backups", s.backupTexts()...)
+	out.field("Largest", s.sizeTexts()...)
+	out.field("Large keys", s.objectTexts()...)
+	out.field("Key counts", s.countTexts()...)
+
+	for _, p := range s.Problems {
+		out.WriteString("\n")
+		out.paragraph(strings.ToUpper(p.Level.String())+": ", p.Summary)
+		for _, detail := range p.Details[:min(len(p.Details), shownItems)] {
+			out.paragraph("  - ", detail)
+		}
+		if more := len(p.Details) - shownItems; more > 0 {
+			out.paragraph("  - ", fmt.Sprintf("and %d more: see --output=json", more))
+		}
+
+		out.paragraph("  Next: ", p.Next)
+		if p.Command != "" { // neither wrapped nor shortened, so that it can be pasted
+			fmt.Fprintln(&out, "  Run: ", p.Command)
+		}
+		out.paragraph("  See:  ", p.Runbook)
+	}
+	return out.String()
+}
+
+func (s status) stateText() string {
+	switch s.level {
+	case OK:
+		return "healthy"
+	case Unknown:
+		return "in an unknown state: not everything could be checked"
+	default:
+		return fmt.Sprintf("in a %s state: %s", s.level, english.Plural(len(s.Problems), "problem", ""))
+	}
+}
+
+func (s status) sourceText() string {
+	var configured []string
+	for _, e := range s.Endpoints {
+		if !e.Discovered {
+			configured = append(configured, e.URL)
+		}
+	}
+
+	text := fmt.Sprintf("%s (from %s)", firstOf(configured, shownItems), s.Source)
+	if discovered := len(s.Endpoints) - len(configured); discovered > 0 {
+		text += fmt.Sprintf(", and %d from the member list", discovered)
+	}
+	return text
+}
+
+// memberRows has a row for each member, and for each endpoint that leads to none.
+func (s status) memberRows() [][]string {
+	var rows [][]string
+	for _, m := range s.Members {
+		e := s.endpoint(m.Endpoint)
+		rows = append(rows, endpointRow(cmp.Or(m.Name, m.ID), memberState(m, e), e))
+	}
+	slices.SortFunc(rows, slices.Compare)
+
+	for _, url := range s.stray {
+		e := s.endpoint(url)
+		state := "up"
+		if !e.Up {
+			state = "no answer: " + e.Failure
+		}
+		rows = append(rows, endpointRow("-", state, e))
+	}
+	return slices.Insert(rows, 0, []string{"MEMBER", "ENDPOINT", "STATE", "VERSION", "DB SIZE", "IN USE", "QUOTA"})
+}
+
+// endpoint returns the zero value if there is none with that URL.
+func (s status) endpoint(url string) endpointFacts {
+	for _, e := range s.Endpoints {
+		if e.URL == url {
+			return e
+		}
+	}
+	return endpointFacts{}
+}
+
+func memberState(m memberFacts, e endpointFacts) string {
+	switch {
+	case m.Name == "":
+		return "never started"
+	case e.URL == "":
+		return "unknown"
+	case !e.Up && m.Healthy.Status == "unknown":
+		return "unknown: " + e.Failure
+	case !e.Up:
+		return "down: " + e.Failure
+	case m.Healthy.Status == "unknown":
+		return "unknown"
+	case m.Healthy.Status == "no":
+		return "unhealthy"
+	case m.Learner:
+		return "learner"
+	case e.Status.LeaderID == m.ID:
+		return "leader"
+	default:
+		return "follower"
+	}
+}
+
+func endpointRow(member, state string, e endpointFacts) []string {
+	row := []string{member, cmp.Or(e.URL, "-"), state}
+	s := e.Status
+	if s == nil {
+		return append(row, "-", "-", "-", "-")
+	}
+
+	quota := "unknown"
+	if s.DBQuotaBytes > 0 {
+		quota = fmt.Sprintf("%d %% of %s", 100*s.DBSizeBytes/s.DBQuotaBytes, display.Size(s.DBQuotaBytes))
+	}
+	return append(row, s.Version, display.Size(s.DBSizeBytes), display.Size(s.DBInUseBytes), quota)
+}
+
+func (s status) quorumText() string {
+	switch {
+	case s.Quorum.Status == "no":
+		return "lost: " + s.Quorum.Reason
+	case s.Quorum.Status != "yes":
+		return "unknown: " + s.Quorum.Reason
+	case s.FailureTolerance == nil:
+		return "yes; how many members may fail is unknown"
+	case *s.FailureTolerance == 0:
+		return "yes, but no voter may fail"
+	default:
+		return "yes, and " + english.Plural(*s.FailureTolerance, "voter", "") + " may fail"
+	}
+}
+
+func (s status) alarmsText() string {
+	var alarms []string
+	for _, a := range s.Alarms {
+		alarms = append(alarms, a.Alarm+" on "+cmp.Or(a.Member, a.MemberID))
+	}
+
+	switch {
+	case len(alarms) > 0:
+		slices.Sort(alarms)
+		return strings.Join(alarms, ", ")
+	case s.AlarmsError != "":
+		return "unknown: " + strings.TrimPrefix(s.AlarmsError, "alarms are unknown: ")
+	default:
+		return "none"
+	}
+}
+
+func (s status) issueTexts() []string {
+	var texts []string
+	for _, e := range s.Endpoints {
+		if e.Status != nil && len(e.Status.KnownIssues) > 0 {
+			texts = append(texts, fmt.Sprintf("later releases than %s fix %s", e.Status.Version, firstOf(e.Status.KnownIssues, shownItems)))
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(texts)))
+}
+
+func (s status) certificateTexts() []string {
+	if len(s.Certificates) == 0 {
+		return []string{"none seen"}
+	}
+
+	first := s.Certificates[0]
+	return []string{fmt.Sprintf("first expiry on %s (%s): %s certificate %s", first.NotAfter.Format(time.DateOnly), s.ago(first.NotAfter), first.Role, first.Subject)}
+}
+
+func (s status) backupTexts() []string {
+	if len(s.Backups) == 0 {
+		return []string{"not checked: name a store with --backup.path or in the configuration file"}
+	}
+
+	var texts []string
+	for _, b := range s.Backups {
+		text := "no complete backup was found"
+		switch f := b.Newest; {
+		case b.Error != "":
+			text = "unknown: " + b.Error
+		case f == nil:
+		case f.Valid.Status == "yes":
+			text = fmt.Sprintf("%s (%s) is valid", f.Name, s.ago(f.Time))
+		case f.Valid.Status == "no":
+			text = fmt.Sprintf("%s (%s) is invalid", f.Name, s.ago(f.Time))
+		default:
+			text = fmt.Sprintf("whether %s (%s) is valid is unknown: %s", f.Name, s.ago(f.Time), f.Valid.Reason)
+		}
+		texts = append(texts, b.Store+": "+text)
+	}
+	return texts
+}
+
+func (s status) sizeTexts() []string {
+	e := s.Estimate
+	switch {
+	case e == nil:
+		return nil
+	case e.Error != "":
+		return []string{"unknown: " + e.Error}
+	}
+
+	var texts []string
+	if e.UnexplainedBytes > 0 {
+		texts = append(texts, fmt.Sprintf("about %s in use are not explained by live keys: %s", display.Size(e.UnexplainedBytes), s.unexplainedText()))
+	}
+
+	keys := keysText(*e.Keys)
+	if e.Prefix != "" {
+		keys += " below " + e.Prefix
+	}
+	if *e.Keys == 0 {
+		return append(texts, keys)
+	}
+
+	source := "samples"
+	if e.Complete {
+		source = "all values"
+	}
+	texts = append(texts, fmt.Sprintf("about %s in %s (an estimate from %s):", display.Size(*e.Bytes), keys, source))
+	for _, g := range e.Groups[:min(len(e.Groups), shownItems)] {
+		texts = append(texts, fmt.Sprintf("%.0f %% %s: %s in %s", 100*g.Share, g.name, display.Size(g.Bytes), keysText(g.Keys)))
+	}
+	return texts
+}
+
+// unexplainedText says what else may fill a database. Only a snapshot can tell for sure.
+func (s status) unexplainedText() string {
+	const others = "leases, or large values that the samples have missed"
+
+	switch {
+	case s.CompactRevision == nil:
+		return "they may be old revisions, " + others
+	case *s.CompactRevision >= s.Revision:
+		return "they may be partly empty pages, " + others
+	default:
+		return fmt.Sprintf("they may be old revisions (%s are not compacted), %s", humanize.Comma(s.Revision-*s.CompactRevision), others)
+	}
+}
+
+func (s status) objectTexts() []string {
+	if s.Estimate == nil {
+		return nil
+	}
+
+	var texts []string
+	for _, object := range s.Estimate.Objects {
+		if object.Bytes >= largeObject {
+			texts = append(texts, display.Size(object.Bytes)+" "+object.Key)
+		}
+	}
+	return texts
+}
+
+func (s status) countTexts() []string {
+	var texts []string
+	for _, c := range s.KeyCounts {
+		if c.Hint != "" { // all counts are 0
+			return []string{c.Hint}
+		}
+		if c.Keys == nil {
+			texts = append(texts, fmt.Sprintf("unknown below %s: %s", c.Prefix, c.Error))
+			continue
+		}
+
+		var groups []string
+		for _, g := range c.Groups[:min(len(c.Groups), shownItems)] {
+			groups = append(groups, g.Name+" "+humanize.Comma(g.Keys))
+		}
+
+		text := humanize.Comma(*c.Keys) + " below " + c.Prefix
+		if len(groups) > 0 {
+			text += ": " + strings.Join(groups, ", ")
+		}
+		texts = append(texts, text)
+	}
+	return texts
+}
+
+func (s status) ago(t time.Time) string { return humanize.RelTime(t, s.Time, "ago", "from now") }
+
+func keysText(n int64) string {
+	return humanize.Comma(n) + " " + english.PluralWord(int(n), "key", "")
+}

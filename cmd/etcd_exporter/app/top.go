@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package app
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"strings"
+
+	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/top"
+)
+
+// Top runs the command top.
+func Top(ctx context.Context, target Target, what top.Options, stdout, stderr io.Writer) error {
+	found, source, err := target.find(1)
+	if err != nil {
+		return err
+	}
+	cfg := found[0]
+	fmt.Fprintf(stderr, "Using cluster %s at %s (from %s)\n", cfg.Name, strings.Join(cfg.Endpoints, ", "), source)
+
+	cluster, err := etcd.NewCluster(cfg, slog.New(slog.DiscardHandler)) // errors are part of the output
+	if err != nil {
+		return err
+	}
+	defer cluster.Close()
+
+	return top.Run(ctx, cluster, what, stdout)
+}

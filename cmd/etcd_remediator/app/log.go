@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package app
+
+import (
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/time/rate"
+)
+
+// limitedLog is for lines that anybody who can reach the port can cause.
+type limitedLog struct {
+	log        *slog.Logger
+	limiter    *rate.Limiter
+	suppressed atomic.Int64
+}
+
+func newLimitedLog(log *slog.Logger) *limitedLog {
+	return &limitedLog{log: log, limiter: rate.NewLimiter(rate.Every(10*time.Second), 20)}
+}
+
+// next returns the logger for one line. The line says how many were suppressed before it.
+func (l *limitedLog) next() *slog.Logger {
+	if !l.limiter.Allow() {
+		l.suppressed.Add(1)
+		return slog.New(slog.DiscardHandler)
+	}
+
+	if count := l.suppressed.Swap(0); count > 0 {
+		return l.log.With("suppressed", count)
+	}
+	return l.log
+}

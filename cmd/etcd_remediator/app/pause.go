@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package app
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"os"
+
+	"github.com/etcdops/etcdops/internal/config"
+)
+
+// SetPaused pauses or resumes the serve that runs on this host with the configuration file. It
+// returns one line that names the host. Errors in the settings of a cluster do not prevent it.
+func SetPaused(ctx context.Context, configFile string, paused bool) (string, error) {
+	stateDir, err := config.StateDir(configFile)
+	if err != nil {
+		return "", usageError{err}
+	}
+
+	host, _ := os.Hostname()
+	host = cmp.Or(host, "this host")
+	path := "/-/resume"
+	result := "resumed on " + host
+	if paused {
+		path = "/-/pause"
+		result = "paused on " + host + ": no run starts until etcd_remediator resume"
+	}
+
+	api, end, err := dialServe(ctx, stateDir)
+	if err != nil {
+		return "", fmt.Errorf("cannot reach etcd_remediator serve on %s: check that it is running with this configuration file, and run this command as its user: %w", host, err)
+	}
+	defer end()
+
+	if _, err := api.send(ctx, http.MethodPost, path, nil); err != nil {
+		return "", fmt.Errorf("etcd_remediator serve on %s: %w", host, err)
+	}
+	return result, nil
+}

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package app
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/etcdops/etcdops/internal/display"
+	"github.com/etcdops/etcdops/remediate"
+)
+
+// printable keeps names from elsewhere on their line: members and keys may be called anything.
+func printable(text string) string { return display.Clean(text, 1000) }
+
+// printRun prints a dry run, or a run that has ended.
+func printRun(w io.Writer, run *remediate.Run) {
+	if run.Applied() {
+		printSteps(w, run)
+	} else {
+		printPlan(w, run)
+	}
+	fmt.Fprintf(w, "\n%s: %s\n", run.Outcome, printable(run.Reason))
+}
+
+// printPlan prints what a run may do, and what the guards say about it.
+func printPlan(w io.Writer, run *remediate.Run) {
+	policy := "the action's defaults"
+	if run.Policy != "" {
+		policy = "policy " + printable(run.Policy)
+	}
+	fmt.Fprintf(w, "%s on cluster %s, with %s (run %s)\n", run.Action, printable(run.Cluster), policy, run.ID)
+
+	if run.Plan != nil && len(run.Plan.Phases) > 0 {
+		fmt.Fprintf(w, "\nObserved\n  %s\n", printable(run.Plan.Summary))
+		fmt.Fprintln(w, "\nPlan (the run may do less, never more)")
+
+		table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+		for i, phase := range run.Plan.Phases {
+			fmt.Fprintf(table, "  %d.\t%s\t%s\n", i+1, phase.Action, printable(phase.Description))
+		}
+		_ = table.Flush()
+	}
+
+	printSteps(w, run)
+	printGuards(w, run)
+}
+
+// printSteps prints the steps that were taken, or that are already certain.
+func printSteps(w io.Writer, run *remediate.Run) {
+	steps := slices.DeleteFunc(slices.Clone(run.Steps), func(s *remediate.Step) bool { return s.Tentative })
+	if len(steps) == 0 {
+		return
+	}
+
+	fmt.Fprintln(w, "\nSteps")
+	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	for i, s := range steps {
+		text := s.Reason
+		if !s.FinishedAt.IsZero() {
+			text = result(s) + "; " + text
+		}
+		fmt.Fprintf(table, "  %d.\t%s\t%s\t%s\n", i+1, s.Action, printable(cmp.Or(s.Member, "-")), printable(text))
+	}
+	_ = table.Flush()
+}
+
+// printGuards prints each verdict. Guards with the same one share a line.
+func printGuards(w io.Writer, run *remediate.Run) {
+	if len(run.Guards) == 0 {
+		return
+	}
+
+	var allowing []string
+	var refusals []remediate.Verdict
+	for _, v := range run.Guards {
+		same := slices.IndexFunc(refusals, func(other remediate.Verdict) bool { return other.Reason == v.Reason })
+		switch {
+		case v.Verdict == remediate.VerdictAllow:
+			allowing = append(allowing, v.Guard)
+		case same >= 0:
+			refusals[same].Guard += " " + v.Guard
+		default:
+			refusals = append(refusals, v)
+		}
+	}
+
+	fmt.Fprintln(w, "\nGuards")
+	for names := range slices.Chunk(allowing, 9) {
+		fmt.Fprintf(w, "  allow    %s\n", strings.Join(names, " "))
+	}
+	for _, warning := range run.Warnings {
+		fmt.Fprintf(w, "  warning  %s\n", printable(warning))
+	}
+	for _, v := range refusals {
+		fmt.Fprintf(w, "  %-8s %s: %s\n", v.Verdict, v.Guard, printable(v.Reason))
+	}
+}
+
+// result says what a finished step did.
+func result(s *remediate.Step) string {
+	took := s.FinishedAt.Sub(s.StartedAt).Round(time.Millisecond)
+
+	switch {
+	case s.Error != "":
+		return fmt.Sprintf("FAILED after %s: %s", took, s.Error)
+	case s.Action == remediate.StepDefrag:
+		return fmt.Sprintf("%s -> %s in %s", display.Size(s.BeforeBytes), display.Size(s.AfterBytes), took)
+	case s.Action == remediate.StepPrune:
+		return fmt.Sprintf("%d keys deleted in %s", s.Keys, took)
+	case s.Action == remediate.StepSnapshot:
+		return fmt.Sprintf("%s written in %s", display.Size(s.AfterBytes), took)
+	default:
+		return fmt.Sprintf("done in %s", took)
+	}
+}

@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kubernetes_test
+
+import (
+	"encoding/json"
+	"testing"
+	"time"
+
+	coordinationv1 "k8s.io/api/coordination/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/kubernetes"
+)
+
+// These tests use handmade objects. TestAPIServerAttribution in test/kubernetes uses real ones.
+
+func at(second int64) *metav1.Time { return &metav1.Time{Time: time.Unix(1_800_000_000+second, 0)} }
+
+func entry(manager string, second int64, fields string) metav1.ManagedFieldsEntry {
+	return metav1.ManagedFieldsEntry{
+		Manager:   manager,
+		Operation: metav1.ManagedFieldsOperationUpdate,
+		Time:      at(second),
+		FieldsV1:  metav1.NewFieldsV1(fields),
+	}
+}
+
+func managed(entries ...metav1.ManagedFieldsEntry) metav1.ObjectMeta {
+	return metav1.ObjectMeta{Name: "web", Namespace: "shop", ManagedFields: entries}
+}
+
+// formats returns functions that encode an object as a built-in and as a custom resource.
+func formats(t *testing.T) map[string]func(*corev1.Pod) []byte {
+	t.Helper()
+	return map[string]func(*corev1.Pod) []byte{
+		"protobuf": func(pod *corev1.Pod) []byte { return encode(t, "v1", "Pod", pod) },
+		"JSON": func(pod *corev1.Pod) []byte {
+			pod.APIVersion = "v1"
+			pod.Kind = "Pod"
+			value, err := json.Marshal(pod)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return value
+		},
+	}
+}
+
+// sharedPod has four managers. Three of them wrote in the same second.
+func sharedPod() *corev1.Pod {
+	kubelet := entry("kubelet", 5, `{"f:status":{"f:conditions":{"k:{\"type\":\"Ready\"}":{".":{},"f:reason":{},"f:lastProbeTime":{}}}}}`)
+	kubelet.Subresource = "status"
+
+	pod := &corev1.Pod{ObjectMeta: managed(
+		entry("helm", 0, `{"f:metadata":{"f:labels":{".":{},"f:chart":{}}}}`),
+		entry("argocd", 5, `{"f:metadata":{"f:labels":{"f:sync":{}}}}`),
+		kubelet,
+		entry("zones", 5, `{"f:metadata":{"f:labels":{}},"f:spec":{"f:hostname":{}}}`),
+	)}
+	pod.Labels = map[string]string{"chart": "1", "sync": "1"}
+	pod.Spec.Hostname = "a"
+	pod.Status.Conditions = []corev1.PodCondition{{Type: "Other"}, {Type: "Ready", Reason: "a", LastProbeTime: *at(0)}}
+	return pod
+}
+
+func TestUpdates(t *testing.T) {
+	for name, test := range map[string]struct {
+		change func(*corev1.Pod)
+		want   kubernetes.Write
+	}{
+		"later time": {
+			change: func(p *corev1.Pod) {
+				p.Labels["chart"] = "2"
+				p.ManagedFields[0].Time = at(5)
+			},
+			want: kubernetes.Write{Writer: "helm"},
+		},
+		"own field in the same second": {
+			change: func(p *corev1.Pod) { p.Labels["sync"] = "2" },
+			want:   kubernetes.Write{Writer: "argocd"},
+		},
+		"field of another manager in the same second": {
+			change: func(p *corev1.Pod) {
+				p.Labels["chart"] = "2"
+				p.ManagedFields[0] = entry("helm", 0, `{"f:metadata":{"f:labels":{}}}`)
+				p.ManagedFields[1] = entry("argocd", 5, `{"f:metadata":{"f:labels":{"f:chart":{},"f:sync":{}}}}`)
+			},
+			want: kubernetes.Write{Writer: "argocd"},
+		},
+		"element of a list": {
+			change: func(p *corev1.Pod) { p.Status.Conditions[1].Reason = "b" },
+			want:   kubernetes.Write{Writer: "kubelet", Subresource: "status"},
+		},
+		"only a time": {
+			change: func(p *corev1.Pod) { p.Status.Conditions[1].LastProbeTime = *at(5) },
+			want:   kubernetes.Write{Writer: "kubelet", Subresource: "status", Unchanged: true},
+		},
+		"fields of two managers": {
+			change: func(p *corev1.Pod) {
+				p.Labels["sync"] = "2"
+				p.Spec.Hostname = "b"
+			},
+			want: kubernetes.Write{Unknown: kubernetes.Undecided},
+		},
+		"webhook changes a field of an old manager": {
+			change: func(p *corev1.Pod) { p.Labels["chart"] = "2" },
+			want:   kubernetes.Write{Unknown: kubernetes.Undecided},
+		},
+		"field without an owner": {
+			change: func(p *corev1.Pod) { p.Labels["new"] = "1" },
+			want:   kubernetes.Write{Unknown: kubernetes.Undecided},
+		},
+		"removed field": {
+			change: func(p *corev1.Pod) {
+				p.Spec.Hostname = ""
+				p.ManagedFields[3] = entry("zones", 5, `{"f:metadata":{"f:labels":{}}}`)
+			},
+			want: kubernetes.Write{Unknown: kubernetes.RemovedFields},
+		},
+		"binding": {
+			change: func(p *corev1.Pod) { p.Spec.NodeName = "worker-1" },
+			want:   kubernetes.Write{Unknown: kubernetes.Binding, Subresource: "binding"},
+		},
+		"graceful deletion": {
+			change: func(p *corev1.Pod) { p.DeletionTimestamp = at(35) },
+			want:   kubernetes.Write{Unknown: kubernetes.Deleted},
+		},
+	} {
+		for format, encode := range formats(t) {
+			pod := sharedPod()
+			test.change(pod)
+
+			got := kubernetes.Attribute(etcd.KeyValue{Previous: encode(sharedPod()), Value: encode(pod)})
+			if got != test.want {
+				t.Errorf("%s, %s: %+v, want %+v", name, format, got, test.want)
+			}
+		}
+	}
+}
+
+func TestOtherChanges(t *testing.T) {
+	pod := func(m metav1.ObjectMeta) []byte { return encode(t, "v1", "Pod", &corev1.Pod{ObjectMeta: m}) }
+	lease := func(m metav1.ObjectMeta, renewed int64) []byte {
+		spec := coordinationv1.LeaseSpec{HolderIdentity: new("worker-1"), RenewTime: &metav1.MicroTime{Time: at(renewed).Time}}
+		return encode(t, "coordination.k8s.io/v1", "Lease", &coordinationv1.Lease{ObjectMeta: m, Spec: spec})
+	}
+	event := func(m metav1.ObjectMeta, count int32) []byte {
+		return encode(t, "v1", "Event", &corev1.Event{ObjectMeta: m, Count: count, Source: corev1.EventSource{Component: "scheduler"}})
+	}
+	first := managed(entry("helm", 0, `{"f:spec":{}}`))
+	labeled := managed(first.ManagedFields[0], entry("labeler", 1, `{"f:metadata":{"f:labels":{"f:a":{}}}}`))
+
+	for name, test := range map[string]struct {
+		change etcd.KeyValue
+		want   string // writer or reason
+	}{
+		"created":           {etcd.KeyValue{Value: pod(first), Created: true}, "helm"},
+		"created as a copy": {etcd.KeyValue{Value: pod(labeled), Created: true}, "undecided"},
+		"deleted":           {etcd.KeyValue{Previous: pod(first), Deleted: true}, "deleted"},
+		"compacted":         {etcd.KeyValue{Value: pod(first)}, "previous version compacted"},
+		"not managed":       {etcd.KeyValue{Previous: pod(managed()), Value: pod(managed())}, "no managed fields"},
+		"lease renewed":     {etcd.KeyValue{Previous: lease(first, 0), Value: lease(first, 1)}, "worker-1"},
+		"lease labeled":     {etcd.KeyValue{Previous: lease(first, 0), Value: lease(labeled, 0)}, "labeler"},
+		"event created":     {etcd.KeyValue{Value: event(first, 0), Created: true}, "scheduler"},
+		"event repeated":    {etcd.KeyValue{Previous: event(first, 1), Value: event(first, 2)}, "scheduler"},
+		"event labeled":     {etcd.KeyValue{Previous: event(first, 1), Value: event(labeled, 1)}, "labeler"},
+		"encrypted":         {etcd.KeyValue{Value: []byte("k8s:enc:kms:v2:x:"), Created: true}, "encrypted"},
+		"text":              {etcd.KeyValue{Value: []byte("hello"), Created: true}, "unrecognized value"},
+		"other JSON":        {etcd.KeyValue{Value: []byte(`{"metadata":{}}`), Created: true}, "unrecognized value"},
+		"empty":             {etcd.KeyValue{Created: true}, "unrecognized value"},
+		"half a pod":        {etcd.KeyValue{Value: pod(first)[:50], Created: true}, "unrecognized value"},
+	} {
+		if w := kubernetes.Attribute(test.change); w.Writer+string(w.Unknown) != test.want {
+			t.Errorf("%s: %+v, want %s", name, w, test.want)
+		}
+	}
+}

@@ -1,0 +1,242 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package history
+
+import (
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcdops/etcdops/internal/etcd"
+)
+
+// restart sets the start times of all voters' processes; zero: unknown.
+func (s *scene) restart(at time.Time) {
+	for i := range s.seen.Members {
+		s.seen.Members[i].Process.Started = at
+	}
+}
+
+// wantAt checks the revision at a time before now; 0: unknown.
+func (s *scene) wantAt(ago time.Duration, want int64) {
+	s.Helper()
+	if got, ok := s.history.RevisionAt(s.now.wall.Add(-ago)); got != want || ok != (want != 0) {
+		s.Errorf("revision %s ago: %d %v, want %d", ago, got, ok, want)
+	}
+}
+
+func (s *scene) wantDropped(want string) {
+	s.Helper()
+	if log := s.log.String(); strings.Contains(log, "samples dropped") != (want != "") || !strings.Contains(log, want) {
+		s.Fatalf("want dropped %q:\n%s", want, log)
+	}
+}
+
+func TestRevisionAt(t *testing.T) {
+	s := newScene(t)
+	s.observe(interval) // revision 1000
+	s.write(10)
+	s.observe(interval)
+	s.observe(interval)
+	s.write(10)
+	s.observe(interval)
+	s.wantAt(0, 1020)
+	s.wantAt(time.Millisecond, 1010)
+	s.wantAt(10*time.Second, 1010)
+	s.wantAt(10*time.Second+1, 1000)
+	s.wantAt(15*time.Second+1, 0)
+	if at, revision, ok := s.history.FirstSample(); !at.Equal(start.Add(interval)) || revision != 1000 || !ok {
+		t.Errorf("first sample %s %d %v", at, revision, ok)
+	}
+	if first := (Sample{start.Add(interval), 77, 1000, 5, 9000}); !slices.Equal(s.store.kept, []Sample{first}) {
+		t.Errorf("stored %v", s.store.kept)
+	}
+	s.now.wall = s.now.wall.Add(time.Hour) // the clock was set
+	s.wantAt(0, 0)
+	s.now.wall = s.now.wall.Add(-time.Hour)
+	s.pass(31 * time.Second) // not observed
+	s.wantAt(0, 0)
+	if _, _, ok := s.history.FirstSample(); ok {
+		t.Error("a first sample without an observation")
+	}
+
+	// A voter that lags makes keys look younger, and one that is ahead never makes them older.
+	s = newScene(t)
+	s.seen.Members[1].Status.Revision, s.seen.Members[2].Status.Revision = 990, 5000
+	s.observe(interval)
+	s.seen.Members[1].Status.Revision = 980
+	s.observe(interval)
+	s.wantAt(0, 990)
+	s.wantDropped("")
+}
+
+// TestNoSample: without a quorum and a leader the revision is unknown.
+func TestNoSample(t *testing.T) {
+	for name, change := range map[string]func(*scene){
+		"no quorum":      func(s *scene) { s.silence(1); s.silence(2) },
+		"two leaders":    func(s *scene) { s.seen.Members[1].Status.Leader = 2 },
+		"no cluster id":  func(s *scene) { s.seen.ClusterID = 0 },
+		"no revision":    func(s *scene) { s.seen.Members[1].Status.Revision = 0 },
+		"no observation": func(s *scene) { s.seen = nil },
+	} {
+		s := newScene(t, Sample{start.Add(-time.Hour), 77, 500, 5, 8000})
+		change(s)
+		s.observe(interval)
+		s.wantAt(0, 0)
+		s.wantDropped("")
+		if len(s.store.kept) != 1 {
+			t.Errorf("%s: stored %v", name, s.store.kept)
+		}
+	}
+}
+
+// TestDropped: samples that may be of another history are dropped, also in the store.
+func TestDropped(t *testing.T) {
+	noQuorum := func(s *scene) {
+		s.silence(1)
+		s.silence(2)
+		s.observe(interval)
+		s.revive(1)
+		s.revive(2)
+	}
+	for name, test := range map[string]struct {
+		change func(*scene)
+		want   string // empty: they are kept
+	}{
+		"revision goes back":  {func(s *scene) { s.write(-1) }, "its revision went back from 1120 to 1119"},
+		"term goes back":      {func(s *scene) { s.write(5); s.all(func(st *etcd.Status) { st.RaftTerm = 4 }) }, "its raft term went back from 5 to 4"},
+		"index goes back":     {func(s *scene) { s.all(func(st *etcd.Status) { st.RaftIndex = 30; st.Revision += 5 }) }, "its raft index went back from 9120 to 30"},
+		"--bump-revision":     {func(s *scene) { s.all(func(st *etcd.Status) { st.Revision += 1_000_000_000 }) }, "its revision grew by 1000000000 and its raft index by 0"},
+		"another cluster":     {func(s *scene) { s.seen.ClusterID = 78 }, "the cluster id changed"},
+		"many writes":         {func(s *scene) { s.write(1_400_000) }, ""},
+		"election":            {func(s *scene) { s.lead(2) }, ""},
+		"election, restarted": {func(s *scene) { s.lead(2); s.restart(s.now.wall) }, "every voter was started after"},
+		"no quorum":           {noQuorum, ""},
+		"no quorum, restart":  {func(s *scene) { noQuorum(s); s.restart(s.now.wall) }, "every voter was started after"},
+		"gap, restarted":      {func(s *scene) { s.pass(time.Minute); s.restart(s.now.wall) }, "every voter was started after"},
+		"gap, no metrics":     {func(s *scene) { s.pass(time.Minute); s.restart(time.Time{}) }, "start times of its members are unknown"},
+		"clock set ahead":     {func(s *scene) { s.now.wall = s.now.wall.Add(1100 * time.Millisecond) }, "the wall clock was set by 1.1s"},
+		"clock set back":      {func(s *scene) { s.now.wall = s.now.wall.Add(-time.Hour) }, "the wall clock was set by -1h0m0s"},
+		"clock corrected":     {func(s *scene) { s.now.wall = s.now.wall.Add(900 * time.Millisecond) }, ""},
+		"corrected twice": {func(s *scene) {
+			s.now.wall = s.now.wall.Add(900 * time.Millisecond)
+			s.observe(interval)
+			s.now.wall = s.now.wall.Add(900 * time.Millisecond)
+		}, "the wall clock was set by 1.8s"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newScene(t)
+			for range 12 {
+				s.observe(interval)
+				s.write(10)
+			}
+			s.observe(interval)
+			if n := len(s.store.kept); n == 0 || s.now.wall.Sub(s.store.kept[n-1].At) > storeTime {
+				t.Errorf("stored %v at %s", s.store.kept, s.now.wall)
+			}
+			test.change(s)
+			s.observe(interval)
+			s.wantDropped(test.want)
+			if test.want != "" && len(s.store.kept) != 1 {
+				t.Errorf("stored %v", s.store.kept)
+			}
+		})
+	}
+}
+
+// TestRestart: stored samples are used if they fit the first observation.
+func TestRestart(t *testing.T) {
+	at := func(hoursAgo float64, revision int64) Sample {
+		return Sample{start.Add(-time.Duration(hoursAgo * float64(time.Hour))), 77, revision, 5, uint64(revision + 7000)}
+	}
+	foreign, noIndex, laterTerm := at(1, 500), at(1, 500), at(1, 500)
+	foreign.ClusterID, noIndex.Index, laterTerm.Term = 78, 0, 6
+	const inconsistent = "the stored samples are inconsistent"
+	for name, test := range map[string]struct {
+		kept []Sample
+		want string // empty: they are used
+	}{
+		"they fit":          {[]Sample{at(3, 100), at(2, 100), at(1, 1000)}, ""},
+		"another cluster":   {[]Sample{foreign}, "the cluster id changed"},
+		"two clusters":      {[]Sample{at(3, 100), foreign}, inconsistent},
+		"no index":          {[]Sample{noIndex}, inconsistent},
+		"order of time":     {[]Sample{at(1, 100), at(3, 500)}, inconsistent},
+		"order of revision": {[]Sample{at(3, 500), at(1, 100)}, inconsistent},
+		"in the future":     {[]Sample{at(3, 100), at(-1, 500)}, "the wall clock was set back"},
+		"revision":          {[]Sample{at(1, 1001)}, "its revision went back from 1001 to 1000"},
+		"term":              {[]Sample{laterTerm}, "its raft term went back from 6 to 5"},
+		"restarted members": {[]Sample{at(3, 100), at(1.5, 1000)}, "every voter was started after"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newScene(t, test.kept...)
+			s.wantAt(0, 0) // before the first observation
+			s.observe(0)
+			s.wantDropped(test.want)
+			s.wantAt(0, 1000)
+			if test.want == "" {
+				s.wantAt(150*time.Minute, 100)
+			} else {
+				s.wantAt(time.Second, 0)
+			}
+		})
+	}
+}
+
+// TestThin: samples of a week need little memory, and revisions look at most 2 % younger.
+func TestThin(t *testing.T) {
+	var kept []Sample
+	now := start
+	for i := int64(1); i <= 8*24*720; i++ {
+		now = now.Add(interval)
+		if kept = append(kept, Sample{At: now, Revision: i}); i%60 == 0 {
+			kept = thin(kept, now)
+		}
+	}
+	if len(kept) > 1000 {
+		t.Errorf("%d samples", len(kept))
+	}
+	for _, age := range []time.Duration{0, 10 * time.Minute, time.Hour, 7 * time.Hour, 3 * 24 * time.Hour, 7 * 24 * time.Hour} {
+		i := slices.IndexFunc(kept, func(s Sample) bool { return s.At.After(now.Add(-age)) })
+		if i < 0 {
+			i = len(kept)
+		}
+		if i == 0 {
+			t.Errorf("no sample is %s old", age)
+		} else if lost := now.Add(-age).Sub(kept[i-1].At); lost > age/50+interval {
+			t.Errorf("the sample for an age of %s is %s older", age, lost)
+		}
+	}
+}
+
+// TestNeverTooYoung: whatever lags and jitters, a key that the clock calls old was
+// written at that time or before.
+func TestNeverTooYoung(t *testing.T) {
+	for seed := range uint64(5) {
+		random := rand.New(rand.NewPCG(seed, 7))
+		s := newScene(t)
+		written := map[int64]time.Time{} // revision: when
+		head := int64(1000)
+		for range 1000 {
+			s.pass(time.Duration(random.IntN(3000)) * time.Millisecond)
+			for range random.IntN(50) {
+				head++
+				written[head] = s.now.wall
+			}
+			for i := range s.seen.Members {
+				st := &s.seen.Members[i].Status
+				st.Revision = max(st.Revision, head-random.Int64N(200))
+				st.RaftIndex = uint64(st.Revision) + 8000
+				st.RaftAppliedIndex = st.RaftIndex
+			}
+			s.seen.Members[random.IntN(3)].Status.Revision = head
+			s.history.add(newView(s.seen), s.now)
+			then := s.now.wall.Add(-time.Duration(random.Int64N(int64(20 * time.Minute))))
+			if old, ok := s.history.RevisionAt(then); ok && written[old].After(then) {
+				t.Fatalf("seed %d: revision %d counts as current at %s and was written at %s", seed, old, then, written[old])
+			}
+		}
+		s.wantDropped("")
+	}
+}

@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package history
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcdops/etcdops/internal/etcd"
+)
+
+// TestStable: a change restarts the time, and Changed describes it before the next observation.
+func TestStable(t *testing.T) {
+	for want, change := range map[string]func(*scene){
+		"":                                 func(s *scene) { s.write(400) },
+		"the leader changed from a to b":   func(s *scene) { s.lead(2) },
+		"a was elected again in term 6":    func(s *scene) { s.lead(1) },
+		"b changed from version 3.6.16 to": func(s *scene) { s.seen.Members[1].Status.Version = "3.6.17" },
+		"the member list changed":          func(s *scene) { s.seen.Members[2].Name = "d" },
+		"the cluster id changed":           func(s *scene) { s.seen.ClusterID = 78 },
+	} {
+		s := newScene(t)
+		s.watch(10 * time.Minute)
+		change(s)
+		if got := s.history.Changed(s.seen); !strings.HasPrefix(got, want) || (got == "") != (want == "") {
+			t.Errorf("changed: %q, want %q", got, want)
+		}
+		s.watch(time.Minute)
+		if want == "" {
+			s.wantStable(11*time.Minute - interval)
+		} else if last := s.wantStable(time.Minute - interval); !strings.HasPrefix(last, want) || !strings.HasSuffix(last, " (55s ago)") {
+			t.Errorf("last change: %q, want %q", last, want)
+		}
+	}
+}
+
+// TestUnstable: the cluster is not stable during a problem, and the time starts after it.
+func TestUnstable(t *testing.T) {
+	const noLeader = "the voters had no common leader"
+	for name, test := range map[string]struct {
+		problem func(*scene)
+		want    string
+	}{
+		"silent voter":   {func(s *scene) { s.silence(2) }, "b did not answer"},
+		"no leader":      {func(s *scene) { s.all(func(st *etcd.Status) { st.Leader = 0 }) }, noLeader},
+		"two leaders":    {func(s *scene) { s.seen.Members[2].Status.Leader = 3 }, noLeader},
+		"two terms":      {func(s *scene) { s.seen.Members[2].Status.RaftTerm = 6 }, noLeader},
+		"no member list": {func(s *scene) { s.seen.ListErr = errors.New("no list") }, "no list"},
+		"empty list":     {func(s *scene) { s.seen.Members = nil }, "the member list has no voters"},
+		"no observation": {func(s *scene) { s.seen = nil }, "the cluster was not observed"},
+		"unknown member": {func(s *scene) {
+			s.seen.Endpoints = []etcd.Answers{{Endpoint: etcd.Endpoint{URL: "https://x:2379"}, List: &etcd.MemberList{}, Status: etcd.Status{MemberID: 9}}}
+		}, "https://x:2379 is served by member 9"},
+	} {
+		s := newScene(t)
+		s.watch(10 * time.Minute)
+		test.problem(s)
+		s.observe(interval)
+		if last := s.wantStable(-1); !strings.HasPrefix(last, test.want) {
+			t.Errorf("%s: %q, want %q", name, last, test.want)
+		}
+		s.seen = cluster()
+		s.observe(interval)
+		s.wantStable(0)
+	}
+	s := newScene(t)
+	s.seen.Members[2].Learner = true
+	s.silence(3) // learners do not vote
+	s.watch(time.Minute)
+	s.wantStable(time.Minute - interval)
+}
+
+// TestGap: a cluster that was not observed is not stable, whichever clock shows the gap.
+func TestGap(t *testing.T) {
+	for name, pass := range map[string]func(*scene){
+		"both clocks": func(s *scene) { s.pass(31 * time.Second) },
+		"suspended":   func(s *scene) { s.now.wall = s.now.wall.Add(31 * time.Second) },
+		"set back":    func(s *scene) { s.now.uptime += 31 * time.Second; s.now.wall = s.now.wall.Add(-time.Hour) },
+	} {
+		s := newScene(t)
+		s.watch(10 * time.Minute)
+		pass(s)
+		if last := s.wantStable(-1); last != "the last good observation was 31s ago" {
+			t.Errorf("%s: %s", name, last)
+		}
+		s.observe(0)
+		if last := s.wantStable(0); last != "the cluster was not observed for 31s (0s ago)" {
+			t.Errorf("%s: %s", name, last)
+		}
+	}
+}
+
+// TestExpectLeader: only the expected change of the leader keeps the cluster stable.
+func TestExpectLeader(t *testing.T) {
+	noLeader := func(s *scene) { s.all(func(st *etcd.Status) { st.Leader = 0 }) }
+	for name, test := range map[string]struct {
+		change func(*scene)
+		stable bool
+	}{
+		"expected":          {func(s *scene) { s.lead(2) }, true},
+		"after an election": {func(s *scene) { noLeader(s); s.observe(interval); s.lead(2) }, true},
+		"no change":         {func(*scene) {}, true},
+		"another leader":    {func(s *scene) { s.lead(3) }, false},
+		"one after another": {func(s *scene) { s.lead(3); s.observe(interval); s.lead(2) }, false},
+		"and back":          {func(s *scene) { s.lead(2); s.observe(interval); s.lead(1) }, false},
+		"elected again":     {func(s *scene) { s.lead(1) }, false},
+		"too late":          {func(s *scene) { s.watch(65 * time.Second); s.lead(2) }, false},
+		"same term":         {func(s *scene) { s.all(func(st *etcd.Status) { st.Leader = 2 }) }, false},
+		"a long election":   {func(s *scene) { noLeader(s); s.watch(40 * time.Second); s.lead(2) }, false},
+		"a silent voter":    {func(s *scene) { noLeader(s); s.silence(3); s.observe(interval); s.revive(3); s.lead(2) }, false},
+	} {
+		s := newScene(t)
+		s.watch(10 * time.Minute)
+		s.history.ExpectLeader(2)
+		test.change(s)
+		if got := s.history.Changed(s.seen); name == "expected" && got != "" {
+			t.Errorf("the expected leader is a change: %s", got)
+		}
+		s.observe(interval)
+		if since, last := s.history.Stable(); since.Equal(start.Add(interval)) != test.stable {
+			t.Errorf("%s: stable since %s (%s)", name, since, last)
+		}
+	}
+}
+
+// TestMaintain: a member in maintenance need not answer until 30 s after it. No other change is
+// hidden by it.
+func TestMaintain(t *testing.T) {
+	for _, members := range []int{1, 3} {
+		s := newScene(t)
+		s.seen.Members = s.seen.Members[:members]
+		s.watch(10 * time.Minute)
+		done := s.history.Maintain(1)
+		s.silence(1)
+		s.watch(2 * time.Minute)
+		done()
+		s.watch(25 * time.Second)
+		s.wantStable(12*time.Minute + 20*time.Second)
+		s.watch(10 * time.Second)
+		if last := s.wantStable(-1); !strings.HasPrefix(last, "a did not answer") {
+			t.Error(last)
+		}
+	}
+	for want, change := range map[string]func(*scene){
+		"b changed from version":    func(s *scene) { s.seen.Members[1].Status.Version = "3.6.17" },
+		"a was elected again":       func(s *scene) { s.lead(1) },
+		"c did not answer":          func(s *scene) { s.silence(3) },
+		"the leader changed from a": func(s *scene) { s.lead(2) },
+	} {
+		s := newScene(t)
+		s.watch(10 * time.Minute)
+		s.history.Maintain(2)
+		s.silence(2)
+		s.observe(interval)
+		s.revive(2)
+		change(s)
+		s.observe(interval)
+		if _, last := s.history.Stable(); !strings.HasPrefix(last, want) {
+			t.Errorf("%q, want %q", last, want)
+		}
+	}
+}
