@@ -7,7 +7,7 @@ SHELL := bash
 
 GO ?= go
 # Nested modules with Go code.
-NESTED := $(patsubst %/go.mod,%,$(wildcard test/go.mod drill/go.mod mixin/tests/go.mod))
+NESTED := mixin/tests
 PROGRAMS := $(notdir $(wildcard cmd/etcd_*))
 
 # Version information comes from the commit only, so that builds are reproducible.
@@ -117,11 +117,11 @@ first-scrape: ## Measure the time from git clone to the first scrape (COLD=1: wi
 
 .PHONY: test
 test: lint check build etcd-binaries race $(GOTESTSUM) $(TEST_TOOLS) $(PACKING) ## Run all checks and tests, as CI does.
-	@$(TEST) '. $(UNITFLAGS) ./...' 'mixin/tests -count=1 -shuffle=on ./...' 'test $(E2EFLAGS) ./remediator ./alerts ./...' 'drill $(E2EFLAGS) ./...'
+	@$(TEST) '. $(UNITFLAGS) ./cmd/... ./collector/... ./internal/... ./remediate/...' 'mixin/tests -count=1 -shuffle=on ./...' 'test $(E2EFLAGS) ./remediator ./alerts ./...' 'drill $(E2EFLAGS) ./...'
 
 .PHONY: unit
 unit: race $(GOTESTSUM) ## Run the tests of the root module and of the mixin.
-	@$(TEST) '. $(UNITFLAGS) ./...' 'mixin/tests -count=1 -shuffle=on ./...'
+	@$(TEST) '. $(UNITFLAGS) ./cmd/... ./collector/... ./internal/... ./remediate/...' 'mixin/tests -count=1 -shuffle=on ./...'
 
 .PHONY: e2e
 e2e: build etcd-binaries $(GOTESTSUM) $(TEST_TOOLS) $(PACKING) ## Run the tests with real etcd (one of them: E2EFLAGS=-run=TestName).
