@@ -83,7 +83,7 @@ func newScene() *scene {
 		e.Status.RaftIndex, e.Status.RaftAppliedIndex = 9000, 9000
 		e.Process = etcd.Process{Started: noon.Add(-time.Hour), SkewMin: -time.Second, SkewMax: time.Second}
 	}
-	s.Cluster = &remediate.RunContext{
+	s.RunContext = &remediate.RunContext{
 		Name: "prod", Seen: o, History: history{scene: s}, Live: root{}, Now: func() time.Time { return noon },
 		Run: &remediate.Run{Action: config.ActionDefrag, Trigger: remediate.Trigger{Kind: remediate.TriggerAlert}},
 		Policy: config.Policy{
