@@ -16,7 +16,7 @@ import (
 )
 
 // LoginNeedsQuorum explains a login that has timed out during a rescue.
-const LoginNeedsQuorum = "a login with a password needs a quorum: use a client certificate whose common name is a user with the root role, or copy the member's data directory"
+const LoginNeedsQuorum = "a login with a password needs a quorum; use a client certificate whose common name is a user with the root role, or copy the member's data directory"
 
 // Rescues reports whether the run takes a snapshot because the cluster has lost its quorum.
 func (c *RunContext) Rescues() bool { return c.Outage && c.Policy.Action == config.ActionSnapshot }
@@ -63,7 +63,7 @@ func noSnapshotSource(o *etcd.Observation) error {
 		}
 	}
 
-	reasons := []string{"no member answers a status request (one that was restarted without a quorum does not: stop it and copy its member/snap/db)"}
+	reasons := []string{"no member is responding to status requests (if a member was restarted without a quorum, stop it and copy its member/snap/db file)"}
 	for _, e := range o.Endpoints {
 		if e.StatusErr != nil {
 			reasons = append(reasons, fmt.Sprintf("%s: %v", e.URL, e.StatusErr))

@@ -151,7 +151,7 @@ func (r *Runner) plan(ctx context.Context) error {
 		return noSnapshotSource(c.Seen)
 	}
 	if !rescues && (!c.Seen.AnyUp() || c.Seen.ListErr != nil) {
-		return r.refusalOr(ctx, &Blocked{Guard: RefusedPlan, Reason: "no member answers"})
+		return r.refusalOr(ctx, &Blocked{Guard: RefusedPlan, Reason: "no member is responding"})
 	}
 
 	policy, err := json.Marshal(c.Policy)
@@ -174,7 +174,7 @@ func (r *Runner) plan(ctx context.Context) error {
 	c.Outage = c.Run.Plan.Outage
 
 	if c.Run.Plan.Basis != basis {
-		return &Blocked{Guard: RefusedPlan, Reason: "the policy, an endpoint or the cluster ID has changed since the plan was made: plan again"}
+		return &Blocked{Guard: RefusedPlan, Reason: "the policy, an endpoint or the cluster ID has changed since the plan was made; plan again"}
 	}
 	if c.RulesChanged() {
 		return errRulesChanged
@@ -318,7 +318,7 @@ func (r *Runner) allowedStep(ctx context.Context, phase Phase) (*Step, error) {
 	c := r.Cluster
 	switch {
 	case !c.Seen.AnyUp():
-		return nil, &Blocked{Guard: RefusedPlan, Reason: "no member answers", After: time.Second}
+		return nil, &Blocked{Guard: RefusedPlan, Reason: "no member is responding", After: time.Second}
 	case c.RulesChanged():
 		return nil, errRulesChanged
 	}
@@ -334,7 +334,7 @@ func (r *Runner) allowedStep(ctx context.Context, phase Phase) (*Step, error) {
 	step := steps[0]
 	step.Phase = phase.Index
 	if !phase.allows(c.Run, step) {
-		return nil, &Blocked{Guard: RefusedPlan, Reason: fmt.Sprintf("the step %s (%s) is not in the plan", step.Action, step.Reason)}
+		return nil, &Blocked{Guard: RefusedPlan, Reason: fmt.Sprintf("the %s step (%s) is not in the plan", step.Action, step.Reason)}
 	}
 	if err := r.check(ctx, step); err != nil {
 		return nil, err
@@ -396,7 +396,7 @@ func (r *Runner) executeStep(ctx context.Context, phase Phase, s *Step) error {
 	if errors.Is(err, etcd.ErrOtherMember) && s.Action != StepCompact { // nothing was sent, so it does not count for the cooldown
 		s.StartedAt = time.Time{}
 		s.FinishedAt = time.Time{}
-		err = &Blocked{Guard: RefusedPlan, Reason: fmt.Sprintf("%s does not always lead to %s: configure the client URL of each member in endpoints", s.URL, s.Member)}
+		err = &Blocked{Guard: RefusedPlan, Reason: fmt.Sprintf("%s does not always reach %s; configure the client URL of each member in endpoints", s.URL, s.Member)}
 	}
 
 	if storeErr := r.State.PutRun(run); storeErr != nil && err == nil {
@@ -487,7 +487,7 @@ func (r *Runner) checkDuration() error {
 	c := r.Cluster
 	worked := c.Now().Sub(r.began) - c.Run.Waited
 	if limit := c.Policy.MaxDuration; limit > 0 && worked > limit {
-		return fmt.Errorf("the run is taking longer than max_duration (%s): raise it, or use --max-duration", limit)
+		return fmt.Errorf("the run is taking longer than max_duration (%s); raise it or use --max-duration", limit)
 	}
 	return nil
 }
@@ -548,7 +548,7 @@ func (r *Runner) finish(ctx context.Context, outcome Outcome, err error) error {
 		}
 
 		r.Log.Error("cannot store the end of the run, retrying", "err", err)
-		c.Progress("the run has ended and cannot be stored: %v", err)
+		c.Progress("the run has finished, but cannot be stored: %v", err)
 		_ = Sleep(ctx, 5*time.Second)
 	}
 }
@@ -615,7 +615,7 @@ func snapshotResult(run *Run) string {
 	case slices.ContainsFunc(run.Steps, func(s *Step) bool { return s.File != "" }): // only the rotation failed
 		return ""
 	case run.Rescues() && run.Outcome == Planned:
-		return "; no file was written, because this is a dry run: take the rescue snapshot now with `etcd_remediator run snapshot`"
+		return "; no file was written, because this is a dry run; take the rescue snapshot now with `etcd_remediator run snapshot`"
 	default:
 		return "; no file was written"
 	}

@@ -80,10 +80,10 @@ func (c *RunContext) unusable(r backup.Report) string {
 	}
 	revision := r.Valid.Verdict.Contents.StartRevision // the newest record may have been compacted
 	if head := c.Seen.Revision(); revision > head {
-		return fmt.Sprintf("%s has revision %d and the cluster has %d: it is from another cluster, or from before a restore", r.Valid.Name, revision, head)
+		return fmt.Sprintf("%s has revision %d, but the cluster is at %d, so it is from another cluster or from before a restore", r.Valid.Name, revision, head)
 	}
 	if past, ok := c.History.RevisionAt(now.Add(-limit)); ok && revision < past {
-		return fmt.Sprintf("%s has revision %d, which is older than %s: it is a copy of an older snapshot", r.Valid.Name, revision, limit)
+		return fmt.Sprintf("%s has revision %d, which is older than %s, so it is a copy of an older snapshot", r.Valid.Name, revision, limit)
 	}
 	return ""
 }

@@ -126,7 +126,7 @@ func refuse(name string, after time.Duration, format string, args ...any) error 
 func reader(c *remediate.RunContext) (etcd.MemberState, error) {
 	m, ok := c.Seen.Reader()
 	if !ok {
-		return m, refuse(remediate.RefusedPlan, retrySoon, "no voter answers a linearizable read")
+		return m, refuse(remediate.RefusedPlan, retrySoon, "no voter can serve a linearizable read")
 	}
 	return m, nil
 }

@@ -74,7 +74,7 @@ func revisionBefore(c *remediate.RunContext, age time.Duration) (int64, error) {
 			recorded = max(c.Now().Sub(first), 0)
 		}
 		return 0, refuse(refusedKeep, max(age-recorded, 0)+time.Second,
-			"revisions have been recorded for %s, and %s are needed to know their age: wait, or lower --keep (for events: --older-than)", display.Whole(recorded), age)
+			"revisions have been recorded for %s, but %s are needed to determine their age; wait or lower --keep (for events: --older-than)", display.Whole(recorded), age)
 	}
 
 	if head := c.Seen.Revision(); revision > head {
@@ -162,7 +162,7 @@ func awaitCompaction(ctx context.Context, c *remediate.RunContext, s *remediate.
 		now, _ := c.Seen.Member(m.ID)
 		restarted := now.Process.Started.Sub(m.Process.Started) > time.Second
 		if !now.Up() || restarted {
-			return fmt.Errorf("%s stopped answering during the compaction: %w", m.Label(), err)
+			return fmt.Errorf("%s stopped responding during the compaction: %w", m.Label(), err)
 		}
 
 		c.Progress("%s is still compacting after %s", m.Label(), display.Whole(c.Now().Sub(s.StartedAt)))

@@ -55,7 +55,7 @@ func TestCompact(t *testing.T) {
 func TestCompactRefuses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake()
-		wantOutcome(t, f.run(t, policy(config.ActionCompact)), remediate.Refused, "keep: revisions have been recorded for 0s, and 10m0s are needed")
+		wantOutcome(t, f.run(t, policy(config.ActionCompact)), remediate.Refused, "keep: revisions have been recorded for 0s, but 10m0s are needed")
 		f.samples = []sample{{time.Now(), 900}}
 		time.Sleep(3 * time.Minute)
 		run := f.run(t, policy(config.ActionCompact))

@@ -76,7 +76,7 @@ func defragPhase(c *remediate.RunContext, members []etcd.MemberState) remediate.
 		phase.Description += ", one at a time, the leader last"
 	}
 	if phase.MoveLeader {
-		phase.Description += "; a leader transfers the leadership first"
+		phase.Description += "; a leader transfers leadership first"
 	}
 	return phase
 }
@@ -189,15 +189,15 @@ func moveLeaderStep(c *remediate.RunContext, phase remediate.Phase, leader etcd.
 		return s.Phase == phase.Index && s.Action == remediate.StepMoveLeader && s.MemberID == etcd.FormatID(leader.ID)
 	})
 	if tried {
-		return nil, refuse(remediate.RefusedPlan, 0, "%s became the leader again after it had transferred the leadership", leader.Label())
+		return nil, refuse(remediate.RefusedPlan, 0, "%s became the leader again after it had transferred leadership", leader.Label())
 	}
 
 	target, ok := c.Seen.Reader()
 	if !ok || target.ID == leader.ID {
-		return nil, refuse(remediate.RefusedPlan, retrySoon, "no other voter is healthy, so %s cannot transfer the leadership", leader.Label())
+		return nil, refuse(remediate.RefusedPlan, retrySoon, "no other voter is healthy, so %s cannot transfer leadership", leader.Label())
 	}
 
-	s := remediate.MemberStep(remediate.StepMoveLeader, leader, "transfer the leadership to %s before %s is defragmented", target.Label(), leader.Label())
+	s := remediate.MemberStep(remediate.StepMoveLeader, leader, "transfer leadership to %s before %s is defragmented", target.Label(), leader.Label())
 	s.BeforeBytes = 0
 	s.Detail = target.ID
 	return s, nil
@@ -218,7 +218,7 @@ func moveLeader(ctx context.Context, c *remediate.RunContext, s *remediate.Step)
 		return ok && now.ID != leader.ID
 	})
 	if !moved {
-		return fmt.Errorf("%s did not transfer the leadership to %s within 10s", s.Member, etcd.FormatID(target))
+		return fmt.Errorf("%s did not transfer leadership to %s within 10s", s.Member, etcd.FormatID(target))
 	}
 	return nil
 }
@@ -239,7 +239,7 @@ func defragment(ctx context.Context, c *remediate.RunContext, s *remediate.Step)
 	case err != nil:
 		c.Run.StepRejected = !etcd.IsTransient(err)
 		// etcd closes the copy before it removes it, and has forgotten its name by then.
-		return fmt.Errorf("%w; %s may have left a file member/snap/db.tmp.* in its data directory", err, m.Label())
+		return fmt.Errorf("%w; %s may have left a member/snap/db.tmp.* file in its data directory", err, m.Label())
 	}
 
 	// Another actor may have queued a defragmentation of the same member.

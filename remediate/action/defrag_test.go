@@ -90,7 +90,7 @@ func TestDefragLeader(t *testing.T) {
 					o.Members[i].Status.Leader = 1
 				}
 			}
-		}, policy(config.ActionDefrag), remediate.Failed, "did not transfer the leadership", "expect m2,move_leader http://m1 m2"},
+		}, policy(config.ActionDefrag), remediate.Failed, "did not transfer leadership", "expect m2,move_leader http://m1 m2"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -125,7 +125,7 @@ func TestDefragErrors(t *testing.T) {
 		err     error
 		outcome remediate.Outcome
 	}{
-		"m2 may have left a file member/snap/db.tmp.*":     {errTest, remediate.Failed},
+		"m2 may have left a member/snap/db.tmp.* file":     {errTest, remediate.Failed},
 		"configure the client URL of each member":          {etcd.ErrOtherMember, remediate.Refused},
 		"has not finished its defragmentation within 3m31": {context.DeadlineExceeded, remediate.Failed},
 	} {

@@ -31,8 +31,8 @@ func TestDisarmRefuses(t *testing.T) {
 		reason  string
 	}{
 		"just below":              {func(f *fake) { f.members[2].Status.DBSize = 900*mib - 1 }, remediate.Succeeded, ""},
-		"at the limit":            {func(f *fake) { f.members[2].Status.DBSize = 900 * mib }, remediate.Refused, "the database of m3 has 900 MiB"},
-		"of the lowest quota":     {func(f *fake) { f.members[1].Quota = 105 * mib }, remediate.Refused, "90 % of the quota of 105 MiB"},
+		"at the limit":            {func(f *fake) { f.members[2].Status.DBSize = 900 * mib }, remediate.Refused, "the database of m3 is 900 MiB"},
+		"of the lowest quota":     {func(f *fake) { f.members[1].Quota = 105 * mib }, remediate.Refused, "90% of the quota of 105 MiB"},
 		"a learner":               {func(f *fake) { m := f.add(4); m.Learner, m.Status.DBSize = true, 950*mib }, remediate.Refused, "etcd does not defragment learners"},
 		"unknown size":            {func(f *fake) { f.members[2].Status.DBSize = 0 }, remediate.Refused, "the database size of m3 is unknown"},
 		"unknown quota":           {func(f *fake) { f.members[2].Quota = 0 }, remediate.Refused, "quota of a member is unknown"},
@@ -41,7 +41,7 @@ func TestDisarmRefuses(t *testing.T) {
 		"unknown alarms":          {func(f *fake) { f.edit = func(o *etcd.Observation) { o.AlarmsErr = errTest } }, remediate.Refused, "the alarms are unknown"},
 		"etcd refuses":            {func(f *fake) { f.fail["disarm"] = errTest }, remediate.Failed, "test error"},
 		"writes are rejected":     {func(f *fake) { f.fail["try_write"] = errTest }, remediate.Failed, "a write failed: test error"},
-		"full right before it is": {func(f *fake) { f.edit = fullLater() }, remediate.Refused, "the database of m3 has 950 MiB"},
+		"full right before it is": {func(f *fake) { f.edit = fullLater() }, remediate.Refused, "the database of m3 is 950 MiB"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -79,6 +79,6 @@ func TestDisarmWithOneKnownQuota(t *testing.T) {
 
 		c := f.cluster(policy(config.ActionDisarm))
 		c.Run.Trigger.Kind = remediate.TriggerHand
-		wantOutcome(t, execute(t.Context(), t, c), remediate.Refused, "90 % of the quota of 100 MiB")
+		wantOutcome(t, execute(t.Context(), t, c), remediate.Refused, "90% of the quota of 100 MiB")
 	})
 }

@@ -117,7 +117,7 @@ func prunePhase(ctx context.Context, c *remediate.RunContext) (phase remediate.P
 
 	phase.Description = fmt.Sprintf("delete at most %d events %s below %s", phase.MaxKeys, describeAge(phase), prefix)
 	if c.Outage {
-		phase.Description += fmt.Sprintf(", oldest first, down to %g %% of the quota", 100*pruneTo)
+		phase.Description += fmt.Sprintf(", oldest first, down to %g%% of the quota", 100*pruneTo)
 	}
 	return phase, "", nil
 }
@@ -202,7 +202,7 @@ func (p *pruner) selectOldest(ctx context.Context, c *remediate.RunContext, phas
 
 	// The compaction is skipped if the cluster does not look full at that moment.
 	if compacted < p.startRevision {
-		return refuse(remediate.RefusedPlan, 0, "revision %d was not compacted, so the events may be able to stay: the recovery has to start again", p.startRevision)
+		return refuse(remediate.RefusedPlan, 0, "revision %d was not compacted, so deleting events may be unnecessary; the recovery has to start again", p.startRevision)
 	}
 
 	api := c.Keys(m.URL)
@@ -236,7 +236,7 @@ func (p *pruner) selectOldest(ctx context.Context, c *remediate.RunContext, phas
 		p.limit = &remediate.Blocked{Guard: refusedOlderThan, Reason: fmt.Sprintf(
 			"older_than prolongs the outage: too few events are known to be older than %s. To delete younger ones, add --older-than=0s to `etcd_remediator run recover_space`", phase.OlderThan)}
 	case endsAlarm(survey.SizeWithout(events.Deletable, events.TooYoung, events.Encrypted)):
-		p.limit = &remediate.Blocked{Guard: refusedValues, Reason: "The events are encrypted at rest: " + events.EncryptedHelp}
+		p.limit = &remediate.Blocked{Guard: refusedValues, Reason: "The events are encrypted at rest; " + events.EncryptedHelp}
 	case endsAlarm(survey.SizeWithout(events.Deletable, events.TooYoung, events.NotEvent)):
 		p.limit = &remediate.Blocked{Guard: refusedValues, Reason: fmt.Sprintf(
 			"About %s below %s are never deleted: they are too large to decode, or not the event that their key names. Inspect them with `etcdctl get --limit=3 --prefix %s`",
@@ -301,14 +301,14 @@ func checkNoMassDelete(ctx context.Context, api keyspace.API, prefix string, com
 	}
 
 	if deleted := before - now; deleted > max(before/20, 10) {
-		return refuse(remediate.RefusedPlan, 0, "%d other keys were deleted after the compaction, so the events may be able to stay: the recovery has to start again", deleted)
+		return refuse(remediate.RefusedPlan, 0, "%d other keys were deleted after the compaction, so deleting events may be unnecessary; the recovery has to start again", deleted)
 	}
 	return nil
 }
 
 func refuseIfCompacted(err error) error {
 	if errors.Is(err, etcd.ErrCompacted) {
-		return refuse(remediate.RefusedPlan, 0, "somebody else has compacted the cluster, so the sizes are out of date: the recovery has to start again")
+		return refuse(remediate.RefusedPlan, 0, "another client has compacted the cluster, so the sizes are out of date; the recovery has to start again")
 	}
 	return err
 }
@@ -341,7 +341,7 @@ func (p *pruner) steps(ctx context.Context, c *remediate.RunContext, phase remed
 			return nil, err
 		}
 		if encrypted := b.classes[events.Encrypted]; encrypted > 0 {
-			return nil, refuse(refusedValues, 0, "%d values below %s are encrypted at rest: %s", encrypted, phase.Prefix, events.EncryptedHelp)
+			return nil, refuse(refusedValues, 0, "%d values below %s are encrypted at rest; %s", encrypted, phase.Prefix, events.EncryptedHelp)
 		}
 		c.Run.Reason = fmt.Sprintf("no key below %s is known to be an event %s", phase.Prefix, describeAge(phase))
 		return nil, nil
@@ -485,7 +485,7 @@ func deleteKeys(ctx context.Context, c *remediate.RunContext, s *remediate.Step,
 	}
 
 	if errors.Is(err, etcd.ErrNoSpace) {
-		return fmt.Errorf("etcd before 3.4.20 and 3.5.7 rejects conditional deletes above the quota: raise --quota-backend-bytes: %w", err)
+		return fmt.Errorf("etcd before 3.4.20 and 3.5.7 rejects conditional deletes above the quota (raise --quota-backend-bytes): %w", err)
 	}
 	return err
 }

@@ -57,7 +57,7 @@ func planRecovery(ctx context.Context, c *remediate.RunContext) (*remediate.Plan
 // planPrevention frees space under the maintenance rules.
 func planPrevention(ctx context.Context, c *remediate.RunContext) (*remediate.Plan, error) {
 	plan := &remediate.Plan{Summary: "there is no NOSPACE alarm: " + describeSizes(c.Seen)}
-	plan.Summary += fmt.Sprintf(", and a database counts as full from %.0f %% of it (min_quota_used)", 100*c.Policy.MinQuotaUsed)
+	plan.Summary += fmt.Sprintf(", and a database counts as full at %.0f%% of the quota (min_quota_used)", 100*c.Policy.MinQuotaUsed)
 	if !isAnyFull(c) {
 		return plan, nil
 	}
@@ -121,7 +121,7 @@ func (a *action) isNeeded(ctx context.Context, c *remediate.RunContext, conditio
 	case condition == remediate.Always:
 		return true, nil
 	case !c.Outage && len(c.Seen.Reachable()) < len(c.Seen.Members):
-		return false, refuse(remediate.RefusedPlan, retrySoon, "not all members report the size of their database")
+		return false, refuse(remediate.RefusedPlan, retrySoon, "not all members are reporting their database size")
 	case isAnyDefragmenting(c):
 		return false, refuse(remediate.RefusedPlan, retrySoon, "a member is being defragmented, so the size of its database is unknown")
 	case !isAnyFull(c):
@@ -194,7 +194,7 @@ func (a *action) explainIfStillFull(ctx context.Context, c *remediate.RunContext
 	if err != nil {
 		contents = fmt.Sprintf("its contents are unknown (%v)", err)
 	}
-	problem := fmt.Sprintf("after compaction and defragmentation the database still takes up %d %% of the quota of %s: %s", 100*size/quota, describeLowestQuota(c.Seen), contents)
+	problem := fmt.Sprintf("after compaction and defragmentation the database still takes up %d%% of the quota of %s: %s", 100*size/quota, describeLowestQuota(c.Seen), contents)
 
 	if limit := a.pruner.limit; limit != nil {
 		return refuse(limit.Guard, 0, "%s. %s", problem, limit.Reason)
@@ -206,7 +206,7 @@ func (a *action) explainIfStillFull(ctx context.Context, c *remediate.RunContext
 	message := fmt.Sprintf("%s. %s %s", problem, describePruning(c, usage), nextCommand(c, usage))
 	reachesQuota := func(m etcd.MemberState) bool { return m.Status.DBSize >= quota }
 	if !slices.ContainsFunc(c.Seen.Reachable(), reachesQuota) {
-		message += ". To allow writes until the rest is used up, run `etcd_remediator run disarm` for this cluster"
+		message += ". To allow writes until the remaining space is used up, run `etcd_remediator run disarm` for this cluster"
 	}
 	return errors.New(message)
 }
@@ -265,7 +265,7 @@ func nextCommand(c *remediate.RunContext, usage keyspace.Usage) string {
 		remove = "kubectl delete"
 	}
 
-	then := "The recovery then continues by itself"
+	then := "The recovery then continues automatically"
 	if c.Run.Manual() {
 		then = "Then run `etcd_remediator run recover_space` again, with any other flags as before"
 	}

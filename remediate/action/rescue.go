@@ -104,7 +104,7 @@ func planRescue(ctx context.Context, c *remediate.RunContext) *remediate.Plan {
 		revisions = append(revisions, fmt.Sprintf("%s has revision %d", m.Label(), m.Status.Revision))
 	}
 	plan := &remediate.Plan{
-		Summary:  "no member answers a linearizable read, so the quorum is lost: " + strings.Join(revisions, ", "),
+		Summary:  "no member can serve a linearizable read, so the quorum is lost: " + strings.Join(revisions, ", "),
 		Revision: newest.Status.Revision,
 	}
 
@@ -132,7 +132,7 @@ func rescueSteps(ctx context.Context, c *remediate.RunContext) ([]*remediate.Ste
 	case len(survivors) == 0 && len(failed) > 0:
 		return nil, errors.New(failed[0].Error)
 	case len(survivors) == 0:
-		return nil, refuse(remediate.RefusedPlan, 0, "the cluster has a quorum again: plan again")
+		return nil, refuse(remediate.RefusedPlan, 0, "the cluster has regained its quorum; plan again")
 	}
 
 	m := survivors[0]

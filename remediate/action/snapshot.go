@@ -64,9 +64,9 @@ func snapshotSteps(ctx context.Context, c *remediate.RunContext) ([]*remediate.S
 	// A snapshot without a quorum must not take part in the rotation.
 	switch lostQuorum := len(c.Seen.Survivors()) > 0; {
 	case lostQuorum && beforePruning:
-		return nil, refuse(remediate.RefusedPlan, retrySoon, "no voter answers a linearizable read")
+		return nil, refuse(remediate.RefusedPlan, retrySoon, "no voter can serve a linearizable read")
 	case lostQuorum:
-		return nil, refuse(remediate.RefusedPlan, 0, "the cluster has lost its quorum since the plan was made: plan again for a rescue snapshot")
+		return nil, refuse(remediate.RefusedPlan, 0, "the cluster has lost its quorum since the plan was made; plan again for a rescue snapshot")
 	}
 
 	store := c.SnapshotStore()
@@ -81,12 +81,12 @@ func snapshotSteps(ctx context.Context, c *remediate.RunContext) ([]*remediate.S
 		}
 	}
 	if !m.Up() {
-		return nil, refuse(remediate.RefusedPlan, 0, "no voter answers")
+		return nil, refuse(remediate.RefusedPlan, 0, "no voter is responding")
 	}
 
 	file := filepath.Join(store.Config.Directory(), c.SnapshotName())
 	if _, err := os.Lstat(file); err == nil {
-		return nil, refuse(remediate.RefusedPlan, time.Second, "%s exists", file)
+		return nil, refuse(remediate.RefusedPlan, time.Second, "%s already exists", file)
 	}
 
 	s := remediate.MemberStep(remediate.StepSnapshot, m, "write %s of %s to %s", display.Size(m.Status.DBSize), m.Label(), file)
@@ -109,7 +109,7 @@ func snapshot(ctx context.Context, c *remediate.RunContext, s *remediate.Step) e
 		return fmt.Errorf("snapshot of %s: %w", m.Label(), err)
 	}
 	if _, err := os.Lstat(name); err == nil {
-		return fmt.Errorf("%s exists", name)
+		return fmt.Errorf("%s already exists", name)
 	}
 	if err := os.Rename(partial, name); err != nil {
 		return err
@@ -124,7 +124,7 @@ func snapshot(ctx context.Context, c *remediate.RunContext, s *remediate.Step) e
 	}
 
 	if c.Seen.HasAlarm(etcd.AlarmCorrupt) || len(c.Seen.Disagreements()) > 0 {
-		s.Warning = "kept all older snapshots: the members disagree, so this one may have the wrong data"
+		s.Warning = "kept all older snapshots: the members disagree, so the new snapshot may have the wrong data"
 		return nil
 	}
 	return deleteOld(c, s)
@@ -183,7 +183,7 @@ func download(ctx context.Context, c *remediate.RunContext, s *remediate.Step, m
 	case verdict.Contents == nil:
 		return nil, fmt.Errorf("verification failed: %w", verdict.Skipped)
 	case verdict.Contents.StartRevision < m.Status.Revision:
-		return nil, fmt.Errorf("it ends at revision %d, and the member was at %d before", verdict.Contents.StartRevision, m.Status.Revision)
+		return nil, fmt.Errorf("the snapshot ends at revision %d, but the member was already at %d", verdict.Contents.StartRevision, m.Status.Revision)
 	}
 	return verdict.Contents, nil
 }
@@ -222,7 +222,7 @@ func deleteOld(c *remediate.RunContext, s *remediate.Step) error {
 			next = older[i+1]
 		}
 		if next.ClusterID != old.ClusterID || next.Revision < old.Revision || next.RaftTerm < old.RaftTerm || next.RaftIndex < old.RaftIndex || s.Keys < old.Keys/2 {
-			s.Warning = fmt.Sprintf("kept all older snapshots, since the cluster was restored or lost data after %s: check that file, then move or delete it", old.File)
+			s.Warning = fmt.Sprintf("kept all older snapshots, since the cluster was restored or lost data after %s; check that file, then move or delete it", old.File)
 		}
 	}
 	if s.Warning != "" {

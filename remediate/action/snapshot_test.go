@@ -105,11 +105,11 @@ func TestSnapshotErrors(t *testing.T) {
 	}{
 		"verification failed: checksum_mismatch": {func(f *fake, _ *remediate.RunContext) { f.content[5000] ^= 1 }, remediate.Failed},
 		"verification failed: empty":             {func(f *fake, _ *remediate.RunContext) { f.content = nil }, remediate.Failed},
-		"it ends at revision 84":                 {func(f *fake, _ *remediate.RunContext) { f.revision = 85 }, remediate.Failed},
+		"the snapshot ends at revision 84":       {func(f *fake, _ *remediate.RunContext) { f.revision = 85 }, remediate.Failed},
 		"snapshot of m2: test error":             {func(f *fake, _ *remediate.RunContext) { f.fail["snapshot"] = errTest }, remediate.Failed},
 		`its pattern is "etcd-*.db"`:             {func(_ *fake, c *remediate.RunContext) { c.Backups[1].Config.Pattern = "etcd-*.db" }, remediate.Refused},
 		"whose path is a directory":              {func(_ *fake, c *remediate.RunContext) { c.Policy.Snapshot.Store = "offsite" }, remediate.Refused},
-		"and a snapshot of m2 needs 2.0 EiB":     {func(f *fake, _ *remediate.RunContext) { f.members[1].Status.DBSize = 1 << 60 }, remediate.Refused},
+		"but a snapshot of m2 needs 2.0 EiB":     {func(f *fake, _ *remediate.RunContext) { f.members[1].Status.DBSize = 1 << 60 }, remediate.Refused},
 		noon + " exists": {func(_ *fake, c *remediate.RunContext) {
 			_ = os.Rename(filepath.Join(c.Backups[1].Config.Path, "other.db"), filepath.Join(c.Backups[1].Config.Path, noon))
 		}, remediate.Refused},

@@ -42,7 +42,7 @@ func waitSteps(ctx context.Context, c *remediate.RunContext, phase remediate.Pha
 	case phase.Keep == 0:
 		s.Reason = fmt.Sprintf("give watchers time to receive revision %d", newest)
 	case c.Outage:
-		s.Reason = fmt.Sprintf("compact.keep prolongs the outage until revision %d is %s old: to end it now, use run recover_space --keep=0s", newest, phase.Keep)
+		s.Reason = fmt.Sprintf("compact.keep prolongs the outage until revision %d is %s old; to end it now, use run recover_space --keep=0s", newest, phase.Keep)
 	default:
 		s.Reason = fmt.Sprintf("revision %d may be compacted when it is %s old (compact.keep)", newest, phase.Keep)
 	}
@@ -68,7 +68,7 @@ func wait(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s
 			return nil
 		case mayCompact(c, phase, s.Revision, waited):
 			if phase.Keep == 0 && hasSlowWatchers(c.Seen) {
-				s.Warning = fmt.Sprintf("etcd still reported slow watchers after %s: they may have to list their keys again", slowWatcherTime)
+				s.Warning = fmt.Sprintf("etcd still reported slow watchers after %s; they may have to list their keys again", slowWatcherTime)
 			}
 			return nil
 		case waited > limit:

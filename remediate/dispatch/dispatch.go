@@ -230,7 +230,7 @@ func (d *Dispatcher) startDue(ctx context.Context) {
 				d.reopenIfNeeded(a, policy, cluster.History.Latest())
 			}
 		case err != nil:
-			d.handled(a, "the configuration does not allow it any more: "+err.Error())
+			d.handled(a, "the configuration no longer allows this run: "+err.Error())
 		case !attempt.isDue(policy, cluster.History.Latest()):
 		case isUrgent(a, policy, cluster.History.Latest()):
 			urgent = append(urgent, dueAlert{Alert: a, policy: policy})
@@ -318,7 +318,7 @@ func (d *Dispatcher) reopenIfNeeded(a state.Alert, policy config.Policy, latest 
 	}
 
 	if err := d.State.Reopen(a); err != nil {
-		d.Log.Error("cannot store that an alert is pending again", "policy", a.Policy, "cluster", a.Cluster, "err", err)
+		d.Log.Error("cannot mark alert as pending", "policy", a.Policy, "cluster", a.Cluster, "err", err)
 		return
 	}
 	d.Wake()
@@ -431,7 +431,7 @@ func (d *Dispatcher) handled(a state.Alert, why string) {
 		d.Log.Warn("alert dropped", "alert", a.Name, "policy", a.Policy, "cluster", a.Cluster, "reason", why)
 	}
 	if err := d.State.Handle(a); err != nil {
-		d.Log.Error("cannot store that an alert was handled", "policy", a.Policy, "cluster", a.Cluster, "err", err)
+		d.Log.Error("cannot mark alert as handled", "policy", a.Policy, "cluster", a.Cluster, "err", err)
 	}
 }
 
@@ -455,7 +455,7 @@ func (d *Dispatcher) expire() {
 
 func (d *Dispatcher) whyExpired(r *remediate.Run) string {
 	if r.Plan == nil {
-		return "it was planned by an older version"
+		return "the run was planned by an older version"
 	}
 	if !time.Now().Before(r.ExpiresAt) {
 		return "not approved in time"
@@ -524,6 +524,6 @@ func (d *Dispatcher) Stop(id string) error {
 	if r == nil {
 		return ErrUnknownRun
 	}
-	r.stop(errors.New("a person stopped the run"))
+	r.stop(errors.New("an operator stopped the run"))
 	return nil
 }

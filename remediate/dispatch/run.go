@@ -33,9 +33,9 @@ type Request struct {
 // Errors of what a person asks for.
 var (
 	ErrUnknownRun  = errors.New("no such run")
-	ErrNotAwaiting = errors.New("the run is not waiting for an approval")
+	ErrNotAwaiting = errors.New("the run is not waiting for approval")
 	ErrExpired     = errors.New("the plan has expired: it was not approved in time, or the situation has changed")
-	ErrStopping    = errors.New("the program is stopping")
+	ErrStopping    = errors.New("the remediator is shutting down")
 )
 
 // UsageError is a request that does not fit the configuration.
@@ -96,7 +96,7 @@ func (d *Dispatcher) Start(ctx context.Context, q Request, by string) (*remediat
 		return nil, err
 	}
 	if p.Action == config.ActionPruneEvents && q.manualPolicy(p).PruneEvents == nil {
-		return nil, usage("deleting events needs --prune-events, or a policy that allows cluster %s", q.Cluster)
+		return nil, usage("deleting events requires --prune-events or a policy that allows cluster %s", q.Cluster)
 	}
 
 	run := d.newRun(q.Cluster, p, remediate.Trigger{Kind: remediate.TriggerHand, By: by})
@@ -168,7 +168,7 @@ func (d *Dispatcher) Approve(ctx context.Context, id, by string) (*remediate.Run
 		return nil, err
 	}
 	if p.Mode == config.ModePlan {
-		return nil, usage("policy %s has mode plan now", p.Name)
+		return nil, usage("policy %s is now in plan mode", p.Name)
 	}
 	run := d.newRun(q.Cluster, p, waiting.Trigger)
 	run.ID = id

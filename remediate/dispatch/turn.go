@@ -54,7 +54,7 @@ func (t *turn) Take(ctx context.Context, c *remediate.RunContext, s *remediate.S
 			break
 		}
 
-		c.Progress("waiting for another run of this process")
+		c.Progress("waiting for another run in this process")
 		if remediate.Sleep(ctx, 100*time.Millisecond) != nil || time.Since(start) > queueTime {
 			return false, remediate.ErrQueued
 		}
@@ -81,7 +81,7 @@ func (t *turn) checkStillWanted(planned config.Policy) error {
 	case t.run.Manual():
 		return nil
 	case policy.Mode == config.ModePlan, policy.Mode == config.ModeApprove && !approved:
-		reason = fmt.Sprintf("policy %s has mode %s now", policy.Name, policy.Mode)
+		reason = fmt.Sprintf("policy %s is now in %s mode", policy.Name, policy.Mode)
 	case !t.run.Applied() && !reflect.DeepEqual(policy, planned):
 		reason = fmt.Sprintf("policy %s has changed since the plan was made", policy.Name)
 	case !pending && !approved && len(t.run.Steps) == 0:
@@ -123,7 +123,7 @@ func (t *turn) reserve(outage bool) bool {
 
 func (t *turn) Err() error {
 	if t.lock != nil && !t.lock.Holds() {
-		return &remediate.Blocked{Guard: "election", Reason: "the lease of the lock could not be renewed", After: queueTime}
+		return &remediate.Blocked{Guard: "election", Reason: "the lock's lease could not be renewed", After: queueTime}
 	}
 	return nil
 }

@@ -33,11 +33,11 @@ func members(_ context.Context, c *remediate.RunContext, _ *remediate.Step) erro
 	for _, m := range c.Seen.Members {
 		switch {
 		case !m.Started():
-			return remediate.Refuse("member %s was added and has never started: start or remove it", etcd.FormatID(m.ID))
+			return remediate.Refuse("member %s was added but has never started; start or remove it", etcd.FormatID(m.ID))
 		case m.URL == "":
-			return remediate.Refuse("no endpoint leads to member %s: add it to the endpoints of the cluster", m.Label())
+			return remediate.Refuse("no endpoint reaches member %s; add its client URL to the cluster's endpoints", m.Label())
 		case m.Learner && !m.Up():
-			return remediate.Refuse("learner %s does not answer: start or remove it: %v", m.Label(), m.StatusErr)
+			return remediate.Refuse("learner %s is not responding: %v; start or remove it", m.Label(), m.StatusErr)
 		}
 	}
 	return nil
@@ -46,7 +46,7 @@ func members(_ context.Context, c *remediate.RunContext, _ *remediate.Step) erro
 // agreement refuses if the reachable members are not of one cluster with one member list.
 func agreement(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	if all := c.Seen.Disagreements(); len(all) > 0 {
-		return remediate.Refuse("the endpoints disagree: %s: check that endpoints lead to one cluster", all[0])
+		return remediate.Refuse("the endpoints disagree: %s; check that all endpoints belong to the same cluster", all[0])
 	}
 	return nil
 }
@@ -63,7 +63,7 @@ func health(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error
 			continue // it has a guard of its own
 		}
 		if health := m.Healthy(); health.Status != etcd.True {
-			return remediate.Refuse("voter %s is unhealthy: %s: repair or replace it first", m.Label(), health.Reason)
+			return remediate.Refuse("voter %s is unhealthy: %s; repair or replace it first", m.Label(), health.Reason)
 		}
 		if m.Status.Leader == 0 {
 			return remediate.Refuse("voter %s has no leader", m.Label())
@@ -90,9 +90,9 @@ func quorum(c *remediate.RunContext) error {
 
 	switch healthy := len(c.Seen.HealthyVoters()); {
 	case len(voters)-len(down) < needed:
-		return remediate.Refuse("a quorum of %d voters is needed, but these cannot be reached: %s: start them, or add their endpoints", needed, strings.Join(down, ", "))
+		return remediate.Refuse("a quorum of %d voters is needed, but these cannot be reached: %s; start them or add their endpoints", needed, strings.Join(down, ", "))
 	case healthy < needed:
-		return remediate.RefuseFor(soon, "%d of %d voters answer a linearizable read, and a quorum of %d with a leader is needed", healthy, len(voters), needed)
+		return remediate.RefuseFor(soon, "%d of %d voters can serve a linearizable read, but a quorum of %d with a leader is needed", healthy, len(voters), needed)
 	case len(down) > 0:
 		return remediate.Warn("members that are down are skipped, and may raise the alarm again when they return: %s", strings.Join(down, ", "))
 	}
@@ -114,7 +114,7 @@ func lag(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
 
 	m, ok := remediate.Target(c.Seen, s)
 	if ok && !s.Tentative && isCatchingUp(c.Seen, m) {
-		return remediate.RefuseFor(soon, "%s has not caught up with the leader: if it is cut off, stop it, and it will be skipped", m.Label())
+		return remediate.RefuseFor(soon, "%s has not caught up with the leader; if it is cut off, stop it so that it is skipped", m.Label())
 	}
 	return nil
 }
@@ -140,7 +140,7 @@ func corrupt(_ context.Context, c *remediate.RunContext, _ *remediate.Step) erro
 			continue
 		}
 		if a.Type != etcd.AlarmCorrupt {
-			return remediate.Refuse("unknown alarm %s is raised: use a version of this program that supports this version of etcd", a.Type)
+			return remediate.Refuse("unknown alarm %s is raised; upgrade to a version of etcd_remediator that supports this etcd version", a.Type)
 		}
 		name := "an unknown member" // etcd omits the id if it could not find the member
 		if a.MemberID != 0 {
@@ -149,7 +149,7 @@ func corrupt(_ context.Context, c *remediate.RunContext, _ *remediate.Step) erro
 		if m, ok := c.Seen.Member(a.MemberID); ok {
 			name = m.Label()
 		}
-		return remediate.Refuse("the CORRUPT alarm is raised for %s: find out which members have the right data", name)
+		return remediate.Refuse("the CORRUPT alarm is raised for %s; find out which members have the correct data", name)
 	}
 	if c.Seen.AlarmsErr != nil {
 		return fmt.Errorf("the alarms are unknown: %w", c.Seen.AlarmsErr)
@@ -168,7 +168,7 @@ func version(_ context.Context, c *remediate.RunContext, s *remediate.Step) erro
 
 	for _, m := range reachable {
 		if first := reachable[0]; m.Status.Version != first.Status.Version {
-			return refuseMaintenance(c, "%s runs etcd %s and %s runs %s: finish the upgrade", first.Label(), first.Status.Version, m.Label(), m.Status.Version)
+			return refuseMaintenance(c, "%s runs etcd %s and %s runs %s; finish the upgrade", first.Label(), first.Status.Version, m.Label(), m.Status.Version)
 		}
 	}
 	return nil
@@ -180,7 +180,7 @@ func checkKnownIssues(c *remediate.RunContext, s *remediate.Step, m etcd.MemberS
 		return fmt.Errorf("invalid etcd version %q: %w", m.Status.Version, err)
 	}
 	if v.LessThan(semver.Version{Major: 3, Minor: 4}) {
-		return remediate.Refuse("etcd %s is not supported: upgrade to 3.4 or later", v)
+		return remediate.Refuse("etcd %s is not supported; upgrade to 3.4 or later", v)
 	}
 
 	// A recovery takes both kinds of steps, so the refusal names all issues at once.
@@ -209,7 +209,7 @@ func checkKnownIssues(c *remediate.RunContext, s *remediate.Step, m etcd.MemberS
 	}
 
 	if len(issues) > 0 {
-		return remediate.Refuse(`etcd %s has %s: upgrade, set accept_known_issues: ["%s"], or use --accept-known-issue=%s`,
+		return remediate.Refuse(`etcd %s has %s; upgrade, set accept_known_issues: ["%s"], or use --accept-known-issue=%s`,
 			v, strings.Join(issues, " and "), strings.Join(numbers, `", "`), strings.Join(numbers, " --accept-known-issue="))
 	}
 	return whileCatchingUp
@@ -232,7 +232,7 @@ func stable(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error
 		return remediate.RefuseFor(required, "the cluster is not stable: %s", last)
 	}
 	if age := now.Sub(since); age < required {
-		return remediate.RefuseFor(required-age, "the cluster has been stable for %s, and stable_for (--stable-for) is %s: %s", round(age), required, last)
+		return remediate.RefuseFor(required-age, "the cluster has been stable for %s, but stable_for (--stable-for) is %s; last change: %s", round(age), required, last)
 	}
 	if change := c.History.Changed(c.Seen); change != "" {
 		return remediate.RefuseFor(required, "the cluster has just changed: %s", change)
@@ -240,7 +240,7 @@ func stable(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error
 	for _, m := range c.Seen.Reachable() {
 		// The member's clock is at least SkewMin ahead of ours.
 		if age := now.Add(m.Process.SkewMin).Sub(m.Process.Started); age < required {
-			return remediate.RefuseFor(required-age, "%s was started %s ago, and stable_for (--stable-for) is %s", m.Label(), round(age), required)
+			return remediate.RefuseFor(required-age, "%s was started %s ago, but stable_for (--stable-for) is %s", m.Label(), round(age), required)
 		}
 	}
 	return nil
@@ -269,7 +269,7 @@ func defragmenting(_ context.Context, c *remediate.RunContext, _ *remediate.Step
 		case m.Process.DefragInflight || m.Failure == etcd.ReasonDefragmenting:
 			return remediate.RefuseFor(soon, "%s is being defragmented", m.Label())
 		default:
-			return remediate.RefuseFor(soon, "%s does not report its status, and its /metrics cannot be read to rule out a defragmentation", m.Label())
+			return remediate.RefuseFor(soon, "%s is not reporting its status, and its /metrics cannot be read to rule out a defragmentation", m.Label())
 		}
 	}
 	return nil
@@ -279,7 +279,7 @@ func defragmenting(_ context.Context, c *remediate.RunContext, _ *remediate.Step
 func clock(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	for _, m := range c.Seen.Reachable() {
 		if m.Process.SkewMin > maxSkew || m.Process.SkewMax < -maxSkew {
-			return refuseMaintenance(c, "the clock of %s differs from ours by more than %s: check time synchronization on both hosts", m.Label(), maxSkew)
+			return refuseMaintenance(c, "the clock of %s differs from the local clock by more than %s; check time synchronization on both hosts", m.Label(), maxSkew)
 		}
 	}
 	return nil

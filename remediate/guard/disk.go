@@ -41,7 +41,7 @@ func (o Options) disk(ctx context.Context, c *remediate.RunContext, s *remediate
 	if dir := c.DataDirs[m.URL]; dir != "" {
 		free, volume, err := diskSpace(dir)
 		if need := copySize + reserve(volume); err == nil && free < need {
-			return remediate.Refuse("%s has %s free in %s, and a defragmentation needs at least %s: free some space or enlarge the disk", m.Label(), display.Size(free), dir, display.Size(need))
+			return remediate.Refuse("%s has %s free in %s, but a defragmentation needs at least %s; free some space or enlarge the disk", m.Label(), display.Size(free), dir, display.Size(need))
 		}
 		if err != nil {
 			return unknownDisk(c, fmt.Sprintf("%s (%v)", m.Label(), err))
@@ -74,9 +74,9 @@ func (o Options) disk(ctx context.Context, c *remediate.RunContext, s *remediate
 func unknownDisk(c *remediate.RunContext, members string) error {
 	switch {
 	case !c.Policy.AcceptUnknownDisk && c.Run.Manual():
-		return remediate.Refuse("the free disk space of %s is unknown: confirm the run at a terminal, %s", members, UnknownDisk)
+		return remediate.Refuse("the free disk space of %s is unknown; confirm the run at a terminal, %s", members, UnknownDisk)
 	case !c.Policy.AcceptUnknownDisk:
-		return remediate.Refuse("the free disk space of %s is unknown: %s", members, UnknownDisk)
+		return remediate.Refuse("the free disk space of %s is unknown; %s", members, UnknownDisk)
 	case c.Run.Manual():
 		return remediate.Warn("the free disk space of %s is unknown, and a defragmentation needs 1.2 times the data in use", members)
 	default:
@@ -118,7 +118,7 @@ func (o Options) queryDisk(ctx context.Context, c *remediate.RunContext, m etcd.
 		case series["mountpoint"] != "" && !strings.Contains(query, "mountpoint"):
 			return remediate.Refuse("query %s does not select the mountpoint of the data directory of %s", query, m.Label())
 		case freeBytes.MatchString(string(series[model.MetricNameLabel])) && float64(sample.Value) < need:
-			return remediate.Refuse("%s has %s free according to query %s, and a defragmentation needs %s", m.Label(), display.Size(float64(sample.Value)), query, display.Size(need))
+			return remediate.Refuse("%s has %s free according to query %s, but a defragmentation needs %s", m.Label(), display.Size(float64(sample.Value)), query, display.Size(need))
 		case sample.Value > 0:
 			found = true
 		}

@@ -67,7 +67,7 @@ func All(o Options) []remediate.Guard {
 		{Name: "disk", Steps: defrag, Check: o.disk},
 		{Name: "queries", Steps: all, Check: o.queries},
 		{Name: "quota", Steps: []string{remediate.StepDefrag, remediate.StepDisarm}, Check: requires(memberList, quota)},
-		{Name: "pause", Steps: defrag, Check: pause},
+		{Name: "max_pause", Steps: defrag, Check: maxPause},
 		{Name: "values", Steps: prune, Check: values},
 		{Name: "snapshot", Steps: prune, Check: snapshot},
 		{Name: "store", Steps: []string{remediate.StepSnapshot}, Check: store},
@@ -124,11 +124,11 @@ func checkMemberList(o *etcd.Observation) error {
 func unreachable(e etcd.Answers) error {
 	switch e.Failure {
 	case etcd.ReasonTLS:
-		return fmt.Errorf("cannot connect to %s: %w: check the URL and the certificates (tls, or --etcd.ca-file, --etcd.cert-file and --etcd.key-file)", e.URL, e.StatusErr)
+		return fmt.Errorf("cannot connect to %s: %w; check the URL and the certificates (tls, or --etcd.ca-file, --etcd.cert-file and --etcd.key-file)", e.URL, e.StatusErr)
 	case etcd.ReasonAuth:
-		return fmt.Errorf("cannot log in at %s: %w: check the user and the password (auth, or --etcd.username and --etcd.password-file)", e.URL, e.StatusErr)
+		return fmt.Errorf("cannot log in at %s: %w; check the user and the password (auth, or --etcd.username and --etcd.password-file)", e.URL, e.StatusErr)
 	default:
-		return fmt.Errorf("no endpoint answers: %s: %w: if that member is down, name another one (endpoints, --etcd.endpoints) or use another control plane node", e.URL, e.StatusErr)
+		return fmt.Errorf("no endpoint is responding: %s: %w; if that member is down, specify another endpoint (endpoints, --etcd.endpoints) or use another control plane node", e.URL, e.StatusErr)
 	}
 }
 
@@ -136,9 +136,9 @@ func checkProcesses(o *etcd.Observation) error {
 	for _, m := range o.Reachable() {
 		switch {
 		case m.ProcessErr != nil:
-			return fmt.Errorf("the start time and the clock of %s are unknown: set metrics_urls if its /metrics is elsewhere: %w", m.Label(), m.ProcessErr)
+			return fmt.Errorf("the start time and clock of %s are unknown (set metrics_urls if it serves /metrics at another URL): %w", m.Label(), m.ProcessErr)
 		case m.Process.Started.IsZero() || m.Process.SkewMax <= m.Process.SkewMin:
-			return fmt.Errorf("the start time and the clock of %s are unknown", m.Label())
+			return fmt.Errorf("the start time and clock of %s are unknown", m.Label())
 		}
 	}
 	return nil

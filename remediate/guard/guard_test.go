@@ -180,9 +180,9 @@ func TestIncomplete(t *testing.T) {
 		"no metrics":       {func(s *scene) { s.m(3).ProcessErr = errors.New("404") }, []string{"stable", "defragmenting", "clock"}},
 		"no start time":    {func(s *scene) { s.m(3).Process.Started = time.Time{} }, []string{"stable", "defragmenting", "clock"}},
 		"no Date header":   {func(s *scene) { s.m(3).Process.SkewMin, s.m(3).Process.SkewMax = 0, 0 }, []string{"stable", "defragmenting", "clock"}},
-		"the target":       {func(s *scene) { s.fail(2); s.Policy.AcceptUnknownDisk = false }, []string{"health", "disk", "quota", "pause"}},
-		"size of target":   {func(s *scene) { s.m(2).Status.DBInUse = 0 }, []string{"disk", "quota", "pause"}},
-		"unknown target":   {func(s *scene) { s.step.MemberID = "9" }, []string{"disk", "quota", "pause"}},
+		"the target":       {func(s *scene) { s.fail(2); s.Policy.AcceptUnknownDisk = false }, []string{"health", "disk", "quota", "max_pause"}},
+		"size of target":   {func(s *scene) { s.m(2).Status.DBInUse = 0 }, []string{"disk", "quota", "max_pause"}},
+		"unknown target":   {func(s *scene) { s.step.MemberID = "9" }, []string{"disk", "quota", "max_pause"}},
 		"no alarms":        {func(s *scene) { s.Seen.AlarmsErr = errors.New("timeout") }, []string{"corrupt"}},
 		"no version":       {func(s *scene) { s.each(func(e *etcd.Answers) { e.Status.Version = "" }) }, []string{"version"}},
 		"queries, no URL":  {func(s *scene) { s.Policy.RequireQueries = []string{"up"} }, []string{"queries"}},
@@ -235,7 +235,7 @@ func TestLimits(t *testing.T) {
 		}
 	}
 	checkRows(t, []row{
-		{"paused", "by a person", func(s *scene) { s.Ledger.Paused, s.Ledger.PausedBy = noon, "ann" }, "paused by ann since 2026-11-24T12:00:00Z: to continue, run etcd_remediator resume", 0},
+		{"paused", "by a person", func(s *scene) { s.Ledger.Paused, s.Ledger.PausedBy = noon, "ann" }, "paused by ann since 2026-11-24T12:00:00Z; to continue, run etcd_remediator resume", 0},
 		{"state", "damaged", func(s *scene) { s.Ledger.Fault = errors.New("damaged") }, "state cannot be read or written: damaged", 0},
 
 		{"election", "leader", func(s *scene) { s.elect("r1") }, "", 0},
@@ -260,7 +260,7 @@ func TestLimits(t *testing.T) {
 		{"cooldown", "ignored by an alert", func(s *scene) { ran(0)(s); s.Run.IgnoreCooldown = true }, "left", 6 * time.Hour},
 
 		{"budget", "one left", ran(hour, 10*hour, 20*hour, 30*hour), "", 0},
-		{"budget", "used", ran(hour, 5*hour, 10*hour, 20*hour), "4 of 4 runs of the last 24 hours are used", 4 * time.Hour},
+		{"budget", "used", ran(hour, 5*hour, 10*hour, 20*hour), "4 of 4 runs have been used in the last 24 hours", 4 * time.Hour},
 		{"budget", "recoveries do not count", recovered(hour, 2*hour, 3*hour, 4*hour), "", 0},
 		{"budget", "none", func(s *scene) { s.Policy.MaxRunsPerDay = 0 }, "max_runs_per_day is 0", 0},
 		{"budget", "new state, first run", func(s *scene) { s.Ledger.Since = noon.Add(-hour) }, "", 0},
@@ -296,8 +296,8 @@ func TestCluster(t *testing.T) {
 		return func(s *scene) { s.m(4).Process.SkewMin, s.m(4).Process.SkewMax = low, high }
 	}
 	checkRows(t, []row{
-		{"members", "never started", func(s *scene) { s.m(1).List.Members[2].Name = "" }, "member 3 was added and has never started", 0},
-		{"members", "no endpoint", func(s *scene) { s.Seen.Endpoints = s.Seen.Endpoints[:3] }, "no endpoint leads to member m4", 0},
+		{"members", "never started", func(s *scene) { s.m(1).List.Members[2].Name = "" }, "member 3 was added but has never started", 0},
+		{"members", "no endpoint", func(s *scene) { s.Seen.Endpoints = s.Seen.Endpoints[:3] }, "no endpoint reaches member m4", 0},
 
 		{"health", "no read", func(s *scene) { s.m(3).ReadErr = errors.New("timeout") }, "voter m3 is unhealthy: linearizable read failed: timeout", 0},
 		{"health", "dead learner", func(s *scene) { s.fail(4) }, "", 0},
@@ -340,7 +340,7 @@ func TestCluster(t *testing.T) {
 		{"voters", "accepted", func(s *scene) { small(remediate.StepDefrag)(s); s.Policy.AllowSmallCluster = true }, "", 0},
 
 		{"stable", "not", func(s *scene) { s.stableSince = time.Time{} }, "not stable: first observation", 10 * time.Minute},
-		{"stable", "not yet", func(s *scene) { s.stableSince = noon.Add(-9 * time.Minute) }, "stable for 9m0s, and stable_for (--stable-for) is 10m0s", time.Minute},
+		{"stable", "not yet", func(s *scene) { s.stableSince = noon.Add(-9 * time.Minute) }, "stable for 9m0s, but stable_for (--stable-for) is 10m0s", time.Minute},
 		{"stable", "just changed", func(s *scene) { s.changed = "the leader changed" }, "just changed: the leader changed", 10 * time.Minute},
 		{"stable", "restarted member", func(s *scene) { s.m(4).Process.Started = noon.Add(-5 * time.Minute) }, "m4 was started 4m59s ago", 5*time.Minute + time.Second},
 
@@ -349,7 +349,7 @@ func TestCluster(t *testing.T) {
 		{"defragmenting", "no evidence", func(s *scene) { etcdtest.Fail(s.m(3), etcd.ReasonTimeout); s.m(3).Stalled = true }, "to rule out a defragmentation", soon},
 
 		{"clock", "may be right", skew(5*time.Second, 6*time.Second), "", 0},
-		{"clock", "ahead", skew(5001*time.Millisecond, 6*time.Second), "clock of m4 differs from ours by more than 5s", 0},
+		{"clock", "ahead", skew(5001*time.Millisecond, 6*time.Second), "clock of m4 differs from the local clock by more than 5s", 0},
 		{"clock", "behind", skew(-7*time.Second, -5001*time.Millisecond), "clock of m4 differs", 0},
 	})
 }

@@ -22,7 +22,7 @@ const (
 
 func paused(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	if l := c.Ledger; !l.Paused.IsZero() {
-		return remediate.Refuse("paused by %s since %s: to continue, run etcd_remediator resume (POST /-/resume)", cmp.Or(l.PausedBy, "an unknown user"), l.Paused.UTC().Format(time.RFC3339))
+		return remediate.Refuse("paused by %s since %s; to continue, run etcd_remediator resume (POST /-/resume)", cmp.Or(l.PausedBy, "an unknown user"), l.Paused.UTC().Format(time.RFC3339))
 	}
 	return nil
 }
@@ -51,7 +51,7 @@ func (o Options) election(ctx context.Context, c *remediate.RunContext, _ *remed
 	case isSelf, leader == "" && c.Seen.NoSpace():
 		return nil
 	case leader == "":
-		return remediate.RefuseFor(soon, "no replica has been elected: if that lasts, see the log, and let the etcd user write below election.prefix")
+		return remediate.RefuseFor(soon, "no replica has been elected; if this persists, check the log and make sure that the etcd user can write below election.prefix")
 	}
 
 	lastChange := slices.MaxFunc([]time.Time{c.Run.AcceptedAt, c.History.LastActivity(), c.History.LastWritable()}, time.Time.Compare)
@@ -62,7 +62,7 @@ func (o Options) election(ctx context.Context, c *remediate.RunContext, _ *remed
 }
 
 // Standby begins the refusal of a replica that leaves an alert to another one.
-const Standby = "this process is not the leader: alerts are handled by"
+const Standby = "this process is not the leader; alerts are handled by"
 
 // window applies to alerts only. A person chooses the time.
 func (o Options) window(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
@@ -76,16 +76,16 @@ func (o Options) window(_ context.Context, c *remediate.RunContext, _ *remediate
 	const ahead = 8 * day
 	for next := now.Truncate(time.Minute).Add(time.Minute); next.Sub(now) < ahead; next = next.Add(time.Minute) {
 		if open(next) {
-			return remediate.RefuseFor(next.Sub(now), "outside the time windows: the next one opens at %s", next.UTC().Format(time.RFC3339))
+			return remediate.RefuseFor(next.Sub(now), "outside the time windows; the next one opens at %s", next.UTC().Format(time.RFC3339))
 		}
 	}
-	return remediate.Refuse("outside the time windows: none opens within %d days", ahead/day)
+	return remediate.Refuse("outside the time windows; none opens within %d days", ahead/day)
 }
 
 // breaker refuses after runs that achieved almost nothing.
 func breaker(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	if why := c.Ledger.Breaker(c.Name, c.Policy.Account()); why != "" {
-		return remediate.Refuse("the circuit breaker is open: %s: find out why, then run etcd_remediator resume (POST /-/resume)", why)
+		return remediate.Refuse("the circuit breaker is open: %s; find the cause, then run etcd_remediator resume (POST /-/resume)", why)
 	}
 	return nil
 }
@@ -98,7 +98,7 @@ func cooldown(_ context.Context, c *remediate.RunContext, _ *remediate.Step) err
 	}
 	last := runs[len(runs)-1]
 	if left := last.Add(c.Policy.Cooldown).Sub(c.Now()); left > 0 {
-		return remediate.RefuseFor(left, "cooldown of %s after the run of %s: %s left; a manual run with --ignore-cooldown acts earlier", c.Policy.Cooldown, last.UTC().Format(time.RFC3339), round(left))
+		return remediate.RefuseFor(left, "the cooldown of %s after the run at %s has %s left; to act sooner, start a manual run with --ignore-cooldown", c.Policy.Cooldown, last.UTC().Format(time.RFC3339), round(left))
 	}
 	return nil
 }
@@ -117,12 +117,12 @@ func budget(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error
 	runs := c.Ledger.RunTimes(c.Name, c.Policy.Account(), now.Add(-day))
 	if since := c.Ledger.Since; now.Sub(since) < day && len(runs) > 0 && !ignoresCooldown(c.Run) {
 		if left := since.Add(c.Policy.Cooldown).Sub(now); left > 0 {
-			return remediate.RefuseFor(left, "earlier runs are unknown: only one run is allowed until the first cooldown of %s has passed (--ignore-cooldown)", c.Policy.Cooldown)
+			return remediate.RefuseFor(left, "earlier runs are unknown, so only one run is allowed until the first cooldown of %s has passed (--ignore-cooldown)", c.Policy.Cooldown)
 		}
 	}
 	if len(runs) >= limit {
 		left := runs[len(runs)-limit].Add(day).Sub(now)
-		return remediate.RefuseFor(left, "%d of %d runs of the last 24 hours are used (max_runs_per_day, --max-runs-per-day): %s left", len(runs), limit, round(left))
+		return remediate.RefuseFor(left, "%d of %d runs have been used in the last 24 hours (max_runs_per_day, --max-runs-per-day); the next run is allowed in %s", len(runs), limit, round(left))
 	}
 	return nil
 }

@@ -40,8 +40,8 @@ func TestOutage(t *testing.T) {
 		{guard: "clock", name: "no metrics", want: remediate.VerdictAllow, change: func(s *scene) { s.m(3).Process = etcd.Process{} }},
 		{guard: "version", name: "mixed", want: warning, change: func(s *scene) { s.m(3).Status.Version = "3.7.3" }},
 		{guard: "version", name: "known issue", want: remediate.VerdictRefuse, change: func(s *scene) { s.m(2).Status.Version = "3.5.5" }},
-		{guard: "pause", name: "long", want: warning, change: func(s *scene) { s.m(2).Status.DBInUse = 7_800_000_000 }},
-		{guard: "pause", name: "the quorum needs the member", want: remediate.VerdictRefuse, change: func(s *scene) {
+		{guard: "max_pause", name: "long", want: warning, change: func(s *scene) { s.m(2).Status.DBInUse = 7_800_000_000 }},
+		{guard: "max_pause", name: "the quorum needs the member", want: remediate.VerdictRefuse, change: func(s *scene) {
 			s.m(2).Status.DBInUse = 7_800_000_000
 			s.fail(3)
 		}},

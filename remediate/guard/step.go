@@ -25,7 +25,7 @@ import (
 // voters: the cluster would be unavailable meanwhile.
 func voters(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	if n := len(c.Seen.Voters()); n < 3 && !c.Policy.AllowSmallCluster {
-		return remediate.Refuse("the cluster has %s and would be unavailable meanwhile: set allow_small_cluster: true or use --allow-small-cluster to accept that", english.Plural(n, "voter", ""))
+		return remediate.Refuse("the cluster has %s and would be unavailable during this step; to accept that, set allow_small_cluster: true or use --allow-small-cluster", english.Plural(n, "voter", ""))
 	}
 	return nil
 }
@@ -82,7 +82,7 @@ func quota(_ context.Context, c *remediate.RunContext, s *remediate.Step) error 
 		return err
 	}
 	if used := float64(m.Status.DBInUse); m.Quota > 0 && used > remediate.DisarmBelow*float64(m.Quota) {
-		return remediate.Refuse("%s uses %s of its quota of %s, and a defragmentation does not change that: delete keys, or raise the quota",
+		return remediate.Refuse("%s uses %s of its quota of %s, and defragmenting will not change that; delete keys or raise the quota",
 			m.Label(), display.Size(used), display.Size(float64(m.Quota)))
 	}
 	return nil
@@ -93,7 +93,7 @@ func quota(_ context.Context, c *remediate.RunContext, s *remediate.Step) error 
 func checkDisarm(c *remediate.RunContext, s *remediate.Step) (warning error) {
 	if slices.ContainsFunc(c.Seen.Reachable(), func(m etcd.MemberState) bool { return m.Quota == 0 }) {
 		if !c.Run.Manual() {
-			return remediate.Refuse("the quota of a member is unknown: set metrics_urls if its /metrics is elsewhere")
+			return remediate.Refuse("the quota of a member is unknown; set metrics_urls if it serves /metrics at another URL")
 		}
 		warning = remediate.Warn("the quota is unknown for at least one member, so the next write may raise the alarm again")
 	}
@@ -113,7 +113,7 @@ func checkDisarm(c *remediate.RunContext, s *remediate.Step) (warning error) {
 			continue
 		}
 
-		problem := fmt.Sprintf("the database of %s has %s, which is not below %g %% of the quota of %s",
+		problem := fmt.Sprintf("the database of %s is %s, which is not below %g%% of the quota of %s",
 			m.Label(), display.Size(m.Status.DBSize), 100*remediate.DisarmBelow, display.Size(limit))
 		remedy := "free space with etcd_remediator run recover_space"
 		if m.Learner {
@@ -121,9 +121,9 @@ func checkDisarm(c *remediate.RunContext, s *remediate.Step) (warning error) {
 		}
 
 		if used >= 1 || !c.Run.Manual() {
-			return remediate.Refuse("%s: %s", problem, remedy)
+			return remediate.Refuse("%s; %s", problem, remedy)
 		}
-		warning = remediate.Warn("%s: the alarm may soon be raised again: %s", problem, remedy)
+		warning = remediate.Warn("%s, so the alarm may soon be raised again; %s", problem, remedy)
 	}
 	return warning
 }
@@ -132,9 +132,9 @@ func checkDisarm(c *remediate.RunContext, s *remediate.Step) (warning error) {
 // after 80 s.
 const livenessPause = 75 * time.Second
 
-// pause refuses to defragment a member that would not answer for too long. The rate is that
+// maxPause refuses to defragment a member that would not answer for too long. The rate is that
 // of the slowest defragmentation in this run. Small databases (below 16 MiB) do not show it.
-func pause(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
+func maxPause(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	if s.Tentative {
 		return nil
 	}
@@ -160,16 +160,16 @@ func pause(_ context.Context, c *remediate.RunContext, s *remediate.Step) error 
 		return nil
 	}
 
-	estimate := fmt.Sprintf("%s would not answer for about %.0f s (%s at %s/s, %s), and max_pause is %s",
+	estimate := fmt.Sprintf("%s would not respond for about %.0f s (%s at %s/s, %s), and max_pause is %s",
 		m.Label(), seconds, display.Size(m.Status.DBInUse), display.Size(rate), source, c.Policy.Defrag.MaxPause)
 	mayBeKilled := seconds > livenessPause.Seconds()
 	quorumNeedsIt := len(c.Seen.HealthyVoters()) <= etcd.QuorumSize(len(c.Seen.Voters()))
 
 	switch {
 	case !c.Outage:
-		return remediate.Refuse("%s: raise it or use --max-pause to accept that, but a Kubernetes API server that uses this member loses its leases after 10s, and kubeadm's liveness probe kills etcd after 80s", estimate)
+		return remediate.Refuse("%s; raise it or use --max-pause to accept that, but note that a Kubernetes API server that uses this member loses its leases after 10s, and kubeadm's liveness probe kills etcd after 80s", estimate)
 	case mayBeKilled && quorumNeedsIt:
-		return remediate.Refuse("%s: a liveness probe may kill the member, and the quorum needs it: raise max_pause or use --max-pause to accept that", estimate)
+		return remediate.Refuse("%s; a liveness probe may kill the member, and the quorum needs it; raise max_pause or use --max-pause to accept that", estimate)
 	default:
 		return remediate.Warn("%s", estimate)
 	}
@@ -199,7 +199,7 @@ func values(ctx context.Context, c *remediate.RunContext, s *remediate.Step) err
 			return nil
 		}
 	}
-	return remediate.Refuse("the values below %s are encrypted at rest: %s", prefix, events.EncryptedHelp)
+	return remediate.Refuse("the values below %s are encrypted at rest; %s", prefix, events.EncryptedHelp)
 }
 
 // snapshot refuses to delete keys without a recent verified snapshot.
@@ -216,7 +216,7 @@ func snapshot(ctx context.Context, c *remediate.RunContext, s *remediate.Step) e
 	}
 
 	if why := c.NoSnapshot(ctx); why != "" {
-		return remediate.Refuse("no verified snapshot is younger than %s (require_snapshot): %s: take one, name a directory for it (backups, --backup.path), or use --require-snapshot=off", maxAge, why)
+		return remediate.Refuse("no verified snapshot is younger than %s (require_snapshot): %s; take one, configure a directory for it (backups, --backup.path), or use --require-snapshot=off", maxAge, why)
 	}
 	return nil
 }
@@ -229,13 +229,13 @@ func store(_ context.Context, c *remediate.RunContext, s *remediate.Step) error 
 
 	destination := c.SnapshotStore()
 	if destination == nil {
-		return remediate.Refuse("cluster %s has no backup store whose path is a directory: add one to backups, or use --backup.path", c.Name)
+		return remediate.Refuse("cluster %s has no backup store whose path is a directory; add one to backups or use --backup.path", c.Name)
 	}
 	settings := destination.Config
 	dir := settings.Directory()
 
 	if matches, _ := path.Match(settings.Pattern, c.SnapshotName()); !matches {
-		return remediate.Refuse("store %s would ignore files named %s-TIME.db: its pattern is %q", settings.Name, c.Name, settings.Pattern)
+		return remediate.Refuse("store %s would ignore files named %s-TIME.db because its pattern is %q", settings.Name, c.Name, settings.Pattern)
 	}
 	if err := unix.Access(dir, unix.W_OK); err != nil {
 		return remediate.Refuse("cannot write a snapshot to %s: %v", dir, err)
@@ -243,7 +243,7 @@ func store(_ context.Context, c *remediate.RunContext, s *remediate.Step) error 
 
 	free, _, err := diskSpace(dir)
 	if need := 2 * float64(s.BeforeBytes); err == nil && free < need {
-		return remediate.Refuse("%s has %s free, and a snapshot of %s needs %s", dir, display.Size(free), s.Member, display.Size(need))
+		return remediate.Refuse("%s has %s free, but a snapshot of %s needs %s", dir, display.Size(free), s.Member, display.Size(need))
 	}
 	return err
 }
@@ -269,7 +269,7 @@ func checkRescueDirectory(c *remediate.RunContext, s *remediate.Step) error {
 
 	free, volume, err := diskSpace(existing)
 	if need := 2*float64(size) + min(reserve(volume), walRoom); err == nil && free < need {
-		return remediate.Refuse("%s has %s free, and a rescue snapshot of %s needs %s so that it does not fill the disk: free some space, or use `etcd_remediator run snapshot --backup.path=DIR`",
+		return remediate.Refuse("%s has %s free, but a rescue snapshot of %s needs %s so that it does not fill the disk; free some space or use `etcd_remediator run snapshot --backup.path=DIR`",
 			dir, display.Size(free), display.Size(size), display.Size(need))
 	}
 	return err

@@ -36,7 +36,7 @@ func TestStep(t *testing.T) {
 	}
 	dir := t.TempDir()
 	checkRows(t, []row{
-		{"disk", "unknown", func(s *scene) { s.Policy.AcceptUnknownDisk = false }, "free disk space of m1, m2 and m3 is unknown: set data_dirs", 0},
+		{"disk", "unknown", func(s *scene) { s.Policy.AcceptUnknownDisk = false }, "free disk space of m1, m2 and m3 is unknown; set data_dirs", 0},
 		{"disk", "full", func(s *scene) { s.DataDirs = map[string]string{"https://m2:2379": dir}; inUse(math.MaxInt64)(s) }, "a defragmentation needs", 0},
 		{"disk", "no directory", func(s *scene) {
 			s.DataDirs = map[string]string{"https://m2:2379": "/nowhere"}
@@ -50,10 +50,10 @@ func TestStep(t *testing.T) {
 		{"quota", "recover_space", func(s *scene) { nearQuota(s); s.Policy.Action = config.ActionRecoverSpace }, "", 0},
 		{"quota", "unknown", func(s *scene) { s.m(2).Quota = 0 }, "", 0},
 
-		{"pause", "short enough", inUse(3_000_000_000), "", 0},
-		{"pause", "too long", inUse(3_100_000_000), "m2 would not answer for about 31 s (2.9 GiB at 95 MiB/s, an assumption), and max_pause is 30s", 0},
-		{"pause", "a slow disk", after(gib, 2, 40, 2), "about 40 s (1.0 GiB at 26 MiB/s, measured on m3)", 0},
-		{"pause", "a small database", after(mib, 10), "", 0},
+		{"max_pause", "short enough", inUse(3_000_000_000), "", 0},
+		{"max_pause", "too long", inUse(3_100_000_000), "m2 would not respond for about 31 s (2.9 GiB at 95 MiB/s, an assumption), and max_pause is 30s", 0},
+		{"max_pause", "a slow disk", after(gib, 2, 40, 2), "about 40 s (1.0 GiB at 26 MiB/s, measured on m3)", 0},
+		{"max_pause", "a small database", after(mib, 10), "", 0},
 	})
 }
 
@@ -154,7 +154,7 @@ func TestSnapshot(t *testing.T) {
 			for n := range 4 {
 				s.m(n + 1).Status.Revision = 83
 			}
-		}, newStore(t, time.Hour, false)), "a.db has revision 84 and the cluster has 83", 0},
+		}, newStore(t, time.Hour, false)), "a.db has revision 84, but the cluster is at 83", 0},
 		{"snapshot", "other members", with(func(s *scene) { s.m(1).List.Members[3].ID = 4 }, newStore(t, time.Hour, false)), "other_cluster", 0},
 		{"snapshot", "a copy", with(func(s *scene) { s.revision = 85 }, recent), "it is a copy of an older snapshot", 0},
 		{"snapshot", "no copy", with(func(s *scene) { s.revision = 84 }, recent), "", 0},

@@ -81,7 +81,7 @@ func (r *revisions) add(v *view, now clocks) (dropped string) {
 		r.start = &now
 	}
 	if jump := now.jump(*r.start); jump.Abs() > maxJump {
-		drop(fmt.Sprintf("the wall clock was set by %s, or the machine was suspended", jump.Round(time.Millisecond)))
+		drop(fmt.Sprintf("the wall clock jumped by %s, or the machine was suspended", jump.Round(time.Millisecond)))
 		r.start = &now
 	}
 	if !v.hasRevision() {
@@ -126,7 +126,7 @@ func (r *revisions) restored(v *view, gap bool) string {
 	revisions, entries := v.lowest-last.Revision, int64(v.index)-int64(last.Index)
 	switch {
 	case v.clusterID != last.ClusterID:
-		return "the cluster id changed"
+		return "the cluster ID changed"
 	case v.highest < last.Revision:
 		return fmt.Sprintf("the cluster was restored: its revision went back from %d to %d", last.Revision, v.highest)
 	case v.term < last.Term:
@@ -134,7 +134,7 @@ func (r *revisions) restored(v *view, gap bool) string {
 	case entries < 0:
 		return fmt.Sprintf("the cluster was restored: its raft index went back from %d to %d", last.Index, v.index)
 	case revisions > entries+entries/20+busyEntries: // each revision needs an entry
-		return fmt.Sprintf("the cluster was restored: its revision grew by %d and its raft index by %d", revisions, entries)
+		return fmt.Sprintf("the cluster was restored: its revision grew by %d, but its raft index by only %d", revisions, entries)
 	case gap && v.started.IsZero():
 		return "the cluster may have been restored while it was not observed: the start times of its members are unknown"
 	case gap && !v.started.Add(startError).Before(last.At):

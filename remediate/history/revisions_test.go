@@ -108,8 +108,8 @@ func TestDropped(t *testing.T) {
 		"revision goes back":  {func(s *scene) { s.write(-1) }, "its revision went back from 1120 to 1119"},
 		"term goes back":      {func(s *scene) { s.write(5); s.all(func(st *etcd.Status) { st.RaftTerm = 4 }) }, "its raft term went back from 5 to 4"},
 		"index goes back":     {func(s *scene) { s.all(func(st *etcd.Status) { st.RaftIndex = 30; st.Revision += 5 }) }, "its raft index went back from 9120 to 30"},
-		"--bump-revision":     {func(s *scene) { s.all(func(st *etcd.Status) { st.Revision += 1_000_000_000 }) }, "its revision grew by 1000000000 and its raft index by 0"},
-		"another cluster":     {func(s *scene) { s.seen.ClusterID = 78 }, "the cluster id changed"},
+		"--bump-revision":     {func(s *scene) { s.all(func(st *etcd.Status) { st.Revision += 1_000_000_000 }) }, "its revision grew by 1000000000, but its raft index by only 0"},
+		"another cluster":     {func(s *scene) { s.seen.ClusterID = 78 }, "the cluster ID changed"},
 		"many writes":         {func(s *scene) { s.write(1_400_000) }, ""},
 		"election":            {func(s *scene) { s.lead(2) }, ""},
 		"election, restarted": {func(s *scene) { s.lead(2); s.restart(s.now.wall) }, "every voter was started after"},
@@ -117,14 +117,14 @@ func TestDropped(t *testing.T) {
 		"no quorum, restart":  {func(s *scene) { noQuorum(s); s.restart(s.now.wall) }, "every voter was started after"},
 		"gap, restarted":      {func(s *scene) { s.pass(time.Minute); s.restart(s.now.wall) }, "every voter was started after"},
 		"gap, no metrics":     {func(s *scene) { s.pass(time.Minute); s.restart(time.Time{}) }, "start times of its members are unknown"},
-		"clock set ahead":     {func(s *scene) { s.now.wall = s.now.wall.Add(1100 * time.Millisecond) }, "the wall clock was set by 1.1s"},
-		"clock set back":      {func(s *scene) { s.now.wall = s.now.wall.Add(-time.Hour) }, "the wall clock was set by -1h0m0s"},
+		"clock set ahead":     {func(s *scene) { s.now.wall = s.now.wall.Add(1100 * time.Millisecond) }, "the wall clock jumped by 1.1s"},
+		"clock set back":      {func(s *scene) { s.now.wall = s.now.wall.Add(-time.Hour) }, "the wall clock jumped by -1h0m0s"},
 		"clock corrected":     {func(s *scene) { s.now.wall = s.now.wall.Add(900 * time.Millisecond) }, ""},
 		"corrected twice": {func(s *scene) {
 			s.now.wall = s.now.wall.Add(900 * time.Millisecond)
 			s.observe(interval)
 			s.now.wall = s.now.wall.Add(900 * time.Millisecond)
-		}, "the wall clock was set by 1.8s"},
+		}, "the wall clock jumped by 1.8s"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newScene(t)
@@ -159,7 +159,7 @@ func TestRestart(t *testing.T) {
 		want string // empty: they are used
 	}{
 		"they fit":          {[]Sample{at(3, 100), at(2, 100), at(1, 1000)}, ""},
-		"another cluster":   {[]Sample{foreign}, "the cluster id changed"},
+		"another cluster":   {[]Sample{foreign}, "the cluster ID changed"},
 		"two clusters":      {[]Sample{at(3, 100), foreign}, inconsistent},
 		"no index":          {[]Sample{noIndex}, inconsistent},
 		"order of time":     {[]Sample{at(1, 100), at(3, 500)}, inconsistent},

@@ -105,7 +105,7 @@ func (s *stability) add(v view, now clocks) (change string) {
 	case v.problem != "":
 		return s.end(v.problem, now)
 	case i >= 0:
-		return s.end(v.names[v.silent[i]]+" did not answer", now)
+		return s.end(v.names[v.silent[i]]+" did not respond", now)
 	case v.highest == 0 && len(v.silent) > 0 && s.last != nil: // the only voter is being defragmented
 		s.seen = now
 		return change
@@ -158,7 +158,7 @@ func (s *stability) change(v *view) string {
 	case was == nil:
 		return ""
 	case v.clusterID != was.clusterID:
-		return "the cluster id changed"
+		return "the cluster ID changed"
 	case v.members != was.members:
 		return "the member list changed"
 	}
@@ -173,7 +173,7 @@ func (s *stability) change(v *view) string {
 	case v.leader == 0:
 		return "the voters have no common leader"
 	case v.leader == was.leader:
-		return fmt.Sprintf("%s was elected again in term %d", v.names[v.leader], v.term)
+		return fmt.Sprintf("%s was reelected in term %d", v.names[v.leader], v.term)
 	case v.leader == s.expected && v.term > was.term:
 		return ""
 	default:
@@ -184,9 +184,9 @@ func (s *stability) change(v *view) string {
 func (s *stability) stable(now clocks) (since time.Time, last string) {
 	switch gap := now.since(s.seen); {
 	case s.event == "":
-		return time.Time{}, "the cluster was not observed yet"
+		return time.Time{}, "the cluster has not been observed yet"
 	case s.since != nil && gap > maxGap:
-		return time.Time{}, fmt.Sprintf("the last good observation was %s ago", gap.Round(time.Second))
+		return time.Time{}, fmt.Sprintf("the last successful observation was %s ago", gap.Round(time.Second))
 	}
 	last = fmt.Sprintf("%s (%s ago)", s.event, max(now.since(s.at), 0).Round(time.Second))
 	if s.since == nil {

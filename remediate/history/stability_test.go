@@ -16,10 +16,10 @@ func TestStable(t *testing.T) {
 	for want, change := range map[string]func(*scene){
 		"":                                 func(s *scene) { s.write(400) },
 		"the leader changed from a to b":   func(s *scene) { s.lead(2) },
-		"a was elected again in term 6":    func(s *scene) { s.lead(1) },
+		"a was reelected in term 6":        func(s *scene) { s.lead(1) },
 		"b changed from version 3.6.16 to": func(s *scene) { s.seen.Members[1].Status.Version = "3.6.17" },
 		"the member list changed":          func(s *scene) { s.seen.Members[2].Name = "d" },
-		"the cluster id changed":           func(s *scene) { s.seen.ClusterID = 78 },
+		"the cluster ID changed":           func(s *scene) { s.seen.ClusterID = 78 },
 	} {
 		s := newScene(t)
 		s.watch(10 * time.Minute)
@@ -43,7 +43,7 @@ func TestUnstable(t *testing.T) {
 		problem func(*scene)
 		want    string
 	}{
-		"silent voter":   {func(s *scene) { s.silence(2) }, "b did not answer"},
+		"silent voter":   {func(s *scene) { s.silence(2) }, "b did not respond"},
 		"no leader":      {func(s *scene) { s.all(func(st *etcd.Status) { st.Leader = 0 }) }, noLeader},
 		"two leaders":    {func(s *scene) { s.seen.Members[2].Status.Leader = 3 }, noLeader},
 		"two terms":      {func(s *scene) { s.seen.Members[2].Status.RaftTerm = 6 }, noLeader},
@@ -82,7 +82,7 @@ func TestGap(t *testing.T) {
 		s := newScene(t)
 		s.watch(10 * time.Minute)
 		pass(s)
-		if last := s.wantStable(-1); last != "the last good observation was 31s ago" {
+		if last := s.wantStable(-1); last != "the last successful observation was 31s ago" {
 			t.Errorf("%s: %s", name, last)
 		}
 		s.observe(0)
@@ -139,14 +139,14 @@ func TestMaintain(t *testing.T) {
 		s.watch(25 * time.Second)
 		s.wantStable(12*time.Minute + 20*time.Second)
 		s.watch(10 * time.Second)
-		if last := s.wantStable(-1); !strings.HasPrefix(last, "a did not answer") {
+		if last := s.wantStable(-1); !strings.HasPrefix(last, "a did not respond") {
 			t.Error(last)
 		}
 	}
 	for want, change := range map[string]func(*scene){
 		"b changed from version":    func(s *scene) { s.seen.Members[1].Status.Version = "3.6.17" },
-		"a was elected again":       func(s *scene) { s.lead(1) },
-		"c did not answer":          func(s *scene) { s.silence(3) },
+		"a was reelected":           func(s *scene) { s.lead(1) },
+		"c did not respond":         func(s *scene) { s.silence(3) },
 		"the leader changed from a": func(s *scene) { s.lead(2) },
 	} {
 		s := newScene(t)

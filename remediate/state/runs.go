@@ -108,7 +108,7 @@ func (s *State) interrupt() {
 		}
 		run := *r
 		run.Outcome, run.Interrupted, run.FinishedAt = remediate.Interrupted, true, r.AcceptedAt
-		run.Reason = "the program stopped during the run"
+		run.Reason = "the remediator stopped during the run"
 		for _, step := range run.Steps { // nobody else has them yet
 			run.FinishedAt = slices.MaxFunc([]time.Time{run.FinishedAt, r.StartedAt, step.StartedAt, step.FinishedAt}, time.Time.Compare)
 			if !step.StartedAt.IsZero() && step.FinishedAt.IsZero() {
@@ -118,7 +118,7 @@ func (s *State) interrupt() {
 		if err := s.PutRun(&run); err != nil {
 			s.log.Error("cannot store interrupted run", "run", run.ID, "err", err)
 		}
-		s.log.Warn("a run was interrupted when the program stopped", "run", run.ID, "policy", run.Policy, "cluster", run.Cluster)
+		s.log.Warn("a run was interrupted when the remediator stopped", "run", run.ID, "policy", run.Policy, "cluster", run.Cluster)
 	}
 }
 

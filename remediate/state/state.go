@@ -93,7 +93,7 @@ func Open(dir string, log *slog.Logger) (*State, error) {
 		return nil, fmt.Errorf("%s: %w", s.path(fileName), err)
 	}
 	if err != nil {
-		s.fault = fmt.Errorf("cannot store state: %w: restart when that is fixed", err)
+		s.fault = fmt.Errorf("cannot store state: %w; fix the problem and restart", err)
 		s.meta.Since = s.now()
 		return s, nil
 	}
@@ -139,7 +139,7 @@ func (s *State) open() error {
 		return err
 	}
 	if mode := info.Mode().Perm(); mode&0o022 != 0 {
-		return fmt.Errorf("%s: other users can write to it (mode %04o): chmod 700 it, or use a new directory in it", s.dir, mode)
+		return fmt.Errorf("%s: other users can write to this directory (mode %04o); run chmod 700 on it, or use a new subdirectory", s.dir, mode)
 	}
 	if _, err := os.Stat(s.path(fileName)); errors.Is(err, fs.ErrNotExist) {
 		if err := s.create(info); err != nil {
@@ -253,7 +253,7 @@ func (s *State) Fit() error {
 		return s.fault
 	}
 	if _, err := os.Stat(s.path(damagedName)); err == nil {
-		return fmt.Errorf("the state file was damaged, and earlier runs are unknown: remove %s to start again", s.path(damagedName))
+		return fmt.Errorf("the state file was damaged, and earlier runs are unknown; remove %s to start over", s.path(damagedName))
 	}
 	return s.failed
 }
@@ -262,7 +262,7 @@ func (s *State) Fit() error {
 // many alerts per second. f may be called more than once.
 func (s *State) write(f func(tx *bbolt.Tx) error) error {
 	if s.db == nil {
-		return cmp.Or(s.fault, errors.New("the state was opened for reading"))
+		return cmp.Or(s.fault, errors.New("the state was opened read-only"))
 	}
 	err := s.db.Batch(f)
 	if err != nil {

@@ -54,7 +54,7 @@ func Parse(body []byte) (m Message, err error) {
 		return m, fmt.Errorf("invalid JSON: %.200s", err.Error())
 	}
 	if m.Version != "4" {
-		return m, fmt.Errorf("invalid version %.20q: want a notification of Alertmanager's webhook, version 4", m.Version)
+		return m, fmt.Errorf("invalid version %.20q: want an Alertmanager webhook notification, version 4", m.Version)
 	}
 	if m.Alerts == nil {
 		return m, fmt.Errorf("no alerts")
@@ -103,10 +103,10 @@ func (r *Router) Match(a Alert) (matched []state.Alert, problem string) {
 		switch {
 		case len(p.Matchers) == 0 || !p.Matchers.Matches(a.Labels):
 		case slices.Contains(r.Invalid, cluster):
-			problem = fmt.Sprintf("the configuration of cluster %s is invalid: see the status page", cluster)
+			problem = fmt.Sprintf("the configuration of cluster %s is invalid; see the status page", cluster)
 		case time.Now().Before(r.Leaving[cluster]):
 		case !slices.Contains(r.Clusters, cluster):
-			problem = fmt.Sprintf("the label %s is %.100q: it must be the name of a configured cluster; see alert_cluster_label", r.ClusterLabel, cluster)
+			problem = fmt.Sprintf("the %s label is %.100q, but must be the name of a configured cluster; see alert_cluster_label", r.ClusterLabel, cluster)
 		case slices.Contains(p.Clusters, cluster):
 			matched = append(matched, state.Alert{
 				Policy: p.Name, Cluster: cluster, Name: a.Name(), Fingerprint: a.Labels.Fingerprint().String(), Resolved: a.Status == Resolved,

@@ -90,10 +90,10 @@ func TestMatch(t *testing.T) {
 		{`{"alertname":"EtcdQuotaLow","severity":"warning","cluster":"prod"}`, two, "", ""},
 		{`{"alertname":"XEtcdFragmented","cluster":"prod"}`, two, "", ""},
 		{`{"alertname":"EtcdFragmented","cluster":"dev"}`, two, "", ""},
-		{`{"alertname":"EtcdFragmented","cluster":"../../x"}`, two, "", `the label cluster is "../../x"`},
-		{`{"alertname":"EtcdFragmented"}`, two, "", `the label cluster is ""`},
+		{`{"alertname":"EtcdFragmented","cluster":"../../x"}`, two, "", `the cluster label is "../../x"`},
+		{`{"alertname":"EtcdFragmented"}`, two, "", `the cluster label is ""`},
 		{`{"alertname":"EtcdFragmented"}`, one, "reclaim/prod", ""},
-		{`{"alertname":"EtcdFragmented","cluster":"other"}`, one, "", `the label cluster is "other"`},
+		{`{"alertname":"EtcdFragmented","cluster":"other"}`, one, "", `the cluster label is "other"`},
 		{`{"alertname":"EtcdRemediationHeartbeat","everything":"yes","cluster":"prod"}`, two, "", ""},
 	} {
 		a := Alert{Status: Resolved}

@@ -287,7 +287,7 @@ func TestCommands(t *testing.T) {
 			{"plan defrag", 0, "planned: "},
 			{"run disarm --yes", 0, "nothing_to_do: "},
 			{"run snapshot --yes", 3, "cannot write a snapshot to /dev/null"},
-			{"run prune_events --yes", 2, "deleting events needs --prune-events"},
+			{"run prune_events --yes", 2, "deleting events requires --prune-events"},
 			{"plan defrag --policy=none", 2, `unknown policy "none"`},
 			{"run defrag --yes --cluster=elsewhere", 2, `unknown cluster "elsewhere"`},
 		} {
@@ -373,5 +373,5 @@ func TestRunsOverTCP(t *testing.T) {
 	expect(403, `"plan":false`)
 	expect(200, `"plan":true`)
 	_, body := s.request("POST", "/api/v1/runs/"+waiting.ID+"/approve", "{}")
-	mentions(t, body, "mode plan")
+	mentions(t, body, "plan mode")
 }

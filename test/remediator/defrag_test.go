@@ -26,7 +26,7 @@ func TestDefrag(t *testing.T) {
 
 	id, _, err := c.AddUnstarted(t.Context())
 	must(t, err)
-	c.refuses("members", fmt.Sprintf("member %x was added and has never started", id), "defrag")
+	c.refuses("members", fmt.Sprintf("member %x was added but has never started", id), "defrag")
 	_, err = c.client().MemberRemove(t.Context(), id)
 	must(t, err)
 

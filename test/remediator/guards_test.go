@@ -45,7 +45,7 @@ func TestGuards(t *testing.T) {
 		"disk":          guardDisk,
 		"queries":       guardQueries,
 		"quota":         guardQuota,
-		"pause":         guardPause,
+		"max_pause":     guardPause,
 		"values":        guardValues,
 		"snapshot":      guardSnapshot,
 		"store":         guardStore,
@@ -193,7 +193,7 @@ func guardMembers(t *testing.T) {
 	c := flooded(t, lab.Options{Members: 1})
 	learner, err := c.AddLearner(t.Context())
 	must(t, err)
-	c.refuses("members", "no endpoint leads to member "+learner.Name(), "prune_events")
+	c.refuses("members", "no endpoint reaches member "+learner.Name(), "prune_events")
 
 	c.configure(nil, flood)
 	c.succeeds("prune_events")
@@ -323,14 +323,14 @@ func guardQuota(t *testing.T) {
 
 	restartAt(95)
 	s := serve(t, c.file, "--mode=enforce", open)
-	c.refusesAlert(s, "quota", "not below 90 % of the quota")
+	c.refusesAlert(s, "quota", "not below 90% of the quota")
 	must(t, s.Kill())
 	mentions(t, c.succeeds("disarm").Reason, "the alarm may soon be raised again")
 	c.awaitRecovery()
 
 	restartAt(110)
 	c.raise(pb.AlarmType_NOSPACE)
-	c.refuses("quota", "not below 90 % of the quota", "disarm")
+	c.refuses("quota", "not below 90% of the quota", "disarm")
 }
 
 func guardPause(t *testing.T) {
@@ -338,7 +338,7 @@ func guardPause(t *testing.T) {
 	c.put("kept", strings.Repeat("x", 1<<19))
 	c.fragment()
 
-	c.refuses("pause", "and max_pause is 1ms", "defrag")
+	c.refuses("max_pause", "and max_pause is 1ms", "defrag")
 	c.succeeds("defrag", "--max-pause=1m")
 }
 

@@ -61,7 +61,7 @@ func TestRecoveryWithoutFile(t *testing.T) {
 	mentions(t, exits(t, 2, run()), "use --yes")
 	mentions(t, exits(t, 3, run("--yes")), c.Endpoints()[0], "ETCDCTL_", "at a terminal", "--accept-unknown-disk")
 	mentions(t, exits(t, 3, run("--yes", "--etcd.server-name=other")), "cannot connect", "--etcd.ca-file")
-	mentions(t, exits(t, 3, run("--yes", "--etcd.endpoints=https://127.0.0.1:1")), "no endpoint answers", "another control plane node")
+	mentions(t, exits(t, 3, run("--yes", "--etcd.endpoints=https://127.0.0.1:1")), "no endpoint is responding", "another control plane node")
 	check()
 
 	mentions(t, exits(t, 1, run("--yes", "--accept-unknown-disk")), "etcd_remediator run recover_space --prune-events")

@@ -256,7 +256,7 @@ func TestRescueWaits(t *testing.T) {
 	must(t, c.Member(0).Pause())
 	s.post("/-/resume", "{}")
 	unanswered := s.until("another attempt", func(r remediate.Run) bool { return r.Ended() && !strings.Contains(r.Reason, "paused") })
-	writesNothing(unanswered, remediate.Refused, "no member answers")
+	writesNothing(unanswered, remediate.Refused, "no member is responding")
 
 	must(t, c.Member(0).Resume())
 	s.reaches(remediate.Succeeded)
