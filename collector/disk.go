@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/etcdops/etcdops/internal/disk"
 )
 
 // Disk is a file system that a member writes to.
@@ -54,9 +56,9 @@ func addDisks(out *Output, url, dataDir, walDir string) error {
 		out.Disks[url] = append(out.Disks[url], *wal)
 	}
 
-	for _, disk := range out.Disks[url] {
-		if disk.LimitsInodes {
-			out.Add("endpoint_disk_free_inodes", disk.FreeInodes, url, disk.Name())
+	for _, d := range out.Disks[url] {
+		if d.LimitsInodes {
+			out.Add("endpoint_disk_free_inodes", d.FreeInodes, url, d.Name())
 		}
 	}
 	return errors.Join(dataErr, walErr)
@@ -69,20 +71,20 @@ func readDisk(dir string) (*Disk, error) {
 	}
 
 	var file unix.Stat_t
-	var fs unix.Statfs_t
+	var space disk.Space
 	err := unix.Stat(dir, &file)
 	if err == nil {
-		err = unix.Statfs(dir, &fs)
+		space, err = disk.Stat(dir)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("free space of directory %s: %w", dir, err)
 	}
 
 	return &Disk{
-		Free:         float64(fs.Bavail) * float64(fs.Bsize),
-		Size:         float64(fs.Blocks) * float64(fs.Bsize),
-		LimitsInodes: fs.Files > 0,
-		FreeInodes:   float64(fs.Ffree),
+		Free:         float64(space.FreeBytes),
+		Size:         float64(space.TotalBytes),
+		LimitsInodes: space.TotalInodes > 0,
+		FreeInodes:   float64(space.FreeInodes),
 		device:       fmt.Sprint(file.Dev), // its type depends on the platform
 	}, nil
 }

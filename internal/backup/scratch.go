@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"os"
 
-	"golang.org/x/sys/unix"
+	"github.com/etcdops/etcdops/internal/disk"
 )
 
 // scratchDirectory defaults to /var/tmp rather than /tmp, which is often kept in memory.
@@ -26,17 +26,16 @@ type scratch struct {
 
 // newScratch returns a file that may take half of the free space of a directory.
 func newScratch(directory string) *scratch {
-	var fs unix.Statfs_t
-	if err := unix.Statfs(directory, &fs); err != nil {
+	space, err := disk.Stat(directory)
+	if err != nil {
 		return &scratch{err: fmt.Errorf("%s: %w", directory, err)}
 	}
-	free := int64(fs.Bavail) * int64(fs.Bsize) //nolint:unconvert // the types differ between systems
 
 	file, err := os.CreateTemp(directory, ".etcdops-*")
 	if err != nil {
 		return &scratch{err: err}
 	}
-	return &scratch{file: file, left: free / 2, err: os.Remove(file.Name())}
+	return &scratch{file: file, left: int64(space.FreeBytes) / 2, err: os.Remove(file.Name())}
 }
 
 // hasRoom reports whether a snapshot of that many bytes could be unpacked in a directory now.

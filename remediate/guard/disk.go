@@ -12,8 +12,8 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 	"github.com/prometheus/common/model"
-	"golang.org/x/sys/unix"
 
+	"github.com/etcdops/etcdops/internal/disk"
 	"github.com/etcdops/etcdops/internal/display"
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/remediate"
@@ -89,11 +89,11 @@ func reserve(volume float64) float64 { return min(volume/10, 1<<30) }
 
 // diskSpace returns the free and the total bytes of the file system of a directory.
 func diskSpace(dir string) (free, total float64, err error) {
-	var fs unix.Statfs_t
-	if err := unix.Statfs(dir, &fs); err != nil {
+	space, err := disk.Stat(dir)
+	if err != nil {
 		return 0, 0, fmt.Errorf("free space of %s: %w", dir, err)
 	}
-	return float64(fs.Bavail) * float64(fs.Bsize), float64(fs.Blocks) * float64(fs.Bsize), nil
+	return float64(space.FreeBytes), float64(space.TotalBytes), nil
 }
 
 var (

@@ -16,6 +16,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/etcdops/etcdops/internal/disk"
 )
 
 const prefix = "etcd_restore_drill.tmp-" // nothing else has such a name
@@ -57,11 +59,11 @@ func lock(path string, flags int) (*os.File, error) {
 
 // Free returns the free space in bytes.
 func (d *Dir) Free() (int64, error) {
-	var s unix.Statfs_t
-	if err := unix.Statfs(d.Path, &s); err != nil {
+	space, err := disk.Stat(d.Path)
+	if err != nil {
 		return 0, fmt.Errorf("free space of %s: %w", d.Path, err)
 	}
-	return int64(s.Bavail) * int64(s.Bsize), nil //nolint:unconvert // the types differ between systems
+	return int64(space.FreeBytes), nil
 }
 
 // Remove removes the directory and its contents.

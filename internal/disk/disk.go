@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package disk reports the size and free space of file systems.
+package disk
+
+import "golang.org/x/sys/unix"
+
+// Space describes the capacity of a file system.
+type Space struct {
+	FreeBytes  uint64 // available to users other than root
+	TotalBytes uint64
+
+	FreeInodes  uint64
+	TotalInodes uint64 // 0 if the file system creates inodes as needed, as btrfs does
+}
+
+// Stat returns the capacity of the file system that contains path. It follows symbolic links.
+// Errors come directly from statfs(2) and do not include the path.
+//
+//nolint:unconvert // the field types differ between operating systems
+func Stat(path string) (Space, error) {
+	var fs unix.Statfs_t
+	if err := unix.Statfs(path, &fs); err != nil {
+		return Space{}, err
+	}
+
+	return Space{
+		FreeBytes:   uint64(fs.Bavail) * uint64(fs.Bsize),
+		TotalBytes:  uint64(fs.Blocks) * uint64(fs.Bsize),
+		FreeInodes:  uint64(fs.Ffree),
+		TotalInodes: uint64(fs.Files),
+	}, nil
+}
