@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/etcdops/etcdops/internal/config"
+	"github.com/etcdops/etcdops/internal/display"
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
@@ -26,12 +27,12 @@ func (g Guard) verdict(ctx context.Context, c *RunContext, s *Step) Verdict {
 		return Verdict{Guard: g.Name, Verdict: VerdictAllow}
 	}
 	if _, ok := errors.AsType[Warning](err); ok {
-		return Verdict{Guard: g.Name, Verdict: VerdictAllow, Reason: printable(err.Error())}
+		return Verdict{Guard: g.Name, Verdict: VerdictAllow, Reason: display.Printable(err.Error())}
 	}
 	if b, ok := AsBlocked(err); ok {
-		return Verdict{Guard: g.Name, Verdict: VerdictRefuse, Reason: printable(b.Reason), Ends: b.After}
+		return Verdict{Guard: g.Name, Verdict: VerdictRefuse, Reason: display.Printable(b.Reason), Ends: b.After}
 	}
-	return Verdict{Guard: g.Name, Verdict: VerdictError, Reason: printable(err.Error())}
+	return Verdict{Guard: g.Name, Verdict: VerdictError, Reason: display.Printable(err.Error())}
 }
 
 // Lasting reports whether the verdict is a refusal that does not end by itself.

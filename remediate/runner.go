@@ -386,7 +386,7 @@ func (r *Runner) executeStep(ctx context.Context, phase Phase, s *Step) error {
 	s.FinishedAt = c.Now()
 
 	if err != nil {
-		s.Error = printable(err.Error())
+		s.Error = display.Printable(err.Error())
 		log.Error("step failed", "err", s.Error)
 	} else {
 		log.Info("step finished", "duration", s.FinishedAt.Sub(s.StartedAt).Round(time.Millisecond),
@@ -534,7 +534,7 @@ func (r *Runner) finish(ctx context.Context, outcome Outcome, err error) error {
 
 	run.Outcome = outcome
 	run.Interrupted = outcome == Interrupted
-	run.Reason = printable(reason(run, err)) + snapshotResult(run)
+	run.Reason = display.Printable(reason(run, err)) + snapshotResult(run)
 	run.StartedAt = cmp.Or(run.StartedAt, r.began)
 	run.FinishedAt = c.Now()
 
@@ -558,7 +558,7 @@ func (r *Run) refuse(b *Blocked) {
 	r.RefusedBy = b.Guard
 	r.RetryAfter = b.After
 
-	verdict := Verdict{Guard: b.Guard, Verdict: VerdictRefuse, Reason: printable(b.Reason), Ends: b.After}
+	verdict := Verdict{Guard: b.Guard, Verdict: VerdictRefuse, Reason: display.Printable(b.Reason), Ends: b.After}
 	i := slices.IndexFunc(r.Guards, func(v Verdict) bool { return v.Guard == b.Guard })
 	if i < 0 {
 		r.Guards = append(r.Guards, verdict)
@@ -611,7 +611,7 @@ func snapshotResult(run *Run) string {
 	case run.Action != config.ActionSnapshot, run.Outcome == NothingToDo:
 		return ""
 	case written != nil:
-		return "; the verified snapshot is " + printable(written.File)
+		return "; the verified snapshot is " + display.Printable(written.File)
 	case slices.ContainsFunc(run.Steps, func(s *Step) bool { return s.File != "" }): // only the rotation failed
 		return ""
 	case run.Rescues() && run.Outcome == Planned:
@@ -620,6 +620,3 @@ func snapshotResult(run *Run) string {
 		return "; no file was written"
 	}
 }
-
-// printable makes one line of a text that may hold names and errors from outside.
-func printable(s string) string { return display.Clean(s, 1000) }

@@ -45,6 +45,10 @@ func Clean(text string, most int) string {
 	return strings.TrimSpace(out.String())
 }
 
+// Printable turns a name or an error message from an untrusted source into a single line of at most
+// 1000 characters. See Clean.
+func Printable(text string) string { return Clean(text, 1000) }
+
 // Size formats bytes in binary units.
 func Size[N int | int64 | float64](bytes N) string { return humanize.IBytes(uint64(max(bytes, 0))) }
 

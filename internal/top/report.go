@@ -324,7 +324,7 @@ func (r *report) text(rows int) string {
 	var out strings.Builder
 	fmt.Fprintf(&out, "%.0f s: %s writes, %.2f/s, %s/s\n", top.Seconds, humanize.Comma(int64(top.Total.Writes)),
 		perSecond(top.Total.Writes), display.Size(int(perSecond(top.Total.Bytes))))
-	fmt.Fprintf(&out, "watching %s, received %s\n", printable(top.Endpoint), display.Size(top.ReceivedBytes))
+	fmt.Fprintf(&out, "watching %s, received %s\n", escape(top.Endpoint), display.Size(top.ReceivedBytes))
 	w := tabwriter.NewWriter(&out, 10, 0, 2, ' ', tabwriter.AlignRight)
 	for _, t := range top.Tables {
 		if len(t.Rows) == 0 {
@@ -337,7 +337,7 @@ func (r *report) text(rows int) string {
 				name += ": " + strings.Join(row.Touches, ", ")
 			}
 			fmt.Fprintf(w, "%.2f\t%.2f\t%.2f\t%.2f\t%s\t  %s\n", perSecond(row.Writes), perSecond(row.Created), perSecond(row.Deleted),
-				perSecond(row.Unchanged), display.Size(int(perSecond(row.Bytes))), printable(name))
+				perSecond(row.Unchanged), display.Size(int(perSecond(row.Bytes))), escape(name))
 		}
 		if t.Partial {
 			fmt.Fprintln(w, "(too many names to count all of them: numbers may be too low)")
@@ -348,13 +348,13 @@ func (r *report) text(rows int) string {
 		fmt.Fprintf(&out, "\n%d values are encrypted: who wrote them is unknown, and their events are missing in the tables of events\n", top.Encrypted)
 	}
 	for _, note := range top.Notes {
-		fmt.Fprintf(&out, "\n%s", printable(note))
+		fmt.Fprintf(&out, "\n%s", escape(note))
 	}
 	return strings.TrimSuffix(out.String(), "\n") + "\n"
 }
 
-// printable escapes what is not printable ASCII.
-func printable(s string) string {
+// escape replaces everything except printable ASCII with Go escape sequences.
+func escape(s string) string {
 	quoted := strconv.QuoteToASCII(s)
 	return strings.ReplaceAll(quoted[1:len(quoted)-1], `\"`, `"`)
 }

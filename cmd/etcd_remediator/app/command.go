@@ -167,7 +167,7 @@ func (c Command) confirm(ctx context.Context, api client) (*remediate.Run, dispa
 		return nil, request, err
 	}
 
-	question := "Run this plan on cluster " + printable(c.Cluster)
+	question := "Run this plan on cluster " + display.Printable(c.Cluster)
 	unknownDisk := slices.ContainsFunc(run.Guards, func(v remediate.Verdict) bool { return strings.HasSuffix(v.Reason, guard.UnknownDisk) })
 	if unknownDisk && request.Overrides.AcceptUnknownDisk == nil {
 		question += ", although the free disk space is unknown"
@@ -295,7 +295,7 @@ func (c Command) follow(ctx context.Context, api client, id string) (*remediate.
 	path := "/api/v1/runs/" + id
 	say := func(subject, text string) {
 		if !c.JSON {
-			fmt.Fprintf(c.Stderr, "%s%s: %s\n", c.clear(), printable(subject), printable(text))
+			fmt.Fprintf(c.Stderr, "%s%s: %s\n", c.clear(), display.Printable(subject), display.Printable(text))
 		}
 	}
 
@@ -330,7 +330,7 @@ func (c Command) follow(ctx context.Context, api client, id string) (*remediate.
 		case c.Terminal:
 			fmt.Fprint(c.Stderr, c.clear(), display.Clean(run.Progress, 78))
 		case time.Since(at) > 30*time.Second:
-			fmt.Fprintln(c.Stderr, printable(run.Progress))
+			fmt.Fprintln(c.Stderr, display.Printable(run.Progress))
 			at = time.Now()
 		}
 		select {

@@ -15,9 +15,6 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-// printable keeps names from elsewhere on their line: members and keys may be called anything.
-func printable(text string) string { return display.Clean(text, 1000) }
-
 // printRun prints a dry run, or a run that has ended.
 func printRun(w io.Writer, run *remediate.Run) {
 	if run.Applied() {
@@ -25,24 +22,24 @@ func printRun(w io.Writer, run *remediate.Run) {
 	} else {
 		printPlan(w, run)
 	}
-	fmt.Fprintf(w, "\n%s: %s\n", run.Outcome, printable(run.Reason))
+	fmt.Fprintf(w, "\n%s: %s\n", run.Outcome, display.Printable(run.Reason))
 }
 
 // printPlan prints what a run may do, and what the guards say about it.
 func printPlan(w io.Writer, run *remediate.Run) {
 	policy := "the action's defaults"
 	if run.Policy != "" {
-		policy = "policy " + printable(run.Policy)
+		policy = "policy " + display.Printable(run.Policy)
 	}
-	fmt.Fprintf(w, "%s on cluster %s, with %s (run %s)\n", run.Action, printable(run.Cluster), policy, run.ID)
+	fmt.Fprintf(w, "%s on cluster %s, with %s (run %s)\n", run.Action, display.Printable(run.Cluster), policy, run.ID)
 
 	if run.Plan != nil && len(run.Plan.Phases) > 0 {
-		fmt.Fprintf(w, "\nObserved\n  %s\n", printable(run.Plan.Summary))
+		fmt.Fprintf(w, "\nObserved\n  %s\n", display.Printable(run.Plan.Summary))
 		fmt.Fprintln(w, "\nPlan (the run may do less, never more)")
 
 		table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 		for i, phase := range run.Plan.Phases {
-			fmt.Fprintf(table, "  %d.\t%s\t%s\n", i+1, phase.Action, printable(phase.Description))
+			fmt.Fprintf(table, "  %d.\t%s\t%s\n", i+1, phase.Action, display.Printable(phase.Description))
 		}
 		_ = table.Flush()
 	}
@@ -65,7 +62,7 @@ func printSteps(w io.Writer, run *remediate.Run) {
 		if !s.FinishedAt.IsZero() {
 			text = result(s) + "; " + text
 		}
-		fmt.Fprintf(table, "  %d.\t%s\t%s\t%s\n", i+1, s.Action, printable(cmp.Or(s.Member, "-")), printable(text))
+		fmt.Fprintf(table, "  %d.\t%s\t%s\t%s\n", i+1, s.Action, display.Printable(cmp.Or(s.Member, "-")), display.Printable(text))
 	}
 	_ = table.Flush()
 }
@@ -95,10 +92,10 @@ func printGuards(w io.Writer, run *remediate.Run) {
 		fmt.Fprintf(w, "  allow    %s\n", strings.Join(names, " "))
 	}
 	for _, warning := range run.Warnings {
-		fmt.Fprintf(w, "  warning  %s\n", printable(warning))
+		fmt.Fprintf(w, "  warning  %s\n", display.Printable(warning))
 	}
 	for _, v := range refusals {
-		fmt.Fprintf(w, "  %-8s %s: %s\n", v.Verdict, v.Guard, printable(v.Reason))
+		fmt.Fprintf(w, "  %-8s %s: %s\n", v.Verdict, v.Guard, display.Printable(v.Reason))
 	}
 }
 

@@ -88,7 +88,7 @@ func Child(ctx context.Context) (child bool) {
 	}
 	m := &member{resources: map[string]int64{}, custom: map[string]bool{}}
 	if err := m.work(ctx, r); err != nil {
-		m.found.Failure = printable(err.Error())
+		m.found.Failure = oneLine(err.Error())
 		m.found.System = errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || errors.Is(err, errKilled)
 	}
 	m.begin(StageEnd)

@@ -153,7 +153,7 @@ func (m *member) readObjects(ctx context.Context, config *rest.Config, d *discov
 }
 
 func (m *member) problem(name, reason string, objects int64, example string) {
-	m.found.Problems = append(m.found.Problems, Problem{name, reason, objects, printable(example)})
+	m.found.Problems = append(m.found.Problems, Problem{name, reason, objects, oneLine(example)})
 }
 
 // options select the restored revision, whatever kube-apiserver has written since.
@@ -209,7 +209,7 @@ func (m *member) readEach(ctx context.Context, client metadata.Getter, r resourc
 		}
 		reason := reasonOf(kv.Value, err.Error())
 		if problems[reason] == nil {
-			problems[reason] = &Problem{r.stored, reason, 0, printable(path.Join(key.Namespace, key.Name) + ": " + err.Error())}
+			problems[reason] = &Problem{r.stored, reason, 0, oneLine(path.Join(key.Namespace, key.Name) + ": " + err.Error())}
 		}
 		problems[reason].Objects++
 	})

@@ -129,11 +129,11 @@ func exitReason(stderr string) string {
 			reason = line
 		}
 	}
-	return printable(cmp.Or(reason, "no reason logged"))
+	return oneLine(cmp.Or(reason, "no reason logged"))
 }
 
-// printable returns one short line for a log or a result file.
-func printable(text string) string {
+// oneLine returns one short line for a log or a result file.
+func oneLine(text string) string {
 	text = strings.Map(func(r rune) rune {
 		if unicode.IsPrint(r) {
 			return r
