@@ -8,6 +8,8 @@ import (
 	"runtime/debug"
 	"sync"
 	"time"
+
+	"github.com/etcdops/etcdops/internal/timeutil"
 )
 
 // Jobs runs the background work of one cluster.
@@ -79,7 +81,7 @@ func (j *job) want() {
 	j.running = true
 	j.jobs.Go(func(ctx context.Context) {
 		for j.isWanted() {
-			if !sleep(ctx, j.once(ctx)) {
+			if timeutil.Sleep(ctx, j.once(ctx)) != nil {
 				return
 			}
 		}
@@ -102,16 +104,4 @@ func (j *job) once(ctx context.Context) (pause time.Duration) {
 		}
 	}()
 	return j.run(ctx)
-}
-
-// sleep returns false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return ctx.Err() == nil
-	case <-ctx.Done():
-		return false
-	}
 }

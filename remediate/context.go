@@ -90,15 +90,6 @@ func Fingerprint(o *etcd.Observation) string {
 	return fmt.Sprint(parts...)
 }
 
-// Sleep waits, or returns the cause if ctx ends first.
-func Sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-	return context.Cause(ctx)
-}
-
 // Live sends requests to a cluster. The caller chooses the endpoint. Requests for a certain
 // member return etcd.ErrOtherMember if another one answers at url, as behind a load balancer.
 type Live interface {

@@ -19,6 +19,7 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/display"
 	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/timeutil"
 )
 
 const (
@@ -459,7 +460,7 @@ func (r *Runner) observe(ctx context.Context) {
 // sleep waits. The time does not count for max_duration.
 func (r *Runner) sleep(ctx context.Context, d time.Duration) error {
 	r.Cluster.Run.Waited += d
-	return Sleep(ctx, d)
+	return timeutil.Sleep(ctx, d)
 }
 
 // check asks the guards about steps, records their verdicts, and returns the worst refusal.
@@ -549,7 +550,7 @@ func (r *Runner) finish(ctx context.Context, outcome Outcome, err error) error {
 
 		r.Log.Error("cannot store the end of the run, retrying", "err", err)
 		c.Progress("the run has finished, but cannot be stored: %v", err)
-		_ = Sleep(ctx, 5*time.Second)
+		_ = timeutil.Sleep(ctx, 5*time.Second)
 	}
 }
 

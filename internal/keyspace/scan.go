@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/timeutil"
 )
 
 // part is a span of keys that one request counts. No keys were found between two parts.
@@ -283,11 +284,7 @@ func (s *scan) look(ctx context.Context, from, to string, limit int64) (int64, [
 		return 0, nil, err
 	}
 	if answer.Count > fewKeys {
-		pause := time.NewTimer(took)
-		defer pause.Stop()
-		select {
-		case <-pause.C:
-		case <-ctx.Done():
+		if timeutil.Sleep(ctx, took) != nil {
 			return 0, nil, ctx.Err()
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/timeutil"
 )
 
 const (
@@ -147,10 +148,8 @@ func (w *watcher) follow(ctx context.Context, m member) error {
 				delay = 100 * time.Millisecond
 			}
 		}
-		select {
-		case <-ctx.Done():
+		if timeutil.Sleep(ctx, delay) != nil {
 			return err
-		case <-time.After(delay):
 		}
 		next, failed := w.pick(ctx)
 		if failed == nil {
@@ -171,10 +170,8 @@ func (w *watcher) watch(ctx context.Context, m member) error {
 	go func() {
 		var earlier int64 // the member's revision one interval ago
 		for {
-			select {
-			case <-ctx.Done():
+			if timeutil.Sleep(ctx, statusInterval) != nil {
 				return
-			case <-time.After(statusInterval):
 			}
 			asking, done := context.WithTimeout(ctx, statusTimeout)
 			status, err := m.client.Status(asking)

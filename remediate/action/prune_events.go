@@ -16,6 +16,7 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/keyspace"
 	"github.com/etcdops/etcdops/internal/kubernetes"
+	"github.com/etcdops/etcdops/internal/timeutil"
 	"github.com/etcdops/etcdops/remediate"
 	"github.com/etcdops/etcdops/remediate/events"
 )
@@ -378,7 +379,7 @@ func readBatch(ctx context.Context, c *remediate.RunContext, api keyspace.API, p
 			return nil, err
 		}
 		if !c.Outage { // writers have waited for the request
-			if err := remediate.Sleep(ctx, time.Since(start)/2); err != nil {
+			if err := timeutil.Sleep(ctx, time.Since(start)/2); err != nil {
 				return nil, err
 			}
 		}
@@ -462,7 +463,7 @@ func (p *pruner) apply(ctx context.Context, c *remediate.RunContext, s *remediat
 		if paced {
 			took := time.Since(start)
 			allotted := time.Duration(len(keys)) * time.Second / time.Duration(perSecond)
-			if err := remediate.Sleep(ctx, max(took, allotted-took)); err != nil {
+			if err := timeutil.Sleep(ctx, max(took, allotted-took)); err != nil {
 				return err
 			}
 		}

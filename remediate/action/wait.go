@@ -11,6 +11,7 @@ import (
 
 	"github.com/etcdops/etcdops/internal/display"
 	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/timeutil"
 	"github.com/etcdops/etcdops/remediate"
 )
 
@@ -80,7 +81,7 @@ func wait(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s
 		} else if hasSlowWatchers(c.Seen) {
 			c.Progress("waited %s of up to %s for slow watchers", display.Whole(waited), slowWatcherTime)
 		}
-		if err := cmp.Or(remediate.Sleep(ctx, time.Second), c.StillAllowed(ctx, s)); err != nil {
+		if err := cmp.Or(timeutil.Sleep(ctx, time.Second), c.StillAllowed(ctx, s)); err != nil {
 			return err
 		}
 		c.Observe(ctx)

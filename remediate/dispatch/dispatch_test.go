@@ -18,6 +18,7 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/etcd/etcdtest"
+	"github.com/etcdops/etcdops/internal/timeutil"
 	"github.com/etcdops/etcdops/remediate"
 	"github.com/etcdops/etcdops/remediate/state"
 )
@@ -89,7 +90,7 @@ func (once) Steps(_ context.Context, c *remediate.RunContext, phase remediate.Ph
 
 func (o once) Apply(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, _ *remediate.Step) error {
 	if phase.Action == remediate.StepWait {
-		return remediate.Sleep(ctx, phase.Keep)
+		return timeutil.Sleep(ctx, phase.Keep)
 	}
 	if o.stalls {
 		c.Run.StalledAt = remediate.Fingerprint(c.Seen)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/etcdops/etcdops/internal/config"
+	"github.com/etcdops/etcdops/internal/timeutil"
 	"github.com/etcdops/etcdops/remediate"
 )
 
@@ -55,7 +56,7 @@ func (t *turn) Take(ctx context.Context, c *remediate.RunContext, s *remediate.S
 		}
 
 		c.Progress("waiting for another run in this process")
-		if remediate.Sleep(ctx, 100*time.Millisecond) != nil || time.Since(start) > queueTime {
+		if timeutil.Sleep(ctx, 100*time.Millisecond) != nil || time.Since(start) > queueTime {
 			return false, remediate.ErrQueued
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/keyspace"
+	"github.com/etcdops/etcdops/internal/timeutil"
 )
 
 const (
@@ -157,10 +158,8 @@ func collectAll(ctx context.Context, scraper *collector.Scraper, o *etcd.Observa
 			return
 		}
 
-		select {
-		case <-ctx.Done():
+		if timeutil.Sleep(ctx, collectInterval) != nil {
 			return
-		case <-time.After(collectInterval):
 		}
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/etcdops/etcdops/internal/display"
+	"github.com/etcdops/etcdops/internal/timeutil"
 )
 
 // Options are the flags of the command.
@@ -62,9 +63,7 @@ func Check(ctx context.Context, o Options, stdout io.Writer) (works bool, err er
 			return r.count(failed) == 0, r.print(stdout)
 		}
 
-		select {
-		case <-time.After(min(retryInterval, time.Until(deadline))):
-		case <-ctx.Done():
+		if timeutil.Sleep(ctx, min(retryInterval, time.Until(deadline))) != nil {
 			return false, r.print(stdout)
 		}
 	}

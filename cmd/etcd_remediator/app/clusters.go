@@ -25,6 +25,7 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/etcd/mutate"
+	"github.com/etcdops/etcdops/internal/timeutil"
 	"github.com/etcdops/etcdops/remediate"
 	"github.com/etcdops/etcdops/remediate/dispatch"
 	"github.com/etcdops/etcdops/remediate/guard"
@@ -190,7 +191,7 @@ func (c *cluster) awaitObservation(ctx context.Context) {
 func (a *app) campaign(ctx context.Context, c *cluster) {
 	const interval = 250 * time.Millisecond
 
-	for remediate.Sleep(ctx, interval) == nil {
+	for timeutil.Sleep(ctx, interval) == nil {
 		// Under NOSPACE etcd grants no lease.
 		if !a.canAct(c) || c.history.Latest().NoSpace() {
 			continue
@@ -200,7 +201,7 @@ func (a *app) campaign(ctx context.Context, c *cluster) {
 		var running sync.WaitGroup
 		running.Go(func() { c.election.Run(term) })
 
-		for led := false; a.canAct(c) && remediate.Sleep(ctx, interval) == nil; {
+		for led := false; a.canAct(c) && timeutil.Sleep(ctx, interval) == nil; {
 			leads := c.election.Holds()
 			if leads && !led {
 				a.dispatcher.Retry() // what another replica has not finished

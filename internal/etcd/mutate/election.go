@@ -17,6 +17,7 @@ import (
 	"go.etcd.io/etcd/client/v3/concurrency"
 
 	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/timeutil"
 )
 
 // Election chooses which of several replicas handles the alerts of a cluster. It is etcd's own
@@ -93,10 +94,7 @@ func (e *Election) Run(ctx context.Context) {
 			e.log.Warn("election failed, retrying", "err", err)
 			logged = text
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(e.ttl / 5):
-		}
+		_ = timeutil.Sleep(ctx, e.ttl/5)
 	}
 }
 

@@ -9,6 +9,8 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
+
+	"github.com/etcdops/etcdops/internal/timeutil"
 )
 
 // ErrLocked says that another process has the lock.
@@ -43,10 +45,8 @@ func (m *Client) TryLock(ctx context.Context, prefix string, ttl time.Duration) 
 	lock.extend(sent, ttl)
 	lock.renewing.Go(func() {
 		for {
-			select {
-			case <-ctx.Done():
+			if timeutil.Sleep(ctx, ttl/10) != nil {
 				return
-			case <-time.After(ttl / 10):
 			}
 
 			if sent := time.Now(); m.renew(ctx, session) == nil {
