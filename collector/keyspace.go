@@ -17,6 +17,7 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/keyspace"
+	"github.com/etcdops/etcdops/internal/kubernetes"
 	"github.com/etcdops/etcdops/internal/limit"
 )
 
@@ -62,8 +63,6 @@ const (
 	idleScans = 10
 	// scanPatience is how long a request may hang before another scan begins.
 	scanPatience = 3 * time.Second
-	// defaultRoot is the prefix of the Kubernetes API server without --etcd-prefix.
-	defaultRoot = "/registry/"
 )
 
 // keyspaces is what the prefixes of a cluster share.
@@ -237,13 +236,13 @@ func (w withTurn) Range(ctx context.Context, q etcd.RangeRequest) (etcd.RangeRes
 	return w.client.Range(ctx, q)
 }
 
-// lookElsewhere finds out why the prefix has no keys. It moves a prefix below defaultRoot if the API
+// lookElsewhere finds out why the prefix has no keys. It moves a prefix below /registry/ if the API
 // server uses another root, as OpenShift does, and counts the keys of other applications.
 func (k *Keyspace) lookElsewhere(ctx context.Context, api keyspace.API) (moved bool) {
 	var elsewhere int64
 	defer func() { k.elsewhere.Store(elsewhere) }()
 
-	rest, isDefault := strings.CutPrefix(k.Prefix, defaultRoot)
+	rest, isDefault := strings.CutPrefix(k.Prefix, kubernetes.DefaultRoot)
 	hasKeys := func(other *Keyspace) bool { return other != k && other.ownCount().Keys > 0 }
 	if !isDefault && slices.ContainsFunc(k.set.all, hasKeys) {
 		return false

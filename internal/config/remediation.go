@@ -18,6 +18,7 @@ import (
 	"github.com/prometheus/alertmanager/timeinterval"
 
 	"github.com/etcdops/etcdops/alerts"
+	"github.com/etcdops/etcdops/internal/kubernetes"
 )
 
 // Remediation says what etcd_remediator may do.
@@ -65,7 +66,7 @@ func (r *Remediation) check(at place, file *Config) {
 	if r.AdminTokenFile != "" && r.AdminTokenFile == r.BearerTokenFile {
 		at.field("admin_token_file").errorf("must be another file than bearer_token_file: Alertmanager's token must not allow more than alerts")
 	}
-	if prefix := r.Election.Prefix; !strings.HasSuffix(prefix, "/") || prefix == "/" || strings.HasPrefix(prefix, "/registry/") {
+	if prefix := r.Election.Prefix; !strings.HasSuffix(prefix, "/") || prefix == "/" || strings.HasPrefix(prefix, kubernetes.DefaultRoot) {
 		at.field("election").field("prefix").errorf("want a prefix outside /registry/ that ends with a slash, such as /etcdops/remediator/")
 	}
 	if r.Prometheus.URL != "" {
@@ -233,12 +234,9 @@ func (p Policy) OnlyRescues() bool {
 // of the defragmentation after it.
 func (p Policy) Account() string { return cmp.Or(p.Name, "(by hand) "+p.Action) }
 
-// eventsPrefix is checked again before anything is deleted.
-var eventsPrefix = regexp.MustCompile(`^(/[^/]+)*/events/([a-z0-9]([a-z0-9-]*[a-z0-9])?/)?$`)
-
 // ParseEventsPrefix returns a prefix unchanged, or an error if events cannot be deleted below it.
 func ParseEventsPrefix(prefix string) (string, error) {
-	if !eventsPrefix.MatchString(prefix) {
+	if !kubernetes.IsEventsPrefix(prefix) {
 		return "", fmt.Errorf("invalid prefix %q: it must end with /events/ or /events/NAMESPACE/", prefix)
 	}
 	return prefix, nil

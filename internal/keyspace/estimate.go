@@ -3,7 +3,6 @@
 package keyspace
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"math/rand/v2"
@@ -11,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/kubernetes"
 )
 
 const (
@@ -175,8 +175,8 @@ func (e *estimator) open(ctx context.Context, parent region) ([]region, error) {
 		}
 		children = append(children, child)
 
-		revealsRoot := child.encoded && (p.group == "namespaces" || p.group == "events")
-		if root == "" && (revealsRoot || isUsualRoot(parent.directory)) {
+		revealsRoot := child.encoded && (p.group == kubernetes.Namespaces || p.group == kubernetes.Events)
+		if root == "" && (revealsRoot || kubernetes.IsKnownRoot(parent.directory)) {
 			root = parent.directory
 		}
 	}
@@ -185,10 +185,6 @@ func (e *estimator) open(ctx context.Context, parent region) ([]region, error) {
 		children[i].root = root
 	}
 	return children, nil
-}
-
-func isUsualRoot(directory string) bool {
-	return directory == "/registry/" || directory == "/kubernetes.io/" || directory == "/openshift.io/"
 }
 
 // read estimates a part of a directory from its first values.
@@ -208,10 +204,10 @@ func (e *estimator) read(ctx context.Context, directory string, p part) (region,
 	r.keys = answer.Count
 
 	// A directory that begins with plain keys is taken to have only those: opening it would list them all.
-	hasDirectories := r.directory == "/" || isUsualRoot(r.directory)
+	hasDirectories := r.directory == "/" || kubernetes.IsKnownRoot(r.directory)
 	for _, kv := range answer.Keys {
 		r.keyBytes += storedBytes(kv) / int64(len(answer.Keys))
-		r.encoded = r.encoded || bytes.HasPrefix(kv.Value, []byte("k8s")) || bytes.Contains(kv.Value, []byte(`"apiVersion"`))
+		r.encoded = r.encoded || kubernetes.LooksLikeObject(kv.Value)
 		hasDirectories = hasDirectories || strings.Contains(strings.TrimPrefix(string(kv.Key), r.directory), "/")
 	}
 	r.nested = hasDirectories && !p.leaf

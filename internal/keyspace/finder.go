@@ -9,10 +9,8 @@ import (
 	"sync"
 
 	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/kubernetes"
 )
-
-// usualRoots returns the prefixes of the API servers of Kubernetes and of OpenShift.
-func usualRoots() []string { return []string{"/registry/", "/kubernetes.io/"} }
 
 // Finder finds out what a cluster stores when a prefix has no keys. It remembers what it has learned,
 // so that it can be asked after every scan. It is safe for concurrent use, and its zero value is ready.
@@ -71,16 +69,15 @@ func (f *Finder) Keys(ctx context.Context, api API) (int64, error) {
 func (f *Finder) count(ctx context.Context, api API) (int64, error) {
 	s := &scan{api: api, search: maxParts - len(f.parts), page: 1, totalOnly: true}
 	if len(f.parts) == 0 {
-		s.cuts = cutsOf(append(usualRoots(), "", "/", "/registry/events/")...)
+		s.cuts = cutsOf(append(kubernetes.DefaultRoots(), "", "/", kubernetes.EventsPrefix(kubernetes.DefaultRoot))...)
 	}
 	if err := s.run(ctx, "", f.parts); err != nil {
 		return 0, fmt.Errorf("count all keys: %w", err)
 	}
 	f.parts = s.parts
 
-	// An API server writes compact_rev_key also to an etcd in which it has no objects.
 	keys := s.result(0).Keys
-	for _, prefix := range []string{"compact_rev_key", "/etcdops/"} {
+	for _, prefix := range []string{kubernetes.CompactRevisionKey, "/etcdops/"} {
 		answer, err := api.Range(ctx, etcd.RangeRequest{Span: etcd.PrefixSpan(prefix), CountOnly: true})
 		if err != nil {
 			return 0, fmt.Errorf("count all keys: %w", err)
@@ -93,7 +90,7 @@ func (f *Finder) count(ctx context.Context, api API) (int64, error) {
 // usualRoot returns the first of the usual roots that has keys between any two of its bounds, or nothing.
 func usualRoot(ctx context.Context, api API, boundsOf func(root string) []string) (string, error) {
 	s := &scan{api: api}
-	for _, root := range usualRoots() {
+	for _, root := range kubernetes.DefaultRoots() {
 		bounds := boundsOf(root)
 		for i := range len(bounds) - 1 {
 			n, _, err := s.look(ctx, bounds[i], bounds[i+1], 0)
@@ -109,9 +106,10 @@ func usualRoot(ctx context.Context, api API, boundsOf func(root string) []string
 }
 
 func namespacesOf(root string) []string {
-	return []string{root + "namespaces/", endOf(root + "namespaces/")}
+	namespaces := kubernetes.NamespacesPrefix(root)
+	return []string{namespaces, endOf(namespaces)}
 }
 
 func allOf(root string) []string {
-	return slices.Concat([]string{root}, cutsOf(root, root+"events/"), []string{endOf(root)})
+	return slices.Concat([]string{root}, cutsOf(root, kubernetes.EventsPrefix(root)), []string{endOf(root)})
 }

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/kubernetes"
 )
 
 const (
@@ -98,8 +99,8 @@ func Root(ctx context.Context, api API, above string) (string, error) {
 	}
 	for _, g := range top.Groups {
 		root := above + string(g.Name) + "/"
-		for _, resource := range []string{"namespaces/", "events/"} {
-			r, err := api.Range(ctx, etcd.RangeRequest{Span: etcd.PrefixSpan(root + resource), CountOnly: true})
+		for _, prefix := range []string{kubernetes.NamespacesPrefix(root), kubernetes.EventsPrefix(root)} {
+			r, err := api.Range(ctx, etcd.RangeRequest{Span: etcd.PrefixSpan(prefix), CountOnly: true})
 			if err != nil || r.Count > 0 {
 				return root, err
 			}

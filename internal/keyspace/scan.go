@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/kubernetes"
 	"github.com/etcdops/etcdops/internal/timeutil"
 )
 
@@ -56,15 +57,15 @@ func cutsOf(directories ...string) []string {
 // search would take several requests per namespace, and a single request for all events could take
 // longer than its timeout.
 func (s *scan) first(ctx context.Context) error {
-	root := strings.TrimSuffix(s.prefix, "events/")
-	namespaces := root + "namespaces/"
+	root, _ := kubernetes.RootOfEvents(s.prefix)
+	namespaces := kubernetes.NamespacesPrefix(root)
 	_, keys, err := s.look(ctx, namespaces, endOf(namespaces), maxParts)
 	if err != nil && !errors.Is(err, etcd.ErrPermissionDenied) { // the user may only be allowed to read events
 		return err
 	}
 	var known []part
 	for _, key := range keys {
-		known = append(known, s.partBelow(root+"events/"+key[len(namespaces):]+"/"))
+		known = append(known, s.partBelow(kubernetes.EventsPrefix(root)+key[len(namespaces):]+"/"))
 	}
 	// The events have another order: "kube-system/" sorts before "kube/".
 	slices.SortFunc(known, func(a, b part) int { return strings.Compare(a.from, b.from) })
@@ -77,7 +78,7 @@ func (s *scan) first(ctx context.Context) error {
 	}
 	if len(known) == 0 {
 		if s.prefix == root { // an etcd only for events has no namespaces
-			s.cuts = cutsOf(root, root+"events/")
+			s.cuts = cutsOf(root, kubernetes.EventsPrefix(root))
 		}
 		return s.run(ctx, s.prefix, nil)
 	}

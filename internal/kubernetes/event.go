@@ -50,13 +50,13 @@ func DecodeEvent(value []byte) (event Event, err error) {
 	}()
 	var stored corev1.Event
 	switch {
-	case isEncrypted(value):
+	case IsEncrypted(value):
 		return Event{}, ErrEncrypted
 	case len(value) > maxEventBytes:
 		err = fmt.Errorf("%d bytes", len(value))
-	case bytes.HasPrefix(value, []byte("k8s\x00")):
+	case bytes.HasPrefix(value, []byte(protobufMarker)):
 		var envelope runtime.Unknown
-		err = envelope.Unmarshal(value[4:])
+		err = envelope.Unmarshal(value[len(protobufMarker):])
 		if err == nil && envelope.ContentEncoding+envelope.ContentType != "" { // an API server sets neither
 			err = errors.New("unexpected content type")
 		}

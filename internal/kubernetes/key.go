@@ -3,7 +3,6 @@
 package kubernetes
 
 import (
-	"slices"
 	"strings"
 )
 
@@ -17,7 +16,7 @@ type Key struct{ Resource, Namespace, Name string }
 // name. It never fails.
 func ParseKey(key string) Key {
 	root, rest := cut(key, 2)
-	if !slices.Contains([]string{"/registry", "/kubernetes.io", "/openshift.io"}, root) || rest == "" || rest[0] == '/' {
+	if !IsKnownRoot(root+"/") || rest == "" || rest[0] == '/' {
 		segments := 2
 		if strings.HasPrefix(key, "/") {
 			segments = 3 // the first one is empty

@@ -37,7 +37,7 @@ func decodeObject(value []byte) (*object, error) {
 	o := &object{encoded: value}
 
 	var envelope runtime.Unknown
-	if rest, ok := bytes.CutPrefix(value, []byte("k8s\x00")); ok {
+	if rest, ok := bytes.CutPrefix(value, []byte(protobufMarker)); ok {
 		if err := envelope.Unmarshal(rest); err != nil {
 			return nil, err
 		}

@@ -8,8 +8,6 @@ import (
 
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
-
-	"github.com/etcdops/etcdops/internal/etcd"
 )
 
 // Unknown is the reason why the writer of a change is unknown.
@@ -33,6 +31,14 @@ const (
 	podKind   = "v1 Pod"
 )
 
+// Change is a modification of a key, as reported by a watch.
+type Change struct {
+	Value    []byte
+	Previous []byte // nil for a new key, or if the previous revision has been compacted
+	Created  bool
+	Deleted  bool
+}
+
 // Write is what two versions of an object say about the request between them.
 type Write struct {
 	// Writer is a field manager, the holder that renewed a Lease, or the reporter of an Event.
@@ -44,7 +50,7 @@ type Write struct {
 }
 
 // Attribute finds out who made a change, by comparing the value with the previous one.
-func Attribute(change etcd.KeyValue) (w Write) {
+func Attribute(change Change) (w Write) {
 	defer func() { // the generated decoders may panic
 		if recover() != nil {
 			w = Write{Unknown: Unrecognized}
@@ -54,7 +60,7 @@ func Attribute(change etcd.KeyValue) (w Write) {
 	if change.Deleted {
 		return Write{Unknown: Deleted}
 	}
-	if isEncrypted(change.Value) || isEncrypted(change.Previous) {
+	if IsEncrypted(change.Value) || IsEncrypted(change.Previous) {
 		return Write{Unknown: Encrypted}
 	}
 
@@ -78,8 +84,6 @@ func Attribute(change etcd.KeyValue) (w Write) {
 	w.Unchanged = after.fullKind() != leaseKind && bytes.Equal(before.timeless(), after.timeless())
 	return w
 }
-
-func isEncrypted(value []byte) bool { return bytes.HasPrefix(value, []byte("k8s:enc:")) }
 
 // writerOf returns who turned one version of an object into the next.
 func writerOf(before, after *object) Write {

@@ -11,7 +11,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/kubernetes"
 )
 
@@ -133,7 +132,7 @@ func TestUpdates(t *testing.T) {
 			pod := sharedPod()
 			test.change(pod)
 
-			got := kubernetes.Attribute(etcd.KeyValue{Previous: encode(sharedPod()), Value: encode(pod)})
+			got := kubernetes.Attribute(kubernetes.Change{Previous: encode(sharedPod()), Value: encode(pod)})
 			if got != test.want {
 				t.Errorf("%s, %s: %+v, want %+v", name, format, got, test.want)
 			}
@@ -154,24 +153,24 @@ func TestOtherChanges(t *testing.T) {
 	labeled := managed(first.ManagedFields[0], entry("labeler", 1, `{"f:metadata":{"f:labels":{"f:a":{}}}}`))
 
 	for name, test := range map[string]struct {
-		change etcd.KeyValue
+		change kubernetes.Change
 		want   string // writer or reason
 	}{
-		"created":           {etcd.KeyValue{Value: pod(first), Created: true}, "helm"},
-		"created as a copy": {etcd.KeyValue{Value: pod(labeled), Created: true}, "undecided"},
-		"deleted":           {etcd.KeyValue{Previous: pod(first), Deleted: true}, "deleted"},
-		"compacted":         {etcd.KeyValue{Value: pod(first)}, "previous version compacted"},
-		"not managed":       {etcd.KeyValue{Previous: pod(managed()), Value: pod(managed())}, "no managed fields"},
-		"lease renewed":     {etcd.KeyValue{Previous: lease(first, 0), Value: lease(first, 1)}, "worker-1"},
-		"lease labeled":     {etcd.KeyValue{Previous: lease(first, 0), Value: lease(labeled, 0)}, "labeler"},
-		"event created":     {etcd.KeyValue{Value: event(first, 0), Created: true}, "scheduler"},
-		"event repeated":    {etcd.KeyValue{Previous: event(first, 1), Value: event(first, 2)}, "scheduler"},
-		"event labeled":     {etcd.KeyValue{Previous: event(first, 1), Value: event(labeled, 1)}, "labeler"},
-		"encrypted":         {etcd.KeyValue{Value: []byte("k8s:enc:kms:v2:x:"), Created: true}, "encrypted"},
-		"text":              {etcd.KeyValue{Value: []byte("hello"), Created: true}, "unrecognized value"},
-		"other JSON":        {etcd.KeyValue{Value: []byte(`{"metadata":{}}`), Created: true}, "unrecognized value"},
-		"empty":             {etcd.KeyValue{Created: true}, "unrecognized value"},
-		"half a pod":        {etcd.KeyValue{Value: pod(first)[:50], Created: true}, "unrecognized value"},
+		"created":           {kubernetes.Change{Value: pod(first), Created: true}, "helm"},
+		"created as a copy": {kubernetes.Change{Value: pod(labeled), Created: true}, "undecided"},
+		"deleted":           {kubernetes.Change{Previous: pod(first), Deleted: true}, "deleted"},
+		"compacted":         {kubernetes.Change{Value: pod(first)}, "previous version compacted"},
+		"not managed":       {kubernetes.Change{Previous: pod(managed()), Value: pod(managed())}, "no managed fields"},
+		"lease renewed":     {kubernetes.Change{Previous: lease(first, 0), Value: lease(first, 1)}, "worker-1"},
+		"lease labeled":     {kubernetes.Change{Previous: lease(first, 0), Value: lease(labeled, 0)}, "labeler"},
+		"event created":     {kubernetes.Change{Value: event(first, 0), Created: true}, "scheduler"},
+		"event repeated":    {kubernetes.Change{Previous: event(first, 1), Value: event(first, 2)}, "scheduler"},
+		"event labeled":     {kubernetes.Change{Previous: event(first, 1), Value: event(labeled, 1)}, "labeler"},
+		"encrypted":         {kubernetes.Change{Value: []byte("k8s:enc:kms:v2:x:"), Created: true}, "encrypted"},
+		"text":              {kubernetes.Change{Value: []byte("hello"), Created: true}, "unrecognized value"},
+		"other JSON":        {kubernetes.Change{Value: []byte(`{"metadata":{}}`), Created: true}, "unrecognized value"},
+		"empty":             {kubernetes.Change{Created: true}, "unrecognized value"},
+		"half a pod":        {kubernetes.Change{Value: pod(first)[:50], Created: true}, "unrecognized value"},
 	} {
 		if w := kubernetes.Attribute(test.change); w.Writer+string(w.Unknown) != test.want {
 			t.Errorf("%s: %+v, want %s", name, w, test.want)

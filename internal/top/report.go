@@ -3,7 +3,6 @@
 package top
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"maps"
@@ -203,7 +202,12 @@ func (r *report) count(kv etcd.KeyValue) {
 		c.Created = 1
 	}
 
-	write := kubernetes.Attribute(kv)
+	write := kubernetes.Attribute(kubernetes.Change{
+		Value:    kv.Value,
+		Previous: kv.Previous,
+		Created:  kv.Created,
+		Deleted:  kv.Deleted,
+	})
 	if write.Unchanged {
 		c.Unchanged = 1
 	}
@@ -221,7 +225,7 @@ func (r *report) count(kv etcd.KeyValue) {
 	r.Tables[byKey].add(string(kv.Key), c)
 	r.Tables[byKeyBytes].add(string(kv.Key), c)
 	// Not only below /registry/: an API server can have another --etcd-prefix.
-	if kv.Deleted || !bytes.Contains(kv.Key, []byte("/events/")) {
+	if kv.Deleted || !kubernetes.MayBeEventKey(string(kv.Key)) {
 		return
 	}
 	if event, err := kubernetes.DecodeEvent(kv.Value); err == nil {

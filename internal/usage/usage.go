@@ -6,7 +6,6 @@
 package usage
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"slices"
@@ -101,24 +100,11 @@ func (u *Usage) Add(key, value []byte, size, keys int64, current bool) {
 		at, _ := slices.BinarySearchFunc(u.objects, size, func(o Row, size int64) int { return cmp.Compare(size, o.Bytes) })
 		u.objects = slices.Insert(u.objects[:min(len(u.objects), maxObjects-1)], at, Row{string(key), Sum{Keys: 1, Bytes: size}})
 	}
-	if strings.HasSuffix(head(directory, 3), "/secrets/") {
-		if how := encryption(value); how != "" && (u.Secrets[how] > 0 || len(u.Secrets) < maxEncryptions) {
+	if kubernetes.IsSecretsPrefix(head(directory, 3)) {
+		if how := kubernetes.SecretEncryption(value); how != "" && (u.Secrets[how] > 0 || len(u.Secrets) < maxEncryptions) {
 			u.Secrets[how]++
 		}
 	}
-}
-
-// encryption returns the provider, its version and the name of the key with which an API server has
-// encrypted a value, such as aescbc:v1:key1. It is empty for values of other programs.
-func encryption(value []byte) string {
-	rest, encrypted := bytes.CutPrefix(value[:min(len(value), maxNameLength)], []byte("k8s:enc:"))
-	switch parts := strings.SplitN(string(rest), ":", 4); {
-	case encrypted && len(parts) == 4:
-		return strings.Join(parts[:3], ":")
-	case bytes.HasPrefix(value, []byte("k8s\x00")), bytes.HasPrefix(value, []byte(`{"kind":"Secret"`)):
-		return "not encrypted"
-	}
-	return ""
 }
 
 // Shrink merges small directories until there are at most n. Up to n/2 large ones stay.

@@ -4,7 +4,6 @@ package events
 
 import (
 	"errors"
-	"regexp"
 	"strings"
 	"time"
 
@@ -18,10 +17,6 @@ const writeTime = 2*time.Minute + 10*time.Second
 
 // EncryptedHelp says what to do about Encrypted values.
 const EncryptedHelp = "to delete them below /registry/events/ anyway, set accept_opaque_values: true or use --accept-opaque-values"
-
-// onlyEvents matches prefixes of Kubernetes and OpenShift that hold nothing but events. Others could
-// be a namespace with the name events, such as /registry/secrets/events/.
-var onlyEvents = regexp.MustCompile(`^/(registry|kubernetes\.io)/events/([^/]+/)?$`)
 
 // Class says whether a key may be deleted, or why not.
 type Class uint8
@@ -56,8 +51,8 @@ func (f Filter) Classify(kv etcd.KeyValue) (Class, kubernetes.Event) {
 
 	event, err := kubernetes.DecodeEvent(kv.Value)
 	encrypted := errors.Is(err, kubernetes.ErrEncrypted)
-	acceptsEncrypted := f.AcceptOpaque && onlyEvents.MatchString(f.Prefix)
-	matchesKey := err == nil && strings.HasSuffix(key, "/events/"+event.Namespace+"/"+event.Name)
+	acceptsEncrypted := f.AcceptOpaque && kubernetes.HoldsOnlyEvents(f.Prefix)
+	matchesKey := err == nil && kubernetes.IsKeyOf(key, event)
 
 	switch {
 	case !encrypted && !matchesKey:

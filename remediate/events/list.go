@@ -17,11 +17,10 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/keyspace"
+	"github.com/etcdops/etcdops/internal/kubernetes"
 )
 
 const (
-	defaultRoot = "/registry/"
-
 	firstPageKeys = 100
 	maxPageKeys   = 1000
 	pageBytes     = 1 << 20
@@ -33,13 +32,13 @@ const (
 // below another root than /registry/, as on OpenShift. A prefix from a flag is never replaced.
 func FindPrefix(ctx context.Context, api keyspace.API, policy config.Policy) (string, error) {
 	configured := policy.PruneEvents.Prefix
-	rest, isDefault := strings.CutPrefix(configured, defaultRoot)
+	rest, isDefault := strings.CutPrefix(configured, kubernetes.DefaultRoot)
 	if !isDefault || policy.Explicit.EventsPrefix {
 		return configured, nil
 	}
 
 	// While /registry/ is in use, any other root belongs to another Kubernetes cluster.
-	for _, prefix := range []string{defaultRoot + "namespaces/", defaultRoot} {
+	for _, prefix := range []string{kubernetes.NamespacesPrefix(kubernetes.DefaultRoot), kubernetes.DefaultRoot} {
 		found, err := api.Range(ctx, etcd.RangeRequest{Span: etcd.PrefixSpan(prefix), CountOnly: true})
 		if found.Count > 0 || errors.Is(err, etcd.ErrPermissionDenied) {
 			return configured, nil
@@ -53,7 +52,7 @@ func FindPrefix(ctx context.Context, api keyspace.API, policy config.Policy) (st
 	if err != nil && !errors.Is(err, etcd.ErrPermissionDenied) {
 		return "", fmt.Errorf("find the events prefix: %w", err)
 	}
-	return cmp.Or(root, defaultRoot) + rest, nil
+	return cmp.Or(root, kubernetes.DefaultRoot) + rest, nil
 }
 
 // Cursor reads the keys below an events prefix in pages. A copy continues from the same position.
@@ -171,14 +170,15 @@ func (c *Cursor) readSpan(ctx context.Context, api keyspace.API) ([]etcd.KeyValu
 // where all of them end.
 func namespaceEnds(ctx context.Context, api keyspace.API, prefix string) [][]byte {
 	ends := [][]byte{etcd.PrefixSpan(prefix).To}
-	root, allNamespaces := strings.CutSuffix(prefix, "events/")
+	root, allNamespaces := kubernetes.RootOfEvents(prefix)
 	if !allNamespaces {
 		return ends
 	}
 
-	namespaces, _ := api.Range(ctx, etcd.RangeRequest{Span: etcd.PrefixSpan(root + "namespaces/"), KeysOnly: true})
+	namespacesPrefix := kubernetes.NamespacesPrefix(root)
+	namespaces, _ := api.Range(ctx, etcd.RangeRequest{Span: etcd.PrefixSpan(namespacesPrefix), KeysOnly: true})
 	for _, kv := range namespaces.Keys {
-		name := strings.TrimPrefix(string(kv.Key), root+"namespaces/")
+		name := strings.TrimPrefix(string(kv.Key), namespacesPrefix)
 		ends = append(ends, etcd.PrefixSpan(prefix+name+"/").To)
 	}
 

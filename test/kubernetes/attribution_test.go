@@ -221,7 +221,13 @@ func TestAPIServerAttribution(t *testing.T) {
 		var right, unknown, wrong int
 		for manager, changes := range a.writeRounds(t, member, kind.round) {
 			for _, change := range changes {
-				switch write := stored.Attribute(change); {
+				write := stored.Attribute(stored.Change{
+					Value:    change.Value,
+					Previous: change.Previous,
+					Created:  change.Created,
+					Deleted:  change.Deleted,
+				})
+				switch {
 				case write.Unknown != "":
 					unknown++
 				case write.Writer == manager:

@@ -7,6 +7,7 @@ import (
 	"io"
 	"regexp"
 	"runtime"
+	"slices"
 	"time"
 
 	"github.com/prometheus/common/version"
@@ -117,7 +118,7 @@ func publicKeyFacts(private keyFacts) keyFacts {
 	public := keyFacts{KeyCounts: []keyCountFacts{}}
 	for _, c := range private.KeyCounts {
 		count := keyCountFacts{Prefix: publicName(c.Prefix), Keys: c.Keys, Hint: c.Hint, Error: c.Error}
-		hasResources := c.Prefix == "/registry/" || c.Prefix == "/kubernetes.io/" // a namespace may be called secrets
+		hasResources := slices.Contains(kubernetes.DefaultRoots(), c.Prefix) // a namespace may be called secrets
 		for _, g := range c.Groups {
 			group := groupCount{Name: redacted, Keys: g.Keys}
 			if hasResources {

@@ -19,6 +19,8 @@ import (
 	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/util/cert"
+
+	"github.com/etcdops/etcdops/internal/kubernetes"
 )
 
 // APIServer selects a kube-apiserver and what to ask it for.
@@ -52,12 +54,13 @@ var failedChecks = regexp.MustCompile(`\[-\].*`) //nolint:gochecknoglobals // a 
 // askAPIServer starts a kube-apiserver on the member and reads the objects.
 func (m *member) askAPIServer(ctx context.Context, o APIServer) error {
 	if len(m.resources) == 0 {
-		return errors.New("the snapshot has no keys below " + registry)
+		return errors.New("the snapshot has no keys below " + kubernetes.DefaultRoot)
 	}
 	m.begin(StageAPIServer)
 	// The restored revision, which is read later, still has these objects.
-	for _, resource := range []string{"apiregistration.k8s.io/apiservices", "validatingwebhookconfigurations", "mutatingwebhookconfigurations"} {
-		if _, err := m.client.Delete(ctx, registry+resource+"/", clientv3.WithPrefix()); err != nil {
+	for _, resource := range []string{kubernetes.APIServices, kubernetes.ValidatingWebhooks, kubernetes.MutatingWebhooks} {
+		prefix := kubernetes.ResourcePrefix(kubernetes.DefaultRoot, resource)
+		if _, err := m.client.Delete(ctx, prefix, clientv3.WithPrefix()); err != nil {
 			return fmt.Errorf("remove %s: %w", resource, err)
 		}
 	}

@@ -49,7 +49,6 @@ const (
 )
 
 const (
-	registry      = "/registry/"
 	pageSize      = 500              // objects in an answer
 	customTimeout = 30 * time.Second // until kube-apiserver serves all custom resources
 )
@@ -71,26 +70,19 @@ type resource struct {
 
 // index counts a key.
 func (m *member) index(key []byte) {
-	if !bytes.HasPrefix(key, []byte(registry)) {
+	if !bytes.HasPrefix(key, []byte(kubernetes.DefaultRoot)) {
 		return
 	}
 	k := kubernetes.ParseKey(string(key))
 	m.resources[k.Resource]++
-	if k.Resource == "apiextensions.k8s.io/customresourcedefinitions" {
-		plural, group, _ := strings.Cut(k.Name, ".")
-		m.custom[group+"/"+plural] = true
+	if name, ok := k.DefinedResource(); ok {
+		m.custom[name] = true
 	}
 }
 
 // stored returns the name of a resource in keys.
 func (m *member) stored(r schema.GroupVersionResource) string {
-	if full := r.Group + "/" + r.Resource; m.custom[full] || r.Group == "apiextensions.k8s.io" || r.Group == "apiregistration.k8s.io" {
-		return full
-	}
-	return cmp.Or(map[string]string{
-		"endpoints": "services/endpoints", "ingresses": "ingress", "nodes": "minions",
-		"replicationcontrollers": "controllers", "services": "services/specs",
-	}[r.Resource], r.Resource)
+	return kubernetes.StoredName(r.Group, r.Resource, m.custom[r.Group+"/"+r.Resource])
 }
 
 // discover returns the served resources by their name in keys. Custom resources are served
@@ -134,7 +126,7 @@ func (m *member) readObjects(ctx context.Context, config *rest.Config, d *discov
 	if err != nil {
 		return err
 	}
-	ignore := slices.Concat(o.Ignore, []string{"masterleases", "peerserverleases", "ranges/serviceips", "ranges/servicenodeports"})
+	ignore := slices.Concat(o.Ignore, kubernetes.InternalResources())
 	for _, name := range slices.Sorted(maps.Keys(m.resources)) {
 		r, ok := served[name]
 		switch {
@@ -199,7 +191,7 @@ func (m *member) list(ctx context.Context, client metadata.Getter, r resource) e
 // cannot be read.
 func (m *member) readEach(ctx context.Context, client metadata.Getter, r resource, listErr error) error {
 	problems := map[string]*Problem{}
-	prefix := registry + r.stored + "/"
+	prefix := kubernetes.ResourcePrefix(kubernetes.DefaultRoot, r.stored)
 	err := m.read(ctx, []byte(prefix), []byte(clientv3.GetPrefixRangeEnd(prefix)), func(kv *mvccpb.KeyValue) {
 		key := kubernetes.ParseKey(string(kv.Key))
 		_, err := client.Namespace(key.Namespace).List(ctx, m.options(key.Name))
@@ -226,7 +218,7 @@ func reasonOf(value []byte, err string) string {
 	switch {
 	case strings.Contains(err, "is registered for version"), strings.Contains(err, "invalid group/version"):
 		return ReasonUnknownAPI
-	case bytes.HasPrefix(value, []byte("k8s:enc:")):
+	case kubernetes.IsEncrypted(value):
 		return ReasonEncryption
 	}
 	return ReasonUndecodable
@@ -242,7 +234,7 @@ func (m *member) print(ctx context.Context, config *rest.Config, served map[stri
 		if !slices.Contains(append(r.ShortNames, r.Name, r.SingularName, strings.ToLower(r.Kind), r.Name+"."+r.id.Group), strings.ToLower(n.Kind)) {
 			continue
 		}
-		if r.stored == "secrets" && !n.ShowSecrets {
+		if r.stored == kubernetes.Secrets && !n.ShowSecrets {
 			return "", errors.New("use --show-secrets to print a Secret")
 		}
 		if !r.Namespaced {

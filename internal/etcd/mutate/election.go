@@ -17,6 +17,7 @@ import (
 	"go.etcd.io/etcd/client/v3/concurrency"
 
 	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/kubernetes"
 	"github.com/etcdops/etcdops/internal/timeutil"
 )
 
@@ -40,7 +41,7 @@ type Election struct {
 // Elect takes part in the election below a prefix. Run does the work. The ttl is in whole
 // seconds.
 func (m *Client) Elect(prefix, name string, ttl time.Duration, log *slog.Logger) (*Election, error) {
-	if len(prefix) < 2 || !strings.HasSuffix(prefix, "/") || strings.HasPrefix(prefix, "/registry/") {
+	if len(prefix) < 2 || !strings.HasSuffix(prefix, "/") || strings.HasPrefix(prefix, kubernetes.DefaultRoot) {
 		return nil, fmt.Errorf("election: invalid prefix %q: want one outside /registry/ that ends with a slash", prefix)
 	}
 	if name == "" || ttl < 2*time.Second {

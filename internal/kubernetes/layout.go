@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kubernetes
+
+import (
+	"regexp"
+	"strings"
+)
+
+// A root is the prefix below which an API server stores its objects (its --etcd-prefix flag). It
+// ends with a slash.
+const (
+	// DefaultRoot is the root of kube-apiserver unless it is configured otherwise.
+	DefaultRoot = "/registry/"
+	// OpenShiftRoot is the root of kube-apiserver on OpenShift.
+	OpenShiftRoot = "/kubernetes.io/"
+	// openShiftAPIRoot is the root of OpenShift's additional API servers.
+	openShiftAPIRoot = "/openshift.io/"
+)
+
+// Names of resources as they appear in keys.
+const (
+	Events      = "events"
+	Namespaces  = "namespaces"
+	Secrets     = "secrets"
+	APIServices = "apiregistration.k8s.io/apiservices"
+
+	ValidatingWebhooks = "validatingwebhookconfigurations"
+	MutatingWebhooks   = "mutatingwebhookconfigurations"
+
+	customResourceDefinitions = "apiextensions.k8s.io/customresourcedefinitions"
+)
+
+// CompactRevisionKey is the key with which API servers coordinate compactions. It is outside their
+// root, and they also write it to an etcd in which they store no objects.
+const CompactRevisionKey = "compact_rev_key"
+
+var (
+	eventsPrefix        = regexp.MustCompile(`^(/[^/]+)*/events/([a-z0-9]([a-z0-9-]*[a-z0-9])?/)?$`)
+	defaultEventsPrefix = regexp.MustCompile(`^/(registry|kubernetes\.io)/events/([^/]+/)?$`)
+)
+
+// DefaultRoots returns the roots of kube-apiserver on Kubernetes and on OpenShift.
+func DefaultRoots() []string {
+	return []string{DefaultRoot, OpenShiftRoot}
+}
+
+// IsKnownRoot reports whether prefix is the default root of a Kubernetes or OpenShift API server.
+func IsKnownRoot(prefix string) bool {
+	return prefix == DefaultRoot || prefix == OpenShiftRoot || prefix == openShiftAPIRoot
+}
+
+// ResourcePrefix returns the prefix of all objects of a resource, such as /registry/pods/.
+func ResourcePrefix(root, resource string) string {
+	return root + resource + "/"
+}
+
+// NamespacesPrefix returns the prefix of the Namespace objects below root.
+func NamespacesPrefix(root string) string {
+	return ResourcePrefix(root, Namespaces)
+}
+
+// EventsPrefix returns the prefix of the Events below root. The next path segment is the namespace.
+func EventsPrefix(root string) string {
+	return ResourcePrefix(root, Events)
+}
+
+// RootOfEvents is the inverse of EventsPrefix. It returns any other prefix unchanged, and false.
+func RootOfEvents(prefix string) (root string, ok bool) {
+	return strings.CutSuffix(prefix, Events+"/")
+}
+
+// IsEventsPrefix reports whether prefix ends with /events/ or /events/NAMESPACE/, below any root.
+func IsEventsPrefix(prefix string) bool {
+	return eventsPrefix.MatchString(prefix)
+}
+
+// HoldsOnlyEvents reports whether prefix is an events prefix below one of the DefaultRoots. In any
+// other prefix, "events" could be the name of a namespace, as in /registry/secrets/events/.
+func HoldsOnlyEvents(prefix string) bool {
+	return defaultEventsPrefix.MatchString(prefix)
+}
+
+// MayBeEventKey reports whether an Event could be stored under key, below any root.
+func MayBeEventKey(key string) bool {
+	return strings.Contains(key, "/events/")
+}
+
+// IsKeyOf reports whether an API server would store event under key, below any root.
+func IsKeyOf(key string, event Event) bool {
+	return strings.HasSuffix(key, "/events/"+event.Namespace+"/"+event.Name)
+}
+
+// IsSecretsPrefix reports whether prefix is that of the Secrets, below any root.
+func IsSecretsPrefix(prefix string) bool {
+	return strings.HasSuffix(prefix, "/"+Secrets+"/")
+}
+
+// StoredName returns the name under which a resource appears in keys. custom is true for a resource
+// that is defined by a CustomResourceDefinition.
+func StoredName(group, resource string, custom bool) string {
+	if custom || group == "apiextensions.k8s.io" || group == "apiregistration.k8s.io" {
+		return group + "/" + resource
+	}
+
+	switch resource {
+	case "endpoints":
+		return "services/endpoints"
+	case "ingresses":
+		return "ingress"
+	case "nodes":
+		return "minions"
+	case "replicationcontrollers":
+		return "controllers"
+	case "services":
+		return "services/specs"
+	default:
+		return resource
+	}
+}
+
+// InternalResources returns the resources that kube-apiserver stores for itself and does not serve.
+func InternalResources() []string {
+	return []string{"masterleases", "peerserverleases", "ranges/serviceips", "ranges/servicenodeports"}
+}
+
+// DefinedResource returns the stored name of the custom resource that the object defines. ok is
+// false unless the object is a CustomResourceDefinition.
+func (k Key) DefinedResource() (name string, ok bool) {
+	if k.Resource != customResourceDefinitions {
+		return "", false
+	}
+
+	plural, group, _ := strings.Cut(k.Name, ".")
+	return StoredName(group, plural, true), true
+}
