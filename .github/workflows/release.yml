@@ -1,14 +1,20 @@
-# Publishes what `make release` builds.
+# Tests a tag, and then publishes what `make release` builds.
 name: release
 on:
   push:
     tags: ['v*']
 permissions:
-  contents: write
-  packages: write
+  contents: read
 jobs:
+  test:
+    uses: ./.github/workflows/ci.yml
+
   release:
+    needs: test
     runs-on: ubuntu-24.04
+    permissions:
+      contents: write
+      packages: write
     env:
       GH_TOKEN: ${{ github.token }}
       REGISTRY: ghcr.io/${{ github.repository_owner }}
@@ -18,7 +24,8 @@ jobs:
       - uses: actions/setup-go@v5
         with: {go-version: 1.26.x, check-latest: true}
       - run: make release
-      - run: |
+      - name: Publish the images, the Helm chart and the release
+        run: |
           echo "$GH_TOKEN" | skopeo login ghcr.io --username "$GITHUB_ACTOR" --password-stdin
           for image in dist/images/*; do
             skopeo copy --all "oci:$image" "docker://$REGISTRY/$(basename "$image"):${GITHUB_REF_NAME#v}"
