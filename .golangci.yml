@@ -1,11 +1,10 @@
-# The linters, and the dependencies of docs/architecture.md as depguard rules.
-# `make lint` runs this in the root module and in the nested test module.
+# The linters of `make lint`. The depguard rules enforce the layout in docs/architecture.md.
 version: "2"
 
 run:
   modules-download-mode: readonly
   allow-serial-runners: true
-  build-tags: [slow]
+  build-tags: [slow, disable_grpc_modules]
 
 issues:
   max-issues-per-linter: 0
@@ -50,89 +49,53 @@ linters:
   settings:
     depguard:
       # Within one list no entry may be a prefix of another: depguard compares
-      # an import with its nearest neighbour in the sorted list only, so the
+      # an import with its nearest neighbor in the sorted list only, so the
       # longer entry would hide the shorter. Nested bounds get a rule each.
       rules:
-        cmd-exporter:
-          files: ["${config-path}/cmd/etcd_exporter/**"]
-          list-mode: strict
-          allow:
-            - $gostd
-            - github.com/etcdops/etcdops/cmd/internal/etcdflags
-            - github.com/etcdops/etcdops/collector
-            - github.com/etcdops/etcdops/internal/cli
-            - github.com/etcdops/etcdops/internal/config
-            - github.com/etcdops/etcdops/internal/exporter
-            - github.com/etcdops/etcdops/internal/installation
-            - github.com/etcdops/etcdops/internal/top
-            - github.com/etcdops/etcdops/internal/verify
-            - github.com/alecthomas/kingpin/v2
-            - github.com/dustin/go-humanize
-            - github.com/prometheus/common/version
-            - github.com/prometheus/exporter-toolkit
-            - golang.org/x/term
-        cmd-remediator:
-          files: ["${config-path}/cmd/etcd_remediator/**"]
-          list-mode: strict
-          allow:
-            - $gostd
-            - github.com/etcdops/etcdops/cmd/internal/etcdflags
-            - github.com/etcdops/etcdops/internal/remediator
-            - github.com/etcdops/etcdops/internal/cli
-            - github.com/etcdops/etcdops/internal/config
-            - github.com/alecthomas/kingpin/v2
-            - github.com/dustin/go-humanize
-            - github.com/prometheus/common/version
-            - github.com/prometheus/exporter-toolkit
-            - golang.org/x/term
+        # Every import points down: cmd, then collector and remediate, then internal.
         exporter:
-          files: ["${config-path}/internal/exporter/**"]
+          files: ["${config-path}/cmd/etcd_exporter/**"]
           deny:
+            - {pkg: github.com/etcdops/etcdops/cmd/etcd_remediator, desc: the programs do not import each other}
+            - {pkg: github.com/etcdops/etcdops/drill, desc: the programs do not import each other}
             - {pkg: github.com/etcdops/etcdops/remediate, desc: the exporter only reads}
-            - {pkg: github.com/etcdops/etcdops/internal/remediator, desc: the two programs are independent}
         remediator:
-          files: ["${config-path}/internal/remediator/**"]
+          files: ["${config-path}/cmd/etcd_remediator/**"]
           deny:
+            - {pkg: github.com/etcdops/etcdops/cmd/etcd_exporter, desc: the programs do not import each other}
+            - {pkg: github.com/etcdops/etcdops/drill, desc: the programs do not import each other}
             - {pkg: github.com/etcdops/etcdops/collector, desc: the remediator exports its own metrics}
-            - {pkg: github.com/etcdops/etcdops/internal/exporter, desc: the two programs are independent}
+        drill:
+          files: ["${config-path}/drill/**"]
+          deny:
+            - {pkg: github.com/etcdops/etcdops/cmd, desc: the programs do not import each other}
+            - {pkg: github.com/etcdops/etcdops/collector, desc: the drill imports only internal packages}
+            - {pkg: github.com/etcdops/etcdops/remediate, desc: the drill imports only internal packages}
         collector:
           files: ["${config-path}/collector/**"]
           list-mode: lax
-          allow:
-            - github.com/etcdops/etcdops/collector
-            - github.com/etcdops/etcdops/internal/backup
-            - github.com/etcdops/etcdops/internal/clockskew
-            - github.com/etcdops/etcdops/internal/config
-            - github.com/etcdops/etcdops/internal/etcd$
-            - github.com/etcdops/etcdops/internal/etcd/etcdtest
-            - github.com/etcdops/etcdops/internal/keyspace
-            - github.com/etcdops/etcdops/internal/limit
-            - github.com/etcdops/etcdops/internal/top
+          allow: [github.com/etcdops/etcdops/collector, github.com/etcdops/etcdops/internal]
           deny:
-            - {pkg: github.com/etcdops/etcdops, desc: "collector imports only internal/backup, clockskew, config, etcd, keyspace, limit and top"}
+            - {pkg: github.com/etcdops/etcdops, desc: collector imports only internal packages}
         remediate:
           files: ["${config-path}/remediate/**"]
           list-mode: lax
-          allow:
-            - github.com/etcdops/etcdops/remediate
-            - github.com/etcdops/etcdops/internal/backup
-            - github.com/etcdops/etcdops/internal/config
-            - github.com/etcdops/etcdops/internal/display
-            - github.com/etcdops/etcdops/internal/etcd
-            - github.com/etcdops/etcdops/internal/keyspace
+          allow: [github.com/etcdops/etcdops/remediate, github.com/etcdops/etcdops/internal]
           deny:
-            - {pkg: github.com/etcdops/etcdops, desc: "remediate imports only internal/backup, config, display, etcd and keyspace"}
+            - {pkg: github.com/etcdops/etcdops, desc: remediate imports only internal packages}
         internal:
-          files:
-            - "${config-path}/internal/**"
-            - "!${config-path}/internal/{exporter,remediator}/**"
-            - "!${config-path}/internal/metricsdoc/**"
+          files: ["${config-path}/internal/**"]
+          list-mode: lax
+          allow: [github.com/etcdops/etcdops/internal]
           deny:
-            - {pkg: github.com/etcdops/etcdops/collector, desc: collector imports the internal packages}
-            - {pkg: github.com/etcdops/etcdops/remediate, desc: remediate imports the internal packages}
-            - {pkg: github.com/etcdops/etcdops/internal/exporter, desc: internal packages do not import the programs}
-            - {pkg: github.com/etcdops/etcdops/internal/remediator, desc: internal packages do not import the programs}
-            - {pkg: github.com/etcdops/etcdops/internal/metricsdoc, desc: only the documentation is made by it}
+            - {pkg: github.com/etcdops/etcdops, desc: internal packages import nothing above them}
+        tests:
+          files: ["${config-path}/**", "!${config-path}/test/**", "!$test"]
+          deny:
+            - {pkg: github.com/etcdops/etcdops/test, desc: only tests import the test helpers}
+            - {pkg: helm.sh/helm, desc: only tests need Helm}
+
+        # Libraries that only certain packages may import.
         clockskew:
           files: ["${config-path}/internal/clockskew/**"]
           list-mode: strict
@@ -140,10 +103,10 @@ linters:
         config:
           files: ["${config-path}/internal/config/**"]
           deny:
-            - {pkg: github.com/alecthomas/kingpin, desc: internal/config knows no flag library}
-            - {pkg: github.com/prometheus/client_golang, desc: internal/config knows no Prometheus}
-            - {pkg: github.com/prometheus/common, desc: internal/config knows no Prometheus}
-            - {pkg: github.com/prometheus/exporter-toolkit, desc: internal/config knows no Prometheus}
+            - {pkg: github.com/alecthomas/kingpin, desc: internal/config does not parse flags}
+            - {pkg: github.com/prometheus/client_golang, desc: internal/config does not depend on Prometheus}
+            - {pkg: github.com/prometheus/common, desc: internal/config does not depend on Prometheus}
+            - {pkg: github.com/prometheus/exporter-toolkit, desc: internal/config does not depend on Prometheus}
         etcd:
           files: ["${config-path}/internal/etcd/**"]
           deny:
@@ -158,19 +121,19 @@ linters:
           files:
             - "${config-path}/**"
             - "!${config-path}/remediate/**"
-            - "!${config-path}/internal/remediator/**"
+            - "!${config-path}/cmd/etcd_remediator/app/**"
             - "!${config-path}/internal/etcd/mutate/**"
             - "!${config-path}/{test,drill}/**"
           deny:
             - {pkg: github.com/etcdops/etcdops/internal/etcd/mutate, desc: only remediate changes etcd}
         flags:
-          files: ["${config-path}/**", "!${config-path}/cmd/**", "!${config-path}/{test,drill}/**"]
+          files: ["${config-path}/**", "!${config-path}/cmd/*/*.go", "!${config-path}/cmd/internal/**", "!${config-path}/{test,drill}/**"]
           deny:
-            - {pkg: flag$, desc: only cmd knows flags}
-            - {pkg: github.com/alecthomas/kingpin, desc: only cmd knows flags}
-            - {pkg: github.com/prometheus/exporter-toolkit/web/kingpinflag, desc: only cmd knows flags}
+            - {pkg: flag$, desc: only the main packages parse flags}
+            - {pkg: github.com/alecthomas/kingpin, desc: only the main packages parse flags}
+            - {pkg: github.com/prometheus/exporter-toolkit/web/kingpinflag, desc: only the main packages parse flags}
         logs:
-          files: ["${config-path}/**", "!${config-path}/cmd/**", "!${config-path}/internal/cli/**", "!${config-path}/{test,drill}/**"]
+          files: ["${config-path}/**", "!${config-path}/internal/cli/**", "!${config-path}/{test,drill}/**"]
           deny:
             - {pkg: log$, desc: log with log/slog}
             - {pkg: github.com/go-kit/log, desc: log with log/slog}
@@ -213,10 +176,10 @@ linters:
 
     gosec:
       excludes:
-        - G104 # errcheck does it
-        - G115 # etcd's integers change sign and width at every turn
+        - G104 # covered by errcheck
+        - G115 # etcd's API mixes signed and unsigned integers
         - G304 # files are named by the configuration, never by a request
-        - G404 # jitter needs no secrecy
+        - G404 # jitter does not need secure random numbers
 
     nolintlint:
       require-explanation: true
@@ -237,7 +200,7 @@ linters:
   exclusions:
     presets: [std-error-handling]
     rules:
-      - path: ^(cmd|drill/cmd|internal/metricsdoc)/
+      - path: ^(cmd/(etcd_\w+|internal/\w+)|drill/cmd/\w+)/\w+\.go$
         linters: [forbidigo]
         text: only cmd
       - path: ^(internal/etcd/mutate|drill)/
@@ -245,7 +208,7 @@ linters:
         text: only mutate
       - path: _test\.go$
         linters: [bodyclose, containedctx, contextcheck, errcheck, forbidigo, funlen, gosec, promlinter, unparam]
-      # The nested module drives real processes, and its programs are for developers.
+      # test/ drives real processes, and its programs are for developers.
       - path: ^test/
         linters: [containedctx, contextcheck, forbidigo, funlen, gosec, promlinter, sloglint, unparam]
 
