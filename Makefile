@@ -6,8 +6,6 @@ SHELL := bash
 .DELETE_ON_ERROR:
 
 GO ?= go
-# Nested modules with Go code.
-NESTED := mixin/tests
 PROGRAMS := $(notdir $(wildcard cmd/etcd_*))
 
 # Version information comes from the commit only, so that builds are reproducible.
@@ -18,16 +16,17 @@ EPOCH ?= $(shell git log -1 --format=%ct 2>/dev/null || echo 0)
 STAMP := github.com/prometheus/common/version
 LDFLAGS ?= -s -w -X $(STAMP).Version=$(VERSION) -X $(STAMP).Revision=$(REVISION) -X $(STAMP).BuildDate=$(BUILD_DATE)
 
-# Without a C compiler, Go disables cgo.
-RACE ?= $(if $(filter 1,$(shell $(GO) env CGO_ENABLED)),-race)
+# The race detector needs cgo, which Go disables if there is no C compiler.
+CGO := $(shell env -u CGO_ENABLED $(GO) env CGO_ENABLED)
+RACE ?= $(if $(filter 1,$(CGO)),-race)
 UNITFLAGS ?= $(RACE) -shuffle=on
-E2EFLAGS ?= -count=1 -timeout=20m
+E2EFLAGS ?= -count=1 -timeout=30m
 FUZZTIME ?= 20s
 DOCGEN ?= $(GO) run ./cmd/internal/docgen
 CHART := deploy/helm/etcdops
-CHART_README = $(GO) -C test run ./kubernetes/readme ../$(CHART)
-CHART_MANIFESTS = $(GO) -C test run ./kubernetes/manifests ../$(CHART)
-ETCD_BINARIES ?= $(GO) -C test run ./cmd/etcd_binaries
+CHART_README = $(GO) run ./test/kubernetes/readme $(CHART)
+CHART_MANIFESTS = $(GO) run ./test/kubernetes/manifests $(CHART)
+ETCD_BINARIES ?= $(GO) run ./test/cmd/etcd_binaries
 LISTEN ?= localhost:10379
 # Flags of make demo, such as --once; see bin/etcd_demo --help.
 DEMO_FLAGS ?=
@@ -45,8 +44,13 @@ DAMAGED ?= 400
 PROMETHEUS_URL ?= http://127.0.0.1:9090
 LOOKBACK ?= 1800
 
-# Without the gRPC transports of Google's storage client, which are unused and take 13 MB.
+# Leave out the gRPC transports of Google's storage client, which are unused and add 13 MB.
 TAGS ?= disable_grpc_modules
+SLOW := -tags=slow,$(TAGS)
+
+# All programs and tests are built with the same settings, so that each package is compiled once.
+export CGO_ENABLED := 0
+export GOFLAGS := $(shell $(GO) env GOFLAGS) -trimpath -tags=$(TAGS)
 
 # Directory of the programs, and architectures of a release.
 BIN ?= bin
@@ -59,11 +63,11 @@ ACCEPTANCE_DIR ?=
 KUBERNETES_VERSION := 1.34
 KUBERNETES_BIN ?= $(dir $(TOOLS))kubernetes-$(KUBERNETES_VERSION)/bin
 
-# Tools are pinned in tools/go.mod, or in a module of their own where they need other
-# versions of shared dependencies. They are built once, to NAME-VERSION.
+# The tools are pinned in tools/. Each is built once, as NAME-VERSION.
 TOOLS := $(abspath $(or $(ETCDOPS_TOOLS),.tools))/bin
-modfile = $(firstword $(shell grep -l '/$(1)$$' tools/*/go.mod) tools/go.mod)
-tool = $(TOOLS)/$(1)-$(shell awk '$$NF ~ "/$(1)$$" {t = $$NF "/"} $$2 ~ /^v/ && t && index(t, $$1 "/") == 1 {print $$2; exit}' $(call modfile,$(1)))
+tool = $(TOOLS)/$(1)-$(shell tools/tool.sh version $(1))
+ACTIONLINT := $(call tool,actionlint)
+GOVULNCHECK := $(call tool,govulncheck)
 GOLANGCI_LINT := $(call tool,golangci-lint)
 GOTESTSUM := $(call tool,gotestsum)
 ALERTMANAGER := $(call tool,alertmanager)
@@ -84,8 +88,18 @@ TEST_TOOLS := $(ALERTMANAGER) $(AMTOOL) $(PROMETHEUS) $(PROMTOOL) $(JSONNET)
 KUBERNETES_PROMETHEUS := $(TOOLS)/kubernetes_sd/$(notdir $(PROMETHEUS))
 NODE_TOOLS := $(KUBERNETES_PROMETHEUS) $(ALERTMANAGER) $(call tool,operator) $(call tool,prometheus-config-reloader) $(call tool,crictl)
 MIXIN = $(shell find mixin -name '*.jsonnet' -o -name '*.libsonnet')
-# One test run and summary for all modules.
-TEST := $(GOTESTSUM) --format=pkgname --format-hide-empty-pkg --raw-command -- tools/go_test.sh
+
+# make test runs the unit tests and the tests in test/quick.txt. make test-all adds all other tests
+# in E2E_PACKAGES. The slowest packages are listed first, so that they start first.
+UNIT_PACKAGES := ./cmd/... ./collector/... ./internal/... ./remediate/...
+QUICK_ETCD := 3.7.3
+QUICK_PACKAGES := ./test/remediator ./test/e2e ./test/rules
+E2E_PACKAGES := ./test/alerts ./test/remediator ./test/... ./drill/...
+QUICK_TESTS = $(shell awk '/^Test/ {gsub("/", "$$/^"); printf "%s^%s$$", separator, $$1; separator = "|"}' test/quick.txt)
+
+# $(call go_test,NAME) runs go test, and records its results for the summary.
+go_test = $(GOTESTSUM) --format=pkgname --format-hide-empty-pkg --jsonfile=bin/test-$(1).json --
+summary = $(GOTESTSUM) --format=none --hide-summary=all --raw-command -- cat $(1:%=bin/test-%.json)
 
 .PHONY: help
 help: ## List the targets.
@@ -99,13 +113,13 @@ demo: bin/etcd_exporter bin/etcd_remediator bin/etcd_demo $(TEST_TOOLS) ## Run t
 	@exec bin/etcd_demo --root=. $(DEMO_FLAGS)
 
 bin/etcd_lab bin/etcd_demo: FORCE
-	$(GO) -C test build -o ../$@ ./cmd/$(@F)
+	$(GO) build -o $@ ./test/cmd/$(@F)
 
 $(BIN)/etcd_restore_drill: FORCE
-	CGO_ENABLED=0 $(GO) -C drill build -trimpath -tags '$(TAGS)' -ldflags '$(LDFLAGS)' -o ../$@ ./cmd/$(@F)
+	$(GO) build -ldflags '$(LDFLAGS)' -o $@ ./drill/cmd/$(@F)
 
 $(BIN)/%: FORCE
-	CGO_ENABLED=0 $(GO) build -trimpath -tags '$(TAGS)' -ldflags '$(LDFLAGS)' -o $@ ./cmd/$*
+	$(GO) build -ldflags '$(LDFLAGS)' -o $@ ./cmd/$*
 
 .PHONY: run
 run: bin/etcd_exporter bin/etcd_lab ## Run three etcd members and the exporter on LISTEN (localhost:10379) until Ctrl-C.
@@ -116,27 +130,46 @@ first-scrape: ## Measure the time from git clone to the first scrape (COLD=1: wi
 	@tools/first_scrape.sh $(if $(COLD),--cold)
 
 .PHONY: test
-test: lint check build etcd-binaries race $(GOTESTSUM) $(TEST_TOOLS) $(PACKING) ## Run all checks and tests, as CI does.
-	@$(TEST) '. $(UNITFLAGS) ./cmd/... ./collector/... ./internal/... ./remediate/...' 'mixin/tests -count=1 -shuffle=on ./...' 'test $(E2EFLAGS) ./remediator ./alerts ./...' 'drill $(E2EFLAGS) ./...'
+test: unit test-rules $(JSONNET) ## Test the code, the rules, and the exporter and a recovery on real etcd.
+	@$(ETCD_BINARIES) $(QUICK_ETCD)
+	@$(call go_test,quick) $(E2EFLAGS) -run='$(QUICK_TESTS)' $(QUICK_PACKAGES)
+	@for name in $$(grep ^Test test/quick.txt); do \
+		grep -qF "\"Test\":\"$$name\"" bin/test-quick.json || { echo "$$name is listed in test/quick.txt, but does not exist"; exit 1; }; \
+	done
+	@echo 'All tests of make test:'
+	@$(call summary,unit quick)
+
+.PHONY: test-all
+test-all: test lint check build etcd-binaries $(TEST_TOOLS) $(PACKING) ## Run make test, the linters, and the tests of all etcd versions, the packages and the handbook.
+	@$(call go_test,rest) $(E2EFLAGS) -skip='$(QUICK_TESTS)' $(E2E_PACKAGES)
+	@echo 'All tests of make test-all:'
+	@$(call summary,unit quick rest)
 
 .PHONY: unit
-unit: race $(GOTESTSUM) ## Run the tests of the root module and of the mixin.
-	@$(TEST) '. $(UNITFLAGS) ./cmd/... ./collector/... ./internal/... ./remediate/...' 'mixin/tests -count=1 -shuffle=on ./...'
+unit: $(GOTESTSUM) ## Run the unit tests.
+	@$(if $(RACE),:,echo 'No C compiler: running the tests without -race.')
+	@CGO_ENABLED=$(if $(RACE),1,0) $(call go_test,unit) $(UNITFLAGS) $(UNIT_PACKAGES)
+
+.PHONY: test-rules
+test-rules: $(PROMTOOL) ## Check the rules, and run their promtool tests.
+	@$(PROMTOOL) check rules --lint=all --lint-fatal alerts/*.yaml >/dev/null
+	@$(PROMTOOL) test rules mixin/tests/*.yaml >/dev/null
+	@echo 'The promtool tests of the rules have passed.'
 
 .PHONY: e2e
-e2e: build etcd-binaries $(GOTESTSUM) $(TEST_TOOLS) $(PACKING) ## Run the tests with real etcd (one of them: E2EFLAGS=-run=TestName).
-	@$(TEST) 'test $(E2EFLAGS) ./remediator ./alerts ./...' 'drill $(E2EFLAGS) ./...'
+e2e: build etcd-binaries $(GOTESTSUM) $(TEST_TOOLS) $(PACKING) ## Run all tests on real etcd (or one: E2EFLAGS=-run=TestName).
+	@$(call go_test,e2e) $(E2EFLAGS) $(E2E_PACKAGES)
 
 .PHONY: e2e-kubernetes
 e2e-kubernetes: build etcd-binaries $(KUBE_APISERVER) $(CONTROLLER_GEN) ## Test manifests, remediation and restore drills with a real API server (10 minutes, and 6 to build it).
-	$(GO) -C test test -tags slow -count=1 -timeout=30m -v -run TestAPIServer ./kubernetes
-	$(GO) -C drill test -tags slow -count=1 -timeout=30m -v -run TestKubernetes ./cmd/etcd_restore_drill
+	$(GO) test $(SLOW) -count=1 -timeout=30m -v -run TestAPIServer ./test/kubernetes
+	$(GO) test $(SLOW) -count=1 -timeout=30m -v -run TestKubernetes ./drill/cmd/etcd_restore_drill
 
 .PHONY: acceptance
 acceptance: acceptance-host $(KUBERNETES_BIN)/kubeadm $(NODE_TOOLS) ## Run the commands of the documentation on three real Kubernetes nodes (root, Debian 12, cgroup v1; some scenarios: SCENARIO=REGEXP).
 	@$(MAKE) --no-print-directory release VERSION=0.1.0 ARCHES=$$($(GO) env GOHOSTARCH) >/dev/null
 	KUBERNETES_BIN='$(abspath $(KUBERNETES_BIN))' NODE_TOOLS='$(NODE_TOOLS)' ACCEPTANCE_DIR='$(abspath $(ACCEPTANCE_DIR))' \
-		$(GO) -C test/acceptance test -tags slow -count=1 -timeout=3h -v -run 'TestAcceptance/($(SCENARIO))'
+		$(GO) test ./test/acceptance $(SLOW) -count=1 -timeout=3h -v -run 'TestAcceptance/($(SCENARIO))'
 
 .PHONY: acceptance-host
 acceptance-host:
@@ -149,43 +182,43 @@ $(KUBERNETES_BIN)/kubeadm:
 
 .PHONY: setups
 setups: bin/etcd_exporter bin/etcd_remediator etcd-binaries $(TEST_TOOLS) $(KUBE_APISERVER) ## Test every documented setup in real time, with a real API server (50 minutes).
-	$(GO) -C test test -tags slow -count=1 -timeout=90m -v -run TestSetupsInRealTime ./kubernetes
+	$(GO) test $(SLOW) -count=1 -timeout=90m -v -run TestSetupsInRealTime ./test/kubernetes
 
 .PHONY: gallery
 gallery: etcd-binaries $(TEST_TOOLS) ## Cause faults in real clusters and update mixin/gallery.json (Linux, strace, an estimated 8 GB and one hour; some of them: FAULT=REGEXP).
-	$(GO) -C test test -tags slow -count=1 -timeout=3h -parallel=24 -exec='unshare --map-root-user --mount' -v -run 'TestGallery/($(FAULT))' ./alerts
+	$(GO) test $(SLOW) -count=1 -timeout=3h -parallel=24 -exec='unshare --map-root-user --mount' -v -run 'TestGallery/($(FAULT))' ./test/alerts
 
 .PHONY: soak
 soak: etcd-binaries $(TEST_TOOLS) ## Test that no alert fires for a healthy cluster under load (20 minutes).
-	$(GO) -C test test -tags slow -count=1 -timeout=45m -v -run TestSoak ./alerts
+	$(GO) test $(SLOW) -count=1 -timeout=45m -v -run TestSoak ./test/alerts
 
 .PHONY: prevention
 prevention: etcd-binaries $(TEST_TOOLS) ## Test in real time that the shipped rules and policies prevent NOSPACE (one hour).
-	$(GO) -C test test -tags slow -count=1 -timeout=75m -v -run TestPrevention ./alerts
+	$(GO) test $(SLOW) -count=1 -timeout=75m -v -run TestPrevention ./test/alerts
 
 .PHONY: campaign
 campaign: bin/etcd_remediator etcd-binaries ## Run the remediator under random faults: RUNS schedules from SEED on (about a minute each, PARALLEL at a time).
-	$(GO) -C test test ./campaign -count=1 -timeout=24h -v -run TestCampaign -parallel=$(PARALLEL) -seed=$(SEED) -runs=$(RUNS) -without='$(WITHOUT)'
+	$(GO) test ./test/campaign -count=1 -timeout=24h -v -run TestCampaign -parallel=$(PARALLEL) -seed=$(SEED) -runs=$(RUNS) -without='$(WITHOUT)'
 
 .PHONY: mutants
 mutants: etcd-binaries ## Remove each guard of the remediator in turn, and name the test that catches it (one of them: GUARD=NAME).
-	$(GO) -C test/remediator test -tags slow -count=1 -timeout=1h -parallel=$(PARALLEL) -run 'TestMutants$(if $(GUARD),/without/^$(GUARD)$$)'
+	$(GO) test ./test/remediator $(SLOW) -count=1 -timeout=1h -parallel=$(PARALLEL) -run 'TestMutants$(if $(GUARD),/without/^$(GUARD)$$)'
 
 .PHONY: corpus
 corpus: etcd-binaries ## Damage DAMAGED snapshots of each etcd version from SEED, and restore and start all that are called valid (3 minutes).
-	$(GO) -C test test ./e2e -count=1 -timeout=2h -v -run TestCorpus -damaged=$(DAMAGED) -seed=$(SEED)
+	$(GO) test ./test/e2e -count=1 -timeout=2h -v -run TestCorpus -damaged=$(DAMAGED) -seed=$(SEED)
 
 .PHONY: object-stores
 object-stores: etcd-binaries ## Test the layouts of common backup tools on MinIO (needs minio in PATH).
-	$(GO) -C test test ./e2e -tags slow -count=1 -timeout=20m -v -run TestMinIO
+	$(GO) test ./test/e2e $(SLOW) -count=1 -timeout=20m -v -run TestMinIO
 
 .PHONY: handbook
 handbook: etcd-binaries ## Run the commands of docs/operations and print their output (one page: PAGE=NAME).
-	$(GO) -C test test -count=1 -v -run 'TestHandbook$(if $(PAGE),/pages/$(PAGE))' ./operations
+	$(GO) test -count=1 -v -run 'TestHandbook$(if $(PAGE),/pages/$(PAGE))' ./test/operations
 
 .PHONY: lost-writes
 lost-writes: etcd-binaries ## Measure how many acknowledged writes each recovery from a lost quorum loses (20 runs, 6 minutes).
-	$(GO) -C test test -tags slow -count=1 -timeout=1h -v -run TestLostWrites ./operations
+	$(GO) test $(SLOW) -count=1 -timeout=1h -v -run TestLostWrites ./test/operations
 
 .PHONY: dashboards
 dashboards: viewer ## Draw all dashboards to bin/dashboards/ with data of PROMETHEUS_URL (needs Node and Chromium).
@@ -193,11 +226,11 @@ dashboards: viewer ## Draw all dashboards to bin/dashboards/ with data of PROMET
 
 .PHONY: dashboards-check
 dashboards-check: tools/dashboards/node_modules etcd-binaries $(TEST_TOOLS) ## Check all panels with the libraries of Grafana 10.4 to 13 (5 minutes; needs Node).
-	$(GO) -C test test -tags slow -count=1 -timeout=30m -v -run TestGrafanaVersions ./dashboards
+	$(GO) test $(SLOW) -count=1 -timeout=30m -v -run TestGrafanaVersions ./test/dashboards
 
 .PHONY: dashboards-faults
 dashboards-faults: viewer etcd-binaries $(TEST_TOOLS) ## Draw the dashboards during five faults (25 minutes; needs Node, Chromium and strace).
-	$(GO) -C test test -tags slow -count=1 -timeout=1h -v -run TestFaults ./dashboards
+	$(GO) test $(SLOW) -count=1 -timeout=1h -v -run TestFaults ./test/dashboards
 
 .PHONY: viewer
 viewer: tools/dashboards/node_modules
@@ -206,20 +239,21 @@ viewer: tools/dashboards/node_modules
 tools/dashboards/node_modules: tools/dashboards/package-lock.json
 	@cd tools/dashboards && npm ci
 
-.PHONY: race
-race:
-	@$(if $(RACE),:,echo 'No C compiler: running the tests without -race.')
-
 .PHONY: lint
-lint: $(GOLANGCI_LINT) ## Lint all modules, and check that the exporter links no code that changes etcd.
-	@for module in . $(NESTED); do (cd $$module && $(GOLANGCI_LINT) run ./...); done
+lint: $(GOLANGCI_LINT) $(ACTIONLINT) ## Lint the code and the workflows, and check that the exporter links no code that changes etcd.
+	@$(GOLANGCI_LINT) run ./...
+	@$(ACTIONLINT) .github/workflows/*.yml
 	@deps=$$($(GO) list -deps ./cmd/etcd_exporter); \
 	if grep -E '/(remediate|internal/etcd/mutate)(/|$$)' <<<"$$deps"; then echo 'etcd_exporter links code that changes etcd'; exit 1; fi
 
+.PHONY: vulncheck
+vulncheck: $(GOVULNCHECK) ## Check the three programs for known vulnerabilities (downloads Go's vulnerability database).
+	$(GOVULNCHECK) $(VULNCHECK_FLAGS) -tags=$(TAGS) ./cmd/... ./drill/...
+
 .PHONY: fmt
-fmt: $(GOLANGCI_LINT) $(JSONNETFMT) ## Format Go files and the mixin.
+fmt: $(GOLANGCI_LINT) $(JSONNETFMT) ## Format the Go files and the mixin.
 	@$(JSONNETFMT) -i $(MIXIN)
-	@for module in . $(NESTED); do (cd $$module && $(GOLANGCI_LINT) fmt ./...); done
+	@$(GOLANGCI_LINT) fmt ./...
 
 .PHONY: generate
 generate: $(JSONNET) ## Generate docs/metrics.md, docs/configuration.md, the README of the Helm chart and deploy/kubernetes; alerts, dashboards and docs/alerts.md from mixin/.
@@ -228,10 +262,10 @@ generate: $(JSONNET) ## Generate docs/metrics.md, docs/configuration.md, the REA
 	$(CHART_README) >$(CHART)/README.md
 	@rm -f alerts/*.yaml dashboards/*.json deploy/prometheus-operator/{,remediation/}*.yaml
 	@$(JSONNET) -S -m . mixin/render.jsonnet >/dev/null
-	$(CHART_MANIFESTS) ../deploy/kubernetes
+	$(CHART_MANIFESTS) deploy/kubernetes
 
 .PHONY: check
-check: check-generated check-mixin ## Check generated files, the mixin and its rules.
+check: check-generated check-mixin test-rules ## Check generated files, the mixin and its rules.
 
 .PHONY: check-generated
 check-generated: $(JSONNET)
@@ -247,11 +281,9 @@ check-generated: $(JSONNET)
 	done
 
 .PHONY: check-mixin
-check-mixin: $(JSONNETFMT) $(JSONNET_LINT) $(PROMTOOL)
+check-mixin: $(JSONNETFMT) $(JSONNET_LINT)
 	@$(JSONNETFMT) --test $(MIXIN) || { echo 'the mixin is not formatted: run make fmt'; exit 1; }
 	@$(JSONNET_LINT) $(MIXIN)
-	@$(PROMTOOL) check rules --lint=all --lint-fatal alerts/*.yaml >/dev/null
-	@$(PROMTOOL) test rules mixin/tests/*.yaml >/dev/null
 
 .PHONY: fuzz
 fuzz: ## Run each fuzz test for FUZZTIME (20s).
@@ -261,15 +293,15 @@ fuzz: ## Run each fuzz test for FUZZTIME (20s).
 
 .PHONY: bench
 bench: build bench-recovery ## Take the measurements of docs/benchmarks.md.
-	$(GO) -C test test ./bench -run='^$$' -bench=. -skip='$(RECOVERY_BENCHMARKS)|MoveLeader|Rescue|RemediatorFleet|PerMember' -timeout=2h
-	$(GO) -C test test ./bench -run='^$$' -bench='Rescue|RemediatorFleet|PerMember' -benchtime=1x -timeout=1h
-	$(GO) -C test test ./bench -run='^$$' -bench=MoveLeader -benchtime=5x -timeout=1h
+	$(GO) test ./test/bench -run='^$$' -bench=. -skip='$(RECOVERY_BENCHMARKS)|MoveLeader|Rescue|RemediatorFleet|PerMember' -timeout=2h
+	$(GO) test ./test/bench -run='^$$' -bench='Rescue|RemediatorFleet|PerMember' -benchtime=1x -timeout=1h
+	$(GO) test ./test/bench -run='^$$' -bench=MoveLeader -benchtime=5x -timeout=1h
 
 RECOVERY_BENCHMARKS := Recover|CannotHelp|FirstDefrag
 
 .PHONY: bench-recovery
 bench-recovery: build ## Measure recoveries from the NOSPACE alarm, and compare them with etcdctl.
-	$(GO) -C test test ./bench -run='^$$' -bench='$(RECOVERY_BENCHMARKS)' -benchtime=1x -timeout=2h
+	$(GO) test ./test/bench -run='^$$' -bench='$(RECOVERY_BENCHMARKS)' -benchtime=1x -timeout=2h
 
 .PHONY: release
 release: $(PACKING) ## Build programs, packages, images, Helm chart, SBOMs and notes in dist/ (ARCHES=amd64: for one architecture).
@@ -283,16 +315,14 @@ reproducible: $(PACKING) ## Build the release of the last commit twice and compa
 	@ETCDOPS_TOOLS=$(patsubst %/bin,%,$(TOOLS)) tools/reproducible.sh $(ARCHES)
 
 .PHONY: tools
-tools: $(GOLANGCI_LINT) $(GOTESTSUM) $(TEST_TOOLS) $(PACKING) $(JSONNETFMT) $(JSONNET_LINT) ## Build the pinned tools into .tools/.
+tools: $(GOLANGCI_LINT) $(ACTIONLINT) $(GOTESTSUM) $(TEST_TOOLS) $(PACKING) $(JSONNETFMT) $(JSONNET_LINT) ## Build the pinned tools into .tools/.
 	@$(GO) -C tools build -o /dev/null ./image
 
 # Prometheus without most of its service discovery builds in half the time.
 TOOL_TAGS := remove_all_sd
 $(KUBERNETES_PROMETHEUS): TOOL_TAGS := remove_all_sd,enable_kubernetes_sd
 $(TOOLS)/%:
-	@echo 'Building $(@F); this happens only once.'
-	@name='$(@F)'; name=$${name%-v*}; module=$$(dirname "$$(grep -l "/$$name$$" tools/*/go.mod || echo tools/go.mod)"); \
-	CGO_ENABLED=0 $(GO) -C "$$module" build -trimpath -tags $(TOOL_TAGS) -ldflags=-s -o '$@' "$$($(GO) -C "$$module" list tool | grep "/$$name$$")"
+	@name='$(@F)'; TAGS=$(TOOL_TAGS) tools/tool.sh build "$${name%-v*}" '$@'
 
 .PHONY: etcd-binaries
 etcd-binaries: ## Build the etcd versions that the tests need.

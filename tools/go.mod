@@ -1,3 +1,5 @@
+// This module is separate because Prometheus requires newer versions of gRPC and of the cloud SDKs
+// than the ones that etcdops is built with.
 module github.com/etcdops/etcdops/tools
 
 go 1.26.7

@@ -37,7 +37,7 @@ const (
 func (c *cluster) startMonitoring() {
 	c.logf("starting prometheus-operator, Prometheus and Alertmanager")
 
-	module, err := exec.CommandContext(c.ctx, "go", "-C", "../../tools/prometheus-operator", "list", "-f", "{{.Module.Dir}}",
+	module, err := exec.CommandContext(c.ctx, "go", "-C", "../../tools/kubernetes", "list", "-f", "{{.Module.Dir}}",
 		"github.com/prometheus-operator/prometheus-operator/cmd/operator").Output()
 	c.check(err)
 

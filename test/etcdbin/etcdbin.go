@@ -36,16 +36,18 @@ var versionForm = regexp.MustCompile(`^3\.\d{1,3}\.\d{1,3}(` + SkewSuffix + `)?$
 // Versions returns the versions that the tests use, oldest first.
 func Versions() []string { return []string{"3.4.23", "3.5.35", "3.6.16", "3.7.3"} }
 
-// Path returns the file name of a program and builds it first if it is missing. The
-// version is one like 3.6.16 or 3.6.16-skew.
+// Path returns the path of a program, and builds the program first if it is missing. The
+// version has the form 3.6.16 or 3.6.16-skew.
 func Path(ctx context.Context, version, program string) (string, error) {
 	if !versionForm.MatchString(version) {
 		return "", fmt.Errorf("invalid etcd version %q", version)
 	}
-	tools, err := dir()
+
+	tools, err := toolsDir()
 	if err != nil {
 		return "", err
 	}
+
 	target := filepath.Join(tools, "etcd", version, program)
 	if _, err := os.Stat(target); err == nil {
 		return target, nil
@@ -53,6 +55,8 @@ func Path(ctx context.Context, version, program string) (string, error) {
 	if err := os.MkdirAll(filepath.Dir(target), 0o755); err != nil {
 		return "", err
 	}
+
+	// Test packages run in parallel, and may need the same program.
 	unlock, err := lock(ctx, filepath.Join(tools, "etcd", "."+version+".lock"))
 	if err != nil {
 		return "", fmt.Errorf("wait for etcd %s: %w", version, err)
@@ -61,29 +65,32 @@ func Path(ctx context.Context, version, program string) (string, error) {
 	if _, err := os.Stat(target); err == nil { // another process has built it
 		return target, nil
 	}
+
 	fmt.Fprintf(os.Stderr, "Building %s %s; this happens only once.\n", program, version)
 	work, err := os.MkdirTemp(filepath.Join(tools, "etcd"), ".work-")
 	if err != nil {
 		return "", err
 	}
 	defer os.RemoveAll(work)
+
 	build := buildProgram
 	if strings.HasPrefix(version, "3.4.") {
 		build = unpackProgram
 	}
-	made, err := build(ctx, work, version, program)
+	built, err := build(ctx, work, version, program)
 	if err != nil {
 		return "", fmt.Errorf("build %s %s: %w", program, version, err)
 	}
-	return target, os.Rename(made, target)
+	return target, os.Rename(built, target)
 }
 
-// dir is $ETCDOPS_TOOLS, or .tools in the repository that contains the working directory
+// toolsDir returns $ETCDOPS_TOOLS, or .tools in the repository that contains the working directory
 // or this program.
-func dir() (string, error) {
+func toolsDir() (string, error) {
 	if dir := os.Getenv("ETCDOPS_TOOLS"); dir != "" {
 		return filepath.Abs(dir)
 	}
+
 	working, err := os.Getwd()
 	if err != nil {
 		return "", err
@@ -92,6 +99,7 @@ func dir() (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	for _, dir := range []string{working, filepath.Dir(program)} {
 		for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 			text, _ := os.ReadFile(filepath.Join(dir, "go.mod"))
@@ -100,7 +108,7 @@ func dir() (string, error) {
 			}
 		}
 	}
-	return "", errors.New("not in a repository of etcdops: set $ETCDOPS_TOOLS")
+	return "", errors.New("not inside the etcdops repository: set $ETCDOPS_TOOLS")
 }
 
 // lock locks a file until unlock is called or the process ends.
@@ -109,11 +117,13 @@ func lock(ctx context.Context, name string) (unlock func(), err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for {
 		err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 		if err == nil {
 			return func() { file.Close() }, nil
 		}
+
 		select {
 		case <-ctx.Done():
 			file.Close()
@@ -124,13 +134,15 @@ func lock(ctx context.Context, name string) (unlock func(), err error) {
 }
 
 // buildProgram builds a program from its module. `go install` rejects modules with replace
-// directives, such as etcd's, so that a temporary module requires it.
+// directives, such as etcd's, so the program is built as a tool of a temporary module.
 func buildProgram(ctx context.Context, work, version, program string) (string, error) {
 	release := strings.TrimSuffix(version, SkewSuffix)
-	module, target := "go.etcd.io/etcd/"+program+"/v3", filepath.Join(work, program)
+	module := "go.etcd.io/etcd/" + program + "/v3"
 	if program == Etcd {
 		module = "go.etcd.io/etcd/server/v3"
 	}
+
+	target := filepath.Join(work, program)
 	build := []string{"go", "build", "-trimpath", "-o", target}
 	if version != release {
 		overlay, err := writeOverlay(ctx, work)
@@ -139,7 +151,13 @@ func buildProgram(ctx context.Context, work, version, program string) (string, e
 		}
 		build = append(build, "-overlay", overlay)
 	}
-	for _, step := range [][]string{{"go", "mod", "init", "w"}, {"go", "get", "-tool", module + "@v" + release}, append(build, module)} {
+
+	steps := [][]string{
+		{"go", "mod", "init", "w"},
+		{"go", "get", "-tool", module + "@v" + release},
+		append(build, module),
+	}
+	for _, step := range steps {
 		if _, err := run(ctx, work, step...); err != nil {
 			return "", err
 		}
@@ -147,14 +165,15 @@ func buildProgram(ctx context.Context, work, version, program string) (string, e
 	return target, nil
 }
 
-// unpackProgram takes a program of etcd 3.4 out of Debian's package, without installing
-// it. 3.4 has no modules to build it from.
+// unpackProgram extracts an etcd 3.4 program from Debian's package, without installing the
+// package. etcd 3.4 was not published as Go modules.
 func unpackProgram(ctx context.Context, work, version, program string) (string, error) {
 	name := "etcd-client"
 	if program == Etcd {
 		name = "etcd-server"
 	}
-	// apt as root drops privileges, and cannot write to this directory then.
+
+	// By default, apt drops root privileges and is then unable to write to this directory.
 	download := []string{"apt-get", "-q", "-o", "APT::Sandbox::User=root", "download", name}
 	if _, err := run(ctx, work, download...); err != nil { // the package lists may be missing or too old
 		if _, update := run(ctx, work, "apt-get", "-q", "update"); update != nil {
@@ -164,10 +183,12 @@ func unpackProgram(ctx context.Context, work, version, program string) (string, 
 			return "", err
 		}
 	}
+
 	found, err := filepath.Glob(filepath.Join(work, name+"_"+version+"-*.deb"))
 	if err != nil || len(found) != 1 {
 		return "", fmt.Errorf("this distribution has no %s %s", name, version)
 	}
+
 	_, err = run(ctx, work, "dpkg", "-x", found[0], "root")
 	return filepath.Join(work, "root", "usr", "bin", program), err
 }
@@ -178,8 +199,9 @@ func run(ctx context.Context, dir string, command ...string) (string, error) {
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), "PWD="+dir, "GOFLAGS=-buildvcs=false", "GOWORK=off", "CGO_ENABLED=0",
 		"GOOS=", "GOARCH=", "GOEXPERIMENT=", "DEBIAN_FRONTEND=noninteractive")
+
 	output, err := cmd.Output()
-	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		err = fmt.Errorf("%w: %s", err, exit.Stderr)
 	}
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// Go programs read the clock without libc, so that a preloaded library cannot change it.
+// Go programs read the clock without libc, so a preloaded library cannot change it.
 // An overlay over the standard library's time.go can. It changes the wall clock only:
 // timers, deadlines and Since use the monotonic clock.
 const (
@@ -48,23 +48,28 @@ func writeOverlay(ctx context.Context, dir string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	original := filepath.Join(strings.TrimSpace(root), "src", "time", "time.go")
 	text, err := os.ReadFile(original)
 	if err != nil {
 		return "", err
 	}
+
 	const imports = "import (\n"
 	source := string(text)
 	if !strings.Contains(source, clockCall) || !strings.Contains(source, imports) {
-		return "", errors.New("unknown time.go of this Go version")
+		return "", errors.New("cannot patch time.go of this Go version")
 	}
+
 	source = strings.ReplaceAll(source, clockCall, clockPatch)
 	source = strings.Replace(source, imports, imports+"\t\"syscall\"\n", 1) + clockCode
+
 	patched := filepath.Join(dir, "time.go.patched")
 	overlay, err := json.Marshal(map[string]any{"Replace": map[string]string{original: patched}})
 	if err != nil {
 		return "", err
 	}
+
 	name := filepath.Join(dir, "overlay.json")
 	return name, errors.Join(os.WriteFile(patched, []byte(source), 0o644), os.WriteFile(name, overlay, 0o644))
 }

@@ -7,11 +7,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"os"
 	"os/exec"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -298,35 +296,35 @@ func (e *NoToolError) Error() string {
 	return fmt.Sprintf("no %s at %s: run make tools", e.Name, e.File)
 }
 
-// Tool returns the file name of a tool that `make tools` builds, in the version that
-// tools/go.mod or tools/NAME/go.mod pins.
+// Tool returns the path of a tool that make has built, in its pinned version. The error is a
+// *NoToolError if it has not been built.
 func Tool(root, name string) (string, error) {
-	mod, err := os.ReadFile(filepath.Join(root, "tools", name, "go.mod"))
-	if errors.Is(err, fs.ErrNotExist) {
-		mod, err = os.ReadFile(filepath.Join(root, "tools", "go.mod"))
-	}
+	version, err := pinnedVersion(root, name)
 	if err != nil {
 		return "", err
 	}
-	var tool, version string
-	for line := range strings.Lines(string(mod)) {
-		words := strings.Fields(strings.TrimPrefix(line, "tool "))
-		switch {
-		case len(words) == 1 && path.Base(words[0]) == name:
-			tool = words[0]
-		case len(words) > 1 && version == "" && strings.HasPrefix(tool+"/", words[0]+"/"):
-			version = words[1]
-		}
-	}
+
 	dir := cmp.Or(os.Getenv("ETCDOPS_TOOLS"), filepath.Join(root, ".tools"))
 	file, err := filepath.Abs(filepath.Join(dir, "bin", name+"-"+version))
 	if err != nil {
 		return "", err
 	}
+
 	if _, err := os.Stat(file); err != nil {
-		return "", &NoToolError{name, file}
+		return "", &NoToolError{Name: name, File: file}
 	}
 	return file, nil
+}
+
+// pinnedVersion returns the version of a tool, as the Makefile determines it.
+func pinnedVersion(root, name string) (string, error) {
+	script := filepath.Join(root, "tools", "tool.sh")
+
+	output, err := exec.CommandContext(context.Background(), script, "version", name).CombinedOutput()
+	if err != nil {
+		return "", fmt.Errorf("%s: %w: %s", script, err, output)
+	}
+	return strings.TrimSpace(string(output)), nil
 }
 
 // Render renders the mixin into dir, with knobs for config.libsonnet.

@@ -33,22 +33,29 @@ func main() {
 	if len(os.Args) != 4 {
 		log.Fatal("usage: image DIR VERSION TIME")
 	}
-	dir, version := os.Args[1], os.Args[2]
+
+	dir := os.Args[1]
+	version := os.Args[2]
 	seconds, err := strconv.ParseInt(os.Args[3], 10, 64)
 	must(err)
+
 	files, err := filepath.Glob(filepath.Join(dir, "linux_*", "*"))
 	must(err)
+
 	indexes := map[string]v1.ImageIndex{}
 	for _, file := range files {
-		program, arch := filepath.Base(file), strings.TrimPrefix(filepath.Base(filepath.Dir(file)), "linux_")
+		program := filepath.Base(file)
+		arch := strings.TrimPrefix(filepath.Base(filepath.Dir(file)), "linux_")
 		if indexes[program] == nil {
 			indexes[program] = mutate.IndexMediaType(empty.Index, types.OCIImageIndex)
 		}
+
 		indexes[program] = mutate.AppendManifests(indexes[program], mutate.IndexAddendum{
 			Add:        image(file, program, arch, version, time.Unix(seconds, 0).UTC()),
 			Descriptor: v1.Descriptor{Platform: &v1.Platform{OS: "linux", Architecture: arch}},
 		})
 	}
+
 	for program, index := range indexes {
 		path, err := layout.Write(filepath.Join(dir, "images", program), empty.Index)
 		must(err)
@@ -59,14 +66,17 @@ func main() {
 	}
 }
 
-// image is the image for one architecture.
+// image builds the image of a program for one architecture.
 func image(file, program, arch, version string, created time.Time) v1.Image {
 	binary, err := os.ReadFile(file)
 	must(err)
-	var certificates, content bytes.Buffer
+
+	var certificates bytes.Buffer
 	for root := range bundle.Roots() {
 		must(pem.Encode(&certificates, &pem.Block{Type: "CERTIFICATE", Bytes: root.Certificate}))
 	}
+
+	var content bytes.Buffer
 	archive := tar.NewWriter(&content)
 	add := func(name string, mode int64, text []byte) {
 		err := archive.WriteHeader(&tar.Header{Name: name, Mode: mode, Size: int64(len(text)), ModTime: created})
@@ -76,6 +86,7 @@ func image(file, program, arch, version string, created time.Time) v1.Image {
 	add("bin/"+program, 0o755, binary)
 	add("etc/ssl/certs/ca-certificates.crt", 0o644, certificates.Bytes())
 	must(archive.Close())
+
 	layer, err := tarball.LayerFromOpener(func() (io.ReadCloser, error) {
 		return io.NopCloser(bytes.NewReader(content.Bytes())), nil
 	}, tarball.WithMediaType(types.OCILayer))
@@ -83,7 +94,10 @@ func image(file, program, arch, version string, created time.Time) v1.Image {
 
 	image := mutate.ConfigMediaType(mutate.MediaType(empty.Image, types.OCIManifestSchema1), types.OCIConfigJSON)
 	image, err = mutate.ConfigFile(image, &v1.ConfigFile{
-		OS: "linux", Architecture: arch, Created: v1.Time{Time: created}, RootFS: v1.RootFS{Type: "layers"},
+		OS:           "linux",
+		Architecture: arch,
+		Created:      v1.Time{Time: created},
+		RootFS:       v1.RootFS{Type: "layers"},
 		Config: v1.Config{
 			User:       "65532:65532",
 			Entrypoint: []string{"/bin/" + program},
@@ -97,6 +111,7 @@ func image(file, program, arch, version string, created time.Time) v1.Image {
 		},
 	})
 	must(err)
+
 	image, err = mutate.Append(image, mutate.Addendum{Layer: layer, History: v1.History{Created: v1.Time{Time: created}}})
 	must(err)
 	return image

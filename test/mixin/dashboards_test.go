@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package tests
+package mixin
 
 import (
 	"slices"
@@ -17,21 +17,25 @@ import (
 )
 
 type dashboard struct {
-	UID, Title, Description string
-	Annotations             struct{ List []struct{ Expr string } }
-	Templating              struct{ List []struct{ Name string } }
-	Panels                  []panel
+	UID         string
+	Title       string
+	Description string
+	Annotations struct{ List []struct{ Expr string } }
+	Templating  struct{ List []struct{ Name string } }
+	Panels      []panel
 }
 
 type panel struct {
-	ID                       int
-	Type, Title, Description string
-	Datasource               struct{ UID string }
-	GridPos                  struct{ Y, H int }
-	Targets                  []struct{ Expr, LegendFormat, Interval string }
-	Options                  struct{ Legend struct{ SortBy string } }
-	Panels                   []panel // of a collapsed row
-	FieldConfig              struct {
+	ID          int
+	Type        string
+	Title       string
+	Description string
+	Datasource  struct{ UID string }
+	GridPos     struct{ Y, H int }
+	Targets     []struct{ Expr, LegendFormat, Interval string }
+	Options     struct{ Legend struct{ SortBy string } }
+	Panels      []panel // of a collapsed row
+	FieldConfig struct {
 		Defaults struct {
 			Unit, NoValue string
 			Color         struct{ Mode string }
@@ -42,7 +46,8 @@ type panel struct {
 // panels returns all rows and panels, also those in collapsed rows.
 func (d dashboard) panels() (all []panel) {
 	for _, p := range d.Panels {
-		all = append(append(all, p), p.Panels...)
+		all = append(all, p)
+		all = append(all, p.Panels...)
 	}
 	return all
 }
@@ -63,7 +68,7 @@ func TestStrictDecoding(t *testing.T) {
 				t.Error(err)
 			}
 
-			// The SDK accepts anything in a kind of panel or query that it does not know.
+			// The SDK accepts anything in a panel or query of an unregistered type.
 			for _, field := range []string{"legendFormat", "sortDesc", "cellHeight", "mergeValues", "graphMode", "drawStyle"} {
 				misspelled := strings.ReplaceAll(text, field, "misspelled")
 				if misspelled != text && decodeStrictly(misspelled) == nil {
@@ -85,8 +90,8 @@ func decodeStrictly(text string) error {
 }
 
 func TestDashboards(t *testing.T) {
-	m, _ := render(t, "import 'mixin/mixin.libsonnet'")
-	names := exported(t, m)
+	m := render(t, defaultMixin)
+	queries := newQueryChecker(t, m)
 	checkSummary(t, m.GrafanaDashboards["etcdops-details.json"])
 
 	for file, d := range m.GrafanaDashboards {
@@ -97,20 +102,20 @@ func TestDashboards(t *testing.T) {
 			t.Errorf("%s: variables %v", file, v)
 		}
 		for _, a := range d.Annotations.List {
-			checkExpr(t, names, a.Expr)
+			queries.check(t, a.Expr)
 		}
 
 		ids := map[int]bool{}
 		for _, p := range d.panels() {
 			t.Run(file+"/"+p.Title, func(t *testing.T) {
 				if ids[p.ID] {
-					t.Error("another panel has the same id")
+					t.Error("another panel has the same ID")
 				}
 				ids[p.ID] = true
 
 				if p.Type != "row" {
 					checkPanel(t, p)
-					checkQueries(t, names, p)
+					checkTargets(t, queries, p)
 				}
 			})
 		}
@@ -140,7 +145,7 @@ func checkPanel(t *testing.T, p panel) {
 		t.Errorf("datasource %q, %+v, %d queries", p.Datasource.UID, defaults, len(p.Targets))
 	}
 
-	// An unknown color mode breaks the panel. Grafana 10 knows these.
+	// An unknown color mode breaks the panel. These exist in Grafana 10.
 	portable := []string{"fixed", "thresholds", "palette-classic"}
 	if !slices.Contains(portable, defaults.Color.Mode) {
 		t.Errorf("color mode %q, want one of %v", defaults.Color.Mode, portable)
@@ -151,10 +156,10 @@ func checkPanel(t *testing.T, p panel) {
 	}
 }
 
-func checkQueries(t *testing.T, names map[string]bool, p panel) {
+func checkTargets(t *testing.T, queries queryChecker, p panel) {
 	t.Helper()
 	for _, target := range p.Targets {
-		checkExpr(t, names, target.Expr)
+		queries.check(t, target.Expr)
 
 		legend := target.LegendFormat
 		if p.Type == "timeseries" && legend == p.Title {

@@ -1,0 +1,207 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package mixin
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// TestRules checks every rule, and the runbook and the panel of every alert.
+func TestRules(t *testing.T) {
+	m := render(t, defaultMixin)
+	queries := newQueryChecker(t, m)
+
+	var panelDescriptions strings.Builder
+	for _, d := range m.GrafanaDashboards {
+		for _, p := range d.panels() {
+			panelDescriptions.WriteString(p.Description)
+		}
+	}
+
+	runbooks := map[string]bool{"README.md": true}
+	for _, r := range m.rules() {
+		t.Run(r.Alert+r.Record+" "+r.Labels["severity"]+r.Labels["reason"], func(t *testing.T) {
+			queries.check(t, r.Expr)
+			checkExpression(t, r.Expr)
+			if r.Alert == "" {
+				return
+			}
+
+			checkAnnotations(t, r)
+			checkRunbook(t, r)
+			runbooks[r.Alert+".md"] = true
+
+			if !strings.Contains(panelDescriptions.String(), r.Alert) {
+				t.Error("no panel mentions the alert")
+			}
+		})
+	}
+
+	files, err := os.ReadDir(filepath.Join(root, "docs", "runbooks"))
+	must(t, err)
+	for _, file := range files {
+		if !runbooks[file.Name()] {
+			t.Errorf("docs/runbooks/%s has no alert", file.Name())
+		}
+	}
+}
+
+func checkExpression(t *testing.T, expr string) {
+	t.Helper()
+	for line := range strings.Lines(expr) {
+		if len(line) > 240 {
+			t.Errorf("the line is too long to read:\n%s", line)
+		}
+	}
+
+	aggregation := regexp.MustCompile(`\bby \(([^)]*)\)`)
+	for _, match := range aggregation.FindAllStringSubmatch(expr, -1) {
+		labels := match[1]
+		keepsCluster := strings.HasPrefix(labels, "cluster") || strings.HasPrefix(labels, "resolved_cluster")
+		if !keepsCluster {
+			t.Errorf("the cluster label is lost in %s", expr)
+		}
+	}
+}
+
+func checkAnnotations(t *testing.T, alert rule) {
+	t.Helper()
+	sentenceWithoutTemplate := regexp.MustCompile(`^([A-Z]|etcd )[^{}]{9,}\.$`)
+
+	if summary := alert.Annotations["summary"]; !sentenceWithoutTemplate.MatchString(summary) {
+		t.Errorf("the summary is not a fixed sentence: %q", summary)
+	}
+
+	description := alert.Annotations["description"]
+	if !strings.Contains(description, "$labels.cluster ") || !strings.HasSuffix(description, ".") {
+		t.Errorf("the description does not name the cluster, or is not a sentence: %q", description)
+	}
+
+	if url := alert.Annotations["runbook_url"]; !strings.HasSuffix(url, "/docs/runbooks/"+alert.Alert+".md") {
+		t.Errorf("runbook_url is %q", url)
+	}
+}
+
+func checkRunbook(t *testing.T, alert rule) {
+	t.Helper()
+	file := alert.Alert + ".md"
+	runbook := read(t, "docs", "runbooks", file)
+
+	if !strings.HasPrefix(runbook, "# "+alert.Alert+"\n") {
+		t.Error("the title of the runbook is not the name of the alert")
+	}
+	for _, heading := range []string{"Meaning", "Impact", "Diagnosis", "Mitigation", "Automated action"} {
+		if !regexp.MustCompile(`(?m)^## ` + heading + `\n\n[^#]`).MatchString(runbook) {
+			t.Errorf("the runbook has no text below %q", heading)
+		}
+	}
+
+	// test/operations causes the fault with this block, and then runs the runbook's commands.
+	if alert.Labels["severity"] == "critical" && !strings.Contains(runbook, "<!-- lab\n") {
+		t.Error("the runbook has no block that causes the fault")
+	}
+
+	if !strings.Contains(read(t, "docs", "runbooks", "README.md"), "]("+file+")") {
+		t.Error("docs/runbooks/README.md does not link to the runbook")
+	}
+}
+
+// TestEtcdSelector checks that the rules use the configured selector for the metrics that every Go
+// program exports. With a fixed job name, EtcdMemoryHigh was silent for all other names.
+func TestEtcdSelector(t *testing.T) {
+	m := render(t, `(import 'mixin/mixin.libsonnet') { _config+:: { etcdSelector: 'job="store"' } }`)
+	processMetric := regexp.MustCompile(`\b(?:go|process)_\w+(\{[^}]*\})?`)
+
+	var found int
+	for _, r := range m.rules() {
+		for _, match := range processMetric.FindAllStringSubmatch(r.Expr, -1) {
+			found++
+			if match[1] != `{job="store"}` {
+				t.Errorf("%s%s reads %s", r.Alert, r.Record, match[0])
+			}
+		}
+	}
+
+	if found == 0 {
+		t.Error("no rule reads a go_ or process_ metric")
+	}
+}
+
+// TestConfig changes settings of mixin/config.libsonnet.
+func TestConfig(t *testing.T) {
+	m := render(t, `(import 'mixin/mixin.libsonnet') { _config+:: {
+		clusterLabel: 'etcd_cluster',
+		exporterSelector: 'job="a",env="b"',
+		etcdSelector: 'job=~"etcd|kube-etcd"',
+		remediatorSelector: 'job="c"',
+		namespace: 'monitoring',
+		alertLabels: { team: 'platform' },
+		mirrors: [{ source: 'prod', mirror: 'standby' }],
+		memoryLimitBytes: 8 * 1024 * 1024 * 1024,
+		runbookURLPattern: 'https://wiki.example/%s',
+		groups+: { performance: false },
+	} }`)
+
+	defaultLabel := regexp.MustCompile(`\b(by|on|ignoring|group_left) ?\([^)]*\bcluster\b|[^-]\bcluster(=~|!=|=\\")|\$labels\.cluster\b`)
+	if use := defaultLabel.FindString(m.json); use != "" {
+		t.Errorf("the cluster label still has its default name in %q", use)
+	}
+
+	for _, group := range m.PrometheusAlerts.Groups {
+		if group.Name == "etcdops-performance" && len(group.Rules) > 0 {
+			t.Error("the disabled group still has rules")
+		}
+	}
+
+	queries := newQueryChecker(t, m)
+	for _, r := range m.rules() {
+		if _, err := queries.parse(r.Expr); err != nil {
+			t.Errorf("%s%s: %v\n%s", r.Alert, r.Record, err, r.Expr)
+		}
+		if r.Alert == "" {
+			continue
+		}
+
+		if r.Labels["team"] != "platform" || r.Labels["namespace"] != "monitoring" {
+			t.Errorf("%s has the labels %v", r.Alert, r.Labels)
+		}
+		if url := r.Annotations["runbook_url"]; url != "https://wiki.example/"+r.Alert {
+			t.Errorf("%s has the runbook %s", r.Alert, url)
+		}
+	}
+
+	hasQuorumAlert := slices.ContainsFunc(m.rules(), func(r rule) bool { return r.Alert == "EtcdQuorumLost" })
+	if len(m.GrafanaDashboards) != 3 || !hasQuorumAlert {
+		t.Errorf("got %d dashboards and %d rules", len(m.GrafanaDashboards), len(m.rules()))
+	}
+}
+
+// TestReadmeExample renders the example in mixin/README.md.
+func TestReadmeExample(t *testing.T) {
+	_, rest, _ := strings.Cut(read(t, "mixin", "README.md"), "```jsonnet\n")
+	example, _, found := strings.Cut(rest, "```")
+	if !found {
+		t.Fatal("mixin/README.md has no example")
+	}
+
+	render(t, example)
+}
+
+// TestLongRanges checks that only groups with their own interval read more than an hour of samples.
+func TestLongRanges(t *testing.T) {
+	m := render(t, defaultMixin)
+	longRange := regexp.MustCompile(`\[(\d+[dwy]|[2-9]h|\d\d+h)`)
+
+	for _, group := range m.PrometheusAlerts.Groups {
+		for _, r := range group.Rules {
+			if group.Interval == "" && longRange.MatchString(r.Expr) {
+				t.Errorf("%s%s belongs in rules/history.libsonnet:\n%s", r.Alert, r.Record, r.Expr)
+			}
+		}
+	}
+}
