@@ -21,29 +21,32 @@ import (
 	"github.com/etcdops/etcdops/cmd/etcd_remediator/app"
 )
 
-// checkConfig is the command check-config.
+// checkConfig runs the check-config command.
 func (f *flags) checkConfig(ctx context.Context, stdout, stderr io.Writer) int {
-	v, err := app.Check(f.options.ConfigFile)
+	cfg, err := app.Check(f.options.ConfigFile)
 	if err != nil {
 		fmt.Fprintln(stderr, err)
 		return app.ExitUsage
 	}
-	problems, err := app.Preflight(ctx, v, f.options.Logger)
+
+	problems, err := app.Preflight(ctx, cfg, f.options.Logger)
 	if err != nil {
 		problems = append(problems, err.Error())
 	}
-	for _, warning := range slices.Concat(v.Warnings, problems) {
+	for _, warning := range slices.Concat(cfg.Warnings, problems) {
 		fmt.Fprintln(stdout, "warning:", warning)
 	}
+
 	fmt.Fprintf(stdout, "the configuration is valid: %s, %s\n",
-		english.Plural(len(v.Clusters), "cluster", ""), english.Plural(len(v.Remediation.Policies), "policy", "policies"))
+		english.Plural(len(cfg.Clusters), "cluster", ""),
+		english.Plural(len(cfg.Remediation.Policies), "policy", "policies"))
 	return app.ExitDone
 }
 
-// serve is the command serve.
+// serve runs the serve command.
 func (f *flags) serve(ctx context.Context, stderr io.Writer) int {
-	// With many clusters, a scrape briefly needs half as much memory again as everything else. By
-	// default the heap could then grow to twice the sum.
+	// With many clusters, a scrape briefly raises memory usage by about 50%. With the default GOGC,
+	// the heap could then grow to twice that peak.
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(50)
 	}
@@ -63,7 +66,7 @@ func (f *flags) serve(ctx context.Context, stderr io.Writer) int {
 	}
 }
 
-// setPaused runs the commands pause and resume.
+// setPaused runs the pause and resume commands.
 func (f *flags) setPaused(ctx context.Context, stdout, stderr io.Writer) int {
 	result, err := app.SetPaused(ctx, f.options.ConfigFile, f.command == pauseCommand)
 	if err == nil {
@@ -78,15 +81,20 @@ func (f *flags) setPaused(ctx context.Context, stdout, stderr io.Writer) int {
 	return app.ExitFailed
 }
 
-// manual runs the commands plan, run and approve.
+// manual runs the plan, run and approve commands.
 func (f *flags) manual(ctx context.Context, stdin *os.File, stdout, stderr io.Writer) int {
 	c := f.request
-	c.ConfigFile, c.Approve, c.Plan, c.JSON = f.options.ConfigFile, f.runID, f.command == planCommand, f.output == "json"
+	c.ConfigFile = f.options.ConfigFile
+	c.Plan = f.command == planCommand
+	c.JSON = f.output == "json"
 	c.WaitSeconds = int(math.Ceil(f.wait.Seconds()))
-	c.Stdout, c.Stderr, c.Logger = stdout, stderr, f.options.Logger
+	c.Stdout = stdout
+	c.Stderr = stderr
+	c.Logger = f.options.Logger
 	if file, ok := stderr.(*os.File); ok {
 		c.Terminal = term.IsTerminal(int(file.Fd()))
 	}
+
 	if f.command == runCommand && !f.yes {
 		if !term.IsTerminal(int(stdin.Fd())) {
 			fmt.Fprintln(stderr, "etcd_remediator: cannot ask for confirmation without a terminal: use --yes")
@@ -94,20 +102,23 @@ func (f *flags) manual(ctx context.Context, stdin *os.File, stdout, stderr io.Wr
 		}
 		c.Confirm = func(question string) bool { return confirm(ctx, stdin, stderr, question) }
 	}
+
 	return c.Run(ctx)
 }
 
-// confirm asks on the terminal. Ctrl-C cancels ctx and counts as no.
+// confirm asks a yes-or-no question on the terminal. Ctrl-C cancels ctx and counts as no.
 func confirm(ctx context.Context, stdin io.Reader, stderr io.Writer, question string) bool {
 	fmt.Fprint(stderr, question)
+
 	answer := make(chan string, 1)
 	go func() { // a read from a terminal cannot be interrupted
 		line, _ := bufio.NewReader(stdin).ReadString('\n')
 		answer <- strings.TrimSpace(line)
 	}()
+
 	select {
-	case said := <-answer:
-		return strings.EqualFold(said, "y") || strings.EqualFold(said, "yes")
+	case text := <-answer:
+		return strings.EqualFold(text, "y") || strings.EqualFold(text, "yes")
 	case <-ctx.Done():
 		fmt.Fprintln(stderr)
 		return false

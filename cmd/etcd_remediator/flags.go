@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -20,15 +21,22 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-const help = `Defragments, compacts, deletes old Kubernetes events, disarms alarms, takes snapshots and recovers from NOSPACE, when an Alertmanager alert fires (serve) or manually (run). Safety checks run before each step. serve runs in dry-run mode by default.
+const help = `Maintains etcd clusters, either when an Alertmanager alert fires (serve) or manually (run). ` +
+	`It can defragment members, compact history, delete old Kubernetes events, disarm the NOSPACE alarm, ` +
+	`take snapshots and recover a full database. Safety checks (guards) run before each step. ` +
+	`The serve command runs in dry-run mode by default.
 
-If etcd answers "mvcc: database space exceeded", run this on a control plane node: sudo etcd_remediator run recover_space
+If etcd returns "mvcc: database space exceeded", run this on a control plane node:
 
-If etcd has lost its quorum, do not restart the members that still run. First save their data: sudo etcd_remediator run snapshot
+  sudo etcd_remediator run recover_space
 
-Exit status: 0 done, or nothing to do; 1 failed; 2 invalid usage or configuration; 3 refused by a safety check.`
+If etcd has lost its quorum, do not restart the members that are still running. Save their data first:
 
-// The commands.
+  sudo etcd_remediator run snapshot
+
+Exit status: 0 done or nothing to do, 1 failed, 2 invalid usage or configuration, 3 refused by a guard.`
+
+// Command names.
 const (
 	serveCommand   = "serve"
 	runCommand     = "run"
@@ -39,89 +47,120 @@ const (
 	checkCommand   = "check-config"
 )
 
-// flags are the command line of etcd_remediator.
+// flags holds the parsed command line.
 type flags struct {
-	app     *kingpin.Application
-	options app.Options
-	request app.Command
-	runID   string
-	output  string
-	yes     bool
-	wait    time.Duration
-	level   string
-	format  string
-	command string
-	done    bool // --help or --version was printed
-	stderr  io.Writer
+	app    *kingpin.Application
+	stderr io.Writer
 
-	fileGiven   bool
-	clusterFlag string // one that was set and cannot be used with --config.file
+	command   string
+	options   app.Options
+	request   app.Command
+	output    string
+	yes       bool
+	wait      time.Duration
+	logLevel  string
+	logFormat string
+
+	printedInfo   bool   // the help or the version was printed
+	configFileSet bool   // --config.file was given, possibly with an empty value
+	clusterFlag   string // name of a flag that was given and conflicts with --config.file
 }
 
 func newFlags(stdout, stderr io.Writer) *flags {
 	f := &flags{app: kingpin.New("etcd_remediator", help), stderr: stderr}
-	f.app.UsageWriter(stdout).ErrorWriter(stderr)
-	f.app.Terminate(func(int) { // kingpin continues, and would print its help again
-		f.done = true
-		f.app.UsageWriter(io.Discard)
-	})
-	f.app.Version(version.Print("etcd_remediator"))
-	f.app.HelpFlag.Short('h')
-	f.app.Flag("config.file", "YAML file with clusters and remediation. Without it, plan and run use the --etcd.* flags, the ETCDCTL_* variables, or the files of kubeadm, k3s or RKE2.").
-		PlaceHolder("FILE").IsSetByUser(&f.fileGiven).StringVar(&f.options.ConfigFile)
-	f.app.Flag("log.level", "Only log messages with the given severity or above: debug, info, warn or error. (default: info for serve, else warn)").
-		PlaceHolder("LEVEL").SetValue(cli.Word("--log.level", &f.level, "debug", "info", "warn", "error"))
-	f.app.Flag("log.format", "Format of log lines: logfmt or json.").Default("logfmt").SetValue(cli.Word("--log.format", &f.format, "logfmt", "json"))
-	f.serveFlags()
-	f.manualFlags()
-	f.app.Command(pauseCommand, "Pause the serve on this host: runs stop after their current step, and none starts until resume, also after a restart.")
-	f.app.Command(resumeCommand, "End the pause of the serve on this host, and close its circuit breakers.")
-	f.app.Command(checkCommand, "Validate the configuration, and exit 0 or 2. Warn of what would refuse each policy when it is needed.")
-	return f
-}
-
-func (f *flags) serveFlags() {
-	c := f.app.Command(serveCommand, "Serve Alertmanager's webhook.")
-	c.Flag("mode", "Limit of every policy's mode: plan is a dry run, approve waits 30m for an approval, enforce acts.").
-		Default("plan").SetValue(cli.Word("--mode", &f.options.Mode, "plan", "approve", "enforce"))
-	c.Flag("web.allow-unauthenticated", "Serve without authentication: everybody who can reach the port can start a run. (default: off)").
-		BoolVar(&f.options.AllowUnauthenticated)
-	f.options.Web = kingpinflag.AddFlags(c, "127.0.0.1:10380")
-}
-
-func (f *flags) manualFlags() {
 	f.request.Overrides = &config.Overrides{}
 	f.request.Etcd = config.Default[config.Cluster]()
 	f.request.Etcd.Discover = true
 
-	for _, command := range []struct{ name, help string }{
-		{planCommand, "Dry run: print the most that a run would do, and the result of each safety check."},
-		{runCommand, "Run an action now, after a confirmation of its plan."},
-	} {
-		c := f.app.Command(command.name, command.help)
-		c.Arg("ACTION", "defrag, compact, prune_events, disarm, snapshot or recover_space.").Required().
-			SetValue(cli.Word("ACTION", &f.request.Action, config.Actions...))
-		c.Flag("cluster", "Name of the cluster. (default: the only one)").PlaceHolder("NAME").StringVar(&f.request.Cluster)
-		c.Flag("policy", "Policy with the parameters. (default: the first one with the action that allows the cluster, else the action's defaults)").
-			PlaceHolder("NAME").StringVar(&f.request.Policy)
-		c.Flag("output", "Output format: text or json.").Default("text").SetValue(cli.Word("--output", &f.output, "text", "json"))
-		c.Flag("ignore-cooldown", "Ignore the policy's cooldown. This is recorded. (default: off)").BoolVar(&f.request.IgnoreCooldown)
-		wait := "20s"
-		if command.name == runCommand {
-			wait = "15m"
-			c.Flag("yes", "Do not ask before acting. This accepts no risk, such as unknown disk space. (default: off)").BoolVar(&f.yes)
-		}
-		c.Flag("wait", "How long to wait for safety checks that pass with time, such as stable.").Default(wait).
-			SetValue(cli.Duration("--wait", &f.wait))
+	f.app.UsageWriter(stdout).ErrorWriter(stderr)
+	f.app.Version(version.Print("etcd_remediator"))
+	f.app.HelpFlag.Short('h')
 
-		policyFlags(c, f.request.Overrides)
-		f.clusterFlags(c)
-	}
-	c := f.app.Command(approveCommand, "Approve a run that waits for it. The run does no more than its plan.")
-	c.Arg("RUN_ID", "Id of the run, as /api/v1/runs shows it.").Required().StringVar(&f.runID)
+	// If Terminate returns, kingpin continues parsing and would print its help a second time.
+	f.app.Terminate(func(int) {
+		f.printedInfo = true
+		f.app.UsageWriter(io.Discard)
+	})
+
+	f.globalFlags()
+	f.serveFlags()
+	f.manualFlags(f.app.Command(planCommand,
+		"Show the most that an action would do and the result of each guard, without changing anything."))
+	f.manualFlags(f.app.Command(runCommand,
+		"Show the plan for an action, ask for confirmation, and run it."))
+
+	approve := f.app.Command(approveCommand,
+		"Approve a run that is awaiting approval. The run never does more than its plan.")
+	approve.Arg("RUN_ID", "ID of the run, as shown on the status page and by /api/v1/runs.").
+		Required().StringVar(&f.request.Approve)
+
+	f.app.Command(pauseCommand,
+		"Pause the serve process on this host. Runs stop after their current step, "+
+			"and no new runs start until you resume it. The pause persists across restarts.")
+	f.app.Command(resumeCommand,
+		"Resume the serve process on this host and reset its circuit breakers.")
+	f.app.Command(checkCommand,
+		"Validate the configuration file, and warn about policies that a guard would refuse. "+
+			"Exits with status 2 if the file is invalid.")
+	return f
 }
 
-// clusterFlags declares the flags that replace the configuration file.
+func (f *flags) globalFlags() {
+	f.app.Flag("config.file",
+		"Path to the YAML configuration file. Without it, plan and run find etcd through the --etcd.* flags, "+
+			"the ETCDCTL_* environment variables, or the files of a kubeadm, k3s or RKE2 node.").
+		PlaceHolder("FILE").IsSetByUser(&f.configFileSet).StringVar(&f.options.ConfigFile)
+	f.app.Flag("log.level",
+		"Only log messages with the given severity or above: debug, info, warn or error. "+
+			"(default: info for serve, warn for other commands)").
+		PlaceHolder("LEVEL").SetValue(cli.Word("--log.level", &f.logLevel, "debug", "info", "warn", "error"))
+	f.app.Flag("log.format", "Output format of log messages: logfmt or json.").
+		Default("logfmt").SetValue(cli.Word("--log.format", &f.logFormat, "logfmt", "json"))
+}
+
+func (f *flags) serveFlags() {
+	c := f.app.Command(serveCommand, "Receive alerts from Alertmanager and run the policies that match them.")
+	c.Flag("mode",
+		"Most permissive mode that any policy may use: plan (dry runs only), "+
+			"approve (each run waits up to 30m for approval) or enforce (runs start automatically).").
+		Default("plan").SetValue(cli.Word("--mode", &f.options.Mode, "plan", "approve", "enforce"))
+	c.Flag("web.allow-unauthenticated",
+		"Allow serving without authentication. Anyone who can reach the port can then trigger a run. (default: off)").
+		BoolVar(&f.options.AllowUnauthenticated)
+	f.options.Web = kingpinflag.AddFlags(c, "127.0.0.1:10380")
+}
+
+// manualFlags declares the argument and the flags of the plan or run command.
+func (f *flags) manualFlags(c *kingpin.CmdClause) {
+	c.Arg("ACTION", "One of defrag, compact, prune_events, disarm, snapshot or recover_space.").
+		Required().SetValue(cli.Word("ACTION", &f.request.Action, config.Actions...))
+	c.Flag("cluster", "Name of the cluster. Required if more than one is configured.").
+		PlaceHolder("NAME").StringVar(&f.request.Cluster)
+	c.Flag("policy",
+		"Name of the policy whose settings to use. Flags such as --keep and --max-keys override it, "+
+			"and their defaults apply only where the policy has no value. "+
+			"(default: the first policy for this action and cluster, if any)").
+		PlaceHolder("NAME").StringVar(&f.request.Policy)
+	c.Flag("output", "Output format: text or json.").
+		Default("text").SetValue(cli.Word("--output", &f.output, "text", "json"))
+	c.Flag("ignore-cooldown", "Ignore the policy's cooldown. The override is recorded with the run. (default: off)").
+		BoolVar(&f.request.IgnoreCooldown)
+
+	defaultWait := "20s"
+	if c.FullCommand() == runCommand {
+		defaultWait = "15m"
+		c.Flag("yes",
+			"Do not ask for confirmation. This does not accept risks such as unknown free disk space. (default: off)").
+			BoolVar(&f.yes)
+	}
+	c.Flag("wait", "Maximum time to wait for guards that only refuse temporarily, such as the stable guard.").
+		Default(defaultWait).SetValue(cli.Duration("--wait", &f.wait))
+
+	policyFlags(c, f.request.Overrides)
+	f.clusterFlags(c)
+}
+
+// clusterFlags declares the flags that describe a cluster when there is no configuration file.
 func (f *flags) clusterFlags(c *kingpin.CmdClause) {
 	flag := func(name, help string) *kingpin.FlagClause {
 		return c.Flag(name, help).Action(func(*kingpin.ParseContext) error {
@@ -131,7 +170,9 @@ func (f *flags) clusterFlags(c *kingpin.CmdClause) {
 	}
 
 	etcdflags.Add(flag, &f.request.Etcd)
-	flag("backup.path", "Directory for the snapshot action and for --require-snapshot. (default: the working directory for the snapshot action, else none)").
+	flag("backup.path",
+		"Snapshot directory for the snapshot action and for --require-snapshot. "+
+			"(default: the working directory for the snapshot action, otherwise none)").
 		PlaceHolder("DIR").SetValue(cli.Value(f.setBackupPath))
 }
 
@@ -144,45 +185,47 @@ func (f *flags) setBackupPath(path string) error {
 	return nil
 }
 
-// parse reads the command line. Each error is one line.
+// parse parses and validates the command line. Its errors fit on one line.
 func (f *flags) parse(args []string) error {
 	var err error
 	f.command, err = f.app.Parse(args)
-	asked := slices.ContainsFunc(args, func(arg string) bool {
-		return slices.Contains([]string{"--help", "-h", "--help-long", "--help-man", "--version"}, arg)
-	})
 	switch {
-	case f.done && asked: // arguments may be missing
+	case f.printedInfo && slices.ContainsFunc(args, isInfoFlag): // required arguments may be missing
 		return nil
-	case f.done: // kingpin has printed its help
+	case f.printedInfo: // kingpin prints its help when there is no command
 		return errors.New("a command is required: serve, plan, run, approve, pause, resume or check-config")
 	case err != nil:
 		return err
 	}
-	level := f.level
-	if level == "" {
-		level = "info"
-		if f.command != serveCommand {
-			level = "warn" // the steps are printed
-		}
+
+	defaultLevel := "warn" // plan and run print their steps, so they do not need to log them
+	if f.command == serveCommand {
+		defaultLevel = "info"
 	}
-	f.options.Logger = cli.NewLogger(f.stderr, level, f.format)
+	f.options.Logger = cli.NewLogger(f.stderr, cmp.Or(f.logLevel, defaultLevel), f.logFormat)
 
 	hasFile := f.options.ConfigFile != ""
 	needsFile := f.command != planCommand && f.command != runCommand
+	needsStore := f.request.Action == config.ActionSnapshot && len(f.request.Etcd.Backups) == 0
+
 	switch {
 	case !hasFile && needsFile:
 		return errors.New("--config.file is required")
-	case !hasFile && f.fileGiven: // an unset shell variable must not select another cluster
+	case !hasFile && f.configFileSet: // an unset shell variable must not select another cluster
 		return errors.New("--config.file is empty")
 	case hasFile && f.clusterFlag != "":
 		return fmt.Errorf("--config.file cannot be used with --%s: set it in the file", f.clusterFlag)
-	case !hasFile && f.request.Action == config.ActionSnapshot && len(f.request.Etcd.Backups) == 0:
+	case !hasFile && needsStore:
 		dir, err := os.Getwd()
 		if err != nil {
-			return fmt.Errorf("the working directory is unknown: use --backup.path: %w", err)
+			return fmt.Errorf("cannot determine the working directory, so --backup.path is required: %w", err)
 		}
 		return f.setBackupPath(dir)
 	}
 	return nil
+}
+
+// isInfoFlag reports whether arg requests the help or the version.
+func isInfoFlag(arg string) bool {
+	return slices.Contains([]string{"--help", "-h", "--help-long", "--help-man", "--version"}, arg)
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Command etcd_remediator maintains etcd clusters, by hand or when an alert fires. It runs in
-// dry-run mode by default.
+// Command etcd_remediator maintains etcd clusters, either manually or when an alert fires. The
+// serve command runs in dry-run mode by default.
 package main
 
 import (
@@ -21,19 +21,20 @@ func main() {
 	os.Exit(run(os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
 }
 
-// run returns the exit status: 0 done or nothing to do, 1 failed, 2 invalid usage or
-// configuration, 3 refused by a guard.
+// run executes a command line and returns its exit status, which is one of the app.Exit constants.
 func run(args []string, stdin *os.File, stdout, stderr io.Writer) int {
 	flags := newFlags(stdout, stderr)
 	if err := flags.parse(args); err != nil {
 		fmt.Fprintf(stderr, "etcd_remediator: %v; see etcd_remediator --help\n", err)
 		return app.ExitUsage
 	}
-	if flags.done {
+	if flags.printedInfo {
 		return app.ExitDone
 	}
+
 	ctx, cancel := untilSignal(flags.options.Logger)
 	defer cancel()
+
 	switch flags.command {
 	case checkCommand:
 		return flags.checkConfig(ctx, stdout, stderr)
@@ -46,19 +47,23 @@ func run(args []string, stdin *os.File, stdout, stderr io.Writer) int {
 	}
 }
 
-// untilSignal returns a context that ends with the first SIGTERM or interrupt: runs stop
-// after the current step. The second one ends the program.
+// untilSignal returns a context that is canceled by the first SIGTERM or interrupt, which stops runs
+// after their current step. A second signal exits the process immediately.
 func untilSignal(logger *slog.Logger) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(context.Background())
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
+
 	go func() {
 		received := <-signals
-		logger.Warn("shutting down after the current step; send the signal again to exit now", "signal", received.String())
+		logger.Warn("shutting down after the current step; send the signal again to exit now",
+			"signal", received.String())
 		cancel()
+
 		<-signals
-		logger.Error("exiting during a step; its run is recorded as interrupted at the next start")
+		logger.Error("exiting during a step; the run will be recorded as interrupted at the next start")
 		os.Exit(app.ExitFailed)
 	}()
+
 	return ctx, cancel
 }

@@ -14,50 +14,63 @@ import (
 	"github.com/etcdops/etcdops/cmd/etcd_remediator/app"
 )
 
-// TestBadCommandLines: each is one line that names the fault, and exit status 2.
+// TestBadCommandLines checks that an invalid command line exits with status 2 and names the problem.
 func TestBadCommandLines(t *testing.T) {
 	broken := filepath.Join(t.TempDir(), "broken.yml")
-	if err := os.WriteFile(broken, []byte("clusters: []\nremediation: {policies: [{name: p, action: nothing}]}\n"), 0o600); err != nil {
+	text := "clusters: []\nremediation: {policies: [{name: p, action: nothing}]}\n"
+	if err := os.WriteFile(broken, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for args, want := range map[string]string{
-		"":                                 "command",
-		"--config.file=x":                  "command",
-		"serve":                            "--config.file is required",
-		"serve --config.file=":             "--config.file is required",
-		"serve --config.file=x --mode=act": "--mode",
-		"serve --config.file=x --nope":     "--nope",
-		"plan --config.file=x":             "ACTION",
-		"plan nothing --config.file=x":     "ACTION",
-		"run defrag --config.file=/nonexistent --yes":  "/nonexistent",
-		"run defrag --config.file=x --wait=5 --yes":    "--wait",
-		"run defrag --config.file=/nonexistent":        "--yes",
-		"approve --config.file=x":                      "RUN_ID",
-		"approve r --config.file=/nonexistent":         "/nonexistent",
-		"check-config --config.file=/nonexistent":      "/nonexistent",
-		"check-config --config.file=" + broken:         broken + ":2",
-		"serve --config.file=" + broken:                broken + ":2",
-		"serve --config.file=x --log.level=loud":       "--log.level",
-		"check-config --config.file=x --web.bogus=abc": "--web.bogus",
-	} {
+
+	stdin, err := os.Open(os.DevNull)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer stdin.Close()
+
+	tests := []struct {
+		args       string
+		want       string // in the error message
+		printsHelp bool
+	}{
+		{args: "", want: "command", printsHelp: true},
+		{args: "--config.file=x", want: "command", printsHelp: true},
+		{args: "serve", want: "--config.file is required"},
+		{args: "serve --config.file=", want: "--config.file is required"},
+		{args: "serve --config.file=x --mode=act", want: "--mode"},
+		{args: "serve --config.file=x --nope", want: "--nope"},
+		{args: "plan --config.file=x", want: "ACTION"},
+		{args: "plan nothing --config.file=x", want: "ACTION"},
+		{args: "run defrag --config.file=/nonexistent --yes", want: "/nonexistent"},
+		{args: "run defrag --config.file=x --wait=5 --yes", want: "--wait"},
+		{args: "run defrag --config.file=/nonexistent", want: "--yes"},
+		{args: "approve --config.file=x", want: "RUN_ID"},
+		{args: "approve r --config.file=/nonexistent", want: "/nonexistent"},
+		{args: "check-config --config.file=/nonexistent", want: "/nonexistent"},
+		{args: "check-config --config.file=" + broken, want: broken + ":2"},
+		{args: "serve --config.file=" + broken, want: broken + ":2"},
+		{args: "serve --config.file=x --log.level=loud", want: "--log.level"},
+		{args: "check-config --config.file=x --web.bogus=abc", want: "--web.bogus"},
+	}
+	for _, test := range tests {
 		var stdout, stderr bytes.Buffer
-		stdin, err := os.Open(os.DevNull)
-		if err != nil {
-			t.Fatal(err)
+		status := run(strings.Fields(test.args), stdin, &stdout, &stderr)
+
+		if status != app.ExitUsage {
+			t.Errorf("%q: exit status %d, want %d", test.args, status, app.ExitUsage)
 		}
-		if status := run(strings.Fields(args), stdin, &stdout, &stderr); status != app.ExitUsage {
-			t.Errorf("%q: exit status %d: %s", args, status, &stderr)
+		if !strings.Contains(stderr.String(), test.want) {
+			t.Errorf("%q: stderr is %q, want it to contain %q", test.args, &stderr, test.want)
 		}
-		if !strings.Contains(stderr.String(), want) || stdout.Len() > 0 && want != "command" {
-			t.Errorf("%q: %q\n%s", args, stderr.String(), &stdout)
+		if stdout.Len() > 0 && !test.printsHelp {
+			t.Errorf("%q: unexpected output:\n%s", test.args, &stdout)
 		}
-		_ = stdin.Close()
 	}
 }
 
-// TestHelp: for each command, without anything else given.
+// TestHelp checks that --help prints the usage once and needs no other arguments.
 func TestHelp(t *testing.T) {
-	for _, command := range []string{"", "serve", "plan", "run", "approve", "check-config"} {
+	for _, command := range []string{"", "serve", "plan", "run", "approve", "pause", "resume", "check-config"} {
 		var stdout, stderr bytes.Buffer
 		status := run(append(strings.Fields(command), "--help"), os.Stdin, &stdout, &stderr)
 		if status != 0 || stderr.Len() > 0 || strings.Count(stdout.String(), "usage: ") != 1 {
@@ -66,28 +79,46 @@ func TestHelp(t *testing.T) {
 	}
 }
 
-// TestConfirm: a person says yes or something else, or ends it with Ctrl-C.
+// TestConfirm checks that only an explicit yes confirms a run.
 func TestConfirm(t *testing.T) {
-	for said, want := range map[string]bool{"y\n": true, " YES \n": true, "n\n": false, "\n": false, "": false, "yes, but\n": false} {
+	tests := []struct {
+		input string
+		want  bool
+	}{
+		{input: "y\n", want: true},
+		{input: " YES \n", want: true},
+		{input: "n\n"},
+		{input: "\n"},
+		{input: ""},
+		{input: "yes, but\n"},
+	}
+	for _, test := range tests {
 		var stderr bytes.Buffer
-		if got := confirm(t.Context(), strings.NewReader(said), &stderr, "Do it?"); got != want || stderr.String() != "Do it?" {
-			t.Errorf("%q: %t, %q", said, got, &stderr)
+		if got := confirm(t.Context(), strings.NewReader(test.input), &stderr, "Do it?"); got != test.want {
+			t.Errorf("input %q: got %t, want %t", test.input, got, test.want)
+		}
+		if stderr.String() != "Do it?" {
+			t.Errorf("input %q: the prompt is %q", test.input, &stderr)
 		}
 	}
-	silent, end := io.Pipe()
-	defer end.Close()
+
+	silent, writer := io.Pipe()
+	defer writer.Close()
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if confirm(ctx, silent, io.Discard, "Do it?") {
-		t.Error("Ctrl-C is taken for a yes")
+		t.Error("Ctrl-C counted as yes")
 	}
 }
 
-// TestVersion: the version, and no help after it.
+// TestVersion checks that --version prints the version without the help.
 func TestVersion(t *testing.T) {
 	var stdout, stderr bytes.Buffer
 	status := run([]string{"--version"}, os.Stdin, &stdout, &stderr)
-	if text := stdout.String(); status != 0 || stderr.Len() > 0 || !strings.HasPrefix(text, "etcd_remediator, version") || strings.Contains(text, "usage: ") {
+
+	text := stdout.String()
+	onlyVersion := strings.HasPrefix(text, "etcd_remediator, version") && !strings.Contains(text, "usage: ")
+	if status != 0 || stderr.Len() > 0 || !onlyVersion {
 		t.Errorf("exit status %d\n%s\n%s", status, text, &stderr)
 	}
 }

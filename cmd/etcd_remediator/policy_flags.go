@@ -13,12 +13,13 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-// policyFlags declares the flags that override the policy for one run.
+// policyFlags declares the flags that override the policy for one run. The defaults in the help
+// texts apply when the policy does not set a value either.
 func policyFlags(c *kingpin.CmdClause, o *config.Overrides) {
 	duration := optional(c, "DURATION", config.ParseDuration)
 	maxAge := optional(c, "DURATION", parseMaxAge)
 	count := optional(c, "N", parseCount)
-	share := optional(c, "SHARE", parseShare)
+	fraction := optional(c, "FRACTION", parseFraction)
 	size := optional(c, "SIZE", config.ParseSize)
 	prefix := optional(c, "PREFIX", config.ParseEventsPrefix)
 	toggle := func(into **bool, name, help string) {
@@ -29,33 +30,65 @@ func policyFlags(c *kingpin.CmdClause, o *config.Overrides) {
 		}).BoolVar(value)
 	}
 
-	toggle(&o.PruneEvents, "prune-events", "Allow deleting Kubernetes events. recover_space does so only if nothing else helps. (default: the policy's, else off)")
-	prefix(&o.EventsPrefix, "events-prefix", "Delete only events below this prefix. (default: the policy's, else /registry/events/ or the prefix that the API server uses)")
-	duration(&o.OlderThan, "older-than", "Delete only events that are older; 0s: any age. (default: the policy's, else 30m, and any age under NOSPACE)")
-	count(&o.MaxKeys, "max-keys", "Delete at most this many events. (default: the policy's, else 5000000)")
-	count(&o.KeysPerSecond, "keys-per-second", "Delete events at most this fast. (default: the policy's, else 4000, and no limit under NOSPACE)")
-	maxAge(&o.RequireSnapshot, "require-snapshot", "Before deleting events, take a snapshot unless a verified one is younger than this; or off. (default: the policy's, else off)")
-	duration(&o.Keep, "keep", "Keep this much history in a compaction. (default: the policy's, else 10m, and none under NOSPACE)")
-	share(&o.MinQuotaUsed, "min-quota-used", "Without NOSPACE, recover_space acts from this share of the quota. (default: the policy's, else 0.9)")
+	// Pruning.
+	toggle(&o.PruneEvents, "prune-events",
+		"Allow deleting Kubernetes events. The recover_space action does so only as a last resort. (default: off)")
+	prefix(&o.EventsPrefix, "events-prefix",
+		"Only delete events under this key prefix. (default: /registry/events/, or the prefix that the API server uses)")
+	duration(&o.OlderThan, "older-than",
+		"Only delete events older than this. Use 0s for any age. (default: 30m, or 0s under NOSPACE)")
+	count(&o.MaxKeys, "max-keys",
+		"Maximum number of events to delete. (default: 5000000)")
+	count(&o.KeysPerSecond, "keys-per-second",
+		"Maximum number of events to delete per second. (default: 4000, or unlimited under NOSPACE)")
+	maxAge(&o.RequireSnapshot, "require-snapshot",
+		"Take a snapshot before deleting events, unless there is a verified one newer than this. "+
+			"Use off to disable. (default: off)")
 
-	size(&o.MinReclaimable, "min-reclaimable", "defrag skips members that would free less. (default: the policy's, else 100MiB)")
-	share(&o.MinFragmentation, "min-fragmentation", "defrag skips members that would free a smaller share of their database. (default: the policy's, else 0.45)")
-	duration(&o.Settle, "settle", "Pause between the defragmentations of two members. (default: the policy's, else 5s; none under NOSPACE)")
-	toggle(&o.MoveLeader, "move-leader", fmt.Sprintf("Transfer the leadership before defragmenting the leader. (default: the policy's, else %t)", config.Default[config.Defrag]().MoveLeader))
-	duration(&o.MaxPause, "max-pause", "Accept that a member does not answer for this long during its defragmentation. (default: the policy's, else 30s)")
+	// Compaction and recovery.
+	duration(&o.Keep, "keep",
+		"How much history to keep when compacting. (default: 10m, or none under NOSPACE)")
+	fraction(&o.MinQuotaUsed, "min-quota-used",
+		"Fraction of the quota at which recover_space acts even without a NOSPACE alarm. (default: 0.9)")
 
-	duration(&o.StableFor, "stable-for", "Require that the cluster has not changed for this long. (default: the policy's, else 10s, and 0s under NOSPACE)")
-	duration(&o.MaxDuration, "max-duration", "Stop the run after this time, not counting waits. (default: the policy's, else 1h)")
-	count(&o.MaxRunsPerDay, "max-runs-per-day", "Allow this many maintenance runs within 24 hours. (default: the policy's, else 4)")
-	toggle(&o.AllowSmallCluster, "allow-small-cluster", "Accept that a cluster with fewer than three voters is unavailable during maintenance. (default: the policy's, else off)")
-	toggle(&o.AcceptUnknownDisk, "accept-unknown-disk", "Defragment members whose free disk space is unknown. (default: the policy's, else ask)")
-	toggle(&o.AcceptOpaqueValues, "accept-opaque-values", "Also delete events that are encrypted at rest. (default: the policy's, else off)")
-	c.Flag("accept-known-issue", "Accept the risk of this etcd issue, such as 17780. Repeatable. (default: the policy's)").PlaceHolder("NUMBER").StringsVar(&o.AcceptKnownIssues)
-	c.Flag("ignore-queries", "Ignore the policy's require_queries. (default: off)").BoolVar(&o.IgnoreQueries)
+	// Defragmentation.
+	size(&o.MinReclaimable, "min-reclaimable",
+		"Skip members on which the defrag action would free less space than this. (default: 100MiB)")
+	fraction(&o.MinFragmentation, "min-fragmentation",
+		"Skip members on which the defrag action would free less than this fraction of the database. (default: 0.45)")
+	duration(&o.Settle, "settle",
+		"Time to wait after defragmenting one member before starting the next. (default: 5s, or none under NOSPACE)")
+	toggle(&o.MoveLeader, "move-leader",
+		fmt.Sprintf("Transfer leadership before defragmenting the leader. (default: %t)",
+			config.Default[config.Defrag]().MoveLeader))
+	duration(&o.MaxPause, "max-pause",
+		"Longest acceptable time for a member to be unresponsive while it is defragmented. (default: 30s)")
+
+	// Limits and accepted risks.
+	duration(&o.StableFor, "stable-for",
+		"How long the cluster must have been stable before the run starts. (default: 10s, or 0s under NOSPACE)")
+	duration(&o.MaxDuration, "max-duration",
+		"Maximum duration of the run, excluding time spent waiting. (default: 1h)")
+	count(&o.MaxRunsPerDay, "max-runs-per-day",
+		"Maximum number of maintenance runs in any 24 hours. (default: 4)")
+	toggle(&o.AllowSmallCluster, "allow-small-cluster",
+		"Allow maintenance on a cluster with fewer than three voting members, "+
+			"which makes it temporarily unavailable. (default: off)")
+	toggle(&o.AcceptUnknownDisk, "accept-unknown-disk",
+		"Defragment members even if their free disk space is unknown. (default: ask)")
+	toggle(&o.AcceptOpaqueValues, "accept-opaque-values",
+		"Also delete events that are encrypted at rest. (default: off)")
+	c.Flag("accept-known-issue", "Accept the risk of the etcd issue with this number, such as 17780. Can be repeated.").
+		PlaceHolder("NUMBER").StringsVar(&o.AcceptKnownIssues)
+	c.Flag("ignore-queries", "Ignore the policy's require_queries. (default: off)").
+		BoolVar(&o.IgnoreQueries)
 }
 
-// optional returns a function that declares a flag whose value stays nil unless it is set.
-func optional[T any](c *kingpin.CmdClause, placeholder string, parse func(string) (T, error)) func(into **T, name, help string) {
+// declareFunc declares a flag. The value behind into stays nil unless the flag is given.
+type declareFunc[T any] func(into **T, name, help string)
+
+// optional returns a declareFunc for flags of c whose values are read by parse.
+func optional[T any](c *kingpin.CmdClause, placeholder string, parse func(string) (T, error)) declareFunc[T] {
 	return func(into **T, name, help string) {
 		c.Flag(name, help).PlaceHolder(placeholder).SetValue(cli.Value(func(text string) error {
 			value, err := parse(text)
@@ -69,6 +102,7 @@ func optional[T any](c *kingpin.CmdClause, placeholder string, parse func(string
 	}
 }
 
+// parseMaxAge parses a duration, or "off" as zero.
 func parseMaxAge(text string) (time.Duration, error) {
 	if text == "off" {
 		return 0, nil
@@ -84,11 +118,11 @@ func parseCount(text string) (int, error) {
 	return count, nil
 }
 
-func parseShare(text string) (float64, error) {
-	share, err := strconv.ParseFloat(text, 64)
-	inRange := share >= 0 && share <= 1
+func parseFraction(text string) (float64, error) {
+	fraction, err := strconv.ParseFloat(text, 64)
+	inRange := fraction >= 0 && fraction <= 1
 	if err != nil || !inRange {
-		return 0, fmt.Errorf("invalid share %.40q: use a number from 0 to 1", text)
+		return 0, fmt.Errorf("invalid fraction %.40q: use a number from 0 to 1", text)
 	}
-	return share, nil
+	return fraction, nil
 }

@@ -120,7 +120,7 @@ func TestAPI(t *testing.T) {
 	if n := s.metric(`webhook_requests_total{code="401"}`); n != 2 {
 		t.Errorf("%v requests to the webhook with 401 are counted, want 2", n)
 	}
-	for _, reason := range []string{"larger than 1048576 bytes", "invalid JSON", "ends with /api/v1/alerts", "invalid or missing bearer token"} {
+	for _, reason := range []string{"larger than 1048576 bytes", "invalid JSON", "must end with /api/v1/alerts", "invalid or missing bearer token"} {
 		if !strings.Contains(s.Log(), reason) {
 			t.Errorf("the log does not say %q", reason)
 		}

@@ -149,7 +149,7 @@ func TestClustersComeAndGo(t *testing.T) {
 
 	f := newTenants(t, "name: reclaim, "+strings.Replace(defrag, "cooldown: 0s", "cooldown: 1h", 1))
 	s := serve(t, f.file, "--mode=enforce", open)
-	s.awaitPage("No file in cluster_files has a cluster")
+	s.awaitPage("None of the files in cluster_files defines a cluster")
 
 	f.write("tenant-a", proxy.url)
 	s.awaitPage(noProblems)

@@ -122,7 +122,7 @@ func TestReplicas(t *testing.T) {
 
 	check := c.expectNoChange()
 	must(t, a.Signal(syscall.SIGCONT))
-	await(t, "a waits for the lock", isTrue(func() bool { return strings.Contains(a.Log(), "a run of another process is in progress") }))
+	await(t, "a waits for the lock", isTrue(func() bool { return strings.Contains(a.Log(), "another process has a run in progress") }))
 	check()
 }
 
@@ -140,7 +140,7 @@ func TestManualRunsShareLock(t *testing.T) {
 	s.until("a member is done", func(r remediate.Run) bool { return len(done(r)) == 1 })
 
 	c.replica("plan", "name: reclaim, "+defrag)
-	c.refuses("election", "a run of another process is in progress", "defrag")
+	c.refuses("election", "another process has a run in progress", "defrag")
 	c.expectCount(electionPrefix+"election/", 1)
 
 	must(t, first.Process.Signal(os.Interrupt))

@@ -46,7 +46,7 @@ func TestConfirmation(t *testing.T) {
 
 		exits(t, 0, withoutFile(t, env, append([]string{"plan", "--accept-unknown-disk"}, args...)...))
 		output := exits(t, 2, answering(t, "n", withoutFile(t, env, append([]string{"run"}, args...)...)))
-		mentions(t, output, "defragment m0", "No snapshot is taken", "the free disk space is unknown? [y/N]", "nothing was changed")
+		mentions(t, output, "defragment m0", "No snapshot will be taken", "the free disk space is unknown? [y/N]", "nothing was changed")
 		if now := c.status().Header.Revision; now != before {
 			t.Errorf("%q: the revision went from %d to %d", args, before, now)
 		}

@@ -25,83 +25,87 @@ import (
 )
 
 const (
-	maxBody      = 1 << 20
-	defaultLimit = 100 // runs in an answer
-	writeTime    = 30 * time.Second
+	maxBodyBytes = 1 << 20
+	defaultLimit = 100              // number of runs that GET /api/v1/runs returns
+	writeTimeout = 30 * time.Second // disconnects clients that do not read the response
 )
 
-// handler serves the API, the status page and the metrics. local is for requests of this
-// process's user, over the socket in the state directory: they need no token.
+var (
+	errNoAdminToken = errors.New("set remediation.admin_token_file to start runs over the network")
+	errPlanMode     = errors.New("with --mode=plan, requests over the network can only start dry runs")
+	errLocalOnly    = errors.New("a policy can only be overridden with etcd_remediator run on this host")
+	errReload       = errors.New("reload failed, keeping the previous configuration")
+)
+
+// handler serves the API, the status page and the metrics. A local handler serves the Unix socket in
+// the state directory, which only this process's user can open, and therefore requires no token.
 func (a *app) handler(local bool) http.Handler {
-	mux := http.NewServeMux()
-	protect := func(admin bool, f http.HandlerFunc) http.Handler {
-		if local {
-			return f
-		}
-		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if status, reason := a.refuse(r, admin); status != 0 {
-				w.Header()["WWW-Authenticate"] = []string{`Bearer realm="etcd_remediator"`, `Basic realm="any user, and the token as password"`}
-				a.reject(w, r, status, reason)
-				return
-			}
-			f(w, r)
-		})
-	}
-	get := func(path string, f http.HandlerFunc) { mux.Handle("GET "+path, protect(false, f)) }
-	post := func(path string, f func(r *http.Request) (any, error)) {
-		mux.Handle("POST "+path, protect(true, func(w http.ResponseWriter, r *http.Request) {
-			_ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) // a dry run may wait for guards
-			value, err := f(r)
-			answer(w, value, err)
-		}))
-	}
-	text := func(text string) http.HandlerFunc {
-		return func(w http.ResponseWriter, _ *http.Request) { answer(w, text, nil) }
-	}
-	mux.Handle("GET /metrics", promhttp.HandlerFor(a.metrics.registry, promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError}))
-	mux.HandleFunc("GET /-/healthy", text("etcd_remediator is healthy"))
-	mux.HandleFunc("GET /-/ready", text("etcd_remediator is ready"))
-	mux.Handle("/api/v1/alerts", promhttp.InstrumentHandlerCounter(a.metrics.counters["webhook_requests_total"], protect(false, a.alerts)))
-	get("/{$}", a.page)
-	get("/api/v1/runs", a.listRuns)
-	get("/api/v1/runs/{id}", func(w http.ResponseWriter, r *http.Request) {
-		run, err := a.run(r.PathValue("id"))
-		answer(w, run, err)
-	})
-	post("/api/v1/runs", func(r *http.Request) (any, error) { return a.startRun(r, local) })
-	post("/api/v1/runs/{id}/approve", func(r *http.Request) (any, error) {
-		a.refresh()
-		return a.dispatcher.Approve(a.working, r.PathValue("id"), a.caller(r))
-	})
-	post("/api/v1/runs/{id}/stop", func(r *http.Request) (any, error) {
-		if err := a.dispatcher.Stop(r.PathValue("id")); err != nil {
-			return nil, err
-		}
-		return a.run(r.PathValue("id"))
-	})
-	post("/-/pause", func(r *http.Request) (any, error) {
-		return "paused: no run starts until POST /-/resume", a.state.Pause(a.caller(r))
-	})
-	post("/-/resume", func(r *http.Request) (any, error) {
-		err := a.state.Resume(a.caller(r))
-		a.dispatcher.Retry()
-		return "resumed", err
-	})
-	post("/-/reload", func(*http.Request) (any, error) { return a.reload() })
+	mux := a.routes(local)
+
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("X-Content-Type-Options", "nosniff")
-		if _, err := url.ParseQuery(r.URL.RawQuery); err != nil { // net/http would ignore a part of it
+
+		// net/http would silently ignore the invalid part of a query.
+		if _, err := url.ParseQuery(r.URL.RawQuery); err != nil {
 			http.Error(w, "invalid query", http.StatusBadRequest)
 			return
 		}
-		if _, known := mux.Handler(r); known == "" && r.Method == http.MethodPost {
+
+		if _, pattern := mux.Handler(r); pattern == "" && r.Method == http.MethodPost {
 			a.metrics.counters["webhook_requests_total"].WithLabelValues("404").Inc()
-			a.reject(w, r, http.StatusNotFound, "unknown path: the URL in Alertmanager's webhook_configs ends with /api/v1/alerts")
+			a.reject(w, r, http.StatusNotFound,
+				"unknown path: the URL in Alertmanager's webhook_configs must end with /api/v1/alerts")
 			return
 		}
-		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeTime)) // for clients that do not read
+
+		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeTimeout))
 		mux.ServeHTTP(w, r)
 	})
+}
+
+// routes maps each path to its handler and to the authorization that it requires.
+func (a *app) routes(local bool) *http.ServeMux {
+	protect := func(admin bool, next http.HandlerFunc) http.Handler {
+		if local {
+			return next
+		}
+		return a.withAuthorization(admin, next)
+	}
+
+	mux := http.NewServeMux()
+	get := func(path string, handle http.HandlerFunc) {
+		mux.Handle("GET "+path, protect(false, handle))
+	}
+	post := func(path string, handle func(*http.Request) (any, error)) {
+		mux.Handle("POST "+path, protect(true, func(w http.ResponseWriter, r *http.Request) {
+			_ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) // a dry run may wait for guards
+			value, err := handle(r)
+			respond(w, value, err)
+		}))
+	}
+
+	mux.Handle("GET /metrics",
+		promhttp.HandlerFor(a.metrics.registry, promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError}))
+	mux.Handle("GET /-/healthy", staticText("etcd_remediator is healthy"))
+	mux.Handle("GET /-/ready", staticText("etcd_remediator is ready"))
+	mux.Handle("/api/v1/alerts",
+		promhttp.InstrumentHandlerCounter(a.metrics.counters["webhook_requests_total"], protect(false, a.receiveAlerts)))
+
+	get("/{$}", a.page)
+	get("/api/v1/runs", a.listRuns)
+	get("/api/v1/runs/{id}", a.getRun)
+
+	post("/api/v1/runs", func(r *http.Request) (any, error) { return a.startRun(r, local) })
+	post("/api/v1/runs/{id}/approve", a.approveRun)
+	post("/api/v1/runs/{id}/stop", a.stopRun)
+	post("/-/pause", a.pause)
+	post("/-/resume", a.resume)
+	post("/-/reload", func(*http.Request) (any, error) { return a.reload() })
+	return mux
+}
+
+func staticText(text string) http.HandlerFunc {
+	return func(w http.ResponseWriter, _ *http.Request) { respond(w, text, nil) }
 }
 
 // startRun starts a manual run or a dry run.
@@ -110,78 +114,88 @@ func (a *app) startRun(r *http.Request, local bool) (*remediate.Run, error) {
 		return nil, errNoAdminToken
 	}
 
-	var q dispatch.Request
-	if err := json.NewDecoder(io.LimitReader(r.Body, maxBody)).Decode(&q); err != nil {
+	var request dispatch.Request
+	if err := json.NewDecoder(io.LimitReader(r.Body, maxBodyBytes)).Decode(&request); err != nil {
 		return nil, dispatch.UsageError("invalid request: " + err.Error())
 	}
 
-	switch {
-	case local:
-	case a.Mode == config.ModePlan && !q.Plan:
-		return nil, errPlanMode
-	case q.Overrides != nil || q.Confirmed != nil:
-		return nil, errLocalOnly
+	if !local {
+		if a.Mode == config.ModePlan && !request.Plan {
+			return nil, errPlanMode
+		}
+		if request.Overrides != nil || request.Confirmed != nil {
+			return nil, errLocalOnly
+		}
 	}
 
-	a.refresh() // the caller may have just edited the file of the cluster
-	if err := failure(a.config.Load(), q.Cluster); err != nil && a.find(q.Cluster) == nil {
+	a.refresh() // the caller may have just edited the cluster's file
+	if err := configError(a.config.Load(), request.Cluster); err != nil && a.findCluster(request.Cluster) == nil {
 		return nil, dispatch.UsageError(err.Error())
 	}
-	return a.dispatcher.Start(a.working, q, a.caller(r)) // the run outlives the request
+	return a.dispatcher.Start(a.runCtx, request, a.caller(r)) // the run outlives the request
 }
 
-// reject answers a request that is refused, and logs the reason: who looks for a missing run may not have
-// the logs of Alertmanager.
+func (a *app) approveRun(r *http.Request) (any, error) {
+	a.refresh()
+	return a.dispatcher.Approve(a.runCtx, r.PathValue("id"), a.caller(r))
+}
+
+func (a *app) stopRun(r *http.Request) (any, error) {
+	if err := a.dispatcher.Stop(r.PathValue("id")); err != nil {
+		return nil, err
+	}
+	return a.findRun(r.PathValue("id"))
+}
+
+func (a *app) pause(r *http.Request) (any, error) {
+	return "paused: no run starts until POST /-/resume", a.state.Pause(a.caller(r))
+}
+
+func (a *app) resume(r *http.Request) (any, error) {
+	err := a.state.Resume(a.caller(r))
+	a.dispatcher.Retry()
+	return "resumed", err
+}
+
+// reject responds with an error and logs the reason, because an operator who is investigating a
+// missing run may not have access to Alertmanager's logs.
 func (a *app) reject(w http.ResponseWriter, r *http.Request, status int, reason string) {
-	a.requestLog.next().Warn("request rejected", "method", display.Clean(r.Method, 20), "path", display.Clean(r.URL.Path, 200), "remote", r.RemoteAddr, "status", status, "reason", reason)
+	a.requestLog.next().Warn("request rejected",
+		"method", display.Clean(r.Method, 20),
+		"path", display.Clean(r.URL.Path, 200),
+		"remote", r.RemoteAddr,
+		"status", status,
+		"reason", reason)
 	http.Error(w, reason, status)
 }
 
-// refuse returns the status and the reason for a request that is refused, and 0 otherwise. Requests
-// that change something need the admin token, and a content type that the form of a web page cannot have.
-func (a *app) refuse(r *http.Request, admin bool) (status int, reason string) {
-	status, reason = a.authenticate(r, admin)
-	switch {
-	case status != 0:
-		return status, reason
-	case r.Method == http.MethodPost && (r.Header.Get("Origin") != "" || r.Header.Get("Sec-Fetch-Site") != ""):
-		// Browsers send these headers with every POST of a page, and other clients do not.
-		// If only the network restricts access, a page must not start anything.
-		return http.StatusForbidden, "requests of web pages are refused"
-	case admin && !isJSON(r):
-		return http.StatusUnsupportedMediaType, "want Content-Type: application/json"
-	}
-	return 0, ""
-}
-
+// isJSON reports whether the request declares an uncompressed JSON body.
 func isJSON(r *http.Request) bool {
-	kind, _, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
+	mediaType, _, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
 	encoding := r.Header.Get("Content-Encoding")
-	return err == nil && kind == "application/json" && (encoding == "" || encoding == "identity")
+	uncompressed := encoding == "" || encoding == "identity"
+	return err == nil && mediaType == "application/json" && uncompressed
 }
 
-// answer writes a text, or anything else as JSON, or an error.
-func answer(w http.ResponseWriter, value any, err error) {
+// respond writes err if it is not nil. Otherwise it writes value, as plain text if it is a string and
+// as JSON if it is not.
+func respond(w http.ResponseWriter, value any, err error) {
 	if err != nil {
 		http.Error(w, err.Error(), statusOf(err))
 		return
 	}
+
 	if text, ok := value.(string); ok {
 		fmt.Fprintln(w, text)
 		return
 	}
+
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")
 	_ = json.NewEncoder(w).Encode(value)
 }
 
-var (
-	errNoAdminToken = errors.New("set remediation.admin_token_file to start runs over the network")
-	errPlanMode     = errors.New("with --mode=plan, requests over the network can only start dry runs")
-	errLocalOnly    = errors.New("only etcd_remediator run on this host can override a policy")
-	errReload       = errors.New("reload failed, the old configuration stays in force")
-)
-
+// statusOf returns the HTTP status code for an error.
 func statusOf(err error) int {
 	_, usage := errors.AsType[dispatch.UsageError](err)
 	switch {
@@ -197,55 +211,68 @@ func statusOf(err error) int {
 		return http.StatusGone
 	case errors.Is(err, errReload):
 		return http.StatusInternalServerError
-	default: // the state cannot be written, or the program is stopping
+	default: // the state cannot be written, or the process is shutting down
 		return http.StatusServiceUnavailable
 	}
 }
 
+// listRuns responds with the most recent runs, optionally filtered by cluster.
 func (a *app) listRuns(w http.ResponseWriter, r *http.Request) {
-	limit, query := defaultLimit, r.URL.Query()
+	query := r.URL.Query()
+	limit := defaultLimit
 	if query.Has("limit") {
 		n, err := strconv.Atoi(query.Get("limit"))
 		if err != nil || n < 1 {
-			answer(w, nil, dispatch.UsageError("invalid limit"))
+			respond(w, nil, dispatch.UsageError("invalid limit"))
 			return
 		}
 		limit = n
 	}
-	runs := []*remediate.Run{} // not null in JSON
+
+	runs := []*remediate.Run{} // encodes as [] rather than null
 	for _, run := range a.state.Runs() {
-		if len(runs) < limit && (!query.Has("cluster") || run.Cluster == query.Get("cluster")) {
+		selected := !query.Has("cluster") || run.Cluster == query.Get("cluster")
+		if selected && len(runs) < limit {
 			runs = append(runs, run)
 		}
 	}
-	answer(w, runs, nil)
+	respond(w, runs, nil)
 }
 
-func (a *app) run(id string) (*remediate.Run, error) {
+func (a *app) getRun(w http.ResponseWriter, r *http.Request) {
+	run, err := a.findRun(r.PathValue("id"))
+	respond(w, run, err)
+}
+
+// findRun returns a copy of a stored run, with its current progress.
+func (a *app) findRun(id string) (*remediate.Run, error) {
 	stored := a.state.Run(id)
 	if stored == nil {
 		return nil, dispatch.ErrUnknownRun
 	}
+
 	run := *stored
 	run.Progress = a.dispatcher.Progress(id)
 	return &run, nil
 }
 
-// alerts is Alertmanager's webhook. It answers 200 when the alerts are on the disk.
-// Alertmanager sends again after a 5xx only.
-func (a *app) alerts(w http.ResponseWriter, r *http.Request) {
+// receiveAlerts handles Alertmanager's webhook. It responds with 200 only after the alerts have been
+// written to disk, because Alertmanager only retries after a 5xx response.
+func (a *app) receiveAlerts(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodPost {
 		w.Header().Set("Allow", http.MethodPost)
-		a.reject(w, r, http.StatusMethodNotAllowed, "want POST")
+		a.reject(w, r, http.StatusMethodNotAllowed, "the method must be POST")
 		return
 	}
 	if !isJSON(r) {
-		a.reject(w, r, http.StatusUnsupportedMediaType, "want Content-Type: application/json without compression")
+		a.reject(w, r, http.StatusUnsupportedMediaType, "Content-Type must be application/json, without compression")
 		return
 	}
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
-	if _, large := errors.AsType[*http.MaxBytesError](err); large {
-		a.reject(w, r, http.StatusRequestEntityTooLarge, fmt.Sprintf("larger than %d bytes: set max_alerts in Alertmanager's webhook_configs", maxBody))
+
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBodyBytes))
+	if _, tooLarge := errors.AsType[*http.MaxBytesError](err); tooLarge {
+		a.reject(w, r, http.StatusRequestEntityTooLarge,
+			fmt.Sprintf("the request is larger than %d bytes: set max_alerts in Alertmanager's webhook_configs", maxBodyBytes))
 		return
 	}
 	message, parseErr := webhook.Parse(body)
@@ -253,35 +280,50 @@ func (a *app) alerts(w http.ResponseWriter, r *http.Request) {
 		a.reject(w, r, http.StatusBadRequest, err.Error())
 		return
 	}
-	router, count := a.router.Load(), map[[2]string]int{}
-	var all []state.Alert
-	for _, alert := range message.Alerts {
-		matched, problem := router.Match(alert)
-		all = append(all, matched...)
-		result := strconv.FormatBool(len(matched) > 0)
-		if problem != "" {
-			result = webhook.UnknownCluster
-			if count[[2]string{alert.Status, result}] == 0 { // the others have the same one, usually
-				a.requestLog.next().Warn("alert ignored", "alert", alert.Name(), "status", alert.Status, "reason", problem)
-			}
-		}
-		count[[2]string{alert.Status, result}]++
-	}
-	if len(all) > 0 {
-		if err := a.working.Err(); err != nil {
-			answer(w, nil, dispatch.ErrStopping)
+
+	matched, counts := a.matchAlerts(message)
+	if len(matched) > 0 {
+		if a.runCtx.Err() != nil {
+			respond(w, nil, dispatch.ErrStopping)
 			return
 		}
-		if err := a.state.Accept(all); err != nil {
+		if err := a.state.Accept(matched); err != nil {
 			a.Logger.Error("cannot accept alerts", "err", err)
-			answer(w, nil, err)
+			respond(w, nil, err)
 			return
 		}
 		a.dispatcher.Wake()
 	}
+
 	if message.TruncatedAlerts > 0 {
-		a.requestLog.next().Warn("Alertmanager left alerts out: raise max_alerts, or group by cluster", "truncated", message.TruncatedAlerts)
+		a.requestLog.next().Warn("Alertmanager truncated the notification: raise max_alerts, or group by cluster",
+			"truncated", message.TruncatedAlerts)
 	}
-	a.metrics.notified(message, count)
+	a.metrics.notified(message, counts)
 	fmt.Fprintf(w, "accepted %d alerts\n", len(message.Alerts))
+}
+
+// matchAlerts matches the alerts of a notification against the policies. It also counts the alerts by
+// the values of the status and matched labels of the webhook_alerts_total metric.
+func (a *app) matchAlerts(message webhook.Message) (all []state.Alert, counts map[[2]string]int) {
+	router := a.router.Load()
+	counts = map[[2]string]int{}
+
+	for _, alert := range message.Alerts {
+		matched, problem := router.Match(alert)
+		all = append(all, matched...)
+
+		result := strconv.FormatBool(len(matched) > 0)
+		if problem != "" {
+			result = webhook.UnknownCluster
+		}
+		labels := [2]string{alert.Status, result}
+		counts[labels]++
+
+		// Log only the first ignored alert, since the others usually have the same problem.
+		if problem != "" && counts[labels] == 1 {
+			a.requestLog.next().Warn("alert ignored", "alert", alert.Name(), "status", alert.Status, "reason", problem)
+		}
+	}
+	return all, counts
 }

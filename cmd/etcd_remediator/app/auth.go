@@ -20,127 +20,207 @@ import (
 	"github.com/etcdops/etcdops/internal/display"
 )
 
-const minToken = 16 // bytes; a shorter one could be guessed
+// minTokenBytes is the minimum length of a token. Shorter tokens could be guessed.
+const minTokenBytes = 16
 
-// hasToken says whether a file has this token; false without a file. It is read for each request, so
-// the token can be rotated.
+// hasToken reports whether file contains token. It returns false if the file name is empty. The file
+// is read on every request, so that tokens can be rotated without a reload.
 func hasToken(file, token string) (bool, error) {
 	if file == "" {
 		return false, nil
 	}
+
 	data, err := os.ReadFile(file)
-	if failed, ok := errors.AsType[*fs.PathError](err); ok {
-		err = failed.Err // without the name of the file, which may be the token itself
+	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
+		err = pathErr.Err // omit the file name, in case the token itself was configured by mistake
 	}
 	if err != nil {
 		return false, fmt.Errorf("cannot read the file: %w", err)
 	}
+
 	want := strings.TrimRight(string(data), "\r\n")
-	if len(want) < minToken {
-		return false, fmt.Errorf("the token has fewer than %d bytes", minToken)
+	if len(want) < minTokenBytes {
+		return false, fmt.Errorf("the token has fewer than %d bytes", minTokenBytes)
 	}
 	return subtle.ConstantTimeCompare([]byte(token), []byte(want)) == 1, nil
 }
 
-// authenticate returns the status and the reason for a request that is refused, and 0 otherwise. It
-// checks bearer tokens: the server has checked certificates and basic_auth_users. Browsers cannot send a
-// bearer token, so the password of basic authentication may be one, with any user name. Without an admin
-// token, callers may do everything.
-func (a *app) authenticate(r *http.Request, admin bool) (status int, reason string) {
-	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
-	if !strings.EqualFold(scheme, "Bearer") {
-		_, token, _ = r.BasicAuth()
+// withAuthorization rejects the requests that authorize refuses, and passes the others to next.
+func (a *app) withAuthorization(admin bool, next http.HandlerFunc) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		if status, reason := a.authorize(r, admin); status != 0 {
+			w.Header()["WWW-Authenticate"] = []string{
+				`Bearer realm="etcd_remediator"`,
+				`Basic realm="any user name, with the token as the password"`,
+			}
+			a.reject(w, r, status, reason)
+			return
+		}
+		next(w, r)
 	}
-	c := a.config.Load().Remediation
-	isCaller, callerErr := hasToken(c.BearerTokenFile, strings.TrimSpace(token))
-	isAdmin, adminErr := hasToken(c.AdminTokenFile, strings.TrimSpace(token))
-	isAdmin = isAdmin && !isCaller && callerErr == nil // the same token may be in both files
-	needsAdmin := admin && c.AdminTokenFile != ""
+}
+
+// authorize returns 0 if a request is allowed, and otherwise an HTTP status code and a reason. Admin
+// requests need the admin token and a content type that an HTML form cannot send.
+func (a *app) authorize(r *http.Request, admin bool) (status int, reason string) {
+	if status, reason := a.checkToken(r, admin); status != 0 {
+		return status, reason
+	}
+
+	// Only browsers send these headers. A web page must not be able to start anything, even if
+	// access is restricted by the network alone.
+	fromBrowser := r.Header.Get("Origin") != "" || r.Header.Get("Sec-Fetch-Site") != ""
+	if r.Method == http.MethodPost && fromBrowser {
+		return http.StatusForbidden, "POST requests from web browsers are not allowed"
+	}
+
+	if admin && !isJSON(r) {
+		return http.StatusUnsupportedMediaType, "Content-Type must be application/json"
+	}
+	return 0, ""
+}
+
+// checkToken returns 0 if a request has the token that it needs, and otherwise an HTTP status code and
+// a reason. If no admin token is configured, every authenticated caller is an admin. Client
+// certificates and basic_auth_users have already been checked by the exporter toolkit.
+func (a *app) checkToken(r *http.Request, admin bool) (status int, reason string) {
+	cfg := a.config.Load().Remediation
+	token := requestToken(r)
+	isCaller, callerErr := hasToken(cfg.BearerTokenFile, token)
+	matchesAdmin, adminErr := hasToken(cfg.AdminTokenFile, token)
+
+	// A token that is, or might be, in both files does not grant admin rights.
+	isAdmin := matchesAdmin && !isCaller && callerErr == nil
+	needsAdmin := admin && cfg.AdminTokenFile != ""
+	authenticated := isCaller || cfg.BearerTokenFile == ""
+
 	switch err := errors.Join(callerErr, adminErr); {
-	case isAdmin, !needsAdmin && (isCaller || c.BearerTokenFile == ""):
+	case isAdmin, authenticated && !needsAdmin:
 		return 0, ""
 	case err != nil:
 		a.requestLog.next().Error("cannot check bearer tokens", "err", err)
 		return http.StatusServiceUnavailable, "cannot check the bearer token, see the log" // Alertmanager retries
 	case isCaller:
-		return http.StatusForbidden, "this needs the admin token"
+		return http.StatusForbidden, "this request requires the admin token"
 	default:
 		return http.StatusUnauthorized, "invalid or missing bearer token"
 	}
 }
 
-// caller names who sent a request, in one line.
+// requestToken returns the bearer token of a request. Since browsers cannot send one, the basic
+// authentication password also counts as a token, with any user name.
+func requestToken(r *http.Request) string {
+	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
+	if !strings.EqualFold(scheme, "Bearer") {
+		_, token, _ = r.BasicAuth()
+	}
+	return strings.TrimSpace(token)
+}
+
+// caller returns a one-line description of who sent a request, for logs and run records.
 func (a *app) caller(r *http.Request) string {
-	name := "unknown user"
+	cfg := a.config.Load().Remediation
 	user, _, _ := r.BasicAuth()
 	host, _, err := net.SplitHostPort(r.RemoteAddr)
-	if err == nil { // else it came over the unix socket
-		c := a.config.Load().Remediation
-		if known, _ := authenticates(*a.Web.WebConfigFile, c); !known || c.BearerTokenFile != "" || c.AdminTokenFile != "" {
-			user = "" // anybody can claim it
+	remote := err == nil // requests over the Unix socket have no host
+
+	if remote {
+		authenticated, _ := requiresAuthentication(*a.Web.WebConfigFile, cfg)
+		if !authenticated || usesTokens(cfg) {
+			user = "" // the user name was not verified
 		}
 	}
+
+	name := "unknown user"
 	switch {
 	case r.TLS != nil && len(r.TLS.VerifiedChains) > 0:
 		name = "certificate " + r.TLS.VerifiedChains[0][0].Subject.String()
 	case user != "":
 		name = "user " + user
-	case a.config.Load().Remediation.AdminTokenFile != "":
+	case cfg.AdminTokenFile != "":
 		name = "admin token"
 	}
-	if err == nil {
+
+	if remote {
 		name += " from " + host
 	}
 	return display.Clean(name, 200)
 }
 
-// checkServe refuses to serve where anybody could start a run.
-func checkServe(o Options, v *config.Config) error {
-	if len(v.Remediation.Policies) == 0 {
-		return fmt.Errorf("%s: remediation.policies is empty: no alert could start anything", o.ConfigFile)
+// checkServe returns an error if serve would have nothing to do, or if unauthenticated callers could
+// trigger runs.
+func checkServe(o Options, cfg *config.Config) error {
+	if len(cfg.Remediation.Policies) == 0 {
+		return fmt.Errorf("%s: remediation.policies is empty, so no alert could start a run", o.ConfigFile)
 	}
 	if err := toolkit.Validate(*o.Web.WebConfigFile); err != nil {
 		return fmt.Errorf("--web.config.file: %w", err)
 	}
-	authenticated, err := authenticates(*o.Web.WebConfigFile, v.Remediation)
-	if err != nil || authenticated || o.AllowUnauthenticated {
+
+	authenticated, err := requiresAuthentication(*o.Web.WebConfigFile, cfg.Remediation)
+	if err != nil {
 		return err
 	}
-	const how = "set remediation.bearer_token_file, use basic_auth_users or client certificates in --web.config.file, or add --web.allow-unauthenticated"
+	if authenticated || o.AllowUnauthenticated {
+		return nil
+	}
+
+	const advice = "set remediation.bearer_token_file, " +
+		"use basic_auth_users or client certificates in --web.config.file, or add --web.allow-unauthenticated"
 	if *o.Web.WebSystemdSocket {
-		return errors.New("everybody may be able to reach a socket from systemd: " + how)
+		return errors.New("other hosts may be able to reach the systemd socket without authentication: " + advice)
 	}
 	for _, address := range *o.Web.WebListenAddresses {
-		host, _, _ := net.SplitHostPort(address)
-		if ip, err := netip.ParseAddr(host); host != "localhost" && (err != nil || !ip.IsLoopback()) {
-			return fmt.Errorf("other hosts can reach --web.listen-address=%s without authentication: %s", address, how)
+		if !isLoopback(address) {
+			return fmt.Errorf("other hosts can reach --web.listen-address=%s without authentication: %s", address, advice)
 		}
 	}
 	if o.Mode == config.ModeEnforce {
-		return errors.New("with --mode=enforce, every local process can start a run: " + how)
+		return errors.New("with --mode=enforce, any local process can start a run: " + advice)
 	}
 	return nil
 }
 
-// authenticates says whether every caller is authenticated, by a client certificate, basic auth or a
-// bearer token.
-func authenticates(webConfig string, r *config.Remediation) (bool, error) {
-	var c toolkit.Config
-	if webConfig != "" {
-		data, err := os.ReadFile(webConfig)
+// isLoopback reports whether a listen address is only reachable from this host.
+func isLoopback(address string) bool {
+	host, _, _ := net.SplitHostPort(address)
+	if host == "localhost" {
+		return true
+	}
+
+	ip, err := netip.ParseAddr(host)
+	return err == nil && ip.IsLoopback()
+}
+
+// requiresAuthentication reports whether every caller must present a client certificate, a password or
+// a bearer token. It returns an error if the settings are unsafe or conflict with each other.
+func requiresAuthentication(webConfigFile string, cfg *config.Remediation) (bool, error) {
+	var web toolkit.Config
+	if webConfigFile != "" {
+		data, err := os.ReadFile(webConfigFile)
 		if err == nil {
-			err = yaml.Unmarshal(data, &c)
+			err = yaml.Unmarshal(data, &web)
 		}
 		if err != nil {
 			return false, fmt.Errorf("--web.config.file: %w", err)
 		}
 	}
-	basic, certificates := len(c.Users) > 0, c.TLSConfig.ClientAuth == "RequireAndVerifyClientCert"
-	if certificates && c.TLSConfig.ClientCAs == "" && c.TLSConfig.ClientCAsText == "" {
-		return false, errors.New("client_auth_type in --web.config.file needs client_ca_file: otherwise certificates of all CAs that this host trusts are accepted")
+
+	clientCerts := web.TLSConfig.ClientAuth == "RequireAndVerifyClientCert"
+	hasClientCA := web.TLSConfig.ClientCAs != "" || web.TLSConfig.ClientCAsText != ""
+	if clientCerts && !hasClientCA {
+		return false, errors.New("client_auth_type in --web.config.file needs client_ca_file: " +
+			"without it, a certificate from any CA that this host trusts is accepted")
 	}
-	if basic && (r.BearerTokenFile != "" || r.AdminTokenFile != "") {
-		return false, errors.New("use either basic_auth_users in --web.config.file or the token files of remediation: a request has one Authorization header")
+
+	basicAuth := len(web.Users) > 0
+	if basicAuth && usesTokens(cfg) {
+		return false, errors.New("use either basic_auth_users in --web.config.file or token files, not both: " +
+			"a request has only one Authorization header")
 	}
-	return basic || certificates || r.BearerTokenFile != "", nil
+	return basicAuth || clientCerts || cfg.BearerTokenFile != "", nil
+}
+
+func usesTokens(cfg *config.Remediation) bool {
+	return cfg.BearerTokenFile != "" || cfg.AdminTokenFile != ""
 }

@@ -32,36 +32,42 @@ import (
 	"github.com/etcdops/etcdops/remediate/history"
 )
 
-// cluster is a configured cluster. It is watched while the program runs.
+// cluster is a configured etcd cluster, together with the goroutines that watch it.
 type cluster struct {
-	remediate.RunContext
+	name     string
 	config   config.Cluster
+	base     remediate.RunContext // the fields that all runs on this cluster share
 	etcd     *etcd.Cluster
 	history  *history.History
-	election *mutate.Election                   // nil: this process does not campaign
-	refusals atomic.Pointer[[]dispatch.Refusal] // of the last preflight; nil before the first
-	recheck  chan struct{}                      // asks for a preflight now
-	stop     context.CancelFunc
-	ended    sync.WaitGroup
+	election *mutate.Election                   // nil if this process does not campaign
+	refusals atomic.Pointer[[]dispatch.Refusal] // result of the last preflight; nil before the first
+	recheck  chan struct{}                      // requests an immediate preflight
+	stop     context.CancelFunc                 // nil until watch is called
+	workers  sync.WaitGroup
 }
 
 const (
-	watchTime   = 4 * time.Second  // for one observation of the stability watcher
-	electionTTL = 15 * time.Second // how long the lease of a leader that was killed lasts
+	// observeTimeout limits one observation for the history or the status page.
+	observeTimeout = 4 * time.Second
 
-	preflightInterval = time.Minute // on average
+	// electionTTL is how long the lease of a leader or a lock holder outlives its process.
+	electionTTL = 15 * time.Second
 
-	// turnTime is how long a cluster that connects or is checked may keep the next one waiting.
-	turnTime = 250 * time.Millisecond
+	// preflightInterval is the average time between two preflights of a cluster.
+	preflightInterval = time.Minute
+
+	// maxTurn is how long connecting to or checking one cluster may delay the next.
+	maxTurn = 250 * time.Millisecond
 )
 
-// replaceClusters prepares the configured clusters, and returns the old ones to close. Unchanged
-// clusters are kept with their history.
-func (a *app) replaceClusters(v *config.Config) (removed []*cluster, err error) {
-	old := a.present()
-	var next, made []*cluster
-	for _, wanted := range v.Clusters {
-		// Only the exporter uses these, so a change must not stop a run or a stability timer.
+// replaceClusters switches to the clusters in cfg and returns those that the caller must close.
+// Clusters whose settings have not changed are kept, along with their history.
+func (a *app) replaceClusters(cfg *config.Config) (removed []*cluster, err error) {
+	old := a.currentClusters()
+	var next, created []*cluster
+
+	for _, wanted := range cfg.Clusters {
+		// Only the exporter uses these fields, so changing them must not stop a run or reset stable_for.
 		wanted.Labels = nil
 		wanted.ExporterPerMember = false
 		wanted.Keyspaces = nil
@@ -69,20 +75,23 @@ func (a *app) replaceClusters(v *config.Config) (removed []*cluster, err error) 
 		wanted.CertificateFiles = nil
 		wanted.KubeadmCertificates = nil
 
-		i := slices.IndexFunc(old, func(c *cluster) bool { return c.Name == wanted.Name && c.config.Equal(wanted) })
+		i := slices.IndexFunc(old, func(c *cluster) bool { return c.name == wanted.Name && c.config.Equal(wanted) })
 		if i >= 0 {
 			next = append(next, old[i])
 			continue
 		}
-		c, err := a.newCluster(wanted, v.Remediation)
+
+		c, err := a.newCluster(wanted, cfg.Remediation)
 		if err != nil {
-			for _, m := range made {
-				m.close()
+			for _, unused := range created {
+				unused.close()
 			}
 			return nil, err
 		}
-		next, made = append(next, c), append(made, c)
+		next = append(next, c)
+		created = append(created, c)
 	}
+
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.clusters = next
@@ -95,28 +104,45 @@ func (a *app) newCluster(wanted config.Cluster, r *config.Remediation) (*cluster
 	if err != nil {
 		return nil, fmt.Errorf("cluster %s: %w", wanted.Name, err)
 	}
-	c := &cluster{config: wanted, etcd: client, recheck: make(chan struct{}, 1)}
-	if c.Backups, err = backup.Open(wanted, log); err != nil {
-		c.close()
+
+	stores, err := backup.Open(wanted, log)
+	if err != nil {
+		client.Close()
 		return nil, err
 	}
-	for _, store := range c.Backups {
+	for _, store := range stores {
 		store.Config.Verify = true
 	}
-	c.Name, c.DataDirs, c.Live = wanted.Name, wanted.DataDirs, remediate.NewLive(client)
-	c.Address = address(wanted)
-	if r.StateDir != "" {
-		c.DefaultRescueDirectory = filepath.Join(r.StateDir, "rescue")
+
+	c := &cluster{
+		name:    wanted.Name,
+		config:  wanted,
+		etcd:    client,
+		recheck: make(chan struct{}, 1),
+		base: remediate.RunContext{
+			Name:     wanted.Name,
+			Address:  addressHash(wanted),
+			DataDirs: wanted.DataDirs,
+			Backups:  stores,
+			Live:     remediate.NewLive(client),
+		},
 	}
+	if r.StateDir != "" {
+		c.base.DefaultRescueDirectory = filepath.Join(r.StateDir, "rescue")
+	}
+
 	c.history = history.New(history.Options{
-		Cluster: c.sampleKey(), Store: a.state, Log: log,
+		Cluster: c.sampleKey(),
+		Store:   a.state,
+		Log:     log,
 		Observe: func(ctx context.Context, extra etcd.Extra) *etcd.Observation {
-			ctx, cancel := context.WithTimeout(ctx, watchTime)
+			ctx, cancel := context.WithTimeout(ctx, observeTimeout)
 			defer cancel()
 			return client.Observe(ctx, extra)
 		},
 	})
-	c.History = c.history
+	c.base.History = c.history
+
 	if r.Election.Enabled && a.serving() {
 		if c.election, err = mutate.New(client).Elect(r.Election.Prefix, a.replica, electionTTL, log); err != nil {
 			c.close()
@@ -126,24 +152,25 @@ func (a *app) newCluster(wanted config.Cluster, r *config.Remediation) (*cluster
 	return c, nil
 }
 
-// address returns a hash of where a cluster is. A proxy may choose the cluster by the server name.
-func address(c config.Cluster) string {
+// addressHash identifies the etcd cluster that a configuration points to. It includes the TLS server
+// name, because a proxy may route by it.
+func addressHash(c config.Cluster) string {
 	text := fmt.Sprint(slices.Sorted(slices.Values(c.Endpoints)), c.TLS.ServerName)
 	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(text)))
 }
 
-// sampleKey names the revision samples of the cluster in the state. Another etcd under the same name
-// must not get them, also if the file was changed while the program did not run.
-func (c *cluster) sampleKey() string { return c.Name + "@" + c.Address }
+// sampleKey is the key of the cluster's revision samples in the state. It includes the address, so that
+// another cluster with the same name cannot inherit them, even if it was configured between restarts.
+func (c *cluster) sampleKey() string { return c.name + "@" + c.base.Address }
 
-// watch observes a cluster until it is closed. Clusters connect one after the other, which also
+// watch starts observing a cluster until it is closed. Clusters connect one at a time, which also
 // spreads their observations over time.
 func (a *app) watch(ctx context.Context, c *cluster) {
 	ctx, c.stop = context.WithCancel(ctx)
 
-	c.ended.Go(func() {
+	c.workers.Go(func() {
 		a.inTurn(ctx, func() {
-			c.ended.Go(func() { c.history.Run(ctx) })
+			c.workers.Go(func() { c.history.Run(ctx) })
 			c.awaitObservation(ctx)
 			if a.serving() {
 				a.preflight(ctx, c)
@@ -151,11 +178,13 @@ func (a *app) watch(ctx context.Context, c *cluster) {
 		})
 
 		if c.election != nil {
-			c.ended.Go(func() { a.campaign(ctx, c) })
+			c.workers.Go(func() { a.campaign(ctx, c) })
 		}
+
 		for a.serving() && ctx.Err() == nil {
+			delay := preflightInterval*3/4 + rand.N(preflightInterval/2) // jitter keeps the clusters apart
 			select {
-			case <-time.After(preflightInterval*3/4 + rand.N(preflightInterval/2)): // spreads the clusters
+			case <-time.After(delay):
 				a.preflight(ctx, c)
 			case <-c.recheck:
 				a.inTurn(ctx, func() { a.preflight(ctx, c) })
@@ -165,7 +194,8 @@ func (a *app) watch(ctx context.Context, c *cluster) {
 	})
 }
 
-// inTurn calls f when the call before it has returned or has taken turnTime, unless ctx ends first.
+// inTurn calls f once the previous call has returned or has run for maxTurn. It does nothing if ctx
+// is canceled first.
 func (a *app) inTurn(ctx context.Context, f func()) {
 	select {
 	case a.turn <- struct{}{}:
@@ -175,24 +205,26 @@ func (a *app) inTurn(ctx context.Context, f func()) {
 
 	release := sync.OnceFunc(func() { <-a.turn })
 	defer release()
-	defer time.AfterFunc(turnTime, release).Stop()
+	timer := time.AfterFunc(maxTurn, release)
+	defer timer.Stop()
+
 	f()
 }
 
-// awaitObservation waits until the cluster was observed once, or ctx ends.
+// awaitObservation waits until the cluster has been observed once or ctx is canceled.
 func (c *cluster) awaitObservation(ctx context.Context) {
 	for ctx.Err() == nil && !c.history.Observed() {
 		time.Sleep(10 * time.Millisecond)
 	}
 }
 
-// campaign takes part in the election of a cluster whenever this process can act on its alerts.
-// The first observation must have discovered the endpoints.
+// campaign takes part in a cluster's election whenever this process can act on the cluster's alerts.
+// It must be called after the first observation, which discovers the endpoints.
 func (a *app) campaign(ctx context.Context, c *cluster) {
 	const interval = 250 * time.Millisecond
 
 	for timeutil.Sleep(ctx, interval) == nil {
-		// Under NOSPACE etcd grants no lease.
+		// etcd does not grant leases while the NOSPACE alarm is active.
 		if !a.canAct(c) || c.history.Latest().NoSpace() {
 			continue
 		}
@@ -201,12 +233,13 @@ func (a *app) campaign(ctx context.Context, c *cluster) {
 		var running sync.WaitGroup
 		running.Go(func() { c.election.Run(term) })
 
-		for led := false; a.canAct(c) && timeutil.Sleep(ctx, interval) == nil; {
-			leads := c.election.Holds()
-			if leads && !led {
-				a.dispatcher.Retry() // what another replica has not finished
+		wasLeader := false
+		for a.canAct(c) && timeutil.Sleep(ctx, interval) == nil {
+			isLeader := c.election.Holds()
+			if isLeader && !wasLeader {
+				a.dispatcher.Retry() // take over the work that the previous leader did not finish
 			}
-			led = leads
+			wasLeader = isLeader
 		}
 
 		resign()
@@ -218,7 +251,7 @@ func (a *app) campaign(ctx context.Context, c *cluster) {
 func (a *app) canAct(c *cluster) bool {
 	hasPolicy := slices.ContainsFunc(a.router.Load().Policies, func(p config.Policy) bool {
 		changesCluster := p.Mode != config.ModePlan && p.Action != config.ActionSnapshot
-		return changesCluster && len(p.Matchers) > 0 && slices.Contains(p.Clusters, c.Name)
+		return changesCluster && len(p.Matchers) > 0 && slices.Contains(p.Clusters, c.name)
 	})
 	if !hasPolicy {
 		return false
@@ -228,24 +261,25 @@ func (a *app) canAct(c *cluster) bool {
 	return ledger.Fault == nil && ledger.Paused.IsZero()
 }
 
-// preflight finds the lasting refusals of a cluster's policies, and logs the new ones.
+// preflight records which guards would keep refusing the cluster's policies, and logs new refusals.
 func (a *app) preflight(ctx context.Context, c *cluster) {
-	refusals := a.dispatcher.Preflight(ctx, c.Name)
+	refusals := a.dispatcher.Preflight(ctx, c.name)
 	if ctx.Err() != nil {
 		return
 	}
 
-	known := c.refusals.Swap(&refusals)
+	previous := c.refusals.Swap(&refusals)
 	for _, r := range refusals {
-		logged := known != nil && slices.ContainsFunc(*known, func(k dispatch.Refusal) bool { return k.Policy == r.Policy && k.Guard == r.Guard })
-		if !logged {
-			a.Logger.Warn("policy would be refused", "cluster", r.Cluster, "policy", r.Policy, "guard", r.Guard, "reason", r.Reason)
+		same := func(old dispatch.Refusal) bool { return old.Policy == r.Policy && old.Guard == r.Guard }
+		if previous == nil || !slices.ContainsFunc(*previous, same) {
+			a.Logger.Warn("policy would be refused",
+				"cluster", r.Cluster, "policy", r.Policy, "guard", r.Guard, "reason", r.Reason)
 		}
 	}
 }
 
-// checkAgain asks for a preflight, without waiting for it.
-func (c *cluster) checkAgain() {
+// requestPreflight schedules a preflight without waiting for it.
+func (c *cluster) requestPreflight() {
 	select {
 	case c.recheck <- struct{}{}:
 	default:
@@ -256,25 +290,27 @@ func (c *cluster) close() {
 	if c.stop != nil {
 		c.stop()
 	}
-	c.ended.Wait()
+	c.workers.Wait()
 	c.etcd.Close()
 }
 
-func (a *app) present() []*cluster {
+// currentClusters returns a copy of the list of clusters in use.
+func (a *app) currentClusters() []*cluster {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return slices.Clone(a.clusters)
 }
 
+// leads reports whether this process is the elected leader, or does not need to be.
 func (c *cluster) leads() bool { return c.election == nil || c.election.Holds() }
 
-// find returns the cluster with a name; nil if a reload has removed it.
-func (a *app) find(name string) *cluster {
+// findCluster returns the cluster with the given name, or nil if there is none, as after a reload.
+func (a *app) findCluster(name string) *cluster {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 
 	for _, c := range a.clusters {
-		if c.Name == name {
+		if c.name == name {
 			return c
 		}
 	}
@@ -283,7 +319,7 @@ func (a *app) find(name string) *cluster {
 
 // leader implements guard.Options.Leader.
 func (a *app) leader(ctx context.Context, run *remediate.RunContext) (name string, isSelf bool, err error) {
-	c := a.find(run.Name)
+	c := a.findCluster(run.Name)
 	if c == nil {
 		return "", false, dispatch.ErrRemoved
 	}
@@ -293,7 +329,7 @@ func (a *app) leader(ctx context.Context, run *remediate.RunContext) (name strin
 
 	m, ok := run.Seen.Reader()
 	if !ok {
-		return "", false, errors.New("no voter answers a linearizable read")
+		return "", false, errors.New("no voting member responds to linearizable reads")
 	}
 	name, err = mutate.New(c.etcd).Leader(ctx, m.URL, a.config.Load().Remediation.Election.Prefix)
 	return name, false, err
@@ -305,7 +341,8 @@ func (a *app) lock(ctx context.Context, name string) (dispatch.Lock, error) {
 	if !election.Enabled {
 		return nil, nil
 	}
-	c := a.find(name)
+
+	c := a.findCluster(name)
 	if c == nil {
 		return nil, dispatch.ErrRemoved
 	}
@@ -314,56 +351,70 @@ func (a *app) lock(ctx context.Context, name string) (dispatch.Lock, error) {
 	switch {
 	case err == nil:
 		return lock, nil
-	case errors.Is(err, etcd.ErrNoSpace):
+	case errors.Is(err, etcd.ErrNoSpace): // etcd grants no lease, so the run continues without a lock
 		return nil, nil
 	case errors.Is(err, mutate.ErrLocked):
-		return nil, &remediate.Blocked{Guard: "election", Reason: "a run of another process is in progress", After: time.Second}
+		return nil, &remediate.Blocked{
+			Guard:  "election",
+			Reason: "another process has a run in progress",
+			After:  time.Second,
+		}
 	case errors.Is(err, etcd.ErrPermissionDenied):
-		return nil, &remediate.Blocked{Guard: "election", Reason: "cannot take the lock: let the etcd user read and write below " + election.Prefix}
+		return nil, &remediate.Blocked{
+			Guard:  "election",
+			Reason: "cannot take the lock: grant the etcd user read and write access to the prefix " + election.Prefix,
+		}
 	default:
-		return nil, &remediate.Blocked{Guard: "election", Reason: "cannot take the lock: " + err.Error(), After: 5 * time.Second}
+		return nil, &remediate.Blocked{
+			Guard:  "election",
+			Reason: "cannot take the lock: " + err.Error(),
+			After:  5 * time.Second,
+		}
 	}
 }
 
-// firstLook waits until each cluster was observed once, so that a manual run is not refused because
-// the program has just started.
-func (a *app) firstLook(ctx context.Context) {
+// awaitObservations waits briefly until every cluster has been observed once, so that a manual run is
+// not refused merely because the process has just started.
+func (a *app) awaitObservations(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 
-	for _, c := range a.present() {
+	for _, c := range a.currentClusters() {
 		c.awaitObservation(ctx)
 	}
 }
 
-// replicaName tells replicas apart, also two on one host.
+// replicaName returns a name that is unique even among replicas on the same host.
 func replicaName() string {
 	host, _ := os.Hostname()
 	return fmt.Sprintf("%.200s-%s", host, cryptorand.Text()[:6])
 }
 
-// guards are all of them, for a configuration.
+// guards returns all guards, configured according to r.
 func (a *app) guards(r *config.Remediation) ([]remediate.Guard, error) {
 	o := guard.Options{Windows: r.Windows, Leader: a.leader}
 	if r.Prometheus.URL != "" {
 		var err error
-		if o.Query, err = query(r.Prometheus.URL); err != nil {
+		if o.Query, err = newPrometheusQuery(r.Prometheus.URL); err != nil {
 			return nil, fmt.Errorf("remediation.prometheus.url: %w", err)
 		}
 	}
 	return guard.All(o), nil
 }
 
-// query evaluates expressions in Prometheus. An answer with warnings, which may be
-// partial, is an error.
-func query(url string) (guard.Query, error) {
-	client, err := api.NewClient(api.Config{Address: url, Client: &http.Client{
-		Transport:     &http.Transport{MaxIdleConnsPerHost: 1, IdleConnTimeout: time.Minute}, // no proxy variable is read
+// newPrometheusQuery returns a function that evaluates PromQL expressions. It treats a response with
+// warnings as an error, because the result may be incomplete.
+func newPrometheusQuery(url string) (guard.Query, error) {
+	// The client ignores proxy environment variables and does not follow redirects.
+	httpClient := &http.Client{
+		Transport:     &http.Transport{MaxIdleConnsPerHost: 1, IdleConnTimeout: time.Minute},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	}})
+	}
+	client, err := api.NewClient(api.Config{Address: url, Client: httpClient})
 	if err != nil {
 		return nil, err
 	}
+
 	prometheus := promv1.NewAPI(client)
 	return func(ctx context.Context, promql string) (model.Vector, error) {
 		value, warnings, _, err := prometheus.Query(ctx, promql, time.Now())
@@ -373,13 +424,14 @@ func query(url string) (guard.Query, error) {
 		if len(warnings) > 0 {
 			return nil, errors.New(warnings[0])
 		}
-		switch v := value.(type) {
+
+		switch result := value.(type) {
 		case model.Vector:
-			return v, nil
+			return result, nil
 		case *model.Scalar:
-			return model.Vector{{Value: v.Value}}, nil
+			return model.Vector{{Value: result.Value}}, nil
 		default:
-			return nil, fmt.Errorf("an answer of the type %s", value.Type())
+			return nil, fmt.Errorf("unexpected result type %s", value.Type())
 		}
 	}, nil
 }

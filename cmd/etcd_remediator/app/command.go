@@ -28,131 +28,162 @@ import (
 	"github.com/etcdops/etcdops/remediate/state"
 )
 
-// The exit statuses.
+// Exit statuses of etcd_remediator.
 const (
-	ExitDone    = 0 // or nothing to do
-	ExitFailed  = 1
-	ExitUsage   = 2 // or configuration
-	ExitRefused = 3 // by a guard
+	ExitDone    = 0 // the command succeeded, or there was nothing to do
+	ExitFailed  = 1 // the command failed
+	ExitUsage   = 2 // the flags or the configuration are invalid
+	ExitRefused = 3 // a guard refused the run
 )
 
-const pollTime = 250 * time.Millisecond
+const (
+	pollInterval     = 250 * time.Millisecond // between requests for the state of a run
+	progressInterval = 30 * time.Second       // between progress lines when there is no terminal
+)
 
-// Command is plan, run or approve.
+// Command describes a plan, run or approve command.
 type Command struct {
-	ConfigFile string         // empty: the cluster is found by Etcd, the environment and the files of this host
-	Etcd       config.Cluster // from the --etcd.* flags
 	dispatch.Request
-	Approve  string // id of the run to approve; empty: plan or run
-	JSON     bool   // print the run as the API returns it
-	Stdout   io.Writer
-	Stderr   io.Writer
-	Confirm  func(question string) bool // nil: do not ask
-	Terminal bool                       // Stderr is one
-	Logger   *slog.Logger
+
+	// ConfigFile is the path of the configuration file. If it is empty, the cluster is found through
+	// Etcd, the environment and well-known files on this host.
+	ConfigFile string
+	// Etcd holds the values of the --etcd.* flags.
+	Etcd config.Cluster
+	// Approve is the ID of the run to approve. It is empty for plan and run.
+	Approve string
+	// JSON prints the run in the format of the API instead of as text.
+	JSON bool
+	// Confirm asks the operator a yes-or-no question. If it is nil, the run needs no confirmation.
+	Confirm func(question string) bool
+	// Terminal is true if Stderr is a terminal.
+	Terminal bool
+
+	Stdout io.Writer
+	Stderr io.Writer
+	Logger *slog.Logger
 }
 
-// Run carries the command out, and returns the exit status.
+// Run executes the command, prints its result and returns the exit status.
 func (c Command) Run(ctx context.Context) int {
 	run, err := c.run(ctx)
-	_, usage := errors.AsType[usageError](err)
-	switch {
-	case err != nil:
+	if err != nil {
 		fmt.Fprintf(c.Stderr, "etcd_remediator: %v\n", err)
-	case c.JSON:
+		return errorExitStatus(err)
+	}
+
+	if c.JSON {
 		encoder := json.NewEncoder(c.Stdout)
 		encoder.SetIndent("", "  ")
-		err = encoder.Encode(run)
-	default:
+		if err := encoder.Encode(run); err != nil {
+			return ExitFailed
+		}
+	} else {
 		printRun(c.Stdout, run)
 	}
-	switch {
-	case usage:
-		return ExitUsage
-	case errors.Is(err, state.ErrInUse), err == nil && run.Outcome == remediate.Refused:
-		return ExitRefused
-	case err == nil && (run.Outcome == remediate.Succeeded || run.Outcome == remediate.Planned || run.Outcome == remediate.NothingToDo):
+
+	switch run.Outcome {
+	case remediate.Succeeded, remediate.Planned, remediate.NothingToDo:
 		return ExitDone
+	case remediate.Refused:
+		return ExitRefused
+	default:
+		return ExitFailed
+	}
+}
+
+func errorExitStatus(err error) int {
+	switch {
+	case IsUsage(err):
+		return ExitUsage
+	case errors.Is(err, state.ErrInUse):
+		return ExitRefused
 	default:
 		return ExitFailed
 	}
 }
 
 func (c Command) run(ctx context.Context) (*remediate.Run, error) {
-	v, source, err := c.load()
+	cfg, source, err := c.load()
 	if err != nil {
 		return nil, usageError{err}
 	}
+
 	if c.Approve == "" {
-		if c.Cluster, err = chooseCluster(v, c.Cluster); err != nil {
+		if c.Cluster, err = chooseCluster(cfg, c.Cluster); err != nil {
 			return nil, usageError{err}
 		}
-	}
-	for _, cluster := range v.Clusters {
-		if cluster.Name == c.Cluster && c.Approve == "" {
-			fmt.Fprintf(c.Stderr, "Using cluster %s at %s (from %s)\n", cluster.Name, strings.Join(cluster.Endpoints, ", "), source)
+		for _, cluster := range cfg.Clusters {
+			if cluster.Name == c.Cluster {
+				endpoints := strings.Join(cluster.Endpoints, ", ")
+				fmt.Fprintf(c.Stderr, "Using cluster %s at %s (from %s)\n", cluster.Name, endpoints, source)
+			}
 		}
 	}
 
-	api, end, err := c.connect(ctx, v)
+	api, end, err := c.connect(ctx, cfg)
 	if err != nil {
 		return nil, err
 	}
 	defer end()
-	path := "/api/v1/runs"
-	if c.Approve != "" {
-		path += "/" + c.Approve + "/approve"
-	}
+
 	if c.Confirm != nil {
 		var planned *remediate.Run
-		if planned, c.Request, err = c.confirm(ctx, api); err != nil || c.Confirmed == nil {
+		planned, c.Request, err = c.confirm(ctx, api)
+		if err != nil || c.Confirmed == nil {
 			return planned, err
 		}
 	}
 
+	path := "/api/v1/runs"
+	if c.Approve != "" {
+		path += "/" + c.Approve + "/approve"
+	}
 	run, err := api.do(ctx, http.MethodPost, path, c.Request)
+
 	if err != nil || c.Plan {
 		return run, err
 	}
 	return c.follow(ctx, api, run.ID)
 }
 
-// chooseCluster returns the name of the cluster for plan or run. Other clusters may have failed.
-func chooseCluster(v *config.Config, name string) (string, error) {
+// chooseCluster returns the name of the cluster for plan or run. It ignores configuration errors in
+// other clusters.
+func chooseCluster(cfg *config.Config, name string) (string, error) {
 	if name == "" {
-		switch count := len(v.Clusters) + len(v.Failed); {
+		switch count := len(cfg.Clusters) + len(cfg.Failed); {
 		case count == 0:
-			return "", errors.New("no file in cluster_files has a cluster")
+			return "", errors.New("none of the files in cluster_files defines a cluster")
 		case count > 1:
 			return "", errors.New("several clusters are configured: choose one with --cluster")
-		case len(v.Failed) == 1:
-			name = v.Failed[0].Name
+		case len(cfg.Failed) == 1:
+			name = cfg.Failed[0].Name
 		default:
-			name = v.Clusters[0].Name
+			name = cfg.Clusters[0].Name
 		}
 	}
 
-	if err := failure(v, name); err != nil {
+	if err := configError(cfg, name); err != nil {
 		return "", fmt.Errorf("the configuration of cluster %s is invalid: %w", name, err)
 	}
 	return name, nil
 }
 
-// load returns the configuration, and where it is from.
-func (c Command) load() (v *config.Config, source string, err error) {
+// load returns the configuration and a description of where it came from.
+func (c Command) load() (cfg *config.Config, source string, err error) {
 	if c.ConfigFile != "" {
-		v, err = load(c.ConfigFile, config.NewLoader(c.ConfigFile))
-		return v, c.ConfigFile, err
+		cfg, err = load(c.ConfigFile, config.NewLoader(c.ConfigFile))
+		return cfg, c.ConfigFile, err
 	}
 
-	if v, source, err = config.Find(c.Etcd, os.Getenv); err == nil {
-		v.Remediation.StateDir = ""
+	if cfg, source, err = config.Find(c.Etcd, os.Getenv); err == nil {
+		cfg.Remediation.StateDir = ""
 	}
-	return v, source, err
+	return cfg, source, err
 }
 
-// confirm shows the plan with its risks and asks once. The request that it returns has the
-// confirmed plan, unless there is nothing to confirm.
+// confirm shows the plan and its risks, and asks for confirmation once. It returns the dry run and the
+// request to send, whose Confirmed field is nil if there is nothing to run.
 func (c Command) confirm(ctx context.Context, api client) (*remediate.Run, dispatch.Request, error) {
 	request := c.Request
 	plan := func() (*remediate.Run, error) {
@@ -168,7 +199,9 @@ func (c Command) confirm(ctx context.Context, api client) (*remediate.Run, dispa
 	}
 
 	question := "Run this plan on cluster " + display.Printable(c.Cluster)
-	unknownDisk := slices.ContainsFunc(run.Guards, func(v remediate.Verdict) bool { return strings.HasSuffix(v.Reason, guard.UnknownDisk) })
+	unknownDisk := slices.ContainsFunc(run.Guards, func(v remediate.Verdict) bool {
+		return strings.HasSuffix(v.Reason, guard.UnknownDisk)
+	})
 	if unknownDisk && request.Overrides.AcceptUnknownDisk == nil {
 		question += ", although the free disk space is unknown"
 		request.Overrides.AcceptUnknownDisk = new(true)
@@ -178,8 +211,10 @@ func (c Command) confirm(ctx context.Context, api client) (*remediate.Run, dispa
 	}
 
 	maxWait := time.Duration(c.WaitSeconds) * time.Second
-	hopeless := slices.ContainsFunc(run.Guards, func(v remediate.Verdict) bool { return v.Lasting() || v.Ends > maxWait })
-	waits := run.Outcome == remediate.Refused && run.Plan != nil && !hopeless
+	blocked := slices.ContainsFunc(run.Guards, func(v remediate.Verdict) bool {
+		return v.Lasting() || v.Ends > maxWait
+	})
+	waits := run.Outcome == remediate.Refused && run.Plan != nil && !blocked
 	if run.Outcome != remediate.Planned && !waits {
 		return run, request, nil
 	}
@@ -187,11 +222,13 @@ func (c Command) confirm(ctx context.Context, api client) (*remediate.Run, dispa
 	printPlan(c.Stderr, run)
 	fmt.Fprintln(c.Stderr)
 	if waits {
-		fmt.Fprintf(c.Stderr, "The run first waits for the guards that refuse, for up to %s.\n", maxWait)
+		fmt.Fprintf(c.Stderr, "The run will first wait up to %s for the refusing guards to allow it.\n", maxWait)
 	}
-	if !slices.ContainsFunc(run.Plan.Phases, func(p remediate.Phase) bool { return p.Action == remediate.StepSnapshot }) {
-		fmt.Fprintln(c.Stderr, "No snapshot is taken.")
+	isSnapshot := func(p remediate.Phase) bool { return p.Action == remediate.StepSnapshot }
+	if !slices.ContainsFunc(run.Plan.Phases, isSnapshot) {
+		fmt.Fprintln(c.Stderr, "No snapshot will be taken.")
 	}
+
 	if !c.Confirm(question + "? [y/N] ") {
 		return nil, request, usageError{errors.New("not confirmed; nothing was changed")}
 	}
@@ -200,32 +237,39 @@ func (c Command) confirm(ctx context.Context, api client) (*remediate.Run, dispa
 	return run, request, nil
 }
 
-// connect returns the API of the process that serves with the same state, or of this one.
-func (c Command) connect(ctx context.Context, v *config.Config) (api client, end func(), err error) {
+// connect returns a client for the serve process that uses the same state directory. If there is none,
+// it starts an engine in this process. The caller must call end when it is done.
+func (c Command) connect(ctx context.Context, cfg *config.Config) (api client, end func(), err error) {
 	if c.ConfigFile != "" {
-		if api, end, err := dialServe(ctx, v.Remediation.StateDir); err == nil {
+		if api, end, err := dialServe(ctx, cfg.Remediation.StateDir); err == nil {
 			return api, end, nil
 		}
 	}
 	if c.Approve != "" {
-		return api, nil, usageError{fmt.Errorf("etcd_remediator serve is not running with %s: only it can approve runs", v.Remediation.StateDir)}
+		err := fmt.Errorf("etcd_remediator serve is not running with %s, and only serve can approve runs",
+			cfg.Remediation.StateDir)
+		return api, nil, usageError{err}
 	}
-	one := *v
-	one.Clusters = slices.DeleteFunc(slices.Clone(v.Clusters), func(other config.Cluster) bool { return other.Name != c.Cluster })
-	a, end, err := startApp(ctx, &one, c.Plan, c.Logger)
+
+	single := *cfg
+	single.Clusters = filter(cfg.Clusters, func(cluster config.Cluster) bool { return cluster.Name == c.Cluster })
+	a, end, err := startEngine(ctx, &single, c.Plan, c.Logger)
 	if err != nil {
 		return api, nil, err
 	}
-	if c.Action != config.ActionSnapshot { // which needs no history, and may be urgent
-		a.firstLook(ctx)
+
+	// A snapshot needs no history and may be urgent.
+	if c.Action != config.ActionSnapshot {
+		a.awaitObservations(ctx)
 	}
 	return client{inProcess{a.handler(true)}}, end, nil
 }
 
-// dialServe returns the API of the process that serves with a state directory.
+// dialServe returns a client for the serve process that listens on the socket in stateDir.
 func dialServe(ctx context.Context, stateDir string) (api client, end func(), err error) {
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return (&net.Dialer{Timeout: 5 * time.Second}).DialContext(ctx, "unix", filepath.Join(stateDir, socketName))
+		dialer := net.Dialer{Timeout: 5 * time.Second}
+		return dialer.DialContext(ctx, "unix", filepath.Join(stateDir, socketName))
 	}
 
 	conn, err := dial(ctx, "", "")
@@ -238,22 +282,22 @@ func dialServe(ctx context.Context, stateDir string) (api client, end func(), er
 	return client{transport}, transport.CloseIdleConnections, nil
 }
 
-// startApp starts what serve has without its servers.
-func startApp(ctx context.Context, v *config.Config, plan bool, log *slog.Logger) (a *app, end func(), err error) {
+// startEngine starts an engine without HTTP servers. The caller must call end when it is done.
+func startEngine(ctx context.Context, cfg *config.Config, dryRun bool, log *slog.Logger) (a *app, end func(), err error) {
 	var s *state.State
 	switch {
-	case v.Remediation.StateDir == "":
+	case cfg.Remediation.StateDir == "":
 		s = state.InMemory(log)
-	case plan: // changes nothing, not even the owner of a file
-		s = state.Read(v.Remediation.StateDir, log)
+	case dryRun: // must not change anything, not even the owner of a file
+		s = state.Read(cfg.Remediation.StateDir, log)
 	default:
-		if s, err = state.Open(v.Remediation.StateDir, log); err != nil {
+		if s, err = state.Open(cfg.Remediation.StateDir, log); err != nil {
 			return nil, nil, err
 		}
 	}
 
-	life, stop := context.WithCancel(context.WithoutCancel(ctx))
-	a, err = newApp(life, life, Options{Mode: config.ModeEnforce, Logger: log}, v, s)
+	engineCtx, stop := context.WithCancel(context.WithoutCancel(ctx))
+	a, err = newEngine(engineCtx, engineCtx, Options{Mode: config.ModeEnforce, Logger: log}, cfg, s)
 	end = func() {
 		a.close(stop)
 		_ = s.Close()
@@ -265,19 +309,22 @@ func startApp(ctx context.Context, v *config.Config, plan bool, log *slog.Logger
 	return a, end, nil
 }
 
-// Preflight returns what would refuse each policy when it is needed, one line each.
-func Preflight(ctx context.Context, v *config.Config, log *slog.Logger) (problems []string, err error) {
-	a, end, err := startApp(ctx, v, true, log)
+// Preflight connects to the clusters and returns one line for each guard that would keep refusing a
+// policy. It changes nothing.
+func Preflight(ctx context.Context, cfg *config.Config, log *slog.Logger) (problems []string, err error) {
+	a, end, err := startEngine(ctx, cfg, true, log)
 	if err != nil {
 		return nil, err
 	}
 	defer end()
-	a.firstLook(ctx)
+	a.awaitObservations(ctx)
 
-	refusals := make([][]dispatch.Refusal, len(v.Clusters))
+	refusals := make([][]dispatch.Refusal, len(cfg.Clusters))
 	var checking sync.WaitGroup
-	for i, c := range v.Clusters {
-		checking.Go(func() { a.inTurn(ctx, func() { refusals[i] = a.dispatcher.Preflight(ctx, c.Name) }) })
+	for i, c := range cfg.Clusters {
+		checking.Go(func() {
+			a.inTurn(ctx, func() { refusals[i] = a.dispatcher.Preflight(ctx, c.Name) })
+		})
 	}
 	checking.Wait()
 
@@ -287,75 +334,97 @@ func Preflight(ctx context.Context, v *config.Config, log *slog.Logger) (problem
 	return problems, nil
 }
 
-// follow prints the steps of a run until it has ended. When ctx ends, the run is stopped
-// after the current step.
+// follow prints the progress of a run until it has finished. If ctx is canceled, it asks the run to
+// stop after its current step and keeps following it.
 func (c Command) follow(ctx context.Context, api client, id string) (*remediate.Run, error) {
-	asking := context.WithoutCancel(ctx)
-	stopping := ctx.Done()
 	path := "/api/v1/runs/" + id
-	say := func(subject, text string) {
-		if !c.JSON {
-			fmt.Fprintf(c.Stderr, "%s%s: %s\n", c.clear(), display.Printable(subject), display.Printable(text))
-		}
-	}
+	requestCtx := context.WithoutCancel(ctx)
+	canceled := ctx.Done()
+	progress := progressPrinter{out: c.Stderr, terminal: c.Terminal, quiet: c.JSON}
 
-	var at time.Time // of the last progress
-	var warned, started, finished int
 	for {
-		run, err := api.do(asking, http.MethodGet, path, nil)
+		run, err := api.do(requestCtx, http.MethodGet, path, nil)
 		if err != nil {
 			return nil, fmt.Errorf("cannot follow run %s: %w", id, err)
 		}
 
-		for ; warned < len(run.Warnings); warned++ {
-			say("warning", run.Warnings[warned])
-		}
-		for _, s := range run.Steps[finished:] {
-			if started == finished {
-				say(s.Action+" "+s.Member, s.Reason)
-				started++
-			}
-			if s.FinishedAt.IsZero() {
-				break
-			}
-			say(s.Action+" "+s.Member, result(s))
-			finished++
+		progress.update(run)
+		if run.Outcome != "" {
+			return run, nil
 		}
 
-		switch {
-		case run.Outcome != "":
-			fmt.Fprint(c.Stderr, c.clear())
-			return run, nil
-		case run.Progress == "" || c.JSON:
-		case c.Terminal:
-			fmt.Fprint(c.Stderr, c.clear(), display.Clean(run.Progress, 78))
-		case time.Since(at) > 30*time.Second:
-			fmt.Fprintln(c.Stderr, display.Printable(run.Progress))
-			at = time.Now()
-		}
 		select {
-		case <-stopping:
-			stopping = nil
-			if _, err := api.do(asking, http.MethodPost, path+"/stop", nil); err != nil {
+		case <-canceled:
+			canceled = nil
+			if _, err := api.do(requestCtx, http.MethodPost, path+"/stop", nil); err != nil {
 				c.Logger.Warn("cannot stop the run", "run", id, "err", err)
 			}
-		case <-time.After(pollTime):
+		case <-time.After(pollInterval):
 		}
 	}
 }
 
-// clear removes the line with the progress.
-func (c Command) clear() string {
-	if c.Terminal {
+// progressPrinter prints each warning and each step of a run once, as they appear.
+type progressPrinter struct {
+	out      io.Writer
+	terminal bool
+	quiet    bool
+
+	warnings     int // number of warnings printed
+	started      int // number of steps whose start was printed
+	finished     int // number of steps whose result was printed
+	lastProgress time.Time
+}
+
+// update prints what has changed in run since the previous call.
+func (p *progressPrinter) update(run *remediate.Run) {
+	for ; p.warnings < len(run.Warnings); p.warnings++ {
+		p.print("warning", run.Warnings[p.warnings])
+	}
+
+	for _, s := range run.Steps[p.finished:] {
+		if p.started == p.finished {
+			p.print(s.Action+" "+s.Member, s.Reason)
+			p.started++
+		}
+		if s.FinishedAt.IsZero() {
+			break
+		}
+		p.print(s.Action+" "+s.Member, stepResult(s))
+		p.finished++
+	}
+
+	switch {
+	case run.Outcome != "":
+		fmt.Fprint(p.out, p.eraseLine())
+	case run.Progress == "" || p.quiet:
+	case p.terminal:
+		fmt.Fprint(p.out, p.eraseLine(), display.Clean(run.Progress, 78))
+	case time.Since(p.lastProgress) > progressInterval:
+		fmt.Fprintln(p.out, display.Printable(run.Progress))
+		p.lastProgress = time.Now()
+	}
+}
+
+func (p *progressPrinter) print(subject, text string) {
+	if !p.quiet {
+		fmt.Fprintf(p.out, "%s%s: %s\n", p.eraseLine(), display.Printable(subject), display.Printable(text))
+	}
+}
+
+// eraseLine returns the escape sequence that erases the progress line on a terminal.
+func (p *progressPrinter) eraseLine() string {
+	if p.terminal {
 		return "\r\x1b[K"
 	}
 	return ""
 }
 
-// client uses the API.
+// client calls the remediator's HTTP API.
 type client struct{ http.RoundTripper }
 
-// do sends a request, and returns the run in the answer.
+// do sends a request and decodes the run in the response.
+
 func (c client) do(ctx context.Context, method, path string, body any) (*remediate.Run, error) {
 	text, err := c.send(ctx, method, path, body)
 	if err != nil {
@@ -366,7 +435,7 @@ func (c client) do(ctx context.Context, method, path string, body any) (*remedia
 	return run, json.Unmarshal(text, run)
 }
 
-// send sends a request, and returns the body of a successful answer.
+// send sends a request and returns the response body. It returns a usageError for a 4xx response.
 func (c client) send(ctx context.Context, method, path string, body any) ([]byte, error) {
 	data, err := json.Marshal(body)
 	if err != nil {
@@ -376,22 +445,27 @@ func (c client) send(ctx context.Context, method, path string, body any) ([]byte
 	if err != nil {
 		return nil, err
 	}
+
 	request.Header.Set("Content-Type", "application/json")
 	if u, err := user.Current(); err == nil {
 		request.SetBasicAuth(u.Username, "")
 	}
+
 	response, err := c.RoundTrip(request)
 	if err != nil {
 		return nil, err
 	}
 	defer response.Body.Close()
+
 	text, err := io.ReadAll(response.Body)
 	if err != nil {
 		return nil, err
 	}
+
 	if response.StatusCode == http.StatusOK {
 		return text, nil
 	}
+
 	err = errors.New(strings.TrimSpace(string(text)))
 	if response.StatusCode < http.StatusInternalServerError {
 		return nil, usageError{err}
@@ -399,7 +473,7 @@ func (c client) send(ctx context.Context, method, path string, body any) ([]byte
 	return nil, err
 }
 
-// inProcess passes requests to a handler of this process.
+// inProcess is an http.RoundTripper that calls a handler directly, without a connection.
 type inProcess struct{ http.Handler }
 
 func (h inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -408,6 +482,7 @@ func (h inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: w.status, Header: w.header, Body: io.NopCloser(&w.body)}, nil
 }
 
+// recorder is an http.ResponseWriter that keeps the response in memory.
 type recorder struct {
 	header http.Header
 	status int

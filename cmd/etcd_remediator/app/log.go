@@ -10,7 +10,7 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// limitedLog is for lines that anybody who can reach the port can cause.
+// limitedLog rate-limits the log messages that anyone who can reach the port can trigger.
 type limitedLog struct {
 	log        *slog.Logger
 	limiter    *rate.Limiter
@@ -21,7 +21,8 @@ func newLimitedLog(log *slog.Logger) *limitedLog {
 	return &limitedLog{log: log, limiter: rate.NewLimiter(rate.Every(10*time.Second), 20)}
 }
 
-// next returns the logger for one line. The line says how many were suppressed before it.
+// next returns the logger to use for one message. The logger discards the message if the limit has
+// been reached, and otherwise adds the number of messages suppressed since the previous one.
 func (l *limitedLog) next() *slog.Logger {
 	if !l.limiter.Allow() {
 		l.suppressed.Add(1)

@@ -88,7 +88,7 @@ func (m *metrics) forget(cluster string) {
 // finished counts a run that has an outcome. A run that awaits approval is counted again
 // when it has ended.
 func (m *metrics) finished(r *remediate.Run) {
-	if m.app.find(r.Cluster) == nil { // its series are gone
+	if m.app.findCluster(r.Cluster) == nil { // its series are gone
 		return
 	}
 

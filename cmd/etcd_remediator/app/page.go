@@ -26,11 +26,11 @@ import (
 )
 
 const (
-	maxShown      = 50 // runs on the page; the API has the rest
-	lateHeartbeat = 30 * time.Minute
+	maxShownRuns  = 50               // the API returns the older runs
+	lateHeartbeat = 30 * time.Minute // age at which the last heartbeat counts as a problem
 )
 
-// status is what the page and the metrics show.
+// status is a point-in-time view of the remediator, for the status page and the metrics.
 type status struct {
 	remediate.Ledger
 	Version   string
@@ -40,66 +40,95 @@ type status struct {
 	Queued    int
 	Heartbeat time.Time
 	Policies  []policyStatus
-	Alerts    []alertStatus // that are not handled
+	Alerts    []alertStatus // pending alerts only
 	Clusters  []clusterStatus
 }
 
-// clusterStatus is a configured cluster.
+// clusterStatus is the status of one configured cluster.
 type clusterStatus struct {
 	Name     string
-	Invalid  error // why its configuration is invalid
-	InUse    bool  // also with the last valid settings
+	Invalid  error // the error in its configuration, if any
+	InUse    bool  // true if it is being watched, possibly with its last valid settings
 	Seen     *etcd.Observation
 	Refusals *[]dispatch.Refusal // nil before the first preflight
 }
 
-// policyStatus is a policy on one of its clusters.
+// policyStatus is the status of a policy on one of its clusters.
 type policyStatus struct {
 	config.Policy
 	Cluster       string
 	Firing        bool
-	Budget        int // runs that are left in 24 hours
+	Budget        int // runs remaining in the 24-hour window
 	CooldownUntil time.Time
-	Breaker       string // why it is open
+	Breaker       string // why the circuit breaker is open; empty if it is closed
 	BlockedBy     string // the guard that refused the last attempt for a pending alert
-	Recoveries    int    // from NOSPACE, in the last hour
+	Recoveries    int    // number of recoveries from NOSPACE in the last hour
 }
 
+// alertStatus is a pending alert and the last attempt to handle it.
 type alertStatus struct {
 	state.Alert
 	dispatch.Attempt
 }
 
 func (a *app) status() status {
-	s := status{Ledger: a.state.Ledger(), Version: version.Version, Now: time.Now(), Mode: a.Mode, Queued: a.dispatcher.Queued()}
+	s := status{
+		Ledger:  a.state.Ledger(),
+		Version: version.Version,
+		Now:     time.Now(),
+		Mode:    a.Mode,
+		Queued:  a.dispatcher.Queued(),
+	}
 	if at := a.metrics.heartbeat.Load(); at != 0 {
 		s.Heartbeat = time.Unix(at, 0)
 	}
 
-	v := a.config.Load()
+	a.addClusters(&s)
+	a.addAlertsAndPolicies(&s)
+	return s
+}
+
+// addClusters fills in s.Clusters and s.Leader.
+func (a *app) addClusters(s *status) {
+	cfg := a.config.Load()
 	inUse := map[string]bool{}
-	for _, c := range a.present() {
-		inUse[c.Name] = true
+	for _, c := range a.currentClusters() {
+		inUse[c.name] = true
 		s.Leader = s.Leader || c.leads()
-		s.Clusters = append(s.Clusters, clusterStatus{Name: c.Name, Invalid: failure(v, c.Name), InUse: true, Seen: c.history.Latest(), Refusals: c.refusals.Load()})
+		s.Clusters = append(s.Clusters, clusterStatus{
+			Name:     c.name,
+			Invalid:  configError(cfg, c.name),
+			InUse:    true,
+			Seen:     c.history.Latest(),
+			Refusals: c.refusals.Load(),
+		})
 	}
-	for _, f := range v.Failed {
+
+	for _, f := range cfg.Failed {
 		if !inUse[f.Name] {
 			s.Clusters = append(s.Clusters, clusterStatus{Name: f.Name, Invalid: f.Err, Seen: &etcd.Observation{}})
 		}
 	}
+}
 
-	firing := map[[2]string]bool{}
-	blockedBy := map[[2]string]string{}
+// addAlertsAndPolicies fills in s.Alerts and s.Policies.
+func (a *app) addAlertsAndPolicies(s *status) {
+	type target struct {
+		policy  string
+		cluster string
+	}
+	firing := map[target]bool{}
+	blockedBy := map[target]string{}
+
 	for _, alert := range a.state.Alerts() {
-		key := [2]string{alert.Policy, alert.Cluster}
+		key := target{policy: alert.Policy, cluster: alert.Cluster}
 		firing[key] = true
 		if alert.Handled {
 			continue
 		}
 
 		attempt := a.dispatcher.LastAttempt(alert)
-		s.Alerts = append(s.Alerts, alertStatus{alert, attempt})
+		s.Alerts = append(s.Alerts, alertStatus{Alert: alert, Attempt: attempt})
 		if attempt.Run != nil && !strings.Contains(attempt.Run.Reason, guard.Standby) {
 			blockedBy[key] = attempt.Run.RefusedBy
 		}
@@ -107,49 +136,55 @@ func (a *app) status() status {
 
 	for _, p := range a.router.Load().Policies {
 		for _, cluster := range p.Clusters {
-			one := policyStatus{
+			key := target{policy: p.Name, cluster: cluster}
+			runsToday := len(s.RunTimes(cluster, p.Account(), s.Now.Add(-24*time.Hour)))
+			policy := policyStatus{
 				Policy:     p,
 				Cluster:    cluster,
-				Firing:     firing[[2]string{p.Name, cluster}],
-				BlockedBy:  blockedBy[[2]string{p.Name, cluster}],
+				Firing:     firing[key],
+				BlockedBy:  blockedBy[key],
 				Breaker:    s.Breaker(cluster, p.Account()),
 				Recoveries: s.Recoveries(cluster, p.Name, s.Now.Add(-time.Hour)),
-				Budget:     max(0, p.MaxRunsPerDay-len(s.RunTimes(cluster, p.Account(), s.Now.Add(-24*time.Hour)))),
+				Budget:     max(0, p.MaxRunsPerDay-runsToday),
 			}
+
 			if runs := s.RunTimes(cluster, p.Account(), time.Time{}); len(runs) > 0 {
-				one.CooldownUntil = runs[len(runs)-1].Add(p.Cooldown)
+				policy.CooldownUntil = runs[len(runs)-1].Add(p.Cooldown)
 			}
-			s.Policies = append(s.Policies, one)
+			s.Policies = append(s.Policies, policy)
 		}
 	}
-	return s
 }
 
-// only returns the status without the other clusters.
+// only returns the part of the status that concerns one cluster.
 func (s status) only(c clusterStatus) status {
 	s.Clusters = []clusterStatus{c}
-	s.Policies = filter(s.Policies, func(p *policyStatus) bool { return p.Cluster == c.Name })
-	s.Alerts = filter(s.Alerts, func(a *alertStatus) bool { return a.Cluster == c.Name })
-	s.Runs = filter(s.Runs, func(r **remediate.Run) bool { return (*r).Cluster == c.Name })
+	s.Policies = filter(s.Policies, func(p policyStatus) bool { return p.Cluster == c.Name })
+	s.Alerts = filter(s.Alerts, func(alert alertStatus) bool { return alert.Cluster == c.Name })
+	s.Runs = filter(s.Runs, func(r *remediate.Run) bool { return r.Cluster == c.Name })
 	return s
 }
 
-func filter[T any](all []T, keep func(*T) bool) (kept []T) {
-	for i := range all {
-		if keep(&all[i]) {
-			kept = append(kept, all[i])
+// filter returns a new slice with the elements for which keep returns true.
+func filter[T any](all []T, keep func(T) bool) (kept []T) {
+	for _, element := range all {
+		if keep(element) {
+			kept = append(kept, element)
 		}
 	}
 	return kept
 }
 
-// problems returns what is wrong with the cluster itself, and the lasting refusals of its policies.
+// problems describes what is wrong with the cluster itself and which policies would be refused on it.
 func (c clusterStatus) problems() (all []string) {
 	switch {
 	case !c.InUse:
-		return []string{"Cluster " + c.Name + " is not remediated, because its configuration is invalid: " + c.Invalid.Error()}
+		return []string{
+			"Cluster " + c.Name + " is not remediated, because its configuration is invalid: " + c.Invalid.Error(),
+		}
 	case c.Invalid != nil:
-		all = append(all, "Cluster "+c.Name+" uses its last valid settings, because its configuration is invalid: "+c.Invalid.Error())
+		all = append(all,
+			"Cluster "+c.Name+" uses its last valid settings, because its configuration is invalid: "+c.Invalid.Error())
 	}
 
 	for _, alarm := range []string{etcd.AlarmNoSpace, etcd.AlarmCorrupt} {
@@ -157,17 +192,19 @@ func (c clusterStatus) problems() (all []string) {
 			all = append(all, "Cluster "+c.Name+" has the "+alarm+" alarm")
 		}
 	}
+
 	switch {
 	case c.isUnreachable():
-		all = append(all, "No endpoint of cluster "+c.Name+" answers")
+		all = append(all, "No endpoint of cluster "+c.Name+" is responding")
 	case c.hasLostQuorum():
 		all = append(all, "Cluster "+c.Name+" has lost its quorum")
 	case c.Seen.AlarmsErr != nil:
 		all = append(all, "Cluster "+c.Name+": "+c.Seen.AlarmsErr.Error())
 	}
+
 	for _, m := range c.Seen.Voters() {
 		if !m.Up() && !m.Defragmenting() && !c.isUnreachable() {
-			all = append(all, "Member "+m.Label()+" of cluster "+c.Name+" does not answer")
+			all = append(all, "Member "+m.Label()+" of cluster "+c.Name+" is not responding")
 		}
 	}
 
@@ -190,10 +227,10 @@ func (c clusterStatus) hasLostQuorum() bool {
 	return c.Seen.AnyUp() && c.Seen.HasQuorum().Status == etcd.False
 }
 
-// Problems are what a person should look at.
+// Problems describes everything that needs the attention of an operator.
 func (s status) Problems() []string { return slices.Concat(s.OwnProblems(), s.clusterProblems()) }
 
-// OwnProblems are the problems of this process, which affect all clusters.
+// OwnProblems describes the problems of this process, which affect all clusters.
 func (s status) OwnProblems() (all []string) {
 	if s.Fault != nil {
 		all = append(all, "Only dry runs are allowed: "+s.Fault.Error())
@@ -202,47 +239,62 @@ func (s status) OwnProblems() (all []string) {
 		all = append(all, "Paused by "+s.PausedBy+" since "+display.Stamp(s.Paused))
 	}
 	if !s.Heartbeat.IsZero() && s.Now.Sub(s.Heartbeat) > lateHeartbeat {
-		all = append(all, "No heartbeat from Alertmanager for "+display.Whole(s.Now.Sub(s.Heartbeat))+": alerts may not arrive")
+		silence := display.Whole(s.Now.Sub(s.Heartbeat))
+		all = append(all, "No heartbeat from Alertmanager for "+silence+": alerts may not be arriving")
 	}
 	return all
 }
 
+// clusterProblems describes the problems of the clusters and of their alerts, policies and runs.
 func (s status) clusterProblems() (all []string) {
 	for _, c := range s.Clusters {
 		all = append(all, c.problems()...)
 	}
-	for _, a := range s.Alerts {
-		if a.Run != nil && a.Run.Outcome == remediate.Refused {
-			all = append(all, "Policy "+a.Policy+" is being refused on cluster "+a.Cluster+": "+a.Run.Reason)
+	for _, alert := range s.Alerts {
+		if alert.Run != nil && alert.Run.Outcome == remediate.Refused {
+			all = append(all,
+				"Policy "+alert.Policy+" is being refused on cluster "+alert.Cluster+": "+alert.Run.Reason)
 		}
 	}
 
 	for _, p := range s.Policies {
 		if p.Breaker != "" {
-			all = append(all, "Breaker open for policy "+p.Name+" on cluster "+p.Cluster+": "+p.Breaker)
+			all = append(all, "The circuit breaker is open for policy "+p.Name+" on cluster "+p.Cluster+": "+p.Breaker)
 		}
 		if p.Firing && p.Budget == 0 {
-			all = append(all, "Budget of policy "+p.Name+" on cluster "+p.Cluster+" is exhausted while its alert fires")
+			all = append(all,
+				"The budget of policy "+p.Name+" on cluster "+p.Cluster+" is exhausted while its alert is firing")
 		}
 	}
-	last := map[[3]string]bool{}
-	for _, r := range s.Runs {
+	return append(all, s.runProblems()...)
+}
+
+// runProblems describes the runs that are awaiting approval, and failures without a later outcome.
+func (s status) runProblems() (all []string) {
+	superseded := map[[3]string]bool{}
+	for _, r := range s.Runs { // newest first
 		key := [3]string{r.Cluster, r.Policy, r.Action}
+		failed := r.Outcome == remediate.Failed || r.Outcome == remediate.Interrupted
+
 		switch {
 		case r.Outcome == remediate.AwaitingApproval:
-			all = append(all, "Run "+r.ID+" waits for approval until "+display.Stamp(r.ExpiresAt)+": etcd_remediator approve "+r.ID)
-		case !last[key] && (r.Outcome == remediate.Failed || r.Outcome == remediate.Interrupted):
+			all = append(all,
+				"Run "+r.ID+" is awaiting approval until "+display.Stamp(r.ExpiresAt)+": etcd_remediator approve "+r.ID)
+		case failed && !superseded[key]:
 			all = append(all, "The last "+r.Action+" on cluster "+r.Cluster+" "+string(r.Outcome)+": "+r.Reason)
 		}
-		last[key] = last[key] || r.Outcome != ""
+
+		if r.Outcome != "" {
+			superseded[key] = true
+		}
 	}
 	return all
 }
 
-// Shown are the runs on the page.
-func (s status) Shown() []*remediate.Run { return s.Runs[:min(len(s.Runs), maxShown)] }
+// Shown returns the runs that the page lists.
+func (s status) Shown() []*remediate.Run { return s.Runs[:min(len(s.Runs), maxShownRuns)] }
 
-// condition sums a cluster up. The worst one is first.
+// condition summarizes the state of a cluster. The values are ordered from worst to best.
 type condition int
 
 const (
@@ -256,28 +308,52 @@ const (
 )
 
 func (c condition) String() string {
-	return [...]string{"alarm", "no quorum", "unreachable", "invalid configuration", "needs attention", "not checked yet", "OK"}[c]
+	return [...]string{
+		hasAlarm:       "alarm",
+		noQuorum:       "no quorum",
+		unreachable:    "unreachable",
+		misconfigured:  "invalid configuration",
+		needsAttention: "needs attention",
+		unchecked:      "not checked yet",
+		fine:           "OK",
+	}[c]
 }
 
-// Class is the class of the condition in the style sheet.
+// Class returns the CSS class for the condition.
 func (c condition) Class() string {
-	return [...]string{"bad", "bad", "bad", "bad", "warning", "unknown", "good"}[c]
+	switch c {
+	case fine:
+		return "good"
+	case unchecked:
+		return "unknown"
+	case needsAttention:
+		return "warning"
+	default:
+		return "bad"
+	}
 }
 
-// row is a cluster in the overview.
+// row is one cluster in the overview.
 type row struct {
-	status    // of only this cluster
+	status    // restricted to this cluster
 	Cluster   clusterStatus
 	Condition condition
-	Problem   string // the first one
-	Others    int    // further problems
+	Problem   string // the first problem
+	Others    int    // number of other problems
 }
 
-// overview is the page for several clusters.
+// overview is the data for the page that lists all clusters.
 type overview struct {
 	status
 	Rows   []row // worst first
 	Counts map[condition]int
+}
+
+// clusterPage is the data for the page of one cluster.
+type clusterPage struct {
+	status
+	Name      string
+	HasOthers bool // other clusters are configured, so the page links to the overview
 }
 
 func (s status) overview() overview {
@@ -332,7 +408,8 @@ var pageTemplate = template.Must(template.New("status").Funcs(template.FuncMap{
 	},
 }).Parse(pageHTML))
 
-// page answers the overview, or the page of the cluster in the query or of the only one.
+// page serves the status page of the cluster named in the query. Without a name, it serves the overview,
+// unless only one cluster is configured.
 func (a *app) page(w http.ResponseWriter, r *http.Request) {
 	s := a.status()
 	name := r.URL.Query().Get("cluster")
@@ -346,32 +423,31 @@ func (a *app) page(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "unknown cluster: the status page at / lists all of them", http.StatusNotFound)
 		return
 	}
-	one := s.only(s.Clusters[i])
+	name = s.Clusters[i].Name
+	page := clusterPage{status: s.only(s.Clusters[i]), Name: name, HasOthers: len(s.Clusters) > 1}
 
-	// It asks etcd before it says that there are no problems.
-	if c := a.find(s.Clusters[i].Name); c != nil && len(one.Problems()) == 0 {
-		ctx, cancel := context.WithTimeout(r.Context(), watchTime)
+	// The last observation may be stale, so query etcd before reporting that there are no problems.
+	if c := a.findCluster(name); c != nil && len(page.Problems()) == 0 {
+		ctx, cancel := context.WithTimeout(r.Context(), observeTimeout)
 		defer cancel()
-		one.Clusters[0].Seen = c.etcd.Observe(ctx, etcd.FailFast)
+		page.Clusters[0].Seen = c.etcd.Observe(ctx, etcd.FailFast)
 	}
 
-	a.render(w, "cluster", struct {
-		status
-		Name      string
-		HasOthers bool
-	}{one, s.Clusters[i].Name, len(s.Clusters) > 1})
+	a.render(w, "cluster", page)
 }
 
 func (a *app) render(w http.ResponseWriter, name string, data any) {
 	var page bytes.Buffer
 	if err := pageTemplate.ExecuteTemplate(&page, name, data); err != nil {
-		a.Logger.Error("cannot write status page", "err", err)
-		http.Error(w, "cannot write the status page, see the log", http.StatusInternalServerError)
+		a.Logger.Error("cannot render the status page", "err", err)
+		http.Error(w, "cannot render the status page, see the log", http.StatusInternalServerError)
 		return
 	}
+
 	h := w.Header()
 	h.Set("Content-Type", "text/html; charset=utf-8")
-	h.Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'")
+	h.Set("Content-Security-Policy",
+		"default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'")
 	h.Set("Cache-Control", "no-store")
 	_, _ = page.WriteTo(w)
 }

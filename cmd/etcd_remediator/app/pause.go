@@ -12,8 +12,8 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-// SetPaused pauses or resumes the serve that runs on this host with the configuration file. It
-// returns one line that names the host. Errors in the settings of a cluster do not prevent it.
+// SetPaused pauses or resumes the serve process that is running on this host with configFile. It works
+// even if the settings of a cluster are invalid. It returns a one-line result that names the host.
 func SetPaused(ctx context.Context, configFile string, paused bool) (string, error) {
 	stateDir, err := config.StateDir(configFile)
 	if err != nil {
@@ -31,7 +31,8 @@ func SetPaused(ctx context.Context, configFile string, paused bool) (string, err
 
 	api, end, err := dialServe(ctx, stateDir)
 	if err != nil {
-		return "", fmt.Errorf("cannot reach etcd_remediator serve on %s: check that it is running with this configuration file, and run this command as its user: %w", host, err)
+		return "", fmt.Errorf("cannot reach etcd_remediator serve on %s: "+
+			"check that it is running with this configuration file, and run this command as the same user: %w", host, err)
 	}
 	defer end()
 

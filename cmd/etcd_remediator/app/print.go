@@ -15,7 +15,7 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-// printRun prints a dry run, or a run that has ended.
+// printRun prints a dry run or a finished run.
 func printRun(w io.Writer, run *remediate.Run) {
 	if run.Applied() {
 		printSteps(w, run)
@@ -25,7 +25,7 @@ func printRun(w io.Writer, run *remediate.Run) {
 	fmt.Fprintf(w, "\n%s: %s\n", run.Outcome, display.Printable(run.Reason))
 }
 
-// printPlan prints what a run may do, and what the guards say about it.
+// printPlan prints what a run may do and the guards' verdicts on it.
 func printPlan(w io.Writer, run *remediate.Run) {
 	policy := "the action's defaults"
 	if run.Policy != "" {
@@ -48,7 +48,7 @@ func printPlan(w io.Writer, run *remediate.Run) {
 	printGuards(w, run)
 }
 
-// printSteps prints the steps that were taken, or that are already certain.
+// printSteps prints the steps that have been taken or are certain to be taken.
 func printSteps(w io.Writer, run *remediate.Run) {
 	steps := slices.DeleteFunc(slices.Clone(run.Steps), func(s *remediate.Step) bool { return s.Tentative })
 	if len(steps) == 0 {
@@ -60,14 +60,14 @@ func printSteps(w io.Writer, run *remediate.Run) {
 	for i, s := range steps {
 		text := s.Reason
 		if !s.FinishedAt.IsZero() {
-			text = result(s) + "; " + text
+			text = stepResult(s) + "; " + text
 		}
 		fmt.Fprintf(table, "  %d.\t%s\t%s\t%s\n", i+1, s.Action, display.Printable(cmp.Or(s.Member, "-")), display.Printable(text))
 	}
 	_ = table.Flush()
 }
 
-// printGuards prints each verdict. Guards with the same one share a line.
+// printGuards prints the verdict of each guard. Guards that refuse for the same reason share a line.
 func printGuards(w io.Writer, run *remediate.Run) {
 	if len(run.Guards) == 0 {
 		return
@@ -99,8 +99,8 @@ func printGuards(w io.Writer, run *remediate.Run) {
 	}
 }
 
-// result says what a finished step did.
-func result(s *remediate.Step) string {
+// stepResult describes what a finished step did.
+func stepResult(s *remediate.Step) string {
 	took := s.FinishedAt.Sub(s.StartedAt).Round(time.Millisecond)
 
 	switch {

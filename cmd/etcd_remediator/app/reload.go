@@ -17,60 +17,64 @@ import (
 	"github.com/etcdops/etcdops/remediate/webhook"
 )
 
-// leavingTime is how long Alertmanager may still notify of a cluster after it was removed.
-const leavingTime = 30 * time.Minute
+// removalGracePeriod is how long Alertmanager may keep sending alerts for a cluster after its removal.
+const removalGracePeriod = 30 * time.Minute
 
-// Check reads and validates the configuration. Unlike serve, it also fails if only one cluster does.
+// Check loads and validates a configuration file. Unlike Serve, it returns an error even if only one
+// of several clusters is invalid.
 func Check(file string) (*config.Config, error) {
-	v, err := load(file, config.NewLoader(file))
+	cfg, err := load(file, config.NewLoader(file))
 	if err != nil {
 		return nil, err
 	}
-	return v, v.Err()
+	return cfg, cfg.Err()
 }
 
-// load reads the configuration. Errors of single clusters are in its field Failed.
+// load loads the configuration. Errors that affect only one cluster are reported in its Failed field.
 func load(file string, loader *config.Loader) (*config.Config, error) {
-	v, err := loader.Load()
+	cfg, err := loader.Load()
 	if err != nil {
 		return nil, err
 	}
-	v = v.ForRemediator(checkStores)
+	cfg = cfg.ForRemediator(checkStores)
 
 	var errs []error
-	for field, file := range map[string]string{"bearer_token_file": v.Remediation.BearerTokenFile, "admin_token_file": v.Remediation.AdminTokenFile} {
-		if _, err := hasToken(file, ""); err != nil {
-			errs = append(errs, fmt.Errorf("remediation.%s: %w", field, err))
-		}
+	if _, err := hasToken(cfg.Remediation.BearerTokenFile, ""); err != nil {
+		errs = append(errs, fmt.Errorf("remediation.bearer_token_file: %w", err))
 	}
-	if len(v.Clusters) == 0 && len(v.Failed) == 1 && len(v.ClusterFiles) == 0 { // nothing else is left to do
-		errs = append(errs, v.Failed[0].Err)
+	if _, err := hasToken(cfg.Remediation.AdminTokenFile, ""); err != nil {
+		errs = append(errs, fmt.Errorf("remediation.admin_token_file: %w", err))
+	}
+
+	onlyClusterFailed := len(cfg.Clusters) == 0 && len(cfg.Failed) == 1 && len(cfg.ClusterFiles) == 0
+	if onlyClusterFailed {
+		errs = append(errs, cfg.Failed[0].Err)
 	}
 
 	if err := errors.Join(errs...); err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
-	return v, nil
+	return cfg, nil
 }
 
-// loadServe is load with the checks that depend on the flags of serve.
+// loadServe is like load, but also runs the checks that depend on the serve command's flags.
 func loadServe(o Options, loader *config.Loader) (*config.Config, error) {
-	v, err := load(o.ConfigFile, loader)
+	cfg, err := load(o.ConfigFile, loader)
 	if err != nil {
 		return nil, err
 	}
-	return v, checkServe(o, v)
+	return cfg, checkServe(o, cfg)
 }
 
-// checkStores finds the errors that only the libraries of the object stores know.
+// checkStores returns the configuration errors that only the object store clients can detect.
 func checkStores(c config.Cluster) error {
 	_, err := backup.Open(c, slog.New(slog.DiscardHandler))
 	return err
 }
 
-// failure returns what is wrong with the configuration of a cluster; nil: nothing.
-func failure(v *config.Config, cluster string) error {
-	for _, f := range v.Failed {
+// configError returns the error in a cluster's configuration, or nil if it is valid.
+func configError(cfg *config.Config, cluster string) error {
+	for _, f := range cfg.Failed {
 		if f.Name == cluster {
 			return f.Err
 		}
@@ -78,20 +82,21 @@ func failure(v *config.Config, cluster string) error {
 	return nil
 }
 
-// reload reads the configuration again, and returns a text for the caller. An invalid configuration
-// changes nothing.
+// reload loads and applies the configuration, and returns a message for the caller. If the new
+// configuration is invalid, the previous one stays in effect.
 func (a *app) reload() (text string, err error) {
-	a.reloading.Lock()
-	defer a.reloading.Unlock()
+	a.reloadMu.Lock()
+	defer a.reloadMu.Unlock()
 
-	// The loader may accept a file that is rejected here. The next refresh must not put it into force.
+	// Use a copy of the loader. It may accept a file that is rejected here, and the next refresh must
+	// not apply that file.
 	loader := a.loader
-	v, err := loadServe(a.Options, &loader)
+	cfg, err := loadServe(a.Options, &loader)
 
 	var pending []string
 	if err == nil {
-		pending = a.keepUntilRestart(v.Remediation)
-		err = a.apply(v)
+		pending = a.keepUntilRestart(cfg.Remediation)
+		err = a.apply(cfg)
 	}
 	if err != nil {
 		a.Logger.Error("reload failed", "err", err)
@@ -100,129 +105,135 @@ func (a *app) reload() (text string, err error) {
 	a.loader = loader
 
 	a.dispatcher.Retry()
-	for _, c := range a.present() {
-		c.checkAgain()
+	for _, c := range a.currentClusters() {
+		c.requestPreflight()
 	}
 
-	a.Logger.Info("configuration reloaded", "clusters", len(v.Clusters), "policies", len(v.Remediation.Policies), "restart_needed_for", strings.Join(pending, ","))
+	a.Logger.Info("configuration reloaded",
+		"clusters", len(cfg.Clusters),
+		"policies", len(cfg.Remediation.Policies),
+		"restart_needed_for", strings.Join(pending, ","))
+
 	text = "reloaded"
 	if len(pending) > 0 {
 		text += ", a restart is needed for " + strings.Join(pending, ", ")
 	}
-	if err := v.Err(); err != nil {
+	if err := cfg.Err(); err != nil {
 		text += "\n" + err.Error()
 	}
 	return text, nil
 }
 
-// refresh follows the cluster files.
+// refresh applies changes to the files that match cluster_files.
 func (a *app) refresh() {
 	if !a.serving() {
 		return
 	}
 
-	a.reloading.Lock()
-	defer a.reloading.Unlock()
+	a.reloadMu.Lock()
+	defer a.reloadMu.Unlock()
 
-	v, changed := a.loader.Refresh()
+	cfg, changed := a.loader.Refresh()
 	if !changed {
 		return
 	}
 
-	v = v.ForRemediator(checkStores)
-	a.keepUntilRestart(v.Remediation)
-	if err := a.apply(v); err != nil {
+	cfg = cfg.ForRemediator(checkStores)
+	a.keepUntilRestart(cfg.Remediation)
+	if err := a.apply(cfg); err != nil {
 		a.Logger.Error("cannot apply the cluster files", "err", err)
 	}
 }
 
-// keepUntilRestart undoes the changes that need a restart, and returns the names of their fields.
-func (a *app) keepUntilRestart(is *config.Remediation) (fields []string) {
-	was := a.config.Load().Remediation
-	if was.StateDir != is.StateDir {
+// keepUntilRestart reverts the settings in next that only take effect after a restart, and returns the
+// names of those that had changed.
+func (a *app) keepUntilRestart(next *config.Remediation) (fields []string) {
+	current := a.config.Load().Remediation
+	if current.StateDir != next.StateDir {
 		fields = append(fields, "remediation.state_dir")
 	}
-	if was.Election != is.Election {
+	if current.Election != next.Election {
 		fields = append(fields, "remediation.election")
 	}
-	if was.MaxConcurrentClusters != is.MaxConcurrentClusters {
+	if current.MaxConcurrentClusters != next.MaxConcurrentClusters {
 		fields = append(fields, "remediation.max_concurrent_clusters")
 	}
 
-	is.StateDir = was.StateDir
-	is.Election = was.Election
-	is.MaxConcurrentClusters = was.MaxConcurrentClusters
+	next.StateDir = current.StateDir
+	next.Election = current.Election
+	next.MaxConcurrentClusters = current.MaxConcurrentClusters
 	return fields
 }
 
-// apply puts a configuration into force. Clusters whose settings are unchanged do not notice it.
-func (a *app) apply(v *config.Config) error {
-	policies := limitModes(v.Remediation.Policies, a.Mode)
-	guards, err := a.guards(v.Remediation)
+// apply puts a configuration into effect. Clusters whose settings have not changed are not affected.
+func (a *app) apply(cfg *config.Config) error {
+	policies := limitModes(cfg.Remediation.Policies, a.Mode)
+	guards, err := a.guards(cfg.Remediation)
 	if err != nil {
 		return usageError{err}
 	}
-	removed, err := a.replaceClusters(v)
+	removed, err := a.replaceClusters(cfg)
 	if err != nil {
 		return err
 	}
 
 	d := dispatch.Config{Policies: policies, Guards: guards}
 	var sampleKeys []string
-	for _, c := range a.present() {
-		d.Clusters = append(d.Clusters, c.RunContext)
+	for _, c := range a.currentClusters() {
+		d.Clusters = append(d.Clusters, c.base)
 		sampleKeys = append(sampleKeys, c.sampleKey())
 	}
-	router := newRouter(v, policies, a.router.Load())
+	router := newRouter(cfg, policies, a.router.Load())
 
-	// The dispatcher drops the alerts of clusters that it does not know, so it is before the router.
+	// The dispatcher drops alerts for unknown clusters, so it must be updated before the router.
 	a.metrics.expect(router.Clusters, policies, refusalNames())
-	old := a.config.Swap(v)
+	old := a.config.Swap(cfg)
 	a.dispatcher.Configure(d)
 	a.router.Store(router)
 
-	if a.serving() { // a command has only one of the clusters
-		a.logChanges(old, v)
+	if a.serving() { // a manual command only loads one of the clusters
+		a.logChanges(old, cfg)
 		if err := a.state.Retain(slices.Concat(router.Clusters, router.Invalid), sampleKeys); err != nil {
 			a.Logger.Error("cannot delete the state of removed clusters", "err", err)
 		}
 	}
 
-	for _, c := range a.present() {
+	for _, c := range a.currentClusters() {
 		if c.stop == nil {
-			a.watch(a.life, c)
+			a.watch(a.watchCtx, c)
 		}
 	}
 	for _, c := range removed {
-		a.dispatcher.WhenIdle(c.Name, func() { a.retire(c) })
+		a.dispatcher.WhenIdle(c.name, func() { a.retire(c) })
 	}
 	return nil
 }
 
-// retire closes a cluster that was removed or replaced, after its last run.
+// retire closes a cluster that was removed or replaced. Its last run must have finished.
 func (a *app) retire(c *cluster) {
 	c.close()
 
-	a.reloading.Lock()
-	defer a.reloading.Unlock()
+	a.reloadMu.Lock()
+	defer a.reloadMu.Unlock()
 
-	if a.find(c.Name) == nil {
-		a.metrics.forget(c.Name)
+	if a.findCluster(c.name) == nil {
+		a.metrics.forget(c.name)
 	}
 }
 
-// newRouter returns the router for a configuration. previous is nil at the start.
-func newRouter(v *config.Config, policies []config.Policy, previous *webhook.Router) *webhook.Router {
+// newRouter returns the alert router for a configuration. At startup, previous is nil.
+func newRouter(cfg *config.Config, policies []config.Policy, previous *webhook.Router) *webhook.Router {
 	r := &webhook.Router{
-		ClusterLabel: v.Remediation.AlertClusterLabel,
+		ClusterLabel: cfg.Remediation.AlertClusterLabel,
 		Policies:     policies,
-		NeedsLabel:   len(v.ClusterFiles) > 0,
+		NeedsLabel:   len(cfg.ClusterFiles) > 0,
 		Leaving:      map[string]time.Time{},
 	}
-	for _, c := range v.Clusters {
+
+	for _, c := range cfg.Clusters {
 		r.Clusters = append(r.Clusters, c.Name)
 	}
-	for _, f := range v.Failed {
+	for _, f := range cfg.Failed {
 		if !slices.Contains(r.Clusters, f.Name) {
 			r.Invalid = append(r.Invalid, f.Name)
 			r.NeedsLabel = true
@@ -232,7 +243,7 @@ func newRouter(v *config.Config, policies []config.Policy, previous *webhook.Rou
 	if previous != nil {
 		maps.Copy(r.Leaving, previous.Leaving)
 		for _, name := range slices.Concat(previous.Clusters, previous.Invalid) {
-			r.Leaving[name] = time.Now().Add(leavingTime)
+			r.Leaving[name] = time.Now().Add(removalGracePeriod)
 		}
 	}
 	maps.DeleteFunc(r.Leaving, func(name string, until time.Time) bool {
@@ -241,36 +252,39 @@ func newRouter(v *config.Config, policies []config.Policy, previous *webhook.Rou
 	return r
 }
 
-// logChanges logs each change and each problem once. old is nil at the start.
-func (a *app) logChanges(old, v *config.Config) {
-	inUse := func(v *config.Config, name string) bool {
-		return slices.ContainsFunc(v.Clusters, func(c config.Cluster) bool { return c.Name == name })
+// logChanges logs the clusters that were added or removed and the problems that are new since old,
+// which is nil at startup.
+func (a *app) logChanges(old, cfg *config.Config) {
+	inUse := func(cfg *config.Config, name string) bool {
+		return slices.ContainsFunc(cfg.Clusters, func(c config.Cluster) bool { return c.Name == name })
 	}
 
 	if old == nil {
-		old = &config.Config{Clusters: v.Clusters}
+		old = &config.Config{Clusters: cfg.Clusters}
 	}
-	for _, warning := range v.Warnings {
+	for _, warning := range cfg.Warnings {
 		if !slices.Contains(old.Warnings, warning) {
 			a.Logger.Warn("configuration", "warning", warning)
 		}
 	}
-	for _, f := range v.Failed {
-		if before := failure(old, f.Name); before == nil || before.Error() != f.Err.Error() {
-			a.Logger.Error("invalid cluster configuration", "cluster", f.Name, "using_last_valid", inUse(v, f.Name), "err", f.Err)
+
+	for _, f := range cfg.Failed {
+		if before := configError(old, f.Name); before == nil || before.Error() != f.Err.Error() {
+			a.Logger.Error("invalid cluster configuration",
+				"cluster", f.Name, "using_last_valid", inUse(cfg, f.Name), "err", f.Err)
 		}
 	}
 
-	for _, c := range v.Clusters {
+	for _, c := range cfg.Clusters {
 		switch {
 		case !inUse(old, c.Name):
 			a.Logger.Info("cluster added", "cluster", c.Name)
-		case failure(old, c.Name) != nil && failure(v, c.Name) == nil:
+		case configError(old, c.Name) != nil && configError(cfg, c.Name) == nil:
 			a.Logger.Info("cluster configuration is valid again", "cluster", c.Name)
 		}
 	}
 	for _, c := range old.Clusters {
-		if !inUse(v, c.Name) && failure(v, c.Name) == nil {
+		if !inUse(cfg, c.Name) && configError(cfg, c.Name) == nil {
 			a.Logger.Info("cluster removed", "cluster", c.Name)
 		}
 	}

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package app is etcd_remediator: serve with its HTTP API, and the commands that
-// use the same API.
+// Package app implements the commands of etcd_remediator. The serve command provides an HTTP API.
+// The other commands call that API, either in a running serve process or in their own.
 package app
 
 import (
@@ -30,178 +30,227 @@ import (
 	"github.com/etcdops/etcdops/remediate/webhook"
 )
 
-// Options are the flags of serve.
+// Options holds the flags of the serve command.
 type Options struct {
-	ConfigFile           string
-	Mode                 string // no policy's mode goes beyond it; plan takes part in no election, which writes to etcd
+	ConfigFile string
+	// Mode is the most permissive mode that any policy may use. In plan mode, the process does not
+	// take part in elections either, because they write to etcd.
+	Mode                 string
 	AllowUnauthenticated bool
 	Web                  *toolkit.FlagConfig
 	Logger               *slog.Logger
 }
 
 const (
-	socketName   = "api.sock"      // in the state directory
-	shutdownTime = 5 * time.Second // for requests, when all runs have ended
+	socketName      = "api.sock"      // in the state directory
+	shutdownTimeout = 5 * time.Second // for open requests, after all runs have finished
 )
 
-// usageError is an error in flags or configuration.
+// usageError marks an error in the flags or the configuration.
 type usageError struct{ error }
 
 func (e usageError) Unwrap() error { return e.error }
 
-// IsUsage says whether Serve or SetPaused failed because of its flags or configuration.
+// IsUsage reports whether an error from Serve or SetPaused was caused by the flags or the configuration.
 func IsUsage(err error) bool {
 	_, usage := errors.AsType[usageError](err)
 	return usage
 }
 
-// app is what serve and a run by hand have in common.
+// engine connects the state, the dispatcher and the clusters. Both serve and the manual commands use it.
 type app struct {
 	Options
-	life       context.Context //nolint:containedctx // of the program: clusters are watched until runs have ended
-	working    context.Context //nolint:containedctx // ends with SIGTERM, and stops the runs
+
+	// runCtx is canceled on SIGTERM, which stops runs after their current step. watchCtx outlives it,
+	// because the clusters must be observed until those steps have finished.
+	runCtx   context.Context //nolint:containedctx // HTTP handlers start runs that outlive the request
+	watchCtx context.Context //nolint:containedctx // a reload starts watching new clusters
+
 	state      *state.State
 	dispatcher *dispatch.Dispatcher
 	metrics    *metrics
 	config     atomic.Pointer[config.Config]
 	router     atomic.Pointer[webhook.Router]
-	replica    string // name in elections
+	replica    string // this process's name in elections
 	requestLog *limitedLog
 	turn       chan struct{} // see inTurn
 
-	reloading sync.Mutex
-	loader    config.Loader // guarded by reloading; only serve has one
+	reloadMu sync.Mutex
+	loader   config.Loader // guarded by reloadMu; only used by serve
 
 	mu       sync.Mutex
-	clusters []*cluster
+	clusters []*cluster // guarded by mu
 }
 
-// newApp connects to the clusters.
-func newApp(life, working context.Context, o Options, v *config.Config, s *state.State) (*app, error) {
-	a := &app{Options: o, life: life, working: working, state: s, replica: replicaName(), requestLog: newLimitedLog(o.Logger)}
-	a.turn = make(chan struct{}, 1)
+// newEngine applies cfg and starts watching its clusters. The caller must close the engine even if
+// there is an error.
+func newEngine(watchCtx, runCtx context.Context, o Options, cfg *config.Config, s *state.State) (*app, error) {
+	a := &app{
+		Options:    o,
+		runCtx:     runCtx,
+		watchCtx:   watchCtx,
+		state:      s,
+		replica:    replicaName(),
+		requestLog: newLimitedLog(o.Logger),
+		turn:       make(chan struct{}, 1),
+	}
+
 	a.metrics = newMetrics(a)
 	a.dispatcher = dispatch.New(dispatch.Options{
-		State: s, Action: action.New, Lock: a.lock, Concurrent: v.Remediation.MaxConcurrentClusters, Finished: a.metrics.finished, Log: o.Logger,
+		State:      s,
+		Action:     action.New,
+		Lock:       a.lock,
+		Concurrent: cfg.Remediation.MaxConcurrentClusters,
+		Finished:   a.metrics.finished,
+		Log:        o.Logger,
 	})
-	return a, a.apply(v)
+	return a, a.apply(cfg)
 }
 
-// serving reports whether this process is serve, and not a single command.
+// serving reports whether the engine belongs to the serve command rather than to a manual command.
 func (a *app) serving() bool { return a.Web != nil }
 
-// refusalNames returns the values of the label guard.
+// refusalNames returns all possible values of the guard label, sorted.
 func refusalNames() []string {
 	names := slices.Concat(guard.Names(), action.Refusals())
 	slices.Sort(names)
 	return slices.Compact(names)
 }
 
-// close waits for the runs, and disconnects from the clusters.
-func (a *app) close(stop func()) {
+// close waits for the runs to finish and then disconnects from the clusters.
+func (a *app) close(stopWatching func()) {
 	a.dispatcher.Wait()
-	stop()
-	for _, c := range a.present() {
+	stopWatching()
+	for _, c := range a.currentClusters() {
 		c.close()
 	}
 }
 
-// Serve serves until ctx ends, and then until the current step is done. Each signal from
-// reload reloads the configuration.
+// Serve runs the webhook server until ctx is canceled and all runs have finished their current step.
+// It reloads the configuration whenever it receives from reload.
 func Serve(ctx context.Context, o Options, reload <-chan os.Signal) error {
 	loader := config.NewLoader(o.ConfigFile)
-	v, err := loadServe(o, loader)
+	cfg, err := loadServe(o, loader)
 	if err != nil {
 		return usageError{err}
 	}
-	o.Logger.Info("starting etcd_remediator", "version", version.Version, "revision", version.GetRevision(),
-		"mode", o.Mode, "clusters", len(v.Clusters), "policies", len(v.Remediation.Policies))
-	s, err := state.Open(v.Remediation.StateDir, o.Logger)
+
+	o.Logger.Info("starting etcd_remediator",
+		"version", version.Version,
+		"revision", version.GetRevision(),
+		"mode", o.Mode,
+		"clusters", len(cfg.Clusters),
+		"policies", len(cfg.Remediation.Policies))
+
+	s, err := state.Open(cfg.Remediation.StateDir, o.Logger)
 	if err != nil {
 		return err
 	}
 	defer s.Close()
-	life, stop := context.WithCancel(context.WithoutCancel(ctx))
-	defer stop()
-	working, end := context.WithCancel(ctx)
-	defer end()
-	a, err := newApp(life, working, o, v, s)
-	defer a.close(stop)
+
+	watchCtx, stopWatching := context.WithCancel(context.WithoutCancel(ctx))
+	defer stopWatching()
+	runCtx, stopRuns := context.WithCancel(ctx)
+	defer stopRuns()
+
+	a, err := newEngine(watchCtx, runCtx, o, cfg, s)
+	defer a.close(stopWatching)
+
 	if err != nil {
 		return err
 	}
 	a.loader = *loader
-	if l := s.Ledger(); !l.Paused.IsZero() {
-		o.Logger.Warn("paused: no run starts until it is resumed", "since", l.Paused, "by", l.PausedBy)
+
+	if ledger := s.Ledger(); !ledger.Paused.IsZero() {
+		o.Logger.Warn("paused: no runs will start until the remediator is resumed",
+			"since", ledger.Paused, "by", ledger.PausedBy)
 	}
 	if err := s.Fit(); err != nil {
 		o.Logger.Error("only dry runs are allowed", "err", err)
 	}
-	return a.serve(end, reload) //nolint:contextcheck // it has the contexts
+	return a.serve(stopRuns, reload) //nolint:contextcheck // the engine holds the contexts
 }
 
-// limitModes returns the policies with the modes that --mode allows.
-func limitModes(policies []config.Policy, most string) []config.Policy {
+// limitModes returns a copy of policies in which no mode is more permissive than limit. A policy
+// without a mode gets limit.
+func limitModes(policies []config.Policy, limit string) []config.Policy {
 	limited := slices.Clone(policies)
 	for i, p := range limited {
-		if p.Mode == "" || slices.Index(config.Modes, p.Mode) > slices.Index(config.Modes, most) {
-			limited[i].Mode = most
+		if p.Mode == "" || slices.Index(config.Modes, p.Mode) > slices.Index(config.Modes, limit) {
+			limited[i].Mode = limit
 		}
 	}
 	return limited
 }
 
-// serve runs the servers and the dispatcher until SIGTERM.
-func (a *app) serve(end func(), reload <-chan os.Signal) error {
+// serve runs the HTTP servers and the dispatcher until runCtx is canceled or a server fails.
+func (a *app) serve(stopRuns func(), reload <-chan os.Signal) error {
 	var group run.Group
-	serve := func(server *http.Server, listen func() error) {
+	addServer := func(server *http.Server, listen func() error) {
 		group.Add(listen, func(error) {
-			end()
-			a.dispatcher.Wait() // runs can be seen until they have ended
-			ctx, cancel := context.WithTimeout(a.life, shutdownTime)
+			stopRuns()
+			a.dispatcher.Wait() // clients can follow runs until they have finished
+
+			ctx, cancel := context.WithTimeout(a.watchCtx, shutdownTimeout)
 			defer cancel()
+
 			if err := server.Shutdown(ctx); err != nil {
 				_ = server.Close()
 			}
 		})
 	}
-	server := a.server(false)
-	serve(server, func() error { return toolkit.ListenAndServe(server, a.Web, a.Logger) })
+
+	server := a.newServer(false)
+	addServer(server, func() error { return toolkit.ListenAndServe(server, a.Web, a.Logger) })
+
 	if socket, err := a.listenSocket(); err != nil {
 		a.Logger.Warn("commands such as run, approve and pause cannot reach this process", "err", err)
 	} else {
-		local := a.server(true)
-		serve(local, func() error { return local.Serve(socket) })
+		local := a.newServer(true)
+		addServer(local, func() error { return local.Serve(socket) })
 	}
+
 	group.Add(func() error {
-		a.dispatcher.Run(a.working)
+		a.dispatcher.Run(a.runCtx)
 		a.Logger.Info("stopped: all runs have ended")
 		return nil
-	}, func(error) { end() })
+	}, func(error) { stopRuns() })
+
 	group.Add(func() error {
-		tick := time.NewTicker(config.RefreshInterval)
-		defer tick.Stop()
-		for {
-			select {
-			case <-tick.C:
-				a.refresh()
-			case <-reload:
-				_, _ = a.reload() // it has logged the reason
-			case <-a.working.Done():
-				return nil
-			}
-		}
-	}, func(error) { end() })
+		a.watchConfig(reload)
+		return nil
+	}, func(error) { stopRuns() })
+
 	if err := group.Run(); err != nil && !errors.Is(err, http.ErrServerClosed) {
 		return err
 	}
 	return nil
 }
 
-func (a *app) server(local bool) *http.Server {
+// watchConfig polls the cluster files and handles reload signals until runCtx is canceled.
+func (a *app) watchConfig(reload <-chan os.Signal) {
+	ticker := time.NewTicker(config.RefreshInterval)
+	defer ticker.Stop()
+
+	for {
+		select {
+		case <-ticker.C:
+			a.refresh()
+		case <-reload:
+			_, _ = a.reload() // logs its own errors
+		case <-a.runCtx.Done():
+			return
+		}
+	}
+}
+
+func (a *app) newServer(local bool) *http.Server {
+	// Most of these errors are failed TLS handshakes, for example from port scanners.
+	errorLog := slog.NewLogLogger(a.Logger.Handler(), slog.LevelDebug)
+
 	return &http.Server{
 		Handler:           a.handler(local),
-		ErrorLog:          slog.NewLogLogger(a.Logger.Handler(), slog.LevelDebug), // such as the handshakes of port scanners
+		ErrorLog:          errorLog,
 		ReadHeaderTimeout: 10 * time.Second,
 		ReadTimeout:       30 * time.Second,
 		IdleTimeout:       5 * time.Minute,
@@ -209,20 +258,21 @@ func (a *app) server(local bool) *http.Server {
 	}
 }
 
-// listenSocket listens for commands. Only the owner of the state directory, and root, can
-// connect.
+// listenSocket opens the Unix socket for local commands. Only this process's user and root can connect.
 func (a *app) listenSocket() (net.Listener, error) {
 	name := filepath.Join(a.config.Load().Remediation.StateDir, socketName)
-	if err := os.Remove(name); err != nil && !errors.Is(err, os.ErrNotExist) { // of a process that was killed: the state file is locked by this one
+
+	// This process holds the lock on the state file, so an existing socket is left over from a crash.
+	if err := os.Remove(name); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, err
 	}
 
-	// Others may be able to enter the directory. On Linux, the file is created with the mode of the
-	// socket, so that they cannot connect before Chmod either, whatever the umask is.
+	// Other users may have access to the directory. On Linux, the file inherits the socket's mode, so
+	// setting it first keeps them from connecting before the Chmod below, regardless of the umask.
 	private := func(_, _ string, conn syscall.RawConn) error {
 		return conn.Control(func(fd uintptr) { _ = syscall.Fchmod(int(fd), 0o600) })
 	}
-	socket, err := (&net.ListenConfig{Control: private}).Listen(a.working, "unix", name)
+	socket, err := (&net.ListenConfig{Control: private}).Listen(a.runCtx, "unix", name)
 	if err != nil {
 		return nil, err
 	}
