@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-var errNoVoter = errors.New("alarms are unknown: no voter answers")
+var errNoVoter = errors.New("alarms are unknown: no voting member is responding")
 
 // alarmText matches an AlarmMember as protobuf prints it. The spaces differ by version (3.7 prints
 // two) and by build, the order of the fields is fixed. An id of 0 is omitted: etcd does not know the

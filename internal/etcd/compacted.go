@@ -27,7 +27,7 @@ func (c *Cluster) askCompaction(ctx context.Context, o *Observation) (revision i
 		}
 	}
 	slices.SortStableFunc(candidates, func(a, b *Answers) int { return cmp.Compare(b.Status.Revision, a.Status.Revision) })
-	err = errors.New("no endpoint answers")
+	err = errors.New("no endpoint is responding")
 	for _, e := range candidates[:min(2, len(candidates))] {
 		if revision, err = c.CompactRevision(ctx, e.URL, e.Status); err == nil {
 			break

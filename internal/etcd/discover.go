@@ -138,9 +138,9 @@ func (p policy) accept(advertised string, local bool) (*url.URL, error) {
 	port, portErr := strconv.ParseUint(u.Port(), 10, 16)
 	switch {
 	case u.Scheme != p.scheme:
-		return nil, fmt.Errorf("the scheme is not %s, as configured", p.scheme)
+		return nil, fmt.Errorf("the scheme must be %s to match the configured endpoints", p.scheme)
 	case u.User != nil:
-		return nil, errors.New("the URL has a user name")
+		return nil, errors.New("the URL contains a user name")
 	case portErr != nil || port == 0 || strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "":
 		return nil, errors.New("the URL is not of the form scheme://host:port")
 	}

@@ -27,16 +27,16 @@ var (
 	ErrNotLeader        = rpctypes.ErrNotLeader
 	// ErrOtherMember says that a URL leads to several members, and not reliably to the one that
 	// must receive the request.
-	ErrOtherMember = errors.New("another member answers at this URL, as behind a load balancer")
+	ErrOtherMember = errors.New("a different member responded at this URL, which may be a load balancer")
 
 	errClosed      = errors.New("client is closed")
 	errForbidden   = errors.New("address is not allowed for a discovered URL")
 	errUnverified  = &reasonError{ReasonAuth, errors.New("the password is only sent over verified TLS, but insecure_skip_verify is set")}
-	errSpeaksTLS   = &reasonError{ReasonTLS, errors.New("the endpoint speaks TLS: use https:// in its URL")}
-	errSpeaksPlain = &reasonError{ReasonTLS, errors.New("the endpoint does not speak TLS: use http:// in its URL")}
-	errSocketTLS   = &reasonError{ReasonTLS, errors.New("the socket speaks TLS: use unixs:// in its URL")}
-	errSocketPlain = &reasonError{ReasonTLS, errors.New("the socket does not speak TLS: use unix:// in its URL, and no TLS setting")}
-	errNotEtcd     = &reasonError{ReasonNotEtcd, errors.New("the endpoint is not an etcd member: it emulates etcd, as kine does")}
+	errSpeaksTLS   = &reasonError{ReasonTLS, errors.New("the endpoint expects TLS: use https:// in its URL")}
+	errSpeaksPlain = &reasonError{ReasonTLS, errors.New("the endpoint does not use TLS: use http:// in its URL")}
+	errSocketTLS   = &reasonError{ReasonTLS, errors.New("the socket expects TLS: use unixs:// in its URL")}
+	errSocketPlain = &reasonError{ReasonTLS, errors.New("the socket does not use TLS: use unix:// in its URL and remove the TLS settings")}
+	errNotEtcd     = &reasonError{ReasonNotEtcd, errors.New("the endpoint is not an etcd member; it only emulates etcd, like kine")}
 )
 
 // tokenErrors are returned for a request whose auth token is missing or has expired.

@@ -87,11 +87,11 @@ func (c *Client) ServerTime(ctx context.Context) (ServerTime, error) {
 func (c *Client) metrics(ctx context.Context, encoding string) (*http.Response, ServerTime, error) {
 	resp, at, err := c.get(ctx, c.metricsHTTP, http.MethodGet, "/metrics", encoding)
 	if err != nil {
-		return nil, at, fmt.Errorf("fetch metrics of %s: %w", c.dialer.url, err)
+		return nil, at, fmt.Errorf("fetch metrics from %s: %w", c.dialer.url, err)
 	}
 	if resp.StatusCode != http.StatusOK || !strings.HasPrefix(resp.Header.Get("Content-Type"), "text/plain") {
 		_ = resp.Body.Close()
-		return nil, at, fmt.Errorf("fetch metrics of %s: %s/metrics answers %q of type %.40q, not metrics",
+		return nil, at, fmt.Errorf("fetch metrics from %s: %s/metrics returned %q with content type %.40q instead of metrics",
 			c.dialer.url, c.httpURL, resp.Status, resp.Header.Get("Content-Type"))
 	}
 	resp.Body = http.MaxBytesReader(nil, resp.Body, maxMetrics)
@@ -161,12 +161,12 @@ func (c *Client) readMetrics(ctx context.Context, names ...string) (map[string]f
 		}
 		value, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
 		if err != nil || !(value >= 0 && value < math.MaxInt64/1000) { // NaN as well
-			return nil, at, fmt.Errorf("metrics of %s: invalid value %.40q of %s", c.dialer.url, text, name)
+			return nil, at, fmt.Errorf("metrics from %s: invalid value %.40q for %s", c.dialer.url, text, name)
 		}
 		values[name] = value
 	}
 	if _, ok := values[names[0]]; !ok {
-		return nil, at, cmp.Or(lines.Err(), fmt.Errorf("metrics of %s do not have %s", c.dialer.url, names[0]))
+		return nil, at, cmp.Or(lines.Err(), fmt.Errorf("metrics from %s do not include %s", c.dialer.url, names[0]))
 	}
 	return values, at, nil
 }

@@ -97,10 +97,10 @@ type PeerCertificate struct {
 
 var (
 	// ErrNoMemberList says that no endpoint has reported a member list so far.
-	ErrNoMemberList = errors.New("no endpoint reports a member list")
-	errOldList      = errors.New("no endpoint reports a member list now; the last known one is used")
+	ErrNoMemberList = errors.New("no endpoint has reported a member list")
+	errOldList      = errors.New("no endpoint is reporting a member list; using the last known list")
 	errNeverStarted = errors.New("the member has never started")
-	errNoEndpoint   = errors.New("no endpoint leads to the member")
+	errNoEndpoint   = errors.New("no endpoint is known for the member")
 )
 
 // ConditionStatus is True, False or Unknown, as in Kubernetes.
@@ -175,7 +175,7 @@ func (m *MemberState) Healthy() Condition {
 	case m.StatusErr != nil && m.CannotConnect():
 		return Condition{Unknown, fmt.Sprintf("cannot connect (%s): %v", m.Failure, m.StatusErr)}
 	case m.StatusErr != nil:
-		return Condition{False, fmt.Sprintf("no answer (%s): %v", m.Failure, m.StatusErr)}
+		return Condition{False, fmt.Sprintf("not responding (%s): %v", m.Failure, m.StatusErr)}
 	case !m.Learner && m.ReadErr != nil:
 		return Condition{False, fmt.Sprintf("linearizable read failed: %v", m.ReadErr)}
 	default:
@@ -214,7 +214,7 @@ func (o *Observation) VoterHealth() []Condition {
 		case e.Up() || e.CannotConnect():
 			all = append(all, Condition{Unknown, ErrNoMemberList.Error()})
 		default:
-			all = append(all, Condition{False, e.URL + " does not answer"})
+			all = append(all, Condition{False, e.URL + " is not responding"})
 		}
 	}
 	return all
@@ -237,7 +237,7 @@ func (o *Observation) HasQuorum() Condition {
 	}
 	quorum := QuorumSize(len(voters))
 	if len(voters) > 0 && len(voters)-unhealthy < quorum {
-		return Condition{False, fmt.Sprintf("%d of %d voters are unhealthy, and %d are needed", unhealthy, len(voters), quorum)}
+		return Condition{False, fmt.Sprintf("%d of %d voters are unhealthy, and a quorum needs %d healthy voters", unhealthy, len(voters), quorum)}
 	}
 	return Condition{Unknown, fmt.Sprintf("%d of %d voters cannot be observed", unknown, len(voters))}
 }
@@ -248,9 +248,9 @@ func (o *Observation) HasLeader() Condition {
 	case slices.ContainsFunc(o.Endpoints, func(e Answers) bool { return e.Up() && !e.Status.Learner && e.Status.Leader != 0 }):
 		return Condition{Status: True}
 	case !slices.ContainsFunc(o.Endpoints, func(e Answers) bool { return !e.CannotConnect() }):
-		return Condition{Unknown, "no endpoint can be connected to"}
+		return Condition{Unknown, "cannot connect to any endpoint"}
 	default:
-		return Condition{False, "no voter that answers knows a leader"}
+		return Condition{False, "no reachable voter reports a leader"}
 	}
 }
 

@@ -95,7 +95,7 @@ func usualRoot(ctx context.Context, api API, boundsOf func(root string) []string
 		for i := range len(bounds) - 1 {
 			n, _, err := s.look(ctx, bounds[i], bounds[i+1], 0)
 			if err != nil {
-				return "", fmt.Errorf("look for keys below %q: %w", root, err)
+				return "", fmt.Errorf("search for keys below %q: %w", root, err)
 			}
 			if n > 0 {
 				return root, nil

@@ -295,7 +295,7 @@ func (s *scan) look(ctx context.Context, from, to string, limit int64) (int64, [
 	}
 	wrong := !slices.IsSorted(keys) || answer.Count < int64(len(keys)) || answer.Count > 0 && limit > 0 && len(keys) == 0
 	if wrong || len(keys) > 0 && (keys[0] < from || !before(keys[len(keys)-1], to)) {
-		return 0, nil, fmt.Errorf("unexpected answer: %d keys of %d", len(keys), answer.Count)
+		return 0, nil, fmt.Errorf("inconsistent range response with %d keys and a count of %d", len(keys), answer.Count)
 	}
 	return answer.Count, keys, nil
 }

@@ -53,7 +53,7 @@ func DecodeEvent(value []byte) (event Event, err error) {
 	case IsEncrypted(value):
 		return Event{}, ErrEncrypted
 	case len(value) > maxEventBytes:
-		err = fmt.Errorf("%d bytes", len(value))
+		err = fmt.Errorf("too large (%d bytes)", len(value))
 	case bytes.HasPrefix(value, []byte(protobufMarker)):
 		var envelope runtime.Unknown
 		err = envelope.Unmarshal(value[len(protobufMarker):])
@@ -71,9 +71,9 @@ func DecodeEvent(value []byte) (event Event, err error) {
 	case err != nil:
 		return Event{}, fmt.Errorf("%w: %.200s", ErrNotEvent, err.Error())
 	case stored.APIVersion != "v1" || stored.Kind != "Event":
-		return Event{}, fmt.Errorf("%w: it is %.60q of %.60q", ErrNotEvent, stored.Kind, stored.APIVersion)
+		return Event{}, fmt.Errorf("%w: got kind %.60q with API version %.60q", ErrNotEvent, stored.Kind, stored.APIVersion)
 	case stored.Name == "" || stored.Namespace == "":
-		return Event{}, fmt.Errorf("%w: it has no name or no namespace", ErrNotEvent)
+		return Event{}, fmt.Errorf("%w: the name or the namespace is missing", ErrNotEvent)
 	}
 	// client-go's older recorder sets source and the timestamps, the newer one reportingComponent,
 	// eventTime and series.

@@ -13,7 +13,7 @@ import (
 const maxTracked = 4 << 20
 
 // ErrTooManyKeys means that the keys cannot be counted.
-var ErrTooManyKeys = fmt.Errorf("taken during a compaction, with more than %d keys: they cannot be counted", maxTracked)
+var ErrTooManyKeys = fmt.Errorf("cannot count more than %d keys in a snapshot that was taken during a compaction", maxTracked)
 
 // Records sums up the records in which etcd stores its keys, the newest first.
 //

@@ -83,7 +83,7 @@ func TestStatus(t *testing.T) {
 		return nil
 	})
 
-	runStatus(t, with("--no-etcd.discover"), exitUnknown, "no endpoint leads to the member")
+	runStatus(t, with("--no-etcd.discover"), exitUnknown, "no endpoint is known for the member")
 	runStatus(t, with("--backup.path="+t.TempDir()), exitWarning, "There is no valid backup")
 	runStatus(t, []string{flags[0], "--etcd.ca-file=" + l.ForeignCAFile()}, exitUnknown, "cannot connect", "Quorum +unknown", "Alarms +unknown")
 

@@ -43,7 +43,7 @@ func (m *Client) Delete(ctx context.Context, url string, keys []etcd.KeyValue) (
 			return deleted, revision, err
 		}
 		if len(r.GetResponses()) != len(todo) {
-			return deleted, revision, fmt.Errorf("delete: %d answers to %d operations", len(r.GetResponses()), len(todo))
+			return deleted, revision, fmt.Errorf("delete: got %d responses for %d operations", len(r.GetResponses()), len(todo))
 		}
 		var unchanged []int
 		for i, answer := range r.GetResponses() {

@@ -42,7 +42,7 @@ type Election struct {
 // seconds.
 func (m *Client) Elect(prefix, name string, ttl time.Duration, log *slog.Logger) (*Election, error) {
 	if len(prefix) < 2 || !strings.HasSuffix(prefix, "/") || strings.HasPrefix(prefix, kubernetes.DefaultRoot) {
-		return nil, fmt.Errorf("election: invalid prefix %q: want one outside /registry/ that ends with a slash", prefix)
+		return nil, fmt.Errorf("election: invalid prefix %q: must be outside /registry/ and end with a slash", prefix)
 	}
 	if name == "" || ttl < 2*time.Second {
 		return nil, fmt.Errorf("election: invalid name %q or TTL %s", name, ttl)
@@ -140,7 +140,7 @@ func (e *Election) campaign(ctx context.Context, session *concurrency.Session) e
 		case errors.Is(err, rpctypes.ErrLeaseNotFound):
 			return err
 		case wait == nil && err == nil && leader != key:
-			return errors.New("the key of this replica was deleted")
+			return errors.New("this replica's election key was deleted")
 		}
 		select {
 		case <-ctx.Done():

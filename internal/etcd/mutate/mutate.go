@@ -50,7 +50,7 @@ func (m *Client) send(ctx context.Context, url string, member uint64, method str
 // Defragment returns etcd.ErrOtherMember, nothing was done.
 func (m *Client) Defragment(ctx context.Context, url string, member uint64) error {
 	if member == 0 {
-		return errors.New("defragment: no member")
+		return errors.New("defragment: a member ID is required")
 	}
 	return m.cluster.Send(ctx, url, member, "Defragment", func(ctx context.Context, client *clientv3.Client) error {
 		_, err := client.Defragment(ctx, url)
