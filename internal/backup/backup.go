@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package backup finds the snapshots of a cluster and verifies that they could be
-// restored. It never writes to the place where they are stored.
+// Package backup finds the snapshots of a cluster and verifies that they can be restored. It never
+// writes to the location where they are stored.
 package backup
 
 import (
@@ -20,41 +20,49 @@ import (
 	"github.com/etcdops/etcdops/internal/usage"
 )
 
-// DefaultPattern also accepts files with other names whose content begins like a snapshot.
+// DefaultPattern is the default pattern for snapshot file names. With this pattern, a store also
+// accepts files with other names if their content starts like a snapshot.
 const DefaultPattern = "*.db"
 
 // Config configures a store.
 type Config = config.Backup
 
-// Store is a directory or an object store with snapshots.
+// Store is a directory or an object store that contains snapshots. Its methods are safe for
+// concurrent use.
 type Store struct {
-	Config   Config
-	Complete bool         // the files are complete, regardless of their age
-	Limit    *limit.Limit // of the files that Verify reads, shared with other stores; nil: none
+	Config Config
+	// Complete makes the store treat every file as fully written, however recently it changed.
+	Complete bool
+	// Limit restricts how many files Verify reads concurrently. Stores can share one limit. Nil
+	// means unlimited.
+	Limit *limit.Limit
 
 	log     *slog.Logger
 	now     func() time.Time
-	limiter *rate.Limiter  // nil: no limit
-	bucket  *bucket        // nil: local files
-	zone    *time.Location // of times in names
+	limiter *rate.Limiter  // nil if the read rate is unlimited
+	bucket  *bucket        // nil for local files
+	zone    *time.Location // time zone of the timestamps in file names
 
-	listing, verifying, readingDrill chan struct{} // hold a value while a call is running
+	// Each of these channels holds a value while the operation is running. See await.
+	listing      chan struct{}
+	verifying    chan struct{}
+	readingDrill chan struct{}
 
-	// sniffed says whether a file that does not match the pattern is a snapshot. It belongs to the
-	// running listing.
+	// sniffed caches whether a file that does not match the pattern is a snapshot. Only the running
+	// listing may access it.
 	sniffed map[string]bool
 
 	mu      sync.Mutex
 	history history
-	report  Report // without the results of the files
-	files   []File // newest first
-	states  map[string]*state
-	usage   *usage.Usage // of the valid snapshot that was read last; nil before
-	usageOf File         // that snapshot
-	change  *usage.Usage // since the one before it; nil if there was none
+	report  Report                // excludes the per-file results
+	files   []File                // newest first
+	states  map[string]*fileState // by File.key
+	usage   *usage.Usage          // space usage of the most recently read valid snapshot, or nil
+	usageOf File                  // the snapshot that usage describes
+	change  *usage.Usage          // difference from the previous snapshot, or nil
 }
 
-// Open returns the stores of a cluster without contacting them.
+// Open returns the backup stores of a cluster. It does not access them yet.
 func Open(c config.Cluster, log *slog.Logger) ([]*Store, error) {
 	var all []*Store
 	for _, b := range c.Backups {
@@ -64,11 +72,12 @@ func Open(c config.Cluster, log *slog.Logger) ([]*Store, error) {
 		}
 		all = append(all, store)
 	}
+
 	return all, nil
 }
 
-// New returns a store without contacting it. Errors name the field of the
-// configuration and contain no secrets.
+// New returns a store without accessing it. Errors name the invalid configuration field and
+// contain no secrets.
 func New(cfg Config, log *slog.Logger) (*Store, error) {
 	s := &Store{
 		Config:       cfg,
@@ -79,7 +88,8 @@ func New(cfg Config, log *slog.Logger) (*Store, error) {
 		readingDrill: make(chan struct{}, 1),
 	}
 	if cfg.MaxBytesPerSecond > 0 {
-		s.limiter = rate.NewLimiter(rate.Limit(cfg.MaxBytesPerSecond), int(min(cfg.MaxBytesPerSecond, 64<<10)))
+		burst := min(cfg.MaxBytesPerSecond, 64<<10)
+		s.limiter = rate.NewLimiter(rate.Limit(cfg.MaxBytesPerSecond), int(burst))
 	}
 
 	var err error
@@ -106,41 +116,44 @@ func (s *Store) String() string {
 // File is one file or object in a store.
 type File struct {
 	Name       string
-	Size       int64     // as stored; -1: unknown
-	Time       time.Time // from the name if the configuration says so, else Modified
-	Modified   time.Time
-	Problem    *Problem   // why it cannot be a snapshot, or nil
-	Verdict    *Verdict   // nil: not verified
-	Comparison Comparison // with the cluster, if the contents are known
+	Size       int64      // stored size in bytes, or -1 if unknown
+	Time       time.Time  // parsed from the name if time_from_name is set, otherwise Modified
+	Modified   time.Time  // modification time according to the store
+	Problem    *Problem   // why the file cannot be a snapshot, or nil
+	Verdict    *Verdict   // nil if the file has not been verified
+	Comparison Comparison // how the snapshot compares with the cluster, if its contents are known
 
-	root    string // directory that a local file must not be outside of, or empty
-	path    string // of a local file, below root and without links
-	link    bool   // Name is a link to path
-	version string // changes with the content
+	root    string // directory that a local file must stay within, or empty
+	path    string // path of a local file relative to root, with symlinks resolved
+	link    bool   // whether Name is a symlink to path
+	version string // changes whenever the content changes
 }
 
+// key identifies one version of a file.
 func (f File) key() string { return f.Name + "\x00" + f.version }
 
-// Problem is a problem with a file. The reason is the value of a label; the error has the details.
-type Problem struct { //nolint:errname // mostly stored, seldom returned
-	Reason string
-	Err    error
+// Problem describes what is wrong with a file. It implements error.
+type Problem struct { //nolint:errname // usually stored, rarely returned
+	Reason string // one of the Reason constants, used as a label value
+	Err    error  // the details
 }
 
 func (p *Problem) Error() string { return p.Reason + ": " + p.Err.Error() }
 
-// isLimit reports whether the problem is one of this program, which says nothing about the file.
-func (p *Problem) isLimit() bool {
+// isLimitation reports whether the problem is a limitation of the verification rather than a defect
+// in the file.
+func (p *Problem) isLimitation() bool {
 	return slices.Contains([]string{ReasonScratch, ReasonWalk, ReasonTooLarge, ReasonFormat}, p.Reason)
 }
 
+// problem returns a Problem whose error is formatted with fmt.Errorf.
 func problem(reason, format string, args ...any) *Problem {
-	return &Problem{reason, fmt.Errorf(format, args...)}
+	return &Problem{Reason: reason, Err: fmt.Errorf(format, args...)}
 }
 
-// Reasons, as docs/backups.md explains them.
+// These are the values of Problem.Reason. docs/backups.md explains each of them.
 const (
-	// Found by listing.
+	// Found while listing the store.
 	ReasonNotRegular = "not_a_regular_file"
 	ReasonUnreadable = "unreadable"
 	ReasonLink       = "link_outside"
@@ -148,7 +161,7 @@ const (
 	ReasonNameTime   = "no_time_in_name"
 	ReasonNoMatch    = "no_match"
 
-	// Found by reading: the file is invalid.
+	// Found while reading the file, which is invalid.
 	ReasonEmpty       = "empty"
 	ReasonNotSnapshot = "not_a_snapshot"
 	ReasonNoChecksum  = "no_checksum"
@@ -158,7 +171,7 @@ const (
 	ReasonDamaged     = "damaged"
 	ReasonNoKeySpace  = "no_keyspace"
 
-	// The file could not be verified completely: it is neither valid nor invalid.
+	// The file could not be fully verified, so it is neither valid nor invalid.
 	ReasonScratch  = "scratch_directory"
 	ReasonWalk     = "walk_failed"
 	ReasonTooLarge = "too_large"
@@ -168,7 +181,7 @@ const (
 	ReasonOtherCluster = "other_cluster"
 	ReasonOutdated     = "outdated"
 
-	// Warnings: the file is valid, but a restore needs another step.
+	// The file is valid, but restoring it requires an extra step.
 	ReasonNoSpace = "nospace_alarm"
 	ReasonCorrupt = "corrupt_alarm"
 	ReasonQuota   = "exceeds_quota"
@@ -176,21 +189,23 @@ const (
 )
 
 // errChanged means that a file has changed since it was listed.
-var errChanged = errors.New("the file changed while it was read")
+var errChanged = errors.New("the file changed while it was being read")
 
-// await returns when f returns or when ctx ends. A call to an unavailable network file system may
-// never return. It keeps its slot, so that there is at most one such call.
+// await runs f and waits until it returns or ctx is done. A call to an unavailable network file
+// system may never return. Such a call keeps holding slot, so at most one goroutine can get stuck.
 func await[T any](ctx context.Context, slot chan struct{}, f func() (T, error)) (T, error) {
 	type result struct {
 		value T
 		err   error
 	}
+
 	var none T
 	select {
 	case slot <- struct{}{}:
 	case <-ctx.Done():
 		return none, fmt.Errorf("an earlier call is still running: %w", context.Cause(ctx))
 	}
+
 	done := make(chan result, 1)
 	go func() {
 		var r result
@@ -201,8 +216,10 @@ func await[T any](ctx context.Context, slot chan struct{}, f func() (T, error)) 
 			<-slot
 			done <- r
 		}()
+
 		r.value, r.err = f()
 	}()
+
 	select {
 	case r := <-done:
 		return r.value, r.err

@@ -43,13 +43,15 @@ import (
 	"github.com/etcdops/etcdops/internal/limit"
 )
 
-// etcdSnapshot is a snapshot of etcd 3.7.3, taken after 40 events and 11 pods were left
-// at revision 84, and compacted at 75.
+// etcdSnapshot returns a snapshot of etcd 3.7.3 that contains 40 events and 11 pods. It is at
+// revision 84 and was compacted at revision 75.
 func etcdSnapshot(t *testing.T) []byte {
 	t.Helper()
+
 	packed, err := os.Open("testdata/etcd-3.7.db.gz")
 	check(t, err)
 	defer packed.Close()
+
 	r, err := gzip.NewReader(packed)
 	check(t, err)
 	content, err := io.ReadAll(r)
@@ -57,6 +59,7 @@ func etcdSnapshot(t *testing.T) []byte {
 	return content
 }
 
+// check stops the test if any of the errors is not nil.
 func check(t *testing.T, errs ...error) {
 	t.Helper()
 	if err := errors.Join(errs...); err != nil {
@@ -64,35 +67,41 @@ func check(t *testing.T, errs ...error) {
 	}
 }
 
-func packed(content []byte, to func(io.Writer) io.WriteCloser) []byte {
+func compress(content []byte, newWriter func(io.Writer) io.WriteCloser) []byte {
 	var b bytes.Buffer
-	w := to(&b)
+	w := newWriter(&b)
 	_, _ = w.Write(content)
 	_ = w.Close()
 	return b.Bytes()
 }
 
 func gzipped(content []byte) []byte {
-	return packed(content, func(w io.Writer) io.WriteCloser { return gzip.NewWriter(w) })
+	return compress(content, func(w io.Writer) io.WriteCloser { return gzip.NewWriter(w) })
 }
 
 func zstandard(content []byte) []byte {
-	return packed(content, func(w io.Writer) io.WriteCloser { z, _ := zstd.NewWriter(w); return z })
+	return compress(content, func(w io.Writer) io.WriteCloser {
+		z, _ := zstd.NewWriter(w)
+		return z
+	})
 }
 
+// zipped returns a zip archive with the layout of an RKE1 backup.
 func zipped(content []byte) []byte {
 	var b bytes.Buffer
 	archive := zip.NewWriter(&b)
+
 	_, _ = archive.Create("backup/")
 	w, _ := archive.Create("backup/cluster.rkestate")
 	_, _ = w.Write([]byte("{}"))
 	w, _ = archive.Create("backup/etcd-snapshot-node1-1796043200")
 	_, _ = w.Write(content)
+
 	_ = archive.Close()
 	return b.Bytes()
 }
 
-// tarred returns an archive that also has the database file of a data directory.
+// tarred returns a tar archive that also contains the database file from a data directory.
 func tarred(content []byte) []byte {
 	var b bytes.Buffer
 	archive := tar.NewWriter(&b)
@@ -108,20 +117,21 @@ func tarred(content []byte) []byte {
 	return b.Bytes()
 }
 
-// resealed gives a damaged database the right sha256, as a member would.
+// resealed appends a correct checksum to a damaged database, as a member would.
 func resealed(database []byte) []byte {
 	sum := sha256.Sum256(database)
 	return slices.Concat(database, sum[:])
 }
 
+// flipped returns a copy of content with one bit flipped.
 func flipped(content []byte) []byte {
 	content = bytes.Clone(content)
 	content[len(content)/2] ^= 1
 	return content
 }
 
-// place is a directory of snapshots and a store for it, with its own clock.
-type place struct {
+// fixture is a store for a temporary directory, with a fake clock.
+type fixture struct {
 	*testing.T
 	dir   string
 	now   time.Time
@@ -129,34 +139,43 @@ type place struct {
 	store *Store
 }
 
-func newPlace(t *testing.T, cfg Config) *place {
+func newFixture(t *testing.T, cfg Config) *fixture {
 	t.Helper()
-	p := &place{T: t, dir: t.TempDir(), now: time.Now()}
+
+	f := &fixture{T: t, dir: t.TempDir(), now: time.Now()}
 	cfg.Verify = true
-	if cfg.Path = p.dir + cfg.Path; cfg.Pattern == "" {
+	cfg.Path = f.dir + cfg.Path
+	if cfg.Pattern == "" {
 		cfg.Pattern = DefaultPattern
 	}
-	store, err := New(cfg, slog.New(slog.NewTextHandler(&p.log, nil)))
+
+	store, err := New(cfg, slog.New(slog.NewTextHandler(&f.log, nil)))
 	check(t, err)
-	store.now = func() time.Time { return p.now }
-	p.store = store
-	return p
+	store.now = func() time.Time { return f.now }
+	f.store = store
+	return f
 }
 
-func (p *place) path(name string) string { return filepath.Join(p.dir, name) }
+func (f *fixture) path(name string) string { return filepath.Join(f.dir, name) }
 
-func (p *place) write(name string, content []byte, age time.Duration) {
-	p.Helper()
-	at := p.now.Add(-age)
-	check(p.T, os.MkdirAll(filepath.Dir(p.path(name)), 0o700), os.WriteFile(p.path(name), content, 0o600), os.Chtimes(p.path(name), at, at))
+// write creates a file that was last modified age ago.
+func (f *fixture) write(name string, content []byte, age time.Duration) {
+	f.Helper()
+
+	modified := f.now.Add(-age)
+	check(f.T, os.MkdirAll(filepath.Dir(f.path(name)), 0o700))
+	check(f.T, os.WriteFile(f.path(name), content, 0o600))
+	check(f.T, os.Chtimes(f.path(name), modified, modified))
 }
 
-// look returns the report of a check. Newest and valid are names.
-func (p *place) look() (r Report, newest, valid, problems string) {
-	p.Helper()
-	check(p.T, p.store.Refresh(p.Context()))
-	p.store.Verify(p.Context())
-	r = p.store.Report()
+// refresh lists and verifies the store. It returns the report, the names of the newest and the valid
+// file, and the space-separated problem reasons.
+func (f *fixture) refresh() (r Report, newest, valid, problems string) {
+	f.Helper()
+	check(f.T, f.store.Refresh(f.Context()))
+	f.store.Verify(f.Context())
+
+	r = f.store.Report()
 	if r.Newest != nil {
 		newest = r.Newest.Name
 	}
@@ -169,347 +188,428 @@ func (p *place) look() (r Report, newest, valid, problems string) {
 	return r, newest, valid, strings.TrimSpace(problems)
 }
 
-func (p *place) want(newest, valid, problems string) Report {
-	p.Helper()
-	r, isNewest, isValid, isProblems := p.look()
-	if isNewest != newest || isValid != valid || isProblems != problems {
-		p.Fatalf("newest %q, valid %q, problems %q (%v); want %q, %q, %q", isNewest, isValid, isProblems, r.Problems, newest, valid, problems)
+// want refreshes the store and stops the test unless the results are as given.
+func (f *fixture) want(newest, valid, problems string) Report {
+	f.Helper()
+
+	r, gotNewest, gotValid, gotProblems := f.refresh()
+	if gotNewest != newest || gotValid != valid || gotProblems != problems {
+		f.Fatalf("got newest %q, valid %q, problems %q (%v); want %q, %q, %q",
+			gotNewest, gotValid, gotProblems, r.Problems, newest, valid, problems)
 	}
 	return r
 }
 
 func TestContents(t *testing.T) {
-	scratch, good := t.TempDir(), etcdSnapshot(t)
-	files := map[string][]byte{
-		"": good, "gzip": gzipped(good), "zstd": zstandard(good), "zip": zipped(good), "tar": tarred(good), "tar+gzip": gzipped(tarred(good)),
+	scratch := t.TempDir()
+	good := etcdSnapshot(t)
+	byCompression := map[string][]byte{
+		"":         good,
+		"gzip":     gzipped(good),
+		"zstd":     zstandard(good),
+		"zip":      zipped(good),
+		"tar":      tarred(good),
+		"tar+gzip": gzipped(tarred(good)),
 	}
-	for name, content := range files {
-		p := newPlace(t, Config{ScratchDirectory: scratch})
-		p.write("a.db", content, time.Hour)
-		r := p.want("a.db", "a.db", "")
+
+	for name, content := range byCompression {
+		f := newFixture(t, Config{ScratchDirectory: scratch})
+		f.write("a.db", content, time.Hour)
+
+		r := f.want("a.db", "a.db", "")
 		v := r.Newest.Verdict
 		if v == nil || v.Contents == nil {
-			t.Fatalf("%s: verdict %+v", name, v)
+			t.Fatalf("%s: unexpected verification result %+v", name, v)
 		}
-		sum := sha256.Sum256(good[:len(good)-32])
+		sum := sha256.Sum256(good[:len(good)-sha256.Size])
 		if v.Compression != name || v.Size != int64(len(good)) || v.SHA256 != sum {
-			t.Errorf("%s: verdict %+v", name, v)
+			t.Errorf("%s: unexpected verification result %+v", name, v)
 		}
+
 		c := v.Contents
-		if c.Revision != 84 || c.StartRevision != 84 || c.CompactRevision != 75 || c.Keys != 51 || c.StorageVersion != "3.7.0" {
-			t.Errorf("%s: contents %+v", name, c)
+		hasRevisions := c.Revision == 84 && c.StartRevision == 84 && c.CompactRevision == 75
+		if !hasRevisions || c.Keys != 51 || c.StorageVersion != "3.7.0" {
+			t.Errorf("%s: unexpected contents %+v", name, c)
 		}
-		if resources := r.Usage.Tables(9)[0].Rows; len(resources) != 2 || resources[0].Name != "pods" || resources[0].Keys != 11 || resources[0].Bytes < 22000 || resources[1].Keys != 40 {
-			t.Errorf("%s: resources %+v", name, resources)
+
+		resources := r.Usage.Tables(9)[0].Rows
+		if len(resources) != 2 {
+			t.Fatalf("%s: got resources %+v, want pods and events", name, resources)
+		}
+		pods := resources[0]
+		events := resources[1]
+		if pods.Name != "pods" || pods.Keys != 11 || pods.Bytes < 22000 || events.Keys != 40 {
+			t.Errorf("%s: unexpected resources %+v", name, resources)
 		}
 	}
+
 	left, err := os.ReadDir(scratch)
 	if err != nil || len(left) > 0 {
-		t.Errorf("left in the scratch directory: %v, %v", left, err)
+		t.Errorf("files were left in the scratch directory: %v, %v", left, err)
 	}
 }
 
-// TestChange: the contents are compared with those of the previous backup.
+// TestChange checks that the contents of a backup are compared with those of the previous one.
 func TestChange(t *testing.T) {
-	p := newPlace(t, Config{})
-	p.write("monday.db", databaseOf(t, []record{{2, "/registry/pods/shop/a", 1, false}}, 0, 0), time.Hour)
-	if r := p.want("monday.db", "monday.db", ""); r.Change != nil {
-		t.Errorf("change %+v", r.Change)
+	f := newFixture(t, Config{})
+	pod := record{revision: 2, key: "/registry/pods/shop/a", version: 1}
+	event := record{revision: 3, key: "/registry/events/ci/a", version: 1}
+
+	f.write("monday.db", databaseOf(t, []record{pod}, 0, 0), time.Hour)
+	if r := f.want("monday.db", "monday.db", ""); r.Change != nil {
+		t.Errorf("the first backup reports the change %+v", r.Change)
 	}
-	p.write("tuesday.db", databaseOf(t, []record{{2, "/registry/pods/shop/a", 1, false}, {3, "/registry/events/ci/a", 1, false}}, 0, 0), time.Minute)
-	r := p.want("tuesday.db", "tuesday.db", "")
-	if r.Usage.Total().Keys != 2 || r.Change.Total().Keys != 1 || !strings.Contains(p.log.String(), `change="+44 B, 100 % of it events in ci"`) {
-		t.Errorf("%+v, change %+v: %s", r.Usage.Total(), r.Change.Total(), p.log.String())
+
+	f.write("tuesday.db", databaseOf(t, []record{pod, event}, 0, 0), time.Minute)
+	r := f.want("tuesday.db", "tuesday.db", "")
+	if r.Usage.Total().Keys != 2 || r.Change.Total().Keys != 1 {
+		t.Errorf("got usage %+v and change %+v, want 2 keys and 1 new key", r.Usage.Total(), r.Change.Total())
+	}
+	if !strings.Contains(f.log.String(), `change="+44 B, 100 % of it events in ci"`) {
+		t.Errorf("the change was not logged: %s", f.log.String())
 	}
 }
 
-// TestPlainCopy: a copied database file cannot be verified, but shows what fills the database.
+// TestPlainCopy checks that a copied database file is invalid, but that its contents are still reported.
 func TestPlainCopy(t *testing.T) {
-	path, good := filepath.Join(t.TempDir(), "db"), etcdSnapshot(t)
-	for _, content := range [][]byte{good[:len(good)-32], gzipped(good[:len(good)-32])} {
+	path := filepath.Join(t.TempDir(), "db")
+	good := etcdSnapshot(t)
+	database := good[:len(good)-sha256.Size]
+
+	for _, content := range [][]byte{database, gzipped(database)} {
 		check(t, os.WriteFile(path, content, 0o600))
+
 		v, err := VerifyFile(t.Context(), path, t.TempDir(), nil)
 		if err != nil || v.Valid() || v.Problem.Reason != ReasonNoChecksum || v.Contents == nil || v.Contents.Keys != 51 {
-			t.Errorf("%+v, %v", v, err)
+			t.Errorf("unexpected result %+v, %v", v, err)
 		}
 	}
 }
 
-// TestWithoutScratch: a compressed file that cannot be unpacked counts for the age, but is not
-// called valid until it can.
+// TestWithoutScratch checks that a compressed file counts toward the backup age while there is nowhere
+// to unpack it, but only becomes valid once it has been unpacked.
 func TestWithoutScratch(t *testing.T) {
 	directory := filepath.Join(t.TempDir(), "scratch")
-	p := newPlace(t, Config{ScratchDirectory: directory})
-	p.write("a.db", gzipped(etcdSnapshot(t)), time.Hour)
-	if r := p.want("a.db", "", ReasonScratch); r.Unverified == nil || r.Newest.Invalid() {
-		t.Errorf("report %+v", r)
+	f := newFixture(t, Config{ScratchDirectory: directory})
+
+	f.write("a.db", gzipped(etcdSnapshot(t)), time.Hour)
+	if r := f.want("a.db", "", ReasonScratch); r.Unverified == nil || r.Newest.Invalid() {
+		t.Errorf("unexpected report %+v", r)
 	}
 
 	check(t, os.Mkdir(directory, 0o700))
-	p.now = p.now.Add(minRetryPause)
-	p.want("a.db", "a.db", "")
+	f.now = f.now.Add(minRetryPause)
+	f.want("a.db", "a.db", "")
 
 	full := newScratch(directory)
 	defer full.Close()
-	full.left = 10
+	full.remaining = 10
+
 	if n, err := full.Write(make([]byte, 100)); n != 100 || err != nil || full.err == nil {
-		t.Errorf("a full scratch file takes %d bytes: %v, %v", n, err, full.err)
+		t.Errorf("writing to a full scratch file returned %d, %v and recorded %v", n, err, full.err)
 	}
 }
 
-// TestUnsupportedFormat: what we cannot unpack is neither valid nor invalid.
+// TestUnsupportedFormat checks that a file in an unsupported format is neither valid nor invalid.
 func TestUnsupportedFormat(t *testing.T) {
 	const zstdWithHugeWindow = "\x28\xb5\x2f\xfd\x00\xa0\x09\x00\x00x"
 
 	for _, content := range []string{"\xfd7zXZ\x00 and more", zstdWithHugeWindow} {
-		p := newPlace(t, Config{})
-		p.write("a.db", []byte(content), time.Hour)
-		if r := p.want("a.db", "", ReasonFormat); r.Newest.Invalid() || r.Unverified != nil {
-			t.Errorf("report %+v", r)
+		f := newFixture(t, Config{})
+		f.write("a.db", []byte(content), time.Hour)
+
+		if r := f.want("a.db", "", ReasonFormat); r.Newest.Invalid() || r.Unverified != nil {
+			t.Errorf("unexpected report %+v", r)
 		}
 	}
 }
 
 func TestInvalid(t *testing.T) {
 	good := etcdSnapshot(t)
-	for name, c := range map[string]struct {
+	tests := map[string]struct {
 		content []byte
 		reason  string
 	}{
-		"empty":                  {nil, ReasonEmpty},
-		"text":                   {bytes.Repeat([]byte("text"), 5000), ReasonNotSnapshot},
-		"zeros":                  {gzipped(make([]byte, 1<<20)), ReasonNotSnapshot},
-		"short":                  {good[:17], ReasonNotSnapshot},
-		"only a header":          {good[:25], ReasonTruncated},
-		"cut":                    {good[:len(good)/2+1], ReasonTruncated},
-		"cut at a page":          {good[:8192], ReasonTruncated},
-		"cut to a good size":     {good[:8192+32], ReasonTruncated},
-		"cut in the sha256":      {good[:len(good)-1], ReasonTruncated},
-		"without sha256":         {good[:len(good)-32], ReasonNoChecksum},
-		"flipped byte":           {flipped(good), ReasonChecksum},
-		"flipped, in a zip":      {zipped(flipped(good)), ReasonChecksum},
-		"cut before it was sent": {resealed(good[:len(good)-32-4096]), ReasonTruncated},
-		"first page zeroed":      {resealed(slices.Concat(make([]byte, 4096), good[4096:len(good)-32])), ReasonDamaged},
-		"odd size":               {resealed(good[:len(good)-31]), ReasonTruncated},
-		"damaged, in a zip":      {zipped(resealed(slices.Concat(good[:8192], make([]byte, len(good)-8192-32)))), ReasonDamaged},
-		"cut gzip":               {gzipped(good)[:1000], ReasonDecompress},
-		"cut zstd":               {zstandard(good)[:1000], ReasonDecompress},
-		"cut zip":                {zipped(good)[:1000], ReasonDecompress},
-		"damaged gzip":           {flipped(gzipped(good)), ReasonDecompress},
-	} {
+		"empty":                  {content: nil, reason: ReasonEmpty},
+		"text":                   {content: bytes.Repeat([]byte("text"), 5000), reason: ReasonNotSnapshot},
+		"zeros":                  {content: gzipped(make([]byte, 1<<20)), reason: ReasonNotSnapshot},
+		"short":                  {content: good[:17], reason: ReasonNotSnapshot},
+		"only a header":          {content: good[:25], reason: ReasonTruncated},
+		"cut":                    {content: good[:len(good)/2+1], reason: ReasonTruncated},
+		"cut at a page":          {content: good[:8192], reason: ReasonTruncated},
+		"cut to a good size":     {content: good[:8192+32], reason: ReasonTruncated},
+		"cut in the sha256":      {content: good[:len(good)-1], reason: ReasonTruncated},
+		"without sha256":         {content: good[:len(good)-sha256.Size], reason: ReasonNoChecksum},
+		"flipped byte":           {content: flipped(good), reason: ReasonChecksum},
+		"flipped, in a zip":      {content: zipped(flipped(good)), reason: ReasonChecksum},
+		"cut before it was sent": {content: resealed(good[:len(good)-sha256.Size-4096]), reason: ReasonTruncated},
+		"first page zeroed": {
+			content: resealed(slices.Concat(make([]byte, 4096), good[4096:len(good)-sha256.Size])),
+			reason:  ReasonDamaged,
+		},
+		"odd size": {content: resealed(good[:len(good)-31]), reason: ReasonTruncated},
+		"damaged, in a zip": {
+			content: zipped(resealed(slices.Concat(good[:8192], make([]byte, len(good)-8192-32)))),
+			reason:  ReasonDamaged,
+		},
+		"cut gzip":     {content: gzipped(good)[:1000], reason: ReasonDecompress},
+		"cut zstd":     {content: zstandard(good)[:1000], reason: ReasonDecompress},
+		"cut zip":      {content: zipped(good)[:1000], reason: ReasonDecompress},
+		"damaged gzip": {content: flipped(gzipped(good)), reason: ReasonDecompress},
+	}
+
+	for name, c := range tests {
 		t.Run(name, func(t *testing.T) {
-			p := newPlace(t, Config{})
-			p.write("old.db", good, 2*time.Hour)
-			p.write("new.db", c.content, time.Hour)
-			p.want("new.db", "old.db", c.reason)
-			if !strings.Contains(p.log.String(), `msg="snapshot verification failed" file=new.db reason=`+c.reason) {
-				t.Errorf("log: %s", p.log.String())
+			f := newFixture(t, Config{})
+			f.write("old.db", good, 2*time.Hour)
+			f.write("new.db", c.content, time.Hour)
+
+			f.want("new.db", "old.db", c.reason)
+			if !strings.Contains(f.log.String(), `msg="snapshot verification failed" file=new.db reason=`+c.reason) {
+				t.Errorf("the failure was not logged: %s", f.log.String())
 			}
 		})
 	}
 }
 
-// TestGrowing: until a file is complete the one before it counts, and then it is
-// verified again.
+// TestGrowing checks that the previous backup counts while a file is being written, and that the file
+// is verified once it is complete.
 func TestGrowing(t *testing.T) {
-	p := newPlace(t, Config{})
+	f := newFixture(t, Config{})
 	good := etcdSnapshot(t)
-	p.write("old.db", good, time.Hour)
-	p.want("old.db", "old.db", "")
-	reserved := make([]byte, len(good)) // by a program that makes room first
+	f.write("old.db", good, time.Hour)
+	f.want("old.db", "old.db", "")
+
+	reserved := make([]byte, len(good)) // as written by a tool that preallocates the space
 	copy(reserved, good[:9000])
 	for _, content := range [][]byte{nil, good[:1000], good[:4096], good[:8192+32], reserved} {
-		p.write("new.db", content, 0)
-		p.want("old.db", "old.db", "")
-		p.now = p.now.Add(9 * time.Second)
-		p.want("old.db", "old.db", "")
+		f.write("new.db", content, 0)
+		f.want("old.db", "old.db", "")
+		f.now = f.now.Add(9 * time.Second)
+		f.want("old.db", "old.db", "")
 	}
-	p.write("new.db", good, 0)
-	p.want("new.db", "new.db", "")
-	p.write("newer.db", good[:4096], 0)
-	p.want("new.db", "new.db", "")
-	p.now = p.now.Add(settleTime)
-	p.want("newer.db", "new.db", ReasonTruncated) // the copy was cut short
+
+	f.write("new.db", good, 0)
+	f.want("new.db", "new.db", "")
+
+	f.write("newer.db", good[:4096], 0)
+	f.want("new.db", "new.db", "")
+	f.now = f.now.Add(settleTime)
+	f.want("newer.db", "new.db", ReasonTruncated) // the copy never finished
 }
 
-// TestLeftovers: what a killed process leaves is no backup.
+// TestLeftovers checks that temporary files left by a killed process do not count as backups.
 func TestLeftovers(t *testing.T) {
+	leftovers := []string{
+		"a.db.part", ".partial-prod-20261123T120000Z.db", ".a.db.Xy12ab", "a.db.tmp", "a.tmp123.db", "a.part.minio", "a.db~",
+	}
+
 	for _, path := range []string{"", "/*"} {
-		p := newPlace(t, Config{Path: path, Glob: path != ""})
-		for _, name := range []string{"a.db.part", ".partial-prod-20261123T120000Z.db", ".a.db.Xy12ab", "a.db.tmp", "a.tmp123.db", "a.part.minio", "a.db~"} {
-			p.write(name, etcdSnapshot(t)[:4096], time.Hour)
+		f := newFixture(t, Config{Path: path, Glob: path != ""})
+		for _, name := range leftovers {
+			f.write(name, etcdSnapshot(t)[:4096], time.Hour)
 		}
-		r := p.want("", "", ReasonNoMatch)
-		if text := fmt.Sprint(r.Problems); r.Files != 0 || !strings.Contains(text, "7 files, none is a complete snapshot that matches") {
-			t.Errorf("%d files, %s", r.Files, text)
+
+		r := f.want("", "", ReasonNoMatch)
+		problems := fmt.Sprint(r.Problems)
+		if r.Files != 0 || !strings.Contains(problems, "7 files, but no complete snapshot that matches") {
+			t.Errorf("got %d files and problems %s", r.Files, problems)
 		}
-		p.write("a.db", etcdSnapshot(t), 2*time.Hour)
-		p.want("a.db", "a.db", "")
+
+		f.write("a.db", etcdSnapshot(t), 2*time.Hour)
+		f.want("a.db", "a.db", "")
 	}
 }
 
-// TestOtherNames: k3s, RKE2, Bitnami and Talos write no .db.
+// TestOtherNames covers k3s, RKE2, Bitnami and Talos, whose snapshot names do not end in .db.
 func TestOtherNames(t *testing.T) {
 	good := etcdSnapshot(t)
-	for _, name := range []string{"etcd-snapshot-node1-1796043200", "db-2026-12-17_10-00", "db.snapshot", "on-demand.zip", "etcd.db.gz", "etcd.db.zst"} {
-		content := good
-		switch filepath.Ext(name) {
-		case ".zip":
-			content = zipped(good)
-		case ".gz":
-			content = gzipped(good)
-		case ".zst":
-			content = zstandard(good)
+	files := map[string][]byte{
+		"etcd-snapshot-node1-1796043200": good,
+		"db-2026-12-17_10-00":            good,
+		"db.snapshot":                    good,
+		"on-demand.zip":                  zipped(good),
+		"etcd.db.gz":                     gzipped(good),
+		"etcd.db.zst":                    zstandard(good),
+	}
+
+	for name, content := range files {
+
+		f := newFixture(t, Config{})
+		f.write("notes.txt", []byte("text"), time.Minute)
+		f.write("certificates.tar.gz", gzipped([]byte("pki")), time.Minute)
+		f.write(name, content, time.Hour)
+		if r := f.want(name, name, ""); r.Files != 1 {
+			t.Errorf("%s: got %d files, want 1", name, r.Files)
 		}
-		p := newPlace(t, Config{})
-		p.write("notes.txt", []byte("text"), time.Minute)
-		p.write("certificates.tar.gz", gzipped([]byte("pki")), time.Minute)
-		p.write(name, content, time.Hour)
-		if r := p.want(name, name, ""); r.Files != 1 {
-			t.Errorf("%s: %d files", name, r.Files)
-		}
-		p = newPlace(t, Config{Pattern: "prod-*.db"})
-		p.write(name, content, time.Hour)
-		if r := p.want("", "", ReasonNoMatch); !strings.Contains(fmt.Sprint(r.Problems), "1 files, none is a complete snapshot that matches prod-*.db") {
-			t.Errorf("%v", r.Problems)
+
+		f = newFixture(t, Config{Pattern: "prod-*.db"})
+		f.write(name, content, time.Hour)
+		r := f.want("", "", ReasonNoMatch)
+		if !strings.Contains(fmt.Sprint(r.Problems), "1 file, but no complete snapshot that matches prod-*.db") {
+			t.Errorf("%s: unexpected problems %v", name, r.Problems)
 		}
 	}
 }
 
-// TestOddEntries: they are reported, and hide nothing.
+// TestOddEntries checks that unusual directory entries are reported and do not hide a valid backup.
 func TestOddEntries(t *testing.T) {
-	p := newPlace(t, Config{})
+	f := newFixture(t, Config{})
 	good := etcdSnapshot(t)
-	p.write("good.db", good, time.Hour)
-	p.write("future.db", good, -time.Hour)
-	check(t, syscall.Mkfifo(p.path("fifo.db"), 0o600), os.Mkdir(p.path("dir.db"), 0o700), os.Mkdir(p.path("lost+found"), 0o700),
-		os.Symlink("/missing.db", p.path("dangling.db")), os.Symlink(p.path("loop.db"), p.path("loop.db")), os.Symlink("good.db", p.path("latest.db")),
-		os.Symlink(p.path("good.db"), p.path("absolute.db")))
-	r, newest, valid, problems := p.look()
+	f.write("good.db", good, time.Hour)
+	f.write("future.db", good, -time.Hour)
+
+	check(t,
+		syscall.Mkfifo(f.path("fifo.db"), 0o600),
+		os.Mkdir(f.path("dir.db"), 0o700),
+		os.Mkdir(f.path("lost+found"), 0o700),
+		os.Symlink("/missing.db", f.path("dangling.db")),
+		os.Symlink(f.path("loop.db"), f.path("loop.db")),
+		os.Symlink("good.db", f.path("latest.db")),
+		os.Symlink(f.path("good.db"), f.path("absolute.db")),
+	)
+
+	r, newest, valid, problems := f.refresh()
 	got := strings.Fields(problems)
 	slices.Sort(got)
 	want := []string{ReasonNotRegular, ReasonFuture, ReasonUnreadable}
 	if newest != "good.db" || valid != "good.db" || r.Files != 1 || !slices.Equal(got, want) {
-		t.Errorf("newest %s, valid %s, %d files, problems %q", newest, valid, r.Files, got)
+		t.Errorf("got newest %s, valid %s, %d files, problems %q", newest, valid, r.Files, got)
 	}
 }
 
-// TestLinks: links are followed within the store, and reported if they lead out of it.
+// TestLinks checks that symlinks are followed within the store, and reported if they lead outside it.
 func TestLinks(t *testing.T) {
-	outside := newPlace(t, Config{})
+	outside := newFixture(t, Config{})
 	outside.write("a.db", etcdSnapshot(t), time.Hour)
 
-	p := newPlace(t, Config{})
-	check(t, os.Symlink(outside.path("a.db"), p.path("a.db")))
-	if r := p.want("", "", ReasonLink); !r.Partial() {
+	f := newFixture(t, Config{})
+	check(t, os.Symlink(outside.path("a.db"), f.path("a.db")))
+	if r := f.want("", "", ReasonLink); !r.Partial() {
 		t.Error("the store is reported as empty")
 	}
 
-	p = newPlace(t, Config{Path: "/*/*.db", Glob: true})
-	check(t, os.Symlink(outside.dir, p.path("node1")))
-	p.want("", "", ReasonLink)
+	f = newFixture(t, Config{Path: "/*/*.db", Glob: true})
+	check(t, os.Symlink(outside.dir, f.path("node1")))
+	f.want("", "", ReasonLink)
 
-	p = newPlace(t, Config{})
-	p.write("..data/a.db", etcdSnapshot(t), time.Hour)
-	check(t, os.Symlink("..data/a.db", p.path("a.db")))
-	p.want("a.db", "a.db", "")
+	f = newFixture(t, Config{})
+	f.write("..data/a.db", etcdSnapshot(t), time.Hour)
+	check(t, os.Symlink("..data/a.db", f.path("a.db")))
+	f.want("a.db", "a.db", "")
 
-	// It becomes a link between the listing and the read.
-	p = newPlace(t, Config{})
-	p.write("a.db", etcdSnapshot(t), time.Hour)
-	check(t, p.store.Refresh(t.Context()), os.Remove(p.path("a.db")), os.Symlink(outside.path("a.db"), p.path("a.db")))
-	if p.store.Verify(t.Context()) {
+	// The file is replaced with a symlink between the listing and the read.
+	f = newFixture(t, Config{})
+	f.write("a.db", etcdSnapshot(t), time.Hour)
+	check(t, f.store.Refresh(t.Context()))
+	check(t, os.Remove(f.path("a.db")), os.Symlink(outside.path("a.db"), f.path("a.db")))
+	if f.store.Verify(t.Context()) {
 		t.Error("a file outside of the store was read")
 	}
 
-	p = newPlace(t, Config{Path: "/store"})
-	check(t, os.Symlink(outside.dir, p.path("store")))
-	p.want("a.db", "a.db", "")
+	// The configured path itself may be a symlink.
+	f = newFixture(t, Config{Path: "/store"})
+	check(t, os.Symlink(outside.dir, f.path("store")))
+	f.want("a.db", "a.db", "")
 }
 
-// TestKinds: a backup with another name than *.db is found behind any number of other files, and a
-// damaged one of the same kind is not overlooked.
+// TestKinds checks that a backup whose name does not match *.db is found behind any number of other
+// files, and that a damaged backup in the same series is not overlooked.
 func TestKinds(t *testing.T) {
-	p := newPlace(t, Config{})
+	f := newFixture(t, Config{})
 	for i := range 3 * maxOlderSniffed {
-		p.write(fmt.Sprintf("job-%x.log", i), []byte("text"), time.Minute)
+		f.write(fmt.Sprintf("job-%x.log", i), []byte("text"), time.Minute)
 	}
-	p.write("etcd-snapshot-1", etcdSnapshot(t), 3*time.Hour)
-	p.write("etcd-snapshot-9", etcdSnapshot(t), 2*time.Hour)
-	p.write("etcd-snapshot-10", nil, time.Hour)
 
-	if r := p.want("etcd-snapshot-10", "etcd-snapshot-9", ReasonEmpty); r.Files != 3 {
-		t.Errorf("%d files", r.Files)
+	f.write("etcd-snapshot-1", etcdSnapshot(t), 3*time.Hour)
+	f.write("etcd-snapshot-9", etcdSnapshot(t), 2*time.Hour)
+	f.write("etcd-snapshot-10", nil, time.Hour)
+
+	if r := f.want("etcd-snapshot-10", "etcd-snapshot-9", ReasonEmpty); r.Files != 3 {
+		t.Errorf("got %d files, want 3", r.Files)
 	}
 }
 
 func TestPlaces(t *testing.T) {
 	good := etcdSnapshot(t)
-	for _, c := range []struct {
-		cfg          Config
-		file, newest string
+	tests := []struct {
+		cfg    Config
+		file   string
+		newest string
 	}{
-		{Config{Path: "/latest"}, "latest", "latest"}, // one file, which each backup overwrites
-		{Config{Path: "/*/*.db", Glob: true}, "node1/a.db", "node1/a.db"},
-		{Config{Path: "/*/*.db", Glob: true}, "a.db", ""},
-		{Config{Path: "/.//*.db", Glob: true}, "a.db", "a.db"},
-		{Config{Pattern: "etcd-*.db"}, "etcd-1.db", "etcd-1.db"},
-		{Config{}, "prod/etcd/2026/12/25/10/snapshot", "prod/etcd/2026/12/25/10/snapshot"},
-		{Config{}, "etcd-2026-12-25/member/snap/db", ""},
-		{Config{Pattern: "*/etcd.backup.gz"}, "1/etcd.backup.gz", "1/etcd.backup.gz"},
-		{Config{Pattern: "./*.db"}, "a.db", "a.db"},
-	} {
-		p := newPlace(t, c.cfg)
-		p.write(c.file, good, time.Hour)
-		p.want(c.newest, c.newest, "")
+		{cfg: Config{Path: "/latest"}, file: "latest", newest: "latest"}, // a single file that each backup overwrites
+		{cfg: Config{Path: "/*/*.db", Glob: true}, file: "node1/a.db", newest: "node1/a.db"},
+		{cfg: Config{Path: "/*/*.db", Glob: true}, file: "a.db", newest: ""},
+		{cfg: Config{Path: "/.//*.db", Glob: true}, file: "a.db", newest: "a.db"},
+		{cfg: Config{Pattern: "etcd-*.db"}, file: "etcd-1.db", newest: "etcd-1.db"},
+		{cfg: Config{}, file: "prod/etcd/2026/12/25/10/snapshot", newest: "prod/etcd/2026/12/25/10/snapshot"},
+		{cfg: Config{}, file: "etcd-2026-12-25/member/snap/db", newest: ""},
+		{cfg: Config{Pattern: "*/etcd.backup.gz"}, file: "1/etcd.backup.gz", newest: "1/etcd.backup.gz"},
+		{cfg: Config{Pattern: "./*.db"}, file: "a.db", newest: "a.db"},
 	}
 
-	p := newPlace(t, Config{Pattern: "./*.db"})
-	p.write("other/a.db", good, time.Hour)
-	p.want("", "", ReasonNoMatch)
+	for _, c := range tests {
+		f := newFixture(t, c.cfg)
+		f.write(c.file, good, time.Hour)
+
+		f.want(c.newest, c.newest, "")
+	}
+
+	f := newFixture(t, Config{Pattern: "./*.db"})
+	f.write("other/a.db", good, time.Hour)
+	f.want("", "", ReasonNoMatch)
 
 	for _, cfg := range []Config{{Path: "/missing"}, {Path: "/missing/*.db", Glob: true}} {
-		p := newPlace(t, cfg)
-		if err := p.store.Refresh(t.Context()); !errors.Is(err, fs.ErrNotExist) || p.store.Report().Err == nil {
-			t.Errorf("%+v: %v", cfg, err)
+		f := newFixture(t, cfg)
+		if err := f.store.Refresh(t.Context()); !errors.Is(err, fs.ErrNotExist) || f.store.Report().Err == nil {
+			t.Errorf("%+v: got %v, want a missing directory", cfg, err)
 		}
 	}
 }
 
 func TestTimeFromName(t *testing.T) {
 	want := time.Date(2026, 11, 23, 2, 0, 0, 0, time.UTC)
-	for _, c := range []struct{ layout, name string }{
-		{"20060102-1504", "etcd-20261123-0200.db"},
-		{"2006-01-02T15-04-05", "2026-11-23T02-00-00_node1.db"},
-		{"2006-01-02T15:04:05Z07:00", "a-2026-11-23T04:00:00+02:00.db.gz"},
-		{"Jan-02-2006-15h", "Nov-23-2026-02h.db"},
-		{"January-2-2006-15h", "November-23-2026-02h.db"},
-		{"2006-01-02T15:04:05Z07:00", "2026-11-23T02:00:00Z-000001/etcd.backup.gz"},
-		{"unix", "Full-00000000-1000000021-1795399200.gz"},
-	} {
+	tests := []struct {
+		layout string
+		name   string
+	}{
+		{layout: "20060102-1504", name: "etcd-20261123-0200.db"},
+		{layout: "2006-01-02T15-04-05", name: "2026-11-23T02-00-00_node1.db"},
+		{layout: "2006-01-02T15:04:05Z07:00", name: "a-2026-11-23T04:00:00+02:00.db.gz"},
+		{layout: "Jan-02-2006-15h", name: "Nov-23-2026-02h.db"},
+		{layout: "January-2-2006-15h", name: "November-23-2026-02h.db"},
+		{layout: "2006-01-02T15:04:05Z07:00", name: "2026-11-23T02:00:00Z-000001/etcd.backup.gz"},
+		{layout: "unix", name: "Full-00000000-1000000021-1795399200.gz"},
+	}
+
+	for _, c := range tests {
 		if got, ok := timeInName(c.layout, c.name, time.UTC); !ok || !got.Equal(want) {
-			t.Errorf("%s in %s: %v, %v", c.layout, c.name, got, ok)
+			t.Errorf("timeInName(%q, %q) = %v, %v; want %v", c.layout, c.name, got, ok, want)
 		}
 	}
-	p := newPlace(t, Config{TimeFromName: "20060102"})
-	p.write("etcd-20261123.db", etcdSnapshot(t), time.Hour)
-	p.now = want.Add(time.Hour)
-	p.write("etcd.db", etcdSnapshot(t), 0)
-	if r := p.want("etcd-20261123.db", "etcd-20261123.db", ReasonNameTime); !r.Newest.Time.Equal(want.Truncate(24 * time.Hour)) {
-		t.Errorf("time %v", r.Newest.Time)
+
+	f := newFixture(t, Config{TimeFromName: "20060102"})
+	f.write("etcd-20261123.db", etcdSnapshot(t), time.Hour)
+	f.now = want.Add(time.Hour)
+	f.write("etcd.db", etcdSnapshot(t), 0)
+
+	r := f.want("etcd-20261123.db", "etcd-20261123.db", ReasonNameTime)
+	if midnight := want.Truncate(24 * time.Hour); !r.Newest.Time.Equal(midnight) {
+		t.Errorf("got time %v, want %v", r.Newest.Time, midnight)
 	}
 }
 
-// TestTimeZone: east of Greenwich, a new backup would otherwise be from the future.
+// TestTimeZone checks time_zone. Without it, a new backup east of Greenwich seems to be from the future.
 func TestTimeZone(t *testing.T) {
 	for zone, valid := range map[string]bool{"Asia/Tokyo": true, "UTC": false} {
-		p := newPlace(t, Config{TimeFromName: "2006-01-02_15:04", TimeZone: zone})
-		p.now = time.Date(2026, 11, 23, 2, 5, 0, 0, time.UTC)
-		p.write("etcd-2026-11-23_11:00/snapshot", etcdSnapshot(t), 0)
+		f := newFixture(t, Config{TimeFromName: "2006-01-02_15:04", TimeZone: zone})
+		f.now = time.Date(2026, 11, 23, 2, 5, 0, 0, time.UTC)
+		f.write("etcd-2026-11-23_11:00/snapshot", etcdSnapshot(t), 0)
 
-		r, _, _, _ := p.look()
-		if valid && (r.Valid == nil || p.now.Sub(r.Valid.Time) != 5*time.Minute) {
-			t.Errorf("%s: report %+v", zone, r)
+		r, _, _, _ := f.refresh()
+		isRecent := r.Valid != nil && f.now.Sub(r.Valid.Time) == 5*time.Minute
+		if valid && !isRecent {
+			t.Errorf("%s: unexpected report %+v", zone, r)
 		}
 		if !valid && !strings.Contains(fmt.Sprint(r.Problems), "check time_zone") {
 			t.Errorf("%s: problems %v", zone, r.Problems)
@@ -517,59 +617,71 @@ func TestTimeZone(t *testing.T) {
 	}
 }
 
-// TestPassingFailure: a file that cannot be read now is not invalid, and is read later.
+// TestPassingFailure checks that a temporarily unreadable file is not invalid, and is read again later.
 func TestPassingFailure(t *testing.T) {
-	p := newPlace(t, Config{})
-	p.write("a.db", etcdSnapshot(t), time.Hour)
-	check(t, p.store.Refresh(t.Context()), os.Rename(p.path("a.db"), p.path("b")))
-	p.store.Verify(t.Context())
-	if r := p.store.Report(); r.Newest.Verdict != nil || len(r.Problems) != 1 || r.Problems[0].Reason != ReasonUnreadable {
-		t.Errorf("newest %+v, problems %v", r.Newest, r.Problems)
+	f := newFixture(t, Config{})
+	f.write("a.db", etcdSnapshot(t), time.Hour)
+
+	check(t, f.store.Refresh(t.Context()), os.Rename(f.path("a.db"), f.path("b")))
+	f.store.Verify(t.Context())
+
+	r := f.store.Report()
+	if r.Newest.Verdict != nil || len(r.Problems) != 1 || r.Problems[0].Reason != ReasonUnreadable {
+		t.Errorf("got newest %+v, problems %v", r.Newest, r.Problems)
 	}
-	check(t, os.Rename(p.path("b"), p.path("a.db")))
-	p.now = p.now.Add(minRetryPause)
-	p.want("a.db", "a.db", "")
+
+	check(t, os.Rename(f.path("b"), f.path("a.db")))
+	f.now = f.now.Add(minRetryPause)
+	f.want("a.db", "a.db", "")
 }
 
-// TestChangedWhileRead: there is no verdict about a file that changes between the check
-// of its sha256 and that of its pages.
+// TestChangedWhileRead checks that there is no result for a file that changes after its checksum has
+// been verified and before its pages are read.
 func TestChangedWhileRead(t *testing.T) {
 	good := etcdSnapshot(t)
-	for name, change := range map[string]func(path string) error{
+	changes := map[string]func(path string) error{
 		"truncated":   func(path string) error { return os.Truncate(path, 5000) },
 		"emptied":     func(path string) error { return os.Truncate(path, 0) },
 		"overwritten": func(path string) error { return os.WriteFile(path, make([]byte, len(good)), 0o600) },
 		"removed":     func(path string) error { return errors.Join(os.Truncate(path, 5000), os.Remove(path)) },
-	} {
-		path, changes := filepath.Join(t.TempDir(), "a.db"), 0
+	}
+
+	for name, change := range changes {
+		path := filepath.Join(t.TempDir(), "a.db")
 		past := time.Now().Add(-time.Hour)
 		check(t, os.WriteFile(path, good, 0o600), os.Chtimes(path, past, past))
+
+		changed := false
 		v, err := VerifyFile(t.Context(), path, "", func(read int64) {
-			if read == int64(len(good)) && changes == 0 {
-				changes++
+			if read == int64(len(good)) && !changed {
+				changed = true
 				check(t, change(path))
 			}
 		})
-		if !errors.Is(err, errChanged) || changes == 0 {
-			t.Errorf("%s: %+v, %v", name, v, err)
+
+		if !errors.Is(err, errChanged) || !changed {
+			t.Errorf("%s: got %+v, %v; want errChanged", name, v, err)
 		}
 	}
 }
 
-// TestMemory reads much more than it may keep.
+// TestMemory checks that verifying a 300 MiB snapshot allocates only a few MiB.
 func TestMemory(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "a.db.gz")
-	check(t, os.WriteFile(path, append(gzipped(etcdSnapshot(t)), bytes.Repeat(gzipped(make([]byte, 1<<20)), 300)...), 0o600))
+	padding := bytes.Repeat(gzipped(make([]byte, 1<<20)), 300)
+	check(t, os.WriteFile(path, slices.Concat(gzipped(etcdSnapshot(t)), padding), 0o600))
+
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	v, err := VerifyFile(t.Context(), path, "/nowhere", nil)
 	runtime.ReadMemStats(&after)
+
 	if used := after.TotalAlloc - before.TotalAlloc; err != nil || v.Size < 300<<20 || used > 8<<20 {
-		t.Errorf("%d bytes allocated for %d: %v", used, v.Size, err)
+		t.Errorf("allocated %d bytes for a snapshot of %d bytes: %v", used, v.Size, err)
 	}
 }
 
-// faultyBucket is a bucket in memory whose downloads can be replaced.
+// faultyBucket is an in-memory bucket whose downloads can be intercepted.
 type faultyBucket struct {
 	*objstore.InMemBucket
 	get func(ctx context.Context, content io.Reader) (io.Reader, error)
@@ -585,7 +697,24 @@ func (b *faultyBucket) Get(ctx context.Context, name string) (io.ReadCloser, err
 	return io.NopCloser(r), err
 }
 
-// TestLimit: of three stores that share one turn, one hangs and two take longer than the patience.
+// newObjectStore returns a store that reads the objects below a prefix.
+func newObjectStore(t *testing.T, objects bucketReader, prefix string) *Store {
+	t.Helper()
+
+	s3 := &config.ObjStore{
+		Type:   "S3",
+		Prefix: prefix,
+		Config: []byte("{bucket: b, endpoint: s3.invalid, access_key: a, secret_key: s}"),
+	}
+	s, err := New(Config{Pattern: DefaultPattern, Verify: true, ObjStore: s3}, slog.New(slog.DiscardHandler))
+	check(t, err)
+
+	s.bucket.reader = objects
+	return s
+}
+
+// TestLimit lets three stores share a single turn. The first one hangs and must give up its turn. The
+// others make slow progress for longer than maxReadStall and must keep theirs.
 func TestLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		snapshot := etcdSnapshot(t)
@@ -603,14 +732,11 @@ func TestLimit(t *testing.T) {
 				if i == 0 {
 					<-ctx.Done()
 				}
-				return slowReader{content: iotest.OneByteReader(content), pause: readTime / time.Duration(len(snapshot))}, ctx.Err()
+				pause := readTime / time.Duration(len(snapshot))
+				return slowReader{content: iotest.OneByteReader(content), pause: pause}, ctx.Err()
 			}
 
-			s, err := New(Config{Pattern: DefaultPattern, Verify: true, ObjStore: &config.ObjStore{
-				Type: "S3", Config: []byte("{bucket: b, endpoint: s3.invalid, access_key: a, secret_key: s}"),
-			}}, slog.New(slog.DiscardHandler))
-			check(t, err)
-			s.bucket.reader = objects
+			s := newObjectStore(t, objects, "")
 			s.Limit = turns
 			check(t, s.Refresh(t.Context()))
 
@@ -623,12 +749,13 @@ func TestLimit(t *testing.T) {
 		}
 
 		stores.Wait()
-		if began[1] != readPatience || began[2].Round(time.Second) != readPatience+readTime {
+		if began[1] != maxReadStall || began[2].Round(time.Second) != maxReadStall+readTime {
 			t.Errorf("the reads began after %v", began)
 		}
 	})
 }
 
+// slowReader pauses before each read.
 type slowReader struct {
 	content io.Reader
 	pause   time.Duration
@@ -639,7 +766,7 @@ func (r slowReader) Read(p []byte) (int, error) {
 	return r.content.Read(p)
 }
 
-// TestFaultyDownloads: a download that fails gives no verdict, and is repeated.
+// TestFaultyDownloads checks that a failed download yields no result and is retried.
 func TestFaultyDownloads(t *testing.T) {
 	faults := map[string]func(context.Context, io.Reader) (io.Reader, error){
 		"denied": func(context.Context, io.Reader) (io.Reader, error) { return nil, errors.New("access denied") },
@@ -658,19 +785,18 @@ func TestFaultyDownloads(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					objects := &faultyBucket{InMemBucket: objstore.NewInMemBucket(), get: get}
 					check(t, objects.Upload(t.Context(), "prod/"+name, bytes.NewReader(etcdSnapshot(t))))
-					check(t, objects.Upload(t.Context(), "production/b.db", strings.NewReader("of another prefix")))
-					s, err := New(Config{Pattern: DefaultPattern, Verify: true, ObjStore: &config.ObjStore{
-						Type: "S3", Prefix: "/prod/", Config: []byte("{bucket: b, endpoint: s3.invalid, access_key: a, secret_key: s}"),
-					}}, slog.New(slog.DiscardHandler))
-					check(t, err)
-					s.bucket.reader = objects
+					check(t, objects.Upload(t.Context(), "production/b.db", strings.NewReader("under another prefix")))
 
-					_ = s.Refresh(t.Context()) // the report has the error
+					s := newObjectStore(t, objects, "/prod/")
+
+					_ = s.Refresh(t.Context()) // the error is checked in the report
 					s.Verify(t.Context())
 					r := s.Report()
-					hasVerdict := r.Newest != nil && r.Newest.Verdict != nil
-					if hasVerdict || !r.Partial() || r.Unverified != nil || (r.Err != nil) != (fault == "hangs") {
-						t.Errorf("report %+v", r)
+					isVerified := r.Newest != nil && r.Newest.Verdict != nil
+					isDown := r.Err != nil
+					wantDown := fault == "hangs"
+					if isVerified || !r.Partial() || r.Unverified != nil || isDown != wantDown {
+						t.Errorf("unexpected report %+v", r)
 					}
 
 					time.Sleep(minRetryPause)
@@ -678,7 +804,7 @@ func TestFaultyDownloads(t *testing.T) {
 					check(t, s.Refresh(t.Context()))
 					s.Verify(t.Context())
 					if r := s.Report(); r.Valid == nil || r.Files != 1 || r.Partial() {
-						t.Errorf("afterwards: report %+v", r)
+						t.Errorf("unexpected report after the retry: %+v", r)
 					}
 				})
 			})
@@ -686,97 +812,134 @@ func TestFaultyDownloads(t *testing.T) {
 	}
 }
 
-// TestGCS reads from a server that answers like Google's.
+// fakeGCS imitates Google's token endpoint and storage JSON API. Its bucket has two objects, which it
+// lists on separate pages.
+func fakeGCS(w http.ResponseWriter, r *http.Request) {
+	const (
+		first  = `{"name": "prod/a b.db", "size": "5", "updated": "2026-01-02T03:04:05.678Z"}`
+		second = `{"name": "prod/c.db", "size": "6", "updated": "2026-01-03T03:04:05Z"}`
+	)
+
+	path := r.URL.EscapedPath()
+	query := r.URL.Query()
+	isListing := path == "/storage/v1/b/etcd/o"
+	isFirstObject := path == "/storage/v1/b/etcd/o/prod%2Fa%20b.db"
+
+	switch {
+	case path == "/token":
+		w.Header().Set("Content-Type", "application/json")
+		fmt.Fprint(w, `{"access_token": "t", "token_type": "Bearer", "expires_in": 3600}`)
+	case r.Header.Get("Authorization") != "Bearer t":
+		w.WriteHeader(http.StatusUnauthorized)
+	case isListing && query.Get("prefix") == "prod/" && query.Get("delimiter") == "" && query.Get("pageToken") == "":
+		fmt.Fprintf(w, `{"kind": "storage#objects", "nextPageToken": "n", "items": [%s]}`, first)
+	case isListing && query.Get("pageToken") == "n":
+		fmt.Fprintf(w, `{"items": [%s]}`, second)
+	case isFirstObject && query.Get("alt") == "media":
+		fmt.Fprint(w, "hello")
+	case isFirstObject:
+		fmt.Fprint(w, first)
+	default:
+		w.WriteHeader(http.StatusNotFound)
+	}
+}
+
 func TestGCS(t *testing.T) {
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		query := r.URL.Query()
-		switch url := r.URL.EscapedPath(); {
-		case url == "/token":
-			w.Header().Set("Content-Type", "application/json")
-			fmt.Fprint(w, `{"access_token": "t", "token_type": "Bearer", "expires_in": 3600}`)
-		case r.Header.Get("Authorization") != "Bearer t":
-			w.WriteHeader(http.StatusUnauthorized)
-		case url == "/storage/v1/b/etcd/o" && query.Get("prefix") == "prod/" && query.Get("delimiter") == "" && query.Get("pageToken") == "":
-			fmt.Fprint(w, `{"kind": "storage#objects", "nextPageToken": "n", "items": [{"name": "prod/a b.db", "size": "5", "updated": "2026-01-02T03:04:05.678Z"}]}`)
-		case url == "/storage/v1/b/etcd/o" && query.Get("pageToken") == "n":
-			fmt.Fprint(w, `{"items": [{"name": "prod/c.db", "size": "6", "updated": "2026-01-03T03:04:05Z"}]}`)
-		case url == "/storage/v1/b/etcd/o/prod%2Fa%20b.db" && query.Get("alt") == "media":
-			fmt.Fprint(w, "hello")
-		case url == "/storage/v1/b/etcd/o/prod%2Fa%20b.db":
-			fmt.Fprint(w, `{"name": "prod/a b.db", "size": "5", "updated": "2026-01-02T03:04:05.678Z"}`)
-		default:
-			w.WriteHeader(http.StatusNotFound)
-		}
-	}))
+	server := httptest.NewServer(http.HandlerFunc(fakeGCS))
 	defer server.Close()
+
 	private, err := rsa.GenerateKey(rand.Reader, 2048)
 	check(t, err)
+	keyPEM := pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(private)})
 	account, err := json.Marshal(map[string]string{
-		"type": "service_account", "client_email": "etcdops@example.org", "token_uri": server.URL + "/token",
-		"private_key": string(pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(private)})),
+		"type":         "service_account",
+		"client_email": "etcdops@example.org",
+		"token_uri":    server.URL + "/token",
+		"private_key":  string(keyPEM),
 	})
 	check(t, err)
+
 	settings, err := yaml.Marshal(map[string]string{"bucket": "etcd", "service_account": string(account)})
 	check(t, err)
 	g, err := newGCS(settings)
 	check(t, err)
 	g.options = append(g.options, option.WithEndpoint(server.URL+"/storage/v1/"))
+
 	b, err := newBucket(config.ObjStore{Type: "GCS", Prefix: "prod", Config: []byte("bucket: etcd")})
 	check(t, err)
 	b.reader = g
+
 	files, err := b.list(t.Context(), func() {})
 	if err != nil || len(files) != 2 || files[0].Name != "a b.db" || files[1].Modified.Day() != 3 {
-		t.Errorf("files %+v, %v", files, err)
+		t.Errorf("got files %+v, %v", files, err)
 	}
+
 	if size, version, err := b.stat(t.Context(), "a b.db"); err != nil || size != 5 || version != files[0].version {
-		t.Errorf("size %d, version %s, %v", size, version, err)
+		t.Errorf("got size %d, version %s, %v", size, version, err)
 	}
+
 	content, err := b.get(t.Context(), "a b.db")
 	check(t, err)
 	defer content.Close()
 	if text, err := io.ReadAll(content); string(text) != "hello" || err != nil {
-		t.Errorf("content %q, %v", text, err)
+		t.Errorf("got content %q, %v", text, err)
 	}
+
 	if _, err := b.get(t.Context(), "gone.db"); err == nil || !strings.Contains(err.Error(), "404") {
-		t.Errorf("error %v", err)
+		t.Errorf("got %v for a missing object, want a 404 error", err)
 	}
 }
 
-// TestErrorsHideSecrets in the configuration of object stores.
+// TestErrorsHideSecrets checks that errors about an object store configuration do not leak credentials.
 func TestErrorsHideSecrets(t *testing.T) {
 	const secret = "hunter2"
-	for _, c := range []struct{ kind, config, want string }{
-		{"S4", "bucket: b", `objstore: type: unknown type "S4"`},
-		{"S3", "bucket: b", "objstore: config: no s3 endpoint"},
-		{"S3", "{bucket: b, endpoint: e, secret_key:" + secret + "}", "field secret_key not found"},
-		{"S3", "{bucket: b, endpoint: e, insecure: " + secret + "}", "objstore: config: "},
-		{"AZURE", "{container: c, storage_account: a, storage_account_key: '" + secret + "!'}", "objstore: config: "},
-		{"GCS", "{bucket: b, service_account: [" + secret + "]}", "objstore: config: "},
-		{"GCS", "service_account: x", "bucket is required"},
-	} {
-		_, err := New(Config{ObjStore: &config.ObjStore{Type: c.kind, Config: []byte(c.config)}}, nil)
-		if err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), secret) || strings.Contains(err.Error(), "\n") {
-			t.Errorf("%s %s: %v, want %s", c.kind, c.config, err, c.want)
+	tests := []struct {
+		provider string
+		config   string
+		want     string
+	}{
+		{provider: "S4", config: "bucket: b", want: `objstore: type: unknown type "S4"`},
+		{provider: "S3", config: "bucket: b", want: "objstore: config: no s3 endpoint"},
+		{provider: "S3", config: "{bucket: b, endpoint: e, secret_key:" + secret + "}", want: "field secret_key not found"},
+		{provider: "S3", config: "{bucket: b, endpoint: e, insecure: " + secret + "}", want: "objstore: config: "},
+		{
+			provider: "AZURE",
+			config:   "{container: c, storage_account: a, storage_account_key: '" + secret + "!'}",
+			want:     "objstore: config: ",
+		},
+		{provider: "GCS", config: "{bucket: b, service_account: [" + secret + "]}", want: "objstore: config: "},
+		{provider: "GCS", config: "service_account: x", want: "bucket is required"},
+	}
+
+	for _, c := range tests {
+		_, err := New(Config{ObjStore: &config.ObjStore{Type: c.provider, Config: []byte(c.config)}}, nil)
+
+		message := fmt.Sprint(err)
+		if !strings.Contains(message, c.want) || strings.Contains(message, secret) || strings.Contains(message, "\n") {
+			t.Errorf("%s %s: got %v, want one line with %q and without the secret", c.provider, c.config, err, c.want)
 		}
 	}
-	err := clean(errors.New(`Get "https://a.example/c/b?sv=1&sig=` + secret + `": timeout`))
+
+	err := redact(errors.New(`Get "https://a.example/c/b?sv=1&sig=` + secret + `": timeout`))
 	if err.Error() != `Get "https://a.example/c/b": timeout` {
-		t.Error(err)
+		t.Errorf("the signed URL was not redacted: %v", err)
 	}
 }
 
 func TestDrill(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "drill.json")
 	if _, err := ReadDrill(name); !errors.Is(err, fs.ErrNotExist) {
-		t.Error(err)
+		t.Errorf("got %v before the first drill, want fs.ErrNotExist", err)
 	}
+
 	want := Drill{Success: true, Time: time.Unix(1_800_000_000, 0).UTC(), Keys: 3}
 	check(t, WriteDrill(name, want))
 	if got, err := ReadDrill(name); err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("got %+v, %v; want %+v", got, err, want)
 	}
+
 	check(t, WriteDrill(name, Drill{}))
 	if _, err := ReadDrill(name); err == nil {
-		t.Error("a result without a time")
+		t.Error("a result without a time was accepted")
 	}
 }

@@ -25,20 +25,26 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-const component = "etcdops" // in the User-Agent
+// component identifies this project in the User-Agent header.
+const component = "etcdops"
 
-// bucket is a directory of an object store.
+// maxErrorLength is the length in bytes to which errors from client libraries are truncated.
+const maxErrorLength = 400
+
+// bucket gives access to the objects below a prefix in an object store.
 type bucket struct {
 	config.ObjStore
 
 	mu       sync.Mutex
-	settings []byte // of reader
-	reader   reader
+	settings []byte // the provider configuration that reader was created from
+	reader   bucketReader
 }
 
-// reader is what a bucket needs of an object store.
-type reader interface {
-	IterWithAttributes(ctx context.Context, dir string, f func(objstore.IterObjectAttributes) error, options ...objstore.IterOption) error
+// bucketReader is the subset of objstore.BucketReader that this package uses.
+type bucketReader interface {
+	IterWithAttributes(
+		ctx context.Context, dir string, f func(objstore.IterObjectAttributes) error, options ...objstore.IterOption,
+	) error
 	Get(ctx context.Context, name string) (io.ReadCloser, error)
 	Attributes(ctx context.Context, name string) (objstore.ObjectAttributes, error)
 }
@@ -49,6 +55,7 @@ func newBucket(o config.ObjStore) (*bucket, error) {
 	if b.Prefix != "" {
 		b.Prefix += "/"
 	}
+
 	return b, b.configure()
 }
 
@@ -56,74 +63,105 @@ func (b *bucket) String() string {
 	return fmt.Sprintf("object store %s/%s", cmp.Or(b.ConfigFile, strings.ToUpper(b.Type)), b.Prefix)
 }
 
-// configure reads the configuration file, if there is one, and parses it if it has changed.
+// configure creates the client, or replaces it if the configuration file has changed.
 func (b *bucket) configure() error {
-	kind, settings := b.Type, []byte(b.Config)
+	provider := b.Type
+	settings := []byte(b.Config)
 	if b.ConfigFile != "" {
-		data, err := os.ReadFile(b.ConfigFile)
-		if err != nil {
+		var err error
+		if provider, settings, err = b.loadConfigFile(); err != nil {
 			return fmt.Errorf("config_file: %w", err)
 		}
-		var file struct {
-			Type   string    `yaml:"type"`
-			Config yaml.Node `yaml:"config"`
-			Prefix string    `yaml:"prefix"`
-		}
-		if err = decode(data, &file); err == nil {
-			settings, err = yaml.Marshal(&file.Config)
-		}
-		if err != nil {
-			return fmt.Errorf("config_file: %s: %w", b.ConfigFile, clean(err))
-		}
-		kind = file.Type
-		if b.Prefix == "" && file.Prefix != "" {
-			b.Prefix = strings.Trim(file.Prefix, "/") + "/"
-		}
 	}
+
 	if b.reader != nil && bytes.Equal(settings, b.settings) {
 		return nil
 	}
-	open := providers[objstore.ObjProvider(strings.ToUpper(kind))]
-	if open == nil {
-		return fmt.Errorf("type: unknown type %q: want S3, GCS or AZURE", kind)
-	}
-	reader, err := open(settings)
+
+	reader, err := newBucketReader(provider, settings)
 	if err != nil {
-		return fmt.Errorf("config: %w", clean(err))
+		return err
 	}
-	b.reader, b.settings = reader, settings
+
+	b.reader = reader
+	b.settings = settings
 	return nil
 }
 
-// providers parse the configuration of an object store. They send no requests.
-var providers = map[objstore.ObjProvider]func(settings []byte) (reader, error){
-	objstore.S3:  func(settings []byte) (reader, error) { return s3.NewBucket(noLogger{}, settings, component, nil) },
-	objstore.GCS: func(settings []byte) (reader, error) { return newGCS(settings) },
-	objstore.AZURE: func(settings []byte) (reader, error) {
-		cfg := azure.DefaultConfig
-		if err := decode(settings, &cfg); err != nil {
-			return nil, err
-		}
-		cfg.PipelineConfig.MaxTries = cmp.Or(cfg.PipelineConfig.MaxTries, int32(cfg.MaxRetries))
-		cfg.ReaderConfig.MaxRetryRequests = cmp.Or(cfg.ReaderConfig.MaxRetryRequests, cfg.MaxRetries)
-		cfg.StorageCreateContainer = false // true by default
-		return azure.NewBucketWithConfig(noLogger{}, cfg, component, nil)
-	},
+// loadConfigFile reads an object store configuration in the Thanos format. It adopts the file's
+// prefix unless a prefix is already set.
+func (b *bucket) loadConfigFile() (provider string, settings []byte, err error) {
+	data, err := os.ReadFile(b.ConfigFile)
+	if err != nil {
+		return "", nil, err
+	}
+
+	var file struct {
+		Type   string    `yaml:"type"`
+		Config yaml.Node `yaml:"config"`
+		Prefix string    `yaml:"prefix"`
+	}
+	if err = decodeStrict(data, &file); err == nil {
+		settings, err = yaml.Marshal(&file.Config)
+	}
+	if err != nil {
+		return "", nil, fmt.Errorf("%s: %w", b.ConfigFile, redact(err))
+	}
+
+	if b.Prefix == "" && file.Prefix != "" {
+		b.Prefix = strings.Trim(file.Prefix, "/") + "/"
+	}
+	return file.Type, settings, nil
 }
 
-func (b *bucket) open() (reader, error) {
+// newBucketReader creates the client for a provider. It sends no requests.
+func newBucketReader(provider string, settings []byte) (reader bucketReader, err error) {
+	switch objstore.ObjProvider(strings.ToUpper(provider)) {
+	case objstore.S3:
+		reader, err = s3.NewBucket(nopLogger{}, settings, component, nil)
+	case objstore.GCS:
+		reader, err = newGCS(settings)
+	case objstore.AZURE:
+		reader, err = newAzure(settings)
+	default:
+		return nil, fmt.Errorf("type: unknown type %q: want S3, GCS or AZURE", provider)
+	}
+
+	if err != nil {
+		return nil, fmt.Errorf("config: %w", redact(err))
+	}
+	return reader, nil
+}
+
+// newAzure creates an Azure client that never creates the container.
+func newAzure(settings []byte) (*azure.Bucket, error) {
+	cfg := azure.DefaultConfig
+	if err := decodeStrict(settings, &cfg); err != nil {
+		return nil, err
+	}
+
+	cfg.PipelineConfig.MaxTries = cmp.Or(cfg.PipelineConfig.MaxTries, int32(cfg.MaxRetries))
+	cfg.ReaderConfig.MaxRetryRequests = cmp.Or(cfg.ReaderConfig.MaxRetryRequests, cfg.MaxRetries)
+	cfg.StorageCreateContainer = false // defaults to true
+	return azure.NewBucketWithConfig(nopLogger{}, cfg, component, nil)
+}
+
+// open returns a client for the current configuration.
+func (b *bucket) open() (bucketReader, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	err := b.configure()
 	return b.reader, err
 }
 
-// list returns all objects below the prefix. It calls progress for each.
+// list returns all objects below the prefix. It calls progress once per object.
 func (b *bucket) list(ctx context.Context, progress func()) ([]File, error) {
 	reader, err := b.open()
 	if err != nil {
-		return nil, clean(err)
+		return nil, redact(err)
 	}
+
 	var files []File
 	err = reader.IterWithAttributes(ctx, b.Prefix, func(o objstore.IterObjectAttributes) error {
 		progress()
@@ -142,61 +180,73 @@ func (b *bucket) list(ctx context.Context, progress func()) ([]File, error) {
 		return ctx.Err()
 	}, objstore.WithUpdatedAt(), objstore.WithRecursiveIter())
 	if err != nil {
-		return nil, clean(err)
+		return nil, redact(err)
 	}
+
 	return files, nil
 }
 
-// objectVersion omits fractions of a second, which some stores only report in listings.
+// objectVersion returns the File.version of an object. It omits fractions of a second, because some
+// stores report them only in listings.
 func objectVersion(modified time.Time) string { return fmt.Sprint(modified.Unix()) }
 
+// get starts downloading an object.
 func (b *bucket) get(ctx context.Context, name string) (io.ReadCloser, error) {
 	reader, err := b.open()
 	if err != nil {
-		return nil, clean(err)
+		return nil, redact(err)
 	}
+
 	r, err := reader.Get(ctx, b.Prefix+name)
 	if err != nil {
-		return nil, clean(err)
+		return nil, redact(err)
 	}
+
 	return r, nil
 }
 
+// stat returns the size in bytes and the version of an object.
 func (b *bucket) stat(ctx context.Context, name string) (size int64, version string, err error) {
 	reader, err := b.open()
 	if err != nil {
-		return 0, "", clean(err)
+		return 0, "", redact(err)
 	}
+
 	a, err := reader.Attributes(ctx, b.Prefix+name)
 	if err != nil {
-		return 0, "", clean(err)
+		return 0, "", redact(err)
 	}
+
 	return a.Size, objectVersion(a.LastModified), nil
 }
 
-func decode(data []byte, into any) error {
+// decodeStrict decodes YAML and rejects unknown fields.
+func decodeStrict(data []byte, into any) error {
 	d := yaml.NewDecoder(bytes.NewReader(data))
 	d.KnownFields(true)
 	return d.Decode(into)
 }
 
-// secrets are the parts of the libraries' errors that may contain keys: values in errors
-// about YAML, what follows the name of an unknown field (key:value, without a space),
-// and the queries of signed URLs.
+// secrets matches the parts of client library errors that may contain credentials: values quoted in
+// YAML errors, the text after an unknown field name (from key:value without a space), and the query
+// strings of signed URLs.
 var secrets = regexp.MustCompile("`[^`]*`|(field [a-z_]*)[^\\s]*|\\?[^\\s\"]+")
 
-// clean returns an error of a library as one line without secrets.
-func clean(err error) error {
+// redact returns a client library error as a single line without secrets.
+func redact(err error) error {
 	text := strings.Join(strings.Fields(secrets.ReplaceAllString(err.Error(), "$1")), " ")
-	text = strings.ToValidUTF8(text[:min(len(text), 400)], "")
+	text = strings.ToValidUTF8(text[:min(len(text), maxErrorLength)], "")
+
 	for _, known := range []error{context.Canceled, context.DeadlineExceeded} {
 		if errors.Is(err, known) {
 			return fmt.Errorf("%w: %s", known, text)
 		}
 	}
+
 	return errors.New(text)
 }
 
-type noLogger struct{}
+// nopLogger discards the log output of the objstore clients.
+type nopLogger struct{}
 
-func (noLogger) Log(...any) error { return nil }
+func (nopLogger) Log(...any) error { return nil }

@@ -4,7 +4,7 @@ package backup
 
 import (
 	"cmp"
-	"crypto/sha1" //nolint:gosec // etcd derives the ID of a cluster with it
+	"crypto/sha1" //nolint:gosec // etcd derives cluster IDs with SHA-1
 	"encoding/binary"
 	"fmt"
 	"slices"
@@ -18,27 +18,32 @@ import (
 )
 
 const (
-	// The history has that many revisions at most, spread over that many intervals of the store.
+	// The history keeps at most maxSamples revisions, spread over historyIntervals backup intervals.
 	maxSamples       = 256
 	historyIntervals = 4
 
+	// maxFormerMembers limits how many removed members the history remembers.
 	maxFormerMembers = 100
-	// clockError is how much the clocks of a store and of this host may differ unnoticed.
+	// clockError is the tolerated clock difference between a store and this host.
 	clockError = 5 * time.Second
-	// usualDelay is how long it may take to save and upload a snapshot before its time is corrected.
+	// usualDelay is how long saving and uploading a snapshot may take. If a file appears later than
+	// that, its DataTime is moved back.
 	usualDelay = time.Minute
 )
 
-// Comparison says whether a snapshot fits its cluster. A condition is False only if there is a
-// contradiction.
+// Comparison describes how well a snapshot matches its cluster. A condition is False only if the
+// snapshot contradicts what was observed.
 type Comparison struct {
-	SameCluster etcd.Condition // the snapshot is of this cluster
-	Current     etcd.Condition // its data is less than one interval older than its file
-	DataTime    time.Time      // of the file, or earlier if the cluster had newer data before
+	// SameCluster is whether the snapshot was taken from this cluster.
+	SameCluster etcd.Condition
+	// Current is whether the data is less than one backup interval older than the file.
+	Current etcd.Condition
+	// DataTime is the time of the file, or an earlier time at which the cluster already had newer data.
+	DataTime time.Time
 }
 
-// keeping returns c with the findings of an earlier comparison whose evidence is gone: a restore of
-// the cluster does not make a wrong backup right.
+// keeping returns c merged with the findings of an earlier comparison whose evidence is gone.
+// Restoring the cluster does not turn a bad backup into a good one.
 func (c Comparison) keeping(earlier Comparison) Comparison {
 	if c.SameCluster.Status == etcd.Unknown && earlier.SameCluster.Status == etcd.False {
 		c.SameCluster = earlier.SameCluster
@@ -49,29 +54,31 @@ func (c Comparison) keeping(earlier Comparison) Comparison {
 	if !earlier.DataTime.IsZero() && earlier.DataTime.Before(c.DataTime) {
 		c.DataTime = earlier.DataTime
 	}
+
 	return c
 }
 
-// history is what has been observed of the cluster of a store.
+// history records what has been observed about the cluster that a store belongs to.
 type history struct {
-	last   *etcd.Observation // in which a member of the cluster served a linearizable read
-	former []etcd.Member     // members that have left, the latest last
+	last   *etcd.Observation // latest observation in which a member served a linearizable read
+	former []etcd.Member     // members that have left the cluster, oldest first
 
-	// These begin again after a restore.
-	since   map[uint64]time.Time // by member ID: from when the member is known to have run
+	// These fields are reset after a restore.
+	since   map[uint64]time.Time // earliest time at which each member was known to be running, by ID
 	samples []sample             // oldest first
 }
 
-// sample is the revision of the cluster at a time.
+// sample is the cluster revision at a point in time.
 type sample struct {
 	at       time.Time
 	revision int64
 }
 
-// Observe notes the state of the cluster, with which the snapshots are compared. An observation
-// with etcd.Processes also tells about the time before the first one.
+// Observe records the state of the cluster, so that snapshots can be compared with it. If the
+// observation includes etcd.Processes, the members' start times also give evidence about the period
+// before the first observation.
 func (s *Store) Observe(o *etcd.Observation) {
-	// Without a quorum the revision may be old. Behind a proxy there are no members.
+	// Without a quorum, the revision may be stale. Behind a proxy, no members are visible.
 	if o == nil || o.ListErr != nil || len(o.HealthyVoters()) == 0 {
 		return
 	}
@@ -81,9 +88,10 @@ func (s *Store) Observe(o *etcd.Observation) {
 	s.history.add(o, historyIntervals*s.Config.Interval)
 }
 
+// add records an observation. Samples are retained for the duration keep.
 func (h *history) add(o *etcd.Observation, keep time.Duration) {
 	last := cmp.Or(h.last, o)
-	if o.At.Before(last.At) { // overtaken by another one
+	if o.At.Before(last.At) { // a newer observation finished first
 		if o.ClusterID == last.ClusterID {
 			h.addStarts(o)
 		}
@@ -98,7 +106,7 @@ func (h *history) add(o *etcd.Observation, keep time.Duration) {
 	}
 	h.former = h.former[max(0, len(h.former)-maxFormerMembers):]
 
-	// Round(0) removes the monotonic reading.
+	// Round(0) strips the monotonic clock reading.
 	clockStep := o.At.Round(0).Sub(last.At.Round(0)) - o.At.Sub(last.At)
 	restored := o.ClusterID != last.ClusterID || o.Revision() < last.Revision()
 	if h.last == nil || restored || clockStep.Abs() > clockError {
@@ -111,6 +119,7 @@ func (h *history) add(o *etcd.Observation, keep time.Duration) {
 	h.addSample(sample{at: o.At.Add(o.Took), revision: o.Revision()}, keep)
 }
 
+// addStarts records since when each healthy voter has been running.
 func (h *history) addStarts(o *etcd.Observation) {
 	for _, m := range o.HealthyVoters() {
 		if !m.Process.Started.IsZero() {
@@ -121,8 +130,9 @@ func (h *history) addStarts(o *etcd.Observation) {
 	}
 }
 
-// addSample makes room by dropping the oldest sample if it has expired, and otherwise the one
-// whose neighbors are closest. Fewer samples can hide a contradiction, but not cause one.
+// addSample appends a sample. If the history is full, it drops the oldest sample if that has expired,
+// or else the sample whose neighbors are closest together. Dropping samples can hide a
+// contradiction, but cannot cause one.
 func (h *history) addSample(s sample, keep time.Duration) {
 	h.samples = append(h.samples, s)
 	if len(h.samples) <= maxSamples {
@@ -142,9 +152,9 @@ func (h *history) addSample(s sample, keep time.Duration) {
 	h.samples = slices.Delete(h.samples, drop, drop+1)
 }
 
-// compare compares a valid snapshot with the cluster. interval is that of its store.
+// compare compares a valid snapshot with the cluster. interval is the expected time between backups.
 func (h *history) compare(f File, interval time.Duration) Comparison {
-	unknown := etcd.Condition{Reason: "no member with a quorum has answered"}
+	unknown := etcd.Condition{Reason: "no member with a quorum has responded"}
 	c := Comparison{SameCluster: unknown, Current: unknown, DataTime: f.Time}
 	if h.last == nil {
 		return c
@@ -156,7 +166,7 @@ func (h *history) compare(f File, interval time.Duration) Comparison {
 		return c
 	}
 
-	// The data was current until some time between these two samples.
+	// The snapshot's data became outdated somewhere between samples[next-1] and samples[next].
 	revision := f.Verdict.Contents.StartRevision
 	next := slices.IndexFunc(h.samples, func(s sample) bool { return s.revision > revision })
 	if next < 0 {
@@ -173,61 +183,84 @@ func (h *history) compare(f File, interval time.Duration) Comparison {
 
 	switch {
 	case lag > max(interval, clockError):
-		c.Current = etcd.Condition{Status: etcd.False, Reason: fmt.Sprintf(
-			"it has revision %d, but the cluster had revision %d already %s before the time of the file: check whether the job copies an old file, or saves a member that is cut off or of another cluster",
-			revision, h.samples[next].revision, lag.Round(time.Second))}
+		c.Current = contradiction("the snapshot has revision %d, but the cluster had already reached revision %d "+
+			"%s before the file was written: check whether the backup job copies an old file, "+
+			"or connects to a partitioned member or another cluster",
+			revision, h.samples[next].revision, lag.Round(time.Second))
 	case next > 0 && f.Time.Sub(h.samples[next-1].at) <= interval:
 		c.Current = etcd.Condition{Status: etcd.True}
 	default:
-		c.Current.Reason = "the revision of the cluster at the time of the file was not observed"
+		c.Current.Reason = "the cluster's revision was not observed when the file was written"
 	}
 	return c
 }
 
-// sameCluster compares members and revisions, because a snapshot has no cluster ID. A restore
-// changes the IDs of all members unless it uses the old token, but names or peer URLs usually stay.
+// contradiction returns a False condition with a formatted reason.
+func contradiction(format string, args ...any) etcd.Condition {
+	return etcd.Condition{Status: etcd.False, Reason: fmt.Sprintf(format, args...)}
+}
+
+// sameCluster determines whether a snapshot was taken from the observed cluster. Snapshots contain no
+// cluster ID, so it compares members and revisions. A restore changes all member IDs unless it
+// reuses the cluster token, but names or peer URLs usually stay the same.
 func (h *history) sameCluster(f File) etcd.Condition {
 	contents := f.Verdict.Contents
 	if len(contents.Members) == 0 {
-		return etcd.Condition{Reason: "the snapshot names no members"}
+		return etcd.Condition{Reason: "the snapshot lists no members"}
 	}
 
 	var current []etcd.Member
 	for _, m := range h.last.Members {
 		current = append(current, m.Member)
 	}
-	sharesID := overlap(contents.Members, current, func(a, b etcd.Member) bool { return a.ID == b.ID })
-	sharesID = sharesID || hasFounders(contents, h.last.ClusterID)
-	resembles := overlap(contents.Members, slices.Concat(current, h.former), func(a, b etcd.Member) bool {
-		sharesURL := slices.ContainsFunc(a.PeerURLs, func(url string) bool { return slices.Contains(b.PeerURLs, url) })
-		return sharesURL || a.ID == b.ID || a.Name != "" && a.Name == b.Name
-	})
-
-	// If a member has been running since before the file was written, there was no restore after it.
-	noRestoreSince := false
-	for _, since := range h.since {
-		noRestoreSince = noRestoreSince || f.Time.Sub(since) > clockError
-	}
+	sharesID := overlap(contents.Members, current, sameID) || hasFounders(contents, h.last.ClusterID)
+	resembles := overlap(contents.Members, slices.Concat(current, h.former), similar)
 	isAhead := contents.StartRevision > h.last.Revision() && h.last.At.After(f.Verdict.At)
 
+	mayBeRestored := !h.hasRunSince(f.Time)
+	mayBePredecessor := resembles && mayBeRestored
+
 	switch {
-	case !sharesID && (noRestoreSince || !resembles):
-		return etcd.Condition{Status: etcd.False, Reason: fmt.Sprintf(
-			"none of its members, %s, is one of this cluster: check the endpoint of the backup job, or take a new backup after a restore", describe(contents.Members))}
+	case !sharesID && !mayBePredecessor:
+		return contradiction("none of the snapshot's members, %s, belongs to this cluster: "+
+			"check the backup job's endpoint, or take a new backup if the cluster was restored",
+			describe(contents.Members))
 	case !sharesID:
-		return etcd.Condition{Reason: "its members have other IDs: the cluster may have been restored since"}
-	case isAhead && noRestoreSince:
-		return etcd.Condition{Status: etcd.False, Reason: fmt.Sprintf(
-			"it has revision %d, which this cluster has not reached (%d): check the endpoint of the backup job", contents.StartRevision, h.last.Revision())}
+		return etcd.Condition{Reason: "the snapshot has different member IDs, so the cluster may have been restored since"}
+	case isAhead && !mayBeRestored:
+		return contradiction("the snapshot has revision %d, but this cluster has only reached revision %d: "+
+			"check the backup job's endpoint", contents.StartRevision, h.last.Revision())
 	case isAhead:
-		return etcd.Condition{Reason: "its revision is higher than that of the cluster, which may have been restored since"}
+		return etcd.Condition{Reason: "the snapshot has a higher revision than the cluster, which may have been restored since"}
 	}
 	return etcd.Condition{Status: etcd.True}
 }
 
-// hasFounders reports whether the members with which a cluster began are among the present and
-// removed members of a snapshot. That recognizes a cluster whose members have all been replaced:
-// its ID is the start of the SHA-1 of their sorted IDs (RaftCluster.genID in etcd).
+// hasRunSince reports whether any member has been running since before t, which rules out a restore
+// after t.
+func (h *history) hasRunSince(t time.Time) bool {
+	for _, since := range h.since {
+		if t.Sub(since) > clockError {
+			return true
+		}
+	}
+	return false
+}
+
+func sameID(a, b etcd.Member) bool { return a.ID == b.ID }
+
+// similar reports whether two members have an ID, a name or a peer URL in common.
+func similar(a, b etcd.Member) bool {
+	sameName := a.Name != "" && a.Name == b.Name
+	sharesURL := slices.ContainsFunc(a.PeerURLs, func(url string) bool { return slices.Contains(b.PeerURLs, url) })
+	return sameID(a, b) || sameName || sharesURL
+}
+
+// hasFounders reports whether the initial members of a cluster are among the current and removed
+// members in a snapshot. This identifies a cluster even after all of its members have been replaced,
+// because the cluster ID is the first 8 bytes of the SHA-1 of the initial members' sorted IDs (see
+// RaftCluster.genID in etcd).
+
 func hasFounders(c *Contents, clusterID uint64) bool {
 	ids := slices.Clone(c.RemovedMembers)
 	for _, m := range c.Members {
@@ -248,8 +281,13 @@ func hasFounders(c *Contents, clusterID uint64) bool {
 	search = func(founders []byte, rest []uint64) bool {
 		for i, id := range rest {
 			chosen := binary.BigEndian.AppendUint64(founders, id)
-			sum := sha1.Sum(chosen) //nolint:gosec // etcd's choice
-			if binary.BigEndian.Uint64(sum[:]) == clusterID || len(chosen) < 8*maxFounders && search(chosen, rest[i+1:]) {
+			sum := sha1.Sum(chosen) //nolint:gosec // must match etcd
+			if binary.BigEndian.Uint64(sum[:]) == clusterID {
+				return true
+			}
+
+			mayAddMore := len(chosen) < 8*maxFounders
+			if mayAddMore && search(chosen, rest[i+1:]) {
 				return true
 			}
 		}
@@ -258,12 +296,14 @@ func hasFounders(c *Contents, clusterID uint64) bool {
 	return search(nil, ids)
 }
 
+// overlap reports whether any member of the first list equals a member of the second.
 func overlap(these, those []etcd.Member, equal func(a, b etcd.Member) bool) bool {
 	return slices.ContainsFunc(these, func(a etcd.Member) bool {
 		return slices.ContainsFunc(those, func(b etcd.Member) bool { return equal(a, b) })
 	})
 }
 
+// describe formats the names and peer URLs of members for an error message.
 func describe(members []etcd.Member) string {
 	var all []string
 	for _, m := range members {
@@ -272,7 +312,7 @@ func describe(members []etcd.Member) string {
 	return display.Clean(strings.Join(all, ", "), 200)
 }
 
-// problems returns the contradictions between a valid snapshot and the cluster, and its warnings.
+// problems returns the warnings for a valid snapshot, and any contradictions with the cluster.
 func (h *history) problems(f File) []Problem {
 	if same := f.Comparison.SameCluster; same.Status == etcd.False {
 		return []Problem{*problem(ReasonOtherCluster, "%s", same.Reason)}
@@ -292,7 +332,9 @@ func (h *history) problems(f File) []Problem {
 		return err == nil && running.Major == needed.Major && running.Minor < needed.Minor
 	}
 	if err == nil && slices.ContainsFunc(h.last.Reachable(), isTooOld) {
-		problems = append(problems, *problem(ReasonVersion, "it needs etcd %d.%d, and a member runs an older version: take a new backup", needed.Major, needed.Minor))
+		problems = append(problems, *problem(ReasonVersion,
+			"the snapshot requires etcd %d.%d, but a member is running an older version: take a new backup",
+			needed.Major, needed.Minor))
 	}
 	return problems
 }

@@ -14,57 +14,68 @@ import (
 	"github.com/etcdops/etcdops/internal/usage"
 )
 
-// Contents is what a snapshot contains.
+// Contents summarizes the data in a snapshot.
 type Contents struct {
-	Revision        int64 // of the newest record, as etcdutl snapshot status shows it; 0: no record
-	CompactRevision int64 // 0: never compacted
-	StartRevision   int64 // of a restored member; higher than Revision if the newest records were compacted
-	Keys            int64 // that exist at Revision
-	Usage           *usage.Usage
+	// Revision is the revision of the newest record, as shown by etcdutl snapshot status. It is 0 if
+	// there are no records.
+	Revision int64
+	// CompactRevision is the revision of the last finished compaction, or 0 if there was none.
+	CompactRevision int64
+	// StartRevision is the revision at which a restored member starts. It is higher than Revision if
+	// the newest records were compacted.
+	StartRevision int64
+	// Keys is the number of live keys at Revision.
+	Keys int64
+	// Usage breaks down the keys and bytes by key prefix.
+	Usage *usage.Usage
 
-	StorageVersion string        // from etcd 3.6 on
-	ClusterVersion string        // such as 3.5.0; empty in the first seconds of a cluster
-	Members        []etcd.Member // of the cluster at that time; a restore replaces them
-	RemovedMembers []uint64      // their IDs
-	Alarms         []string      // their types, sorted; a restore keeps them
+	StorageVersion string        // empty before etcd 3.6
+	ClusterVersion string        // such as 3.5.0; empty during a cluster's first seconds
+	Members        []etcd.Member // members when the snapshot was taken; a restore replaces them
+	RemovedMembers []uint64      // IDs of the members that had been removed
+	Alarms         []string      // sorted types of the active alarms; a restore keeps them
 
-	Buckets   map[string]Bucket // by etcd's name for them, such as key and lease
-	FreeBytes int64             // in pages that a defragmentation would remove
+	Buckets   map[string]Bucket // by etcd's bucket name, such as key or lease
+	FreeBytes int64             // size of the free pages, which defragmentation would reclaim
 }
 
-// Bucket is the size of one of the tables in which etcd keeps keys, leases, users and so on.
+// Bucket holds the size of a bbolt bucket. etcd has separate buckets for keys, leases, users and so on.
 type Bucket struct {
 	Entries int64 `json:"entries"`
-	Bytes   int64 `json:"bytes"` // of its pages; 0 if it is so small that it has none
+	Bytes   int64 `json:"bytes"` // size of its pages; 0 for a small bucket that is stored inline
 }
 
-// Leases returns the size of the leases.
+// Leases returns the size of the lease bucket.
 func (c *Contents) Leases() Bucket { return c.Buckets["lease"] }
 
-// readContents reads every page and record that etcd would read. Errors are of type *Problem, or
-// read errors.
+// readContents reads every page and record that etcd would read. It returns either a *Problem or an
+// I/O error.
 func readContents(file io.ReaderAt) (*Contents, error) {
 	c, err := readDatabase(file)
 
 	_, isProblem := errors.AsType[*Problem](err)
 	_, isReadError := errors.AsType[*fs.PathError](err)
 	if err != nil && !isProblem && !isReadError {
-		return nil, problem(ReasonDamaged, "%w; take a snapshot of another member, and check the disk of the one that this file is from", err)
+		return nil, problem(ReasonDamaged,
+			"%w; take a snapshot from another member, and check the disk of the member that this file came from", err)
 	}
 	return c, err
 }
 
+// readDatabase is like readContents, but reports most damage as plain errors.
 func readDatabase(file io.ReaderAt) (*Contents, error) {
 	d, err := openDatabase(file)
 	if err != nil {
 		return nil, err
 	}
+
 	headers, err := d.buckets()
 	if err != nil {
-		return nil, fmt.Errorf("list of buckets: %w", err)
+		return nil, fmt.Errorf("bucket list: %w", err)
 	}
+
 	if headers["key"] == nil && headers["members_removed"] == nil {
-		return nil, problem(ReasonNoKeySpace, "no bucket key: not a database of etcd 3")
+		return nil, problem(ReasonNoKeySpace, "not an etcd v3 database: the key bucket is missing")
 	}
 
 	c := &Contents{Buckets: map[string]Bucket{}}
@@ -102,26 +113,26 @@ func readDatabase(file io.ReaderAt) (*Contents, error) {
 	records := usage.NewRecords(c.CompactRevision, s.scheduledRevision > c.CompactRevision)
 	err = read("key", func(name, value []byte) error { return addRecord(records, name, value) })
 	if errors.Is(err, usage.ErrTooManyKeys) {
-		return nil, &Problem{ReasonWalk, usage.ErrTooManyKeys}
+		return nil, &Problem{Reason: ReasonWalk, Err: usage.ErrTooManyKeys}
 	}
 	if err != nil {
 		return nil, err
 	}
 
-	// bbolt also walks through the buckets that etcd does not know.
+	// bbolt also walks the buckets that etcd does not use, so they must be intact too.
 	for _, name := range slices.Sorted(maps.Keys(headers)) {
 		if err := read(name, func(_, _ []byte) error { return nil }); err != nil {
 			return nil, err
 		}
 	}
 	if err := d.checkFreelist(); err != nil {
-		return nil, fmt.Errorf("list of free pages: %w", err)
+		return nil, fmt.Errorf("freelist: %w", err)
 	}
 
 	c.Revision = records.Revision
 	c.StartRevision = max(1, c.Revision, c.CompactRevision, s.scheduledRevision)
 	c.Keys = records.Usage.Total().Keys
 	c.Usage = records.Usage
-	c.FreeBytes = d.size() - int64((2+d.used)*d.pageSize)
+	c.FreeBytes = d.size() - int64((metaPages+d.used)*d.pageSize)
 	return c, nil
 }

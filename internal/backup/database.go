@@ -12,11 +12,12 @@ import (
 	"math"
 )
 
-// The format of bbolt's pages: a header (ID, flags, count, overflow), a table of elements, and
-// then the keys and values of the elements, without gaps.
+// A bbolt page consists of a header (ID, flags, count, overflow), an element table, and then the
+// elements' keys and values without any gaps.
 const (
 	headerSize  = 16
 	elementSize = 16
+	metaPages   = 2 // at the start of the file
 	metaSize    = 64
 	metaMagic   = 0xED0CDAED
 	metaVersion = 2
@@ -25,13 +26,13 @@ const (
 	leafPage     = 0x02
 	freelistPage = 0x10
 
-	bucketFlag       = 1  // of an element whose value is a bucket
-	bucketHeaderSize = 16 // the ID of its root page, and a sequence number
+	bucketFlag       = 1  // marks an element whose value is a bucket
+	bucketHeaderSize = 16 // root page ID and sequence number
 
-	noFreelist = math.MaxUint64 // etcd on Linux stores none
+	noFreelist = math.MaxUint64 // on Linux, etcd does not store the freelist
 )
 
-// Limits for the memory of one verification.
+// These limits bound the memory used by one verification.
 const (
 	maxDepth      = 64
 	maxBuckets    = 100
@@ -39,23 +40,23 @@ const (
 	maxLeafSize   = 256 << 20 // a leaf may hold four values of any size
 )
 
-// database reads a bbolt database and checks its structure. It does not use bbolt, which maps the
-// file into memory: a file that is truncated meanwhile, or pages that refer to each other in a
-// cycle, would crash the process. recover does not catch a stack overflow or a lack of memory.
+// database reads a bbolt database and checks its structure. It does not use bbolt itself, because
+// bbolt memory-maps the file: a concurrent truncation or a cycle of pages would crash the process,
+// and recover cannot catch a stack overflow or an out-of-memory error.
 type database struct {
 	meta
 	file io.ReaderAt
 
-	claimed []uint64 // one bit for each page that has a use
-	used    uint64   // number of pages in the trees that were read
-	buffers [maxDepth][]byte
+	claimed []uint64         // bitmap of the pages that have been referenced
+	used    uint64           // number of pages in the trees read so far
+	buffers [maxDepth][]byte // one page buffer per tree level
 }
 
 // meta is the content of a meta page.
 type meta struct {
 	pageSize    uint64
-	root        uint64 // page of the tree of buckets
-	freelist    uint64 // page with the IDs of the free pages
+	root        uint64 // root page of the bucket tree
+	freelist    uint64 // page that lists the IDs of the free pages
 	pages       uint64 // number of pages in the file
 	transaction uint64
 }
@@ -63,7 +64,7 @@ type meta struct {
 // size returns the number of bytes that the database needs.
 func (m meta) size() int64 { return int64(m.pages * m.pageSize) }
 
-// hasMagic reports whether data begins like a database.
+// hasMagic reports whether data starts like a bbolt database.
 func hasMagic(data []byte) bool {
 	return len(data) >= headerSize+4 && binary.LittleEndian.Uint32(data[headerSize:]) == metaMagic
 }
@@ -85,21 +86,23 @@ func parseMeta(page []byte) meta {
 
 	sum := fnv.New64a()
 	sum.Write(data[:56])
-	intact := binary.LittleEndian.Uint64(data[56:]) == sum.Sum64() && binary.LittleEndian.Uint32(data[4:]) == metaVersion
+	intact := binary.LittleEndian.Uint64(data[56:]) == sum.Sum64()
+	supported := binary.LittleEndian.Uint32(data[4:]) == metaVersion
 	plausible := m.pageSize >= 1<<10 && m.pageSize <= 1<<16 && m.pages <= maxSize/m.pageSize
-	if !intact || !plausible {
+	if !intact || !supported || !plausible {
 		return meta{}
 	}
 	return m
 }
 
-// openDatabase uses the meta page of the latest transaction, as bbolt does. In a snapshot, the
-// first page is always intact.
+// openDatabase opens a database at the meta page of its latest transaction, as bbolt does. The first
+// meta page of a snapshot is always intact.
 func openDatabase(file io.ReaderAt) (*database, error) {
 	page := make([]byte, headerSize+metaSize)
 	if _, err := file.ReadAt(page, 0); err != nil {
 		return nil, err
 	}
+
 	latest := parseMeta(page)
 	if latest.pages == 0 {
 		return nil, errors.New("the meta page is invalid")
@@ -115,9 +118,10 @@ func openDatabase(file io.ReaderAt) (*database, error) {
 	return &database{meta: latest, file: file, claimed: make([]uint64, latest.pages/64+1)}, nil
 }
 
-// claim notes the use of a page and its overflow pages. No page can have two uses.
+// claim marks a page and its overflow pages as referenced. It fails if any of them does not exist or
+// is already referenced.
 func (d *database) claim(first, overflow uint64) error {
-	if first < 2 || first >= d.pages || overflow >= d.pages-first {
+	if first < metaPages || first >= d.pages || overflow >= d.pages-first {
 		return fmt.Errorf("page %d does not exist", first+overflow)
 	}
 
@@ -139,14 +143,17 @@ func (p page) flags() uint16    { return binary.LittleEndian.Uint16(p[8:]) }
 func (p page) count() uint64    { return uint64(binary.LittleEndian.Uint16(p[10:])) }
 func (p page) overflow() uint64 { return uint64(binary.LittleEndian.Uint32(p[12:])) }
 
-// element is an entry of a branch or leaf page. Its offsets are from the start of the page.
+// element is an entry in a branch or leaf page. Its offsets are relative to the start of the page.
 type element struct {
-	key, value, end uint64
+	key   uint64 // offset of the key
+	value uint64 // offset of the value
+	end   uint64 // offset just past the value
 
-	child uint64 // in a branch
-	flags uint64 // in a leaf
+	child uint64 // page ID, only in a branch
+	flags uint64 // only in a leaf
 }
 
+// element decodes entry i of the element table.
 func (p page) element(i uint64) element {
 	at := headerSize + i*elementSize
 	field := func(n uint64) uint64 { return uint64(binary.LittleEndian.Uint32(p[at+4*n:])) }
@@ -162,29 +169,30 @@ func (p page) element(i uint64) element {
 	return element{key: key, value: value, end: value + field(3), flags: field(0)}
 }
 
-// length checks the table of elements, and returns how many bytes the page needs.
+// length checks the element table and returns how many bytes the page needs.
 func (p page) length() (uint64, error) {
 	if p.flags() != branchPage && p.flags() != leafPage {
-		return 0, fmt.Errorf("it has the flags %#x", p.flags())
+		return 0, fmt.Errorf("unexpected flags %#x", p.flags())
 	}
 
-	// bbolt splits a page before its table fills it.
+	// bbolt splits a page before the element table fills it.
 	end := headerSize + p.count()*elementSize
 	if end > uint64(len(p)) {
-		return 0, fmt.Errorf("it has no room for %d elements", p.count())
+		return 0, fmt.Errorf("too small for %d elements", p.count())
 	}
 
 	for i := range p.count() {
 		e := p.element(i)
 		if e.key != end || e.key == e.value {
-			return 0, fmt.Errorf("element %d is out of place", i)
+			return 0, fmt.Errorf("element %d has an invalid offset or size", i)
 		}
 		end = e.end
 	}
 	return end, nil
 }
 
-// read returns the beginning of a page. It is valid until the next call for that level.
+// read returns the first length bytes of a page. The result is valid until the next read at the
+// same level.
 func (d *database) read(id, length uint64, level int) (page, error) {
 	if uint64(len(d.buffers[level])) < length {
 		d.buffers[level] = make([]byte, length)
@@ -194,13 +202,15 @@ func (d *database) read(id, length uint64, level int) (page, error) {
 	if _, err := d.file.ReadAt(p, int64(id*d.pageSize)); err != nil {
 		return nil, fmt.Errorf("page %d: %w", id, err)
 	}
+
 	if p.id() != id {
-		return nil, fmt.Errorf("page %d has the ID %d", id, p.id())
+		return nil, fmt.Errorf("page %d has the wrong ID %d", id, p.id())
 	}
 	return p, nil
 }
 
-// node reads and checks a branch or leaf page. It is valid until the next call for that level.
+// node reads and checks a branch or leaf page. The result is valid until the next read at the same
+// level.
 func (d *database) node(id uint64, level int) (page, error) {
 	if level == maxDepth {
 		return nil, fmt.Errorf("the tree has more than %d levels", maxDepth)
@@ -213,6 +223,7 @@ func (d *database) node(id uint64, level int) (page, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	length, err := p.length()
 	if err != nil {
 		return nil, fmt.Errorf("page %d: %w", id, err)
@@ -220,9 +231,11 @@ func (d *database) node(id uint64, level int) (page, error) {
 
 	overflow := p.overflow()
 	fits := length >= overflow*d.pageSize && length <= (overflow+1)*d.pageSize
-	if !fits || p.flags() == branchPage && length > maxBranchSize {
+	isOversizedBranch := p.flags() == branchPage && length > maxBranchSize
+	if !fits || isOversizedBranch {
 		return nil, fmt.Errorf("page %d has %d bytes and %d overflow pages", id, length, overflow)
 	}
+
 	d.used += 1 + overflow
 	if overflow == 0 {
 		return p, nil
@@ -232,17 +245,17 @@ func (d *database) node(id uint64, level int) (page, error) {
 		return nil, err
 	}
 	if length > maxLeafSize {
-		return nil, problem(ReasonWalk, "page %d has more than %d MiB", id, maxLeafSize>>20)
+		return nil, problem(ReasonWalk, "page %d is larger than %d MiB", id, maxLeafSize>>20)
 	}
 	return d.read(id, length, level)
 }
 
-// tree is the state of one walk through a tree, from its last key to its first.
+// tree holds the state of a walk through a B+tree, from its last key to its first.
 type tree struct {
 	*database
-	visit func(key, value []byte) error // its arguments are valid until it returns
-	flags uint64                        // of all elements
-	last  []byte                        // key that was visited last
+	visit func(key, value []byte) error // must not retain its arguments
+	flags uint64                        // flags that every leaf element must have
+	last  []byte                        // most recently visited key
 }
 
 // walk visits the keys below a page.
@@ -269,8 +282,8 @@ func (t *tree) walk(p page, level int) error {
 	return nil
 }
 
-// descend visits the keys below an element of a branch. bbolt finds that element by the first of
-// these keys when it writes the page, so the two must be equal.
+// descend visits the keys below a branch element whose key is first. That key must equal the child's
+// first key, because bbolt uses it to find the element when it rewrites the child.
 func (t *tree) descend(id uint64, first []byte, level int) error {
 	child, err := t.node(id, level)
 	if err != nil {
@@ -281,14 +294,15 @@ func (t *tree) descend(id uint64, first []byte, level int) error {
 	}
 
 	if !bytes.Equal(first, t.last) {
-		return fmt.Errorf("page %d does not begin with the key that its parent has for it", id)
+		return fmt.Errorf("the first key of page %d differs from the key in its parent", id)
 	}
 	return nil
 }
 
+// leaf checks and visits a leaf element.
 func (t *tree) leaf(flags uint64, key, value []byte) error {
 	if flags != t.flags {
-		return fmt.Errorf("an element has the flags %#x", flags)
+		return fmt.Errorf("an element has unexpected flags %#x", flags)
 	}
 	if t.last != nil && bytes.Compare(key, t.last) >= 0 {
 		return errors.New("the keys are not in order")
@@ -308,7 +322,7 @@ func (d *database) buckets() (map[string][]byte, error) {
 	headers := map[string][]byte{}
 	t := tree{database: d, flags: bucketFlag, visit: func(name, header []byte) error {
 		if len(headers) == maxBuckets || uint64(len(header)) > d.pageSize {
-			return errors.New("there are too many buckets, or one is too large")
+			return errors.New("too many buckets, or a bucket header is too large")
 		}
 		headers[string(name)] = bytes.Clone(header)
 		return nil
@@ -316,8 +330,8 @@ func (d *database) buckets() (map[string][]byte, error) {
 	return headers, t.walk(root, 0)
 }
 
-// bucket calls visit for each key of a bucket, the last one first. The header has the ID of its
-// root page or, for a small bucket, is followed by the page itself.
+// bucket calls visit for each key in a bucket, in descending order. The header either holds the ID
+// of the root page or, for a small bucket, is followed by the page itself.
 func (d *database) bucket(header []byte, visit func(key, value []byte) error) error {
 	t := tree{database: d, visit: visit}
 
@@ -330,19 +344,20 @@ func (d *database) bucket(header []byte, visit func(key, value []byte) error) er
 	}
 
 	if len(header) < bucketHeaderSize+headerSize || binary.LittleEndian.Uint64(header) != 0 {
-		return errors.New("its header is invalid")
+		return errors.New("invalid bucket header")
 	}
+
 	inline := page(header[bucketHeaderSize:])
 	length, err := inline.length()
-	intact := err == nil && length == uint64(len(inline)) && inline.flags() == leafPage && inline.id() == 0 && inline.overflow() == 0
-	if !intact {
-		return errors.New("its inline page is invalid")
+	isLeaf := err == nil && length == uint64(len(inline)) && inline.flags() == leafPage
+	if !isLeaf || inline.id() != 0 || inline.overflow() != 0 {
+		return errors.New("invalid inline page")
 	}
 	return t.walk(inline, 0)
 }
 
-// checkFreelist checks that the stored list of free pages, if any, has no page of a tree. Call it
-// after all buckets were read.
+// checkFreelist checks that the stored freelist, if there is one, contains no page that is in use.
+// It must be called after all buckets have been read.
 func (d *database) checkFreelist() error {
 	if d.freelist == noFreelist {
 		return nil
@@ -352,10 +367,12 @@ func (d *database) checkFreelist() error {
 	if err != nil {
 		return err
 	}
+
 	length := (p.overflow() + 1) * d.pageSize
 	if p.flags() != freelistPage || length > maxLeafSize {
 		return fmt.Errorf("page %d has an invalid header", d.freelist)
 	}
+
 	if err := d.claim(d.freelist, p.overflow()); err != nil {
 		return err
 	}
@@ -363,7 +380,7 @@ func (d *database) checkFreelist() error {
 		return err
 	}
 
-	// A count that does not fit into the header comes before the IDs.
+	// If the count does not fit into the page header, it precedes the IDs.
 	count := p.count()
 	ids := p[headerSize:]
 	if count == math.MaxUint16 {
@@ -371,7 +388,7 @@ func (d *database) checkFreelist() error {
 		ids = ids[8:]
 	}
 	if count > uint64(len(ids))/8 {
-		return fmt.Errorf("page %d has no room for %d IDs", d.freelist, count)
+		return fmt.Errorf("page %d is too small for %d IDs", d.freelist, count)
 	}
 
 	for i := range count {

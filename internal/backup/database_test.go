@@ -13,6 +13,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -22,13 +23,14 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// TestEveryBit flips each bit of the structure of a database. The contents must then be the same,
-// or the file invalid.
+// TestEveryBit flips each structural bit of a database. Either the contents must stay the same, or the
+// file must be reported as damaged.
 func TestEveryBit(t *testing.T) {
 	var records []record
 	for revision := range uint64(200) {
 		records = append(records, record{revision: revision + 2, key: fmt.Sprint("/app/", revision), version: 1})
 	}
+
 	file := databaseOf(t, records, 0, 0)
 	want, err := readContents(bytes.NewReader(file))
 	check(t, err)
@@ -51,12 +53,13 @@ func TestEveryBit(t *testing.T) {
 			}
 		}
 	}
+
 	if invalid < 1000 {
 		t.Errorf("only %d flips were detected", invalid)
 	}
 }
 
-// TestCycle has a branch that refers to itself. bbolt would recurse until the process ends.
+// TestCycle uses a branch page that refers to itself. bbolt would recurse until the process crashes.
 func TestCycle(t *testing.T) {
 	file := etcdSnapshot(t)
 	for start := 0; start+4096 <= len(file); start += 4096 {
@@ -66,11 +69,11 @@ func TestCycle(t *testing.T) {
 	}
 
 	if _, err := readContents(bytes.NewReader(file)); err == nil || !strings.Contains(err.Error(), "is used twice") {
-		t.Error(err)
+		t.Errorf("got %v, want an error about a page that is used twice", err)
 	}
 }
 
-// TestIntactTrees shows that bbolt keeps the rules that we check, whatever is written and deleted.
+// TestIntactTrees checks that databases written by bbolt pass our checks after random writes and deletes.
 func TestIntactTrees(t *testing.T) {
 	for seed := range uint64(4) {
 		random := rand.New(rand.NewPCG(seed, 0))
@@ -101,35 +104,95 @@ func TestIntactTrees(t *testing.T) {
 	}
 }
 
-// TestEntries has entries on which etcd panics, or with which it does not start.
+// TestEntries covers entries that make etcd panic or refuse to start, and similar ones that are valid.
 func TestEntries(t *testing.T) {
 	type entries map[string]string // BUCKET/KEY: value
 	const term = "12345678"
+
 	tests := map[string]struct {
 		entries entries
 		problem string
 	}{
-		"3.4":                     {entries: entries{"cluster/clusterVersion": "3.4.0"}},
-		"upgrade to 3.5":          {entries: entries{"cluster/clusterVersion": "3.4.0", "meta/term": term}},
-		"upgrade to 3.6":          {entries: entries{"cluster/clusterVersion": "3.6.0", "meta/term": term}},
-		"downgrade":               {entries: entries{"cluster/clusterVersion": "3.6.0", "meta/storageVersion": "3.7.0", "cluster/downgrade": `{"enabled": true, "target-version": "3.6.0"}`}},
-		"future field of a lease": {entries: entries{"lease/\x00\x00\x00\x00\x00\x00\x00\x07": "\x08\x07\x22\x01x"}},
+		"3.4": {
+			entries: entries{"cluster/clusterVersion": "3.4.0"},
+		},
+		"upgrade to 3.5": {
+			entries: entries{"cluster/clusterVersion": "3.4.0", "meta/term": term},
+		},
+		"upgrade to 3.6": {
+			entries: entries{"cluster/clusterVersion": "3.6.0", "meta/term": term},
+		},
+		"downgrade": {
+			entries: entries{
+				"cluster/clusterVersion": "3.6.0",
+				"meta/storageVersion":    "3.7.0",
+				"cluster/downgrade":      `{"enabled": true, "target-version": "3.6.0"}`,
+			},
+		},
+		"future field of a lease": {
+			entries: entries{"lease/\x00\x00\x00\x00\x00\x00\x00\x07": "\x08\x07\x22\x01x"},
+		},
 
-		"cluster version too high": {entries: entries{"cluster/clusterVersion": "3.7.0", "meta/storageVersion": "3.6.0"}, problem: "contradicts"},
-		"storage version too high": {entries: entries{"cluster/clusterVersion": "3.6.0", "meta/storageVersion": "3.7.0"}, problem: "contradicts"},
-		"no version":               {entries: entries{"cluster/clusterVersion": "3,6.0"}, problem: "clusterVersion is malformed"},
-		"downgrade to nothing":     {entries: entries{"cluster/downgrade": `{"enabled": true}`}, problem: "downgrade is malformed"},
-		"short index":              {entries: entries{"meta/consistent_index": "1"}, problem: "consistent_index is malformed"},
-		"raft configuration":       {entries: entries{"meta/confState": `{"voters": [1.5]}`}, problem: "confState is malformed"},
-		"member":                   {entries: entries{"members/a": `{"id": 11}`}, problem: "a member is malformed"},
-		"removed member":           {entries: entries{"members_removed/x": "removed"}, problem: "ID of a member"},
-		"alarm":                    {entries: entries{"alarm/\x0a\x00": ""}, problem: "an alarm"},
-		"type of a TTL":            {entries: entries{"lease/\x00\x00\x00\x00\x00\x00\x00\x07": "\x08\x07\x12\x00"}, problem: "a lease"},
-		"type of a password":       {entries: entries{"authUsers/a": "\x0a\x01a\x10\x01"}, problem: "a user"},
-		"type of a permission":     {entries: entries{"authRoles/a": "\x0a\x01a\x12\x02\x10\x01"}, problem: "a role"},
-		"nobody can log in":        {entries: entries{"auth/authEnabled": "\x01"}, problem: "no user root"},
-		"name of a record":         {entries: entries{"key/12345678-12345678": ""}, problem: "not a revision"},
-		"record of another time":   {entries: entries{"key/12345678_12345678": "\x0a\x01a\x18\x02"}, problem: "is malformed"},
+		"cluster version too high": {
+			entries: entries{"cluster/clusterVersion": "3.7.0", "meta/storageVersion": "3.6.0"},
+			problem: "contradicts",
+		},
+		"storage version too high": {
+			entries: entries{"cluster/clusterVersion": "3.6.0", "meta/storageVersion": "3.7.0"},
+			problem: "contradicts",
+		},
+		"no version": {
+			entries: entries{"cluster/clusterVersion": "3,6.0"},
+			problem: "clusterVersion is malformed",
+		},
+		"downgrade to nothing": {
+			entries: entries{"cluster/downgrade": `{"enabled": true}`},
+			problem: "downgrade is malformed",
+		},
+		"short index": {
+			entries: entries{"meta/consistent_index": "1"},
+			problem: "consistent_index is malformed",
+		},
+		"raft configuration": {
+			entries: entries{"meta/confState": `{"voters": [1.5]}`},
+			problem: "confState is malformed",
+		},
+		"member": {
+			entries: entries{"members/a": `{"id": 11}`},
+			problem: "a member is malformed",
+		},
+		"removed member": {
+			entries: entries{"members_removed/x": "removed"},
+			problem: "a member ID",
+		},
+		"alarm": {
+			entries: entries{"alarm/\x0a\x00": ""},
+			problem: "an alarm",
+		},
+		"type of a TTL": {
+			entries: entries{"lease/\x00\x00\x00\x00\x00\x00\x00\x07": "\x08\x07\x12\x00"},
+			problem: "a lease",
+		},
+		"type of a password": {
+			entries: entries{"authUsers/a": "\x0a\x01a\x10\x01"},
+			problem: "a user",
+		},
+		"type of a permission": {
+			entries: entries{"authRoles/a": "\x0a\x01a\x12\x02\x10\x01"},
+			problem: "a role",
+		},
+		"nobody can log in": {
+			entries: entries{"auth/authEnabled": "\x01"},
+			problem: "no root user",
+		},
+		"name of a record": {
+			entries: entries{"key/12345678-12345678": ""},
+			problem: "not a revision",
+		},
+		"record of another time": {
+			entries: entries{"key/12345678_12345678": "\x0a\x01a\x18\x02"},
+			problem: "is malformed",
+		},
 	}
 
 	for name, test := range tests {
@@ -143,7 +206,8 @@ func TestEntries(t *testing.T) {
 		}))
 
 		_, err := readContents(bytes.NewReader(snapshotOf(t, db)))
-		if (err == nil) != (test.problem == "") || !strings.Contains(fmt.Sprint(err), test.problem) {
+		wantErr := test.problem != ""
+		if (err != nil) != wantErr || !strings.Contains(fmt.Sprint(err), test.problem) {
 			t.Errorf("%s: got %v, want %q", name, err, test.problem)
 		}
 	}
@@ -161,6 +225,7 @@ func FuzzContents(f *testing.F) {
 	})
 }
 
+// record is an entry in the key bucket.
 type record struct {
 	revision  uint64
 	key       string
@@ -168,27 +233,39 @@ type record struct {
 	tombstone bool
 }
 
-// TestCountDuringCompaction: a part of the old records is gone already.
+// TestCountDuringCompaction checks the key count when only some of the old records have been removed.
 func TestCountDuringCompaction(t *testing.T) {
 	all := []record{
-		{2, "a", 1, false}, {3, "b", 1, false}, {4, "a", 2, false}, {5, "b", 0, true}, {6, "c", 1, false}, // compacted
-		{7, "b", 1, false}, {8, "c", 0, true}, {9, "a", 3, false},
+		{revision: 2, key: "a", version: 1},
+		{revision: 3, key: "b", version: 1},
+		{revision: 4, key: "a", version: 2},
+		{revision: 5, key: "b", tombstone: true},
+		{revision: 6, key: "c", version: 1}, // the compaction revision
+		{revision: 7, key: "b", version: 1},
+		{revision: 8, key: "c", tombstone: true},
+		{revision: 9, key: "a", version: 3},
 	}
-	for removed := range 3 { // of the first three records, which are outdated at revision 6
+	const recordSize = 24 // bytes
+
+	// The compaction removes the first two records, which are outdated at revision 6.
+	for removed := range 3 {
 		for _, finished := range []uint64{0, 3} {
 			c, err := contentsOf(t, all[removed:], finished, 6)
 			if err != nil || c.Keys != 2 || c.Revision != 9 {
 				t.Fatalf("without the first %d: %+v, %v", removed, c, err)
 			}
-			if total := c.Usage.Total(); total.Bytes-total.OldBytes != 2*24 { // bytes of a record
+			if total := c.Usage.Total(); total.Bytes-total.OldBytes != 2*recordSize {
 				t.Errorf("without the first %d: %+v", removed, total)
 			}
 		}
 	}
-	c, err := contentsOf(t, []record{{4, "a", 2, false}, {6, "c", 1, false}, {7, "b", 1, false}, {8, "c", 0, true}, {9, "a", 3, false}}, 6, 6)
+
+	compacted := slices.Concat(all[2:3], all[4:])
+	c, err := contentsOf(t, compacted, 6, 6)
 	if err != nil || c.Keys != 2 || c.CompactRevision != 6 {
 		t.Errorf("after the compaction: %+v, %v", c, err)
 	}
+
 	c, err = contentsOf(t, nil, 6, 6)
 	if err != nil || c.Keys != 0 || c.Revision != 0 || c.StartRevision != 6 {
 		t.Errorf("everything was compacted: %+v, %v", c, err)
@@ -200,7 +277,7 @@ func contentsOf(t *testing.T, records []record, finished, scheduled uint64) (*Co
 	return readContents(bytes.NewReader(databaseOf(t, records, finished, scheduled)))
 }
 
-// openBolt returns a database with etcd's buckets.
+// openBolt returns a database with the buckets that etcd creates.
 func openBolt(t *testing.T, options *bolt.Options) *bolt.DB {
 	t.Helper()
 	db, err := bolt.Open(filepath.Join(t.TempDir(), "db"), 0o600, cmp.Or(options, &bolt.Options{NoSync: true}))
@@ -217,6 +294,7 @@ func openBolt(t *testing.T, options *bolt.Options) *bolt.DB {
 	return db
 }
 
+// snapshotOf returns a copy of a database followed by its checksum.
 func snapshotOf(t *testing.T, db *bolt.DB) []byte {
 	t.Helper()
 	var out bytes.Buffer
@@ -229,11 +307,13 @@ func snapshotOf(t *testing.T, db *bolt.DB) []byte {
 	return append(out.Bytes(), sum[:]...)
 }
 
-// databaseOf writes records and members with bbolt, as etcd does, and returns a snapshot.
+// databaseOf writes records and members with bbolt, as etcd does, and returns a snapshot. finished and
+// scheduled are the compaction revisions.
 func databaseOf(t *testing.T, records []record, finished, scheduled uint64, members ...etcd.Member) []byte {
 	t.Helper()
 	name := func(revision uint64) []byte {
-		return binary.BigEndian.AppendUint64(append(binary.BigEndian.AppendUint64(nil, revision), '_'), 0)
+		main := binary.BigEndian.AppendUint64(nil, revision)
+		return binary.BigEndian.AppendUint64(append(main, '_'), 0)
 	}
 
 	db := openBolt(t, nil)
@@ -253,6 +333,7 @@ func databaseOf(t *testing.T, records []record, finished, scheduled uint64, memb
 			value := protowire.AppendString(protowire.AppendTag(nil, 1, protowire.BytesType), r.key)
 			value = protowire.AppendVarint(protowire.AppendTag(value, 3, protowire.VarintType), r.revision)
 			value = protowire.AppendVarint(protowire.AppendTag(value, 4, protowire.VarintType), r.version)
+
 			id := name(r.revision)
 			if r.tombstone {
 				id = append(id, 't')

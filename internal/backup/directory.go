@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// listLocal returns the files of a store with a path, and calls progress for each. It returns an
-// error if the directory is missing or unreadable, unlike filepath.Glob.
+// listLocal returns the files in a local store and calls progress once per directory entry. Unlike
+// filepath.Glob, it returns an error if the directory is missing or unreadable.
 func (s *Store) listLocal(progress func()) ([]File, error) {
 	root := filepath.Clean(s.Config.Path)
 	var glob []string // one pattern for each level below root
@@ -32,7 +32,7 @@ func (s *Store) listLocal(progress func()) ([]File, error) {
 		return []File{newFile(filepath.Base(root), "", root, info)}, nil
 	}
 
-	// The configured path may have links.
+	// The configured path itself may contain symlinks.
 	if root, err = filepath.Abs(root); err != nil {
 		return nil, err
 	}
@@ -47,7 +47,7 @@ func (s *Store) listLocal(progress func()) ([]File, error) {
 		switch {
 		case name == ".":
 			return err
-		case errors.Is(err, fs.ErrNotExist): // removed meanwhile
+		case errors.Is(err, fs.ErrNotExist): // removed during the walk
 			return nil
 		case err != nil:
 			files = append(files, unreadable(name, err))
@@ -60,8 +60,10 @@ func (s *Store) listLocal(progress func()) ([]File, error) {
 		if entry.IsDir() && !isDirectory {
 			return fs.SkipDir
 		}
+
 		isLink := entry.Type()&fs.ModeSymlink != 0
-		isWanted := isFile || isLink && isDirectory
+		mayLinkToDirectory := isLink && isDirectory
+		isWanted := isFile || mayLinkToDirectory
 		if entry.IsDir() || !isWanted {
 			return nil
 		}
@@ -74,19 +76,19 @@ func (s *Store) listLocal(progress func()) ([]File, error) {
 	return files, err
 }
 
-// wanted reports whether a file with that name belongs to the store, and whether a directory does.
+// wanted reports whether the named entry belongs to the store if it is a file, and if it is a directory.
 func wanted(name string, glob []string) (file, directory bool) {
 	if glob == nil {
 		return true, !isIgnoredDirectory(path.Base(name))
 	}
 
 	depth := strings.Count(name, "/") + 1
-	matches, _ := path.Match(glob[depth-1], path.Base(name)) // the configuration was checked
+	matches, _ := path.Match(glob[depth-1], path.Base(name)) // the pattern has been validated
 	return matches && depth == len(glob), matches && depth < len(glob)
 }
 
-// statLocal returns an entry of a directory. ok is false if it is gone, or a link to a directory
-// of the store.
+// statLocal returns the File for a directory entry. ok is false if the entry no longer exists, or is
+// a symlink to a directory within the store.
 func statLocal(root, name string, isLink bool) (f File, ok bool) {
 	target := name
 	var err error
@@ -94,7 +96,8 @@ func statLocal(root, name string, isLink bool) (f File, ok bool) {
 		target, err = resolve(root, name)
 	}
 	if err == nil && !filepath.IsLocal(target) {
-		return File{Name: name, Size: -1, Problem: problem(ReasonLink, "%s is a link out of the store, which is not followed: use its target as path", name)}, true
+		p := problem(ReasonLink, "%s links to a location outside the store and is not followed: set path to its target", name)
+		return File{Name: name, Size: -1, Problem: p}, true
 	}
 
 	var info fs.FileInfo
@@ -115,7 +118,7 @@ func statLocal(root, name string, isLink bool) (f File, ok bool) {
 	return f, true
 }
 
-// resolve returns the target of a link, relative to root.
+// resolve returns the target of a symlink, relative to root.
 func resolve(root, name string) (string, error) {
 	target, err := filepath.EvalSymlinks(filepath.Join(root, name))
 	if err != nil {
@@ -125,7 +128,14 @@ func resolve(root, name string) (string, error) {
 }
 
 func newFile(name, root, path string, info fs.FileInfo) File {
-	f := File{Name: name, Size: info.Size(), Modified: info.ModTime(), root: root, path: path, version: fileVersion(info)}
+	f := File{
+		Name:     name,
+		Size:     info.Size(),
+		Modified: info.ModTime(),
+		root:     root,
+		path:     path,
+		version:  fileVersion(info),
+	}
 	if !info.Mode().IsRegular() {
 		f.Problem = problem(ReasonNotRegular, "not a regular file (%s)", info.Mode().Type())
 	}
@@ -133,15 +143,16 @@ func newFile(name, root, path string, info fs.FileInfo) File {
 }
 
 func unreadable(name string, err error) File {
-	return File{Name: name, Size: -1, Problem: &Problem{ReasonUnreadable, err}}
+	return File{Name: name, Size: -1, Problem: &Problem{Reason: ReasonUnreadable, Err: err}}
 }
 
+// fileVersion returns the File.version of a local file.
 func fileVersion(info fs.FileInfo) string { return fmt.Sprint(info.Size(), info.ModTime().UnixNano()) }
 
 func (f File) localPath() string { return filepath.Join(f.root, f.path) }
 
-// openLocal is safe if the file was replaced since the listing: it does not wait for a FIFO, and
-// follows no link out of the store.
+// openLocal opens a listed file. It is safe even if the file has been replaced since the listing: it
+// neither blocks on a FIFO nor follows a symlink out of the store.
 func openLocal(f File) (*os.File, error) {
 	open := os.OpenFile
 	if f.root != "" {
@@ -157,6 +168,7 @@ func openLocal(f File) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if info, err := file.Stat(); err != nil || !info.Mode().IsRegular() {
 		_ = file.Close()
 		return nil, errChanged

@@ -14,26 +14,31 @@ import (
 // Drill is the result of a restore drill, which etcd_restore_drill writes to a file.
 type Drill struct {
 	Success  bool      `json:"success"`
-	Time     time.Time `json:"time"`            // when it ended
-	Store    string    `json:"store,omitempty"` // that the snapshot came from
+	Time     time.Time `json:"time"`            // when the drill finished
+	Store    string    `json:"store,omitempty"` // store that the snapshot came from
 	Snapshot string    `json:"snapshot,omitempty"`
-	Revision int64     `json:"revision,omitempty"` // of the restored member
+	Revision int64     `json:"revision,omitempty"` // revision of the restored member
 	Keys     int64     `json:"keys,omitempty"`
 	Seconds  float64   `json:"seconds,omitempty"`
-	Reason   string    `json:"reason,omitempty"` // of a failure
+	Reason   string    `json:"reason,omitempty"` // why the drill failed
 
-	Recovery  map[string]float64 `json:"recovery_seconds,omitempty"` // duration of each phase of a successful restore
-	Resources int                `json:"resources,omitempty"`        // that kube-apiserver listed
-	Objects   int64              `json:"objects,omitempty"`          // that it returned
-	Failures  map[string]int64   `json:"failures,omitempty"`         // objects that it did not return, by reason
+	// Recovery is the duration in seconds of each phase of a successful restore.
+	Recovery map[string]float64 `json:"recovery_seconds,omitempty"`
+	// Resources is the number of resource types that kube-apiserver listed.
+	Resources int `json:"resources,omitempty"`
+	// Objects is the number of objects that kube-apiserver returned.
+	Objects int64 `json:"objects,omitempty"`
+	// Failures is the number of objects that kube-apiserver did not return, by reason.
+	Failures map[string]int64 `json:"failures,omitempty"`
 }
 
-// ReadDrill reads a result file. Before the first drill the error is fs.ErrNotExist.
+// ReadDrill reads a drill result file. The error wraps fs.ErrNotExist if no drill has run yet.
 func ReadDrill(name string) (Drill, error) {
 	text, err := os.ReadFile(name)
 	if err != nil {
 		return Drill{}, err
 	}
+
 	var d Drill
 	if err = json.Unmarshal(text, &d); err == nil && d.Time.IsZero() {
 		err = errors.New("the time is missing")
@@ -44,22 +49,25 @@ func ReadDrill(name string) (Drill, error) {
 	return d, nil
 }
 
-// WriteDrill replaces a result file.
+// WriteDrill atomically replaces a drill result file.
 func WriteDrill(name string, d Drill) error {
 	text, err := json.MarshalIndent(d, "", "  ")
 	if err != nil {
 		return err
 	}
+
 	file, err := os.CreateTemp(filepath.Dir(name), ".drill-*")
 	if err != nil {
 		return err
 	}
+
 	_, err = file.Write(append(text, '\n'))
-	// The exporter runs as another user.
+	// The file must be readable by the exporter, which runs as a different user.
 	err = errors.Join(err, file.Chmod(0o644), file.Sync(), file.Close())
 	if err == nil {
 		err = os.Rename(file.Name(), name)
 	}
+
 	if err != nil {
 		return errors.Join(err, os.Remove(file.Name()))
 	}

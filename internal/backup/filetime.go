@@ -13,10 +13,11 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-// maxAhead is how far the time of a file may be ahead of our clock.
+// maxAhead is how far a file's timestamp may be ahead of the local clock.
 const maxAhead = 10 * time.Minute
 
-// setTime sets the time at which the snapshot was taken.
+// setTime sets the time at which the snapshot was taken, or a Problem if that time is missing or in
+// the future.
 func (s *Store) setTime(f *File) {
 	f.Time = f.Modified
 	if f.Problem != nil {
@@ -30,7 +31,7 @@ func (s *Store) setTime(f *File) {
 			t, ok = timeInName(layout, f.Name, s.zone)
 		}
 		if !ok {
-			f.Problem = problem(ReasonNameTime, "%s has no time in the layout %q", f.Name, layout)
+			f.Problem = problem(ReasonNameTime, "%s contains no timestamp in the layout %q", f.Name, layout)
 			return
 		}
 
@@ -39,11 +40,12 @@ func (s *Store) setTime(f *File) {
 	}
 
 	if ahead := f.Time.Sub(s.now()); ahead > maxAhead {
-		f.Problem = problem(ReasonFuture, "the time of %s is %s ahead of the clock of this host: %s", f.Name, ahead.Round(time.Second), hint)
+		f.Problem = problem(ReasonFuture,
+			"the timestamp of %s is %s ahead of this host's clock: %s", f.Name, ahead.Round(time.Second), hint)
 	}
 }
 
-// timeInName returns the first time in a name. zone applies if the layout has none.
+// timeInName returns the first timestamp in a file name. zone applies if the layout has no time zone.
 func timeInName(layout, name string, zone *time.Location) (time.Time, bool) {
 	if layout == config.UnixTime {
 		return unixTimeInName(name)
@@ -53,8 +55,9 @@ func timeInName(layout, name string, zone *time.Location) (time.Time, bool) {
 		text := name[start:]
 		t, err := time.ParseInLocation(layout, text, zone)
 
-		// Zones and names of months vary in length, so only the parser knows where a time ends.
-		if parsed, ok := errors.AsType[*time.ParseError](err); ok && strings.HasPrefix(parsed.Message, ": extra text") {
+		// Time zones and month names vary in length, so use the parse error to find where the timestamp ends.
+		parsed, ok := errors.AsType[*time.ParseError](err)
+		if ok && strings.HasPrefix(parsed.Message, ": extra text") {
 			t, err = time.ParseInLocation(layout, strings.TrimSuffix(text, parsed.ValueElem), zone)
 		}
 		if err == nil {
@@ -64,8 +67,8 @@ func timeInName(layout, name string, zone *time.Location) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// unixTimeInName returns the last number with ten digits. In the names of etcd-druid, revisions
-// come before it.
+// unixTimeInName interprets the last ten-digit number in a file name as a Unix timestamp. It uses the
+// last one because etcd-druid puts revisions before the timestamp.
 func unixTimeInName(name string) (time.Time, bool) {
 	for _, number := range slices.Backward(digits.FindAllString(name, -1)) {
 		seconds, err := strconv.ParseInt(number, 10, 64)

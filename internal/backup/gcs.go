@@ -17,8 +17,8 @@ import (
 	htransport "google.golang.org/api/transport/http"
 )
 
-// gcs reads a bucket of Google Cloud Storage. It uses the small library for the JSON API: the one
-// for gRPC, which objstore uses, would be a fifth of the program.
+// gcs reads from a Google Cloud Storage bucket. It uses the small JSON API client, because the gRPC
+// client that objstore uses would make up a fifth of the binary.
 type gcs struct {
 	bucket    string
 	transport http.RoundTripper
@@ -28,9 +28,8 @@ type gcs struct {
 	objects *storage.ObjectsService
 }
 
-// newGCS parses the configuration, which has the fields of Thanos. Those for gRPC, retries and
-// writes have no effect. Without a service account, the credentials are those of the environment
-// or the instance.
+// newGCS parses a GCS configuration in the Thanos format. The gRPC, retry and upload settings are
+// accepted but ignored. Without a service account, it uses Application Default Credentials.
 func newGCS(settings []byte) (*gcs, error) {
 	cfg := struct {
 		Bucket         string             `yaml:"bucket"`
@@ -41,56 +40,72 @@ func newGCS(settings []byte) (*gcs, error) {
 		UseGRPC        bool               `yaml:"use_grpc"`
 		PoolSize       int                `yaml:"grpc_conn_pool_size"`
 	}{HTTPConfig: exthttp.DefaultHTTPConfig}
-	if err := decode(settings, &cfg); err != nil {
+	if err := decodeStrict(settings, &cfg); err != nil {
 		return nil, err
 	}
 	if cfg.Bucket == "" {
 		return nil, errors.New("bucket is required")
 	}
+
 	transport, err := exthttp.DefaultTransport(cfg.HTTPConfig)
 	if err != nil {
 		return nil, err
 	}
-	g := &gcs{bucket: cfg.Bucket, transport: transport, options: []option.ClientOption{option.WithScopes(storage.DevstorageReadOnlyScope)}}
+
+	g := &gcs{
+		bucket:    cfg.Bucket,
+		transport: transport,
+		options:   []option.ClientOption{option.WithScopes(storage.DevstorageReadOnlyScope)},
+	}
 	if cfg.ServiceAccount != "" {
-		g.options = append(g.options, option.WithCredentialsJSON([]byte(cfg.ServiceAccount))) //nolint:staticcheck // only the user can configure it
+		credentials := option.WithCredentialsJSON([]byte(cfg.ServiceAccount)) //nolint:staticcheck // trusted input
+		g.options = append(g.options, credentials)
 	}
 	return g, nil
 }
 
-// connect finds the credentials, which may need requests. Google's library renews tokens with this
-// context.
+// connect creates the client on first use. Looking up the credentials may send requests.
 func (g *gcs) connect(ctx context.Context) (*storage.ObjectsService, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	if g.objects != nil {
 		return g.objects, nil
 	}
+
+	// The client keeps using this context to refresh its tokens.
 	ctx = context.WithoutCancel(ctx)
 	authorized, err := htransport.NewTransport(ctx, g.transport, g.options...)
 	if err != nil {
 		return nil, err
 	}
-	service, err := storage.NewService(ctx, append(g.options, option.WithHTTPClient(&http.Client{Transport: authorized}))...)
+
+	client := &http.Client{Transport: authorized}
+	service, err := storage.NewService(ctx, append(g.options, option.WithHTTPClient(client))...)
 	if err != nil {
 		return nil, err
 	}
+
 	g.objects = service.Objects
 	return g.objects, nil
 }
 
 // IterWithAttributes lists all objects below a directory.
-func (g *gcs) IterWithAttributes(ctx context.Context, dir string, f func(objstore.IterObjectAttributes) error, _ ...objstore.IterOption) error {
+func (g *gcs) IterWithAttributes(
+	ctx context.Context, dir string, f func(objstore.IterObjectAttributes) error, _ ...objstore.IterOption,
+) error {
 	objects, err := g.connect(ctx)
 	if err != nil {
 		return err
 	}
+
 	return objects.List(g.bucket).Prefix(dir).Pages(ctx, func(page *storage.Objects) error {
 		for _, o := range page.Items {
 			updated, err := time.Parse(time.RFC3339, o.Updated)
 			if err != nil {
 				return err
 			}
+
 			attributes := objstore.IterObjectAttributes{Name: o.Name}
 			attributes.SetLastModified(updated)
 			if err := f(attributes); err != nil {
@@ -101,12 +116,13 @@ func (g *gcs) IterWithAttributes(ctx context.Context, dir string, f func(objstor
 	})
 }
 
-// Get reads an object.
+// Get starts downloading an object.
 func (g *gcs) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 	objects, err := g.connect(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	response, err := objects.Get(g.bucket, name).Context(ctx).Download()
 	if err != nil {
 		return nil, err
@@ -114,16 +130,18 @@ func (g *gcs) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 	return response.Body, nil
 }
 
-// Attributes returns the size and time of an object.
+// Attributes returns the size and modification time of an object.
 func (g *gcs) Attributes(ctx context.Context, name string) (objstore.ObjectAttributes, error) {
 	objects, err := g.connect(ctx)
 	if err != nil {
 		return objstore.ObjectAttributes{}, err
 	}
+
 	o, err := objects.Get(g.bucket, name).Context(ctx).Do()
 	if err != nil {
 		return objstore.ObjectAttributes{}, err
 	}
+
 	updated, err := time.Parse(time.RFC3339, o.Updated)
 	return objstore.ObjectAttributes{Size: int64(o.Size), LastModified: updated}, err
 }

@@ -12,33 +12,35 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/dustin/go-humanize/english"
 )
 
 const (
-	// maxFiles limits the memory of a listing.
+	// maxFiles limits the memory used by a listing.
 	maxFiles = 200_000
-	// maxOlderSniffed is how many files that are older than a snapshot are opened per listing.
+	// maxOlderSniffed is how many files older than the newest snapshot are opened per listing.
 	maxOlderSniffed = 100
-	// maxFailures is how many unreadable files of one kind are tried per listing.
+	// maxFailures is how many unreadable files of each series are tried per listing.
 	maxFailures = 10
 )
 
-var errTooManyFiles = fmt.Errorf("more than %d files: use a path or prefix that has only the backups", maxFiles)
+var errTooManyFiles = fmt.Errorf("more than %d files: use a path or prefix that contains only backups", maxFiles)
 
 var (
-	// temporary matches incomplete files: etcdctl writes NAME.part, the remediator .partial-NAME,
-	// and rsync hidden files.
+	// temporary matches incomplete files: etcdctl writes NAME.part, the remediator writes
+	// .partial-NAME, and rsync writes hidden files.
 	temporary = regexp.MustCompile(`(?i)^\.|^tmp[.\d]|\.(part|partial|tmp|temp)\d*(\.|$)|~$`)
-	// delta matches the files with changes that etcd-druid writes between two snapshots.
+	// delta matches the incremental backups that etcd-druid writes between full snapshots.
 	delta = regexp.MustCompile(`^Incr-\d+-\d+-\d+`)
-	// opaque matches files whose content cannot be recognized.
+	// opaque matches encrypted files and unsupported compression formats, which cannot be inspected.
 	opaque = regexp.MustCompile(`\.(aes|age|enc|gpg|pgp|lz4|xz)$`)
 
 	digits = regexp.MustCompile(`\d+`)
 )
 
-// isIgnoredDirectory reports whether a subdirectory has no backups: it is hidden, belongs to the
-// file system, or is part of a data directory of etcd.
+// isIgnoredDirectory reports whether a subdirectory should not be searched for backups because it is
+// hidden, belongs to the file system, or is part of an etcd data directory.
 func isIgnoredDirectory(name string) bool {
 	isHidden := strings.HasPrefix(name, ".") && name != "."
 	return isHidden || name == "lost+found" || name == "member" || name == "snap"
@@ -68,6 +70,7 @@ func (s *Store) list(ctx context.Context) ([]File, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		s.addSizes(ctx, files)
 		return files, context.Cause(ctx)
 	})
@@ -84,8 +87,8 @@ func (s *Store) listAll(ctx context.Context, progress func()) ([]File, error) {
 	return s.listLocal(progress)
 }
 
-// addSizes asks an object store for the sizes of the newest files, up to one that is not empty.
-// Its listings have none.
+// addSizes fetches the sizes of the newest objects, stopping at the first that is not empty. Object
+// store listings do not include sizes.
 func (s *Store) addSizes(ctx context.Context, files []File) {
 	for i := range files {
 		if s.bucket == nil || files[i].Problem != nil {
@@ -107,7 +110,7 @@ func (s *Store) addSizes(ctx context.Context, files []File) {
 func (s *Store) filter(ctx context.Context, all []File, progress func()) ([]File, error) {
 	isSingleFile := len(all) == 1 && s.bucket == nil && all[0].root == "" && all[0].path != ""
 	if isSingleFile {
-		return all, nil // it may have any name
+		return all, nil // a file that is configured directly may have any name
 	}
 
 	found := slices.DeleteFunc(slices.Clone(all), func(f File) bool {
@@ -115,15 +118,15 @@ func (s *Store) filter(ctx context.Context, all []File, progress func()) ([]File
 		return temporary.MatchString(name) || delta.MatchString(name)
 	})
 
-	var kinds map[string]bool
+	var isSnapshotSeries map[string]bool
 	if s.Config.Pattern == DefaultPattern && !s.Config.Glob {
 		var err error
-		if kinds, err = s.recognize(ctx, found, progress); err != nil {
+		if isSnapshotSeries, err = s.recognize(ctx, found, progress); err != nil {
 			return nil, err
 		}
 	}
 	found = slices.DeleteFunc(found, func(f File) bool {
-		return !s.matches(f) && !kinds[kind(f)] && !f.Problem.hidesFiles()
+		return !s.matches(f) && !isSnapshotSeries[series(f)] && !f.Problem.hidesFiles()
 	})
 	found = withoutDuplicateLinks(found)
 
@@ -132,76 +135,90 @@ func (s *Store) filter(ctx context.Context, all []File, progress func()) ([]File
 		if s.Config.Glob {
 			pattern = s.Config.Path
 		}
-		return []File{{Name: s.String(), Size: -1, Problem: problem(ReasonNoMatch,
-			"%d files, none is a complete snapshot that matches %s; encrypted files need verify: false", len(all), pattern)}}, nil
+
+		p := problem(ReasonNoMatch,
+			"found %s, but no complete snapshot that matches %s; encrypted files require verify: false",
+			english.Plural(len(all), "file", ""), pattern)
+		return []File{{Name: s.String(), Size: -1, Problem: p}}, nil
 	}
 	return found, nil
 }
 
-// hidesFiles reports whether there may be backups behind the problem.
+// hidesFiles reports whether the problem may keep backups from being found. p may be nil.
 func (p *Problem) hidesFiles() bool {
-	return p != nil && (p.Reason == ReasonUnreadable || p.Reason == ReasonLink)
+	if p == nil {
+		return false
+	}
+	return p.Reason == ReasonUnreadable || p.Reason == ReasonLink
 }
 
-// matches reports whether a file counts because of its name.
+// matches reports whether a file counts as a snapshot based on its name alone.
 func (s *Store) matches(f File) bool {
 	name := f.Name
 	if !strings.Contains(s.Config.Pattern, "/") {
 		name = path.Base(name)
 	}
-	matches, _ := path.Match(path.Clean(s.Config.Pattern), name) // the configuration was checked
+	matches, _ := path.Match(path.Clean(s.Config.Pattern), name) // the pattern has been validated
 
 	trusted := !s.Config.Verify && s.Config.Pattern == DefaultPattern && opaque.MatchString(name)
 	return matches || trusted || s.Config.Glob
 }
 
-// kind is the same for files whose names differ only in numbers: those that one job writes.
-func kind(f File) string { return digits.ReplaceAllLiteralString(f.Name, "0") }
+// series returns a key that is the same for files whose names differ only in their numbers. Such
+// files are usually written by the same job.
+func series(f File) string { return digits.ReplaceAllLiteralString(f.Name, "0") }
 
-// recognize finds the kinds of files that are snapshots although their names do not match. If one
-// file of a kind begins like a snapshot, all count. That saves a request for each old backup, and a
-// damaged new one is not overlooked.
+// hasContent reports whether f is a regular file or an object.
+func (f File) hasContent() bool {
+	isSpecial := f.Problem != nil && f.Problem.Reason == ReasonNotRegular
+	return f.version != "" && !isSpecial
+}
+
+// recognize finds the series of files that are snapshots although their names do not match the
+// pattern. If one file in a series starts like a snapshot, the whole series counts. This saves a
+// request per old backup, and ensures that a damaged new backup is not overlooked.
 //
-// It opens every file that is newer than the newest snapshot, and one of each kind among the older
-// ones. It sets the Problem of a newer file that cannot be read. An error means that the store hangs.
+// It opens every file that is newer than the newest snapshot, and one older file per series. It sets
+// the Problem of any newer file that cannot be read. An error means that the store is not responding.
 func (s *Store) recognize(ctx context.Context, files []File, progress func()) (map[string]bool, error) {
-	kinds := map[string]bool{}
+	isSnapshotSeries := map[string]bool{}
 	failures := map[string]int{}
 	sniffed := map[string]bool{}
 	hasNewerSnapshot := false
 	budget := maxOlderSniffed
 
 	for i, f := range files {
-		k := kind(f)
-		isSnapshot, triedKind := kinds[k]
-		hasContent := f.version != "" && (f.Problem == nil || f.Problem.Reason != ReasonNotRegular)
+		name := series(f)
+		isSnapshot, tried := isSnapshotSeries[name]
 		if s.matches(f) || isSnapshot {
 			hasNewerSnapshot = hasNewerSnapshot || f.Problem == nil
 			continue
 		}
-		if !hasContent || failures[k] == maxFailures || hasNewerSnapshot && triedKind {
+
+		isRuledOut := hasNewerSnapshot && tried
+		if !f.hasContent() || failures[name] == maxFailures || isRuledOut {
 			continue
 		}
 
-		isSnapshot, known := s.sniffed[f.key()]
-		if !known && hasNewerSnapshot {
+		isSnapshot, cached := s.sniffed[f.key()]
+		if !cached && hasNewerSnapshot {
 			budget--
 		}
-		if !known && budget < 0 {
+		if !cached && budget < 0 {
 			continue
 		}
 
 		var err error
-		if !known {
+		if !cached {
 			isSnapshot, err = s.sniff(ctx, f, progress)
 		}
 		if errors.Is(err, errStalled) {
-			maps.Copy(sniffed, s.sniffed) // the next listing continues here
+			maps.Copy(sniffed, s.sniffed) // so that the next listing resumes here
 			s.sniffed = sniffed
 			return nil, err
 		}
 		if err != nil {
-			failures[k]++
+			failures[name]++
 			if !hasNewerSnapshot {
 				files[i].Problem = problem(ReasonUnreadable, "%s: %w", f.Name, err)
 			}
@@ -209,15 +226,17 @@ func (s *Store) recognize(ctx context.Context, files []File, progress func()) (m
 		}
 
 		sniffed[f.key()] = isSnapshot
-		kinds[k] = isSnapshot
-		hasNewerSnapshot = hasNewerSnapshot || isSnapshot && f.Problem == nil
+		isSnapshotSeries[name] = isSnapshot
+		if isSnapshot && f.Problem == nil {
+			hasNewerSnapshot = true
+		}
 	}
 
 	s.sniffed = sniffed
-	return kinds, nil
+	return isSnapshotSeries, nil
 }
 
-// sniff reports whether a file begins like a snapshot. An error is one of the store.
+// sniff reports whether a file starts like a snapshot. An error means that the store failed.
 func (s *Store) sniff(ctx context.Context, f File, progress func()) (bool, error) {
 	r, err := s.open(ctx, f, func(int64) { progress() })
 	if _, isProblem := errors.AsType[*Problem](err); isProblem {
@@ -226,12 +245,12 @@ func (s *Store) sniff(ctx context.Context, f File, progress func()) (bool, error
 	if err != nil {
 		return false, err
 	}
-
 	defer r.Close()
+
 	return r.isDatabase(), nil
 }
 
-// withoutDuplicateLinks removes links to other files of the list, such as latest.db.
+// withoutDuplicateLinks removes symlinks, such as latest.db, that point to other files in the list.
 func withoutDuplicateLinks(files []File) []File {
 	targets := map[string]bool{}
 	for _, f := range files {

@@ -16,27 +16,29 @@ import (
 )
 
 const (
-	// maxSize is the maximum size of a decompressed snapshot.
+	// maxSize is the maximum size in bytes of a decompressed snapshot.
 	maxSize = 128 << 30
-	// stallTimeout is the maximum time without data from a store.
+	// stallTimeout is how long a store may go without returning any data.
 	stallTimeout = 30 * time.Second
-	readAhead    = 64 << 10
+	// readAhead is the size in bytes of the read buffers.
+	readAhead = 64 << 10
 )
 
-// errStalled means that a store hangs.
-var errStalled = fmt.Errorf("no answer within %s", stallTimeout)
+// errStalled means that a store has stopped responding.
+var errStalled = fmt.Errorf("no response within %s", stallTimeout)
 
-// Reader reads the snapshot in a file, decompressed.
+// Reader reads the decompressed snapshot from a backup file.
 type Reader struct {
-	Compression string // empty, gzip, zstd, bzip2, zip, tar, or such as tar+gzip
+	// Compression is gzip, zstd, bzip2, zip, tar, a combination such as tar+gzip, or empty.
+	Compression string
 
-	source  *source
-	content *bufio.Reader
-	left    int64
-	close   []func()
+	source    *source
+	content   *bufio.Reader
+	remaining int64 // bytes until maxSize is reached
+	cleanups  []func()
 }
 
-// source reads a stored file, with the rate limit, until ctx ends.
+// source reads the raw bytes of a stored file at a limited rate until ctx is done.
 type source struct {
 	ctx      context.Context //nolint:containedctx // io.Reader takes no context
 	file     io.Reader
@@ -44,7 +46,7 @@ type source struct {
 	stalled  *time.Timer
 	progress func(read int64)
 	read     int64
-	err      error // of the store, to distinguish it from damaged content
+	err      error // error from the store, as opposed to damaged content
 }
 
 func (s *source) Read(p []byte) (int, error) {
@@ -56,7 +58,7 @@ func (s *source) Read(p []byte) (int, error) {
 		p = p[:min(len(p), s.limiter.Burst())]
 	}
 
-	// Only the time that the store takes counts.
+	// Only time spent waiting for the store counts toward the stall timeout.
 	s.stalled.Reset(stallTimeout)
 	n, err := s.file.Read(p)
 	s.stalled.Stop()
@@ -68,6 +70,7 @@ func (s *source) Read(p []byte) (int, error) {
 	if s.limiter != nil && err == nil {
 		err = s.limiter.WaitN(s.ctx, n)
 	}
+
 	if err != nil && !errors.Is(err, io.EOF) {
 		s.err = err
 		if s.ctx.Err() != nil {
@@ -77,13 +80,13 @@ func (s *source) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Open opens the snapshot in a file. An error of type *Problem is a problem with the file, others
-// with the store.
+// Open opens the snapshot in a file. If the error is a *Problem, the file is at fault. Any other
+// error comes from the store.
 func (s *Store) Open(ctx context.Context, f File) (*Reader, error) { return s.open(ctx, f, nil) }
 
 func (s *Store) open(ctx context.Context, f File, progress func(read int64)) (*Reader, error) {
 	ctx, stalled, cancel := withStallTimeout(ctx)
-	r := &Reader{left: maxSize, close: []func(){cancel}}
+	r := &Reader{remaining: maxSize, cleanups: []func(){cancel}}
 
 	var file io.ReadCloser
 	var err error
@@ -98,7 +101,7 @@ func (s *Store) open(ctx context.Context, f File, progress func(read int64)) (*R
 		return nil, err
 	}
 
-	r.close = append(r.close, func() { _ = file.Close() })
+	r.cleanups = append(r.cleanups, func() { _ = file.Close() })
 	r.source = &source{ctx: ctx, file: file, limiter: s.limiter, stalled: stalled, progress: progress}
 	if err := r.unpack(); err != nil {
 		r.Close()
@@ -107,7 +110,7 @@ func (s *Store) open(ctx context.Context, f File, progress func(read int64)) (*R
 	return r, nil
 }
 
-// withStallTimeout returns a context that ends with errStalled unless the timer is reset in time.
+// withStallTimeout returns a context that is canceled with errStalled unless the timer is reset in time.
 func withStallTimeout(ctx context.Context) (context.Context, *time.Timer, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	timer := time.AfterFunc(stallTimeout, func() { cancel(errStalled) })
@@ -118,21 +121,29 @@ func withStallTimeout(ctx context.Context) (context.Context, *time.Timer, contex
 	}
 }
 
-// Read returns a *Problem if the content cannot be unpacked.
+// Read implements io.Reader. It returns a *Problem if the content cannot be unpacked.
 func (r *Reader) Read(p []byte) (int, error) {
 	n, err := r.content.Read(p)
-	r.left -= int64(n)
-	if r.left < 0 {
-		return n, problem(ReasonTooLarge, "more than %d GiB", maxSize>>30)
+	r.remaining -= int64(n)
+	if r.remaining < 0 {
+		return n, problem(ReasonTooLarge, "the snapshot is larger than %d GiB", maxSize>>30)
 	}
 
-	if err != nil && !errors.Is(err, io.EOF) || r.source.err != nil {
+	if r.failed(err) {
 		return n, r.failure(err)
 	}
 	return n, err
 }
 
-// failure tells errors of the store from problems with the content.
+// failed reports whether a read that returned err has failed, as opposed to reaching the end of the file.
+func (r *Reader) failed(err error) bool {
+	if r.source.err != nil {
+		return true
+	}
+	return err != nil && !errors.Is(err, io.EOF)
+}
+
+// failure returns the store's error if there was one, and otherwise converts err to a *Problem.
 func (r *Reader) failure(err error) error {
 	_, isProblem := errors.AsType[*Problem](err)
 	switch {
@@ -141,22 +152,23 @@ func (r *Reader) failure(err error) error {
 	case isProblem:
 		return err
 	case errors.Is(err, zstd.ErrWindowSizeExceeded), errors.Is(err, zstd.ErrDecoderSizeExceeded):
-		return problem(ReasonFormat, "zstd needs a window of more than %d MiB: compress it with a lower --long", maxZstdWindow>>20)
+		return problem(ReasonFormat,
+			"the zstd window is larger than %d MiB: compress the file with a lower --long value", maxZstdWindow>>20)
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return problem(ReasonDecompress, "%s: the end of the file is missing", r.Compression)
 	}
 	return problem(ReasonDecompress, "%s: %w", r.Compression, err)
 }
 
-// isDatabase reports whether the content begins like an etcd database.
+// isDatabase reports whether the content starts like an etcd database.
 func (r *Reader) isDatabase() bool {
 	head, _ := r.content.Peek(headerSize + 4)
 	return hasMagic(head)
 }
 
-// Close ends the download of a remote file.
+// Close closes the file or aborts its download.
 func (r *Reader) Close() {
-	for _, f := range r.close {
-		f()
+	for _, cleanup := range r.cleanups {
+		cleanup()
 	}
 }

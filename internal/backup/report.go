@@ -17,77 +17,79 @@ import (
 )
 
 const (
-	// settleTime is how long a file must be unchanged to count as complete. settleTimeComplete is
-	// the same for files with the size of a complete snapshot, because some programs allocate the
-	// space before they copy.
+	// settleTime is how long a file must remain unchanged to count as complete. settleTimeComplete
+	// applies instead if the file has the size of a complete snapshot. Even that is no proof, because
+	// some tools preallocate the space before they copy.
 	settleTime         = time.Minute
 	settleTimeComplete = 10 * time.Second
 
-	// The pause after a failed read doubles from the first to the second of these.
+	// The pause after a failed read starts at minRetryPause and doubles up to maxRetryPause.
 	minRetryPause = 5 * time.Second
 	maxRetryPause = 5 * time.Minute
 
-	// To find a valid file, that many others are read at most. The second limit applies to files
-	// of the last two intervals.
+	// The search for a valid snapshot gives up after maxInvalid other files, or after
+	// maxRecentInvalid while the files are from the last two backup intervals.
 	maxInvalid       = 10
 	maxRecentInvalid = 100
 
-	// readPatience is how long a read may hang before that of another store begins. If it
-	// continues later, it waits for a new turn.
-	readPatience = 5 * time.Second
+	// maxReadStall is how long a read may stall before it loses its turn to another store. If the
+	// read resumes later, it waits for a new turn.
+	maxReadStall = 5 * time.Second
 
-	// keptDirectories limits the memory between two backups.
+	// keptDirectories limits the size of the usage breakdown that stays in memory between backups.
 	keptDirectories = 2000
 )
 
-// Report has the results of listing and verifying a store.
+// Report holds the results of listing and verifying a store.
 type Report struct {
-	Checked  time.Time // of the last listing; zero: none yet
-	Err      error     // why the store is down; the other fields may be older then
-	Files    int       // that may be snapshots
-	Newest   *File     // that is complete
-	Valid    *File     // the newest valid snapshot that is not known to be of another cluster
-	Problems []Problem // with the newest file, and with other entries
+	Checked  time.Time // time of the last listing, or zero if there has been none
+	Err      error     // why the store is down; if set, the other fields may be stale
+	Files    int       // number of files that may be snapshots
+	Newest   *File     // newest completely written file
+	Valid    *File     // newest valid snapshot that is not known to be from another cluster
+	Problems []Problem // problems with the newest file and with unusable directory entries
 
-	// Unverified counts for the age of the backups although it is not known to be valid. It is the
-	// newest file with a right sha256 if that is all that could be verified, or the newest one that
-	// is not empty if the store has verify: false or its first file is still being read.
+	// Unverified is a file that counts toward the backup age although it is not known to be valid. It
+	// is the newest file with a correct checksum if nothing else could be verified. If the store has
+	// verify: false, or its first file is still being read, it is the newest non-empty file.
 	Unverified *File
 
-	Usage  *usage.Usage // of the newest valid snapshot that was read, or nil
-	Change *usage.Usage // since the one before it, or nil
+	Usage  *usage.Usage // space usage of the most recently read valid snapshot, or nil
+	Change *usage.Usage // difference from the previous snapshot, or nil
 
-	Drill    Drill // the last restore drill; without a time if there was none
-	DrillErr error
+	Drill    Drill // last restore drill; its Time is zero if there has been none
+	DrillErr error // why the drill result could not be read
 }
 
-// Partial reports whether the store may have backups that could not be read.
+// Partial reports whether the store may contain backups that could not be read.
 func (r Report) Partial() bool {
 	return r.Err != nil || slices.ContainsFunc(r.Problems, func(p Problem) bool { return p.hidesFiles() })
 }
 
-// Invalid reports whether the file is known not to restore its cluster.
+// Invalid reports whether the file is known to be unusable for restoring its cluster.
 func (f File) Invalid() bool {
-	return f.Verdict != nil && f.Verdict.Problem != nil || f.Comparison.SameCluster.Status == etcd.False
+	failedVerification := f.Verdict != nil && f.Verdict.Problem != nil
+	return failedVerification || f.Comparison.SameCluster.Status == etcd.False
 }
 
-// Valid reports whether the file was verified, and nothing contradicts that it is of its cluster.
+// Valid reports whether the file passed verification and is not known to be from another cluster.
 func (f File) Valid() bool { return f.Verdict.Valid() && !f.Invalid() }
 
-// state is the state of one version of a file.
-type state struct {
-	since      time.Time // when it was first listed, or its modification time in the first listing
-	verdict    *Verdict
-	growing    bool       // invalid, but may still be written
-	comparison Comparison // the last one
-	logged     []string   // reasons of the problems that are in the log
+// fileState is what a store remembers about one version of a file.
+type fileState struct {
+	since        time.Time  // when it was first listed; for the initial listing, its modification time
+	verification *Verdict   // nil until the file has been read
+	growing      bool       // the file was invalid, but a writer may not have finished yet
+	comparison   Comparison // latest comparison with the cluster
+	logged       []string   // reasons of the problems that have been logged
 
 	err   error         // why the last read failed
-	pause time.Duration // after that read
-	retry time.Time     // do not read it again before
+	pause time.Duration // current pause between reads
+	retry time.Time     // earliest time for the next read
 }
 
-// Refresh lists the store for the next report.
+// Refresh lists the files in the store and reads the latest drill result. It returns an error if the
+// store cannot be listed or ctx is done.
 func (s *Store) Refresh(ctx context.Context) error {
 	files, err := s.list(ctx)
 	drill, drillErr := s.readDrill(ctx)
@@ -97,18 +99,32 @@ func (s *Store) Refresh(ctx context.Context) error {
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	now := s.now()
 	s.report = Report{Checked: now, Err: err, Drill: drill, DrillErr: drillErr}
 	if err != nil {
 		return err
 	}
 
-	states := make(map[string]*state, len(files))
-	logged := map[string]bool{} // a wrong setting affects every file
+	wasEmpty := s.states != nil && len(s.files) == 0
+	if len(files) == 0 && !wasEmpty {
+		s.log.Info("the backup store has no snapshot", "location", s.String())
+	}
+
+	s.setFiles(files, now)
+	return nil
+}
+
+// setFiles replaces the list of files, keeping the state of those that have not changed. The caller
+// must hold s.mu.
+func (s *Store) setFiles(files []File, now time.Time) {
+	states := make(map[string]*fileState, len(files))
+	logged := map[string]bool{} // log each reason once, because a wrong setting affects every file
+
 	for _, f := range files {
 		known := s.states[f.key()]
 		if known == nil {
-			known = &state{since: now} // by our clock: that of a file server may be wrong
+			known = &fileState{since: now} // the file server's clock may be wrong
 			if s.states == nil {
 				known.since = f.Modified
 			}
@@ -121,17 +137,11 @@ func (s *Store) Refresh(ctx context.Context) error {
 		}
 	}
 
-	isNewlyEmpty := len(files) == 0 && (s.states == nil || len(s.files) > 0)
-	if isNewlyEmpty {
-		s.log.Info("the backup store has no snapshot", "location", s.String())
-	}
-
 	s.files = files
 	s.states = states
-	return nil
 }
 
-// readDrill returns no error before the first drill.
+// readDrill reads the drill result file. A missing file is not an error.
 func (s *Store) readDrill(ctx context.Context) (Drill, error) {
 	name := s.Config.DrillResultFile
 	if name == "" {
@@ -146,20 +156,21 @@ func (s *Store) readDrill(ctx context.Context) (Drill, error) {
 	case errors.Is(err, fs.ErrNotExist):
 		return Drill{}, nil
 	case drill.Time.Sub(s.now()) > maxAhead:
-		return Drill{}, fmt.Errorf("%s: the time of the drill is in the future: check the clocks", name)
+		return Drill{}, fmt.Errorf("%s: the drill's timestamp is in the future: check the clocks", name)
 	}
 	return drill, err
 }
 
-func (s *Store) logOnce(f File, known *state, p Problem) {
+// logOnce logs a problem unless its reason has already been logged for this file.
+func (s *Store) logOnce(f File, known *fileState, p Problem) {
 	if !slices.Contains(known.logged, p.Reason) {
 		known.logged = append(known.logged, p.Reason)
 		s.log.Warn("backup problem", "file", f.Name, "reason", p.Reason, "err", p.Err)
 	}
 }
 
-// Verify reads the newest complete files until one is valid, and reports whether it has found a
-// new valid one. It reads a file again only if it could not be verified.
+// Verify reads complete files, newest first, until it reaches a valid snapshot. It reports whether it
+// found a new one. A file is read again only if the previous attempt could not verify it.
 func (s *Store) Verify(ctx context.Context) (found bool) {
 	for s.Config.Verify {
 		f, ok := s.next()
@@ -176,21 +187,24 @@ func (s *Store) Verify(ctx context.Context) (found bool) {
 	return found
 }
 
-// verifyInTurn waits for a turn and reads a file. The error is that of ctx.
+// verifyInTurn waits for a turn under s.Limit and then verifies a file. It returns an error only if
+// ctx is done.
 func (s *Store) verifyInTurn(ctx context.Context, f File) (valid bool, err error) {
-	first, err := s.Limit.Wait(ctx, readPatience)
+	first, err := s.Limit.Wait(ctx, maxReadStall)
 	if err != nil {
 		return false, err
 	}
 
-	var turn atomic.Pointer[limit.Turn] // a read that hangs can outlast this function
+	var turn atomic.Pointer[limit.Turn] // atomic, because a stalled read can outlive this function
 	turn.Store(first)
 	defer func() { turn.Load().End() }()
+
 	keepTurn := func(int64) {
-		if turn.Load().Extend(readPatience) {
+
+		if turn.Load().Extend(maxReadStall) {
 			return
 		}
-		if again, err := s.Limit.Wait(ctx, readPatience); err == nil {
+		if again, err := s.Limit.Wait(ctx, maxReadStall); err == nil {
 			turn.Store(again)
 		}
 	}
@@ -210,21 +224,21 @@ func (s *Store) verifyInTurn(ctx context.Context, f File) (valid bool, err error
 	return err == nil && v.Valid(), nil
 }
 
-// next returns the file to read now. It logs what the comparison finds on the way.
+// next returns the next file to verify, if any. It also logs the problems of already verified files.
 func (s *Store) next() (File, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	passed := 0
+	skipped := 0
 	for _, f := range s.files {
 		known := s.states[f.key()]
 		if f.Problem != nil || !s.complete(f, known) {
 			continue
 		}
 
-		// Older files do not change whether the store has a recent backup.
-		isRecent := s.now().Sub(f.Time) < 2*s.Config.Interval && passed < maxRecentInvalid
-		if passed >= maxInvalid && !isRecent {
+		// Older files cannot change whether the store has a recent backup.
+		isRecent := s.now().Sub(f.Time) < 2*s.Config.Interval && skipped < maxRecentInvalid
+		if skipped >= maxInvalid && !isRecent {
 			break
 		}
 		if s.isDue(known) {
@@ -238,21 +252,23 @@ func (s *Store) next() (File, bool) {
 			}
 		}
 
-		// What keeps one file from being verified applies to older ones, too.
-		if f.Valid() || f.Verdict.hasRightChecksum() && f.Verdict.Skipped != nil || errors.Is(known.err, errStalled) {
+		// Whatever prevents this file from being verified would affect the older files too.
+		isOnlyChecksummed := f.Verdict.hasRightChecksum() && f.Verdict.Skipped != nil
+		if f.Valid() || isOnlyChecksummed || errors.Is(known.err, errStalled) {
 			break
 		}
-		passed++
+		skipped++
 	}
 	return File{}, false
 }
 
 // isDue reports whether a file should be read now.
-func (s *Store) isDue(known *state) bool {
+func (s *Store) isDue(known *fileState) bool {
 	if s.now().Before(known.retry) {
 		return false
 	}
-	v := known.verdict
+
+	v := known.verification
 	if v == nil {
 		return true
 	}
@@ -264,11 +280,13 @@ func (s *Store) isDue(known *state) bool {
 	return hasRoom(s.scratchDirectory(), v.Size)
 }
 
+// record stores and logs the outcome of verifying a file, and schedules the next attempt.
 func (s *Store) record(f File, v Verdict, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	known := s.states[f.key()]
-	if known == nil { // changed or removed meanwhile
+	if known == nil { // the file has changed or been removed
 		return
 	}
 
@@ -283,11 +301,11 @@ func (s *Store) record(f File, v Verdict, err error) {
 	known.pause = min(max(2*known.pause, minRetryPause), maxRetryPause)
 	known.retry = s.now().Add(known.pause)
 	if err != nil {
-		s.logOnce(f, known, Problem{ReasonUnreadable, err})
+		s.logOnce(f, known, Problem{Reason: ReasonUnreadable, Err: err})
 		return
 	}
 
-	known.verdict = &v
+	known.verification = &v
 	switch {
 	case v.Problem != nil:
 		s.log.Warn("snapshot verification failed", "file", f.Name, "reason", v.Problem.Reason, "err", v.Problem.Err)
@@ -305,10 +323,12 @@ func (s *Store) record(f File, v Verdict, err error) {
 	}
 
 	if v.Contents != nil {
-		v.Contents.Usage = nil // only the newest one is kept
+		v.Contents.Usage = nil // only s.usage stays in memory
 	}
 }
 
+// keepUsage makes f the source of the reported space usage, and computes the change since the
+// previous snapshot.
 func (s *Store) keepUsage(f File) {
 	newest := f.Verdict.Contents.Usage
 	newest.Shrink(keptDirectories)
@@ -321,30 +341,32 @@ func (s *Store) keepUsage(f File) {
 	s.usageOf = f
 }
 
-// hasUsage is false if the snapshot that was read last has turned out to be of another cluster.
+// hasUsage reports whether s.usage is set and its snapshot has not turned out to be from another cluster.
 func (s *Store) hasUsage() bool {
 	return s.usage != nil && s.history.compare(s.usageOf, s.Config.Interval).SameCluster.Status != etcd.False
 }
 
 // complete reports whether a file is no longer being written.
-func (s *Store) complete(f File, known *state) bool {
+func (s *Store) complete(f File, known *fileState) bool {
 	if completeSize(f.Size) {
 		return !known.growing || s.unchangedFor(known) >= settleTimeComplete
 	}
 	return s.unchangedFor(known) >= settleTime
 }
 
-func (s *Store) unchangedFor(known *state) time.Duration {
+// unchangedFor returns how long a file has not changed. Objects appear atomically, so they always
+// count as settled.
+func (s *Store) unchangedFor(known *fileState) time.Duration {
 	if s.Complete || s.bucket != nil {
 		return settleTime
 	}
 	return s.now().Sub(known.since)
 }
 
-// withResults adds the verdict and the comparison to a file.
+// withResults returns f with the results of its verification and its comparison with the cluster.
 func (s *Store) withResults(f File) File {
 	known := s.states[f.key()]
-	f.Verdict = known.verdict
+	f.Verdict = known.verification
 	f.Comparison = Comparison{DataTime: f.Time}
 
 	if f.Verdict.Valid() {
@@ -354,12 +376,12 @@ func (s *Store) withResults(f File) File {
 	return f
 }
 
-// Report returns the results of the last calls of Refresh, Verify and Observe.
+// Report returns the results of the latest calls to Refresh, Verify and Observe. It does no I/O.
 func (s *Store) Report() Report {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	r := s.report
 
+	r := s.report
 	for _, f := range s.files {
 		if f.Problem != nil {
 			r.addProblems(*f.Problem)
@@ -382,11 +404,15 @@ func (s *Store) Report() Report {
 		}
 
 		isBeingRead := r.Newest == &f && f.Verdict == nil && known.err == nil && s.usage == nil
-		isTrusted := f.Size != 0 && (!s.Config.Verify || isBeingRead)
+		isAssumedValid := !s.Config.Verify || isBeingRead
+		isTrusted := isAssumedValid && f.Size != 0
+		isOnlyChecksummed := f.Verdict.hasRightChecksum() && !f.Invalid()
+
 		switch {
 		case f.Valid():
 			r.Valid = &f
-		case r.Unverified == nil && (isTrusted || f.Verdict.hasRightChecksum() && !f.Invalid()):
+		case r.Unverified != nil: // keep the newer file
+		case isTrusted || isOnlyChecksummed:
 			r.Unverified = &f
 		}
 	}
@@ -398,7 +424,7 @@ func (s *Store) Report() Report {
 	return r
 }
 
-// addProblems keeps the first problem of each reason.
+// addProblems adds problems, keeping only the first one for each reason.
 func (r *Report) addProblems(problems ...Problem) {
 	for _, p := range problems {
 		if !slices.ContainsFunc(r.Problems, func(known Problem) bool { return known.Reason == p.Reason }) {
@@ -407,11 +433,11 @@ func (r *Report) addProblems(problems ...Problem) {
 	}
 }
 
-// problems returns those of a complete file.
-func (s *Store) problems(f File, known *state) []Problem {
+// problems returns the problems of a completely written file.
+func (s *Store) problems(f File, known *fileState) []Problem {
 	switch v := f.Verdict; {
 	case known.err != nil:
-		return []Problem{{ReasonUnreadable, known.err}}
+		return []Problem{{Reason: ReasonUnreadable, Err: known.err}}
 	case v == nil:
 		return nil
 	case v.Problem != nil:

@@ -25,43 +25,44 @@ import (
 )
 
 const (
-	revisionSize = 17 // the main revision, an underscore, and the sub revision
-	maxMembers   = 1000
+	revisionSize = 17   // main revision, underscore, sub revision
+	maxMembers   = 1000 // limits the memory used for a damaged file
 )
 
 // minorVersion matches the versions that etcd stores.
 var minorVersion = regexp.MustCompile(`^[1-9]\.(0|[1-9]\d?)\.0$`)
 
-// schema decodes the entries that etcd reads when it starts, and on most of which it panics if they
-// are malformed. The source is the package server/storage/schema of etcd. Its errors contain no
-// keys, values or names of users.
+// schema decodes the entries that etcd reads at startup. etcd panics on most of them if they are
+// malformed. The formats come from etcd's server/storage/schema package. Errors never contain keys,
+// values or user names.
 type schema struct {
 	*Contents
 
-	scheduledRevision int64 // of the last compaction that was started
-	hasTerm           bool  // stored since 3.5
-	hasDowngrade      bool  // one was enabled at some time
+	scheduledRevision int64 // revision of the most recently started compaction
+	hasTerm           bool  // etcd stores the term since 3.5
+	hasDowngrade      bool  // a downgrade was enabled at some point
 	authEnabled       bool
-	hasRoot           bool // the user root has the root role
+	hasRoot           bool // the root user has the root role
 }
 
+// bucketDecoder decodes the entries of one bucket.
 type bucketDecoder struct {
 	name  string
 	visit func(key, value []byte) error
 }
 
-// buckets returns the buckets that every member creates, except the one with the keys.
+// buckets returns decoders for the buckets that every member creates, except for the key bucket.
 func (s *schema) buckets() []bucketDecoder {
 	return []bucketDecoder{
-		{"meta", s.addMeta},
-		{"cluster", s.addCluster},
-		{"members", s.addMember},
-		{"members_removed", s.addRemovedMember},
-		{"alarm", s.addAlarm},
-		{"lease", checkLease},
-		{"auth", s.addAuth},
-		{"authUsers", s.addUser},
-		{"authRoles", checkRole},
+		{name: "meta", visit: s.addMeta},
+		{name: "cluster", visit: s.addCluster},
+		{name: "members", visit: s.addMember},
+		{name: "members_removed", visit: s.addRemovedMember},
+		{name: "alarm", visit: s.addAlarm},
+		{name: "lease", visit: checkLease},
+		{name: "auth", visit: s.addAuth},
+		{name: "authUsers", visit: s.addUser},
+		{name: "authRoles", visit: checkRole},
 	}
 }
 
@@ -101,7 +102,10 @@ func (s *schema) addCluster(key, value []byte) error {
 			Enabled bool   `json:"enabled"`
 			Target  string `json:"target-version"`
 		}
-		ok = json.Unmarshal(value, &downgrade) == nil && (!downgrade.Enabled || minorVersion.MatchString(downgrade.Target))
+		ok = json.Unmarshal(value, &downgrade) == nil
+		if ok && downgrade.Enabled {
+			ok = minorVersion.MatchString(downgrade.Target)
+		}
 		s.hasDowngrade = true
 	}
 	return malformedUnless(ok, string(key))
@@ -126,13 +130,13 @@ func (s *schema) addRemovedMember(key, _ []byte) error {
 	if len(s.RemovedMembers) < maxMembers {
 		s.RemovedMembers = append(s.RemovedMembers, id)
 	}
-	return malformedUnless(err == nil, "the ID of a member")
+	return malformedUnless(err == nil, "a member ID")
 }
 
 func (s *schema) addAlarm(key, _ []byte) error {
 	var alarm etcdserverpb.AlarmMember
 	if !decodes(key, &alarm) {
-		return malformedUnless(false, "an alarm")
+		return malformed("an alarm")
 	}
 
 	kind := alarm.GetAlarm().String()
@@ -144,14 +148,15 @@ func (s *schema) addAlarm(key, _ []byte) error {
 	return nil
 }
 
-// checkLease decodes a lease by hand, because its type is part of etcd's server. It has three
-// integers: the ID, the TTL and the remaining TTL.
+// checkLease decodes a lease manually, because its protobuf type is part of the etcd server module. A
+// lease has three integer fields: ID, TTL and remaining TTL.
 func checkLease(key, value []byte) error {
 	var id uint64
 	for len(value) > 0 {
 		number, kind, length := protowire.ConsumeField(value)
-		if length < 0 || number <= 3 && kind != protowire.VarintType || kind == protowire.StartGroupType {
-			return malformedUnless(false, "a lease")
+		hasWrongType := number <= 3 && kind != protowire.VarintType
+		if length < 0 || hasWrongType || kind == protowire.StartGroupType {
+			return malformed("a lease")
 		}
 
 		if number == 1 {
@@ -194,16 +199,16 @@ func checkRole(name, value []byte) error {
 	return malformedUnless(ok, "a role")
 }
 
-// check finds entries that contradict each other.
+// check returns an error if the decoded entries contradict each other.
 func (s *schema) check() error {
 	if s.authEnabled && !s.hasRoot {
-		return errors.New("authentication is enabled, but there is no user root with the root role")
+		return errors.New("authentication is enabled, but there is no root user with the root role")
 	}
 	if s.ClusterVersion == "" {
 		return nil
 	}
 
-	// etcd does not start if one of the two versions is newer than itself.
+	// etcd refuses to start if the storage or cluster version is newer than its own version.
 	format := "3.4.0"
 	if s.hasTerm {
 		format = "3.5.0"
@@ -211,8 +216,8 @@ func (s *schema) check() error {
 	storage := semver.New(cmp.Or(s.StorageVersion, format))
 	cluster := semver.New(s.ClusterVersion)
 
-	// The storage version follows the cluster version at once, except that the step to 3.6 may
-	// wait for a raft snapshot. A new cluster has the version 3.0 until all members have started.
+	// The storage version follows the cluster version immediately, except that the migration to 3.6
+	// may wait for a Raft snapshot. A new cluster has version 3.0 until all members have started.
 	awaitsMigration := storage.String() == "3.5.0" && s.ClusterVersion == "3.6.0"
 	mayBeLower := s.StorageVersion == "" || s.hasDowngrade || s.ClusterVersion == "3.0.0"
 	tooHigh := storage.LessThan(*cluster) && !awaitsMigration
@@ -223,8 +228,8 @@ func (s *schema) check() error {
 	return nil
 }
 
-// addRecord decodes an entry of the bucket with the keys. Its name is its revision, followed by a t
-// for a deletion.
+// addRecord decodes an entry in the key bucket. The entry's name is its revision, followed by "t" for
+// a tombstone.
 func addRecord(records *usage.Records, name, value []byte) error {
 	tombstone := len(name) == revisionSize+1 && name[revisionSize] == 't'
 	size := int64(len(name) + len(value))
@@ -233,19 +238,21 @@ func addRecord(records *usage.Records, name, value []byte) error {
 	}
 	revision, ok := parseRevision(name)
 	if !ok {
-		return errors.New("the name of a record is not a revision")
+		return errors.New("a record's name is not a revision")
 	}
 
 	// etcdutl snapshot restore --bump-revision writes an empty record.
 	var kv mvccpb.KeyValue
-	complete := decodes(value, &kv) && len(kv.GetKey()) > 0 && (tombstone || kv.GetModRevision() == revision)
+	decoded := decodes(value, &kv)
+	revisionMatches := tombstone || kv.GetModRevision() == revision
+	complete := decoded && len(kv.GetKey()) > 0 && revisionMatches
 	if !complete && len(value) > 0 {
-		return fmt.Errorf("the record of revision %d is malformed", revision)
+		return fmt.Errorf("the record at revision %d is malformed", revision)
 	}
 	return records.Add(revision, &kv, size, tombstone)
 }
 
-// parseRevision returns the main revision.
+// parseRevision decodes a revision in etcd's storage format and returns its main part.
 func parseRevision(data []byte) (revision int64, ok bool) {
 	if len(data) != revisionSize || data[8] != '_' {
 		return 0, false
@@ -256,13 +263,13 @@ func parseRevision(data []byte) (revision int64, ok bool) {
 	return main, main >= 0 && sub >= 0
 }
 
-// decodes reports whether every version of etcd can decode a message.
+// decodes unmarshals a message and reports whether every etcd version would accept it.
 func decodes(data []byte, into proto.Message) bool {
 	return proto.Unmarshal(data, into) == nil && hasRightTypes(into)
 }
 
-// hasRightTypes reports whether all fields of a decoded message had the right wire type. Our
-// decoder keeps others as unknown fields, while that of etcd 3.6 and earlier fails.
+// hasRightTypes reports whether all fields of a decoded message had the correct wire type. Our
+// decoder keeps mistyped fields as unknown fields, whereas the decoder in etcd 3.6 and earlier fails.
 func hasRightTypes(message proto.Message) bool {
 	m := message.ProtoReflect()
 	for unknown := m.GetUnknown(); len(unknown) > 0; {
@@ -279,5 +286,9 @@ func malformedUnless(ok bool, what string) error {
 	if ok {
 		return nil
 	}
+	return malformed(what)
+}
+
+func malformed(what string) error {
 	return fmt.Errorf("%s is malformed", what)
 }

@@ -16,15 +16,15 @@ func (s *Store) scratchDirectory() string {
 	return cmp.Or(s.Config.ScratchDirectory, os.Getenv("TMPDIR"), "/var/tmp")
 }
 
-// scratch is a file without a name, so that a killed process leaves nothing behind. After an error
-// it ignores writes, because the sha256 is verified anyway.
+// scratch is an unlinked temporary file, so that a killed process leaves nothing behind. After an
+// error it discards further writes, so that the checksum can still be verified.
 type scratch struct {
-	file *os.File
-	left int64 // bytes
-	err  error
+	file      *os.File
+	remaining int64 // bytes that may still be written
+	err       error
 }
 
-// newScratch returns a file that may take half of the free space of a directory.
+// newScratch returns a temporary file that may use up to half of the free space in a directory.
 func newScratch(directory string) *scratch {
 	space, err := disk.Stat(directory)
 	if err != nil {
@@ -35,35 +35,37 @@ func newScratch(directory string) *scratch {
 	if err != nil {
 		return &scratch{err: err}
 	}
-	return &scratch{file: file, left: int64(space.FreeBytes) / 2, err: os.Remove(file.Name())}
+	return &scratch{file: file, remaining: int64(space.FreeBytes) / 2, err: os.Remove(file.Name())}
 }
 
-// hasRoom reports whether a snapshot of that many bytes could be unpacked in a directory now.
+// hasRoom reports whether a snapshot of size bytes could currently be unpacked in a directory.
 func hasRoom(directory string, size int64) bool {
 	s := newScratch(directory)
 	defer s.Close()
-	return s.err == nil && s.left >= size
+	return s.err == nil && s.remaining >= size
 }
 
+// Write always succeeds. Errors are recorded in s.err.
 func (s *scratch) Write(p []byte) (int, error) {
 	if s.err != nil {
-		return len(p), nil //nolint:nilerr // see above
+		return len(p), nil //nolint:nilerr // the caller checks s.err
 	}
 
-	s.left -= int64(len(p))
-	if s.left < 0 {
+	s.remaining -= int64(len(p))
+	if s.remaining < 0 {
 		s.err = fmt.Errorf("%s: the snapshot needs more than half of the free space", s.file.Name())
 	} else {
 		_, s.err = s.file.Write(p)
 	}
 
 	if s.err != nil {
-		s.err = errors.Join(s.err, s.file.Truncate(0)) // the rest of the file may take hours
+		// Free the space now, because reading the rest of the snapshot may take hours.
+		s.err = errors.Join(s.err, s.file.Truncate(0))
 	}
 	return len(p), nil
 }
 
-// Close frees the space.
+// Close releases the disk space.
 func (s *scratch) Close() {
 	if s.file != nil {
 		_ = s.file.Close()

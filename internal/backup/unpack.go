@@ -18,24 +18,27 @@ import (
 )
 
 const (
-	// maxZstdWindow is also the limit of the zstd command.
+	// maxZstdWindow is the largest supported window in bytes. The zstd command has the same default limit.
 	maxZstdWindow = 128 << 20
-	// maxOtherBytes is how much of an archive is searched for a snapshot.
+	// maxOtherBytes is how many bytes of an archive are searched for a snapshot.
 	maxOtherBytes = 256 << 20
 
 	zipMagic = "PK\x03\x04"
+
+	// Zip compression methods.
+	zipStored   = 0
+	zipDeflated = 8
 )
 
-// errNotInArchive means that an archive has no snapshot.
 var errNotInArchive = problem(ReasonNotSnapshot, "the archive contains no etcd snapshot")
 
-// unpack detects compression and archives from the first bytes. A plain snapshot begins with the
-// ID of its first page, eight zero bytes.
+// unpack detects the compression and archive format from the first bytes, and sets r.content. A plain
+// snapshot cannot be mistaken for either, because it starts with page ID 0 (eight zero bytes).
 func (r *Reader) unpack() error {
 	in := bufio.NewReaderSize(r.source, readAhead)
-	magic, _ := in.Peek(6) // less at the end of the file
+	magic, _ := in.Peek(6) // returns fewer bytes for a short file
 	begins := func(prefix string) bool { return bytes.HasPrefix(magic, []byte(prefix)) }
-	isSkippableFrame := len(magic) >= 4 && binary.LittleEndian.Uint32(magic)&^0xf == 0x184d2a50 // of pzstd
+	isSkippableFrame := len(magic) >= 4 && binary.LittleEndian.Uint32(magic)&^0xf == 0x184d2a50 // written by pzstd
 
 	var content io.Reader = in
 	var err error
@@ -53,18 +56,20 @@ func (r *Reader) unpack() error {
 		r.Compression = "zip"
 		content, err = unzip(in)
 	case begins("\xfd7zXZ\x00"), begins("\x04\x22\x4d\x18"):
-		err = problem(ReasonFormat, "xz and lz4 cannot be read: use gzip, zstd or bzip2, or set verify: false")
+		err = problem(ReasonFormat, "xz and lz4 are not supported: use gzip, zstd or bzip2, or set verify: false")
 	}
+
 	if err != nil {
 		return r.failure(err)
 	}
 	r.content = bufio.NewReaderSize(content, readAhead)
 
-	// A failed Peek forgets its error, so it is returned here.
+	// Peek reports a read error only once, so it must be handled here.
 	head, err := r.content.Peek(sectorSize)
-	if r.source.err != nil || err != nil && !errors.Is(err, io.EOF) {
+	if r.failed(err) {
 		return r.failure(err)
 	}
+
 	isTar := len(head) == sectorSize && !hasMagic(head) && bytes.HasPrefix(head[257:], []byte("ustar"))
 	if !isTar {
 		return nil
@@ -78,16 +83,20 @@ func (r *Reader) unpack() error {
 }
 
 func (r *Reader) unzstd(in io.Reader) (io.Reader, error) {
-	z, err := zstd.NewReader(in, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxWindow(maxZstdWindow))
+	z, err := zstd.NewReader(in,
+		zstd.WithDecoderConcurrency(1),
+		zstd.WithDecoderLowmem(true),
+		zstd.WithDecoderMaxWindow(maxZstdWindow),
+	)
 	if err != nil {
 		return nil, err
 	}
 
-	r.close = append(r.close, z.Close)
+	r.cleanups = append(r.cleanups, z.Close)
 	return z, nil
 }
 
-// untar returns the first snapshot in an archive, as k0s writes it.
+// untar returns the first snapshot in a tar archive, such as a k0s backup.
 func untar(in io.Reader) (*bufio.Reader, error) {
 	archive := tar.NewReader(in)
 	entry := bufio.NewReaderSize(nil, readAhead)
@@ -105,13 +114,14 @@ func untar(in io.Reader) (*bufio.Reader, error) {
 		if isSnapshotEntry(header.Name, entry) {
 			return entry, nil
 		}
+
 		searched += sectorSize + min(header.Size, maxOtherBytes)
 	}
 	return nil, errNotInArchive
 }
 
-// unzip returns the first snapshot in an archive, as k3s, RKE2 and RKE1 write it. Unlike
-// archive/zip, it needs no random access.
+// unzip returns the first snapshot in a zip archive, such as a k3s, RKE2 or RKE1 backup. Unlike
+// archive/zip, it does not need random access.
 func unzip(in *bufio.Reader) (io.Reader, error) {
 	entry := bufio.NewReaderSize(nil, readAhead)
 
@@ -125,6 +135,7 @@ func unzip(in *bufio.Reader) (io.Reader, error) {
 		if isSnapshotEntry(name, entry) {
 			return entry, nil
 		}
+
 		skipped, err := io.Copy(io.Discard, io.LimitReader(entry, maxOtherBytes))
 		if err != nil {
 			return nil, err
@@ -137,42 +148,52 @@ func unzip(in *bufio.Reader) (io.Reader, error) {
 		if next < 0 {
 			break
 		}
-		_, _ = in.Discard(next) // it is in the buffer
+		_, _ = in.Discard(next) // cannot fail, because the bytes are buffered
 	}
 	return nil, errNotInArchive
 }
 
-// nextZipEntry reads a local file header.
+// nextZipEntry reads a local file header and returns the entry's name and decompressed content.
 func nextZipEntry(in *bufio.Reader) (name string, content io.Reader, err error) {
 	var header struct {
-		Magic                              uint32
-		Version, Flags, Method, Time, Date uint16
-		CRC, StoredSize, Size              uint32
-		NameLength, ExtraLength            uint16
+		Magic       uint32
+		Version     uint16
+		Flags       uint16
+		Method      uint16
+		Time        uint16
+		Date        uint16
+		CRC         uint32
+		StoredSize  uint32
+		Size        uint32
+		NameLength  uint16
+		ExtraLength uint16
 	}
 	if err := binary.Read(in, binary.LittleEndian, &header); err != nil {
 		return "", nil, err
 	}
+
 	variable := make([]byte, int(header.NameLength)+int(header.ExtraLength))
 	if _, err := io.ReadFull(in, variable); err != nil {
 		return "", nil, err
 	}
 	name = string(variable[:header.NameLength])
 
-	const stored, deflated = 0, 8
 	encrypted := header.Flags&0x1 != 0
 	hasSize := header.Flags&0x8 == 0 && header.StoredSize != 0xffffffff
+	isEndKnown := hasSize || strings.HasSuffix(name, "/")
+
 	switch {
-	case !encrypted && header.Method == deflated:
+	case !encrypted && header.Method == zipDeflated:
 		return name, flate.NewReader(in), nil
-	case !encrypted && header.Method == stored && (hasSize || strings.HasSuffix(name, "/")):
+	case !encrypted && header.Method == zipStored && isEndKnown:
 		return name, io.LimitReader(in, int64(header.StoredSize)), nil
 	}
-	return "", nil, problem(ReasonFormat, "the zip archive is encrypted or not deflated: use another format, or set verify: false")
+	return "", nil, problem(ReasonFormat,
+		"the zip archive is encrypted or not deflated: use another format, or set verify: false")
 }
 
-// isSnapshotEntry reports whether a file in an archive is a database, other than that of a data
-// directory.
+// isSnapshotEntry reports whether an archive entry is a database, excluding the database file in a
+// data directory.
 func isSnapshotEntry(name string, content *bufio.Reader) bool {
 	head, _ := content.Peek(headerSize + 4)
 	return hasMagic(head) && !strings.HasSuffix(name, "snap/db")

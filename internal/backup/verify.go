@@ -17,33 +17,35 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-const sectorSize = 512 // every page size of a database is a multiple of it
+// sectorSize divides every possible database page size.
+const sectorSize = 512
 
-// DefaultQuota is the size in bytes at which etcd raises NOSPACE without --quota-backend-bytes.
+// DefaultQuota is the database size in bytes at which etcd raises the NOSPACE alarm if
+// --quota-backend-bytes is not set.
 const DefaultQuota = 2 << 30
 
-// Verdict is the result of verifying a snapshot. It is invalid if there is a Problem, unknown if
-// something was Skipped, and otherwise valid.
+// Verdict is the result of verifying a snapshot. The snapshot is invalid if Problem is set, of unknown
+// validity if Skipped is set, and valid otherwise.
 type Verdict struct {
-	At          time.Time
-	Problem     *Problem  // why it is invalid, or nil
-	Skipped     *Problem  // why it could not be verified completely, or nil
-	Contents    *Contents // of a valid snapshot or an intact copy of a database file, else nil
-	Compression string
-	Size        int64    // decompressed
-	SHA256      [32]byte // of the database; zero if the file was not read completely
+	At          time.Time // when the verification finished
+	Problem     *Problem  // why the snapshot is invalid, or nil
+	Skipped     *Problem  // why it could not be fully verified, or nil
+	Contents    *Contents // set for a valid snapshot or an intact copy of a database file
+	Compression string    // see Reader.Compression
+	Size        int64     // decompressed size in bytes
+	SHA256      [32]byte  // checksum of the database; zero if the file was not read to the end
 }
 
-// Valid reports whether everything was verified and no problem was found.
+// Valid reports whether the snapshot was fully verified and no problem was found. v may be nil.
 func (v *Verdict) Valid() bool { return v != nil && v.Problem == nil && v.Skipped == nil }
 
-// hasRightChecksum reports whether the file is as the member sent it.
+// hasRightChecksum reports whether the file contains exactly what the member sent.
 func (v *Verdict) hasRightChecksum() bool {
 	return v != nil && v.Problem == nil && v.SHA256 != [32]byte{}
 }
 
-// Warnings returns what would stop the restored cluster from working until an operator undoes it.
-// quota is that of the restored members in bytes, or 0 if it is unknown.
+// Warnings returns the conditions that would keep a restored cluster from working until an operator
+// intervenes. quota is the quota of the restored members in bytes, or 0 if it is unknown.
 func (v *Verdict) Warnings(quota int64) []Problem {
 	if v == nil || v.Contents == nil {
 		return nil
@@ -52,27 +54,33 @@ func (v *Verdict) Warnings(quota int64) []Problem {
 	var warnings []Problem
 	if slices.Contains(v.Contents.Alarms, etcd.AlarmNoSpace) {
 		warnings = append(warnings, *problem(ReasonNoSpace,
-			"it contains the NOSPACE alarm, so the restored cluster refuses writes: free space or raise the quota, then run etcdctl alarm disarm"))
+			"the snapshot contains the NOSPACE alarm, so the restored cluster will reject writes: "+
+				"free space or raise the quota, then run etcdctl alarm disarm"))
 	}
+
 	if slices.Contains(v.Contents.Alarms, etcd.AlarmCorrupt) {
 		warnings = append(warnings, *problem(ReasonCorrupt,
-			"it contains the CORRUPT alarm, so its data may be wrong and the restored cluster refuses requests: prefer an older snapshot, or run etcdctl alarm disarm"))
+			"the snapshot contains the CORRUPT alarm, so its data may be wrong and the restored cluster will "+
+				"reject requests: use an older snapshot if possible, or run etcdctl alarm disarm"))
 	}
+
 	if quota > 0 && v.Size >= quota {
 		warnings = append(warnings, *problem(ReasonQuota,
-			"it is larger than a quota of %s: start the restored members with a higher --quota-backend-bytes", display.Size(quota)))
+			"the snapshot is larger than a quota of %s: start the restored members with a higher --quota-backend-bytes",
+			display.Size(quota)))
 	}
 	return warnings
 }
 
-// VerifyFile verifies a local file, or the target of a link. A compressed file is unpacked into
-// the directory scratch; empty means $TMPDIR or /var/tmp. progress may be nil. An error means that
-// the file could not be read.
+// VerifyFile verifies a local file, following symlinks. A compressed file is unpacked in the scratch
+// directory, which defaults to $TMPDIR or /var/tmp. If progress is not nil, it is called repeatedly
+// with the number of bytes read so far. An error means that the file could not be read.
 func VerifyFile(ctx context.Context, path, scratch string, progress func(read int64)) (Verdict, error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return Verdict{}, err
 	}
+
 	f := newFile(path, "", path, info)
 	if !info.Mode().IsRegular() {
 		return Verdict{Problem: f.Problem}, nil
@@ -82,7 +90,8 @@ func VerifyFile(ctx context.Context, path, scratch string, progress func(read in
 	return s.verifyFile(ctx, f, progress)
 }
 
-// verifyFile returns an error if the store failed or the file changed meanwhile.
+// verifyFile verifies a listed file. It returns an error if the store fails or the file changes while
+// it is being read.
 func (s *Store) verifyFile(ctx context.Context, f File, progress func(read int64)) (Verdict, error) {
 	return await(ctx, s.verifying, func() (Verdict, error) {
 		var v Verdict
@@ -93,7 +102,7 @@ func (s *Store) verifyFile(ctx context.Context, f File, progress func(read int64
 		switch {
 		case !isProblem:
 			return v, err
-		case p.isLimit():
+		case p.isLimitation():
 			v.Skipped = p
 			return v, nil
 		}
@@ -103,7 +112,7 @@ func (s *Store) verifyFile(ctx context.Context, f File, progress func(read int64
 	})
 }
 
-// checkUnchanged returns errChanged if a file is not as it was listed.
+// checkUnchanged returns errChanged if a file has changed since it was listed.
 func (s *Store) checkUnchanged(ctx context.Context, f File) error {
 	if s.bucket == nil {
 		info, err := os.Stat(f.localPath())
@@ -115,6 +124,7 @@ func (s *Store) checkUnchanged(ctx context.Context, f File) error {
 
 	ctx, cancel := context.WithTimeout(ctx, stallTimeout)
 	defer cancel()
+
 	_, version, err := s.bucket.stat(ctx, f.Name)
 	if err == nil && version != f.version {
 		return errChanged
@@ -122,8 +132,8 @@ func (s *Store) checkUnchanged(ctx context.Context, f File) error {
 	return err
 }
 
-// verify fills in the verdict, and returns the first problem. It does not open a database with a
-// wrong sha256.
+// verify fills in v and returns the first problem that it finds. It does not parse a database whose
+// checksum is wrong.
 func (s *Store) verify(ctx context.Context, f File, v *Verdict, progress func(read int64)) error {
 	r, err := s.open(ctx, f, progress)
 	if err != nil {
@@ -132,7 +142,7 @@ func (s *Store) verify(ctx context.Context, f File, v *Verdict, progress func(re
 	defer r.Close()
 	v.Compression = r.Compression
 
-	// The pages are not read in order, so anything but a plain local file needs a copy.
+	// Pages are read in random order, so anything but an uncompressed local file must be copied first.
 	var content io.Reader = r
 	copied := &scratch{}
 	file, isLocal := r.source.file.(*os.File)
@@ -149,34 +159,37 @@ func (s *Store) verify(ctx context.Context, f File, v *Verdict, progress func(re
 	if checksumErr != nil && !isDatabaseFile {
 		return checksumErr
 	}
+
 	if copied.err != nil {
-		return cmp.Or[error](checksumErr, problem(ReasonScratch, "the sha256 is right, but there is no place to unpack the file: %w", copied.err))
+		noScratch := problem(ReasonScratch, "the sha256 is correct, but the file cannot be unpacked: %w", copied.err)
+		return cmp.Or[error](checksumErr, noScratch)
 	}
 
-	v.Contents, err = readContents(pages{file: file, source: r.source})
+	v.Contents, err = readContents(pageReader{file: file, source: r.source})
 	return cmp.Or(err, checksumErr)
 }
 
-// pages reads a database after its source has been read to the end. It keeps calling the progress
-// function, which shows that the work does not hang.
-type pages struct {
+// pageReader reads database pages after the source has been read to the end. It keeps calling the
+// progress function to show that the verification has not stalled.
+type pageReader struct {
 	file   io.ReaderAt
 	source *source
 }
 
-func (p pages) ReadAt(buffer []byte, offset int64) (int, error) {
+func (p pageReader) ReadAt(buffer []byte, offset int64) (int, error) {
 	if p.source.progress != nil {
 		p.source.progress(p.source.read)
 	}
 	return p.file.ReadAt(buffer, offset)
 }
 
-// checksum reads the whole snapshot, and checks its size and the sha256 that follows the database.
+// checksum reads the whole snapshot, and checks its size and the SHA-256 checksum that follows the
+// database.
 func (v *Verdict) checksum(r io.Reader) error {
 	hash := sha256.New()
 	buffer := make([]byte, 1<<20)
 	var header meta
-	kept := 0 // bytes at the start of the buffer that may be the sha256
+	kept := 0 // number of bytes at the start of buffer that may be the trailing checksum
 
 	for end := false; !end; {
 		n, err := fill(r, buffer[kept:])
@@ -186,14 +199,9 @@ func (v *Verdict) checksum(r io.Reader) error {
 		}
 
 		if v.Size == 0 {
-			if n == 0 {
-				return problem(ReasonEmpty, "the file is empty")
+			if header, err = parseStart(buffer[:n]); err != nil {
+				return err
 			}
-			secondPage := buffer[min(n, os.Getpagesize()):n]
-			if !hasMagic(buffer[:n]) && !hasMagic(secondPage) {
-				return problem(ReasonNotSnapshot, "it does not begin like an etcd database: it is encrypted, or another kind of file")
-			}
-			header = parseMeta(buffer[:n])
 		}
 
 		v.Size += int64(n)
@@ -205,22 +213,38 @@ func (v *Verdict) checksum(r io.Reader) error {
 	}
 	hash.Sum(v.SHA256[:0])
 
-	// etcdutl recognizes the sha256 by the size of the file.
+	// Like etcdutl, use the file size to determine whether there is a checksum.
+	matches := bytes.Equal(v.SHA256[:], buffer[:kept])
 	switch {
 	case v.Size < header.size():
-		return problem(ReasonTruncated, "%d bytes of at least %d", v.Size, header.size())
-	case v.Size%sectorSize == 0 && !bytes.Equal(v.SHA256[:], buffer[:kept]):
-		return problem(ReasonNoChecksum, "no sha256 at the end: a copy of a member's database file, or cut off right before it; take snapshots with etcdctl snapshot save")
+		return problem(ReasonTruncated, "the file has %d bytes, expected at least %d", v.Size, header.size())
+	case v.Size%sectorSize == 0 && !matches:
+		return problem(ReasonNoChecksum, "no sha256 at the end, so the file is either truncated or a copy of "+
+			"a member's database file: take snapshots with etcdctl snapshot save")
 	case !completeSize(v.Size):
 		return problem(ReasonTruncated, "a complete snapshot cannot have %d bytes", v.Size)
-	case !bytes.Equal(v.SHA256[:], buffer[:kept]):
-		return problem(ReasonChecksum, "the sha256 is %x..., want %x...", v.SHA256[:6], buffer[:6])
+	case !matches:
+		return problem(ReasonChecksum, "the sha256 is %x..., expected %x...", v.SHA256[:6], buffer[:6])
 	}
 	return nil
 }
 
-// fill is like io.ReadFull, but returns io.EOF at the end. A download that breaks off returns
-// io.ErrUnexpectedEOF, which must not look like the end of a short file.
+// parseStart checks that data is the start of a database and returns its first meta page, or the
+// zero value if that page is damaged.
+func parseStart(data []byte) (meta, error) {
+	if len(data) == 0 {
+		return meta{}, problem(ReasonEmpty, "the file is empty")
+	}
+
+	secondPage := data[min(len(data), os.Getpagesize()):]
+	if !hasMagic(data) && !hasMagic(secondPage) {
+		return meta{}, problem(ReasonNotSnapshot, "the file does not look like an etcd database and may be encrypted")
+	}
+	return parseMeta(data), nil
+}
+
+// fill is like io.ReadFull, but returns io.EOF after a partial read. An interrupted download returns
+// io.ErrUnexpectedEOF, which must not be mistaken for the end of a short file.
 func fill(r io.Reader, buffer []byte) (n int, err error) {
 	for n < len(buffer) && err == nil {
 		var read int
@@ -230,5 +254,5 @@ func fill(r io.Reader, buffer []byte) (n int, err error) {
 	return n, err
 }
 
-// completeSize reports whether a file may be a complete, uncompressed snapshot.
+// completeSize reports whether a complete, uncompressed snapshot can have the given size.
 func completeSize(size int64) bool { return size%sectorSize == sha256.Size }

@@ -103,7 +103,7 @@ func TestSnapshotWarnings(t *testing.T) {
 	must(t, err, l.Snapshot(t.Context(), file))
 
 	status, stdout, stderr := runExporter(t, "verify-snapshot", "--contents", file)
-	if status != 0 || !strings.Contains(stdout, "it contains the NOSPACE alarm") || !strings.Contains(stdout, "500 leases take up") {
+	if status != 0 || !strings.Contains(stdout, "contains the NOSPACE alarm") || !strings.Contains(stdout, "500 leases take up") {
 		t.Errorf("exit status %d: %s%s", status, stdout, stderr)
 	}
 
