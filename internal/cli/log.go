@@ -1,30 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package cli has code that the command lines of both programs share.
+// Package cli contains command-line helpers that the etcdops commands share.
 package cli
 
 import (
 	"io"
-	standard "log"
+	stdlog "log"
 	"log/slog"
 
 	"github.com/go-kit/log"
 	sloggokit "github.com/tjhop/slog-gokit"
 )
 
-// NewLogger returns a logger with the formats of Prometheus: json, or otherwise logfmt. At level
-// debug it also gets what net/http writes to the standard log, such as unexpected bytes of a server.
+// NewLogger returns a logger that writes JSON if format is "json", and logfmt otherwise. It also
+// redirects the standard logger to the debug level, because net/http uses it to report events such
+// as unsolicited responses from a server.
 func NewLogger(w io.Writer, level, format string) *slog.Logger {
 	sink := log.NewLogfmtLogger(log.NewSyncWriter(w))
 	if format == "json" {
 		sink = log.NewJSONLogger(log.NewSyncWriter(w))
 	}
-	var least slog.LevelVar
-	if err := least.UnmarshalText([]byte(level)); err != nil {
-		least.Set(slog.LevelInfo) // not reached: the flag only accepts valid levels
+
+	var minLevel slog.LevelVar
+	if err := minLevel.UnmarshalText([]byte(level)); err != nil {
+		minLevel.Set(slog.LevelInfo) // unreachable, because the flag only accepts valid levels
 	}
-	logger := slog.New(sloggokit.NewGoKitHandler(sink, &least))
-	standard.SetFlags(0)
-	standard.SetOutput(slog.NewLogLogger(logger.Handler(), slog.LevelDebug).Writer())
+	logger := slog.New(sloggokit.NewGoKitHandler(sink, &minLevel))
+
+	stdlog.SetFlags(0)
+	stdlog.SetOutput(slog.NewLogLogger(logger.Handler(), slog.LevelDebug).Writer())
+
 	return logger
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-// Value parses a flag or an argument. It implements kingpin.Value. Its errors have the name of
-// the flag, unlike kingpin's.
+// Value is a function that parses a flag or an argument. It implements kingpin.Value. Unlike
+// kingpin's built-in values, the values in this package name the flag in their errors.
 type Value func(text string) error
 
 // Set parses the value.
@@ -20,24 +20,26 @@ func (v Value) Set(text string) error { return v(text) }
 
 func (Value) String() string { return "" }
 
-// Duration is the value of a flag such as --scrape.timeout.
+// Duration returns a Value that parses a duration, such as 30s, and stores it in into.
 func Duration(flag string, into *time.Duration) Value {
 	return func(text string) error {
 		parsed, err := config.ParseDuration(text)
 		if err != nil {
 			return fmt.Errorf("%s: %w", flag, err)
 		}
+
 		*into = parsed
 		return nil
 	}
 }
 
-// Word is the value of a flag or argument with a fixed set of words.
+// Word returns a Value that accepts only the given words and stores the choice in into.
 func Word(flag string, into *string, words ...string) Value {
 	return func(text string) error {
 		if !slices.Contains(words, text) {
 			return fmt.Errorf("invalid %s %.40q: use %s", flag, text, strings.Join(words, ", "))
 		}
+
 		*into = text
 		return nil
 	}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package display formats numbers, times and untrusted text for pages and terminals.
+// Package display formats numbers, times and untrusted text for web pages and terminals.
 package display
 
 import (
@@ -11,37 +11,46 @@ import (
 	"github.com/dustin/go-humanize"
 )
 
-// maxMarks is the maximum number of combining marks per letter. More of them would cover the
-// neighboring rows.
+// maxMarks is the maximum number of combining marks per letter. More would overlap the adjacent lines.
 const maxMarks = 3
 
-// Clean makes untrusted text safe to display. It replaces invisible characters and those that
-// change the text direction by U+FFFD, so that different names look different, and truncates the
-// text to most characters. It does not escape HTML.
-func Clean(text string, most int) string {
-	var out strings.Builder
-	shown, marks, hidden := 0, 0, false
+// Clean makes untrusted text safe to display and truncates it to maxLength characters. It replaces
+// invisible and bidirectional control characters with U+FFFD, so that different names look
+// different. It does not escape HTML.
+func Clean(text string, maxLength int) string {
+	var (
+		out      strings.Builder
+		length   int  // characters written so far
+		marks    int  // consecutive combining marks
+		replaced bool // whether the last character written was U+FFFD
+	)
+
 	for _, r := range text {
-		if shown >= most {
+		if length >= maxLength {
 			return out.String() + "…"
 		}
+
 		if unicode.In(r, unicode.Mn, unicode.Me) {
-			if marks++; marks > maxMarks {
-				continue
-			}
+			marks++
 		} else {
 			marks = 0
 		}
+		if marks > maxMarks {
+			continue
+		}
+
 		if !unicode.IsGraphic(r) {
 			r = unicode.ReplacementChar
 		}
-		if r == unicode.ReplacementChar && hidden {
+		if r == unicode.ReplacementChar && replaced {
 			continue
 		}
-		hidden = r == unicode.ReplacementChar
+
+		replaced = r == unicode.ReplacementChar
 		out.WriteRune(r)
-		shown++
+		length++
 	}
+
 	return strings.TrimSpace(out.String())
 }
 
@@ -49,11 +58,11 @@ func Clean(text string, most int) string {
 // 1000 characters. See Clean.
 func Printable(text string) string { return Clean(text, 1000) }
 
-// Size formats bytes in binary units.
+// Size formats a number of bytes in binary units, such as "1.5 GiB". Negative numbers are shown as 0 B.
 func Size[N int | int64 | float64](bytes N) string { return humanize.IBytes(uint64(max(bytes, 0))) }
 
-// Whole formats a duration in whole seconds.
+// Whole formats a duration rounded to seconds, such as "1m30s".
 func Whole(d time.Duration) string { return d.Round(time.Second).String() }
 
-// Stamp formats a time in UTC.
+// Stamp formats a time in UTC, such as "2026-01-02 15:04:05 UTC".
 func Stamp(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 UTC") }

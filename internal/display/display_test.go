@@ -10,18 +10,23 @@ import (
 )
 
 func TestClean(t *testing.T) {
-	for _, tc := range []struct{ text, want string }{
-		{"etcd-1", "etcd-1"},
-		{" spaced ", "spaced"},
-		{"\u202egnp.exe", "\uFFFDgnp.exe"},
-		{"a\x00\x1b\u200bb", "a\uFFFDb"},
-		{"a\r\nb", "a\uFFFDb"},
-		{"Z" + strings.Repeat("\u0301", 9), "Z\u0301\u0301\u0301"},
-		{"\xff\xfe", "\uFFFD"},
-		{"12345678901", "1234567890…"},
-		{"日本語日本語日本語日本語", "日本語日本語日本語日…"},
-		{"<b>", "<b>"},
-	} {
+	tests := []struct {
+		text string
+		want string
+	}{
+		{text: "etcd-1", want: "etcd-1"},
+		{text: " spaced ", want: "spaced"},
+		{text: "\u202egnp.exe", want: "\uFFFDgnp.exe"},
+		{text: "a\x00\x1b\u200bb", want: "a\uFFFDb"},
+		{text: "a\r\nb", want: "a\uFFFDb"},
+		{text: "Z" + strings.Repeat("\u0301", 9), want: "Z\u0301\u0301\u0301"},
+		{text: "\xff\xfe", want: "\uFFFD"},
+		{text: "12345678901", want: "1234567890…"},
+		{text: "日本語日本語日本語日本語", want: "日本語日本語日本語日…"},
+		{text: "<b>", want: "<b>"},
+	}
+
+	for _, tc := range tests {
 		if got := Clean(tc.text, 10); got != tc.want {
 			t.Errorf("Clean(%q) = %q, want %q", tc.text, got, tc.want)
 		}
@@ -30,9 +35,12 @@ func TestClean(t *testing.T) {
 
 func FuzzClean(f *testing.F) {
 	f.Add("etcd\u202e-1\x00")
+
 	f.Fuzz(func(t *testing.T, text string) {
 		got := Clean(text, 20)
-		if i := strings.IndexFunc(got, func(r rune) bool { return !unicode.IsGraphic(r) }); i >= 0 || utf8.RuneCountInString(got) > 21 {
+
+		hasInvisible := strings.ContainsFunc(got, func(r rune) bool { return !unicode.IsGraphic(r) })
+		if hasInvisible || utf8.RuneCountInString(got) > 21 {
 			t.Errorf("Clean(%q) = %q", text, got)
 		}
 	})

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package etcdflags declares the --etcd.* flags, which both programs share.
+// Package etcdflags declares the --etcd.* flags that etcd_exporter and etcd_remediator share.
 package etcdflags
 
 import (
@@ -13,43 +13,55 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-// Add declares the flags, which fill c when they are parsed. --etcd.endpoints has no default, and
-// that of --etcd.discover is the current value of c.Discover.
+// Add declares the flags, which are stored in c when they are parsed. --etcd.endpoints has no
+// default, and --etcd.discover defaults to the current value of c.Discover.
 func Add(flag func(name, help string) *kingpin.FlagClause, c *config.Cluster) {
 	discover := "off"
 	if c.Discover {
 		discover = "on; disable with --no-etcd.discover"
 	}
 
-	flag("etcd.endpoints", "Client URLs of the members, separated by commas. As in etcdctl, HOST:PORT and unix sockets also work. Repeatable.").SetValue((*list)(&c.Endpoints))
-	flag("etcd.discover", "Also use the client URLs in the member list. (default: "+discover+")").
+	flag("etcd.endpoints", "Comma-separated client URLs of the etcd members. "+
+		"As with etcdctl, HOST:PORT and Unix sockets are also accepted. Repeatable.").
+		SetValue((*endpointList)(&c.Endpoints))
+	flag("etcd.discover", "Also connect to the client URLs in the member list. (default: "+discover+")").
 		Default(strconv.FormatBool(c.Discover)).BoolVar(&c.Discover)
-	flag("etcd.kubeadm-manifest", "Read the endpoint, CA and client certificate from kubeadm's static pod manifest, such as /etc/kubernetes/manifests/etcd.yaml. (default: none)").
+	flag("etcd.kubeadm-manifest", "Read the endpoint, CA and client certificate from kubeadm's static pod manifest, "+
+		"such as /etc/kubernetes/manifests/etcd.yaml. (default: none)").
 		PlaceHolder("FILE").StringVar(&c.KubeadmManifest)
 
-	flag("etcd.ca-file", "CA certificates (PEM) to verify the members' certificates. Reloaded when the file changes. (default: those of the system)").
+	flag("etcd.ca-file", "CA certificates (PEM) used to verify the members' certificates. "+
+		"Reloaded when the file changes. (default: the system's CA certificates)").
 		PlaceHolder("FILE").StringVar(&c.TLS.CAFile)
-	flag("etcd.cert-file", "Client certificate (PEM). Reloaded when the file changes. (default: none)").PlaceHolder("FILE").StringVar(&c.TLS.CertFile)
-	flag("etcd.key-file", "Key of the client certificate (PEM). Reloaded when the file changes. (default: none)").PlaceHolder("FILE").StringVar(&c.TLS.KeyFile)
-	flag("etcd.server-name", "Server name to verify in the members' certificates. (default: the host in the URL)").PlaceHolder("NAME").StringVar(&c.TLS.ServerName)
+	flag("etcd.cert-file", "Client certificate (PEM). Reloaded when the file changes. (default: none)").
+		PlaceHolder("FILE").StringVar(&c.TLS.CertFile)
+	flag("etcd.key-file", "Private key (PEM) for the client certificate. Reloaded when the file changes. (default: none)").
+		PlaceHolder("FILE").StringVar(&c.TLS.KeyFile)
+	flag("etcd.server-name", "Server name to verify in the members' certificates. (default: the host in the URL)").
+		PlaceHolder("NAME").StringVar(&c.TLS.ServerName)
 
-	flag("etcd.username", "User name, if etcd's authentication is enabled. (default: none)").PlaceHolder("NAME").StringVar(&c.Auth.Username)
-	flag("etcd.password-file", "File with the password. Reloaded when it changes. (default: none)").PlaceHolder("FILE").StringVar(&c.Auth.PasswordFile)
-	flag("etcd.probe-key", "Key that health checks read, without its value. It need not exist.").Default("health").StringVar(&c.ProbeKey)
+	flag("etcd.username", "User name for etcd authentication. (default: none)").
+		PlaceHolder("NAME").StringVar(&c.Auth.Username)
+	flag("etcd.password-file", "File containing the etcd user's password. Reloaded when the file changes. (default: none)").
+		PlaceHolder("FILE").StringVar(&c.Auth.PasswordFile)
+	flag("etcd.probe-key", "Key that health checks read. It does not have to exist, and its value is never fetched.").
+		Default("health").StringVar(&c.ProbeKey)
 }
 
-// list is a kingpin.Value that collects endpoints that are separated by commas.
-type list []string
+// endpointList is a kingpin.Value that collects comma-separated endpoints.
+type endpointList []string
 
-func (l *list) Set(text string) error {
+func (l *endpointList) Set(text string) error {
 	*l = config.AppendEndpoints(*l, text)
-	if len(*l) == 0 { // such as an unset variable of the shell, which must not select another cluster
+
+	// An unset shell variable must not silently select the default cluster.
+	if len(*l) == 0 {
 		return errors.New("--etcd.endpoints is empty")
 	}
 	return nil
 }
 
-func (l *list) String() string { return strings.Join(*l, ",") }
+func (l *endpointList) String() string { return strings.Join(*l, ",") }
 
 // IsCumulative makes the flag repeatable.
-func (*list) IsCumulative() bool { return true }
+func (*endpointList) IsCumulative() bool { return true }
