@@ -3,7 +3,6 @@
 package verifysnapshot
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"maps"
@@ -19,64 +18,100 @@ import (
 	"github.com/etcdops/etcdops/internal/usage"
 )
 
-// writeContents prints what fills a snapshot, or the difference of two.
+// writeContents prints what takes up space in one snapshot, or what changed between two.
 func writeContents(out io.Writer, results []Result) error {
 	for _, r := range results {
 		if r.contents == nil {
 			return fmt.Errorf("cannot read the contents of %s", r.File)
 		}
 	}
-	u, size := results[0].contents.Usage, display.Size[int64]
-	if len(results) == 2 {
-		older, newer := results[0], results[1]
-		if older.Revision > newer.Revision {
-			older, newer = newer, older
-		}
-		u, size = newer.contents.Usage.Since(older.contents.Usage), usage.Signed
-		fmt.Fprintf(out, "\nFrom %s to %s: %s\n", name(filepath.Base(older.File)), name(filepath.Base(newer.File)), name(u.Change()))
-		writeOtherData(out, newer.Buckets, older.Buckets, size)
-	} else {
-		total := u.Total()
-		fmt.Fprintf(out, "\n%s keys take up %s of %s, %d %% of it for old revisions\n", humanize.Comma(total.Keys), size(total.Bytes), size(results[0].SnapshotBytes), 100*total.OldBytes/max(total.Bytes, 1))
-		writeOtherData(out, results[0].Buckets, nil, size)
-		if free := results[0].FreeBytes; free > 0 {
-			fmt.Fprintf(out, "Free pages take up %s, which a defragmentation releases\n", size(free))
-		}
-		for _, how := range slices.Sorted(maps.Keys(u.Secrets)) {
-			fmt.Fprintf(out, "%s Secrets: %s\n", humanize.Comma(u.Secrets[how]), name(how))
-		}
+
+	if len(results) == 1 {
+		return writeSnapshot(out, results[0])
 	}
+	if results[0].Revision > results[1].Revision {
+		return writeDifference(out, results[1], results[0])
+	}
+	return writeDifference(out, results[0], results[1])
+}
+
+// writeSnapshot prints what takes up space in a snapshot.
+func writeSnapshot(out io.Writer, r Result) error {
+	keys := r.contents.Usage
+	total := keys.Total()
+	oldPercent := 100 * total.OldBytes / max(total.Bytes, 1)
+	fmt.Fprintf(out, "\n%s keys take up %s of %s, %d %% of it for old revisions\n",
+		humanize.Comma(total.Keys), display.Size(total.Bytes), display.Size(r.SnapshotBytes), oldPercent)
+
+	for _, name := range changedBuckets(r.Buckets, nil) {
+		b := r.Buckets[name]
+		fmt.Fprintf(out, "%s %s take up %s\n", humanize.Comma(b.Entries), describeEntries(name), display.Size(b.Bytes))
+	}
+	if r.FreeBytes > 0 {
+		fmt.Fprintf(out, "Free pages take up %s, which defragmentation would reclaim\n", display.Size(r.FreeBytes))
+	}
+	for _, encryption := range slices.Sorted(maps.Keys(keys.Secrets)) {
+		fmt.Fprintf(out, "%s Secrets: %s\n", humanize.Comma(keys.Secrets[encryption]), clean(encryption))
+	}
+
+	return writeTables(out, keys, display.Size[int64])
+}
+
+// writeDifference prints what changed between two snapshots.
+func writeDifference(out io.Writer, older, newer Result) error {
+	change := newer.contents.Usage.Since(older.contents.Usage)
+	fmt.Fprintf(out, "\nFrom %s to %s: %s\n",
+		clean(filepath.Base(older.File)), clean(filepath.Base(newer.File)), clean(change.Change()))
+
+	for _, name := range changedBuckets(newer.Buckets, older.Buckets) {
+		before := older.Buckets[name]
+		after := newer.Buckets[name]
+		fmt.Fprintf(out, "In addition, %s for %s: from %s to %s\n", usage.Signed(after.Bytes-before.Bytes),
+			describeEntries(name), humanize.Comma(before.Entries), humanize.Comma(after.Entries))
+	}
+
+	return writeTables(out, change, usage.Signed)
+}
+
+// writeTables prints the largest rows of each table. formatSize formats a number of bytes.
+func writeTables(out io.Writer, u *usage.Usage, formatSize func(int64) string) error {
 	w := tabwriter.NewWriter(out, 10, 0, 2, ' ', tabwriter.AlignRight)
 	for _, t := range u.Tables(maxRows) {
 		if len(t.Rows) == 0 {
 			continue
 		}
+
 		fmt.Fprintf(w, "\nSIZE\tOLD REVISIONS\tKEYS\t  %s\n", strings.ToUpper(t.By))
 		for _, r := range t.Rows {
-			fmt.Fprintf(w, "%s\t%s\t%s\t  %s\n", size(r.Bytes), size(r.OldBytes), humanize.Comma(r.Keys), name(r.Name))
+			fmt.Fprintf(w, "%s\t%s\t%s\t  %s\n",
+				formatSize(r.Bytes), formatSize(r.OldBytes), humanize.Comma(r.Keys), clean(r.Name))
 		}
 	}
 	return w.Flush()
 }
 
-// writeOtherData prints what takes up pages besides the keys, or how that differs from an older
-// snapshot.
-func writeOtherData(out io.Writer, buckets, older map[string]backup.Bucket, size func(int64) string) {
-	words := map[string]string{"lease": "leases", "authUsers": "users", "authRoles": "roles", "members_removed": "removed members"}
-
-	for _, bucket := range slices.Sorted(maps.Keys(buckets)) {
-		b := buckets[bucket]
-		if bucket == "key" || b.Bytes == older[bucket].Bytes {
-			continue
-		}
-
-		what := cmp.Or(words[bucket], "entries of the bucket "+name(bucket))
-		if older == nil {
-			fmt.Fprintf(out, "%s %s take up %s\n", humanize.Comma(b.Entries), what, size(b.Bytes))
-		} else {
-			fmt.Fprintf(out, "Besides that, %s for %s: from %s to %s\n", size(b.Bytes-older[bucket].Bytes), what, humanize.Comma(older[bucket].Entries), humanize.Comma(b.Entries))
-		}
-	}
+// changedBuckets returns the sorted names of the buckets, other than the key bucket, whose size differs
+// from their size in older. If older is nil, these are the buckets that occupy any pages.
+func changedBuckets(buckets, older map[string]backup.Bucket) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(buckets)), func(name string) bool {
+		return name == "key" || buckets[name].Bytes == older[name].Bytes
+	})
 }
 
-func name(text string) string { return display.Clean(text, 200) }
+// describeEntries returns a plural noun for the entries in a bucket.
+func describeEntries(bucket string) string {
+	switch bucket {
+	case "lease":
+		return "leases"
+	case "authUsers":
+		return "users"
+	case "authRoles":
+		return "roles"
+	case "members_removed":
+		return "removed members"
+	}
+	return "entries in the " + clean(bucket) + " bucket"
+}
+
+// clean makes a name from a snapshot safe to print.
+func clean(text string) string { return display.Clean(text, 200) }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package verifysnapshot implements the command verify-snapshot.
+// Package verifysnapshot implements the verify-snapshot command.
 package verifysnapshot
 
 import (
@@ -23,41 +23,51 @@ import (
 	"github.com/etcdops/etcdops/internal/usage"
 )
 
-const maxRows = 10 // per table
+// maxRows is the maximum number of rows per table.
+const maxRows = 10
+
+// eraseLine moves a terminal's cursor to the start of the line and clears the line.
+const eraseLine = "\r\x1b[K"
 
 // Result is what --output=json prints for each file.
 type Result struct {
-	File            string                   `json:"file"`
-	Valid           bool                     `json:"valid"`
-	SizeBytes       int64                    `json:"size_bytes"`     // of the file
-	SnapshotBytes   int64                    `json:"snapshot_bytes"` // decompressed; 0 if unknown
-	Compression     string                   `json:"compression"`    // empty, gzip, zstd or zip
-	SHA256          string                   `json:"sha256"`         // of the database; empty if the file was not read completely
-	Walked          bool                     `json:"walked"`         // whether the contents were read, which the next eight fields need
+	File          string `json:"file"`
+	Valid         bool   `json:"valid"`
+	SizeBytes     int64  `json:"size_bytes"`     // size of the file
+	SnapshotBytes int64  `json:"snapshot_bytes"` // decompressed size, or 0 if unknown
+	Compression   string `json:"compression"`    // see backup.Reader
+	SHA256        string `json:"sha256"`         // empty if the file was not read to the end
+
+	// Walked is whether the contents were read. The other fields in this block are only set if so.
+	Walked          bool                     `json:"walked"`
 	Revision        int64                    `json:"revision"`
 	CompactRevision int64                    `json:"compact_revision"`
 	Keys            int64                    `json:"keys"`
 	Contents        []usage.Table            `json:"contents"`
-	Secrets         map[string]int64         `json:"secrets"` // of Kubernetes, by the way they are encrypted
+	Secrets         map[string]int64         `json:"secrets"` // number of Kubernetes Secrets, by encryption method
 	Buckets         map[string]backup.Bucket `json:"buckets"`
 	FreeBytes       int64                    `json:"free_bytes"`
-	Members         []string                 `json:"members"` // their names
-	Reason          string                   `json:"reason"`  // why it is not valid
-	Problem         string                   `json:"problem"` // details of the reason
-	Unknown         bool                     `json:"unknown"` // it could not be verified, and may be valid
-	Warnings        []Warning                `json:"warnings"`
+	Members         []string                 `json:"members"` // member names
+
+	Reason   string    `json:"reason"`  // why the file is not valid
+	Problem  string    `json:"problem"` // details about the reason
+	Unknown  bool      `json:"unknown"` // the file could not be verified, but may be valid
+	Warnings []Warning `json:"warnings"`
 
 	contents *backup.Contents
 }
 
-// Warning is something that would stop the restored cluster until an operator undoes it.
+// Warning is a condition that would keep a restored cluster from working until an operator intervenes.
 type Warning struct {
 	Reason  string `json:"reason"`
 	Problem string `json:"problem"`
 }
 
+// verdict returns the text for the VERDICT column.
 func (r Result) verdict() string {
-	switch details := r.Reason + ": " + display.Clean(r.Problem, 300); {
+	details := r.Reason + ": " + display.Clean(r.Problem, 300)
+
+	switch {
 	case r.Valid:
 		return "valid"
 	case r.Unknown:
@@ -67,13 +77,15 @@ func (r Result) verdict() string {
 	}
 }
 
-// Run verifies the files, prints a line or a JSON object for each, and reports whether all are
-// valid. It writes the progress to terminal, which may be nil.
-func Run(ctx context.Context, files []string, output string, contents bool, out, terminal io.Writer) (valid bool, err error) {
+// Run verifies the files, prints the results as text or JSON, and reports whether all files are valid.
+// If contents is set, the text output also shows what takes up space. Progress is written to terminal
+// unless it is nil.
+func Run(ctx context.Context, files []string, output string, contents bool, out, terminal io.Writer) (bool, error) {
 	if contents && len(files) > 2 {
 		return false, errors.New("--contents takes one snapshot, or two to compare")
 	}
-	valid = true
+
+	valid := true
 	var results []Result
 	for _, name := range files {
 		r := verify(ctx, name, terminal)
@@ -83,28 +95,15 @@ func Run(ctx context.Context, files []string, output string, contents bool, out,
 		valid = valid && r.Valid
 		results = append(results, r)
 	}
+
 	if output == "json" {
 		encoder := json.NewEncoder(out)
 		encoder.SetIndent("", "  ")
 		return valid, encoder.Encode(results)
 	}
-	w := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
-	fmt.Fprintln(w, "FILE\tSIZE\tREVISION\tKEYS\tSHA256\tVERDICT")
-	for _, r := range results {
-		revision, keys := "-", "-"
-		if r.Walked {
-			revision, keys = strconv.FormatInt(r.Revision, 10), strconv.FormatInt(r.Keys, 10)
-		}
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%.12s\t%s\n", display.Clean(r.File, 300), display.Size(max(r.SnapshotBytes, r.SizeBytes)), revision, keys, cmp.Or(r.SHA256, "-"), r.verdict())
-	}
-	if err := w.Flush(); err != nil {
-		return valid, err
-	}
 
-	for _, r := range results {
-		for _, warning := range r.Warnings {
-			fmt.Fprintf(out, "Warning: %s: %s\n", display.Clean(r.File, 300), warning.Problem)
-		}
+	if err := writeResults(out, results); err != nil {
+		return valid, err
 	}
 	if !contents {
 		return valid, nil
@@ -112,26 +111,65 @@ func Run(ctx context.Context, files []string, output string, contents bool, out,
 	return valid, writeContents(out, results)
 }
 
+// writeResults prints a table with one row per file, followed by any warnings.
+func writeResults(out io.Writer, results []Result) error {
+	w := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
+	fmt.Fprintln(w, "FILE\tSIZE\tREVISION\tKEYS\tSHA256\tVERDICT")
+
+	for _, r := range results {
+		revision := "-"
+		keys := "-"
+		if r.Walked {
+			revision = strconv.FormatInt(r.Revision, 10)
+			keys = strconv.FormatInt(r.Keys, 10)
+		}
+
+		size := display.Size(max(r.SnapshotBytes, r.SizeBytes))
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%.12s\t%s\n",
+			display.Clean(r.File, 300), size, revision, keys, cmp.Or(r.SHA256, "-"), r.verdict())
+	}
+	if err := w.Flush(); err != nil {
+		return err
+	}
+
+	for _, r := range results {
+		for _, warning := range r.Warnings {
+			fmt.Fprintf(out, "Warning: %s: %s\n", display.Clean(r.File, 300), warning.Problem)
+		}
+	}
+	return nil
+}
+
+// verify verifies one file. Progress is written to terminal unless it is nil.
 func verify(ctx context.Context, name string, terminal io.Writer) Result {
 	var size int64
 	if info, err := os.Stat(name); err == nil {
 		size = info.Size()
 	}
+
 	var shown time.Time
 	v, err := backup.VerifyFile(ctx, name, "", func(read int64) {
 		if terminal != nil && time.Since(shown) > 100*time.Millisecond {
 			shown = time.Now()
-			fmt.Fprintf(terminal, "\r\x1b[K%3d%% %s", 100*read/max(size, read, 1), display.Clean(filepath.Base(name), 60))
+			percent := 100 * read / max(size, read, 1)
+			fmt.Fprintf(terminal, eraseLine+"%3d%% %s", percent, display.Clean(filepath.Base(name), 60))
 		}
 	})
 	if terminal != nil {
-		fmt.Fprint(terminal, "\r\x1b[K")
+		fmt.Fprint(terminal, eraseLine)
 	}
 
-	r := Result{File: name, Valid: err == nil && v.Valid(), SizeBytes: size, SnapshotBytes: v.Size, Compression: v.Compression}
+	r := Result{
+		File:          name,
+		Valid:         err == nil && v.Valid(),
+		SizeBytes:     size,
+		SnapshotBytes: v.Size,
+		Compression:   v.Compression,
+	}
 	if v.SHA256 != [32]byte{} {
 		r.SHA256 = fmt.Sprintf("%x", v.SHA256)
 	}
+
 	if v.Contents != nil {
 		r.addContents(v.Contents)
 	}
@@ -139,8 +177,8 @@ func verify(ctx context.Context, name string, terminal io.Writer) Result {
 		r.Warnings = append(r.Warnings, Warning{Reason: w.Reason, Problem: w.Err.Error()})
 	}
 
-	if path, ok := errors.AsType[*fs.PathError](err); ok {
-		err = path.Err // the name is printed in another column
+	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
+		err = pathErr.Err // the file name has its own column
 	}
 	problem := cmp.Or(v.Problem, v.Skipped)
 	if err != nil {
