@@ -25,84 +25,108 @@ const (
 	reportCommand = "report"
 )
 
-// findHelp ends the help of the commands that look at a cluster once.
-const findHelp = `
+// clusterLookupHelp is appended to the help of the commands that inspect a cluster once.
+const clusterLookupHelp = "\n\nThe cluster is taken from the first of these that is available: --config.file, " +
+	"the --etcd.* flags, the ETCDCTL_* environment variables, or the kubeadm, k3s or RKE2 files on this host. " +
+	"Without a configuration file, the other members are discovered automatically. " +
+	"See etcd_exporter --help for these flags and for --backup.path."
 
-The cluster is that of --config.file, or else of the --etcd.* flags, the ETCDCTL_* variables, or the files of kubeadm, k3s or RKE2 on this host. Without a configuration file, the other members are discovered. For these flags and --backup.path, see etcd_exporter --help.`
+const statusHelp = "Show a cluster's members, sizes, alarms, certificates, largest key groups and backups, " +
+	"and suggest a next step for each problem.\n\n" +
+	"The exit status is 0 for healthy, 1 for warning, 2 for critical and 3 for unknown. " +
+	"Unknown means that no problem was found but a check could not run, or that the flags or configuration are invalid."
 
-const statusHelp = `Show the members, sizes, alarms, certificates, largest keys and backups of a cluster, and each problem with its next step.
+const clusterFlagHelp = "Name of the cluster. Required if --config.file lists more than one."
 
-Exit status: 0 healthy; 1 warning; 2 critical; 3 unknown: no problem was found but something could not be checked, or the usage or configuration is invalid.`
+// The exit statuses of the status command follow the Monitoring Plugins convention, which Nagios and
+// Icinga expect.
+const (
+	exitHealthy  = 0
+	exitWarning  = 1
+	exitCritical = 2
+	exitUnknown  = 3
+)
 
-func (f *flags) commands() {
-	// The help of a command only lists its own flags.
+func (f *flags) addCommands() {
+	// Make the help for a command list only that command's flags.
 	f.app.UsageTemplate(strings.ReplaceAll(kingpin.DefaultUsageTemplate, ".Context.Flags",
 		"(or (and .Context.SelectedCommand .Context.SelectedCommand.Flags) .App.Flags)"))
 
 	f.app.Command(serveCommand, "Serve metrics. This is the default command.").Default()
 
-	s := f.app.Command(statusCommand, statusHelp+findHelp)
-	s.Flag("cluster", "Name of the cluster, if --config.file has several.").PlaceHolder("NAME").StringVar(&f.cluster)
-	s.Flag("timeout", "What is not known after this time is shown as unknown.").Default("15s").SetValue(cli.Duration("--timeout", &f.timeout))
-	s.Flag("output", "Output format: text or json.").Default("text").SetValue(cli.Word("--output", &f.output, "text", "json"))
+	status := f.app.Command(statusCommand, statusHelp+clusterLookupHelp)
+	status.Flag("cluster", clusterFlagHelp).PlaceHolder("NAME").StringVar(&f.cluster)
+	status.Flag("timeout", "How long to wait for results. Checks that take longer are shown as unknown.").
+		Default("15s").SetValue(cli.Duration("--timeout", &f.timeout))
+	addOutputFlag(status, &f.output)
 
-	v := f.app.Command(verifyCommand, "Verify snapshot files. The exit status is 0 if all are valid.")
-	v.Arg("FILE", "Snapshot files. Compressed ones are unpacked into $TMPDIR.").Required().StringsVar(&f.files)
-	v.Flag("output", "Output format: text or json.").Default("text").SetValue(cli.Word("--output", &f.output, "text", "json"))
-	v.Flag("contents", "Also print what fills the snapshot, or the difference of two snapshots. (default: off)").BoolVar(&f.contents)
+	verify := f.app.Command(verifyCommand, "Verify snapshot files. The exit status is 0 if all of them are valid.")
+	verify.Arg("FILE", "Snapshot files. Compressed files are unpacked in $TMPDIR.").Required().StringsVar(&f.files)
+	addOutputFlag(verify, &f.output)
+	verify.Flag("contents", "Also show what takes up space in the snapshot, or what changed between two snapshots. "+
+		"(default: off)").BoolVar(&f.contents)
 
-	t := f.app.Command(topCommand, "Show which keys are written most, by resource, namespace, key and event."+findHelp)
-	t.Flag("cluster", "Name of the cluster, if --config.file has several.").PlaceHolder("NAME").StringVar(&f.cluster)
-	t.Flag("for", "How long to watch. The watch also ends after 1 GiB has been received.").Default("30s").SetValue(cli.Duration("--for", &f.top.For))
-	t.Flag("prefix", "Only watch keys with this prefix.").PlaceHolder("PREFIX").StringVar(&f.top.Prefix)
-	t.Flag("rows", "Rows per table.").Default("10").IntVar(&f.top.Rows)
-	t.Flag("output", "Output format: text or json.").Default("text").SetValue(cli.Word("--output", &f.top.Output, "text", "json"))
+	top := f.app.Command(topCommand,
+		"Show which keys are written most often, by resource, namespace, key and event."+clusterLookupHelp)
+	top.Flag("cluster", clusterFlagHelp).PlaceHolder("NAME").StringVar(&f.cluster)
+	top.Flag("for", "How long to watch. The watch stops early after receiving 1 GiB.").
+		Default("30s").SetValue(cli.Duration("--for", &f.top.For))
+	top.Flag("prefix", "Only watch keys with this prefix.").PlaceHolder("PREFIX").StringVar(&f.top.Prefix)
+	top.Flag("rows", "Number of rows per table.").Default("10").IntVar(&f.top.Rows)
+	addOutputFlag(top, &f.top.Output)
 
-	r := f.app.Command(reportCommand, "Print what the exporter knows about its clusters, as JSON without secrets and names of keys, to attach it to an issue."+findHelp)
-	r.Flag("cluster", "Name of the cluster. It is required if --config.file has more than 4. (default: all)").PlaceHolder("NAME").StringVar(&f.cluster)
-	r.Flag("timeout", "What is not known after this time is reported as unknown.").Default("30s").SetValue(cli.Duration("--timeout", &f.timeout))
+	report := f.app.Command(reportCommand,
+		"Print a JSON diagnostic report to attach to an issue. It contains no secrets or key names."+clusterLookupHelp)
+	report.Flag("cluster", "Name of the cluster. Required if --config.file lists more than 4. (default: all)").
+		PlaceHolder("NAME").StringVar(&f.cluster)
+	report.Flag("timeout", "How long to wait for results. Checks that take longer are reported as unknown.").
+		Default("30s").SetValue(cli.Duration("--timeout", &f.timeout))
 }
 
-// target returns the cluster of status, top and report. Unlike serve, they search for it.
+func addOutputFlag(command *kingpin.CmdClause, output *string) {
+	command.Flag("output", "Output format: text or json.").
+		Default("text").SetValue(cli.Word("--output", output, "text", "json"))
+}
+
+// target returns the cluster for the status, top and report commands. Unlike serve, they have no
+// default endpoint and discover members by default.
 func (f *flags) target() app.Target {
 	t := app.Target{ConfigFile: f.options.ConfigFile, Name: f.cluster, Flags: f.options.Cluster, Getenv: os.Getenv}
-	if !*f.set["etcd.endpoints"] {
+	if !f.isSet("etcd.endpoints") {
 		t.Flags.Endpoints = nil
 	}
-	if !*f.set["etcd.discover"] {
+	if !f.isSet("etcd.discover") {
 		t.Flags.Discover = true
 	}
 
 	for _, flag := range f.app.Model().Flags {
-		switch isSet := strings.HasPrefix(flag.Name, "etcd.") && *f.set[flag.Name]; {
-		case !isSet:
-		case !flag.IsBoolFlag():
+		if !strings.HasPrefix(flag.Name, "etcd.") || !f.isSet(flag.Name) {
+			continue
+		}
+
+		if !flag.IsBoolFlag() {
 			t.Args = append(t.Args, "--"+flag.Name+"="+flag.String())
-		case flag.String() == "false":
+		} else if flag.String() == "false" {
 			t.Args = append(t.Args, "--no-"+flag.Name)
 		}
 	}
 	return t
 }
 
-// exitUnknown is the exit status of status if it cannot tell. The statuses are those of the
-// Monitoring Plugins, which Nagios and Icinga expect.
-const exitUnknown = 3
-
 func (f *flags) showStatus(ctx context.Context, options app.Options, stdout, stderr io.Writer) int {
 	level, err := app.Status(ctx, options, f.target(), f.timeout, f.output, stdout)
 	if err != nil {
-		fmt.Fprintf(stderr, "etcd_exporter: %v\n", err)
+		printError(stderr, err)
 		return exitUnknown
 	}
 
 	switch level {
 	case app.OK:
-		return 0
+		return exitHealthy
 	case app.Warning:
-		return 1
+		return exitWarning
 	case app.Critical:
-		return 2
+		return exitCritical
 	default:
 		return exitUnknown
 	}
@@ -113,9 +137,10 @@ func (f *flags) verifySnapshots(ctx context.Context, stdout, stderr io.Writer) i
 	if terminal(stderr) != nil {
 		progress = stderr
 	}
+
 	valid, err := verifysnapshot.Run(ctx, f.files, f.output, f.contents, stdout, progress)
 	if err != nil {
-		fmt.Fprintf(stderr, "etcd_exporter: %v\n", err)
+		printError(stderr, err)
 	}
 	if err != nil || !valid {
 		return 1
@@ -128,20 +153,34 @@ func (f *flags) showTop(ctx context.Context, stdout, stderr io.Writer) int {
 		fmt.Fprintln(stderr, "etcd_exporter: --for and --rows must be positive")
 		return 1
 	}
+
 	if file := terminal(stdout); file != nil && os.Getenv("TERM") != "dumb" {
 		f.top.TerminalSize = func() (columns, lines int) {
 			columns, lines, _ = term.GetSize(int(file.Fd()))
 			return columns, lines
 		}
 	}
+
 	if err := app.Top(ctx, f.target(), f.top, stdout, stderr); err != nil {
-		fmt.Fprintf(stderr, "etcd_exporter: %v\n", err)
+		printError(stderr, err)
 		return 1
 	}
 	return 0
 }
 
-// terminal returns the file behind w if it is a terminal, otherwise nil.
+func (f *flags) printReport(ctx context.Context, options app.Options, stdout, stderr io.Writer) int {
+	if err := app.Report(ctx, options, f.target(), f.timeout, stdout); err != nil {
+		printError(stderr, err)
+		return 1
+	}
+	return 0
+}
+
+func printError(stderr io.Writer, err error) {
+	fmt.Fprintf(stderr, "etcd_exporter: %v\n", err)
+}
+
+// terminal returns the file behind w if it is a terminal, and nil otherwise.
 func terminal(w io.Writer) *os.File {
 	if file, ok := w.(*os.File); ok && term.IsTerminal(int(file.Fd())) {
 		return file

@@ -13,29 +13,33 @@ import (
 func TestParse(t *testing.T) {
 	f := newFlags(&bytes.Buffer{}, &bytes.Buffer{})
 	o, err := f.parse([]string{
-		"--etcd.endpoints=https://a:2379,https://b:2379", "--etcd.endpoints=https://c:2379",
-		"--no-collector.clock", "--scrape.timeout=3s", "--web.external-url=https://exporter.example/etcd",
+		"--etcd.endpoints=https://a:2379,https://b:2379",
+		"--etcd.endpoints=https://c:2379",
+		"--no-collector.clock",
+		"--scrape.timeout=3s",
+		"--web.external-url=https://exporter.example/etcd",
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if len(o.Cluster.Endpoints) != 3 {
-		t.Errorf("endpoints %v", o.Cluster.Endpoints)
+		t.Errorf("got endpoints %v, want three", o.Cluster.Endpoints)
 	}
 	if slices.Contains(o.Collectors, "clock") || !slices.Contains(o.Collectors, "status") {
-		t.Errorf("collectors %v", o.Collectors)
+		t.Errorf("got collectors %v, want status but not clock", o.Collectors)
 	}
 	if o.ScrapeTimeout != 3*time.Second || o.TimeoutOffset != 250*time.Millisecond {
-		t.Errorf("timeout %v, offset %v", o.ScrapeTimeout, o.TimeoutOffset)
+		t.Errorf("got timeout %v and offset %v, want 3s and 250ms", o.ScrapeTimeout, o.TimeoutOffset)
 	}
 	if o.ExternalURL.Host != "exporter.example" {
-		t.Errorf("external URL %v", o.ExternalURL)
+		t.Errorf("got external URL %v, want the host exporter.example", o.ExternalURL)
 	}
 }
 
-// TestBadCommandLines: each is one line that names the flag, and exit status 1.
+// TestBadCommandLines checks that each mistake causes exit status 1 and a one-line error that names the flag.
 func TestBadCommandLines(t *testing.T) {
-	for args, want := range map[string]string{
+	tests := map[string]string{
 		"--nope":                                 "--nope",
 		"--scrape.timeout=5":                     "--scrape.timeout",
 		"--scrape.timeout=-1s":                   "--scrape.timeout",
@@ -60,11 +64,14 @@ func TestBadCommandLines(t *testing.T) {
 		"check-installation --exporter=exporter:10379":           "--exporter",
 		"check-installation --node=10.0.0.1:10380":               "--node",
 		"check-installation --exporter.credentials=/nonexistent": "--exporter.credentials",
-	} {
+	}
+
+	for args, want := range tests {
 		var stdout, stderr bytes.Buffer
 		if code := run(append(strings.Fields(args), "--config.check"), &stdout, &stderr); code != 1 {
 			t.Errorf("%s: exit status %d, want 1", args, code)
 		}
+
 		text := strings.TrimSpace(stderr.String())
 		if !strings.Contains(text, want) || strings.Count(text, "\n") > 1 {
 			t.Errorf("%s: want %q in one line, got:\n%s", args, want, text)
@@ -72,16 +79,25 @@ func TestBadCommandLines(t *testing.T) {
 	}
 }
 
-// TestCommandHelp: the help of a command lists only its own flags.
+// TestCommandHelp checks that the help for a command lists only that command's flags.
 func TestCommandHelp(t *testing.T) {
-	for command, want := range map[string]string{"status": "--timeout", "top": "--prefix", "verify-snapshot": "--output", "serve": "--web.listen-address"} {
+	ownFlags := map[string]string{
+		"status":          "--timeout",
+		"top":             "--prefix",
+		"verify-snapshot": "--output",
+		"serve":           "--web.listen-address",
+	}
+
+	for command, want := range ownFlags {
 		var stdout, stderr bytes.Buffer
 		if code := run([]string{command, "--help"}, &stdout, &stderr); code != 0 || stderr.Len() > 0 {
 			t.Errorf("%s: exit status %d, %s", command, code, stderr.String())
 		}
+
 		_, listed, _ := strings.Cut(stdout.String(), "Flags:")
-		if !strings.Contains(listed, want) || command != "serve" && strings.Contains(listed, "--web.") {
-			t.Errorf("%s lists %s", command, listed)
+		hasForeignFlags := command != "serve" && strings.Contains(listed, "--web.")
+		if !strings.Contains(listed, want) || hasForeignFlags {
+			t.Errorf("%s --help lists the wrong flags:%s", command, listed)
 		}
 	}
 }

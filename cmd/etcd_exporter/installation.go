@@ -16,40 +16,54 @@ import (
 
 const installationCommand = "check-installation"
 
-const installationHelp = `Tell whether exporters, remediators and rules work together, and what is not being watched. helm test runs this command.
+const installationHelp = "Check that the exporters, remediators and alerting rules work together, " +
+	"and list what is not being monitored. helm test runs this command.\n\n" +
+	"The exit status is 1 if any check fails."
 
-The exit status is 1 if a check has failed.`
-
-// repeatable is the value of a flag that may be given several times.
+// repeatable is a flag value that may be given multiple times.
 type repeatable struct{ cli.Value }
 
 func (repeatable) IsCumulative() bool { return true }
 
-func (f *flags) installationFlags() {
+func (f *flags) addInstallationCommand() {
 	o := &f.installation
 	c := f.app.Command(installationCommand, installationHelp)
 
-	c.Flag("exporter", "URL of the exporters of the cluster, or of a shard of a fleet. Every address of the host is asked. Repeatable. (default: none)").
-		PlaceHolder("URL").SetValue(repeatable{httpURL("--exporter", func(u *url.URL) { o.Exporters = append(o.Exporters, u) })})
-	c.Flag("exporter.credentials", "Directory with the files ca.crt, username and password for the exporters. Each is optional. (default: none)").
+	addExporter := func(u *url.URL) { o.Exporters = append(o.Exporters, u) }
+	c.Flag("exporter", "URL of the cluster's exporters, or of a fleet shard. "+
+		"Every address that the host name resolves to is checked. Repeatable. (default: none)").
+		PlaceHolder("URL").SetValue(repeatable{httpURL("--exporter", addExporter)})
+	c.Flag("exporter.credentials", "Directory containing the files ca.crt, username and password "+
+		"for connecting to the exporters. Each file is optional. (default: none)").
 		PlaceHolder("DIR").StringVar(&o.Credentials)
-	c.Flag("metrics-only", "The exporters of the cluster only forward etcd's own metrics. (default: off)").BoolVar(&o.MetricsOnly)
-	c.Flag("remediator", "URL of the remediators. Every address of the host is asked. (default: none)").
+	c.Flag("metrics-only", "Expect the cluster's exporters to only forward etcd's own metrics. (default: off)").
+		BoolVar(&o.MetricsOnly)
+
+	c.Flag("remediator", "URL of the remediators. Every address that the host name resolves to is checked. (default: none)").
 		PlaceHolder("URL").SetValue(httpURL("--remediator", func(u *url.URL) { o.Remediator = u }))
-	c.Flag("remediator.ca-file", "CA certificate of the remediators. (default: those of the system)").PlaceHolder("FILE").StringVar(&o.RemediatorCA)
-	c.Flag("node", "IP address of a node that the configurations of Prometheus and Alertmanager list. Repeatable. (default: none)").
+	c.Flag("remediator.ca-file", "CA certificates (PEM) used to verify the remediators' certificates. "+
+		"(default: the system's CA certificates)").
+		PlaceHolder("FILE").StringVar(&o.RemediatorCA)
+
+	c.Flag("node", "IP address of a node that is listed in the Prometheus and Alertmanager configurations. "+
+		"Repeatable. (default: none)").
 		PlaceHolder("ADDRESS").SetValue(repeatable{f.addNode})
-	c.Flag("prometheus.url", "URL of Prometheus, to check that the rules are loaded and none fails. (default: none)").
+	c.Flag("prometheus.url", "URL of Prometheus, used to check that the rules are loaded and evaluate without errors. "+
+		"(default: none)").
 		PlaceHolder("URL").SetValue(httpURL("--prometheus.url", func(u *url.URL) { o.Prometheus = u }))
-	c.Flag("wait", "How long to repeat the checks until everything works.").Default("3m").SetValue(cli.Duration("--wait", &o.Wait))
+	c.Flag("wait", "How long to keep retrying until all checks pass.").
+		Default("3m").SetValue(cli.Duration("--wait", &o.Wait))
 }
 
+// httpURL returns a flag value that parses an HTTP or HTTPS URL. Its error omits the value, which may
+// contain a password.
 func httpURL(flag string, set func(*url.URL)) cli.Value {
 	return func(text string) error {
 		u, err := url.Parse(text)
-		if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Hostname() == "" {
-			return fmt.Errorf("invalid %s: use http://host:port or https://host:port", flag) // the value may contain a password
+		if err != nil || !isHTTP(u) || u.Hostname() == "" {
+			return fmt.Errorf("invalid %s: use http://host:port or https://host:port", flag)
 		}
+
 		set(u)
 		return nil
 	}
@@ -60,6 +74,7 @@ func (f *flags) addNode(text string) error {
 	if err != nil {
 		return fmt.Errorf("invalid --node %.60q: use an IP address without a port", text)
 	}
+
 	f.installation.Nodes = append(f.installation.Nodes, address.Unmap())
 	return nil
 }
@@ -67,7 +82,7 @@ func (f *flags) addNode(text string) error {
 func (f *flags) checkInstallation(ctx context.Context, stdout, stderr io.Writer) int {
 	works, err := installation.Check(ctx, f.installation, stdout)
 	if err != nil {
-		fmt.Fprintf(stderr, "etcd_exporter: %v\n", err)
+		printError(stderr, err)
 	}
 	if err != nil || !works {
 		return 1

@@ -21,13 +21,14 @@ func main() {
 	os.Exit(run(os.Args[1:], os.Stdout, os.Stderr))
 }
 
-// run returns the exit status: 0 for success, 1 for any error. The command status has its own.
+// run executes the command line and returns the exit status: 0 on success and 1 on any error. The
+// status command has its own exit statuses.
 func run(args []string, stdout, stderr io.Writer) int {
 	flags := newFlags(stdout, stderr)
 	options, err := flags.parse(args)
 	if err != nil {
 		fmt.Fprintf(stderr, "etcd_exporter: %v; see etcd_exporter --help\n", err)
-		if slices.Contains(args, statusCommand) { // 1 would be a warning about the cluster
+		if slices.Contains(args, statusCommand) { // 1 would mean that the cluster has a warning
 			return exitUnknown
 		}
 		return 1
@@ -35,28 +36,33 @@ func run(args []string, stdout, stderr io.Writer) int {
 	if flags.done {
 		return 0
 	}
+
 	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer cancel()
+
 	switch {
 	case flags.command == verifyCommand:
 		return flags.verifySnapshots(ctx, stdout, stderr)
 	case flags.command == installationCommand:
 		return flags.checkInstallation(ctx, stdout, stderr)
-	case flags.check:
-		return check(options, stdout, stderr)
+	case flags.checkConfig:
+		return checkConfig(options, stdout, stderr)
 	case flags.command == statusCommand:
 		return flags.showStatus(ctx, options, stdout, stderr)
 	case flags.command == topCommand:
 		return flags.showTop(ctx, stdout, stderr)
 	case flags.command == reportCommand:
-		if err := app.Report(ctx, options, flags.target(), flags.timeout, stdout); err != nil {
-			fmt.Fprintf(stderr, "etcd_exporter: %v\n", err)
-			return 1
-		}
-		return 0
+		return flags.printReport(ctx, options, stdout, stderr)
+	default:
+		return serve(ctx, options)
 	}
+}
+
+// serve runs the exporter until ctx is done. SIGHUP reloads the configuration.
+func serve(ctx context.Context, options app.Options) int {
 	reload := make(chan os.Signal, 1)
 	signal.Notify(reload, syscall.SIGHUP)
+
 	if err := app.Run(ctx, options, reload); err != nil {
 		options.Logger.Error("exiting", "err", err)
 		return 1
@@ -64,13 +70,14 @@ func run(args []string, stdout, stderr io.Writer) int {
 	return 0
 }
 
-// check is --config.check.
-func check(options app.Options, stdout, stderr io.Writer) int {
+// checkConfig implements --config.check.
+func checkConfig(options app.Options, stdout, stderr io.Writer) int {
 	validated, err := app.Check(options)
 	if err != nil {
 		fmt.Fprintln(stderr, err)
 		return 1
 	}
+
 	for _, warning := range validated.Warnings {
 		fmt.Fprintln(stdout, "warning:", warning)
 	}

@@ -127,7 +127,7 @@ basic_auth_users: {prometheus: '$2a$04$bUK/bLqk2vrViGO7pQ2oNOFfDYM.m4W5BG3iBD3R0
 	must(t, backup.WriteDrill(filepath.Join(node, "drill.json"), backup.Drill{Time: time.Now()}), members[2].Kill())
 	exporters[0].stop(t)
 	awaitChecked(t, flags, 1, "FAILED exporter .*connection refused", "FAILED members cannot reach "+members[2].ClientURL(),
-		"FAILED backups .*invalid", "FAILED restore drill", "unknown disks the member does not answer")
+		"FAILED backups .*invalid", "FAILED restore drill", "unknown disks the member is not responding")
 }
 
 func TestInstallationMetricsOnlyAndFleet(t *testing.T) {
@@ -173,7 +173,7 @@ func TestInstallationWithAlerts(t *testing.T) {
 	awaitChecked(t, flags, 0, "not watched policies .* would be refused")
 	awaitChecked(t, append(flags, "--node=192.0.2.1"), 1, `FAILED remediator Alertmanager does not notify it.*\(127.0.0.1\)`, `FAILED remediator does not run .*\(192.0.2.1\)`)
 	awaitChecked(t, flags[2:], 0, "ok rules", "Nothing failed: 1 ok, 0 not watched, 0 unknown")
-	awaitChecked(t, []string{"--prometheus.url=" + s.Exporter.URL}, 1, "FAILED rules cannot ask Prometheus")
+	awaitChecked(t, []string{"--prometheus.url=" + s.Exporter.URL}, 1, "FAILED rules cannot query Prometheus")
 
 	// A remediator with the default mode, which Alertmanager does not know.
 	dir := t.TempDir()

@@ -29,18 +29,20 @@ import (
 )
 
 const (
-	requestTimeout = 15 * time.Second // a scrape of a cluster that hangs takes 5 s by default
-	maxAnswer      = 64 << 20         // bytes
+	// requestTimeout leaves room for scraping an unresponsive cluster, which takes 5s by default.
+	requestTimeout = 15 * time.Second
+	// maxResponseSize is the maximum size of a response body in bytes.
+	maxResponseSize = 64 << 20
 )
 
-// client has the credentials for one kind of server.
+// client sends GET requests with the credentials for one kind of server.
 type client struct {
-	roots    *x509.CertPool // nil: those of the system
-	username string         // empty: no basic authentication
+	roots    *x509.CertPool // nil for the system's CA certificates
+	username string         // empty to disable basic authentication
 	password string
 }
 
-// newClient returns a client that trusts the certificates in a file, if one is given.
+// newClient returns a client that trusts the certificates in caFile, or the system's if caFile is empty.
 func newClient(caFile string) (client, error) {
 	if caFile == "" {
 		return client{}, nil
@@ -50,14 +52,16 @@ func newClient(caFile string) (client, error) {
 	if err != nil {
 		return client{}, err
 	}
+
 	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM(text) {
-		return client{}, fmt.Errorf("%s has no certificate in PEM format", caFile)
+		return client{}, fmt.Errorf("%s contains no PEM certificate", caFile)
 	}
 	return client{roots: roots}, nil
 }
 
-// exporterClient reads the files ca.crt, username and password. Each may be missing.
+// exporterClient returns a client that uses the files ca.crt, username and password in dir. Each file
+// is optional.
 func exporterClient(dir string) (client, error) {
 	if dir == "" {
 		return client{}, nil
@@ -80,7 +84,7 @@ func exporterClient(dir string) (client, error) {
 	return c, nil
 }
 
-// statusError is an answer other than 200.
+// statusError is an HTTP response with a status other than 200.
 type statusError struct {
 	code int
 	body string
@@ -90,32 +94,53 @@ func (e statusError) Error() string {
 	return fmt.Sprintf("status %d: %s", e.code, cmp.Or(e.body, http.StatusText(e.code)))
 }
 
-// isRejected reports whether the password or the server's certificate was not accepted.
+// isRejected reports whether the server rejected the password, or the client rejected the server's
+// certificate.
 func isRejected(err error) bool {
 	status, _ := errors.AsType[statusError](err)
 	return status.code == http.StatusUnauthorized || errors.As(err, new(*tls.CertificateVerificationError))
 }
 
-// reason returns the text of an error without the URL and the address.
+// reason returns an error message without the URL and address, which the report already shows.
 func reason(err error) string {
 	if errors.Is(err, context.DeadlineExceeded) {
-		return "no answer within " + requestTimeout.String()
+		return "no response within " + requestTimeout.String()
 	}
-	if dns, is := errors.AsType[*net.DNSError](err); is {
-		return dns.Err
+
+	if dnsErr, ok := errors.AsType[*net.DNSError](err); ok {
+		return dnsErr.Err
 	}
-	if network, is := errors.AsType[*net.OpError](err); is {
-		return network.Err.Error()
+	if opErr, ok := errors.AsType[*net.OpError](err); ok {
+		return opErr.Err.Error()
 	}
-	if request, is := errors.AsType[*url.Error](err); is {
-		return request.Err.Error()
+	if urlErr, ok := errors.AsType[*url.Error](err); ok {
+		return urlErr.Err.Error()
 	}
 	return err.Error()
 }
 
-// get returns the body of an answer, and the time of the server. It connects to address, if that is
-// valid, and verifies the certificate for the host of the URL. It uses no proxy and follows no
-// redirect.
+// httpClient returns an HTTP client that uses no proxy and follows no redirects. If address is valid,
+// the client connects to it instead of the URL's host, but still verifies the certificate for that host.
+func (c client) httpClient(address netip.Addr) *http.Client {
+	dial := func(ctx context.Context, network, hostPort string) (net.Conn, error) {
+		if address.IsValid() {
+			_, port, _ := net.SplitHostPort(hostPort)
+			hostPort = net.JoinHostPort(address.String(), port)
+		}
+		return new(net.Dialer).DialContext(ctx, network, hostPort)
+	}
+
+	return &http.Client{
+		Transport: &http.Transport{
+			TLSClientConfig:   &tls.Config{RootCAs: c.roots, MinVersion: tls.VersionTLS12},
+			DisableKeepAlives: true,
+			DialContext:       dial,
+		},
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
+}
+
+// get returns the response body and the server's current time. See httpClient for address.
 func (c client) get(ctx context.Context, u *url.URL, address netip.Addr) (body string, now time.Time, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -128,30 +153,20 @@ func (c client) get(ctx context.Context, u *url.URL, address netip.Addr) (body s
 		request.SetBasicAuth(c.username, c.password)
 	}
 
-	transport := &http.Transport{
-		TLSClientConfig:   &tls.Config{RootCAs: c.roots, MinVersion: tls.VersionTLS12},
-		DisableKeepAlives: true,
-		DialContext: func(ctx context.Context, network, to string) (net.Conn, error) {
-			if _, port, _ := net.SplitHostPort(to); address.IsValid() {
-				to = net.JoinHostPort(address.String(), port)
-			}
-			return new(net.Dialer).DialContext(ctx, network, to)
-		},
-	}
-	noRedirect := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	response, err := (&http.Client{Transport: transport, CheckRedirect: noRedirect}).Do(request)
+	response, err := c.httpClient(address).Do(request)
+
 	if err != nil {
 		return "", now, err
 	}
 	defer response.Body.Close()
 
-	text, err := io.ReadAll(io.LimitReader(response.Body, maxAnswer))
+	text, err := io.ReadAll(io.LimitReader(response.Body, maxResponseSize))
 	if err != nil {
 		return "", now, err
 	}
 	if response.StatusCode != http.StatusOK {
 		firstLine, _, _ := strings.Cut(string(text), "\n")
-		return "", now, statusError{response.StatusCode, firstLine}
+		return "", now, statusError{code: response.StatusCode, body: firstLine}
 	}
 
 	now, err = http.ParseTime(response.Header.Get("Date"))
@@ -171,19 +186,20 @@ func (c client) getJSON(ctx context.Context, u *url.URL, address netip.Addr, int
 
 // process is an exporter or a remediator at one address of a Service.
 type process struct {
-	metrics // of /metrics
+	metrics // from /metrics
 
 	client  client
 	service *url.URL
 	address netip.Addr
-	err     error // why it has no metrics
+	err     error // why /metrics could not be read
 }
 
-// lookup is net.Resolver.LookupNetIP.
-type lookup func(ctx context.Context, network, host string) ([]netip.Addr, error)
+// lookupFunc has the signature of net.Resolver.LookupNetIP.
+type lookupFunc func(ctx context.Context, network, host string) ([]netip.Addr, error)
 
-// processes reads /metrics at every address of a Service. The error is that of the resolver.
-func (c client) processes(ctx context.Context, resolve lookup, service *url.URL) ([]*process, error) {
+// processes reads /metrics from every address of a Service. It returns an error only if the host name
+// cannot be resolved.
+func (c client) processes(ctx context.Context, resolve lookupFunc, service *url.URL) ([]*process, error) {
 	addresses, err := resolve(ctx, "ip", service.Hostname())
 	if err != nil {
 		return nil, err
@@ -197,16 +213,18 @@ func (c client) processes(ctx context.Context, resolve lookup, service *url.URL)
 		all = append(all, p)
 		requests.Go(func() { p.metrics, p.err = p.read(ctx, "metrics", nil) })
 	}
+
 	requests.Wait()
 	return all, nil
 }
 
 func (p *process) name() string { return p.address.String() }
 
-// read reads the metrics at a path.
+// read fetches and parses the metrics at a path.
 func (p *process) read(ctx context.Context, path string, query url.Values) (metrics, error) {
 	u := p.service.JoinPath(path)
 	u.RawQuery = query.Encode()
+
 	body, now, err := p.client.get(ctx, u, p.address)
 	if err != nil {
 		return metrics{}, err
@@ -215,15 +233,15 @@ func (p *process) read(ctx context.Context, path string, query url.Values) (metr
 	parser := expfmt.NewTextParser(model.UTF8Validation)
 	families, err := parser.TextToMetricFamilies(strings.NewReader(body))
 	if err != nil {
-		return metrics{}, fmt.Errorf("the answer has no metrics: %w", err)
+		return metrics{}, fmt.Errorf("the response is not in the Prometheus text format: %w", err)
 	}
-	return metrics{families, now}, nil
+	return metrics{families: families, now: now}, nil
 }
 
-// metrics is one answer in the text format of Prometheus.
+// metrics is a parsed response in the Prometheus text format.
 type metrics struct {
 	families map[string]*dto.MetricFamily
-	now      time.Time // by the server's clock, in whole seconds
+	now      time.Time // the server's time, in whole seconds
 }
 
 // sample is one series of a gauge or a counter.
@@ -232,10 +250,13 @@ type sample struct {
 	value  float64
 }
 
-// all returns the series of a metric that have the labels, which are names and values in turn.
+// all returns the series of a metric that match the labels, given as alternating names and values.
 func (m metrics) all(name string, labels ...string) (found []sample) {
 	for _, series := range m.families[name].GetMetric() {
-		s := sample{map[string]string{}, series.GetGauge().GetValue() + series.GetCounter().GetValue()}
+		s := sample{
+			labels: map[string]string{},
+			value:  series.GetGauge().GetValue() + series.GetCounter().GetValue(),
+		}
 		for _, pair := range series.GetLabel() {
 			s.labels[pair.GetName()] = pair.GetValue()
 		}
@@ -251,7 +272,7 @@ func (m metrics) all(name string, labels ...string) (found []sample) {
 	return found
 }
 
-// first returns the first of these series. Without one, it has no labels and the value 0.
+// first returns the first matching series, or the zero sample if there is none.
 func (m metrics) first(name string, labels ...string) sample {
 	if found := m.all(name, labels...); len(found) > 0 {
 		return found[0]
@@ -259,9 +280,10 @@ func (m metrics) first(name string, labels ...string) sample {
 	return sample{}
 }
 
+// has reports whether any series matches.
 func (m metrics) has(name string, labels ...string) bool { return len(m.all(name, labels...)) > 0 }
 
-// age returns the time since a Unix time of the server, and 0 for one in the future.
+// age returns how long ago a Unix timestamp was by the server's clock, or 0 if it is in the future.
 func (m metrics) age(seconds float64) time.Duration {
 	return max(0, m.now.Sub(time.Unix(int64(seconds), 0)))
 }

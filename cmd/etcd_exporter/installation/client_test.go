@@ -14,10 +14,12 @@ import (
 	"testing"
 )
 
-// TestHeadlessService: each address is asked, and the certificate must be that of the Service.
-// The tests in test/e2e cannot give a name several addresses.
+// TestHeadlessService checks that every address of a Service is queried, and that the certificate is
+// verified for the Service's name. The end-to-end tests cannot resolve one name to several addresses.
 func TestHeadlessService(t *testing.T) {
-	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "up 1") }))
+	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprintln(w, "up 1")
+	}))
 	defer server.Close()
 
 	c := client{roots: x509.NewCertPool()}
@@ -35,8 +37,11 @@ func TestHeadlessService(t *testing.T) {
 
 		for _, p := range all {
 			listens := p.name() == "127.0.0.1"
-			if p.has("up") != (listens && isTrusted) || listens && isRejected(p.err) == isTrusted {
-				t.Errorf("%s at %s: %v", host, p.name(), p.err)
+			if wantMetrics := listens && isTrusted; p.has("up") != wantMetrics {
+				t.Errorf("%s at %s: got error %v, want metrics: %t", host, p.name(), p.err, wantMetrics)
+			}
+			if wantRejected := !isTrusted; listens && isRejected(p.err) != wantRejected {
+				t.Errorf("%s at %s: got error %v, want rejection: %t", host, p.name(), p.err, wantRejected)
 			}
 		}
 	}

@@ -23,58 +23,65 @@ const (
 	collectorSuccess = "etcdops_exporter_collector_success"
 	configValid      = "etcdops_exporter_cluster_config_valid"
 
-	// lateScrape is Prometheus's lookback delta: after it, the rules see no series of an exporter.
+	// lateScrape is Prometheus's lookback delta. After that long, an exporter's series disappear from
+	// rule evaluations.
 	lateScrape = 5 * time.Minute
 
-	seeLog = "the exporter's log has the error"
+	seeLog    = "check the exporter's log for the error"
+	checkPort = "check which process is using this port on the node"
 )
 
-// exporters checks all exporters. Those that have a cluster at /metrics are taken to watch the same
-// one, each from its own node. The others are shards of a fleet.
-func (r *report) exporters(ctx context.Context, o Options, c client) {
+// checkExporters checks all exporters. Exporters that serve a cluster at /metrics are assumed to monitor
+// the same cluster, each from its own node. The others are fleet shards.
+func (r *report) checkExporters(ctx context.Context, o Options, c client) {
 	var all, onNodes, shards []*process
 	for _, service := range o.Exporters {
-		all = append(all, r.ask(ctx, "exporter", service, c)...)
+		all = append(all, r.checkService(ctx, "exporter", service, c)...)
 	}
+
 	for _, p := range all {
-		// Without collectors, only the name that flags give to a cluster tells an exporter from a shard.
+		// An exporter without collectors differs from a shard only in its cluster name, which is
+		// "default" for a cluster that is configured with flags.
 		isForwarder := o.MetricsOnly && len(p.all(configValid)) == 1 && p.has(configValid, "name", "default")
 
 		switch {
-		case p.err != nil:
+		case p.err != nil: // already reported
 		case !p.has("etcd_exporter_build_info"):
-			r.add(failed, "exporter", p.service.Host+" is not an etcd_exporter", "see which program uses this port on the node", p.name())
+			r.add(failed, "exporter", p.service.Host+" is not an etcd_exporter", checkPort, p.name())
 		case p.has(collectorSuccess) || isForwarder:
 			onNodes = append(onNodes, p)
 		default:
 			shards = append(shards, p)
 		}
 	}
+
 	if len(onNodes) > 0 {
-		r.missing("exporter", o.Nodes, all)
+		r.checkNodes("exporter", o.Nodes, all)
 	}
 
 	for _, p := range slices.Concat(onNodes, shards) {
-		r.scraped(p)
+		r.checkScrapes(p)
 	}
 	for _, p := range onNodes {
-		r.forwarded(ctx, p)
+		r.checkNativeMetrics(ctx, p)
 	}
 
 	switch {
 	case len(onNodes) == 0:
 	case o.MetricsOnly:
-		r.add(notWatched, "cluster", "alarms by member, keys, backups, certificates, clocks and disks", "set exporter.metricsOnly=false")
+		r.add(notWatched, "cluster", "alarms by member, keys, backups, certificates, clocks and disks",
+			"set exporter.metricsOnly=false")
 	default:
-		r.cluster(onNodes)
+		r.checkCluster(onNodes)
 	}
 
 	for _, p := range shards {
-		r.fleet(ctx, p)
+		r.checkShard(ctx, p)
 	}
 }
 
-func (r *report) scraped(p *process) {
+// checkScrapes checks that Prometheus has recently scraped an exporter.
+func (r *report) checkScrapes(p *process) {
 	const advice = "with prometheus-operator, set operator.labels to the labels that your Prometheus selects; " +
 		"without it, add the scrape configuration that helm get notes prints"
 
@@ -83,16 +90,17 @@ func (r *report) scraped(p *process) {
 	case last == 0:
 		r.add(failed, "scrapes", "Prometheus has not scraped the exporter since it started", advice, p.name())
 	case p.age(last) > lateScrape:
-		r.add(failed, "scrapes", "Prometheus last scraped the exporter "+display.Whole(p.age(last))+" ago", "see the page Targets of Prometheus", p.name())
+		r.add(failed, "scrapes", "Prometheus last scraped the exporter "+display.Whole(p.age(last))+" ago",
+			"check the Targets page in Prometheus", p.name())
 	default:
-		r.add(ok, "scrapes", "Prometheus scrapes the exporter", "", p.name())
+		r.add(ok, "scrapes", "Prometheus is scraping the exporter", "", p.name())
 	}
 }
 
-// forwarded reads etcd's own metrics through an exporter. With exporter_per_member, /sd/native lists
-// only the member of its node.
-func (r *report) forwarded(ctx context.Context, p *process) {
-	const advice = "see whether the member runs, and serves /metrics at that URL"
+// checkNativeMetrics reads etcd's own metrics through an exporter. With exporter_per_member, /sd/native
+// lists only the member on the exporter's node.
+func (r *report) checkNativeMetrics(ctx context.Context, p *process) {
+	const advice = "check that the member is running and serves /metrics at that URL"
 
 	var targets []struct {
 		Labels map[string]string `json:"labels"`
@@ -104,32 +112,35 @@ func (r *report) forwarded(ctx context.Context, p *process) {
 	for _, target := range targets {
 		member := target.Labels["__param_url"]
 		native, err := p.read(ctx, "native", url.Values{"cluster": {target.Labels["__param_cluster"]}, "url": {member}})
+
 		switch {
 		case err != nil:
 			r.add(failed, "etcd metrics", "not forwarded from "+member+": "+reason(err), advice, p.name())
 		case !native.has("etcd_server_has_leader"):
 			r.add(failed, "etcd metrics", member+" does not serve etcd's metrics", advice, p.name())
 		default:
-			r.add(ok, "etcd metrics", "etcd's own metrics are forwarded", "", p.name())
+			r.add(ok, "etcd metrics", "etcd's own metrics are being forwarded", "", p.name())
 		}
 	}
 }
 
-// cluster checks what the exporters of one cluster watch together.
-func (r *report) cluster(exporters []*process) {
+// checkCluster checks what the exporters of one cluster monitor between them.
+func (r *report) checkCluster(exporters []*process) {
 	for _, p := range exporters {
-		r.members(p.metrics, p.name())
+		r.checkMembers(p.metrics, p.name())
 	}
 	for _, p := range exporters {
-		r.collectors(p.metrics, p.name())
+		r.checkCollectors(p.metrics, p.name())
 	}
-	r.disks(exporters)
-	r.keys(exporters)
-	r.certificates(exporters)
-	r.backups(exporters)
+
+	r.checkDisks(exporters)
+	r.checkKeys(exporters)
+	r.checkCertificates(exporters)
+	r.checkBackups(exporters)
 }
 
-func (r *report) members(m metrics, where string) {
+// checkMembers checks that an exporter can reach every member.
+func (r *report) checkMembers(m metrics, where string) {
 	endpoints := m.all("etcdops_endpoint_up")
 	unmonitored := int(m.first("etcdops_cluster_members_unmonitored").value)
 
@@ -141,28 +152,30 @@ func (r *report) members(m metrics, where string) {
 		reachesAll = false
 
 		endpoint := up.labels["url"]
-		why := m.first("etcdops_endpoint_failure", "url", endpoint).labels["reason"]
-		advice := "see whether the member runs, and whether the exporter's node can connect to it"
-		if why == "tls" || why == "auth" {
-			advice = "correct the exporter's credentials for etcd; its log has the error"
+		failure := m.first("etcdops_endpoint_failure", "url", endpoint).labels["reason"]
+		advice := "check that the member is running and reachable from the exporter's node"
+		if failure == "tls" || failure == "auth" {
+			advice = "check the exporter's log for the error, and correct its etcd credentials"
 		}
-		r.add(failed, "members", "cannot reach "+endpoint+": "+why, advice, where)
+		r.add(failed, "members", "cannot reach "+endpoint+": "+failure, advice, where)
 	}
 
 	switch {
 	case len(endpoints) == 0:
-		r.add(pending, "members", "the collector status has no result", "", where)
+		r.add(pending, "members", "the status collector has no results", "", where)
 	case unmonitored > 0:
-		r.add(failed, "members", "no endpoint leads to "+english.Plural(unmonitored, "member", ""), "set discover: true, or list all endpoints", where)
+		r.add(failed, "members", "no endpoint is configured for "+english.Plural(unmonitored, "member", ""),
+			"set discover: true, or list all endpoints", where)
 	case reachesAll && !m.has("etcdops_member_info"):
-		r.add(unknown, "members", "every endpoint answers, but there is no member list", "", where)
+		r.add(unknown, "members", "all endpoints are responding, but there is no member list", "", where)
 	case reachesAll:
 		started := len(m.all("etcdops_member_info")) - int(m.first("etcdops_cluster_members_unstarted").value)
 		r.add(ok, "members", fmt.Sprintf("reached: %d of %[1]d", started), "", where)
 	}
 }
 
-func (r *report) collectors(m metrics, where string) {
+// checkCollectors checks that none of an exporter's collectors is failing.
+func (r *report) checkCollectors(m metrics, where string) {
 	var failing []string
 	for _, s := range m.all(collectorSuccess) {
 		if s.value == 0 {
@@ -174,20 +187,23 @@ func (r *report) collectors(m metrics, where string) {
 		r.add(failed, "collectors", "failing: "+strings.Join(failing, ", "), seeLog, where)
 		return
 	}
-	r.add(ok, "collectors", "none fails", "", where)
+	r.add(ok, "collectors", "none are failing", "", where)
 }
 
-func (r *report) disks(exporters []*process) {
-	names := map[string]string{} // by member ID
-	answers := map[string]bool{}
+// checkDisks checks that some exporter monitors the free disk space of each member.
+func (r *report) checkDisks(exporters []*process) {
+	// These maps are keyed by member ID.
+	names := map[string]string{}
+	responding := map[string]bool{}
 	watched := map[string]bool{}
+
 	for _, p := range exporters {
 		for _, s := range p.all("etcdops_member_info") {
 			names[s.labels["member_id"]] = cmp.Or(s.labels["member"], s.labels["member_id"])
 		}
 		for _, s := range p.all("etcdops_endpoint_info") {
 			id := s.labels["member_id"]
-			answers[id] = true
+			responding[id] = true
 			watched[id] = watched[id] || p.has("etcdops_endpoint_disk_free_bytes", "url", s.labels["url"])
 		}
 	}
@@ -197,18 +213,21 @@ func (r *report) disks(exporters []*process) {
 		switch {
 		case watched[id]:
 			r.add(ok, "disks", "free space is watched", "", names[id])
-		case answers[id]:
-			r.add(notWatched, "disks", "no exporter sees the data directory", "run an exporter on the member's node, and mount the data directory", names[id])
+		case responding[id]:
+			r.add(notWatched, "disks", "no exporter sees the data directory",
+				"run an exporter on the member's node, and mount the data directory", names[id])
 		default:
-			r.add(unknown, "disks", "the member does not answer", "", names[id])
+			r.add(unknown, "disks", "the member is not responding", "", names[id])
 		}
 	}
+
 	if len(names) == 0 {
 		r.add(unknown, "disks", "there is no member list", "")
 	}
 }
 
-func (r *report) keys(exporters []*process) {
+// checkKeys checks that some exporter counts the keys.
+func (r *report) checkKeys(exporters []*process) {
 	var enabled, counted bool
 	for _, p := range exporters {
 		enabled = enabled || p.has(collectorSuccess, "collector", "keyspace")
@@ -219,6 +238,7 @@ func (r *report) keys(exporters []*process) {
 				r.add(failed, "keys", "cannot be counted below "+prefix, seeLog, p.name())
 				continue
 			}
+
 			keys := int64(p.first("etcdops_keyspace_keys", "prefix", prefix).value)
 			r.add(ok, "keys", "counted below "+prefix+": "+humanize.Comma(keys), "", p.name())
 		}
@@ -229,23 +249,28 @@ func (r *report) keys(exporters []*process) {
 	case enabled:
 		r.add(pending, "keys", "no exporter has finished a count yet", "")
 	default:
-		r.add(notWatched, "keys", "no exporter counts them", "the exporter that should count them is not running, or the collector keyspace is disabled")
+		r.add(notWatched, "keys", "no exporter is counting keys",
+			"check that the exporter that should count them is running and has the keyspace collector enabled")
 	}
 }
 
-func (r *report) certificates(exporters []*process) {
+// checkCertificates checks that the certificates are monitored and have not expired.
+func (r *report) checkCertificates(exporters []*process) {
 	var next time.Time
 	var expired, usesTLS bool
+
 	for _, p := range exporters {
 		for _, s := range p.all("etcdops_endpoint_up") {
 			usesTLS = usesTLS || strings.HasPrefix(s.labels["url"], "https:")
 		}
+
 		for _, s := range p.all("etcdops_certificate_not_after_timestamp_seconds") {
 			notAfter := time.Unix(int64(s.value), 0)
 			if notAfter.Before(p.now) {
 				expired = true
-				text := fmt.Sprintf("the %s certificate %s expired at %s", s.labels["role"], s.labels["subject"], display.Stamp(notAfter))
-				r.add(failed, "certificates", text, "renew it: see the runbook EtcdCertificateExpiring", p.name())
+				text := fmt.Sprintf("the %s certificate %s expired at %s",
+					s.labels["role"], s.labels["subject"], display.Stamp(notAfter))
+				r.add(failed, "certificates", text, "renew it as described in the EtcdCertificateExpiring runbook", p.name())
 			}
 			if next.IsZero() || notAfter.Before(next) {
 				next = notAfter
@@ -254,48 +279,50 @@ func (r *report) certificates(exporters []*process) {
 	}
 
 	switch {
-	case expired:
+	case expired: // already reported
 	case !next.IsZero():
-		r.add(ok, "certificates", "the first one expires at "+display.Stamp(next), "")
+		r.add(ok, "certificates", "the next certificate expires at "+display.Stamp(next), "")
 	case usesTLS:
-		r.add(notWatched, "certificates", "no exporter reports one", "enable the collector tls")
+		r.add(notWatched, "certificates", "no exporter reports any certificates", "enable the tls collector")
 	default:
 		r.add(notWatched, "certificates", "no endpoint uses TLS", "")
 	}
 }
 
-// fleet checks the clusters of a shard, and reports only those with problems.
-func (r *report) fleet(ctx context.Context, shard *process) {
+// checkShard checks the clusters of a fleet shard. It lists only the clusters that have problems.
+func (r *report) checkShard(ctx context.Context, shard *process) {
 	const (
-		concurrent = 16
-		shown      = 10 // clusters with problems
+		maxConcurrent = 16
+		maxDetailed   = 10 // further clusters with problems are listed by name only
 	)
 
 	clusters := shard.all(configValid)
 	results := make([]report, len(clusters))
+
 	var probes errgroup.Group
-	probes.SetLimit(concurrent)
+	probes.SetLimit(maxConcurrent)
 	for i, s := range clusters {
 		probes.Go(func() error {
-			results[i].probe(ctx, shard, s.labels["name"], s.value == 1)
+			results[i].checkFleetCluster(ctx, shard, s.labels["name"], s.value == 1)
 			return nil
 		})
 	}
-	_ = probes.Wait() // errors are findings
+	_ = probes.Wait() // failures are recorded in results
 
 	bad := 0
 	for i, result := range results {
-		problems := slices.DeleteFunc(result, func(f finding) bool { return f.verdict == ok })
+		problems := slices.DeleteFunc(result, func(f finding) bool { return f.outcome == ok })
 		if len(problems) == 0 {
 			continue
 		}
 		bad++
 
-		worst := slices.MinFunc(problems, func(a, b finding) int { return cmp.Compare(a.verdict, b.verdict) })
-		if bad <= shown {
-			r.add(worst.verdict, "fleet", "cluster "+clusters[i].labels["name"]+": "+worst.subject+": "+worst.text, worst.advice)
+		worst := slices.MinFunc(problems, func(a, b finding) int { return cmp.Compare(a.outcome, b.outcome) })
+		name := clusters[i].labels["name"]
+		if bad <= maxDetailed {
+			r.add(worst.outcome, "fleet", "cluster "+name+": "+worst.subject+": "+worst.text, worst.advice)
 		} else {
-			r.add(worst.verdict, "fleet", "more clusters", "see the status page of the shard", clusters[i].labels["name"])
+			r.add(worst.outcome, "fleet", "more clusters", "check the shard's status page", name)
 		}
 	}
 
@@ -303,12 +330,14 @@ func (r *report) fleet(ctx context.Context, shard *process) {
 	case len(clusters) == 0:
 		r.add(ok, "fleet", "the shard has no clusters", "", shard.service.Host)
 	case bad < len(clusters):
-		r.add(ok, "fleet", fmt.Sprintf("clusters with all members reached and no failing collector: %d of %d", len(clusters)-bad, len(clusters)), "", shard.service.Host)
+		text := fmt.Sprintf("clusters with all members reached and no failing collector: %d of %d",
+			len(clusters)-bad, len(clusters))
+		r.add(ok, "fleet", text, "", shard.service.Host)
 	}
 }
 
-// probe checks one cluster of a fleet.
-func (r *report) probe(ctx context.Context, shard *process, name string, isValid bool) {
+// checkFleetCluster checks one cluster of a fleet through /probe.
+func (r *report) checkFleetCluster(ctx context.Context, shard *process, name string, isValid bool) {
 	if !isValid {
 		r.add(failed, "configuration", "invalid", seeLog)
 		return
@@ -319,6 +348,7 @@ func (r *report) probe(ctx context.Context, shard *process, name string, isValid
 		r.add(failed, "/probe", reason(err), seeLog)
 		return
 	}
-	r.members(m, name)
-	r.collectors(m, name)
+
+	r.checkMembers(m, name)
+	r.checkCollectors(m, name)
 }

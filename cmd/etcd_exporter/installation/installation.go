@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package installation is the command check-installation, which helm test runs. It tells whether
-// an installation works, and what it does not watch. It only sends GET requests, to exporters,
-// remediators and Prometheus.
+// Package installation implements the check-installation command, which helm test runs. It reports
+// whether an installation works and what it does not monitor. It only sends GET requests to the
+// exporters, the remediators and Prometheus.
 package installation
 
 import (
@@ -21,23 +21,23 @@ import (
 	"github.com/etcdops/etcdops/internal/timeutil"
 )
 
-// Options are the flags of the command.
+// Options holds the flags of the check-installation command.
 type Options struct {
-	Exporters    []*url.URL // of one cluster, and of the shards of a fleet
-	Credentials  string     // directory with ca.crt, username and password of the exporters
-	MetricsOnly  bool       // the cluster's exporters only forward /native
-	Remediator   *url.URL   // nil: not installed
-	RemediatorCA string     // file; empty: the system's roots
-	Nodes        []netip.Addr
-	Prometheus   *url.URL // nil: the rules are not checked
-	Wait         time.Duration
+	Exporters    []*url.URL    // exporters of one cluster, and any fleet shards
+	Credentials  string        // directory with the ca.crt, username and password for the exporters
+	MetricsOnly  bool          // whether the cluster's exporters only serve /native
+	Remediator   *url.URL      // nil if the remediator is not installed
+	RemediatorCA string        // CA file for the remediators; empty for the system's CA certificates
+	Nodes        []netip.Addr  // nodes that Prometheus and Alertmanager are configured to reach
+	Prometheus   *url.URL      // nil to skip checking the rules
+	Wait         time.Duration // how long to keep retrying
 }
 
 // retryInterval is the pause between two rounds of checks.
 const retryInterval = 3 * time.Second
 
-// Check repeats all checks until waiting cannot improve the result or o.Wait has passed, and prints
-// the last result. It reports whether nothing has failed. An error means that there is no result.
+// Check repeats all checks until none is failing or pending, or until o.Wait has passed, and prints
+// the last results. It reports whether no check failed. An error means that there are no results.
 func Check(ctx context.Context, o Options, stdout io.Writer) (works bool, err error) {
 	exporter, err := exporterClient(o.Credentials)
 	if err != nil {
@@ -51,9 +51,9 @@ func Check(ctx context.Context, o Options, stdout io.Writer) (works bool, err er
 	deadline := time.Now().Add(o.Wait)
 	for {
 		var r report
-		r.exporters(ctx, o, exporter)
-		r.remediators(ctx, o, remediator)
-		r.rules(ctx, o)
+		r.checkExporters(ctx, o, exporter)
+		r.checkRemediators(ctx, o, remediator)
+		r.checkRules(ctx, o)
 		if ctx.Err() != nil {
 			return false, context.Cause(ctx)
 		}
@@ -69,46 +69,49 @@ func Check(ctx context.Context, o Options, stdout io.Writer) (works bool, err er
 	}
 }
 
-type verdict int
+// outcome classifies the result of a check.
+type outcome int
 
 const (
-	ok verdict = iota
+	ok outcome = iota
 	failed
 	notWatched
 	unknown
 	pending // unknown, but worth waiting for
 )
 
-func (v verdict) String() string {
-	return [...]string{"ok", "FAILED", "not watched", "unknown", "unknown"}[v]
+func (o outcome) String() string {
+	return [...]string{"ok", "FAILED", "not watched", "unknown", "unknown"}[o]
 }
 
 // finding is the result of one check.
 type finding struct {
-	verdict verdict
+	outcome outcome
 	subject string
 	text    string
-	advice  string   // the next step; may be empty
-	where   []string // the processes to which it applies
+	advice  string   // suggested next step, if any
+	where   []string // the processes or members that it applies to
 }
 
 // report is the result of one round of checks.
 type report []finding
 
-// add adds a finding. Processes with the same finding share it.
-func (r *report) add(v verdict, subject, text, advice string, where ...string) {
+// add adds a finding, or merges it with an identical finding about another process.
+func (r *report) add(result outcome, subject, text, advice string, where ...string) {
 	for i, f := range *r {
-		if f.verdict == v && f.subject == subject && f.text == text && f.advice == advice {
+		if f.outcome == result && f.subject == subject && f.text == text && f.advice == advice {
 			(*r)[i].where = slices.Concat(f.where, where)
 			return
 		}
 	}
-	*r = append(*r, finding{v, subject, text, advice, where})
+
+	*r = append(*r, finding{outcome: result, subject: subject, text: text, advice: advice, where: where})
 }
 
-func (r *report) count(verdicts ...verdict) (n int) {
+// count returns the number of findings with any of the given outcomes.
+func (r *report) count(outcomes ...outcome) (n int) {
 	for _, f := range *r {
-		if slices.Contains(verdicts, f.verdict) {
+		if slices.Contains(outcomes, f.outcome) {
 			n++
 		}
 	}
@@ -116,15 +119,15 @@ func (r *report) count(verdicts ...verdict) (n int) {
 }
 
 func (r *report) print(w io.Writer) error {
-	const longest = 300 // characters; labels and errors come from outside
+	const maxLength = 300 // labels and errors are untrusted input
 
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, f := range *r {
-		text := display.Clean(f.text, longest)
+		text := display.Clean(f.text, maxLength)
 		if len(f.where) > 0 {
-			text += " (" + display.Clean(strings.Join(slices.Compact(f.where), ", "), longest) + ")"
+			text += " (" + display.Clean(strings.Join(slices.Compact(f.where), ", "), maxLength) + ")"
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\n", f.verdict, f.subject, text)
+		fmt.Fprintf(table, "%s\t%s\t%s\n", f.outcome, f.subject, text)
 		if f.advice != "" {
 			fmt.Fprintf(table, "\t\t-> %s\n", f.advice)
 		}
@@ -134,39 +137,42 @@ func (r *report) print(w io.Writer) error {
 	if n := r.count(failed); n > 0 {
 		summary = fmt.Sprintf("%d FAILED", n)
 	}
-	fmt.Fprintf(table, "\n%s: %d ok, %d not watched, %d unknown.\n", summary, r.count(ok), r.count(notWatched), r.count(unknown, pending))
+	fmt.Fprintf(table, "\n%s: %d ok, %d not watched, %d unknown.\n",
+		summary, r.count(ok), r.count(notWatched), r.count(unknown, pending))
 	return table.Flush()
 }
 
-// ask reads /metrics at every address of a Service. It reports those that do not answer, and returns
-// all of them. subject is "exporter" or "remediator".
-func (r *report) ask(ctx context.Context, subject string, service *url.URL, c client) []*process {
-	pods := "see the pods and their logs: kubectl get pods -A -o wide -l app.kubernetes.io/name=etcd-" + subject
+// checkService reads /metrics from every address of a Service and reports which addresses respond. It
+// returns all processes, including those that failed. subject is "exporter" or "remediator".
+func (r *report) checkService(ctx context.Context, subject string, service *url.URL, c client) []*process {
+	checkPods := "check the pods and their logs: kubectl get pods -A -o wide -l app.kubernetes.io/name=etcd-" + subject
 
 	all, err := c.processes(ctx, net.DefaultResolver.LookupNetIP, service)
 	if err != nil {
-		r.add(failed, subject, "no address of "+service.Hostname()+": "+reason(err), pods)
+		r.add(failed, subject, "cannot resolve "+service.Hostname()+": "+reason(err), checkPods)
 	}
 
 	for _, p := range all {
 		switch {
 		case p.err == nil:
-			r.add(ok, subject, "answers at "+service.Host, "", p.name())
+			r.add(ok, subject, "responding at "+service.Host, "", p.name())
 		case isRejected(p.err):
-			r.add(failed, subject, service.Host+": "+reason(p.err), "the pod and this check must use the same Secret: restart the pod if the Secret has changed", p.name())
+			r.add(failed, subject, service.Host+": "+reason(p.err),
+				"the pod and this check must use the same Secret: restart the pod if the Secret has changed", p.name())
 		default:
-			r.add(failed, subject, service.Host+": "+reason(p.err), pods, p.name())
+			r.add(failed, subject, service.Host+": "+reason(p.err), checkPods, p.name())
 		}
 	}
 	return all
 }
 
-// missing reports the nodes on which none of the processes runs.
-func (r *report) missing(subject string, nodes []netip.Addr, all []*process) {
+// checkNodes reports the nodes on which none of the processes is running.
+func (r *report) checkNodes(subject string, nodes []netip.Addr, all []*process) {
 	for _, node := range nodes {
 		if !slices.ContainsFunc(all, func(p *process) bool { return p.address == node }) {
-			r.add(failed, subject, "does not run on a node that is listed",
-				"see why the node has no ready pod; if the node is gone, run helm upgrade or correct nodeAddresses", node.String())
+			r.add(failed, subject, "does not run on a listed node",
+				"find out why the node has no ready pod; if the node is gone, run helm upgrade or correct nodeAddresses",
+				node.String())
 		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// ruleGroup is a group in the answer of Prometheus's /api/v1/rules.
+// ruleGroup is a rule group as returned by the Prometheus API at /api/v1/rules.
 type ruleGroup struct {
 	Name     string  `json:"name"`
 	Interval float64 `json:"interval"` // seconds
@@ -20,42 +20,44 @@ type ruleGroup struct {
 	} `json:"rules"`
 }
 
-// rules checks that Prometheus has loaded our rules, and that none fails.
-func (r *report) rules(ctx context.Context, o Options) {
-	const load = "with prometheus-operator, set operator.labels to the labels that your Prometheus selects; " +
-		"without it, add the rules as helm get notes says"
+// checkRules checks that Prometheus has loaded the etcdops rules and evaluates them without errors.
+func (r *report) checkRules(ctx context.Context, o Options) {
+	const advice = "with prometheus-operator, set operator.labels to the labels that your Prometheus selects; " +
+		"without it, add the rules as described by helm get notes"
 
 	if o.Prometheus == nil {
-		r.add(unknown, "rules", "Prometheus was not asked whether they are loaded", "set prometheus.url")
+		r.add(unknown, "rules", "not checked, because the Prometheus URL is not set", "set prometheus.url")
 		return
 	}
 
 	u := o.Prometheus.JoinPath("api/v1/rules")
 	u.RawQuery = "exclude_alerts=true"
-	var answer struct {
+	var response struct {
 		Data struct {
 			Groups []ruleGroup `json:"groups"`
 		} `json:"data"`
 	}
-	if err := new(client).getJSON(ctx, u, netip.Addr{}, &answer); err != nil {
-		r.add(failed, "rules", "cannot ask Prometheus at "+u.Host+": "+reason(err), "correct prometheus.url")
+	if err := new(client).getJSON(ctx, u, netip.Addr{}, &response); err != nil {
+		r.add(failed, "rules", "cannot query Prometheus at "+u.Host+": "+reason(err), "correct prometheus.url")
 		return
 	}
 
 	var loaded, failing, waiting int
 	var hasHeartbeat bool
-	for _, group := range answer.Data.Groups {
+	for _, group := range response.Data.Groups {
 		if !strings.HasPrefix(group.Name, "etcdops-") {
 			continue
 		}
+
 		for _, rule := range group.Rules {
 			loaded++
 			hasHeartbeat = hasHeartbeat || rule.Name == "EtcdRemediationHeartbeat"
+
 			switch {
 			case rule.Health == "err":
 				failing++
-				r.add(failed, "rules", rule.Name+" fails: "+rule.LastError, "see the page Rules of Prometheus")
-			case rule.Health != "ok" && group.Interval <= 60: // a slower group would outlast the wait
+				r.add(failed, "rules", rule.Name+" is failing: "+rule.LastError, "check the Rules page in Prometheus")
+			case rule.Health != "ok" && group.Interval <= 60: // a slower group would not be evaluated in time
 				waiting++
 			}
 		}
@@ -63,13 +65,13 @@ func (r *report) rules(ctx context.Context, o Options) {
 
 	switch {
 	case loaded == 0:
-		r.add(failed, "rules", "Prometheus has no rule group etcdops-*", load)
+		r.add(failed, "rules", "Prometheus has no etcdops-* rule groups", advice)
 	case o.Remediator != nil && !hasHeartbeat:
-		r.add(failed, "rules", "Prometheus lacks the rules for the remediator", load)
-	case failing > 0:
+		r.add(failed, "rules", "Prometheus lacks the rules for the remediator", advice)
+	case failing > 0: // already reported
 	case waiting > 0:
 		r.add(pending, "rules", fmt.Sprintf("%d are loaded, but %d have not been evaluated yet", loaded, waiting), "")
 	default:
-		r.add(ok, "rules", fmt.Sprintf("%d are loaded, and none fails", loaded), "")
+		r.add(ok, "rules", fmt.Sprintf("%d are loaded, and none are failing", loaded), "")
 	}
 }
