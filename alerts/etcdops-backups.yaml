@@ -57,7 +57,7 @@ groups:
         record: "cluster_store:etcdops_backup_store_up:min"
       - alert: "EtcdBackupStale"
         annotations:
-          description: "Store {{ $labels.store }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if gt $value 0.0 }}has no valid backup of the last 2 intervals{{ else if lt $value 0.0 }}has a new file with old data{{ else }}cannot be read{{ end }}."
+          description: "Backup store {{ $labels.store }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if gt $value 0.0 }}has no valid backup from the last 2 intervals{{ else if lt $value 0.0 }}has a new file that contains old data{{ else }}cannot be read{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupStale.md"
           summary: "There is no recent etcd backup."
         expr: |
@@ -80,9 +80,9 @@ groups:
           severity: "warning"
       - alert: "EtcdBackupStale"
         annotations:
-          description: "Store {{ $labels.store }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has had no restore drill {{ if $value }}since {{ $value | humanizeTimestamp }}{{ else }}yet, or its result cannot be read{{ end }}."
+          description: "No restore drill has run for backup store {{ $labels.store }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if $value }}since {{ $value | humanizeTimestamp }}{{ else }}yet, or the result cannot be read{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupStale.md"
-          summary: "There is no recent restore drill."
+          summary: "No etcd restore drill has run recently."
         expr: |
           (
             max by (cluster, store) (instance_store:etcdops_drill_timestamp_seconds:max)
@@ -97,9 +97,9 @@ groups:
           severity: "warning"
       - alert: "EtcdBackupInvalid"
         annotations:
-          description: "The newest backup of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} in {{ $labels.store }} is damaged or of another cluster, or its restore drill failed{{ with printf `sum(max by (reason) (etcdops_backup_restore_drill_failures{cluster=%q, store=%q, } unless on (cluster, job, namespace, instance, store) instance_store:etcdops_drill:superseded)) > 0` $labels.cluster $labels.store | query }}: kube-apiserver cannot read {{ . | first | value }} of its objects{{ end }}."
+          description: "The newest backup of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} in store {{ $labels.store }} is damaged, belongs to another cluster, or failed its restore drill{{ with printf `sum(max by (reason) (etcdops_backup_restore_drill_failures{cluster=%q, store=%q, } unless on (cluster, job, namespace, instance, store) instance_store:etcdops_drill:superseded)) > 0` $labels.cluster $labels.store | query }}. kube-apiserver cannot read {{ . | first | value }} of its objects{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupInvalid.md"
-          summary: "The newest etcd backup cannot be restored."
+          summary: "The newest etcd backup is invalid."
         expr: |
           min by (cluster, store) (
             last_over_time(etcdops_backup_verified[5m])

@@ -4,9 +4,9 @@ groups:
     rules:
       - alert: "EtcdQuorumLost"
         annotations:
-          description: "{{ if $labels.etcd_job }}At least half of the members of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} have no leader, or Prometheus cannot reach them{{ else }}No member of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} can serve a linearizable read{{ end }}. Do not restart a member that still runs: save a snapshot of it first."
+          description: "{{ if $labels.etcd_job }}At least half of the members of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} have no leader or cannot be scraped{{ else }}No member of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} can serve a linearizable read{{ end }}. Do not restart a running member before you have saved a snapshot from it."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuorumLost.md"
-          summary: "etcd has lost its quorum: all writes fail."
+          summary: "etcd has lost quorum and all writes are failing."
         expr: |
           cluster:etcdops_healthy:sum == 0
           unless cluster:etcdops_unhealthy:sum <= cluster:etcdops_tolerated:max
@@ -22,9 +22,9 @@ groups:
           severity: "critical"
       - alert: "EtcdMembersDisagree"
         annotations:
-          description: "Members of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} report different values for: {{ $labels.of }}."
+          description: "Members of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} are reporting different values for {{ $labels.of }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMembersDisagree.md"
-          summary: "Members of one etcd cluster disagree about it."
+          summary: "etcd members disagree about the state of the cluster."
         expr: |
           max by (cluster, of) (last_over_time(etcdops_endpoint_view[2m]) unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off)
           !=
@@ -35,9 +35,9 @@ groups:
           severity: "critical"
       - alert: "EtcdDataInconsistent"
         annotations:
-          description: "Members of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} hold different data{{ with $labels.member }} (alarm CORRUPT for {{ . }}){{ end }}."
+          description: "Members of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} have inconsistent data{{ with $labels.member }} (CORRUPT alarm on {{ . }}){{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdDataInconsistent.md"
-          summary: "etcd members hold different data."
+          summary: "etcd members have inconsistent data."
         expr: |
           max by (cluster, etcd_job, member) (cluster_member_alarm:etcdops_alarm_active:max{alarm="CORRUPT"}) == 1
           or
@@ -59,9 +59,9 @@ groups:
         record: "cluster:etcdops_revision:newly_lost"
       - alert: "EtcdRevisionRegressed"
         annotations:
-          description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} went back by {{ $value | humanize }} revisions. Watches, such as those of Kubernetes, miss every change until restarted."
+          description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} went back by {{ $value | humanize }} revisions, probably in a restore without a revision bump. Clients with open watches, such as Kubernetes components, miss changes until they are restarted."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRevisionRegressed.md"
-          summary: "etcd was restored without a revision bump: clients miss changes."
+          summary: "The etcd revision has gone backward, and clients are missing changes."
         expr: |
           last_over_time(cluster:etcdops_revision:newly_lost[1h])
           unless on (cluster, etcd_job) cluster:etcdops_exporter:removed

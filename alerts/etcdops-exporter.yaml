@@ -6,7 +6,7 @@ groups:
         record: "cluster:etcdops_exporter:answering"
       - alert: "EtcdExporterDown"
         annotations:
-          description: "Prometheus has no metrics{{ with $labels.cluster }} of cluster {{ . }}{{ end }} from etcd_exporter. Only alerts with another source can fire."
+          description: "Prometheus has no metrics from etcd_exporter{{ with $labels.cluster }} for cluster {{ . }}{{ end }}. Only alerts that have another source can fire."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdExporterDown.md"
           summary: "The etcd exporter cannot be scraped."
         expr: |
@@ -29,9 +29,9 @@ groups:
         record: "instance:etcdops_exporter:down"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "Prometheus cannot scrape the exporter {{ $labels.instance }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}. The disk and the backups of its node are not monitored, and keys may not be counted."
+          description: "Prometheus cannot scrape exporter {{ $labels.instance }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}. The disk and backups on its node are not being monitored, and key counts may be missing."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
-          summary: "Part of the etcd monitoring does not work."
+          summary: "etcd monitoring is degraded."
         expr: |
           group by (cluster, instance) (
             instance:etcdops_exporter:down unless on (cluster, etcd_job) cluster:etcdops_unhealthy:sum > 0
@@ -47,7 +47,7 @@ groups:
         annotations:
           description: "The exporter cannot connect to {{ $labels.url }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} ({{ $labels.reason }} error), so it cannot check that member."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
-          summary: "Part of the etcd monitoring does not work."
+          summary: "etcd monitoring is degraded."
         expr: |
           max by (cluster, url, reason) (
             max_over_time(etcdops_endpoint_failure{reason=~"tls|auth|dns|not_etcd"}[5m])
@@ -57,9 +57,9 @@ groups:
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "The collector {{ $labels.collector }} fails on cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} (success rate: {{ $value | humanizePercentage }})."
+          description: "The {{ $labels.collector }} collector is failing for cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} (success rate: {{ $value | humanizePercentage }})."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
-          summary: "Part of the etcd monitoring does not work."
+          summary: "etcd monitoring is degraded."
         expr: |
           min by (cluster, collector) (
             avg_over_time(etcdops_exporter_collector_success{collector!="etcd"}[15m])
@@ -73,9 +73,9 @@ groups:
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "The keys below {{ $labels.prefix }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} were last counted {{ $value | humanizeDuration }} ago."
+          description: "The keys under {{ $labels.prefix }} in cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} were last counted {{ $value | humanizeDuration }} ago."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
-          summary: "Part of the etcd monitoring does not work."
+          summary: "etcd monitoring is degraded."
         expr: |
           time() - max by (cluster, prefix) (last_over_time(etcdops_keyspace_scan_timestamp_seconds[5m]))
           > 1800
@@ -85,9 +85,9 @@ groups:
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "No exporter can check member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}: no endpoint is configured for it, or it fails."
+          description: "No exporter can check member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}. Its endpoint is either not configured or failing."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
-          summary: "Part of the etcd monitoring does not work."
+          summary: "etcd monitoring is degraded."
         expr: |
           max by (cluster, member) (
             etcdops_member_info{learner="false"} unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
@@ -101,9 +101,9 @@ groups:
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "The quota of member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is unknown, so EtcdQuotaLow cannot fire. Configure metrics_urls, or keep the metric etcd_server_quota_backend_bytes."
+          description: "The quota of member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is unknown, so EtcdQuotaLow cannot fire. Configure metrics_urls, or make sure that the etcd_server_quota_backend_bytes metric is not dropped."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
-          summary: "Part of the etcd monitoring does not work."
+          summary: "etcd monitoring is degraded."
         expr: |
           cluster_member:etcdops_db_size_bytes:max unless cluster_member:etcdops_quota:used unless cluster_member:etcd_quota:disabled
         for: "15m"
@@ -112,9 +112,9 @@ groups:
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "The clock of the exporter is at least {{ $value | humanizeDuration }} off from all members of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}. Ages of backups and certificates are wrong."
+          description: "The exporter clock differs from all members of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} by at least {{ $value | humanizeDuration }}. Backup ages and certificate expiry times may be wrong."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
-          summary: "Part of the etcd monitoring does not work."
+          summary: "etcd monitoring is degraded."
         expr: |
           min by (cluster) (
             instance_url:etcdops_clock_skew_seconds:min > 0 or -instance_url:etcdops_clock_skew_seconds:max
@@ -125,9 +125,9 @@ groups:
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "{{ if gt $value 1.0 }}{{ $value }} exporters{{ else }}An exporter{{ end }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} rejected a new configuration and kept the old one."
+          description: "{{ if gt $value 1.0 }}{{ $value }} exporters{{ else }}An exporter{{ end }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} rejected a new configuration and kept the previous one."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
-          summary: "Part of the etcd monitoring does not work."
+          summary: "etcd monitoring is degraded."
         expr: |
           count by (cluster) (last_over_time(etcdops_exporter_config_last_reload_successful[5m]) == 0)
         for: "15m"
@@ -136,9 +136,9 @@ groups:
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "The configuration of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is invalid, or its credentials are missing. See the log of the {{ if eq $value 1.0 }}exporter{{ else if eq $value 2.0 }}remediator{{ else }}exporter and of the remediator{{ end }}."
+          description: "The configuration of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is invalid, or its credentials are missing. Check the {{ if eq $value 1.0 }}exporter{{ else if eq $value 2.0 }}remediator{{ else }}exporter and remediator{{ end }} logs."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
-          summary: "Part of the etcd monitoring does not work."
+          summary: "etcd monitoring is degraded."
         expr: |
           sum by (cluster) (
             group by (cluster) (
@@ -158,7 +158,7 @@ groups:
         annotations:
           description: "The exporter is too busy to check cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} in most scrapes. Give it more CPU, or add shards."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
-          summary: "Part of the etcd monitoring does not work."
+          summary: "etcd monitoring is degraded."
         expr: |
           max by (cluster) (avg_over_time(etcdops_exporter_collector_success{collector="etcd"}[10m])) < 0.5
           unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
@@ -168,9 +168,9 @@ groups:
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "Prometheus scrapes only {{ $value }} of the {{ $labels.shards }} shards of the exporter{{ with $labels.cluster }} in cluster {{ . }}{{ end }}. The clusters of the others are not monitored."
+          description: "Prometheus is scraping only {{ $value }} of {{ $labels.shards }} exporter shards{{ with $labels.cluster }} in cluster {{ . }}{{ end }}. Clusters on the missing shards are not being monitored."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
-          summary: "Part of the etcd monitoring does not work."
+          summary: "etcd monitoring is degraded."
         expr: |
           shards:etcdops_running:incomplete
         for: "15m"
@@ -179,9 +179,9 @@ groups:
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "Prometheus no longer has any metrics of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}."
+          description: "Prometheus no longer has any metrics for cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
-          summary: "Part of the etcd monitoring does not work."
+          summary: "etcd monitoring is degraded."
         expr: |
           cluster:etcdops_lost:info
         for: "15m"
@@ -190,9 +190,9 @@ groups:
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "Prometheus does not scrape etcd's own metrics of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}, so the alerts on failed requests, peers, slow disks, memory, file descriptors and watchers cannot fire."
+          description: "Prometheus is not scraping etcd's own metrics for cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}, so the alerts on failed requests, peers, slow disks, memory, file descriptors and watchers cannot fire."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
-          summary: "Part of the etcd monitoring does not work."
+          summary: "etcd monitoring is degraded."
         expr: |
           cluster:etcdops_endpoints:count
           unless on (cluster) (

@@ -4,7 +4,7 @@ groups:
     rules:
       - alert: "EtcdMemberDown"
         annotations:
-          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is down, has no leader, or fails repeatedly."
+          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is down, has no leader, or is failing repeatedly."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberDown.md"
           summary: "An etcd member is down, unhealthy or restarting repeatedly."
         expr: |
@@ -22,9 +22,9 @@ groups:
           severity: "warning"
       - alert: "EtcdMemberNotJoined"
         annotations:
-          description: "Member {{ or $labels.member_id $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if $value }}is still a learner{{ else }}was added and has never started{{ end }}."
+          description: "Member {{ or $labels.member_id $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if $value }}is still a learner{{ else }}was added but has never started{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberNotJoined.md"
-          summary: "A new etcd member has not joined."
+          summary: "A new etcd member has not joined the cluster."
         expr: |
           max by (cluster, member_id) (
             etcdops_member_started unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
@@ -44,9 +44,9 @@ groups:
           severity: "warning"
       - alert: "EtcdPeerUnreachable"
         annotations:
-          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if $value }}needs up to {{ $value | humanizeDuration }} for a round trip to{{ else }}cannot reach the running{{ end }} member {{ $labels.peer }}."
+          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if $value }}has a 99th percentile round-trip time of {{ $value | humanizeDuration }} to member {{ $labels.peer }}{{ else }}cannot reach member {{ $labels.peer }}, although both are running{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdPeerUnreachable.md"
-          summary: "Two etcd members cannot reach each other, or only slowly."
+          summary: "The connection between two etcd members is down or slow."
         expr: |
           (
             0 * (avg_over_time(cluster_member_peer:etcd_peer_connected:min[3m]) <= 0.5)
@@ -60,9 +60,9 @@ groups:
           severity: "warning"
       - alert: "EtcdLeaderChanges"
         annotations:
-          description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} had {{ $value }} elections within 15 minutes. Writes stop during each."
+          description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} had {{ $value }} elections in the last 15 minutes. Writes stall during each election."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdLeaderChanges.md"
-          summary: "The etcd leader changes too often."
+          summary: "The etcd leader is changing too often."
         expr: |
           cluster:etcdops_elections:increase15m >= 4
           unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
@@ -76,9 +76,9 @@ groups:
           severity: "warning"
       - alert: "EtcdClockSkew"
         annotations:
-          description: "The clock of member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is at least {{ $value | humanizeDuration }} off from the other members."
+          description: "The clock of member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} differs from the other members by at least {{ $value | humanizeDuration }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdClockSkew.md"
-          summary: "The clock of an etcd member is wrong."
+          summary: "The clock of an etcd member is out of sync."
         expr: |
           cluster_member:etcdops_clock_difference:seconds > 1
         for: "10m"
@@ -89,7 +89,7 @@ groups:
         annotations:
           description: "The {{ $labels.role }} certificate {{ $labels.subject }} {{ with $labels.url }}at {{ . }} {{ end }}of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdCertificateExpiring.md"
-          summary: "An etcd certificate expires soon."
+          summary: "An etcd certificate is about to expire."
         expr: |
           cluster_certificate:etcdops_seconds_left:min < 7 * 86400
           unless cluster_certificate:etcdops_lifetime_left:ratio > 0.1
@@ -100,7 +100,7 @@ groups:
         annotations:
           description: "The {{ $labels.role }} certificate {{ $labels.subject }} {{ with $labels.url }}at {{ . }} {{ end }}of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdCertificateExpiring.md"
-          summary: "An etcd certificate expires soon."
+          summary: "An etcd certificate is about to expire."
         expr: |
           (
             cluster_certificate:etcdops_seconds_left:min < 30 * 86400

@@ -10,9 +10,9 @@ groups:
         record: "cluster:etcd_errors:burning_fast"
       - alert: "EtcdErrorBudgetBurn"
         annotations:
-          description: "{{ $value | humanizePercentage }} of the requests to cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} fail. The objective is that {{ 0.999 | humanizePercentage }} succeed."
+          description: "{{ $value | humanizePercentage }} of requests to cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} are failing. The availability objective is {{ 0.999 | humanizePercentage }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdErrorBudgetBurn.md"
-          summary: "Too many etcd requests fail."
+          summary: "Too many etcd requests are failing."
         expr: |
           cluster:etcd_errors:burning_fast unless cluster:etcdops_outage:info
           or on (cluster)
@@ -33,9 +33,9 @@ groups:
         record: "cluster:etcd_errors:burning"
       - alert: "EtcdErrorBudgetBurn"
         annotations:
-          description: "{{ if $value }}{{ $value | humanizePercentage }} of the requests to cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} fail, in total or of one method on one member. The objective is that {{ 0.999 | humanizePercentage }} succeed{{ else }}More than 5 raft proposals per second fail on a member of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}{{ end }}."
+          description: "{{ if $value }}{{ $value | humanizePercentage }} of requests to cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} are failing, either overall or for one method on one member. The availability objective is {{ 0.999 | humanizePercentage }}{{ else }}More than 5 raft proposals per second are failing on a member of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdErrorBudgetBurn.md"
-          summary: "Too many etcd requests fail."
+          summary: "Too many etcd requests are failing."
         expr: |
           cluster:etcd_errors:burning unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
           or on (cluster)
@@ -61,9 +61,9 @@ groups:
         record: "cluster_member:etcdops_request_seconds:slow"
       - alert: "EtcdRequestsSlow"
         annotations:
-          description: "Requests to {{ with $labels.member }}member {{ . }} of {{ end }}cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if $value }}take {{ $value | humanizeDuration }}{{ else }}are often slow: etcd counts many slow applies or read indexes{{ end }}."
+          description: "Requests to {{ with $labels.member }}member {{ . }} of {{ end }}cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if $value }}are taking {{ $value | humanizeDuration }}{{ else }}are often slow. etcd is reporting many slow applies or slow read indexes{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRequestsSlow.md"
-          summary: "Requests to etcd take too long."
+          summary: "etcd requests are slow."
         expr: |
           cluster_member:etcdops_request_seconds:slow
           or on (cluster)
@@ -76,7 +76,7 @@ groups:
           severity: "warning"
       - alert: "EtcdDiskSlow"
         annotations:
-          description: "On member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}, 1% of the disk writes take {{ $value | humanizeDuration }} or longer. Every request waits for them."
+          description: "The 99th percentile disk write latency on member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is {{ $value | humanizeDuration }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdDiskSlow.md"
           summary: "The disk of an etcd member is slow."
         expr: |
@@ -91,7 +91,7 @@ groups:
           severity: "warning"
       - alert: "EtcdMemoryHigh"
         annotations:
-          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} uses {{ $value | humanizePercentage }} of its memory limit."
+          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is using {{ $value | humanizePercentage }} of its memory limit."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemoryHigh.md"
           summary: "An etcd member is close to its memory limit."
         expr: |
@@ -102,9 +102,9 @@ groups:
           severity: "warning"
       - alert: "EtcdFileDescriptorsLow"
         annotations:
-          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} uses {{ $value | humanizePercentage }} of the file descriptors that it allows for clients."
+          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is using {{ $value | humanizePercentage }} of the file descriptors available to clients. At the limit, it stops accepting connections."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdFileDescriptorsLow.md"
-          summary: "An etcd member is about to refuse new connections."
+          summary: "An etcd member is running out of file descriptors."
         expr: |
           cluster_member:etcd_file_descriptors:used > 0.8
         for: "5m"
@@ -113,9 +113,9 @@ groups:
           severity: "warning"
       - alert: "EtcdWatchersHigh"
         annotations:
-          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has {{ $value | humanize }} watchers{{ if le $value 1000000e0 }}, and their number keeps growing{{ end }}."
+          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has {{ $value | humanize }} watchers{{ if le $value 1000000e0 }}, and the number is still growing{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdWatchersHigh.md"
-          summary: "An etcd member has too many watchers, or slow ones."
+          summary: "An etcd member has too many watchers."
         expr: |
           cluster_member:etcd_watchers:max > 10000
           and cluster_member:etcd_watchers:max > 1.5 * cluster_member:etcd_watchers:min1d
@@ -132,9 +132,9 @@ groups:
           severity: "warning"
       - alert: "EtcdWatchersHigh"
         annotations:
-          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has {{ $value | humanize }} watchers that do not keep up with the changes."
+          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has {{ $value | humanize }} watchers that are not keeping up with changes."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdWatchersHigh.md"
-          summary: "An etcd member has too many watchers, or slow ones."
+          summary: "An etcd member has too many slow watchers."
         expr: |
           quantile_over_time(0.5, cluster_member:etcd_slow_watchers:max[5m]) > 100
           or

@@ -4,9 +4,9 @@ groups:
     rules:
       - alert: "EtcdAlarmNoSpace"
         annotations:
-          description: "{{ with $labels.member }}Member {{ . }}{{ else }}A member{{ end }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has reached its quota. Delete or compact, defragment, then disarm the alarm."
+          description: "{{ with $labels.member }}Member {{ . }}{{ else }}A member{{ end }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has reached its quota. Compact, delete keys if necessary, defragment, and then disarm the NOSPACE alarm."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdAlarmNoSpace.md"
-          summary: "The etcd database is full: all writes fail."
+          summary: "The etcd database is full and all writes are failing."
         expr: |
           max by (cluster, member) (
             etcdops_alarm_active{alarm="NOSPACE"} unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
@@ -31,9 +31,9 @@ groups:
         record: "cluster_member:etcdops_quota:full_soon"
       - alert: "EtcdQuotaLow"
         annotations:
-          description: "The database of {{ with $labels.member }}member {{ . }} of {{ end }}cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} uses {{ $value | humanizePercentage }} of its {{ if not $labels.member }}assumed {{ end }}quota: more than {{ 0.9 | humanizePercentage }}, or full within 4 hours at this rate."
+          description: "The database of {{ with $labels.member }}member {{ . }} of {{ end }}cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is using {{ $value | humanizePercentage }} of its {{ if not $labels.member }}assumed {{ end }}quota. It is above {{ 0.9 | humanizePercentage }} or is expected to fill up within 4 hours."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md"
-          summary: "The etcd database is close to its quota."
+          summary: "The etcd database is filling up."
         expr: |
           (
             cluster_member:etcdops_quota:used > 0.9
@@ -47,9 +47,9 @@ groups:
           severity: "critical"
       - alert: "EtcdQuotaLow"
         annotations:
-          description: "The database of {{ with $labels.member }}member {{ . }} of {{ end }}cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} uses {{ $value | humanizePercentage }} of its {{ if not $labels.member }}assumed {{ end }}quota: more than {{ 0.75 | humanizePercentage }}, or full within 24 hours at this rate."
+          description: "The database of {{ with $labels.member }}member {{ . }} of {{ end }}cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is using {{ $value | humanizePercentage }} of its {{ if not $labels.member }}assumed {{ end }}quota. It is above {{ 0.75 | humanizePercentage }} or is expected to fill up within 24 hours."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md"
-          summary: "The etcd database is close to its quota."
+          summary: "The etcd database is filling up."
         expr: |
           cluster_member:etcdops_quota:used > 0.75
           or
@@ -62,9 +62,9 @@ groups:
           severity: "warning"
       - alert: "EtcdFragmented"
         annotations:
-          description: "A defragmentation of member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} would free {{ $value | humanizePercentage }} of its database file."
+          description: "Defragmenting member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} would free {{ $value | humanizePercentage }} of its database file."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdFragmented.md"
-          summary: "A defragmentation would free much of the etcd database."
+          summary: "The etcd database is fragmented."
         expr: |
           1 - cluster_member:etcdops_db_in_use_bytes:max / cluster_member:etcdops_db_size_bytes:max > 0.5
           and
@@ -78,9 +78,9 @@ groups:
           severity: "warning"
       - alert: "EtcdCompactionStalled"
         annotations:
-          description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} added {{ $value | humanize }} revisions within 90m without a compaction. The database grows until it is full."
+          description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} added {{ $value | humanize }} revisions in the last 90m without a compaction. The database will keep growing until it is full."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdCompactionStalled.md"
-          summary: "The etcd history is not compacted."
+          summary: "The etcd history is not being compacted."
         expr: |
           cluster:etcdops_revision:max - cluster:etcdops_revision:max offset 90m > 1000
           and
@@ -118,9 +118,9 @@ groups:
         record: "cluster_source_group:etcdops_keys:flood"
       - alert: "EtcdKeysFlood"
         annotations:
-          description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} holds {{ $value | humanize }} keys of the group {{ $labels.group }}{{ with printf `topk(1, etcdops_keyspace_writes_per_second{cluster=%q, resource=~%q, })` $labels.cluster (print `\\Q` $labels.group `\\E(/.+)?`) | query }}, mostly written by {{ . | first | label \"writer\" }}{{ end }}: far more than expected."
+          description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has {{ $value | humanize }} keys in the {{ $labels.group }} group, far more than expected{{ with printf `topk(1, etcdops_keyspace_writes_per_second{cluster=%q, resource=~%q, })` $labels.cluster (print `\\Q` $labels.group `\\E(/.+)?`) | query }}. The most active writer is {{ . | first | label \"writer\" }}{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdKeysFlood.md"
-          summary: "A group of keys floods etcd."
+          summary: "The etcd key count is unusually high."
         expr: |
           max by (cluster, group, source) (
             cluster_source_group:etcdops_keys:flood{source="exporter"}
@@ -140,9 +140,9 @@ groups:
         record: "cluster_member_disk:etcdops_disk_spare_bytes:min"
       - alert: "EtcdDiskLow"
         annotations:
-          description: "Only {{ $value | humanize1024 }}B are free on the disk \"{{ $labels.disk }}\" of member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}."
+          description: "Disk \"{{ $labels.disk }}\" on member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has only {{ $value | humanize1024 }}B free."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdDiskLow.md"
-          summary: "A disk of an etcd member is nearly full."
+          summary: "An etcd member is running out of disk space."
         expr: |
           cluster_member_disk:etcdops_disk_free_bytes:min
           and
@@ -158,9 +158,9 @@ groups:
           severity: "warning"
       - alert: "EtcdDiskLow"
         annotations:
-          description: "Only {{ $value }} inodes are free on the disk \"{{ $labels.disk }}\" of member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}."
+          description: "Disk \"{{ $labels.disk }}\" on member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has only {{ $value }} inodes free."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdDiskLow.md"
-          summary: "A disk of an etcd member is nearly full."
+          summary: "An etcd member is running out of inodes."
         expr: |
           cluster_member_disk:etcdops_disk_free_inodes:min < 1000
         for: "10m"

@@ -1,51 +1,54 @@
-// Every knob of the bundle. Set them in a file of your own:
+// All settings of the mixin. Override them in your own file:
 //   (import 'mixin/mixin.libsonnet') { _config+:: { diskFactor: 2 } }
 {
   _config+:: {
     // ---- Labels and selectors ---------------------------------------------------
 
-    // The label that names the cluster. Alerts have it if their source has it.
+    // The label that identifies the cluster. An alert has this label if its source has it.
     clusterLabel: 'cluster',
-    // The label that tells the targets of a job apart.
+    // The label that distinguishes the targets of a job.
     instanceLabel: 'instance',
-    // A regular expression whose first group is the host in that label, without port and brackets.
+    // A regular expression whose first group extracts the host from instanceLabel, without the port
+    // or IPv6 brackets.
     hostPattern: '[[]?(.+?)[]]?(:[0-9]+)?',
-    // Matchers for the series of the exporter (etcdops_*), of the remediator
-    // (etcdops_remediation_*) and of the API server.
+    // Label matchers for the metrics of the exporter (etcdops_*), the remediator
+    // (etcdops_remediation_*) and the Kubernetes API server.
     exporterSelector: '',
     remediatorSelector: '',
     apiserverSelector: '',
-    // Matchers for etcd's own series. Members are recognized by their metrics, in any job; k3s
-    // also serves them on the ports of all Kubernetes components. In a large Prometheus, naming
-    // the jobs makes the rules cheaper.
+    // Label matchers for etcd's own metrics. Members are recognized by their metrics, in any job.
+    // The default excludes Kubernetes components, because k3s also serves etcd's metrics on their
+    // ports. In a large Prometheus, listing the etcd jobs makes the rules cheaper.
     etcdSelector: 'job!~"(.*/)?(kubelet|kubernetes-nodes|kube-(controller-manager|proxy|scheduler))"',
-    // Regular expressions for the jobs in which a target that has never answered counts as an etcd
-    // member (except for toolJobs), or as an exporter.
+    // Regular expressions for job names, used to classify targets that have never responded. Such a
+    // target counts as an etcd member if its job matches etcdJobs but not toolJobs, and as an
+    // exporter if its job matches exporterJobs.
     etcdJobs: '(.*[^a-z])?etcd([^a-z].*)?',
     toolJobs: 'etcd_cluster|.*blackbox.*|.*etcd.*(backup|defrag|drill|druid|exporter|gateway|health|operator|proxy|remediator|snapshot).*',
     exporterJobs: 'etcd_cluster|(.*[-/])?etcd[-_]exporter',
 
-    // These follow from the labels above: what identifies a scrape job, a target, an etcd cluster
-    // and a member, and how descriptions name the cluster.
+    // Derived from the labels above: the labels that identify a scrape job, a target, an etcd
+    // cluster and a member, and the template for the cluster name in descriptions.
     jobLabels: std.join(', ', std.set([self.clusterLabel, 'job', 'namespace'])),
     targetLabels: '%(jobLabels)s, %(instanceLabel)s' % self,
     clusterLabels: '%(clusterLabel)s, etcd_job' % self,
     memberLabels: '%(clusterLabels)s, member' % self,
     clusterName: '{{ or $labels.%(clusterLabel)s $externalLabels.%(clusterLabel)s "(unnamed)" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}' % self,
 
-    // Adds the label `namespace` to every alert: an AlertmanagerConfig object receives only
-    // alerts of its own namespace. deploy/prometheus-operator has operator.namespace.
+    // If set, every alert gets this value as its `namespace` label. An AlertmanagerConfig object
+    // only receives alerts from its own namespace. The files in deploy/prometheus-operator use
+    // operator.namespace instead.
     namespace: '',
-    // More labels for every alert.
+    // Additional labels for every alert.
     alertLabels: {},
-    // Names of the exporter's `labels` of a cluster that its alerts get too, such as ['team'].
+    // Cluster labels (`labels` in the exporter configuration) to copy to alerts, such as ['team'].
     routingLabels: [],
-    // The URL of a runbook; %s is the name of the alert.
+    // The runbook URL. %s is replaced with the alert name.
     runbookURLPattern: 'https://github.com/etcdops/etcdops/blob/main/docs/runbooks/%s.md',
 
     // ---- Groups -----------------------------------------------------------------
 
-    // Set a group of alerts to false to leave it out.
+    // Set a group to false to disable its alerts.
     groups: {
       cluster: true,
       membership: true,
@@ -53,193 +56,210 @@
       backups: true,
       exporter: true,
       performance: true,
-      remediation: true,  // needs etcd_remediator
+      remediation: true,  // requires etcd_remediator
     },
-    // How often the rules run that read many hours or days. It must be less than Prometheus's
-    // lookback of 5 minutes.
+    // The evaluation interval of the rules that query hours or days of data. It must be shorter
+    // than Prometheus's lookback delta of 5 minutes.
     historyInterval: '4m',
 
     // ---- Members ----------------------------------------------------------------
 
-    // EtcdMemberDown: outages within an hour that count as flapping.
+    // EtcdMemberDown: the number of outages per hour that counts as flapping.
     memberOutages: 3,
-    // EtcdPeerUnreachable: 99th percentile of the round trip time, in seconds.
+    // EtcdPeerUnreachable: the 99th percentile of the peer round-trip time, in seconds.
     roundTripSlow: 0.15,
-    // EtcdLeaderChanges: elections within 15 minutes, including failed ones. Without the exporter:
-    // new leaders that one member has seen, beyond those that restarts explain.
+    // EtcdLeaderChanges: the number of elections in 15 minutes, including failed ones. Without the
+    // exporter, leaderChangesSeen applies to the leader changes that one member has seen, not
+    // counting one for each member restart.
     leaderChanges: 4,
     leaderChangesSeen: 3,
-    // EtcdClockSkew: seconds, beyond the error of the measurement.
+    // EtcdClockSkew: the skew in seconds, after subtracting the measurement error.
     clockSkew: 1,
-    // EtcdCertificateExpiring: days. CA certificates take longer to replace.
+    // EtcdCertificateExpiring: days until expiry. CA certificates take longer to replace.
     certificateCriticalDays: 7,
     certificateWarningDays: 30,
     caWarningDays: 180,
-    // No alert while more than this share of the lifetime is left. cert-manager renews at a third.
+    // The alert does not fire while more than this fraction of the lifetime is left. By default,
+    // cert-manager renews a certificate when a third is left.
     certificateCriticalShare: 0.1,
     certificateWarningShare: 0.2,
 
     // ---- Space ------------------------------------------------------------------
 
-    // EtcdQuotaLow: the used share of the quota, and the time until it is reached if the data grows
-    // as in the last hour (critical) or six hours (warning).
+    // EtcdQuotaLow: the fraction of the quota that is used, and the hours until the quota is
+    // reached. The forecast is based on the last hour (critical) or the last six hours (warning).
     quotaCriticalUsed: 0.9,
     quotaCriticalHours: 4,
     quotaWarningUsed: 0.75,
     quotaWarningHours: 24,
-    // No prediction below this share: a new cluster grows fast at first.
+    // Forecasts are ignored below this fraction of the quota, because a new cluster grows quickly.
     quotaPredictFrom: 0.3,
-    // Also critical: the file reaches the quota within this time if it grows as in the last ten
-    // minutes. The alert fires ten minutes later, which leaves the policy `prevent` time to act.
-    // No prediction while the data in use is below the share quotaSurgeFrom.
+    // EtcdQuotaLow is also critical if the growth of the last ten minutes would fill the quota
+    // within quotaSurgeMinutes. It fires ten minutes later, which leaves the `prevent` policy time
+    // to act. This forecast is ignored while the data in use is below quotaSurgeFrom of the quota.
     quotaSurgeMinutes: 50,
     quotaSurgeFrom: 0.35,
-    // EtcdFragmented: a defragmentation would free this share of the database file, and either it
-    // would free this share of the quota, or this much data is in use.
+    // EtcdFragmented: more than fragmentedFile of the database file is unused. In addition, either
+    // the unused space exceeds fragmentedQuota of the quota, or more than fragmentedInUseBytes are
+    // in use.
     fragmentedFile: 0.5,
     fragmentedQuota: 0.2,
     fragmentedInUseBytes: 100 * 1024 * 1024,
-    // EtcdCompactionStalled: no compaction within this time, and at least this number of new
-    // revisions. Automatic compaction with a retention of one hour or more runs every hour.
+    // EtcdCompactionStalled: more than compactionRevisions were written within compactionWithin,
+    // and nothing was compacted. With a retention of an hour or more, automatic compaction runs
+    // hourly.
     compactionWithin: '90m',
     compactionRevisions: 1000,
-    // EtcdKeysFlood: a group has floodFactor times its average of the last day, and at least
-    // floodKeysLeast keys (down to a tenth of that with a quota below 2 GiB).
+    // EtcdKeysFlood: a group has more than floodFactor times its average key count of the last day,
+    // and more than floodKeysLeast keys. That minimum scales down to a tenth for quotas below 2
+    // GiB.
     floodFactor: 3,
     floodKeysLeast: 20000,
-    // Or it has more than floodKeysPerPod keys for each pod, and more than floodKeys if it is the
-    // events or has floodGrowth times its average, or else more than floodKeysSteady. The last
-    // does not apply to an etcd without pods that uses less than floodQuotaShare of its quota.
+    // The alert also fires for a group that has more than floodKeysPerPod keys per pod and exceeds
+    // a fixed limit. The limit is floodKeys for events and for groups above floodGrowth times their
+    // average, and floodKeysSteady for all others. floodKeysSteady does not apply to an etcd that
+    // has no pods and uses less than floodQuotaShare of its quota.
     floodQuotaShare: 0.2,
     floodKeysPerPod: 5,
     floodKeys: 100000,
     floodGrowth: 1.2,
     floodKeysSteady: 5 * self.floodKeys,
-    // EtcdDiskLow: less is free than diskFactor times the data in use plus a reserve, which is a
-    // share of the volume within two bounds. The lower one is the size of a WAL file.
+    // EtcdDiskLow: the free space is less than diskFactor times the data in use, plus a reserve.
+    // The reserve is a fraction of the volume, within a minimum (the size of a WAL file) and a
+    // maximum.
     diskFactor: 1.2,
     diskReserveShare: 0.1,
     diskReserveMinBytes: 64e6,
     diskReserveMaxBytes: 1e9,
-    // Or fewer files than this can still be created.
+    // The alert also fires if fewer inodes than this are free.
     diskInodesLeast: 1000,
-    // A regular expression for etcd's own file systems in node_exporter's metrics. Without one,
-    // the file system of /var/lib counts.
+    // A regular expression for the mount points of dedicated etcd file systems in node_exporter's
+    // metrics. If none matches, the file system that contains /var/lib is used.
     etcdMountpoints: '.*etcd.*|/var/lib/rancher(/(k3s|rke2)(/server(/db)?)?)?',
 
     // ---- Backups ----------------------------------------------------------------
 
-    // EtcdBackupStale: age of the newest valid backup, and of the last restore drill, in their intervals.
+    // EtcdBackupStale: the maximum age of the newest valid backup and of the last restore drill, as
+    // a multiple of their configured intervals.
     backupIntervals: 2,
-    // Clusters that `etcdctl make-mirror` copies, such as
+    // Clusters that are copied with `etcdctl make-mirror`, for example:
     //   { source: 'prod', mirror: 'standby', sourcePrefix: '/registry/' }
-    // EtcdBackupStale fires if the numbers of keys differ by more than this share.
+    // EtcdBackupStale fires if their key counts differ by more than the fraction mirrorDifference.
     mirrors: [],
     mirrorDifference: 0.01,
 
     // ---- etcd's own metrics -----------------------------------------------------
 
-    // EtcdErrorBudgetBurn: share of unary requests that must succeed, and the number of
-    // failed requests in each window below which nothing fires.
+    // EtcdErrorBudgetBurn: the fraction of unary requests that must succeed, and the minimum number
+    // of failed requests in a window for the alert to fire.
     errorBudgetTarget: 0.999,
     errorBudgetLeast: 20,
-    // Also a warning: this share of one method fails on one member, and more than
-    // methodFailuresLeast requests in five minutes; or this share of the API server's requests; or
-    // this many raft proposals per second.
+    // The warning also fires in three other cases:
+    //   - More than methodFailures of the requests for one method fail on one member, and more
+    //     than methodFailuresLeast fail in five minutes.
+    //   - More than methodFailures of the API server's requests fail.
+    //   - More than proposalsFailed raft proposals fail per second.
     methodFailures: 0.01,
     methodFailuresLeast: 2,
     proposalsFailed: 5,
-    // Also critical: this share of the API server's requests fails.
+    // The alert is also critical if more than this fraction of the API server's requests fail.
     apiserverFailuresCritical: 0.25,
-    // The requests that count. Streams end with a code whenever a client disconnects, and
-    // administrators see their own errors. The shipped scrape configurations drop the others.
+    // The requests that count toward the error budget. Streams are excluded because they end with
+    // an error code whenever a client disconnects, and administrative requests because the caller
+    // sees the error. The shipped scrape configurations drop the series that no rule or panel uses.
     requestSelector: 'grpc_type="unary", grpc_method!~"Auth[A-Z].*|User.*|Role.*|Member.*|Hash.*|Alarm|Defragment|Downgrade|MoveLeader"',
-    // Errors of etcd, not of the client. Unknown covers errors without a code, ResourceExhausted a
-    // full database and too many requests; FailedPrecondition, NotFound and others are answers.
+    // The gRPC codes that indicate a server error. Unknown covers errors without a code, and
+    // ResourceExhausted covers a full database and too many requests. Codes such as
+    // FailedPrecondition and NotFound are normal responses.
     failureCodes: 'Unknown|Unavailable|Internal|DataLoss|ResourceExhausted|DeadlineExceeded',
-    // EtcdRequestsSlow, in seconds: the 99th percentile as etcd measures it, and a typical request
-    // of the exporter or the API server, which includes the network.
+    // EtcdRequestsSlow, in seconds. requestSlow applies to the 99th percentile as measured by etcd.
+    // typicalRequestSlow applies to the exporter's median and the API server's mean, which include
+    // the network.
     requestSlow: 0.15,
     typicalRequestSlow: 0.25,
-    // The 99th percentile of logins with a password.
+    // The 99th percentile of password authentication requests.
     loginSlow: 0.5,
-    // The mean time of the API server's lists.
+    // The mean duration of the API server's list requests.
     listSlow: 5,
-    // Or etcd counts this share of a member's requests as slow, and at least this many in five minutes.
+    // The alert also fires if etcd counts more than slowRequestsShare of a member's requests as
+    // slow, and there are more than slowRequestsLeast of them in five minutes.
     slowRequestsShare: 0.05,
     slowRequestsLeast: 20,
-    // EtcdDiskSlow: 99th percentiles in seconds.
+    // EtcdDiskSlow: the 99th percentiles of WAL fsyncs and backend commits, in seconds.
     fsyncSlow: 0.5,
     commitSlow: 0.25,
-    // Or the median. etcd's own metrics show no other sign of writes that are all somewhat slow.
+    // The median WAL fsync. No other etcd metric reveals a disk on which all writes are moderately
+    // slow.
     typicalFsyncSlow: 0.13,
-    // EtcdMemoryHigh: resident memory as a share of the lowest known limit: GOMEMLIMIT, that of a
-    // container whose name matches etcdContainers, or the node's memory. memoryLimitBytes applies
-    // where none is known, unless it is 0.
+    // EtcdMemoryHigh: resident memory as a fraction of the lowest known limit. The limits are
+    // GOMEMLIMIT, the limit of a container whose name matches etcdContainers, and the node's
+    // memory. If none is known, memoryLimitBytes is used, unless it is 0.
     memoryShare: 0.8,
     etcdContainers: 'etcd|etcd-container',
     memoryLimitBytes: 0,
-    // EtcdFileDescriptorsLow: used share of the descriptors that etcd allows for clients.
+    // EtcdFileDescriptorsLow: the used fraction of the file descriptors available to clients.
     fileDescriptorShare: 0.8,
-    // EtcdWatchersHigh: a member has at least watchersLeast watchers, watchersFactor times as many
-    // as at the lowest point of the last day, and the number is still growing.
+    // EtcdWatchersHigh: a member has more than watchersLeast watchers and more than watchersFactor
+    // times its minimum of the last day, and the number is still growing.
     watchersLeast: 10000,
     watchersFactor: 1.5,
-    // Or it has this many, growing or not.
+    // Above this number of watchers, the alert fires even without growth.
     watchersMost: 1000000,
-    // Or it has this many slow watchers; or this share is slow, and at least slowWatchersLeast.
+    // It also fires for more than slowWatchers slow watchers, or for more than slowWatchersLeast if
+    // they exceed slowWatchersShare of all watchers.
     slowWatchers: 100,
     slowWatchersShare: 0.1,
     slowWatchersLeast: 10,
 
     // ---- Monitoring -------------------------------------------------------------
 
-    // EtcdExporterDown, EtcdMonitoringDegraded: how long a cluster without metrics is remembered,
-    // unless it was removed from a running exporter.
+    // EtcdExporterDown and EtcdMonitoringDegraded: how long to remember a cluster whose metrics
+    // have disappeared. A cluster that is removed from a running exporter is forgotten within
+    // minutes.
     forgetAfter: '3d',
-    // EtcdMonitoringDegraded: age of the last complete count of keys.
+    // EtcdMonitoringDegraded: the maximum age of the last complete key count.
     scanAgeSeconds: 1800,
 
     // ---- Remediation ------------------------------------------------------------
 
-    // EtcdRemediationBlocked: for how long a refusal is tolerated, except under NOSPACE. After a
-    // restart or an election, the guard `stable` refuses for ten minutes.
+    // EtcdRemediationBlocked: how long a refusal is tolerated, except under NOSPACE. The `stable`
+    // guard normally refuses for ten minutes after a restart or an election.
     blockedFor: '15m',
-    // EtcdRemediationFailed: recoveries from NOSPACE within an hour that are too many.
+    // EtcdRemediationFailed: the number of NOSPACE recoveries per hour at which the alert fires.
     repeatedRecoveries: 3,
-    // repeat_interval of Alertmanager's route to the remediator.
+    // The repeat_interval of the Alertmanager route to the remediator.
     triggerRepeatSeconds: 600,
 
     // ---- API server -------------------------------------------------------------
 
-    // The quota of a managed cluster's etcd, which no metric has: 8 GiB on EKS and AKS, 6 GiB
-    // on GKE.
+    // The assumed etcd quota of a managed cluster, because no metric reports it. The limit is 8 GiB
+    // on EKS and AKS, and 6 GiB on GKE.
     apiserverQuotaBytes: 8 * 1024 * 1024 * 1024,
-    // A cluster with targets in the job kube-etcd is not managed. If they do not answer, etcd's
-    // default quota is assumed, until the database has clearly outgrown it.
+    // A cluster with targets in the kube-etcd job is self-managed. If those targets are down,
+    // etcd's default quota is assumed, unless the database already exceeds it by 10%.
     selfManagedQuotaBytes: 2 * 1024 * 1024 * 1024,
 
     // ---- Rendering --------------------------------------------------------------
 
     operator: {
-      // Namespace of the PrometheusRule objects and dashboards, and the label `namespace` of
-      // their alerts.
+      // The namespace of the PrometheusRule objects and dashboard ConfigMaps, and the value of the
+      // `namespace` label on their alerts.
       namespace: 'etcdops',
-      // Labels by which kube-prometheus and kube-prometheus-stack select rules.
+      // The labels that kube-prometheus and kube-prometheus-stack use to select rules.
       ruleLabels: { release: 'kube-prometheus-stack', prometheus: 'k8s', role: 'alert-rules' },
-      // Label by which Grafana's sidecar finds dashboards, and annotations for it.
+      // The labels and annotations that Grafana's sidecar uses to find dashboards.
       dashboardLabels: { grafana_dashboard: '1' },
       dashboardAnnotations: {},
     },
     dashboards: {
       tags: ['etcd', 'etcdops'],
       refresh: '30s',
-      // The longest scrape interval of the sources: rates cover at least four of them.
+      // The longest scrape interval of any source. Rate queries cover at least four intervals.
       scrapeInterval: '30s',
       from: 'now-3h',
       timezone: 'browser',
-      // Color mode of graphs. 'palette-colorblind' needs Grafana 13: older versions draw no
-      // graph with it, or all series in one color.
+      // The color mode of graphs. 'palette-colorblind' requires Grafana 13. Older versions either
+      // draw no graph with it or draw all series in one color.
       palette: 'palette-classic',
       documentsURL: 'https://github.com/etcdops/etcdops/blob/main/docs/',
     },

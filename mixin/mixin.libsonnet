@@ -1,5 +1,5 @@
-// The bundle in the usual form of a mixin: prometheusAlerts (with their recording rules) and
-// grafanaDashboards, from _config.
+// The mixin's entry point. It provides prometheusAlerts (including the recording rules) and
+// grafanaDashboards, both configured by _config.
 (import 'config.libsonnet') +
 (import 'alerts/alerts.libsonnet') +
 (import 'dashboards/dashboards.libsonnet')

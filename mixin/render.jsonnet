@@ -1,4 +1,4 @@
-// Everything that is rendered from the mixin, by file; jsonnet -S -m . writes it.
+// All files that are rendered from the mixin, keyed by path. Write them with `jsonnet -S -m .`.
 function(config={})
   local mixin = (import 'mixin.libsonnet') + { _config+:: config };
   local operator = mixin._config.operator;
@@ -8,7 +8,7 @@ function(config={})
   local operatorGroups = (mixin { _config+:: { namespace: operator.namespace } }).prometheusAlerts.groups;
   local chart = (import 'lib/chart.libsonnet')(mixin);
   local dashboards = std.objectFields(mixin.grafanaDashboards);
-  // Separate, because without a remediator these alerts fire forever.
+  // Rendered separately, because these alerts fire forever without a remediator.
   local remediation = 'etcdops-remediation';
   local kustomization(resources) = note + yaml({
     apiVersion: 'kustomize.config.k8s.io/v1beta1',

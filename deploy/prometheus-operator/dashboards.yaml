@@ -34,7 +34,7 @@ data:
           }
         ]
       },
-      "description": "What is wrong with one etcd cluster, and everything that its alerts are based on.",
+      "description": "Health of one etcd cluster, and the metrics behind its alerts.",
       "editable": true,
       "graphTooltip": 1,
       "links": [
@@ -87,7 +87,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "down: no member is healthy. critical: an alarm or a critical alert. degraded: a member is unhealthy. unknown: the health of a member is not known. pending: an alert waits for its delay. no alerts: only the API server is visible.",
+          "description": "down: no member is healthy. critical: an alarm is active or a critical alert is firing. degraded: a member is unhealthy. unknown: the health of a member is not known. warning: a warning is firing. pending: an alert is about to fire. no alerts: only API server metrics are available.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -198,7 +198,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Voting members that are known to be healthy. EtcdQuorumLost.",
+          "description": "Number of voting members that are known to be healthy. Alert: EtcdQuorumLost.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -273,7 +273,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "EtcdAlarmNoSpace, EtcdDataInconsistent. Without the exporter, an alarm shows only in a full database or in rejected requests.",
+          "description": "Active etcd alarm. Without the exporter, alarms are inferred from a full database or rejected requests. Alerts: EtcdAlarmNoSpace, EtcdDataInconsistent.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -368,7 +368,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "By the fullest member.",
+          "description": "Size of the largest member database as a percentage of its quota.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -451,7 +451,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "In the last five minutes.",
+          "description": "Percentage of requests that failed in the last five minutes.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -530,7 +530,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Of the newest valid backup, in the store where that is oldest.",
+          "description": "Age of the newest valid backup. With several stores, the highest age is shown.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -613,7 +613,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Firing alerts, then pending ones. The name of an alert leads to its runbook.",
+          "description": "Firing alerts, followed by pending alerts. Click an alert name to open its runbook.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -831,7 +831,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "The least healthy first. Lost peers are running members that this one cannot reach. EtcdMemberDown, EtcdMemberNotJoined.",
+          "description": "Cluster members, least healthy first. Lost peers is the number of running members that the member cannot reach. Alerts: EtcdMemberDown, EtcdMemberNotJoined.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -1256,7 +1256,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "A healthy member answers a linearizable read. Without the exporter: it can be scraped and has a leader.",
+          "description": "A member is healthy if it serves a linearizable read. Without the exporter, it is healthy if it can be scraped and has a leader.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -1343,7 +1343,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "99th percentile. Line: EtcdDiskSlow.",
+          "description": "99th percentile of WAL fsync latency. The dashed line is the EtcdDiskSlow threshold.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -1426,7 +1426,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "99th percentile. Line: EtcdPeerUnreachable.",
+          "description": "99th percentile of the round-trip time between members. The dashed line is the EtcdPeerUnreachable threshold.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -1509,7 +1509,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Lines: EtcdQuotaLow. If only the API server is visible, the quota is assumed.",
+          "description": "Database size as a percentage of the quota. The dashed lines are the EtcdQuotaLow thresholds. If only API server metrics are available, the quota is assumed.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -1597,7 +1597,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Above the lowest count of the hour before. A few large objects can fill the database: the row \"Keys\" has sizes.",
+          "description": "Increase in the key count over its minimum in the preceding hour. A few large objects can also fill the database, so check the sizes in the Keys row.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -1665,7 +1665,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "The eight namespaces with the most.",
+          "description": "The eight namespaces with the most Kubernetes events.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -1742,7 +1742,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Without streams and administration, over five minutes.",
+              "description": "Request rate over five minutes, excluding streams and administrative requests.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -1809,7 +1809,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Errors of etcd, not of the client, over five minutes. EtcdErrorBudgetBurn.",
+              "description": "Rate of server errors over five minutes. Client errors are not included. Alert: EtcdErrorBudgetBurn.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -1890,7 +1890,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "The exporter's linearizable reads, etcd's slowest method (with --metrics=extensive), and the API server's requests. EtcdRequestsSlow.",
+              "description": "Latency of the exporter's linearizable reads, of etcd's slowest method (requires --metrics=extensive), and of the API server's requests to etcd. Alert: EtcdRequestsSlow.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -1983,7 +1983,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Requests that took over 100 ms to apply, and late answers of the leader to reads. EtcdRequestsSlow.",
+              "description": "Rate of requests that took over 100 ms to apply, and of read indexes that the leader returned late. Alert: EtcdRequestsSlow.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -2064,7 +2064,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "One watch stream can carry many watchers.",
+              "description": "Number of open watch and lease keep-alive streams. One watch stream can carry many watchers.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -2145,7 +2145,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Slow watchers are behind the current revision. EtcdWatchersHigh.",
+              "description": "Number of watchers. Slow watchers are behind the current revision. Alert: EtcdWatchersHigh.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -2226,7 +2226,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Received over gRPC.",
+              "description": "Bytes per second received from gRPC clients.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -2293,7 +2293,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Sent over gRPC.",
+              "description": "Bytes per second sent to gRPC clients.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -2374,7 +2374,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Between running members. EtcdPeerUnreachable.",
+              "description": "State of the connections between running members. Alert: EtcdPeerUnreachable.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -2390,7 +2390,7 @@ data:
                       "options": {
                         "0": {
                           "color": "#E02F44",
-                          "text": "cut"
+                          "text": "disconnected"
                         },
                         "1": {
                           "color": "#009E73",
@@ -2457,7 +2457,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "On the leader, the member list and the cluster ID (EtcdMembersDisagree), and on the data if the collector hash is enabled (EtcdDataInconsistent).",
+              "description": "Whether members agree on the leader, the member list and the cluster ID. Data is compared only if the hash collector is enabled. Alerts: EtcdMembersDisagree, EtcdDataInconsistent.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -2473,7 +2473,7 @@ data:
                       "options": {
                         "0": {
                           "color": "#E02F44",
-                          "text": "differ"
+                          "text": "disagree"
                         },
                         "1": {
                           "color": "#009E73",
@@ -2544,7 +2544,7 @@ data:
                   "refId": "B"
                 }
               ],
-              "title": "Agreement",
+              "title": "Member agreement",
               "transparent": false,
               "type": "state-timeline"
             },
@@ -2553,7 +2553,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "A member that applies fewer than it commits is falling behind.",
+              "description": "Rate of committed, applied and failed proposals. A member that applies fewer proposals than it commits is falling behind.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -2646,7 +2646,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Writes that wait for the quorum or the disk.",
+              "description": "Number of writes that are waiting for a quorum or for the disk.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -2714,7 +2714,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "The exporter also counts elections that nobody won. EtcdLeaderChanges.",
+              "description": "Elections, leader changes and member restarts. The election count comes from the exporter and includes failed elections. Alert: EtcdLeaderChanges.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -2822,7 +2822,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Difference from the other members, beyond the error of the measurement. Line: EtcdClockSkew.",
+              "description": "Difference between each member's clock and the median of all members, after subtracting the measurement error. The dashed line is the EtcdClockSkew threshold.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -2897,7 +2897,7 @@ data:
                   "refId": "A"
                 }
               ],
-              "title": "Clocks",
+              "title": "Clock skew",
               "transparent": false,
               "type": "timeseries"
             },
@@ -2906,7 +2906,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "From all other members.",
+              "description": "Bytes per second received from other members.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -2973,7 +2973,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "To all other members.",
+              "description": "Bytes per second sent to other members.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -3054,7 +3054,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "A defragmentation frees the part of the file that is not in use. EtcdFragmented.",
+              "description": "Size of the database file and of the data in use. Defragmentation frees the difference. Alert: EtcdFragmented.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -3138,7 +3138,7 @@ data:
                   "refId": "C"
                 }
               ],
-              "title": "Database",
+              "title": "Database size",
               "transparent": false,
               "type": "timeseries"
             },
@@ -3147,7 +3147,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "99th percentile. Line: EtcdDiskSlow.",
+              "description": "99th percentile of backend commit latency. The dashed line is the EtcdDiskSlow threshold.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -3230,7 +3230,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "A defragmentation needs room for a copy of the data. EtcdDiskLow.",
+              "description": "Free space on each member's disks. Defragmentation needs room for a copy of the data in use. Alert: EtcdDiskLow.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -3288,7 +3288,7 @@ data:
                   "refId": "A"
                 }
               ],
-              "title": "Free disk",
+              "title": "Free disk space",
               "transparent": false,
               "type": "timeseries"
             },
@@ -3297,7 +3297,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "The current one must never fall (EtcdRevisionRegressed), and compactions must follow it (EtcdCompactionStalled).",
+              "description": "The current revision, which must never decrease, and the number of revisions that have not been compacted. Alerts: EtcdRevisionRegressed, EtcdCompactionStalled.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -3391,7 +3391,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "The eight resources with the most keys, whatever their size. EtcdKeysFlood.",
+              "description": "The eight resources with the most keys, regardless of their size. Alert: EtcdKeysFlood.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -3458,7 +3458,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "The API server's estimate of the current objects. Without it, the sizes in the newest backup, which lacks everything written since.",
+              "description": "The API server's size estimate for current objects. If that is unavailable, the sizes come from the newest backup and exclude later writes.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -3539,7 +3539,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Resident memory, and the lowest known limit. EtcdMemoryHigh.",
+              "description": "Resident memory and the lowest known memory limit. Alert: EtcdMemoryHigh.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -3619,7 +3619,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "100% is one core.",
+              "description": "CPU usage of the etcd process. 100% is one core.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -3686,7 +3686,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "At 100%, etcd accepts no more connections. Line: EtcdFileDescriptorsLow.",
+              "description": "Used percentage of the file descriptors available to clients. At 100%, etcd stops accepting connections. The dashed line is the EtcdFileDescriptorsLow threshold.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -3784,7 +3784,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "The failures tls, auth and dns are those of the exporter (EtcdMonitoringDegraded). A patch release fixes the known issues.",
+              "description": "Endpoints that the exporter checks. Failures with the reason tls, auth or dns are attributed to the exporter. Known issues are etcd bugs that a later release fixes. Alert: EtcdMonitoringDegraded.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -3853,7 +3853,7 @@ data:
                   {
                     "matcher": {
                       "id": "byName",
-                      "options": "Answers"
+                      "options": "Up"
                     },
                     "properties": [
                       {
@@ -4005,8 +4005,8 @@ data:
                       "version": 2
                     },
                     "renameByName": {
-                      "Value": "Answers",
-                      "Value #A": "Answers",
+                      "Value": "Up",
+                      "Value #A": "Up",
                       "Value #B": "Known issues",
                       "member": "Member",
                       "reason": "Failure",
@@ -4032,7 +4032,7 @@ data:
                     "sort": [
                       {
                         "desc": false,
-                        "field": "Answers"
+                        "field": "Up"
                       }
                     ]
                   }
@@ -4046,7 +4046,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Members that never started, and learners. EtcdMemberNotJoined.",
+              "description": "All members, including learners and members that have never started. Alert: EtcdMemberNotJoined.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -4236,7 +4236,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "CA certificates have the role issuer. EtcdCertificateExpiring.",
+              "description": "Time until each certificate expires. CA certificates have the issuer role. Alert: EtcdCertificateExpiring.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -4281,7 +4281,7 @@ data:
                   {
                     "matcher": {
                       "id": "byName",
-                      "options": "Found at"
+                      "options": "Location"
                     },
                     "properties": [
                       {
@@ -4305,7 +4305,7 @@ data:
                   {
                     "matcher": {
                       "id": "byName",
-                      "options": "Ends in"
+                      "options": "Expires in"
                     },
                     "properties": [
                       {
@@ -4378,11 +4378,11 @@ data:
                       "url": 1
                     },
                     "renameByName": {
-                      "Value": "Ends in",
-                      "Value #A": "Ends in",
+                      "Value": "Expires in",
+                      "Value #A": "Expires in",
                       "role": "Role",
                       "subject": "Subject",
-                      "url": "Found at"
+                      "url": "Location"
                     }
                   }
                 },
@@ -4392,7 +4392,7 @@ data:
                     "sort": [
                       {
                         "desc": false,
-                        "field": "Ends in"
+                        "field": "Expires in"
                       }
                     ]
                   }
@@ -4406,7 +4406,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Whether all exporters are scraped (EtcdExporterDown), and whether their collectors succeed (EtcdMonitoringDegraded).",
+              "description": "Whether all exporters are being scraped and their collectors are succeeding. Alerts: EtcdExporterDown, EtcdMonitoringDegraded.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -4422,11 +4422,11 @@ data:
                       "options": {
                         "0": {
                           "color": "#F2CC0C",
-                          "text": "fails"
+                          "text": "failing"
                         },
                         "1": {
                           "color": "#009E73",
-                          "text": "works"
+                          "text": "working"
                         }
                       },
                       "type": "value"
@@ -4516,7 +4516,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "The age is that of the newest valid backup. EtcdBackupStale, EtcdBackupInvalid.",
+              "description": "State of each backup store. Age refers to the newest valid backup. Alerts: EtcdBackupStale, EtcdBackupInvalid.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -4910,7 +4910,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Measured by restore drills in the last 12 weeks: from the stored file until etcd and, if the drill starts it, kube-apiserver are ready.",
+              "description": "Time to restore a backup, as measured by restore drills in the last 12 weeks. It runs from reading the stored file until etcd is ready, and includes kube-apiserver if the drill starts it.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -4927,7 +4927,7 @@ data:
                     }
                   },
                   "min": 0,
-                  "noValue": "no restore drill",
+                  "noValue": "no restore drill results",
                   "unit": "s"
                 },
                 "overrides": [
@@ -4997,7 +4997,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "The eight busiest.",
+              "description": "The eight combinations of writer and resource with the highest write rates.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -5155,7 +5155,7 @@ data:
     
         ]
       },
-      "description": "Is every etcd cluster healthy, and what needs to be done?",
+      "description": "Status and alerts of all etcd clusters.",
       "editable": true,
       "graphTooltip": 1,
       "links": [
@@ -5208,7 +5208,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "The worst first; a name leads to the details. Backup: the age of the newest valid one. TLS: the time until a certificate expires. down: no member is healthy. critical: an alarm or a critical alert. degraded: a member is unhealthy. unknown: the health of a member is not known. pending: an alert waits for its delay. no alerts: only the API server is visible.",
+          "description": "All clusters, worst status first. Click a name to open its details. Backup is the age of the newest valid backup, and TLS is the time until the first certificate expires. Status values: down: no member is healthy. critical: an alarm is active or a critical alert is firing. degraded: a member is unhealthy. unknown: the health of a member is not known. warning: a warning is firing. pending: an alert is about to fire. no alerts: only API server metrics are available.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -5222,7 +5222,7 @@ data:
                 "inspect": false,
                 "minWidth": 70
               },
-              "noValue": "No cluster is known. Are the rules of alerts/ loaded?",
+              "noValue": "No clusters found. Are the rules in alerts/ loaded?",
               "thresholds": {
                 "mode": "absolute",
                 "steps": [
@@ -5697,7 +5697,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Firing alerts, then pending ones. The name of an alert leads to its runbook.",
+          "description": "Firing alerts, followed by pending alerts. Click an alert name to open its runbook.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -5929,7 +5929,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "The eight clusters with the most.",
+          "description": "The eight clusters with the most unhealthy members.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -5998,7 +5998,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "The eight fullest clusters. Lines: EtcdQuotaLow.",
+          "description": "The eight clusters with the highest quota usage. The dashed lines are the EtcdQuotaLow thresholds.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -6086,7 +6086,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "The eight clusters with the highest share.",
+          "description": "The eight clusters with the highest percentage of failed requests.",
           "fieldConfig": {
             "defaults": {
               "color": {

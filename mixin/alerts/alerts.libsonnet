@@ -1,6 +1,8 @@
-// The rule groups. Recording rules are part of prometheusAlerts, because no alert works without them.
+// The rule groups. prometheusAlerts includes the recording rules, because the alerts depend on
+// them.
 {
-  // Rules insert numbers as text, so that the Helm chart's placeholders can take their place.
+  // Numbers are inserted into the rules as text, so that the Helm chart can substitute
+  // placeholders.
   local text(number) = (if number == std.floor(number) then '%d' else '%.12g') % number,
   local config = $._config + { [name]: text($._config[name]) for name in std.objectFields($._config) if std.isNumber($._config[name]) },
 
@@ -14,7 +16,8 @@
     space: import 'space.libsonnet',
   },
 
-  // Prometheus evaluates the rules of a group in order, and each file reads those before it.
+  // Prometheus evaluates the rules of a group in order. Each file uses the series recorded by the
+  // files before it.
   local sources =
     (import '../rules/fleet.libsonnet')(config) +
     (import '../rules/identity.libsonnet')(config) +

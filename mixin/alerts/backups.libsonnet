@@ -1,4 +1,4 @@
-// Whether etcd could be restored.
+// Alerts on backups and restore drills.
 function(config) [
   {
     record: 'cluster_store:etcdops_backup_interval_seconds:max',
@@ -7,8 +7,8 @@ function(config) [
     ||| % config,
   },
   {
-    // The later of the two times. A store may have either. The backups of a node that is off count
-    // until they are too old, or until its target is removed.
+    // The time of the newest valid or unverified backup. A store may have either or both. Backups
+    // on a node that is down still count until they are too old or the node's target is removed.
     record: 'instance_store:etcdops_backup_timestamp_seconds:max',
     expr: |||
       max by (%(targetLabels)s, store) (
@@ -34,7 +34,7 @@ function(config) [
     ||| % config,
   },
   {
-    // Exporters that have the newest backup of a store.
+    // Exporters that see the newest backup in a store.
     record: 'instance_store:etcdops_backup:newest',
     expr: |||
       instance_store:etcdops_backup_timestamp_seconds:max
@@ -59,7 +59,7 @@ function(config) [
     ||| % config,
   },
   {
-    // Exporters whose drill result is older than one on another node.
+    // Exporters whose restore drill result is older than the result on another node.
     record: 'instance_store:etcdops_drill:superseded',
     expr: |||
       instance_store:etcdops_drill_timestamp_seconds:max
@@ -67,7 +67,7 @@ function(config) [
     ||| % config,
   },
   {
-    // A store without such a backup counts from 1970.
+    // The backup age in intervals. For a store without a backup, the age is counted from 1970.
     record: 'cluster_store:etcdops_backup_age:intervals',
     expr: |||
       (time() - (cluster_store:etcdops_backup_timestamp_seconds:max or 0 * cluster_store:etcdops_backup_interval_seconds:max))
@@ -75,7 +75,8 @@ function(config) [
     |||,
   },
   {
-    // 0 if an exporter cannot read the store, unless another one reads the newest backup, and that is recent.
+    // 0 if any exporter cannot read the store. A recent backup that another exporter can read
+    // overrides this.
     record: 'cluster_store:etcdops_backup_store_up:min',
     expr: |||
       min by (%(clusterLabel)s, store) (
@@ -88,7 +89,8 @@ function(config) [
     ||| % config,
   },
   {
-    // The value selects the description: 0 if the store cannot be read, -1 if the data is old.
+    // The value selects the description: 0 if the store cannot be read, -1 if the newest file
+    // contains old data, and otherwise the backup age in intervals.
     alert: 'EtcdBackupStale',
     sources:: ['exporter'],
     expr: |||
@@ -112,13 +114,15 @@ function(config) [
     annotations: {
       summary: 'There is no recent etcd backup.',
       description: (
-        'Store {{ $labels.store }} of cluster %(clusterName)s {{ if gt $value 0.0 }}has no valid backup of the last %(backupIntervals)s intervals'
-        + '{{ else if lt $value 0.0 }}has a new file with old data{{ else }}cannot be read{{ end }}.'
+        'Backup store {{ $labels.store }} of cluster %(clusterName)s '
+        + '{{ if gt $value 0.0 }}has no valid backup from the last %(backupIntervals)s intervals'
+        + '{{ else if lt $value 0.0 }}has a new file that contains old data'
+        + '{{ else }}cannot be read{{ end }}.'
       ) % config,
     },
   },
   {
-    // The value is the time of the last drill, or 0 if there is no result.
+    // The value is the time of the last restore drill, or 0 if there is no result.
     alert: 'EtcdBackupStale',
     sources:: ['exporter'],
     expr: |||
@@ -133,8 +137,11 @@ function(config) [
     'for': '30m',
     labels: { severity: 'warning', reason: 'restore_drill' },
     annotations: {
-      summary: 'There is no recent restore drill.',
-      description: 'Store {{ $labels.store }} of cluster %(clusterName)s has had no restore drill {{ if $value }}since {{ $value | humanizeTimestamp }}{{ else }}yet, or its result cannot be read{{ end }}.' % config,
+      summary: 'No etcd restore drill has run recently.',
+      description: (
+        'No restore drill has run for backup store {{ $labels.store }} of cluster %(clusterName)s '
+        + '{{ if $value }}since {{ $value | humanizeTimestamp }}{{ else }}yet, or the result cannot be read{{ end }}.'
+      ) % config,
     },
   },
   {
@@ -154,13 +161,19 @@ function(config) [
     'for': '5m',
     labels: { severity: 'warning' },
     annotations: {
-      summary: 'The newest etcd backup cannot be restored.',
-      description: 'The newest backup of cluster %(clusterName)s in {{ $labels.store }} is damaged or of another cluster, or its restore drill failed{{ with printf `sum(max by (reason) (etcdops_backup_restore_drill_failures{%(clusterLabel)s=%%q, store=%%q, %(exporterSelector)s} unless on (%(targetLabels)s, store) instance_store:etcdops_drill:superseded)) > 0` $labels.%(clusterLabel)s $labels.store | query }}: kube-apiserver cannot read {{ . | first | value }} of its objects{{ end }}.' % config,
+      summary: 'The newest etcd backup is invalid.',
+      description: (
+        'The newest backup of cluster %(clusterName)s in store {{ $labels.store }} is damaged, '
+        + 'belongs to another cluster, or failed its restore drill'
+        + '{{ with printf `sum(max by (reason) (etcdops_backup_restore_drill_failures{%(clusterLabel)s=%%q, store=%%q, %(exporterSelector)s} '
+        + 'unless on (%(targetLabels)s, store) instance_store:etcdops_drill:superseded)) > 0` $labels.%(clusterLabel)s $labels.store | query }}'
+        + '. kube-apiserver cannot read {{ . | first | value }} of its objects{{ end }}.'
+      ) % config,
     },
   },
 ] + [
   {
-    // Each mirror is a store of its source: it must hold about as many keys.
+    // A mirror counts as a backup store of its source cluster, and must have about as many keys.
     alert: 'EtcdBackupStale',
     sources:: ['exporter'],
     expr: |||
@@ -172,8 +185,8 @@ function(config) [
     'for': '1h',
     labels: { severity: 'warning', [config.clusterLabel]: pair.source, store: pair.mirror },
     annotations: {
-      summary: 'There is no recent etcd backup.',
-      description: 'The mirror %(mirror)s of cluster %(source)s differs by {{ $value | humanizePercentage }} of the keys.' % pair,
+      summary: 'An etcd mirror is out of sync.',
+      description: 'The key count of mirror %(mirror)s differs from that of cluster %(source)s by {{ $value | humanizePercentage }}.' % pair,
     },
   }
   for pair in config.mirrors

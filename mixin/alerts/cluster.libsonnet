@@ -1,10 +1,12 @@
-// Quorum, and whether the members agree.
+// Alerts on quorum and on consistency between members.
 function(config) [
   {
-    // One healthy member proves a quorum. Members that nothing checks may be healthy, so the others
-    // must be enough to lose it. Without an exporter, a job may contain two clusters: half of its
-    // targets are enough, unless a member is connected to a majority of them. A member without a
-    // target does not count, since it may be a learner.
+    // With an exporter, one healthy member proves that there is a quorum. Unchecked members may be
+    // healthy, so the known failures alone must exceed the failure tolerance.
+    //
+    // Without an exporter, a job may contain two clusters, so the alert fires when half of its
+    // targets are unhealthy, unless a member is connected to a majority of them. A member without a
+    // target is not counted, because it may be a learner.
     alert: 'EtcdQuorumLost',
     sources:: ['exporter', 'etcd'],
     expr: |||
@@ -21,12 +23,16 @@ function(config) [
     keep_firing_for: '5m',
     labels: { severity: 'critical' },
     annotations: {
-      summary: 'etcd has lost its quorum: all writes fail.',
-      description: '{{ if $labels.etcd_job }}At least half of the members of cluster %(clusterName)s have no leader, or Prometheus cannot reach them{{ else }}No member of cluster %(clusterName)s can serve a linearizable read{{ end }}. Do not restart a member that still runs: save a snapshot of it first.' % config,
+      summary: 'etcd has lost quorum and all writes are failing.',
+      description: (
+        '{{ if $labels.etcd_job }}At least half of the members of cluster %(clusterName)s have no leader or cannot be scraped'
+        + '{{ else }}No member of cluster %(clusterName)s can serve a linearizable read{{ end }}. '
+        + 'Do not restart a running member before you have saved a snapshot from it.'
+      ) % config,
     },
   },
   {
-    // The values are checksums of what each voter reports.
+    // The values are checksums of what each voting member reports.
     alert: 'EtcdMembersDisagree',
     sources:: ['exporter'],
     expr: |||
@@ -40,16 +46,16 @@ function(config) [
     keep_firing_for: '5m',
     labels: { severity: 'critical' },
     annotations: {
-      summary: 'Members of one etcd cluster disagree about it.',
-      description: 'Members of cluster %(clusterName)s report different values for: {{ $labels.of }}.' % config,
+      summary: 'etcd members disagree about the state of the cluster.',
+      description: 'Members of cluster %(clusterName)s are reporting different values for {{ $labels.of }}.' % config,
     },
   },
   {
-    // A hash comparison runs after a compaction only, so its result stands for an hour, or until
+    // Hashes are compared only after a compaction, so a result remains valid for an hour, or until
     // another exporter has a newer one.
     alert: 'EtcdDataInconsistent',
     sources:: ['exporter', 'etcd'],
-    limits:: { etcd: 'the alarm, while clients write' },
+    limits:: { etcd: 'only the CORRUPT alarm, while clients are writing' },
     expr: |||
       max by (%(memberLabels)s) (cluster_member_alarm:etcdops_alarm_active:max{alarm="CORRUPT"}) == 1
       or
@@ -63,13 +69,13 @@ function(config) [
     ||| % config,
     labels: { severity: 'critical' },
     annotations: {
-      summary: 'etcd members hold different data.',
-      description: 'Members of cluster %(clusterName)s hold different data{{ with $labels.member }} (alarm CORRUPT for {{ . }}){{ end }}.' % config,
+      summary: 'etcd members have inconsistent data.',
+      description: 'Members of cluster %(clusterName)s have inconsistent data{{ with $labels.member }} (CORRUPT alarm on {{ . }}){{ end }}.' % config,
     },
   },
   {
-    // Revisions that are missing compared with the last day. A member that lags behind has lost
-    // nothing: no member that answers may have the revision that it had.
+    // How far the revision is below its maximum of the last day. If any responding member is still
+    // at or above its own maximum, it is only lagging, and nothing was lost.
     record: 'cluster:etcdops_revision:lost',
     expr: |||
       max by (%(clusterLabels)s) (last_over_time(cluster_member:etcdops_revision:max1d[10m])) - cluster:etcdops_revision:max > 0
@@ -82,7 +88,7 @@ function(config) [
     expr: 'cluster:etcdops_revision:lost unless cluster:etcdops_revision:lost offset 1h',
   },
   {
-    // Unlike keep_firing_for, the range lets the alert end when the cluster is removed.
+    // A range is used instead of keep_firing_for, so that the alert resolves when the cluster is removed.
     alert: 'EtcdRevisionRegressed',
     sources:: ['exporter', 'etcd'],
     expr: |||
@@ -91,8 +97,11 @@ function(config) [
     ||| % config,
     labels: { severity: 'critical' },
     annotations: {
-      summary: 'etcd was restored without a revision bump: clients miss changes.',
-      description: 'Cluster %(clusterName)s went back by {{ $value | humanize }} revisions. Watches, such as those of Kubernetes, miss every change until restarted.' % config,
+      summary: 'The etcd revision has gone backward, and clients are missing changes.',
+      description: (
+        'Cluster %(clusterName)s went back by {{ $value | humanize }} revisions, probably in a restore without a revision bump. '
+        + 'Clients with open watches, such as Kubernetes components, miss changes until they are restarted.'
+      ) % config,
     },
   },
 ]

@@ -1,16 +1,19 @@
-// Whether the other alerts have their data.
+// Alerts on the monitoring itself. They fire when other alerts lack the data that they need.
 local sources = import '../lib/sources.libsonnet';
 
 function(config) [
   {
-    // The probe of a cluster that is starting, or whose configuration is invalid, has no endpoints.
+    // A probe has no endpoint series while its cluster is starting or has an invalid configuration.
     record: 'cluster:etcdops_exporter:answering',
     expr: 'group by (%(clusterLabel)s) (cluster:etcdops_endpoints:count or cluster_instance:etcdops_config_valid:probed)' % config,
   },
   {
-    // An exporter that has stopped, even if its target no longer exists; a cluster that it lists but
-    // Prometheus does not scrape; an exporter that has never answered; or no source at all. A setup
-    // without an exporter is not a fault, nor is an exporter without clusters.
+    // Fires in four cases:
+    //   - An exporter has stopped, even if its target no longer exists.
+    //   - An exporter lists a cluster that Prometheus does not scrape.
+    //   - An exporter has never responded.
+    //   - There is no source of metrics at all.
+    // A setup without an exporter, or an exporter without clusters, does not fire it.
     alert: 'EtcdExporterDown',
     sources:: ['exporter'],
     expr: |||
@@ -26,11 +29,11 @@ function(config) [
     labels: { severity: 'warning' },
     annotations: {
       summary: 'The etcd exporter cannot be scraped.',
-      description: 'Prometheus has no metrics{{ with $labels.%(clusterLabel)s }} of cluster {{ . }}{{ end }} from etcd_exporter. Only alerts with another source can fire.' % config,
+      description: 'Prometheus has no metrics from etcd_exporter{{ with $labels.%(clusterLabel)s }} for cluster {{ . }}{{ end }}. Only alerts that have another source can fire.' % config,
     },
   },
   {
-    // Targets that fail in a job whose other targets serve the same cluster at /metrics.
+    // Targets that are down in a job whose other targets serve the same cluster at /metrics.
     record: 'instance:etcdops_exporter:down',
     expr: |||
       group by (%(targetLabels)s) (
@@ -41,8 +44,9 @@ function(config) [
     ||| % config,
   },
   {
-    // EtcdMemberDown reports a node that is off. So while any member is unhealthy, an exporter counts
-    // only if its own member, whose metrics it forwards under the same instance, is healthy.
+    // EtcdMemberDown already covers a node that is down. While any member is unhealthy, an exporter
+    // therefore counts only if its own member is healthy. That member has the same instance label,
+    // because the exporter forwards its metrics.
     alert: 'EtcdMonitoringDegraded',
     sources:: ['exporter'],
     expr: |||
@@ -56,8 +60,11 @@ function(config) [
     'for': '15m',
     labels: { severity: 'warning', reason: 'exporter' },
     annotations: {
-      summary: 'Part of the etcd monitoring does not work.',
-      description: 'Prometheus cannot scrape the exporter {{ $labels.%(instanceLabel)s }} of cluster %(clusterName)s. The disk and the backups of its node are not monitored, and keys may not be counted.' % config,
+      summary: 'etcd monitoring is degraded.',
+      description: (
+        'Prometheus cannot scrape exporter {{ $labels.%(instanceLabel)s }} of cluster %(clusterName)s. '
+        + 'The disk and backups on its node are not being monitored, and key counts may be missing.'
+      ) % config,
     },
   },
   {
@@ -71,12 +78,12 @@ function(config) [
     'for': '15m',
     labels: { severity: 'warning' },
     annotations: {
-      summary: 'Part of the etcd monitoring does not work.',
+      summary: 'etcd monitoring is degraded.',
       description: 'The exporter cannot connect to {{ $labels.url }} of cluster %(clusterName)s ({{ $labels.reason }} error), so it cannot check that member.' % config,
     },
   },
   {
-    // The worst exporter counts, since each has its own disk, backups and certificate files.
+    // Use the worst exporter, because each has its own disk, backups and certificate files.
     alert: 'EtcdMonitoringDegraded',
     sources:: ['exporter'],
     expr: |||
@@ -90,8 +97,8 @@ function(config) [
     'for': '15m',
     labels: { severity: 'warning', reason: 'collector' },
     annotations: {
-      summary: 'Part of the etcd monitoring does not work.',
-      description: 'The collector {{ $labels.collector }} fails on cluster %(clusterName)s (success rate: {{ $value | humanizePercentage }}).' % config,
+      summary: 'etcd monitoring is degraded.',
+      description: 'The {{ $labels.collector }} collector is failing for cluster %(clusterName)s (success rate: {{ $value | humanizePercentage }}).' % config,
     },
   },
   {
@@ -104,8 +111,8 @@ function(config) [
     'for': '15m',
     labels: { severity: 'warning', reason: 'keys' },
     annotations: {
-      summary: 'Part of the etcd monitoring does not work.',
-      description: 'The keys below {{ $labels.prefix }} of cluster %(clusterName)s were last counted {{ $value | humanizeDuration }} ago.' % config,
+      summary: 'etcd monitoring is degraded.',
+      description: 'The keys under {{ $labels.prefix }} in cluster %(clusterName)s were last counted {{ $value | humanizeDuration }} ago.' % config,
     },
   },
   {
@@ -120,8 +127,8 @@ function(config) [
     'for': '15m',
     labels: { severity: 'warning', reason: 'member' },
     annotations: {
-      summary: 'Part of the etcd monitoring does not work.',
-      description: 'No exporter can check member {{ $labels.member }} of cluster %(clusterName)s: no endpoint is configured for it, or it fails.' % config,
+      summary: 'etcd monitoring is degraded.',
+      description: 'No exporter can check member {{ $labels.member }} of cluster %(clusterName)s. Its endpoint is either not configured or failing.' % config,
     },
   },
   {
@@ -133,8 +140,11 @@ function(config) [
     'for': '15m',
     labels: { severity: 'warning', reason: 'quota' },
     annotations: {
-      summary: 'Part of the etcd monitoring does not work.',
-      description: 'The quota of member {{ $labels.member }} of cluster %(clusterName)s is unknown, so EtcdQuotaLow cannot fire. Configure metrics_urls, or keep the metric etcd_server_quota_backend_bytes.' % config,
+      summary: 'etcd monitoring is degraded.',
+      description: (
+        'The quota of member {{ $labels.member }} of cluster %(clusterName)s is unknown, so EtcdQuotaLow cannot fire. '
+        + 'Configure metrics_urls, or make sure that the etcd_server_quota_backend_bytes metric is not dropped.'
+      ) % config,
     },
   },
   {
@@ -148,8 +158,11 @@ function(config) [
     'for': '15m',
     labels: { severity: 'warning', reason: 'clock' },
     annotations: {
-      summary: 'Part of the etcd monitoring does not work.',
-      description: 'The clock of the exporter is at least {{ $value | humanizeDuration }} off from all members of cluster %(clusterName)s. Ages of backups and certificates are wrong.' % config,
+      summary: 'etcd monitoring is degraded.',
+      description: (
+        'The exporter clock differs from all members of cluster %(clusterName)s by at least {{ $value | humanizeDuration }}. '
+        + 'Backup ages and certificate expiry times may be wrong.'
+      ) % config,
     },
   },
   {
@@ -161,8 +174,11 @@ function(config) [
     'for': '15m',
     labels: { severity: 'warning', reason: 'configuration' },
     annotations: {
-      summary: 'Part of the etcd monitoring does not work.',
-      description: '{{ if gt $value 1.0 }}{{ $value }} exporters{{ else }}An exporter{{ end }}{{ with $labels.%(clusterLabel)s }} of cluster {{ . }}{{ end }} rejected a new configuration and kept the old one.' % config,
+      summary: 'etcd monitoring is degraded.',
+      description: (
+        '{{ if gt $value 1.0 }}{{ $value }} exporters{{ else }}An exporter{{ end }}{{ with $labels.%(clusterLabel)s }} of cluster {{ . }}{{ end }} '
+        + 'rejected a new configuration and kept the previous one.'
+      ) % config,
     },
   },
   {
@@ -184,15 +200,15 @@ function(config) [
     'for': '5m',
     labels: { severity: 'warning', reason: 'cluster_configuration' },
     annotations: {
-      summary: 'Part of the etcd monitoring does not work.',
+      summary: 'etcd monitoring is degraded.',
       description: (
-        'The configuration of cluster %(clusterName)s is invalid, or its credentials are missing. See the log of the '
-        + '{{ if eq $value 1.0 }}exporter{{ else if eq $value 2.0 }}remediator{{ else }}exporter and of the remediator{{ end }}.'
+        'The configuration of cluster %(clusterName)s is invalid, or its credentials are missing. Check the '
+        + '{{ if eq $value 1.0 }}exporter{{ else if eq $value 2.0 }}remediator{{ else }}exporter and remediator{{ end }} logs.'
       ) % config,
     },
   },
   {
-    // The delay covers the start of a large fleet.
+    // The delay gives an exporter with many clusters time to start.
     alert: 'EtcdMonitoringDegraded',
     sources:: ['exporter'],
     expr: |||
@@ -202,12 +218,12 @@ function(config) [
     'for': '15m',
     labels: { severity: 'warning', reason: 'busy' },
     annotations: {
-      summary: 'Part of the etcd monitoring does not work.',
+      summary: 'etcd monitoring is degraded.',
       description: 'The exporter is too busy to check cluster %(clusterName)s in most scrapes. Give it more CPU, or add shards.' % config,
     },
   },
   {
-    // Nothing else shows a shard that has never run: its clusters are unknown.
+    // No other alert covers a shard that has never run, because its clusters are unknown.
     alert: 'EtcdMonitoringDegraded',
     sources:: ['exporter'],
     expr: |||
@@ -216,8 +232,11 @@ function(config) [
     'for': '15m',
     labels: { severity: 'warning', reason: 'shards' },
     annotations: {
-      summary: 'Part of the etcd monitoring does not work.',
-      description: 'Prometheus scrapes only {{ $value }} of the {{ $labels.shards }} shards of the exporter{{ with $labels.%(clusterLabel)s }} in cluster {{ . }}{{ end }}. The clusters of the others are not monitored.' % config,
+      summary: 'etcd monitoring is degraded.',
+      description: (
+        'Prometheus is scraping only {{ $value }} of {{ $labels.shards }} exporter shards{{ with $labels.%(clusterLabel)s }} in cluster {{ . }}{{ end }}. '
+        + 'Clusters on the missing shards are not being monitored.'
+      ) % config,
     },
   },
   {
@@ -229,13 +248,13 @@ function(config) [
     'for': '15m',
     labels: { severity: 'warning', reason: 'targets' },
     annotations: {
-      summary: 'Part of the etcd monitoring does not work.',
-      description: 'Prometheus no longer has any metrics of cluster %(clusterName)s.' % config,
+      summary: 'etcd monitoring is degraded.',
+      description: 'Prometheus no longer has any metrics for cluster %(clusterName)s.' % config,
     },
   },
 ] + if !config.groups.performance then [] else [
   {
-    // The members may also be scraped under another cluster label.
+    // Members that are scraped under another cluster label also count.
     alert: 'EtcdMonitoringDegraded',
     sources:: ['exporter'],
     expr: |||
@@ -253,8 +272,11 @@ function(config) [
     'for': '15m',
     labels: { severity: 'warning', reason: 'etcd_metrics' },
     annotations: {
-      summary: 'Part of the etcd monitoring does not work.',
-      description: "Prometheus does not scrape etcd's own metrics of cluster %(clusterName)s, so the alerts on failed requests, peers, slow disks, memory, file descriptors and watchers cannot fire." % config,
+      summary: 'etcd monitoring is degraded.',
+      description: (
+        "Prometheus is not scraping etcd's own metrics for cluster %(clusterName)s, "
+        + 'so the alerts on failed requests, peers, slow disks, memory, file descriptors and watchers cannot fire.'
+      ) % config,
     },
   },
 ]

@@ -1,10 +1,10 @@
-// Each member: health, membership, peers, clock and certificates.
+// Alerts on individual members: health, membership, peers, clocks and certificates.
 local sources = import '../lib/sources.libsonnet';
 
 function(config) [
   {
-    // Averages and counts: a good sample does not hide a crash loop. A member without a name has
-    // never started.
+    // Averages and change counts keep a single healthy sample from hiding a crash loop. Members
+    // without a name have never started, and are left to EtcdMemberNotJoined.
     alert: 'EtcdMemberDown',
     sources:: ['exporter', 'etcd'],
     expr: |||
@@ -22,13 +22,13 @@ function(config) [
     labels: { severity: 'warning' },
     annotations: {
       summary: 'An etcd member is down, unhealthy or restarting repeatedly.',
-      description: 'Member {{ $labels.member }} of cluster %(clusterName)s is down, has no leader, or fails repeatedly.' % config,
+      description: 'Member {{ $labels.member }} of cluster %(clusterName)s is down, has no leader, or is failing repeatedly.' % config,
     },
   },
   {
     alert: 'EtcdMemberNotJoined',
     sources:: ['exporter', 'etcd'],
-    limits:: { etcd: 'learners' },
+    limits:: { etcd: 'only learners' },
     expr: |||
       max by (%(clusterLabel)s, member_id) (
         %(started)s
@@ -43,12 +43,12 @@ function(config) [
     'for': '30m',
     labels: { severity: 'warning' },
     annotations: {
-      summary: 'A new etcd member has not joined.',
-      description: 'Member {{ or $labels.member_id $labels.member }} of cluster %(clusterName)s {{ if $value }}is still a learner{{ else }}was added and has never started{{ end }}.' % config,
+      summary: 'A new etcd member has not joined the cluster.',
+      description: 'Member {{ or $labels.member_id $labels.member }} of cluster %(clusterName)s {{ if $value }}is still a learner{{ else }}was added but has never started{{ end }}.' % config,
     },
   },
   {
-    // EtcdMemberDown reports a member that is cut off from the leader.
+    // A member that is cut off from the leader is left to EtcdMemberDown.
     alert: 'EtcdPeerUnreachable',
     sources:: ['etcd'],
     expr: |||
@@ -63,12 +63,16 @@ function(config) [
     keep_firing_for: '5m',
     labels: { severity: 'warning' },
     annotations: {
-      summary: 'Two etcd members cannot reach each other, or only slowly.',
-      description: 'Member {{ $labels.member }} of cluster %(clusterName)s {{ if $value }}needs up to {{ $value | humanizeDuration }} for a round trip to{{ else }}cannot reach the running{{ end }} member {{ $labels.peer }}.' % config,
+      summary: 'The connection between two etcd members is down or slow.',
+      description: (
+        'Member {{ $labels.member }} of cluster %(clusterName)s '
+        + '{{ if $value }}has a 99th percentile round-trip time of {{ $value | humanizeDuration }} to member {{ $labels.peer }}'
+        + '{{ else }}cannot reach member {{ $labels.peer }}, although both are running{{ end }}.'
+      ) % config,
     },
   },
   {
-    // In etcd's own counter, each restart of a member explains one change.
+    // Each member restart accounts for one change in etcd's own counter.
     alert: 'EtcdLeaderChanges',
     sources:: ['exporter', 'etcd'],
     expr: |||
@@ -83,8 +87,8 @@ function(config) [
     keep_firing_for: '5m',
     labels: { severity: 'warning' },
     annotations: {
-      summary: 'The etcd leader changes too often.',
-      description: 'Cluster %(clusterName)s had {{ $value }} elections within 15 minutes. Writes stop during each.' % config,
+      summary: 'The etcd leader is changing too often.',
+      description: 'Cluster %(clusterName)s had {{ $value }} elections in the last 15 minutes. Writes stall during each election.' % config,
     },
   },
   {
@@ -97,8 +101,8 @@ function(config) [
     keep_firing_for: '5m',
     labels: { severity: 'warning' },
     annotations: {
-      summary: 'The clock of an etcd member is wrong.',
-      description: 'The clock of member {{ $labels.member }} of cluster %(clusterName)s is at least {{ $value | humanizeDuration }} off from the other members.' % config,
+      summary: 'The clock of an etcd member is out of sync.',
+      description: 'The clock of member {{ $labels.member }} of cluster %(clusterName)s differs from the other members by at least {{ $value | humanizeDuration }}.' % config,
     },
   },
   {
@@ -111,8 +115,11 @@ function(config) [
     'for': '5m',
     labels: { severity: 'critical' },
     annotations: {
-      summary: 'An etcd certificate expires soon.',
-      description: 'The {{ $labels.role }} certificate {{ $labels.subject }} {{ with $labels.url }}at {{ . }} {{ end }}of cluster %(clusterName)s {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}.' % config,
+      summary: 'An etcd certificate is about to expire.',
+      description: (
+        'The {{ $labels.role }} certificate {{ $labels.subject }} {{ with $labels.url }}at {{ . }} {{ end }}of cluster %(clusterName)s '
+        + '{{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}.'
+      ) % config,
     },
   },
   {
@@ -129,8 +136,11 @@ function(config) [
     'for': '5m',
     labels: { severity: 'warning' },
     annotations: {
-      summary: 'An etcd certificate expires soon.',
-      description: 'The {{ $labels.role }} certificate {{ $labels.subject }} {{ with $labels.url }}at {{ . }} {{ end }}of cluster %(clusterName)s {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}.' % config,
+      summary: 'An etcd certificate is about to expire.',
+      description: (
+        'The {{ $labels.role }} certificate {{ $labels.subject }} {{ with $labels.url }}at {{ . }} {{ end }}of cluster %(clusterName)s '
+        + '{{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}.'
+      ) % config,
     },
   },
 ]

@@ -1,7 +1,7 @@
-// Whether etcd serves its clients well, and what it may run out of.
+// Alerts on failed and slow requests, and on the resources that a member can run out of.
 function(config) [
   {
-    // These alerts explain failed and slow requests, also for a while afterwards.
+    // These outages explain failed and slow requests, including for ten minutes afterward.
     record: 'cluster:etcdops_outage:info',
     expr: 'group by (%(clusterLabels)s) (last_over_time(ALERTS{alertname=~"EtcdQuorumLost|EtcdAlarmNoSpace"}[10m]))' % config,
   },
@@ -13,8 +13,8 @@ function(config) [
     ||| % config,
   },
   {
-    // The API server also sees an outage that has taken the other sources with it, and requests
-    // that never arrive at etcd.
+    // The API server's metrics also cover outages that take down the other sources, and requests
+    // that never reach etcd.
     alert: 'EtcdErrorBudgetBurn',
     sources:: ['etcd', 'apiserver'],
     expr: |||
@@ -27,12 +27,15 @@ function(config) [
     'for': '2m',
     labels: { severity: 'critical' },
     annotations: {
-      summary: 'Too many etcd requests fail.',
-      description: '{{ $value | humanizePercentage }} of the requests to cluster %(clusterName)s fail. The objective is that {{ %(errorBudgetTarget)s | humanizePercentage }} succeed.' % config,
+      summary: 'Too many etcd requests are failing.',
+      description: (
+        '{{ $value | humanizePercentage }} of requests to cluster %(clusterName)s are failing. '
+        + 'The availability objective is {{ %(errorBudgetTarget)s | humanizePercentage }}.'
+      ) % config,
     },
   },
   {
-    // The share of failed requests, or 0 if only proposals fail.
+    // The ratio of failed requests, or 0 if only raft proposals are failing.
     record: 'cluster:etcd_errors:burning',
     expr: |||
       cluster:etcd_errors:ratio_6h > 6 * (1 - %(errorBudgetTarget)s) and cluster:etcd_errors:ratio_30m > 6 * (1 - %(errorBudgetTarget)s)
@@ -57,12 +60,17 @@ function(config) [
     'for': '15m',
     labels: { severity: 'warning' },
     annotations: {
-      summary: 'Too many etcd requests fail.',
-      description: '{{ if $value }}{{ $value | humanizePercentage }} of the requests to cluster %(clusterName)s fail, in total or of one method on one member. The objective is that {{ %(errorBudgetTarget)s | humanizePercentage }} succeed{{ else }}More than %(proposalsFailed)s raft proposals per second fail on a member of cluster %(clusterName)s{{ end }}.' % config,
+      summary: 'Too many etcd requests are failing.',
+      description: (
+        '{{ if $value }}{{ $value | humanizePercentage }} of requests to cluster %(clusterName)s are failing, '
+        + 'either overall or for one method on one member. '
+        + 'The availability objective is {{ %(errorBudgetTarget)s | humanizePercentage }}'
+        + '{{ else }}More than %(proposalsFailed)s raft proposals per second are failing on a member of cluster %(clusterName)s{{ end }}.'
+      ) % config,
     },
   },
   {
-    // Seconds, or 0 if etcd only counts its slow requests.
+    // The request latency in seconds, or 0 if only the number of slow requests is known.
     record: 'cluster_member:etcdops_request_seconds:slow',
     expr: |||
       (
@@ -94,8 +102,12 @@ function(config) [
     keep_firing_for: '5m',
     labels: { severity: 'warning' },
     annotations: {
-      summary: 'Requests to etcd take too long.',
-      description: 'Requests to {{ with $labels.member }}member {{ . }} of {{ end }}cluster %(clusterName)s {{ if $value }}take {{ $value | humanizeDuration }}{{ else }}are often slow: etcd counts many slow applies or read indexes{{ end }}.' % config,
+      summary: 'etcd requests are slow.',
+      description: (
+        'Requests to {{ with $labels.member }}member {{ . }} of {{ end }}cluster %(clusterName)s '
+        + '{{ if $value }}are taking {{ $value | humanizeDuration }}'
+        + '{{ else }}are often slow. etcd is reporting many slow applies or slow read indexes{{ end }}.'
+      ) % config,
     },
   },
   {
@@ -113,7 +125,7 @@ function(config) [
     labels: { severity: 'warning' },
     annotations: {
       summary: 'The disk of an etcd member is slow.',
-      description: 'On member {{ $labels.member }} of cluster %(clusterName)s, 1%% of the disk writes take {{ $value | humanizeDuration }} or longer. Every request waits for them.' % config,
+      description: 'The 99th percentile disk write latency on member {{ $labels.member }} of cluster %(clusterName)s is {{ $value | humanizeDuration }}.' % config,
     },
   },
   {
@@ -128,7 +140,7 @@ function(config) [
     labels: { severity: 'warning' },
     annotations: {
       summary: 'An etcd member is close to its memory limit.',
-      description: 'Member {{ $labels.member }} of cluster %(clusterName)s uses {{ $value | humanizePercentage }} of its memory limit.' % config,
+      description: 'Member {{ $labels.member }} of cluster %(clusterName)s is using {{ $value | humanizePercentage }} of its memory limit.' % config,
     },
   },
   {
@@ -141,14 +153,19 @@ function(config) [
     keep_firing_for: '5m',
     labels: { severity: 'warning' },
     annotations: {
-      summary: 'An etcd member is about to refuse new connections.',
-      description: 'Member {{ $labels.member }} of cluster %(clusterName)s uses {{ $value | humanizePercentage }} of the file descriptors that it allows for clients.' % config,
+      summary: 'An etcd member is running out of file descriptors.',
+      description: (
+        'Member {{ $labels.member }} of cluster %(clusterName)s is using {{ $value | humanizePercentage }} of the file descriptors available to clients. '
+        + 'At the limit, it stops accepting connections.'
+      ) % config,
     },
   },
   {
-    // Clients that move over from another member, or return after a restart, are no leak: the total
-    // of the cluster must have gained at least half as many watchers as the member. A single step
-    // is growth for only 15 minutes. In the description, e0 makes the threshold a float.
+    // Clients that move from another member or reconnect after a restart are not a leak, so the
+    // cluster as a whole must have gained at least half as many watchers as the member. A one-time
+    // jump counts as growth for only 15 minutes.
+    //
+    // In the description, the e0 suffix makes the threshold a float.
     alert: 'EtcdWatchersHigh',
     sources:: ['etcd'],
     expr: |||
@@ -165,8 +182,11 @@ function(config) [
     keep_firing_for: '10m',
     labels: { severity: 'warning', reason: 'growing' },
     annotations: {
-      summary: 'An etcd member has too many watchers, or slow ones.',
-      description: 'Member {{ $labels.member }} of cluster %(clusterName)s has {{ $value | humanize }} watchers{{ if le $value %(watchersMost)se0 }}, and their number keeps growing{{ end }}.' % config,
+      summary: 'An etcd member has too many watchers.',
+      description: (
+        'Member {{ $labels.member }} of cluster %(clusterName)s has {{ $value | humanize }} watchers'
+        + '{{ if le $value %(watchersMost)se0 }}, and the number is still growing{{ end }}.'
+      ) % config,
     },
   },
   {
@@ -181,8 +201,8 @@ function(config) [
     keep_firing_for: '5m',
     labels: { severity: 'warning', reason: 'slow' },
     annotations: {
-      summary: 'An etcd member has too many watchers, or slow ones.',
-      description: 'Member {{ $labels.member }} of cluster %(clusterName)s has {{ $value | humanize }} watchers that do not keep up with the changes.' % config,
+      summary: 'An etcd member has too many slow watchers.',
+      description: 'Member {{ $labels.member }} of cluster %(clusterName)s has {{ $value | humanize }} watchers that are not keeping up with changes.' % config,
     },
   },
 ]

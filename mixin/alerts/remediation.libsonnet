@@ -1,7 +1,7 @@
-// For clusters with a remediator.
+// Alerts on the remediator. Load them only if one is installed.
 function(config) [
   {
-    // Always fires. The remediator measures by it whether alerts arrive.
+    // Always fires, so that the remediator can verify that it is receiving alerts.
     alert: 'EtcdRemediationHeartbeat',
     sources:: ['remediator'],
     expr: |||
@@ -9,13 +9,13 @@ function(config) [
     |||,
     labels: { severity: 'none' },
     annotations: {
-      summary: 'Heartbeat for the remediator.',
-      description: 'Always fires for cluster %(clusterName)s ({{ $value }} endpoints). Route it to the remediator only.' % config,
+      summary: 'This alert always fires to verify that alerts reach the remediator.',
+      description: 'Heartbeat for cluster %(clusterName)s ({{ $value }} endpoints). Route it only to the remediator.' % config,
     },
   },
   {
-    // Alerts of a removed cluster arrive for a few minutes more. So after a removal, alerts of unknown
-    // clusters count only if they keep arriving.
+    // Alerts for a removed cluster keep arriving for a few minutes. After a removal, alerts for
+    // unknown clusters therefore count only if they persist.
     record: 'remediator:etcdops_webhook_unknown:increase',
     expr: |||
       increase(%(unknown)s[30m])
@@ -37,8 +37,9 @@ function(config) [
     ||| % config,
   },
   {
-    // For each running remediator, the time of its last heartbeat, also from before a restart. Until
-    // the first one, which Alertmanager sends only at its next repetition, the time of its first scrape.
+    // The time of each running remediator's last heartbeat, remembered across restarts. A new
+    // remediator gets its first heartbeat only at Alertmanager's next repeat interval. Until then,
+    // the time of its first scrape is used.
     record: 'instance:etcdops_heartbeat:timestamp',
     expr: |||
       max by (%(targetLabels)s) (%(heartbeat)s > 0)
@@ -49,8 +50,9 @@ function(config) [
     ||| % config { heartbeat: 'etcdops_remediation_heartbeat_timestamp_seconds{%(remediatorSelector)s}' % config },
   },
   {
-    // One remediator must run, and all that run must get the heartbeat: any of them may be elected.
-    // A new one gets time only if the route has worked before.
+    // At least one remediator must be running, and all running replicas must receive the heartbeat,
+    // because any of them may be elected. A new replica gets a grace period only if the route has
+    // worked before.
     alert: 'EtcdRemediatorUnreachable',
     sources:: ['remediator'],
     expr: |||
@@ -64,8 +66,11 @@ function(config) [
     'for': '15m',
     labels: { severity: 'warning' },
     annotations: {
-      summary: 'Alerts do not reach the remediator.',
-      description: 'Alerts of cluster %(clusterName)s may not start a remediation: the remediator is down, Alertmanager does not reach it, or it rejects notifications.' % config,
+      summary: 'Alerts are not reaching the remediator.',
+      description: (
+        'Alerts for cluster %(clusterName)s may not trigger a remediation. '
+        + 'The remediator is down, is unreachable from Alertmanager, or is rejecting notifications.'
+      ) % config,
     },
   },
   {
@@ -77,8 +82,8 @@ function(config) [
     ||| % config,
     labels: { severity: 'warning', reason: 'failed' },
     annotations: {
-      summary: 'An automated remediation did not help.',
-      description: 'A run of policy {{ $labels.policy }} on cluster %(clusterName)s failed within the last hour.' % config,
+      summary: 'An automated etcd remediation has failed.',
+      description: 'A run of policy {{ $labels.policy }} on cluster %(clusterName)s failed in the last hour.' % config,
     },
   },
   {
@@ -89,8 +94,8 @@ function(config) [
     ||| % config,
     labels: { severity: 'warning', reason: 'no_effect' },
     annotations: {
-      summary: 'An automated remediation did not help.',
-      description: 'Runs of policy {{ $labels.policy }} on cluster %(clusterName)s achieved next to nothing. It is stopped until someone resumes it.' % config,
+      summary: 'An automated etcd remediation is having no effect.',
+      description: 'Runs of policy {{ $labels.policy }} on cluster %(clusterName)s freed almost no space. The policy is suspended until an operator resumes it.' % config,
     },
   },
   {
@@ -102,13 +107,13 @@ function(config) [
     'for': '1h',
     labels: { severity: 'warning', reason: 'stuck' },
     annotations: {
-      summary: 'An automated remediation did not help.',
-      description: 'A run of {{ $labels.action }} on cluster %(clusterName)s has been in progress for more than an hour.' % config,
+      summary: 'An automated etcd remediation is stuck.',
+      description: 'The {{ $labels.action }} action on cluster %(clusterName)s has been running for more than an hour.' % config,
     },
   },
   {
-    // Each replica counts its own recoveries. Without last_over_time, a pod that was replaced does
-    // not count twice.
+    // Each replica counts its own recoveries. last_over_time is left out so that a replaced pod is
+    // not counted twice.
     alert: 'EtcdRemediationFailed',
     sources:: ['remediator'],
     expr: |||
@@ -117,13 +122,14 @@ function(config) [
     keep_firing_for: '5m',
     labels: { severity: 'warning', reason: 'repeated' },
     annotations: {
-      summary: 'An automated remediation did not help.',
-      description: 'Cluster %(clusterName)s was recovered from NOSPACE {{ $value }} times within an hour. Recoveries continue, but something keeps filling the database.' % config,
+      summary: 'The etcd database keeps filling up after automated recoveries.',
+      description: 'Cluster %(clusterName)s was recovered from NOSPACE {{ $value }} times in the last hour. Recoveries will continue, but something keeps filling the database.' % config,
     },
   },
   {
-    // A cooldown follows every run. The guard `election` rightly refuses a replica while another one
-    // leads. A replica that has died soon stops counting if others run.
+    // Two refusals are normal and are ignored: the cooldown that follows every run, and the
+    // election guard on a standby replica. If other replicas are running, a dead one stops counting
+    // after two minutes.
     record: 'cluster_policy_guard:etcdops_remediation_blocked:max',
     expr: |||
       max by (%(clusterLabel)s, policy, guard) (
@@ -141,7 +147,7 @@ function(config) [
     },
   },
   {
-    // By policy, so that the time does not start over when another guard refuses.
+    // Aggregated by policy, so that the timer does not restart when a different guard refuses.
     record: 'cluster_policy:etcdops_remediation_blocked:max',
     expr: |||
       max by (%(clusterLabel)s, policy) (cluster_policy_guard:etcdops_remediation_blocked:max)
@@ -164,8 +170,8 @@ function(config) [
     keep_firing_for: '1m',
     labels: { severity: 'warning' },
     annotations: {
-      summary: 'An automated remediation is refused while its alert fires.',
-      description: 'The guard {{ $labels.guard }} refuses policy {{ $labels.policy }} on cluster %(clusterName)s.' % config,
+      summary: 'An automated etcd remediation is blocked.',
+      description: 'The {{ $labels.guard }} guard is blocking policy {{ $labels.policy }} on cluster %(clusterName)s.' % config,
     },
   },
 ]

@@ -1,9 +1,9 @@
-// The quota, what fills it, and the disks.
+// Alerts on the quota, the data that fills it, and disk space.
 local sources = import '../lib/sources.libsonnet';
 
 function(config) [
   {
-    // Reads the exporter's metric itself, so that a recovery does not wait for another rule group.
+    // Uses the exporter's metric directly, so that a recovery does not wait for another rule group.
     alert: 'EtcdAlarmNoSpace',
     sources:: ['exporter', 'etcd'],
     limits:: { etcd: 'inferred from size and rejected writes' },
@@ -14,20 +14,26 @@ function(config) [
       or on (%(clusterLabels)s)
       max by (%(clusterLabels)s) (cluster_alarm:etcd_alarm_active:max{alarm="NOSPACE"})
     ||| % config { alarms: sources(config).current('etcdops_alarm_active', ['alarm="NOSPACE"']) },
-    // The remediator can end the outage within Alertmanager's group_wait, and an alert that has
-    // resolved by then reaches nobody.
+    // The remediator can end the outage within Alertmanager's group_wait. Without keep_firing_for,
+    // the alert would resolve before anyone is notified.
     keep_firing_for: '1m',
     labels: { severity: 'critical' },
     annotations: {
-      summary: 'The etcd database is full: all writes fail.',
-      description: '{{ with $labels.member }}Member {{ . }}{{ else }}A member{{ end }} of cluster %(clusterName)s has reached its quota. Delete or compact, defragment, then disarm the alarm.' % config,
+      summary: 'The etcd database is full and all writes are failing.',
+      description: (
+        '{{ with $labels.member }}Member {{ . }}{{ else }}A member{{ end }} of cluster %(clusterName)s has reached its quota. '
+        + 'Compact, delete keys if necessary, defragment, and then disarm the NOSPACE alarm.'
+      ) % config,
     },
   },
   {
-    // The peaks need an hour of samples and follow a change slowly, so the last 15 minutes must show
-    // at least half of the growth that fills the quota in time. The size of the file needs no
-    // smoothing: it stays the same while compactions free enough pages for new writes. A file that
-    // has not grown during a whole compaction cycle of Kubernetes has leveled off.
+    // The first forecast uses hourly peaks, which need an hour of samples and react slowly. The
+    // last 15 minutes must therefore show at least half of the growth that would fill the quota in
+    // time.
+    //
+    // The second forecast uses the file size, which needs no smoothing because it stays constant
+    // while compactions free enough pages for new writes. A file that has not grown for a whole
+    // Kubernetes compaction cycle has leveled off.
     record: 'cluster_member:etcdops_quota:full_soon',
     expr: |||
       predict_linear(cluster_member:etcdops_quota:in_use_peak[1h], %(quotaCriticalHours)s * 3600) > 1
@@ -42,7 +48,7 @@ function(config) [
     ||| % config,
   },
   {
-    // Once the quota is reached, EtcdAlarmNoSpace is the only page.
+    // Once the quota is reached, only EtcdAlarmNoSpace pages.
     alert: 'EtcdQuotaLow',
     sources:: ['exporter', 'etcd', 'apiserver'],
     limits:: { apiserver: 'with an assumed quota' },
@@ -58,8 +64,12 @@ function(config) [
     keep_firing_for: '5m',
     labels: { severity: 'critical' },
     annotations: {
-      summary: 'The etcd database is close to its quota.',
-      description: 'The database of {{ with $labels.member }}member {{ . }} of {{ end }}cluster %(clusterName)s uses {{ $value | humanizePercentage }} of its {{ if not $labels.member }}assumed {{ end }}quota: more than {{ %(quotaCriticalUsed)s | humanizePercentage }}, or full within %(quotaCriticalHours)s hours at this rate.' % config,
+      summary: 'The etcd database is filling up.',
+      description: (
+        'The database of {{ with $labels.member }}member {{ . }} of {{ end }}cluster %(clusterName)s '
+        + 'is using {{ $value | humanizePercentage }} of its {{ if not $labels.member }}assumed {{ end }}quota. '
+        + 'It is above {{ %(quotaCriticalUsed)s | humanizePercentage }} or is expected to fill up within %(quotaCriticalHours)s hours.'
+      ) % config,
     },
   },
   {
@@ -77,12 +87,16 @@ function(config) [
     keep_firing_for: '5m',
     labels: { severity: 'warning' },
     annotations: {
-      summary: 'The etcd database is close to its quota.',
-      description: 'The database of {{ with $labels.member }}member {{ . }} of {{ end }}cluster %(clusterName)s uses {{ $value | humanizePercentage }} of its {{ if not $labels.member }}assumed {{ end }}quota: more than {{ %(quotaWarningUsed)s | humanizePercentage }}, or full within %(quotaWarningHours)s hours at this rate.' % config,
+      summary: 'The etcd database is filling up.',
+      description: (
+        'The database of {{ with $labels.member }}member {{ . }} of {{ end }}cluster %(clusterName)s '
+        + 'is using {{ $value | humanizePercentage }} of its {{ if not $labels.member }}assumed {{ end }}quota. '
+        + 'It is above {{ %(quotaWarningUsed)s | humanizePercentage }} or is expected to fill up within %(quotaWarningHours)s hours.'
+      ) % config,
     },
   },
   {
-    // Free pages that new writes fill between two hourly compactions are no fragmentation.
+    // The two-hour delay ignores free pages that new writes reuse between hourly compactions.
     alert: 'EtcdFragmented',
     sources:: ['exporter', 'etcd'],
     expr: |||
@@ -97,8 +111,8 @@ function(config) [
     'for': '2h',
     labels: { severity: 'warning' },
     annotations: {
-      summary: 'A defragmentation would free much of the etcd database.',
-      description: 'A defragmentation of member {{ $labels.member }} of cluster %(clusterName)s would free {{ $value | humanizePercentage }} of its database file.' % config,
+      summary: 'The etcd database is fragmented.',
+      description: 'Defragmenting member {{ $labels.member }} of cluster %(clusterName)s would free {{ $value | humanizePercentage }} of its database file.' % config,
     },
   },
   {
@@ -113,13 +127,16 @@ function(config) [
     keep_firing_for: '5m',
     labels: { severity: 'warning' },
     annotations: {
-      summary: 'The etcd history is not compacted.',
-      description: 'Cluster %(clusterName)s added {{ $value | humanize }} revisions within %(compactionWithin)s without a compaction. The database grows until it is full.' % config,
+      summary: 'The etcd history is not being compacted.',
+      description: (
+        'Cluster %(clusterName)s added {{ $value | humanize }} revisions in the last %(compactionWithin)s without a compaction. '
+        + 'The database will keep growing until it is full.'
+      ) % config,
     },
   },
   {
-    // Groups that are far larger than usual. Fewer keys matter if the quota is below etcd's default
-    // of 2 GiB.
+    // Groups that are far larger than usual. The minimum key count is scaled down if the quota is
+    // below etcd's default of 2 GiB.
     record: 'cluster_source_group:etcdops_keys:multiplied',
     expr: |||
       (
@@ -132,7 +149,7 @@ function(config) [
     ||| % config,
   },
   {
-    // Groups that are too large for a cluster with this many pods.
+    // Groups that are too large for the number of pods in the cluster.
     record: 'cluster_source_group:etcdops_keys:excessive',
     expr: |||
       (
@@ -171,12 +188,17 @@ function(config) [
     keep_firing_for: '5m',
     labels: { severity: 'warning' },
     annotations: {
-      summary: 'A group of keys floods etcd.',
-      description: 'Cluster %(clusterName)s holds {{ $value | humanize }} keys of the group {{ $labels.group }}{{ with printf `topk(1, etcdops_keyspace_writes_per_second{%(clusterLabel)s=%%q, resource=~%%q, %(exporterSelector)s})` $labels.%(clusterLabel)s (print `\\Q` $labels.group `\\E(/.+)?`) | query }}, mostly written by {{ . | first | label "writer" }}{{ end }}: far more than expected.' % config,
+      summary: 'The etcd key count is unusually high.',
+      description: (
+        'Cluster %(clusterName)s has {{ $value | humanize }} keys in the {{ $labels.group }} group, far more than expected'
+        + '{{ with printf `topk(1, etcdops_keyspace_writes_per_second{%(clusterLabel)s=%%q, resource=~%%q, %(exporterSelector)s})` '
+        + '$labels.%(clusterLabel)s (print `\\Q` $labels.group `\\E(/.+)?`) | query }}'
+        + '. The most active writer is {{ . | first | label "writer" }}{{ end }}.'
+      ) % config,
     },
   },
   {
-    // Free bytes beyond the reserve.
+    // Free bytes after subtracting the reserve.
     record: 'cluster_member_disk:etcdops_disk_spare_bytes:min',
     expr: |||
       cluster_member_disk:etcdops_disk_free_bytes:min
@@ -204,12 +226,12 @@ function(config) [
     keep_firing_for: '5m',
     labels: { severity: 'warning' },
     annotations: {
-      summary: 'A disk of an etcd member is nearly full.',
-      description: 'Only {{ $value | humanize1024 }}B are free on the disk "{{ $labels.disk }}" of member {{ $labels.member }} of cluster %(clusterName)s.' % config,
+      summary: 'An etcd member is running out of disk space.',
+      description: 'Disk "{{ $labels.disk }}" on member {{ $labels.member }} of cluster %(clusterName)s has only {{ $value | humanize1024 }}B free.' % config,
     },
   },
   {
-    // etcd creates a file for each segment of its log, and stops if it cannot.
+    // etcd creates a file for each WAL segment, and exits if it cannot.
     alert: 'EtcdDiskLow',
     sources:: ['exporter'],
     expr: |||
@@ -219,8 +241,8 @@ function(config) [
     keep_firing_for: '5m',
     labels: { severity: 'warning', reason: 'inodes' },
     annotations: {
-      summary: 'A disk of an etcd member is nearly full.',
-      description: 'Only {{ $value }} inodes are free on the disk "{{ $labels.disk }}" of member {{ $labels.member }} of cluster %(clusterName)s.' % config,
+      summary: 'An etcd member is running out of inodes.',
+      description: 'Disk "{{ $labels.disk }}" on member {{ $labels.member }} of cluster %(clusterName)s has only {{ $value }} inodes free.' % config,
     },
   },
 ]

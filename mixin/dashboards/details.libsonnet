@@ -1,9 +1,11 @@
-// One cluster: a summary that fits a screen, then collapsed rows with a panel for every alert.
+// The dashboard for one cluster. A one-screen summary is followed by collapsed rows, so that every
+// alert has a panel.
 function(config, d)
   local queries = import 'queries.libsonnet';
   local q = queries(config, d, '%(clusterLabel)s="$cluster_label", etcd_job="$job_label"' % config);
 
-  // People choose a name. Two hidden variables have its labels, either of which may be empty.
+  // Users select a cluster by name. Two hidden variables hold its labels, either of which may be
+  // empty.
   local clusters = q.named(queries(config, d, '').clusters, [config.clusterLabel, 'etcd_job']);
   local values(label, expr) = 'query_result(group by (%s) (%s))' % [label, std.strReplace(expr, '\n', ' ')];
   local quoted = '/"(.+)"/';
@@ -14,8 +16,8 @@ function(config, d)
     regex=quoted,
   ) { hide: 2, skipUrlSync: true };
 
-  // An expression over etcd's own metrics, by member of the chosen cluster. The second selector
-  // applies where the cluster label is added after the rules have run, as an external label.
+  // Aggregates an expression over etcd's own metrics by member of the selected cluster. The second
+  // selector covers a cluster label that is added as an external label, after the rules have run.
   local etcd(expr) = |||
     max by (member) (
       (%(expr)s)
@@ -26,7 +28,7 @@ function(config, d)
     )
   ||| % q { expr: expr };
 
-  // The same for the exporter's metrics that have the label `url`.
+  // Like etcd, for exporter metrics that have a `url` label.
   local exporter(expr, labels=[]) = |||
     max by (%(labels)s) (
       (%(expr)s)
@@ -34,13 +36,13 @@ function(config, d)
     )
   ||| % q { expr: expr, labels: std.join(', ', ['member'] + labels) };
 
-  // A metric of the API server with the same cluster label, or of the only one.
+  // Selects a metric of the API server that has the same cluster label, or of the only API server.
   local apiserver(metric, selector='') = |||
     %(metric)s{%(clusterLabel)s="$cluster_label", %(selector)s}
     or %(metric)s{%(selector)s} and on () etcdops:single_cluster:info
   ||| % q { metric: metric, selector: selector };
 
-  // Keys by resource. One that did not exist an hour ago had none.
+  // Keys by resource. A resource that did not exist an hour ago starts from zero.
   local keys = 'max by (group) (cluster_group:etcdops_keys:max{%s} or on () (%s))' % [q.chosen, apiserver('cluster_group:apiserver_keys:max')];
   local fewestKeys = |||
     min_over_time(%(keys)s[1h:1m])
@@ -58,25 +60,25 @@ function(config, d)
     ),
     d.stat(
       title='Healthy members',
-      description='Voting members that are known to be healthy. EtcdQuorumLost.',
+      description='Number of voting members that are known to be healthy. Alert: EtcdQuorumLost.',
       expr='sum(floor((%(health)s) != 0.5))' % q,
     ),
     d.stat(
       title='Alarm',
-      description='EtcdAlarmNoSpace, EtcdDataInconsistent. Without the exporter, an alarm shows only in a full database or in rejected requests.',
+      description='Active etcd alarm. Without the exporter, alarms are inferred from a full database or rejected requests. Alerts: EtcdAlarmNoSpace, EtcdDataInconsistent.',
       expr='max(%(alarms)s) or -group(cluster_member:etcd_healthy:max{%(chosen)s} == 1)' % q,
       mappings=q.alarmWords(none='text'),
     ),
     d.stat(
       title='Quota used',
-      description='By the fullest member.',
+      description='Size of the largest member database as a percentage of its quota.',
       expr='max(cluster_member:etcdops_quota:used{%(chosen)s})' % q,
       unit='percentunit',
       thresholds=d.above(config.quotaWarningUsed, config.quotaCriticalUsed, base='text'),
     ),
     d.stat(
       title='Failed requests',
-      description='In the last five minutes.',
+      description='Percentage of requests that failed in the last five minutes.',
       expr='cluster:etcd_errors:ratio_5m{%(chosen)s}' % q,
       unit='percentunit',
       decimals=1,
@@ -84,7 +86,7 @@ function(config, d)
     ),
     d.stat(
       title='Backup age',
-      description='Of the newest valid backup, in the store where that is oldest.',
+      description='Age of the newest valid backup. With several stores, the highest age is shown.',
       expr='max(%(backupAge)s)' % q,
       unit='s',
       mappings=q.neverWords,
@@ -92,7 +94,7 @@ function(config, d)
     ),
     d.table(
       title='Alerts',
-      description='Firing alerts, then pending ones. The name of an alert leads to its runbook.',
+      description='Firing alerts, followed by pending alerts. Click an alert name to open its runbook.',
       columns=[
         {
           title: 'State',
@@ -114,7 +116,7 @@ function(config, d)
     ),
     d.table(
       title='Members',
-      description='The least healthy first. Lost peers are running members that this one cannot reach. EtcdMemberDown, EtcdMemberNotJoined.',
+      description='Cluster members, least healthy first. Lost peers is the number of running members that the member cannot reach. Alerts: EtcdMemberDown, EtcdMemberNotJoined.',
       columns=[
         { title: 'Member', label: 'member', width: 190 },
         { title: 'Health', expr: 'max by (member) (%(health)s)' % q, mappings: q.healthWords },
@@ -152,7 +154,7 @@ function(config, d)
     ),
     d.timeline(
       title='Health',
-      description='A healthy member answers a linearizable read. Without the exporter: it can be scraped and has a leader.',
+      description='A member is healthy if it serves a linearizable read. Without the exporter, it is healthy if it can be scraped and has a leader.',
       queries=[{ legend: '{{member}}', expr: 'max by (member) (%(health)s)' % q }],
       mappings=q.healthWords,
       empty='unknown',
@@ -161,7 +163,7 @@ function(config, d)
     ),
     d.graph(
       title='Disk: WAL fsync',
-      description='99th percentile. Line: EtcdDiskSlow.',
+      description='99th percentile of WAL fsync latency. The dashed line is the EtcdDiskSlow threshold.',
       queries=[{ legend: '{{member}}', expr: 'cluster_member:etcd_wal_fsync_seconds:p99{%(chosen)s} >= 0' % q }],
       unit='s',
       thresholds=d.above(config.fsyncSlow),
@@ -171,7 +173,7 @@ function(config, d)
     ),
     d.graph(
       title='Round trip to peers',
-      description='99th percentile. Line: EtcdPeerUnreachable.',
+      description='99th percentile of the round-trip time between members. The dashed line is the EtcdPeerUnreachable threshold.',
       queries=[{ legend: '{{member}} to {{peer}}', expr: 'cluster_member_peer:etcd_round_trip_seconds:p99{%(chosen)s}' % q }],
       unit='s',
       thresholds=d.above(config.roundTripSlow),
@@ -181,7 +183,7 @@ function(config, d)
     ),
     d.graph(
       title='Quota used by member',
-      description='Lines: EtcdQuotaLow. If only the API server is visible, the quota is assumed.',
+      description='Database size as a percentage of the quota. The dashed lines are the EtcdQuotaLow thresholds. If only API server metrics are available, the quota is assumed.',
       queries=[{ legend: '{{member}}', expr: 'max by (member) (label_replace(cluster_member:etcdops_quota:used{%(chosen)s}, "member", "database", "member", ""))' % q }],
       unit='percentunit',
       thresholds=q.quotaThresholds,
@@ -192,7 +194,7 @@ function(config, d)
     ),
     d.graph(
       title='New keys by resource',
-      description='Above the lowest count of the hour before. A few large objects can fill the database: the row "Keys" has sizes.',
+      description='Increase in the key count over its minimum in the preceding hour. A few large objects can also fill the database, so check the sizes in the Keys row.',
       queries=[{ legend: '{{group}}', expr: q.top('(%s) - (%s)' % [keys, fewestKeys]) }],
       softMax=10,
       empty='needs the exporter or the API server',
@@ -201,7 +203,7 @@ function(config, d)
     ),
     d.graph(
       title='Events by namespace',
-      description='The eight namespaces with the most.',
+      description='The eight namespaces with the most Kubernetes events.',
       queries=[{
         legend: '{{group}}',
         expr: q.top('max by (group) (etcdops_keyspace_group_keys{prefix=~".+/events/", %(chosen)s, %(exporterSelector)s})' % q),
@@ -215,14 +217,14 @@ function(config, d)
   local requests = [
     d.graph(
       title='Requests by method',
-      description='Without streams and administration, over five minutes.',
+      description='Request rate over five minutes, excluding streams and administrative requests.',
       queries=[{ legend: '{{grpc_method}}', expr: 'sum by (grpc_method) (cluster_member_method:etcd_requests:increase5m{%(chosen)s}) / 300' % q }],
       unit='reqps',
       empty="needs etcd's own metrics",
     ),
     d.graph(
       title='Failures by method',
-      description='Errors of etcd, not of the client, over five minutes. EtcdErrorBudgetBurn.',
+      description='Rate of server errors over five minutes. Client errors are not included. Alert: EtcdErrorBudgetBurn.',
       queries=[
         { legend: 'all', expr: 'cluster:etcd_failures:increase5m{%(chosen)s} / 300' % q },
         { legend: '{{member}} {{grpc_method}}', expr: 'cluster_member_method:etcd_failures:increase5m{%(chosen)s} / 300' % q },
@@ -233,7 +235,7 @@ function(config, d)
     ),
     d.graph(
       title='Request duration',
-      description="The exporter's linearizable reads, etcd's slowest method (with --metrics=extensive), and the API server's requests. EtcdRequestsSlow.",
+      description="Latency of the exporter's linearizable reads, of etcd's slowest method (requires --metrics=extensive), and of the API server's requests to etcd. Alert: EtcdRequestsSlow.",
       queries=[
         { legend: '{{member}} read, median', expr: 'cluster_member:etcdops_read_seconds:median{%(chosen)s}' % q },
         { legend: '{{member}} p99', expr: 'cluster_member:etcd_request_seconds:p99{%(chosen)s}' % q },
@@ -244,7 +246,7 @@ function(config, d)
     ),
     d.graph(
       title='Slow applies and reads',
-      description='Requests that took over 100 ms to apply, and late answers of the leader to reads. EtcdRequestsSlow.',
+      description='Rate of requests that took over 100 ms to apply, and of read indexes that the leader returned late. Alert: EtcdRequestsSlow.',
       queries=[
         { legend: '{{member}} applies', expr: etcd('rate(etcd_server_slow_apply_total{%(etcdSelector)s}[$__rate_interval])' % q) },
         { legend: '{{member}} reads', expr: etcd('rate(etcd_server_slow_read_indexes_total{%(etcdSelector)s}[$__rate_interval])' % q) },
@@ -255,7 +257,7 @@ function(config, d)
     ),
     d.graph(
       title='Active streams',
-      description='One watch stream can carry many watchers.',
+      description='Number of open watch and lease keep-alive streams. One watch stream can carry many watchers.',
       queries=[
         {
           legend: '{{member}} watch',
@@ -277,7 +279,7 @@ function(config, d)
     ),
     d.graph(
       title='Watchers',
-      description='Slow watchers are behind the current revision. EtcdWatchersHigh.',
+      description='Number of watchers. Slow watchers are behind the current revision. Alert: EtcdWatchersHigh.',
       queries=[
         { legend: '{{member}}', expr: 'cluster_member:etcd_watchers:max{%(chosen)s}' % q },
         { legend: '{{member}} slow', expr: 'cluster_member:etcd_slow_watchers:max{%(chosen)s}' % q },
@@ -287,14 +289,14 @@ function(config, d)
     ),
     d.graph(
       title='Client traffic in',
-      description='Received over gRPC.',
+      description='Bytes per second received from gRPC clients.',
       queries=[{ legend: '{{member}}', expr: etcd('rate(etcd_network_client_grpc_received_bytes_total{%(etcdSelector)s}[$__rate_interval])' % q) }],
       unit='Bps',
       empty="needs etcd's own metrics",
     ),
     d.graph(
       title='Client traffic out',
-      description='Sent over gRPC.',
+      description='Bytes per second sent to gRPC clients.',
       queries=[{ legend: '{{member}}', expr: etcd('rate(etcd_network_client_grpc_sent_bytes_total{%(etcdSelector)s}[$__rate_interval])' % q) }],
       unit='Bps',
       empty="needs etcd's own metrics",
@@ -304,14 +306,14 @@ function(config, d)
   local raft = [
     d.timeline(
       title='Peer connections',
-      description='Between running members. EtcdPeerUnreachable.',
+      description='State of the connections between running members. Alert: EtcdPeerUnreachable.',
       queries=[{ legend: '{{member}} to {{peer}}', expr: 'cluster_member_peer:etcd_peer_connected:min{%(chosen)s}' % q }],
-      mappings=d.words([{ value: 0, text: 'cut', color: d.colors.critical }, { value: 1, text: 'connected', color: d.colors.good }]),
+      mappings=d.words([{ value: 0, text: 'disconnected', color: d.colors.critical }, { value: 1, text: 'connected', color: d.colors.good }]),
       empty="needs peers and etcd's own metrics",
     ),
     d.timeline(
-      title='Agreement',
-      description='On the leader, the member list and the cluster ID (EtcdMembersDisagree), and on the data if the collector hash is enabled (EtcdDataInconsistent).',
+      title='Member agreement',
+      description='Whether members agree on the leader, the member list and the cluster ID. Data is compared only if the hash collector is enabled. Alerts: EtcdMembersDisagree, EtcdDataInconsistent.',
       queries=[
         {
           legend: '{{of}}',
@@ -322,12 +324,12 @@ function(config, d)
         },
         { legend: 'data', expr: 'min(etcdops_cluster_hash_consistent{%(chosen)s, %(exporterSelector)s})' % q },
       ],
-      mappings=d.words([{ value: 0, text: 'differ', color: d.colors.critical }, { value: 1, text: 'agree', color: d.colors.good }]),
+      mappings=d.words([{ value: 0, text: 'disagree', color: d.colors.critical }, { value: 1, text: 'agree', color: d.colors.good }]),
       empty='needs the exporter',
     ),
     d.graph(
       title='Raft proposals',
-      description='A member that applies fewer than it commits is falling behind.',
+      description='Rate of committed, applied and failed proposals. A member that applies fewer proposals than it commits is falling behind.',
       queries=[
         { legend: '{{member}} committed', expr: etcd('rate(etcd_server_proposals_committed_total{%(etcdSelector)s}[$__rate_interval])' % q) },
         { legend: '{{member}} applied', expr: etcd('rate(etcd_server_proposals_applied_total{%(etcdSelector)s}[$__rate_interval])' % q) },
@@ -338,14 +340,14 @@ function(config, d)
     ),
     d.graph(
       title='Pending proposals',
-      description='Writes that wait for the quorum or the disk.',
+      description='Number of writes that are waiting for a quorum or for the disk.',
       queries=[{ legend: '{{member}}', expr: etcd('etcd_server_proposals_pending{%(etcdSelector)s}' % q) }],
       softMax=5,
       empty="needs etcd's own metrics",
     ),
     d.graph(
       title='Elections',
-      description='The exporter also counts elections that nobody won. EtcdLeaderChanges.',
+      description='Elections, leader changes and member restarts. The election count comes from the exporter and includes failed elections. Alert: EtcdLeaderChanges.',
       queries=[
         { legend: 'elections in 15 minutes', expr: 'cluster:etcdops_elections:increase15m{%(chosen)s}' % q },
         { legend: 'restarts in 15 minutes', expr: 'sum(cluster_member:etcd_restarts:increase15m{%(chosen)s})' % q },
@@ -359,8 +361,8 @@ function(config, d)
       softMax=config.leaderChanges,
     ),
     d.graph(
-      title='Clocks',
-      description='Difference from the other members, beyond the error of the measurement. Line: EtcdClockSkew.',
+      title='Clock skew',
+      description="Difference between each member's clock and the median of all members, after subtracting the measurement error. The dashed line is the EtcdClockSkew threshold.",
       queries=[{ legend: '{{member}}', expr: 'cluster_member:etcdops_clock_difference:seconds{%(chosen)s}' % q }],
       unit='s',
       thresholds=d.above(config.clockSkew),
@@ -369,7 +371,7 @@ function(config, d)
     ),
     d.graph(
       title='Peer traffic in',
-      description='From all other members.',
+      description='Bytes per second received from other members.',
       queries=[{
         legend: '{{member}}',
         expr: etcd('sum without (From) (rate(etcd_network_peer_received_bytes_total{%(etcdSelector)s}[$__rate_interval]))' % q),
@@ -379,7 +381,7 @@ function(config, d)
     ),
     d.graph(
       title='Peer traffic out',
-      description='To all other members.',
+      description='Bytes per second sent to other members.',
       queries=[{
         legend: '{{member}}',
         expr: etcd('sum without (To) (rate(etcd_network_peer_sent_bytes_total{%(etcdSelector)s}[$__rate_interval]))' % q),
@@ -391,8 +393,8 @@ function(config, d)
 
   local storage = [
     d.graph(
-      title='Database',
-      description='A defragmentation frees the part of the file that is not in use. EtcdFragmented.',
+      title='Database size',
+      description='Size of the database file and of the data in use. Defragmentation frees the difference. Alert: EtcdFragmented.',
       queries=[
         { legend: '{{member}} file', expr: 'cluster_member:etcdops_db_size_bytes:max{%(chosen)s}' % q },
         { legend: '{{member}} in use', expr: 'cluster_member:etcdops_db_in_use_bytes:max{%(chosen)s}' % q },
@@ -402,15 +404,15 @@ function(config, d)
     ),
     d.graph(
       title='Disk: backend commit',
-      description='99th percentile. Line: EtcdDiskSlow.',
+      description='99th percentile of backend commit latency. The dashed line is the EtcdDiskSlow threshold.',
       queries=[{ legend: '{{member}}', expr: 'cluster_member:etcd_backend_commit_seconds:p99{%(chosen)s} >= 0' % q }],
       unit='s',
       thresholds=d.above(config.commitSlow),
       empty="needs etcd's own metrics",
     ),
     d.graph(
-      title='Free disk',
-      description='A defragmentation needs room for a copy of the data. EtcdDiskLow.',
+      title='Free disk space',
+      description="Free space on each member's disks. Defragmentation needs room for a copy of the data in use. Alert: EtcdDiskLow.",
       queries=[{ legend: '{{member}} {{disk}}', expr: 'cluster_member_disk:etcdops_disk_free_bytes:min{%(chosen)s}' % q }],
       unit='bytes',
       lowIsBad=true,
@@ -418,7 +420,7 @@ function(config, d)
     ),
     d.graph(
       title='Revisions',
-      description='The current one must never fall (EtcdRevisionRegressed), and compactions must follow it (EtcdCompactionStalled).',
+      description='The current revision, which must never decrease, and the number of revisions that have not been compacted. Alerts: EtcdRevisionRegressed, EtcdCompactionStalled.',
       queries=[
         { legend: 'current', expr: 'cluster:etcdops_revision:max{%(chosen)s}' % q },
         { legend: 'not compacted', expr: 'cluster:etcdops_revision:max{%(chosen)s} - cluster:etcdops_compact_revision:max' % q },
@@ -429,14 +431,14 @@ function(config, d)
   local keyspace = [
     d.graph(
       title='Keys by resource',
-      description='The eight resources with the most keys, whatever their size. EtcdKeysFlood.',
+      description='The eight resources with the most keys, regardless of their size. Alert: EtcdKeysFlood.',
       queries=[{ legend: '{{group}}', expr: q.top(keys) }],
       empty='needs the exporter or the API server',
       height=8,
     ),
     d.graph(
       title='Bytes by resource',
-      description="The API server's estimate of the current objects. Without it, the sizes in the newest backup, which lacks everything written since.",
+      description="The API server's size estimate for current objects. If that is unavailable, the sizes come from the newest backup and exclude later writes.",
       queries=[{
         legend: '{{group}}',
         expr: q.top(|||
@@ -461,7 +463,7 @@ function(config, d)
   local process = [
     d.graph(
       title='Memory',
-      description='Resident memory, and the lowest known limit. EtcdMemoryHigh.',
+      description='Resident memory and the lowest known memory limit. Alert: EtcdMemoryHigh.',
       queries=[
         { legend: '{{member}}', expr: 'cluster_member:etcd_memory_bytes:max{%(chosen)s}' % q },
         { legend: '{{member}} limit', expr: 'cluster_member:etcd_memory_limit_bytes:min{%(chosen)s}' % q },
@@ -472,7 +474,7 @@ function(config, d)
     ),
     d.graph(
       title='CPU',
-      description='100% is one core.',
+      description='CPU usage of the etcd process. 100% is one core.',
       queries=[{ legend: '{{member}}', expr: etcd('rate(process_cpu_seconds_total{%(etcdSelector)s}[$__rate_interval])' % q) }],
       unit='percentunit',
       empty="needs etcd's own metrics",
@@ -480,7 +482,7 @@ function(config, d)
     ),
     d.graph(
       title='File descriptors',
-      description='At 100%, etcd accepts no more connections. Line: EtcdFileDescriptorsLow.',
+      description='Used percentage of the file descriptors available to clients. At 100%, etcd stops accepting connections. The dashed line is the EtcdFileDescriptorsLow threshold.',
       queries=[{ legend: '{{member}}', expr: 'cluster_member:etcd_file_descriptors:used{%(chosen)s}' % q }],
       unit='percentunit',
       thresholds=d.above(config.fileDescriptorShare),
@@ -493,13 +495,13 @@ function(config, d)
   local endpoints = [
     d.table(
       title='Endpoints',
-      description='The failures tls, auth and dns are those of the exporter (EtcdMonitoringDegraded). A patch release fixes the known issues.',
+      description='Endpoints that the exporter checks. Failures with the reason tls, auth or dns are attributed to the exporter. Known issues are etcd bugs that a later release fixes. Alert: EtcdMonitoringDegraded.',
       columns=[
         { title: 'Member', label: 'member' },
         { title: 'URL', label: 'url', width: 200 },
         { title: 'Version', label: 'version' },
         {
-          title: 'Answers',
+          title: 'Up',
           expr: exporter('etcdops_endpoint_info{%(chosen)s, %(exporterSelector)s} or 0 * etcdops_endpoint_failure{%(chosen)s, %(exporterSelector)s}' % q, ['url', 'version', 'reason']),
           mappings: yesOrNo,
         },
@@ -511,12 +513,12 @@ function(config, d)
           width: 115,
         },
       ],
-      sort=[{ field: 'Answers', desc: false }, { field: 'Member', desc: false }],
+      sort=[{ field: 'Up', desc: false }, { field: 'Member', desc: false }],
       empty='needs the exporter',
     ),
     d.table(
       title='Member list',
-      description='Members that never started, and learners. EtcdMemberNotJoined.',
+      description='All members, including learners and members that have never started. Alert: EtcdMemberNotJoined.',
       columns=[
         { title: 'Member', label: 'member' },
         { title: 'ID', label: 'member_id' },
@@ -535,26 +537,26 @@ function(config, d)
     ),
     d.table(
       title='Certificates',
-      description='CA certificates have the role issuer. EtcdCertificateExpiring.',
+      description='Time until each certificate expires. CA certificates have the issuer role. Alert: EtcdCertificateExpiring.',
       columns=[
         { title: 'Role', label: 'role', width: 90 },
-        { title: 'Found at', label: 'url' },
+        { title: 'Location', label: 'url' },
         { title: 'Subject', label: 'subject' },
         {
-          title: 'Ends in',
+          title: 'Expires in',
           expr: 'min by (role, url, subject) (cluster_certificate:etcdops_seconds_left:min{%(chosen)s})' % q,
           unit: 's',
           decimals: 0,
           width: 100,
         },
       ],
-      sort=[{ field: 'Ends in', desc: false }],
+      sort=[{ field: 'Expires in', desc: false }],
       empty='no TLS, or no exporter',
       height=8,
     ),
     d.timeline(
       title='Exporter',
-      description='Whether all exporters are scraped (EtcdExporterDown), and whether their collectors succeed (EtcdMonitoringDegraded).',
+      description='Whether all exporters are being scraped and their collectors are succeeding. Alerts: EtcdExporterDown, EtcdMonitoringDegraded.',
       queries=[
         {
           legend: 'scrape',
@@ -566,13 +568,13 @@ function(config, d)
         },
         { legend: '{{collector}}', expr: 'min by (collector) (etcdops_exporter_collector_success{%(chosen)s, %(exporterSelector)s})' % q },
       ],
-      mappings=d.words([{ value: 0, text: 'fails', color: d.colors.warning }, { value: 1, text: 'works', color: d.colors.good }]),
+      mappings=d.words([{ value: 0, text: 'failing', color: d.colors.warning }, { value: 1, text: 'working', color: d.colors.good }]),
       empty='needs the exporter',
       height=8,
     ),
   ];
 
-  // A metric of the backup or the drill, without the nodes that have only an older one.
+  // Selects a backup or restore drill metric, ignoring nodes whose result has been superseded.
   local newest(of, metric) = |||
     %(metric)s{%(chosen)s, %(exporterSelector)s} unless on (%(targetLabels)s, store) instance_store:etcdops_%(of)s:superseded
   ||| % q { of: of, metric: metric };
@@ -580,7 +582,7 @@ function(config, d)
   local backups = [
     d.table(
       title='Backups',
-      description='The age is that of the newest valid backup. EtcdBackupStale, EtcdBackupInvalid.',
+      description='State of each backup store. Age refers to the newest valid backup. Alerts: EtcdBackupStale, EtcdBackupInvalid.',
       columns=[
         { title: 'Store', label: 'store' },
         { title: 'Age', expr: 'max by (store) (%(backupAge)s)' % q, unit: 's', decimals: 0, mappings: q.neverWords },
@@ -603,19 +605,19 @@ function(config, d)
     ),
     d.graph(
       title='Recovery time',
-      description='Measured by restore drills in the last 12 weeks: from the stored file until etcd and, if the drill starts it, kube-apiserver are ready.',
+      description='Time to restore a backup, as measured by restore drills in the last 12 weeks. It runs from reading the stored file until etcd is ready, and includes kube-apiserver if the drill starts it.',
       queries=[{
         legend: '{{store}}: {{phase}}',
         expr: 'max by (store, phase) (%s)' % newest('drill', 'etcdops_backup_restore_drill_recovery_seconds'),
       }],
       unit='s',
-      empty='no restore drill',
+      empty='no restore drill results',
     ) + d.stacked + { timeFrom: '12w' },
   ];
 
   local writers = [d.graph(
     title='Writers',
-    description='The eight busiest.',
+    description='The eight combinations of writer and resource with the highest write rates.',
     queries=[{
       legend: '{{writer}}: {{resource}}',
       expr: q.top('max by (writer, resource) (etcdops_keyspace_writes_per_second{%(chosen)s, %(exporterSelector)s})' % q),
@@ -629,7 +631,7 @@ function(config, d)
   d.dashboard(
     uid='etcdops-details',
     title='Details',
-    description='What is wrong with one etcd cluster, and everything that its alerts are based on.',
+    description='Health of one etcd cluster, and the metrics behind its alerts.',
     variables=[
       d.variable(name='cluster', label='Cluster', query=values('name', clusters), regex=quoted),
       hidden('cluster_label', config.clusterLabel),

@@ -1,11 +1,12 @@
-// Is every cluster healthy, and what do I do?
+// The overview dashboard, with the status and alerts of all clusters.
 function(config, d)
   local q = (import 'queries.libsonnet')(config, d, '%(clusterLabel)s=~"$clusters"' % config);
 
   local panels = [
     d.table(
       title='Clusters',
-      description='The worst first; a name leads to the details. Backup: the age of the newest valid one. TLS: the time until a certificate expires. '
+      description='All clusters, worst status first. Click a name to open its details. Backup is the age of the newest valid backup, '
+                  + 'and TLS is the time until the first certificate expires. Status values: '
                   + q.statusHelp,
       columns=[
         { title: 'Cluster', label: 'name', links: [d.toDetails], width: 185 },
@@ -29,13 +30,13 @@ function(config, d)
         },
       ],
       sort=[{ field: 'Status', desc: true }, { field: 'Cluster', desc: false }],
-      empty='No cluster is known. Are the rules of alerts/ loaded?',
+      empty='No clusters found. Are the rules in alerts/ loaded?',
       width=14,
       height=20,
     ),
     d.table(
       title='Alerts',
-      description='Firing alerts, then pending ones. The name of an alert leads to its runbook.',
+      description='Firing alerts, followed by pending alerts. Click an alert name to open its runbook.',
       columns=[
         {
           title: 'State',
@@ -58,7 +59,7 @@ function(config, d)
     ),
     d.graph(
       title='Unhealthy members',
-      description='The eight clusters with the most.',
+      description='The eight clusters with the most unhealthy members.',
       queries=[{ legend: '{{name}}', expr: q.top(q.named('cluster:etcdops_unhealthy:sum{%(chosen)s}' % q)) }],
       decimals=0,
       softMax=3,
@@ -67,7 +68,7 @@ function(config, d)
     ),
     d.graph(
       title='Quota used',
-      description='The eight fullest clusters. Lines: EtcdQuotaLow.',
+      description='The eight clusters with the highest quota usage. The dashed lines are the EtcdQuotaLow thresholds.',
       queries=[{ legend: '{{name}}', expr: q.top(q.named('cluster_member:etcdops_quota:used{%(chosen)s}' % q)) }],
       unit='percentunit',
       thresholds=q.quotaThresholds,
@@ -77,7 +78,7 @@ function(config, d)
     ),
     d.graph(
       title='Failed requests',
-      description='The eight clusters with the highest share.',
+      description='The eight clusters with the highest percentage of failed requests.',
       queries=[{ legend: '{{name}}', expr: q.top(q.named('cluster:etcd_errors:ratio_5m{%(chosen)s}' % q)) }],
       unit='percentunit',
       softMax=0.01,
@@ -90,7 +91,7 @@ function(config, d)
   d.dashboard(
     uid='etcdops-overview',
     title='Overview',
-    description='Is every etcd cluster healthy, and what needs to be done?',
+    description='Status and alerts of all etcd clusters.',
     variables=[d.clusters('cluster:etcdops_known:info')],
     panels=panels,
   )

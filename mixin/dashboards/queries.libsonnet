@@ -1,12 +1,12 @@
-// The queries that several dashboards share. `chosen` are the matchers for the clusters on display.
+// Queries that several dashboards share. `chosen` contains the matchers for the selected clusters.
 function(config, d, chosen) config {
   local q = self,
   local with(expr) = q { expr: std.strReplace(std.rstripChars(expr, '\n'), '\n', '\n  ') },
 
   chosen: chosen,
 
-  // The highest value by `name` and the given labels. The name of a cluster is "CLUSTER",
-  // "ETCD_JOB", "CLUSTER/ETCD_JOB" or "unnamed".
+  // Returns the maximum by `name` and the given labels. A cluster's name is "CLUSTER", "ETCD_JOB",
+  // "CLUSTER/ETCD_JOB" or "unnamed".
   named(expr, labels=[], nameless='unnamed'):: |||
     max by (%(labels)s) (label_replace(label_replace(label_join(
       %(expr)s,
@@ -14,20 +14,22 @@ function(config, d, chosen) config {
     ))
   ||| % with(expr) { labels: std.join(', ', ['name'] + labels), nameless: nameless },
 
-  // The eight series with the highest peaks. A plain topk would choose again at every step.
+  // The eight series with the highest peaks. A plain topk would select different series at each
+  // step.
   top(expr):: |||
     (%(expr)s)
     and topk(8, max_over_time((%(expr)s)[$__range:$__interval] @ end()))
   ||| % with(expr),
 
-  // Of a cluster that has never been scraped, there is only an alert.
+  // All known clusters. A cluster that has never been scraped is visible only through its alert.
   clusters: |||
     cluster:etcdops_known:info{%(chosen)s}
     or on (%(clusterLabel)s)
     group by (%(clusterLabel)s) (ALERTS{alertname="EtcdExporterDown", %(clusterLabel)s!="", %(chosen)s})
   ||| % q,
 
-  // By member. The rules keep a value for two minutes, but "healthy" needs a current one.
+  // Health by member. The recording rules keep a value for two minutes, but "healthy" requires a
+  // current sample.
   health: |||
     cluster_member:etcdops_healthy:max{%(chosen)s} == 0
     or
@@ -53,21 +55,22 @@ function(config, d, chosen) config {
     or 2 * ALERTS{alertname=~"Etcd.+", alertstate="pending", severity!="none"}
   |||,
 
-  // Alerts with other labels than any etcd has, such as those from the API server. They count for
-  // every etcd with their cluster label, or for all if there is only one Kubernetes cluster.
+  // Alerts whose labels match no known etcd cluster, such as alerts based on the API server. They
+  // apply to every etcd cluster with the same cluster label, or to all of them if there is only one
+  // Kubernetes cluster.
   otherAlerts: |||
     (%(alerts)s)
     unless on (%(clusterLabels)s) (cluster:etcdops_known:info or ALERTS{alertname="EtcdExporterDown", %(clusterLabel)s!=""})
   ||| % q,
 
-  // Without the exporter, members that have no target show only as the peers of others.
+  // Without the exporter, members that have no target are visible only as peers of other members.
   unscrapedPeers: |||
     cluster_member_id:etcd_peer_connected:max{etcd_job!="", %(chosen)s} == 1
     unless on (%(clusterLabels)s, server_id) cluster_member:etcd_server_id:info
   ||| % q,
 
-  // By cluster: the worst of statusWords that applies. The label `from` keeps `or` from dropping
-  // the results that follow it.
+  // The worst applicable value of statusWords, by cluster. The `from` label keeps `or` from
+  // dropping the results that follow.
   status: |||
     7 * group by (%(clusterLabels)s) (max by (%(clusterLabels)s) (%(health)s) == 0)
     or
@@ -100,10 +103,11 @@ function(config, d, chosen) config {
     { value: 1, text: 'no alerts', color: d.colors.unknown },
     { value: 0, text: 'healthy', color: d.colors.good },
   ]),
-  statusHelp: 'down: no member is healthy. critical: an alarm or a critical alert. degraded: a member is unhealthy. '
-              + 'unknown: the health of a member is not known. pending: an alert waits for its delay. no alerts: only the API server is visible.',
+  statusHelp: 'down: no member is healthy. critical: an alarm is active or a critical alert is firing. degraded: a member is unhealthy. '
+              + 'unknown: the health of a member is not known. warning: a warning is firing. pending: an alert is about to fire. '
+              + 'no alerts: only API server metrics are available.',
 
-  // Adds the label `subject` to alerts: the member, resource or whatever else each is about.
+  // Adds a `subject` label to alerts, which names the affected member, resource or other object.
   withSubject(expr):: |||
     label_replace(label_join(
       label_replace(%(expr)s, "peer", "to $1", "peer", "(.+)"),
@@ -123,7 +127,8 @@ function(config, d, chosen) config {
     { value: 2, text: 'CORRUPT', color: d.colors.critical },
   ]),
 
-  // By store, in seconds. A store without a valid backup has `never`, which sorts as the oldest.
+  // The backup age in seconds, by store. A store without a valid backup gets the value `never`,
+  // which sorts as the oldest.
   never: 1e10,
   neverWords: d.words([{ value: q.never, text: 'never', color: d.colors.warning }]),
   backupAge: |||

@@ -1,8 +1,8 @@
-// What the remediator did, and what stops it.
+// The remediation dashboard, with the remediator's runs and the guards that block them.
 function(config, d)
   local q = (import 'queries.libsonnet')(config, d, '%(clusterLabel)s=~"$clusters"' % config);
 
-  // What a counter has gained in each step. increase() would extrapolate, and count a run in
+  // The increase of a counter in each step. increase() would extrapolate, and would count a run in
   // several steps.
   local counted(series, label) = |||
     sum by (%(clusterLabel)s, policy, %(label)s) (
@@ -10,14 +10,15 @@ function(config, d)
     )
   ||| % q { series: series, label: label };
 
-  // Every standby replica counts a refusal by the guard `election` whenever it leaves an alert to the leader.
+  // The election guard is excluded, because a standby replica counts a refusal whenever it leaves
+  // an alert to the leader.
   local refusals = 'etcdops_remediation_refused_total{guard!="election", %(chosen)s, %(remediatorSelector)s}' % q;
   local runs = 'etcdops_remediation_runs_total{outcome!="refused", %(chosen)s, %(remediatorSelector)s}' % q;
 
   local panels = [
     d.stat(
       title='Mode',
-      description='The highest mode that any policy may use.',
+      description="The remediator's --mode flag, which limits the mode of every policy.",
       expr=|||
         max(
           3 * etcdops_remediation_mode{mode="enforce", %(remediatorSelector)s}
@@ -35,7 +36,7 @@ function(config, d)
     ),
     d.stat(
       title='Last heartbeat',
-      description='Of the replica that has waited longest. Alerts reach all replicas if it is recent. EtcdRemediationHeartbeat, EtcdRemediatorUnreachable.',
+      description='Time since the last heartbeat, for the replica that has waited longest. A recent heartbeat shows that alerts are reaching all replicas. Alerts: EtcdRemediationHeartbeat, EtcdRemediatorUnreachable.',
       expr=|||
         %(never)d * group(
           etcdops_remediation_heartbeat_timestamp_seconds{%(remediatorSelector)s} == 0
@@ -52,7 +53,7 @@ function(config, d)
     ),
     d.stat(
       title='Paused',
-      description='A paused replica runs no policy until someone resumes it. The others still do.',
+      description='A paused replica runs no policies until an operator resumes it. Other replicas are not affected.',
       expr='(min(etcdops_remediation_paused{%(remediatorSelector)s}) + max(etcdops_remediation_paused{%(remediatorSelector)s})) / 2' % q,
       mappings=d.words([
         { value: 0, text: 'no', color: d.colors.good },
@@ -64,14 +65,14 @@ function(config, d)
     ),
     d.stat(
       title='Runs in progress',
-      description='EtcdRemediationFailed fires after an hour.',
+      description='Number of runs in progress. EtcdRemediationFailed fires if a run takes more than an hour.',
       expr='sum(etcdops_remediation_in_progress{%(chosen)s, %(remediatorSelector)s}) or 0 * group(etcdops_remediation_paused{%(remediatorSelector)s})' % q,
       empty='no remediator',
       width=6,
     ),
     d.table(
       title='Policies',
-      description='Policies whose alert is firing come first.',
+      description='State of each policy on each cluster. Policies with a firing alert are listed first.',
       columns=[
         { title: 'Cluster', label: config.clusterLabel, links: [d.toDetails] },
         { title: 'Policy', label: 'policy' },
@@ -116,15 +117,15 @@ function(config, d)
         },
       ],
       sort=[{ field: 'Alert', desc: true }, { field: 'Cluster', desc: false }],
-      empty='no policy',
+      empty='no policies',
       width=24,
       height=8,
     ),
     d.graph(
       title='Runs by outcome',
-      description='EtcdRemediationFailed. planned: a dry run, which changed nothing. Refusals have their own graph.',
+      description='Number of runs by outcome. A planned run is a dry run that changed nothing. Refusals are shown in a separate graph. Alert: EtcdRemediationFailed.',
       queries=[{ legend: '{{%(clusterLabel)s}} {{policy}} {{outcome}}' % q, expr: counted(runs, 'outcome') }],
-      empty='no run',
+      empty='no runs',
     ) + d.bars({
       '.* succeeded': d.colors.good,
       '.* (failed|interrupted)': d.colors.critical,
@@ -133,13 +134,13 @@ function(config, d)
     }),
     d.graph(
       title='Refusals by guard',
-      description='EtcdRemediationBlocked fires if the alert of the policy goes on. Without the guard election, which refuses every standby replica.',
+      description='Number of refused runs by guard. The election guard is excluded, because it refuses every standby replica. EtcdRemediationBlocked fires if a refusal persists.',
       queries=[{ legend: '{{%(clusterLabel)s}} {{policy}} {{guard}}' % q, expr: counted(refusals, 'guard') }],
-      empty='no refusal',
+      empty='no refusals',
     ) + d.bars(),
     d.graph(
       title='Reclaimable quota',
-      description='The eight members on which a defragmentation would free the most. Line: EtcdFragmented.',
+      description='The eight members on which defragmentation would free the highest percentage of the quota. The dashed line is the EtcdFragmented threshold.',
       queries=[{ legend: '{{name}} {{member}}', expr: q.top(q.named('cluster_member:etcdops_quota:reclaimable{%(chosen)s}' % q, ['member'])) }],
       unit='percentunit',
       thresholds=d.above(config.fragmentedQuota),
@@ -153,8 +154,8 @@ function(config, d)
   d.dashboard(
     uid='etcdops-remediation',
     title='Remediation',
-    description='What the remediator did, and what stops it.',
+    description="The remediator's runs, and the guards that block them.",
     variables=[d.clusters('etcdops_remediation_budget_remaining')],
-    annotations=[d.runs(q.chosen) { enable: false }],  // those of a fleet would cover the graphs
+    annotations=[d.runs(q.chosen) { enable: false }],  // With many clusters, these would hide the graphs.
     panels=panels,
   )

@@ -1,8 +1,8 @@
-// What surrounds the panels: variables, links, annotations and the grid.
+// The parts of a dashboard other than panels: variables, links, annotations and the grid layout.
 function(config) (import 'panel.libsonnet')(config) {
   local d = self,
 
-  // A variable with one value. `regex` extracts the values from the result.
+  // A single-value variable. `regex` extracts the values from the query result.
   variable(name, label, query, regex=''):: {
     name: name,
     label: label,
@@ -10,13 +10,13 @@ function(config) (import 'panel.libsonnet')(config) {
     datasource: d.datasource,
     query: query,
     regex: regex,
-    refresh: 2,  // when the time range changes
+    refresh: 2,  // Refresh when the time range changes.
     sort: 1,
     multi: false,
     includeAll: false,
   },
 
-  // Any number of values of the cluster label. "All" includes series without it.
+  // A multi-value variable for the cluster label. "All" includes series without the label.
   clusters(series):: d.variable('clusters', 'Clusters', 'label_values(%s, %s)' % [series, config.clusterLabel]) {
     multi: true,
     includeAll: true,
@@ -24,7 +24,7 @@ function(config) (import 'panel.libsonnet')(config) {
     current: { text: ['All'], value: ['$__all'] },
   },
 
-  // Links for columns. Grafana puts its sub-path before a URL that starts with a slash.
+  // Links for table columns. Grafana prepends its sub-path to URLs that start with a slash.
   toDetails:: {
     title: 'Details',
     url: '/d/etcdops-details?var-datasource=${datasource}&var-cluster=${__value.raw:percentencode}&${__url_time_range}',
@@ -42,7 +42,7 @@ function(config) (import 'panel.libsonnet')(config) {
     textFormat: text,
   },
 
-  // Marks the remediator's runs on the clusters that a matcher selects.
+  // An annotation that marks remediation runs on the clusters selected by the matcher.
   runs(matcher):: d.annotation(
     name='Remediation runs',
     expr=|||
@@ -61,7 +61,7 @@ function(config) (import 'panel.libsonnet')(config) {
     link { title: 'Help', url: config.dashboards.documentsURL + 'dashboards.md' },
   ],
 
-  // Places panels from left to right, and starts a new line when one is full.
+  // Lays out panels from left to right, and wraps when a line is full.
   local place(panels, top=0, firstID=1) = std.foldl(
     function(at, panel)
       local fits = at.x + panel.width <= 24;
@@ -87,7 +87,7 @@ function(config) (import 'panel.libsonnet')(config) {
     title: 'etcd / ' + title,
     description: description,
     tags: config.dashboards.tags,
-    schemaVersion: 39,  // that of Grafana 10.4; later versions migrate it
+    schemaVersion: 39,  // Grafana 10.4. Later versions migrate the schema.
     version: 1,
     editable: true,
     graphTooltip: 1,

@@ -1,4 +1,4 @@
-// docs/alerts.md: all alerts, and what fired in each fault of `make gallery` (gallery.json).
+// Renders docs/alerts.md, which lists all alerts and the results of `make gallery` (gallery.json).
 function(groups, gallery)
   local page(name) = '[%s](runbooks/%s.md)' % [name, name];
   local alerts = [r for g in groups for r in g.rules if std.objectHas(r, 'alert')];
@@ -35,9 +35,9 @@ function(groups, gallery)
   std.join('\n', [
     '# Alerts',
     '',
-    'Generated from mixin/ by `make generate`. Every threshold is a knob in [config.libsonnet](../mixin/config.libsonnet). See [how to install them](alerting.md).',
+    'Generated from mixin/ by `make generate`. The thresholds are set in [config.libsonnet](../mixin/config.libsonnet). See [how to install the alerts](alerting.md).',
     '',
-    "Three columns show with which source an alert works. It uses the first one that has the data; [the mixin's README](../mixin/README.md#how-the-sources-are-combined) has the details. `for` is only a part of the delay, which the comparison below measures.",
+    "The three source columns show which sources an alert works with. It uses the first source that has data, as described in [the mixin's README](../mixin/README.md#how-the-sources-are-combined). The `for` duration is only part of the time until an alert fires. The comparison below shows the measured totals.",
     '',
     "| alert | severity | for | exporter | etcd's own metrics | API server | summary |",
     '|---|---|---|---|---|---|---|',
@@ -45,16 +45,18 @@ function(groups, gallery)
     '',
     "## Compared with etcd's own alerts",
     '',
-    "What fired in each fault, and how long after its cause. `make gallery` gives each fault a new cluster of real etcd 3.6, with three members or, where peers do not matter, one. The rules are the shipped ones, and Prometheus scrapes and evaluates every 30 s. A second Prometheus scrapes all of etcd's own metrics directly, and knows no exporter. It evaluates our rules and those of etcd's own mixin (3.7.3), which kube-prometheus-stack contains.",
+    "The table shows which alerts fired for each fault, and how long after the fault began. For each fault, `make gallery` starts a new etcd 3.6 cluster with three members, or with one if peers do not matter. Prometheus uses the shipped rules, and scrapes and evaluates every 30 seconds. A second Prometheus scrapes all of etcd's own metrics directly, without the exporter. It evaluates both the etcdops rules and etcd's own mixin (3.7.3), which kube-prometheus-stack includes.",
     '',
-    "- Each delay is one measurement, without Alertmanager's `group_wait`. It can vary by about a minute with the timing of scrapes and evaluations. Alerts are warnings unless marked as critical.",
-    '- Faults are watched for 23 minutes of real time. The election timeout is 5 s.',
-    "- † marks those that need 45 to 140 minutes. There, scrapes and all durations in the rules are ten times as fast, and the delay is multiplied by ten. etcd's own timers are not scaled.",
-    '- ‡ marks faults in which a stand-in serves the series of the API server or of node_exporter to both Prometheus servers.',
-    "- The clusters are only minutes old, so etcdExcessiveDatabaseGrowth takes any large write for a trend. etcd's metrics also count the requests of the exporter, whose reads a learner rejects.",
-    "- strace makes the disk slow. On a busy host it also slows that member's answers to its peers.",
+    "- Each delay is a single measurement and excludes Alertmanager's `group_wait`. It can vary by about a minute, depending on the timing of scrapes and evaluations. Alerts are warnings unless marked as critical.",
+    '- Each fault is observed for 23 minutes of real time. The election timeout is 5 seconds.',
+    "- † marks faults that take 45 to 140 minutes. For these, the scrape interval and all durations in the rules are divided by ten, and the measured delay is multiplied by ten. etcd's own timers are not scaled.",
+    '- ‡ marks faults in which a stub serves the API server or node_exporter metrics to both Prometheus servers.',
+    "- The clusters are only minutes old, so etcdExcessiveDatabaseGrowth mistakes any large write for a trend. etcd's metrics also count the exporter's requests, including the reads that a learner rejects.",
+    "- The slow disk is simulated with strace. On a busy host, this also delays the member's responses to its peers.",
     '',
-    "etcd's mixin is much earlier for fragmentation and for the growth of a nearly empty database, and somewhat earlier for a lost quorum. It treats slow requests as critical, and pages for a lost quorum even if the exporter is lost with it, which our rules do only with [a second source](alerting.md#three-sources). Only it reports requests that fail with FailedPrecondition, failed administrative requests, and streams that end with Unavailable, Unknown or DeadlineExceeded: our rules leave these to the client. They also ignore slow compactions and slow administrative requests.",
+    "etcd's mixin fires much earlier for fragmentation and for the growth of a nearly empty database, and somewhat earlier for a lost quorum. It treats slow requests and very slow fsyncs as critical. It also pages for a lost quorum if the exporter fails at the same time, which the etcdops rules do only with [a second source](alerting.md#three-sources).",
+    '',
+    "Only etcd's mixin reports requests that fail with FailedPrecondition, failed administrative requests, and streams that end with Unavailable, Unknown or DeadlineExceeded. The etcdops rules attribute these to the client. They also ignore slow compactions and slow administrative requests.",
     '',
     "| fault | etcdops | etcdops without the exporter | etcd's mixin |",
     '|---|---|---|---|',

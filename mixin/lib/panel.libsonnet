@@ -1,11 +1,11 @@
-// Grafana's panels as plain JSON. The hidden fields width and height are the size of a panel on the
-// grid of 24 columns; dashboard.libsonnet adds its position and ID.
+// Grafana panels as plain JSON. The hidden width and height fields give a panel's size on the
+// 24-column grid. dashboard.libsonnet adds its position and ID.
 function(config) {
   local panel = self,
 
   datasource:: { type: 'prometheus', uid: '${datasource}' },
 
-  // These differ in lightness as well as in hue, and every state is also shown as a word.
+  // The colors differ in lightness as well as hue, and every state is also shown as text.
   colors:: {
     good: '#009E73',
     notice: '#3274D9',
@@ -18,7 +18,7 @@ function(config) {
 
   local steps(list) = { mode: 'absolute', steps: list },
 
-  // Thresholds for a value that is worse the higher it is.
+  // Thresholds for a value where higher is worse.
   above(warning, critical=null, base=panel.colors.none):: steps(
     [{ value: null, color: base }, { value: warning, color: panel.colors.warning }]
     + if critical == null then [] else [{ value: critical, color: panel.colors.critical }]
@@ -58,10 +58,10 @@ function(config) {
     }, queries),
   },
 
-  // A collapsed row. Grafana runs its queries only when it is opened.
+  // A collapsed row. Grafana runs its queries only when the row is expanded.
   row(title, panels):: { width:: 24, height:: 1, type: 'row', title: title, collapsed: true, panels: panels },
 
-  // A single value. `empty` is the text without data, here and below.
+  // A single value. In all panel types, `empty` is the text to show when there is no data.
   stat(title, description, expr, unit='none', decimals=0, thresholds=null, mappings=[], empty='unknown', width=4)::
     base('stat', title, description, [{ expr: expr }], width, 3) {
       fieldConfig: {
@@ -88,7 +88,7 @@ function(config) {
       },
     },
 
-  // Lines over time, with thresholds as dashed lines. The legend starts with the worst value.
+  // A time series graph with dashed threshold lines. The legend lists the worst value first.
   graph(title, description, queries, unit='short', decimals=null, thresholds=null, softMax=null, lowIsBad=false, empty='no data', width=12, height=6)::
     base('timeseries', title, description, queries, width, height) {
       fieldConfig: {
@@ -118,7 +118,7 @@ function(config) {
   // Add this to a graph to stack its series.
   stacked:: { fieldConfig+: { defaults+: { custom+: { fillOpacity: 70, stacking: { mode: 'normal', group: 'A' } } } } },
 
-  // Add this to a graph of counts. `colors` maps regular expressions for legends to colors.
+  // Add this to a graph of counts to draw bars. `colors` maps legend regular expressions to colors.
   bars(colors={}):: panel.stacked {
     maxDataPoints: 100,
     fieldConfig+: {
@@ -134,7 +134,7 @@ function(config) {
     options+: { legend+: { calcs: ['sum'], sortBy: 'Total' } },
   },
 
-  // A band of states for each series.
+  // A state timeline with one band per series.
   timeline(title, description, queries, mappings, empty='no data', width=12, height=6)::
     base('state-timeline', title, description, queries, width, height) {
       fieldConfig: {
@@ -157,14 +157,15 @@ function(config) {
       },
     },
 
-  // A column is { title, label } or { title, expr }, and may have width, unit, decimals, thresholds,
-  // mappings and links. Grafana joins the rows by their labels, so each query must aggregate to
-  // the labels of the table. `sort` is a list of { field, desc }, the most important one first.
+  // A table. A column is { title, label } or { title, expr }, with optional width, unit, decimals,
+  // thresholds, mappings and links. Grafana joins rows by their labels, so each query must
+  // aggregate to the labels of the table. `sort` is a list of { field, desc }, starting with the
+  // primary key.
   table(title, description, columns, sort, empty, width=12, height=6)::
     local queries = [column for column in columns if 'expr' in column];
     local fields(column) =
       if 'label' in column then [column.label]
-      else if column == queries[0] then ['Value', 'Value #A']  // the only result has no letter
+      else if column == queries[0] then ['Value', 'Value #A']  // Grafana omits the letter if there is only one result.
       else ['Value #' + letter(std.find(column, queries)[0])];
     local properties(column) = {
       [name]: column[name]

@@ -1,4 +1,4 @@
-// An alert's expression with the routing labels of its cluster, if they are known.
+// Adds the cluster's routing labels to an alert expression, if they are known.
 function(config, expr) |||
   (%(expr)s)
   * on (%(clusterLabel)s) group_left (%(labels)s) group by (%(clusterLabel)s, %(labels)s) (cluster:etcdops_routing_labels:timestamp)

@@ -1,13 +1,13 @@
-// The joins that give series of different sources the same labels. README.md explains them.
+// Joins that give the series of different sources the same labels. See README.md.
 function(config) {
   local fields(expr, labels, indent='  ') = config {
     expr: std.strReplace(std.rstripChars(expr, '\n'), '\n', '\n' + indent),
     labels: std.join('', [', ' + label for label in labels]),
   },
 
-  // An expression over etcd's own metrics, which must keep config.targetLabels, by cluster,
-  // member and the given labels. The inner `max` merges targets that differ only in their cluster
-  // label, on which label_replace would fail.
+  // Aggregates an expression over etcd's own metrics by cluster, member and the given labels. The
+  // expression must keep config.targetLabels. The inner `max` merges targets that differ only in
+  // their cluster label, which would make label_replace fail.
   etcd(expr, labels=[]):: |||
     max without (resolved_cluster) (label_replace(
       max by (resolved_cluster, etcd_job, member%(labels)s) (
@@ -18,7 +18,7 @@ function(config) {
     ))
   ||| % fields(expr, labels, indent='    '),
 
-  // The same for the exporter's metrics that have the label `url`.
+  // Like etcd, for exporter metrics that have a `url` label.
   exporter(expr, labels=[]):: |||
     max by (%(memberLabels)s%(labels)s) (
       (%(expr)s)
@@ -26,13 +26,13 @@ function(config) {
     )
   ||| % fields(expr, labels),
 
-  // Each member's value according to the first of the exporter's expressions that has one, or else
-  // according to etcd's own metrics.
+  // Returns each member's value from the first exporter expression that has one, and falls back to
+  // etcd's own metrics.
   best(exporter, etcd)::
     std.join('or\n', std.map(self.exporter, exporter) + [self.etcd(etcd)]) + 'unless cluster_member:etcdops_unidentified:info\n',
 
-  // A metric that several exporters report about the whole cluster. What a dead or cut-off exporter
-  // has said counts only if no other has a series for that cluster and the given labels.
+  // Selects a cluster-wide metric that several exporters report. Values from a dead or partitioned
+  // exporter are used only if no other exporter has a series for that cluster and the given labels.
   current(metric, matchers=[], labels=[], range='5m'):: std.strReplace(std.rstripChars(|||
     %(series)s unless on (%(targetLabels)s) instance:etcdops_exporter:cut_off
     or on (%(clusterLabel)s%(labels)s)
@@ -42,8 +42,8 @@ function(config) {
     range: range,
   }, '\n'), '\n', '\n  '),
 
-  // The same for a recorded series that has the label `host`. A host without a cluster label may
-  // belong to any cluster.
+  // Aggregates a recorded series with a `host` label by cluster, member and the given labels. A
+  // host without a cluster label may belong to any cluster.
   host(series, labels=[]):: |||
     min by (%(memberLabels)s%(labels)s) (
       cluster_member_host:etcdops_host:info * on (%(clusterLabel)s, host) group_left (%(kept)s) %(expr)s

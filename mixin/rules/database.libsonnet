@@ -1,8 +1,9 @@
-// Sizes, alarms, revisions and keys.
+// Recording rules for database sizes, alarms, revisions and key counts.
 function(config)
   local sources = (import '../lib/sources.libsonnet')(config);
 
-  // The current value comes first: an exporter that has died may have seen a full database.
+  // Prefer the current value, because the last sample from a dead exporter may show a full
+  // database.
   local size(metric, filter='') = [
     '%s{%s}%s' % [metric, config.exporterSelector, filter],
     'last_over_time(%s{%s}[5m])%s' % [metric, config.exporterSelector, filter],
@@ -24,7 +25,7 @@ function(config)
       ),
     },
     {
-      // A negative quota turns it off.
+      // A negative value disables the quota.
       record: 'cluster_member:etcdops_db_quota_bytes:max',
       expr: sources.best(
         exporter=size('etcdops_endpoint_db_quota_bytes', ' > 0'),
@@ -36,7 +37,8 @@ function(config)
       expr: sources.etcd('last_over_time(etcd_server_quota_backend_bytes{%(etcdSelector)s}[5m]) < 0' % config),
     },
 
-    // An API server reports the size of one member, at another time than the other sources.
+    // An API server reports the size of a single member, and samples it at a different time than
+    // the other sources. These bounds allow for the difference.
     {
       record: 'cluster_member:etcdops_db_size_bytes:lower',
       expr: '0.9 * min_over_time(cluster_member:etcdops_db_size_bytes:max[15m])',
@@ -46,8 +48,8 @@ function(config)
       expr: '1.1 * max_over_time(cluster_member:etcdops_db_size_bytes:max[15m])',
     },
     {
-      // Databases that only an API server reports, such as a managed one next to the etcd of an
-      // application: their size has been within the bounds of no member.
+      // Databases that only an API server reports, such as a managed etcd next to an application's
+      // own etcd. Their size is outside the bounds of every known member.
       record: 'cluster:apiserver_storage_size_bytes:unmonitored',
       labels: { source: 'apiserver' },
       expr: |||
@@ -85,7 +87,7 @@ function(config)
       |||,
     },
     {
-      // The API server knows only the size of the file.
+      // The API server reports only the file size, so it is used in place of the size in use.
       record: 'cluster_member:etcdops_quota:in_use',
       expr: |||
         cluster_member:etcdops_db_in_use_bytes:max / cluster_member:etcdops_db_quota_bytes:max
@@ -93,13 +95,15 @@ function(config)
       |||,
     },
     {
-      // The highest value of each hour: keys that come and go with an hourly compaction are no growth.
+      // The peak of the last hour, so that data that hourly compactions remove does not count as
+      // growth.
       record: 'cluster_member:etcdops_quota:in_use_peak',
       expr: 'max_over_time(cluster_member:etcdops_quota:in_use[1h]) and cluster_member:etcdops_quota:used offset 1h',
     },
 
-    // Without the exporter, alarms show in the requests that etcd rejects. etcd_debugging_server_alarms
-    // is no evidence: it rises with each activation, falls once, and is lost in a restart.
+    // Without the exporter, alarms are inferred from the requests that etcd rejects.
+    // etcd_debugging_server_alarms is unreliable: it increases with every activation, decreases
+    // only once, and is reset by a restart.
     {
       record: 'cluster_member_code:etcd_rejected:increase2m',
       expr: sources.etcd(|||
@@ -111,8 +115,8 @@ function(config)
       expr: sources.etcd('increase(etcd_mvcc_put_total{%(etcdSelector)s}[2m])' % config),
     },
     {
-      // ResourceExhausted also answers a request that is too large, so it needs a second sign: a
-      // nearly full database, or that writes fail repeatedly and none succeeds.
+      // etcd also returns ResourceExhausted for oversized requests, so a second signal is required:
+      // either the database is nearly full, or writes fail repeatedly and none succeed.
       record: 'cluster_alarm:etcd_alarm_active:max',
       labels: { alarm: 'NOSPACE' },
       expr: |||
@@ -134,7 +138,7 @@ function(config)
       expr: 'group by (%(clusterLabels)s) (cluster_member_code:etcd_rejected:increase2m{grpc_code="DataLoss"})' % config,
     },
     {
-      // Only the exporter knows which member has raised an alarm.
+      // Only the exporter reports which member raised an alarm.
       record: 'cluster_member_alarm:etcdops_alarm_active:max',
       expr: |||
         max by (%(clusterLabel)s, member, alarm) (
@@ -145,7 +149,7 @@ function(config)
       ||| % config { alarms: sources.current('etcdops_alarm_active', labels=['alarm']) },
     },
     {
-      // A member reports 0 while it starts.
+      // A member reports 0 while it is starting.
       record: 'cluster_member:etcdops_revision:max',
       expr: sources.best(
         exporter=['max_over_time(etcdops_endpoint_revision{%(exporterSelector)s}[2m])' % config],
@@ -157,7 +161,7 @@ function(config)
       expr: 'max by (%(clusterLabels)s) (cluster_member:etcdops_revision:max)' % config,
     },
     {
-      // etcd reports -1 before its first compaction, the exporter 0.
+      // Before the first compaction, etcd reports -1 and the exporter reports 0.
       record: 'cluster_member:etcd_compact_revision:max',
       expr: sources.etcd('clamp_min(last_over_time(etcd_debugging_mvcc_compact_revision{%(etcdSelector)s}[5m]), 0)' % config),
     },
@@ -170,7 +174,7 @@ function(config)
       ||| % config,
     },
     {
-      // Below .../events/ the groups are namespaces, which the group `events` contains.
+      // Groups under .../events/ are namespaces, and are already included in the `events` group.
       record: 'cluster_group:etcdops_keys:max',
       expr: |||
         max by (%(clusterLabel)s, group) (
@@ -192,7 +196,7 @@ function(config)
       ||| % config,
     },
     {
-      // Both, so that one rule can find floods.
+      // Combines both sources, so that one rule can detect floods.
       record: 'cluster_source_group:etcdops_keys:max',
       expr: |||
         label_replace(cluster_group:etcdops_keys:max, "source", "exporter", "", "")
@@ -207,7 +211,7 @@ function(config)
       expr: 'group by (%(clusterLabels)s) (cluster:etcdops_etcd:info or cluster:apiserver_storage_size_bytes:unmonitored)' % config,
     },
     {
-      // Clusters without an exporter whose targets are gone, unless their members are now
+      // Clusters without an exporter whose targets have disappeared, unless their members are now
       // scraped under another name.
       record: 'cluster:etcdops_lost:info',
       expr: |||

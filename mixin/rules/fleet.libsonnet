@@ -1,10 +1,12 @@
-// Which clusters should have metrics. An exporter lists its clusters at /metrics, so a cluster that
-// a running exporter no longer lists was removed, while one whose exporter is gone is missing.
+// Recording rules that track which clusters should have metrics. An exporter lists its clusters at
+// /metrics. If a running exporter stops listing a cluster, the cluster was removed. If the exporter
+// itself disappears, the cluster is missing.
 function(config) [
-  // ---- What the exporters say now ----
+  // ---- Current state of the exporters ----
   {
-    // Targets that serve a cluster: /probe, or /metrics if it has the only one. The value is 0 if
-    // its configuration is invalid, and then /metrics has no collectors either.
+    // Targets that serve a cluster: /probe, or /metrics if the exporter has only one cluster. The
+    // value is 0 if the cluster's configuration is invalid, in which case /metrics has no collector
+    // series.
     record: 'cluster_instance:etcdops_config_valid:probed',
     expr: |||
       min by (%(clusterLabel)s, %(instanceLabel)s, name) (
@@ -19,8 +21,8 @@ function(config) [
     ||| % config,
   },
   {
-    // The same for the lists at /metrics, with the name as the cluster label. The inner `min` merges
-    // targets that differ only in their cluster label, on which label_replace would fail.
+    // The clusters listed at /metrics, with the name copied to the cluster label. The inner `min`
+    // merges targets that differ only in their cluster label, which would make label_replace fail.
     record: 'cluster_instance:etcdops_config_valid:listed',
     expr: |||
       label_replace(
@@ -34,7 +36,8 @@ function(config) [
     ||| % config,
   },
   {
-    // The exporters of each cluster. If a probe has another cluster label than the name, it counts.
+    // The exporters that own each cluster. If a probe's cluster label differs from the configured
+    // name, the label takes precedence.
     record: 'cluster_instance:etcdops_owner:info',
     expr: |||
       group by (%(clusterLabel)s, %(instanceLabel)s, exporter_job, shards) (
@@ -51,8 +54,8 @@ function(config) [
     ||| % config,
   },
   {
-    // The running exporters. This follows the lists, so that an exporter that dies between two rules
-    // does not seem to run without clusters.
+    // The running exporters. This rule comes after the cluster lists, so that an exporter that dies
+    // between two rules does not appear to be running without clusters.
     record: 'instance:etcdops_shard:info',
     expr: |||
       group by (%(clusterLabel)s, %(instanceLabel)s, exporter_job, shard, shards) (
@@ -65,7 +68,7 @@ function(config) [
     expr: 'count by (%(clusterLabel)s, shards) (group by (%(clusterLabel)s, shards, shard) (instance:etcdops_shard:info))' % config,
   },
   {
-    // PromQL cannot compare a value with a label, so both become the label `running`.
+    // PromQL cannot compare a value with a label, so both are copied to the `running` label.
     record: 'shards:etcdops_running:incomplete',
     expr: |||
       max without (running) (
@@ -75,7 +78,7 @@ function(config) [
     ||| % config,
   },
   {
-    // The exporters of a job. All shards together count as one.
+    // The number of exporters in a job. A complete set of shards counts as one.
     record: 'job:etcdops_exporters:count',
     expr: |||
       sum without (shards) (
@@ -85,10 +88,11 @@ function(config) [
     ||| % config,
   },
 
-  // ---- What they said last ----
+  // ---- Last known state ----
   {
-    // Owners that have given up a cluster: it has another one, or they run without it, or their target
-    // is gone and the job has as many exporters as before, as when a pod was replaced.
+    // Owners that have released a cluster. Either the cluster has a new owner, or the owner is
+    // running without it, or the owner's target is gone while the job has as many exporters as
+    // before, as happens when a pod is replaced.
     record: 'cluster_instance:etcdops_owner:released',
     expr: |||
       (
@@ -104,8 +108,9 @@ function(config) [
     ||| % config,
   },
   {
-    // The usual number of exporters in the owner's job, and once 0 when it has released the cluster.
-    // A cluster that no scraped /metrics lists has an owner without labels, which is never running.
+    // The usual number of exporters in the owner's job, followed by a single 0 when the owner
+    // releases the cluster. If no scraped /metrics lists a cluster, it gets an owner without
+    // labels, which never counts as running.
     record: 'cluster_instance:etcdops_owner:state',
     expr: |||
       cluster_instance:etcdops_owner:info * on (exporter_job) group_left ceil(quantile_over_time(0.5, job:etcdops_exporters:count[15m]))
@@ -125,13 +130,14 @@ function(config) [
     |||,
   },
 
-  // ---- The result ----
+  // ---- Result ----
   {
     record: 'cluster:etcdops_exporter:expected',
     expr: 'group by (%(clusterLabel)s) (cluster_instance:etcdops_owner:last > 0)' % config,
   },
   {
-    // Alerts that would outlast a cluster by more than ten minutes exclude these.
+    // Alerts that would keep firing for more than ten minutes after a removal exclude these
+    // clusters.
     record: 'cluster:etcdops_exporter:removed',
     expr: |||
       group by (%(clusterLabel)s) (cluster_instance:etcdops_owner:last)
@@ -140,7 +146,7 @@ function(config) [
   },
 ] + if config.routingLabels == [] then [] else [
   {
-    // The last labels stay while the exporter is down.
+    // The last known labels are kept while the exporter is down.
     record: 'cluster:etcdops_routing_labels:timestamp',
     expr: |||
       topk by (%(clusterLabel)s) (1, max by (%(clusterLabel)s, %(labels)s) (

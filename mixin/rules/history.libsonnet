@@ -1,4 +1,4 @@
-// Rules that read many hours or days. Their group runs less often than the others.
+// Recording rules that query hours or days of data. Their group is evaluated less often.
 function(config) [
   {
     record: 'cluster_instance:etcdops_owner:remembered',
@@ -21,7 +21,7 @@ function(config) [
     expr: 'min_over_time(cluster_member:etcd_watchers:max[1d])',
   },
   {
-    // The peak of half an hour ignores the dip during a restart.
+    // Using the 30-minute peak hides the dip during a restart.
     record: 'cluster:etcd_watchers:peak',
     expr: 'sum by (%(clusterLabels)s) (max_over_time(cluster_member:etcd_watchers:max[30m]))' % config,
   },
@@ -34,13 +34,13 @@ function(config) [
     expr: 'predict_linear(cluster_member:etcdops_quota:in_use_peak[6h], %(quotaWarningHours)s * 3600)' % config,
   },
   {
-    // A copy with fewer samples, for the next rule.
+    // A downsampled copy for the next rule.
     record: 'cluster_source_group:etcdops_keys:sampled',
     expr: 'cluster_source_group:etcdops_keys:max',
   },
   {
-    // The average of the last day. It is 0 for a group that is new in a known cluster, and the
-    // smallest count during the first hour of monitoring.
+    // The average of the last day. For a new group in a known cluster, it is 0. During the first
+    // hour of monitoring, it is the lowest count so far.
     record: 'cluster_source_group:etcdops_keys:usual',
     expr: |||
       avg_over_time(cluster_source_group:etcdops_keys:sampled[1d] offset 1h)

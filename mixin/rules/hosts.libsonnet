@@ -1,10 +1,10 @@
-// Memory limits and disks. Where the exporter or etcd do not know them, they come from
-// node_exporter, the kubelet or kube-state-metrics. A `host` is the name or the address of a
-// node, or NAMESPACE/POD.
+// Recording rules for memory limits and disks. Values that neither the exporter nor etcd reports
+// come from node_exporter, the kubelet or kube-state-metrics. The `host` label is a node name, a
+// node address, or NAMESPACE/POD.
 function(config)
   local sources = (import '../lib/sources.libsonnet')(config);
 
-  // The rules for the free bytes and for the size differ only in the names of the metrics.
+  // The rules for free bytes and for total size differ only in their metric names.
   local diskRules(metrics) =
     local fields = config + metrics;
     [
@@ -51,7 +51,7 @@ function(config)
       ||| % config, ['host']),
     },
     {
-      // The node or the pod that has an address.
+      // Maps an address to the name of its node or pod.
       record: 'host:etcdops_alias:info',
       expr: |||
         topk by (%(clusterLabel)s, host) (1, group by (%(clusterLabel)s, host, alias) (
@@ -78,7 +78,7 @@ function(config)
       ||| % config,
     },
     {
-      // The limit of etcd's container, or else the memory of its node.
+      // The limit of the etcd container, or else the memory of its node.
       record: 'pod:etcdops_memory_limit_bytes:min',
       expr: |||
         min by (%(clusterLabel)s, namespace, pod) (
@@ -90,8 +90,8 @@ function(config)
       ||| % config,
     },
     {
-      // The static pod of a node is kube-system/etcd-NODE. Outside Kubernetes, cAdvisor knows the
-      // limits of systemd units and of containers.
+      // A node's static pod is named kube-system/etcd-NODE. Outside Kubernetes, cAdvisor reports
+      // the limits of systemd units and containers.
       record: 'host:etcdops_memory_limit_bytes:min',
       expr: |||
         min by (%(clusterLabel)s, host) (
@@ -140,8 +140,8 @@ function(config)
       ||| % config,
     },
     {
-      // The fullest of etcd's own file systems. If none of them can have the data, the one with
-      // /var/lib/etcd counts too.
+      // The fullest of etcd's dedicated file systems. If none of them can be the data directory,
+      // the file system that contains /var/lib/etcd is also considered.
       record: 'host:etcdops_mountpoint:fullest',
       expr: |||
         bottomk by (%(clusterLabel)s, host) (1, min by (%(clusterLabel)s, host, mountpoint) (label_replace(

@@ -1,10 +1,11 @@
-// Which targets are etcd members, which cluster each belongs to, and what it is called.
-// `topk(1, ...)` keeps the right side of later joins unique, because a duplicate fails the rule.
+// Recording rules that determine which targets are etcd members, and their clusters and names.
+//
+// `topk(1, ...)` keeps the right-hand side of later joins unique. A duplicate would fail the rule.
 function(config)
   local sources = (import '../lib/sources.libsonnet')(config);
 
   [
-    // ---- What the exporter knows ----
+    // ---- Exporter metrics ----
     {
       record: 'cluster:etcdops_endpoints:count',
       expr: |||
@@ -15,7 +16,7 @@ function(config)
       ||| % config,
     },
     {
-      // Exporters on the small side of a partition. What they say about the cluster is out of date.
+      // Exporters on the minority side of a partition. Their view of the cluster is out of date.
       record: 'instance:etcdops_exporter:cut_off',
       expr: |||
         group by (%(targetLabels)s) (
@@ -24,8 +25,8 @@ function(config)
       ||| % config,
     },
     {
-      // An endpoint that does not answer has its name from the member list, or keeps its last one.
-      // Otherwise the URL stands in for it.
+      // An endpoint that is not responding gets its name from the member list, or keeps its last
+      // known name. If neither is available, its URL is used.
       record: 'instance_url:etcdops_endpoint:info',
       expr: |||
         topk by (%(targetLabels)s, url) (1,
@@ -48,7 +49,7 @@ function(config)
       ||| % config,
     },
     {
-      // TLS, authentication and DNS errors are those of the exporter, not of the member.
+      // TLS, authentication and DNS errors are attributed to the exporter, not to the member.
       record: 'cluster_member:etcdops_endpoint_up:max',
       expr: sources.exporter(|||
         etcdops_endpoint_up{%(exporterSelector)s}
@@ -102,10 +103,12 @@ function(config)
       ||| % config,
     },
     {
-      // 1 for a target that has shown etcd's metrics, for as long as Prometheus scrapes it. 0 for
-      // one that has never answered, if its job suggests etcd. Programs that only link etcd, such
-      // as its gRPC proxy, export the same metrics with a quota of 0. The job kube-etcd of
-      // kube-prometheus-stack never works with kubeadm's defaults: it counts only as the last source.
+      // 1 for a target that has exposed etcd's metrics, for as long as Prometheus scrapes it. 0 for
+      // a target that has never responded, if its job name suggests etcd.
+      //
+      // Programs that only link etcd's packages, such as its gRPC proxy, expose the same metrics
+      // with a quota of 0. The kube-etcd job of kube-prometheus-stack never works with kubeadm's
+      // defaults, so its targets count only if there is no other source.
       record: 'instance:etcdops_target:seen',
       expr: |||
         group by (%(targetLabels)s) (
@@ -130,7 +133,7 @@ function(config)
       ||| % config,
     },
     {
-      // The member ID that each target has shown last.
+      // The member ID that each target last reported.
       record: 'instance:etcdops_server_id:timestamp',
       expr: |||
         topk by (%(targetLabels)s) (1,
@@ -146,8 +149,8 @@ function(config)
       expr: 'count by (%(jobLabels)s) (instance:etcdops_target:seen)' % config,
     },
     {
-      // The exporter's cluster that a target may belong to: the one with the same cluster label,
-      // or the only one if either side has no such label.
+      // The exporter cluster that a target may belong to. This is the cluster with the same cluster
+      // label or, if either side lacks the label, the only cluster.
       record: 'instance:etcdops_target:candidate',
       expr: |||
         group by (%(targetLabels)s, resolved_cluster) (
@@ -174,9 +177,10 @@ function(config)
       ||| % config,
     },
     {
-      // The other candidates are assumed to belong to it, unless their job has an unknown ID, or
-      // is one of several jobs that nothing tells apart. While the exporter has no member list, the
-      // same cluster label is enough. So is a scrape through the exporter.
+      // The remaining candidates are assumed to belong to that cluster, unless their job has an
+      // unknown member ID or is one of several indistinguishable jobs. A matching cluster label is
+      // sufficient while the exporter has no member list. Targets that are scraped through the
+      // exporter always belong to its cluster.
       record: 'instance:etcdops_target:assumed',
       expr: |||
         instance:etcdops_target:candidate
@@ -200,7 +204,7 @@ function(config)
       ||| % config,
     },
     {
-      // An etcd that no exporter knows is named after its job.
+      // An etcd cluster that no exporter monitors is named after its job.
       record: 'job:etcdops_targets:info',
       expr: |||
         group by (%(jobLabels)s, resolved_cluster, etcd_job) (label_replace(
@@ -212,7 +216,8 @@ function(config)
       ||| % config,
     },
     {
-      // Targets of the API server (k3s) and of kube-prometheus-stack whose member another job scrapes as well.
+      // API server targets (k3s) and kube-prometheus-stack targets whose member is also scraped by
+      // another job.
       record: 'instance:etcdops_target:duplicate',
       expr: |||
         instance:etcdops_server_id:timestamp{job=~".*apiservers?"}
@@ -223,8 +228,9 @@ function(config)
       ||| % config,
     },
     {
-      // The result: one series for each target, with resolved_cluster, etcd_job and member. A new
-      // target of the exporter waits up to a minute for its name, so that graphs do not show it twice.
+      // The result is one series per target, with resolved_cluster, etcd_job and member labels. A
+      // new target that is scraped through the exporter is held back for up to a minute until its
+      // name is known, so that graphs do not show it twice.
       record: 'instance:etcdops_target:info',
       expr: |||
         instance:etcdops_target:identified
@@ -240,8 +246,8 @@ function(config)
       ||| % config,
     },
     {
-      // Targets that do not stand in for the exporter: it probably reports the same member under
-      // another name, or they have never answered.
+      // Targets that must not substitute for the exporter's data, either because the exporter
+      // probably reports the same member under another name, or because they have never responded.
       record: 'cluster_member:etcdops_unidentified:info',
       expr: sources.etcd(|||
         instance:etcdops_target:assumed
@@ -251,7 +257,7 @@ function(config)
       ||| % config),
     },
     {
-      // The IDs of the members whose metrics Prometheus has now.
+      // The IDs of the members that Prometheus currently has metrics for.
       record: 'cluster_member:etcd_server_id:info',
       expr: sources.etcd(|||
         group by (%(targetLabels)s, server_id) (
@@ -274,8 +280,8 @@ function(config)
 
     // ---- All sources ----
     {
-      // Exists if all sources can be about the same Kubernetes cluster: there is one API server,
-      // and at most one value of the cluster label.
+      // Exists if all sources could belong to the same Kubernetes cluster, which requires at most
+      // one API server and at most one value of the cluster label.
       record: 'etcdops:single_cluster:info',
       expr: |||
         count(group by (%(clusterLabel)s) (cluster:etcdops_etcd:info)) == 1

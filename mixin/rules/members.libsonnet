@@ -1,10 +1,10 @@
-// Health, peers, elections and clocks.
+// Recording rules for member health, peers, elections, clocks and certificates.
 function(config)
   local sources = (import '../lib/sources.libsonnet')(config);
 
   [
     {
-      // A failed scrape through the exporter may be the exporter's fault.
+      // Failed scrapes through the exporter are ignored, because the exporter may be at fault.
       record: 'cluster_member:etcd_healthy:max',
       expr: sources.etcd(|||
         etcd_server_has_leader{%(etcdSelector)s} unless etcd_server_is_learner{%(etcdSelector)s} == 1
@@ -13,7 +13,7 @@ function(config)
       ||| % config) + 'unless cluster_member:etcdops_unidentified:info',
     },
     {
-      // 1 if the member has a connection to the peer, and can send its messages.
+      // 1 if the member is connected to the peer and can send messages to it.
       record: 'cluster_member_id:etcd_peer_connected:max',
       expr: sources.etcd(|||
         0 * max by (%(targetLabels)s, server_id) (label_replace(
@@ -26,8 +26,9 @@ function(config)
       ||| % config, ['server_id']),
     },
     {
-      // A member without a target, such as a deleted pod, shows only in the leader's failures to
-      // reach it. etcd_network_active_peers is no evidence: it stays at 0 for a removed member.
+      // A member without a target, such as a deleted pod, is visible only in the leader's failures
+      // to reach it. etcd_network_active_peers cannot be used, because it stays at 0 for a removed
+      // member.
       record: 'cluster_member:etcd_missing:info',
       expr: |||
         group by (%(memberLabels)s) (label_replace(
@@ -41,8 +42,9 @@ function(config)
       ||| % config { failures: sources.etcd('increase(etcd_network_peer_sent_failures_total{%(etcdSelector)s}[2m]) > 1.5' % config, ['To']) },
     },
     {
-      // Voters in the exporter's member list to which no scraped member is connected. This decides
-      // if the exporter cannot check a voter itself, such as when its name has no address.
+      // Voters in the exporter's member list that no scraped member is connected to. This is used
+      // when the exporter cannot check a voter itself, for example because its name does not
+      // resolve.
       record: 'cluster_member:etcdops_disconnected:info',
       expr: |||
         group by (%(clusterLabel)s, member) (
@@ -53,8 +55,9 @@ function(config)
       ||| % config,
     },
     {
-      // Current values come first, since an exporter may have died with its member. An exporter
-      // that starts while etcd is down has no member list: its endpoints replace it.
+      // Current values take precedence, because an exporter may have died with its member. An
+      // exporter that starts while etcd is down has no member list, so its endpoints are used
+      // instead.
       record: 'cluster_member:etcdops_healthy:max',
       expr: |||
         max by (%(clusterLabel)s, member) (etcdops_member_healthy{%(exporterSelector)s})
@@ -78,7 +81,7 @@ function(config)
       expr: 'sum by (%(clusterLabels)s) (1 - cluster_member:etcdops_healthy:max)' % config,
     },
     {
-      // Members that may fail without a loss of the quorum.
+      // The number of members that can fail without losing quorum.
       record: 'cluster:etcdops_tolerated:max',
       expr: |||
         max by (%(clusterLabel)s) (
@@ -126,7 +129,8 @@ function(config)
       ||| % config, ['server_id']),
     },
     {
-      // A peer that nothing names has only its ID. etcd repeats the last time of a lost peer.
+      // A peer with no known name is identified by its ID. Lost peers are excluded, because etcd
+      // keeps reporting their last round-trip time.
       record: 'cluster_member_peer:etcd_round_trip_seconds:p99',
       expr: |||
         max by (%(memberLabels)s, peer) (
@@ -151,7 +155,7 @@ function(config)
       expr: sources.etcd('last_over_time(etcd_server_is_learner{%(etcdSelector)s}[5m])' % config),
     },
     {
-      // A term begins with an election.
+      // Each election starts a new raft term.
       record: 'cluster:etcdops_elections:increase15m',
       expr: 'max by (%(clusterLabel)s) (round(increase(etcdops_endpoint_raft_term{%(exporterSelector)s}[15m])))' % config,
     },
@@ -166,7 +170,7 @@ function(config)
       ||| % config),
     },
 
-    // The true skew of a clock is between these two.
+    // The lower and upper bounds of each clock's true skew.
     {
       record: 'instance_url:etcdops_clock_skew_seconds:min',
       expr: |||
@@ -184,8 +188,8 @@ function(config)
       ||| % config,
     },
     {
-      // How far a clock is at least ahead of or behind the median of the members, as one exporter
-      // measures them.
+      // A lower bound for the distance between a member's clock and the median of all members, as
+      // measured by one exporter.
       record: 'cluster_member:etcdops_clock_difference:seconds',
       expr: sources.exporter(|||
         instance_url:etcdops_clock_skew_seconds:min
@@ -198,7 +202,8 @@ function(config)
       |||),
     },
 
-    // Each exporter may have its own certificate of a subject: the first to expire counts.
+    // Each exporter may see a different certificate for the same subject. Use the one that expires
+    // first.
     {
       record: 'cluster_certificate:etcdops_seconds_left:min',
       expr: |||

@@ -1,4 +1,4 @@
-// Failed and slow requests, and what slows a member down.
+// Recording rules for failed and slow requests, disk latency, file descriptors and watchers.
 function(config)
   local sources = (import '../lib/sources.libsonnet')(config);
 
@@ -39,7 +39,8 @@ function(config)
       expr: 'cluster:etcd_failures:increase5m / cluster:etcd_requests:increase5m',
     },
 
-    // A few failed requests of a quiet cluster are a large share: they do not count.
+    // On a quiet cluster, a few failed requests produce a high ratio, so a minimum count is
+    // required.
     {
       record: 'cluster:etcd_errors:ratio_30m',
       expr: |||
@@ -55,7 +56,8 @@ function(config)
       ||| % config,
     },
     {
-      // Streams also end with Unavailable or Unknown when a client disconnects: those do not count.
+      // Unavailable and Unknown are ignored, because streams also end with them when a client
+      // disconnects.
       record: 'cluster_member:etcd_stream_errors:ratio_5m',
       expr: sources.etcd(|||
         (increase(grpc_server_handled_total{grpc_method=~"Watch|LeaseKeepAlive", grpc_code=~"Internal|DataLoss|ResourceExhausted", %(etcdSelector)s}[5m]) > %(errorBudgetLeast)s)
@@ -64,7 +66,7 @@ function(config)
       ||| % config),
     },
     {
-      // The worst method on any member: failing writes can hide among many reads.
+      // The worst method on any member, so that many successful reads cannot hide failing writes.
       record: 'cluster:etcd_method_errors:ratio_5m',
       expr: |||
         max by (%(clusterLabels)s) (
@@ -85,7 +87,7 @@ function(config)
       expr: sources.etcd('rate(etcd_server_proposals_failed_total{%(etcdSelector)s}[5m])' % config),
     },
     {
-      // The exporter's own successful reads, which need the leader and a quorum.
+      // The exporter's own successful reads, which require a leader and a quorum.
       record: 'cluster_member:etcdops_read_seconds:median',
       expr: sources.exporter(|||
         quantile_over_time(0.5, etcdops_endpoint_check_duration_seconds{check="linearizable_read", %(exporterSelector)s}[5m])
@@ -93,8 +95,8 @@ function(config)
       ||| % config),
     },
     {
-      // The slowest method. etcd has this histogram only with --metrics=extensive. Logins have a
-      // threshold of their own, because checking a password is slow by design.
+      // The slowest method. etcd exposes this histogram only with --metrics=extensive.
+      // Authentication has its own threshold, because checking a password is slow by design.
       record: 'cluster_member:etcd_request_seconds:p99',
       expr: sources.etcd(|||
         histogram_quantile(0.99, rate(
@@ -107,7 +109,8 @@ function(config)
       ||| % config),
     },
     {
-      // etcd counts requests that take over 100 ms to apply, and late answers of the leader to reads.
+      // etcd counts requests that take over 100 ms to apply, and read indexes that the leader
+      // returns late.
       record: 'cluster_member:etcd_slow_requests:increase5m',
       expr: sources.etcd(|||
         increase(etcd_server_slow_read_indexes_total{%(etcdSelector)s}[5m])
@@ -117,7 +120,8 @@ function(config)
       ||| % config),
     },
     {
-      // What a member could count as slow: its own requests, and the writes of the whole cluster.
+      // The operations that a member could count as slow: its own requests and all writes in the
+      // cluster.
       record: 'cluster_member:etcd_operations:increase5m',
       expr: |||
         sum by (%(memberLabels)s) (
@@ -128,7 +132,7 @@ function(config)
       ||| % config { applied: sources.etcd('increase(etcd_server_proposals_applied_total{%(etcdSelector)s}[5m])' % config) },
     },
     {
-      // Without lists, whose time depends on their size.
+      // List requests are excluded, because their duration depends on their size.
       record: 'cluster:apiserver_etcd_request_seconds:mean',
       expr: |||
         sum by (%(clusterLabel)s) (rate(etcd_request_duration_seconds_sum{operation!~"list.*", %(apiserverSelector)s}[5m]))
@@ -157,7 +161,8 @@ function(config)
       expr: sources.etcd('histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket{%(etcdSelector)s}[5m]))' % config),
     },
     {
-      // etcd stops accepting connections 150 descriptors before its limit (reservedInternalFDNum).
+      // etcd reserves 150 file descriptors (reservedInternalFDNum), and does not use them for
+      // clients.
       record: 'cluster_member:etcd_file_descriptors:used',
       expr: sources.etcd(|||
         last_over_time(process_open_fds{%(etcdSelector)s}[5m])

@@ -1,4 +1,4 @@
-# Clusters without access to etcd.
+# Clusters that are visible only through the API server.
 rule_files:
   - ../../alerts/etcdops-sources.yaml
   - ../../alerts/etcdops-history.yaml
@@ -22,32 +22,32 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'critical', cluster: 'prod', source: 'apiserver'}
             exp_annotations:
-              summary: The etcd database is close to its quota.
-              description: 'The database of cluster prod uses 93.75% of its assumed quota: more than 90%, or full within 4 hours at this rate.'
+              summary: The etcd database is filling up.
+              description: 'The database of cluster prod is using 93.75% of its assumed quota. It is above 90% or is expected to fill up within 4 hours.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md
           - exp_labels: {severity: 'warning', cluster: 'prod', source: 'apiserver'}
             exp_annotations:
-              summary: The etcd database is close to its quota.
-              description: 'The database of cluster prod uses 93.75% of its assumed quota: more than 75%, or full within 24 hours at this rate.'
+              summary: The etcd database is filling up.
+              description: 'The database of cluster prod is using 93.75% of its assumed quota. It is above 75% or is expected to fill up within 24 hours.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md
       - eval_time: 300m
         alertname: EtcdKeysFlood
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'new', group: 'events', source: 'apiserver'}
             exp_annotations:
-              summary: A group of keys floods etcd.
-              description: 'Cluster new holds 120k keys of the group events: far more than expected.'
+              summary: The etcd key count is unusually high.
+              description: 'Cluster new has 120k keys in the events group, far more than expected.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdKeysFlood.md
       - eval_time: 370m
         alertname: EtcdKeysFlood
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod', group: 'policyreports.wgpolicyk8s.io', source: 'apiserver'}
             exp_annotations:
-              summary: A group of keys floods etcd.
-              description: 'Cluster prod holds 54k keys of the group policyreports.wgpolicyk8s.io: far more than expected.'
+              summary: The etcd key count is unusually high.
+              description: 'Cluster prod has 54k keys in the policyreports.wgpolicyk8s.io group, far more than expected.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdKeysFlood.md
           - exp_labels: {severity: 'warning', cluster: 'new', group: 'events', source: 'apiserver'}
             exp_annotations:
-              summary: A group of keys floods etcd.
-              description: 'Cluster new holds 120k keys of the group events: far more than expected.'
+              summary: The etcd key count is unusually high.
+              description: 'Cluster new has 120k keys in the events group, far more than expected.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdKeysFlood.md

@@ -29,17 +29,17 @@ tests:
           - exp_labels: {severity: 'warning', cluster: 'prod', store: 'stopped'}
             exp_annotations:
               summary: There is no recent etcd backup.
-              description: Store stopped of cluster prod has no valid backup of the last 2 intervals.
+              description: Backup store stopped of cluster prod has no valid backup from the last 2 intervals.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupStale.md
           - exp_labels: {severity: 'warning', cluster: 'prod', store: 'never'}
             exp_annotations:
               summary: There is no recent etcd backup.
-              description: Store never of cluster prod has no valid backup of the last 2 intervals.
+              description: Backup store never of cluster prod has no valid backup from the last 2 intervals.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupStale.md
           - exp_labels: {severity: 'warning', cluster: 'prod', store: 'offsite'}
             exp_annotations:
               summary: There is no recent etcd backup.
-              description: Store offsite of cluster prod cannot be read.
+              description: Backup store offsite of cluster prod cannot be read.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupStale.md
 
   - name: a damaged backup, and a failed restore drill
@@ -64,18 +64,18 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod', store: 'local'}
             exp_annotations:
-              summary: The newest etcd backup cannot be restored.
-              description: 'The newest backup of cluster prod in local is damaged or of another cluster, or its restore drill failed.'
+              summary: The newest etcd backup is invalid.
+              description: 'The newest backup of cluster prod in store local is damaged, belongs to another cluster, or failed its restore drill.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupInvalid.md
           - exp_labels: {severity: 'warning', cluster: 'prod', store: 'keys'}
             exp_annotations:
-              summary: The newest etcd backup cannot be restored.
-              description: 'The newest backup of cluster prod in keys is damaged or of another cluster, or its restore drill failed: kube-apiserver cannot read 4 of its objects.'
+              summary: The newest etcd backup is invalid.
+              description: 'The newest backup of cluster prod in store keys is damaged, belongs to another cluster, or failed its restore drill. kube-apiserver cannot read 4 of its objects.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupInvalid.md
           - exp_labels: {severity: 'warning', cluster: 'prod', store: 'remote'}
             exp_annotations:
-              summary: The newest etcd backup cannot be restored.
-              description: 'The newest backup of cluster prod in remote is damaged or of another cluster, or its restore drill failed.'
+              summary: The newest etcd backup is invalid.
+              description: 'The newest backup of cluster prod in store remote is damaged, belongs to another cluster, or failed its restore drill.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupInvalid.md
 
   - name: without verification the newest file counts; with it, a damaged one does not
@@ -94,7 +94,7 @@ tests:
           - {labels: '{store="old"}', value: 1}
           - {labels: '{store="damaged"}', value: 1}
 
-  - name: what cannot be read is not called missing; old data; a file of which only the sha256 is known
+  - name: an unreadable backup is not reported as missing; old data; a file with only a known sha256
     interval: 1m
     input_series:
       - {series: 'etcdops_backup_interval_seconds{cluster="prod",store="down"}', values: '3600x240'}
@@ -116,17 +116,17 @@ tests:
           - exp_labels: {severity: 'warning', cluster: 'prod', store: 'down'}
             exp_annotations:
               summary: There is no recent etcd backup.
-              description: Store down of cluster prod cannot be read.
+              description: Backup store down of cluster prod cannot be read.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupStale.md
           - exp_labels: {severity: 'warning', cluster: 'prod', store: 'denied'}
             exp_annotations:
               summary: There is no recent etcd backup.
-              description: Store denied of cluster prod cannot be read.
+              description: Backup store denied of cluster prod cannot be read.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupStale.md
           - exp_labels: {severity: 'warning', cluster: 'prod', store: 'copied'}
             exp_annotations:
               summary: There is no recent etcd backup.
-              description: Store copied of cluster prod has a new file with old data.
+              description: Backup store copied of cluster prod has a new file that contains old data.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupStale.md
 
   - name: restore drills that run, have stopped, and never ran
@@ -143,11 +143,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod', store: 'stopped', reason: 'restore_drill'}
             exp_annotations:
-              summary: There is no recent restore drill.
-              description: Store stopped of cluster prod has had no restore drill since 1970-01-01 00:01:00 +0000 UTC.
+              summary: No etcd restore drill has run recently.
+              description: No restore drill has run for backup store stopped of cluster prod since 1970-01-01 00:01:00 +0000 UTC.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupStale.md
           - exp_labels: {severity: 'warning', cluster: 'prod', store: 'never', reason: 'restore_drill'}
             exp_annotations:
-              summary: There is no recent restore drill.
-              description: Store never of cluster prod has had no restore drill yet, or its result cannot be read.
+              summary: No etcd restore drill has run recently.
+              description: No restore drill has run for backup store never of cluster prod yet, or the result cannot be read.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupStale.md

@@ -1,5 +1,5 @@
-# A cluster that answers, but fails its users.
-# Each cluster is one case, and each test lists all that fire at any time.
+# Clusters that respond to health checks but serve their clients badly.
+# Each cluster is one case, and each test lists every alert that fires at any time.
 rule_files:
   - ../../alerts/etcdops-sources.yaml
   - ../../alerts/etcdops-requests.yaml
@@ -56,7 +56,7 @@ tests:
           - {labels: '{cluster="managed"}', value: 1}
           - {labels: '{cluster="slow-lists"}', value: 1}
 
-  - name: requests of the API server, or streams, fail
+  - name: API server requests or streams are failing
     interval: 1m
     input_series:
       - {series: 'etcd_request_errors_total{cluster="many"}', values: '0+50x20'}

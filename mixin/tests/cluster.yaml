@@ -24,8 +24,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'critical', cluster: 'prod'}
             exp_annotations:
-              summary: 'etcd has lost its quorum: all writes fail.'
-              description: 'No member of cluster prod can serve a linearizable read. Do not restart a member that still runs: save a snapshot of it first.'
+              summary: 'etcd has lost quorum and all writes are failing.'
+              description: 'No member of cluster prod can serve a linearizable read. Do not restart a running member before you have saved a snapshot from it.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuorumLost.md
 
   - name: one of three members is down
@@ -61,8 +61,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'critical', cluster: 'prod'}
             exp_annotations:
-              summary: 'etcd has lost its quorum: all writes fail.'
-              description: 'No member of cluster prod can serve a linearizable read. Do not restart a member that still runs: save a snapshot of it first.'
+              summary: 'etcd has lost quorum and all writes are failing.'
+              description: 'No member of cluster prod can serve a linearizable read. Do not restart a running member before you have saved a snapshot from it.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuorumLost.md
 
   - name: the exporter restarts during an outage and cannot read the member list
@@ -82,11 +82,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'critical', cluster: 'prod'}
             exp_annotations:
-              summary: 'etcd has lost its quorum: all writes fail.'
-              description: 'No member of cluster prod can serve a linearizable read. Do not restart a member that still runs: save a snapshot of it first.'
+              summary: 'etcd has lost quorum and all writes are failing.'
+              description: 'No member of cluster prod can serve a linearizable read. Do not restart a running member before you have saved a snapshot from it.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuorumLost.md
 
-  - name: the certificate of the exporter has expired
+  - name: the exporter's certificate has expired
     interval: 1m
     input_series:
       - {series: 'etcdops_cluster_members{job="etcd_cluster",cluster="prod",instance="x",role="voter"}', values: '3x20 stale'}
@@ -109,21 +109,21 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod', url: 'https://10.0.0.1:2379', reason: 'tls'}
             exp_annotations:
-              summary: Part of the etcd monitoring does not work.
+              summary: etcd monitoring is degraded.
               description: 'The exporter cannot connect to https://10.0.0.1:2379 of cluster prod (tls error), so it cannot check that member.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
           - exp_labels: {severity: 'warning', cluster: 'prod', url: 'https://10.0.0.2:2379', reason: 'tls'}
             exp_annotations:
-              summary: Part of the etcd monitoring does not work.
+              summary: etcd monitoring is degraded.
               description: 'The exporter cannot connect to https://10.0.0.2:2379 of cluster prod (tls error), so it cannot check that member.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
           - exp_labels: {severity: 'warning', cluster: 'prod', url: 'https://10.0.0.3:2379', reason: 'tls'}
             exp_annotations:
-              summary: Part of the etcd monitoring does not work.
+              summary: etcd monitoring is degraded.
               description: 'The exporter cannot connect to https://10.0.0.3:2379 of cluster prod (tls error), so it cannot check that member.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
 
-  - name: two exporters see different leaders, for a moment and for good
+  - name: two exporters see different leaders, briefly and permanently
     interval: 1m
     input_series:
       - {series: 'etcdops_endpoint_view{job="etcd_cluster",cluster="prod",instance="x",url="https://10.0.0.1:2379",of="leader"}', values: '7x4 8x60'}
@@ -137,11 +137,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'critical', cluster: 'prod', of: 'leader'}
             exp_annotations:
-              summary: Members of one etcd cluster disagree about it.
-              description: 'Members of cluster prod report different values for: leader.'
+              summary: etcd members disagree about the state of the cluster.
+              description: 'Members of cluster prod are reporting different values for leader.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMembersDisagree.md
 
-  - name: the alarm CORRUPT, and different hashes
+  - name: the CORRUPT alarm, and different hashes
     interval: 1m
     input_series:
       - {series: 'etcdops_alarm_active{job="etcd_cluster",cluster="prod",instance="x",member="a",member_id="1",alarm="CORRUPT"}', values: '0x9 1x60'}
@@ -154,13 +154,13 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'critical', cluster: 'prod', member: 'a'}
             exp_annotations:
-              summary: etcd members hold different data.
-              description: Members of cluster prod hold different data (alarm CORRUPT for a).
+              summary: etcd members have inconsistent data.
+              description: Members of cluster prod have inconsistent data (CORRUPT alarm on a).
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdDataInconsistent.md
           - exp_labels: {severity: 'critical', cluster: 'dev'}
             exp_annotations:
-              summary: etcd members hold different data.
-              description: Members of cluster dev hold different data.
+              summary: etcd members have inconsistent data.
+              description: Members of cluster dev have inconsistent data.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdDataInconsistent.md
 
   - name: a restore without a revision bump, and a follower that lags behind
@@ -177,7 +177,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'critical', cluster: 'prod'}
             exp_annotations:
-              summary: 'etcd was restored without a revision bump: clients miss changes.'
-              description: Cluster prod went back by 5.95k revisions. Watches, such as those of Kubernetes, miss every change until restarted.
+              summary: 'The etcd revision has gone backward, and clients are missing changes.'
+              description: Cluster prod went back by 5.95k revisions, probably in a restore without a revision bump. Clients with open watches, such as Kubernetes components, miss changes until they are restarted.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRevisionRegressed.md
       - {eval_time: 320m, alertname: EtcdRevisionRegressed}

@@ -21,7 +21,7 @@ tests:
           - exp_labels: {severity: 'warning', cluster: 'prod'}
             exp_annotations:
               summary: The etcd exporter cannot be scraped.
-              description: 'Prometheus has no metrics of cluster prod from etcd_exporter. Only alerts with another source can fire.'
+              description: 'Prometheus has no metrics from etcd_exporter for cluster prod. Only alerts that have another source can fire.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdExporterDown.md
       - eval_time: 600m
         alertname: EtcdExporterDown
@@ -29,7 +29,7 @@ tests:
           - exp_labels: {severity: 'warning', cluster: 'prod'}
             exp_annotations:
               summary: The etcd exporter cannot be scraped.
-              description: 'Prometheus has no metrics of cluster prod from etcd_exporter. Only alerts with another source can fire.'
+              description: 'Prometheus has no metrics from etcd_exporter for cluster prod. Only alerts that have another source can fire.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdExporterDown.md
 
   - name: there has never been an exporter
@@ -43,7 +43,7 @@ tests:
           - exp_labels: {severity: 'warning'}
             exp_annotations:
               summary: The etcd exporter cannot be scraped.
-              description: 'Prometheus has no metrics from etcd_exporter. Only alerts with another source can fire.'
+              description: 'Prometheus has no metrics from etcd_exporter. Only alerts that have another source can fire.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdExporterDown.md
 
   - name: each reason
@@ -64,36 +64,36 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod', reason: 'collector', collector: 'keyspace'}
             exp_annotations:
-              summary: Part of the etcd monitoring does not work.
-              description: 'The collector keyspace fails on cluster prod (success rate: 20%).'
+              summary: etcd monitoring is degraded.
+              description: 'The keyspace collector is failing for cluster prod (success rate: 20%).'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
           - exp_labels: {severity: 'warning', cluster: 'prod', reason: 'keys', prefix: '/registry/'}
             exp_annotations:
-              summary: Part of the etcd monitoring does not work.
-              description: The keys below /registry/ of cluster prod were last counted 59m 0s ago.
+              summary: etcd monitoring is degraded.
+              description: The keys under /registry/ in cluster prod were last counted 59m 0s ago.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
           - exp_labels: {severity: 'warning', cluster: 'prod', reason: 'member', member: 'b'}
             exp_annotations:
-              summary: Part of the etcd monitoring does not work.
-              description: 'No exporter can check member b of cluster prod: no endpoint is configured for it, or it fails.'
+              summary: etcd monitoring is degraded.
+              description: 'No exporter can check member b of cluster prod. Its endpoint is either not configured or failing.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
           - exp_labels: {severity: 'warning', cluster: 'prod', reason: 'quota', member: 'https://10.0.0.1:2379'}
             exp_annotations:
-              summary: Part of the etcd monitoring does not work.
-              description: The quota of member https://10.0.0.1:2379 of cluster prod is unknown, so EtcdQuotaLow cannot fire. Configure metrics_urls, or keep the metric etcd_server_quota_backend_bytes.
+              summary: etcd monitoring is degraded.
+              description: The quota of member https://10.0.0.1:2379 of cluster prod is unknown, so EtcdQuotaLow cannot fire. Configure metrics_urls, or make sure that the etcd_server_quota_backend_bytes metric is not dropped.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
           - exp_labels: {severity: 'warning', cluster: 'prod', reason: 'configuration'}
             exp_annotations:
-              summary: Part of the etcd monitoring does not work.
-              description: An exporter of cluster prod rejected a new configuration and kept the old one.
+              summary: etcd monitoring is degraded.
+              description: An exporter of cluster prod rejected a new configuration and kept the previous one.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
           - exp_labels: {severity: 'warning', cluster: 'prod', reason: 'etcd_metrics'}
             exp_annotations:
-              summary: Part of the etcd monitoring does not work.
-              description: Prometheus does not scrape etcd's own metrics of cluster prod, so the alerts on failed requests, peers, slow disks, memory, file descriptors and watchers cannot fire.
+              summary: etcd monitoring is degraded.
+              description: Prometheus is not scraping etcd's own metrics for cluster prod, so the alerts on failed requests, peers, slow disks, memory, file descriptors and watchers cannot fire.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
 
-  - name: everything is there
+  - name: all metrics are present
     interval: 1m
     input_series:
       - {series: 'etcdops_endpoint_up{job="etcd_cluster",cluster="prod",instance="x",url="https://10.0.0.1:2379"}', values: '1x100'}
@@ -127,26 +127,26 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'a', reason: 'cluster_configuration'}
             exp_annotations:
-              summary: Part of the etcd monitoring does not work.
-              description: The configuration of cluster a is invalid, or its credentials are missing. See the log of the exporter.
+              summary: etcd monitoring is degraded.
+              description: The configuration of cluster a is invalid, or its credentials are missing. Check the exporter logs.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
           - exp_labels: {severity: 'warning', cluster: 'b', reason: 'cluster_configuration'}
             exp_annotations:
-              summary: Part of the etcd monitoring does not work.
-              description: The configuration of cluster b is invalid, or its credentials are missing. See the log of the exporter and of the remediator.
+              summary: etcd monitoring is degraded.
+              description: The configuration of cluster b is invalid, or its credentials are missing. Check the exporter and remediator logs.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
           - exp_labels: {severity: 'warning', cluster: 'c', reason: 'cluster_configuration'}
             exp_annotations:
-              summary: Part of the etcd monitoring does not work.
-              description: The configuration of cluster c is invalid, or its credentials are missing. See the log of the remediator.
+              summary: etcd monitoring is degraded.
+              description: The configuration of cluster c is invalid, or its credentials are missing. Check the remediator logs.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
           - exp_labels: {severity: 'warning', cluster: 'd', reason: 'busy'}
             exp_annotations:
-              summary: Part of the etcd monitoring does not work.
+              summary: etcd monitoring is degraded.
               description: The exporter is too busy to check cluster d in most scrapes. Give it more CPU, or add shards.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
           - exp_labels: {severity: 'warning', shards: '3', reason: 'shards'}
             exp_annotations:
-              summary: Part of the etcd monitoring does not work.
-              description: Prometheus scrapes only 1 of the 3 shards of the exporter. The clusters of the others are not monitored.
+              summary: etcd monitoring is degraded.
+              description: Prometheus is scraping only 1 of 3 exporter shards. Clusters on the missing shards are not being monitored.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md

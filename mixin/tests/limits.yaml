@@ -1,5 +1,5 @@
 # Memory and disks, small and large.
-# Each cluster is one case, and each test lists all that fire at any time.
+# Each cluster is one case, and each test lists every alert that fires at any time.
 rule_files:
   - ../../alerts/etcdops-sources.yaml
   - ../../alerts/etcdops-hosts.yaml

@@ -20,7 +20,7 @@ tests:
           - exp_labels: {severity: 'warning', cluster: 'prod', member: 'a'}
             exp_annotations:
               summary: An etcd member is down, unhealthy or restarting repeatedly.
-              description: Member a of cluster prod is down, has no leader, or fails repeatedly.
+              description: Member a of cluster prod is down, has no leader, or is failing repeatedly.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberDown.md
 
   - name: a rolling restart
@@ -47,7 +47,7 @@ tests:
           - exp_labels: {severity: 'warning', cluster: 'prod', member: 'a'}
             exp_annotations:
               summary: An etcd member is down, unhealthy or restarting repeatedly.
-              description: Member a of cluster prod is down, has no leader, or fails repeatedly.
+              description: Member a of cluster prod is down, has no leader, or is failing repeatedly.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberDown.md
       - eval_time: 60m
         alertname: EtcdMemberDown
@@ -55,7 +55,7 @@ tests:
           - exp_labels: {severity: 'warning', cluster: 'prod', member: 'a'}
             exp_annotations:
               summary: An etcd member is down, unhealthy or restarting repeatedly.
-              description: Member a of cluster prod is down, has no leader, or fails repeatedly.
+              description: Member a of cluster prod is down, has no leader, or is failing repeatedly.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberDown.md
 
   - name: 'a crash loop: up for seven minutes, down for three'
@@ -70,7 +70,7 @@ tests:
           - exp_labels: {severity: 'warning', cluster: 'prod', member: 'a'}
             exp_annotations:
               summary: An etcd member is down, unhealthy or restarting repeatedly.
-              description: Member a of cluster prod is down, has no leader, or fails repeatedly.
+              description: Member a of cluster prod is down, has no leader, or is failing repeatedly.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberDown.md
 
   - name: a member that never started, and a learner
@@ -87,12 +87,12 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod', member_id: '8e9e05c52164694d'}
             exp_annotations:
-              summary: A new etcd member has not joined.
-              description: Member 8e9e05c52164694d of cluster prod was added and has never started.
+              summary: A new etcd member has not joined the cluster.
+              description: Member 8e9e05c52164694d of cluster prod was added but has never started.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberNotJoined.md
           - exp_labels: {severity: 'warning', cluster: 'prod', member_id: '91bc3c398fb3c146'}
             exp_annotations:
-              summary: A new etcd member has not joined.
+              summary: A new etcd member has not joined the cluster.
               description: Member 91bc3c398fb3c146 of cluster prod is still a learner.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberNotJoined.md
 
@@ -108,8 +108,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod'}
             exp_annotations:
-              summary: The etcd leader changes too often.
-              description: Cluster prod had 4 elections within 15 minutes. Writes stop during each.
+              summary: The etcd leader is changing too often.
+              description: Cluster prod had 4 elections in the last 15 minutes. Writes stall during each election.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdLeaderChanges.md
 
   - name: 'clocks: one member is off in prod, the exporter in dev'
@@ -127,16 +127,16 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod', member: 'https://10.0.0.3:2379'}
             exp_annotations:
-              summary: The clock of an etcd member is wrong.
-              description: The clock of member https://10.0.0.3:2379 of cluster prod is at least 29.8s off from the other members.
+              summary: The clock of an etcd member is out of sync.
+              description: The clock of member https://10.0.0.3:2379 of cluster prod differs from the other members by at least 29.8s.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdClockSkew.md
       - eval_time: 30m
         alertname: EtcdMonitoringDegraded
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'dev', reason: 'clock'}
             exp_annotations:
-              summary: Part of the etcd monitoring does not work.
-              description: The clock of the exporter is at least 5s off from all members of cluster dev. Ages of backups and certificates are wrong.
+              summary: etcd monitoring is degraded.
+              description: The exporter clock differs from all members of cluster dev by at least 5s. Backup ages and certificate expiry times may be wrong.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
 
   - name: certificates
@@ -152,21 +152,21 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'critical', cluster: 'prod', role: 'server', url: 'https://10.0.0.1:2379', subject: 'CN=a'}
             exp_annotations:
-              summary: An etcd certificate expires soon.
+              summary: An etcd certificate is about to expire.
               description: The server certificate CN=a at https://10.0.0.1:2379 of cluster prod expires in 4d 22h 30m 0s.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdCertificateExpiring.md
           - exp_labels: {severity: 'warning', cluster: 'prod', role: 'server', url: 'https://10.0.0.1:2379', subject: 'CN=a'}
             exp_annotations:
-              summary: An etcd certificate expires soon.
+              summary: An etcd certificate is about to expire.
               description: The server certificate CN=a at https://10.0.0.1:2379 of cluster prod expires in 4d 22h 30m 0s.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdCertificateExpiring.md
           - exp_labels: {severity: 'warning', cluster: 'prod', role: 'client', subject: 'CN=exporter'}
             exp_annotations:
-              summary: An etcd certificate expires soon.
+              summary: An etcd certificate is about to expire.
               description: The client certificate CN=exporter of cluster prod expires in 19d 22h 30m 0s.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdCertificateExpiring.md
           - exp_labels: {severity: 'warning', cluster: 'prod', role: 'issuer', subject: 'CN=ca'}
             exp_annotations:
-              summary: An etcd certificate expires soon.
+              summary: An etcd certificate is about to expire.
               description: The issuer certificate CN=ca of cluster prod expires in 99d 22h 30m 0s.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdCertificateExpiring.md

@@ -33,23 +33,23 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'critical', cluster: 'prod', etcd_job: 'etcd'}
             exp_annotations:
-              summary: Too many etcd requests fail.
-              description: 5% of the requests to cluster prod in job etcd fail. The objective is that 99.9% succeed.
+              summary: Too many etcd requests are failing.
+              description: 5% of requests to cluster prod in job etcd are failing. The availability objective is 99.9%.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdErrorBudgetBurn.md
           - exp_labels: {severity: 'warning', cluster: 'prod', etcd_job: 'etcd'}
             exp_annotations:
-              summary: Too many etcd requests fail.
-              description: 5% of the requests to cluster prod in job etcd fail, in total or of one method on one member. The objective is that 99.9% succeed.
+              summary: Too many etcd requests are failing.
+              description: 5% of requests to cluster prod in job etcd are failing, either overall or for one method on one member. The availability objective is 99.9%.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdErrorBudgetBurn.md
           - exp_labels: {severity: 'warning', cluster: 'dev', etcd_job: 'etcd'}
             exp_annotations:
-              summary: Too many etcd requests fail.
-              description: 0.7% of the requests to cluster dev in job etcd fail, in total or of one method on one member. The objective is that 99.9% succeed.
+              summary: Too many etcd requests are failing.
+              description: 0.7% of requests to cluster dev in job etcd are failing, either overall or for one method on one member. The availability objective is 99.9%.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdErrorBudgetBurn.md
           - exp_labels: {severity: 'warning', cluster: 'full'}
             exp_annotations:
-              summary: Too many etcd requests fail.
-              description: 99.89% of the requests to cluster full fail, in total or of one method on one member. The objective is that 99.9% succeed.
+              summary: Too many etcd requests are failing.
+              description: 99.89% of requests to cluster full are failing, either overall or for one method on one member. The availability objective is 99.9%.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdErrorBudgetBurn.md
 
   - name: 'a slow disk in prod: the WAL; in dev: the database'
@@ -74,12 +74,12 @@ tests:
           - exp_labels: {severity: 'warning', cluster: 'prod', member: '10.0.0.1:2379', etcd_job: 'etcd'}
             exp_annotations:
               summary: The disk of an etcd member is slow.
-              description: On member 10.0.0.1:2379 of cluster prod in job etcd, 1% of the disk writes take 934.4ms or longer. Every request waits for them.
+              description: The 99th percentile disk write latency on member 10.0.0.1:2379 of cluster prod in job etcd is 934.4ms.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdDiskSlow.md
           - exp_labels: {severity: 'warning', cluster: 'dev', member: '10.0.0.1:2379', etcd_job: 'etcd'}
             exp_annotations:
               summary: The disk of an etcd member is slow.
-              description: On member 10.0.0.1:2379 of cluster dev in job etcd, 1% of the disk writes take 934.4ms or longer. Every request waits for them.
+              description: The 99th percentile disk write latency on member 10.0.0.1:2379 of cluster dev in job etcd is 934.4ms.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdDiskSlow.md
 
   - name: 'memory: near the limit, far from it, no limit'
@@ -101,5 +101,5 @@ tests:
           - exp_labels: {severity: 'warning', cluster: 'prod', member: '10.0.0.1:2379', etcd_job: 'etcd'}
             exp_annotations:
               summary: An etcd member is close to its memory limit.
-              description: Member 10.0.0.1:2379 of cluster prod in job etcd uses 85% of its memory limit.
+              description: Member 10.0.0.1:2379 of cluster prod in job etcd is using 85% of its memory limit.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemoryHigh.md

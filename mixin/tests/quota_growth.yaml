@@ -1,5 +1,5 @@
-# EtcdQuotaLow is critical at least 25 minutes before a database is full that fills within an hour.
-# The policy `prevent` needs about half of that. Compaction cycles never fire it.
+# If a database fills within an hour, EtcdQuotaLow is critical at least 25 minutes before it is full.
+# The `prevent` policy needs about half of that time. Compaction cycles never fire the alert.
 rule_files:
   - ../../alerts/etcdops-sources.yaml
   - ../../alerts/etcdops-history.yaml

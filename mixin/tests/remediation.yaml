@@ -19,16 +19,16 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'none', cluster: 'prod'}
             exp_annotations:
-              summary: Heartbeat for the remediator.
-              description: Always fires for cluster prod (1 endpoints). Route it to the remediator only.
+              summary: This alert always fires to verify that alerts reach the remediator.
+              description: Heartbeat for cluster prod (1 endpoints). Route it only to the remediator.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationHeartbeat.md
       - eval_time: 140m
         alertname: EtcdRemediatorUnreachable
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod'}
             exp_annotations:
-              summary: Alerts do not reach the remediator.
-              description: 'Alerts of cluster prod may not start a remediation: the remediator is down, Alertmanager does not reach it, or it rejects notifications.'
+              summary: Alerts are not reaching the remediator.
+              description: 'Alerts for cluster prod may not trigger a remediation. The remediator is down, is unreachable from Alertmanager, or is rejecting notifications.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediatorUnreachable.md
 
   - name: the remediator rejects some notifications
@@ -46,8 +46,8 @@ tests:
         exp_alerts: &rejected
           - exp_labels: {severity: 'warning', cluster: 'prod'}
             exp_annotations:
-              summary: Alerts do not reach the remediator.
-              description: 'Alerts of cluster prod may not start a remediation: the remediator is down, Alertmanager does not reach it, or it rejects notifications.'
+              summary: Alerts are not reaching the remediator.
+              description: 'Alerts for cluster prod may not trigger a remediation. The remediator is down, is unreachable from Alertmanager, or is rejecting notifications.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediatorUnreachable.md
       - {eval_time: 115m, alertname: EtcdRemediatorUnreachable}
       - {eval_time: 140m, alertname: EtcdRemediatorUnreachable, exp_alerts: *rejected}
@@ -62,8 +62,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod'}
             exp_annotations:
-              summary: Alerts do not reach the remediator.
-              description: 'Alerts of cluster prod may not start a remediation: the remediator is down, Alertmanager does not reach it, or it rejects notifications.'
+              summary: Alerts are not reaching the remediator.
+              description: 'Alerts for cluster prod may not trigger a remediation. The remediator is down, is unreachable from Alertmanager, or is rejecting notifications.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediatorUnreachable.md
 
   - name: a fragmented database; one with little to free; one with little quota in use
@@ -85,11 +85,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod', member: 'https://10.0.0.1:2379'}
             exp_annotations:
-              summary: A defragmentation would free much of the etcd database.
-              description: A defragmentation of member https://10.0.0.1:2379 of cluster prod would free 66.67% of its database file.
+              summary: The etcd database is fragmented.
+              description: Defragmenting member https://10.0.0.1:2379 of cluster prod would free 66.67% of its database file.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdFragmented.md
 
-  - name: 'runs: one failed, one achieved nothing, one is stuck, one succeeded'
+  - name: 'runs: one failed, one had no effect, one is stuck, one succeeded'
     interval: 1m
     input_series:
       - {series: 'etcdops_remediation_runs_total{job="etcd_remediator",instance="r",cluster="prod",policy="a",action="defrag",outcome="failed"}', values: '0x20 1x200'}
@@ -103,26 +103,26 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod', reason: 'failed', policy: 'a'}
             exp_annotations:
-              summary: An automated remediation did not help.
-              description: A run of policy a on cluster prod failed within the last hour.
+              summary: An automated etcd remediation has failed.
+              description: A run of policy a on cluster prod failed in the last hour.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationFailed.md
           - exp_labels: {severity: 'warning', cluster: 'prod', reason: 'no_effect', policy: 'c'}
             exp_annotations:
-              summary: An automated remediation did not help.
-              description: Runs of policy c on cluster prod achieved next to nothing. It is stopped until someone resumes it.
+              summary: An automated etcd remediation is having no effect.
+              description: Runs of policy c on cluster prod freed almost no space. The policy is suspended until an operator resumes it.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationFailed.md
       - eval_time: 100m
         alertname: EtcdRemediationFailed
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod', reason: 'no_effect', policy: 'c'}
             exp_annotations:
-              summary: An automated remediation did not help.
-              description: Runs of policy c on cluster prod achieved next to nothing. It is stopped until someone resumes it.
+              summary: An automated etcd remediation is having no effect.
+              description: Runs of policy c on cluster prod freed almost no space. The policy is suspended until an operator resumes it.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationFailed.md
           - exp_labels: {severity: 'warning', cluster: 'prod', reason: 'stuck', action: 'compact'}
             exp_annotations:
-              summary: An automated remediation did not help.
-              description: A run of compact on cluster prod has been in progress for more than an hour.
+              summary: An automated etcd remediation is stuck.
+              description: The compact action on cluster prod has been running for more than an hour.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationFailed.md
 
   - name: refusals last for hours; a cooldown and a short refusal are normal
@@ -139,24 +139,24 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod', policy: 'a', guard: 'budget'}
             exp_annotations:
-              summary: An automated remediation is refused while its alert fires.
-              description: The guard budget refuses policy a on cluster prod.
+              summary: An automated etcd remediation is blocked.
+              description: The budget guard is blocking policy a on cluster prod.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationBlocked.md
       - eval_time: 179m
         alertname: EtcdRemediationBlocked
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod', policy: 'a', guard: 'budget'}
             exp_annotations:
-              summary: An automated remediation is refused while its alert fires.
-              description: The guard budget refuses policy a on cluster prod.
+              summary: An automated etcd remediation is blocked.
+              description: The budget guard is blocking policy a on cluster prod.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationBlocked.md
       - eval_time: 182m
         alertname: EtcdRemediationBlocked
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod', policy: 'a', guard: 'disk'}
             exp_annotations:
-              summary: An automated remediation is refused while its alert fires.
-              description: The guard disk refuses policy a on cluster prod.
+              summary: An automated etcd remediation is blocked.
+              description: The disk guard is blocking policy a on cluster prod.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationBlocked.md
       - {eval_time: 203m, alertname: EtcdRemediationBlocked}
 
@@ -173,8 +173,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod', policy: 'full', guard: 'version'}
             exp_annotations:
-              summary: An automated remediation is refused while its alert fires.
-              description: The guard version refuses policy full on cluster prod.
+              summary: An automated etcd remediation is blocked.
+              description: The version guard is blocking policy full on cluster prod.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationBlocked.md
 
   - name: two replicas recover prod three times; the pod of dev is replaced after two recoveries
@@ -191,7 +191,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod', reason: 'repeated'}
             exp_annotations:
-              summary: An automated remediation did not help.
-              description: Cluster prod was recovered from NOSPACE 3 times within an hour. Recoveries continue, but something keeps filling the database.
+              summary: The etcd database keeps filling up after automated recoveries.
+              description: Cluster prod was recovered from NOSPACE 3 times in the last hour. Recoveries will continue, but something keeps filling the database.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationFailed.md
       - {eval_time: 70m, alertname: EtcdRemediationFailed}

@@ -8,7 +8,7 @@ evaluation_interval: 1m
 group_eval_order: [etcdops-sources, etcdops-hosts, etcdops-history, etcdops-space]
 
 tests:
-  - name: a full database is one page
+  - name: a full database pages only once
     interval: 1m
     input_series:
       - {series: 'etcdops_endpoint_db_size_bytes{job="etcd_cluster",cluster="prod",instance="x",url="https://10.0.0.1:2379"}', values: '91x59 100x60'}
@@ -21,13 +21,13 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'critical', cluster: 'prod', member: 'https://10.0.0.1:2379'}
             exp_annotations:
-              summary: The etcd database is close to its quota.
-              description: 'The database of member https://10.0.0.1:2379 of cluster prod uses 91% of its quota: more than 90%, or full within 4 hours at this rate.'
+              summary: The etcd database is filling up.
+              description: 'The database of member https://10.0.0.1:2379 of cluster prod is using 91% of its quota. It is above 90% or is expected to fill up within 4 hours.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md
           - exp_labels: {severity: 'warning', cluster: 'prod', member: 'https://10.0.0.1:2379'}
             exp_annotations:
-              summary: The etcd database is close to its quota.
-              description: 'The database of member https://10.0.0.1:2379 of cluster prod uses 91% of its quota: more than 75%, or full within 24 hours at this rate.'
+              summary: The etcd database is filling up.
+              description: 'The database of member https://10.0.0.1:2379 of cluster prod is using 91% of its quota. It is above 75% or is expected to fill up within 24 hours.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md
       - {eval_time: 59m, alertname: EtcdAlarmNoSpace}
       - eval_time: 70m
@@ -35,16 +35,16 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'critical', cluster: 'prod', member: 'a'}
             exp_annotations:
-              summary: 'The etcd database is full: all writes fail.'
-              description: Member a of cluster prod has reached its quota. Delete or compact, defragment, then disarm the alarm.
+              summary: 'The etcd database is full and all writes are failing.'
+              description: Member a of cluster prod has reached its quota. Compact, delete keys if necessary, defragment, and then disarm the NOSPACE alarm.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdAlarmNoSpace.md
       - eval_time: 70m
         alertname: EtcdQuotaLow
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod', member: 'https://10.0.0.1:2379'}
             exp_annotations:
-              summary: The etcd database is close to its quota.
-              description: 'The database of member https://10.0.0.1:2379 of cluster prod uses 100% of its quota: more than 75%, or full within 24 hours at this rate.'
+              summary: The etcd database is filling up.
+              description: 'The database of member https://10.0.0.1:2379 of cluster prod is using 100% of its quota. It is above 75% or is expected to fill up within 24 hours.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md
 
   - name: 'half full and growing: full within a day in prod, within 4 hours in dev'
@@ -62,18 +62,18 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod', member: 'https://10.0.0.1:2379'}
             exp_annotations:
-              summary: The etcd database is close to its quota.
-              description: 'The database of member https://10.0.0.1:2379 of cluster prod uses 47.5% of its quota: more than 75%, or full within 24 hours at this rate.'
+              summary: The etcd database is filling up.
+              description: 'The database of member https://10.0.0.1:2379 of cluster prod is using 47.5% of its quota. It is above 75% or is expected to fill up within 24 hours.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md
           - exp_labels: {severity: 'critical', cluster: 'dev', member: 'https://10.0.0.1:2379'}
             exp_annotations:
-              summary: The etcd database is close to its quota.
-              description: 'The database of member https://10.0.0.1:2379 of cluster dev uses 70% of its quota: more than 90%, or full within 4 hours at this rate.'
+              summary: The etcd database is filling up.
+              description: 'The database of member https://10.0.0.1:2379 of cluster dev is using 70% of its quota. It is above 90% or is expected to fill up within 4 hours.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md
           - exp_labels: {severity: 'warning', cluster: 'dev', member: 'https://10.0.0.1:2379'}
             exp_annotations:
-              summary: The etcd database is close to its quota.
-              description: 'The database of member https://10.0.0.1:2379 of cluster dev uses 70% of its quota: more than 75%, or full within 24 hours at this rate.'
+              summary: The etcd database is filling up.
+              description: 'The database of member https://10.0.0.1:2379 of cluster dev is using 70% of its quota. It is above 75% or is expected to fill up within 24 hours.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md
 
   - name: keys were written and deleted again
@@ -86,7 +86,7 @@ tests:
       - {eval_time: 170m, alertname: EtcdQuotaLow}
       - {eval_time: 200m, alertname: EtcdQuotaLow}
 
-  - name: an hourly compaction is no growth
+  - name: an hourly compaction cycle does not count as growth
     interval: 1m
     input_series:
       - {series: 'etcdops_endpoint_db_size_bytes{job="etcd_cluster",cluster="prod",instance="x",url="https://10.0.0.1:2379"}', values: '60x600'}
@@ -98,7 +98,7 @@ tests:
       - {eval_time: 239m, alertname: EtcdQuotaLow}
       - {eval_time: 300m, alertname: EtcdQuotaLow}
 
-  - name: nobody compacts prod; dev is idle; hourly compaction in test
+  - name: prod is never compacted; dev is idle; hourly compaction in test
     interval: 1m
     input_series:
       - {series: 'etcdops_endpoint_revision{job="etcd_cluster",cluster="prod",instance="x",url="https://10.0.0.1:2379"}', values: '1000+20x300'}
@@ -114,8 +114,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod'}
             exp_annotations:
-              summary: The etcd history is not compacted.
-              description: Cluster prod added 1.8k revisions within 90m without a compaction. The database grows until it is full.
+              summary: The etcd history is not being compacted.
+              description: Cluster prod added 1.8k revisions in the last 90m without a compaction. The database will keep growing until it is full.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdCompactionStalled.md
 
   - name: a custom resource floods prod; dev always has many events; test is huge
@@ -134,21 +134,21 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'test', group: 'events', source: 'exporter'}
             exp_annotations:
-              summary: A group of keys floods etcd.
-              description: 'Cluster test holds 150k keys of the group events: far more than expected.'
+              summary: The etcd key count is unusually high.
+              description: 'Cluster test has 150k keys in the events group, far more than expected.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdKeysFlood.md
       - eval_time: 370m
         alertname: EtcdKeysFlood
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod', group: 'wgpolicyk8s.io', source: 'exporter'}
             exp_annotations:
-              summary: A group of keys floods etcd.
-              description: 'Cluster prod holds 54k keys of the group wgpolicyk8s.io, mostly written by reports-controller: far more than expected.'
+              summary: The etcd key count is unusually high.
+              description: 'Cluster prod has 54k keys in the wgpolicyk8s.io group, far more than expected. The most active writer is reports-controller.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdKeysFlood.md
           - exp_labels: {severity: 'warning', cluster: 'test', group: 'events', source: 'exporter'}
             exp_annotations:
-              summary: A group of keys floods etcd.
-              description: 'Cluster test holds 150k keys of the group events: far more than expected.'
+              summary: The etcd key count is unusually high.
+              description: 'Cluster test has 150k keys in the events group, far more than expected.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdKeysFlood.md
 
   - name: no room for a defragmentation
@@ -164,6 +164,6 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'warning', cluster: 'prod', member: 'https://10.0.0.1:2379', disk: 'data'}
             exp_annotations:
-              summary: A disk of an etcd member is nearly full.
-              description: Only 1.863GiB are free on the disk "data" of member https://10.0.0.1:2379 of cluster prod.
+              summary: An etcd member is running out of disk space.
+              description: Disk "data" on member https://10.0.0.1:2379 of cluster prod has only 1.863GiB free.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdDiskLow.md

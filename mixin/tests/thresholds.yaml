@@ -1,5 +1,5 @@
-# Thresholds that follow the size, the lifetime or the precision of what they watch.
-# Each cluster is one case, and each test lists all that fire at any time.
+# Thresholds that scale with cluster size, certificate lifetime or measurement error.
+# Each cluster is one case, and each test lists every alert that fires at any time.
 rule_files:
   - ../../alerts/etcdops-sources.yaml
   - ../../alerts/etcdops-history.yaml

@@ -1,5 +1,5 @@
-# Alerts from etcd's own metrics that its own mixin lacks.
-# Each cluster is one case, and each test lists all that fire at any time.
+# Alerts that use only etcd's own metrics, and have no counterpart in etcd's mixin.
+# Each cluster is one case, and each test lists every alert that fires at any time.
 rule_files:
   - ../../alerts/etcdops-sources.yaml
   - ../../alerts/etcdops-history.yaml

@@ -19,7 +19,7 @@ var empty = map[string]string{
 	"details/Endpoints B":           "a new version of etcd",
 	"details/Backups E":             "no restore drill",
 	"details/Recovery time A":       "no restore drill",
-	"details/Database C":            "no API server",
+	"details/Database size C":       "no API server",
 	"details/Request duration C":    "no API server",
 	"details/Request duration B":    "no --metrics=extensive",
 	"details/Memory B":              "no memory limit",

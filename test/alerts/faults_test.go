@@ -139,7 +139,7 @@ var faults = []fault{
 		repair: func(ctx context.Context, s *stack.Stack) error { return deletePrefix(ctx, s, reports) },
 	},
 	{
-		name:   "Nobody compacts the history",
+		name:   "The history is never compacted",
 		lab:    single,
 		want:   []string{"EtcdCompactionStalled"},
 		direct: []string{"EtcdCompactionStalled"},
@@ -159,7 +159,7 @@ var faults = []fault{
 		repair: func(ctx context.Context, s *stack.Stack) error { return s.Lab.RecoverSpace(ctx) },
 	},
 	{
-		name:   "A member holds different data",
+		name:   "A member has inconsistent data",
 		want:   []string{"EtcdDataInconsistent"},
 		cause:  alterMember,
 		repair: func(ctx context.Context, s *stack.Stack) error { return deletePrefix(ctx, s, "/gallery/") },
@@ -172,7 +172,7 @@ var faults = []fault{
 		repair: func(ctx context.Context, s *stack.Stack) error { return s.StartExporter(ctx) },
 	},
 	{
-		name:  "etcd does not trust the certificate of the exporter",
+		name:  "etcd does not trust the exporter's certificate",
 		lab:   single,
 		want:  []string{"EtcdMonitoringDegraded"},
 		cause: foreignClient,

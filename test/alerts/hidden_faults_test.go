@@ -66,7 +66,7 @@ var hiddenFaults = []fault{
 		},
 	},
 	{
-		name:   "A member is at its limit of connections",
+		name:   "A member is at its connection limit",
 		want:   []string{"EtcdFileDescriptorsLow"},
 		direct: []string{"EtcdFileDescriptorsLow"},
 		lab:    lab.Options{Members: 1, TLS: lab.Plain, Member: map[int]lab.MemberOptions{0: {OpenFiles: 1024}}},
@@ -82,7 +82,7 @@ var hiddenFaults = []fault{
 		cause:  leakWatchers,
 	},
 	{
-		name:   "A volume of 512 MiB is 97% full",
+		name:   "A 512 MiB volume is 97% full",
 		want:   []string{"EtcdDiskLow"},
 		lab:    single,
 		setup:  smallVolume,
@@ -104,7 +104,7 @@ var hiddenFaults = []fault{
 		cause:  nearlyFill,
 	},
 	{
-		name:   "An empty database grows so that it is full in four hours",
+		name:   "An empty database grows fast enough to be full in four hours",
 		want:   []string{"EtcdQuotaLow"},
 		direct: []string{"EtcdQuotaLow"},
 		scale:  fast,
@@ -135,7 +135,7 @@ var hiddenFaults = []fault{
 		cause:   nothing,
 	},
 	{
-		name:    "A member without GOMEMLIMIT uses most of the memory of its node",
+		name:    "A member without GOMEMLIMIT uses most of its node's memory",
 		want:    []string{"EtcdMemoryHigh"},
 		direct:  []string{"EtcdMemoryHigh"},
 		lab:     large,
@@ -145,12 +145,12 @@ var hiddenFaults = []fault{
 		},
 	},
 	{
-		name:  "A client keeps asking for a lease that exists (FailedPrecondition)",
+		name:  "A client keeps requesting a lease that already exists (FailedPrecondition)",
 		lab:   single,
 		cause: grantSameLease,
 	},
 	{
-		name:  "No fault: a volume of 512 MiB is a quarter full",
+		name:  "No fault: a 512 MiB volume is a quarter full",
 		quiet: true,
 		lab:   single,
 		setup: smallVolume,

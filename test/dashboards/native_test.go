@@ -18,7 +18,7 @@ import (
 
 // nativePanels need only etcd's own metrics. The first group stands for etcd's own dashboard.
 var nativePanels = []string{
-	"Healthy members", "Requests by method", "Failures by method", "Active streams", "Database",
+	"Healthy members", "Requests by method", "Failures by method", "Active streams", "Database size",
 	"Disk: WAL fsync", "Disk: backend commit", "Memory", "Client traffic in", "Client traffic out",
 	"Peer traffic in", "Peer traffic out", "Raft proposals", "Elections", "Round trip to peers",
 

@@ -21,7 +21,7 @@ data:
           }
         ]
       },
-      "description": "What the remediator did, and what stops it.",
+      "description": "The remediator's runs, and the guards that block them.",
       "editable": true,
       "graphTooltip": 1,
       "links": [
@@ -74,7 +74,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "The highest mode that any policy may use.",
+          "description": "The remediator's --mode flag, which limits the mode of every policy.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -165,7 +165,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Of the replica that has waited longest. Alerts reach all replicas if it is recent. EtcdRemediationHeartbeat, EtcdRemediatorUnreachable.",
+          "description": "Time since the last heartbeat, for the replica that has waited longest. A recent heartbeat shows that alerts are reaching all replicas. Alerts: EtcdRemediationHeartbeat, EtcdRemediatorUnreachable.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -252,7 +252,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "A paused replica runs no policy until someone resumes it. The others still do.",
+          "description": "A paused replica runs no policies until an operator resumes it. Other replicas are not affected.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -343,7 +343,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "EtcdRemediationFailed fires after an hour.",
+          "description": "Number of runs in progress. EtcdRemediationFailed fires if a run takes more than an hour.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -418,7 +418,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Policies whose alert is firing come first.",
+          "description": "State of each policy on each cluster. Policies with a firing alert are listed first.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -432,7 +432,7 @@ data:
                 "inspect": false,
                 "minWidth": 70
               },
-              "noValue": "no policy",
+              "noValue": "no policies",
               "thresholds": {
                 "mode": "absolute",
                 "steps": [
@@ -800,7 +800,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "EtcdRemediationFailed. planned: a dry run, which changed nothing. Refusals have their own graph.",
+          "description": "Number of runs by outcome. A planned run is a dry run that changed nothing. Refusals are shown in a separate graph. Alert: EtcdRemediationFailed.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -818,7 +818,7 @@ data:
               },
               "decimals": 0,
               "min": 0,
-              "noValue": "no run",
+              "noValue": "no runs",
               "unit": "short"
             },
             "overrides": [
@@ -933,7 +933,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "EtcdRemediationBlocked fires if the alert of the policy goes on. Without the guard election, which refuses every standby replica.",
+          "description": "Number of refused runs by guard. The election guard is excluded, because it refuses every standby replica. EtcdRemediationBlocked fires if a refusal persists.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -951,7 +951,7 @@ data:
               },
               "decimals": 0,
               "min": 0,
-              "noValue": "no refusal",
+              "noValue": "no refusals",
               "unit": "short"
             },
             "overrides": [
@@ -1007,7 +1007,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "The eight members on which a defragmentation would free the most. Line: EtcdFragmented.",
+          "description": "The eight members on which defragmentation would free the highest percentage of the quota. The dashed line is the EtcdFragmented threshold.",
           "fieldConfig": {
             "defaults": {
               "color": {

@@ -14,9 +14,9 @@ spec:
       rules:
         - alert: "EtcdRemediationHeartbeat"
           annotations:
-            description: "Always fires for cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} ({{ $value }} endpoints). Route it to the remediator only."
+            description: "Heartbeat for cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} ({{ $value }} endpoints). Route it only to the remediator."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationHeartbeat.md"
-            summary: "Heartbeat for the remediator."
+            summary: "This alert always fires to verify that alerts reach the remediator."
           expr: |
             cluster:etcdops_endpoints:count
           labels:
@@ -46,9 +46,9 @@ spec:
           record: "instance:etcdops_heartbeat:timestamp"
         - alert: "EtcdRemediatorUnreachable"
           annotations:
-            description: "Alerts of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} may not start a remediation: the remediator is down, Alertmanager does not reach it, or it rejects notifications."
+            description: "Alerts for cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} may not trigger a remediation. The remediator is down, is unreachable from Alertmanager, or is rejecting notifications."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediatorUnreachable.md"
-            summary: "Alerts do not reach the remediator."
+            summary: "Alerts are not reaching the remediator."
           expr: |
             cluster:etcdops_endpoints:count
             unless on () (
@@ -62,9 +62,9 @@ spec:
             severity: "warning"
         - alert: "EtcdRemediationFailed"
           annotations:
-            description: "A run of policy {{ $labels.policy }} on cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} failed within the last hour."
+            description: "A run of policy {{ $labels.policy }} on cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} failed in the last hour."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationFailed.md"
-            summary: "An automated remediation did not help."
+            summary: "An automated etcd remediation has failed."
           expr: |
             sum by (cluster, policy) (increase(etcdops_remediation_runs_total{outcome="failed"}[1h])) > 0
             unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
@@ -74,9 +74,9 @@ spec:
             severity: "warning"
         - alert: "EtcdRemediationFailed"
           annotations:
-            description: "Runs of policy {{ $labels.policy }} on cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} achieved next to nothing. It is stopped until someone resumes it."
+            description: "Runs of policy {{ $labels.policy }} on cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} freed almost no space. The policy is suspended until an operator resumes it."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationFailed.md"
-            summary: "An automated remediation did not help."
+            summary: "An automated etcd remediation is having no effect."
           expr: |
             max by (cluster, policy) (last_over_time(etcdops_remediation_breaker_open[5m])) == 1
           labels:
@@ -85,9 +85,9 @@ spec:
             severity: "warning"
         - alert: "EtcdRemediationFailed"
           annotations:
-            description: "A run of {{ $labels.action }} on cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has been in progress for more than an hour."
+            description: "The {{ $labels.action }} action on cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has been running for more than an hour."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationFailed.md"
-            summary: "An automated remediation did not help."
+            summary: "An automated etcd remediation is stuck."
           expr: |
             max by (cluster, action) (last_over_time(etcdops_remediation_in_progress[5m])) > 0
           for: "1h"
@@ -97,9 +97,9 @@ spec:
             severity: "warning"
         - alert: "EtcdRemediationFailed"
           annotations:
-            description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} was recovered from NOSPACE {{ $value }} times within an hour. Recoveries continue, but something keeps filling the database."
+            description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} was recovered from NOSPACE {{ $value }} times in the last hour. Recoveries will continue, but something keeps filling the database."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationFailed.md"
-            summary: "An automated remediation did not help."
+            summary: "The etcd database keeps filling up after automated recoveries."
           expr: |
             sum by (cluster) (etcdops_remediation_recent_recoveries) >= 3
           keep_firing_for: "5m"
@@ -121,9 +121,9 @@ spec:
           record: "cluster_policy:etcdops_remediation_blocked:max"
         - alert: "EtcdRemediationBlocked"
           annotations:
-            description: "The guard {{ $labels.guard }} refuses policy {{ $labels.policy }} on cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}."
+            description: "The {{ $labels.guard }} guard is blocking policy {{ $labels.policy }} on cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationBlocked.md"
-            summary: "An automated remediation is refused while its alert fires."
+            summary: "An automated etcd remediation is blocked."
           expr: |
             cluster_policy_guard:etcdops_remediation_blocked:max == 1
             and on (cluster, policy)

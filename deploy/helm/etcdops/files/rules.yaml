@@ -1173,7 +1173,7 @@ groups:
         record: "cluster_store:etcdops_backup_store_up:min"
       - alert: "EtcdBackupStale"
         annotations:
-          description: "Store {{ $labels.store }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if gt $value 0.0 }}has no valid backup of the last ${backupIntervals} intervals{{ else if lt $value 0.0 }}has a new file with old data{{ else }}cannot be read{{ end }}."
+          description: "Backup store {{ $labels.store }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if gt $value 0.0 }}has no valid backup from the last ${backupIntervals} intervals{{ else if lt $value 0.0 }}has a new file that contains old data{{ else }}cannot be read{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupStale.md"
           summary: "There is no recent etcd backup."
         expr: |
@@ -1196,9 +1196,9 @@ groups:
           severity: "warning"
       - alert: "EtcdBackupStale"
         annotations:
-          description: "Store {{ $labels.store }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has had no restore drill {{ if $value }}since {{ $value | humanizeTimestamp }}{{ else }}yet, or its result cannot be read{{ end }}."
+          description: "No restore drill has run for backup store {{ $labels.store }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if $value }}since {{ $value | humanizeTimestamp }}{{ else }}yet, or the result cannot be read{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupStale.md"
-          summary: "There is no recent restore drill."
+          summary: "No etcd restore drill has run recently."
         expr: |
           (
             max by (cluster, store) (instance_store:etcdops_drill_timestamp_seconds:max)
@@ -1213,9 +1213,9 @@ groups:
           severity: "warning"
       - alert: "EtcdBackupInvalid"
         annotations:
-          description: "The newest backup of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} in {{ $labels.store }} is damaged or of another cluster, or its restore drill failed{{ with printf `sum(max by (reason) (etcdops_backup_restore_drill_failures{cluster=%q, store=%q, } unless on (cluster, job, namespace, instance, store) instance_store:etcdops_drill:superseded)) > 0` $labels.cluster $labels.store | query }}: kube-apiserver cannot read {{ . | first | value }} of its objects{{ end }}."
+          description: "The newest backup of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} in store {{ $labels.store }} is damaged, belongs to another cluster, or failed its restore drill{{ with printf `sum(max by (reason) (etcdops_backup_restore_drill_failures{cluster=%q, store=%q, } unless on (cluster, job, namespace, instance, store) instance_store:etcdops_drill:superseded)) > 0` $labels.cluster $labels.store | query }}. kube-apiserver cannot read {{ . | first | value }} of its objects{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupInvalid.md"
-          summary: "The newest etcd backup cannot be restored."
+          summary: "The newest etcd backup is invalid."
         expr: |
           min by (cluster, store) (
             last_over_time(etcdops_backup_verified[5m])
@@ -1233,9 +1233,9 @@ groups:
     rules:
       - alert: "EtcdQuorumLost"
         annotations:
-          description: "{{ if $labels.etcd_job }}At least half of the members of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} have no leader, or Prometheus cannot reach them{{ else }}No member of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} can serve a linearizable read{{ end }}. Do not restart a member that still runs: save a snapshot of it first."
+          description: "{{ if $labels.etcd_job }}At least half of the members of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} have no leader or cannot be scraped{{ else }}No member of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} can serve a linearizable read{{ end }}. Do not restart a running member before you have saved a snapshot from it."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuorumLost.md"
-          summary: "etcd has lost its quorum: all writes fail."
+          summary: "etcd has lost quorum and all writes are failing."
         expr: |
           cluster:etcdops_healthy:sum == 0
           unless cluster:etcdops_unhealthy:sum <= cluster:etcdops_tolerated:max
@@ -1251,9 +1251,9 @@ groups:
           severity: "critical"
       - alert: "EtcdMembersDisagree"
         annotations:
-          description: "Members of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} report different values for: {{ $labels.of }}."
+          description: "Members of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} are reporting different values for {{ $labels.of }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMembersDisagree.md"
-          summary: "Members of one etcd cluster disagree about it."
+          summary: "etcd members disagree about the state of the cluster."
         expr: |
           max by (cluster, of) (last_over_time(etcdops_endpoint_view[2m]) unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off)
           !=
@@ -1264,9 +1264,9 @@ groups:
           severity: "critical"
       - alert: "EtcdDataInconsistent"
         annotations:
-          description: "Members of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} hold different data{{ with $labels.member }} (alarm CORRUPT for {{ . }}){{ end }}."
+          description: "Members of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} have inconsistent data{{ with $labels.member }} (CORRUPT alarm on {{ . }}){{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdDataInconsistent.md"
-          summary: "etcd members hold different data."
+          summary: "etcd members have inconsistent data."
         expr: |
           max by (cluster, etcd_job, member) (cluster_member_alarm:etcdops_alarm_active:max{alarm="CORRUPT"}) == 1
           or
@@ -1288,9 +1288,9 @@ groups:
         record: "cluster:etcdops_revision:newly_lost"
       - alert: "EtcdRevisionRegressed"
         annotations:
-          description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} went back by {{ $value | humanize }} revisions. Watches, such as those of Kubernetes, miss every change until restarted."
+          description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} went back by {{ $value | humanize }} revisions, probably in a restore without a revision bump. Clients with open watches, such as Kubernetes components, miss changes until they are restarted."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRevisionRegressed.md"
-          summary: "etcd was restored without a revision bump: clients miss changes."
+          summary: "The etcd revision has gone backward, and clients are missing changes."
         expr: |
           last_over_time(cluster:etcdops_revision:newly_lost[1h])
           unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
@@ -1302,7 +1302,7 @@ groups:
         record: "cluster:etcdops_exporter:answering"
       - alert: "EtcdExporterDown"
         annotations:
-          description: "Prometheus has no metrics{{ with $labels.cluster }} of cluster {{ . }}{{ end }} from etcd_exporter. Only alerts with another source can fire."
+          description: "Prometheus has no metrics from etcd_exporter{{ with $labels.cluster }} for cluster {{ . }}{{ end }}. Only alerts that have another source can fire."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdExporterDown.md"
           summary: "The etcd exporter cannot be scraped."
         expr: |
@@ -1325,9 +1325,9 @@ groups:
         record: "instance:etcdops_exporter:down"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "Prometheus cannot scrape the exporter {{ $labels.instance }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}. The disk and the backups of its node are not monitored, and keys may not be counted."
+          description: "Prometheus cannot scrape exporter {{ $labels.instance }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}. The disk and backups on its node are not being monitored, and key counts may be missing."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
-          summary: "Part of the etcd monitoring does not work."
+          summary: "etcd monitoring is degraded."
         expr: |
           group by (cluster, instance) (
             instance:etcdops_exporter:down unless on (cluster, etcd_job) cluster:etcdops_unhealthy:sum > 0
@@ -1343,7 +1343,7 @@ groups:
         annotations:
           description: "The exporter cannot connect to {{ $labels.url }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} ({{ $labels.reason }} error), so it cannot check that member."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
-          summary: "Part of the etcd monitoring does not work."
+          summary: "etcd monitoring is degraded."
         expr: |
           max by (cluster, url, reason) (
             max_over_time(etcdops_endpoint_failure{reason=~"tls|auth|dns|not_etcd"}[5m])
@@ -1353,9 +1353,9 @@ groups:
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "The collector {{ $labels.collector }} fails on cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} (success rate: {{ $value | humanizePercentage }})."
+          description: "The {{ $labels.collector }} collector is failing for cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} (success rate: {{ $value | humanizePercentage }})."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
-          summary: "Part of the etcd monitoring does not work."
+          summary: "etcd monitoring is degraded."
         expr: |
           min by (cluster, collector) (
             avg_over_time(etcdops_exporter_collector_success{collector!="etcd"}[15m])
@@ -1369,9 +1369,9 @@ groups:
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "The keys below {{ $labels.prefix }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} were last counted {{ $value | humanizeDuration }} ago."
+          description: "The keys under {{ $labels.prefix }} in cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} were last counted {{ $value | humanizeDuration }} ago."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
-          summary: "Part of the etcd monitoring does not work."
+          summary: "etcd monitoring is degraded."
         expr: |
           time() - max by (cluster, prefix) (last_over_time(etcdops_keyspace_scan_timestamp_seconds[5m]))
           > ${scanAgeSeconds}
@@ -1381,9 +1381,9 @@ groups:
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "No exporter can check member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}: no endpoint is configured for it, or it fails."
+          description: "No exporter can check member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}. Its endpoint is either not configured or failing."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
-          summary: "Part of the etcd monitoring does not work."
+          summary: "etcd monitoring is degraded."
         expr: |
           max by (cluster, member) (
             etcdops_member_info{learner="false"} unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
@@ -1397,9 +1397,9 @@ groups:
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "The quota of member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is unknown, so EtcdQuotaLow cannot fire. Configure metrics_urls, or keep the metric etcd_server_quota_backend_bytes."
+          description: "The quota of member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is unknown, so EtcdQuotaLow cannot fire. Configure metrics_urls, or make sure that the etcd_server_quota_backend_bytes metric is not dropped."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
-          summary: "Part of the etcd monitoring does not work."
+          summary: "etcd monitoring is degraded."
         expr: |
           cluster_member:etcdops_db_size_bytes:max unless cluster_member:etcdops_quota:used unless cluster_member:etcd_quota:disabled
         for: "15m"
@@ -1408,9 +1408,9 @@ groups:
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "The clock of the exporter is at least {{ $value | humanizeDuration }} off from all members of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}. Ages of backups and certificates are wrong."
+          description: "The exporter clock differs from all members of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} by at least {{ $value | humanizeDuration }}. Backup ages and certificate expiry times may be wrong."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
-          summary: "Part of the etcd monitoring does not work."
+          summary: "etcd monitoring is degraded."
         expr: |
           min by (cluster) (
             instance_url:etcdops_clock_skew_seconds:min > 0 or -instance_url:etcdops_clock_skew_seconds:max
@@ -1421,9 +1421,9 @@ groups:
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "{{ if gt $value 1.0 }}{{ $value }} exporters{{ else }}An exporter{{ end }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} rejected a new configuration and kept the old one."
+          description: "{{ if gt $value 1.0 }}{{ $value }} exporters{{ else }}An exporter{{ end }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} rejected a new configuration and kept the previous one."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
-          summary: "Part of the etcd monitoring does not work."
+          summary: "etcd monitoring is degraded."
         expr: |
           count by (cluster) (last_over_time(etcdops_exporter_config_last_reload_successful[5m]) == 0)
         for: "15m"
@@ -1432,9 +1432,9 @@ groups:
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "The configuration of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is invalid, or its credentials are missing. See the log of the {{ if eq $value 1.0 }}exporter{{ else if eq $value 2.0 }}remediator{{ else }}exporter and of the remediator{{ end }}."
+          description: "The configuration of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is invalid, or its credentials are missing. Check the {{ if eq $value 1.0 }}exporter{{ else if eq $value 2.0 }}remediator{{ else }}exporter and remediator{{ end }} logs."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
-          summary: "Part of the etcd monitoring does not work."
+          summary: "etcd monitoring is degraded."
         expr: |
           sum by (cluster) (
             group by (cluster) (
@@ -1454,7 +1454,7 @@ groups:
         annotations:
           description: "The exporter is too busy to check cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} in most scrapes. Give it more CPU, or add shards."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
-          summary: "Part of the etcd monitoring does not work."
+          summary: "etcd monitoring is degraded."
         expr: |
           max by (cluster) (avg_over_time(etcdops_exporter_collector_success{collector="etcd"}[10m])) < 0.5
           unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
@@ -1464,9 +1464,9 @@ groups:
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "Prometheus scrapes only {{ $value }} of the {{ $labels.shards }} shards of the exporter{{ with $labels.cluster }} in cluster {{ . }}{{ end }}. The clusters of the others are not monitored."
+          description: "Prometheus is scraping only {{ $value }} of {{ $labels.shards }} exporter shards{{ with $labels.cluster }} in cluster {{ . }}{{ end }}. Clusters on the missing shards are not being monitored."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
-          summary: "Part of the etcd monitoring does not work."
+          summary: "etcd monitoring is degraded."
         expr: |
           shards:etcdops_running:incomplete
         for: "15m"
@@ -1475,9 +1475,9 @@ groups:
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "Prometheus no longer has any metrics of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}."
+          description: "Prometheus no longer has any metrics for cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
-          summary: "Part of the etcd monitoring does not work."
+          summary: "etcd monitoring is degraded."
         expr: |
           cluster:etcdops_lost:info
         for: "15m"
@@ -1486,9 +1486,9 @@ groups:
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "Prometheus does not scrape etcd's own metrics of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}, so the alerts on failed requests, peers, slow disks, memory, file descriptors and watchers cannot fire."
+          description: "Prometheus is not scraping etcd's own metrics for cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}, so the alerts on failed requests, peers, slow disks, memory, file descriptors and watchers cannot fire."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
-          summary: "Part of the etcd monitoring does not work."
+          summary: "etcd monitoring is degraded."
         expr: |
           cluster:etcdops_endpoints:count
           unless on (cluster) (
@@ -1508,7 +1508,7 @@ groups:
     rules:
       - alert: "EtcdMemberDown"
         annotations:
-          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is down, has no leader, or fails repeatedly."
+          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is down, has no leader, or is failing repeatedly."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberDown.md"
           summary: "An etcd member is down, unhealthy or restarting repeatedly."
         expr: |
@@ -1526,9 +1526,9 @@ groups:
           severity: "warning"
       - alert: "EtcdMemberNotJoined"
         annotations:
-          description: "Member {{ or $labels.member_id $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if $value }}is still a learner{{ else }}was added and has never started{{ end }}."
+          description: "Member {{ or $labels.member_id $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if $value }}is still a learner{{ else }}was added but has never started{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemberNotJoined.md"
-          summary: "A new etcd member has not joined."
+          summary: "A new etcd member has not joined the cluster."
         expr: |
           max by (cluster, member_id) (
             etcdops_member_started unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
@@ -1548,9 +1548,9 @@ groups:
           severity: "warning"
       - alert: "EtcdPeerUnreachable"
         annotations:
-          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if $value }}needs up to {{ $value | humanizeDuration }} for a round trip to{{ else }}cannot reach the running{{ end }} member {{ $labels.peer }}."
+          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if $value }}has a 99th percentile round-trip time of {{ $value | humanizeDuration }} to member {{ $labels.peer }}{{ else }}cannot reach member {{ $labels.peer }}, although both are running{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdPeerUnreachable.md"
-          summary: "Two etcd members cannot reach each other, or only slowly."
+          summary: "The connection between two etcd members is down or slow."
         expr: |
           (
             0 * (avg_over_time(cluster_member_peer:etcd_peer_connected:min[3m]) <= 0.5)
@@ -1564,9 +1564,9 @@ groups:
           severity: "warning"
       - alert: "EtcdLeaderChanges"
         annotations:
-          description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} had {{ $value }} elections within 15 minutes. Writes stop during each."
+          description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} had {{ $value }} elections in the last 15 minutes. Writes stall during each election."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdLeaderChanges.md"
-          summary: "The etcd leader changes too often."
+          summary: "The etcd leader is changing too often."
         expr: |
           cluster:etcdops_elections:increase15m >= ${leaderChanges}
           unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
@@ -1580,9 +1580,9 @@ groups:
           severity: "warning"
       - alert: "EtcdClockSkew"
         annotations:
-          description: "The clock of member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is at least {{ $value | humanizeDuration }} off from the other members."
+          description: "The clock of member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} differs from the other members by at least {{ $value | humanizeDuration }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdClockSkew.md"
-          summary: "The clock of an etcd member is wrong."
+          summary: "The clock of an etcd member is out of sync."
         expr: |
           cluster_member:etcdops_clock_difference:seconds > ${clockSkew}
         for: "10m"
@@ -1593,7 +1593,7 @@ groups:
         annotations:
           description: "The {{ $labels.role }} certificate {{ $labels.subject }} {{ with $labels.url }}at {{ . }} {{ end }}of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdCertificateExpiring.md"
-          summary: "An etcd certificate expires soon."
+          summary: "An etcd certificate is about to expire."
         expr: |
           cluster_certificate:etcdops_seconds_left:min < ${certificateCriticalDays} * 86400
           unless cluster_certificate:etcdops_lifetime_left:ratio > ${certificateCriticalShare}
@@ -1604,7 +1604,7 @@ groups:
         annotations:
           description: "The {{ $labels.role }} certificate {{ $labels.subject }} {{ with $labels.url }}at {{ . }} {{ end }}of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdCertificateExpiring.md"
-          summary: "An etcd certificate expires soon."
+          summary: "An etcd certificate is about to expire."
         expr: |
           (
             cluster_certificate:etcdops_seconds_left:min < ${certificateWarningDays} * 86400
@@ -1625,9 +1625,9 @@ groups:
         record: "cluster:etcd_errors:burning_fast"
       - alert: "EtcdErrorBudgetBurn"
         annotations:
-          description: "{{ $value | humanizePercentage }} of the requests to cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} fail. The objective is that {{ ${errorBudgetTarget} | humanizePercentage }} succeed."
+          description: "{{ $value | humanizePercentage }} of requests to cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} are failing. The availability objective is {{ ${errorBudgetTarget} | humanizePercentage }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdErrorBudgetBurn.md"
-          summary: "Too many etcd requests fail."
+          summary: "Too many etcd requests are failing."
         expr: |
           cluster:etcd_errors:burning_fast unless cluster:etcdops_outage:info
           or on (cluster)
@@ -1648,9 +1648,9 @@ groups:
         record: "cluster:etcd_errors:burning"
       - alert: "EtcdErrorBudgetBurn"
         annotations:
-          description: "{{ if $value }}{{ $value | humanizePercentage }} of the requests to cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} fail, in total or of one method on one member. The objective is that {{ ${errorBudgetTarget} | humanizePercentage }} succeed{{ else }}More than ${proposalsFailed} raft proposals per second fail on a member of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}{{ end }}."
+          description: "{{ if $value }}{{ $value | humanizePercentage }} of requests to cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} are failing, either overall or for one method on one member. The availability objective is {{ ${errorBudgetTarget} | humanizePercentage }}{{ else }}More than ${proposalsFailed} raft proposals per second are failing on a member of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdErrorBudgetBurn.md"
-          summary: "Too many etcd requests fail."
+          summary: "Too many etcd requests are failing."
         expr: |
           cluster:etcd_errors:burning unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
           or on (cluster)
@@ -1676,9 +1676,9 @@ groups:
         record: "cluster_member:etcdops_request_seconds:slow"
       - alert: "EtcdRequestsSlow"
         annotations:
-          description: "Requests to {{ with $labels.member }}member {{ . }} of {{ end }}cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if $value }}take {{ $value | humanizeDuration }}{{ else }}are often slow: etcd counts many slow applies or read indexes{{ end }}."
+          description: "Requests to {{ with $labels.member }}member {{ . }} of {{ end }}cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if $value }}are taking {{ $value | humanizeDuration }}{{ else }}are often slow. etcd is reporting many slow applies or slow read indexes{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRequestsSlow.md"
-          summary: "Requests to etcd take too long."
+          summary: "etcd requests are slow."
         expr: |
           cluster_member:etcdops_request_seconds:slow
           or on (cluster)
@@ -1691,7 +1691,7 @@ groups:
           severity: "warning"
       - alert: "EtcdDiskSlow"
         annotations:
-          description: "On member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}, 1% of the disk writes take {{ $value | humanizeDuration }} or longer. Every request waits for them."
+          description: "The 99th percentile disk write latency on member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is {{ $value | humanizeDuration }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdDiskSlow.md"
           summary: "The disk of an etcd member is slow."
         expr: |
@@ -1706,7 +1706,7 @@ groups:
           severity: "warning"
       - alert: "EtcdMemoryHigh"
         annotations:
-          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} uses {{ $value | humanizePercentage }} of its memory limit."
+          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is using {{ $value | humanizePercentage }} of its memory limit."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMemoryHigh.md"
           summary: "An etcd member is close to its memory limit."
         expr: |
@@ -1717,9 +1717,9 @@ groups:
           severity: "warning"
       - alert: "EtcdFileDescriptorsLow"
         annotations:
-          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} uses {{ $value | humanizePercentage }} of the file descriptors that it allows for clients."
+          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is using {{ $value | humanizePercentage }} of the file descriptors available to clients. At the limit, it stops accepting connections."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdFileDescriptorsLow.md"
-          summary: "An etcd member is about to refuse new connections."
+          summary: "An etcd member is running out of file descriptors."
         expr: |
           cluster_member:etcd_file_descriptors:used > ${fileDescriptorShare}
         for: "5m"
@@ -1728,9 +1728,9 @@ groups:
           severity: "warning"
       - alert: "EtcdWatchersHigh"
         annotations:
-          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has {{ $value | humanize }} watchers{{ if le $value ${watchersMost}e0 }}, and their number keeps growing{{ end }}."
+          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has {{ $value | humanize }} watchers{{ if le $value ${watchersMost}e0 }}, and the number is still growing{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdWatchersHigh.md"
-          summary: "An etcd member has too many watchers, or slow ones."
+          summary: "An etcd member has too many watchers."
         expr: |
           cluster_member:etcd_watchers:max > ${watchersLeast}
           and cluster_member:etcd_watchers:max > ${watchersFactor} * cluster_member:etcd_watchers:min1d
@@ -1747,9 +1747,9 @@ groups:
           severity: "warning"
       - alert: "EtcdWatchersHigh"
         annotations:
-          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has {{ $value | humanize }} watchers that do not keep up with the changes."
+          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has {{ $value | humanize }} watchers that are not keeping up with changes."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdWatchersHigh.md"
-          summary: "An etcd member has too many watchers, or slow ones."
+          summary: "An etcd member has too many slow watchers."
         expr: |
           quantile_over_time(0.5, cluster_member:etcd_slow_watchers:max[5m]) > ${slowWatchers}
           or
@@ -1763,9 +1763,9 @@ groups:
     rules:
       - alert: "EtcdRemediationHeartbeat"
         annotations:
-          description: "Always fires for cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} ({{ $value }} endpoints). Route it to the remediator only."
+          description: "Heartbeat for cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} ({{ $value }} endpoints). Route it only to the remediator."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationHeartbeat.md"
-          summary: "Heartbeat for the remediator."
+          summary: "This alert always fires to verify that alerts reach the remediator."
         expr: |
           cluster:etcdops_endpoints:count
         labels:
@@ -1794,9 +1794,9 @@ groups:
         record: "instance:etcdops_heartbeat:timestamp"
       - alert: "EtcdRemediatorUnreachable"
         annotations:
-          description: "Alerts of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} may not start a remediation: the remediator is down, Alertmanager does not reach it, or it rejects notifications."
+          description: "Alerts for cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} may not trigger a remediation. The remediator is down, is unreachable from Alertmanager, or is rejecting notifications."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediatorUnreachable.md"
-          summary: "Alerts do not reach the remediator."
+          summary: "Alerts are not reaching the remediator."
         expr: |
           cluster:etcdops_endpoints:count
           unless on () (
@@ -1809,9 +1809,9 @@ groups:
           severity: "warning"
       - alert: "EtcdRemediationFailed"
         annotations:
-          description: "A run of policy {{ $labels.policy }} on cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} failed within the last hour."
+          description: "A run of policy {{ $labels.policy }} on cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} failed in the last hour."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationFailed.md"
-          summary: "An automated remediation did not help."
+          summary: "An automated etcd remediation has failed."
         expr: |
           sum by (cluster, policy) (increase(etcdops_remediation_runs_total{outcome="failed"}[1h])) > 0
           unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
@@ -1820,9 +1820,9 @@ groups:
           severity: "warning"
       - alert: "EtcdRemediationFailed"
         annotations:
-          description: "Runs of policy {{ $labels.policy }} on cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} achieved next to nothing. It is stopped until someone resumes it."
+          description: "Runs of policy {{ $labels.policy }} on cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} freed almost no space. The policy is suspended until an operator resumes it."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationFailed.md"
-          summary: "An automated remediation did not help."
+          summary: "An automated etcd remediation is having no effect."
         expr: |
           max by (cluster, policy) (last_over_time(etcdops_remediation_breaker_open[5m])) == 1
         labels:
@@ -1830,9 +1830,9 @@ groups:
           severity: "warning"
       - alert: "EtcdRemediationFailed"
         annotations:
-          description: "A run of {{ $labels.action }} on cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has been in progress for more than an hour."
+          description: "The {{ $labels.action }} action on cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has been running for more than an hour."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationFailed.md"
-          summary: "An automated remediation did not help."
+          summary: "An automated etcd remediation is stuck."
         expr: |
           max by (cluster, action) (last_over_time(etcdops_remediation_in_progress[5m])) > 0
         for: "1h"
@@ -1841,9 +1841,9 @@ groups:
           severity: "warning"
       - alert: "EtcdRemediationFailed"
         annotations:
-          description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} was recovered from NOSPACE {{ $value }} times within an hour. Recoveries continue, but something keeps filling the database."
+          description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} was recovered from NOSPACE {{ $value }} times in the last hour. Recoveries will continue, but something keeps filling the database."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationFailed.md"
-          summary: "An automated remediation did not help."
+          summary: "The etcd database keeps filling up after automated recoveries."
         expr: |
           sum by (cluster) (etcdops_remediation_recent_recoveries) >= ${repeatedRecoveries}
         keep_firing_for: "5m"
@@ -1864,9 +1864,9 @@ groups:
         record: "cluster_policy:etcdops_remediation_blocked:max"
       - alert: "EtcdRemediationBlocked"
         annotations:
-          description: "The guard {{ $labels.guard }} refuses policy {{ $labels.policy }} on cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}."
+          description: "The {{ $labels.guard }} guard is blocking policy {{ $labels.policy }} on cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationBlocked.md"
-          summary: "An automated remediation is refused while its alert fires."
+          summary: "An automated etcd remediation is blocked."
         expr: |
           cluster_policy_guard:etcdops_remediation_blocked:max == 1
           and on (cluster, policy)
@@ -1884,9 +1884,9 @@ groups:
     rules:
       - alert: "EtcdAlarmNoSpace"
         annotations:
-          description: "{{ with $labels.member }}Member {{ . }}{{ else }}A member{{ end }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has reached its quota. Delete or compact, defragment, then disarm the alarm."
+          description: "{{ with $labels.member }}Member {{ . }}{{ else }}A member{{ end }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has reached its quota. Compact, delete keys if necessary, defragment, and then disarm the NOSPACE alarm."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdAlarmNoSpace.md"
-          summary: "The etcd database is full: all writes fail."
+          summary: "The etcd database is full and all writes are failing."
         expr: |
           max by (cluster, member) (
             etcdops_alarm_active{alarm="NOSPACE"} unless on (cluster, job, namespace, instance) instance:etcdops_exporter:cut_off
@@ -1911,9 +1911,9 @@ groups:
         record: "cluster_member:etcdops_quota:full_soon"
       - alert: "EtcdQuotaLow"
         annotations:
-          description: "The database of {{ with $labels.member }}member {{ . }} of {{ end }}cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} uses {{ $value | humanizePercentage }} of its {{ if not $labels.member }}assumed {{ end }}quota: more than {{ ${quotaCriticalUsed} | humanizePercentage }}, or full within ${quotaCriticalHours} hours at this rate."
+          description: "The database of {{ with $labels.member }}member {{ . }} of {{ end }}cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is using {{ $value | humanizePercentage }} of its {{ if not $labels.member }}assumed {{ end }}quota. It is above {{ ${quotaCriticalUsed} | humanizePercentage }} or is expected to fill up within ${quotaCriticalHours} hours."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md"
-          summary: "The etcd database is close to its quota."
+          summary: "The etcd database is filling up."
         expr: |
           (
             cluster_member:etcdops_quota:used > ${quotaCriticalUsed}
@@ -1927,9 +1927,9 @@ groups:
           severity: "critical"
       - alert: "EtcdQuotaLow"
         annotations:
-          description: "The database of {{ with $labels.member }}member {{ . }} of {{ end }}cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} uses {{ $value | humanizePercentage }} of its {{ if not $labels.member }}assumed {{ end }}quota: more than {{ ${quotaWarningUsed} | humanizePercentage }}, or full within ${quotaWarningHours} hours at this rate."
+          description: "The database of {{ with $labels.member }}member {{ . }} of {{ end }}cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is using {{ $value | humanizePercentage }} of its {{ if not $labels.member }}assumed {{ end }}quota. It is above {{ ${quotaWarningUsed} | humanizePercentage }} or is expected to fill up within ${quotaWarningHours} hours."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md"
-          summary: "The etcd database is close to its quota."
+          summary: "The etcd database is filling up."
         expr: |
           cluster_member:etcdops_quota:used > ${quotaWarningUsed}
           or
@@ -1942,9 +1942,9 @@ groups:
           severity: "warning"
       - alert: "EtcdFragmented"
         annotations:
-          description: "A defragmentation of member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} would free {{ $value | humanizePercentage }} of its database file."
+          description: "Defragmenting member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} would free {{ $value | humanizePercentage }} of its database file."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdFragmented.md"
-          summary: "A defragmentation would free much of the etcd database."
+          summary: "The etcd database is fragmented."
         expr: |
           1 - cluster_member:etcdops_db_in_use_bytes:max / cluster_member:etcdops_db_size_bytes:max > ${fragmentedFile}
           and
@@ -1958,9 +1958,9 @@ groups:
           severity: "warning"
       - alert: "EtcdCompactionStalled"
         annotations:
-          description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} added {{ $value | humanize }} revisions within ${compactionWithin} without a compaction. The database grows until it is full."
+          description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} added {{ $value | humanize }} revisions in the last ${compactionWithin} without a compaction. The database will keep growing until it is full."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdCompactionStalled.md"
-          summary: "The etcd history is not compacted."
+          summary: "The etcd history is not being compacted."
         expr: |
           cluster:etcdops_revision:max - cluster:etcdops_revision:max offset ${compactionWithin} > ${compactionRevisions}
           and
@@ -1998,9 +1998,9 @@ groups:
         record: "cluster_source_group:etcdops_keys:flood"
       - alert: "EtcdKeysFlood"
         annotations:
-          description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} holds {{ $value | humanize }} keys of the group {{ $labels.group }}{{ with printf `topk(1, etcdops_keyspace_writes_per_second{cluster=%q, resource=~%q, })` $labels.cluster (print `\\Q` $labels.group `\\E(/.+)?`) | query }}, mostly written by {{ . | first | label \"writer\" }}{{ end }}: far more than expected."
+          description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has {{ $value | humanize }} keys in the {{ $labels.group }} group, far more than expected{{ with printf `topk(1, etcdops_keyspace_writes_per_second{cluster=%q, resource=~%q, })` $labels.cluster (print `\\Q` $labels.group `\\E(/.+)?`) | query }}. The most active writer is {{ . | first | label \"writer\" }}{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdKeysFlood.md"
-          summary: "A group of keys floods etcd."
+          summary: "The etcd key count is unusually high."
         expr: |
           max by (cluster, group, source) (
             cluster_source_group:etcdops_keys:flood{source="exporter"}
@@ -2020,9 +2020,9 @@ groups:
         record: "cluster_member_disk:etcdops_disk_spare_bytes:min"
       - alert: "EtcdDiskLow"
         annotations:
-          description: "Only {{ $value | humanize1024 }}B are free on the disk \"{{ $labels.disk }}\" of member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}."
+          description: "Disk \"{{ $labels.disk }}\" on member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has only {{ $value | humanize1024 }}B free."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdDiskLow.md"
-          summary: "A disk of an etcd member is nearly full."
+          summary: "An etcd member is running out of disk space."
         expr: |
           cluster_member_disk:etcdops_disk_free_bytes:min
           and
@@ -2038,9 +2038,9 @@ groups:
           severity: "warning"
       - alert: "EtcdDiskLow"
         annotations:
-          description: "Only {{ $value }} inodes are free on the disk \"{{ $labels.disk }}\" of member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}."
+          description: "Disk \"{{ $labels.disk }}\" on member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has only {{ $value }} inodes free."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdDiskLow.md"
-          summary: "A disk of an etcd member is nearly full."
+          summary: "An etcd member is running out of inodes."
         expr: |
           cluster_member_disk:etcdops_disk_free_inodes:min < ${diskInodesLeast}
         for: "10m"
