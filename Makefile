@@ -275,7 +275,7 @@ check-generated: $(JSONNET)
 	$(CHART_README) | diff -u $(CHART)/README.md - || { echo '$(CHART)/README.md is stale: run make generate'; exit 1; }; \
 	$(JSONNET) -c -S -m "$$fresh" mixin/render.jsonnet >/dev/null; \
 	mkdir -p "$$fresh/deploy/kubernetes"; $(CHART_MANIFESTS) "$$fresh/deploy/kubernetes"; \
-	for kind in 'deploy/kubernetes *.yaml' 'alerts *.yaml' 'dashboards *.json' 'docs alerts.md' '$(CHART)/files *.yaml' 'deploy/prometheus-operator *.yaml' 'deploy/prometheus-operator/remediation *.yaml'; do \
+	for kind in 'deploy/kubernetes *.yaml' 'alerts *.yaml' 'dashboards *.json' 'docs alerts.md' 'internal/config alert_names.txt' '$(CHART)/files *.yaml' 'deploy/prometheus-operator *.yaml' 'deploy/prometheus-operator/remediation *.yaml'; do \
 		read -r dir names <<<"$$kind"; \
 		diff -u --label committed --label rendered <(cd $$dir && tail -n +1 $$names) <(cd "$$fresh/$$dir" && tail -n +1 $$names) || { echo "$$dir/ is stale: run make generate"; exit 1; }; \
 	done

@@ -51,7 +51,7 @@ func findBelow(root string, flags Cluster, getenv func(string) string) (*Config,
 		return nil, "", suggestSudo(err)
 	}
 
-	c, err := single(f.cluster, f.origins)
+	c, err := FromCluster(f.cluster, f.origins)
 	return c, source, err
 }
 

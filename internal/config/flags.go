@@ -2,7 +2,7 @@
 
 package config
 
-// flagOf maps fields to flags, for errors.
+// flagOf maps field paths to the flags that set them, so that errors can name the flag.
 var flagOf = map[string]string{
 	"clusters[0].endpoints":          "--etcd.endpoints",
 	"clusters[0].kubeadm_manifest":   "--etcd.kubeadm-manifest",
@@ -15,11 +15,12 @@ var flagOf = map[string]string{
 	"clusters[0].backups":            "--backup.path",
 }
 
-// FromFlags validates the cluster that is configured by the flags of etcd_exporter.
-func FromFlags(c Cluster) (*Config, error) { return single(c, flagOf) }
+// FromFlags validates the cluster that is configured with the --etcd.* and --backup.* flags.
+func FromFlags(c Cluster) (*Config, error) { return FromCluster(c, flagOf) }
 
-// single validates a cluster without a file. origins maps fields to what has set them, for errors.
-func single(c Cluster, origins map[string]string) (*Config, error) {
+// FromCluster validates a single cluster that does not come from a file. origins maps field paths,
+// such as clusters[0].endpoints, to the flag or variable that errors should name instead.
+func FromCluster(c Cluster, origins map[string]string) (*Config, error) {
 	c.Name = "default"
 	return NewLoader("").load(&Config{Clusters: []Cluster{c}}, &report{flags: origins})
 }

@@ -4,6 +4,7 @@ package config
 
 import (
 	"cmp"
+	_ "embed" // for alertNames
 	"errors"
 	"fmt"
 	"math"
@@ -17,9 +18,13 @@ import (
 	"github.com/prometheus/alertmanager/pkg/labels"
 	"github.com/prometheus/alertmanager/timeinterval"
 
-	"github.com/etcdops/etcdops/alerts"
 	"github.com/etcdops/etcdops/internal/kubernetes"
 )
+
+// alertNames lists the alerts that etcdops ships, one per line. make generate writes the file.
+//
+//go:embed alert_names.txt
+var alertNames string
 
 // Remediation says what etcd_remediator may do.
 type Remediation struct {
@@ -424,7 +429,7 @@ func (p *Policy) neverStarts(clusterLabel string) string {
 		if len(values) > 0 && !slices.ContainsFunc(values, possible) {
 			return fmt.Sprintf("no alert can match all matchers for %s (use =~ for several values)", m.Name)
 		}
-		if m.Name == "alertname" && strings.HasPrefix(m.Value, "Etcd") && !slices.ContainsFunc(alerts.Names(), m.Matches) {
+		if m.Name == "alertname" && strings.HasPrefix(m.Value, "Etcd") && !slices.ContainsFunc(strings.Fields(alertNames), m.Matches) {
 			return fmt.Sprintf("there is no alert %q in etcdops", m.Value)
 		}
 	}
