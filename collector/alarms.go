@@ -6,16 +6,23 @@ import (
 	"slices"
 
 	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/metric"
 )
 
-func alarmsCollector() Collector {
-	return Collector{
-		Name: "alarms", Default: true,
-		Help: "Active alarms (Maintenance.Status).",
-		Metrics: []Metric{
-			gauge("alarm_active", "Whether the alarm is active for the member; every member has a series for each alarm. alarm: NOSPACE (etcd refuses writes), CORRUPT (members have different data). Read from Status, which writes nothing to the raft log.", "member_id", "member", "alarm"),
-		},
-		New: func(Deps) Update { return updateAlarms },
+var alarmActive = gauge(
+	"alarm_active",
+	"Whether the alarm is active for the member. Every member has a series for NOSPACE (etcd is rejecting "+
+		"writes) and for CORRUPT (members have different data).",
+	"member_id", "member", "alarm",
+)
+
+func alarmsCollector() Spec {
+	return Spec{
+		Name:    "alarms",
+		Help:    "Active alarms. They are read with Maintenance.Status, which writes nothing to the raft log.",
+		Default: true,
+		Metrics: []*metric.Definition{alarmActive},
+		New:     func(Deps) Update { return updateAlarms },
 	}
 }
 
@@ -23,14 +30,18 @@ func updateAlarms(o *etcd.Observation, out *Output) error {
 	if !o.AnyUp() {
 		return nil
 	}
+
 	for _, m := range o.Members {
-		for _, kind := range []string{etcd.AlarmNoSpace, etcd.AlarmCorrupt} {
-			out.AddBool("alarm_active", slices.Contains(o.Alarms, etcd.Alarm{MemberID: m.ID, Type: kind}), etcd.FormatID(m.ID), m.Name, kind)
+		for _, alarmType := range []string{etcd.AlarmNoSpace, etcd.AlarmCorrupt} {
+			isActive := slices.Contains(o.Alarms, etcd.Alarm{MemberID: m.ID, Type: alarmType})
+			out.AddBool(alarmActive, isActive, etcd.FormatID(m.ID), m.Name, alarmType)
 		}
 	}
-	for _, alarm := range o.Alarms { // also of a member that was removed: it still blocks writes
+
+	// An alarm still blocks writes after its member has been removed.
+	for _, alarm := range o.Alarms {
 		member, _ := o.Member(alarm.MemberID)
-		out.Add("alarm_active", 1, etcd.FormatID(alarm.MemberID), member.Name, alarm.Type)
+		out.Add(alarmActive, 1, etcd.FormatID(alarm.MemberID), member.Name, alarm.Type)
 	}
 	return o.AlarmsErr
 }

@@ -12,88 +12,119 @@ import (
 	"github.com/etcdops/etcdops/internal/clockskew"
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/limit"
+	"github.com/etcdops/etcdops/internal/metric"
 )
 
-func clockCollector() Collector {
-	return Collector{
-		Name: "clock", Default: true,
-		Help: "Difference between the clock of each member and of the exporter (Date headers of HTTP answers, sampled in the background).",
-		Metrics: []Metric{
-			gauge("endpoint_clock_skew_seconds", "Clock of the member minus clock of the exporter; positive if the member is ahead.", "url"),
-			gauge("endpoint_clock_skew_error_seconds", "Maximum error of endpoint_clock_skew_seconds.", "url"),
-		},
+var (
+	endpointClockSkew = gauge(
+		"endpoint_clock_skew_seconds",
+		"Estimated difference between the member's clock and the exporter's clock, in seconds. It is positive "+
+			"if the member is ahead.",
+		"url",
+	)
+	endpointClockSkewError = gauge(
+		"endpoint_clock_skew_error_seconds",
+		"Maximum error of the clock skew estimate, in seconds.",
+		"url",
+	)
+)
+
+func clockCollector() Spec {
+	return Spec{
+		Name: "clock",
+		Help: "Clock skew between each member and the exporter. It is estimated in the background from the Date " +
+			"headers of HTTP responses.",
+		Default: true,
+		Metrics: []*metric.Definition{endpointClockSkew, endpointClockSkewError},
 		New: func(d Deps) Update {
-			return (&clocks{deps: d, members: map[string]*memberClock{}}).update
+			c := &clocks{deps: d, members: map[string]*memberClock{}}
+			return c.update
 		},
 	}
 }
 
 const (
-	// samplePause is the minimum time between two samples once the error is below lowError.
-	// Before that, it is samplePauseHigh, but only for maxFastSamples: the error of a slow or
-	// distant member stays higher.
-	samplePause     = 5 * time.Second
-	samplePauseHigh = 500 * time.Millisecond
-	lowError        = 50 * time.Millisecond
-	maxFastSamples  = 20
-	sampleTimeout   = 3 * time.Second
-	samplePatience  = time.Second            // how long a sample may hang before another one begins
-	readyTimeout    = 200 * time.Millisecond // how long a scrape waits for the first samples
-	sampleIdle      = time.Minute            // how long sampling continues after the last scrape
-	// maxFailures in a row make an estimate too old to be exported.
-	maxFailures = 3
+	// clockTargetError is the error at which an estimate is precise enough.
+	clockTargetError = 50 * time.Millisecond
+	// clockInterval is the minimum time between two samples once the estimate is precise enough.
+	clockInterval = 5 * time.Second
+	// clockFastInterval replaces clockInterval until the estimate is precise enough.
+	clockFastInterval = 500 * time.Millisecond
+	// clockMaxFastSamples limits the use of clockFastInterval, because a slow or distant member never
+	// reaches clockTargetError.
+	clockMaxFastSamples = 20
+	// clockMaxFailures is the number of consecutive failures after which an estimate is too old to export.
+	clockMaxFailures = 3
+
+	clockRequestTimeout = 3 * time.Second
+	clockTurnTimeout    = time.Second            // how long a hanging request can delay other samples
+	clockReadyTimeout   = 200 * time.Millisecond // how long a scrape waits for the first samples
+	clockIdleTimeout    = time.Minute            // how long sampling continues after the last scrape
 )
 
-// ClockSkew is the clock of a member minus that of the exporter.
-type ClockSkew struct{ Skew, MaxError time.Duration }
+// ClockSkew is the member's clock minus the exporter's clock. The true value is within MaxError of Skew.
+type ClockSkew struct {
+	Skew     time.Duration
+	MaxError time.Duration
+}
 
-// clocks estimates the clock of every endpoint.
+// clocks estimates the clock skew of every endpoint in a cluster.
 type clocks struct {
-	deps    Deps
+	deps Deps
+
 	mu      sync.Mutex
 	members map[string]*memberClock // by URL
 }
 
-// memberClock is what is known about the clock at one endpoint.
+// memberClock samples the clock of one endpoint in the background.
 type memberClock struct {
 	job
 	url     string
 	cluster *etcd.Cluster
 	limit   *limit.Limit
-	ready   chan struct{} // closed after two samples
+	ready   chan struct{} // closed after the second sample
 
 	mu        sync.Mutex
 	estimator clockskew.Estimator
 	samples   int
-	imprecise int   // samples in a row that left the error above lowError
-	failures  int   // in a row
-	err       error // of the newest sample
+	imprecise int   // consecutive samples that left the error above clockTargetError
+	failures  int   // consecutive failed samples
+	err       error // error of the latest sample
+}
+
+func newMemberClock(url string, d Deps) *memberClock {
+	m := &memberClock{url: url, cluster: d.Cluster, limit: d.Limits.ClockSamples, ready: make(chan struct{})}
+	m.job = job{jobs: d.Jobs, log: d.Log, run: m.sample, idleTimeout: clockIdleTimeout}
+	return m
 }
 
 func (c *clocks) update(o *etcd.Observation, out *Output) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	known := c.members
+
+	previous := c.members
 	c.members = map[string]*memberClock{}
 	for _, e := range o.Endpoints {
-		if !e.Up() { // it may come back with another clock
-			continue
+		if !e.Up() {
+			continue // Drop the estimate, because the member may come back with a different clock.
 		}
-		m := known[e.URL]
+
+		m := previous[e.URL]
 		if m == nil {
-			m = &memberClock{url: e.URL, cluster: c.deps.Cluster, limit: c.deps.Limits.ClockSamples, ready: make(chan struct{})}
-			m.job = job{jobs: c.deps.Jobs, log: c.deps.Log, run: m.sample, idle: sampleIdle}
+			m = newMemberClock(e.URL, c.deps)
 		}
-		m.want()
+		m.keepRunning()
 		c.members[e.URL] = m
 	}
+
 	var errs []error
-	start := time.Now()
+	deadline := time.Now().Add(clockReadyTimeout)
 	for url, m := range c.members {
 		select {
 		case <-m.ready:
-		case <-time.After(time.Until(start.Add(readyTimeout))):
+		case <-time.After(time.Until(deadline)):
 		}
+
 		if err := m.export(out); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", url, err))
 		}
@@ -101,66 +132,81 @@ func (c *clocks) update(o *etcd.Observation, out *Output) error {
 	return errors.Join(errs...)
 }
 
-// sample reads the clock once. It returns the time until the next sample, which is taken when
-// it reduces the error most.
+// sample reads the member's clock once and returns the delay until the next sample.
 func (m *memberClock) sample(ctx context.Context) time.Duration {
 	client := m.cluster.Client(m.url)
-	if client == nil { // it was removed meanwhile
-		return samplePause
+	if client == nil { // the endpoint has been removed
+		return clockInterval
 	}
 
-	turn, err := m.limit.Wait(ctx, samplePatience)
+	turn, err := m.limit.Wait(ctx, clockTurnTimeout)
 	if err != nil {
 		return 0
 	}
-	ctx, cancel := context.WithTimeout(ctx, sampleTimeout)
+	ctx, cancel := context.WithTimeout(ctx, clockRequestTimeout)
 	defer cancel()
-	at, err := client.ServerTime(ctx)
+	reading, err := client.ServerTime(ctx)
 	turn.End()
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	if err == nil {
-		err = m.estimator.Add(at.Sent, at.Received, at.Date)
+		err = m.estimator.Add(reading.Sent, reading.Received, reading.Date)
 	}
-	if m.samples++; m.samples == 2 {
+	m.err = err
+	m.samples++
+	if m.samples == 2 {
 		defer close(m.ready)
 	}
-	if m.err = err; err != nil {
+
+	if err != nil {
 		m.failures++
-		return samplePause
+		return clockInterval
 	}
 	m.failures = 0
+
 	if m.samples == 1 {
-		// A second sample a little later makes up for the duration of the first one, so that
-		// the error starts at half a second and not above.
-		return max(2*at.Received.Sub(at.Sent), 5*time.Millisecond)
+		// A second sample shortly afterward compensates for the round-trip time of the first, so that
+		// the initial error is no more than half a second.
+		return max(2*reading.Received.Sub(reading.Sent), 5*time.Millisecond)
 	}
-
-	now := time.Now()
-	m.imprecise++
-	if _, width, _ := m.estimator.Estimate(now); width <= lowError {
-		m.imprecise = 0
-	}
-
-	pause := samplePause
-	if m.imprecise > 0 && m.imprecise <= maxFastSamples {
-		pause = samplePauseHigh
-	}
-	return time.Until(m.estimator.Next(now.Add(pause)))
+	return m.nextDelay()
 }
 
+// nextDelay schedules the next sample for the moment at which it reduces the error the most. The
+// caller must hold m.mu.
+func (m *memberClock) nextDelay() time.Duration {
+	now := time.Now()
+	if _, maxError, _ := m.estimator.Estimate(now); maxError <= clockTargetError {
+		m.imprecise = 0
+	} else {
+		m.imprecise++
+	}
+
+	interval := clockInterval
+	if m.imprecise > 0 && m.imprecise <= clockMaxFastSamples {
+		interval = clockFastInterval
+	}
+	return time.Until(m.estimator.Next(now.Add(interval)))
+}
+
+// export adds the current estimate to out. It returns an error if failed samples have left no usable
+// estimate.
 func (m *memberClock) export(out *Output) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	skew, width, ok := m.estimator.Estimate(time.Now())
-	if m.failures >= maxFailures || m.err != nil && !ok {
+
+	skew, maxError, ok := m.estimator.Estimate(time.Now())
+	failedWithoutEstimate := m.err != nil && !ok
+	if failedWithoutEstimate || m.failures >= clockMaxFailures {
 		return fmt.Errorf("read clock: %w", m.err)
 	}
+
 	if ok {
-		out.Clocks[m.url] = ClockSkew{skew, width}
-		out.Add("endpoint_clock_skew_seconds", skew.Seconds(), m.url)
-		out.Add("endpoint_clock_skew_error_seconds", width.Seconds(), m.url)
+		out.Clocks[m.url] = ClockSkew{Skew: skew, MaxError: maxError}
+		out.Add(endpointClockSkew, skew.Seconds(), m.url)
+		out.Add(endpointClockSkewError, maxError.Seconds(), m.url)
 	}
 	return nil
 }

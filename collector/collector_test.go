@@ -17,305 +17,491 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-	"unicode/utf8"
 
 	"github.com/prometheus/client_golang/prometheus/testutil"
-	dto "github.com/prometheus/client_model/go"
 
 	"github.com/etcdops/etcdops/internal/backup"
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/etcd/etcdtest"
+	"github.com/etcdops/etcdops/internal/metric"
 )
 
-// absent is the value of a series that must not exist.
+// absent is the expected value of a series that must not exist.
 var absent = math.NaN()
 
-func collectorNamed(name string) Collector {
+func specNamed(name string) Spec {
 	all := All()
-	return all[slices.IndexFunc(all, func(c Collector) bool { return c.Name == name })]
+	return all[slices.IndexFunc(all, func(s Spec) bool { return s.Name == name })]
 }
 
-func newOutput(o *etcd.Observation, c Collector) *Output {
-	s := &Scraper{descs: map[string]desc{}}
-	s.describe(c.Metrics)
-	return &Output{Results: Results{Observation: o, Clocks: map[string]ClockSkew{}}, descs: s.descs, seen: map[string]bool{}}
-}
-
-// series gives what was added, such as endpoint_up{url="https://m1:2379"}.
-func (out *Output) series(t *testing.T) map[string]float64 {
+// gatherSeries returns the samples in out by series, such as endpoint_up{url="https://m1:2379"}. It fails
+// the test if a sample is invalid or its metric is not listed in spec.
+func gatherSeries(t *testing.T, spec Spec, out *Output) map[string]float64 {
 	t.Helper()
-	all := map[string]float64{}
-	for name, d := range out.descs {
-		for _, m := range out.metrics {
-			if m.Desc() != d.Desc {
-				continue
-			}
-			var sample dto.Metric
-			if err := m.Write(&sample); err != nil {
-				t.Fatal(err)
-			}
+
+	families, err := out.samples.gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	values := map[string]float64{}
+	for _, family := range families {
+		isFamily := func(m *metric.Definition) bool { return m.Name == family.GetName() }
+		if !slices.ContainsFunc(spec.Metrics, isFamily) {
+			t.Errorf("the %s collector exports %s but does not list it", spec.Name, family.GetName())
+		}
+
+		for _, sample := range family.GetMetric() {
 			var labels []string
-			for _, l := range sample.GetLabel() {
-				if !utf8.ValidString(l.GetValue()) {
-					t.Errorf("label %q is not UTF-8", l.GetValue())
-				}
-				labels = append(labels, fmt.Sprintf("%s=%q", l.GetName(), l.GetValue()))
+			for _, label := range sample.GetLabel() {
+				labels = append(labels, fmt.Sprintf("%s=%q", label.GetName(), label.GetValue()))
 			}
-			key := name
+
+			series := strings.TrimPrefix(family.GetName(), Namespace+"_")
 			if len(labels) > 0 {
-				key += "{" + strings.Join(labels, ",") + "}"
+				series += "{" + strings.Join(labels, ",") + "}"
 			}
-			all[key] = sample.GetGauge().GetValue()
+			values[series] = sample.GetGauge().GetValue()
 		}
 	}
-	return all
+	return values
 }
 
-func check(t *testing.T, name string, got, want map[string]float64) {
+// checkSeries compares the series that are listed in want, and ignores all others.
+func checkSeries(t *testing.T, got, want map[string]float64) {
 	t.Helper()
-	for series, value := range want {
-		if v, ok := got[series]; ok == math.IsNaN(value) || ok && v != value {
-			t.Errorf("%s: %s is %v (present: %t), want %v", name, series, v, ok, value)
+
+	for series, wantValue := range want {
+		value, present := got[series]
+		switch {
+		case math.IsNaN(wantValue):
+			if present {
+				t.Errorf("%s is %v, want it to be absent", series, value)
+			}
+		case !present:
+			t.Errorf("%s is absent, want %v", series, wantValue)
+		case value != wantValue:
+			t.Errorf("%s is %v, want %v", series, value, wantValue)
 		}
+	}
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
 	}
 }
 
 func TestStatusHealthMembersAlarms(t *testing.T) {
-	unstarted := etcd.Member{ID: 9, PeerURLs: []string{"https://new:2380"}}
-	for name, test := range map[string]struct {
+	tests := map[string]struct {
 		collector string
-		change    func(o *etcd.Observation)
+		change    func(o *etcd.Observation) // applied to a healthy cluster of three voters
 		want      map[string]float64
+		wantErr   error
 	}{
-		"status": {"status", func(*etcd.Observation) {}, map[string]float64{
-			`endpoint_up{url="https://m1:2379"}`: 1, `endpoint_is_leader{url="https://m1:2379"}`: 1, `endpoint_is_leader{url="https://m2:2379"}`: 0,
-			`endpoint_db_quota_bytes{url="https://m1:2379"}`: 8000, `endpoint_failure{reason="refused",url="https://m1:2379"}`: absent,
-			`endpoint_info{cluster_id="c",member="m1",member_id="1",storage_version="3.6.0",url="https://m1:2379",version="3.6.16"}`: 1,
-		}},
-		"endpoint down": {"status", func(o *etcd.Observation) { etcdtest.Fail(&o.Endpoints[0], etcd.ReasonRefused) }, map[string]float64{
-			`endpoint_up{url="https://m1:2379"}`: 0, `endpoint_failure{reason="refused",url="https://m1:2379"}`: 1,
-			`endpoint_db_size_bytes{url="https://m1:2379"}`: absent, `endpoint_up{url="https://m2:2379"}`: 1,
-		}},
-		"known issue": {"status", func(o *etcd.Observation) { o.Endpoints[0].Status.Version = "3.5.5" }, map[string]float64{
-			`endpoint_known_issue{issue="14685",severity="critical",url="https://m1:2379"}`: 1,
-		}},
-		"unknown quota": {"status", func(o *etcd.Observation) { o.Endpoints[0].Quota = 0 }, map[string]float64{`endpoint_db_quota_bytes{url="https://m1:2379"}`: absent}},
-		"health": {"health", func(o *etcd.Observation) {
-			o.Endpoints[0].ReadErr, o.Endpoints[0].ReadTook = context.DeadlineExceeded, time.Second
-			o.Endpoints[1].ReadErr = etcd.ErrLearner
-			etcdtest.Fail(&o.Endpoints[2], etcd.ReasonTimeout)
-		}, map[string]float64{
-			`endpoint_healthy{check="linearizable_read",url="https://m1:2379"}`: 0, `endpoint_check_duration_seconds{check="linearizable_read",url="https://m1:2379"}`: 1,
-			`endpoint_healthy{check="serializable_read",url="https://m1:2379"}`: 1,
-			`endpoint_healthy{check="linearizable_read",url="https://m2:2379"}`: absent,
-			`endpoint_healthy{check="serializable_read",url="https://m3:2379"}`: 0, `endpoint_check_duration_seconds{check="serializable_read",url="https://m3:2379"}`: absent,
-		}},
-		"members": {"members", func(*etcd.Observation) {}, map[string]float64{
-			`cluster_members{role="voter"}`: 3, `cluster_members{role="learner"}`: 0, "cluster_members_unstarted": 0,
-			"cluster_voters_healthy": 3, "cluster_quorum_size": 2, "cluster_failure_tolerance": 1, "cluster_has_leader": 1, "cluster_has_quorum": 1,
-			`cluster_views{of="membership"}`: 1, `cluster_views{of="leader"}`: 1, `cluster_views{of="cluster_id"}`: 1,
-			"cluster_endpoints_unlisted": 0, "cluster_members_unmonitored": 0, `member_healthy{member="m1",member_id="1"}`: 1,
-		}},
-		"unstarted voter": {"members", func(o *etcd.Observation) {
-			o.Endpoints[0].List.Members = append(o.Endpoints[0].List.Members, unstarted)
-		}, map[string]float64{
-			"cluster_quorum_size": 3, "cluster_failure_tolerance": 0, "cluster_members_unstarted": 1,
-			`member_healthy{member="",member_id="9"}`: 0, `member_started{member="",member_id="9"}`: 0, "cluster_members_unmonitored": 0,
-		}},
-		"one exporter per host": {"members", func(o *etcd.Observation) { o.Endpoints = o.Endpoints[:1] }, map[string]float64{
-			"cluster_failure_tolerance": absent, "cluster_has_quorum": 1, "cluster_quorum_size": 2, "cluster_members_unmonitored": 2,
-			`member_healthy{member="m1",member_id="1"}`: 1, `member_healthy{member="m2",member_id="2"}`: absent,
-		}},
-		"different leaders": {"members", func(o *etcd.Observation) { o.Endpoints[2].Status.Leader = 3 }, map[string]float64{
-			`cluster_views{of="leader"}`: 2, `cluster_views{of="membership"}`: 1,
-		}},
-		"alarms": {"alarms", func(o *etcd.Observation) {
-			o.Alarms = []etcd.Alarm{{MemberID: 1, Type: "NOSPACE"}, {MemberID: 7, Type: "CORRUPT"}}
-		}, map[string]float64{
-			`alarm_active{alarm="NOSPACE",member="m1",member_id="1"}`: 1, `alarm_active{alarm="CORRUPT",member="m1",member_id="1"}`: 0,
-			`alarm_active{alarm="CORRUPT",member="",member_id="7"}`: 1,
-		}},
-	} {
-		o := etcdtest.Cluster(3)
-		test.change(o)
-		o.Join(nil, nil)
-		c := collectorNamed(test.collector)
-		out := newOutput(o, c)
-		if err := c.New(Deps{})(o, out); (err != nil) != (name == "unknown quota") {
-			t.Errorf("%s: %v", name, err)
-		}
-		check(t, name, out.series(t), test.want)
+		"status": {
+			collector: "status",
+			want: map[string]float64{
+				`endpoint_up{url="https://m1:2379"}`:                       1,
+				`endpoint_is_leader{url="https://m1:2379"}`:                1,
+				`endpoint_is_leader{url="https://m2:2379"}`:                0,
+				`endpoint_db_quota_bytes{url="https://m1:2379"}`:           8000,
+				`endpoint_failure{reason="refused",url="https://m1:2379"}`: absent,
+
+				`endpoint_info{cluster_id="c",member="m1",member_id="1",storage_version="3.6.0",url="https://m1:2379",version="3.6.16"}`: 1,
+			},
+		},
+		"endpoint down": {
+			collector: "status",
+			change:    func(o *etcd.Observation) { etcdtest.Fail(&o.Endpoints[0], etcd.ReasonRefused) },
+			want: map[string]float64{
+				`endpoint_up{url="https://m1:2379"}`:                       0,
+				`endpoint_failure{reason="refused",url="https://m1:2379"}`: 1,
+				`endpoint_db_size_bytes{url="https://m1:2379"}`:            absent,
+				`endpoint_up{url="https://m2:2379"}`:                       1,
+			},
+		},
+		"known issue": {
+			collector: "status",
+			change:    func(o *etcd.Observation) { o.Endpoints[0].Status.Version = "3.5.5" },
+			want:      map[string]float64{`endpoint_known_issue{issue="14685",severity="critical",url="https://m1:2379"}`: 1},
+		},
+		"unknown quota": {
+			collector: "status",
+			change:    func(o *etcd.Observation) { o.Endpoints[0].Quota = 0 },
+			want:      map[string]float64{`endpoint_db_quota_bytes{url="https://m1:2379"}`: absent},
+			wantErr:   errUnknownQuota,
+		},
+		"health": {
+			collector: "health",
+			change: func(o *etcd.Observation) {
+				o.Endpoints[0].ReadErr = context.DeadlineExceeded
+				o.Endpoints[0].ReadTook = time.Second
+				o.Endpoints[1].ReadErr = etcd.ErrLearner
+				etcdtest.Fail(&o.Endpoints[2], etcd.ReasonTimeout)
+			},
+			want: map[string]float64{
+				`endpoint_healthy{check="linearizable_read",url="https://m1:2379"}`:                0,
+				`endpoint_check_duration_seconds{check="linearizable_read",url="https://m1:2379"}`: 1,
+				`endpoint_healthy{check="serializable_read",url="https://m1:2379"}`:                1,
+				`endpoint_healthy{check="linearizable_read",url="https://m2:2379"}`:                absent,
+				`endpoint_healthy{check="serializable_read",url="https://m3:2379"}`:                0,
+				`endpoint_check_duration_seconds{check="serializable_read",url="https://m3:2379"}`: absent,
+			},
+		},
+		"members": {
+			collector: "members",
+			want: map[string]float64{
+				`cluster_members{role="voter"}`:             3,
+				`cluster_members{role="learner"}`:           0,
+				"cluster_members_unstarted":                 0,
+				"cluster_voters_healthy":                    3,
+				"cluster_quorum_size":                       2,
+				"cluster_failure_tolerance":                 1,
+				"cluster_has_leader":                        1,
+				"cluster_has_quorum":                        1,
+				`cluster_views{of="membership"}`:            1,
+				`cluster_views{of="leader"}`:                1,
+				`cluster_views{of="cluster_id"}`:            1,
+				"cluster_endpoints_unlisted":                0,
+				"cluster_members_unmonitored":               0,
+				`member_healthy{member="m1",member_id="1"}`: 1,
+			},
+		},
+		"unstarted voter": {
+			collector: "members",
+			change: func(o *etcd.Observation) {
+				list := o.Endpoints[0].List
+				list.Members = append(list.Members, etcd.Member{ID: 9, PeerURLs: []string{"https://new:2380"}})
+			},
+			want: map[string]float64{
+				"cluster_quorum_size":                     3,
+				"cluster_failure_tolerance":               0,
+				"cluster_members_unstarted":               1,
+				"cluster_members_unmonitored":             0,
+				`member_healthy{member="",member_id="9"}`: 0,
+				`member_started{member="",member_id="9"}`: 0,
+			},
+		},
+		"one exporter per host": {
+			collector: "members",
+			change:    func(o *etcd.Observation) { o.Endpoints = o.Endpoints[:1] },
+			want: map[string]float64{
+				"cluster_failure_tolerance":                 absent,
+				"cluster_has_quorum":                        1,
+				"cluster_quorum_size":                       2,
+				"cluster_members_unmonitored":               2,
+				`member_healthy{member="m1",member_id="1"}`: 1,
+				`member_healthy{member="m2",member_id="2"}`: absent,
+			},
+		},
+		"different leaders": {
+			collector: "members",
+			change:    func(o *etcd.Observation) { o.Endpoints[2].Status.Leader = 3 },
+			want: map[string]float64{
+				`cluster_views{of="leader"}`:     2,
+				`cluster_views{of="membership"}`: 1,
+			},
+		},
+		"alarms": {
+			collector: "alarms",
+			change: func(o *etcd.Observation) {
+				o.Alarms = []etcd.Alarm{{MemberID: 1, Type: "NOSPACE"}, {MemberID: 7, Type: "CORRUPT"}}
+			},
+			want: map[string]float64{
+				`alarm_active{alarm="NOSPACE",member="m1",member_id="1"}`: 1,
+				`alarm_active{alarm="CORRUPT",member="m1",member_id="1"}`: 0,
+				`alarm_active{alarm="CORRUPT",member="",member_id="7"}`:   1,
+			},
+		},
+	}
+
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			o := etcdtest.Cluster(3)
+			if test.change != nil {
+				test.change(o)
+			}
+			o.Join(nil, nil)
+
+			spec := specNamed(test.collector)
+			update := spec.New(Deps{})
+			out := newOutput(o)
+			if err := update(o, out); !errors.Is(err, test.wantErr) {
+				t.Errorf("got error %v, want %v", err, test.wantErr)
+			}
+
+			checkSeries(t, gatherSeries(t, spec, out), test.want)
+		})
 	}
 }
 
-// No bytes of an endpoint may fail a scrape.
+// TestHostileLabels verifies that no text in an endpoint's response can fail a scrape.
 func TestHostileLabels(t *testing.T) {
-	for _, text := range []string{"", "\x00", "\xff", "\xed\xa0\x80", "line\nfeed", `quote"} 1`, strings.Repeat("\xf0", 1000)} {
+	texts := []string{"", "\x00", "\xff", "\xed\xa0\x80", "line\nfeed", `quote"} 1`, strings.Repeat("\xf0", 1000)}
+
+	for _, text := range texts {
 		o := etcdtest.Cluster(2)
 		o.Endpoints[0].Status.Version = text
 		list := o.Endpoints[0].List
-		list.Members = append(list.Members, etcd.Member{ID: 1, Name: text, PeerURLs: []string{text, text}}, etcd.Member{ID: 2, Name: text + "\xff"})
-		o.Alarms = []etcd.Alarm{{MemberID: 1, Type: text}, {MemberID: 8, Type: text + "\xff"}, {MemberID: 8, Type: text + "\xfe"}}
+		list.Members = append(list.Members,
+			etcd.Member{ID: 1, Name: text, PeerURLs: []string{text, text}},
+			etcd.Member{ID: 2, Name: text + "\xff"},
+		)
+		o.Alarms = []etcd.Alarm{
+			{MemberID: 1, Type: text},
+			{MemberID: 8, Type: text + "\xff"},
+			{MemberID: 8, Type: text + "\xfe"},
+		}
 		o.Join(nil, nil)
+
 		for _, name := range []string{"status", "health", "members", "alarms"} {
-			c := collectorNamed(name)
-			out := newOutput(o, c)
-			if err := c.New(Deps{})(o, out); err != nil {
+			spec := specNamed(name)
+			update := spec.New(Deps{})
+			out := newOutput(o)
+			if err := update(o, out); err != nil {
 				t.Errorf("%s: %v", name, err)
 			}
-			out.series(t)
+
+			gatherSeries(t, spec, out) // fails on invalid UTF-8 and on duplicate series
 		}
 	}
 }
 
-// Labels of these names belong to the scrape configuration; prometheus-operator sets several
-// of them.
+// allMetrics returns the metrics that are documented in docs/metrics.md.
+func allMetrics() []*metric.Definition {
+	metrics := slices.Concat(ExporterMetrics(), ProcessMetrics())
+	for _, spec := range All() {
+		metrics = append(metrics, spec.Metrics...)
+	}
+	return metrics
+}
+
+// TestTables checks the metric definitions against the Prometheus naming conventions.
 func TestTables(t *testing.T) {
-	reserved := []string{"endpoint", "instance", "job", "namespace", "pod", "service", "container", "cluster"}
-	valid := regexp.MustCompile(`^[a-z][a-z0-9_]*[a-z]$`)
+	// These labels belong to the scrape configuration, and the Prometheus Operator sets several of them.
+	reservedLabels := []string{"endpoint", "instance", "job", "namespace", "pod", "service", "container", "cluster"}
+	validName := regexp.MustCompile(`^[a-z][a-z0-9_]*[a-z]$`)
+
 	seen := map[string]bool{}
-	tables := append(All(), Collector{Name: "exporter", Help: "x", Metrics: append(ExporterMetrics(), ProcessMetrics()...)})
-	var on []string
-	for _, c := range tables {
-		if c.Default {
-			on = append(on, c.Name)
+	out := newOutput(nil)
+	for _, m := range allMetrics() {
+		if !validName.MatchString(m.Name) || seen[m.Name] {
+			t.Errorf("the metric name %q is invalid or used twice", m.Name)
 		}
-		out := newOutput(nil, c)
-		for _, m := range c.Metrics {
-			if !valid.MatchString(m.Name) || seen[m.Name] || m.Help == "" || c.Help == "" {
-				t.Errorf("%s: metric %q is malformed or exists twice", c.Name, m.Name)
+		seen[m.Name] = true
+
+		for _, label := range m.Labels {
+			if !validName.MatchString(label) || slices.Contains(reservedLabels, label) {
+				t.Errorf("%s has the invalid label %q", m.Name, label)
 			}
-			seen[m.Name] = true
-			for _, l := range m.Labels {
-				if !valid.MatchString(l) || slices.Contains(reserved, l) {
-					t.Errorf("invalid label %q of %s", l, m.Name)
-				}
-			}
-			out.Add(m.Name, 1, make([]string, len(m.Labels))...)
 		}
-		problems, err := testutil.CollectAndLint(out)
-		if err != nil || len(problems) > 0 {
-			t.Errorf("%s: %v %v", c.Name, problems, err)
-		}
+		out.Add(m, 1, make([]string, len(m.Labels))...)
 	}
-	if want := []string{"status", "health", "clock", "members", "alarms", "compaction", "tls", "keyspace", "backup"}; !slices.Equal(on, want) {
-		t.Errorf("enabled by default: %v, want %v", on, want)
+
+	// The linter also requires a help text.
+	problems, err := testutil.CollectAndLint(out.samples)
+	must(t, err)
+	for _, problem := range problems {
+		t.Errorf("%s: %s", problem.Metric, problem.Text)
 	}
 }
 
-// Only hashes of the same range of revisions can be compared.
+// TestAllMetricsAreListed catches a metric variable that was not added to its Spec. The compiler cannot
+// detect that, and the metric would be missing from the documentation.
+func TestAllMetricsAreListed(t *testing.T) {
+	listed := map[string]bool{}
+	for _, m := range allMetrics() {
+		listed[m.Name] = true
+	}
+
+	files, err := filepath.Glob("*.go")
+	must(t, err)
+	definition := regexp.MustCompile(`= (?:gauge|counter)\(\s*"(\w+)"`)
+	defined := 0
+	for _, file := range files {
+		source, err := os.ReadFile(file)
+		must(t, err)
+
+		for _, match := range definition.FindAllStringSubmatch(string(source), -1) {
+			defined++
+			if !listed[Namespace+"_"+match[1]] {
+				t.Errorf("%s defines %s, but no collector lists it", file, match[1])
+			}
+		}
+	}
+
+	if defined != len(listed) {
+		t.Errorf("found %d definitions for %d listed metrics", defined, len(listed))
+	}
+}
+
+func TestDefaultCollectors(t *testing.T) {
+	var enabled []string
+	for _, spec := range All() {
+		if spec.Help == "" {
+			t.Errorf("the %s collector has no help text", spec.Name)
+		}
+		if spec.Default {
+			enabled = append(enabled, spec.Name)
+		}
+	}
+
+	want := []string{"status", "health", "clock", "members", "alarms", "compaction", "tls", "keyspace", "backup"}
+	if !slices.Equal(enabled, want) {
+		t.Errorf("enabled by default: %v, want %v", enabled, want)
+	}
+}
+
+// TestCompareHashes verifies that only hashes of the same revision range are compared.
 func TestCompareHashes(t *testing.T) {
 	same := etcd.KVHash{Hash: 7, CompactRevision: 20, HashRevision: 50}
 	restarted := etcd.KVHash{Hash: 8, CompactRevision: 50, HashRevision: 50}
 	different := etcd.KVHash{Hash: 8, CompactRevision: 20, HashRevision: 50}
-	for name, test := range map[string]struct {
-		answers []etcd.KVHash
-		want    string
+	tests := map[string]struct {
+		hashes []etcd.KVHash
+		want   string
 	}{
-		"all agree":                      {[]etcd.KVHash{same, same, same}, "true"},
-		"one differs":                    {[]etcd.KVHash{same, different, same}, "false"},
-		"one was restarted":              {[]etcd.KVHash{same, restarted, same}, "unknown"},
-		"one did not answer":             {[]etcd.KVHash{same, same}, "unknown"},
-		"two differ, one did not answer": {[]etcd.KVHash{same, different}, "false"},
-	} {
+		"all agree":                       {hashes: []etcd.KVHash{same, same, same}, want: "true"},
+		"one differs":                     {hashes: []etcd.KVHash{same, different, same}, want: "false"},
+		"one was restarted":               {hashes: []etcd.KVHash{same, restarted, same}, want: "unknown"},
+		"one did not respond":             {hashes: []etcd.KVHash{same, same}, want: "unknown"},
+		"two differ, one did not respond": {hashes: []etcd.KVHash{same, different}, want: "false"},
+	}
+
+	for name, test := range tests {
 		o := etcdtest.Cluster(3)
 		o.Join(nil, nil)
-		answers := map[uint64]etcd.KVHash{}
-		for i, a := range test.answers {
-			answers[uint64(i+1)] = a
+		byMember := map[uint64]etcd.KVHash{}
+		for i, hash := range test.hashes {
+			byMember[uint64(i+1)] = hash
 		}
+
 		got := "unknown"
-		if consistent, known := compareHashes(o.Voters(), answers); known {
+		if consistent, known := compareHashes(o.Voters(), byMember); known {
 			got = fmt.Sprint(consistent)
 		}
 		if got != test.want {
-			t.Errorf("%s: %s, want %s", name, got, test.want)
+			t.Errorf("%s: consistency is %s, want %s", name, got, test.want)
 		}
 	}
 }
 
-// A job runs as long as its results are read, survives a panic, and ends with Stop.
+// TestJob verifies that a job survives a panic, runs until it is idle, and is stopped by Stop.
 func TestJob(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		jobs := NewJobs(t.Context())
 		var runs atomic.Int64
-		j := &job{jobs: jobs, log: slog.New(slog.DiscardHandler), idle: 10 * time.Second, run: func(context.Context) time.Duration {
+		run := func(context.Context) time.Duration {
 			if runs.Add(1) == 1 {
 				panic("first run")
 			}
 			return time.Second
-		}}
-		j.want()
-		time.Sleep(afterPanic - time.Second)
-		j.want()
+		}
+		jobs := NewJobs(t.Context())
+		j := &job{jobs: jobs, log: slog.New(slog.DiscardHandler), run: run, idleTimeout: 10 * time.Second}
+
+		j.keepRunning()
+		time.Sleep(panicDelay - time.Second)
+		j.keepRunning()
 		time.Sleep(time.Minute)
 		if n := runs.Load(); n < 8 || n > 12 {
-			t.Errorf("%d runs", n)
+			t.Errorf("the job ran %d times, want about 10", n)
 		}
-		j.want()
+
+		j.keepRunning()
 		jobs.Stop()
 		jobs.Go(func(context.Context) { t.Error("a job was started after Stop") })
 	})
 }
 
-// The store is listed at each check_interval, without a scrape. The age grows in between.
+// TestBackup verifies that the store is listed every check_interval, independently of scrapes, and that
+// the age keeps growing between listings.
 func TestBackup(t *testing.T) {
 	dir := t.TempDir()
-	file, drill := filepath.Join(dir, "a.db"), filepath.Join(dir, "drill.json")
+	file := filepath.Join(dir, "a.db")
+	drillFile := filepath.Join(dir, "drill.json")
+	log := slog.New(slog.DiscardHandler)
+
 	synctest.Test(t, func(t *testing.T) {
 		taken := time.Now().Add(-time.Hour)
+		must(t, os.WriteFile(file, make([]byte, 2080), 0o600))
+		must(t, os.Chtimes(file, taken, taken))
 		store, err := backup.New(backup.Config{
-			Name: "local", Path: dir, Pattern: "*.db", Interval: time.Hour, CheckInterval: time.Minute, DrillResultFile: drill,
-		}, slog.New(slog.DiscardHandler))
-		if err := errors.Join(err, os.WriteFile(file, make([]byte, 2080), 0o600), os.Chtimes(file, taken, taken)); err != nil {
-			t.Fatal(err)
-		}
+			Name:            "local",
+			Path:            dir,
+			Pattern:         "*.db",
+			Interval:        time.Hour,
+			CheckInterval:   time.Minute,
+			DrillResultFile: drillFile,
+		}, log)
+		must(t, err)
+
 		jobs := NewJobs(t.Context())
 		defer jobs.Stop()
-		c := collectorNamed("backup")
-		update := c.New(Deps{Jobs: jobs, Log: slog.New(slog.DiscardHandler), Backups: []*backup.Store{store}})
-		export := func() (map[string]float64, error) {
+		spec := specNamed("backup")
+		update := spec.New(Deps{Jobs: jobs, Log: log, Backups: []*backup.Store{store}})
+		scrapeAfter := func(d time.Duration) (map[string]float64, error) {
+			time.Sleep(d)
 			synctest.Wait()
-			out := newOutput(nil, c)
+			out := newOutput(nil)
 			err := update(nil, out)
-			return out.series(t), err
+			return gatherSeries(t, spec, out), err
 		}
-		time.Sleep(30 * time.Second)
-		got, err := export()
-		check(t, "listed", got, map[string]float64{
-			`backup_store_up{store="local"}`: 1, `backup_files{store="local"}`: 1, `backup_age_seconds{store="local"}`: 3630,
-			`backup_size_bytes{store="local"}`: 2080, `backup_valid_timestamp_seconds{store="local"}`: absent, `backup_restore_drill_success{store="local"}`: absent,
+
+		// The store has one file, which is not a valid snapshot.
+		got, err := scrapeAfter(30 * time.Second)
+		must(t, err)
+		checkSeries(t, got, map[string]float64{
+			`backup_store_up{store="local"}`:                1,
+			`backup_files{store="local"}`:                   1,
+			`backup_age_seconds{store="local"}`:             3630,
+			`backup_size_bytes{store="local"}`:              2080,
+			`backup_valid_timestamp_seconds{store="local"}`: absent,
+			`backup_restore_drill_success{store="local"}`:   absent,
 		})
-		if err := errors.Join(err, backup.WriteDrill(drill, backup.Drill{
-			Success: true, Time: time.Unix(900_000_000, 0), Objects: 7, Recovery: map[string]float64{"start etcd": 1.5}, Failures: map[string]int64{"unknown_api": 2},
-		}), os.Rename(file, file+".gone"), os.Rename(dir, dir+"-gone")); err != nil {
-			t.Fatal(err)
+
+		// A drill finishes, and the directory disappears.
+		must(t, backup.WriteDrill(drillFile, backup.Drill{
+			Success:  true,
+			Time:     time.Unix(900_000_000, 0),
+			Objects:  7,
+			Recovery: map[string]float64{"start etcd": 1.5},
+			Failures: map[string]int64{"unknown_api": 2},
+		}))
+		must(t, errors.Join(os.Rename(file, file+".gone"), os.Rename(dir, dir+"-gone")))
+		got, err = scrapeAfter(time.Minute)
+		if err == nil {
+			t.Error("got no error for a missing directory")
 		}
-		time.Sleep(time.Minute)
-		if got, err = export(); err == nil {
-			t.Error("a missing directory is no error")
-		}
-		check(t, "missing", got, map[string]float64{`backup_store_up{store="local"}`: 0, `backup_age_seconds{store="local"}`: 3690})
-		if err := os.Rename(dir+"-gone", dir); err != nil {
-			t.Fatal(err)
-		}
-		time.Sleep(time.Minute)
-		got, _ = export()
-		check(t, "drilled", got, map[string]float64{
-			`backup_restore_drill_success{store="local"}`: 1, `backup_restore_drill_timestamp_seconds{store="local"}`: 900_000_000,
-			`backup_restore_drill_objects{store="local"}`: 7, `backup_restore_drill_recovery_seconds{phase="start etcd",store="local"}`: 1.5,
-			`backup_restore_drill_failures{reason="unknown_api",store="local"}`: 2,
+		checkSeries(t, got, map[string]float64{
+			`backup_store_up{store="local"}`:    0,
+			`backup_age_seconds{store="local"}`: 3690,
+		})
+
+		// The directory returns, with the result of the drill.
+		must(t, os.Rename(dir+"-gone", dir))
+		got, _ = scrapeAfter(time.Minute)
+		checkSeries(t, got, map[string]float64{
+			`backup_restore_drill_success{store="local"}`:                             1,
+			`backup_restore_drill_timestamp_seconds{store="local"}`:                   900_000_000,
+			`backup_restore_drill_objects{store="local"}`:                             7,
+			`backup_restore_drill_recovery_seconds{phase="start etcd",store="local"}`: 1.5,
+			`backup_restore_drill_failures{reason="unknown_api",store="local"}`:       2,
 		})
 	})
 }
 
-// TestTooManyScrapes shows that a scrape waits for others, and gives up at its timeout.
+// TestTooManyScrapes verifies that a scrape waits for a free slot, and gives up at its timeout.
 func TestTooManyScrapes(t *testing.T) {
 	s := NewScraper([]string{"status"}, Deps{Log: slog.New(slog.DiscardHandler)})
 	if !s.slots.TryAcquire(maxScrapes) {
-		t.Fatal("no slots")
+		t.Fatal("cannot acquire all slots")
 	}
-	if _, err := s.Scrape(t.Context(), nil, 10*time.Millisecond); err == nil || !strings.Contains(err.Error(), "10 other scrapes are running") {
-		t.Errorf("error %v", err)
+
+	const want = "10 other scrapes are running"
+	_, err := s.Scrape(t.Context(), nil, 10*time.Millisecond)
+	if err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got error %v, want %q", err, want)
 	}
 }

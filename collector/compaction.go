@@ -2,30 +2,43 @@
 
 package collector
 
-import "github.com/etcdops/etcdops/internal/etcd"
+import (
+	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/metric"
+)
 
-func compactionCollector() Collector {
-	return Collector{
-		Name: "compaction", Default: true,
-		Help:  "Compaction of the key space's history (KV.Range at a revision, count only, by bisection).",
-		Needs: etcd.Compaction,
-		Metrics: []Metric{
-			gauge("cluster_revision", "Highest revision of the key space that an endpoint reports."),
-			gauge("cluster_compact_revision", "Revision of the last compaction; 0 if there was none."),
-		},
-		New: func(Deps) Update {
-			return func(o *etcd.Observation, out *Output) error {
-				if !o.AnyUp() {
-					return nil
-				}
-				if revision := o.Revision(); revision > 0 {
-					out.Add("cluster_revision", float64(revision))
-				}
-				if o.CompactErr == nil {
-					out.Add("cluster_compact_revision", float64(o.CompactRevision))
-				}
-				return o.CompactErr
-			}
-		},
+var (
+	clusterRevision = gauge(
+		"cluster_revision",
+		"Highest keyspace revision reported by any endpoint.",
+	)
+	clusterCompactRevision = gauge(
+		"cluster_compact_revision",
+		"Revision of the last compaction, or 0 if the keyspace has never been compacted.",
+	)
+)
+
+func compactionCollector() Spec {
+	return Spec{
+		Name:    "compaction",
+		Help:    "Current and compacted revision. The compacted revision is found by bisection with count-only KV.Range requests.",
+		Default: true,
+		Needs:   etcd.Compaction,
+		Metrics: []*metric.Definition{clusterRevision, clusterCompactRevision},
+		New:     func(Deps) Update { return updateCompaction },
 	}
+}
+
+func updateCompaction(o *etcd.Observation, out *Output) error {
+	if !o.AnyUp() {
+		return nil
+	}
+
+	if revision := o.Revision(); revision > 0 {
+		out.Add(clusterRevision, float64(revision))
+	}
+	if o.CompactErr == nil {
+		out.Add(clusterCompactRevision, float64(o.CompactRevision))
+	}
+	return o.CompactErr
 }

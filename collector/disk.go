@@ -14,17 +14,17 @@ import (
 
 // Disk is a file system that a member writes to.
 type Disk struct {
-	WAL  bool    // it has only the write-ahead log, not the database
-	Free float64 // bytes that a user other than root can write
-	Size float64 // bytes
+	WAL  bool    // whether it holds the write-ahead log but not the database
+	Free float64 // bytes available to unprivileged users
+	Size float64 // total bytes
 
-	LimitsInodes bool // false if it creates them as needed, as btrfs does
+	LimitsInodes bool // false if inodes are allocated on demand, as in btrfs
 	FreeInodes   float64
 
 	device string
 }
 
-// Name returns the value of the label disk: data or wal.
+// Name returns the value of the disk label, either data or wal.
 func (d Disk) Name() string {
 	if d.WAL {
 		return "wal"
@@ -32,39 +32,39 @@ func (d Disk) Name() string {
 	return "data"
 }
 
-// addDisks adds the file systems of the member at url. Either directory may be empty.
+// addDisks adds the file system metrics of the member at url. Either directory may be "" if it is unknown.
 func addDisks(out *Output, url, dataDir, walDir string) error {
 	data, dataErr := readDisk(dataDir)
 	if data != nil {
-		out.Add("endpoint_disk_free_bytes", data.Free, url)
-		out.Add("endpoint_disk_size_bytes", data.Size, url)
+		out.Add(endpointDiskFreeBytes, data.Free, url)
+		out.Add(endpointDiskSizeBytes, data.Size, url)
 		out.Disks[url] = append(out.Disks[url], *data)
 	}
 
 	wal, walErr := readDisk(walDir)
 	if walDir == "" && data != nil {
-		// The default place may be a mount or a link. An error is normal here: etcd lets only
-		// its own user enter the data directory.
+		// The default location may be a mount point or a symbolic link. Errors are expected here,
+		// because etcd makes the data directory accessible only to its own user.
 		wal, _ = readDisk(filepath.Join(dataDir, "member", "wal"))
 	}
 
-	hasOwnDisk := wal != nil && (data == nil || wal.device != data.device)
-	if hasOwnDisk {
+	sharesDataDisk := wal != nil && data != nil && wal.device == data.device
+	if wal != nil && !sharesDataDisk {
 		wal.WAL = true
-		out.Add("endpoint_wal_disk_free_bytes", wal.Free, url)
-		out.Add("endpoint_wal_disk_size_bytes", wal.Size, url)
+		out.Add(endpointWALDiskFreeBytes, wal.Free, url)
+		out.Add(endpointWALDiskSizeBytes, wal.Size, url)
 		out.Disks[url] = append(out.Disks[url], *wal)
 	}
 
 	for _, d := range out.Disks[url] {
 		if d.LimitsInodes {
-			out.Add("endpoint_disk_free_inodes", d.FreeInodes, url, d.Name())
+			out.Add(endpointDiskFreeInodes, d.FreeInodes, url, d.Name())
 		}
 	}
 	return errors.Join(dataErr, walErr)
 }
 
-// readDisk returns the file system of a directory, or nil if dir is empty. It follows links.
+// readDisk describes the file system that holds dir, following symbolic links. It returns nil if dir is "".
 func readDisk(dir string) (*Disk, error) {
 	if dir == "" {
 		return nil, nil
@@ -77,7 +77,7 @@ func readDisk(dir string) (*Disk, error) {
 		space, err = disk.Stat(dir)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("free space of directory %s: %w", dir, err)
+		return nil, fmt.Errorf("read free space of directory %s: %w", dir, err)
 	}
 
 	return &Disk{

@@ -8,32 +8,41 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// maxBehind is how many revisions a member may be behind the others to be asked before the
-// leader: they report their revisions at slightly different times.
-const maxBehind = 1000
+// maxRevisionLag is how many revisions a member can be behind and still count as up to date. Some lag
+// is normal, because members report their revisions at slightly different times.
+const maxRevisionLag = 1000
 
-// backgroundEndpoints gives the endpoints that background jobs may ask, the best first: a
-// follower, then learners, then the leader, which has the most work, and last members that are
-// far behind.
+// The order in which background jobs try endpoints.
+const (
+	rankFollower = iota
+	rankLearner
+	rankLeader // has the highest load
+	rankLagging
+)
+
+// backgroundEndpoints returns the endpoints that background jobs can read from, in order of preference.
+// Unlike Observation.Reader, it does not require a quorum, because these jobs use serializable reads.
 func backgroundEndpoints(o *etcd.Observation) []etcd.Answers {
-	var all []etcd.Answers
+	var endpoints []etcd.Answers
 	for _, e := range o.Endpoints {
-		if e.Up() && (e.Status.ClusterID == o.ClusterID || o.ClusterID == 0) {
-			all = append(all, e)
+		inCluster := o.ClusterID == 0 || e.Status.ClusterID == o.ClusterID
+		if e.Up() && inCluster {
+			endpoints = append(endpoints, e)
 		}
 	}
+
 	rank := func(e etcd.Answers) int {
 		switch {
-		case o.Revision()-e.Status.Revision > maxBehind:
-			return 3
+		case o.Revision()-e.Status.Revision > maxRevisionLag:
+			return rankLagging
 		case e.Status.Leader == e.Status.MemberID:
-			return 2
+			return rankLeader
 		case e.Status.Learner:
-			return 1
+			return rankLearner
 		default:
-			return 0
+			return rankFollower
 		}
 	}
-	slices.SortStableFunc(all, func(a, b etcd.Answers) int { return rank(a) - rank(b) })
-	return all
+	slices.SortStableFunc(endpoints, func(a, b etcd.Answers) int { return rank(a) - rank(b) })
+	return endpoints
 }

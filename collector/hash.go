@@ -10,124 +10,167 @@ import (
 	"time"
 
 	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/metric"
 )
 
-func hashCollector() Collector {
-	return Collector{
-		Name: "hash", Expensive: true,
-		Help:  "Whether the voters have the same data (Maintenance.HashKV at the compacted revision, one voter at a time, at least 30 s after a compaction; etcd 3.5.5 and later; with authentication enabled the user needs the root role).",
-		Needs: etcd.Compaction,
-		Metrics: []Metric{
-			gauge("cluster_hash_consistent", "Whether all voters returned the same hash of the key space at the same revision. Missing if they cannot be compared."),
-			gauge("cluster_hash_revision", "Revision of that comparison."),
-			gauge("cluster_hash_timestamp_seconds", "Unix time of that comparison."),
-		},
+var (
+	clusterHashConsistent = gauge(
+		"cluster_hash_consistent",
+		"Whether all voters returned the same keyspace hash for the same revision. Absent if the hashes "+
+			"cannot be compared.",
+	)
+	clusterHashRevision = gauge(
+		"cluster_hash_revision",
+		"Revision at which the voters' keyspace hashes were last compared.",
+	)
+	clusterHashTimestamp = gauge(
+		"cluster_hash_timestamp_seconds",
+		"Unix time when the voters' keyspace hashes were last compared.",
+	)
+)
+
+func hashCollector() Spec {
+	return Spec{
+		Name: "hash",
+		Help: "Data consistency between voters. At least 30s after a compaction, Maintenance.HashKV is called on " +
+			"one voter at a time. Requires etcd 3.5.5 or later, and the root role if authentication is enabled.",
+		Expensive: true,
+		Needs:     etcd.Compaction,
+		Metrics:   []*metric.Definition{clusterHashConsistent, clusterHashRevision, clusterHashTimestamp},
 		New: func(d Deps) Update {
-			h := &hashes{cluster: d.Cluster}
-			h.job = job{jobs: d.Jobs, log: d.Log, run: h.run, idle: 10 * time.Minute}
+			h := &hashChecker{cluster: d.Cluster}
+			h.job = job{jobs: d.Jobs, log: d.Log, run: h.check, idleTimeout: hashIdleTimeout}
 			return h.update
 		},
 	}
 }
 
 const (
-	// hashSettle is the minimum age of a compaction: members compact at their own pace, and
-	// the hash at a revision changes until they are done.
-	hashSettle = 30 * time.Second
-	// hashInterval is the time between two comparisons at the same revision. For a hash, a member
-	// may have to read its whole database, and delays writes meanwhile.
+	// hashSettleTime is the minimum age of a compaction. Members compact at their own pace, and the
+	// hash at a revision keeps changing until they have finished.
+	hashSettleTime = 30 * time.Second
+	// hashInterval is the time between two comparisons at the same revision. To compute a hash, a
+	// member may have to read its whole database, which delays writes.
 	hashInterval = 10 * time.Minute
+	// hashPollInterval is how often the job checks whether a comparison is due.
+	hashPollInterval = 10 * time.Second
+	// hashIdleTimeout is how long comparisons continue after the last scrape.
+	hashIdleTimeout = 10 * time.Minute
 )
 
-// hashes compares the data of the voters after each compaction.
-type hashes struct {
-	job
-	cluster *etcd.Cluster
-
-	mu        sync.Mutex
-	latest    *etcd.Observation
-	compacted int64
-	due       time.Time // when to compare
-	result    *HashResult
-	err       error
-}
-
-// HashResult is a comparison of the data of the voters.
+// HashResult is the result of comparing the voters' data.
 type HashResult struct {
 	Consistent bool
 	Revision   int64
 	Time       time.Time
 }
 
-func (h *hashes) update(o *etcd.Observation, out *Output) error {
-	h.want()
+// hashChecker compares the voters' data after each compaction.
+type hashChecker struct {
+	job
+	cluster *etcd.Cluster
+
+	mu              sync.Mutex
+	latest          *etcd.Observation
+	compactRevision int64
+	due             time.Time // time of the next comparison
+	result          *HashResult
+	err             error
+}
+
+func (h *hashChecker) update(o *etcd.Observation, out *Output) error {
+	h.keepRunning()
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	h.latest = o
-	if o.CompactErr == nil && o.CompactRevision != h.compacted {
-		h.compacted, h.due = o.CompactRevision, o.At.Add(hashSettle)
+	if o.CompactErr == nil && o.CompactRevision != h.compactRevision {
+		h.compactRevision = o.CompactRevision
+		h.due = o.At.Add(hashSettleTime)
 	}
+
 	if r := h.result; r != nil {
 		out.Hash = r
-		out.AddBool("cluster_hash_consistent", r.Consistent)
-		out.Add("cluster_hash_revision", float64(r.Revision))
-		out.Add("cluster_hash_timestamp_seconds", seconds(r.Time))
+		out.AddBool(clusterHashConsistent, r.Consistent)
+		out.Add(clusterHashRevision, float64(r.Revision))
+		out.Add(clusterHashTimestamp, unixSeconds(r.Time))
 	}
 	return errors.Join(o.CompactErr, h.err)
 }
 
-func (h *hashes) run(ctx context.Context) time.Duration {
-	const pause = 10 * time.Second
+// check compares the hashes if a comparison is due, and returns the delay until the next check.
+func (h *hashChecker) check(ctx context.Context) time.Duration {
 	h.mu.Lock()
-	o, revision, due := h.latest, h.compacted, h.due
+	o := h.latest
+	revision := h.compactRevision
+	isDue := revision != 0 && !time.Now().Before(h.due)
 	h.mu.Unlock()
-	if revision == 0 || time.Now().Before(due) {
-		return pause
+	if !isDue {
+		return hashPollInterval
 	}
-	answers := map[uint64]etcd.KVHash{}
+
+	hashes, err := h.fetchHashes(ctx, o, revision)
+
+	h.mu.Lock()
+	defer h.mu.Unlock()
+
+	if ctx.Err() != nil || h.compactRevision != revision {
+		return hashPollInterval
+	}
+
+	h.due = time.Now().Add(hashInterval)
+	h.err = err
+	h.result = nil
+	if consistent, known := compareHashes(o.Voters(), hashes); known {
+		h.result = &HashResult{Consistent: consistent, Revision: revision, Time: time.Now()}
+	}
+	return hashPollInterval
+}
+
+// fetchHashes requests the hash at a revision from one voter at a time, and returns the hashes by member ID.
+func (h *hashChecker) fetchHashes(ctx context.Context, o *etcd.Observation, revision int64) (map[uint64]etcd.KVHash, error) {
+	hashes := map[uint64]etcd.KVHash{}
 	var errs []error
 	for _, e := range backgroundEndpoints(o) {
-		scanner := h.cluster.Client(e.URL)
-		if e.Status.Learner || scanner == nil {
+		client := h.cluster.Client(e.URL)
+		if e.Status.Learner || client == nil {
 			continue
 		}
-		hash, err := scanner.HashKV(ctx, revision)
+
+		hash, err := client.HashKV(ctx, revision)
 		if err == nil && hash.ClusterID == o.ClusterID {
-			answers[hash.MemberID] = hash
+			hashes[hash.MemberID] = hash
 		}
-		// ErrCompacted: by the next compaction, or before 3.5.5, which has no such hash. A member
-		// that does not answer is not an error: endpoint_up reports it.
-		if refused, ok := errors.AsType[*etcd.Error](err); ok && refused.Answered && !errors.Is(err, etcd.ErrCompacted) {
+
+		// ErrCompacted is expected after another compaction, and before etcd 3.5.5, which cannot hash the
+		// compacted revision. A member that does not respond is reported by endpoint_up.
+		etcdErr, ok := errors.AsType[*etcd.Error](err)
+		wasRejected := ok && etcdErr.Answered
+		if wasRejected && !errors.Is(err, etcd.ErrCompacted) {
 			errs = append(errs, fmt.Errorf("%s: %w", e.URL, err))
 		}
 	}
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if ctx.Err() != nil || h.compacted != revision {
-		return pause
-	}
-	h.due, h.err, h.result = time.Now().Add(hashInterval), errors.Join(errs...), nil
-	if consistent, known := compareHashes(o.Voters(), answers); known {
-		h.result = &HashResult{Consistent: consistent, Revision: revision, Time: time.Now()}
-	}
-	return pause
+	return hashes, errors.Join(errs...)
 }
 
-// compareHashes compares the hashes of the same range of revisions. A member that was restarted
-// reports another range. The voters are consistent if all of them have the same hash.
-func compareHashes(voters []etcd.MemberState, answers map[uint64]etcd.KVHash) (consistent, known bool) {
-	hashes := map[[2]int64]uint32{} // by range
-	for _, a := range answers {
-		revisions := [2]int64{a.CompactRevision, a.HashRevision}
-		if other, ok := hashes[revisions]; ok && other != a.Hash {
+// compareHashes reports whether all voters have the same hash. Only hashes of the same revision range
+// are comparable, and a member reports a different range after a restart. Two comparable hashes that
+// differ are conclusive even if other voters did not respond.
+func compareHashes(voters []etcd.MemberState, hashes map[uint64]etcd.KVHash) (consistent, known bool) {
+	byRange := map[[2]int64]uint32{}
+	for _, h := range hashes {
+		revisions := [2]int64{h.CompactRevision, h.HashRevision}
+		if other, ok := byRange[revisions]; ok && other != h.Hash {
 			return false, true
 		}
-		hashes[revisions] = a.Hash
+		byRange[revisions] = h.Hash
 	}
+
 	for _, m := range voters {
-		if _, answered := answers[m.ID]; !answered {
+		if _, responded := hashes[m.ID]; !responded {
 			return false, false
 		}
 	}
-	return true, len(voters) > 1 && len(hashes) == 1
+	return true, len(voters) > 1 && len(byRange) == 1
 }

@@ -8,35 +8,52 @@ import (
 	"time"
 
 	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/metric"
 )
 
-func healthCollector() Collector {
-	return Collector{
-		Name: "health", Default: true,
-		Help: "A linearizable and a serializable read through each endpoint (KV.Range, count only).",
-		Metrics: []Metric{
-			gauge("endpoint_healthy", "Whether the endpoint answered a read of the probe key in time. check: linearizable_read (through the leader and a quorum; not for learners), serializable_read (by the member alone). If the user may not read the key, that is healthy.", "url", "check"),
-			gauge("endpoint_check_duration_seconds", "Duration of that read, successful or not. Missing if the endpoint is down.", "url", "check"),
-		},
-		New: func(Deps) Update { return new(health).update },
+var (
+	endpointHealthy = gauge(
+		"endpoint_healthy",
+		"Whether the endpoint responded in time to a read of the probe key. The linearizable_read check "+
+			"involves the leader and a quorum and is skipped for learners. The serializable_read check involves "+
+			"only the member itself. A \"permission denied\" response counts as healthy.",
+		"url", "check",
+	)
+	endpointCheckDuration = gauge(
+		"endpoint_check_duration_seconds",
+		"Duration of the health check read in seconds, whether or not it succeeded. Absent if the endpoint is "+
+			"down.",
+		"url", "check",
+	)
+)
+
+func healthCollector() Spec {
+	return Spec{
+		Name: "health",
+		Help: "Health of each endpoint. It is checked with one linearizable and one serializable count-only " +
+			"KV.Range request.",
+		Default: true,
+		Metrics: []*metric.Definition{endpointHealthy, endpointCheckDuration},
+		New:     func(Deps) Update { return new(health).update },
 	}
 }
 
-// SlowRead is the default threshold of EtcdRequestsSlow for a linearizable read.
+// SlowRead is the default threshold of the EtcdRequestsSlow alert for a linearizable read.
 const SlowRead = 250 * time.Millisecond
 
-// SlowReads are consecutive linearizable reads that succeeded, but took longer than SlowRead.
+// SlowReads counts consecutive linearizable reads that succeeded but took longer than SlowRead.
 type SlowReads struct {
 	Since time.Time
 	Count int
 }
 
-// health remembers slow reads for the status page, because a single one proves nothing.
+// health tracks slow reads across scrapes, so that the status page can ignore a single outlier.
 type health struct {
 	mu   sync.Mutex
-	slow map[string]SlowReads // by endpoint; replaced, never changed
+	slow map[string]SlowReads // by endpoint; replaced instead of modified, because Results share it
 }
 
+// slowReads records the slow reads in o and returns the endpoints whose latest read was slow.
 func (h *health) slowReads(o *etcd.Observation) map[string]SlowReads {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -62,18 +79,21 @@ func (h *health) slowReads(o *etcd.Observation) map[string]SlowReads {
 func (h *health) update(o *etcd.Observation, out *Output) error {
 	out.SlowReads = h.slowReads(o)
 
-	learners := map[string]bool{} // also those that are down
+	learners := map[string]bool{} // from the member list, so it includes learners that are down
 	for _, m := range o.Members {
 		learners[m.URL] = m.Learner
 	}
+
 	for _, e := range o.Endpoints {
 		add := func(check string, took time.Duration, err error) {
-			out.AddBool("endpoint_healthy", e.Up() && err == nil, e.URL, check)
+			out.AddBool(endpointHealthy, e.Up() && err == nil, e.URL, check)
 			if e.Up() {
-				out.Add("endpoint_check_duration_seconds", took.Seconds(), e.URL, check)
+				out.Add(endpointCheckDuration, took.Seconds(), e.URL, check)
 			}
 		}
-		if !learners[e.URL] && !errors.Is(e.ReadErr, etcd.ErrLearner) {
+
+		isLearner := learners[e.URL] || errors.Is(e.ReadErr, etcd.ErrLearner)
+		if !isLearner {
 			add("linearizable_read", e.ReadTook, e.ReadErr)
 		}
 		add("serializable_read", e.SerializableTook, e.SerializableErr)

@@ -16,26 +16,28 @@ import (
 type Jobs struct {
 	ctx    context.Context //nolint:containedctx // the lifetime of the jobs
 	cancel context.CancelFunc
-	mu     sync.Mutex
-	group  sync.WaitGroup
+
+	mu    sync.Mutex
+	group sync.WaitGroup
 }
 
-// NewJobs runs jobs until ctx ends or Stop is called.
+// NewJobs returns a Jobs whose work runs until ctx is canceled or Stop is called.
 func NewJobs(ctx context.Context) *Jobs {
 	ctx, cancel := context.WithCancel(ctx)
 	return &Jobs{ctx: ctx, cancel: cancel}
 }
 
-// Go runs f in the background, unless the jobs have been stopped.
+// Go runs f in a new goroutine, unless the jobs have been stopped.
 func (j *Jobs) Go(f func(ctx context.Context)) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
+
 	if j.ctx.Err() == nil {
 		j.group.Go(func() { f(j.ctx) })
 	}
 }
 
-// child returns jobs that can be canceled on their own. Stop of j also stops them.
+// child returns a Jobs that can be canceled separately. Stopping j also stops the child.
 func (j *Jobs) child() *Jobs {
 	child := NewJobs(j.ctx)
 	j.Go(func(context.Context) {
@@ -45,61 +47,68 @@ func (j *Jobs) child() *Jobs {
 	return child
 }
 
-// Stop cancels all jobs and waits for them.
+// Stop cancels all jobs and waits for them to return.
 func (j *Jobs) Stop() {
 	j.mu.Lock()
 	j.cancel()
 	j.mu.Unlock()
+
 	j.group.Wait()
 }
 
-// job repeats its work as long as its results are read.
+// job repeats a task for as long as scrapes read its results.
 type job struct {
 	jobs *Jobs
 	log  *slog.Logger
-	// run does the work once and returns how long to wait until the next run.
-	run func(ctx context.Context) (pause time.Duration)
-	// idle is how long the job continues after the last call of want; 0 means forever.
-	idle time.Duration
+	// run performs the task once and returns the delay until the next run.
+	run func(ctx context.Context) (delay time.Duration)
+	// idleTimeout is how long the job continues after the last call to keepRunning. Zero means forever.
+	idleTimeout time.Duration
 
-	mu      sync.Mutex
-	running bool
-	wanted  time.Time
+	mu       sync.Mutex
+	running  bool
+	lastUsed time.Time
 }
 
-// afterPanic is the pause after a run that panicked.
-const afterPanic = time.Minute
+// panicDelay is the delay after a run that panicked.
+const panicDelay = time.Minute
 
-// want notes that the results are read. It starts the job if it is not running.
-func (j *job) want() {
+// keepRunning resets the idle timeout, and starts the job if it is not running.
+func (j *job) keepRunning() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.wanted = time.Now()
-	if j.running {
-		return
+
+	j.lastUsed = time.Now()
+	if !j.running {
+		j.running = true
+		j.jobs.Go(j.loop)
 	}
-	j.running = true
-	j.jobs.Go(func(ctx context.Context) {
-		for j.isWanted() {
-			if timeutil.Sleep(ctx, j.once(ctx)) != nil {
-				return
-			}
-		}
-	})
 }
 
-func (j *job) isWanted() bool {
+func (j *job) loop(ctx context.Context) {
+	for !j.stopIfIdle() {
+		delay := j.runOnce(ctx)
+		if err := timeutil.Sleep(ctx, delay); err != nil {
+			return
+		}
+	}
+}
+
+// stopIfIdle marks the job as stopped if the idle timeout has expired, and reports whether it did.
+func (j *job) stopIfIdle() bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.running = j.idle == 0 || time.Since(j.wanted) < j.idle
-	return j.running
+
+	j.running = j.idleTimeout == 0 || time.Since(j.lastUsed) < j.idleTimeout
+	return !j.running
 }
 
-// once runs the work and survives a panic: it reads what etcd and files contain.
-func (j *job) once(ctx context.Context) (pause time.Duration) {
+// runOnce performs the task. It recovers from panics, because tasks parse untrusted data from etcd
+// and from files.
+func (j *job) runOnce(ctx context.Context) (delay time.Duration) {
 	defer func() {
 		if r := recover(); r != nil {
-			pause = afterPanic
+			delay = panicDelay
 			j.log.Error("background job panicked", "panic", r, "stack", string(debug.Stack()))
 		}
 	}()

@@ -19,100 +19,189 @@ import (
 	"github.com/etcdops/etcdops/internal/keyspace"
 	"github.com/etcdops/etcdops/internal/kubernetes"
 	"github.com/etcdops/etcdops/internal/limit"
+	"github.com/etcdops/etcdops/internal/metric"
 )
 
-func keyspaceCollector() Collector {
-	return Collector{
-		Name: "keyspace", Default: true, Expensive: true,
-		Help: "Number of keys by group (KV.Range, serializable, keys only or count only, on a follower, in the background).",
-		Metrics: []Metric{
-			gauge("keyspace_keys", "Keys below the prefix. If no configured prefix has keys although etcd has some, a series with an empty prefix counts those.", "prefix"),
-			gauge("keyspace_group_keys", "Keys of a group. The group is the next path segment: a resource below /registry/, a namespace below /registry/events/. group: the max_groups largest groups by name, __other__ (the sum of all others), __leaf__ (keys directly below the prefix).", "prefix", "group"),
-			gauge("keyspace_groups", "Groups below the prefix. If there are more than 20,000, at least this many.", "prefix"),
-			gauge("keyspace_scan_timestamp_seconds", "Unix time at which the last complete scan ended.", "prefix"),
-			gauge("keyspace_scan_duration_seconds", "Duration of the last complete scan, including its pauses.", "prefix"),
-			gauge("keyspace_scan_success", "Whether the newest scan was complete. If not, the other series are those of the last complete one.", "prefix"),
+var (
+	keyspaceKeys = gauge(
+		"keyspace_keys",
+		"Number of keys under the prefix. If etcd has keys but none of them match a configured prefix, they "+
+			"are reported with an empty prefix label.",
+		"prefix",
+	)
+	keyspaceGroupKeys = gauge(
+		"keyspace_group_keys",
+		"Number of keys in a group. A group is the path segment after the prefix, such as a resource under "+
+			"/registry/ or a namespace under /registry/events/. The max_groups largest groups have their own "+
+			"series, __other__ is the sum of the rest, and __leaf__ counts the keys directly under the prefix.",
+		"prefix", "group",
+	)
+	keyspaceGroups = gauge(
+		"keyspace_groups",
+		"Number of key groups under the prefix. Above 20,000, this is a lower bound.",
+		"prefix",
+	)
+	keyspaceScanTimestamp = gauge(
+		"keyspace_scan_timestamp_seconds",
+		"Unix time when the last complete key scan finished.",
+		"prefix",
+	)
+	keyspaceScanDuration = gauge(
+		"keyspace_scan_duration_seconds",
+		"Duration of the last complete key scan in seconds, including pauses between requests.",
+		"prefix",
+	)
+	keyspaceScanSuccess = gauge(
+		"keyspace_scan_success",
+		"Whether the latest key scan completed. If it did not, the other keyspace metrics keep the values of "+
+			"the last complete scan.",
+		"prefix",
+	)
+)
+
+// Reserved values of the group label. No real group can have these names.
+const (
+	otherGroup = "__other__" // all groups that have no series of their own
+	leafGroup  = "__leaf__"  // keys directly under the prefix
+)
+
+const (
+	// scanDelayFactor limits the load on etcd. The delay between scans is at least this many times the
+	// time spent in requests.
+	scanDelayFactor = 100
+	// maxScanDelay caps the delay that results from scanDelayFactor.
+	maxScanDelay = 15 * time.Minute
+	// idleScans is the number of intervals for which scans continue after the last scrape.
+	idleScans = 10
+	// scanTurnTimeout is how long a hanging request can delay other scans.
+	scanTurnTimeout = 3 * time.Second
+)
+
+func keyspaceCollector() Spec {
+	return Spec{
+		Name: "keyspace",
+		Help: "Number of keys by group. Keys are counted in the background, preferably on a follower, with " +
+			"serializable KV.Range requests that transfer no values.",
+		Default:   true,
+		Expensive: true,
+		Metrics: []*metric.Definition{
+			keyspaceKeys,
+			keyspaceGroupKeys,
+			keyspaceGroups,
+			keyspaceScanTimestamp,
+			keyspaceScanDuration,
+			keyspaceScanSuccess,
 		},
-		New: func(d Deps) Update {
-			if len(d.Keyspaces) == 0 {
-				return nil
-			}
-			set := &keyspaces{}
-			for _, c := range d.Keyspaces {
-				k := &Keyspace{Keyspace: c, cluster: d.Cluster, limit: d.Limits.KeyCounts, counter: keyspace.New(c.Prefix, c.MaxGroups), set: set}
-				k.job = job{jobs: d.Jobs, log: d.Log, run: k.scan, idle: idleScans * k.Interval}
-				set.all = append(set.all, k)
-			}
-			return func(o *etcd.Observation, out *Output) error {
-				var errs []error
-				for _, k := range set.all {
-					errs = append(errs, k.update(o, out))
-				}
-				return errors.Join(errs...)
-			}
-		},
+		New: newKeyspaceUpdate,
 	}
 }
 
-const (
-	// scanShare limits the load of scans: requests take at most a hundredth of the time.
-	scanShare = 100
-	// longestPause is the longest time by which an expensive scan delays the next one.
-	longestPause = 15 * time.Minute
-	// idleScans is how many intervals scans continue without a scrape.
-	idleScans = 10
-	// scanPatience is how long a request may hang before another scan begins.
-	scanPatience = 3 * time.Second
-)
+func newKeyspaceUpdate(d Deps) Update {
+	if len(d.Keyspaces) == 0 {
+		return nil
+	}
 
-// keyspaces is what the prefixes of a cluster share.
-type keyspaces struct {
-	all    []*Keyspace
-	finder keyspace.Finder
-	warn   sync.Once
+	set := &keyspaceSet{}
+	for _, cfg := range d.Keyspaces {
+		k := &Keyspace{
+			Keyspace: cfg,
+			cluster:  d.Cluster,
+			limit:    d.Limits.KeyCounts,
+			counter:  keyspace.New(cfg.Prefix, cfg.MaxGroups),
+			set:      set,
+		}
+		k.job = job{jobs: d.Jobs, log: d.Log, run: k.scan, idleTimeout: idleScans * k.Interval}
+		set.all = append(set.all, k)
+	}
+	return set.update
 }
 
-// Keyspace is a prefix whose keys are counted.
+// keyspaceSet holds all prefixes of a cluster and the state that they share.
+type keyspaceSet struct {
+	all      []*Keyspace
+	finder   keyspace.Finder
+	warnOnce sync.Once
+}
+
+func (s *keyspaceSet) update(o *etcd.Observation, out *Output) error {
+	var errs []error
+	for _, k := range s.all {
+		errs = append(errs, k.update(o, out))
+	}
+	return errors.Join(errs...)
+}
+
+// unmatched returns the number of keys in etcd if every prefix is empty although etcd has keys.
+// Otherwise it returns 0.
+func (s *keyspaceSet) unmatched() int64 {
+	for _, k := range s.all {
+		if k.ownCount().Keys > 0 || k.keysElsewhere.Load() == 0 {
+			return 0
+		}
+	}
+	return s.all[0].keysElsewhere.Load()
+}
+
+// warnIfUnmatched logs a warning the first time that none of the prefixes matches a key.
+func (s *keyspaceSet) warnIfUnmatched() {
+	keys := s.unmatched()
+	if keys == 0 {
+		return
+	}
+
+	s.warnOnce.Do(func() {
+		s.all[0].log.Warn(
+			"the configured prefixes match none of the keys: to count them by group, add your prefix to keyspaces in the configuration file",
+			"keys", keys,
+		)
+	})
+}
+
+// Keyspace counts the keys under one prefix in the background.
 type Keyspace struct {
 	config.Keyspace
 	job
 	cluster *etcd.Cluster
 	limit   *limit.Limit
 	counter *keyspace.Counter
-	load    time.Duration // request time of the previous scan
-	set     *keyspaces
-	// elsewhere is how many keys of other applications the last scan found instead of its own.
-	elsewhere atomic.Int64
+	set     *keyspaceSet
+
+	// lastRequestTime is the time that the previous scan spent in requests.
+	lastRequestTime time.Duration
+	// keysElsewhere is the number of keys outside the prefix. It is only counted if the prefix is empty.
+	keysElsewhere atomic.Int64
 
 	mu     sync.Mutex
 	latest *etcd.Observation
 	count  KeyCount
 }
 
-// KeyCount is the result of the scans of a prefix.
+// KeyCount is the result of scanning a prefix.
 type KeyCount struct {
 	Prefix string
 	keyspace.Result
-	Ended time.Time     // of the last complete scan; zero if there was none
-	Took  time.Duration // by that scan
-	Tried bool
-	Err   error // of the newest scan
+	Ended time.Time     // when the last complete scan finished; zero if there was none
+	Took  time.Duration // duration of the last complete scan
+	Tried bool          // whether any scan has finished, successfully or not
+	Err   error         // error of the latest scan
 
-	// Unmatched is the number of keys in etcd if none of the cluster's prefixes has any, and
-	// otherwise 0. Only the count of the first prefix has it.
+	// Unmatched is the number of keys in etcd if none of the configured prefixes matches a key, and 0
+	// otherwise. It is only set for the first prefix.
 	Unmatched int64
 }
 
-// Hint returns a sentence for the user if the prefixes match no keys, and otherwise nothing.
+// Hint returns advice for the user if the prefixes match no keys, and "" otherwise.
 func (c KeyCount) Hint() string {
 	if c.Unmatched == 0 {
 		return ""
 	}
-	return fmt.Sprintf("The configured prefixes match none of the %s keys. To count them by group, add your application's prefix to keyspaces in the configuration file.",
-		humanize.Comma(c.Unmatched))
+
+	const format = "The configured prefixes match none of the %s keys. " +
+		"To count them by group, add your application's prefix to keyspaces in the configuration file."
+	return fmt.Sprintf(format, humanize.Comma(c.Unmatched))
 }
 
-// Count returns the result of the newest scan.
+// Count returns the result of the latest scan.
 func (k *Keyspace) Count() KeyCount {
 	c := k.ownCount()
 	if k.set != nil && k == k.set.all[0] {
@@ -121,58 +210,54 @@ func (k *Keyspace) Count() KeyCount {
 	return c
 }
 
+// ownCount is like Count, but leaves out Unmatched, which depends on the other prefixes.
 func (k *Keyspace) ownCount() KeyCount {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	c := k.count
 	c.Prefix = k.Prefix
 	return c
-}
-
-// unmatched returns the number of keys in etcd if the scan of each prefix found keys only elsewhere,
-// and otherwise 0.
-func (s *keyspaces) unmatched() int64 {
-	for _, k := range s.all {
-		if k.ownCount().Keys > 0 || k.elsewhere.Load() == 0 {
-			return 0
-		}
-	}
-	return s.all[0].elsewhere.Load()
 }
 
 func (k *Keyspace) update(o *etcd.Observation, out *Output) error {
 	k.mu.Lock()
 	k.latest = o
 	k.mu.Unlock()
-	k.want()
+	k.keepRunning()
+
 	out.Keys = append(out.Keys, k)
 	c := k.Count()
 	if !c.Tried {
 		return nil
 	}
+
 	prefix := keyspace.Label([]byte(c.Prefix))
-	out.AddBool("keyspace_scan_success", c.Err == nil, prefix)
+	out.AddBool(keyspaceScanSuccess, c.Err == nil, prefix)
 	if c.Ended.IsZero() {
 		return c.Err
 	}
-	out.Add("keyspace_scan_timestamp_seconds", seconds(c.Ended), prefix)
-	out.Add("keyspace_scan_duration_seconds", c.Took.Seconds(), prefix)
-	out.Add("keyspace_keys", float64(c.Keys), prefix)
-	if c.Unmatched > 0 { // without groups: names in the keys of an unknown application may be private
-		out.Add("keyspace_keys", float64(c.Unmatched), "")
+	out.Add(keyspaceScanTimestamp, unixSeconds(c.Ended), prefix)
+	out.Add(keyspaceScanDuration, c.Took.Seconds(), prefix)
+
+	out.Add(keyspaceKeys, float64(c.Keys), prefix)
+	if c.Unmatched > 0 {
+		// These keys are not grouped, because the key names of an unknown application may be private.
+		out.Add(keyspaceKeys, float64(c.Unmatched), "")
 	}
-	out.Add("keyspace_groups", float64(c.Found), prefix)
-	out.Add("keyspace_group_keys", float64(c.Other), prefix, "__other__") // no group has these names
-	out.Add("keyspace_group_keys", float64(c.Leaf), prefix, "__leaf__")
+
+	out.Add(keyspaceGroups, float64(c.Found), prefix)
+	out.Add(keyspaceGroupKeys, float64(c.Other), prefix, otherGroup)
+	out.Add(keyspaceGroupKeys, float64(c.Leaf), prefix, leafGroup)
 	for _, g := range c.Groups {
-		out.Add("keyspace_group_keys", float64(g.Keys), prefix, keyspace.Label(g.Name))
+		out.Add(keyspaceGroupKeys, float64(g.Keys), prefix, keyspace.Label(g.Name))
 	}
 	return c.Err
 }
 
-// scan counts the keys once. If a member fails, the next one is asked.
+// scan counts the keys once, trying the next member if one fails. It returns the delay until the next scan.
 func (k *Keyspace) scan(ctx context.Context) time.Duration {
-	turn, err := k.limit.Wait(ctx, scanPatience)
+	turn, err := k.limit.Wait(ctx, scanTurnTimeout)
 	if err != nil {
 		return 0
 	}
@@ -181,68 +266,74 @@ func (k *Keyspace) scan(ctx context.Context) time.Duration {
 	k.mu.Lock()
 	latest := k.latest
 	k.mu.Unlock()
-	start, requestTime := time.Now(), time.Duration(0)
+
+	start := time.Now()
+	var requestTime time.Duration
 	var errs []error
 	for _, e := range backgroundEndpoints(latest) {
 		client := k.cluster.Client(e.URL)
 		if client == nil {
 			continue
 		}
-		scanner := withTurn{client: client, turn: turn}
-		result, err := k.counter.Scan(ctx, scanner)
+
+		api := turnClient{client: client, turn: turn}
+		result, err := k.counter.Scan(ctx, api)
 		requestTime += result.RequestTime
-		switch {
-		case ctx.Err() != nil: // a reload or the end: not the member's fault
+		if ctx.Err() != nil { // a reload or shutdown, not a failure of the member
 			return 0
-		case err == nil:
-			if result.Keys == 0 {
-				if moved := k.lookElsewhere(ctx, scanner); moved {
-					return 0
-				}
-				requestTime = time.Since(start) // with the search for another prefix
-			}
-			k.finish(result, start, nil)
-			if c := k.set.all[0].Count(); c.Unmatched > 0 {
-				k.set.warn.Do(func() {
-					k.log.Warn("the configured prefixes match none of the keys: to count them by group, add your prefix to keyspaces in the configuration file", "keys", c.Unmatched)
-				})
-			}
-			k.log.Debug("keys counted", "prefix", k.Prefix, "url", e.URL, "keys", result.Keys,
-				"requests", result.Requests, "request_time", result.RequestTime, "took", time.Since(start))
-			return k.pause(requestTime)
 		}
-		errs = append(errs, fmt.Errorf("%s: %w", e.URL, err))
-		if errors.Is(err, etcd.ErrPermissionDenied) { // every member would say so
-			break
+		if err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", e.URL, err))
+			if errors.Is(err, etcd.ErrPermissionDenied) { // the other members would deny it too
+				break
+			}
+			continue
 		}
+
+		if result.Keys == 0 {
+			if moved := k.lookElsewhere(ctx, api); moved {
+				return 0
+			}
+			requestTime = time.Since(start) // include the search for another prefix
+		}
+
+		k.recordResult(result, start)
+		k.set.warnIfUnmatched()
+		k.log.Debug("keys counted", "prefix", k.Prefix, "url", e.URL, "keys", result.Keys,
+			"requests", result.Requests, "request_time", result.RequestTime, "took", time.Since(start))
+		return k.nextDelay(requestTime)
 	}
+
 	if len(errs) == 0 {
-		k.finish(keyspace.Result{}, start, errors.New("no endpoint answers"))
+		k.recordError(errors.New("no endpoint is responding"))
 		return time.Second
 	}
-	k.finish(keyspace.Result{}, start, errors.Join(errs...))
-	return k.pause(requestTime)
+	k.recordError(errors.Join(errs...))
+	return k.nextDelay(requestTime)
 }
 
-// withTurn keeps the turn of a scan for as long as its requests are answered.
-type withTurn struct {
+// turnClient extends a scan's turn for as long as the member keeps responding.
+type turnClient struct {
 	client *etcd.Client
 	turn   *limit.Turn
 }
 
-func (w withTurn) Range(ctx context.Context, q etcd.RangeRequest) (etcd.RangeResponse, error) {
-	defer w.turn.Extend(scanPatience)
-	w.turn.Extend(scanPatience)
-	return w.client.Range(ctx, q)
+// Range implements keyspace.API.
+func (c turnClient) Range(ctx context.Context, request etcd.RangeRequest) (etcd.RangeResponse, error) {
+	c.turn.Extend(scanTurnTimeout)
+	defer c.turn.Extend(scanTurnTimeout)
+
+	return c.client.Range(ctx, request)
 }
 
-// lookElsewhere finds out why the prefix has no keys. It moves a prefix below /registry/ if the API
-// server uses another root, as OpenShift does, and counts the keys of other applications.
+// lookElsewhere determines why the prefix has no keys. If the prefix is under /registry/ and the API
+// server uses another root, as in OpenShift, it switches to that root and returns true. Otherwise it
+// counts the keys of other applications.
 func (k *Keyspace) lookElsewhere(ctx context.Context, api keyspace.API) (moved bool) {
-	var elsewhere int64
-	defer func() { k.elsewhere.Store(elsewhere) }()
+	var keysElsewhere int64
+	defer func() { k.keysElsewhere.Store(keysElsewhere) }()
 
-	rest, isDefault := strings.CutPrefix(k.Prefix, kubernetes.DefaultRoot)
+	suffix, isDefault := strings.CutPrefix(k.Prefix, kubernetes.DefaultRoot)
 	hasKeys := func(other *Keyspace) bool { return other != k && other.ownCount().Keys > 0 }
 	if !isDefault && slices.ContainsFunc(k.set.all, hasKeys) {
 		return false
@@ -250,15 +341,17 @@ func (k *Keyspace) lookElsewhere(ctx context.Context, api keyspace.API) (moved b
 
 	root, keys, err := k.set.finder.Root(ctx, api)
 	switch {
-	case err != nil: // a user who may only read the prefix is refused
+	case err != nil:
+		// This is expected if the user can only read the prefix.
 	case root == "":
-		elsewhere = keys
-	case strings.HasPrefix(k.Prefix, root): // the prefix is right: the events may be in another etcd
+		keysElsewhere = keys
+	case strings.HasPrefix(k.Prefix, root):
+		// The prefix is correct but empty. Events, for example, may be stored in another etcd cluster.
 	case isDefault:
-		k.move(root + rest)
+		k.switchPrefix(root + suffix)
 		return true
 	default:
-		elsewhere, err = k.set.finder.Keys(ctx, api)
+		keysElsewhere, err = k.set.finder.Keys(ctx, api)
 	}
 
 	if err != nil {
@@ -267,31 +360,38 @@ func (k *Keyspace) lookElsewhere(ctx context.Context, api keyspace.API) (moved b
 	return false
 }
 
-func (k *Keyspace) move(prefix string) {
-	k.log.Info("no keys found, counting below another prefix", "prefix", k.Prefix, "other", prefix)
+func (k *Keyspace) switchPrefix(prefix string) {
+	k.log.Info("no keys found, switching to another prefix", "prefix", k.Prefix, "other", prefix)
 
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	k.Prefix = prefix
 	k.counter = keyspace.New(prefix, k.MaxGroups)
 }
 
-// pause returns the time until the next scan. A single slow scan does not delay it: a member may
-// have been defragmented in the meantime.
-func (k *Keyspace) pause(requestTime time.Duration) time.Duration {
-	load := min(requestTime, k.load)
-	k.load = requestTime
-	return min(max(k.Interval, scanShare*load), max(longestPause, k.Interval))
+// nextDelay returns the delay until the next scan. It only exceeds the configured interval after two
+// slow scans in a row, because a single scan may have been slowed down by a defragmentation.
+func (k *Keyspace) nextDelay(requestTime time.Duration) time.Duration {
+	load := min(requestTime, k.lastRequestTime)
+	k.lastRequestTime = requestTime
+
+	return max(k.Interval, min(scanDelayFactor*load, maxScanDelay))
 }
 
-func (k *Keyspace) finish(result keyspace.Result, start time.Time, err error) {
+func (k *Keyspace) recordResult(result keyspace.Result, start time.Time) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.count.Tried, k.count.Err = true, err
-	if err == nil {
-		k.count.Result, k.count.Ended = result, time.Now()
-		k.count.Took = k.count.Ended.Sub(start)
-	}
+
+	now := time.Now()
+	k.count = KeyCount{Result: result, Ended: now, Took: now.Sub(start), Tried: true}
 }
 
-func seconds(t time.Time) float64 { return float64(t.UnixMilli()) / 1000 }
+// recordError records a failed scan, and keeps the result of the last complete one.
+func (k *Keyspace) recordError(err error) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+
+	k.count.Tried = true
+	k.count.Err = err
+}

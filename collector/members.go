@@ -9,95 +9,202 @@ import (
 	"strings"
 
 	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/metric"
 )
 
-func membersCollector() Collector {
-	return Collector{
-		Name: "members", Default: true,
-		Help: "Members, quorum and whether the voters agree (Cluster.MemberList, serializable).",
-		Metrics: []Metric{
-			gauge("cluster_members", "Members in the member list. role: voter, learner. Before the first member list the configured endpoints count as voters.", "role"),
-			gauge("cluster_members_unstarted", "Members that were added and never started. Such a voter raises the quorum and contributes nothing."),
-			gauge("member_info", "Information from the member list, always 1. URLs are joined by commas; learner is true or false.", "member_id", "member", "peer_urls", "client_urls", "learner"),
-			gauge("member_started", "Whether the member has ever started: etcd publishes its name then.", "member_id", "member"),
-			gauge("member_healthy", "Whether the voter answers a linearizable read. Missing if this exporter cannot tell: no endpoint leads to the member, or the exporter fails by TLS, authentication or DNS.", "member_id", "member"),
-			gauge("cluster_voters_healthy", "Voters that answered a linearizable read at one of the endpoints."),
-			gauge("cluster_quorum_size", "Voters that must agree: more than half of all voters, including those that never started."),
-			gauge("cluster_has_quorum", "Whether the cluster accepts writes: 1 if a linearizable read succeeded, 0 if too many voters are known to be unhealthy. Missing if this exporter cannot tell."),
-			gauge("cluster_failure_tolerance", "Healthy voters minus quorum size. Missing if this exporter does not see every voter."),
-			gauge("cluster_has_leader", "Whether a voter that answers knows a leader; 0 if no voter answers."),
-			gauge("cluster_views", "Number of different answers by the voters: 1 if they agree, 0 if none answers. of: membership, leader, cluster_id.", "of"),
-			gauge("endpoint_view", "Checksum of what a voter's endpoint reports, equal for endpoints that agree. of: membership, leader, cluster_id.", "url", "of"),
-			gauge("cluster_endpoints_unlisted", "Endpoints that are served by a member that is not in the member list."),
-			gauge("cluster_members_unmonitored", "Started members that no endpoint leads to."),
+var (
+	clusterMembers = gauge(
+		"cluster_members",
+		"Number of members in the member list, by role (voter or learner). Until a member list has been "+
+			"received, the configured endpoints count as voters.",
+		"role",
+	)
+	clusterMembersUnstarted = gauge(
+		"cluster_members_unstarted",
+		"Number of members that were added but have never started. An unstarted voter counts toward the "+
+			"quorum size but cannot vote.",
+	)
+	memberInfo = gauge(
+		"member_info",
+		"Information from the member list, with a constant value of 1. URLs are separated by commas, and the "+
+			"learner label is true or false.",
+		"member_id", "member", "peer_urls", "client_urls", "learner",
+	)
+	memberStarted = gauge(
+		"member_started",
+		"Whether the member has started at least once, which is when etcd publishes its name.",
+		"member_id", "member",
+	)
+	memberHealthy = gauge(
+		"member_healthy",
+		"Whether the voter responds to a linearizable read. Absent if the exporter has no endpoint for the "+
+			"member, or cannot connect because of a TLS, authentication or DNS error.",
+		"member_id", "member",
+	)
+	clusterVotersHealthy = gauge(
+		"cluster_voters_healthy",
+		"Number of voters that responded to a linearizable read.",
+	)
+	clusterQuorumSize = gauge(
+		"cluster_quorum_size",
+		"Number of voters required for a quorum. This is a majority of all voters, including those that have "+
+			"never started.",
+	)
+	clusterHasQuorum = gauge(
+		"cluster_has_quorum",
+		"Whether the cluster has a quorum. It is 1 if a linearizable read succeeded, and 0 if too many voters "+
+			"are known to be unhealthy. Absent if this exporter cannot determine it.",
+	)
+	clusterFailureTolerance = gauge(
+		"cluster_failure_tolerance",
+		"Number of voters that can fail before the quorum is lost (healthy voters minus the quorum size). "+
+			"Absent if this exporter cannot check every voter.",
+	)
+	clusterHasLeader = gauge(
+		"cluster_has_leader",
+		"Whether at least one responding voter reports a leader. It is 0 if no voter is responding.",
+	)
+	clusterViews = gauge(
+		"cluster_views",
+		"Number of distinct views of the membership, leader or cluster_id among the voters. It is 1 if they "+
+			"agree, and 0 if no voter is responding.",
+		"of",
+	)
+	endpointView = gauge(
+		"endpoint_view",
+		"Checksum of the membership, leader or cluster_id that a voter's endpoint reports. Endpoints that "+
+			"agree have the same value.",
+		"url", "of",
+	)
+	clusterEndpointsUnlisted = gauge(
+		"cluster_endpoints_unlisted",
+		"Number of endpoints served by a member that is not in the member list.",
+	)
+	clusterMembersUnmonitored = gauge(
+		"cluster_members_unmonitored",
+		"Number of started members for which this exporter has no endpoint.",
+	)
+)
+
+func membersCollector() Spec {
+	return Spec{
+		Name:    "members",
+		Help:    "Membership, quorum and agreement between voters, from serializable Cluster.MemberList requests.",
+		Default: true,
+		Metrics: []*metric.Definition{
+			clusterMembers,
+			clusterMembersUnstarted,
+			memberInfo,
+			memberStarted,
+			memberHealthy,
+			clusterVotersHealthy,
+			clusterQuorumSize,
+			clusterHasQuorum,
+			clusterFailureTolerance,
+			clusterHasLeader,
+			clusterViews,
+			endpointView,
+			clusterEndpointsUnlisted,
+			clusterMembersUnmonitored,
 		},
 		New: func(Deps) Update { return updateMembers },
 	}
 }
 
 func updateMembers(o *etcd.Observation, out *Output) error {
+	if len(o.Members) > 0 {
+		addMembers(o, out)
+		addUnlistedEndpoints(o, out)
+	}
+	addQuorum(o, out)
+	addViews(o, out)
+
 	var errs []error
-	learners, unstarted, unmonitored := 0, 0, 0
+	for _, e := range o.Endpoints {
+		lacksList := e.Up() && e.List == nil
+		if lacksList && !errors.Is(e.ListErr, etcd.ErrLearner) {
+			errs = append(errs, e.ListErr)
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// addMembers adds the series of each member, and the numbers of members in unusual states.
+func addMembers(o *etcd.Observation, out *Output) {
+	var learners, unstarted, unmonitored int
 	for _, m := range o.Members {
 		id := etcd.FormatID(m.ID)
-		out.Add("member_info", 1, id, m.Name, strings.Join(m.PeerURLs, ","), strings.Join(m.ClientURLs, ","), strconv.FormatBool(m.Learner))
-		out.AddBool("member_started", m.Started(), id, m.Name)
+		peerURLs := strings.Join(m.PeerURLs, ",")
+		clientURLs := strings.Join(m.ClientURLs, ",")
+		out.Add(memberInfo, 1, id, m.Name, peerURLs, clientURLs, strconv.FormatBool(m.Learner))
+		out.AddBool(memberStarted, m.Started(), id, m.Name)
+
 		switch {
 		case !m.Started():
 			unstarted++
 		case m.URL == "":
 			unmonitored++
 		}
+
 		if m.Learner {
 			learners++
-			continue
+		} else {
+			out.AddCondition(memberHealthy, m.Healthy(), id, m.Name)
 		}
-		out.AddCondition("member_healthy", m.Healthy(), id, m.Name)
 	}
+
+	out.Add(clusterMembers, float64(learners), "learner")
+	out.Add(clusterMembersUnstarted, float64(unstarted))
+	out.Add(clusterMembersUnmonitored, float64(unmonitored))
+}
+
+func addUnlistedEndpoints(o *etcd.Observation, out *Output) {
 	unlisted := 0
 	for _, e := range o.Endpoints {
-		if !e.Up() {
-			continue
-		}
-		if _, listed := o.Member(e.Status.MemberID); !listed {
+		if _, listed := o.Member(e.Status.MemberID); e.Up() && !listed {
 			unlisted++
 		}
-		if e.List == nil && !errors.Is(e.ListErr, etcd.ErrLearner) {
-			errs = append(errs, e.ListErr)
-		}
 	}
-	voters, healthy, known := o.VoterHealth(), 0, false
-	for _, c := range voters {
-		known = known || c.Status != etcd.Unknown
-		if c.Status == etcd.True {
+	out.Add(clusterEndpointsUnlisted, float64(unlisted))
+}
+
+func addQuorum(o *etcd.Observation, out *Output) {
+	voters := o.VoterHealth()
+	healthy := 0
+	anyKnown := false
+	for _, health := range voters {
+		if health.Status != etcd.Unknown {
+			anyKnown = true
+		}
+		if health.Status == etcd.True {
 			healthy++
 		}
 	}
-	if known {
-		out.Add("cluster_voters_healthy", float64(healthy))
+
+	if anyKnown {
+		out.Add(clusterVotersHealthy, float64(healthy))
 	}
-	if known || len(o.Members) > 0 {
-		out.Add("cluster_members", float64(len(voters)), "voter")
-		out.Add("cluster_quorum_size", float64(etcd.QuorumSize(len(voters))))
+	if anyKnown || len(o.Members) > 0 {
+		out.Add(clusterMembers, float64(len(voters)), "voter")
+		out.Add(clusterQuorumSize, float64(etcd.QuorumSize(len(voters))))
 	}
-	if len(o.Members) > 0 {
-		out.Add("cluster_members", float64(learners), "learner")
-		out.Add("cluster_members_unstarted", float64(unstarted))
-		out.Add("cluster_endpoints_unlisted", float64(unlisted))
-		out.Add("cluster_members_unmonitored", float64(unmonitored))
+
+	out.AddCondition(clusterHasQuorum, o.HasQuorum())
+	out.AddCondition(clusterHasLeader, o.HasLeader())
+	if tolerance, whyUnknown := o.FailureTolerance(); whyUnknown == "" {
+		out.Add(clusterFailureTolerance, float64(tolerance))
 	}
-	out.AddCondition("cluster_has_quorum", o.HasQuorum())
-	out.AddCondition("cluster_has_leader", o.HasLeader())
-	if n, unknown := o.FailureTolerance(); unknown == "" {
-		out.Add("cluster_failure_tolerance", float64(n))
-	}
+}
+
+// addViews adds the metrics that show whether the voters agree with each other.
+func addViews(o *etcd.Observation, out *Output) {
 	for _, of := range []string{etcd.ViewMembership, etcd.ViewLeader, etcd.ViewClusterID} {
-		different := map[string]bool{}
+		distinct := map[string]bool{}
 		for url, view := range o.Views(of) {
-			different[view] = true
-			out.Add("endpoint_view", float64(crc32.ChecksumIEEE([]byte(view))), url, of)
+			distinct[view] = true
+			out.Add(endpointView, float64(crc32.ChecksumIEEE([]byte(view))), url, of)
 		}
-		out.Add("cluster_views", float64(len(different)), of)
+
+		out.Add(clusterViews, float64(len(distinct)), of)
 	}
-	return errors.Join(errs...)
 }

@@ -12,87 +12,114 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
 	"golang.org/x/sync/semaphore"
 	"golang.org/x/sync/singleflight"
 
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/limit"
+	"github.com/etcdops/etcdops/internal/metric"
 )
 
-// maxScrapes is how many different scrapes of a cluster may run at the same time: etcd must not
-// suffer from its monitoring.
-const maxScrapes = 10
+var (
+	collectorSuccess = gauge(
+		"exporter_collector_success",
+		"Whether the collector exported all of its metrics. An endpoint that is down does not count as a "+
+			"failure. If the exporter is overloaded or has not connected yet, the value for the \"etcd\" collector "+
+			"is 0 and the cluster's other metrics are absent.",
+		"collector",
+	)
+	collectorDuration = gauge(
+		"exporter_collector_duration_seconds",
+		"Time the collector took during this scrape, in seconds. The etcd requests that all collectors share "+
+			"are reported as the \"etcd\" collector.",
+		"collector",
+	)
+	rpcErrors = counter(
+		"exporter_rpc_errors_total",
+		"Total number of failed requests to the cluster's endpoints, by gRPC method and status code. Expected "+
+			"errors, such as reading a compacted revision, are not counted.",
+		"method", "code",
+	)
+)
 
-// connectPatience is how long a first scrape may take before that of another cluster begins.
-const connectPatience = time.Second
+// ExporterMetrics returns the metrics that are added to every scrape of a cluster.
+func ExporterMetrics() []*metric.Definition {
+	return []*metric.Definition{collectorSuccess, collectorDuration, rpcErrors}
+}
 
-// requestsCollector is the name of the requests to etcd in the metrics about collectors.
-const requestsCollector = "etcd"
+const (
+	// maxScrapes limits the concurrent scrapes of a cluster, so that monitoring cannot overload etcd.
+	// Identical scrapes count as one.
+	maxScrapes = 10
+	// connectTurnTimeout is how long a cluster's first scrape can delay the next cluster's.
+	connectTurnTimeout = time.Second
+	// maxResponseReserve is the most time that a scrape sets aside for writing its response.
+	maxResponseReserve = 500 * time.Millisecond
+	// requestsCollector is the collector label for the etcd requests that all collectors share.
+	requestsCollector = "etcd"
+)
 
-var errStarved = errors.New("requests timed out while the exporter was waiting for a CPU, so the state of the cluster is unknown: give it more CPU, or use --shard")
+var errStarved = errors.New("requests timed out while the exporter was waiting for a CPU, " +
+	"so the state of the cluster is unknown: give the exporter more CPU or use --shard")
 
-// Scraper collects the metrics of one cluster.
+// Scraper collects the metrics of one cluster. It is safe for concurrent use.
 type Scraper struct {
-	cluster *etcd.Cluster
-	enabled []enabledCollector
-	descs   map[string]desc
-	log     *slog.Logger
-	slots   *semaphore.Weighted
-	running singleflight.Group
-	last    atomic.Pointer[Results]
+	cluster   *etcd.Cluster
+	enabled   []enabledCollector
+	log       *slog.Logger
+	ownMember string // see Deps.OwnMember
 
-	ownMember  string // see Deps
+	slots    *semaphore.Weighted
+	inFlight singleflight.Group
+	last     atomic.Pointer[Results]
+
 	connecting *limit.Limit
-	started    chan struct{} // closed when the cluster may connect; nil without a limit
+	started    chan struct{} // closed when the scraper may connect; nil if connecting is nil
 
-	mu      sync.Mutex
-	failing map[string]bool // collectors
-	duty    Duty            // as logged
+	mu         sync.Mutex
+	failing    map[string]bool // by collector name
+	loggedDuty Duty
 }
 
 type enabledCollector struct {
-	Collector
+	Spec
 	update  Update
-	standby *standby // if not nil, it has the function to use instead of update
+	standby *standby // if not nil, provides the function to call instead of update
 }
 
-// NewScraper prepares the named collectors.
+// NewScraper returns a Scraper that runs the named collectors. Unknown names are ignored.
 func NewScraper(names []string, deps Deps) *Scraper {
-	s := &Scraper{cluster: deps.Cluster, log: deps.Log, slots: semaphore.NewWeighted(maxScrapes), descs: map[string]desc{}, failing: map[string]bool{}}
-	s.ownMember = deps.OwnMember
-	if deps.Limits.Connecting != nil {
-		s.connecting = deps.Limits.Connecting
+	s := &Scraper{
+		cluster:    deps.Cluster,
+		log:        deps.Log,
+		ownMember:  deps.OwnMember,
+		slots:      semaphore.NewWeighted(maxScrapes),
+		connecting: deps.Limits.Connecting,
+		failing:    map[string]bool{},
+	}
+	if s.connecting != nil {
 		s.started = make(chan struct{})
 	}
 
-	s.describe(ExporterMetrics())
-	for _, c := range All() {
-		if !slices.Contains(names, c.Name) {
+	for _, spec := range All() {
+		if !slices.Contains(names, spec.Name) {
 			continue
 		}
 
-		enabled := enabledCollector{Collector: c, update: c.New(deps)}
+		enabled := enabledCollector{Spec: spec, update: spec.New(deps)}
 		if enabled.update == nil {
 			continue
 		}
-		if c.Expensive && s.ownMember != "" {
-			enabled.standby = &standby{collector: c, deps: deps}
+		if spec.Expensive && s.ownMember != "" {
+			enabled.standby = &standby{spec: spec, deps: deps}
 		}
 		s.enabled = append(s.enabled, enabled)
-		s.describe(c.Metrics)
 	}
 	return s
 }
 
-func (s *Scraper) describe(metrics []Metric) {
-	for _, m := range metrics {
-		s.descs[m.Name] = desc{prometheus.NewDesc(m.FullName(), m.Help, m.Labels, nil), m.Kind}
-	}
-}
-
-// Names are the enabled collectors.
+// Names returns the names of the enabled collectors.
 func (s *Scraper) Names() []string {
 	var names []string
 	for _, c := range s.enabled {
@@ -101,14 +128,16 @@ func (s *Scraper) Names() []string {
 	return names
 }
 
-// Last gives the results of the newest scrape of all collectors, nil before the first.
+// Last returns the results of the latest scrape that ran all collectors, or nil if there was none.
 func (s *Scraper) Last() *Results { return s.last.Load() }
 
-// Start waits for a turn of Limits.Connecting, and scrapes for the first time. That opens the
-// connections, starts the key counts and fills the status page. With that limit, it must be called
-// once, and scrapes send no request before the turn has come.
+// Start runs the first scrape, which opens the connections, starts the key counts and fills the
+// status page.
+//
+// If Limits.Connecting is set, Start first waits for its turn. It must then be called exactly once,
+// because other scrapes send no requests until that turn has come.
 func (s *Scraper) Start(ctx context.Context, timeout time.Duration) {
-	turn, err := s.connecting.Wait(ctx, connectPatience)
+	turn, err := s.connecting.Wait(ctx, connectTurnTimeout)
 	if err != nil {
 		return
 	}
@@ -117,11 +146,11 @@ func (s *Scraper) Start(ctx context.Context, timeout time.Duration) {
 	if s.started != nil {
 		close(s.started)
 	}
-	_, _ = s.Scrape(ctx, nil, timeout)
+	_, _ = s.sharedScrape(ctx, nil, timeout) // the results are available from Last
 }
 
-// awaitStart reports whether the cluster may connect within d.
-func (s *Scraper) awaitStart(d time.Duration) bool {
+// awaitStart waits until the scraper may connect. It returns false if the timeout expires first.
+func (s *Scraper) awaitStart(timeout time.Duration) bool {
 	if s.started == nil {
 		return true
 	}
@@ -129,78 +158,100 @@ func (s *Scraper) awaitStart(d time.Duration) bool {
 	select {
 	case <-s.started:
 		return true
-	case <-time.After(d):
+	case <-time.After(timeout):
 		return false
 	}
 }
 
-// Scrape observes the cluster within timeout and returns the metrics. only selects
-// collectors; empty means all. Equal scrapes at the same time share one observation, which
-// continues if the client that started it disconnects.
+// Scrape observes the cluster and returns its metrics within the timeout. If only is not empty, it
+// names the collectors to run.
+//
+// Problems with etcd are reported as metrics. Scrape returns an error if ctx is canceled, or if too
+// many other scrapes are running until the timeout expires.
 func (s *Scraper) Scrape(ctx context.Context, only []string, timeout time.Duration) ([]*dto.MetricFamily, error) {
-	if len(s.enabled) == 0 { // the endpoint may be a port with only metrics, which would look down
+	result, err := s.sharedScrape(ctx, only, timeout)
+	if err != nil || result == nil {
+		return nil, err
+	}
+	return result.gather()
+}
+
+// sharedScrape lets identical concurrent scrapes share one observation. The observation continues
+// even if the client that started it disconnects.
+func (s *Scraper) sharedScrape(ctx context.Context, only []string, timeout time.Duration) (samples, error) {
+	if len(s.enabled) == 0 {
+		// The endpoint may be a port that serves only metrics, which would appear to be down.
 		return nil, nil
 	}
 
 	only = slices.Compact(slices.Sorted(slices.Values(only)))
-	shared := s.running.DoChan(fmt.Sprint(only, timeout), func() (any, error) {
+	shared := s.inFlight.DoChan(fmt.Sprint(only, timeout), func() (any, error) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
 		defer cancel()
-		if s.slots.Acquire(ctx, 1) != nil {
+
+		if err := s.slots.Acquire(ctx, 1); err != nil {
 			return nil, fmt.Errorf("%d other scrapes are running", maxScrapes)
 		}
 		defer s.slots.Release(1)
-		return s.scrape(ctx, only)
+
+		return s.scrape(ctx, only), nil
 	})
+
 	select {
 	case r := <-shared:
-		families, _ := r.Val.([]*dto.MetricFamily)
-		return families, r.Err
+		result, _ := r.Val.(samples)
+		return result, r.Err
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
 }
 
-func (s *Scraper) scrape(ctx context.Context, only []string) ([]*dto.MetricFamily, error) {
+// scrape observes the cluster and runs the collectors. ctx must have a deadline.
+func (s *Scraper) scrape(ctx context.Context, only []string) samples {
 	var needs etcd.Extra
 	for _, c := range s.enabled {
-		if len(only) == 0 || slices.Contains(only, c.Name) {
+		if isSelected(c.Name, only) {
 			needs |= c.Needs
 		}
 	}
 
 	deadline, _ := ctx.Deadline()
 	if !s.awaitStart(time.Until(deadline) / 4) {
-		return s.unmeasured()
+		return unmeasured()
 	}
 
-	// Requests end a little before the scrape does, so that there is time left to answer it.
-	left := time.Until(deadline)
-	requests, cancel := context.WithTimeout(ctx, left-min(left/5, 500*time.Millisecond))
+	// Requests time out shortly before the scrape does, which leaves time to write the response.
+	remaining := time.Until(deadline)
+	requestCtx, cancel := context.WithTimeout(ctx, remaining-min(remaining/5, maxResponseReserve))
 	defer cancel()
-	o := s.cluster.Observe(requests, needs)
+	o := s.cluster.Observe(requestCtx, needs)
 
 	if o.Starved {
 		s.logFailure(requestsCollector, errStarved)
-		return s.unmeasured()
+		return unmeasured()
 	}
 	s.logFailure(requestsCollector, nil)
-	return s.Collect(o, only)
+
+	return s.runCollectors(o, only)
 }
 
-// unmeasured returns the metrics of a scrape that has learned nothing about the cluster.
-func (s *Scraper) unmeasured() ([]*dto.MetricFamily, error) {
-	out := &Output{descs: s.descs, seen: map[string]bool{}}
-	out.AddBool("exporter_collector_success", false, requestsCollector)
-	return out.gather()
+func isSelected(name string, only []string) bool {
+	return len(only) == 0 || slices.Contains(only, name)
 }
 
-// Collect turns an observation into metrics. only selects collectors; empty means all.
+// unmeasured returns the result of a scrape that could not observe the cluster.
+func unmeasured() samples {
+	return samples{collectorSuccess.Sample(0, requestsCollector)}
+}
+
+// Collect converts an existing observation to metrics. If only is not empty, it names the collectors
+// to run.
 func (s *Scraper) Collect(o *etcd.Observation, only []string) ([]*dto.MetricFamily, error) {
-	out := &Output{
-		Results: Results{Observation: o, Clocks: map[string]ClockSkew{}, Disks: map[string][]Disk{}, Failing: map[string]error{}},
-		descs:   s.descs, seen: map[string]bool{},
-	}
+	return s.runCollectors(o, only).gather()
+}
+
+func (s *Scraper) runCollectors(o *etcd.Observation, only []string) samples {
+	out := newOutput(o)
 	if s.ownMember != "" {
 		out.Duty = new(dutyOf(o, s.ownMember))
 		s.logDuty(*out.Duty)
@@ -211,57 +262,44 @@ func (s *Scraper) Collect(o *etcd.Observation, only []string) ([]*dto.MetricFami
 			c.standby.deactivate()
 			continue
 		}
-		if len(only) > 0 && !slices.Contains(only, c.Name) {
-			continue
+		if isSelected(c.Name, only) {
+			s.runCollector(c, o, out)
 		}
-		if c.standby != nil {
-			c.update = c.standby.activate()
-		}
-
-		start := time.Now()
-		err := safely(func() error { return c.update(o, out) })
-		if err != nil {
-			out.Failing[c.Name] = err
-		}
-		s.logFailure(c.Name, err)
-		out.AddBool("exporter_collector_success", err == nil, c.Name)
-		out.Add("exporter_collector_duration_seconds", time.Since(start).Seconds(), c.Name)
 	}
-	out.Add("exporter_collector_duration_seconds", o.Took.Seconds(), requestsCollector)
+
+	out.Add(collectorDuration, o.Took.Seconds(), requestsCollector)
 	for call, count := range o.RPCErrors {
-		out.Add("exporter_rpc_errors_total", float64(count), call.Method, call.Code)
+		out.Add(rpcErrors, float64(count), call.Method, call.Code)
 	}
+
 	if len(only) == 0 {
-		out.AddBool("exporter_collector_success", true, requestsCollector)
-		s.last.Store(new(out.Results)) // a pointer into out would keep all of its metrics
+		out.AddBool(collectorSuccess, true, requestsCollector)
+		s.last.Store(new(out.Results)) // a copy, because a pointer into out would keep the samples alive
 	}
-	return out.gather()
+	return out.samples
 }
 
-func (out *Output) gather() ([]*dto.MetricFamily, error) {
-	registry := prometheus.NewRegistry()
-	if err := registry.Register(out); err != nil {
-		return nil, err
+// runCollector runs one collector and records its duration and success.
+func (s *Scraper) runCollector(c enabledCollector, o *etcd.Observation, out *Output) {
+	update := c.update
+	if c.standby != nil {
+		update = c.standby.activate()
 	}
-	return registry.Gather()
+
+	start := time.Now()
+	err := recoverPanic(func() error { return update(o, out) })
+	if err != nil {
+		out.Failing[c.Name] = err
+	}
+	s.logFailure(c.Name, err)
+
+	out.AddBool(collectorSuccess, err == nil, c.Name)
+	out.Add(collectorDuration, time.Since(start).Seconds(), c.Name)
 }
 
-// Describe implements prometheus.Collector.
-func (out *Output) Describe(ch chan<- *prometheus.Desc) {
-	for _, d := range out.descs {
-		ch <- d.Desc
-	}
-}
-
-// Collect implements prometheus.Collector.
-func (out *Output) Collect(ch chan<- prometheus.Metric) {
-	for _, m := range out.metrics {
-		ch <- m
-	}
-}
-
-// safely returns a panic as an error: it costs one collector, not the scrape.
-func safely(f func() error) (err error) {
+// recoverPanic calls f and converts a panic to an error, so that it fails one collector instead of
+// the whole scrape.
+func recoverPanic(f func() error) (err error) {
 	defer func() {
 		if r := recover(); r != nil {
 			err = fmt.Errorf("panic: %v", r)
@@ -270,21 +308,22 @@ func safely(f func() error) (err error) {
 	return f()
 }
 
-// logDuty logs when another exporter gets the duty.
+// logDuty logs when the duty moves to another exporter.
 func (s *Scraper) logDuty(duty Duty) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	if duty != s.duty && duty.Member != "" {
-		s.log.Info("the exporter of one member counts the keys", "member", duty.Member, "is_this_exporter", duty.IsOurs)
+	if duty != s.loggedDuty && duty.Member != "" {
+		s.log.Info("selected the member whose exporter counts the keys", "member", duty.Member, "is_this_exporter", duty.IsOurs)
 	}
-	s.duty = duty
+	s.loggedDuty = duty
 }
 
-// logFailure logs when a collector starts to fail, and when it works again.
+// logFailure logs when a collector starts failing and when it recovers.
 func (s *Scraper) logFailure(name string, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	switch {
 	case err != nil && !s.failing[name]:
 		s.log.Warn("collector failed", "collector", name, "err", err)

@@ -7,32 +7,145 @@ import (
 	"fmt"
 
 	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/metric"
 )
 
-func statusCollector() Collector {
-	return Collector{
-		Name: "status", Default: true,
-		Help: "Status of each endpoint (Maintenance.Status).",
-		Metrics: []Metric{
-			gauge("endpoint_up", "Whether the endpoint answered Maintenance.Status in time. Every known endpoint has this series.", "url"),
-			gauge("endpoint_info", "Information about the member that serves the endpoint, always 1. IDs are in hex, as etcdctl prints them; storage_version is known since etcd 3.6.", "url", "member", "member_id", "cluster_id", "version", "storage_version"),
-			gauge("endpoint_db_size_bytes", "Size of the database file, including free pages.", "url"),
-			gauge("endpoint_db_in_use_bytes", "Size of the database without free pages. A defragmentation frees the rest.", "url"),
-			gauge("endpoint_db_quota_bytes", "Database size at which etcd raises the NOSPACE alarm: from Status (etcd 3.6), else from etcd_server_quota_backend_bytes of the endpoint's own metrics. Missing if neither is available.", "url"),
-			gauge("endpoint_is_leader", "Whether the member is the leader.", "url"),
-			gauge("endpoint_has_leader", "Whether the member knows a leader.", "url"),
-			gauge("endpoint_is_learner", "Whether the member is a learner, which does not vote.", "url"),
-			gauge("endpoint_raft_term", "Raft term of the member.", "url"),
-			gauge("endpoint_raft_index", "Committed raft index that the member knows.", "url"),
-			gauge("endpoint_raft_applied_index", "Raft index that the member has applied.", "url"),
-			gauge("endpoint_revision", "Revision of the member's key space.", "url"),
-			gauge("endpoint_failure", "Always 1, while endpoint_up is 0. reason: refused, timeout, defragmenting (a timeout while the member's /metrics report a defragmentation), tls, auth, dns, not_etcd (kine, which emulates etcd), other (also if the name of an endpoint that has answered no longer exists).", "url", "reason"),
-			gauge("endpoint_known_issue", "Always 1, if the member's version has a known issue that a patch release fixes. issue: number in etcd's issue tracker, CVE or GHSA; severity: critical, warning.", "url", "issue", "severity"),
-			gauge("endpoint_disk_free_bytes", "Free bytes of the file system with the member's data directory, if data_dirs names it. Also while the member is down.", "url"),
-			gauge("endpoint_disk_size_bytes", "Size of the file system with the member's data directory.", "url"),
-			gauge("endpoint_disk_free_inodes", "Files that can still be created on a file system of the member. disk: data, wal. Missing if the file system has no such limit.", "url", "disk"),
-			gauge("endpoint_wal_disk_free_bytes", "Free bytes of the file system with the member's write-ahead log (wal_dirs, or else member/wal in the data directory). Missing if it is that of the data directory.", "url"),
-			gauge("endpoint_wal_disk_size_bytes", "Size of the file system with the member's write-ahead log. Missing if it is that of the data directory.", "url"),
+var (
+	endpointUp = gauge(
+		"endpoint_up",
+		"Whether the endpoint responded to Maintenance.Status in time. This series exists for every known "+
+			"endpoint.",
+		"url",
+	)
+	endpointInfo = gauge(
+		"endpoint_info",
+		"Information about the member that serves the endpoint, with a constant value of 1. IDs are "+
+			"hexadecimal, as in etcdctl. The storage_version label is empty before etcd 3.6.",
+		"url", "member", "member_id", "cluster_id", "version", "storage_version",
+	)
+	endpointDBSizeBytes = gauge(
+		"endpoint_db_size_bytes",
+		"Size of the database file in bytes, including free pages.",
+		"url",
+	)
+	endpointDBInUseBytes = gauge(
+		"endpoint_db_in_use_bytes",
+		"Size of the database in bytes, excluding the free pages that a defragmentation would reclaim.",
+		"url",
+	)
+	endpointDBQuotaBytes = gauge(
+		"endpoint_db_quota_bytes",
+		"Database size in bytes at which etcd raises the NOSPACE alarm. It comes from Maintenance.Status "+
+			"since etcd 3.6, and otherwise from the member's etcd_server_quota_backend_bytes metric. Absent if "+
+			"neither is available.",
+		"url",
+	)
+	endpointIsLeader = gauge(
+		"endpoint_is_leader",
+		"Whether the member is the leader.",
+		"url",
+	)
+	endpointHasLeader = gauge(
+		"endpoint_has_leader",
+		"Whether the member reports that the cluster has a leader.",
+		"url",
+	)
+	endpointIsLearner = gauge(
+		"endpoint_is_learner",
+		"Whether the member is a learner (a non-voting member).",
+		"url",
+	)
+	endpointRaftTerm = gauge(
+		"endpoint_raft_term",
+		"Current raft term of the member.",
+		"url",
+	)
+	endpointRaftIndex = gauge(
+		"endpoint_raft_index",
+		"Highest raft index that the member knows to be committed.",
+		"url",
+	)
+	endpointRaftAppliedIndex = gauge(
+		"endpoint_raft_applied_index",
+		"Highest raft index that the member has applied.",
+		"url",
+	)
+	endpointRevision = gauge(
+		"endpoint_revision",
+		"Current keyspace revision of the member.",
+		"url",
+	)
+	endpointFailure = gauge(
+		"endpoint_failure",
+		"Reason why the endpoint is down, with a constant value of 1. The reason label is refused, timeout, "+
+			"defragmenting (a timeout while the member's /metrics shows a defragmentation), tls, auth, dns, "+
+			"not_etcd (kine, which emulates etcd) or other. A host name that stops resolving after the endpoint "+
+			"has responded counts as other.",
+		"url", "reason",
+	)
+	endpointKnownIssue = gauge(
+		"endpoint_known_issue",
+		"Known issue in the member's etcd version that a patch release fixes, with a constant value of 1. The "+
+			"issue label is an etcd issue number, CVE or GHSA ID. The severity label is critical or warning.",
+		"url", "issue", "severity",
+	)
+	endpointDiskFreeBytes = gauge(
+		"endpoint_disk_free_bytes",
+		"Free space on the file system that holds the member's data directory, in bytes. It requires "+
+			"data_dirs, and is also exported while the member is down.",
+		"url",
+	)
+	endpointDiskSizeBytes = gauge(
+		"endpoint_disk_size_bytes",
+		"Size of the file system that holds the member's data directory, in bytes.",
+		"url",
+	)
+	endpointDiskFreeInodes = gauge(
+		"endpoint_disk_free_inodes",
+		"Number of free inodes on the member's data or wal file system. Absent if the file system has no "+
+			"inode limit.",
+		"url", "disk",
+	)
+	endpointWALDiskFreeBytes = gauge(
+		"endpoint_wal_disk_free_bytes",
+		"Free space on the file system that holds the member's write-ahead log, in bytes. The log is located "+
+			"through wal_dirs, or at member/wal in the data directory. Absent if it shares a file system with the "+
+			"data directory.",
+		"url",
+	)
+	endpointWALDiskSizeBytes = gauge(
+		"endpoint_wal_disk_size_bytes",
+		"Size of the file system that holds the member's write-ahead log, in bytes. Absent if the log shares "+
+			"a file system with the data directory.",
+		"url",
+	)
+)
+
+func statusCollector() Spec {
+	return Spec{
+		Name:    "status",
+		Help:    "Status of each endpoint, from Maintenance.Status.",
+		Default: true,
+		Metrics: []*metric.Definition{
+			endpointUp,
+			endpointInfo,
+			endpointDBSizeBytes,
+			endpointDBInUseBytes,
+			endpointDBQuotaBytes,
+			endpointIsLeader,
+			endpointHasLeader,
+			endpointIsLearner,
+			endpointRaftTerm,
+			endpointRaftIndex,
+			endpointRaftAppliedIndex,
+			endpointRevision,
+			endpointFailure,
+			endpointKnownIssue,
+			endpointDiskFreeBytes,
+			endpointDiskSizeBytes,
+			endpointDiskFreeInodes,
+			endpointWALDiskFreeBytes,
+			endpointWALDiskSizeBytes,
 		},
 		New: func(d Deps) Update {
 			return func(o *etcd.Observation, out *Output) error { return updateStatus(o, out, d) }
@@ -43,36 +156,51 @@ func statusCollector() Collector {
 func updateStatus(o *etcd.Observation, out *Output, d Deps) error {
 	var errs []error
 	for _, e := range o.Endpoints {
-		// A member may be down because its disk is full. It may also have no directories then.
+		// Disks are also read while the member is down, because a full disk may be the cause. Errors are
+		// ignored in that case, because the directories may not exist.
 		if err := addDisks(out, e.URL, d.DataDirs[e.URL], d.WALDirs[e.URL]); err != nil && e.Up() {
 			errs = append(errs, err)
 		}
 
-		out.AddBool("endpoint_up", e.Up(), e.URL)
+		out.AddBool(endpointUp, e.Up(), e.URL)
 		if !e.Up() {
-			out.Add("endpoint_failure", 1, e.URL, string(e.Failure))
+			out.Add(endpointFailure, 1, e.URL, string(e.Failure))
 			continue
 		}
-		s := e.Status
-		member, _ := o.Member(s.MemberID) // without a member list the name stays empty
-		out.Add("endpoint_info", 1, e.URL, member.Name, etcd.FormatID(s.MemberID), etcd.FormatID(s.ClusterID), s.Version, s.StorageVersion)
-		out.Add("endpoint_db_size_bytes", float64(s.DBSize), e.URL)
-		out.Add("endpoint_db_in_use_bytes", float64(s.DBInUse), e.URL)
+
+		member, _ := o.Member(e.Status.MemberID) // without a member list, the name is empty
+		addStatus(out, e.URL, member.Name, e.Status)
+
 		if e.Quota > 0 {
-			out.Add("endpoint_db_quota_bytes", float64(e.Quota), e.URL)
+			out.Add(endpointDBQuotaBytes, float64(e.Quota), e.URL)
 		} else {
-			errs = append(errs, fmt.Errorf("%s: the quota is unknown, because the endpoint does not serve /metrics: configure metrics_urls", e.URL))
-		}
-		out.AddBool("endpoint_is_leader", s.Leader != 0 && s.Leader == s.MemberID, e.URL)
-		out.AddBool("endpoint_has_leader", s.Leader != 0, e.URL)
-		out.AddBool("endpoint_is_learner", s.Learner, e.URL)
-		out.Add("endpoint_raft_term", float64(s.RaftTerm), e.URL)
-		out.Add("endpoint_raft_index", float64(s.RaftIndex), e.URL)
-		out.Add("endpoint_raft_applied_index", float64(s.RaftAppliedIndex), e.URL)
-		out.Add("endpoint_revision", float64(s.Revision), e.URL)
-		for _, issue := range etcd.KnownIssues(s.Version) {
-			out.Add("endpoint_known_issue", 1, e.URL, issue.Number, issue.Severity)
+			errs = append(errs, fmt.Errorf("%s: %w", e.URL, errUnknownQuota))
 		}
 	}
 	return errors.Join(errs...)
+}
+
+var errUnknownQuota = errors.New("the quota is unknown because the endpoint does not serve /metrics: configure metrics_urls")
+
+// addStatus adds the metrics from one Maintenance.Status response.
+func addStatus(out *Output, url, memberName string, s etcd.Status) {
+	memberID := etcd.FormatID(s.MemberID)
+	clusterID := etcd.FormatID(s.ClusterID)
+	out.Add(endpointInfo, 1, url, memberName, memberID, clusterID, s.Version, s.StorageVersion)
+	for _, issue := range etcd.KnownIssues(s.Version) {
+		out.Add(endpointKnownIssue, 1, url, issue.Number, issue.Severity)
+	}
+
+	out.Add(endpointDBSizeBytes, float64(s.DBSize), url)
+	out.Add(endpointDBInUseBytes, float64(s.DBInUse), url)
+	out.Add(endpointRevision, float64(s.Revision), url)
+
+	hasLeader := s.Leader != 0
+	out.AddBool(endpointHasLeader, hasLeader, url)
+	out.AddBool(endpointIsLeader, hasLeader && s.Leader == s.MemberID, url)
+	out.AddBool(endpointIsLearner, s.Learner, url)
+
+	out.Add(endpointRaftTerm, float64(s.RaftTerm), url)
+	out.Add(endpointRaftIndex, float64(s.RaftIndex), url)
+	out.Add(endpointRaftAppliedIndex, float64(s.RaftAppliedIndex), url)
 }

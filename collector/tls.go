@@ -12,27 +12,45 @@ import (
 
 	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/metric"
 )
 
-func tlsCollector() Collector {
-	return Collector{
-		Name: "tls", Default: true,
-		Help:  "Expiry of certificates (at most one TLS handshake per URL in 10 minutes; files are read at every scrape).",
-		Needs: etcd.Certificates,
-		Metrics: []Metric{
-			gauge("certificate_not_after_timestamp_seconds", "Unix time at which a certificate expires. role: server (presented by the endpoint, even if it is expired or not trusted), peer (presented at a member's peer URL), client (the exporter's own), apiserver (the client certificate of kube-apiserver on a kubeadm host), file (others in certificate_files or kubeadm's manifest), issuer (CAs in any of these chains and files). url is empty for the exporter's own files, and begins with file:// for other files.", "role", "url", "subject"),
-			gauge("certificate_not_before_timestamp_seconds", "Unix time from which that certificate is valid.", "role", "url", "subject"),
-		},
+var (
+	certificateNotAfter = gauge(
+		"certificate_not_after_timestamp_seconds",
+		"Unix time when the certificate expires. The role label is server (presented by an endpoint, even if "+
+			"expired or untrusted), peer (presented at a peer URL), client (the exporter's own), apiserver "+
+			"(kube-apiserver's client certificate on a kubeadm host), file (any other certificate from "+
+			"certificate_files or the kubeadm manifest) or issuer (a CA in any of these). The url label is empty "+
+			"for the exporter's own files and starts with file:// for other files.",
+		"role", "url", "subject",
+	)
+	certificateNotBefore = gauge(
+		"certificate_not_before_timestamp_seconds",
+		"Unix time when the certificate becomes valid. The labels match those of "+
+			"etcdops_certificate_not_after_timestamp_seconds.",
+		"role", "url", "subject",
+	)
+)
+
+func tlsCollector() Spec {
+	return Spec{
+		Name: "tls",
+		Help: "Certificate expiry. Each URL is checked with at most one TLS handshake every 10 minutes, and files " +
+			"are read on every scrape.",
+		Default: true,
+		Needs:   etcd.Certificates,
+		Metrics: []*metric.Definition{certificateNotAfter, certificateNotBefore},
 		New: func(d Deps) Update {
 			return func(o *etcd.Observation, out *Output) error { return updateTLS(o, out, d) }
 		},
 	}
 }
 
-// RoleIssuer is the role of a CA certificate.
+// RoleIssuer is the role label of a CA certificate.
 const RoleIssuer = "issuer"
 
-// Certificate is a certificate with the labels of its metrics.
+// Certificate is a certificate together with the role and url labels of its metrics.
 type Certificate struct {
 	*x509.Certificate
 	Role string
@@ -42,8 +60,8 @@ type Certificate struct {
 func updateTLS(o *etcd.Observation, out *Output, d Deps) error {
 	var all []Certificate
 	for _, e := range o.Endpoints {
-		// A certificate that was seen minutes ago does not count for an endpoint that is gone.
-		// An endpoint that we fail to trust is what this collector is for.
+		// Skip the cached certificate of an endpoint that is down, unless the certificate or the
+		// credentials may be the reason.
 		if e.Up() || e.Failure == etcd.ReasonTLS || e.Failure == etcd.ReasonAuth {
 			all = appendChain(all, "server", e.URL, e.Certificates)
 		}
@@ -66,12 +84,15 @@ func updateTLS(o *etcd.Observation, out *Output, d Deps) error {
 		all = appendFile(all, file, certs)
 	}
 
-	// During a rotation, the old and the new CA have the same labels. Add keeps the first.
+	// During a rotation, the old and the new CA have the same labels. Add keeps the first sample, so
+	// sorting makes it keep the earlier expiry.
 	slices.SortStableFunc(all, func(a, b Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
 	for _, c := range all {
-		out.Add("certificate_not_after_timestamp_seconds", float64(c.NotAfter.Unix()), c.Role, c.URL, c.Subject.String())
-		out.Add("certificate_not_before_timestamp_seconds", float64(c.NotBefore.Unix()), c.Role, c.URL, c.Subject.String())
+		subject := c.Subject.String()
+		out.Add(certificateNotAfter, float64(c.NotAfter.Unix()), c.Role, c.URL, subject)
+		out.Add(certificateNotBefore, float64(c.NotBefore.Unix()), c.Role, c.URL, subject)
 	}
+
 	out.Certificates = all
 	return errors.Join(errs...)
 }
@@ -85,8 +106,8 @@ func appendChain(all []Certificate, role, url string, chain []*x509.Certificate)
 	return all
 }
 
-// appendFile appends the certificates of a file. It skips those that are already known, which
-// would raise a second alert.
+// appendFile appends the certificates from a file. It skips certificates that are already in the
+// list, because they would fire a duplicate alert.
 func appendFile(all []Certificate, file config.CertificateFile, certs []*x509.Certificate) []Certificate {
 	location := url.URL{Scheme: "file", Host: file.Host, Path: file.Path}
 	if absolute, err := filepath.Abs(file.Path); err == nil {

@@ -9,62 +9,89 @@ import (
 
 	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/keyspace"
-	"github.com/etcdops/etcdops/internal/top"
+	"github.com/etcdops/etcdops/internal/metric"
+	"github.com/etcdops/etcdops/internal/writes"
+)
+
+var (
+	keyspaceWritesPerSecond = gauge(
+		"keyspace_writes_per_second",
+		"Writes per second during the last sample, for the 20 most active combinations of writer and "+
+			"resource. The writer is the field manager that changed the object, the holder that renewed a lease, "+
+			"or the reporter of an event. It is \"(unknown: REASON)\" if it cannot be determined by comparing the "+
+			"object with its previous version.",
+		"writer", "resource",
+	)
+	keyspaceWritesTimestamp = gauge(
+		"keyspace_writes_timestamp_seconds",
+		"Unix time when the last sample of writes finished.",
+	)
 )
 
 const (
-	writersSample   = 10 * time.Second
-	writersInterval = 5 * time.Minute
-	maxWriters      = 20
+	writersSampleTime = 10 * time.Second
+	writersInterval   = 5 * time.Minute
+	maxWriters        = 20
 )
 
-func writersCollector() Collector {
-	return Collector{
-		Name: "writers", Expensive: true,
-		Help: "Who writes to etcd (Watch of all keys on a follower, for 10 s every 5 minutes; with authentication enabled the user needs read permission for all keys).",
-		Metrics: []Metric{
-			gauge("keyspace_writes_per_second", "Writes during the last sample, for the 20 largest pairs of writer and resource. writer: the field manager that changed the object, the holder that renewed a lease, the reporter of an event, or (unknown: REASON) if comparing the object with its previous version does not decide.", "writer", "resource"),
-			gauge("keyspace_writes_timestamp_seconds", "Unix time at which the last sample ended."),
-		},
+func writersCollector() Spec {
+	return Spec{
+		Name: "writers",
+		Help: "Write rates by writer. All keys are watched for 10s every 5 minutes, preferably on a follower. " +
+			"Requires read permission for all keys if authentication is enabled.",
+		Expensive: true,
+		Metrics:   []*metric.Definition{keyspaceWritesPerSecond, keyspaceWritesTimestamp},
 		New: func(d Deps) Update {
 			w := &writers{cluster: d.Cluster}
-			w.job = job{jobs: d.Jobs, log: d.Log, run: w.sample, idle: 2 * writersInterval}
+			w.job = job{jobs: d.Jobs, log: d.Log, run: w.sample, idleTimeout: 2 * writersInterval}
 			return w.update
 		},
 	}
 }
 
-// writers samples who writes to a cluster.
+// writers periodically samples who is writing to a cluster.
 type writers struct {
 	job
 	cluster *etcd.Cluster
 
-	mu    sync.Mutex
-	ended time.Time
-	rates []top.WriterRate
-	err   error
+	mu        sync.Mutex
+	sampledAt time.Time // when the last successful sample finished
+	rates     []writes.Rate
+	err       error // error of the latest sample
 }
 
 func (w *writers) update(_ *etcd.Observation, out *Output) error {
-	w.want()
+	w.keepRunning()
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for _, c := range w.rates {
-		out.Add("keyspace_writes_per_second", c.PerSecond, keyspace.Label([]byte(c.Writer)), keyspace.Label([]byte(c.Resource)))
+
+	for _, rate := range w.rates {
+		writer := keyspace.Label([]byte(rate.Writer))
+		resource := keyspace.Label([]byte(rate.Resource))
+		out.Add(keyspaceWritesPerSecond, rate.PerSecond, writer, resource)
 	}
-	if !w.ended.IsZero() {
-		out.Add("keyspace_writes_timestamp_seconds", seconds(w.ended))
+	if !w.sampledAt.IsZero() {
+		out.Add(keyspaceWritesTimestamp, unixSeconds(w.sampledAt))
 	}
 	return w.err
 }
 
+// sample watches all keys for writersSampleTime, and returns the delay until the next sample.
 func (w *writers) sample(ctx context.Context) time.Duration {
-	rates, err := top.Writers(ctx, w.cluster, writersSample)
+	watcher, err := writes.Watch(ctx, w.cluster, "", writersSampleTime)
+	if err == nil {
+		err = watcher.Wait()
+	}
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.err = err; err == nil {
-		w.ended = time.Now()
+
+	w.err = err
+	if err == nil {
+		rates := watcher.Rates()
 		w.rates = rates[:min(len(rates), maxWriters)]
+		w.sampledAt = time.Now()
 	}
-	return writersInterval - writersSample
+	return writersInterval - writersSampleTime
 }

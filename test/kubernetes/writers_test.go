@@ -22,9 +22,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/etcdops/etcdops/cmd/etcd_exporter/top"
 	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/etcd"
-	"github.com/etcdops/etcdops/internal/top"
+	"github.com/etcdops/etcdops/internal/writes"
 	"github.com/etcdops/etcdops/test/lab"
 )
 
@@ -82,7 +83,7 @@ func TestAPIServerWriters(t *testing.T) {
 		count(-1)
 		must(t, top.Run(t.Context(), cluster, top.Options{Prefix: "/registry/configmaps/shop/", For: 3 * time.Second, Rows: 10, Output: "json"}, &out))
 		count(1)
-		var r top.Report
+		var r writes.Summary
 		must(t, json.Unmarshal(out.Bytes(), &r))
 		rows := r.Tables[0].Rows
 		if len(rows) != len(perSecond) {

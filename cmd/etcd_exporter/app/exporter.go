@@ -118,19 +118,15 @@ func newServer(o Options) *server {
 		s.loader = config.NewLoader(o.ConfigFile)
 	}
 
-	s.successful = prometheus.NewGauge(gaugeOpts(collector.ReloadSuccessful))
-	s.reloadTime = prometheus.NewGauge(gaugeOpts(collector.ReloadTimestamp))
-	s.lastScrape = prometheus.NewGauge(gaugeOpts(collector.LastScrape))
-	shard := prometheus.NewGaugeVec(gaugeOpts(collector.ShardInfo), collector.ShardInfo.Labels)
+	s.successful = collector.ReloadSuccessful.NewGauge()
+	s.reloadTime = collector.ReloadTimestamp.NewGauge()
+	s.lastScrape = collector.LastScrape.NewGauge()
+	shard := collector.ShardInfo.NewGaugeVec()
 	shard.WithLabelValues(strconv.Itoa(o.Shard.index), strconv.Itoa(o.Shard.total())).Set(1)
 
 	s.registry.MustRegister(versioncollector.NewCollector("etcd_exporter"), collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), s.successful, s.reloadTime, s.lastScrape, shard)
 	return s
-}
-
-func gaugeOpts(m collector.Metric) prometheus.GaugeOpts {
-	return prometheus.GaugeOpts{Name: m.FullName(), Help: m.Help}
 }
 
 // load reads the configuration. Clusters fail alone, unless there can be no other.

@@ -133,7 +133,7 @@ func (s *server) scrape(w http.ResponseWriter, r *http.Request, c cluster, only 
 }
 
 func configValid(clusters ...cluster) prometheus.Gatherer {
-	valid := prometheus.NewGaugeVec(gaugeOpts(collector.ConfigValid), collector.ConfigValid.Labels)
+	valid := collector.ConfigValid.NewGaugeVec()
 	for _, c := range clusters {
 		if series := valid.WithLabelValues(c.name); c.configErr == nil {
 			series.Set(1)

@@ -9,8 +9,8 @@ import (
 	"log/slog"
 	"strings"
 
+	"github.com/etcdops/etcdops/cmd/etcd_exporter/top"
 	"github.com/etcdops/etcdops/internal/etcd"
-	"github.com/etcdops/etcdops/internal/top"
 )
 
 // Top runs the command top.

@@ -52,7 +52,7 @@ func (a *app) handler(local bool) http.Handler {
 		}
 
 		if _, pattern := mux.Handler(r); pattern == "" && r.Method == http.MethodPost {
-			a.metrics.counters["webhook_requests_total"].WithLabelValues("404").Inc()
+			a.metrics.webhookRequests.WithLabelValues("404").Inc()
 			a.reject(w, r, http.StatusNotFound,
 				"unknown path: the URL in Alertmanager's webhook_configs must end with /api/v1/alerts")
 			return
@@ -89,7 +89,7 @@ func (a *app) routes(local bool) *http.ServeMux {
 	mux.Handle("GET /-/healthy", staticText("etcd_remediator is healthy"))
 	mux.Handle("GET /-/ready", staticText("etcd_remediator is ready"))
 	mux.Handle("/api/v1/alerts",
-		promhttp.InstrumentHandlerCounter(a.metrics.counters["webhook_requests_total"], protect(false, a.receiveAlerts)))
+		promhttp.InstrumentHandlerCounter(a.metrics.webhookRequests, protect(false, a.receiveAlerts)))
 
 	get("/{$}", a.page)
 	get("/api/v1/runs", a.listRuns)

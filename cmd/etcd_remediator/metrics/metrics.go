@@ -1,55 +1,179 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package metrics lists the remediator's metrics, for its registry and for docs/metrics.md.
-// It imports nothing, so that generating the documentation links nothing that changes etcd.
+// Package metrics defines the metrics of etcd_remediator. It is separate from the code that sets
+// their values, so that the documentation generator links nothing that can modify etcd.
 package metrics
 
-// Kind is a metric's type, as Prometheus calls it.
-type Kind string
+import "github.com/etcdops/etcdops/internal/metric"
 
-// The kinds.
-const (
-	Counter   Kind = "counter"
-	Gauge     Kind = "gauge"
-	Histogram Kind = "histogram"
+const prefix = "etcdops_remediation_"
+
+// The metrics of etcd_remediator.
+var (
+	Runs = counter(
+		"runs_total",
+		"Total number of finished runs. The outcome label is succeeded, failed, refused (by a guard), planned "+
+			"(a dry run), nothing_to_do, interrupted (the remediator stopped), awaiting_approval or expired (not "+
+			"approved in time). The policy label is empty for manual runs without a policy.",
+		"cluster", "policy", "action", "outcome",
+	)
+	Refused = counter(
+		"refused_total",
+		"Total number of refused runs, by the first guard that refused. Pending alerts are retried, so one "+
+			"alert can be counted several times.",
+		"cluster", "policy", "guard",
+	)
+	Blocked = gauge(
+		"blocked",
+		"Whether the guard refused the last attempt to handle an alert that is still firing. A replica that "+
+			"leaves the alert to the leader does not count as blocked.",
+		"cluster", "policy", "guard",
+	)
+	LastingRefusals = gauge(
+		"lasting_refusals",
+		"Number of problems that would block the policy if its alert fired, and that will not resolve on "+
+			"their own. They are checked about once a minute, and the value is 0 until the first check. The log "+
+			"and the status page list the problems.",
+		"cluster", "policy",
+	)
+	RecentRecoveries = gauge(
+		"recent_recoveries",
+		"Number of NOSPACE alarms that this replica has resolved with the policy in the last hour.",
+		"cluster", "policy",
+	)
+	InProgress = gauge(
+		"in_progress",
+		"Number of runs in progress.",
+		"cluster", "action",
+	)
+	LastRunTimestamp = gauge(
+		"last_run_timestamp_seconds",
+		"Unix time of the last run with this outcome, or 0 if there has been none. The value persists across "+
+			"restarts.",
+		"cluster", "policy", "outcome",
+	)
+	Duration = histogram(
+		"duration_seconds",
+		"Duration of runs in seconds, including time spent waiting.",
+		"action",
+	)
+	ReclaimedBytes = counter(
+		"reclaimed_bytes_total",
+		"Total number of bytes reclaimed by defragmentation, summed over all members.",
+		"cluster",
+	)
+	PrunedKeys = counter(
+		"pruned_keys_total",
+		"Total number of keys deleted by pruning events.",
+		"cluster",
+	)
+	BudgetRemaining = gauge(
+		"budget_remaining",
+		"Number of runs that the policy has left on the cluster. This is max_runs_per_day minus the runs that "+
+			"made changes in the last 24 hours.",
+		"cluster", "policy",
+	)
+	BreakerOpen = gauge(
+		"breaker_open",
+		"Whether the circuit breaker is blocking the policy on the cluster, because its last two runs "+
+			"reclaimed less than a tenth of the expected space. POST /-/resume resets the breaker.",
+		"cluster", "policy",
+	)
+	AlertFiring = gauge(
+		"alert_firing",
+		"Whether an alert that triggers the policy is firing for the cluster.",
+		"cluster", "policy",
+	)
+	ClusterConfigValid = gauge(
+		"cluster_config_valid",
+		"Whether the configuration of the cluster is valid. It is 0 if a file is invalid, or if credentials "+
+			"or a backup store required by a policy are missing. The cluster is then remediated with its last "+
+			"valid settings, or not at all. The log and the status page show the reason.",
+		"cluster",
+	)
+	Paused = gauge(
+		"paused",
+		"Whether remediation is paused for all clusters.",
+	)
+	StateWritable = gauge(
+		"state_writable",
+		"Whether the state file is intact and writable. If it is not, only dry runs are allowed.",
+	)
+	Leader = gauge(
+		"leader",
+		"Whether this process is allowed to modify a cluster. It is always 1 if leader election is disabled.",
+	)
+	Mode = gauge(
+		"mode",
+		"Whether this mode (plan, approve or enforce) is selected by --mode, which caps the mode of every "+
+			"policy.",
+		"mode",
+	)
+	QueueLength = gauge(
+		"queue_length",
+		"Number of runs that are waiting to start their first step.",
+	)
+	HeartbeatTimestamp = gauge(
+		"heartbeat_timestamp_seconds",
+		"Unix time when the EtcdRemediationHeartbeat alert was last received, or 0 if it has not been "+
+			"received since startup.",
+	)
+	WebhookRequests = counter(
+		"webhook_requests_total",
+		"Total number of webhook requests, by HTTP status code. POST requests to unknown paths are counted as "+
+			"404. Requests that fail TLS or basic authentication are not counted.",
+		"code",
+	)
+	WebhookAlerts = counter(
+		"webhook_alerts_total",
+		"Total number of alerts received, by status (firing or resolved). The matched label is true or false, "+
+			"or unknown_cluster if a policy matches the alert but not its cluster label.",
+		"status", "matched",
+	)
+	WebhookTruncatedAlerts = counter(
+		"webhook_truncated_alerts_total",
+		"Total number of alerts that Alertmanager omitted from notifications because of its max_alerts "+
+			"setting.",
+	)
 )
 
-// Metric is one row.
-type Metric struct {
-	Name   string // without the prefix etcdops_remediation_
-	Help   string
-	Kind   Kind
-	Labels []string
+// All returns all metrics, in the order in which they are documented.
+func All() []*metric.Definition {
+	return []*metric.Definition{
+		Runs,
+		Refused,
+		Blocked,
+		LastingRefusals,
+		RecentRecoveries,
+		InProgress,
+		LastRunTimestamp,
+		Duration,
+		ReclaimedBytes,
+		PrunedKeys,
+		BudgetRemaining,
+		BreakerOpen,
+		AlertFiring,
+		ClusterConfigValid,
+		Paused,
+		StateWritable,
+		Leader,
+		Mode,
+		QueueLength,
+		HeartbeatTimestamp,
+		WebhookRequests,
+		WebhookAlerts,
+		WebhookTruncatedAlerts,
+	}
 }
 
-// FullName is the name as it is scraped.
-func (m Metric) FullName() string { return "etcdops_remediation_" + m.Name }
+func counter(name, help string, labels ...string) *metric.Definition {
+	return metric.Define(metric.Counter, prefix+name, help, labels...)
+}
 
-// Metrics are all of them, in the order of their documentation.
-func Metrics() []Metric {
-	return []Metric{
-		{"runs_total", "Finished runs. outcome: succeeded, failed, refused (by a guard), planned (dry run), nothing_to_do, interrupted (the program stopped), awaiting_approval, expired (not approved in time). policy is empty for a manual run without one.", Counter, []string{"cluster", "policy", "action", "outcome"}},
-		{"refused_total", "Refused runs by the first guard that refused. Pending alerts are retried, so one alert may count several times.", Counter, []string{"cluster", "policy", "guard"}},
-		{"blocked", "1 if this guard refused the last attempt to handle an alert that is still firing. A replica that leaves the alert to the leader is not blocked.", Gauge, []string{"cluster", "policy", "guard"}},
-		{"lasting_refusals", "Number of reasons for which the policy would be refused if its alert fired, and that do not end by themselves. It is checked about once a minute, and 0 before that. The log and the status page have the reasons.", Gauge, []string{"cluster", "policy"}},
-		{"recent_recoveries", "Number of NOSPACE alarms that this replica has ended with the policy in the last hour.", Gauge, []string{"cluster", "policy"}},
-		{"in_progress", "Runs in progress.", Gauge, []string{"cluster", "action"}},
-		{"last_run_timestamp_seconds", "Unix time of the last run with this outcome, also before a restart. 0: never.", Gauge, []string{"cluster", "policy", "outcome"}},
-		{"duration_seconds", "Duration of runs, waits included.", Histogram, []string{"action"}},
-		{"reclaimed_bytes_total", "Bytes reclaimed by defragmentation, of all members.", Counter, []string{"cluster"}},
-		{"pruned_keys_total", "Deleted keys.", Counter, []string{"cluster"}},
-		{"budget_remaining", "Runs left for the policy on the cluster: max_runs_per_day minus the runs of the last 24 hours that changed something.", Gauge, []string{"cluster", "policy"}},
-		{"breaker_open", "1 if the policy is blocked on the cluster, because its last two runs reclaimed less than a tenth of what they should. POST /-/resume unblocks it.", Gauge, []string{"cluster", "policy"}},
-		{"alert_firing", "1 if an alert that starts the policy on the cluster is firing.", Gauge, []string{"cluster", "policy"}},
-		{"cluster_config_valid", "0 if the cluster has a bad file, lacks its credentials, or lacks a backup store that one of its policies needs. It is then not remediated, or only with its last valid settings. The log and the status page have the reason.", Gauge, []string{"cluster"}},
-		{"paused", "1 if all runs are paused.", Gauge, nil},
-		{"state_writable", "0 if the state file is damaged or cannot be written. Only dry runs are allowed then.", Gauge, nil},
-		{"leader", "1 if this process may change a cluster. Always 1 without leader election.", Gauge, nil},
-		{"mode", "1 for the mode of --mode, which limits the mode of every policy: plan, approve or enforce.", Gauge, []string{"mode"}},
-		{"queue_length", "Runs that are waiting to take their first step.", Gauge, nil},
-		{"heartbeat_timestamp_seconds", "Unix time of the last EtcdRemediationHeartbeat alert. 0: none since the start.", Gauge, nil},
-		{"webhook_requests_total", "Webhook requests by status code. 404: POST requests to other paths. Requests that fail TLS or basic authentication are not counted.", Counter, []string{"code"}},
-		{"webhook_alerts_total", "Alerts received. status: firing, resolved; matched: true, false, or unknown_cluster if a policy matches but the label with the cluster does not.", Counter, []string{"status", "matched"}},
-		{"webhook_truncated_alerts_total", "Alerts that Alertmanager left out of its notifications because of max_alerts.", Counter, nil},
-	}
+func gauge(name, help string, labels ...string) *metric.Definition {
+	return metric.Define(metric.Gauge, prefix+name, help, labels...)
+}
+
+func histogram(name, help string, labels ...string) *metric.Definition {
+	return metric.Define(metric.Histogram, prefix+name, help, labels...)
 }

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -16,122 +17,184 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// configuration is the reference of the configuration file.
+// maxExampleLength limits the examples in table cells. Longer values appear only in the full example.
+const maxExampleLength = 250
+
+// typeNames maps Go types to the names that the page uses for them.
+var typeNames = map[string]string{
+	"string":                      "string",
+	"bool":                        "boolean",
+	"int":                         "integer",
+	"float64":                     "number",
+	"time.Duration":               "duration",
+	"units.Base2Bytes":            "size",
+	"[]string":                    "list of strings",
+	"[]netip.Prefix":              "list of CIDRs",
+	"labels.Matchers":             "list of matchers",
+	"[]timeinterval.TimeInterval": "list of time intervals",
+	"Raw":                         "mapping",
+}
+
+// configuration is the data for the configuration file reference.
 type configuration struct {
 	Example  string
 	Sections []section
 
-	structs  map[string]*ast.StructType
-	examples map[string]string // by the path of the field, such as clusters[].name
+	structs  map[string]*ast.StructType // by type name
+	examples map[string]string          // by field path, such as clusters[].name
 }
 
-// section describes the fields of a mapping.
+// section documents one YAML mapping.
 type section struct {
 	Path   string
 	Fields []field
 }
 
-type field struct{ Name, Type, Default, Example, Help string }
+// field is one table row in a section.
+type field struct {
+	Name    string
+	Type    string
+	Default string
+	Example string
+	Help    string
+}
 
-// readConfiguration reads the comments and tags of the types in the directory of package config.
-func readConfiguration(directory string) (*configuration, error) {
-	example, err := os.ReadFile(filepath.Join(directory, "testdata", "example.yml"))
+// readConfiguration builds the reference from the comments and struct tags in dir, which is the source
+// directory of package config.
+func readConfiguration(dir string) (*configuration, error) {
+	structs, err := parseStructs(dir)
 	if err != nil {
 		return nil, err
 	}
-	c := &configuration{Example: string(example), structs: map[string]*ast.StructType{}, examples: map[string]string{}}
-	files, err := filepath.Glob(filepath.Join(directory, "*.go"))
+
+	example, err := os.ReadFile(filepath.Join(dir, "testdata", "example.yml"))
 	if err != nil {
 		return nil, err
 	}
-	for _, name := range files {
-		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.ParseComments|parser.SkipObjectResolution)
-		if err != nil {
-			return nil, err
-		}
-		ast.Inspect(file, func(n ast.Node) bool {
-			if spec, ok := n.(*ast.TypeSpec); ok {
-				if s, ok := spec.Type.(*ast.StructType); ok {
-					c.structs[spec.Name.Name] = s
-				}
-			}
-			return true
-		})
-	}
-	var root yaml.Node
-	if err := yaml.Unmarshal(example, &root); err != nil {
+	var document yaml.Node
+	if err := yaml.Unmarshal(example, &document); err != nil {
 		return nil, err
 	}
-	c.collectExamples(root.Content[0], "")
-	c.describe("Config", "")
-	c.Sections = c.Sections[1:] // the file itself has only sections
+
+	c := &configuration{Example: string(example), structs: structs, examples: map[string]string{}}
+	c.collectExamples(document.Content[0], "")
+	c.Sections = c.describe("Config", "")[1:] // the top-level mapping has no section of its own
 	return c, nil
 }
 
-// maxExample is how much fits into a table; the example as a whole has the rest.
-const maxExample = 250
+// parseStructs returns the struct types that are declared in dir, by name.
+func parseStructs(dir string) (map[string]*ast.StructType, error) {
+	paths, err := filepath.Glob(filepath.Join(dir, "*.go"))
+	if err != nil {
+		return nil, err
+	}
 
-// collectExamples takes the first value of each field.
-func (c *configuration) collectExamples(n *yaml.Node, path string) {
-	for i, child := range n.Content {
-		switch {
-		case n.Kind == yaml.SequenceNode:
-			c.collectExamples(child, path+"[]")
-		case i%2 == 1:
-			field := strings.TrimPrefix(path+"."+n.Content[i-1].Value, ".")
-			line := *child
-			line.Style |= yaml.FlowStyle
-			if text, err := yaml.Marshal(&line); err == nil && c.examples[field] == "" && len(text) < maxExample {
-				c.examples[field] = "`" + strings.TrimSpace(string(text)) + "`"
-			}
-			c.collectExamples(child, field)
+	structs := map[string]*ast.StructType{}
+	for _, path := range paths {
+		file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.ParseComments|parser.SkipObjectResolution)
+		if err != nil {
+			return nil, err
 		}
+
+		for node := range ast.Preorder(file) {
+			if spec, ok := node.(*ast.TypeSpec); ok {
+				if structType, ok := spec.Type.(*ast.StructType); ok {
+					structs[spec.Name.Name] = structType
+				}
+			}
+		}
+	}
+	return structs, nil
+}
+
+// collectExamples records the first value of each field in the example file.
+func (c *configuration) collectExamples(node *yaml.Node, path string) {
+	if node.Kind == yaml.SequenceNode {
+		for _, item := range node.Content {
+			c.collectExamples(item, path+"[]")
+		}
+		return
+	}
+
+	// The content of a mapping alternates between keys and values.
+	for i := 0; i+1 < len(node.Content); i += 2 {
+		fieldPath := joinPath(path, node.Content[i].Value)
+		value := node.Content[i+1]
+
+		if c.examples[fieldPath] == "" {
+			c.examples[fieldPath] = formatExample(*value)
+		}
+		c.collectExamples(value, fieldPath)
 	}
 }
 
-// typeNames are the types of fields in the words of the page.
-var typeNames = map[string]string{
-	"string": "text", "bool": "true or false", "int": "number", "float64": "number", "time.Duration": "duration",
-	"units.Base2Bytes": "size", "[]string": "list of texts", "[]netip.Prefix": "list of networks",
-	"labels.Matchers": "list of matchers", "[]timeinterval.TimeInterval": "list of time intervals", "Raw": "mapping",
+// formatExample formats a value as inline code. It returns "" if the value is too long.
+func formatExample(value yaml.Node) string {
+	value.Style |= yaml.FlowStyle
+	text, err := yaml.Marshal(&value)
+	if err != nil || len(text) >= maxExampleLength {
+		return ""
+	}
+	return "`" + strings.TrimSpace(string(text)) + "`"
 }
 
-// describe adds a section with a struct's fields, then those of the structs in it.
-func (c *configuration) describe(name, path string) {
-	at := len(c.Sections)
-	c.Sections = append(c.Sections, section{Path: path})
-	var below []func()
-	for _, f := range c.structs[name].Fields.List {
-		if f.Tag == nil {
+// describe returns the section for a struct type, followed by the sections for its nested structs.
+func (c *configuration) describe(typeName, path string) []section {
+	own := section{Path: path}
+	var nested []section
+	for _, f := range c.structs[typeName].Fields.List {
+		row, ok := describeField(f)
+		if !ok {
 			continue
 		}
-		text, _ := strconv.Unquote(f.Tag.Value)
-		tag, goType := reflect.StructTag(text), types.ExprString(f.Type)
-		row := field{Name: tag.Get("yaml"), Type: tag.Get("type"), Default: tag.Get("default"), Help: strings.Join(strings.Fields(f.Doc.Text()), " ")}
-		if row.Name == "-" {
-			continue
-		}
-		row.Example = c.examples[path+"."+row.Name]
-		if row.Type == "" {
-			row.Type = typeNames[goType]
-		}
-		if row.Default == "" && goType == "bool" {
-			row.Default = "false"
-		}
-		if row.Default != "" {
-			row.Default = "`" + row.Default + "`"
-		}
+		fieldPath := joinPath(path, row.Name)
+		row.Example = c.examples[fieldPath]
+
+		goType := types.ExprString(f.Type)
 		if element := strings.TrimLeft(goType, "[]*"); c.structs[element] != nil {
 			row.Type = "mapping"
-			child := strings.TrimPrefix(path+"."+row.Name, ".")
 			if strings.HasPrefix(goType, "[]") {
-				row.Type, child = "list of mappings", child+"[]"
+				row.Type = "list of mappings"
+				fieldPath += "[]"
 			}
-			below = append(below, func() { c.describe(element, child) })
+			nested = append(nested, c.describe(element, fieldPath)...)
 		}
-		c.Sections[at].Fields = append(c.Sections[at].Fields, row)
+
+		own.Fields = append(own.Fields, row)
 	}
-	for _, describe := range below {
-		describe()
+	return append([]section{own}, nested...)
+}
+
+// describeField returns the table row for a struct field, or false if the field is not read from YAML.
+func describeField(f *ast.Field) (field, bool) {
+	if f.Tag == nil {
+		return field{}, false
 	}
+	rawTag, _ := strconv.Unquote(f.Tag.Value) // the parser has validated the literal
+	tag := reflect.StructTag(rawTag)
+	if tag.Get("yaml") == "-" {
+		return field{}, false
+	}
+
+	goType := types.ExprString(f.Type)
+	row := field{
+		Name: tag.Get("yaml"),
+		Type: cmp.Or(tag.Get("type"), typeNames[goType]),
+		Help: strings.Join(strings.Fields(f.Doc.Text()), " "),
+	}
+
+	switch value := tag.Get("default"); {
+	case value != "":
+		row.Default = "`" + value + "`"
+	case goType == "bool":
+		row.Default = "`false`"
+	}
+	return row, true
+}
+
+func joinPath(parent, name string) string {
+	if parent == "" {
+		return name
+	}
+	return parent + "." + name
 }

@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Command docgen writes docs/metrics.md and docs/configuration.md into a directory, from the
-// tables and types that the programs themselves use. It runs in the root of the repository.
+// Command docgen generates metrics.md and configuration.md from the metric definitions and
+// configuration types that the binaries use. Run it from the root of the repository:
+//
+//	go run ./cmd/internal/docgen docs
 package main
 
 import (
 	"embed"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"text/template"
-
-	"github.com/prometheus/client_golang/prometheus"
 
 	remediator "github.com/etcdops/etcdops/cmd/etcd_remediator/metrics"
 	"github.com/etcdops/etcdops/collector"
@@ -20,42 +21,60 @@ import (
 )
 
 //go:embed *.tmpl
-var templates embed.FS
+var templateFiles embed.FS
 
 func main() {
-	pages, err := render("internal/config")
-	for name, text := range pages {
-		if err == nil {
-			err = os.WriteFile(filepath.Join(os.Args[1], name), []byte(text), 0o644) //nolint:gosec // make names the directory
-		}
-	}
-	if err != nil {
+	if err := run(os.Args[1:]); err != nil {
 		fmt.Fprintln(os.Stderr, "docgen:", err)
 		os.Exit(1)
 	}
 }
 
-// render returns the pages by file name. config is the directory of package config.
-func render(config string) (map[string]string, error) {
-	configuration, err := readConfiguration(config)
+func run(args []string) error {
+	if len(args) != 1 {
+		return errors.New("expected one argument, the output directory")
+	}
+
+	pages, err := render("internal/config")
+	if err != nil {
+		return err
+	}
+
+	for name, text := range pages {
+		path := filepath.Join(args[0], name)
+		if err := os.WriteFile(path, []byte(text), 0o644); err != nil { //nolint:gosec // documentation is public
+			return err
+		}
+	}
+	return nil
+}
+
+// render returns the generated pages by file name. configDir is the source directory of package config.
+func render(configDir string) (map[string]string, error) {
+	templates, err := template.ParseFS(templateFiles, "*.tmpl")
 	if err != nil {
 		return nil, err
 	}
-	kinds := map[any]string{prometheus.CounterValue: "Counter. ", remediator.Counter: "Counter. ", remediator.Histogram: "Histogram. "}
-	all, err := template.New("").Funcs(template.FuncMap{"kind": func(kind any) string { return kinds[kind] }}).ParseFS(templates, "*.tmpl")
+	configuration, err := readConfiguration(configDir)
 	if err != nil {
 		return nil, err
 	}
-	pages := map[string]string{}
-	for name, data := range map[string]any{
+
+	dataByPage := map[string]any{
 		"configuration.md": configuration,
 		"metrics.md": map[string]any{
-			"Collectors": collector.All(), "Exporter": collector.ExporterMetrics(), "Process": collector.ProcessMetrics(),
-			"Issues": etcd.Issues(), "Remediator": remediator.Metrics(),
+			"Collectors": collector.All(),
+			"Exporter":   collector.ExporterMetrics(),
+			"Process":    collector.ProcessMetrics(),
+			"Issues":     etcd.Issues(),
+			"Remediator": remediator.All(),
 		},
-	} {
+	}
+
+	pages := map[string]string{}
+	for name, data := range dataByPage {
 		var page strings.Builder
-		if err := all.ExecuteTemplate(&page, name+".tmpl", data); err != nil {
+		if err := templates.ExecuteTemplate(&page, name+".tmpl", data); err != nil {
 			return nil, err
 		}
 		pages[name] = page.String()

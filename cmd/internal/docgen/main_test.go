@@ -7,12 +7,13 @@ import (
 	"testing"
 )
 
-// TestFresh fails when a page was not generated from the present tables and types.
+// TestFresh fails if a committed page differs from what docgen generates.
 func TestFresh(t *testing.T) {
 	pages, err := render("../../../internal/config")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for name, text := range pages {
 		committed, err := os.ReadFile("../../../docs/" + name)
 		if err != nil {

@@ -10,40 +10,42 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// Duty says which exporter runs the expensive collectors of a cluster that has one for each member.
+// Duty identifies the exporter that runs the expensive collectors when every member has its own exporter.
 type Duty struct {
-	Member string // the name of that exporter's member; empty if no voter answers
-	IsOurs bool
+	Member string // name of that exporter's member; empty if no voter is responding
+	IsOurs bool   // whether it is this exporter
 }
 
-// dutyOf chooses the exporter of the voter with the lowest ID that answers. Exporters that see the
-// same members choose the same one, without a write and also without a quorum. local is the
+// dutyOf selects the exporter of the responding voter with the lowest ID. Exporters that see the
+// same members make the same choice, which requires neither a write nor a quorum. local is the
 // endpoint of this exporter's member.
 func dutyOf(o *etcd.Observation, local string) Duty {
 	for _, m := range o.Voters() {
-		// A member that is only busy keeps the duty: another exporter would start by counting all keys.
+		// A member that is merely busy keeps the duty, because another exporter would have to count
+		// all keys from scratch.
 		isAlive := m.Up() || m.Stalled || m.Failure == etcd.ReasonDefragmenting
 		if !isAlive {
 			continue
 		}
 
 		servesLocal := func(e etcd.Answers) bool { return e.URL == local && e.Up() && e.Status.MemberID == m.ID }
-		return Duty{Member: m.Label(), IsOurs: m.URL == local || slices.ContainsFunc(o.Endpoints, servesLocal)}
+		isLocal := m.URL == local || slices.ContainsFunc(o.Endpoints, servesLocal)
+		return Duty{Member: m.Label(), IsOurs: isLocal}
 	}
 	return Duty{}
 }
 
 // standby runs an expensive collector only while this exporter has the duty.
 type standby struct {
-	collector Collector
-	deps      Deps
+	spec Spec
+	deps Deps
 
 	mu     sync.Mutex
-	update Update // nil without the duty
+	update Update // nil while another exporter has the duty
 	cancel context.CancelFunc
 }
 
-// activate returns the collector, and creates it if the duty is new.
+// activate returns the collector's update function, creating it if the collector was inactive.
 func (s *standby) activate() Update {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -51,13 +53,13 @@ func (s *standby) activate() Update {
 	if s.update == nil {
 		deps := s.deps
 		deps.Jobs = s.deps.Jobs.child()
-		s.update = s.collector.New(deps)
+		s.update = s.spec.New(deps)
 		s.cancel = deps.Jobs.cancel
 	}
 	return s.update
 }
 
-// deactivate cancels the background jobs of the collector, and drops its results.
+// deactivate cancels the collector's background jobs and discards its results.
 func (s *standby) deactivate() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package top implements the top command, which shows who is writing to an etcd cluster. Package writes
+// does the counting.
+package top
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/writes"
+)
+
+// Options holds the flags of the command.
+type Options struct {
+	Prefix string        // watch only the keys with this prefix
+	For    time.Duration // how long to watch
+	Rows   int           // maximum number of rows per table
+	Output string        // "text" or "json"
+
+	// TerminalSize returns the size of the terminal. It is nil if the output is not a terminal, in
+	// which case only the final tables are printed.
+	TerminalSize func() (columns, lines int)
+}
+
+// watcher is the part of *writes.Watcher that the command uses.
+type watcher interface {
+	Done() <-chan struct{}
+	Wait() error
+	Summary(maxRows int) writes.Summary
+}
+
+// Run watches the cluster until opts.For has passed or ctx is canceled, and prints the result. It returns
+// an error if no member can be watched at the start or at the end.
+func Run(ctx context.Context, cluster *etcd.Cluster, opts Options, out io.Writer) error {
+	w, err := writes.Watch(ctx, cluster, opts.Prefix, opts.For)
+	if err != nil {
+		return err
+	}
+	return show(w, opts, out)
+}
+
+// show prints the result of a watch. If the watch failed, it still prints any writes that were counted.
+func show(w watcher, opts Options, out io.Writer) error {
+	if opts.TerminalSize != nil && opts.Output != "json" {
+		showLive(w, opts, out)
+	}
+
+	watchErr := w.Wait()
+	summary := w.Summary(opts.Rows)
+	if watchErr != nil && summary.Total.Writes == 0 {
+		return watchErr
+	}
+
+	if opts.Output == "json" {
+		encoder := json.NewEncoder(out)
+		encoder.SetIndent("", "  ")
+		return errors.Join(watchErr, encoder.Encode(summary))
+	}
+
+	_, err := io.WriteString(out, formatSummary(summary))
+	return errors.Join(watchErr, err)
+}
+
+// ANSI escape sequences. The live view uses the alternate screen, so that the previous contents of the
+// terminal are restored afterward.
+const (
+	alternateScreen = "\x1b[?1049h"
+	normalScreen    = "\x1b[?1049l"
+	cursorHome      = "\x1b[H"
+	clearLine       = "\x1b[K"
+	clearBelow      = "\x1b[J"
+)
+
+// showLive redraws the tables every second until the watch stops. It ignores write errors, because
+// printing the final tables will report them.
+func showLive(w watcher, opts Options, out io.Writer) {
+	_, _ = io.WriteString(out, alternateScreen)
+	defer func() { _, _ = io.WriteString(out, normalScreen) }()
+
+	ticker := time.NewTicker(time.Second)
+	defer ticker.Stop()
+
+	for {
+		columns, height := opts.TerminalSize()
+		rows := min(opts.Rows, max(5, height/8)) // leave room for several tables
+		_, _ = io.WriteString(out, frame(formatSummary(w.Summary(rows)), columns, height))
+
+		select {
+		case <-w.Done():
+			return
+		case <-ticker.C:
+		}
+	}
+}
+
+// frame crops ASCII text to the size of the terminal, and adds the sequences that overwrite the
+// previous frame.
+func frame(text string, columns, height int) string {
+	lines := strings.Split(text, "\n")
+	lines = lines[:min(len(lines), max(height-1, 1))]
+
+	for i, line := range lines {
+		lines[i] = line[:min(len(line), columns)] + clearLine
+	}
+	return cursorHome + strings.Join(lines, "\r\n") + clearBelow
+}

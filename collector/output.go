@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package collector
+
+import (
+	"strings"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	dto "github.com/prometheus/client_model/go"
+
+	"github.com/etcdops/etcdops/internal/backup"
+	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/metric"
+)
+
+// Results holds the findings of a scrape in the form that the status page needs.
+type Results struct {
+	*etcd.Observation
+	Clocks       map[string]ClockSkew // by endpoint
+	Disks        map[string][]Disk    // by endpoint
+	Certificates []Certificate        // sorted by expiry
+	SlowReads    map[string]SlowReads // by endpoint
+	Hash         *HashResult          // nil if the members' data has not been compared
+	Duty         *Duty                // nil unless every member has its own exporter
+	Keys         []*Keyspace
+	Backups      []*backup.Store
+	Failing      map[string]error // by collector name
+}
+
+// Output receives the samples and the results of one scrape.
+type Output struct {
+	Results
+	samples samples
+	seen    map[string]bool // series that have a sample
+}
+
+func newOutput(o *etcd.Observation) *Output {
+	return &Output{
+		Results: Results{
+			Observation: o,
+			Clocks:      map[string]ClockSkew{},
+			Disks:       map[string][]Disk{},
+			Failing:     map[string]error{},
+		},
+		seen: map[string]bool{},
+	}
+}
+
+// Add adds a sample. The label values must be in the order of m.Labels.
+//
+// Label values come from etcd and are not trusted. Invalid UTF-8 is replaced, and only the first
+// sample of a series is kept, because a duplicate would fail the whole scrape.
+func (out *Output) Add(m *metric.Definition, value float64, labelValues ...string) {
+	for i := range labelValues {
+		labelValues[i] = strings.ToValidUTF8(labelValues[i], "\uFFFD")
+	}
+
+	series := m.Name + "\xff" + strings.Join(labelValues, "\xff")
+	if out.seen[series] {
+		return
+	}
+	out.seen[series] = true
+
+	out.samples = append(out.samples, m.Sample(value, labelValues...))
+}
+
+// AddBool adds 1 for true and 0 for false.
+func (out *Output) AddBool(m *metric.Definition, value bool, labelValues ...string) {
+	out.Add(m, metric.Bool(value), labelValues...)
+}
+
+// AddCondition adds 1 for True and 0 for False. It adds nothing for Unknown, because missing
+// information must not look like a zero.
+func (out *Output) AddCondition(m *metric.Definition, c etcd.Condition, labelValues ...string) {
+	if c.Status != etcd.Unknown {
+		out.AddBool(m, c.Status == etcd.True, labelValues...)
+	}
+}
+
+// samples is a finished scrape. It implements prometheus.Collector.
+type samples []prometheus.Metric
+
+// Describe sends nothing, which makes samples an unchecked collector.
+func (samples) Describe(chan<- *prometheus.Desc) {}
+
+// Collect sends all samples.
+func (s samples) Collect(ch chan<- prometheus.Metric) {
+	for _, sample := range s {
+		ch <- sample
+	}
+}
+
+// gather groups the samples into sorted metric families.
+func (s samples) gather() ([]*dto.MetricFamily, error) {
+	registry := prometheus.NewRegistry()
+	if err := registry.Register(s); err != nil {
+		return nil, err
+	}
+	return registry.Gather()
+}
+
+// unixSeconds returns the value of a timestamp metric, with millisecond precision.
+func unixSeconds(t time.Time) float64 { return float64(t.UnixMilli()) / 1000 }

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package collector
+
+import "github.com/etcdops/etcdops/internal/metric"
+
+// These metrics describe the etcd_exporter process, which sets their values.
+var (
+	ReloadSuccessful = gauge(
+		"exporter_config_last_reload_successful",
+		"Whether the last configuration reload attempt was successful.",
+	)
+	ReloadTimestamp = gauge(
+		"exporter_config_last_reload_success_timestamp_seconds",
+		"Timestamp of the last successful configuration reload.",
+	)
+	ConfigValid = gauge(
+		"exporter_cluster_config_valid",
+		"Whether the configuration of the named cluster is valid. It is 0 if a file is invalid or credentials "+
+			"are missing, and the log and the status page show the error. /metrics has a series for every "+
+			"cluster in the shard, and /probe has one for the probed cluster.",
+		"name",
+	)
+	ShardInfo = gauge(
+		"exporter_shard_info",
+		"Shard of this exporter, with a constant value of 1. The shard and shards labels are I and N from "+
+			"--shard=I/N, or 0 and 1 without that flag.",
+		"shard", "shards",
+	)
+	LastScrape = gauge(
+		"exporter_last_scrape_timestamp_seconds",
+		"Unix time of the last scrape by Prometheus, or 0 if there has been none since startup. Only requests "+
+			"to /metrics, /probe or /native with the X-Prometheus-Scrape-Timeout-Seconds header are counted.",
+	)
+)
+
+// ProcessMetrics returns the metrics that are on /metrics regardless of the number of clusters.
+func ProcessMetrics() []*metric.Definition {
+	return []*metric.Definition{
+		ReloadSuccessful,
+		ReloadTimestamp,
+		ConfigValid,
+		ShardInfo,
+		LastScrape,
+	}
+}

@@ -1,0 +1,349 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package writes
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/kubernetes"
+)
+
+const (
+	maxNames      = 10_000 // per table
+	maxNameLength = 256    // in bytes
+	maxTouches    = 5      // per writer
+	maxNotes      = 10
+)
+
+// The indexes of the tables in a Summary.
+const (
+	byWriter = iota
+	byResource
+	byNamespace
+	byKey
+	byKeyBytes
+	byEventReason
+	byEventObject
+)
+
+// tally counts the changes that a watch delivers. It is safe for concurrent use.
+type tally struct {
+	mu           sync.Mutex
+	started      time.Time
+	stopped      time.Time // zero while the watch is running
+	endpoint     string
+	nextRevision int64 // the first revision that has not been counted
+
+	receivedBytes int
+	total         Count
+	encrypted     int
+	tables        []*tableCounter
+	touches       map[touch]int // number of writes
+	notes         []string
+}
+
+// touch is a combination of a writer and what it writes to.
+type touch struct {
+	writer   string
+	resource string
+	target   string // resource, subresource and namespace, such as "pods/status in default"
+}
+
+// newTally returns a tally that counts the changes after the given revision.
+func newTally(revision int64) *tally {
+	return &tally{
+		started:      time.Now(),
+		nextRevision: revision + 1,
+		touches:      map[touch]int{},
+		tables: []*tableCounter{
+			byWriter:      newTableCounter("writer", mostWritesFirst),
+			byResource:    newTableCounter("resource", mostWritesFirst),
+			byNamespace:   newTableCounter("namespace", mostWritesFirst),
+			byKey:         newTableCounter("key", mostWritesFirst),
+			byKeyBytes:    newTableCounter("key by bytes", mostBytesFirst),
+			byEventReason: newTableCounter("event reason", mostWritesFirst),
+			byEventObject: newTableCounter("event object", mostWritesFirst),
+		},
+	}
+}
+
+func (t *tally) stop() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	t.stopped = time.Now()
+}
+
+// resume records the endpoint that is about to be watched, and returns the revision to start from.
+func (t *tally) resume(endpoint string) int64 {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	t.endpoint = endpoint
+	return t.nextRevision
+}
+
+func (t *tally) hasCounted(revision int64) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	return revision < t.nextRevision
+}
+
+// skipTo continues counting after the given revision, because earlier revisions have been compacted.
+func (t *tally) skipTo(revision int64) {
+	t.mu.Lock()
+	firstSkipped := t.nextRevision
+	t.nextRevision = max(t.nextRevision, revision+1)
+	t.mu.Unlock()
+
+	t.notef("revisions %d to %d were compacted before they could be read", firstSkipped, revision)
+}
+
+// notef adds a timestamped note to the summary. Only the last maxNotes notes are kept.
+func (t *tally) notef(format string, args ...any) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	t.notes = append(t.notes, time.Now().Format(time.TimeOnly)+" "+fmt.Sprintf(format, args...))
+	t.notes = t.notes[max(0, len(t.notes)-maxNotes):]
+}
+
+// add counts a batch of changes and returns the number of bytes received so far.
+func (t *tally) add(batch etcd.WatchBatch) int {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	for _, kv := range batch.Keys {
+		t.addChange(kv)
+		// A large transaction arrives in fragments. If the watch fails between two fragments, the rest of
+		// the transaction is not counted.
+		t.nextRevision = max(t.nextRevision, kv.ModRevision+1)
+	}
+
+	t.receivedBytes += batch.Bytes
+	return t.receivedBytes
+}
+
+// addChange counts one put or delete. The caller must hold t.mu.
+func (t *tally) addChange(kv etcd.KeyValue) {
+	write := kubernetes.Attribute(kubernetes.Change{
+		Value:    kv.Value,
+		Previous: kv.Previous,
+		Created:  kv.Created,
+		Deleted:  kv.Deleted,
+	})
+	key := kubernetes.ParseKey(string(kv.Key))
+	writer := writerName(write, key)
+	count := countOf(kv, write)
+
+	t.total.add(count)
+	if write.Unknown == kubernetes.Encrypted {
+		t.encrypted++
+	}
+
+	t.addTouch(writer, key, write.Subresource)
+	t.tables[byWriter].add(writer, count)
+	t.tables[byResource].add(key.Resource, count)
+	t.tables[byNamespace].add(key.Namespace, count)
+	t.tables[byKey].add(string(kv.Key), count)
+	t.tables[byKeyBytes].add(string(kv.Key), count)
+
+	if kv.Deleted || !kubernetes.MayBeEventKey(string(kv.Key)) {
+		return
+	}
+	if event, err := kubernetes.DecodeEvent(kv.Value); err == nil {
+		object := event.InvolvedObject
+		t.tables[byEventReason].add(event.Type+" "+event.Reason, count)
+		t.tables[byEventObject].add(joinNonEmpty(object.Kind, object.Namespace, object.Name), count)
+	}
+}
+
+// countOf returns the Count of a single change.
+func countOf(kv etcd.KeyValue, write kubernetes.Write) Count {
+	count := Count{Writes: 1}
+	if kv.Deleted {
+		count.Deleted = 1
+	} else {
+		count.Bytes = len(kv.Key) + len(kv.Value)
+	}
+
+	if kv.Created {
+		count.Created = 1
+	}
+	if write.Unchanged {
+		count.Unchanged = 1
+	}
+	return count
+}
+
+// writerName returns the name under which a write appears in the writer table.
+func writerName(w kubernetes.Write, key kubernetes.Key) string {
+	switch w.Unknown {
+	case "":
+		return w.Writer
+	case kubernetes.Encrypted:
+		return fmt.Sprintf("(unknown: %s %s)", w.Unknown, key.Resource)
+	default:
+		return fmt.Sprintf("(unknown: %s)", w.Unknown)
+	}
+}
+
+// joinNonEmpty joins the non-empty parts with slashes.
+func joinNonEmpty(parts ...string) string {
+	parts = slices.DeleteFunc(parts, func(part string) bool { return part == "" })
+	return strings.Join(parts, "/")
+}
+
+// addTouch records what a writer wrote to. The caller must hold t.mu.
+func (t *tally) addTouch(writer string, key kubernetes.Key, subresource string) {
+	target := key.Resource
+	if subresource != "" {
+		target += "/" + subresource
+	}
+	if key.Namespace != "" {
+		target += " in " + key.Namespace
+	}
+
+	entry := touch{writer: truncate(writer), resource: truncate(key.Resource), target: truncate(target)}
+	if _, known := t.touches[entry]; known || len(t.touches) < maxNames {
+		t.touches[entry]++
+	}
+}
+
+// topTargets returns what a writer wrote to most often. The caller must hold t.mu.
+func (t *tally) topTargets(writer string) []string {
+	writes := map[string]int{}
+	for entry, n := range t.touches {
+		if entry.writer == writer {
+			writes[entry.target] = n
+		}
+	}
+
+	targets := slices.SortedFunc(maps.Keys(writes), func(a, b string) int {
+		return cmp.Or(writes[b]-writes[a], cmp.Compare(a, b))
+	})
+	return targets[:min(maxTouches, len(targets))]
+}
+
+// elapsed returns how long the watch has run. The caller must hold t.mu.
+func (t *tally) elapsed() time.Duration {
+	if t.stopped.IsZero() {
+		return time.Since(t.started)
+	}
+	return t.stopped.Sub(t.started)
+}
+
+func (t *tally) rates() []Rate {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	writes := map[Rate]int{}
+	for entry, n := range t.touches {
+		writes[Rate{Writer: entry.writer, Resource: entry.resource}] += n
+	}
+
+	var rates []Rate
+	seconds := t.elapsed().Seconds()
+	for rate, n := range writes {
+		rate.PerSecond = float64(n) / seconds
+		rates = append(rates, rate)
+	}
+
+	slices.SortFunc(rates, func(a, b Rate) int {
+		return cmp.Or(
+			cmp.Compare(b.PerSecond, a.PerSecond),
+			cmp.Compare(a.Writer, b.Writer),
+			cmp.Compare(a.Resource, b.Resource),
+		)
+	})
+	return rates
+}
+
+func (t *tally) summary(maxRows int) Summary {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	s := Summary{
+		Seconds:       t.elapsed().Seconds(),
+		Endpoint:      t.endpoint,
+		ReceivedBytes: t.receivedBytes,
+		Total:         t.total,
+		Encrypted:     t.encrypted,
+		Notes:         slices.Clone(t.notes),
+	}
+	for _, table := range t.tables {
+		rows := table.sortedRows()
+		s.Tables = append(s.Tables, Table{By: table.by, Rows: rows[:min(maxRows, len(rows))], Partial: table.partial})
+	}
+
+	writers := s.Tables[byWriter].Rows
+	for i := range writers {
+		writers[i].Touches = t.topTargets(writers[i].Name)
+	}
+	return s
+}
+
+// tableCounter counts the writes for one Table in a limited amount of memory.
+type tableCounter struct {
+	by      string
+	compare func(a, b Row) int
+	counts  map[string]*Count // by name
+	partial bool
+}
+
+func newTableCounter(by string, compare func(a, b Row) int) *tableCounter {
+	return &tableCounter{by: by, compare: compare, counts: map[string]*Count{}}
+}
+
+// add counts a change. When the table is full, it drops the half with the lowest counts, so that a
+// frequently written key is not lost among many new keys.
+func (t *tableCounter) add(name string, count Count) {
+	name = cmp.Or(truncate(name), "(none)")
+
+	if t.counts[name] == nil {
+		if len(t.counts) >= maxNames {
+			t.partial = true
+			for _, row := range t.sortedRows()[maxNames/2:] {
+				delete(t.counts, row.Name)
+			}
+		}
+		t.counts[name] = &Count{}
+	}
+
+	t.counts[name].add(count)
+}
+
+func (t *tableCounter) sortedRows() []Row {
+	rows := make([]Row, 0, len(t.counts))
+	for name, count := range t.counts {
+		rows = append(rows, Row{Name: name, Count: *count})
+	}
+
+	slices.SortFunc(rows, t.compare)
+	return rows
+}
+
+func mostWritesFirst(a, b Row) int {
+	return cmp.Or(b.Writes-a.Writes, b.Bytes-a.Bytes, cmp.Compare(a.Name, b.Name))
+}
+
+func mostBytesFirst(a, b Row) int {
+	return cmp.Or(b.Bytes-a.Bytes, mostWritesFirst(a, b))
+}
+
+// truncate returns a copy of at most maxNameLength bytes of name, so that a table does not keep a large
+// key or value in memory. A truncated name ends with "..." because it may represent several names.
+func truncate(name string) string {
+	if len(name) > maxNameLength {
+		return name[:maxNameLength] + "..."
+	}
+	return strings.Clone(name)
+}

@@ -1,0 +1,328 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package writes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/etcdops/etcdops/internal/etcd"
+)
+
+// sendFunc delivers a batch of changes to a watch.
+type sendFunc = func(etcd.WatchBatch) error
+
+// fakeMember implements client. Each watch calls onWatch, if it is set, and then stays silent.
+type fakeMember struct {
+	url     string
+	onWatch func(from int64, send sendFunc) error
+	watches []int64 // the start revision of each watch
+
+	mu        sync.Mutex
+	status    etcd.Status
+	statusErr error
+}
+
+func (m *fakeMember) Status(context.Context) (etcd.Status, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	return m.status, m.statusErr
+}
+
+func (m *fakeMember) Watch(ctx context.Context, _ etcd.Span, from int64, send sendFunc) error {
+	m.watches = append(m.watches, from)
+	if m.onWatch != nil {
+		if err := m.onWatch(from, send); err != nil {
+			return err
+		}
+	}
+
+	<-ctx.Done()
+	return ctx.Err()
+}
+
+// changeLater modifies the member after one second, when it is already being watched.
+func (m *fakeMember) changeLater(change func()) {
+	time.AfterFunc(time.Second, func() {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		change()
+	})
+}
+
+// fakeCluster has a leader and two followers at revision 100. A Watcher picks follower first.
+type fakeCluster struct {
+	leader   *fakeMember
+	follower *fakeMember
+	other    *fakeMember
+}
+
+func newFakeCluster() fakeCluster {
+	newMember := func(id uint64, url string) *fakeMember {
+		return &fakeMember{url: url, status: etcd.Status{MemberID: id, Leader: 1, RaftAppliedIndex: 5000, Revision: 100}}
+	}
+
+	return fakeCluster{
+		leader:   newMember(1, "http://a"),
+		follower: newMember(2, "http://b"),
+		other:    newMember(3, "http://c"),
+	}
+}
+
+func (c fakeCluster) listMembers(ctx context.Context) []member {
+	var members []member
+	for _, m := range []*fakeMember{c.leader, c.follower, c.other} {
+		status, err := m.Status(ctx)
+		answers := etcd.Answers{Endpoint: etcd.Endpoint{URL: m.url}, Status: status, StatusErr: err}
+		members = append(members, member{Answers: answers, client: m})
+	}
+	return members
+}
+
+// watch watches the cluster for 30 seconds and returns a summary with 10 rows per table.
+func (c fakeCluster) watch(t *testing.T, prefix string) (Summary, error) {
+	t.Helper()
+
+	w, err := start(t.Context(), c.listMembers, prefix, 30*time.Second)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	err = w.Wait()
+	return w.Summary(10), err
+}
+
+// put returns a batch that writes the keys at consecutive revisions.
+func put(from int64, keys ...string) etcd.WatchBatch {
+	batch := etcd.WatchBatch{Bytes: 1000}
+	for i, key := range keys {
+		batch.Keys = append(batch.Keys, etcd.KeyValue{Key: []byte(key), ModRevision: from + int64(i)})
+	}
+	return batch
+}
+
+func hasNote(s Summary, text string) bool {
+	return slices.ContainsFunc(s.Notes, func(note string) bool { return strings.Contains(note, text) })
+}
+
+func TestFailover(t *testing.T) {
+	tests := map[string]struct {
+		fail     func(*fakeMember)
+		wantNote string
+	}{
+		"connection lost": {
+			fail: func(m *fakeMember) {
+				m.onWatch = func(int64, sendFunc) error { return errors.New("connection reset") }
+			},
+			wantNote: "http://b: connection reset",
+		},
+		"silent member": {
+			fail: func(m *fakeMember) {
+				m.changeLater(func() { m.statusErr = errors.New("no response") })
+			},
+			wantNote: "http://b: no response",
+		},
+		"partitioned": {
+			fail: func(m *fakeMember) {
+				m.changeLater(func() { m.status.Leader = 0 })
+			},
+			wantNote: "http://b: the member has no leader",
+		},
+	}
+
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c := newFakeCluster()
+				test.fail(c.follower)
+				c.other.onWatch = func(from int64, send sendFunc) error { return send(put(from, "/registry/pods/a/b")) }
+
+				summary, err := c.watch(t, "")
+				if err != nil {
+					t.Fatal(err)
+				}
+
+				if !hasNote(summary, test.wantNote) {
+					t.Errorf("got notes %q, want %q", summary.Notes, test.wantNote)
+				}
+				if summary.Endpoint != c.other.url || !slices.Equal(c.other.watches, []int64{101}) {
+					t.Errorf("watched %s from %v, want the other follower from 101", summary.Endpoint, c.other.watches)
+				}
+				if len(c.leader.watches) > 0 {
+					t.Error("the leader was watched")
+				}
+			})
+		})
+	}
+}
+
+func TestCompactedWhileDisconnected(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newFakeCluster()
+		c.follower.onWatch = func(from int64, send sendFunc) error {
+			_ = send(put(from, "/a/b"))
+			if from == 101 {
+				c.follower.status.Revision = 900
+				return fmt.Errorf("Watch: %w", etcd.ErrCompacted)
+			}
+			return nil
+		}
+
+		summary, err := c.watch(t, "")
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		if !hasNote(summary, "revisions 102 to 900 were compacted") {
+			t.Errorf("the notes do not mention the compacted revisions: %q", summary.Notes)
+		}
+		if want := []int64{101, 901}; !slices.Equal(c.follower.watches, want) {
+			t.Errorf("watched from revisions %v, want %v", c.follower.watches, want)
+		}
+	})
+}
+
+func TestAllMembersLost(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newFakeCluster()
+		c.follower.onWatch = func(from int64, send sendFunc) error {
+			_ = send(put(from, "/a/b"))
+			for _, m := range []*fakeMember{c.leader, c.follower, c.other} {
+				m.statusErr = errors.New("connection refused")
+			}
+			return errors.New("connection reset")
+		}
+
+		summary, err := c.watch(t, "")
+		if err == nil || !strings.Contains(err.Error(), "connection refused") {
+			t.Errorf("got error %v, want connection refused", err)
+		}
+		if keys := summary.Tables[byKey].Rows; len(keys) != 1 || keys[0].Name != "/a/b" {
+			t.Errorf("got keys %+v, want the write from before the failure", keys)
+		}
+	})
+}
+
+func TestMaxBytes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newFakeCluster()
+		c.follower.onWatch = func(from int64, send sendFunc) error {
+			for {
+				time.Sleep(time.Second)
+				batch := put(from, "/a/b")
+				batch.Bytes = 100 << 20
+				if err := send(batch); err != nil {
+					return err
+				}
+			}
+		}
+
+		started := time.Now()
+		summary, err := c.watch(t, "")
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		if elapsed := time.Since(started); elapsed != 11*time.Second {
+			t.Errorf("the watch stopped after %s, want 11s", elapsed)
+		}
+		if !hasNote(summary, "stopped after 1024 MiB") {
+			t.Errorf("the notes do not mention the limit: %q", summary.Notes)
+		}
+	})
+}
+
+// TestManyKeys verifies that a frequently written key is not lost among many keys that are written once.
+func TestManyKeys(t *testing.T) {
+	const hotKey = "/registry/leases/a/b"
+
+	synctest.Test(t, func(t *testing.T) {
+		c := newFakeCluster()
+		c.follower.onWatch = func(from int64, send sendFunc) error {
+			for i := range 100_000 {
+				if err := send(put(from, fmt.Sprintf("/registry/pods/a/%d", i), hotKey)); err != nil {
+					return err
+				}
+			}
+			return nil
+		}
+
+		summary, err := c.watch(t, "")
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		if summary.Total.Writes != 200_000 {
+			t.Errorf("got %d writes, want 200000", summary.Total.Writes)
+		}
+		keys := summary.Tables[byKey]
+		if !keys.Partial || len(keys.Rows) != 10 {
+			t.Fatalf("got %+v, want a partial table with 10 rows", keys)
+		}
+		if first := keys.Rows[0]; first.Name != hotKey || first.Writes != 100_000 {
+			t.Errorf("the first row is %+v, want 100000 writes to %s", first, hotKey)
+		}
+	})
+}
+
+// TestBehind verifies that a note is added if changes arrive late, unless the missing revisions may
+// belong to keys outside the prefix.
+func TestBehind(t *testing.T) {
+	for prefix, wantNote := range map[string]bool{"": true, "/registry/": false} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newFakeCluster()
+			c.follower.changeLater(func() { c.follower.status.Revision = 200 })
+
+			summary, err := c.watch(t, prefix)
+			if err != nil || hasNote(summary, "the rates are too low") != wantNote {
+				t.Errorf("prefix %q: got error %v and notes %q", prefix, err, summary.Notes)
+			}
+		})
+	}
+}
+
+// TestRates writes once per second. Neither a slow start nor an early stop may distort the measured rate.
+func TestRates(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newFakeCluster().follower
+		m.onWatch = func(from int64, send sendFunc) error {
+			for revision := from; ; revision++ {
+				if revision > m.status.Revision {
+					time.Sleep(time.Second)
+				}
+
+				batch := put(revision, "/registry/pods/a/b")
+				batch.Bytes = maxBytes / 4
+				if err := send(batch); err != nil {
+					return err
+				}
+			}
+		}
+		listMembers := func(context.Context) []member {
+			members := []member{{Answers: etcd.Answers{Status: m.status}, client: m}}
+			time.Sleep(statusTimeout) // another member hangs
+			m.status.Revision += 3
+			return members
+		}
+
+		w, err := start(t.Context(), listMembers, "", 10*time.Second)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := w.Wait(); err != nil {
+			t.Fatal(err)
+		}
+
+		if rates := w.Rates(); len(rates) != 1 || rates[0].PerSecond != 1 {
+			t.Errorf("got %+v, want one write per second", rates)
+		}
+	})
+}
