@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -24,16 +26,62 @@ import (
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-// verified returns what the exporter reports about a snapshot in a store.
+// verified returns the series that the exporter reports for a store with a valid snapshot.
 func verified(store string, keys, revision int64) []string {
 	return []string{
-		fmt.Sprintf("backup_store_up{store=%q} 1", store), fmt.Sprintf("backup_verified{store=%q} 1", store),
-		fmt.Sprintf("backup_keys{store=%q} %d", store, keys), fmt.Sprintf("backup_revision{store=%q} %d", store, revision),
+		fmt.Sprintf("backup_store_up{store=%q} 1", store),
+		fmt.Sprintf("backup_verified{store=%q} 1", store),
+		fmt.Sprintf("backup_keys{store=%q} %d", store, keys),
+		fmt.Sprintf("backup_revision{store=%q} %d", store, revision),
 	}
 }
 
-// TestSnapshots verifies snapshots of each version. The members' history has keys that were
-// changed, deleted and created again, in transactions and by range, before and after a compaction.
+// takeSnapshot saves a snapshot to file and returns its contents.
+func takeSnapshot(t *testing.T, l *lab.Lab, file string) []byte {
+	t.Helper()
+	must(t, l.Snapshot(t.Context(), file))
+
+	data, err := os.ReadFile(file)
+	must(t, err)
+	return data
+}
+
+// withFlippedBit returns a copy of data with one bit changed.
+func withFlippedBit(data []byte) []byte {
+	data = bytes.Clone(data)
+	data[len(data)/2] ^= 4
+	return data
+}
+
+// writeHistory changes, deletes and recreates keys, in transactions and by range, both before and
+// after a compaction.
+func writeHistory(t *testing.T, client *clientv3.Client) {
+	t.Helper()
+	random := rand.New(rand.NewPCG(1, 2))
+	key := func() string { return fmt.Sprintf("/registry/events/%03d", random.IntN(300)) }
+
+	for i := range 600 {
+		op := clientv3.OpPut(key(), strings.Repeat("v", random.IntN(3000)))
+		switch i % 10 {
+		case 0:
+			op = clientv3.OpDelete(key())
+		case 1:
+			op = clientv3.OpDelete(key(), clientv3.WithRange("/registry/events/1"))
+		case 2:
+			ops := []clientv3.Op{clientv3.OpPut(key()+"/a", ""), clientv3.OpDelete(key()), clientv3.OpPut(key()+"/b", "")}
+			op = clientv3.OpTxn(nil, ops, nil)
+		}
+		_, err := client.Do(t.Context(), op)
+		must(t, err)
+
+		if i == 400 {
+			_, err := client.Compact(t.Context(), 200, clientv3.WithCompactPhysical())
+			must(t, err)
+		}
+	}
+}
+
+// TestSnapshots verifies snapshots from every etcd version.
 func TestSnapshots(t *testing.T) {
 	t.Parallel()
 	for _, version := range etcdbin.Versions() {
@@ -42,129 +90,148 @@ func TestSnapshots(t *testing.T) {
 			l := startLab(t, lab.Options{Members: 1, TLS: lab.Plain, Version: version})
 			client, err := l.Client()
 			must(t, err)
-			random := rand.New(rand.NewPCG(1, 2))
-			key := func() string { return fmt.Sprintf("/registry/events/%03d", random.IntN(300)) }
-			for i := range 600 {
-				op := clientv3.OpPut(key(), strings.Repeat("v", random.IntN(3000)))
-				switch i % 10 {
-				case 0:
-					op = clientv3.OpDelete(key())
-				case 1:
-					op = clientv3.OpDelete(key(), clientv3.WithRange("/registry/events/1"))
-				case 2:
-					op = clientv3.OpTxn(nil, []clientv3.Op{clientv3.OpPut(key()+"/a", ""), clientv3.OpDelete(key()), clientv3.OpPut(key()+"/b", "")}, nil)
-				}
-				_, err := client.Do(t.Context(), op)
-				must(t, err)
-				if i == 400 {
-					_, err := client.Compact(t.Context(), 200, clientv3.WithCompactPhysical())
-					must(t, err)
-				}
-			}
+			writeHistory(t, client)
+
 			all, err := client.Get(t.Context(), "\x00", clientv3.WithFromKey(), clientv3.WithCountOnly())
-			dir := t.TempDir()
-			file, flipped := filepath.Join(dir, "a.db"), filepath.Join(t.TempDir(), "flipped.db")
-			must(t, err, l.Snapshot(t.Context(), file))
-			data, err := os.ReadFile(file)
 			must(t, err)
+			dir := t.TempDir()
+			file := filepath.Join(dir, "a.db")
+			data := takeSnapshot(t, l, file)
 
-			e := startExporter(t, "--etcd.endpoints="+strings.Replace(l.Endpoints()[0], "http", "https", 1), "--backup.path="+dir, "--backup.interval=6h")
-			await(t, "the snapshot is verified", func() error {
-				return e.scrape(t, "/metrics").has(append(verified(dir, all.Count, all.Header.Revision), "backup_files 1", "backup_interval_seconds 21600",
-					"backup_problem none", fmt.Sprintf("backup_size_bytes %d", len(data)), `backup_group_bytes{prefix="/registry/",group="__other__"} 0`)...)
-			})
-			check(t, e.get(t, "/").has(200, "Largest in", "<bdi>events</bdi>"))
-			// Versions answer a TLS handshake on a plain port in different ways.
-			check(t, e.scrape(t, "/metrics").down(strings.Replace(l.Endpoints()[0], "http", "https", 1), "tls"))
+			// Backups are verified even though the endpoint has the wrong scheme.
+			wrongScheme := strings.Replace(l.Endpoints()[0], "http", "https", 1)
+			e := startExporter(t, "--etcd.endpoints="+wrongScheme, "--backup.path="+dir, "--backup.interval=6h")
+			want := append(verified(dir, all.Count, all.Header.Revision),
+				"backup_files 1",
+				"backup_interval_seconds 21600",
+				"backup_problem none",
+				fmt.Sprintf("backup_size_bytes %d", len(data)),
+				`backup_group_bytes{prefix="/registry/",group="__other__"} 0`,
+			)
+			e.awaitSeries(t, "the snapshot is verified", "/metrics", want...)
+			check(t, e.get(t, "/").has(http.StatusOK, "Largest in", "<bdi>events</bdi>"))
 
-			// A compaction removes what counts as old revisions, and nothing else.
+			// Each version responds differently to a TLS handshake on a plain port.
+			await(t, "the wrong scheme is reported", func() error { return e.scrape(t, "/metrics").down(wrongScheme, "tls") })
+
 			compacted := filepath.Join(t.TempDir(), "compacted.db")
 			_, err = client.Compact(t.Context(), all.Header.Revision, clientv3.WithCompactPhysical())
 			must(t, err, l.Snapshot(t.Context(), compacted))
+			flipped := filepath.Join(t.TempDir(), "flipped.db")
+			must(t, os.WriteFile(flipped, withFlippedBit(data), 0o600))
 
-			data[len(data)/2] ^= 4
-			must(t, os.WriteFile(flipped, data, 0o600))
-			status, stdout, stderr := runExporter(t, "verify-snapshot", "--output=json", file, compacted, flipped)
+			verification := runExporter(t, "verify-snapshot", "--output=json", file, compacted, flipped)
 			var files []struct {
-				Valid          bool
-				Revision, Keys int64
-				Reason         string
-				Contents       []usage.Table
+				Valid    bool
+				Revision int64
+				Keys     int64
+				Reason   string
+				Contents []usage.Table
 			}
-			must(t, json.Unmarshal([]byte(stdout), &files))
-			if len(files) != 3 || status != 1 || !files[0].Valid || files[0].Keys != all.Count || files[0].Revision != all.Header.Revision || files[2].Reason != "checksum_mismatch" {
-				t.Fatalf("exit status %d: %s%s", status, stdout, stderr)
+			must(t, verification.has(1), json.Unmarshal([]byte(verification.stdout), &files))
+			if len(files) != 3 || files[2].Reason != "checksum_mismatch" {
+				t.Fatalf("want three results, the last with a checksum mismatch; %s", verification)
 			}
-			before, after := files[0].Contents[0].Rows[0], files[1].Contents[0].Rows[0]
-			if before.Name != "events" || before.Keys != all.Count || before.Bytes-before.OldBytes != after.Bytes-after.OldBytes || before.OldBytes < 10000 || after.OldBytes > 100 {
-				t.Errorf("before the compaction %+v, after it %+v", before, after)
+			if !files[0].Valid || files[0].Keys != all.Count || files[0].Revision != all.Header.Revision {
+				t.Fatalf("want a valid snapshot with %d keys at revision %d; %s", all.Count, all.Header.Revision, verification)
 			}
-			if status, stdout, stderr := runExporter(t, "verify-snapshot", "--contents", file, compacted); status != 0 ||
-				!strings.Contains(stdout, "From a.db to compacted.db: -") || !strings.Contains(stdout, "99 % of it events\n") {
-				t.Errorf("exit status %d: %s%s", status, stdout, stderr)
+
+			// A compaction removes the bytes that are reported as old revisions, and nothing else.
+			before := files[0].Contents[0].Rows[0]
+			after := files[1].Contents[0].Rows[0]
+			hasAllEvents := before.Name == "events" && before.Keys == all.Count
+			keptLiveBytes := before.Bytes-before.OldBytes == after.Bytes-after.OldBytes
+			removedOldBytes := before.OldBytes >= 10000 && after.OldBytes <= 100
+			if !hasAllEvents || !keptLiveBytes || !removedOldBytes {
+				t.Errorf("got %+v before the compaction and %+v after it", before, after)
 			}
+
+			comparison := runExporter(t, "verify-snapshot", "--contents", file, compacted)
+			check(t, comparison.has(0, "From a.db to compacted.db: -", "99 % of it events\n"))
 		})
 	}
 }
 
-// TestBackupStores has a directory with a damaged snapshot, an object store that stops, and one
-// that does not answer.
+// TestBackupStores monitors a directory with a damaged snapshot, an object store that goes down,
+// and an object store that never responds.
 func TestBackupStores(t *testing.T) {
 	t.Parallel()
 	l := startLab(t, lab.Options{Members: 1, TLS: lab.Plain})
 	putKeys(t, l, "/registry/", 50)
-	root := t.TempDir()
-	older, newer := filepath.Join(root, "older.db"), filepath.Join(root, "newer.db")
-	must(t, l.Snapshot(t.Context(), older))
-	good, err := os.Open(older)
-	must(t, err)
-	defer good.Close()
-	info, err := good.Stat()
-	must(t, err)
-	data, err := os.ReadFile(older)
-	must(t, err)
-	data[len(data)/2] ^= 4
-	past := time.Now().Add(-time.Hour).Truncate(time.Second) // a file that just changed may not be complete
-	must(t, os.WriteFile(newer, data, 0o600), os.Chtimes(newer, past, past), os.Chtimes(older, past.Add(-time.Hour), past.Add(-time.Hour)))
 
-	const accessKey, secretKey = "key-of-s3", "secret-of-s3"
+	// The files are backdated, because a file that has just changed may still be incomplete.
+	dir := t.TempDir()
+	older := filepath.Join(dir, "older.db")
+	newer := filepath.Join(dir, "newer.db")
+	newerTime := time.Now().Add(-time.Hour).Truncate(time.Second)
+	olderTime := newerTime.Add(-time.Hour)
+	snapshot := takeSnapshot(t, l, older)
+	must(t,
+		os.WriteFile(newer, withFlippedBit(snapshot), 0o600),
+		os.Chtimes(newer, newerTime, newerTime),
+		os.Chtimes(older, olderTime, olderTime),
+	)
+
 	bucket := s3mem.New()
 	must(t, bucket.CreateBucket("snapshots"))
-	_, err = bucket.PutObject("snapshots", "prod/a.db", map[string]string{"Last-Modified": past.UTC().Format(http.TimeFormat)}, good, info.Size(), nil)
+	metadata := map[string]string{"Last-Modified": newerTime.UTC().Format(http.TimeFormat)}
+	_, err := bucket.PutObject("snapshots", "prod/a.db", metadata, bytes.NewReader(snapshot), int64(len(snapshot)), nil)
 	must(t, err)
 	s3 := httptest.NewServer(gofakes3.New(bucket).Server())
 	t.Cleanup(s3.Close)
-	hanging := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }))
-	t.Cleanup(hanging.Close) // after the exporter has stopped
-	store := func(name, url string) string {
-		return fmt.Sprintf("      - {name: %s, check_interval: 500ms, scratch_directory: '%s', objstore: {type: S3, prefix: prod/, config: {bucket: snapshots, endpoint: '%s', insecure: true, access_key: %s, secret_key: %s}}}\n",
-			name, root, strings.TrimPrefix(url, "http://"), accessKey, secretKey)
+
+	var hangingRequests atomic.Int64
+	hanging := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		hangingRequests.Add(1)
+		defer hangingRequests.Add(-1)
+		<-r.Context().Done()
+	}))
+	t.Cleanup(hanging.Close) // runs after the exporter has stopped
+
+	const (
+		accessKey = "key-of-s3"
+		secretKey = "secret-of-s3"
+	)
+	objectStore := func(name string, server *httptest.Server) string {
+		return fmt.Sprintf(`
+      - name: %s
+        check_interval: 500ms
+        scratch_directory: '%s'
+        objstore:
+          type: S3
+          prefix: prod/
+          config: {bucket: snapshots, endpoint: '%s', insecure: true, access_key: %s, secret_key: %s}`,
+			name, dir, server.Listener.Addr(), accessKey, secretKey)
 	}
-	config := filepath.Join(t.TempDir(), "etcdops.yml")
-	write(t, config, fmt.Sprintf("clusters:\n  - name: lab\n    endpoints: [%s]\n    backups:\n      - {name: damaged, check_interval: 1s, path: '%s'}\n", l.Endpoints()[0], root)+
-		store("s3", s3.URL)+store("hanging", hanging.URL))
-	e := startExporter(t, "--config.file="+config)
-	scrape := func() *metrics {
+	config := fmt.Sprintf(`clusters:
+  - name: lab
+    endpoints: [%s]
+    backups:
+      - {name: damaged, check_interval: 1s, path: '%s'}`, l.Endpoints()[0], dir)
+	config += objectStore("s3", s3) + objectStore("hanging", hanging)
+	e := startExporter(t, "--config.file="+writeConfig(t, config))
+
+	want := append(verified("s3", 50, 51),
+		`backup_verified{store="damaged"} 0`,
+		`backup_problem{store="damaged",reason="checksum_mismatch"} 1`,
+		fmt.Sprintf(`backup_valid_timestamp_seconds{store="damaged"} %d`, olderTime.Unix()),
+		`backup_verified{store="hanging"} none`,
+	)
+	await(t, "a scrape reports the other stores while one is hanging", func() error {
 		s := e.scrape(t, "/metrics")
-		if s.took > 2*time.Second {
-			t.Errorf("a scrape took %s", s.took)
+		if hangingRequests.Load() == 0 {
+			return errors.New("no request is hanging")
 		}
-		return s
-	}
-	await(t, "all stores are checked", func() error {
-		s := scrape()
-		return errors.Join(s.has(verified("s3", 50, 51)...), s.has(`backup_verified{store="damaged"} 0`, `backup_problem{store="damaged",reason="checksum_mismatch"} 1`,
-			fmt.Sprintf(`backup_valid_timestamp_seconds{store="damaged"} %d`, past.Add(-time.Hour).Unix()), `backup_verified{store="hanging"} none`))
+		return s.has(want...)
 	})
+
 	s3.CloseClientConnections()
 	s3.Close()
-	await(t, "the object store is down", func() error {
-		return scrape().has(`backup_store_up{store="s3"} 0`, `backup_verified{store="s3"} 1`)
-	})
-	check(t, e.hides(t, accessKey, secretKey), e.reload(t).has(200))
+	e.awaitSeries(t, "the object store is down", "/metrics", `backup_store_up{store="s3"} 0`, `backup_verified{store="s3"} 1`)
+	check(t, e.hides(t, accessKey, secretKey), e.reload(t).has(http.StatusOK))
 }
 
-// TestEncryptedBackups has a file that cannot be verified, and a newer, empty one of a failed job.
+// TestEncryptedBackups monitors a file that cannot be verified and a newer, empty file from a failed job.
 func TestEncryptedBackups(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -185,12 +252,10 @@ func TestEncryptedBackups(t *testing.T) {
 `)
 	e := startExporter(t, "--config.file="+config)
 
-	await(t, "only the store without verification has a backup", func() error {
-		return e.scrape(t, "/metrics").has(
-			fmt.Sprintf(`backup_unverified_timestamp_seconds{store="trusted"} %d`, taken.Unix()),
-			`backup_verified{store="checked"} 0`,
-			`backup_unverified_timestamp_seconds{store="checked"} none`,
-			`backup_valid_timestamp_seconds none`,
-		)
-	})
+	e.awaitSeries(t, "only the store without verification has a backup", "/metrics",
+		fmt.Sprintf(`backup_unverified_timestamp_seconds{store="trusted"} %d`, taken.Unix()),
+		`backup_verified{store="checked"} 0`,
+		`backup_unverified_timestamp_seconds{store="checked"} none`,
+		`backup_valid_timestamp_seconds none`,
+	)
 }

@@ -5,8 +5,8 @@ package e2e
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -19,50 +19,80 @@ import (
 	"github.com/etcdops/etcdops/test/pki"
 )
 
-// TestErrors: errors are one line that names the flag or field, and never contain secrets.
-// The tests of cmd/etcd_exporter and internal/config have all kinds of errors.
+// TestErrors checks that an error is a single line that names the flag or field, and that it never
+// contains a secret. The tests in cmd/etcd_exporter and internal/config cover every kind of error.
 func TestErrors(t *testing.T) {
 	t.Parallel()
-	config := filepath.Join(t.TempDir(), "etcdops.yml")
-	write(t, config, "clusters:\n  - name: a\n    endpoints: ['https://h:2379']\n    auth: {username: root, password: hunter2}\n")
-	for _, test := range [][]string{ // arguments, and what the error contains
-		{"--config.check", "--config.file=" + config, "etcdops.yml:4: clusters[0].auth.password:"},
-		{"--config.file=" + config, "password_file"},
-		{"--etcd.endpoints=http://u:hunter2@h:1", "--etcd.endpoints"},
-		{"--etcd.kubeadm-manifest=/etc/passwd", "--etcd.kubeadm-manifest"},
-		{"--web.listen-address=nonsense", "nonsense"},
-		{"top", "--etcd.endpoints=http://127.0.0.1:1", "--for=1s", "refused"},
-		{"top", "--output=xml", "output"},
+	config := writeConfig(t, `clusters:
+  - name: a
+    endpoints: ['https://h:2379']
+    auth: {username: root, password: hunter2}
+`)
+
+	for _, test := range []struct {
+		args []string
+		want string
+	}{
+		{args: []string{"--config.check", "--config.file=" + config}, want: "etcdops.yml:4: clusters[0].auth.password:"},
+		{args: []string{"--config.file=" + config}, want: "password_file"},
+		{args: []string{"--etcd.endpoints=http://u:hunter2@h:1"}, want: "--etcd.endpoints"},
+		{args: []string{"--etcd.kubeadm-manifest=/etc/passwd"}, want: "--etcd.kubeadm-manifest"},
+		{args: []string{"--web.listen-address=nonsense"}, want: "nonsense"},
+		{args: []string{"top", "--etcd.endpoints=http://127.0.0.1:1", "--for=1m"}, want: "refused"},
+		{args: []string{"top", "--output=xml"}, want: "output"},
 	} {
-		args, want := test[:len(test)-1], test[len(test)-1]
-		status, stdout, stderr := runExporter(t, args...)
-		lines := strings.Split(strings.TrimSpace(stderr), "\n") // the program has started, and an endpoint may be down
-		if last := lines[len(lines)-1]; status != 1 || stdout != "" || len(lines) > 3 || !strings.Contains(last, want) || strings.Contains(stderr, "hunter2") {
-			t.Errorf("%q: exit status %d, %s%s", args, status, stdout, stderr)
+		r := runExporter(t, test.args...)
+		check(t, r.has(1), containsNone(r.stderr, "hunter2"))
+
+		// Before the error, the exporter may log that it is starting and that an endpoint is down.
+		lines := strings.Split(strings.TrimSpace(r.stderr), "\n")
+		if r.stdout != "" || len(lines) > 3 || !strings.Contains(lines[len(lines)-1], test.want) {
+			t.Errorf("%q: want %q in the last line, got %s", test.args, test.want, r)
 		}
 	}
-	if status, stdout, stderr := runExporter(t, "--config.check"); status != 0 || strings.Count(stdout, "\n") != 1 || stderr != "" {
-		t.Errorf("exit status %d: %s%s", status, stdout, stderr)
+
+	r := runExporter(t, "--config.check")
+	if r.status != 0 || strings.Count(r.stdout, "\n") != 1 || r.stderr != "" {
+		t.Errorf("want a single line of output for a valid configuration, got %s", r)
 	}
 }
 
-// TestHelp compares the help with the flags that users rely on, and their defaults.
+// TestHelp checks that the help lists the flags that users rely on, with their defaults.
 func TestHelp(t *testing.T) {
 	t.Parallel()
-	_, help, _ := runExporter(t, "--help")
+	help := runExporter(t, "--help").stdout
 	flags := map[string]string{}
 	for _, text := range regexp.MustCompile(`(?m)^  (-\w, |    )--`).Split(help, -1) {
 		text = strings.TrimPrefix(strings.Join(strings.Fields(text), " "), "[no-]")
 		flags[regexp.MustCompile(`^[\w.-]*`).FindString(text)] = text
 	}
+
 	for name, value := range map[string]string{
-		"etcd.endpoints": "http://127.0.0.1:2379", "etcd.discover": "off", "etcd.kubeadm-manifest": "none",
-		"etcd.ca-file": "system", "etcd.cert-file": "none", "etcd.key-file": "none", "etcd.server-name": "host",
-		"etcd.username": "none", "etcd.password-file": "none", "etcd.probe-key": "health",
-		"config.file": "none", "config.check": "off", "scrape.timeout": "5s", "scrape.timeout-offset": "250ms",
-		"backup.path": "none", "backup.interval": "24h", "collector.status": "on", "collector.hash": "off",
-		"web.listen-address": ":10379", "web.config.file": "", "web.systemd-socket": "", "web.external-url": "Host", "web.enable-pprof": "off",
-		"log.level": "info", "log.format": "logfmt",
+		"etcd.endpoints":        "http://127.0.0.1:2379",
+		"etcd.discover":         "off",
+		"etcd.kubeadm-manifest": "none",
+		"etcd.ca-file":          "system",
+		"etcd.cert-file":        "none",
+		"etcd.key-file":         "none",
+		"etcd.server-name":      "host",
+		"etcd.username":         "none",
+		"etcd.password-file":    "none",
+		"etcd.probe-key":        "health",
+		"config.file":           "none",
+		"config.check":          "off",
+		"scrape.timeout":        "5s",
+		"scrape.timeout-offset": "250ms",
+		"backup.path":           "none",
+		"backup.interval":       "24h",
+		"collector.status":      "on",
+		"collector.hash":        "off",
+		"web.listen-address":    ":10379",
+		"web.config.file":       "",
+		"web.systemd-socket":    "",
+		"web.external-url":      "Host",
+		"web.enable-pprof":      "off",
+		"log.level":             "info",
+		"log.format":            "logfmt",
 	} {
 		if text := flags[name]; text == "" || !strings.Contains(text, value) {
 			t.Errorf("--%s with the default %s is described as %q", name, value, text)
@@ -70,15 +100,17 @@ func TestHelp(t *testing.T) {
 	}
 }
 
-// TestKubeadmManifest takes everything from the manifest that kubeadm writes.
+// TestKubeadmManifest configures the exporter entirely from the static Pod manifest that kubeadm writes.
 func TestKubeadmManifest(t *testing.T) {
 	t.Parallel()
 	l := startLab(t, lab.Options{Members: 1})
-	url, dir := l.Endpoints()[0], t.TempDir()
-	ca, err := os.ReadFile(l.CAFile())
-	must(t, err, os.WriteFile(filepath.Join(dir, "ca.crt"), ca, 0o600))
+	url := l.Endpoints()[0]
+
+	dir := t.TempDir()
+	write(t, filepath.Join(dir, "ca.crt"), string(l.CA().PEM()))
 	pair, err := l.CA().Client(pki.Spec{CommonName: "kube-etcd-healthcheck-client"})
 	must(t, err, pair.Write(filepath.Join(dir, "healthcheck-client.crt"), filepath.Join(dir, "healthcheck-client.key")))
+
 	write(t, filepath.Join(dir, "etcd.yaml"), fmt.Sprintf(`apiVersion: v1
 kind: Pod
 metadata: {name: etcd, namespace: kube-system}
@@ -98,32 +130,37 @@ spec:
   - {name: etcd-certs, hostPath: {path: %s}}
   - {name: etcd-data, hostPath: {path: %s}}
 `, url, dir, l.Member(0).DataDir()))
+
 	s := startExporter(t, "--etcd.kubeadm-manifest="+filepath.Join(dir, "etcd.yaml")).scrape(t, "/metrics")
 	check(t, s.endpoints(url), s.up(url), s.failing())
 	if len(s.find("endpoint_disk_free_bytes")) != 1 || !strings.Contains(s.text, `subject="CN=kube-etcd-healthcheck-client`) {
-		t.Error("the data directory or the certificate is not that of the manifest")
+		t.Error("the data directory or the certificate was not taken from the manifest")
 	}
 }
 
-// TestTop watches writes: of ten, six renew a lease.
+// writeSteadily writes keys until ctx is canceled. Six of every ten writes renew a node lease.
+func writeSteadily(ctx context.Context, client *clientv3.Client) {
+	ticker := time.NewTicker(5 * time.Millisecond)
+	defer ticker.Stop()
+
+	for i := 0; ctx.Err() == nil; i++ {
+		key := "/registry/leases/kube-node-lease/worker-1"
+		if i%10 > 5 {
+			key = fmt.Sprintf("/registry/pods/shop/web-%d", i%10)
+		}
+		_, _ = client.Put(ctx, key, "value")
+		<-ticker.C
+	}
+}
+
+// TestTop runs the top command while keys are being written.
 func TestTop(t *testing.T) {
 	t.Parallel()
 	l := startLab(t, lab.Options{TLS: lab.Plain, Version: "3.6.16"})
 	client, err := l.Client()
 	must(t, err)
-	ctx, stop := context.WithCancel(t.Context())
-	defer stop()
-	go func() {
-		for i := 0; ctx.Err() == nil; i++ {
-			key := "/registry/leases/kube-node-lease/worker-1"
-			if i%10 > 5 {
-				key = fmt.Sprintf("/registry/pods/shop/web-%d", i%10)
-			}
-			_, _ = client.Put(ctx, key, "value")
-			time.Sleep(5 * time.Millisecond)
-		}
-	}()
-	status, stdout, stderr := runExporter(t, "top", "--etcd.endpoints="+strings.Join(l.Endpoints(), ","), "--for=2s", "--output=json")
+	go writeSteadily(t.Context(), client)
+
 	var report struct {
 		Endpoint string
 		Total    struct{ Writes float64 }
@@ -135,45 +172,74 @@ func TestTop(t *testing.T) {
 			}
 		}
 	}
-	if err := json.Unmarshal([]byte(stdout), &report); err != nil || status != 0 {
-		t.Fatalf("exit status %d, %v: %s%s", status, err, stdout, stderr)
-	}
+	await(t, "top sees enough writes from a stable cluster", func() error {
+		leader, err := l.Leader(t.Context())
+		must(t, err)
+
+		top := runExporter(t, "top", "--etcd.endpoints="+strings.Join(l.Endpoints(), ","), "--for=2s", "--output=json")
+		must(t, top.has(0), json.Unmarshal([]byte(top.stdout), &report))
+		if report.Total.Writes < 20 {
+			return fmt.Errorf("only %v writes", report.Total.Writes)
+		}
+
+		leaderAfter, err := l.Leader(t.Context())
+		must(t, err)
+		if leaderAfter != leader {
+			return errors.New("the leader changed")
+		}
+		if report.Endpoint == l.Endpoints()[leader] {
+			t.Error("top watched the leader")
+		}
+		return nil
+	})
+
 	for i, name := range []string{"leases", "kube-node-lease", "/registry/leases/kube-node-lease/worker-1"} {
-		row := report.Tables[i+1].Rows[0] // the first table is about writers
-		if share := row.Writes / report.Total.Writes; row.Name != name || share < 0.4 || share > 0.8 || report.Total.Writes < 10 {
-			t.Errorf("table %s starts with %+v of %v writes, want %s", report.Tables[i+1].By, row, report.Total.Writes, name)
+		table := report.Tables[i+1] // the first table lists the writers
+		row := table.Rows[0]
+		if share := row.Writes / report.Total.Writes; row.Name != name || share < 0.4 || share > 0.8 {
+			t.Errorf("table %s starts with %+v of %v writes, want %s", table.By, row, report.Total.Writes, name)
 		}
 	}
-	leader, err := l.Leader(t.Context())
-	must(t, err)
-	if report.Endpoint == l.Endpoints()[leader] {
-		t.Error("it watches the leader")
-	}
 
-	// A watch needs permission for the whole prefix.
+	// A watch requires permission for the whole prefix.
 	must(t, l.EnableAuth(t.Context(), rootPassword, lab.User{Name: "reader", Password: firstPassword, Prefix: "/registry/"}))
 	password := filepath.Join(t.TempDir(), "password")
 	write(t, password, firstPassword)
-	for prefix, want := range map[string]string{"/registry/": "", "": "needs read permission for all keys"} {
-		status, _, stderr := runExporter(t, "top", "--etcd.endpoints="+l.Endpoints()[0], "--etcd.username=reader", "--etcd.password-file="+password, "--for=200ms", "--prefix="+prefix)
-		if (status == 0) != (want == "") || !strings.Contains(stderr, want) {
-			t.Errorf("prefix %q: exit status %d: %s", prefix, status, stderr)
-		}
+	topAsReader := func(prefix string) result {
+		return runExporter(t, "top",
+			"--etcd.endpoints="+l.Endpoints()[0],
+			"--etcd.username=reader",
+			"--etcd.password-file="+password,
+			"--for=200ms",
+			"--prefix="+prefix,
+		)
 	}
+	await(t, "top watches a permitted prefix", func() error { return topAsReader("/registry/").has(0) })
+	await(t, "top explains a missing permission", func() error {
+		return topAsReader("").failedWith("needs read permission for all keys")
+	})
 }
 
-// TestKeyspace compares the counts with a list of the keys.
+// TestKeyspace compares the exporter's key counts with a full listing of the keys.
 func TestKeyspace(t *testing.T) {
 	t.Parallel()
 	l := startLab(t, lab.Options{TLS: lab.Plain, Version: "3.6.16"})
 	client, err := l.Client()
 	must(t, err)
-	config := filepath.Join(t.TempDir(), "etcdops.yml")
-	write(t, config, fmt.Sprintf("clusters:\n  - name: lab\n    endpoints: [%s]\n    keyspaces: [{prefix: /registry/, interval: 1s}, {prefix: %s, interval: 1s}]\n", strings.Join(l.Endpoints(), ", "), eventsPrefix))
+
+	config := writeConfig(t, fmt.Sprintf(`clusters:
+  - name: lab
+    endpoints: [%s]
+    keyspaces: [{prefix: /registry/, interval: 1s}, {prefix: %s, interval: 1s}]
+`, strings.Join(l.Endpoints(), ", "), eventsPrefix))
 	e := startExporter(t, "--config.file="+config, "--log.level=debug")
-	exact := func(prefix string) error {
+
+	countsMatch := func(prefix string) error {
 		all, err := client.Get(t.Context(), prefix, clientv3.WithPrefix(), clientv3.WithKeysOnly())
-		must(t, err)
+		if err != nil {
+			return err // a member may just have been killed
+		}
+
 		groups := map[string]int{"__leaf__": 0, "__other__": 0}
 		for _, kv := range all.Kvs {
 			group, _, nested := strings.Cut(strings.TrimPrefix(string(kv.Key), prefix), "/")
@@ -182,8 +248,10 @@ func TestKeyspace(t *testing.T) {
 			}
 			groups[group]++
 		}
+
 		want := []string{
-			fmt.Sprintf("keyspace_keys{prefix=%q} %d", prefix, all.Count), fmt.Sprintf("keyspace_groups{prefix=%q} %d", prefix, len(groups)-2),
+			fmt.Sprintf("keyspace_keys{prefix=%q} %d", prefix, all.Count),
+			fmt.Sprintf("keyspace_groups{prefix=%q} %d", prefix, len(groups)-2),
 			fmt.Sprintf("keyspace_scan_success{prefix=%q} 1", prefix),
 		}
 		for group, keys := range groups {
@@ -191,37 +259,47 @@ func TestKeyspace(t *testing.T) {
 		}
 		return e.scrape(t, "/metrics").has(want...)
 	}
-	counted := func() {
+
+	awaitCounts := func() {
 		t.Helper()
 		for _, prefix := range []string{"/registry/", eventsPrefix} {
-			await(t, "the keys below "+prefix+" are counted", func() error { return exact(prefix) })
+			await(t, "the keys below "+prefix+" are counted", func() error { return countsMatch(prefix) })
 		}
 	}
-	counted() // no keys
+
+	awaitCounts() // without any keys
+
 	for prefix, n := range map[string]int{
-		eventsPrefix + "kube/": 31, eventsPrefix + "kube-system/": 57, eventsPrefix + "a/": 1, eventsPrefix + "leaf": 1,
-		"/registry/minions/node-": 9, "/registry/leaf": 1, "/registryelse/": 1, "/kubernetes.io/events/default/": 30,
+		eventsPrefix + "kube/":           31,
+		eventsPrefix + "kube-system/":    57,
+		eventsPrefix + "a/":              1,
+		eventsPrefix + "leaf":            1,
+		"/registry/minions/node-":        9,
+		"/registry/leaf":                 1,
+		"/registryelse/":                 1,
+		"/kubernetes.io/events/default/": 30,
 	} {
 		putKeys(t, l, prefix, n)
 	}
-	counted()
+	awaitCounts()
+
 	_, err = client.Delete(t.Context(), eventsPrefix+"kube/", clientv3.WithPrefix())
 	must(t, err)
-	counted()
+	awaitCounts()
+
+	// Counting continues after the member that served the last scan is killed.
 	log := strings.Split(e.Log(), "keys counted")
 	for _, m := range l.Members() {
-		if strings.Contains(log[len(log)-1], m.ClientURL()) { // the member that answers the scans
+		if strings.Contains(log[len(log)-1], m.ClientURL()) {
 			must(t, m.Kill())
 		}
 	}
 	putKeys(t, l, eventsPrefix+"later/", 4)
-	counted()
+	awaitCounts()
 
-	// Without keys below /registry/ the exporter finds the prefix that OpenShift uses.
+	// If there are no keys below /registry/, the exporter finds the prefix that OpenShift uses.
 	_, err = client.Delete(t.Context(), "/registry", clientv3.WithPrefix())
 	must(t, err)
 	e = startExporter(t, flagsFor(l, l.Endpoints()...)...)
-	await(t, "the other prefix is counted", func() error {
-		return e.scrape(t, "/metrics").has(`keyspace_group_keys{prefix="/kubernetes.io/",group="events"} 30`)
-	})
+	e.awaitSeries(t, "the other prefix is counted", "/metrics", `keyspace_group_keys{prefix="/kubernetes.io/",group="events"} 30`)
 }

@@ -4,9 +4,9 @@ package e2e
 
 import (
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
@@ -15,8 +15,8 @@ import (
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-// TestBackupComparison has backups of the cluster, of another one whose member has the same name,
-// and a copy of an old one. Then a member is added, and the cluster is restored.
+// TestBackupComparison monitors a backup of the cluster, a backup of another cluster whose member
+// has the same name, and a fresh copy of an old backup. It then restores the cluster and adds a member.
 func TestBackupComparison(t *testing.T) {
 	t.Parallel()
 	ours := startLab(t, lab.Options{Members: 1, TLS: lab.Plain})
@@ -35,34 +35,51 @@ func TestBackupComparison(t *testing.T) {
 	e := startExporter(t, "--config.file="+path("etcdops.yml"))
 	expect := func(what string, series ...string) {
 		t.Helper()
-		await(t, what, func() error { return e.scrape(t, "/metrics").has(series...) })
+		e.awaitSeries(t, what, "/metrics", series...)
 	}
 
 	must(t, ours.Snapshot(t.Context(), path("old")), theirs.Snapshot(t.Context(), path("foreign")))
 	putKeys(t, ours, "/registry/", 20)
 	expect("the exporter has seen the writes", "cluster_revision 21")
 
-	// Instead of waiting, the files are dated ahead, within the limit for wrong clocks.
+	// To avoid waiting, the files are dated in the future, but within the tolerance for clock skew.
 	later := time.Now().Add(5 * time.Minute)
 	must(t, os.Chtimes(path("old"), later, later), os.Rename(path("old"), path("copy.db")))
 	must(t, os.Chtimes(path("foreign"), later, later), os.Rename(path("foreign"), path("other.db")))
 	must(t, ours.Snapshot(t.Context(), path("new")), os.Rename(path("new"), path("right.db")))
 
-	expect("all are compared",
-		`backup_verified{store="right"} 1`, `backup_problem{store="right"} none`,
-		`backup_matches_cluster{store="right",check="identity"} 1`, `backup_matches_cluster{store="right",check="age"} 1`,
-		`backup_verified{store="other"} 0`, `backup_problem{store="other",reason="other_cluster"} 1`, `backup_valid_timestamp_seconds{store="other"} none`,
-		`backup_matches_cluster{store="copy",check="age"} 0`, `backup_problem{store="copy",reason="outdated"} 1`)
-	check(t, e.get(t, "/").has(200, "The newest backup is of another cluster", theirs.Member(0).PeerURL(), "The newest backup has old data"))
+	expect("all backups are compared with the cluster",
+		`backup_verified{store="right"} 1`,
+		`backup_problem{store="right"} none`,
+		`backup_matches_cluster{store="right",check="identity"} 1`,
+		`backup_matches_cluster{store="right",check="age"} 1`,
+		`backup_verified{store="other"} 0`,
+		`backup_problem{store="other",reason="other_cluster"} 1`,
+		`backup_valid_timestamp_seconds{store="other"} none`,
+		`backup_matches_cluster{store="copy",check="age"} 0`,
+		`backup_problem{store="copy",reason="outdated"} 1`,
+	)
+	check(t, e.get(t, "/").has(http.StatusOK,
+		"The newest backup is of another cluster",
+		theirs.Member(0).PeerURL(),
+		"The newest backup has old data",
+	))
 
 	must(t, ours.Restore(t.Context(), path("copy.db")))
-	expect("a restore of older data contradicts no backup", "cluster_revision 1",
-		`backup_verified{store="right"} 1`, `backup_matches_cluster{store="right"} none`, `backup_problem{store="right"} none`)
+	expect("restoring older data does not invalidate a backup",
+		"cluster_revision 1",
+		`backup_verified{store="right"} 1`,
+		`backup_matches_cluster{store="right"} none`,
+		`backup_problem{store="right"} none`,
+	)
 
 	putKeys(t, ours, "/registry/", 30)
 	_, err := ours.AddLearner(t.Context())
 	must(t, err)
-	expect("a new member does no harm", `cluster_members{role="learner"} 1`, `backup_matches_cluster{store="right",check="identity"} 1`)
+	expect("adding a member does not invalidate a backup",
+		`cluster_members{role="learner"} 1`,
+		`backup_matches_cluster{store="right",check="identity"} 1`,
+	)
 }
 
 // TestBackupOfReplacedMembers starts the exporter after every member in the backup has left, as
@@ -81,12 +98,14 @@ func TestBackupOfReplacedMembers(t *testing.T) {
 	must(t, l.Remove(t.Context(), founder))
 
 	e := startExporter(t, "--etcd.endpoints="+successor.ClientURL(), "--backup.path="+file)
-	await(t, "the backup is recognized", func() error {
-		return e.scrape(t, "/metrics").has(`cluster_members{role="voter"} 1`, "backup_verified 1", `backup_matches_cluster{check="identity"} 1`)
-	})
+	e.awaitSeries(t, "the backup is recognized", "/metrics",
+		`cluster_members{role="voter"} 1`,
+		"backup_verified 1",
+		`backup_matches_cluster{check="identity"} 1`,
+	)
 }
 
-// TestSnapshotWarnings has a snapshot with the NOSPACE alarm, whose space is taken up by leases.
+// TestSnapshotWarnings verifies a snapshot that contains the NOSPACE alarm and consists mostly of leases.
 func TestSnapshotWarnings(t *testing.T) {
 	t.Parallel()
 	l := startLab(t, lab.Options{Members: 1, TLS: lab.Plain})
@@ -97,18 +116,23 @@ func TestSnapshotWarnings(t *testing.T) {
 		must(t, err)
 	}
 
-	alarm := &etcdserverpb.AlarmRequest{Action: etcdserverpb.AlarmRequest_ACTIVATE, MemberID: l.Member(0).ID(), Alarm: etcdserverpb.AlarmType_NOSPACE}
-	_, err = etcdserverpb.NewMaintenanceClient(client.ActiveConnection()).Alarm(t.Context(), alarm)
-	file := filepath.Join(t.TempDir(), "a.db")
-	must(t, err, l.Snapshot(t.Context(), file))
-
-	status, stdout, stderr := runExporter(t, "verify-snapshot", "--contents", file)
-	if status != 0 || !strings.Contains(stdout, "contains the NOSPACE alarm") || !strings.Contains(stdout, "500 leases take up") {
-		t.Errorf("exit status %d: %s%s", status, stdout, stderr)
+	alarm := &etcdserverpb.AlarmRequest{
+		Action:   etcdserverpb.AlarmRequest_ACTIVATE,
+		MemberID: l.Member(0).ID(),
+		Alarm:    etcdserverpb.AlarmType_NOSPACE,
 	}
+	_, err = etcdserverpb.NewMaintenanceClient(client.ActiveConnection()).Alarm(t.Context(), alarm)
+	must(t, err)
+
+	file := filepath.Join(t.TempDir(), "a.db")
+	must(t, l.Snapshot(t.Context(), file))
+	verification := runExporter(t, "verify-snapshot", "--contents", file)
+	check(t, verification.has(0, "contains the NOSPACE alarm", "500 leases take up"))
 
 	e := startExporter(t, "--etcd.endpoints="+l.Endpoints()[0], "--backup.path="+file)
-	await(t, "the snapshot is valid, with a warning", func() error {
-		return e.scrape(t, "/metrics").has("backup_verified 1", "backup_leases 500", `backup_problem{reason="nospace_alarm"} 1`)
-	})
+	e.awaitSeries(t, "the snapshot is valid, with a warning", "/metrics",
+		"backup_verified 1",
+		"backup_leases 500",
+		`backup_problem{reason="nospace_alarm"} 1`,
+	)
 }

@@ -18,7 +18,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
@@ -30,8 +29,8 @@ import (
 )
 
 var (
-	corpusSize = flag.Int("damaged", len(damages), "number of damaged snapshots for each version of etcd")
-	corpusSeed = flag.Uint64("seed", 1, "seed of the damage")
+	corpusSize = flag.Int("damaged", len(damages), "number of damaged snapshots per etcd version")
+	corpusSeed = flag.Uint64("seed", 1, "random seed for the damage")
 )
 
 var pageSize = os.Getpagesize()
@@ -53,7 +52,8 @@ var damages = []damage{
 		return database
 	}},
 	{name: "bit in a branch", apply: func(random *rand.Rand, database []byte) []byte {
-		flipBit(random, usedPart(pageWith(random, database, func(page []byte) bool { return page[8] == 1 && page[9] == 0 })))
+		isBranch := func(page []byte) bool { return page[8] == 1 && page[9] == 0 } // bbolt's page flags
+		flipBit(random, usedPart(pageWith(random, database, isBranch)))
 		return database
 	}},
 	{name: "bit in versions, members or users", apply: func(random *rand.Rand, database []byte) []byte {
@@ -84,6 +84,7 @@ var damages = []damage{
 	}},
 }
 
+// anyPage returns a random page other than the two meta pages.
 func anyPage(random *rand.Rand, database []byte) []byte {
 	start := pageSize * (2 + random.IntN(len(database)/pageSize-2))
 	return database[start : start+pageSize]
@@ -97,13 +98,14 @@ func pageWith(random *rand.Rand, database []byte, wanted func(page []byte) bool)
 	}
 }
 
+// usedPart returns the page without its trailing zeros.
 func usedPart(page []byte) []byte { return page[:len(strings.TrimRight(string(page), "\x00"))] }
 
 func flipBit(random *rand.Rand, data []byte) { data[random.IntN(len(data))] ^= 1 << random.IntN(8) }
 
-// TestCorpus damages snapshots of each version, and gives them the right sha256. etcd must restore
-// and start each file that verify-snapshot calls valid. The damage depends on the seed, and on
-// where the member has put its pages.
+// TestCorpus damages snapshots from every etcd version and appends a matching SHA-256 checksum. etcd
+// must be able to restore and run every file that verify-snapshot reports as valid. The damage
+// depends on the seed and on where the member has placed its pages.
 func TestCorpus(t *testing.T) {
 	t.Parallel()
 	var mu sync.Mutex
@@ -130,7 +132,7 @@ func TestCorpus(t *testing.T) {
 				verdict := verdictOf(t, file)
 				if verdict == "valid" {
 					if err := restoreAndStart(t.Context(), version, file); err != nil {
-						t.Errorf("number %d (%s) is called valid, but: %v", i, d.name, err)
+						t.Errorf("snapshot %d (%s) is reported as valid but is unusable: %v", i, d.name, err)
 					}
 				}
 
@@ -145,8 +147,8 @@ func TestCorpus(t *testing.T) {
 	}
 }
 
-// corpusDatabases returns the databases in two valid snapshots, without the sha256: one with free
-// pages and one without. Most buckets have several pages.
+// corpusDatabases returns the databases from two valid snapshots, without their checksums. The first
+// has free pages and the second has none. Most buckets span several pages.
 func corpusDatabases(t *testing.T, version string) [][]byte {
 	t.Helper()
 	ctx := t.Context()
@@ -164,6 +166,7 @@ func corpusDatabases(t *testing.T, version string) [][]byte {
 		).Commit()
 		must(t, err)
 	}
+
 	for i := range 20 {
 		name := fmt.Sprint("user-", i)
 		_, userErr := client.UserAddWithOptions(ctx, name, "", &clientv3.UserAddOptions{NoPassword: true})
@@ -172,6 +175,7 @@ func corpusDatabases(t *testing.T, version string) [][]byte {
 		_, grantErr := client.UserGrantRole(ctx, name, name)
 		must(t, userErr, roleErr, permissionErr, grantErr)
 	}
+
 	_, err = client.Compact(ctx, 110, clientv3.WithCompactPhysical())
 	must(t, err)
 
@@ -180,7 +184,7 @@ func corpusDatabases(t *testing.T, version string) [][]byte {
 		file := filepath.Join(t.TempDir(), "intact.db")
 		must(t, l.Snapshot(ctx, file))
 		if verdict := verdictOf(t, file); verdict != "valid" {
-			t.Fatalf("an intact snapshot is %s", verdict)
+			t.Fatalf("an intact snapshot was rejected: %s", verdict)
 		}
 
 		data, err := os.ReadFile(file)
@@ -193,16 +197,20 @@ func corpusDatabases(t *testing.T, version string) [][]byte {
 	return databases
 }
 
-// verdictOf returns "valid" or the reason. The exporter must end in time, with a verdict.
+// verdictOf returns "valid" or the reason why the snapshot is invalid. An unknown result fails the test.
 func verdictOf(t *testing.T, file string) string {
 	t.Helper()
-	status, stdout, stderr := runExporter(t, "verify-snapshot", "--output=json", file)
+	r := runExporter(t, "verify-snapshot", "--output=json", file)
 	var results []struct {
-		Valid, Unknown bool
-		Reason         string
+		Valid   bool
+		Unknown bool
+		Reason  string
 	}
-	if json.Unmarshal([]byte(stdout), &results) != nil || results[0].Unknown || results[0].Valid != (status == 0) {
-		t.Fatalf("exit status %d: %s%s", status, stdout, stderr)
+	if err := json.Unmarshal([]byte(r.stdout), &results); err != nil {
+		t.Fatalf("%v; %s", err, r)
+	}
+	if results[0].Unknown || results[0].Valid != (r.status == 0) {
+		t.Fatal(r)
 	}
 
 	if results[0].Valid {
@@ -222,6 +230,7 @@ func restoreAndStart(ctx context.Context, version, file string) error {
 		tool = etcdbin.Etcdctl
 		restore = restore[:4]
 	}
+
 	toolPath, toolErr := etcdbin.Path(ctx, version, tool)
 	etcdPath, etcdErr := etcdbin.Path(ctx, version, etcdbin.Etcd)
 	clientAddress, releaseClient, clientErr := lab.FreeAddress()
@@ -232,7 +241,7 @@ func restoreAndStart(ctx context.Context, version, file string) error {
 		return err
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	ctx, cancel := context.WithTimeout(ctx, awaitTimeout)
 	defer cancel()
 	if output, err := exec.CommandContext(ctx, toolPath, restore...).CombinedOutput(); err != nil {
 		return fmt.Errorf("restore: %w\n%.3000s", err, output)
@@ -240,8 +249,17 @@ func restoreAndStart(ctx context.Context, version, file string) error {
 
 	var log strings.Builder
 	url := "http://" + clientAddress
-	cmd := exec.CommandContext(ctx, etcdPath, "--data-dir="+dir, "--listen-client-urls="+url, "--advertise-client-urls="+url,
-		"--listen-peer-urls=http://"+peerAddress, "--heartbeat-interval=10", "--election-timeout=100", "--logger=zap", "--log-level=error")
+	cmd := exec.CommandContext(ctx, etcdPath,
+		"--data-dir="+dir,
+		"--listen-client-urls="+url,
+		"--advertise-client-urls="+url,
+		"--listen-peer-urls=http://"+peerAddress,
+		// A single member cannot lose an election, so short timeouts only make it start sooner.
+		"--heartbeat-interval=10",
+		"--election-timeout=100",
+		"--logger=zap",
+		"--log-level=error",
+	)
 	cmd.Stderr = &log
 	member, err := child.Start(cmd)
 	if err != nil {
@@ -252,8 +270,8 @@ func restoreAndStart(ctx context.Context, version, file string) error {
 		<-member.Done()
 		cancel()
 	}()
-	err = stack.Await(ctx, time.Minute, "the member works", func() error { return useMember(ctx, url) })
-	_ = member.Kill() // it may have ended
+	err = stack.Await(ctx, awaitTimeout, "the member works", func() error { return useMember(ctx, url) })
+	_ = member.Kill() // it may have exited already
 	if err != nil {
 		return fmt.Errorf("%w\n%.3000s", err, log.String())
 	}
@@ -262,9 +280,10 @@ func restoreAndStart(ctx context.Context, version, file string) error {
 
 // useMember reads all keys, writes one, and rewrites the database.
 func useMember(ctx context.Context, url string) error {
+	// Dial first, because gRPC would wait a second before it retries a refused connection.
 	connection, err := new(net.Dialer).DialContext(ctx, "tcp", strings.TrimPrefix(url, "http://"))
 	if err != nil {
-		return err // sooner than gRPC, which waits a second before it tries again
+		return err
 	}
 	connection.Close()
 

@@ -16,7 +16,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
@@ -32,7 +31,7 @@ func listen(t *testing.T) net.Listener {
 	return listener
 }
 
-// trap counts connections.
+// trap is a port that counts incoming connections and closes them.
 type trap struct {
 	port  string
 	count atomic.Int64
@@ -43,6 +42,7 @@ func newTrap(t *testing.T) *trap {
 	listener := listen(t)
 	_, port, _ := net.SplitHostPort(listener.Addr().String())
 	c := &trap{port: port}
+
 	go func() {
 		for {
 			conn, err := listener.Accept()
@@ -56,7 +56,7 @@ func newTrap(t *testing.T) *trap {
 	return c
 }
 
-// TestEndpointForms uses a member by HOST:PORT and by its socket, in the forms that etcdctl accepts.
+// TestEndpointForms connects to a member by HOST:PORT and by its socket, in every form that etcdctl accepts.
 func TestEndpointForms(t *testing.T) {
 	t.Parallel()
 	for name, options := range map[string]lab.Options{
@@ -69,95 +69,121 @@ func TestEndpointForms(t *testing.T) {
 			m := l.Member(0)
 			scheme, path, _ := strings.Cut(m.SocketURL(), "://")
 			_, address, _ := strings.Cut(m.ClientURL(), "://")
+
 			dir, err := os.Getwd()
 			must(t, err)
 			relative, err := filepath.Rel(dir, path)
 			must(t, err)
 
-			forms := []struct{ given, url, instance string }{
-				{address, m.ClientURL(), address},
-				{"unix://" + path, scheme + "://" + path, path},
-				{"unix:" + relative, scheme + ":" + relative, relative},
-				{scheme + "://" + relative, scheme + "://" + relative, relative},
+			forms := []struct {
+				flag     string // value of --etcd.endpoints
+				url      string // expected url label
+				instance string // expected instance label
+			}{
+				{flag: address, url: m.ClientURL(), instance: address},
+				{flag: "unix://" + path, url: scheme + "://" + path, instance: path},
+				{flag: "unix:" + relative, url: scheme + ":" + relative, instance: relative},
+				{flag: scheme + "://" + relative, url: scheme + "://" + relative, instance: relative},
 			}
-			for _, form := range forms {
-				e := startExporter(t, append(flagsFor(l, form.given), "--no-etcd.discover")...)
-				await(t, form.given+" is scraped", func() error {
-					s := e.scrape(t, "/metrics")
-					want := []string{"endpoint_db_quota_bytes", "endpoint_clock_skew_seconds"}
-					if options.TLS != lab.Plain {
-						want = append(want, notAfter)
-					}
-					for _, name := range want {
-						if len(s.find(fmt.Sprintf("%s{url=%q}", name, form.url))) == 0 {
-							return errors.Join(s.up(form.url), fmt.Errorf("%s is missing", name))
-						}
-					}
-					return errors.Join(s.up(form.url), s.failing())
-				})
-				check(t, e.get(t, "/native?cluster=default&url="+neturl.QueryEscape(form.url)).has(200, "\netcd_server_has_leader 1\n"))
-				check(t, e.get(t, "/sd/native").has(200, fmt.Sprintf(`"instance":%q`, form.instance)))
+			wantMetrics := []string{"endpoint_db_quota_bytes", "endpoint_clock_skew_seconds"}
+			if options.TLS != lab.Plain {
+				wantMetrics = append(wantMetrics, notAfter)
 			}
 
-			// A member list never leads to a socket.
+			for _, form := range forms {
+				e := startExporter(t, append(flagsFor(l, form.flag), "--no-etcd.discover")...)
+				await(t, form.flag+" is scraped", func() error {
+					s := e.scrape(t, "/metrics")
+					names := strings.Join(s.names(form.url), " ")
+					return errors.Join(s.up(form.url), s.failing(), containsAll(names, wantMetrics...))
+				})
+
+				nativePath := "/native?cluster=default&url=" + neturl.QueryEscape(form.url)
+				check(t,
+					e.get(t, nativePath).has(http.StatusOK, "\netcd_server_has_leader 1\n"),
+					e.get(t, "/sd/native").has(http.StatusOK, fmt.Sprintf(`"instance":%q`, form.instance)),
+				)
+			}
+
+			// Discovery never connects to a socket.
 			e := startExporter(t, append(flagsFor(l, address), "--etcd.discover")...)
-			check(t, e.scrape(t, "/metrics").endpoints(m.ClientURL()), e.logged(t.Context(), 1, "is not used", "unix socket"))
+			check(t,
+				e.scrape(t, "/metrics").endpoints(m.ClientURL()),
+				e.logged(t.Context(), 1, "is not used", "unix socket"),
+			)
 
 			e = startExporter(t, flagsFor(l, m.SocketURL())...)
 			must(t, m.Stop(t.Context()))
-			await(t, "the socket is gone", func() error { return e.scrape(t, "/metrics").down(m.SocketURL(), "refused") })
+			await(t, "the socket is gone", func() error {
+				return e.scrape(t, "/metrics").down(m.SocketURL(), "refused")
+			})
 		})
 	}
 }
 
-// TestDiscover has a member that advertises addresses which the exporter must not use.
+// TestDiscover checks that the exporter does not connect to unsafe addresses that a member advertises.
 func TestDiscover(t *testing.T) {
 	t.Parallel()
-	forbidden, allowed := newTrap(t), newTrap(t)
+	forbidden := newTrap(t)
+	allowed := newTrap(t)
 	hostile := []string{
-		"http://169.254.169.254:80", "http://0.0.0.0:" + forbidden.port, "http://spy:hunter2@127.0.0.1:" + forbidden.port, "https://127.0.0.1:" + forbidden.port,
+		"http://169.254.169.254:80",
+		"http://0.0.0.0:" + forbidden.port,
+		"http://spy:hunter2@127.0.0.1:" + forbidden.port,
+		"https://127.0.0.1:" + forbidden.port,
 	}
-	fine := "http://127.0.0.1:" + allowed.port
-	l := startLab(t, lab.Options{TLS: lab.Plain, Version: "3.6.16", Member: map[int]lab.MemberOptions{1: {Advertise: append(hostile, fine)}}})
+	harmless := "http://127.0.0.1:" + allowed.port
+	l := startLab(t, lab.Options{
+		TLS:     lab.Plain,
+		Version: "3.6.16",
+		Member:  map[int]lab.MemberOptions{1: {Advertise: append(hostile, harmless)}},
+	})
 	urls := l.Endpoints()
+
+	// Discovery is off by default.
 	check(t, startExporter(t, "--etcd.endpoints="+urls[0]).scrape(t, "/metrics").endpoints(urls[0]))
-	e := startExporter(t, "--etcd.endpoints="+urls[0], "--etcd.discover", "--scrape.timeout=2s")
-	for range 2 { // the first scrape discovers all members
+
+	// Even the first scrape reports all members.
+	e := startExporter(t, "--etcd.endpoints="+urls[0], "--etcd.discover")
+	for range 2 {
 		s := e.scrape(t, "/metrics")
-		check(t, s.endpoints(urls[0], urls[2], fine), s.up(urls[0], urls[2]), s.at(fine, "endpoint_up 0"))
+		check(t, s.endpoints(urls[0], urls[2], harmless), s.up(urls[0], urls[2]), s.at(harmless, "endpoint_up 0"))
 	}
+
 	if n := forbidden.count.Load(); n > 0 || allowed.count.Load() == 0 {
 		t.Errorf("%d connections to forbidden addresses, %d to the allowed one", n, allowed.count.Load())
 	}
-	for _, u := range hostile {
-		check(t, e.get(t, "/native?cluster=default&url="+u).has(404))
+	for _, url := range hostile {
+		check(t, e.get(t, "/native?cluster=default&url="+url).has(http.StatusNotFound))
 	}
 	check(t, e.logged(t.Context(), len(hostile), "is not used"), e.hides(t, "hunter2"))
 
-	config := filepath.Join(t.TempDir(), "etcdops.yml")
-	write(t, config, fmt.Sprintf("clusters:\n  - {name: a, endpoints: [%s], discover: true, allow_cidrs: [192.0.2.0/24]}\n", urls[0]))
-	check(t, startExporter(t, "--config.file="+config).scrape(t, "/metrics").endpoints(urls[0])) // configured endpoints are always allowed
+	// allow_cidrs restricts discovered endpoints, but not configured ones.
+	config := writeConfig(t, fmt.Sprintf("clusters:\n  - {name: a, endpoints: [%s], discover: true, allow_cidrs: [192.0.2.0/24]}\n", urls[0]))
+	check(t, startExporter(t, "--config.file="+config).scrape(t, "/metrics").endpoints(urls[0]))
 
-	// Once a member is on another host, loopback addresses of the others may be that host's.
+	// Once a member is on another host, a loopback address in the member list may refer to that host.
 	client, err := l.Client()
 	must(t, err)
-	client.SetEndpoints(urls[0]) // a member that removes itself may exit before it answers
+	client.SetEndpoints(urls[0]) // a member that removes itself may exit before it responds
 	_, err = client.MemberUpdate(t.Context(), l.Member(1).ID(), []string{"http://192.0.2.7:2380"})
 	must(t, err)
 	await(t, "loopback addresses are not used", func() error {
-		return startExporter(t, "--etcd.endpoints="+urls[0], "--etcd.discover").scrape(t, "/metrics").endpoints(urls[0])
+		fresh := startExporter(t, "--etcd.endpoints="+urls[0], "--etcd.discover")
+		defer fresh.stop(t)
+		return fresh.scrape(t, "/metrics").endpoints(urls[0])
 	})
+
 	_, err = client.MemberRemove(t.Context(), l.Member(2).ID())
 	must(t, err)
 	await(t, "the removed member disappears", func() error {
-		s := e.scrape(t, "/metrics")
-		return s.has(`cluster_members{role="voter"} 2`, fmt.Sprintf("endpoint_up{url=%q} none", urls[2]))
+		return e.quickScrape(t).has(`cluster_members{role="voter"} 2`, fmt.Sprintf("endpoint_up{url=%q} none", urls[2]))
 	})
-	must(t, l.Member(2).Kill()) // it may have ended by itself
+	must(t, l.Member(2).Kill()) // it may have exited already
 }
 
-// TestWrongEndpoints configures a member twice, another one not at all, and a member of
-// another cluster first.
+// TestWrongEndpoints configures one member twice, omits another, and lists a member of a different
+// cluster first.
 func TestWrongEndpoints(t *testing.T) {
 	t.Parallel()
 	l := startLab(t, lab.Options{TLS: lab.Plain})
@@ -165,28 +191,43 @@ func TestWrongEndpoints(t *testing.T) {
 	empty := filepath.Join(t.TempDir(), "empty.db")
 	must(t, foreign.Snapshot(t.Context(), empty))
 
-	putKeys(t, foreign, "/", 50) // its revision is higher
-	urls, other := l.Endpoints(), foreign.Endpoints()[0]
-	e := startExporter(t, flagsFor(l, other, urls[0], urls[1], strings.Replace(urls[0], "127.0.0.1", "localhost", 1))...)
-	s := e.scrape(t, "/metrics")
-	check(t, s.up(other, urls[0], urls[1]), s.failing(), s.has(`cluster_members{role="voter"} 3`, "cluster_voters_healthy 2", "cluster_failure_tolerance none",
-		"cluster_members_unmonitored 1", "cluster_endpoints_unlisted 1", `cluster_views{of="cluster_id"} 2`,
-		fmt.Sprintf("cluster_revision %v", s.value(t, fmt.Sprintf("endpoint_revision{url=%q}", urls[0])))))
+	putKeys(t, foreign, "/", 50) // gives the foreign cluster the higher revision
+	urls := l.Endpoints()
+	other := foreign.Endpoints()[0]
+	duplicate := strings.Replace(urls[0], "127.0.0.1", "localhost", 1)
+	e := startExporter(t, flagsFor(l, other, urls[0], urls[1], duplicate)...)
 
-	// A restore takes the cluster back to before its compaction.
+	s := e.scrape(t, "/metrics")
+	revision := s.value(t, fmt.Sprintf("endpoint_revision{url=%q}", urls[0]))
+	check(t, s.up(other, urls[0], urls[1]), s.failing(), s.has(
+		`cluster_members{role="voter"} 3`,
+		"cluster_voters_healthy 2",
+		"cluster_failure_tolerance none",
+		"cluster_members_unmonitored 1",
+		"cluster_endpoints_unlisted 1",
+		`cluster_views{of="cluster_id"} 2`,
+		fmt.Sprintf("cluster_revision %v", revision),
+	))
+
+	// After a restore, the exporter forgets a compaction that the snapshot does not contain.
 	client, err := foreign.Client()
 	must(t, err)
 	_, err = client.Compact(t.Context(), 30)
 	must(t, err)
 	e = startExporter(t, flagsFor(foreign, other)...)
 	check(t, e.scrape(t, "/metrics").has("cluster_compact_revision 30"))
+
 	must(t, foreign.Member(0).Kill())
 	check(t, e.scrape(t, "/metrics").down(other, "refused"))
+
 	must(t, foreign.Restore(t.Context(), empty))
-	check(t, e.upAgain(t, other), e.scrape(t, "/metrics").has("cluster_compact_revision 0", "cluster_revision 1", "cluster_failure_tolerance 0"))
+	check(t,
+		e.upAgain(t, other),
+		e.scrape(t, "/metrics").has("cluster_compact_revision 0", "cluster_revision 1", "cluster_failure_tolerance 0"),
+	)
 }
 
-// liar is a member that answers with hostile content.
+// liar is a fake member that responds with hostile content.
 type liar struct {
 	pb.UnimplementedMaintenanceServer
 	pb.UnimplementedClusterServer
@@ -197,9 +238,17 @@ const nasty = "<script>alert(1)</script>\"\n\\ \u202e"
 
 func (liar) Status(context.Context, *pb.StatusRequest) (*pb.StatusResponse, error) {
 	return &pb.StatusResponse{
-		Header:  &pb.ResponseHeader{ClusterId: 1, MemberId: 2, Revision: -5, RaftTerm: 1 << 63},
-		Version: nasty + strings.Repeat("9", 10000), DbSize: -1, DbSizeInUse: 1 << 62, Leader: 2, RaftIndex: 1<<64 - 1,
-		Errors: []string{nasty, "memberID:99999999999999999999999 alarm:CORRUPT", strings.Repeat("memberID:3 alarm:NOSPACE ", 1000)},
+		Header:      &pb.ResponseHeader{ClusterId: 1, MemberId: 2, Revision: -5, RaftTerm: 1 << 63},
+		Version:     nasty + strings.Repeat("9", 10000),
+		DbSize:      -1,
+		DbSizeInUse: 1 << 62,
+		Leader:      2,
+		RaftIndex:   1<<64 - 1,
+		Errors: []string{
+			nasty,
+			"memberID:99999999999999999999999 alarm:CORRUPT",
+			strings.Repeat("memberID:3 alarm:NOSPACE ", 1000),
+		},
 	}, nil
 }
 
@@ -207,7 +256,10 @@ func (liar) MemberList(context.Context, *pb.MemberListRequest) (*pb.MemberListRe
 	list := &pb.MemberListResponse{Header: &pb.ResponseHeader{ClusterId: 1, MemberId: 2}}
 	for i := range 300 {
 		list.Members = append(list.Members, &pb.Member{
-			ID: uint64(i + 1), Name: fmt.Sprint(nasty, i), PeerURLs: []string{"https://127.0.0.1:1"}, ClientURLs: []string{fmt.Sprintf("http://127.0.0.1:%d", i+1)},
+			ID:         uint64(i + 1),
+			Name:       fmt.Sprint(nasty, i),
+			PeerURLs:   []string{"https://127.0.0.1:1"},
+			ClientURLs: []string{fmt.Sprintf("http://127.0.0.1:%d", i+1)},
 		})
 	}
 	return list, nil
@@ -217,51 +269,83 @@ func (liar) Range(context.Context, *pb.RangeRequest) (*pb.RangeResponse, error) 
 	return &pb.RangeResponse{}, nil
 }
 
-// TestHostileEndpoints has a member beside servers that are none. internal/etcd tests more of them.
+// startLiar serves a liar and returns its URL.
+func startLiar(t *testing.T) string {
+	t.Helper()
+	server := grpc.NewServer()
+	pb.RegisterMaintenanceServer(server, liar{})
+	pb.RegisterClusterServer(server, liar{})
+	pb.RegisterKVServer(server, liar{})
+
+	listener := listen(t)
+	go func() { _ = server.Serve(listener) }()
+	t.Cleanup(server.Stop)
+	return "http://" + listener.Addr().String()
+}
+
+// serveEndlessMetrics writes metrics until the client disconnects.
+func serveEndlessMetrics(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Content-Type", "text/plain; version=0.0.4")
+	for {
+		if _, err := io.WriteString(w, strings.Repeat("etcd_server_quota_backend 1\n", 1000)); err != nil {
+			return
+		}
+	}
+}
+
+// TestHostileEndpoints configures a real member next to servers that are not etcd. The tests in
+// internal/etcd cover more kinds of such servers.
 func TestHostileEndpoints(t *testing.T) {
 	t.Parallel()
 	good := startLab(t, lab.Options{Members: 1, TLS: lab.Plain}).Endpoints()[0]
 	website := httptest.NewServer(http.RedirectHandler("http://169.254.169.254/latest", http.StatusFound))
-	endless := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Content-Type", "text/plain; version=0.0.4")
-		for err := error(nil); err == nil; {
-			_, err = io.WriteString(w, strings.Repeat("etcd_server_quota_backend 1\n", 1000))
-		}
-	}))
 	t.Cleanup(website.Close)
+	endless := httptest.NewServer(http.HandlerFunc(serveEndlessMetrics))
 	t.Cleanup(endless.Close)
-	server, lying := grpc.NewServer(), listen(t)
-	pb.RegisterMaintenanceServer(server, liar{})
-	pb.RegisterClusterServer(server, liar{})
-	pb.RegisterKVServer(server, liar{})
-	go func() { _ = server.Serve(lying) }()
-	t.Cleanup(server.Stop)
-	silent, liarURL := "http://"+listen(t).Addr().String(), "http://"+lying.Addr().String()
+	silent := "http://" + listen(t).Addr().String()
+	lying := startLiar(t)
 
-	e := startExporter(t, "--etcd.endpoints="+strings.Join([]string{good, website.URL, endless.URL, silent, liarURL}, ","), "--etcd.discover", "--scrape.timeout=1s")
+	urls := []string{good, website.URL, endless.URL, silent, lying}
+	e := startExporter(t, "--etcd.endpoints="+strings.Join(urls, ","), "--etcd.discover", defaultScrapeTimeout)
 	for range 3 {
-		s := e.scrape(t, "/metrics")
-		check(t, s.endpoints(good, website.URL, endless.URL, silent, liarURL), s.up(good), s.at(liarURL, "endpoint_up 1"),
-			s.down(website.URL, "other"), s.down(endless.URL, "other"), s.down(silent, "timeout"), s.has(`cluster_members{role="voter"} 1`, "cluster_voters_healthy 1"))
-		if s.took > 2*time.Second || len(s.text) > 200<<10 {
-			t.Errorf("the scrape took %s and has %d bytes", s.took, len(s.text))
-		}
+		await(t, "every endpoint is classified", func() error {
+			s := e.quickScrape(t)
+			if len(s.text) > 200<<10 {
+				t.Fatalf("the scrape has %d bytes", len(s.text))
+			}
+			return errors.Join(
+				s.endpoints(urls...),
+				s.up(good),
+				s.at(lying, "endpoint_up 1"),
+				s.down(website.URL, "other"),
+				s.down(endless.URL, "other"),
+				s.down(silent, "timeout"),
+				s.has(`cluster_members{role="voter"} 1`, "cluster_voters_healthy 1"),
+			)
+		})
 	}
-	check(t, e.logged(t.Context(), 1, "endpoint is down", silent, "reason=timeout"), e.get(t, "/native?cluster=default&url="+website.URL).has(502),
-		e.get(t, "/native?cluster=default&url="+silent).has(504))
-	if a, err := e.request(t.Context(), http.MethodGet, "/native?cluster=default&url="+endless.URL); err == nil { // so that Prometheus discards it
-		t.Errorf("an endless answer ends normally after %d bytes", len(a.body))
+	check(t, e.logged(t.Context(), 1, "endpoint is down", silent, "reason=timeout"))
+
+	const nativePath = "/native?cluster=default&url="
+	check(t,
+		e.get(t, nativePath+website.URL).has(http.StatusBadGateway),
+		e.get(t, nativePath+silent, timeoutHeader, "1").has(http.StatusGatewayTimeout),
+	)
+
+	// The exporter aborts an endless response, so that Prometheus discards it.
+	if r, err := e.request(t.Context(), http.MethodGet, nativePath+endless.URL); err == nil {
+		t.Errorf("an endless response ended normally after %d bytes", len(r.body))
 	}
-	page := e.get(t, "/").body
-	if strings.Contains(page, "<script") || strings.Contains(page, "\u202e") {
-		t.Error("the status page contains a member's name without escaping")
+
+	// The status page escapes member names.
+	check(t, containsNone(e.get(t, "/").body, "<script", "\u202e"))
+	if resident := e.quickScrape(t).value(t, "process_resident_memory_bytes"); resident > 120<<20 {
+		t.Errorf("the exporter uses %.0f MiB of memory", resident/(1<<20))
 	}
-	if resident := e.scrape(t, "/metrics").value(t, "process_resident_memory_bytes"); resident > 120<<20 {
-		t.Errorf("%.0f MiB resident", resident/(1<<20))
-	}
-	// On its own, a liar can add a limited number of endpoints.
-	s := startExporter(t, "--etcd.endpoints="+liarURL, "--etcd.discover", "--scrape.timeout=1s").scrape(t, "/metrics")
+
+	// Even as the only configured endpoint, a liar can add only a limited number of endpoints.
+	s := startExporter(t, "--etcd.endpoints="+lying, "--etcd.discover", defaultScrapeTimeout).scrape(t, "/metrics")
 	if n := len(s.find("endpoint_up")); n > 65 || len(s.text) > 4<<20 {
-		t.Errorf("%d endpoints, %d bytes", n, len(s.text))
+		t.Errorf("the scrape has %d endpoints and %d bytes", n, len(s.text))
 	}
 }

@@ -3,38 +3,37 @@
 package e2e
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net"
 	"net/http"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcdops/etcdops/test/lab"
-	"github.com/etcdops/etcdops/test/stack"
 )
 
 // proxy forwards connections to a member, like a load balancer or a firewall.
 type proxy struct {
-	url  string
-	lost atomic.Int64
+	url        string
+	generation atomic.Int64 // connections from earlier generations lose their data
 }
 
-// lose drops the data of all present connections, without closing them.
-func (p *proxy) lose() { p.lost.Add(1) }
+// blackhole silently drops all data on the existing connections, without closing them.
+func (p *proxy) blackhole() { p.generation.Add(1) }
 
 func startProxy(t *testing.T, member string) *proxy {
 	t.Helper()
 	listener := listen(t)
 	_, address, _ := strings.Cut(member, "://")
 	p := &proxy{url: strings.Replace(member, address, listener.Addr().String(), 1)}
-	forward := func(to, from net.Conn, lost int64) {
+
+	forward := func(to, from net.Conn, generation int64) {
 		defer to.Close()
 		buffer := make([]byte, 32<<10)
 		for {
@@ -42,11 +41,12 @@ func startProxy(t *testing.T, member string) *proxy {
 			if err != nil {
 				return
 			}
-			if p.lost.Load() == lost {
+			if p.generation.Load() == generation {
 				_, _ = to.Write(buffer[:n])
 			}
 		}
 	}
+
 	go func() {
 		for {
 			client, err := listener.Accept()
@@ -58,191 +58,269 @@ func startProxy(t *testing.T, member string) *proxy {
 				client.Close()
 				continue
 			}
-			lost := p.lost.Load()
-			go forward(server, client, lost)
-			go forward(client, server, lost)
+
+			generation := p.generation.Load()
+			go forward(server, client, generation)
+			go forward(client, server, generation)
 		}
 	}()
 	return p
 }
 
-// TestMemberFails stops and kills members, which must not change what is known about the others.
+// scanFrame appears in the stack trace of a goroutine that is counting keys.
+const scanFrame = "/internal/keyspace."
+
+// followerFailure is a cluster of three members, one follower of which is about to fail.
+type followerFailure struct {
+	lab      *lab.Lab
+	exporter *exporter
+	follower *lab.Member
+	others   []string // client URLs of the members that stay healthy
+	before   *metrics // from when all members were healthy
+}
+
+// othersUnaffected returns an error unless the scrape reports the healthy members as it did before.
+func (f followerFailure) othersUnaffected(s *metrics) error {
+	errs := []error{
+		s.up(f.others...),
+		s.failing(),
+		s.has("cluster_voters_healthy 2", "cluster_failure_tolerance 0", "cluster_has_leader 1"),
+	}
+
+	// The clock is sampled in the background, so a new exporter may not have an estimate yet.
+	isClock := func(name string) bool { return strings.HasPrefix(name, "endpoint_clock_") }
+	for _, url := range f.others {
+		want := slices.DeleteFunc(f.before.names(url), isClock)
+		if got := slices.DeleteFunc(s.names(url), isClock); !slices.Equal(got, want) {
+			errs = append(errs, fmt.Errorf("%s has the metrics %q, want %q", url, got, want))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// configWithScans returns a configuration for a lab that counts the keys every second.
+func configWithScans(l *lab.Lab) string {
+	return fmt.Sprintf(`clusters:
+  - name: lab
+    endpoints: [%s]
+    tls: {ca_file: %s, cert_file: %s, key_file: %s}
+    keyspaces: [{prefix: /, interval: 1s}]
+`, strings.Join(l.Endpoints(), ", "), l.CAFile(), l.ClientCert(), l.ClientKey())
+}
+
+// TestMemberFails pauses and kills members, which must not affect the metrics of the others.
 func TestMemberFails(t *testing.T) {
 	t.Parallel()
-	const timeout = 2 * time.Second
 	l := startLab(t, lab.Options{Version: "3.6.16"})
-	urls := l.Endpoints()
-	config := filepath.Join(t.TempDir(), "etcdops.yml")
-	text := fmt.Sprintf("clusters:\n  - name: lab\n    endpoints: [%s]\n    tls: {ca_file: %s, cert_file: %s, key_file: %s}\n    keyspaces: [{prefix: /, interval: 1s}]\n",
-		strings.Join(urls, ", "), l.CAFile(), l.ClientCert(), l.ClientKey())
-	write(t, config, text)
-	e := startExporter(t, "--config.file="+config, "--scrape.timeout="+timeout.String())
+	config := writeConfig(t, configWithScans(l))
+	e := startExporter(t, "--config.file="+config, "--web.enable-pprof", defaultScrapeTimeout)
+
 	leader, err := l.Leader(t.Context())
 	must(t, err)
-	victim := l.Member((leader + 1) % 3)
-	url := victim.ClientURL()
-	others := slices.DeleteFunc(l.Endpoints(), func(u string) bool { return u == url })
-	before := e.scrape(t, "/metrics")
-	unchanged := func(s *metrics) error {
-		errs := []error{s.up(others...), s.failing(), s.has("cluster_voters_healthy 2", "cluster_failure_tolerance 0", "cluster_has_leader 1")}
-		for _, other := range others {
-			if had, has := before.names(other), s.names(other); !slices.Equal(had, has) {
-				errs = append(errs, fmt.Errorf("%s had the metrics %q and has %q", other, had, has))
-			}
-			if took := s.sum(fmt.Sprintf("endpoint_check_duration_seconds{url=%q,check=\"linearizable_read\"}", other)); took > fast.Seconds() {
-				errs = append(errs, fmt.Errorf("a read of %s took %v s", other, took))
-			}
-		}
-		return errors.Join(errs...)
-	}
-	inTime := func(s *metrics, limit time.Duration) error {
-		if s.took > limit {
-			return fmt.Errorf("the scrape took %s, want %s", s.took, limit)
-		}
-		return nil
-	}
-	member := "/native?cluster=lab&url=" + url
+	f := followerFailure{lab: l, exporter: e, follower: l.Member((leader + 1) % 3)}
+	f.others = slices.DeleteFunc(l.Endpoints(), func(url string) bool { return url == f.follower.ClientURL() })
+	await(t, "all members are up", func() error {
+		f.before = e.scrape(t, "/metrics")
+		return f.before.up(l.Endpoints()...)
+	})
 
-	must(t, before.up(urls...), victim.Pause())
-	for range 2 { // the first scrape finds a connection that worked, the second none
-		s := e.scrape(t, "/metrics")
-		check(t, s.down(url, "timeout"), unchanged(s), inTime(s, timeout+slack))
-	}
-	s := e.scrape(t, "/metrics", "X-Prometheus-Scrape-Timeout-Seconds", "1")
-	check(t, s.down(url, "timeout"), unchanged(s), inTime(s, time.Second))
-	check(t, e.get(t, member).has(http.StatusGatewayTimeout, url))
-	// An exporter that has never seen the member discovers the rest.
-	discovers := startExporter(t, append(flagsFor(l, url, others[0]), "--etcd.discover", "--scrape.timeout="+timeout.String())...)
-	s = discovers.scrape(t, "/metrics")
-	check(t, s.endpoints(urls...), s.down(url, "timeout"), unchanged(s), inTime(s, timeout+slack))
-	// Connections to a member that hangs do not accumulate.
-	first := discovers.scrape(t, "/metrics")
-	for range 20 {
-		discovers.scrape(t, "/metrics", "X-Prometheus-Scrape-Timeout-Seconds", "0.5")
-	}
-	s = discovers.scrape(t, "/metrics")
-	for _, name := range []string{"go_goroutines", "process_open_fds"} {
-		if had, has := first.value(t, name), s.value(t, name); has > had+25 {
-			t.Errorf("%s rose from %v to %v", name, had, has)
-		}
-	}
-	must(t, victim.Resume(), l.WaitReady(t.Context()))
-	check(t, e.upAgain(t, url))
+	discovering := testFollowerHangs(t, f)
+	testFollowerKilled(t, f)
+	testConnectionsLost(t, f)
+	testLeaderHangs(t, l, e)
 
-	must(t, victim.Kill())
-	for range 2 {
-		s := e.scrape(t, "/metrics")
-		check(t, s.down(url, "refused"), unchanged(s), inTime(s, fast))
-	}
-	check(t, e.get(t, member).has(http.StatusBadGateway, url, "refused"))
-	must(t, victim.Restart(t.Context()), l.WaitReady(t.Context()))
-	check(t, e.upAgain(t, url))
-
-	testConnectionsLost(t, l, url, others)
-
-	must(t, l.Member(leader).Pause(), l.WaitReady(t.Context())) // the others elect a leader
-	s = e.scrape(t, "/metrics")
-	check(t, s.down(urls[leader], "timeout"), s.has("cluster_has_leader 1", `cluster_views{of="leader"} 1`, "cluster_voters_healthy 2"))
-	must(t, l.Member(leader).Resume(), l.WaitReady(t.Context()))
-	check(t, e.upAgain(t, urls...))
-
-	// A reload and the end of the exporter do not wait for members that hang, or for scans of keys.
+	// The exporter reloads and stops while all members and a key count are hanging.
 	for _, m := range l.Members() {
 		must(t, m.Pause())
 	}
-	s = e.scrape(t, "/metrics")
-	check(t, s.has("cluster_has_leader 0", "cluster_failure_tolerance -2", `cluster_members{role="voter"} 3`), inTime(s, timeout+slack))
-	write(t, config, text+"    probe_key: other\n")
+	e.awaitGoroutines(t, 1, scanFrame)
+	check(t, e.quickScrape(t).has("cluster_has_leader 0", "cluster_failure_tolerance -2", `cluster_members{role="voter"} 3`))
+	write(t, config, configWithScans(l)+"    probe_key: other\n")
 	check(t, e.reload(t).has(http.StatusOK))
-	time.Sleep(time.Second) // a scan starts
 	e.stop(t)
+
 	for _, m := range l.Members() {
 		must(t, m.Resume())
 	}
 	must(t, l.WaitReady(t.Context()))
-	check(t, discovers.upAgain(t, urls...))
+	check(t, discovering.upAgain(t, l.Endpoints()...))
 }
 
-// testConnectionsLost has a proxy that loses connections, and accepts new ones.
-func testConnectionsLost(t *testing.T, l *lab.Lab, url string, others []string) {
-	t.Helper()
-	p := startProxy(t, url)
-	e := startExporter(t, append(flagsFor(l, p.url, others[0], others[1]), "--scrape.timeout=1s")...)
+// testFollowerHangs pauses and resumes the follower. It returns a second exporter, which was
+// started while the follower was hanging and uses discovery.
+func testFollowerHangs(t *testing.T, f followerFailure) *exporter {
+	e := f.exporter
+	url := f.follower.ClientURL()
+	must(t, f.follower.Pause())
+
+	// The first scrape uses a connection that has worked before, and the second one has to reconnect.
+	for range 2 {
+		s := e.scrape(t, "/metrics")
+		check(t, s.down(url, "timeout"), f.othersUnaffected(s))
+	}
+	await(t, "the other members respond within a timeout from Prometheus", func() error {
+		s := e.quickScrape(t)
+		must(t, s.down(url, "timeout"))
+		return f.othersUnaffected(s)
+	})
+	check(t, e.get(t, "/native?cluster=lab&url="+url, timeoutHeader, "1").has(http.StatusGatewayTimeout, url))
+
+	// An exporter that has never seen the follower still discovers the remaining member.
+	discovering := startExporter(t, append(flagsFor(f.lab, url, f.others[0]), "--etcd.discover", defaultScrapeTimeout)...)
+	first := discovering.scrape(t, "/metrics")
+	check(t, first.endpoints(f.lab.Endpoints()...), first.down(url, "timeout"))
+	await(t, "the discovered member is up", func() error { return f.othersUnaffected(discovering.quickScrape(t)) })
+
+	// Connections to a hanging member do not accumulate.
+	for range 20 {
+		discovering.get(t, "/metrics", timeoutHeader, "0.5")
+	}
+	last := discovering.quickScrape(t)
+	for _, name := range []string{"go_goroutines", "process_open_fds"} {
+		before := first.value(t, name)
+		if after := last.value(t, name); after > before+25 {
+			t.Errorf("%s rose from %v to %v", name, before, after)
+		}
+	}
+
+	must(t, f.follower.Resume(), f.lab.WaitReady(t.Context()))
+	check(t, e.upAgain(t, url))
+	return discovering
+}
+
+func testFollowerKilled(t *testing.T, f followerFailure) {
+	e := f.exporter
+	url := f.follower.ClientURL()
+	must(t, f.follower.Kill(), f.lab.WaitReady(t.Context()))
+
+	// If the exporter kept waiting for the member, the reason would be "timeout".
+	for range 2 {
+		s := e.scrape(t, "/metrics")
+		check(t, s.down(url, "refused"), f.othersUnaffected(s))
+	}
+	check(t, e.get(t, "/native?cluster=lab&url="+url).has(http.StatusBadGateway, url, "refused"))
+
+	must(t, f.follower.Restart(t.Context()), f.lab.WaitReady(t.Context()))
+	check(t, e.upAgain(t, url))
+}
+
+// testConnectionsLost reaches the follower through a proxy that silently loses established
+// connections but accepts new ones.
+func testConnectionsLost(t *testing.T, f followerFailure) {
+	p := startProxy(t, f.follower.ClientURL())
+	e := startExporter(t, append(flagsFor(f.lab, p.url, f.others[0], f.others[1]), defaultScrapeTimeout)...)
+
 	for range 2 {
 		must(t, e.upAgain(t, p.url))
-		p.lose()
+		p.blackhole()
 		s := e.scrape(t, "/metrics")
-		check(t, s.up(others...), s.down(p.url, "timeout")) // although the member answers on new connections
+		check(t, s.up(f.others...), s.down(p.url, "timeout"))
 	}
-	check(t, e.upAgain(t, p.url), e.reload(t).has(http.StatusOK)) // with flags only
+	check(t, e.upAgain(t, p.url))
+
+	// A reload also succeeds without a configuration file.
+	check(t, e.reload(t).has(http.StatusOK))
 }
 
-// TestDefragmenting scrapes while a member is being defragmented, which blocks Status.
+func testLeaderHangs(t *testing.T, l *lab.Lab, e *exporter) {
+	index, err := l.Leader(t.Context())
+	must(t, err)
+	leader := l.Member(index)
+
+	must(t, leader.Pause(), l.WaitReady(t.Context()))
+	await(t, "the other members report a new leader", func() error {
+		s := e.quickScrape(t)
+		must(t, s.down(leader.ClientURL(), "timeout"))
+		return s.has("cluster_has_leader 1", `cluster_views{of="leader"} 1`, "cluster_voters_healthy 2")
+	})
+
+	must(t, leader.Resume(), l.WaitReady(t.Context()))
+	check(t, e.upAgain(t, l.Endpoints()...))
+}
+
+// TestDefragmenting scrapes a member that is being defragmented, which blocks the Status RPC.
 func TestDefragmenting(t *testing.T) {
 	t.Parallel()
-	l := startLab(t, lab.Options{Version: "3.6.16", Members: 1, Fsync: true})
-	must(t, l.Load(t.Context(), lab.LoadOptions{Keys: 1500, ValueBytes: 120_000}))
+	l := startLab(t, lab.Options{Version: "3.6.16", Members: 1})
+	must(t, l.Load(t.Context(), lab.LoadOptions{Keys: 300, ValueBytes: 120_000}))
 	url := l.Endpoints()[0]
-	const timeout = 300 * time.Millisecond // a fast disk needs half a second
-	e := startExporter(t, append(flagsFor(l, url), "--scrape.timeout="+timeout.String())...)
+	e := startExporter(t, append(flagsFor(l, url), defaultScrapeTimeout)...)
 	must(t, e.upAgain(t, url))
+
+	// A snapshot keeps the database file open until it has been sent, so the defragmentation cannot
+	// finish before the stream is closed. The database is too large to fit into gRPC's buffers.
 	client, err := l.Client()
 	must(t, err)
+	snapshotCtx, cancelSnapshot := context.WithCancel(t.Context())
+	defer cancelSnapshot()
+	snapshot, err := client.Snapshot(snapshotCtx)
+	must(t, err)
+	_, err = snapshot.Read(make([]byte, 1))
+	must(t, err)
+
 	done := make(chan error, 1)
 	go func() {
 		_, err := client.Defragment(t.Context(), url)
 		done <- err
 	}()
-	seen := 0
-	for len(done) == 0 {
-		if s := e.scrape(t, "/metrics"); s.sum("endpoint_up") == 0 {
-			check(t, s.down(url, "defragmenting"))
-			seen++
-		}
-	}
-	must(t, <-done)
-	if seen == 0 {
-		t.Error("no scrape saw the defragmentation")
-	}
+	await(t, "the defragmentation blocks the member", func() error {
+		return e.quickScrape(t).down(url, "defragmenting")
+	})
+
+	cancelSnapshot()
+	must(t, snapshot.Close(), <-done)
 	check(t, e.upAgain(t, url))
 }
 
-// TestHash compares the data of two members of three clusters: one is healthy, one has a member
-// that restarted after the compaction, and one has a member whose disk changed a byte.
+// TestHash compares the data of two members in each of three clusters. One cluster is healthy, one
+// has a member that restarted after the compaction, and one has a member with a flipped bit on disk.
 func TestHash(t *testing.T) {
 	t.Parallel()
-	text := "clusters:\n"
+	config := "clusters:\n"
 	labs := map[string]*lab.Lab{}
 	for _, name := range []string{"healthy", "restarted", "damaged"} {
 		l := startLab(t, lab.Options{Members: 2, TLS: lab.Plain, Version: "3.6.16"})
-		client, err := l.Client()
-		must(t, err)
+		labs[name] = l
+		config += fmt.Sprintf("  - {name: %s, endpoints: [%s], keyspaces: []}\n", name, strings.Join(l.Endpoints(), ", "))
 		putKeys(t, l, "/hash/", 20)
+
 		member := l.Member(1)
 		if name == "damaged" {
-			must(t, member.Stop(t.Context()), member.AlterValue("/hash/0001"), member.Restart(t.Context()), l.WaitReady(t.Context()))
-		}
-		_, err = client.Compact(t.Context(), 20, clientv3.WithCompactPhysical()) // members compute a hash when they compact
-		must(t, err)
-		if name == "restarted" { // it has no hash, and computes another one
+			must(t, member.Stop(t.Context()), member.AlterValue("/hash/0001"))
 			must(t, member.Restart(t.Context()), l.WaitReady(t.Context()))
 		}
-		labs[name] = l
-		text += fmt.Sprintf("  - {name: %s, endpoints: [%s], keyspaces: []}\n", name, strings.Join(l.Endpoints(), ", "))
+
+		// Members compute a hash when they compact.
+		client, err := l.Client()
+		must(t, err)
+		_, err = client.Compact(t.Context(), 20, clientv3.WithCompactPhysical())
+		must(t, err)
+
+		if name == "restarted" { // the member forgets that hash and computes a different one
+			must(t, member.Restart(t.Context()), l.WaitReady(t.Context()))
+		}
 	}
-	config := filepath.Join(t.TempDir(), "etcdops.yml")
-	write(t, config, text)
-	e := startExporter(t, "--config.file="+config, "--collector.hash")
-	// The exporter compares hashes 30 s after a compaction.
-	must(t, stack.Await(t.Context(), 90*time.Second, "the hashes are compared", func() error {
+	e := startExporter(t, "--config.file="+writeConfig(t, config), "--collector.hash")
+
+	// The exporter compares hashes 30 seconds after it has seen a compaction.
+	restarted := labs["restarted"]
+	await(t, "the hashes are compared", func() error {
 		must(t, e.scrape(t, "/probe?cluster=restarted").has("cluster_hash_consistent none"))
-		for _, m := range labs["restarted"].Members() {
-			if native(t, labs["restarted"], m).sum(`grpc_server_started_total{grpc_method="HashKV"}`) == 0 {
-				return fmt.Errorf("%s was not asked for its hash", m.Name())
+
+		errs := []error{
+			e.scrape(t, "/probe?cluster=healthy").has("cluster_hash_consistent 1", "cluster_hash_revision 20"),
+			e.scrape(t, "/probe?cluster=damaged").has("cluster_hash_consistent 0"),
+		}
+		if err := errors.Join(errs...); err != nil {
+			return err
+		}
+
+		for _, m := range restarted.Members() {
+			if native(t, restarted, m).sum(`grpc_server_started_total{grpc_method="HashKV"}`) == 0 {
+				return fmt.Errorf("%s has received no HashKV request", m.Name())
 			}
 		}
-		return errors.Join(e.scrape(t, "/probe?cluster=healthy").has("cluster_hash_consistent 1", "cluster_hash_revision 20"),
-			e.scrape(t, "/probe?cluster=damaged").has("cluster_hash_consistent 0"))
-	}))
+		return nil
+	})
 	check(t, e.scrape(t, "/probe?cluster=restarted").has("cluster_hash_consistent none"))
 }

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -19,7 +18,7 @@ import (
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-// fleet is a directory with a configuration file that follows the cluster files next to it.
+// fleet is a directory with a configuration file that includes the cluster files next to it.
 type fleet struct {
 	dir string
 	lab *lab.Lab
@@ -36,7 +35,7 @@ func (f fleet) file(name string) string { return filepath.Join(f.dir, name+".yml
 
 func (f fleet) flag() string { return "--config.file=" + f.file("etcdops") }
 
-// add writes the file of a cluster. more has further lines of YAML.
+// add writes a cluster file. more contains additional lines of YAML.
 func (f fleet) add(t *testing.T, name, certificate, more string) {
 	t.Helper()
 	write(t, f.file(name), fmt.Sprintf("name: %s\nendpoints: [%s]\ntls: {ca_file: %s, cert_file: %s, key_file: %s}\n%s",
@@ -65,15 +64,16 @@ func TestClusterFiles(t *testing.T) {
 	f.add(t, "b", late, "labels: {team: blue}")
 	write(t, f.file("c"), "name: [")
 
-	status, _, stderr := runExporter(t, f.flag(), "--config.check")
-	if status != 1 || !strings.Contains(stderr, "(cluster b)") || !strings.Contains(stderr, "c.yml:1") {
-		t.Errorf("--config.check: status %d: %s", status, stderr)
-	}
+	check(t, runExporter(t, f.flag(), "--config.check").failedWith("(cluster b)", "c.yml:1"))
 
 	e := startExporter(t, f.flag())
 	await(t, "the valid cluster is up", func() error { return e.scrape(t, "/probe?cluster=a").up(url) })
 	check(t,
-		e.scrape(t, "/metrics").has(`exporter_cluster_config_valid{name="a"} 1`, `exporter_cluster_config_valid{name="b"} 0`, `exporter_cluster_config_valid{name="c"} 0`),
+		e.scrape(t, "/metrics").has(
+			`exporter_cluster_config_valid{name="a"} 1`,
+			`exporter_cluster_config_valid{name="b"} 0`,
+			`exporter_cluster_config_valid{name="c"} 0`,
+		),
 		e.scrape(t, "/probe?cluster=b").has(`exporter_cluster_config_valid{name="b"} 0`),
 		e.get(t, "/sd/native").has(http.StatusOK, `"team":"red"`),
 		e.get(t, "/native?cluster=b&url="+url).has(http.StatusNotFound),
@@ -83,7 +83,10 @@ func TestClusterFiles(t *testing.T) {
 	if teams := e.discovered(t, "team"); !slices.Equal(teams, []string{"red", "blue", ""}) {
 		t.Errorf("/sd has the teams %q", teams)
 	}
-	if page := e.get(t, "/").body; !strings.Contains(page, "3 clusters") || strings.Index(page, "?cluster=b") > strings.Index(page, "?cluster=a") {
+
+	page := e.get(t, "/").body
+	worstFirst := strings.Index(page, "?cluster=b") < strings.Index(page, "?cluster=a")
+	if !strings.Contains(page, "3 clusters") || !worstFirst {
 		t.Errorf("the page does not list the worst cluster first:\n%s", page)
 	}
 
@@ -98,8 +101,12 @@ func TestClusterFiles(t *testing.T) {
 			return fmt.Errorf("/sd lists %q", names)
 		}
 		kept := e.scrape(t, "/probe?cluster=a")
-		return errors.Join(kept.up(url), kept.has(`exporter_cluster_config_valid{name="a"} 0`),
-			e.scrape(t, "/probe?cluster=b").up(url), e.scrape(t, "/probe?cluster=d").up(url))
+		return errors.Join(
+			kept.up(url),
+			kept.has(`exporter_cluster_config_valid{name="a"} 0`),
+			e.scrape(t, "/probe?cluster=b").up(url),
+			e.scrape(t, "/probe?cluster=d").up(url),
+		)
 	})
 	check(t,
 		e.get(t, "/probe?cluster=c").has(http.StatusNotFound),
@@ -115,7 +122,7 @@ func TestShardsDivideClusters(t *testing.T) {
 		f.add(t, name, f.lab.ClientCert(), "")
 	}
 
-	// The first 8 bytes of the sha256, modulo 3. Other versions must select the same.
+	// The shard is the first 8 bytes of the SHA-256 of the name, modulo 3. Releases must agree on this.
 	for shard, want := range []string{"f", "a b", "c d e g h"} {
 		e := startExporter(t, f.flag(), fmt.Sprintf("--shard=%d/3", shard))
 		if got := strings.Join(e.discovered(t, "cluster"), " "); got != want {
@@ -128,9 +135,7 @@ func TestShardsDivideClusters(t *testing.T) {
 	}
 
 	for _, bad := range []string{"3/3", "1", "0/0", "-1/2", "a/b"} {
-		if status, _, stderr := runExporter(t, f.flag(), "--shard="+bad, "--config.check"); status == 0 || !strings.Contains(stderr, "from 0 to N-1") {
-			t.Errorf("--shard=%s: status %d: %s", bad, status, stderr)
-		}
+		check(t, runExporter(t, f.flag(), "--shard="+bad, "--config.check").failedWith("from 0 to N-1"))
 	}
 }
 
@@ -138,56 +143,61 @@ func TestKeyCountsTakeTurns(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
 	must(t, f.lab.Load(t.Context(), lab.LoadOptions{Events: 5000, Namespaces: 50}))
+
 	names := strings.Fields("a b c d e f")
 	for _, name := range names {
 		f.add(t, name, f.lab.ClientCert(), "keyspaces: [{prefix: /registry/events/, interval: 1h}]")
 	}
 	e := startExporter(t, f.flag(), "--limit.key-counts=1")
 
-	type span struct{ began, ended float64 }
+	type span struct {
+		began float64
+		ended float64
+	}
 	var scans []span
 	for _, name := range names {
-		await(t, "the keys of "+name+" are counted", func() error {
-			return e.scrape(t, "/probe?cluster="+name).has("keyspace_keys 5000")
-		})
+		e.awaitSeries(t, "the keys of "+name+" are counted", "/probe?cluster="+name, "keyspace_keys 5000")
 		m := e.scrape(t, "/probe?cluster="+name)
 		ended := m.value(t, "keyspace_scan_timestamp_seconds")
 		scans = append(scans, span{began: ended - m.value(t, "keyspace_scan_duration_seconds"), ended: ended})
 	}
 
-	const rounding, patience = 0.002, 3 // seconds
+	const (
+		roundingSeconds = 0.002
+		// The exporter starts the next count if a request hangs for this long.
+		hangSeconds = 3
+	)
 	for i, a := range scans {
 		for _, b := range scans[:i] {
 			overlap := min(a.ended, b.ended) - max(a.began, b.began)
-			mayHaveHung := max(a.ended-a.began, b.ended-b.began) > patience
-			if overlap > rounding && !mayHaveHung {
+			mayHaveHung := max(a.ended-a.began, b.ended-b.began) > hangSeconds
+			if overlap > roundingSeconds && !mayHaveHung {
 				t.Errorf("two counts overlap by %.3f s", overlap)
 			}
 		}
 	}
 }
 
-// A timeout while the exporter does not run says nothing about the member.
+// TestStarvedExporter checks that a timeout is not blamed on the member if the exporter itself was not running.
 func TestStarvedExporter(t *testing.T) {
 	t.Parallel()
-	silent, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
-	must(t, err)
-	defer silent.Close()
-
+	silent := listen(t)
 	url := "http://" + silent.Addr().String()
-	e := startExporter(t, "--etcd.endpoints="+url)
+	e := startExporter(t, "--etcd.endpoints="+url, defaultScrapeTimeout)
+
 	conn, err := silent.Accept()
 	must(t, err)
 	defer conn.Close()
 
-	// The first scrape is running. Its deadline passes while the process is stopped.
+	// The first scrape has connected. Stop the process for longer than the scrape timeout: the sleep
+	// is the fault itself, and oversleeping does no harm.
 	must(t, e.Signal(syscall.SIGSTOP))
 	time.Sleep(6 * time.Second)
 	must(t, e.Signal(syscall.SIGCONT))
 
-	await(t, "the scrape ends", func() error { return e.logged(t.Context(), 1, "waiting for a CPU") })
+	must(t, e.logged(t.Context(), 1, "waiting for a CPU"))
 	check(t, e.logged(t.Context(), 0, "endpoint is down"))
-	await(t, "a scrape with a CPU finds the endpoint down", func() error {
-		return e.scrape(t, "/metrics", "X-Prometheus-Scrape-Timeout-Seconds", "1").down(url, "timeout")
+	await(t, "the next scrape finds the endpoint down", func() error {
+		return e.quickScrape(t).down(url, "timeout")
 	})
 }

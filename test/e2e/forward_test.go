@@ -3,34 +3,38 @@
 package e2e
 
 import (
-	"strings"
+	"net/http"
 	"testing"
 
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-// TestForwardOnly runs the exporter without collectors, on a port that serves only metrics.
-func TestForwardOnly(t *testing.T) {
-	t.Parallel()
+// startLabWithMetricsPort starts one member with an additional port that only serves metrics, and
+// returns the URL of that port.
+func startLabWithMetricsPort(t *testing.T, mode lab.TLSMode) (*lab.Lab, string) {
+	t.Helper()
 	address, release, err := lab.FreeAddress()
 	must(t, err)
 	t.Cleanup(release)
 
 	url := "http://" + address
-	l := startLab(t, lab.Options{Members: 1, Member: map[int]lab.MemberOptions{0: {Args: []string{"--listen-metrics-urls=" + url}}}})
+	return startLab(t, lab.Options{Members: 1, TLS: mode, Args: []string{"--listen-metrics-urls=" + url}}), url
+}
+
+// TestForwardOnly runs the exporter without collectors against a port that only serves metrics.
+func TestForwardOnly(t *testing.T) {
+	t.Parallel()
+	l, url := startLabWithMetricsPort(t, lab.MTLS)
+
 	e := startExporter(t, "--etcd.endpoints="+url, "--collector.disable-defaults")
 	await(t, "metrics are forwarded", func() error {
-		return e.get(t, "/native?cluster=default").has(200, "etcd_server_has_leader 1")
+		return e.get(t, "/native?cluster=default").has(http.StatusOK, "etcd_server_has_leader 1")
 	})
 	check(t, e.scrape(t, "/metrics").has("endpoint_up none"), e.hides(t, "level=warn", "EtcdMemberDown"))
 
-	status, report, _ := runExporter(t, "report", "--etcd.endpoints="+url, "--collector.disable-defaults")
-	if status != 0 || !strings.Contains(report, "no collector is enabled") {
-		t.Errorf("report ends with status %d: %s", status, report)
-	}
+	report := runExporter(t, "report", "--etcd.endpoints="+url, "--collector.disable-defaults")
+	check(t, report.has(0, "no collector is enabled"))
 
 	e = startExporter(t, append(flagsFor(l, l.Endpoints()...), "--collector.disable-defaults", "--collector.status")...)
-	await(t, "only the named collector runs", func() error {
-		return e.scrape(t, "/metrics").has("endpoint_up 1", "endpoint_healthy none")
-	})
+	e.awaitSeries(t, "only the enabled collector runs", "/metrics", "endpoint_up 1", "endpoint_healthy none")
 }

@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"syscall"
@@ -14,7 +15,7 @@ import (
 	"github.com/etcdops/etcdops/test/pki"
 )
 
-// writeClient writes NAME.crt and NAME.key, with the last part of the name as the subject.
+// writeClient writes a client certificate to NAME.crt and NAME.key. Its common name is the base of name.
 func writeClient(t *testing.T, l *lab.Lab, name string, expiry time.Time) {
 	t.Helper()
 	pair, err := l.CA().Client(pki.Spec{CommonName: filepath.Base(name), NotAfter: expiry})
@@ -27,7 +28,7 @@ func appendCA(t *testing.T, file, name string) *pki.CA {
 	ca, err := pki.NewCA(name)
 	must(t, err)
 
-	old, _ := os.ReadFile(file) // it may be new
+	old, _ := os.ReadFile(file) // the file may not exist yet
 	write(t, file, string(old)+string(ca.PEM()))
 	return ca
 }
@@ -39,7 +40,7 @@ func kubeadmHost(t *testing.T, l *lab.Lab, walDir string) string {
 	writeClient(t, l, dir+"/pki/etcd/healthcheck-client", time.Time{})
 	write(t, dir+"/pki/etcd/ca.crt", string(l.CA().PEM()))
 
-	// The name of one mount begins with that of another.
+	// One mount path is a prefix of another.
 	write(t, dir+"/etcd.yaml", fmt.Sprintf(`spec:
   containers:
   - command:
@@ -63,7 +64,7 @@ func kubeadmHost(t *testing.T, l *lab.Lab, walDir string) string {
 	return dir
 }
 
-// TestCertificateFiles watches certificates that no endpoint presents.
+// TestCertificateFiles monitors certificates that no endpoint presents.
 func TestCertificateFiles(t *testing.T) {
 	t.Parallel()
 	l := startLab(t, lab.Options{Members: 1})
@@ -83,11 +84,12 @@ func TestCertificateFiles(t *testing.T) {
 	exports := func(what string, series ...string) {
 		t.Helper()
 		series = append(series, `exporter_collector_success{collector="tls"} 1`)
-		await(t, what, func() error { return e.scrape(t, "/probe?cluster=found").has(series...) })
+		e.awaitSeries(t, what, "/probe?cluster=found", series...)
 	}
 
-	exports("missing files are no error, and no certificate is exported twice",
-		notAfter+`{role="apiserver"} none`, notAfter+`{role="file"} none`,
+	exports("missing files are not an error, and no certificate is exported twice",
+		notAfter+`{role="apiserver"} none`,
+		notAfter+`{role="file"} none`,
 		fmt.Sprintf(`%s{role="issuer"} %d`, notAfter, l.CA().Cert.NotAfter.Unix()))
 
 	for i, file := range []string{"peer-ca.crt", "peer-ca.crt", "healthcheck-client.crt"} {
@@ -108,7 +110,7 @@ func TestCertificateFiles(t *testing.T) {
 
 	writeClient(t, l, dir+"/other", inAnHour)
 	write(t, dir+"/kube-apiserver.yaml", "spec: {containers: [{command: [kube-apiserver, --etcd-certfile, "+dir+"/other.crt]}]}")
-	must(t, e.reload(t).has(200))
+	must(t, e.reload(t).has(http.StatusOK))
 	exports("the file in the API server's manifest", expires("apiserver", onHost+"/other.crt", inAnHour))
 
 	writeClient(t, l, dir+"/app", inAYear)
@@ -119,15 +121,21 @@ func TestCertificateFiles(t *testing.T) {
 		"private key": func() error { return os.Link(dir+"/app.key", bad) },
 	} {
 		must(t, os.RemoveAll(bad), create())
-		await(t, "a bad file is reported and harms nothing else: "+kind, func() error {
-			return e.scrape(t, "/probe?cluster=configured").has("endpoint_up 1",
-				`exporter_collector_success{collector="tls"} 0`, expires("file", "file://"+dir+"/app.crt", inAYear))
-		})
+		e.awaitSeries(t, "a bad file is reported and affects nothing else: "+kind, "/probe?cluster=configured",
+			"endpoint_up 1",
+			`exporter_collector_success{collector="tls"} 0`,
+			expires("file", "file://"+dir+"/app.crt", inAYear),
+		)
 	}
-	check(t, e.get(t, "/?cluster=configured").has(200, "bad.crt"), e.get(t, "/?cluster=found").has(200, "apiserver certificate CN=other"), e.hides(t, "PRIVATE KEY"))
+
+	check(t,
+		e.get(t, "/?cluster=configured").has(http.StatusOK, "bad.crt"),
+		e.get(t, "/?cluster=found").has(http.StatusOK, "apiserver certificate CN=other"),
+		e.hides(t, "PRIVATE KEY"),
+	)
 }
 
-// diskSize returns the bytes of the file system of a directory.
+// diskSize returns the size in bytes of the file system that contains dir.
 func diskSize(t *testing.T, dir string) float64 {
 	t.Helper()
 	var fs syscall.Statfs_t
@@ -135,13 +143,18 @@ func diskSize(t *testing.T, dir string) float64 {
 	return float64(fs.Blocks) * float64(fs.Bsize)
 }
 
-// TestDisks finds a separate disk for the write-ahead log.
+// TestDisks checks that the exporter finds a separate disk for the write-ahead log.
 func TestDisks(t *testing.T) {
 	t.Parallel()
-	const otherDisk = "/dev" // a file system of its own on every host and in containers
+	const otherDisk = "/dev" // a separate file system on every host and in containers
 	l := startLab(t, lab.Options{Members: 1})
 	dir := kubeadmHost(t, l, otherDisk)
-	must(t, os.MkdirAll(dir+"/same/member/wal", 0o700), os.MkdirAll(dir+"/link/member", 0o700), os.Symlink(otherDisk, dir+"/link/member/wal"))
+	must(t,
+		os.MkdirAll(dir+"/same/member/wal", 0o700),
+		os.MkdirAll(dir+"/link/member", 0o700),
+		os.Symlink(otherDisk, dir+"/link/member/wal"),
+	)
+
 	write(t, dir+"/etcdops.yml", fmt.Sprintf(`clusters:
   - {name: manifest, kubeadm_manifest: etcd.yaml}
   - {name: endpoints, kubeadm_manifest: etcd.yaml, endpoints: [%[1]q]}
@@ -169,12 +182,10 @@ func TestDisks(t *testing.T) {
 		"wrong":     {wal: noWAL, success: 0},
 	} {
 		success := fmt.Sprint(`exporter_collector_success{collector="status"} `, want.success)
-		await(t, "the disks of "+cluster, func() error {
-			return e.scrape(t, "/probe?cluster="+cluster).has("endpoint_up 1", data, want.wal, success)
-		})
+		e.awaitSeries(t, "the disks of "+cluster+" are reported", "/probe?cluster="+cluster, "endpoint_up 1", data, want.wal, success)
 	}
 
-	await(t, "the free inodes are those of the file system", func() error {
+	await(t, "the free inodes match the file system", func() error {
 		var fs syscall.Statfs_t
 		must(t, syscall.Statfs(otherDisk, &fs))
 

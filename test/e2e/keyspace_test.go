@@ -3,9 +3,7 @@
 package e2e
 
 import (
-	"errors"
 	"fmt"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -14,8 +12,8 @@ import (
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-// TestUnmatchedKeys shows that the exporter counts keys outside its prefixes and names the setting,
-// but only if the prefixes are wrong.
+// TestUnmatchedKeys checks that the exporter counts keys outside its prefixes and points to the
+// keyspaces setting, but only if the prefixes match nothing.
 func TestUnmatchedKeys(t *testing.T) {
 	t.Parallel()
 	l := startLab(t, lab.Options{Members: 1, TLS: lab.Plain})
@@ -23,7 +21,7 @@ func TestUnmatchedKeys(t *testing.T) {
 	must(t, err)
 
 	for name, test := range map[string]struct {
-		keyspaces string // default: those of Kubernetes
+		keyspaces string // defaults to the Kubernetes prefixes
 		keys      []string
 		unmatched int
 	}{
@@ -50,24 +48,23 @@ func TestUnmatchedKeys(t *testing.T) {
 				text += "    keyspaces: " + test.keyspaces + "\n"
 				prefixes = strings.Count(test.keyspaces, "prefix")
 			}
-			config := filepath.Join(t.TempDir(), "config.yml")
-			write(t, config, text)
 
-			e := startExporter(t, "--config.file="+config)
+			e := startExporter(t, "--config.file="+writeConfig(t, text))
 			await(t, "all prefixes are counted", func() error {
-				if strings.Count(e.get(t, "/metrics").body, "etcdops_keyspace_scan_timestamp_seconds{") < prefixes {
-					return errors.New("not yet")
+				if n := len(e.scrape(t, "/metrics").find("keyspace_scan_timestamp_seconds")); n < prefixes {
+					return fmt.Errorf("%d of %d prefixes are counted", n, prefixes)
 				}
 				return nil
 			})
 
 			if test.unmatched == 0 {
 				if strings.Contains(e.get(t, "/metrics").body, `prefix=""`) || strings.Contains(e.Log(), "keyspaces") {
-					t.Errorf("a false hint:\n%s", e.Log())
+					t.Errorf("unexpected hint about unmatched keys:\n%s", e.Log())
 				}
 				return
 			}
-			check(t, e.scrape(t, "/metrics").has(fmt.Sprintf(`keyspace_keys{prefix=""} %d`, test.unmatched)))
+
+			e.awaitSeries(t, "the unmatched keys are counted", "/metrics", fmt.Sprintf(`keyspace_keys{prefix=""} %d`, test.unmatched))
 			check(t, e.logged(t.Context(), 1, "match none", "keyspaces"), e.hides(t, "PRIVATE"))
 		})
 	}

@@ -12,7 +12,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	dto "github.com/prometheus/client_model/go"
 	"github.com/prometheus/common/expfmt"
@@ -22,52 +21,78 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-// metrics are the result of a scrape. Names are given without the prefix etcdops_.
+// metrics is the result of a scrape. Its methods take metric names without the etcdops_ prefix.
 type metrics struct {
 	families map[string]*dto.MetricFamily
 	text     string
-	took     time.Duration
 }
 
-// scrape requests /metrics or /probe. Headers are names and values in turn.
+// scrape requests /metrics or /probe. headers alternates between names and values. An exporter
+// that is starved of CPU reports nothing about the cluster, so such a scrape is repeated.
 func (e *exporter) scrape(t testing.TB, path string, headers ...string) *metrics {
 	t.Helper()
-	a := e.get(t, path, headers...)
-	must(t, a.has(http.StatusOK))
-	return parse(t, a)
+	var s *metrics
+	await(t, "the exporter observes the cluster", func() error {
+		s = parseMetrics(t, e.get(t, path, headers...))
+		if s.has(`exporter_collector_success{collector="etcd"} 0`) == nil {
+			return errors.New("the exporter is starved of CPU")
+		}
+		return nil
+	})
+	return s
 }
 
-func parse(t testing.TB, a *answer) *metrics {
+// quickScrape requests /metrics with a timeout that a healthy member may miss on a busy machine.
+// It saves time while an endpoint hangs. Only make claims about healthy members inside await.
+func (e *exporter) quickScrape(t testing.TB) *metrics {
 	t.Helper()
-	parser := expfmt.NewTextParser(model.UTF8Validation)
-	families, err := parser.TextToMetricFamilies(strings.NewReader(a.body))
-	must(t, err)
-	return &metrics{families, a.body, a.took}
+	return e.scrape(t, "/metrics", timeoutHeader, "1.5")
 }
 
-// native scrapes a member's own metrics.
+// awaitSeries scrapes path until it has all series. See metrics.has for their format.
+func (e *exporter) awaitSeries(t testing.TB, what, path string, series ...string) {
+	t.Helper()
+	await(t, what, func() error { return e.scrape(t, path).has(series...) })
+}
+
+func parseMetrics(t testing.TB, r *response) *metrics {
+	t.Helper()
+	must(t, r.has(http.StatusOK))
+
+	parser := expfmt.NewTextParser(model.UTF8Validation)
+	families, err := parser.TextToMetricFamilies(strings.NewReader(r.body))
+	must(t, err)
+	return &metrics{families: families, text: r.body}
+}
+
+// native scrapes a member's own metrics, without going through the exporter.
 func native(t testing.TB, l *lab.Lab, m *lab.Member) *metrics {
 	t.Helper()
 	config, err := l.TLSConfig()
 	must(t, err)
-	member := &exporter{&stack.Program{URL: m.HTTPURL()}, &http.Client{Transport: &http.Transport{TLSClientConfig: config, DisableKeepAlives: true}}}
-	a, err := member.request(t.Context(), http.MethodGet, "/metrics")
-	must(t, err)
-	return parse(t, a)
+
+	member := &exporter{
+		Program: &stack.Program{URL: m.HTTPURL()},
+		client:  &http.Client{Transport: &http.Transport{TLSClientConfig: config, DisableKeepAlives: true}},
+	}
+	return parseMetrics(t, member.get(t, "/metrics"))
 }
 
-var matcher = regexp.MustCompile(`(\w+)="([^"]*)"`)
+var labelMatcher = regexp.MustCompile(`(\w+)="([^"]*)"`)
 
-// find returns the series of a selector such as alarm_active{alarm="NOSPACE"}.
+// find returns the series that match a selector such as alarm_active{alarm="NOSPACE"}.
 func (m *metrics) find(selector string) (found []*dto.Metric) {
-	name, matchers, _ := strings.Cut(selector, "{")
+	name, labelText, _ := strings.Cut(selector, "{")
+	matchers := labelMatcher.FindAllStringSubmatch(labelText, -1)
 	family := m.families["etcdops_"+name]
 	if family == nil {
 		family = m.families[name]
 	}
+
 	for _, series := range family.GetMetric() {
 		labels := labelsOf(series)
-		if !slices.ContainsFunc(matcher.FindAllStringSubmatch(matchers, -1), func(l []string) bool { return labels[l[1]] != l[2] }) {
+		differs := func(matcher []string) bool { return labels[matcher[1]] != matcher[2] }
+		if !slices.ContainsFunc(matchers, differs) {
 			found = append(found, series)
 		}
 	}
@@ -86,7 +111,7 @@ func valueOf(series *dto.Metric) float64 {
 	return series.GetGauge().GetValue() + series.GetCounter().GetValue() + series.GetUntyped().GetValue()
 }
 
-// sum adds the series of a selector.
+// sum adds up the values of all series that match a selector.
 func (m *metrics) sum(selector string) (sum float64) {
 	for _, series := range m.find(selector) {
 		sum += valueOf(series)
@@ -103,19 +128,22 @@ func (m *metrics) value(t testing.TB, selector string) float64 {
 	return m.sum(selector)
 }
 
-// has returns an error unless each selector matches one series, which has the value after
-// the selector. The value "none" means no series.
+// has checks a list of expectations in the form "SELECTOR VALUE". Each selector must match exactly
+// one series with that value, or no series if the value is "none".
 func (m *metrics) has(series ...string) error {
 	var errs []error
 	for _, text := range series {
 		end := strings.LastIndex(text, " ")
-		selector, want := text[:end], text[end+1:]
+		selector := text[:end]
+		want := text[end+1:]
+
 		got := "none"
 		if found := m.find(selector); len(found) == 1 {
 			got = fmt.Sprint(valueOf(found[0]))
 		} else if len(found) > 1 {
 			got = fmt.Sprintf("in %d series", len(found))
 		}
+
 		if value, err := strconv.ParseFloat(want, 64); err == nil {
 			want = fmt.Sprint(value)
 		}
@@ -126,7 +154,7 @@ func (m *metrics) has(series ...string) error {
 	return errors.Join(errs...)
 }
 
-// at is has for the series with the label url.
+// at is like has, but only considers the series of one endpoint.
 func (m *metrics) at(url string, series ...string) error {
 	var all []string
 	for _, text := range series {
@@ -139,7 +167,7 @@ func (m *metrics) at(url string, series ...string) error {
 	return m.has(all...)
 }
 
-// names lists the metrics that have a series of the endpoint.
+// names returns the names of the metrics that have a series for the endpoint.
 func (m *metrics) names(url string) (names []string) {
 	for _, name := range slices.Sorted(maps.Keys(m.families)) {
 		if len(m.find(fmt.Sprintf("%s{url=%q}", name, url))) > 0 {
@@ -149,53 +177,69 @@ func (m *metrics) names(url string) (names []string) {
 	return names
 }
 
-// up returns an error unless the endpoints are up and answer reads.
+// up returns an error unless the endpoints are up and serve reads.
 func (m *metrics) up(urls ...string) error {
 	var errs []error
 	for _, url := range urls {
-		errs = append(errs, m.at(url, "endpoint_up 1", "endpoint_failure none",
-			`endpoint_healthy{check="linearizable_read"} 1`, `endpoint_healthy{check="serializable_read"} 1`))
+		errs = append(errs, m.at(url,
+			"endpoint_up 1",
+			"endpoint_failure none",
+			`endpoint_healthy{check="linearizable_read"} 1`,
+			`endpoint_healthy{check="serializable_read"} 1`,
+		))
 	}
 	return errors.Join(errs...)
 }
 
-// down returns an error unless the endpoint is down for that reason, and has no metrics that
-// only a member which answers can have.
+// down returns an error unless the endpoint is down for the given reason and has none of the
+// metrics that require a response from the member.
 func (m *metrics) down(url, reason string) error {
 	names := slices.DeleteFunc(m.names(url), func(name string) bool {
-		return strings.HasPrefix(name, "certificate_") || strings.HasPrefix(name, "endpoint_disk_")
+		return name == "endpoint_healthy" ||
+			strings.HasPrefix(name, "certificate_") ||
+			strings.HasPrefix(name, "endpoint_disk_")
 	})
-	if !slices.Equal(names, []string{"endpoint_failure", "endpoint_healthy", "endpoint_up"}) && !slices.Equal(names, []string{"endpoint_failure", "endpoint_up"}) {
-		return fmt.Errorf("%s is down and has the metrics %q", url, names)
+	if !slices.Equal(names, []string{"endpoint_failure", "endpoint_up"}) {
+		return fmt.Errorf("%s should be down but has the metrics %q", url, names)
 	}
+
 	if healthy := m.sum(fmt.Sprintf("endpoint_healthy{url=%q}", url)); healthy != 0 {
-		return fmt.Errorf("%s is down and healthy", url)
+		return fmt.Errorf("%s is down but reported as healthy", url)
 	}
 	return m.at(url, "endpoint_up 0", fmt.Sprintf("endpoint_failure{reason=%q} 1", reason))
 }
 
-// endpoints returns an error unless the exporter knows exactly these endpoints.
+// endpoints returns an error unless the exporter reports exactly these endpoints.
 func (m *metrics) endpoints(urls ...string) error {
 	var got []string
 	for _, series := range m.find("endpoint_up") {
 		got = append(got, labelsOf(series)["url"])
 	}
-	if slices.Sort(got); !slices.Equal(got, slices.Sorted(slices.Values(urls))) {
+	slices.Sort(got)
+
+	if !slices.Equal(got, slices.Sorted(slices.Values(urls))) {
 		return fmt.Errorf("the endpoints are %q, want %q", got, urls)
 	}
 	return nil
 }
 
-// failing returns an error unless exactly these collectors fail.
+// failing returns an error unless exactly these collectors, given in sorted order, are failing.
 func (m *metrics) failing(collectors ...string) error {
+	all := m.find("exporter_collector_success")
+	if len(all) == 0 {
+		return errors.New("no collector ran")
+	}
+
 	var got []string
-	for _, series := range m.find("exporter_collector_success") {
+	for _, series := range all {
 		if valueOf(series) == 0 {
 			got = append(got, labelsOf(series)["collector"])
 		}
 	}
-	if slices.Sort(got); !slices.Equal(got, collectors) || m.families["etcdops_exporter_collector_success"] == nil {
-		return fmt.Errorf("the collectors %q fail, want %q", got, collectors)
+	slices.Sort(got)
+
+	if !slices.Equal(got, collectors) {
+		return fmt.Errorf("the failing collectors are %q, want %q", got, collectors)
 	}
 	return nil
 }

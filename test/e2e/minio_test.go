@@ -25,91 +25,157 @@ import (
 
 	"github.com/etcdops/etcdops/test/child"
 	"github.com/etcdops/etcdops/test/lab"
-	"github.com/etcdops/etcdops/test/stack"
+	"github.com/etcdops/etcdops/test/need"
 )
 
-const minioUser, minioPassword = "etcdops", "password-of-minio"
+const (
+	minioUser     = "etcdops"
+	minioPassword = "password-of-minio"
+)
 
-// layout is how a backup tool names its files. The last backup is an hour old.
+// files maps object names to their contents.
+type files = map[string][]byte
+
+// layout describes how a backup tool names its files.
 type layout struct {
 	tool         string
 	backups      int
 	every        time.Duration
 	timeFromName string
 	zone         string
-	files        func(at time.Time) map[string][]byte // of one backup
+	files        func(at time.Time) files // returns the files of one backup
 }
 
 func layouts(t *testing.T, snapshot []byte) []layout {
 	t.Helper()
-	type files = map[string][]byte
 	gzipped := gzipOf(t, snapshot)
 	zipped := zipOf(t, snapshot)
 	tarred := gzipOf(t, tarOf(t, snapshot))
 	other := gzipOf(t, []byte(`{"etcdVersion": "3.6.16"}`))
 
 	return []layout{
-		{tool: "kops", backups: 1000, every: time.Hour, timeFromName: time.RFC3339, files: func(at time.Time) files {
-			dir := at.Format(time.RFC3339) + "-000001/"
-			return files{dir + "etcd.backup.gz": gzipped, dir + "_etcd_backup.meta": []byte("{}"), "control/etcd-cluster-spec": []byte("{}")}
-		}},
-		{tool: "k3s", backups: 300, every: 12 * time.Hour, timeFromName: "unix", files: func(at time.Time) files {
-			name := fmt.Sprint("etcd-snapshot-node1-", at.Unix())
-			return files{name: snapshot, ".metadata/" + name: []byte("{}")}
-		}},
-		{tool: "rke2", backups: 300, every: 12 * time.Hour, timeFromName: "unix", files: func(at time.Time) files {
-			return files{fmt.Sprint("etcd-snapshot-node1-", at.Unix(), ".zip"): zipped}
-		}},
-		{tool: "rke1", backups: 60, every: 12 * time.Hour, timeFromName: time.RFC3339, files: func(at time.Time) files {
-			return files{at.Format(time.RFC3339) + "_etcd.zip": zipped}
-		}},
-		{tool: "druid", backups: 14, every: 24 * time.Hour, timeFromName: "unix", files: func(at time.Time) files {
-			all := files{fmt.Sprintf("v2/Full-00000000-00004711-%d.gz", at.Unix()): gzipped}
-			for i := range int64(288) {
-				all[fmt.Sprintf("v2/Incr-00004712-00004800-%d.gz", at.Unix()+i)] = other
-			}
-			return all
-		}},
-		{tool: "openshift", backups: 200, every: 24 * time.Hour, timeFromName: "2006-01-02_150405", files: func(at time.Time) files {
-			stamp := at.Format("2006-01-02_150405")
-			return files{"snapshot_" + stamp + ".db": snapshot, "static_kuberesources_" + stamp + ".tar.gz": other}
-		}},
-		{tool: "kubespray", backups: 50, every: 24 * time.Hour, timeFromName: "2006-01-02_15:04:05", zone: "Asia/Tokyo", files: func(at time.Time) files {
-			dir := at.Format("etcd-2006-01-02_15:04:05/")
-			return files{dir + "snapshot.db": snapshot, dir + "member/snap/db": snapshot[:len(snapshot)-32]}
-		}},
-		{tool: "bitnami", backups: 500, every: 30 * time.Minute, timeFromName: "2006-01-02_15-04", zone: "America/Phoenix", files: func(at time.Time) files {
-			return files{at.Format("db-2006-01-02_15-04"): snapshot}
-		}},
-		{tool: "k0s", backups: 100, every: 24 * time.Hour, timeFromName: "2006-01-02T15_04_05", files: func(at time.Time) files {
-			return files{"k0s_backup_" + at.Format("2006-01-02T15_04_05") + "_000Z.tar.gz": tarred}
-		}},
+		{
+			tool:         "kops",
+			backups:      1000,
+			every:        time.Hour,
+			timeFromName: time.RFC3339,
+			files: func(at time.Time) files {
+				dir := at.Format(time.RFC3339) + "-000001/"
+				return files{
+					dir + "etcd.backup.gz":      gzipped,
+					dir + "_etcd_backup.meta":   []byte("{}"),
+					"control/etcd-cluster-spec": []byte("{}"),
+				}
+			},
+		},
+		{
+			tool:         "k3s",
+			backups:      300,
+			every:        12 * time.Hour,
+			timeFromName: "unix",
+			files: func(at time.Time) files {
+				name := fmt.Sprint("etcd-snapshot-node1-", at.Unix())
+				return files{name: snapshot, ".metadata/" + name: []byte("{}")}
+			},
+		},
+		{
+			tool:         "rke2",
+			backups:      300,
+			every:        12 * time.Hour,
+			timeFromName: "unix",
+			files: func(at time.Time) files {
+				return files{fmt.Sprint("etcd-snapshot-node1-", at.Unix(), ".zip"): zipped}
+			},
+		},
+		{
+			tool:         "rke1",
+			backups:      60,
+			every:        12 * time.Hour,
+			timeFromName: time.RFC3339,
+			files: func(at time.Time) files {
+				return files{at.Format(time.RFC3339) + "_etcd.zip": zipped}
+			},
+		},
+		{
+			tool:         "druid",
+			backups:      14,
+			every:        24 * time.Hour,
+			timeFromName: "unix",
+			files: func(at time.Time) files {
+				all := files{fmt.Sprintf("v2/Full-00000000-00004711-%d.gz", at.Unix()): gzipped}
+				for i := range int64(288) {
+					all[fmt.Sprintf("v2/Incr-00004712-00004800-%d.gz", at.Unix()+i)] = other
+				}
+				return all
+			},
+		},
+		{
+			tool:         "openshift",
+			backups:      200,
+			every:        24 * time.Hour,
+			timeFromName: "2006-01-02_150405",
+			files: func(at time.Time) files {
+				stamp := at.Format("2006-01-02_150405")
+				return files{"snapshot_" + stamp + ".db": snapshot, "static_kuberesources_" + stamp + ".tar.gz": other}
+			},
+		},
+		{
+			tool:         "kubespray",
+			backups:      50,
+			every:        24 * time.Hour,
+			timeFromName: "2006-01-02_15:04:05",
+			zone:         "Asia/Tokyo",
+			files: func(at time.Time) files {
+				dir := at.Format("etcd-2006-01-02_15:04:05/")
+				return files{dir + "snapshot.db": snapshot, dir + "member/snap/db": snapshot[:len(snapshot)-32]}
+			},
+		},
+		{
+			tool:         "bitnami",
+			backups:      500,
+			every:        30 * time.Minute,
+			timeFromName: "2006-01-02_15-04",
+			zone:         "America/Phoenix",
+			files: func(at time.Time) files {
+				return files{at.Format("db-2006-01-02_15-04"): snapshot}
+			},
+		},
+		{
+			tool:         "k0s",
+			backups:      100,
+			every:        24 * time.Hour,
+			timeFromName: "2006-01-02T15_04_05",
+			files: func(at time.Time) files {
+				return files{"k0s_backup_" + at.Format("2006-01-02T15_04_05") + "_000Z.tar.gz": tarred}
+			},
+		},
 	}
 }
 
-// TestMinIO watches each layout with the defaults, and with the times in the names. Then the store
-// hangs.
+// TestMinIO monitors the layout of each backup tool twice: with the default settings, and with the
+// time taken from the file names. Finally it makes the object store hang.
 func TestMinIO(t *testing.T) {
+	server, client := startMinIO(t)
 	l := startLab(t, lab.Options{Members: 1, TLS: lab.Plain})
 	putKeys(t, l, "/registry/", 50)
-	file := filepath.Join(t.TempDir(), "snapshot")
-	must(t, l.Snapshot(t.Context(), file))
-	snapshot, err := os.ReadFile(file)
-	must(t, err)
+	snapshot := takeSnapshot(t, l, filepath.Join(t.TempDir(), "snapshot"))
 
-	server, client := startMinIO(t)
 	config := fmt.Sprintf("clusters:\n  - name: lab\n    endpoints: [%s]\n    backups:\n", l.Endpoints()[0])
 	addStore := func(name, bucket, prefix, password, more string) {
 		config += fmt.Sprintf("      - {name: %s, objstore: {type: S3, prefix: %s, config: {bucket: %s, endpoint: '%s', insecure: true, access_key: %s, secret_key: %s}}%s}\n",
 			name, prefix, bucket, client.EndpointURL().Host, minioUser, password, more)
 	}
+
 	addStore("missing", "missing", "kops", minioPassword, "")
 	addStore("denied", "etcd", "kops", "wrong-password", "")
 	addStore("often", "etcd", "rke1", minioPassword, ", check_interval: 1s")
 	want := []string{
-		`backup_store_up{store="missing"} 0`, `backup_files{store="missing"} none`,
-		`backup_store_up{store="denied"} 0`, `backup_files{store="denied"} none`,
-		`backup_store_up{store="often"} 1`, `backup_problem none`,
+		`backup_store_up{store="missing"} 0`,
+		`backup_files{store="missing"} none`,
+		`backup_store_up{store="denied"} 0`,
+		`backup_files{store="denied"} none`,
+		`backup_store_up{store="often"} 1`,
+		`backup_problem none`,
 	}
 
 	newest := time.Now().Add(-time.Hour).Truncate(time.Minute)
@@ -117,7 +183,8 @@ func TestMinIO(t *testing.T) {
 		t.Logf("%s: %d objects", layout.tool, upload(t, client, layout, newest))
 		named := layout.tool + "-named"
 		addStore(layout.tool, "etcd", layout.tool, minioPassword, "")
-		addStore(named, "etcd", layout.tool, minioPassword, fmt.Sprintf(", time_from_name: '%s', time_zone: %s", layout.timeFromName, cmp.Or(layout.zone, "UTC")))
+		timeSettings := fmt.Sprintf(", time_from_name: '%s', time_zone: %s", layout.timeFromName, cmp.Or(layout.zone, "UTC"))
+		addStore(named, "etcd", layout.tool, minioPassword, timeSettings)
 
 		for _, store := range []string{layout.tool, named} {
 			want = append(want, verified(store, 50, 51)...)
@@ -126,39 +193,47 @@ func TestMinIO(t *testing.T) {
 		want = append(want, fmt.Sprintf("backup_valid_timestamp_seconds{store=%q} %d", named, newest.Unix()))
 	}
 
-	configFile := filepath.Join(t.TempDir(), "etcdops.yml")
-	write(t, configFile, config)
-	e := startExporter(t, "--config.file="+configFile)
+	e := startExporter(t, "--config.file="+writeConfig(t, config))
 	expect := func(what string, series ...string) {
 		begin := time.Now()
-		must(t, stack.Await(t.Context(), 2*time.Minute, what, func() error { return e.scrape(t, "/metrics").has(series...) }))
+		e.awaitSeries(t, what, "/metrics", series...)
 		t.Logf("%s after %s", what, time.Since(begin).Round(time.Second))
 	}
 
 	expect("all backups are verified", want...)
+
 	must(t, server.Signal(syscall.SIGSTOP))
-	expect("a store that hangs is down", `backup_store_up{store="often"} 0`, `backup_files{store="often"} 60`)
+	expect("a hanging store is down", `backup_store_up{store="often"} 0`, `backup_files{store="often"} 60`)
+
 	must(t, server.Signal(syscall.SIGCONT))
-	expect("it is up again", `backup_store_up{store="often"} 1`)
+	expect("the store is up again", `backup_store_up{store="often"} 1`)
 	check(t, e.hides(t, minioPassword))
 }
 
-// startMinIO starts a server with the bucket etcd.
+// startMinIO starts a server with a bucket named etcd.
 func startMinIO(t *testing.T) (*child.Process, *minio.Client) {
 	t.Helper()
+	binary, err := exec.LookPath("minio")
+	need.Tool(t, err)
+
 	address, release, err := lab.FreeAddress()
 	must(t, err)
 	t.Cleanup(release)
 
-	cmd := exec.CommandContext(t.Context(), "minio", "server", "--address="+address, t.TempDir())
-	cmd.Env = append(os.Environ(), "MINIO_ROOT_USER="+minioUser, "MINIO_ROOT_PASSWORD="+minioPassword, "MINIO_BROWSER=off", "MINIO_UPDATE=off")
+	cmd := exec.CommandContext(t.Context(), binary, "server", "--address="+address, t.TempDir())
+	cmd.Env = append(os.Environ(),
+		"MINIO_ROOT_USER="+minioUser,
+		"MINIO_ROOT_PASSWORD="+minioPassword,
+		"MINIO_BROWSER=off",
+		"MINIO_UPDATE=off",
+	)
 	server, err := child.Start(cmd)
 	must(t, err)
 	t.Cleanup(func() { _ = server.Kill() })
 
 	client, err := minio.New(address, &minio.Options{Creds: credentials.NewStaticV4(minioUser, minioPassword, "")})
 	must(t, err)
-	await(t, "MinIO answers", func() error { return client.MakeBucket(t.Context(), "etcd", minio.MakeBucketOptions{}) })
+	await(t, "MinIO is ready", func() error { return client.MakeBucket(t.Context(), "etcd", minio.MakeBucketOptions{}) })
 	return server, client
 }
 
@@ -177,7 +252,8 @@ func upload(t *testing.T, client *minio.Client, l layout, newest time.Time) int 
 	uploads.SetLimit(8)
 	for name, content := range objects {
 		uploads.Go(func() error {
-			_, err := client.PutObject(t.Context(), "etcd", l.tool+"/"+name, bytes.NewReader(content), int64(len(content)), minio.PutObjectOptions{})
+			size := int64(len(content))
+			_, err := client.PutObject(t.Context(), "etcd", l.tool+"/"+name, bytes.NewReader(content), size, minio.PutObjectOptions{})
 			return err
 		})
 	}

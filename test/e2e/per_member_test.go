@@ -14,13 +14,18 @@ import (
 	"github.com/etcdops/etcdops/test/lab"
 )
 
+// membersByID returns the members of a lab, sorted by member ID.
+func membersByID(l *lab.Lab) []*lab.Member {
+	return slices.SortedFunc(slices.Values(l.Members()), func(a, b *lab.Member) int { return cmp.Compare(a.ID(), b.ID()) })
+}
+
 // TestExporterPerMember runs an exporter next to each of three members, on hosts without backups.
 func TestExporterPerMember(t *testing.T) {
 	t.Parallel()
 	l := startLab(t, lab.Options{})
 	putKeys(t, l, "/registry/pods/shop/", 5)
 
-	members := slices.SortedFunc(slices.Values(l.Members()), func(a, b *lab.Member) int { return cmp.Compare(a.ID(), b.ID()) })
+	members := membersByID(l)
 	var exporters []*exporter
 	var config string
 	for _, m := range members {
@@ -46,28 +51,40 @@ func TestExporterPerMember(t *testing.T) {
 				page := "this exporter, of member "
 				if i != chosen {
 					want = []string{
-						"keyspace_keys none", "keyspace_scan_success none", `exporter_collector_success{collector="keyspace"} none`,
-						`exporter_collector_success{collector="hash"} none`, `exporter_collector_success{collector="writers"} none`,
+						"keyspace_keys none",
+						"keyspace_scan_success none",
+						`exporter_collector_success{collector="keyspace"} none`,
+						`exporter_collector_success{collector="hash"} none`,
+						`exporter_collector_success{collector="writers"} none`,
 					}
 					page = "the exporter of member "
 				}
 
 				s := e.scrape(t, "/metrics")
-				errs = append(errs, s.has(want...), s.at(members[2].ClientURL(), "endpoint_up 1"), e.get(t, "/").has(http.StatusOK, page+members[chosen].Name()))
+				errs = append(errs,
+					s.has(want...),
+					s.at(members[2].ClientURL(), "endpoint_up 1"),
+					e.get(t, "/").has(http.StatusOK, page+members[chosen].Name()),
+				)
 			}
 			return errors.Join(errs...)
 		}
 	}
-	await(t, "the exporter of the lowest ID counts the keys", onlyOneCounts(0))
+	await(t, "the exporter of the member with the lowest ID counts the keys", onlyOneCounts(0))
 
 	for i, e := range exporters {
+		e.awaitSeries(t, "the empty backup store is listed", "/metrics",
+			"backup_files 0",
+			`exporter_collector_success{collector="backup"} 1`,
+		)
 		check(t,
 			e.get(t, "/native?cluster=prod").has(http.StatusOK, fmt.Sprintf(`etcd_server_id{server_id="%x"} 1`, members[i].ID())),
-			e.scrape(t, "/metrics").has("backup_files 0", `exporter_collector_success{collector="backup"} 1`),
 			e.logged(t.Context(), 1, "the backup store has no snapshot"),
 			e.hides(t, "EtcdBackupStale"),
 		)
-		if targets := e.get(t, "/sd/native").body; strings.Count(targets, "__param_url") != 1 || !strings.Contains(targets, members[i].ClientURL()) {
+
+		targets := e.get(t, "/sd/native").body
+		if strings.Count(targets, "__param_url") != 1 || !strings.Contains(targets, members[i].ClientURL()) {
 			t.Errorf("the exporter of %s lists %s", members[i].ClientURL(), targets)
 		}
 	}

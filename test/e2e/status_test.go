@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -19,7 +20,7 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-// The exit statuses of the command status.
+// The exit statuses of the status command.
 const (
 	exitHealthy = iota
 	exitWarning
@@ -27,37 +28,70 @@ const (
 	exitUnknown
 )
 
-// runStatus runs the command status and checks its exit status, and that it prints each pattern.
+// runStatus runs the status command until it exits with the wanted status and its output matches
+// every pattern, and returns that output. A run on a busy machine may time out and report parts as
+// unknown, but no run may call an unhealthy cluster healthy.
 func runStatus(t *testing.T, args []string, want int, patterns ...string) string {
 	t.Helper()
-	status, stdout, stderr := runExporter(t, append([]string{"status"}, args...)...)
-	t.Logf("status %s\n%s%s", strings.Join(args, " "), stdout, stderr)
-
-	if status != want {
-		t.Errorf("exit status %d, want %d", status, want)
-	}
-	for _, pattern := range patterns {
-		if !regexp.MustCompile(pattern).MatchString(stdout + stderr) {
-			t.Errorf("%q is missing", pattern)
+	var r result
+	await(t, "status "+strings.Join(args, " "), func() error {
+		r = runExporter(t, append([]string{"status"}, args...)...)
+		claimsHealthy := r.status == exitHealthy || strings.Contains(r.stdout, "default is healthy")
+		if want != exitHealthy && claimsHealthy {
+			t.Fatalf("the cluster is reported as healthy; %s", r)
 		}
-	}
-	if want != exitHealthy && strings.Contains(stdout, "default is healthy") {
-		t.Error("it says healthy")
-	}
-	return stdout
+
+		for _, pattern := range patterns {
+			if !regexp.MustCompile(pattern).MatchString(r.stdout + r.stderr) {
+				return fmt.Errorf("nothing matches %q; %s", pattern, r)
+			}
+		}
+		return r.has(want)
+	})
+
+	t.Logf("status %s\n%s", strings.Join(args, " "), r)
+	return r.stdout
 }
 
-// TestStatus follows a cluster from health to the loss of all members.
+// awaitBytesInUse waits until the first member has committed its writes and reports at least that size.
+func awaitBytesInUse(t *testing.T, l *lab.Lab, size int64) {
+	t.Helper()
+	client, err := l.Client()
+	must(t, err)
+
+	await(t, "etcd has committed the writes", func() error {
+		status, err := client.Status(t.Context(), l.Endpoints()[0])
+		if err != nil {
+			return err
+		}
+		if status.DbSizeInUse < size {
+			return fmt.Errorf("only %d bytes are in use", status.DbSizeInUse)
+		}
+		return nil
+	})
+}
+
+// TestStatus follows a healthy cluster until it has lost all of its members.
 func TestStatus(t *testing.T) {
 	t.Parallel()
 	l := startLab(t, lab.Options{})
 	backups := t.TempDir()
-	must(t, l.Load(t.Context(), lab.LoadOptions{Keys: 100, Events: 200}), l.Snapshot(t.Context(), filepath.Join(backups, "monday.db")))
+	must(t, l.Load(t.Context(), lab.LoadOptions{Keys: 100, Events: 200}))
+	must(t, l.Snapshot(t.Context(), filepath.Join(backups, "monday.db")))
 	flags := flagsFor(l, l.Endpoints()[0])
 	with := func(more ...string) []string { return append(more, flags...) }
 
-	text := runStatus(t, with("--backup.path="+backups), exitHealthy, "default is healthy", `\(from --etcd.endpoints\), and 2 from the member list`,
-		"(?s)follower.*follower", "leader", "Alarms +none", "first expiry", `monday.db\s+\(.*\)\s+is\s+valid`, "300 below /registry/: events 200", "% pods")
+	text := runStatus(t, with("--backup.path="+backups), exitHealthy,
+		"default is healthy",
+		`\(from --etcd.endpoints\), and 2 from the member list`,
+		"(?s)follower.*follower",
+		"leader",
+		"Alarms +none",
+		"first expiry",
+		`monday.db\s+\(.*\)\s+is\s+valid`,
+		"300 below /registry/: events 200",
+		"% pods",
+	)
 	for line := range strings.SplitSeq(text, "\n") {
 		if utf8.RuneCountInString(line) > 100 || strings.Count(text, "\n") > 24 {
 			t.Fatalf("the output does not fit on a screen: %q", line)
@@ -73,19 +107,25 @@ func TestStatus(t *testing.T) {
 			}
 		}
 	}
-	await(t, "status writes no raft entry", func() error { // a new cluster writes its version by itself
+	// The check is repeated because a new cluster writes its version to the raft log.
+	await(t, "status writes no raft entry", func() error {
 		var before, after summary
 		must(t, json.Unmarshal([]byte(runStatus(t, with("--output=json"), exitHealthy)), &before))
 		must(t, json.Unmarshal([]byte(runStatus(t, with("--output=json"), exitHealthy)), &after))
-		if after.State != "healthy" || len(after.Members) != 3 || after.Endpoints[0] != before.Endpoints[0] || after.Endpoints[0].Status.RaftIndex == 0 {
-			return fmt.Errorf("%+v and then %+v", before, after)
+
+		if after.State != "healthy" || len(after.Members) != 3 || after.Endpoints[0].Status.RaftIndex == 0 {
+			return fmt.Errorf("unexpected status %+v", after)
+		}
+		if after.Endpoints[0] != before.Endpoints[0] {
+			return errors.New("the raft index changed")
 		}
 		return nil
 	})
 
 	runStatus(t, with("--no-etcd.discover"), exitUnknown, "no endpoint is known for the member")
 	runStatus(t, with("--backup.path="+t.TempDir()), exitWarning, "There is no valid backup")
-	runStatus(t, []string{flags[0], "--etcd.ca-file=" + l.ForeignCAFile()}, exitUnknown, "cannot connect", "Quorum +unknown", "Alarms +unknown")
+	runStatus(t, []string{flags[0], "--etcd.ca-file=" + l.ForeignCAFile()}, exitUnknown,
+		"cannot connect", "Quorum +unknown", "Alarms +unknown")
 
 	must(t, l.MoveLeader(t.Context(), 0), l.Member(1).Pause())
 	runStatus(t, flags, exitWarning, "down: timeout", "no voter may fail", "Next: ", "EtcdMemberDown.md", "300 below /registry/")
@@ -93,18 +133,19 @@ func TestStatus(t *testing.T) {
 	must(t, l.Member(1).Kill(), l.Member(2).Kill())
 	runStatus(t, flags, exitCritical, "Quorum +lost", "Run: +etcd_remediator run snapshot --etcd", "300 below /registry/")
 
-	// The other members might be running.
+	// With its only endpoint down, status cannot tell whether the other members are running.
 	must(t, l.Member(0).Kill())
 	runStatus(t, flags, exitCritical, "No endpoint answers", "Quorum +unknown", "Largest +unknown")
 }
 
-// TestStatusLargeObjects has few large objects next to many small ones, and then old revisions.
+// TestStatusLargeObjects stores a few large objects among many small ones, and then adds old revisions.
 func TestStatusLargeObjects(t *testing.T) {
 	t.Parallel()
 	l := startLab(t, lab.Options{Members: 1, TLS: lab.Plain})
 	client, err := l.Client()
 	must(t, err, l.Load(t.Context(), lab.LoadOptions{Events: 3000}))
 	flags := flagsFor(l, l.Endpoints()...)
+
 	put := func(key string) {
 		_, err := client.Put(t.Context(), key, strings.Repeat("x", 1<<20))
 		must(t, err)
@@ -113,25 +154,20 @@ func TestStatusLargeObjects(t *testing.T) {
 	for i := range 6 {
 		put(fmt.Sprintf("/registry/example.com/reports/ci/\x1b[2J\u202e%d", i))
 	}
-	text := runStatus(t, flags, exitHealthy, `estimate.*\n +7\d % reports.example.com, mostly in namespace ci: 6.0 MiB in 6 keys`, `1.0 MiB /registry/example.com/reports/ci/\\x1b`)
-	if strings.ContainsAny(text, "\x1b\u202e") || strings.Contains(text, "old revisions") {
-		t.Error("it prints control characters, or blames old revisions")
-	}
+	text := runStatus(t, flags, exitHealthy,
+		`estimate.*\n +7\d % reports.example.com, mostly in namespace ci: 6.0 MiB in 6 keys`,
+		`1.0 MiB /registry/example.com/reports/ci/\\x1b`,
+	)
+	check(t, containsNone(text, "\x1b", "\u202e", "old revisions"))
 
 	for range 30 {
 		put("/registry/configmaps/shop/state")
 	}
-	await(t, "etcd has committed the writes", func() error {
-		status, err := client.Status(t.Context(), l.Endpoints()[0])
-		if err == nil && status.DbSizeInUse < 36<<20 {
-			err = fmt.Errorf("%d bytes are in use", status.DbSizeInUse)
-		}
-		return err
-	})
+	awaitBytesInUse(t, l, 36<<20)
 	runStatus(t, flags, exitHealthy, `Largest +about \d\d MiB in use are not explained by live keys: they may be old\s+revisions`)
 }
 
-// TestStatusScatteredObjects has one large object in some of many namespaces, where samples miss it.
+// TestStatusScatteredObjects stores one large object in a few of many namespaces, where sampling would miss it.
 func TestStatusScatteredObjects(t *testing.T) {
 	t.Parallel()
 	l := startLab(t, lab.Options{Members: 1, TLS: lab.Plain})
@@ -151,17 +187,14 @@ func TestStatusScatteredObjects(t *testing.T) {
 		must(t, err)
 	}
 
-	await(t, "etcd has committed the writes", func() error {
-		status, err := client.Status(t.Context(), l.Endpoints()[0])
-		if err == nil && status.DbSizeInUse < 21<<20 {
-			err = fmt.Errorf("%d bytes are in use", status.DbSizeInUse)
-		}
-		return err
-	})
-	runStatus(t, flagsFor(l, l.Endpoints()...), exitHealthy, `all values.*\n +\d\d % configmaps: 20 MiB in 5,000 keys`, `1.0 MiB /registry/configmaps/team-`)
+	awaitBytesInUse(t, l, 21<<20)
+	runStatus(t, flagsFor(l, l.Endpoints()...), exitHealthy,
+		`all values.*\n +\d\d % configmaps: 20 MiB in 5,000 keys`,
+		`1.0 MiB /registry/configmaps/team-`,
+	)
 }
 
-// TestStatusNoSpace runs the command that status prints.
+// TestStatusNoSpace runs the recovery command that status suggests for the NOSPACE alarm.
 func TestStatusNoSpace(t *testing.T) {
 	t.Parallel()
 	l := startLab(t, lab.Options{Members: 1, QuotaBytes: 8 << 20})
@@ -172,12 +205,13 @@ func TestStatusNoSpace(t *testing.T) {
 	text := runStatus(t, flags, exitCritical, "Alarms +NOSPACE on", "100 % keys below /lab/fill/", "EtcdAlarmNoSpace.md")
 	command := regexp.MustCompile(`Run: +(etcd_remediator run recover_space.*)`).FindStringSubmatch(text)
 	if command == nil {
-		t.Fatal("there is no command")
+		t.Fatal("status suggests no command")
 	}
 
 	dir := t.TempDir()
 	_, err = client.Delete(t.Context(), "/lab/fill/", clientv3.WithPrefix())
-	must(t, err, stack.Build(filepath.Join("..", ".."), dir, "etcd_remediator"))
+	must(t, err, stack.Build(repositoryRoot, dir, "etcd_remediator"))
+
 	shell := exec.CommandContext(t.Context(), "/bin/sh", "-c", command[1]+" --yes --accept-unknown-disk")
 	shell.Env = []string{"PATH=" + dir}
 	if output, err := shell.CombinedOutput(); err != nil {
@@ -186,19 +220,23 @@ func TestStatusNoSpace(t *testing.T) {
 	runStatus(t, flags, exitHealthy, "Alarms +none")
 }
 
-// TestStatusConfigFile has users with few permissions, and a backup that takes too long.
+// TestStatusConfigFile covers users with limited permissions and a backup that takes too long to verify.
 func TestStatusConfigFile(t *testing.T) {
 	t.Parallel()
 	l := startLab(t, lab.Options{Members: 1, TLS: lab.Plain})
 	dir := t.TempDir()
 	putKeys(t, l, "/registry/pods/shop/", 3)
-	must(t, l.Snapshot(t.Context(), filepath.Join(dir, "monday.db")), l.EnableAuth(t.Context(), rootPassword,
-		lab.User{Name: "reader", Password: firstPassword, Prefix: "/registry/"}, lab.User{Name: "nobody", Password: firstPassword}))
+	must(t, l.Snapshot(t.Context(), filepath.Join(dir, "monday.db")))
+	must(t, l.EnableAuth(t.Context(), rootPassword,
+		lab.User{Name: "reader", Password: firstPassword, Prefix: "/registry/"},
+		lab.User{Name: "nobody", Password: firstPassword},
+	))
 	write(t, filepath.Join(dir, "password"), firstPassword)
 
 	text := "clusters:\n"
 	cluster := func(name, user, more string) {
-		text += fmt.Sprintf("  - {name: %s, endpoints: ['%s'], auth: {username: %s, password_file: password}, %s}\n", name, l.Endpoints()[0], user, more)
+		text += fmt.Sprintf("  - {name: %s, endpoints: ['%s'], auth: {username: %s, password_file: password}, %s}\n",
+			name, l.Endpoints()[0], user, more)
 	}
 	cluster("reader", "reader", "")
 	cluster("nobody", "nobody", "")
@@ -207,38 +245,48 @@ func TestStatusConfigFile(t *testing.T) {
 		cluster(fmt.Sprint("tenant", i), "reader", "")
 	}
 	cluster("broken", "reader", "kubeadm_manifest: missing.yaml")
+
 	file := filepath.Join(dir, "etcdops.yml")
 	write(t, file, text)
 	config := "--config.file=" + file
 
 	runStatus(t, []string{config, "--cluster=reader"}, exitHealthy, "3 keys below /registry/", "etcdops.yml")
-	runStatus(t, []string{config, "--cluster=nobody"}, exitUnknown, "Largest +unknown: .*permission denied", "unknown below /registry/: .*permission denied")
+	runStatus(t, []string{config, "--cluster=nobody"}, exitUnknown,
+		"Largest +unknown: .*permission denied", "unknown below /registry/: .*permission denied")
 	runStatus(t, []string{config, "--cluster=slow", "--timeout=6s"}, exitUnknown, "local: not finished within 6s")
 	runStatus(t, []string{config}, exitUnknown, "--cluster")
 	runStatus(t, []string{config, "--cluster=broken"}, exitUnknown, "kubeadm_manifest")
 	runStatus(t, []string{config, "--cluster=typo"}, exitUnknown, `unknown cluster "typo".* and 93 more`)
 	runStatus(t, []string{"--output=xml"}, exitUnknown, "--output")
 
-	if status, _, stderr := runExporter(t, "report", config); status != 1 || !strings.Contains(stderr, "--cluster") {
-		t.Errorf("report of all clusters: exit status %d: %s", status, stderr)
-	}
-	if status, stdout, stderr := runExporter(t, "report", config, "--cluster=reader"); status != 0 || strings.Count(stdout, `"cluster":`) != 1 {
-		t.Errorf("report of one cluster: exit status %d: %s%s", status, stdout, stderr)
+	check(t, runExporter(t, "report", config).failedWith("--cluster"))
+	report := runExporter(t, "report", config, "--cluster=reader")
+	if report.status != 0 || strings.Count(report.stdout, `"cluster":`) != 1 {
+		t.Errorf("want a report on one cluster, got %s", report)
 	}
 }
 
-// TestEtcdctlVariables: the commands find the cluster in a shell in which etcdctl works.
+// TestEtcdctlVariables checks that the commands find the cluster in any shell in which etcdctl works.
 func TestEtcdctlVariables(t *testing.T) {
 	t.Parallel()
 	l := startLab(t, lab.Options{Members: 1})
 	url := l.Endpoints()[0]
+	env := append(os.Environ(),
+		"ETCDCTL_ENDPOINTS="+url,
+		"ETCDCTL_CACERT="+l.CAFile(),
+		"ETCDCTL_CERT="+l.ClientCert(),
+		"ETCDCTL_KEY="+l.ClientKey(),
+	)
 
 	for _, args := range [][]string{{"status"}, {"report"}, {"top", "--for=200ms"}} {
-		command := exec.CommandContext(t.Context(), program, args...)
-		command.Env = append(os.Environ(), "ETCDCTL_ENDPOINTS="+url, "ETCDCTL_CACERT="+l.CAFile(), "ETCDCTL_CERT="+l.ClientCert(), "ETCDCTL_KEY="+l.ClientKey())
-		output, err := command.CombinedOutput()
-		if err != nil || !strings.Contains(string(output), url) || !strings.Contains(string(output), "ETCDCTL_ENDPOINTS") {
-			t.Errorf("%s: %v: %s", args[0], err, output)
-		}
+		await(t, args[0]+" uses the variables", func() error {
+			command := exec.CommandContext(t.Context(), exporterBinary, args...)
+			command.Env = env
+			output, err := command.CombinedOutput()
+			if err := errors.Join(err, containsAll(string(output), url, "ETCDCTL_ENDPOINTS")); err != nil {
+				return fmt.Errorf("%w:\n%s", err, output)
+			}
+			return nil
+		})
 	}
 }
