@@ -156,7 +156,7 @@ func writeSteadily(ctx context.Context, client *clientv3.Client) {
 // TestTop runs the top command while keys are being written.
 func TestTop(t *testing.T) {
 	t.Parallel()
-	l := startLab(t, lab.Options{TLS: lab.Plain, Version: "3.6.16"})
+	l := startLab(t, lab.Options{TLS: lab.Plain})
 	client, err := l.Client()
 	must(t, err)
 	go writeSteadily(t.Context(), client)
@@ -223,7 +223,7 @@ func TestTop(t *testing.T) {
 // TestKeyspace compares the exporter's key counts with a full listing of the keys.
 func TestKeyspace(t *testing.T) {
 	t.Parallel()
-	l := startLab(t, lab.Options{TLS: lab.Plain, Version: "3.6.16"})
+	l := startLab(t, lab.Options{TLS: lab.Plain})
 	client, err := l.Client()
 	must(t, err)
 

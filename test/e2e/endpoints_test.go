@@ -134,9 +134,8 @@ func TestDiscover(t *testing.T) {
 	}
 	harmless := "http://127.0.0.1:" + allowed.port
 	l := startLab(t, lab.Options{
-		TLS:     lab.Plain,
-		Version: "3.6.16",
-		Member:  map[int]lab.MemberOptions{1: {Advertise: append(hostile, harmless)}},
+		TLS:    lab.Plain,
+		Member: map[int]lab.MemberOptions{1: {Advertise: append(hostile, harmless)}},
 	})
 	urls := l.Endpoints()
 

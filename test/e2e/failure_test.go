@@ -111,9 +111,8 @@ func configWithScans(l *lab.Lab) string {
 // TestMemberFails pauses and kills members, which must not affect the metrics of the others.
 func TestMemberFails(t *testing.T) {
 	t.Parallel()
-	l := startLab(t, lab.Options{Version: "3.6.16"})
-	config := writeConfig(t, configWithScans(l))
-	e := startExporter(t, "--config.file="+config, "--web.enable-pprof", defaultScrapeTimeout)
+	l := startLab(t, lab.Options{})
+	e := startExporter(t, "--config.file="+writeConfig(t, configWithScans(l)), defaultScrapeTimeout)
 
 	leader, err := l.Leader(t.Context())
 	must(t, err)
@@ -128,13 +127,30 @@ func TestMemberFails(t *testing.T) {
 	testFollowerKilled(t, f)
 	testConnectionsLost(t, f)
 	testLeaderHangs(t, l, e)
+	testAllHang(t, l)
+	check(t, discovering.upAgain(t, l.Endpoints()...))
+}
 
-	// The exporter reloads and stops while all members and a key count are hanging.
+// startCounting starts an exporter with configWithScans, and waits for its first key count.
+func startCounting(t *testing.T, config, timeoutFlag string) *exporter {
+	t.Helper()
+	e := startExporter(t, "--config.file="+config, "--web.enable-pprof", timeoutFlag)
+	e.awaitSeries(t, "the keys are counted", "/metrics", "keyspace_scan_success 1")
+	return e
+}
+
+// testAllHang reloads and stops an exporter while all members and a key count are hanging. It needs
+// a new exporter, because one whose counts have been slow waits for minutes before the next count.
+func testAllHang(t *testing.T, l *lab.Lab) {
+	config := writeConfig(t, configWithScans(l))
+	e := startCounting(t, config, defaultScrapeTimeout)
+
 	for _, m := range l.Members() {
 		must(t, m.Pause())
 	}
 	e.awaitGoroutines(t, 1, scanFrame)
 	check(t, e.quickScrape(t).has("cluster_has_leader 0", "cluster_failure_tolerance -2", `cluster_members{role="voter"} 3`))
+
 	write(t, config, configWithScans(l)+"    probe_key: other\n")
 	check(t, e.reload(t).has(http.StatusOK))
 	e.stop(t)
@@ -143,7 +159,6 @@ func TestMemberFails(t *testing.T) {
 		must(t, m.Resume())
 	}
 	must(t, l.WaitReady(t.Context()))
-	check(t, discovering.upAgain(t, l.Endpoints()...))
 }
 
 // testFollowerHangs pauses and resumes the follower. It returns a second exporter, which was

@@ -114,7 +114,7 @@ func TestLoad(t *testing.T) {
 		concurrency = 20
 		waves       = 15
 	)
-	l := startLab(t, lab.Options{Members: 1, Version: "3.6.16", TLS: lab.Plain})
+	l := startLab(t, lab.Options{Members: 1, TLS: lab.Plain})
 	member := l.Member(0)
 	configText := func(probeKey int) string {
 		return fmt.Sprintf("clusters: [{name: lab, endpoints: ['%s'], keyspaces: [], probe_key: key%d}]", member.ClientURL(), probeKey)

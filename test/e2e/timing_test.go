@@ -33,10 +33,10 @@ func TestTimingFailures(t *testing.T) {
 		promptly      = 500 * time.Millisecond
 		stopTime      = 3 * time.Second
 	)
-	l := startLab(t, lab.Options{Version: "3.6.16"})
+	l := startLab(t, lab.Options{})
 	config := writeConfig(t, configWithScans(l))
-	flags := []string{"--config.file=" + config, "--web.enable-pprof", "--scrape.timeout=" + scrapeTimeout.String()}
-	e := startExporter(t, flags...)
+	timeoutFlag := "--scrape.timeout=" + scrapeTimeout.String()
+	e := startExporter(t, "--config.file="+config, timeoutFlag)
 	must(t, l.MoveLeader(t.Context(), 0), e.upAgain(t, l.Endpoints()...))
 	follower := l.Member(1)
 
@@ -58,17 +58,16 @@ func TestTimingFailures(t *testing.T) {
 		within(t, promptly, "a scrape with a dead member", func() { e.scrape(t, "/metrics") })
 	}
 
-	stopping := startExporter(t, flags...)
 	must(t, follower.Restart(t.Context()), l.WaitReady(t.Context()))
-	must(t, e.upAgain(t, l.Endpoints()...), stopping.upAgain(t, l.Endpoints()...))
+	e = startCounting(t, config, timeoutFlag)
+	stopping := startCounting(t, config, timeoutFlag)
 	for _, m := range l.Members() {
 		must(t, m.Pause())
 	}
 
 	stopping.awaitGoroutines(t, 1, scanFrame)
-	within(t, stopTime, "a shutdown during a hanging key count", func() { stopping.stop(t) })
-
 	e.awaitGoroutines(t, 1, scanFrame)
+	within(t, stopTime, "a shutdown during a hanging key count", func() { stopping.stop(t) })
 	within(t, scrapeTimeout+slack, "a scrape with only hanging members", func() { e.scrape(t, "/metrics") })
 	write(t, config, configWithScans(l)+"    probe_key: other\n")
 	within(t, stopTime, "a reload during a hanging key count", func() { check(t, e.reload(t).has(http.StatusOK)) })
