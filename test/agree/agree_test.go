@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package agree shows that metrics, alerts, status page and safety checks agree about a
-// cluster: all of them get the same observations.
+// Package agree checks that the metrics, the alerts, the status page and the remediator's guards
+// reach the same conclusions from the same observation of a cluster.
 package agree
 
 import (
@@ -28,15 +28,28 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd/etcdtest"
 	"github.com/etcdops/etcdops/remediate"
 	"github.com/etcdops/etcdops/remediate/guard"
+	"github.com/etcdops/etcdops/test/need"
 	"github.com/etcdops/etcdops/test/stack"
 )
 
 var root = filepath.Join("..", "..")
 
-// alerts are those about the state that one observation shows.
-var alerts = []string{"EtcdQuorumLost", "EtcdMembersDisagree", "EtcdDataInconsistent", "EtcdAlarmNoSpace", "EtcdMemberDown", "EtcdMemberNotJoined", "EtcdMonitoringDegraded"}
+// alerts lists the alerts that a single observation can decide.
+var alerts = []string{
+	"EtcdAlarmNoSpace",
+	"EtcdDataInconsistent",
+	"EtcdMemberDown",
+	"EtcdMemberNotJoined",
+	"EtcdMembersDisagree",
+	"EtcdMonitoringDegraded",
+	"EtcdQuorumLost",
+}
 
-func fail(reason etcd.Reason, endpoints ...int) func(*etcd.Observation) {
+// change modifies the observation of a healthy cluster with three members.
+type change func(*etcd.Observation)
+
+// fail makes the endpoints with these indexes fail.
+func fail(reason etcd.Reason, endpoints ...int) change {
 	return func(o *etcd.Observation) {
 		for _, i := range endpoints {
 			etcdtest.Fail(&o.Endpoints[i], reason)
@@ -48,20 +61,21 @@ func fail(reason etcd.Reason, endpoints ...int) func(*etcd.Observation) {
 func withoutQuorum(o *etcd.Observation) {
 	for i := range o.Endpoints {
 		if o.Endpoints[i].Up() {
-			o.Endpoints[i].Status.Leader, o.Endpoints[i].ReadErr = 0, context.DeadlineExceeded
+			o.Endpoints[i].Status.Leader = 0
+			o.Endpoints[i].ReadErr = context.DeadlineExceeded
 		}
 	}
 }
 
-func both(all ...func(*etcd.Observation)) func(*etcd.Observation) {
+func both(first, second change) change {
 	return func(o *etcd.Observation) {
-		for _, f := range all {
-			f(o)
-		}
+		first(o)
+		second(o)
 	}
 }
 
-func configured(endpoints ...int) func(*etcd.Observation) {
+// configured keeps only the endpoints with these indexes.
+func configured(endpoints ...int) change {
 	return func(o *etcd.Observation) {
 		var kept []etcd.Answers
 		for _, i := range endpoints {
@@ -71,111 +85,265 @@ func configured(endpoints ...int) func(*etcd.Observation) {
 	}
 }
 
+// scenario is a state of a cluster, along with the expected conclusions.
+type scenario struct {
+	name      string
+	exporters []change // what each exporter observes
+	fresh     bool     // the exporter has never seen a member list
+	quorum    string   // yes, lost or unknown
+	tolerance string   // empty if unknown
+	alerts    string   // names of the firing alerts, sorted and separated by spaces
+	quietPage bool     // the status page of one exporter may lack the information that the alerts have
+	safe      bool     // the remediator may act on the cluster
+}
+
 func TestAgree(t *testing.T) {
-	for name, test := range map[string]struct {
-		exporters []func(*etcd.Observation) // what each exporter observes
-		fresh     bool                      // no member list was ever seen
-		quorum    string                    // yes, lost or unknown
-		tolerance string                    // empty: unknown
-		alerts    string
-		page      string // if the status page of one exporter cannot know what the alerts know
-		safe      bool   // the remediator may work on the cluster
-	}{
-		"healthy":            {exporters: []func(*etcd.Observation){func(*etcd.Observation) {}}, quorum: "yes", tolerance: "1", safe: true},
-		"one member is down": {exporters: []func(*etcd.Observation){fail(etcd.ReasonRefused, 2)}, quorum: "yes", tolerance: "0", alerts: "EtcdMemberDown"},
-		"one member hangs":   {exporters: []func(*etcd.Observation){fail(etcd.ReasonTimeout, 2)}, quorum: "yes", tolerance: "0", alerts: "EtcdMemberDown"},
-		"one member never started": {exporters: []func(*etcd.Observation){func(o *etcd.Observation) {
-			o.Endpoints[0].List.Members = append(o.Endpoints[0].List.Members, etcd.Member{ID: 9, PeerURLs: []string{"https://new:2380"}})
-		}}, quorum: "yes", tolerance: "0", alerts: "EtcdMemberNotJoined"},
-		"a learner": {exporters: []func(*etcd.Observation){func(o *etcd.Observation) {
-			o.Endpoints[2].List.Members[2].Learner = true
-			o.Endpoints[2].Status.Learner, o.Endpoints[2].ReadErr = true, etcd.ErrLearner
-		}}, quorum: "yes", tolerance: "0", alerts: "EtcdMemberNotJoined", safe: true},
-		"two of three are down":   {exporters: []func(*etcd.Observation){both(fail(etcd.ReasonRefused, 1, 2), withoutQuorum)}, quorum: "lost", tolerance: "-2", alerts: "EtcdMemberDown EtcdQuorumLost"},
-		"all are down":            {exporters: []func(*etcd.Observation){fail(etcd.ReasonRefused, 0, 1, 2)}, quorum: "lost", tolerance: "-2", alerts: "EtcdMemberDown EtcdQuorumLost"},
-		"all are down, no list":   {exporters: []func(*etcd.Observation){fail(etcd.ReasonRefused, 0, 1, 2)}, fresh: true, quorum: "lost", tolerance: "-2", alerts: "EtcdMemberDown EtcdQuorumLost"},
-		"two of three configured": {exporters: []func(*etcd.Observation){configured(0, 1)}, quorum: "yes", alerts: "EtcdMonitoringDegraded", page: "none"},
-		"one exporter per host":   {exporters: []func(*etcd.Observation){configured(0), configured(1), configured(2)}, quorum: "yes"},
-		"one exporter per host, one member is down": {exporters: []func(*etcd.Observation){
-			configured(0), configured(1), both(configured(2), fail(etcd.ReasonRefused, 0)),
-		}, quorum: "yes", alerts: "EtcdMemberDown"},
-		"one exporter per host, two members are down": {exporters: []func(*etcd.Observation){
-			both(configured(0), withoutQuorum), both(configured(1), fail(etcd.ReasonRefused, 0)), both(configured(2), fail(etcd.ReasonRefused, 0)),
-		}, quorum: "unknown", alerts: "EtcdMemberDown EtcdQuorumLost"},
-		"a load balancer": {exporters: []func(*etcd.Observation){func(o *etcd.Observation) {
-			o.Endpoints = o.Endpoints[:1]
-			o.Endpoints[0].URL = "https://vip:2379"
-		}}, quorum: "yes", alerts: "EtcdMonitoringDegraded", page: "none"},
-		"etcd's grpc-proxy": {exporters: []func(*etcd.Observation){func(o *etcd.Observation) {
-			o.Endpoints = o.Endpoints[:1]
-			o.Endpoints[0].List, o.Endpoints[0].ListErr = nil, context.DeadlineExceeded
-		}}, fresh: true, quorum: "yes", alerts: "EtcdMonitoringDegraded", page: "none"},
-		"a wrong certificate": {exporters: []func(*etcd.Observation){fail(etcd.ReasonTLS, 0, 1, 2)}, quorum: "unknown", alerts: "EtcdMonitoringDegraded"},
-		"two member lists": {exporters: []func(*etcd.Observation){func(o *etcd.Observation) {
-			o.Endpoints[2].List = &etcd.MemberList{ClusterID: 0xc, Members: o.Endpoints[0].List.Members[:2]}
-		}}, quorum: "yes", tolerance: "1", alerts: "EtcdMembersDisagree"},
-		"the database is full": {exporters: []func(*etcd.Observation){func(o *etcd.Observation) {
-			o.Alarms = []etcd.Alarm{{MemberID: 1, Type: etcd.AlarmNoSpace}}
-		}}, quorum: "yes", tolerance: "1", alerts: "EtcdAlarmNoSpace", safe: true},
-		"different data": {exporters: []func(*etcd.Observation){func(o *etcd.Observation) {
-			o.Alarms = []etcd.Alarm{{MemberID: 1, Type: etcd.AlarmCorrupt}}
-		}}, quorum: "yes", tolerance: "1", alerts: "EtcdDataInconsistent"},
+	for _, test := range []scenario{
+		{
+			name:      "healthy",
+			exporters: []change{func(*etcd.Observation) {}},
+			quorum:    "yes",
+			tolerance: "1",
+			safe:      true,
+		},
+		{
+			name:      "one member is down",
+			exporters: []change{fail(etcd.ReasonRefused, 2)},
+			quorum:    "yes",
+			tolerance: "0",
+			alerts:    "EtcdMemberDown",
+		},
+		{
+			name:      "one member hangs",
+			exporters: []change{fail(etcd.ReasonTimeout, 2)},
+			quorum:    "yes",
+			tolerance: "0",
+			alerts:    "EtcdMemberDown",
+		},
+		{
+			name: "one member never started",
+			exporters: []change{func(o *etcd.Observation) {
+				unstarted := etcd.Member{ID: 9, PeerURLs: []string{"https://new:2380"}}
+				o.Endpoints[0].List.Members = append(o.Endpoints[0].List.Members, unstarted)
+			}},
+			quorum:    "yes",
+			tolerance: "0",
+			alerts:    "EtcdMemberNotJoined",
+		},
+		{
+			name: "a learner",
+			exporters: []change{func(o *etcd.Observation) {
+				o.Endpoints[2].List.Members[2].Learner = true
+				o.Endpoints[2].Status.Learner = true
+				o.Endpoints[2].ReadErr = etcd.ErrLearner
+			}},
+			quorum:    "yes",
+			tolerance: "0",
+			alerts:    "EtcdMemberNotJoined",
+			safe:      true,
+		},
+		{
+			name:      "two of three are down",
+			exporters: []change{both(fail(etcd.ReasonRefused, 1, 2), withoutQuorum)},
+			quorum:    "lost",
+			tolerance: "-2",
+			alerts:    "EtcdMemberDown EtcdQuorumLost",
+		},
+		{
+			name:      "all are down",
+			exporters: []change{fail(etcd.ReasonRefused, 0, 1, 2)},
+			quorum:    "lost",
+			tolerance: "-2",
+			alerts:    "EtcdMemberDown EtcdQuorumLost",
+		},
+		{
+			name:      "all are down, no list",
+			exporters: []change{fail(etcd.ReasonRefused, 0, 1, 2)},
+			fresh:     true,
+			quorum:    "lost",
+			tolerance: "-2",
+			alerts:    "EtcdMemberDown EtcdQuorumLost",
+		},
+		{
+			name:      "two of three configured",
+			exporters: []change{configured(0, 1)},
+			quorum:    "yes",
+			alerts:    "EtcdMonitoringDegraded",
+			quietPage: true,
+		},
+		{
+			name:      "one exporter per host",
+			exporters: []change{configured(0), configured(1), configured(2)},
+			quorum:    "yes",
+		},
+		{
+			name: "one exporter per host, one member is down",
+			exporters: []change{
+				configured(0),
+				configured(1),
+				both(configured(2), fail(etcd.ReasonRefused, 0)),
+			},
+			quorum: "yes",
+			alerts: "EtcdMemberDown",
+		},
+		{
+			name: "one exporter per host, two members are down",
+			exporters: []change{
+				both(configured(0), withoutQuorum),
+				both(configured(1), fail(etcd.ReasonRefused, 0)),
+				both(configured(2), fail(etcd.ReasonRefused, 0)),
+			},
+			quorum: "unknown",
+			alerts: "EtcdMemberDown EtcdQuorumLost",
+		},
+		{
+			name: "a load balancer",
+			exporters: []change{func(o *etcd.Observation) {
+				o.Endpoints = o.Endpoints[:1]
+				o.Endpoints[0].URL = "https://vip:2379"
+			}},
+			quorum:    "yes",
+			alerts:    "EtcdMonitoringDegraded",
+			quietPage: true,
+		},
+		{
+			name: "etcd's grpc-proxy",
+			exporters: []change{func(o *etcd.Observation) {
+				o.Endpoints = o.Endpoints[:1]
+				o.Endpoints[0].List = nil
+				o.Endpoints[0].ListErr = context.DeadlineExceeded
+			}},
+			fresh:     true,
+			quorum:    "yes",
+			alerts:    "EtcdMonitoringDegraded",
+			quietPage: true,
+		},
+		{
+			name:      "a wrong certificate",
+			exporters: []change{fail(etcd.ReasonTLS, 0, 1, 2)},
+			quorum:    "unknown",
+			alerts:    "EtcdMonitoringDegraded",
+		},
+		{
+			name: "two member lists",
+			exporters: []change{func(o *etcd.Observation) {
+				o.Endpoints[2].List = &etcd.MemberList{ClusterID: 0xc, Members: o.Endpoints[0].List.Members[:2]}
+			}},
+			quorum:    "yes",
+			tolerance: "1",
+			alerts:    "EtcdMembersDisagree",
+		},
+		{
+			name: "the database is full",
+			exporters: []change{func(o *etcd.Observation) {
+				o.Alarms = []etcd.Alarm{{MemberID: 1, Type: etcd.AlarmNoSpace}}
+			}},
+			quorum:    "yes",
+			tolerance: "1",
+			alerts:    "EtcdAlarmNoSpace",
+			safe:      true,
+		},
+		{
+			name: "different data",
+			exporters: []change{func(o *etcd.Observation) {
+				o.Alarms = []etcd.Alarm{{MemberID: 1, Type: etcd.AlarmCorrupt}}
+			}},
+			quorum:    "yes",
+			tolerance: "1",
+			alerts:    "EtcdDataInconsistent",
+		},
 	} {
-		t.Run(name, func(t *testing.T) {
+		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
-			var series []string
+			var series []input
 			for i, change := range test.exporters {
-				o := etcdtest.Cluster(3)
-				list := *o.Endpoints[0].List
-				last := &list
-				if test.fresh {
-					last = nil
-				}
-				change(o)
-				o.Join(last, nil)
-				for i := range o.Members {
-					o.Members[i].Process = etcd.Process{Started: time.Now().Add(-time.Hour), SkewMin: -time.Second, SkewMax: time.Second}
-				}
+				o := observe(change, test.fresh)
 				scraper := collector.NewScraper([]string{"status", "health", "members", "alarms"}, collector.Deps{Log: slog.New(slog.DiscardHandler)})
 				families, err := scraper.Collect(o, nil)
 				if err != nil {
 					t.Fatal(err)
 				}
-				series = append(series, samples(families, fmt.Sprintf("exporter%d:10379", i))...)
-				if len(test.exporters) > 1 {
-					continue
-				}
-				quorum := map[etcd.ConditionStatus]string{etcd.True: "yes", etcd.False: "lost", etcd.Unknown: "unknown"}[o.HasQuorum().Status]
-				n, unknown := o.FailureTolerance()
-				tolerance := strconv.Itoa(n)
-				if unknown != "" {
-					tolerance = ""
-				}
-				if quorum != test.quorum || tolerance != test.tolerance || metric(families, "etcdops_cluster_failure_tolerance") != test.tolerance {
-					t.Errorf("quorum %s, tolerance %q (%s), want %s and %q", quorum, tolerance, unknown, test.quorum, test.tolerance)
-				}
-				var page []string
-				for _, p := range app.Problems(scraper.Last(), time.Now()) {
-					if slices.Contains(alerts, p.Alert) {
-						page = append(page, p.Alert)
-					}
-				}
-				slices.Sort(page)
-				if got := strings.Join(slices.Compact(page), " "); got != test.alerts && (test.page == "" || got != "") {
-					t.Errorf("the status page shows %q, want %q", got, test.alerts)
-				}
-				if reason := refusal(t, o); (reason == "") != test.safe {
-					t.Errorf("the remediator: %q, want it safe: %t", reason, test.safe)
+				series = append(series, inputSeries(families, fmt.Sprintf("exporter%d:10379", i))...)
+
+				// With several exporters, only the alerts see the whole cluster.
+				if len(test.exporters) == 1 {
+					checkQuorum(t, test, o, families)
+					checkStatusPage(t, test, scraper)
+					checkGuards(t, test, o)
 				}
 			}
+
 			if got := firing(t, series); got != test.alerts {
-				t.Errorf("firing: %q, want %q", got, test.alerts)
+				t.Errorf("the firing alerts are %q, want %q", got, test.alerts)
 			}
 		})
 	}
 }
 
-// refusal asks the guards that check the state of the cluster.
+// observe returns a changed observation. Unless fresh is set, the member list from before the change is known.
+func observe(change change, fresh bool) *etcd.Observation {
+	o := etcdtest.Cluster(3)
+	var lastList *etcd.MemberList
+	if !fresh {
+		lastList = new(*o.Endpoints[0].List)
+	}
+
+	change(o)
+	o.Join(lastList, nil)
+
+	for i := range o.Members {
+		o.Members[i].Process = etcd.Process{Started: time.Now().Add(-time.Hour), SkewMin: -time.Second, SkewMax: time.Second}
+	}
+	return o
+}
+
+func checkQuorum(t *testing.T, want scenario, o *etcd.Observation, families []*dto.MetricFamily) {
+	t.Helper()
+	words := map[etcd.ConditionStatus]string{etcd.True: "yes", etcd.False: "lost", etcd.Unknown: "unknown"}
+	if got := words[o.HasQuorum().Status]; got != want.quorum {
+		t.Errorf("the quorum is %q, want %q", got, want.quorum)
+	}
+
+	n, whyUnknown := o.FailureTolerance()
+	tolerance := strconv.Itoa(n)
+	if whyUnknown != "" {
+		tolerance = ""
+	}
+	if tolerance != want.tolerance {
+		t.Errorf("the failure tolerance is %q (%s), want %q", tolerance, whyUnknown, want.tolerance)
+	}
+	if got := metric(families, "etcdops_cluster_failure_tolerance"); got != want.tolerance {
+		t.Errorf("the failure tolerance metric is %q, want %q", got, want.tolerance)
+	}
+}
+
+func checkStatusPage(t *testing.T, want scenario, scraper *collector.Scraper) {
+	t.Helper()
+	var names []string
+	for _, p := range app.Problems(scraper.Last(), time.Now()) {
+		if slices.Contains(alerts, p.Alert) {
+			names = append(names, p.Alert)
+		}
+	}
+	if want.quietPage && len(names) == 0 {
+		return
+	}
+
+	slices.Sort(names)
+	if got := strings.Join(slices.Compact(names), " "); got != want.alerts {
+		t.Errorf("the status page shows %q, want %q", got, want.alerts)
+	}
+}
+
+func checkGuards(t *testing.T, want scenario, o *etcd.Observation) {
+	t.Helper()
+	reason := refusal(t, o)
+	if safe := reason == ""; safe != want.safe {
+		t.Errorf("the guards allow a run: %t (%s), want %t", safe, reason, want.safe)
+	}
+}
+
+// refusal runs the guards that check the state of the cluster, and returns the first refusal, if any.
 func refusal(t *testing.T, o *etcd.Observation) string {
 	t.Helper()
 	for _, g := range guard.All(guard.Options{}) {
@@ -203,53 +371,58 @@ type input struct {
 	Values string `yaml:"values"`
 }
 
-// samples gives the series as Prometheus stores them.
-func samples(families []*dto.MetricFamily, instance string) (all []string) {
+// inputSeries converts metrics into promtool input series that keep their values for 80 minutes.
+func inputSeries(families []*dto.MetricFamily, instance string) (all []input) {
 	for _, f := range families {
 		for _, m := range f.GetMetric() {
 			labels := []string{`cluster="prod"`, `job="etcd_exporter"`, fmt.Sprintf("instance=%q", instance)}
 			for _, l := range m.GetLabel() {
 				labels = append(labels, fmt.Sprintf("%s=%q", l.GetName(), l.GetValue()))
 			}
-			all = append(all, fmt.Sprintf("%s{%s} %v", f.GetName(), strings.Join(labels, ","), cmp.Or(m.GetGauge().GetValue(), m.GetCounter().GetValue())))
+
+			all = append(all, input{
+				Series: fmt.Sprintf("%s{%s}", f.GetName(), strings.Join(labels, ",")),
+				Values: fmt.Sprintf("%vx80", cmp.Or(m.GetGauge().GetValue(), m.GetCounter().GetValue())),
+			})
 		}
 	}
 	return all
 }
 
-// firing evaluates the rules of alerts/ and gives the names of the alerts that fire after an hour.
-func firing(t *testing.T, series []string) string {
+// firing evaluates the rules in alerts/ and returns the names of the alerts that are firing after
+// 70 minutes.
+func firing(t *testing.T, inputs []input) string {
 	t.Helper()
 	promtool, err := stack.Tool(root, "promtool")
-	if err != nil && os.Getenv("CI") == "" {
-		t.Skip(err)
+	need.Tool(t, err)
+
+	dir, err := filepath.Abs(filepath.Join(root, "alerts"))
+	if err != nil {
+		t.Fatal(err)
 	}
-	files, err := filepath.Glob(filepath.Join(root, "alerts", "*.yaml"))
+	files, err := filepath.Glob(filepath.Join(dir, "*.yaml"))
 	if err != nil || len(files) == 0 {
-		t.Fatalf("no rules: %v", err)
+		t.Fatalf("no rule files in %s: %v", dir, err)
 	}
-	var inputs []input
-	for _, s := range series {
-		at := strings.LastIndex(s, " ")
-		inputs = append(inputs, input{s[:at], s[at+1:] + "x80"})
-	}
-	for i := range files {
-		files[i], _ = filepath.Abs(files[i])
-	}
+
+	// The test file expects every alert to fire, so promtool reports exactly those that do not.
 	var tests []any
 	for _, name := range alerts {
 		tests = append(tests, map[string]any{
-			"expr":      fmt.Sprintf(`count(ALERTS{alertstate="firing",alertname=%q,reason=~"|member|collector|tls|auth|dns|not_etcd"}) > bool 0`, name),
-			"eval_time": "70m", "exp_samples": []any{map[string]any{"labels": "{}", "value": 1}},
+			"expr":        fmt.Sprintf(`count(ALERTS{alertstate="firing",alertname=%q,reason=~"|member|collector|tls|auth|dns|not_etcd"}) > bool 0`, name),
+			"eval_time":   "70m",
+			"exp_samples": []any{map[string]any{"labels": "{}", "value": 1}},
 		})
 	}
 	text, err := yaml.Marshal(map[string]any{
-		"rule_files": files, "evaluation_interval": "1m",
-		"tests": []any{map[string]any{"interval": "1m", "input_series": inputs, "promql_expr_test": tests}},
+		"rule_files":          files,
+		"evaluation_interval": "1m",
+		"tests":               []any{map[string]any{"interval": "1m", "input_series": inputs, "promql_expr_test": tests}},
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	file := filepath.Join(t.TempDir(), "test.yaml")
 	if err := os.WriteFile(file, text, 0o600); err != nil {
 		t.Fatal(err)
@@ -258,8 +431,8 @@ func firing(t *testing.T, series []string) string {
 	if err != nil && !bytes.Contains(output, []byte("got:")) {
 		t.Fatalf("%v\n%s", err, output)
 	}
-	fires := slices.Clone(alerts) // promtool prints the expressions that have another value
-	fires = slices.DeleteFunc(fires, func(name string) bool {
+
+	fires := slices.DeleteFunc(slices.Clone(alerts), func(name string) bool {
 		return bytes.Contains(output, []byte(`alertname=\"`+name)) || bytes.Contains(output, []byte(`alertname="`+name))
 	})
 	slices.Sort(fires)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package child runs processes that do not outlive this one, whatever ends it.
+// Package child runs processes that do not outlive their parent, no matter how it exits.
 package child
 
 import (
@@ -19,16 +19,18 @@ type Process struct {
 	done chan struct{}
 }
 
-// starter starts all processes from one thread. The kernel kills a child when the thread
-// that started it ends, and Go ends threads at any time.
+// starter starts all processes from a single locked thread. The kernel kills a child when the
+// thread that started it exits, and Go may terminate other threads at any time.
 var starter = sync.OnceValue(func() func(*exec.Cmd) error {
-	commands, results := make(chan *exec.Cmd), make(chan error)
+	commands := make(chan *exec.Cmd)
+	results := make(chan error)
 	go func() {
 		runtime.LockOSThread()
 		for cmd := range commands {
 			results <- cmd.Start()
 		}
 	}()
+
 	var mu sync.Mutex
 	return func(cmd *exec.Cmd) error {
 		mu.Lock()
@@ -38,12 +40,13 @@ var starter = sync.OnceValue(func() func(*exec.Cmd) error {
 	}
 })
 
-// Start starts a command.
+// Start starts a command in a new process group. It overwrites cmd.SysProcAttr.
 func Start(cmd *exec.Cmd) (*Process, error) {
 	cmd.SysProcAttr = attributes()
 	if err := starter()(cmd); err != nil {
 		return nil, err
 	}
+
 	p := &Process{Cmd: cmd, done: make(chan struct{})}
 	go func() {
 		defer close(p.done)
@@ -52,10 +55,10 @@ func Start(cmd *exec.Cmd) (*Process, error) {
 	return p, nil
 }
 
-// Done is closed when the process has ended.
+// Done returns a channel that is closed when the process has exited.
 func (p *Process) Done() <-chan struct{} { return p.done }
 
-// Ended returns whether the process has ended.
+// Ended reports whether the process has exited.
 func (p *Process) Ended() bool {
 	select {
 	case <-p.done:
@@ -65,10 +68,10 @@ func (p *Process) Ended() bool {
 	}
 }
 
-// Signal sends a signal to the process group. It does nothing once the process has ended.
+// Signal sends a signal to the process group. It does nothing once the process has exited.
 func (p *Process) Signal(signal syscall.Signal) error {
 	if p.Ended() {
-		return nil // the kernel may have reused the process id
+		return nil // the kernel may have reused the process ID
 	}
 	if err := syscall.Kill(-p.Process.Pid, signal); !errors.Is(err, syscall.ESRCH) {
 		return err
@@ -76,15 +79,15 @@ func (p *Process) Signal(signal syscall.Signal) error {
 	return nil
 }
 
-// Kill kills the process and waits for its end.
+// Kill kills the process and waits for it to exit.
 func (p *Process) Kill() error {
 	err := p.Signal(syscall.SIGKILL)
 	<-p.done
 	return err
 }
 
-// Stop terminates the process and waits for its end. It kills the process after the grace
-// period and returns an error then.
+// Stop sends SIGTERM and waits for the process to exit. If it is still running after the grace
+// period, Stop kills it and returns an error.
 func (p *Process) Stop(grace time.Duration) error {
 	// A stopped process handles SIGTERM only after SIGCONT.
 	err := errors.Join(p.Signal(syscall.SIGTERM), p.Signal(syscall.SIGCONT))

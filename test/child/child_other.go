@@ -6,5 +6,5 @@ package child
 
 import "syscall"
 
-// Only Linux can kill a child when its parent ends.
+// attributes omits Pdeathsig, because only Linux can kill a child when its parent exits.
 func attributes() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }

@@ -10,28 +10,37 @@ import (
 	"github.com/etcdops/etcdops/test/pki"
 )
 
-// certificates are a lab's certificates, in one directory.
+// certificates holds a lab's certificates, whose files are all in one directory.
 type certificates struct {
-	dir           string
-	ca, foreign   *pki.CA
-	client, admin pki.Pair
+	dir     string
+	ca      *pki.CA
+	foreign *pki.CA
+	client  pki.Pair
+	admin   pki.Pair
 }
 
-func newCertificates(dir string) (*certificates, error) {
+func newCertificates(dir string) (_ *certificates, err error) {
 	c := &certificates{dir: dir}
-	var errs [4]error
-	c.ca, errs[0] = pki.NewCA("etcdops lab CA")
-	c.foreign, errs[1] = pki.NewCA("etcdops foreign CA")
-	if err := errors.Join(errs[:]...); err != nil {
+	if c.ca, err = pki.NewCA("etcdops lab CA"); err != nil {
 		return nil, err
 	}
-	// With authentication enabled, the common name of a client certificate is the user of
-	// a client without a token.
-	c.client, errs[2] = c.ca.Client(pki.Spec{CommonName: "etcdops-lab-client"})
-	c.admin, errs[3] = c.ca.Client(pki.Spec{CommonName: "root"})
-	return c, errors.Join(errs[2], errs[3],
-		pki.WriteFile(c.file("ca.crt"), c.ca.PEM(), 0o644), pki.WriteFile(c.file("foreign-ca.crt"), c.foreign.PEM(), 0o644),
-		c.client.Write(c.file("client.crt"), c.file("client.key")))
+	if c.foreign, err = pki.NewCA("etcdops foreign CA"); err != nil {
+		return nil, err
+	}
+
+	// With authentication enabled, etcd uses the common name as the user of a client without a token.
+	if c.client, err = c.ca.Client(pki.Spec{CommonName: "etcdops-lab-client"}); err != nil {
+		return nil, err
+	}
+	if c.admin, err = c.ca.Client(pki.Spec{CommonName: "root"}); err != nil {
+		return nil, err
+	}
+
+	return c, errors.Join(
+		pki.WriteFile(c.file("ca.crt"), c.ca.PEM(), 0o644),
+		pki.WriteFile(c.file("foreign-ca.crt"), c.foreign.PEM(), 0o644),
+		c.client.Write(c.file("client.crt"), c.file("client.key")),
+	)
 }
 
 func (c *certificates) file(name string) string { return filepath.Join(c.dir, name) }
@@ -48,6 +57,7 @@ func (c *certificates) issueMember(m *Member) error {
 	if server.CommonName == "" {
 		server.CommonName = m.name
 	}
+
 	issuer := c.ca
 	if server.Foreign {
 		issuer = c.foreign
@@ -56,30 +66,33 @@ func (c *certificates) issueMember(m *Member) error {
 	if err != nil {
 		return err
 	}
+
 	peer, err := c.ca.Server(pki.Spec{CommonName: m.name + "-peer", Hosts: pki.Loopback()})
 	if err != nil {
 		return err
 	}
-	m.serverCert, m.peerCert = c.file(m.name+"-server"), c.file(m.name+"-peer")
+
+	m.serverCert = c.file(m.name + "-server")
+	m.peerCert = c.file(m.name + "-peer")
 	return errors.Join(pair.Write(m.ServerCert(), m.ServerKey()), peer.Write(m.peerCert+".crt", m.peerCert+".key"))
 }
 
-// CA is the certificate authority that clients trust.
+// CA returns the certificate authority that clients trust.
 func (l *Lab) CA() *pki.CA { return l.pki.ca }
 
-// ForeignCA is a certificate authority that clients do not trust.
+// ForeignCA returns a certificate authority that clients do not trust.
 func (l *Lab) ForeignCA() *pki.CA { return l.pki.foreign }
 
-// CAFile is the certificate file of CA; empty without TLS.
+// CAFile returns the certificate file of CA, or "" without TLS.
 func (l *Lab) CAFile() string { return l.certificate("ca.crt", l.options.TLS != Plain) }
 
-// ForeignCAFile is the certificate file of ForeignCA.
+// ForeignCAFile returns the certificate file of ForeignCA, or "" without TLS.
 func (l *Lab) ForeignCAFile() string { return l.certificate("foreign-ca.crt", l.options.TLS != Plain) }
 
-// ClientCert is the clients' certificate file; empty where clients need none.
+// ClientCert returns the client certificate file, or "" if clients need none.
 func (l *Lab) ClientCert() string { return l.certificate("client.crt", l.options.TLS == MTLS) }
 
-// ClientKey is the key file of ClientCert.
+// ClientKey returns the key file for ClientCert.
 func (l *Lab) ClientKey() string { return l.certificate("client.key", l.options.TLS == MTLS) }
 
 func (l *Lab) certificate(name string, used bool) string {
@@ -95,30 +108,35 @@ func (l *Lab) IssueClient(spec pki.Spec) (certFile, keyFile string, err error) {
 	if err != nil {
 		return "", "", err
 	}
-	certFile, keyFile = l.pki.file(spec.CommonName+".crt"), l.pki.file(spec.CommonName+".key")
+
+	certFile = l.pki.file(spec.CommonName + ".crt")
+	keyFile = l.pki.file(spec.CommonName + ".key")
 	return certFile, keyFile, pair.Write(certFile, keyFile)
 }
 
-// TLSConfig is the configuration of a client; nil without TLS.
+// TLSConfig returns the TLS configuration for a client, or nil without TLS.
 func (l *Lab) TLSConfig() (*tls.Config, error) {
 	if l.pki == nil {
 		return nil, nil
 	}
+
 	config := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: l.pki.ca.Pool()}
 	if l.options.TLS != MTLS {
 		return config, nil
 	}
+
 	pair, err := l.pki.client.TLS()
 	config.Certificates = []tls.Certificate{pair}
 	return config, err
 }
 
-// adminTLS is the configuration of the lab's own client. It accepts any server certificate.
+// adminTLS returns the TLS configuration for the lab's own clients, which accept any server certificate.
 func (l *Lab) adminTLS() (*tls.Config, error) {
 	config, err := l.TLSConfig()
 	if err != nil || config == nil {
 		return nil, err
 	}
+
 	config.InsecureSkipVerify = true
 	if l.options.TLS == MTLS {
 		config.Certificates[0], err = l.pki.admin.TLS()

@@ -25,13 +25,14 @@ import (
 	"github.com/etcdops/etcdops/test/etcdbin"
 )
 
-// AddLearner adds a learner, starts it and waits until the lab is ready. It becomes the
-// last of Members. Its Options.Member is that of the number of members created before it.
+// AddLearner adds a learner, starts it, and waits until the lab is ready. The learner is appended
+// to Members. Its index in Options.Member is the number of members that were created before it.
 func (l *Lab) AddLearner(ctx context.Context) (*Member, error) {
 	m, err := l.newMember(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("add learner: %w", err)
 	}
+
 	client, err := l.Client()
 	if err != nil {
 		return nil, fmt.Errorf("add learner: %w", err)
@@ -40,36 +41,44 @@ func (l *Lab) AddLearner(ctx context.Context) (*Member, error) {
 	if err != nil {
 		return nil, fmt.Errorf("add learner: %w", err)
 	}
-	m.learner, m.id, m.state = true, added.Member.ID, "existing"
+	m.learner = true
+	m.id = added.Member.ID
+	m.state = "existing"
+
 	var cluster []string
 	for _, member := range added.Members {
-		name := cmp.Or(member.Name, fmt.Sprintf("unstarted-%x", member.ID)) // any name is accepted for these
+		name := cmp.Or(member.Name, fmt.Sprintf("unstarted-%x", member.ID)) // etcd accepts any name for an unstarted member
 		if member.ID == m.id {
 			name = m.name
 		}
 		cluster = append(cluster, name+"="+member.PeerURLs[0])
 	}
 	m.cluster = strings.Join(cluster, ",")
-	if err := l.WaitReady(ctx); err != nil { // every member must know the new one, which may ask any of them
+
+	// The learner may contact any member, so all of them must have applied the change.
+	if err := l.WaitReady(ctx); err != nil {
 		return nil, err
 	}
 	if err := m.start(); err != nil {
 		return nil, err
 	}
+
 	l.mu.Lock()
 	l.members = append(l.members, m)
 	l.mu.Unlock()
+
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	return m, l.WaitReady(ctx)
 }
 
-// Promote makes a voter of a learner. It waits until the learner has caught up.
+// Promote promotes a learner to a voter, waiting for it to catch up if necessary.
 func (l *Lab) Promote(ctx context.Context, m *Member) error {
 	client, err := l.Client()
 	if err != nil {
 		return err
 	}
+
 	return l.poll(ctx, "promote "+m.name, func() error {
 		_, err := client.MemberPromote(ctx, m.ID())
 		if err == nil {
@@ -79,49 +88,64 @@ func (l *Lab) Promote(ctx context.Context, m *Member) error {
 	})
 }
 
-// MoveLeader moves the leadership to member i of Members.
+// MoveLeader transfers the leadership to member i of Members. It retries, because a transfer can
+// time out on a busy machine.
 func (l *Lab) MoveLeader(ctx context.Context, i int) error {
-	leader, err := l.Leader(ctx)
-	if err != nil {
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	defer cancel()
+
+	return l.poll(ctx, "move the leader", func() error {
+		leader, err := l.Leader(ctx)
+		if err != nil {
+			return err
+		}
+		client, err := l.client(l.Member(leader)) // only the leader accepts this request
+		if err != nil {
+			return err
+		}
+
+		attempt, cancel := context.WithTimeout(ctx, 5*time.Second)
+		defer cancel()
+		_, err = client.MoveLeader(attempt, l.Member(i).ID())
 		return err
-	}
-	client, err := l.client(l.Member(leader)) // only the leader can move it
-	if err != nil {
-		return err
-	}
-	_, err = client.MoveLeader(ctx, l.Member(i).ID())
-	return err
+	})
 }
 
-// Remove removes a member from the cluster, kills it and removes its data.
+// Remove removes a member from the cluster, kills it, and deletes its data.
 func (l *Lab) Remove(ctx context.Context, m *Member) error {
 	client, err := l.Client()
 	if err != nil {
 		return err
 	}
-	if err := l.poll(ctx, "remove "+m.name, func() error {
-		short, cancel := context.WithTimeout(ctx, 5*time.Second) // the next request goes to another member
+
+	err = l.poll(ctx, "remove "+m.name, func() error {
+		attempt, cancel := context.WithTimeout(ctx, 5*time.Second) // the next attempt goes to another member
 		defer cancel()
-		if _, err := client.MemberRemove(short, m.ID()); !errors.Is(err, rpctypes.ErrMemberNotFound) {
-			return err
+
+		_, err := client.MemberRemove(attempt, m.ID())
+		if errors.Is(err, rpctypes.ErrMemberNotFound) {
+			return nil
 		}
-		return nil
-	}); err != nil {
+		return err
+	})
+	if err != nil {
 		return err
 	}
+
 	l.mu.Lock()
 	l.members = slices.DeleteFunc(slices.Clone(l.members), func(o *Member) bool { return o == m })
 	l.mu.Unlock()
 	return errors.Join(m.close(), os.RemoveAll(m.DataDir()))
 }
 
-// AddUnstarted adds a voter that is never started. It counts towards the quorum: a
-// cluster of one loses its quorum.
+// AddUnstarted adds a voter that is never started. It counts toward the quorum, so a single-member
+// cluster loses its quorum.
 func (l *Lab) AddUnstarted(ctx context.Context) (id uint64, peerURL string, err error) {
 	port, err := l.ports.free()
 	if err != nil {
 		return 0, "", err
 	}
+
 	client, err := l.Client()
 	if err != nil {
 		return 0, "", err
@@ -139,11 +163,13 @@ func (l *Lab) Snapshot(ctx context.Context, file string) error {
 	if err != nil {
 		return err
 	}
+
 	stream, err := client.Snapshot(ctx)
 	if err != nil {
 		return fmt.Errorf("take a snapshot: %w", err)
 	}
 	defer stream.Close()
+
 	target, err := os.Create(file)
 	if err != nil {
 		return err
@@ -152,28 +178,37 @@ func (l *Lab) Snapshot(ctx context.Context, file string) error {
 	return errors.Join(err, target.Close())
 }
 
-// Restore replaces the data of all members with a snapshot, without raising the revision,
-// and waits until the lab is ready. The cluster and member ids stay the same.
+// Restore replaces the data of all members with a snapshot, without bumping the revision, and
+// waits until the lab is ready. The cluster ID and member IDs stay the same.
 func (l *Lab) Restore(ctx context.Context, snapshot string) error {
 	utl, err := etcdbin.Path(ctx, strings.TrimSuffix(l.options.Version, etcdbin.SkewSuffix), etcdbin.Etcdutl)
 	if err != nil {
 		return fmt.Errorf("restore: %w", err)
 	}
+
 	var cluster []string
 	for _, m := range l.Members() {
 		cluster = append(cluster, m.name+"="+m.peerURL)
 	}
+
 	for _, m := range l.Members() {
 		if err := errors.Join(m.Stop(ctx), os.RemoveAll(m.DataDir())); err != nil {
 			return fmt.Errorf("restore: %w", err)
 		}
+
 		m.cluster = strings.Join(cluster, ",")
-		cmd := exec.CommandContext(ctx, utl, "snapshot", "restore", snapshot, "--name="+m.name, "--data-dir="+m.DataDir(),
-			"--initial-cluster="+m.cluster, "--initial-advertise-peer-urls="+m.peerURL, "--initial-cluster-token="+l.token)
+		cmd := exec.CommandContext(ctx, utl, "snapshot", "restore", snapshot,
+			"--name="+m.name,
+			"--data-dir="+m.DataDir(),
+			"--initial-cluster="+m.cluster,
+			"--initial-advertise-peer-urls="+m.peerURL,
+			"--initial-cluster-token="+l.token,
+		)
 		if output, err := cmd.CombinedOutput(); err != nil {
 			return fmt.Errorf("restore %s: %w\n%s", m.name, err, output)
 		}
 	}
+
 	for _, m := range slices.Backward(l.Members()) {
 		if err := m.start(); err != nil {
 			return fmt.Errorf("restore: %w", err)
@@ -185,49 +220,65 @@ func (l *Lab) Restore(ctx context.Context, snapshot string) error {
 // User is an etcd user that may read the keys below one prefix.
 type User struct {
 	Name     string
-	Password string // empty: authenticates with a certificate of that name only
-	Prefix   string // empty: may read nothing
+	Password string // if empty, the user can only authenticate with a certificate for Name
+	Prefix   string // if empty, the user may read nothing
 }
 
-// EnableAuth creates the users, each with a role of the same name, and root, and enables
-// authentication. The lab uses root from then on.
+// EnableAuth creates root and the given users, each with a role of the same name, and enables
+// authentication. From then on, the lab's own clients act as root.
 func (l *Lab) EnableAuth(ctx context.Context, rootPassword string, users ...User) error {
 	client, err := l.Client()
 	if err != nil {
 		return err
 	}
+
 	for _, user := range append([]User{{Name: "root", Password: rootPassword}}, users...) {
-		if _, err := client.RoleAdd(ctx, user.Name); err != nil && !errors.Is(err, rpctypes.ErrRoleAlreadyExist) {
-			return fmt.Errorf("add role %s: %w", user.Name, err)
-		}
-		if user.Prefix != "" {
-			end := clientv3.GetPrefixRangeEnd(user.Prefix)
-			if _, err := client.RoleGrantPermission(ctx, user.Name, user.Prefix, end, clientv3.PermissionType(clientv3.PermRead)); err != nil {
-				return fmt.Errorf("grant permission to %s: %w", user.Name, err)
-			}
-		}
-		if _, err := client.UserAddWithOptions(ctx, user.Name, user.Password, &clientv3.UserAddOptions{NoPassword: user.Password == ""}); err != nil {
-			return fmt.Errorf("add user %s: %w", user.Name, err)
-		}
-		if _, err := client.UserGrantRole(ctx, user.Name, user.Name); err != nil {
-			return fmt.Errorf("grant role to %s: %w", user.Name, err)
+		if err := addUser(ctx, client, user); err != nil {
+			return err
 		}
 	}
+
 	if _, err := client.AuthEnable(ctx); err != nil {
 		return fmt.Errorf("enable auth: %w", err)
 	}
-	if l.options.TLS != MTLS { // with mutual TLS, the certificate names the user
+
+	if l.options.TLS != MTLS { // with mutual TLS, the certificate identifies the user
 		l.mu.Lock()
 		for _, client := range l.clients {
 			client.Close()
 		}
 		l.clients = map[string]*clientv3.Client{}
-		l.user, l.password = "root", rootPassword
+		l.user = "root"
+		l.password = rootPassword
 		l.mu.Unlock()
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	return l.WaitReady(ctx)
+}
+
+func addUser(ctx context.Context, client *clientv3.Client, user User) error {
+	if _, err := client.RoleAdd(ctx, user.Name); err != nil && !errors.Is(err, rpctypes.ErrRoleAlreadyExist) {
+		return fmt.Errorf("add role %s: %w", user.Name, err)
+	}
+
+	if user.Prefix != "" {
+		end := clientv3.GetPrefixRangeEnd(user.Prefix)
+		read := clientv3.PermissionType(clientv3.PermRead)
+		if _, err := client.RoleGrantPermission(ctx, user.Name, user.Prefix, end, read); err != nil {
+			return fmt.Errorf("grant permission to %s: %w", user.Name, err)
+		}
+	}
+
+	options := &clientv3.UserAddOptions{NoPassword: user.Password == ""}
+	if _, err := client.UserAddWithOptions(ctx, user.Name, user.Password, options); err != nil {
+		return fmt.Errorf("add user %s: %w", user.Name, err)
+	}
+	if _, err := client.UserGrantRole(ctx, user.Name, user.Name); err != nil {
+		return fmt.Errorf("grant role to %s: %w", user.Name, err)
+	}
+	return nil
 }
 
 const (
@@ -235,13 +286,14 @@ const (
 	fillBytes  = 256 << 10
 )
 
-// FillToNoSpace writes until the databases reach their quota, and waits until all voters
-// report the alarm. Options.QuotaBytes must be set.
+// FillToNoSpace writes until a database reaches its quota, and waits until all voters report the
+// NOSPACE alarm. Options.QuotaBytes must be set.
 func (l *Lab) FillToNoSpace(ctx context.Context) error {
 	client, err := l.Client()
 	if err != nil {
 		return err
 	}
+
 	value := make([]byte, fillBytes)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(value)
 	for i := 0; ; i++ {
@@ -250,7 +302,7 @@ func (l *Lab) FillToNoSpace(ctx context.Context) error {
 			return l.waitAlarm(ctx, true)
 		}
 		if err != nil {
-			return fmt.Errorf("fill up: %w", err)
+			return fmt.Errorf("fill the database: %w", err)
 		}
 	}
 }
@@ -262,6 +314,7 @@ func (l *Lab) RecoverSpace(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	deleted, err := client.Delete(ctx, fillPrefix, clientv3.WithPrefix())
 	if err != nil {
 		return fmt.Errorf("delete: %w", err)
@@ -269,6 +322,7 @@ func (l *Lab) RecoverSpace(ctx context.Context) error {
 	if _, err := client.Compact(ctx, deleted.Header.Revision, clientv3.WithCompactPhysical()); err != nil {
 		return fmt.Errorf("compact: %w", err)
 	}
+
 	for _, m := range l.Members() {
 		if m.running() && !m.learner {
 			if _, err := client.Defragment(ctx, m.clientURL); err != nil {
@@ -285,30 +339,35 @@ func (l *Lab) Disarm(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// The empty alarm stands for all of them.
+
+	// An empty AlarmMember matches all alarms.
 	if _, err := client.AlarmDisarm(ctx, &clientv3.AlarmMember{}); err != nil {
 		return fmt.Errorf("disarm: %w", err)
 	}
 	return l.waitAlarm(ctx, false)
 }
 
-// waitAlarm waits until all running voters report an alarm, or none does. Status reports
-// alarms without writing to the raft log.
+// waitAlarm waits until all running voters report an alarm, or until none does if wanted is false.
+// It uses Status, which reports alarms without writing to the raft log.
 func (l *Lab) waitAlarm(ctx context.Context, wanted bool) error {
 	return l.poll(ctx, "wait for alarms", func() error {
 		for _, m := range l.Members() {
 			if !m.running() || m.learner {
 				continue
 			}
+
 			client, err := l.client(m)
 			if err != nil {
 				return err
 			}
+
 			status, err := client.Status(ctx, m.clientURL)
 			if err != nil {
 				return err
 			}
-			if strings.Contains(strings.Join(status.Errors, " "), "alarm:") != wanted {
+
+			hasAlarm := strings.Contains(strings.Join(status.Errors, " "), "alarm:")
+			if hasAlarm != wanted {
 				return fmt.Errorf("member %s reports the errors %q", m.name, status.Errors)
 			}
 		}
@@ -324,6 +383,7 @@ func (m *Member) AlterValue(key string) error {
 		return fmt.Errorf("alter %s of member %s: %w", key, m.name, err)
 	}
 	defer db.Close()
+
 	return db.Update(func(tx *bbolt.Tx) error {
 		revisions := tx.Bucket([]byte("key"))
 		cursor := revisions.Cursor()
@@ -332,9 +392,11 @@ func (m *Member) AlterValue(key string) error {
 			if err := proto.Unmarshal(stored, &kv); err != nil {
 				return fmt.Errorf("revision %x: %w", revision, err)
 			}
+
 			if string(kv.Key) != key || len(kv.Value) == 0 {
 				continue
 			}
+
 			kv.Value[len(kv.Value)-1] ^= 1
 			changed, err := proto.Marshal(&kv)
 			if err != nil {
@@ -342,6 +404,6 @@ func (m *Member) AlterValue(key string) error {
 			}
 			return revisions.Put(bytes.Clone(revision), changed)
 		}
-		return fmt.Errorf("no value of %s", key)
+		return fmt.Errorf("key %s has no value", key)
 	})
 }

@@ -18,26 +18,35 @@ import (
 	"google.golang.org/grpc/backoff"
 )
 
-const requestTimeout = 2 * time.Second
+const (
+	// attemptTimeout limits a request that is retried if it fails.
+	attemptTimeout = 2 * time.Second
+	// connectTimeout limits a TLS handshake or a login.
+	connectTimeout = 10 * time.Second
+)
 
-// Client returns an administrator's client of all voters. The lab closes it. Call Client
-// again after EnableAuth.
+// Client returns a client with administrator rights that is connected to all voters. The lab closes
+// it. EnableAuth invalidates the client, so call Client again afterward.
 func (l *Lab) Client() (*clientv3.Client, error) {
 	return l.client(slices.DeleteFunc(l.Members(), func(m *Member) bool { return m.learner })...)
 }
 
 func (l *Lab) client(members ...*Member) (*clientv3.Client, error) {
+	// Members restart often, so the client reconnects much sooner than by default.
+	reconnect := grpc.ConnectParams{
+		Backoff:           backoff.Config{BaseDelay: 20 * time.Millisecond, Multiplier: 1.5, MaxDelay: 200 * time.Millisecond},
+		MinConnectTimeout: connectTimeout,
+	}
 	config := clientv3.Config{
-		Logger: zap.NewNop(), DialTimeout: requestTimeout,
-		DialOptions: []grpc.DialOption{grpc.WithConnectParams(grpc.ConnectParams{ // members restart often here
-			Backoff:           backoff.Config{BaseDelay: 20 * time.Millisecond, Multiplier: 1.5, MaxDelay: 200 * time.Millisecond},
-			MinConnectTimeout: time.Second,
-		})},
+		Logger:      zap.NewNop(),
+		DialTimeout: connectTimeout,
+		DialOptions: []grpc.DialOption{grpc.WithConnectParams(reconnect)},
 	}
 	for _, m := range members {
 		config.Endpoints = append(config.Endpoints, m.clientURL)
 	}
 	name := strings.Join(config.Endpoints, ",")
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.closed {
@@ -46,33 +55,38 @@ func (l *Lab) client(members ...*Member) (*clientv3.Client, error) {
 	if client := l.clients[name]; client != nil {
 		return client, nil
 	}
+
 	if !members[0].learner { // learners reject Authenticate
-		config.Username, config.Password = l.user, l.password
+		config.Username = l.user
+		config.Password = l.password
 	}
 	var err error
 	if config.TLS, err = l.adminTLS(); err != nil {
 		return nil, err
 	}
+
 	client, err := clientv3.New(config)
 	if err != nil {
-		return nil, fmt.Errorf("client of %s: %w", name, err)
+		return nil, fmt.Errorf("create client for %s: %w", name, err)
 	}
 	l.clients[name] = client
 	return client, nil
 }
 
-// poll calls try until it succeeds, the context ends, or a member crashes.
+// poll calls try until it succeeds, ctx is done, or a member crashes.
 func (l *Lab) poll(ctx context.Context, what string, try func() error) error {
 	for {
 		err := try()
 		if err == nil {
 			return nil
 		}
+
 		for _, m := range l.Members() {
 			if crash := m.crashed(); crash != nil {
 				return fmt.Errorf("%s: %w", what, crash)
 			}
 		}
+
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("%s: %w: %w", what, ctx.Err(), err)
@@ -81,8 +95,8 @@ func (l *Lab) poll(ctx context.Context, what string, try func() error) error {
 	}
 }
 
-// WaitReady waits until all members that are running and not paused answer a read and
-// agree on the leader. Voters answer a linearizable read, learners a serializable one.
+// WaitReady waits until all members that are running and not paused serve a read and agree on the
+// leader. The read is linearizable for voters and serializable for learners.
 func (l *Lab) WaitReady(ctx context.Context) error {
 	return l.poll(ctx, "lab is not ready", func() error {
 		_, err := l.leader(ctx)
@@ -98,6 +112,7 @@ func (l *Lab) Leader(ctx context.Context) (int, error) {
 		if err != nil {
 			return err
 		}
+
 		leader = slices.IndexFunc(l.Members(), func(m *Member) bool { return m.ID() == id && m.running() })
 		if leader < 0 {
 			return fmt.Errorf("the leader %x is not running", id)
@@ -107,7 +122,7 @@ func (l *Lab) Leader(ctx context.Context) (int, error) {
 	return leader, err
 }
 
-// leader returns the id of the leader if all members that should answer agree on it.
+// leader returns the leader's ID if all running members agree on it.
 func (l *Lab) leader(ctx context.Context) (uint64, error) {
 	members := l.Members()
 	leaders := make([]uint64, len(members))
@@ -123,32 +138,36 @@ func (l *Lab) leader(ctx context.Context) (uint64, error) {
 	if err := group.Wait(); err != nil {
 		return 0, err
 	}
+
 	agreed := slices.Compact(slices.DeleteFunc(leaders, func(id uint64) bool { return id == 0 }))
 	if len(agreed) != 1 {
-		return 0, fmt.Errorf("the members name the leaders %x", agreed)
+		return 0, fmt.Errorf("want one leader, but the members report %x", agreed)
 	}
 	return agreed[0], nil
 }
 
-// leader returns the leader as the member sees it; 0 for a learner that cannot tell.
+// leader returns the leader that the member reports, or 0 for a learner that denies access.
 func (m *Member) leader(ctx context.Context) (uint64, error) {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
 	client, err := m.lab.client(m)
 	if err != nil {
 		return 0, fmt.Errorf("member %s: %w", m.name, err)
 	}
+
 	var options []clientv3.OpOption
 	if m.learner {
 		options = append(options, clientv3.WithSerializable())
 	}
 	_, err = client.Get(ctx, "health", options...)
-	if m.learner && (errors.Is(err, rpctypes.ErrUserEmpty) || errors.Is(err, rpctypes.ErrPermissionDenied)) {
-		return 0, nil // with authentication, a learner answers only clients with certificates
+	denied := errors.Is(err, rpctypes.ErrUserEmpty) || errors.Is(err, rpctypes.ErrPermissionDenied)
+	if m.learner && denied {
+		return 0, nil // with authentication enabled, a learner only serves clients with certificates
 	}
 	if err != nil {
 		return 0, fmt.Errorf("member %s: %w", m.name, err)
 	}
+
 	status, err := client.Status(ctx, m.clientURL)
 	if err != nil {
 		return 0, fmt.Errorf("member %s: %w", m.name, err)
@@ -156,6 +175,7 @@ func (m *Member) leader(ctx context.Context) (uint64, error) {
 	if status.Leader == 0 {
 		return 0, fmt.Errorf("member %s has no leader", m.name)
 	}
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.id = status.Header.MemberId

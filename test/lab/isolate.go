@@ -10,12 +10,11 @@ import (
 	"net/http"
 	"net/http/httputil"
 	"net/url"
-	"slices"
 	"strconv"
 )
 
-// relay listens on the member's peer URL and passes requests on to another port, where the member
-// listens. Isolate interrupts it. It needs http.
+// relay listens on the member's peer URL and forwards requests to the URL on which the member
+// really listens. It does not support TLS.
 func (m *Member) relay(to string) error {
 	at, err := url.Parse(m.peerURL)
 	if err != nil {
@@ -29,43 +28,52 @@ func (m *Member) relay(to string) error {
 	if err != nil {
 		return err
 	}
+
 	m.listenPeerURL = to
 	m.link, m.unlink = context.WithCancel(context.Background())
+
+	discard := log.New(io.Discard, "", 0)
 	proxy := httputil.NewSingleHostReverseProxy(target)
-	proxy.Transport, proxy.FlushInterval, proxy.ErrorLog = &http.Transport{}, -1, log.New(io.Discard, "", 0)
+	proxy.Transport = &http.Transport{}
+	proxy.FlushInterval = -1
+	proxy.ErrorLog = discard
 	proxy.ModifyResponse = m.lab.delayResponse
-	m.server = &http.Server{ErrorLog: proxy.ErrorLog, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		ctx, cancel := context.WithCancel(r.Context())
-		defer cancel()
-		for _, end := range []*Member{m, m.lab.byID(r.Header.Get("X-Server-From"))} { // the header is etcd's own
-			if end == nil {
-				continue
-			}
-			link := end.linked()
-			if link.Err() != nil {
-				http.Error(w, "isolated", http.StatusBadGateway)
-				return
-			}
-			defer context.AfterFunc(link, cancel)()
-		}
 
-		route := m.routeFrom(r.Header.Get("X-Server-From"))
-		if route.open.Err() != nil {
-			http.Error(w, "cut", http.StatusBadGateway)
-			return
-		}
-		defer context.AfterFunc(route.open, cancel)()
-
-		proxy.ServeHTTP(w, r.WithContext(ctx))
-	})}
+	m.server = &http.Server{ErrorLog: discard, Handler: m.whileConnected(proxy)}
 	go func() { _ = m.server.Serve(listener) }()
 	return nil
 }
 
+// whileConnected passes peer requests to next. It rejects or cancels a request if either member is
+// isolated or the link between them is cut.
+func (m *Member) whileConnected(next http.Handler) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		senderID := r.Header.Get("X-Server-From") // set by etcd
+		links := []context.Context{m.linked(), m.routeFrom(senderID).open}
+		if sender := m.lab.byID(senderID); sender != nil {
+			links = append(links, sender.linked())
+		}
+
+		ctx, cancel := context.WithCancel(r.Context())
+		defer cancel()
+		for _, link := range links {
+			if link.Err() != nil {
+				http.Error(w, "the link is down", http.StatusBadGateway)
+				return
+			}
+			stop := context.AfterFunc(link, cancel)
+			defer stop()
+		}
+
+		next.ServeHTTP(w, r.WithContext(ctx))
+	}
+}
+
 func (l *Lab) byID(id string) *Member {
-	members := l.Members()
-	if i := slices.IndexFunc(members, func(m *Member) bool { return strconv.FormatUint(m.ID(), 16) == id }); i >= 0 {
-		return members[i]
+	for _, m := range l.Members() {
+		if strconv.FormatUint(m.ID(), 16) == id {
+			return m
+		}
 	}
 	return nil
 }
@@ -76,15 +84,15 @@ func (m *Member) linked() context.Context {
 	return m.link
 }
 
-// Isolate cuts the connections to all other members, but not those of clients, until Rejoin. It
-// needs Options.Relay.
+// Isolate disconnects the member from all of its peers until Rejoin is called. Clients can still
+// reach it. It requires Options.Relay.
 func (m *Member) Isolate() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.unlink()
 }
 
-// Rejoin ends Isolate.
+// Rejoin reconnects an isolated member to its peers.
 func (m *Member) Rejoin() {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package lab runs etcd clusters for tests and for trying things out. Members are real
-// etcd processes of any version. They can be paused, killed, filled up, and given a wrong
-// clock or a bad certificate.
+// Package lab runs etcd clusters for tests and experiments. Members are real etcd processes of any
+// version. They can be paused, killed, filled to their quota, or given a wrong clock or a bad
+// certificate.
 package lab
 
 import (
@@ -23,36 +23,42 @@ import (
 	"github.com/etcdops/etcdops/test/pki"
 )
 
-// startTimeout is how long new members may take to elect a leader.
-const startTimeout = time.Minute
+// startTimeout is how long new members may take to elect a leader, even on a busy machine.
+const startTimeout = 2 * time.Minute
 
-// DefaultVersion is the etcd version of members without one.
+// DefaultVersion is the etcd version of members whose options do not set one.
 const DefaultVersion = "3.7.3"
 
-// TLSMode says how the members' ports are secured.
+// TLSMode selects how the members' ports are secured.
 type TLSMode int
 
-// The TLS modes. Peers always use mutual TLS, except in Plain.
+// The TLS modes. Peers use mutual TLS in every mode except Plain.
 const (
 	MTLS      TLSMode = iota // clients need a certificate
 	ServerTLS                // clients need no certificate
-	Plain                    // http
+	Plain                    // no TLS
 )
 
 // Options describe a cluster. The zero value is three members over mutual TLS on free
 // ports in a temporary directory.
 type Options struct {
-	Members    int // voters; 0: three
-	Version    string
+	Members    int    // number of voters; defaults to 3
+	Version    string // defaults to DefaultVersion
 	TLS        TLSMode
-	Dir        string   // for certificates, data and logs; empty: a temporary one, removed by Close
-	BasePort   int      // member i listens on BasePort+10*i (clients), +1 (peers), +2 (HTTP), +3 (relay); 0: free ports
-	QuotaBytes int64    // of each database; 0: etcd's default
-	Fsync      bool     // sync to disk, as 3.4 always does
-	Args       []string // additional flags
-	Relay      bool     // between the members, for Isolate, Cut and Delay; needs Plain
-	Socket     bool     // members also listen on a unix socket, and advertise it
-	Member     map[int]MemberOptions
+	QuotaBytes int64    // --quota-backend-bytes; 0 keeps etcd's default
+	Fsync      bool     // sync writes to disk; etcd 3.4 always does
+	Args       []string // additional flags for every member
+	Socket     bool     // also listen on a Unix socket, and advertise it
+
+	// Dir holds certificates, data and logs. By default, it is a temporary directory that Close removes.
+	Dir string
+	// BasePort fixes the ports. Member i listens for clients on BasePort+10*i, and uses the next
+	// three ports for peers, HTTP and the relay. By default, members use free ports.
+	BasePort int
+	// Relay sends peer traffic through a proxy, which Isolate, Cut and Delay need. It requires Plain.
+	Relay bool
+	// Member holds the options of individual members, by index.
+	Member map[int]MemberOptions
 }
 
 // MemberOptions are the options of one member.
@@ -60,15 +66,15 @@ type MemberOptions struct {
 	Version    string
 	Args       []string      // additional flags
 	ClockSkew  time.Duration // added to the member's wall clock
-	OpenFiles  int           // limit of file descriptors; 0: that of this process
-	GRPCOnly   bool          // /metrics, /health and /version get their own port; not in 3.4
-	Advertise  []string      // advertised client URLs, instead of the real one
-	ServerCert *ServerCert   // of the client port
+	OpenFiles  int           // file descriptor limit; 0 inherits the limit of this process
+	GRPCOnly   bool          // serve /metrics, /health and /version on a separate port; not in etcd 3.4
+	Advertise  []string      // client URLs to advertise instead of the real one
+	ServerCert *ServerCert   // certificate of the client port
 }
 
 // ServerCert describes the certificate of a member's client port.
 type ServerCert struct {
-	pki.Spec      // without Hosts: for the loopback addresses
+	pki.Spec      // Hosts defaults to the loopback addresses
 	Foreign  bool // issued by a CA that clients do not trust
 }
 
@@ -79,39 +85,44 @@ type Lab struct {
 	token   string // differs between labs, so that members reject peers of another lab
 	pki     *certificates
 	ports   portLocks
-	delay   atomic.Int64 // of the relays, in nanoseconds
+	delay   atomic.Int64 // one-way delay of the relays, in nanoseconds
 
 	mu       sync.Mutex
 	members  []*Member
-	created  int                         // members, also those that were removed
-	clients  map[string]*clientv3.Client // by client URLs
-	user     string                      // administrator, with authentication enabled
+	created  int                         // number of members, including removed ones
+	clients  map[string]*clientv3.Client // by comma-separated client URLs
+	user     string                      // administrator, once authentication is enabled
 	password string
 	closed   bool
 }
 
-// Start starts a cluster and waits until it is ready. The context bounds the start only.
+// Start starts a cluster and waits until it is ready. Canceling ctx afterward does not stop the cluster.
 func Start(ctx context.Context, options Options) (*Lab, error) {
 	options.Members = cmp.Or(options.Members, 3)
 	options.Version = cmp.Or(options.Version, DefaultVersion)
-	for i := range options.Members { // build the binaries before the timeout starts
+
+	// Build the binaries first, so that the build does not count toward startTimeout.
+	for i := range options.Members {
 		if _, err := etcdbin.Path(ctx, options.binaryVersion(i), etcdbin.Etcd); err != nil {
 			return nil, fmt.Errorf("start lab: %w", err)
 		}
 	}
+
 	// Another process may take a free port before etcd listens on it.
 	for attempt := 1; ; attempt++ {
 		l, err := start(ctx, options)
 		if err == nil {
 			return l, nil
 		}
-		if options.BasePort != 0 || attempt == 5 || ctx.Err() != nil || !strings.Contains(err.Error(), "address already in use") {
+
+		lostFreePort := options.BasePort == 0 && strings.Contains(err.Error(), "address already in use")
+		if !lostFreePort || attempt == 5 || ctx.Err() != nil {
 			return nil, fmt.Errorf("start lab: %w", err)
 		}
 	}
 }
 
-// binaryVersion is the version of member i as etcdbin names it.
+// binaryVersion returns the version of member i in the form that etcdbin expects.
 func (o Options) binaryVersion(i int) string {
 	version := cmp.Or(o.Member[i].Version, o.Version)
 	if o.Member[i].ClockSkew != 0 {
@@ -121,18 +132,26 @@ func (o Options) binaryVersion(i int) string {
 }
 
 func start(ctx context.Context, options Options) (_ *Lab, err error) {
-	l := &Lab{options: options, clients: map[string]*clientv3.Client{}, token: fmt.Sprintf("lab-%d-%d", os.Getpid(), time.Now().UnixNano())}
+	l := &Lab{
+		options: options,
+		clients: map[string]*clientv3.Client{},
+		token:   fmt.Sprintf("lab-%d-%d", os.Getpid(), time.Now().UnixNano()),
+	}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, l.Close(), os.RemoveAll(l.path("members")))
 		}
 	}()
-	if l.dir, err = filepath.Abs(options.Dir); options.Dir == "" {
+
+	if options.Dir == "" {
 		l.dir, err = os.MkdirTemp("", "etcd-lab-")
+	} else {
+		l.dir, err = filepath.Abs(options.Dir)
 	}
 	if err != nil {
 		return nil, err
 	}
+
 	if _, err := os.Stat(l.path("members")); err == nil {
 		return nil, fmt.Errorf("%s contains the data of an earlier lab", l.dir)
 	}
@@ -144,6 +163,7 @@ func start(ctx context.Context, options Options) (_ *Lab, err error) {
 			return nil, err
 		}
 	}
+
 	var cluster []string
 	for range options.Members {
 		m, err := l.newMember(ctx)
@@ -153,41 +173,49 @@ func start(ctx context.Context, options Options) (_ *Lab, err error) {
 		l.members = append(l.members, m)
 		cluster = append(cluster, m.name+"="+m.peerURL)
 	}
+
 	for _, m := range l.members {
 		m.cluster = strings.Join(cluster, ",")
 		if err := m.start(); err != nil {
 			return nil, err
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	return l, l.WaitReady(ctx)
 }
 
-// Close kills all members and removes the temporary directory. It may be called twice.
+// Close kills all members and removes the temporary directory. It is safe to call more than once.
 func (l *Lab) Close() error {
 	l.mu.Lock()
-	members, clients, closed := l.members, l.clients, l.closed
-	l.clients, l.closed = nil, true
+	members := l.members
+	clients := l.clients
+	closed := l.closed
+	l.clients = nil
+	l.closed = true
 	l.mu.Unlock()
 	if closed {
 		return nil
 	}
+
 	for _, client := range clients {
 		client.Close()
 	}
+
 	var failed error
 	for _, m := range members {
 		failed = errors.Join(failed, m.close())
 	}
 	l.ports.release()
+
 	if l.options.Dir == "" && l.dir != "" {
 		failed = errors.Join(failed, os.RemoveAll(l.dir))
 	}
 	return failed
 }
 
-// Dir is the directory of certificates, data and logs.
+// Dir returns the directory that holds certificates, data and logs.
 func (l *Lab) Dir() string { return l.dir }
 
 func (l *Lab) path(elements ...string) string {
@@ -204,7 +232,7 @@ func (l *Lab) Members() []*Member {
 // Member returns member i of Members.
 func (l *Lab) Member(i int) *Member { return l.Members()[i] }
 
-// Endpoints returns the client URLs of all members, whether they run or not.
+// Endpoints returns the client URLs of all members, whether or not they are running.
 func (l *Lab) Endpoints() []string {
 	var urls []string
 	for _, m := range l.Members() {

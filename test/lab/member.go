@@ -24,16 +24,20 @@ import (
 
 // Member is one member of a lab.
 type Member struct {
-	lab                  *Lab
-	options              MemberOptions
-	name, version        string
-	binary               string
-	clientURL, httpURL   string // equal unless the client port serves gRPC only
-	peerURL              string
-	listenPeerURL        string // differs from peerURL with a relay
-	cluster, state       string // --initial-cluster and --initial-cluster-state
-	serverCert, peerCert string // without the file extension
-	learner              bool
+	lab           *Lab
+	options       MemberOptions
+	name          string
+	version       string
+	binary        string
+	clientURL     string
+	httpURL       string // equals clientURL unless the client port only serves gRPC
+	peerURL       string
+	listenPeerURL string // equals peerURL unless there is a relay
+	cluster       string // --initial-cluster
+	state         string // --initial-cluster-state
+	serverCert    string // path without the file extension
+	peerCert      string // path without the file extension
+	learner       bool
 
 	mu      sync.Mutex
 	process *child.Process
@@ -41,11 +45,11 @@ type Member struct {
 	paused  bool
 	id      uint64
 
-	// Of the relay.
+	// These fields are only used with Options.Relay.
 	server *http.Server
-	link   context.Context // ends when the member is isolated
+	link   context.Context // canceled while the member is isolated
 	unlink func()
-	routes map[string]route // by the id of the sender
+	routes map[string]route // by the sender's member ID
 }
 
 func (l *Lab) newMember(ctx context.Context) (*Member, error) {
@@ -53,11 +57,19 @@ func (l *Lab) newMember(ctx context.Context) (*Member, error) {
 	i := l.created
 	l.created++
 	l.mu.Unlock()
-	m := &Member{lab: l, options: l.options.Member[i], name: fmt.Sprintf("m%d", i), version: l.options.binaryVersion(i), state: "new"}
+
+	m := &Member{
+		lab:     l,
+		options: l.options.Member[i],
+		name:    fmt.Sprintf("m%d", i),
+		version: l.options.binaryVersion(i),
+		state:   "new",
+	}
 	var err error
 	if m.binary, err = etcdbin.Path(ctx, m.version, etcdbin.Etcd); err != nil {
 		return nil, err
 	}
+
 	urls := make([]string, 4)
 	for n := range urls {
 		port := l.options.BasePort + 10*i + n
@@ -68,11 +80,14 @@ func (l *Lab) newMember(ctx context.Context) (*Member, error) {
 		}
 		urls[n] = l.url(port)
 	}
-	m.clientURL, m.peerURL, m.httpURL = urls[0], urls[1], urls[0]
+	m.clientURL = urls[0]
+	m.httpURL = urls[0]
+	m.peerURL = urls[1]
 	m.listenPeerURL = m.peerURL
 	if m.options.GRPCOnly {
 		m.httpURL = urls[2]
 	}
+
 	if l.options.Relay {
 		if err := m.relay(urls[3]); err != nil {
 			return nil, err
@@ -84,13 +99,14 @@ func (l *Lab) newMember(ctx context.Context) (*Member, error) {
 	return m, err
 }
 
-// start starts the member and does not wait until it serves.
+// start starts the member without waiting for it to serve requests.
 func (m *Member) start() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.up {
 		return fmt.Errorf("start member %s: it is already running", m.name)
 	}
+
 	log, err := os.OpenFile(m.LogFile(), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
@@ -102,19 +118,27 @@ func (m *Member) start() error {
 		words = append([]string{"sh", "-c", fmt.Sprintf(`ulimit -n %d && exec "$@"`, limit), "sh"}, words...)
 	}
 	cmd := exec.CommandContext(context.Background(), words[0], words[1:]...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = m.lab.path("members"), log, log
-	for _, entry := range os.Environ() {
-		if !strings.HasPrefix(entry, "ETCD_") { // etcd reads its configuration from these
-			cmd.Env = append(cmd.Env, entry)
-		}
-	}
-	// etcd 3.4 requires this on other architectures than amd64.
-	cmd.Env = append(cmd.Env, "ETCD_UNSUPPORTED_ARCH="+runtime.GOARCH, fmt.Sprintf("%s=%.9f", etcdbin.SkewEnv, m.options.ClockSkew.Seconds()))
+	cmd.Dir = m.lab.path("members")
+	cmd.Stdout = log
+	cmd.Stderr = log
+	cmd.Env = m.environment()
+
 	if m.process, err = child.Start(cmd); err != nil {
 		return fmt.Errorf("start member %s: %w", m.name, err)
 	}
-	m.up, m.paused = true, false
+	m.up = true
+	m.paused = false
 	return nil
+}
+
+func (m *Member) environment() []string {
+	// etcd would read its configuration from these variables.
+	env := slices.DeleteFunc(os.Environ(), func(entry string) bool { return strings.HasPrefix(entry, "ETCD_") })
+
+	return append(env,
+		"ETCD_UNSUPPORTED_ARCH="+runtime.GOARCH, // etcd 3.4 requires this on anything but amd64
+		fmt.Sprintf("%s=%.9f", etcdbin.SkewEnv, m.options.ClockSkew.Seconds()),
+	)
 }
 
 func (m *Member) flags() []string {
@@ -123,12 +147,14 @@ func (m *Member) flags() []string {
 	if len(advertise) == 0 {
 		advertise = []string{m.clientURL}
 	}
+
 	listen := m.clientURL
 	if o.Socket {
 		socket := strings.Replace(m.SocketURL(), m.lab.path("members")+"/", "", 1) // etcd advertises only NAME:PORT
 		listen += "," + socket
 		advertise = append(slices.Clone(advertise), socket)
 	}
+
 	flags := []string{
 		"--name=" + m.name,
 		"--data-dir=" + m.DataDir(),
@@ -144,6 +170,7 @@ func (m *Member) flags() []string {
 		"--logger=zap",
 		"--log-outputs=stderr",
 	}
+
 	if m.httpURL != m.clientURL {
 		flags = append(flags, "--listen-client-http-urls="+m.httpURL)
 	}
@@ -153,10 +180,16 @@ func (m *Member) flags() []string {
 	if !o.Fsync && !strings.HasPrefix(m.version, "3.4.") {
 		flags = append(flags, "--unsafe-no-fsync")
 	}
+
 	if o.TLS != Plain {
-		flags = append(flags, "--cert-file="+m.ServerCert(), "--key-file="+m.ServerKey(),
-			"--peer-cert-file="+m.peerCert+".crt", "--peer-key-file="+m.peerCert+".key",
-			"--peer-trusted-ca-file="+m.lab.CAFile(), "--peer-client-cert-auth")
+		flags = append(flags,
+			"--cert-file="+m.ServerCert(),
+			"--key-file="+m.ServerKey(),
+			"--peer-cert-file="+m.peerCert+".crt",
+			"--peer-key-file="+m.peerCert+".key",
+			"--peer-trusted-ca-file="+m.lab.CAFile(),
+			"--peer-client-cert-auth",
+		)
 	}
 	if o.TLS == MTLS {
 		flags = append(flags, "--trusted-ca-file="+m.lab.CAFile(), "--client-cert-auth")
@@ -164,11 +197,11 @@ func (m *Member) flags() []string {
 	return flags
 }
 
-// Name is the member's name in the cluster.
+// Name returns the member's name in the cluster.
 func (m *Member) Name() string { return m.name }
 
-// SocketURL is the URL of the member's socket, if Options.Socket is set. The name of the file is
-// one that the member's certificate has.
+// SocketURL returns the URL of the member's socket, which exists if Options.Socket is set. The file
+// is named after a host in the member's certificate.
 func (m *Member) SocketURL() string {
 	scheme := "unixs"
 	if m.lab.options.TLS == Plain {
@@ -177,60 +210,72 @@ func (m *Member) SocketURL() string {
 	return scheme + "://" + m.lab.path("members", "localhost:"+strings.TrimPrefix(m.name, "m"))
 }
 
-// ClientURL is the member's client URL.
+// ClientURL returns the member's client URL.
 func (m *Member) ClientURL() string { return m.clientURL }
 
-// HTTPURL serves /metrics, /health and /version.
+// HTTPURL returns the URL that serves /metrics, /health and /version.
 func (m *Member) HTTPURL() string { return m.httpURL }
 
-// PeerURL is the member's peer URL.
+// PeerURL returns the member's peer URL.
 func (m *Member) PeerURL() string { return m.peerURL }
 
-// DataDir is the member's data directory.
+// DataDir returns the member's data directory.
 func (m *Member) DataDir() string { return m.lab.path("members", m.name) }
 
-// LogFile is the member's log, across restarts.
+// LogFile returns the path of the member's log, which is kept across restarts.
 func (m *Member) LogFile() string { return m.lab.path("logs", m.name+".log") }
 
-// ServerCert is the certificate file of the client port. etcd reads it at every handshake.
+// ServerCert returns the certificate file of the client port. etcd reads it on every handshake.
 func (m *Member) ServerCert() string { return m.serverCert + ".crt" }
 
-// ServerKey is the key file of ServerCert.
+// ServerKey returns the key file for ServerCert.
 func (m *Member) ServerKey() string { return m.serverCert + ".key" }
 
-// ID is the member's id, known once the lab was ready.
+// ID returns the member ID. It is known once the lab has been ready.
 func (m *Member) ID() uint64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.id
 }
 
-// PID is the id of the member's process.
+// PID returns the member's process ID.
 func (m *Member) PID() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.process.Process.Pid
 }
 
-// Pause stops the process (SIGSTOP): its ports accept connections, but nothing answers.
+// Pause suspends the process with SIGSTOP. Its ports still accept connections, but nothing responds.
 func (m *Member) Pause() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	if err := m.process.Signal(syscall.SIGSTOP); err != nil {
 		return err
 	}
 	m.paused = true
-	// The signal takes effect a moment after it was sent.
-	for deadline := time.Now().Add(5 * time.Second); runtime.GOOS == "linux" && time.Now().Before(deadline); time.Sleep(time.Millisecond) {
-		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", m.process.Process.Pid))
+	return waitSuspended(m.process.Process.Pid)
+}
+
+// waitSuspended waits for SIGSTOP to take effect, which happens shortly after it is sent. It only
+// works on Linux, and returns immediately elsewhere.
+func waitSuspended(pid int) error {
+	if runtime.GOOS != "linux" {
+		return nil
+	}
+
+	deadline := time.Now().Add(time.Minute)
+	for time.Now().Before(deadline) {
+		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 		if err != nil {
 			return err
 		}
 		if strings.Contains(string(stat), ") T ") {
-			break
+			return nil
 		}
+		time.Sleep(time.Millisecond)
 	}
-	return nil
+	return fmt.Errorf("process %d is still running after SIGSTOP", pid)
 }
 
 // Resume resumes a paused member.
@@ -241,12 +286,13 @@ func (m *Member) Resume() error {
 	return m.process.Signal(syscall.SIGCONT)
 }
 
-// Kill kills the member (SIGKILL) and waits for its end.
+// Kill sends SIGKILL to the member and waits for it to exit.
 func (m *Member) Kill() error {
 	return m.end((*child.Process).Kill)
 }
 
-// Stop terminates the member (SIGTERM), waits for its end, and kills it when ctx ends.
+// Stop sends SIGTERM to the member and waits for it to exit. It kills the member at the deadline
+// of ctx, or after a minute if there is none.
 func (m *Member) Stop(ctx context.Context) error {
 	return m.end(func(p *child.Process) error {
 		grace := time.Minute
@@ -260,14 +306,17 @@ func (m *Member) Stop(ctx context.Context) error {
 func (m *Member) end(how func(*child.Process) error) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	if !m.up {
 		return nil
 	}
-	m.up, m.paused = false, false
+
+	m.up = false
+	m.paused = false
 	return how(m.process)
 }
 
-// close ends the member for good.
+// close shuts down the member and its relay permanently.
 func (m *Member) close() error {
 	if m.server != nil {
 		m.server.Close()
@@ -275,8 +324,9 @@ func (m *Member) close() error {
 	return m.Kill()
 }
 
-// Restart stops the member if it is running, and starts it with its ports and data. It
-// does not wait until the member serves, which may need other members: see WaitReady.
+// Restart stops the member if it is running, and starts it again with the same ports and data. It
+// does not wait for the member to serve requests, which may depend on other members. Use WaitReady
+// for that.
 func (m *Member) Restart(ctx context.Context) error {
 	if err := m.Stop(ctx); err != nil {
 		return err
@@ -284,48 +334,53 @@ func (m *Member) Restart(ctx context.Context) error {
 	return m.start()
 }
 
-// running returns whether the member should answer.
+// running reports whether the member is expected to respond.
 func (m *Member) running() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.up && !m.paused
 }
 
-// Serves returns whether the member's process runs and is connected to the other members.
+// Serves reports whether the member's process is running and is not isolated from its peers.
 func (m *Member) Serves() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.up && !m.paused && !m.process.Ended() && (m.link == nil || m.link.Err() == nil)
+
+	isolated := m.link != nil && m.link.Err() != nil
+	return m.up && !m.paused && !m.process.Ended() && !isolated
 }
 
-// SetClock changes the difference between the member's wall clock and the right time, from the next
-// Restart on. It needs a version that ends with etcdbin.SkewSuffix.
+// SetClock sets the skew of the member's wall clock, starting with the next Restart. It requires a
+// version that ends in etcdbin.SkewSuffix.
 func (m *Member) SetClock(skew time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.options.ClockSkew = skew
 }
 
-// AddArgs adds flags from the next Restart on. They override earlier ones.
+// AddArgs adds flags, starting with the next Restart. They override earlier flags.
 func (m *Member) AddArgs(args ...string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.options.Args = slices.Concat(m.options.Args, args)
 }
 
-var problem = regexp.MustCompile(`(?m)^.*("level":"(error|fatal)"|panic:|not defined|error verifying flags).*$`)
+var errorLine = regexp.MustCompile(`(?m)^.*("level":"(error|fatal)"|panic:|not defined|error verifying flags).*$`)
 
-// crashed returns an error with the last errors in the log if the member ended by itself.
+// crashed returns the last errors from the log if the member has exited unexpectedly, and otherwise nil.
 func (m *Member) crashed() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	if !m.up || !m.process.Ended() {
 		return nil
 	}
+
 	text, err := os.ReadFile(m.LogFile())
-	lines := problem.FindAllString(string(text), -1)
-	return errors.Join(fmt.Errorf("member %s has ended:\n%s", m.name, strings.Join(lines[max(0, len(lines)-5):], "\n")), err)
+	lines := errorLine.FindAllString(string(text), -1)
+	last := lines[max(0, len(lines)-5):]
+	return errors.Join(fmt.Errorf("member %s has exited:\n%s", m.name, strings.Join(last, "\n")), err)
 }
 
-// database is the file name of the member's database.
+// database returns the path of the member's database file.
 func (m *Member) database() string { return filepath.Join(m.DataDir(), "member", "snap", "db") }

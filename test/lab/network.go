@@ -11,13 +11,13 @@ import (
 	"time"
 )
 
-// route carries the requests of one member through the relay of another.
+// route carries the requests from one member through the relay of another.
 type route struct {
-	open context.Context // ends with cut
+	open context.Context // canceled by cut
 	cut  func()
 }
 
-// routeFrom returns the route from the member with that hexadecimal id.
+// routeFrom returns the route from the member with the given hexadecimal ID.
 func (m *Member) routeFrom(id string) route {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -32,17 +32,17 @@ func (m *Member) routeFrom(id string) route {
 	return m.routes[id]
 }
 
-// Cut cuts the link between two members for good. It needs Options.Relay.
+// Cut permanently cuts the link between two members. It requires Options.Relay.
 func (l *Lab) Cut(a, b *Member) {
 	a.routeFrom(strconv.FormatUint(b.ID(), 16)).cut()
 	b.routeFrom(strconv.FormatUint(a.ID(), 16)).cut()
 }
 
-// Delay sets how long a message takes from one member to another. It needs Options.Relay.
+// Delay sets how long a message takes to travel from one member to another. It requires Options.Relay.
 func (l *Lab) Delay(oneWay time.Duration) { l.delay.Store(int64(oneWay)) }
 
-// delayResponse delays the header by a round trip, and each part of the body by one way.
-// Members send Raft messages in the bodies of responses that never end.
+// delayResponse delays the header by a round trip, and each chunk of the body by the one-way delay.
+// Members stream raft messages in response bodies that never end.
 func (l *Lab) delayResponse(response *http.Response) error {
 	time.Sleep(2 * time.Duration(l.delay.Load()))
 
@@ -55,7 +55,7 @@ func (l *Lab) delayResponse(response *http.Response) error {
 	go func() {
 		defer close(line.packets)
 		defer body.Close()
-		_, readErr = io.Copy(line, body) // ends with the request at the latest
+		_, readErr = io.Copy(line, body) // returns when the request is canceled, at the latest
 	}()
 	go func() {
 		for p := range line.packets {
@@ -72,7 +72,7 @@ type packet struct {
 	due  time.Time
 }
 
-// delayLine queues what is written to it.
+// delayLine queues everything written to it, along with the time at which it is due.
 type delayLine struct {
 	lab     *Lab
 	packets chan packet

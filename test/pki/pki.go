@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package pki issues certificates for tests, valid and invalid ones.
+// Package pki issues valid and invalid certificates for tests.
 package pki
 
 import (
@@ -30,27 +30,28 @@ type CA struct {
 // Spec describes a certificate.
 type Spec struct {
 	CommonName string
-	Hosts      []string  // names and addresses of a server
-	NotBefore  time.Time // default: two days ago
-	NotAfter   time.Time // default: in ten years
+	Hosts      []string  // DNS names and IP addresses of a server
+	NotBefore  time.Time // defaults to two days ago
+	NotAfter   time.Time // defaults to ten years from now
 }
 
 // Pair is a certificate and its key, both PEM encoded.
 type Pair struct {
-	Cert, Key []byte
+	Cert []byte
+	Key  []byte
 }
 
-// Loopback returns the names and addresses of this host.
+// Loopback returns the loopback addresses and their host name.
 func Loopback() []string { return []string{"127.0.0.1", "::1", "localhost"} }
 
-// NewCA creates a certificate authority. Two of the same name have different keys, so that
-// neither trusts the certificates of the other.
+// NewCA creates a certificate authority. Two authorities with the same name have different keys,
+// so neither trusts the certificates of the other.
 func NewCA(name string) (*CA, error) {
 	cert, key, err := (&CA{}).issue(Spec{CommonName: name})
-	return &CA{cert, key}, err
+	return &CA{Cert: cert, key: key}, err
 }
 
-// Server issues a server certificate. It is a client certificate, too, because members
+// Server issues a server certificate. It is also valid as a client certificate, because members
 // connect to each other.
 func (ca *CA) Server(spec Spec) (Pair, error) {
 	return ca.pair(spec, x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth)
@@ -68,6 +69,7 @@ func (ca *CA) pair(spec Spec, usages ...x509.ExtKeyUsage) (Pair, error) {
 	if err != nil {
 		return Pair{}, err
 	}
+
 	secret, err := x509.MarshalPKCS8PrivateKey(key)
 	return Pair{
 		Cert: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert.Raw}),
@@ -75,7 +77,7 @@ func (ca *CA) pair(spec Spec, usages ...x509.ExtKeyUsage) (Pair, error) {
 	}, err
 }
 
-// issue issues a certificate; one without usages is an authority that signs itself.
+// issue creates a key and a certificate. Without usages, the result is a self-signed authority.
 func (ca *CA) issue(spec Spec, usages ...x509.ExtKeyUsage) (*x509.Certificate, *ecdsa.PrivateKey, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -85,6 +87,7 @@ func (ca *CA) issue(spec Spec, usages ...x509.ExtKeyUsage) (*x509.Certificate, *
 	if err != nil {
 		return nil, nil, err
 	}
+
 	template := &x509.Certificate{
 		SerialNumber: serial,
 		Subject:      pkix.Name{CommonName: spec.CommonName, Organization: []string{"etcdops lab"}},
@@ -104,9 +107,11 @@ func (ca *CA) issue(spec Spec, usages ...x509.ExtKeyUsage) (*x509.Certificate, *
 		}
 	}
 	if len(usages) == 0 {
-		template.IsCA, template.BasicConstraintsValid = true, true
+		template.IsCA = true
+		template.BasicConstraintsValid = true
 		template.KeyUsage = x509.KeyUsageCertSign | x509.KeyUsageCRLSign
 	}
+
 	der, err := x509.CreateCertificate(rand.Reader, template, cmp.Or(ca.Cert, template), key.Public(), cmp.Or(ca.key, key))
 	if err != nil {
 		return nil, nil, fmt.Errorf("issue certificate %s: %w", spec.CommonName, err)
@@ -115,12 +120,12 @@ func (ca *CA) issue(spec Spec, usages ...x509.ExtKeyUsage) (*x509.Certificate, *
 	return cert, key, err
 }
 
-// PEM is the authority's certificate.
+// PEM returns the authority's certificate in PEM format.
 func (ca *CA) PEM() []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: ca.Cert.Raw})
 }
 
-// Pool is a pool with this authority only.
+// Pool returns a certificate pool that contains only this authority.
 func (ca *CA) Pool() *x509.CertPool {
 	pool := x509.NewCertPool()
 	pool.AddCert(ca.Cert)
@@ -140,6 +145,7 @@ func WriteFile(name string, data []byte, mode os.FileMode) error {
 	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 		return err
 	}
+
 	temporary := name + ".tmp"
 	if err := os.WriteFile(temporary, data, mode); err != nil {
 		return err

@@ -13,22 +13,25 @@ import (
 	"time"
 )
 
-const requestTimeout = 5 * time.Second
+const requestTimeout = 30 * time.Second
 
 // request sends a request and expects status 200.
 func request(ctx context.Context, method, url string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
+
 	request, err := http.NewRequestWithContext(ctx, method, url, nil)
 	if err != nil {
 		return nil, err
 	}
 	request.Header.Set("Authorization", "Bearer "+token) // for the remediator; the others ignore it
+
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {
 		return nil, err
 	}
 	defer response.Body.Close()
+
 	text, err := io.ReadAll(response.Body)
 	if err == nil && response.StatusCode != http.StatusOK {
 		err = fmt.Errorf("%s %s: %s: %.300s", method, url, response.Status, text)
@@ -36,7 +39,7 @@ func request(ctx context.Context, method, url string) ([]byte, error) {
 	return text, err
 }
 
-// get decodes the data of an answer of Prometheus, or a whole answer of the remediator.
+// get requests a URL and decodes the JSON response.
 func get(ctx context.Context, url string, into any) error {
 	text, err := request(ctx, http.MethodGet, url)
 	if err != nil {
@@ -53,48 +56,55 @@ type Alert struct {
 	ActiveAt    time.Time         `json:"activeAt"`
 }
 
-// Name is the alert's name.
+// Name returns the alert's name.
 func (a Alert) Name() string { return a.Labels["alertname"] }
 
 // Alerts returns the pending and firing alerts.
 func (s *Stack) Alerts(ctx context.Context) ([]Alert, error) { return s.Prometheus.Alerts(ctx) }
 
-// Alerts returns the pending and firing alerts of a program that is a Prometheus.
+// Alerts returns the pending and firing alerts. The program must be Prometheus.
 func (p *Program) Alerts(ctx context.Context) ([]Alert, error) {
-	var answer struct {
+	var response struct {
 		Data struct{ Alerts []Alert }
 	}
-	err := get(ctx, p.URL+"/api/v1/alerts", &answer)
-	return answer.Data.Alerts, err
+	err := get(ctx, p.URL+"/api/v1/alerts", &response)
+	return response.Data.Alerts, err
 }
 
-// Firing returns whether an alert of that name is firing.
+// Firing reports whether an alert with that name is firing.
 func (s *Stack) Firing(ctx context.Context, name string) (bool, error) {
 	alerts, err := s.Alerts(ctx)
 	return slices.ContainsFunc(alerts, func(a Alert) bool { return a.Name() == name && a.State == "firing" }), err
 }
 
-// Jobs are the scrape jobs of deploy/prometheus.yml.
+// Jobs lists the scrape jobs in deploy/prometheus.yml, in sorted order.
 var Jobs = []string{"alertmanager", "etcd", "etcd_cluster", "etcd_exporter", "etcd_remediator", "prometheus"}
 
-// TargetsUp returns an error unless all targets of Prometheus are up and every job has one.
+// TargetsUp returns an error unless all Prometheus targets are up and every job has at least one.
 func TargetsUp(ctx context.Context, prometheus string) error {
-	var answer struct {
+	var response struct {
 		Data struct {
-			ActiveTargets []struct{ ScrapePool, Health, LastError string }
+			ActiveTargets []struct {
+				ScrapePool string
+				Health     string
+				LastError  string
+			}
 		}
 	}
-	if err := get(ctx, prometheus+"/api/v1/targets?state=active", &answer); err != nil {
+	if err := get(ctx, prometheus+"/api/v1/targets?state=active", &response); err != nil {
 		return err
 	}
+
 	var jobs []string
-	for _, target := range answer.Data.ActiveTargets {
+	for _, target := range response.Data.ActiveTargets {
 		if target.Health != "up" {
 			return fmt.Errorf("a target of %s is %s: %s", target.ScrapePool, target.Health, target.LastError)
 		}
 		jobs = append(jobs, target.ScrapePool)
 	}
-	if slices.Sort(jobs); !slices.Equal(slices.Compact(jobs), Jobs) {
+
+	slices.Sort(jobs)
+	if !slices.Equal(slices.Compact(jobs), Jobs) {
 		return fmt.Errorf("only the jobs %v have targets", jobs)
 	}
 	return nil
@@ -104,15 +114,16 @@ func (s *Stack) scraped(ctx context.Context) error {
 	if err := TargetsUp(ctx, s.Prometheus.URL); err != nil {
 		return err
 	}
-	// The targets of the job etcd are discovered one after another.
+
+	// The targets of the etcd job are discovered one at a time.
 	n, err := s.Series(ctx, `up{job="etcd"} == 1`, time.Now())
 	if err == nil && n < len(s.Lab.Members()) {
-		err = fmt.Errorf("%d members are scraped", n)
+		err = fmt.Errorf("only %d members are being scraped", n)
 	}
 	return err
 }
 
-// Series returns how many series a query has had since then.
+// Series returns the number of series that a query has produced since the given time.
 func (s *Stack) Series(ctx context.Context, query string, since time.Time) (int, error) {
 	now := time.Now()
 	values := url.Values{
@@ -121,11 +132,12 @@ func (s *Stack) Series(ctx context.Context, query string, since time.Time) (int,
 		"end":   {fmt.Sprintf("%.3f", float64(now.UnixMilli())/1000)},
 		"step":  {fmt.Sprintf("%.3f", max(1, now.Sub(since).Seconds()/200))},
 	}
-	var answer struct {
+
+	var response struct {
 		Data struct{ Result []json.RawMessage }
 	}
-	err := get(ctx, s.Prometheus.URL+"/api/v1/query_range?"+values.Encode(), &answer)
-	return len(answer.Data.Result), err
+	err := get(ctx, s.Prometheus.URL+"/api/v1/query_range?"+values.Encode(), &response)
+	return len(response.Data.Result), err
 }
 
 // Sample is one result of a query.
@@ -133,13 +145,13 @@ type Sample struct {
 	Labels map[string]string `json:"metric"`
 }
 
-// Query returns the current result of a query from a program that is a Prometheus.
+// Query evaluates an instant query. The program must be Prometheus.
 func (p *Program) Query(ctx context.Context, query string) ([]Sample, error) {
-	var answer struct {
+	var response struct {
 		Data struct{ Result []Sample }
 	}
-	err := get(ctx, p.URL+"/api/v1/query?query="+url.QueryEscape(query), &answer)
-	return answer.Data.Result, err
+	err := get(ctx, p.URL+"/api/v1/query?query="+url.QueryEscape(query), &response)
+	return response.Data.Result, err
 }
 
 // Run is a run of the remediator.
@@ -147,12 +159,19 @@ type Run struct {
 	ID         string    `json:"id"`
 	Policy     string    `json:"policy"`
 	Action     string    `json:"action"`
-	Outcome    string    `json:"outcome"` // empty while it is in progress
+	Outcome    string    `json:"outcome"` // empty while the run is in progress
 	Reason     string    `json:"reason"`
 	AcceptedAt time.Time `json:"accepted_at"`
 	FinishedAt time.Time `json:"finished_at"`
-	Guards     []struct{ Guard, Verdict, Reason string }
-	Steps      []Step `json:"steps"`
+	Guards     []Guard   `json:"guards"`
+	Steps      []Step    `json:"steps"`
+}
+
+// Guard is the verdict of one guard on a run.
+type Guard struct {
+	Guard   string `json:"guard"`
+	Verdict string `json:"verdict"`
+	Reason  string `json:"reason"`
 }
 
 // Step is a step of a run.

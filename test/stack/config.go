@@ -26,8 +26,8 @@ var Triggers = []string{
 	"EtcdAlarmNoSpace", "EtcdBackupStale", "EtcdCompactionStalled", "EtcdFragmented", "EtcdKeysFlood", "EtcdQuorumLost",
 }
 
-// config follows the lab's part of the configuration. The policies are those of the
-// documentation with short times.
+// config is appended to the lab's configuration file. It has the policies from the documentation,
+// with shorter durations.
 const config = `    discover: true
     keyspaces:
       - {prefix: /registry/, interval: 1s, max_groups: 50}
@@ -65,8 +65,8 @@ remediation:
       action: snapshot
 `
 
-// configure writes the configuration of both programs. Their client certificate is a copy,
-// so that a test can replace it and keep its own access to etcd.
+// configure writes the configuration for the exporter and the remediator. They use a copy of the
+// client certificate, so that a test can replace it without losing its own access to etcd.
 func (s *Stack) configure(context.Context) error {
 	base, err := s.Lab.WriteConfig(nil)
 	if err != nil {
@@ -76,6 +76,7 @@ func (s *Stack) configure(context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	rest := config
 	if s.options.Shipped {
 		if rest, err = s.shippedConfig(); err != nil {
@@ -83,19 +84,21 @@ func (s *Stack) configure(context.Context) error {
 		}
 	}
 	text := string(clusters) + strings.ReplaceAll(rest, "{dir}", s.dir)
+
 	if cert := s.Lab.ClientCert(); cert != "" {
 		if err := s.UseClient(cert, s.Lab.ClientKey()); err != nil {
 			return err
 		}
 		text = strings.NewReplacer(cert, s.path("client.crt"), s.Lab.ClientKey(), s.path("client.key")).Replace(text)
 	}
+
 	if s.options.Config != nil {
 		text = s.options.Config(text)
 	}
 	return errors.Join(s.write("token", token+"\n"), s.write("etcdops.yml", text))
 }
 
-// shippedConfig returns what replaces config with Options.Shipped.
+// shippedConfig returns the text that replaces config if Options.Shipped is set.
 func (s *Stack) shippedConfig() (string, error) {
 	text, err := os.ReadFile(filepath.Join(s.options.Root, "deploy", "kubernetes", "overlays", "kubeadm", "etcdops.yml"))
 	if err != nil {
@@ -111,7 +114,7 @@ func (s *Stack) shippedConfig() (string, error) {
 	return head + strings.ReplaceAll(policies, "[prod]", "[lab]"), nil
 }
 
-// UseClient replaces the client certificate of both programs.
+// UseClient replaces the client certificate of the exporter and the remediator.
 func (s *Stack) UseClient(certFile, keyFile string) error {
 	cert, err := os.ReadFile(certFile)
 	if err != nil {
@@ -121,18 +124,24 @@ func (s *Stack) UseClient(certFile, keyFile string) error {
 	if err != nil {
 		return err
 	}
+
 	return pki.Pair{Cert: cert, Key: key}.Write(s.path("client.crt"), s.path("client.key"))
 }
 
-// StartExporter starts the exporter, with the same address as before.
+// StartExporter starts the exporter. After a restart, it listens on the same address as before.
 func (s *Stack) StartExporter(ctx context.Context) (err error) {
 	address := "127.0.0.1:0"
 	if s.Exporter != nil {
 		address = s.Exporter.address()
 	}
+
 	s.options.Log("starting etcd_exporter")
 	s.Exporter, err = StartProgram(ctx, filepath.Join(s.options.Programs, "etcd_exporter"),
-		"--config.file="+s.path("etcdops.yml"), "--web.listen-address="+address, "--scrape.timeout-offset=50ms", "--collector.hash")
+		"--config.file="+s.path("etcdops.yml"),
+		"--web.listen-address="+address,
+		"--scrape.timeout-offset=50ms",
+		"--collector.hash",
+	)
 	return err
 }
 
@@ -143,8 +152,11 @@ func (p *Program) address() string { return strings.TrimPrefix(p.URL, "http://")
 
 func (s *Stack) startRemediator(ctx context.Context) (err error) {
 	s.options.Log("starting etcd_remediator")
-	s.Remediator, err = StartProgram(ctx, filepath.Join(s.options.Programs, "etcd_remediator"),
-		"serve", "--config.file="+s.path("etcdops.yml"), "--web.listen-address=127.0.0.1:0", "--mode="+s.options.Mode)
+	s.Remediator, err = StartProgram(ctx, filepath.Join(s.options.Programs, "etcd_remediator"), "serve",
+		"--config.file="+s.path("etcdops.yml"),
+		"--web.listen-address=127.0.0.1:0",
+		"--mode="+s.options.Mode,
+	)
 	return err
 }
 
@@ -162,12 +174,18 @@ func (s *Stack) startAlertmanager(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	if err := s.writeAlertmanager(s.Remediator.URL); err != nil {
 		return err
 	}
+
 	s.options.Log("starting Alertmanager")
-	s.Alertmanager, err = StartProgram(ctx, binary, "--config.file="+s.path("alertmanager.yml"),
-		"--storage.path="+s.path("alertmanager"), "--web.listen-address=127.0.0.1:0", "--cluster.listen-address=")
+	s.Alertmanager, err = StartProgram(ctx, binary,
+		"--config.file="+s.path("alertmanager.yml"),
+		"--storage.path="+s.path("alertmanager"),
+		"--web.listen-address=127.0.0.1:0",
+		"--cluster.listen-address=",
+	)
 	return err
 }
 
@@ -191,7 +209,7 @@ func (s *Stack) writeAlertmanager(webhook string) error {
 	)...)
 }
 
-// RouteWebhook changes the address to which Alertmanager sends the triggers.
+// RouteWebhook changes the URL to which Alertmanager sends the alerts in Triggers.
 func (s *Stack) RouteWebhook(ctx context.Context, to string) error {
 	if err := s.writeAlertmanager(to); err != nil {
 		return err
@@ -205,6 +223,7 @@ func (s *Stack) startPrometheus(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	knobs := map[string]string{"triggerRepeatSeconds": fmt.Sprintf("%.0f", s.options.Repeat.Seconds())}
 	maps.Copy(knobs, s.options.Knobs)
 	if err := s.writeRules(ctx, knobs); err != nil {
@@ -213,16 +232,23 @@ func (s *Stack) startPrometheus(ctx context.Context) error {
 	if err := ScaleRuleFiles(s.path("alerts"), s.options.Scale); err != nil {
 		return err
 	}
+
 	if err := s.writePrometheus("127.0.0.1:0"); err != nil {
 		return err
 	}
 	s.options.Log("starting Prometheus")
-	s.Prometheus, err = StartProgram(ctx, binary, "--config.file="+s.path("prometheus.yml"),
-		"--storage.tsdb.path="+s.path("prometheus"), "--web.listen-address=127.0.0.1:0", "--web.enable-lifecycle")
+	s.Prometheus, err = StartProgram(ctx, binary,
+		"--config.file="+s.path("prometheus.yml"),
+		"--storage.tsdb.path="+s.path("prometheus"),
+		"--web.listen-address=127.0.0.1:0",
+		"--web.enable-lifecycle",
+	)
 	if err != nil {
 		return err
 	}
-	if err := s.writePrometheus(s.Prometheus.address()); err != nil { // it scrapes itself
+
+	// Prometheus scrapes itself, and its address is only known now.
+	if err := s.writePrometheus(s.Prometheus.address()); err != nil {
 		return err
 	}
 	return s.reloadPrometheus(ctx)
@@ -235,7 +261,7 @@ func (s *Stack) reloadPrometheus(ctx context.Context) error {
 	})
 }
 
-// writeRules copies the shipped rules if no knob differs, since rendering takes seconds.
+// writeRules renders the rules. Rendering takes seconds, so it copies the shipped rules if no knob differs.
 func (s *Stack) writeRules(ctx context.Context, knobs map[string]string) error {
 	if len(s.options.Knobs) == 0 && s.options.Repeat == ShippedRepeat {
 		return os.CopyFS(s.path("alerts"), os.DirFS(filepath.Join(s.options.Root, "alerts")))
@@ -271,12 +297,13 @@ func (s *Stack) AddJob(ctx context.Context, job string) error {
 	return s.reloadPrometheus(ctx)
 }
 
-// adapt copies a file of deploy/ and replaces texts, each of which must occur.
+// adapt copies a file from deploy/ and applies pairs of old and new text. Each old text must occur.
 func (s *Stack) adapt(name string, pairs ...string) error {
 	text, err := os.ReadFile(filepath.Join(s.options.Root, "deploy", name))
 	if err != nil {
 		return err
 	}
+
 	for i := 0; i < len(pairs); i += 2 {
 		if !strings.Contains(string(text), pairs[i]) {
 			return fmt.Errorf("deploy/%s does not contain %q", name, pairs[i])
@@ -290,7 +317,10 @@ func (s *Stack) write(name, text string) error {
 }
 
 // NoToolError is returned when a tool has not been built.
-type NoToolError struct{ Name, File string }
+type NoToolError struct {
+	Name string
+	File string // where the binary was expected
+}
 
 func (e *NoToolError) Error() string {
 	return fmt.Sprintf("no %s at %s: run make tools", e.Name, e.File)
@@ -333,10 +363,12 @@ func Render(ctx context.Context, root, dir string, knobs map[string]string) erro
 	if err != nil {
 		return err
 	}
+
 	var fields strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(knobs)) {
 		fmt.Fprintf(&fields, "%s: %s, ", name, knobs[name])
 	}
+
 	cmd := exec.CommandContext(ctx, binary, "-c", "-S", "-m", dir,
 		"--tla-code", "config={"+fields.String()+"}",
 		filepath.Join(root, "mixin", "render.jsonnet"))

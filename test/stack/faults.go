@@ -23,25 +23,33 @@ const (
 	valueBytes  = 256 << 10
 )
 
-// Flood writes Kubernetes events.
+// Flood writes n Kubernetes events.
 func (s *Stack) Flood(ctx context.Context, n int) error {
 	client, err := s.Lab.Client()
 	if err != nil {
 		return err
 	}
+
 	var batch []clientv3.Op
 	for i := range n {
-		namespace, name := fmt.Sprintf("team-%02d", i%7), fmt.Sprintf("web-%07d", i)
+		namespace := fmt.Sprintf("team-%02d", i%7)
+		name := fmt.Sprintf("web-%07d", i)
 		value, err := kubernetestest.Event(kubernetes.Event{
-			Namespace: namespace, Name: name, Reason: "BackOff", Component: "kubelet", Changed: time.Now(),
+			Namespace: namespace,
+			Name:      name,
+			Reason:    "BackOff",
+			Component: "kubelet",
+			Changed:   time.Now(),
 		})
 		if err != nil {
 			return err
 		}
+
 		batch = append(batch, clientv3.OpPut(eventPrefix+namespace+"/"+name, string(value)))
 		if len(batch) < 100 && i < n-1 {
 			continue
 		}
+
 		if _, err := client.Txn(ctx).Then(batch...).Commit(); err != nil {
 			return fmt.Errorf("flood: %w", err)
 		}
@@ -56,6 +64,7 @@ func (s *Stack) Events(ctx context.Context) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	got, err := client.Get(ctx, eventPrefix, clientv3.WithPrefix(), clientv3.WithCountOnly())
 	if err != nil {
 		return 0, err
@@ -63,19 +72,21 @@ func (s *Stack) Events(ctx context.Context) (int64, error) {
 	return got.Count, nil
 }
 
-// Fragment fills the databases, deletes everything and compacts. It waits until the
-// databases of all members that answer have free space.
+// Fragment writes the given amount of data, deletes it, and compacts. It waits until every member
+// that responds reports the free space.
 func (s *Stack) Fragment(ctx context.Context, mebibytes int) error {
 	client, err := s.Lab.Client()
 	if err != nil {
 		return err
 	}
+
 	value := strings.Repeat("x", valueBytes)
 	for i := range mebibytes << 20 / valueBytes {
 		if _, err := client.Put(ctx, fmt.Sprintf("/stack/fill/%06d", i), value); err != nil {
 			return fmt.Errorf("fragment: %w", err)
 		}
 	}
+
 	deleted, err := client.Delete(ctx, "/stack/fill/", clientv3.WithPrefix())
 	if err != nil {
 		return fmt.Errorf("fragment: %w", err)
@@ -83,10 +94,12 @@ func (s *Stack) Fragment(ctx context.Context, mebibytes int) error {
 	if _, err := client.Compact(ctx, deleted.Header.Revision, clientv3.WithCompactPhysical()); err != nil {
 		return fmt.Errorf("fragment: %w", err)
 	}
+
 	return Await(ctx, time.Minute, "all databases have free space", func() error {
-		if err := s.Write(ctx); err != nil { // a follower updates its size in use with the next write
+		if err := s.Write(ctx); err != nil { // a follower only updates its size in use with the next write
 			return err
 		}
+
 		for _, m := range s.Lab.Members() {
 			short, cancel := context.WithTimeout(ctx, time.Second)
 			status, err := client.Status(short, m.ClientURL())
@@ -99,13 +112,14 @@ func (s *Stack) Fragment(ctx context.Context, mebibytes int) error {
 	})
 }
 
-// Fill overwrites one key until the databases reach their quota. All values but the last
-// are history.
+// Fill overwrites one key until a database reaches its quota. A compaction can free all values
+// but the last.
 func (s *Stack) Fill(ctx context.Context) error {
 	client, err := s.Lab.Client()
 	if err != nil {
 		return err
 	}
+
 	value := strings.Repeat("x", valueBytes)
 	for err == nil {
 		_, err = client.Put(ctx, "/stack/busy", value)
@@ -116,10 +130,11 @@ func (s *Stack) Fill(ctx context.Context) error {
 	return fmt.Errorf("fill: %w", err)
 }
 
-// Write writes a key.
+// Write writes a single key. It fails if the cluster does not accept the write within 5 seconds.
 func (s *Stack) Write(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
+
 	client, err := s.Lab.Client()
 	if err != nil {
 		return err
@@ -133,7 +148,7 @@ func (s *Stack) TakeBackup(ctx context.Context) error {
 	return errors.Join(os.MkdirAll(s.BackupDir(), 0o700), s.Lab.Snapshot(ctx, filepath.Join(s.BackupDir(), "script.db")))
 }
 
-// AgeBackups sets the age of all backups.
+// AgeBackups backdates all backups, so that they have the given age.
 func (s *Stack) AgeBackups(age time.Duration) error {
 	files, err := filepath.Glob(filepath.Join(s.BackupDir(), "*.db"))
 	then := time.Now().Add(-age)

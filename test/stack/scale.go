@@ -19,12 +19,12 @@ var promQLToken = regexp.MustCompile(`(?s)"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|` 
 	`|#[^\n]*|[a-zA-Z_][\w:]*|[\w.]+|.`)
 
 // ScaleRules returns a Prometheus rule file in which time passes scale times as fast. It divides
-// ranges, subquery steps, offsets, the horizon of predict_linear, `for`, `keep_firing_for` and the
-// intervals of groups. Other numbers stay, so rates and comparisons with time() are in real
-// seconds. It fails if rules is not YAML.
+// ranges, subquery steps, offsets, the horizon of predict_linear, `for`, `keep_firing_for` and group
+// intervals. Other numbers are unchanged, so rates and comparisons with time() remain in real
+// seconds. It returns an error if rules is not valid YAML.
 //
-// Leave Prometheus's lookback delta as it is. Series that end are marked stale at once, so a
-// shorter one would only make series vanish when a busy host delays an evaluation.
+// Do not scale Prometheus's lookback delta. Series that disappear are marked stale immediately, so a
+// shorter delta would only make series vanish when a busy host delays an evaluation.
 func ScaleRules(rules string, scale float64) (string, error) {
 	if scale == 1 {
 		return rules, nil
@@ -112,7 +112,7 @@ func scaleExpression(expr string, scale float64) string {
 	return scaled.String()
 }
 
-// scaleDuration divides a duration such as 3m30s, to at least 1 ms. Any other text is unchanged.
+// scaleDuration divides a duration such as 3m30s, down to a minimum of 1 ms. Other text is unchanged.
 func scaleDuration(text string, scale float64) string {
 	duration, err := model.ParseDuration(text)
 	if err != nil || duration == 0 {

@@ -10,7 +10,11 @@ import (
 )
 
 func TestScaleRules(t *testing.T) {
-	for _, test := range []struct{ name, rules, want string }{
+	for _, test := range []struct {
+		name  string
+		rules string
+		want  string
+	}{
 		{
 			name:  "fields",
 			rules: `groups: [{interval: 4m, rules: [{for: 3m30s, keep_firing_for: 1h, labels: {for: 1h}}]}]`,

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package stack runs everything on one host: etcd members, the exporter, Prometheus with
-// the alerts, Alertmanager, the remediator, and a receiver of notifications. Prometheus
-// and Alertmanager use the files of deploy/ with other addresses and times.
+// Package stack runs the whole system on one host: etcd members, the exporter, Prometheus with the
+// alerting rules, Alertmanager, the remediator, and a receiver for notifications. Prometheus and
+// Alertmanager use the files in deploy/, with different addresses and shorter intervals.
 package stack
 
 import (
@@ -27,65 +27,84 @@ import (
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-const startTimeout = 30 * time.Second
+// These timeouts are generous because the machine may be busy.
+const (
+	startTimeout = 2 * time.Minute
+	stopTimeout  = time.Minute
+)
 
-// ShippedRepeat is the repeat_interval of the route to the webhook in deploy/.
+// ShippedRepeat is the repeat_interval of the remediator's route in deploy/alertmanager.yml.
 const ShippedRepeat = 10 * time.Minute
 
-// Options describe a stack. All fields but Root have defaults.
+// Options describe a stack. Only Root is required.
 type Options struct {
-	Root     string            // of the repository
-	Programs string            // directory of our programs; default: Root/bin
-	Lab      lab.Options       // default: three members of 3.6.16 over mutual TLS, with a quota of 64 MiB
-	Scale    float64           // durations in the alerts are divided by this
-	Knobs    map[string]string // for mixin/config.libsonnet, in jsonnet
-	Every    time.Duration     // scrape and evaluation interval
-	Repeat   time.Duration     // repeat_interval of the route to the webhook
-	Mode     string            // of the remediator; default: enforce
+	Root     string            // root directory of the repository
+	Programs string            // directory with the etcdops binaries; defaults to Root/bin
+	Lab      lab.Options       // defaults to three 3.6.16 members with mutual TLS and a 64 MiB quota
+	Scale    float64           // divides the durations in the alerting rules
+	Knobs    map[string]string // overrides for mixin/config.libsonnet, as Jsonnet expressions
+	Every    time.Duration     // scrape and evaluation interval; defaults to 1s
+	Repeat   time.Duration     // repeat_interval of the remediator's route; defaults to 10s
+	Mode     string            // the remediator's --mode; defaults to enforce
 	Log      func(format string, args ...any)
 
-	// Shipped keeps the scrape and route timers of deploy/, and uses the policies of its kubeadm
-	// overlay. Do not set Scale, Every or Repeat with it.
+	// Shipped keeps the scrape and route intervals from deploy/, and uses the policies from the
+	// kubeadm overlay. Do not combine it with Scale, Every or Repeat.
 	Shipped bool
-	// Config, if set, edits the configuration file of the exporter and the remediator.
+	// Config, if set, edits the configuration file that the exporter and the remediator share.
 	Config func(string) string
-	// Prepare, if set, is called when etcd runs and nothing else has been started.
+	// Prepare, if set, is called once etcd is running and before anything else is started.
 	Prepare func(context.Context, *lab.Lab) error
+}
+
+func (o Options) withDefaults() Options {
+	if o.Shipped {
+		o.Every = 30 * time.Second
+		o.Repeat = ShippedRepeat
+	}
+
+	o.Programs = cmp.Or(o.Programs, filepath.Join(o.Root, "bin"))
+	o.Lab.Version = cmp.Or(o.Lab.Version, "3.6.16")
+	o.Lab.QuotaBytes = cmp.Or(o.Lab.QuotaBytes, 64<<20)
+	o.Scale = cmp.Or(o.Scale, 1)
+	o.Mode = cmp.Or(o.Mode, "enforce")
+	o.Every = cmp.Or(o.Every, time.Second)
+	o.Repeat = cmp.Or(o.Repeat, 10*time.Second)
+	if o.Log == nil {
+		o.Log = func(string, ...any) {}
+	}
+	return o
 }
 
 // Stack is a running stack.
 type Stack struct {
-	Lab                                            *lab.Lab
-	Exporter, Remediator, Alertmanager, Prometheus *Program
-	People                                         *People
+	Lab          *lab.Lab
+	Exporter     *Program
+	Remediator   *Program
+	Alertmanager *Program
+	Prometheus   *Program
+	People       *People
 
 	options Options
 	dir     string
 }
 
-// Start starts a stack and waits until Prometheus has scraped every target. The context
-// bounds the start only.
+// Start starts a stack and waits until Prometheus has scraped every target. Canceling ctx afterward
+// does not stop the stack. If a tool has not been built, the error wraps a *NoToolError.
 func Start(ctx context.Context, o Options) (_ *Stack, err error) {
-	if o.Shipped {
-		o.Every = 30 * time.Second
-		o.Repeat = ShippedRepeat
-	}
-	o.Programs = cmp.Or(o.Programs, filepath.Join(o.Root, "bin"))
-	o.Lab.Version, o.Lab.QuotaBytes = cmp.Or(o.Lab.Version, "3.6.16"), cmp.Or(o.Lab.QuotaBytes, 64<<20)
-	o.Scale, o.Mode = cmp.Or(o.Scale, 1), cmp.Or(o.Mode, "enforce")
-	o.Every, o.Repeat = cmp.Or(o.Every, time.Second), cmp.Or(o.Repeat, 10*time.Second)
-	if o.Log == nil {
-		o.Log = func(string, ...any) {}
-	}
+	o = o.withDefaults()
+
 	s := &Stack{options: o, People: startPeople()}
 	defer func() {
 		if err != nil {
 			err = errors.Join(fmt.Errorf("start the stack: %w", err), s.Close())
 		}
 	}()
+
 	if s.dir, err = os.MkdirTemp("", "etcdops-stack-"); err != nil {
 		return nil, err
 	}
+
 	o.Log("starting etcd")
 	if s.Lab, err = lab.Start(ctx, o.Lab); err != nil {
 		return nil, err
@@ -95,12 +114,23 @@ func Start(ctx context.Context, o Options) (_ *Stack, err error) {
 			return nil, err
 		}
 	}
-	for _, step := range []func(context.Context) error{s.configure, s.TakeBackup, s.StartExporter, s.startRemediator, s.startAlertmanager, s.startPrometheus} {
+
+	steps := []func(context.Context) error{
+		s.configure,
+		s.TakeBackup,
+		s.StartExporter,
+		s.startRemediator,
+		s.startAlertmanager,
+		s.startPrometheus,
+	}
+	for _, step := range steps {
 		if err := step(ctx); err != nil {
 			return nil, err
 		}
 	}
-	return s, Await(ctx, startTimeout+4*o.Every, "Prometheus has scraped every target", func() error { return s.scraped(ctx) })
+
+	err = Await(ctx, startTimeout+4*o.Every, "Prometheus has scraped every target", func() error { return s.scraped(ctx) })
+	return s, err
 }
 
 // Programs returns the running programs.
@@ -122,10 +152,10 @@ func (s *Stack) Close() error {
 	return errors.Join(failed, os.RemoveAll(s.dir))
 }
 
-// Dir is the directory of all files.
+// Dir returns the directory that holds the stack's files.
 func (s *Stack) Dir() string { return s.dir }
 
-// BackupDir is the directory of the backup store `local`.
+// BackupDir returns the directory of the backup store named "local".
 func (s *Stack) BackupDir() string { return s.path("backups") }
 
 func (s *Stack) path(name string) string { return filepath.Join(s.dir, name) }
@@ -143,7 +173,7 @@ func (p *Program) Log() string { return p.log.String() }
 
 // Stop stops the program.
 func (p *Program) Stop() error {
-	if err := p.Process.Stop(20 * time.Second); err != nil {
+	if err := p.Process.Stop(stopTimeout); err != nil {
 		return fmt.Errorf("stop %s: %w", p.Name, err)
 	}
 	return nil
@@ -167,30 +197,37 @@ func (o *output) String() string {
 	return o.text.String()
 }
 
-// listening matches the address that programs with the exporter-toolkit log.
+// listening matches the log line in which the exporter-toolkit reports the listen address.
 var listening = regexp.MustCompile(`Listening on"?,?.*address"?[=:]"?([^\s",}]+)`)
 
-// Build builds programs of the repository into a directory.
+// Build builds the named commands from cmd/ and writes the binaries to dir.
 func Build(root, dir string, programs ...string) error {
 	cmd := exec.CommandContext(context.Background(), "go", "build", "-trimpath", "-tags", "disable_grpc_modules", "-o", dir)
 	for _, name := range programs {
 		cmd.Args = append(cmd.Args, "./cmd/"+name)
 	}
-	cmd.Dir, cmd.Env = root, append(os.Environ(), "CGO_ENABLED=0")
+
+	cmd.Dir = root
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+
 	if output, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("build %v: %w\n%s", programs, err, output)
 	}
 	return nil
 }
 
-// Failures must never be in a log. The programs turn panics into errors.
+// Failures matches signs of a panic in a log. The binaries recover from panics, so the exit status
+// alone would not reveal them.
 var Failures = regexp.MustCompile(`panic|goroutine \d+ \[|runtime error|nil pointer`)
 
-// RunProgram runs a program to its end. An error says that it did not run, or that it has panicked.
+// RunProgram runs a binary and waits for it to exit. It returns an error if the binary could not be
+// run, was interrupted by ctx, or panicked, but not for a nonzero exit status.
 func RunProgram(ctx context.Context, binary string, args ...string) (status int, stdout, stderr string, err error) {
 	var out, log bytes.Buffer
 	cmd := exec.CommandContext(ctx, binary, args...)
-	cmd.Stdout, cmd.Stderr = &out, &log
+	cmd.Stdout = &out
+	cmd.Stderr = &log
+
 	if err = cmd.Run(); errors.As(err, new(*exec.ExitError)) {
 		err = ctx.Err()
 	}
@@ -200,18 +237,21 @@ func RunProgram(ctx context.Context, binary string, args ...string) (status int,
 	return cmd.ProcessState.ExitCode(), out.String(), log.String(), nil
 }
 
-// StartProgram starts a program and waits until it listens.
+// StartProgram starts a binary and waits until it logs its listen address.
 func StartProgram(ctx context.Context, binary string, args ...string) (*Program, error) {
 	p := &Program{Name: strings.Split(filepath.Base(binary), "-")[0], log: &output{}}
 	cmd := exec.CommandContext(context.WithoutCancel(ctx), binary, args...)
-	cmd.Stdout, cmd.Stderr = p.log, p.log
-	// Without proxy variables and other settings of the developer.
+	cmd.Stdout = p.log
+	cmd.Stderr = p.log
+	// Leave out proxy variables and other settings from the developer's environment.
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + os.TempDir(), "TMPDIR=" + os.TempDir()}
+
 	var err error
 	if p.Process, err = child.Start(cmd); err != nil {
 		return nil, err
 	}
-	err = Await(ctx, startTimeout, p.Name+" listens", func() error {
+
+	err = Await(ctx, startTimeout, p.Name+" is listening", func() error {
 		found := listening.FindStringSubmatch(p.Log())
 		if found == nil {
 			return errors.New(p.Log())
@@ -225,15 +265,18 @@ func StartProgram(ctx context.Context, binary string, args ...string) (*Program,
 	return p, nil
 }
 
-// Await calls try until it succeeds.
+// Await calls try every 50 ms until it succeeds. After the given time, or when ctx is done, it
+// returns the last error from try. what describes the awaited condition.
 func Await(ctx context.Context, within time.Duration, what string, try func() error) error {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
+
 	for {
 		err := try()
 		if err == nil {
 			return nil
 		}
+
 		select {
 		case <-time.After(50 * time.Millisecond):
 		case <-ctx.Done():
@@ -242,14 +285,14 @@ func Await(ctx context.Context, within time.Duration, what string, try func() er
 	}
 }
 
-// People receives the notifications of Alertmanager.
+// People stands in for the operators: it records the notifications that Alertmanager sends.
 type People struct {
 	server *httptest.Server
 	mu     sync.Mutex
 	heard  []Notice
 }
 
-// Notice is one alert of a notification.
+// Notice is one alert in a notification.
 type Notice struct {
 	At     time.Time
 	To     string            // the receiver: critical, warning or info
@@ -257,7 +300,7 @@ type Notice struct {
 	Labels map[string]string `json:"labels"`
 }
 
-// Name is the alert's name.
+// Name returns the alert's name.
 func (n Notice) Name() string { return n.Labels["alertname"] }
 
 func startPeople() *People {
@@ -270,17 +313,19 @@ func startPeople() *People {
 			http.Error(w, err.Error(), http.StatusBadRequest)
 			return
 		}
+
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		for _, n := range message.Alerts {
-			n.At, n.To = time.Now(), strings.Trim(r.URL.Path, "/")
+			n.At = time.Now()
+			n.To = strings.Trim(r.URL.Path, "/")
 			p.heard = append(p.heard, n)
 		}
 	}))
 	return p
 }
 
-// Heard returns what was received since then.
+// Heard returns the notices that were received at or after the given time.
 func (p *People) Heard(since time.Time) []Notice {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Command etcd_binaries builds the etcd versions that the tests use, or those that are
-// given as arguments.
+// Command etcd_binaries builds the etcd versions given as arguments, or by default all versions
+// that the tests use.
 package main
 
 import (
@@ -17,6 +17,7 @@ func main() {
 	if len(versions) == 0 {
 		versions = append(etcdbin.Versions(), "3.6.16"+etcdbin.SkewSuffix)
 	}
+
 	for _, version := range versions {
 		if _, err := etcdbin.Path(context.Background(), version, etcdbin.Etcd); err != nil {
 			fmt.Fprintln(os.Stderr, "etcd_binaries:", err)

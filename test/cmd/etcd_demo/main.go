@@ -38,20 +38,21 @@ func main() {
 	f := &flags{}
 	app := kingpin.New("etcd_demo", "Run the whole stack, cause a problem in etcd, and print how it is detected and remediated.")
 	app.HelpFlag.Short('h')
-	app.Flag("root", "Repository, after make build and make tools.").Default("..").StringVar(&f.root)
-	app.Flag("after", "Cause a flood of events after this time without input.").Default("1m").DurationVar(&f.after)
+	app.Flag("root", "Root directory of the repository, after make build and make tools.").Default(".").StringVar(&f.root)
+	app.Flag("after", "How long to wait for input before causing a flood of events.").Default("1m").DurationVar(&f.after)
 	app.Flag("events", "Number of events in a flood.").Default("20000").IntVar(&f.events)
 	app.Flag("once", "Exit after the first problem is resolved.").BoolVar(&f.once)
 	kingpin.MustParse(app.Parse(os.Args[1:]))
+
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
-	context.AfterFunc(ctx, stop) // a second Ctrl-C exits at once
+	context.AfterFunc(ctx, stop) // a second Ctrl-C exits immediately
 	if err := run(ctx, f, os.Stdin, os.Stdout); err != nil && ctx.Err() == nil {
 		fmt.Fprintln(os.Stderr, "etcd_demo:", err)
 		os.Exit(1)
 	}
 }
 
-// problems are what the user can cause, by the line to type.
+// problems maps each line that the user can type to the problem that it causes.
 var problems = map[string]func(ctx context.Context, f *flags, s *stack.Stack) error{
 	"":  func(ctx context.Context, f *flags, s *stack.Stack) error { return s.Flood(ctx, f.events) },
 	"f": func(ctx context.Context, _ *flags, s *stack.Stack) error { return s.Fragment(ctx, 24) },
@@ -72,9 +73,12 @@ func run(ctx context.Context, f *flags, in io.Reader, out io.Writer) (err error)
 	if err != nil {
 		return err
 	}
+
 	log := func(format string, args ...any) { fmt.Fprintf(out, format+"\n", args...) }
 	s, err := stack.Start(ctx, stack.Options{
-		Root: root, Scale: scale, Log: log,
+		Root:  root,
+		Scale: scale,
+		Log:   log,
 		Knobs: map[string]string{"floodKeys": "5000"},
 	})
 	if err != nil {
@@ -84,25 +88,34 @@ func run(ctx context.Context, f *flags, in io.Reader, out io.Writer) (err error)
 		log("Stopping.")
 		err = errors.Join(err, s.Close())
 	}()
-	// The first backup contains no keys, and an alert would say that it is too small.
+
+	// Replace the first backup, which has no keys and would be reported as too small.
 	if err := errors.Join(s.Lab.Load(ctx, lab.LoadOptions{Keys: 2000}), s.TakeBackup(ctx)); err != nil {
 		return err
 	}
+
 	log("")
 	for _, p := range s.Programs() {
 		log("  %-15s  %s", p.Name, p.URL)
 	}
 	log("%s\nWithout input, a flood starts in %s. All durations in alerts are divided by %d.\n", usage, f.after, scale)
 
+	return interact(ctx, f, in, &watcher{stack: s, log: log, seen: map[string]string{}})
+}
+
+// interact causes the problems that the user selects, and prints their consequences.
+func interact(ctx context.Context, f *flags, in io.Reader, w *watcher) error {
 	typed := make(chan string)
 	go func() {
 		for lines := bufio.NewScanner(in); lines.Scan(); {
 			typed <- strings.TrimSpace(lines.Text())
 		}
 	}()
-	timer, tick := time.NewTimer(f.after), time.NewTicker(300*time.Millisecond)
+
+	timer := time.NewTimer(f.after)
+	tick := time.NewTicker(300 * time.Millisecond)
 	defer tick.Stop()
-	w := &watcher{stack: s, log: log, seen: map[string]string{}}
+
 	for {
 		name := ""
 		select {
@@ -117,23 +130,24 @@ func run(ctx context.Context, f *flags, in io.Reader, out io.Writer) (err error)
 				return nil
 			}
 			if resolved {
-				log("Resolved.\n%s", usage)
+				w.log("Resolved.\n%s", usage)
 			}
 			continue
 		case name = <-typed:
 		case <-timer.C:
 		}
+
 		timer.Stop()
 		if cause := problems[name]; cause != nil {
 			w.began = time.Now()
-			if err := cause(ctx, f, s); err != nil {
+			if err := cause(ctx, f, w.stack); err != nil {
 				return err
 			}
 		}
 	}
 }
 
-// watcher prints changes.
+// watcher polls the stack and prints what has changed.
 type watcher struct {
 	stack  *stack.Stack
 	log    func(string, ...any)
@@ -142,45 +156,54 @@ type watcher struct {
 	firing bool
 }
 
-// changed prints the state of something if it differs from the last one.
+// changed prints a state if it differs from the previous one.
 func (w *watcher) changed(who, what, state string) {
 	if state == "" || w.seen[who+what] == state {
 		return
 	}
+
 	w.seen[who+what] = state
 	if !w.began.IsZero() {
 		w.log("%6.1f s  %-12s  %s %s", time.Since(w.began).Seconds(), who, what, state)
 	}
 }
 
-// update prints what has changed, and returns whether the last alert was resolved.
+// update prints what has changed, and reports whether the last firing alert has just been resolved.
 func (w *watcher) update(ctx context.Context) (resolved bool, err error) {
 	if events, err := w.stack.Events(ctx); err == nil { // etcd may be overloaded
 		w.changed("etcd", "events:", fmt.Sprintf("about %d thousand", (events+500)/1000))
 	}
+
 	alerts, err := w.stack.Alerts(ctx)
 	if err != nil {
 		return false, err
 	}
+
 	firing := false
-	for _, name := range stack.Triggers { // shorter durations cause other alerts
+	for _, name := range stack.Triggers { // other alerts may only be firing because of the scaled durations
+		isFiring := func(a stack.Alert) bool { return a.Name() == name && a.State == "firing" }
 		state := ""
-		if slices.ContainsFunc(alerts, func(a stack.Alert) bool { return a.Name() == name && a.State == "firing" }) {
-			state, firing = "firing", true
+		if slices.ContainsFunc(alerts, isFiring) {
+			state = "firing"
+			firing = true
 		} else if w.seen["Prometheus"+name] == "firing" {
 			state = "resolved"
 		}
 		w.changed("Prometheus", name, state)
 	}
+
 	runs, err := w.stack.Runs(ctx)
 	for _, r := range slices.Backward(runs) {
-		w.changed("remediator", r.Action+" (run "+r.ID+")", strings.TrimSpace(strings.ReplaceAll(r.Outcome, "_", " ")+" "+r.Reason))
+		outcome := strings.ReplaceAll(r.Outcome, "_", " ")
+		w.changed("remediator", r.Action+" (run "+r.ID+")", strings.TrimSpace(outcome+" "+r.Reason))
 		for _, step := range r.Steps {
 			if step.BeforeBytes > 0 && step.AfterBytes > 0 {
-				w.changed("remediator", step.Action+" "+step.Member, fmt.Sprintf("from %d to %d MiB", step.BeforeBytes>>20, step.AfterBytes>>20))
+				sizes := fmt.Sprintf("from %d to %d MiB", step.BeforeBytes>>20, step.AfterBytes>>20)
+				w.changed("remediator", step.Action+" "+step.Member, sizes)
 			}
 		}
 	}
+
 	resolved = w.firing && !firing
 	w.firing = firing
 	return resolved, err

@@ -4,28 +4,30 @@ package main
 
 import (
 	"bytes"
-	"errors"
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/etcdops/etcdops/test/need"
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-// TestDemo causes a flood and expects the alert, the remediation and the end of the alert.
+// TestDemo causes a flood and expects the alert to fire, the remediation to succeed, and the alert to resolve.
 func TestDemo(t *testing.T) {
 	root := filepath.Join("..", "..", "..")
-	if _, err := stack.Tool(root, "prometheus"); errors.As(err, new(*stack.NoToolError)) && os.Getenv("CI") == "" {
-		t.Skip(err)
-	}
+	_, err := stack.Tool(root, "prometheus")
+	need.Tool(t, err)
+
 	var out bytes.Buffer
-	if err := run(t.Context(), &flags{root: root, after: time.Hour, events: 6000, once: true}, strings.NewReader("\n"), &out); err != nil {
+	f := &flags{root: root, after: time.Hour, events: 6000, once: true}
+	if err := run(t.Context(), f, strings.NewReader("\n"), &out); err != nil {
 		t.Fatalf("%v\n%s", err, &out)
 	}
-	if !regexp.MustCompile(`(?s)EtcdKeysFlood firing.*prune_events .*succeeded.*EtcdKeysFlood resolved`).Match(out.Bytes()) {
-		t.Errorf("it prints\n%s", &out)
+
+	want := regexp.MustCompile(`(?s)EtcdKeysFlood firing.*prune_events .*succeeded.*EtcdKeysFlood resolved`)
+	if !want.Match(out.Bytes()) {
+		t.Errorf("the output does not match %s:\n%s", want, &out)
 	}
 }

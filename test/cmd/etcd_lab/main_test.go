@@ -13,8 +13,14 @@ import (
 // TestCommand runs a command that uses the configuration, and expects its exit status.
 func TestCommand(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "lab")
-	f := &flags{options: lab.Options{Members: 1, Dir: dir}, load: lab.LoadOptions{Keys: 10, Events: 10}, tls: true, auth: true}
-	f.command = []string{"sh", "-c", "grep -q 'username: \"etcdops\"' {config} && test -d {dir} && exit 3"}
+	f := &flags{
+		options: lab.Options{Members: 1, Dir: dir},
+		load:    lab.LoadOptions{Keys: 10, Events: 10},
+		tls:     true,
+		auth:    true,
+		command: []string{"sh", "-c", `grep -q 'username: "etcdops"' {config} && test -d {dir} && exit 3`},
+	}
+
 	if code, err := run(t.Context(), f); code != 3 || err != nil {
 		t.Errorf("exit status %d, %v; want 3", code, err)
 	}
