@@ -8,17 +8,17 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// busyRevisions between two observations show that somebody is deleting keys. Under NOSPACE,
-// expiring leases add a few revisions, too.
+// busyRevisions is the growth of the revision between two observations above which a client seems to
+// be deleting keys. Under NOSPACE, expiring leases also add a few revisions.
 const busyRevisions = 20
 
-// activity is what a recovery from NOSPACE needs to know of the past.
+// activity is the part of the history that a recovery from NOSPACE needs.
 type activity struct {
 	latest    *etcd.Observation
-	writable  time.Time
-	busy      time.Time
-	term      uint64
-	termSince time.Time
+	writable  time.Time // last observation without the NOSPACE alarm
+	busy      time.Time // last observation for which isBusy was true
+	term      uint64    // current raft term
+	termSince time.Time // first observation of that term
 }
 
 func (a *activity) add(o *etcd.Observation) {
@@ -36,7 +36,8 @@ func (a *activity) add(o *etcd.Observation) {
 	a.latest = o
 }
 
-// isBusy reports whether somebody has visibly worked on the databases between two observations.
+// isBusy reports whether the cluster was compacted or defragmented, or many keys were deleted,
+// between two observations.
 func isBusy(before, now *etcd.Observation) bool {
 	for _, m := range now.Reachable() {
 		was, _ := before.Member(m.ID)
@@ -47,6 +48,7 @@ func isBusy(before, now *etcd.Observation) bool {
 			return true
 		}
 	}
+
 	return now.Revision() > before.Revision()+busyRevisions
 }
 

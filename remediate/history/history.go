@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package history observes a cluster every few seconds and remembers what one observation
-// cannot show: since when nothing has changed, and which revision was current when.
+// Package history observes a cluster every few seconds and records what a single observation
+// cannot show: how long the cluster has been stable, and which revision was current at which time.
 //
-// Both are cautious. A cluster that was not observed for a while is not stable, and revision
-// samples that may be wrong are dropped.
+// Both results are conservative. A cluster that has not been observed for a while does not count as
+// stable, and revision samples that may be wrong are dropped.
 package history
 
 import (
@@ -19,23 +19,27 @@ import (
 )
 
 const (
-	interval = 5 * time.Second
-	// maxGap is the longest time between two good observations: after it, nothing is known.
+	defaultInterval = 5 * time.Second
+	// maxGap is how long the history stays valid without a successful observation.
 	maxGap = 30 * time.Second
 )
 
-// Options describe one cluster to watch.
+// Options configure the History of one cluster.
 type Options struct {
-	Cluster string // its name in the store
-	// Observe observes the cluster once and returns within a few seconds. After a gap it is
-	// called with etcd.Processes: their start times show whether the cluster was restored.
+	// Cluster is the key under which the samples are stored.
+	Cluster string
+	// Observe observes the cluster once and returns within a few seconds. After a gap it is called
+	// with etcd.Processes, because the members' start times show whether the cluster was restored.
 	Observe func(ctx context.Context, extra etcd.Extra) *etcd.Observation
-	Every   time.Duration // default 5 s
-	Store   SampleStore   // keeps the samples across restarts; nil: they are lost
-	Log     *slog.Logger  // nil: no logs
+	// Every is the interval between observations. The default is 5 seconds.
+	Every time.Duration
+	// Store keeps the revision samples across restarts. It is optional.
+	Store SampleStore
+	// Log is optional.
+	Log *slog.Logger
 }
 
-// History is what was observed of one cluster. It is safe for concurrent use.
+// History holds the past observations of one cluster. It is safe for concurrent use.
 type History struct {
 	options Options
 	clocks  func() clocks
@@ -48,21 +52,26 @@ type History struct {
 
 var _ remediate.History = (*History)(nil)
 
-// New returns an empty history: the cluster is not stable before Run has observed it.
+// New returns an empty history. The cluster does not count as stable until Run has observed it.
 func New(o Options) *History {
-	o.Every, o.Log = cmp.Or(o.Every, interval), cmp.Or(o.Log, slog.New(slog.DiscardHandler))
+	o.Every = cmp.Or(o.Every, defaultInterval)
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
+
 	start := time.Now()
 	return &History{
-		options: o, revisions: revisions{cluster: o.Cluster, store: o.Store}, stability: stability{maintained: map[uint64]*clocks{}},
-		activity: activity{latest: &etcd.Observation{}},
-		clocks:   func() clocks { return clocks{time.Now(), time.Since(start)} },
+		options:   o,
+		clocks:    func() clocks { return clocks{wall: time.Now(), uptime: time.Since(start)} },
+		stability: stability{maintained: map[uint64]*clocks{}},
+		revisions: revisions{cluster: o.Cluster, store: o.Store},
+		activity:  activity{latest: &etcd.Observation{}},
 	}
 }
 
-// Run observes the cluster until ctx ends.
+// Run observes the cluster until ctx is canceled.
 func (h *History) Run(ctx context.Context) {
 	tick := time.NewTicker(h.options.Every)
 	defer tick.Stop()
+
 	for {
 		o := h.options.Observe(ctx, 0)
 		if v := newView(o); h.afterGap(&v, h.clocks()) {
@@ -85,10 +94,11 @@ func (h *History) Run(ctx context.Context) {
 	}
 }
 
-// add adds an observation that ended before now.
+// add records an observation that finished before now.
 func (h *History) add(v view, now clocks) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	if change := h.stability.add(v, now); change != "" {
 		h.options.Log.Info("cluster changed", "change", change)
 	}
@@ -100,47 +110,58 @@ func (h *History) add(v view, now clocks) {
 func (h *History) afterGap(v *view, now clocks) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	return v.hasRevision() && h.revisions.afterGap(v, now)
 }
 
-// Observed says whether the cluster was observed at least once.
+// Observed reports whether the cluster has been observed at least once.
 func (h *History) Observed() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	return h.stability.event != ""
 }
 
 // Stable implements remediate.History.
 func (h *History) Stable() (since time.Time, last string) {
 	now := h.clocks()
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	return h.stability.stable(now)
 }
 
-// Changed implements remediate.History. Problems that other guards check are no change.
+// Changed implements remediate.History. It ignores problems that other guards report.
 func (h *History) Changed(o *etcd.Observation) string {
 	v := newView(o)
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	if v.problem != "" {
 		return ""
 	}
 	return h.stability.change(&v)
 }
 
-// ExpectLeader implements remediate.History. It is valid for a minute, and for one change.
+// ExpectLeader implements remediate.History. The expectation holds for one leader change, and expires
+// after a minute.
 func (h *History) ExpectLeader(member uint64) {
 	now := h.clocks()
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.stability.expected, h.stability.expectedAt = member, now
+
+	h.stability.expected = member
+	h.stability.expectedAt = now
 }
 
 // Maintain implements remediate.History. done may be called more than once.
 func (h *History) Maintain(member uint64) (done func()) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	h.stability.maintained[member] = nil
 	return sync.OnceFunc(func() {
 		now := h.clocks()
@@ -150,40 +171,45 @@ func (h *History) Maintain(member uint64) (done func()) {
 	})
 }
 
-// RevisionAt implements remediate.History: a key with this mod revision or a lower one has not
-// changed since t.
+// RevisionAt implements remediate.History. Keys whose mod revision is at most the returned revision
+// have not changed since t.
 func (h *History) RevisionAt(t time.Time) (revision int64, ok bool) {
 	now := h.clocks()
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	return h.revisions.at(t, now)
 }
 
 // FirstSample implements remediate.History.
 func (h *History) FirstSample() (at time.Time, revision int64, ok bool) {
 	now := h.clocks()
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	if !h.revisions.valid(now) || len(h.revisions.samples) == 0 {
 		return time.Time{}, 0, false
 	}
+
 	first := h.revisions.samples[0]
 	return first.At, first.Revision, true
 }
 
-// clocks are the wall clock and the monotonic clock at one time. They differ after somebody
-// has set the wall clock, or after the machine was suspended.
+// clocks is a reading of the wall clock and the monotonic clock. The two drift apart when the wall
+// clock is set or the machine is suspended.
 type clocks struct {
 	wall   time.Time
 	uptime time.Duration
 }
 
-// jump returns by how much the wall clock was set since before.
+// jump returns how far the wall clock has jumped since an earlier reading.
 func (c clocks) jump(before clocks) time.Duration {
 	return c.wall.Round(0).Sub(before.wall.Round(0)) - (c.uptime - before.uptime)
 }
 
-// since returns the time since before, by the clock that shows more.
+// since returns the time since an earlier reading, according to the clock that has advanced more.
 func (c clocks) since(before clocks) time.Duration {
 	return c.uptime - before.uptime + max(c.jump(before), 0)
 }

@@ -68,8 +68,8 @@ func (s *scene) observe(after time.Duration) {
 
 // watch observes the cluster every five seconds.
 func (s *scene) watch(d time.Duration) {
-	for ; d > 0; d -= interval {
-		s.observe(interval)
+	for ; d > 0; d -= defaultInterval {
+		s.observe(defaultInterval)
 	}
 }
 

@@ -9,74 +9,82 @@ import (
 )
 
 const (
-	maxJump = time.Second // of the wall clock since the samples were taken
-	// maxPause is the longest time between two observations without a gap: a cluster cannot be
-	// restored faster.
-	maxPause = 10 * time.Second
-	// startError is how wrong a process's start time may be: Linux counts it from the boot time,
+	// maxJump is how far the wall clock may jump before the samples are dropped.
+	maxJump = time.Second
+	// minRestoreTime is a lower bound for the time that it takes to restore a cluster. A longer time
+	// between two observations counts as a gap.
+	minRestoreTime = 10 * time.Second
+	// startTimeError is the uncertainty of a process start time. Linux computes it from the boot time,
 	// which it reports in whole seconds.
-	startError = 2 * time.Second
-	// busyEntries is how many entries a voter may apply between reading the revision and the
-	// raft index for one Status, in addition to 5 % of what was written since the last one.
+	startTimeError = 2 * time.Second
+	// busyEntries is how many entries a voter may apply between reading the revision and the raft
+	// index for one Status response, in addition to 5% of the entries since the previous response.
 	busyEntries = 10
 
+	// maxAge is how long samples are kept.
 	maxAge = 7 * 24 * time.Hour
-	// storeTime is the time between two writes of the samples. Without the last ones, keys look
-	// younger than they are after a restart, which is safe.
-	storeTime = 30 * time.Second
+	// storeInterval is the time between two writes of the samples. If a restart loses the newest
+	// samples, keys look younger than they are, which is safe.
+	storeInterval = 30 * time.Second
 )
 
-// Sample says that a revision was current at a time or before.
+// Sample records that the cluster had reached a revision at a given time.
 type Sample struct {
-	At        time.Time // by our wall clock
+	At        time.Time // according to the local wall clock
 	ClusterID uint64
 	Revision  int64
-	Term      uint64 // of raft
-	Index     uint64 // of the raft log; every voter had applied it
+	Term      uint64 // raft term
+	Index     uint64 // raft index that every voter had applied
 }
 
 // SampleStore keeps samples across restarts of this process.
 type SampleStore interface {
 	// Samples returns the samples of a cluster, oldest first.
 	Samples(cluster string) []Sample
+	// PutSamples replaces the samples of a cluster.
 	PutSamples(cluster string, all []Sample)
 }
 
-// revisions knows how old revisions are. A sample pairs the lowest revision that a voter
-// reports with the time after the last answer. So every key with this mod revision or a lower
-// one is at least that old on every voter. A voter that lags makes keys look younger, never older.
+// revisions tracks the age of revisions. A sample pairs the lowest revision that any voter reports
+// with the time after the last response. Every key whose mod revision is not higher is therefore at
+// least that old on every voter. A lagging voter makes keys look younger, never older.
 type revisions struct {
 	cluster string
 	store   SampleStore
 
-	samples []Sample // in order of time, each with a higher revision than the one before; never modified, only replaced
-	stored  clocks   // when they were stored last
-	start   *clocks  // to notice when the wall clock is set
+	// samples is sorted by time and by revision. Its elements are never modified.
+	samples []Sample
+	stored  clocks  // when the samples were last stored
+	start   *clocks // reference for detecting a jump of the wall clock
 
-	// Of the last observation with a revision. Without one there are no samples.
-	seen   *clocks
+	// These fields describe the last observation that had a revision.
+	seen   *clocks // nil until there is such an observation
 	last   Sample
-	leader uint64 // 0 if there was an observation without a revision since
+	leader uint64 // reset to 0 by an observation without a revision
 }
 
-// hasRevision says whether a quorum answers and agrees.
+// hasRevision reports whether a quorum of voters has responded and agrees on the cluster.
 func (v *view) hasRevision() bool {
 	return v.problem == "" && v.quorum && v.leader != 0 && v.clusterID != 0 && v.lowest > 0
 }
 
-// afterGap says whether the cluster may have been restored since the last observation, because
-// it was not observed all the time or because it has elected a leader. Then the start times of
-// the members' processes are needed.
+// afterGap reports whether the cluster may have been restored since the last observation, because
+// it was not observed continuously or has held an election. Ruling that out requires the start times
+// of the members.
 func (r *revisions) afterGap(v *view, now clocks) bool {
-	return r.seen == nil || now.since(*r.seen) > maxPause || v.leader != r.leader || v.term != r.last.Term
+	unobserved := r.seen == nil || now.since(*r.seen) > minRestoreTime
+	elected := v.leader != r.leader || v.term != r.last.Term
+	return unobserved || elected
 }
 
-// add adds an observation. If the older samples may be wrong, it drops them and returns why.
+// add records an observation. If the older samples may be wrong, it drops them and returns the reason.
 func (r *revisions) add(v *view, now clocks) (dropped string) {
 	drop := func(reason string) {
-		dropped, r.samples = reason, nil
+		dropped = reason
+		r.samples = nil
 		r.put(now)
 	}
+
 	if r.start == nil {
 		r.start = &now
 	}
@@ -84,11 +92,14 @@ func (r *revisions) add(v *view, now clocks) (dropped string) {
 		drop(fmt.Sprintf("the wall clock jumped by %s, or the machine was suspended", jump.Round(time.Millisecond)))
 		r.start = &now
 	}
+
 	if !v.hasRevision() {
 		r.leader = 0
 		return dropped
 	}
-	gap, reason := r.afterGap(v, now), ""
+
+	gap := r.afterGap(v, now)
+	var reason string
 	if r.seen == nil && r.store != nil {
 		reason = r.load(now)
 	}
@@ -98,17 +109,26 @@ func (r *revisions) add(v *view, now clocks) (dropped string) {
 	if reason != "" {
 		drop(reason)
 	}
-	r.seen, r.leader = &now, v.leader
-	r.last = Sample{now.wall.Round(0), v.clusterID, v.lowest, v.term, v.applied}
-	if n := len(r.samples); n > 0 && v.lowest <= r.samples[n-1].Revision {
-		return dropped
-	}
+
+	r.sample(v, now)
+	return dropped
+}
+
+// sample remembers the observation, and adds a sample if the revision has grown.
+func (r *revisions) sample(v *view, now clocks) {
+	r.seen = &now
+	r.leader = v.leader
+	r.last = Sample{At: now.wall.Round(0), ClusterID: v.clusterID, Revision: v.lowest, Term: v.term, Index: v.applied}
+
 	first := len(r.samples) == 0
+	if !first && v.lowest <= r.samples[len(r.samples)-1].Revision {
+		return
+	}
+
 	r.samples = thin(append(r.samples, r.last), now.wall)
-	if first || now.since(r.stored) >= storeTime {
+	if first || now.since(r.stored) >= storeInterval {
 		r.put(now)
 	}
-	return dropped
 }
 
 func (r *revisions) put(now clocks) {
@@ -118,12 +138,14 @@ func (r *revisions) put(now clocks) {
 	r.stored = now
 }
 
-// restored says why the cluster may have been restored since the last observation. A restored
-// cluster may keep its ids and have a higher revision, but its raft log starts again, and every
-// member runs in a new process.
+// restored returns the evidence that the cluster may have been restored since the last observation, or
+// an empty string. A restored cluster may keep its IDs and have a higher revision, but its raft log
+// starts over, and every member runs in a new process.
 func (r *revisions) restored(v *view, gap bool) string {
 	last := r.last
-	revisions, entries := v.lowest-last.Revision, int64(v.index)-int64(last.Index)
+	revisions := v.lowest - last.Revision
+	entries := int64(v.index) - int64(last.Index)
+
 	switch {
 	case v.clusterID != last.ClusterID:
 		return "the cluster ID changed"
@@ -133,43 +155,63 @@ func (r *revisions) restored(v *view, gap bool) string {
 		return fmt.Sprintf("the cluster was restored: its raft term went back from %d to %d", last.Term, v.term)
 	case entries < 0:
 		return fmt.Sprintf("the cluster was restored: its raft index went back from %d to %d", last.Index, v.index)
-	case revisions > entries+entries/20+busyEntries: // each revision needs an entry
-		return fmt.Sprintf("the cluster was restored: its revision grew by %d, but its raft index by only %d", revisions, entries)
+	case revisions > entries+entries/20+busyEntries: // each revision needs a raft entry
+		return fmt.Sprintf("the cluster was restored: its revision grew by %d, but its raft index by only %d",
+			revisions, entries)
 	case gap && v.started.IsZero():
 		return "the cluster may have been restored while it was not observed: the start times of its members are unknown"
-	case gap && !v.started.Add(startError).Before(last.At):
-		return fmt.Sprintf("the cluster may have been restored while it was not observed: every voter was started after %s", last.At.UTC().Format(time.RFC3339))
+	case gap && !v.started.Add(startTimeError).Before(last.At):
+		return fmt.Sprintf("the cluster may have been restored while it was not observed: every voter was started after %s",
+			last.At.UTC().Format(time.RFC3339))
 	}
 	return ""
 }
 
-// load reads the samples of an earlier process. It returns why they cannot be used.
+// load reads the samples of an earlier process. If they cannot be used, it returns the reason.
 func (r *revisions) load(now clocks) (reason string) {
 	stored := r.store.Samples(r.cluster)
 	if len(stored) == 0 {
 		return ""
 	}
-	for i, s := range stored {
-		if s.At.IsZero() || s.Revision <= 0 || s.Index == 0 ||
-			i > 0 && (s.At.Before(stored[i-1].At) || s.Revision < stored[i-1].Revision || s.ClusterID != stored[i-1].ClusterID) {
-			return "the stored samples are inconsistent"
-		}
+	if !consistent(stored) {
+		return "the stored samples are inconsistent"
 	}
+
 	r.last = stored[len(stored)-1]
 	if now.wall.Round(0).Before(r.last.At) {
 		return "the wall clock was set back: the last stored sample is in the future"
 	}
+
 	r.samples = thin(stored, now.wall)
 	return ""
 }
 
-// thin drops samples that are close to the one before, compared with their age, so that those
-// of a week need little memory. Revisions look up to 2 % younger because of it, never older.
-// The first sample before maxAge stays.
+// consistent reports whether the samples are complete, sorted, and from a single cluster.
+func consistent(samples []Sample) bool {
+	for i, s := range samples {
+		if s.At.IsZero() || s.Revision <= 0 || s.Index == 0 {
+			return false
+		}
+		if i == 0 {
+			continue
+		}
+
+		previous := samples[i-1]
+		if s.At.Before(previous.At) || s.Revision < previous.Revision || s.ClusterID != previous.ClusterID {
+			return false
+		}
+	}
+	return true
+}
+
+// thin drops samples that are close to the previous one relative to their age, so that a week of
+// samples needs little memory. As a result, revisions look up to 2% younger, but never older. Of the
+// samples that are older than maxAge, only the newest is kept.
 func thin(all []Sample, now time.Time) []Sample {
 	now = now.Round(0)
 	from := sort.Search(len(all), func(i int) bool { return now.Sub(all[i].At) < maxAge })
 	all = all[max(from-1, 0):]
+
 	var kept []Sample
 	for i, s := range all {
 		if i == 0 || i == len(all)-1 || s.At.Sub(kept[len(kept)-1].At) >= now.Sub(s.At)/100 {
@@ -179,8 +221,8 @@ func thin(all []Sample, now time.Time) []Sample {
 	return kept
 }
 
-// valid says whether the samples can be used now: what happened since the last observation is
-// unknown.
+// valid reports whether the samples can be used. They cannot if the last observation is too old or the
+// wall clock has jumped.
 func (r *revisions) valid(now clocks) bool {
 	return r.seen != nil && now.since(*r.seen) <= maxGap && now.jump(*r.start).Abs() <= maxJump
 }
@@ -189,6 +231,7 @@ func (r *revisions) at(t time.Time, now clocks) (revision int64, ok bool) {
 	if !r.valid(now) {
 		return 0, false
 	}
+
 	later := sort.Search(len(r.samples), func(i int) bool { return r.samples[i].At.After(t.Round(0)) })
 	if later == 0 {
 		return 0, false

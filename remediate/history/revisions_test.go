@@ -36,21 +36,21 @@ func (s *scene) wantDropped(want string) {
 
 func TestRevisionAt(t *testing.T) {
 	s := newScene(t)
-	s.observe(interval) // revision 1000
+	s.observe(defaultInterval) // revision 1000
 	s.write(10)
-	s.observe(interval)
-	s.observe(interval)
+	s.observe(defaultInterval)
+	s.observe(defaultInterval)
 	s.write(10)
-	s.observe(interval)
+	s.observe(defaultInterval)
 	s.wantAt(0, 1020)
 	s.wantAt(time.Millisecond, 1010)
 	s.wantAt(10*time.Second, 1010)
 	s.wantAt(10*time.Second+1, 1000)
 	s.wantAt(15*time.Second+1, 0)
-	if at, revision, ok := s.history.FirstSample(); !at.Equal(start.Add(interval)) || revision != 1000 || !ok {
+	if at, revision, ok := s.history.FirstSample(); !at.Equal(start.Add(defaultInterval)) || revision != 1000 || !ok {
 		t.Errorf("first sample %s %d %v", at, revision, ok)
 	}
-	if first := (Sample{start.Add(interval), 77, 1000, 5, 9000}); !slices.Equal(s.store.kept, []Sample{first}) {
+	if first := (Sample{start.Add(defaultInterval), 77, 1000, 5, 9000}); !slices.Equal(s.store.kept, []Sample{first}) {
 		t.Errorf("stored %v", s.store.kept)
 	}
 	s.now.wall = s.now.wall.Add(time.Hour) // the clock was set
@@ -65,9 +65,9 @@ func TestRevisionAt(t *testing.T) {
 	// A voter that lags makes keys look younger, and one that is ahead never makes them older.
 	s = newScene(t)
 	s.seen.Members[1].Status.Revision, s.seen.Members[2].Status.Revision = 990, 5000
-	s.observe(interval)
+	s.observe(defaultInterval)
 	s.seen.Members[1].Status.Revision = 980
-	s.observe(interval)
+	s.observe(defaultInterval)
 	s.wantAt(0, 990)
 	s.wantDropped("")
 }
@@ -83,7 +83,7 @@ func TestNoSample(t *testing.T) {
 	} {
 		s := newScene(t, Sample{start.Add(-time.Hour), 77, 500, 5, 8000})
 		change(s)
-		s.observe(interval)
+		s.observe(defaultInterval)
 		s.wantAt(0, 0)
 		s.wantDropped("")
 		if len(s.store.kept) != 1 {
@@ -97,7 +97,7 @@ func TestDropped(t *testing.T) {
 	noQuorum := func(s *scene) {
 		s.silence(1)
 		s.silence(2)
-		s.observe(interval)
+		s.observe(defaultInterval)
 		s.revive(1)
 		s.revive(2)
 	}
@@ -122,22 +122,22 @@ func TestDropped(t *testing.T) {
 		"clock corrected":     {func(s *scene) { s.now.wall = s.now.wall.Add(900 * time.Millisecond) }, ""},
 		"corrected twice": {func(s *scene) {
 			s.now.wall = s.now.wall.Add(900 * time.Millisecond)
-			s.observe(interval)
+			s.observe(defaultInterval)
 			s.now.wall = s.now.wall.Add(900 * time.Millisecond)
 		}, "the wall clock jumped by 1.8s"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newScene(t)
 			for range 12 {
-				s.observe(interval)
+				s.observe(defaultInterval)
 				s.write(10)
 			}
-			s.observe(interval)
-			if n := len(s.store.kept); n == 0 || s.now.wall.Sub(s.store.kept[n-1].At) > storeTime {
+			s.observe(defaultInterval)
+			if n := len(s.store.kept); n == 0 || s.now.wall.Sub(s.store.kept[n-1].At) > storeInterval {
 				t.Errorf("stored %v at %s", s.store.kept, s.now.wall)
 			}
 			test.change(s)
-			s.observe(interval)
+			s.observe(defaultInterval)
 			s.wantDropped(test.want)
 			if test.want != "" && len(s.store.kept) != 1 {
 				t.Errorf("stored %v", s.store.kept)
@@ -189,7 +189,7 @@ func TestThin(t *testing.T) {
 	var kept []Sample
 	now := start
 	for i := int64(1); i <= 8*24*720; i++ {
-		now = now.Add(interval)
+		now = now.Add(defaultInterval)
 		if kept = append(kept, Sample{At: now, Revision: i}); i%60 == 0 {
 			kept = thin(kept, now)
 		}
@@ -204,7 +204,7 @@ func TestThin(t *testing.T) {
 		}
 		if i == 0 {
 			t.Errorf("no sample is %s old", age)
-		} else if lost := now.Add(-age).Sub(kept[i-1].At); lost > age/50+interval {
+		} else if lost := now.Add(-age).Sub(kept[i-1].At); lost > age/50+defaultInterval {
 			t.Errorf("the sample for an age of %s is %s older", age, lost)
 		}
 	}

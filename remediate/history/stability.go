@@ -11,26 +11,30 @@ import (
 )
 
 const (
-	moveTime = time.Minute      // for an expected change of the leader
-	restTime = 30 * time.Second // for a member to answer after maintenance
+	// leaderMoveTime is how long a leadership transfer that this process requested is expected.
+	leaderMoveTime = time.Minute
+	// recoveryTime is how long a member may stay unresponsive after maintenance.
+	recoveryTime = 30 * time.Second
 )
 
-// view is what the history needs of an observation.
+// view is the part of an observation that the history needs.
 type view struct {
-	problem      string // why it shows nothing
-	clusterID    uint64
-	members      string // equal for equal member lists
-	names        map[uint64]string
-	versions     map[uint64]string // of the members that answer
-	silent       []uint64          // voters that do not answer
-	quorum       bool              // most voters answer
-	leader, term uint64            // 0 if the voters that answer disagree
+	problem   string // why the observation cannot be used, if it cannot
+	clusterID uint64
+	members   string            // fingerprint of the member list
+	names     map[uint64]string // by member ID
+	versions  map[uint64]string // by member ID, for the members that respond
+	silent    []uint64          // voters that do not respond
+	quorum    bool              // a majority of the voters responds
 
-	// Of the voters that answer: the lowest and the highest revision, the highest index in the
-	// raft log, the lowest applied one, and the earliest start of a process, by our clock.
-	lowest, highest int64
-	index, applied  uint64
-	started         time.Time // zero if unknown
+	// The remaining fields summarize the voters that respond.
+	leader  uint64    // 0 if they disagree
+	term    uint64    // 0 if they disagree
+	lowest  int64     // lowest revision
+	highest int64     // highest revision
+	index   uint64    // highest raft index
+	applied uint64    // lowest applied raft index
+	started time.Time // earliest process start according to the local clock; zero if unknown
 }
 
 func newView(o *etcd.Observation) view {
@@ -42,14 +46,17 @@ func newView(o *etcd.Observation) view {
 	case len(o.Voters()) == 0:
 		return view{problem: "the member list has no voters"}
 	}
+
 	v := view{clusterID: o.ClusterID, names: map[uint64]string{}, versions: map[uint64]string{}}
-	list, answers := etcd.MemberList{}, 0
+	var list etcd.MemberList
+	responding := 0
 	for _, m := range o.Members {
 		list.Members = append(list.Members, m.Member)
 		v.names[m.ID] = m.Label()
 		if m.Up() {
 			v.versions[m.ID] = m.Status.Version
 		}
+
 		if m.Learner {
 			continue
 		}
@@ -57,49 +64,68 @@ func newView(o *etcd.Observation) view {
 			v.silent = append(v.silent, m.ID)
 			continue
 		}
-		s := m.Status
-		if answers++; answers == 1 {
-			v.leader, v.term, v.lowest, v.applied = s.Leader, s.RaftTerm, s.Revision, s.RaftAppliedIndex
-		}
-		if s.Leader != v.leader || s.RaftTerm != v.term {
-			v.leader, v.term = 0, 0
-		}
-		v.lowest, v.highest = min(v.lowest, s.Revision), max(v.highest, s.Revision)
-		v.index, v.applied = max(v.index, s.RaftIndex), min(v.applied, s.RaftAppliedIndex)
-		if m.ProcessErr == nil && !m.Process.Started.IsZero() {
-			if at := m.Process.Started.Add(-m.Process.SkewMin); v.started.IsZero() || at.Before(v.started) {
-				v.started = at
-			}
-		}
+		responding++
+		v.addVoter(m, responding == 1)
 	}
-	v.members, v.quorum = list.Fingerprint(), answers >= etcd.QuorumSize(len(o.Voters()))
-	if all := o.Disagreements(); len(all) > 0 && v.leader != 0 { // without a leader, some cannot report members
+	v.members = list.Fingerprint()
+	v.quorum = responding >= etcd.QuorumSize(len(o.Voters()))
+
+	// Without a leader, some members cannot report the member list, which looks like a disagreement.
+	if all := o.Disagreements(); len(all) > 0 && v.leader != 0 {
 		v.problem = all[0]
 	}
 	return v
 }
 
-// stability knows since when nothing has changed.
-type stability struct {
-	last  *view // the last good one
-	seen  clocks
-	since *clocks // nil: not stable
-	event string  // the last change
-	at    clocks
+// addVoter adds the status of a voter that has responded.
+func (v *view) addVoter(m etcd.MemberState, first bool) {
+	s := m.Status
+	if first {
+		v.leader = s.Leader
+		v.term = s.RaftTerm
+		v.lowest = s.Revision
+		v.applied = s.RaftAppliedIndex
+	}
+	if s.Leader != v.leader || s.RaftTerm != v.term {
+		v.leader = 0
+		v.term = 0
+	}
 
-	expected   uint64 // the leader that this process asked for
-	expectedAt clocks
-	maintained map[uint64]*clocks // when the maintenance of a member ended; nil: not yet
+	v.lowest = min(v.lowest, s.Revision)
+	v.highest = max(v.highest, s.Revision)
+	v.index = max(v.index, s.RaftIndex)
+	v.applied = min(v.applied, s.RaftAppliedIndex)
+
+	if m.ProcessErr == nil && !m.Process.Started.IsZero() {
+		started := m.Process.Started.Add(-m.Process.SkewMin)
+		if v.started.IsZero() || started.Before(v.started) {
+			v.started = started
+		}
+	}
 }
 
-// add compares an observation with the one before. It returns a change that is new.
+// stability tracks how long the cluster has been unchanged.
+type stability struct {
+	last  *view   // last successful observation
+	seen  clocks  // when that was made
+	since *clocks // nil if the cluster is not stable
+	event string  // last change
+	at    clocks  // when that happened
+
+	expected   uint64 // the leader that this process has requested
+	expectedAt clocks
+	maintained map[uint64]*clocks // by member ID: when its maintenance finished; nil while in progress
+}
+
+// add compares an observation with the previous one, and describes the change if it is a new one.
 func (s *stability) add(v view, now clocks) (change string) {
-	if now.since(s.expectedAt) > moveTime {
+	if now.since(s.expectedAt) > leaderMoveTime {
 		s.expected = 0
 	}
 	if gap := now.since(s.seen); s.since != nil && gap > maxGap {
 		change = s.end(fmt.Sprintf("the cluster was not observed for %s", gap.Round(time.Second)), now)
 	}
+
 	i := slices.IndexFunc(v.silent, func(id uint64) bool { return !s.mayBeSilent(id, now) })
 	switch {
 	case v.problem != "":
@@ -114,44 +140,70 @@ func (s *stability) add(v view, now clocks) (change string) {
 	case v.leader == 0:
 		return s.end("the voters had no common leader", now)
 	}
-	different := s.change(&v)
+
+	difference := s.change(&v)
 	switch {
 	case s.last == nil:
-		s.event, s.at, s.since = "first observation", now, &now
+		s.restart("first observation", now)
 	case s.since == nil:
 		s.since = &now
-	case different != "":
-		change, s.event, s.at, s.since = different, different, now, &now
+	case difference != "":
+		change = difference
+		s.restart(difference, now)
 	}
+
+	s.remember(&v, now)
+	return change
+}
+
+// remember makes v the view that the next observation is compared with.
+func (s *stability) remember(v *view, now clocks) {
 	if s.last != nil {
 		if v.leader != s.last.leader || v.term != s.last.term {
 			s.expected = 0
 		}
-		for id, version := range s.last.versions { // of a member in maintenance
+
+		// A member in maintenance does not report its version.
+		for id, version := range s.last.versions {
 			if v.versions[id] == "" {
 				v.versions[id] = version
 			}
 		}
 	}
-	s.last, s.seen = &v, now
-	return change
+
+	s.last = v
+	s.seen = now
 }
 
-// end says that the cluster is not stable. The same event is only new once.
+// restart begins a new stable period after an event.
+func (s *stability) restart(event string, now clocks) {
+	s.since = &now
+	s.event = event
+	s.at = now
+}
+
+// end marks the cluster as unstable. It returns the event, unless that is a repetition.
 func (s *stability) end(event string, now clocks) (change string) {
 	if s.since != nil || s.event != event {
 		change = event
 	}
-	s.since, s.event, s.at = nil, event, now
+
+	s.since = nil
+	s.event = event
+	s.at = now
 	return change
 }
 
+// mayBeSilent reports whether a member is in maintenance, or has only just left it.
 func (s *stability) mayBeSilent(member uint64, now clocks) bool {
-	ended, ok := s.maintained[member]
-	return ok && (ended == nil || now.since(*ended) <= restTime)
+	finished, ok := s.maintained[member]
+	if !ok {
+		return false
+	}
+	return finished == nil || now.since(*finished) <= recoveryTime
 }
 
-// change describes how a view differs from the last one, except for an expected leader.
+// change describes how a view differs from the last one. It ignores an expected leader change.
 func (s *stability) change(v *view) string {
 	was := s.last
 	switch {
@@ -162,13 +214,16 @@ func (s *stability) change(v *view) string {
 	case v.members != was.members:
 		return "the member list changed"
 	}
+
 	for id, version := range v.versions {
 		if before := was.versions[id]; before != "" && before != version {
 			return fmt.Sprintf("%s changed from version %s to %s", v.names[id], before, version)
 		}
 	}
+
+	sameLeadership := v.leader == was.leader && v.term == was.term
 	switch {
-	case v.highest == 0 || v.leader == was.leader && v.term == was.term:
+	case v.highest == 0 || sameLeadership:
 		return ""
 	case v.leader == 0:
 		return "the voters have no common leader"
@@ -188,6 +243,7 @@ func (s *stability) stable(now clocks) (since time.Time, last string) {
 	case s.since != nil && gap > maxGap:
 		return time.Time{}, fmt.Sprintf("the last successful observation was %s ago", gap.Round(time.Second))
 	}
+
 	last = fmt.Sprintf("%s (%s ago)", s.event, max(now.since(s.at), 0).Round(time.Second))
 	if s.since == nil {
 		return time.Time{}, last

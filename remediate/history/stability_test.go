@@ -29,8 +29,8 @@ func TestStable(t *testing.T) {
 		}
 		s.watch(time.Minute)
 		if want == "" {
-			s.wantStable(11*time.Minute - interval)
-		} else if last := s.wantStable(time.Minute - interval); !strings.HasPrefix(last, want) || !strings.HasSuffix(last, " (55s ago)") {
+			s.wantStable(11*time.Minute - defaultInterval)
+		} else if last := s.wantStable(time.Minute - defaultInterval); !strings.HasPrefix(last, want) || !strings.HasSuffix(last, " (55s ago)") {
 			t.Errorf("last change: %q, want %q", last, want)
 		}
 	}
@@ -57,19 +57,19 @@ func TestUnstable(t *testing.T) {
 		s := newScene(t)
 		s.watch(10 * time.Minute)
 		test.problem(s)
-		s.observe(interval)
+		s.observe(defaultInterval)
 		if last := s.wantStable(-1); !strings.HasPrefix(last, test.want) {
 			t.Errorf("%s: %q, want %q", name, last, test.want)
 		}
 		s.seen = cluster()
-		s.observe(interval)
+		s.observe(defaultInterval)
 		s.wantStable(0)
 	}
 	s := newScene(t)
 	s.seen.Members[2].Learner = true
 	s.silence(3) // learners do not vote
 	s.watch(time.Minute)
-	s.wantStable(time.Minute - interval)
+	s.wantStable(time.Minute - defaultInterval)
 }
 
 // TestGap: a cluster that was not observed is not stable, whichever clock shows the gap.
@@ -100,16 +100,16 @@ func TestExpectLeader(t *testing.T) {
 		stable bool
 	}{
 		"expected":          {func(s *scene) { s.lead(2) }, true},
-		"after an election": {func(s *scene) { noLeader(s); s.observe(interval); s.lead(2) }, true},
+		"after an election": {func(s *scene) { noLeader(s); s.observe(defaultInterval); s.lead(2) }, true},
 		"no change":         {func(*scene) {}, true},
 		"another leader":    {func(s *scene) { s.lead(3) }, false},
-		"one after another": {func(s *scene) { s.lead(3); s.observe(interval); s.lead(2) }, false},
-		"and back":          {func(s *scene) { s.lead(2); s.observe(interval); s.lead(1) }, false},
+		"one after another": {func(s *scene) { s.lead(3); s.observe(defaultInterval); s.lead(2) }, false},
+		"and back":          {func(s *scene) { s.lead(2); s.observe(defaultInterval); s.lead(1) }, false},
 		"elected again":     {func(s *scene) { s.lead(1) }, false},
 		"too late":          {func(s *scene) { s.watch(65 * time.Second); s.lead(2) }, false},
 		"same term":         {func(s *scene) { s.all(func(st *etcd.Status) { st.Leader = 2 }) }, false},
 		"a long election":   {func(s *scene) { noLeader(s); s.watch(40 * time.Second); s.lead(2) }, false},
-		"a silent voter":    {func(s *scene) { noLeader(s); s.silence(3); s.observe(interval); s.revive(3); s.lead(2) }, false},
+		"a silent voter":    {func(s *scene) { noLeader(s); s.silence(3); s.observe(defaultInterval); s.revive(3); s.lead(2) }, false},
 	} {
 		s := newScene(t)
 		s.watch(10 * time.Minute)
@@ -118,8 +118,8 @@ func TestExpectLeader(t *testing.T) {
 		if got := s.history.Changed(s.seen); name == "expected" && got != "" {
 			t.Errorf("the expected leader is a change: %s", got)
 		}
-		s.observe(interval)
-		if since, last := s.history.Stable(); since.Equal(start.Add(interval)) != test.stable {
+		s.observe(defaultInterval)
+		if since, last := s.history.Stable(); since.Equal(start.Add(defaultInterval)) != test.stable {
 			t.Errorf("%s: stable since %s (%s)", name, since, last)
 		}
 	}
@@ -153,10 +153,10 @@ func TestMaintain(t *testing.T) {
 		s.watch(10 * time.Minute)
 		s.history.Maintain(2)
 		s.silence(2)
-		s.observe(interval)
+		s.observe(defaultInterval)
 		s.revive(2)
 		change(s)
-		s.observe(interval)
+		s.observe(defaultInterval)
 		if _, last := s.history.Stable(); !strings.HasPrefix(last, want) {
 			t.Errorf("%q, want %q", last, want)
 		}
