@@ -16,65 +16,50 @@ const (
 	maxFiring = 100
 )
 
-// Alert asks for a run of a policy on a cluster. All alerts that match the same policy
-// and cluster count as one.
+// Alert is a request to run a policy on a cluster. All Alertmanager alerts that match the same policy
+// and cluster are merged into one Alert.
 type Alert struct {
-	Policy      string               `json:"policy"`
-	Cluster     string               `json:"cluster"`
-	Name        string               `json:"name"`         // of the alert that came first
-	Fingerprint string               `json:"fingerprint"`  // likewise
-	AcceptedAt  time.Time            `json:"accepted_at"`  // likewise
-	FiringSince time.Time            `json:"firing_since"` // unlike AcceptedAt, it stays until all are resolved
-	NotifiedAt  time.Time            `json:"notified_at"`  // the last notification
-	Firing      map[string]time.Time `json:"firing"`       // last notification of all that are not resolved, by fingerprint
-	Handled     bool                 `json:"handled"`      // nothing is left to do until the next notification
-	Resolved    bool                 `json:"-"`            // for Accept: the alert does not fire any more
+	Policy  string `json:"policy"`
+	Cluster string `json:"cluster"`
+
+	// Name, Fingerprint and AcceptedAt describe the notification that made the alert pending.
+	Name        string    `json:"name"`
+	Fingerprint string    `json:"fingerprint"`
+	AcceptedAt  time.Time `json:"accepted_at"`
+
+	// FiringSince is the first notification. Unlike AcceptedAt, it is kept until all alerts are resolved.
+	FiringSince time.Time `json:"firing_since"`
+	// NotifiedAt is the most recent notification.
+	NotifiedAt time.Time `json:"notified_at"`
+	// Firing maps the fingerprint of each unresolved alert to its most recent notification.
+	Firing map[string]time.Time `json:"firing"`
+	// Handled is set when there is nothing left to do until the next notification.
+	Handled bool `json:"handled"`
+	// Resolved tells Accept that the alert has stopped firing. It is not stored.
+	Resolved bool `json:"-"`
 }
 
 func (a Alert) key() []byte { return []byte(a.Policy + "\x00" + a.Cluster) }
 
-// Accept stores notifications of alerts. An alert without any that fires is deleted.
-func (s *State) Accept(notified []Alert) error {
+// Accept stores alert notifications. An Alert is deleted when its last firing alert is resolved.
+func (s *State) Accept(notifications []Alert) error {
 	now := s.now()
 	return s.write(func(tx *bbolt.Tx) error {
-		bucket, changed := tx.Bucket(alertsBucket), map[string]*Alert{}
-		for _, n := range notified {
-			known := changed[string(n.key())]
-			if known == nil {
-				known = &Alert{Handled: true, Firing: map[string]time.Time{}}
-				if bucket.Get(n.key()) != nil {
-					if err := get(tx, alertsBucket, n.key(), known); err != nil {
-						return err
-					}
-				}
-				// A notification that an alert is resolved may have been lost.
-				maps.DeleteFunc(known.Firing, func(_ string, at time.Time) bool { return now.Sub(at) >= AlertAge })
-				changed[string(n.key())] = known
-			}
-			if n.Resolved {
-				delete(known.Firing, n.Fingerprint)
-				continue
-			}
-			if known.Handled || len(known.Firing) == 0 {
-				n.AcceptedAt = now
-				n.FiringSince = known.FiringSince
-				n.Firing = known.Firing
-				*known = n
-			}
-			if len(known.Firing) == 0 {
-				known.FiringSince = now
-			}
-			known.NotifiedAt = now
-			if _, ok := known.Firing[n.Fingerprint]; ok || len(known.Firing) < maxFiring {
-				known.Firing[n.Fingerprint] = now
-			}
-		}
-		for key, alert := range changed {
-			if len(alert.Firing) == 0 {
-				if err := bucket.Delete([]byte(key)); err != nil {
+		changed := map[string]*Alert{}
+		for _, n := range notifications {
+			key := string(n.key())
+			if changed[key] == nil {
+				stored, err := loadAlert(tx, n.key(), now)
+				if err != nil {
 					return err
 				}
-			} else if err := put(tx, alertsBucket, []byte(key), alert); err != nil {
+				changed[key] = stored
+			}
+			changed[key].merge(n, now)
+		}
+
+		for key, alert := range changed {
+			if err := storeAlert(tx, []byte(key), alert); err != nil {
 				return err
 			}
 		}
@@ -82,7 +67,52 @@ func (s *State) Accept(notified []Alert) error {
 	})
 }
 
-// Handle marks an alert as handled. It counts as new when it is notified again.
+// loadAlert returns the stored alert, or an empty one if there is none.
+func loadAlert(tx *bbolt.Tx, key []byte, now time.Time) (*Alert, error) {
+	alert := &Alert{Handled: true, Firing: map[string]time.Time{}}
+	if tx.Bucket(alertsBucket).Get(key) != nil {
+		if err := get(tx, alertsBucket, key, alert); err != nil {
+			return nil, err
+		}
+	}
+
+	// The notification that an alert was resolved may have been lost.
+	maps.DeleteFunc(alert.Firing, func(_ string, at time.Time) bool { return now.Sub(at) >= AlertAge })
+	return alert, nil
+}
+
+// storeAlert stores an alert, or deletes it if it is no longer firing.
+func storeAlert(tx *bbolt.Tx, key []byte, alert *Alert) error {
+	if len(alert.Firing) == 0 {
+		return tx.Bucket(alertsBucket).Delete(key)
+	}
+	return put(tx, alertsBucket, key, alert)
+}
+
+// merge applies a notification to the alert.
+func (a *Alert) merge(n Alert, now time.Time) {
+	if n.Resolved {
+		delete(a.Firing, n.Fingerprint)
+		return
+	}
+
+	if a.Handled || len(a.Firing) == 0 {
+		n.AcceptedAt = now
+		n.FiringSince = a.FiringSince
+		n.Firing = a.Firing
+		*a = n
+	}
+	if len(a.Firing) == 0 {
+		a.FiringSince = now
+	}
+
+	a.NotifiedAt = now
+	if _, ok := a.Firing[n.Fingerprint]; ok || len(a.Firing) < maxFiring {
+		a.Firing[n.Fingerprint] = now
+	}
+}
+
+// Handle marks an alert as handled. The next notification makes it pending again.
 func (s *State) Handle(a Alert) error {
 	return s.updateAlert(a, func(known *Alert) { known.Handled = true })
 }
@@ -98,8 +128,9 @@ func (s *State) Reopen(a Alert) error {
 func (s *State) updateAlert(a Alert, update func(*Alert)) error {
 	return s.write(func(tx *bbolt.Tx) error {
 		if tx.Bucket(alertsBucket).Get(a.key()) == nil {
-			return nil // resolved
+			return nil // it has been resolved
 		}
+
 		var known Alert
 		if err := get(tx, alertsBucket, a.key(), &known); err != nil {
 			return err
@@ -109,7 +140,7 @@ func (s *State) updateAlert(a Alert, update func(*Alert)) error {
 	})
 }
 
-// Alert returns the alert of a policy on a cluster, if it fires.
+// Alert returns the alert for a policy and a cluster, and reports whether it is firing.
 func (s *State) Alert(policy, cluster string) (a Alert, firing bool) {
 	if s.db == nil {
 		return a, false
@@ -128,19 +159,21 @@ func (s *State) Alert(policy, cluster string) (a Alert, firing bool) {
 	return a, err == nil && s.now().Sub(a.NotifiedAt) < AlertAge
 }
 
-// Alerts returns the alerts that fire, by policy and cluster.
+// Alerts returns the firing alerts, sorted by policy and cluster.
 func (s *State) Alerts() []Alert {
 	if s.db == nil {
 		return nil
 	}
+
 	var all []Alert
-	if err := s.db.View(func(tx *bbolt.Tx) error {
+	err := s.db.View(func(tx *bbolt.Tx) error {
 		return each(tx, alertsBucket, func(_ string, a *Alert) {
 			if s.now().Sub(a.NotifiedAt) < AlertAge {
 				all = append(all, *a)
 			}
 		})
-	}); err != nil {
+	})
+	if err != nil {
 		s.log.Error("cannot read alerts", "err", err)
 	}
 	return all

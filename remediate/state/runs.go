@@ -15,72 +15,106 @@ import (
 )
 
 const (
-	maxRuns      = 500    // that changed something, per policy and cluster; and attempts in all
-	maxSnapshots = 10_000 // runs: their files are deleted only while they are known
+	// maxRuns is how many runs that changed something are kept per policy and cluster, and also how
+	// many runs that changed nothing are kept in total.
+	maxRuns = 500
+	// maxSnapshots replaces maxRuns for snapshot runs. Retention only deletes a snapshot file while
+	// its run is known.
+	maxSnapshots = 10_000
 )
 
-// attempt says whether a run has ended without changing anything.
-func attempt(r *remediate.Run) bool { return r.Ended() && !r.Applied() }
+// isAttempt reports whether a run has finished without changing anything.
+func isAttempt(r *remediate.Run) bool { return r.Ended() && !r.Applied() }
 
-// PutRun implements remediate.State.
+// PutRun implements remediate.State. It stores a copy, so the caller may keep modifying the run.
 func (s *State) PutRun(run *remediate.Run) error {
-	if s.db == nil && !s.inMemory && run.Applied() && !run.Ended() {
-		return s.write(nil) // nothing may be changed that is not stored
+	// Without a file, runs are kept in memory, but none may change a cluster.
+	isChanging := run.Applied() && !run.Ended()
+	if s.db == nil && !s.inMemory && isChanging {
+		return s.readOnlyError()
 	}
-	data, err := json.Marshal(run)
+
+	stored, err := cloneRun(run)
 	if err != nil {
 		return err
 	}
-	stored := &remediate.Run{} // a copy: the caller goes on with its own
-	if err := json.Unmarshal(data, stored); err != nil {
-		return err
-	}
 	surplus := s.surplus(stored)
-	if s.db != nil { // without a file nothing can be changed, and attempts are kept in memory
-		if err := s.write(func(tx *bbolt.Tx) error {
+
+	if s.db != nil {
+		err := s.write(func(tx *bbolt.Tx) error {
 			for _, id := range surplus {
 				if err := tx.Bucket(runsBucket).Delete([]byte(id)); err != nil {
 					return err
 				}
 			}
 			return put(tx, runsBucket, []byte(run.ID), stored)
-		}); err != nil {
+		})
+		if err != nil {
 			return err
 		}
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.runs = append(slices.DeleteFunc(slices.Clone(s.runs), func(r *remediate.Run) bool {
+
+	others := slices.DeleteFunc(slices.Clone(s.runs), func(r *remediate.Run) bool {
 		return r.ID == run.ID || slices.Contains(surplus, r.ID)
-	}), stored)
+	})
+	s.runs = append(others, stored)
 	slices.SortFunc(s.runs, newestFirst)
 	return nil
 }
 
+// cloneRun returns a deep copy of the fields that are stored.
+func cloneRun(run *remediate.Run) (*remediate.Run, error) {
+	data, err := json.Marshal(run)
+	if err != nil {
+		return nil, err
+	}
+
+	clone := &remediate.Run{}
+	if err := json.Unmarshal(data, clone); err != nil {
+		return nil, err
+	}
+	return clone, nil
+}
+
 func newestFirst(a, b *remediate.Run) int { return strings.Compare(b.ID, a.ID) }
 
-// surplus returns the runs that are too many when this one has ended: the oldest ones of its kind, so
-// that an alert that is refused again and again pushes no run out of the history. Runs of the last 24
-// hours stay, since the budget counts them.
+// surplus returns the IDs of the runs to delete when a finished run is stored. Only the oldest runs of
+// the same kind are deleted, so that a repeatedly refused alert does not push other runs out of the
+// history. Runs that changed something in the last 24 hours are kept, because the budget counts them.
 func (s *State) surplus(run *remediate.Run) (ids []string) {
 	if !run.Ended() {
 		return nil
 	}
-	most := maxRuns
-	if run.Action == config.ActionSnapshot && !attempt(run) {
-		most = maxSnapshots
+
+	limit := maxRuns
+	if run.Action == config.ActionSnapshot && !isAttempt(run) {
+		limit = maxSnapshots
 	}
-	kept := 1
+
+	count := 1
 	for _, r := range s.Runs() {
-		same := attempt(run) && attempt(r) || !attempt(run) && !attempt(r) && r.Cluster == run.Cluster && r.Account() == run.Account()
-		if !same || r.ID == run.ID {
+		if r.ID == run.ID || !sameKind(r, run) {
 			continue
 		}
-		if kept++; kept > most && (attempt(run) || s.now().Sub(r.FinishedAt) > 24*time.Hour) {
+
+		count++
+		mayDelete := isAttempt(run) || s.now().Sub(r.FinishedAt) > 24*time.Hour
+		if count > limit && mayDelete {
 			ids = append(ids, r.ID)
 		}
 	}
 	return ids
+}
+
+// sameKind reports whether two runs count toward the same retention limit.
+func sameKind(a, b *remediate.Run) bool {
+	if isAttempt(a) || isAttempt(b) {
+		return isAttempt(a) && isAttempt(b)
+	}
+	return a.Cluster == b.Cluster && a.Account() == b.Account()
 }
 
 // Runs returns all runs, newest first. They must not be modified.
@@ -90,7 +124,7 @@ func (s *State) Runs() []*remediate.Run {
 	return slices.Clone(s.runs)
 }
 
-// Run returns the run with that id, nil if there is none. It must not be modified.
+// Run returns the run with the given ID, or nil if there is none. It must not be modified.
 func (s *State) Run(id string) *remediate.Run {
 	for _, r := range s.Runs() {
 		if r.ID == id {
@@ -100,21 +134,28 @@ func (s *State) Run(id string) *remediate.Run {
 	return nil
 }
 
-// interrupt ends the runs that an earlier process did not.
-func (s *State) interrupt() {
+// markInterrupted finishes the runs that were in progress when an earlier process stopped.
+func (s *State) markInterrupted() {
 	for _, r := range s.Runs() {
 		if r.Outcome != "" {
 			continue
 		}
+
 		run := *r
-		run.Outcome, run.Interrupted, run.FinishedAt = remediate.Interrupted, true, r.AcceptedAt
+		run.Outcome = remediate.Interrupted
+		run.Interrupted = true
 		run.Reason = "the remediator stopped during the run"
-		for _, step := range run.Steps { // nobody else has them yet
-			run.FinishedAt = slices.MaxFunc([]time.Time{run.FinishedAt, r.StartedAt, step.StartedAt, step.FinishedAt}, time.Time.Compare)
+
+		// The steps can be modified in place, because Open has not returned yet.
+		run.FinishedAt = r.AcceptedAt
+		for _, step := range run.Steps {
+			times := []time.Time{run.FinishedAt, r.StartedAt, step.StartedAt, step.FinishedAt}
+			run.FinishedAt = slices.MaxFunc(times, time.Time.Compare)
 			if !step.StartedAt.IsZero() && step.FinishedAt.IsZero() {
 				step.Error = "interrupted"
 			}
 		}
+
 		if err := s.PutRun(&run); err != nil {
 			s.log.Error("cannot store interrupted run", "run", run.ID, "err", err)
 		}
@@ -122,8 +163,8 @@ func (s *State) interrupt() {
 	}
 }
 
-// CorrectTimes changes times that are in the future, since the wall clock was set back: a cooldown must
-// not last until the clock has caught up.
+// CorrectTimes replaces stored times that are in the future because the wall clock was set back.
+// Otherwise a cooldown would last until the clock has caught up.
 func (s *State) CorrectTimes() {
 	now := s.now()
 	for _, r := range s.Runs() {
@@ -132,18 +173,26 @@ func (s *State) CorrectTimes() {
 			run := *r
 			run.FinishedAt = now
 			if err := s.PutRun(&run); err != nil {
-				return // it is tried again
+				return // the next call retries
 			}
 		}
 	}
+
 	s.mu.RLock()
-	wrong := s.meta.Since.After(now) || s.meta.Resumed.After(now)
+	inFuture := s.meta.Since.After(now) || s.meta.Resumed.After(now)
 	s.mu.RUnlock()
-	if wrong && s.db != nil {
+
+	if inFuture && s.db != nil {
 		_ = s.setMeta(func(m *meta) {
-			m.Since, m.Resumed = earlier(m.Since, now), earlier(m.Resumed, now)
+			m.Since = earlier(m.Since, now)
+			m.Resumed = earlier(m.Resumed, now)
 		})
 	}
 }
 
-func earlier(a, b time.Time) time.Time { return slices.MinFunc([]time.Time{a, b}, time.Time.Compare) }
+func earlier(a, b time.Time) time.Time {
+	if b.Before(a) {
+		return b
+	}
+	return a
+}

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package state keeps what etcd_remediator must not forget: accepted alerts, runs,
-// a pause, and samples of the revision. It is one bbolt file, and what a method has
-// reported as done is on the disk.
+// Package state stores what etcd_remediator must remember across restarts: accepted alerts, runs,
+// whether it is paused, and revision samples. Everything is in one bbolt file, and a write is on disk
+// when its method returns.
 package state
 
 import (
@@ -31,41 +31,43 @@ import (
 	"github.com/etcdops/etcdops/remediate/history"
 )
 
-// ErrInUse says that another process has the file open.
+// ErrInUse is returned if another process has the state file open.
 var ErrInUse = errors.New("in use by another process")
+
+var errDamaged = errors.New("damaged file")
 
 const (
 	fileName = "state.db"
-	// damagedName is what a file that cannot be read is renamed to. Nothing but dry
-	// runs is allowed as long as it exists.
+	// damagedName is the name that an unreadable state file is given. Only dry runs are allowed
+	// while this file exists.
 	damagedName = "state.db.damaged"
-	lockTime    = time.Second
+	lockTimeout = time.Second
 )
 
-// The buckets.
+// The buckets of the state file.
 var (
-	metaBucket    = []byte("meta")
-	alertsBucket  = []byte("alerts")  // policy and cluster: Alert
-	runsBucket    = []byte("runs")    // id: Run
-	samplesBucket = []byte("samples") // cluster: []history.Sample
+	metaBucket    = []byte("meta")    // meta, under metaKey
+	alertsBucket  = []byte("alerts")  // Alert, by policy and cluster
+	runsBucket    = []byte("runs")    // remediate.Run, by ID
+	samplesBucket = []byte("samples") // []history.Sample, by cluster
 
 	metaKey = []byte("meta")
 )
 
-// meta is what there is once.
+// meta holds the global state.
 type meta struct {
 	Since    time.Time `json:"since"`               // when the file was created
-	Paused   time.Time `json:"paused,omitzero"`     // zero: not paused
-	PausedBy string    `json:"paused_by,omitempty"` // who paused
-	Resumed  time.Time `json:"resumed,omitzero"`    // closes the breakers of the runs before
+	Paused   time.Time `json:"paused,omitzero"`     // zero if not paused
+	PausedBy string    `json:"paused_by,omitempty"` // who paused the remediator
+	Resumed  time.Time `json:"resumed,omitzero"`    // circuit breakers ignore the runs before this time
 }
 
-// State is safe for concurrent use.
+// State is the remediator's persistent state. It is safe for concurrent use.
 type State struct {
 	dir string
 	log *slog.Logger
 	now func() time.Time
-	db  *bbolt.DB // nil: nothing can be stored
+	db  *bbolt.DB // nil if nothing can be stored
 
 	inMemory bool // runs may change a cluster without being stored
 
@@ -73,15 +75,15 @@ type State struct {
 	meta    meta
 	runs    []*remediate.Run            // newest first; never modified, only replaced
 	fault   error                       // why nothing can be stored until a restart
-	failed  error                       // of the last write
+	failed  error                       // result of the last write
 	samples map[string][]history.Sample // by cluster
 }
 
-// Open opens the state in a directory, and creates it if there is none. If the file is
-// damaged or not writable, only dry runs are allowed, and Fit returns the reason. ErrInUse
-// is the only error.
+// Open opens the state file in dir, creating it if necessary. The only error is ErrInUse. If the file
+// is damaged or not writable, Open succeeds, but only dry runs are allowed, and Fit returns the reason.
 func Open(dir string, log *slog.Logger) (*State, error) {
 	s := &State{dir: dir, log: log, now: time.Now, samples: map[string][]history.Sample{}}
+
 	err := s.open()
 	if errors.Is(err, errDamaged) {
 		log.Error("state file is damaged", "file", s.path(fileName), "renamed_to", s.path(damagedName), "err", err)
@@ -97,22 +99,24 @@ func Open(dir string, log *slog.Logger) (*State, error) {
 		s.meta.Since = s.now()
 		return s, nil
 	}
-	s.interrupt()
+
+	s.markInterrupted()
 	s.CorrectTimes()
 	return s, nil
 }
 
-// InMemory returns a state without a file, for one manual run without a configuration file.
+// InMemory returns a state that is not backed by a file, for a manual run without a configuration file.
 func InMemory(log *slog.Logger) *State {
 	return &State{log: log, now: time.Now, inMemory: true, samples: map[string][]history.Sample{}}
 }
 
-// Read returns the state as it is, for a dry run. It creates and keeps open no file, so
-// that another process, perhaps of another user, can open it at any time.
+// Read returns a read-only copy of the state, for a dry run. It does not create the file or keep it
+// open, so that another process, possibly of another user, can open it at any time.
 func Read(dir string, log *slog.Logger) *State {
 	s := &State{dir: dir, log: log, now: time.Now, samples: map[string][]history.Sample{}}
 	s.meta.Since = s.now()
-	db, err := openFile(s.path(fileName), &bbolt.Options{ReadOnly: true, Timeout: lockTime})
+
+	db, err := openFile(s.path(fileName), &bbolt.Options{ReadOnly: true, Timeout: lockTimeout})
 	if errors.Is(err, fs.ErrNotExist) {
 		return s
 	}
@@ -123,50 +127,58 @@ func Read(dir string, log *slog.Logger) *State {
 	if err != nil {
 		s.fault = fmt.Errorf("%s: %w", s.path(fileName), err)
 	}
+
 	s.CorrectTimes()
 	return s
 }
 
 func (s *State) path(name string) string { return filepath.Join(s.dir, name) }
 
-// open creates or opens the file, and reads all of it.
+// open creates or opens the state file and loads it.
 func (s *State) open() error {
 	if err := os.MkdirAll(s.dir, 0o700); err != nil {
 		return err
 	}
+
 	info, err := os.Stat(s.dir)
 	if err != nil {
 		return err
 	}
 	if mode := info.Mode().Perm(); mode&0o022 != 0 {
-		return fmt.Errorf("%s: other users can write to this directory (mode %04o); run chmod 700 on it, or use a new subdirectory", s.dir, mode)
+		return fmt.Errorf("%s: other users can write to this directory (mode %04o); run chmod 700 on it, or use a new subdirectory",
+			s.dir, mode)
 	}
+
 	if _, err := os.Stat(s.path(fileName)); errors.Is(err, fs.ErrNotExist) {
 		if err := s.create(info); err != nil {
 			return err
 		}
 	}
-	db, err := openFile(s.path(fileName), &bbolt.Options{Timeout: lockTime})
+
+	db, err := openFile(s.path(fileName), &bbolt.Options{Timeout: lockTimeout})
 	if err != nil {
 		return err
 	}
 	if err := s.load(db); err != nil {
 		return errors.Join(err, db.Close())
 	}
+
 	s.db = db
 	return nil
 }
 
-// create makes a new file. It has another name until it is complete, so that a crash
-// leaves no file that seems damaged.
+// create creates the state file. The file has a temporary name until it is complete, so that a crash
+// does not leave a file that looks damaged.
 func (s *State) create(dir fs.FileInfo) error {
 	name := s.path(fmt.Sprintf(".new-%d.db", os.Getpid()))
 	_ = os.Remove(name)
 	defer func() { _ = os.Remove(name) }()
-	db, err := openFile(name, &bbolt.Options{Timeout: lockTime})
+
+	db, err := openFile(name, &bbolt.Options{Timeout: lockTimeout})
 	if err != nil {
 		return err
 	}
+
 	err = db.Update(func(tx *bbolt.Tx) error {
 		for _, name := range [][]byte{metaBucket, alertsBucket, runsBucket, samplesBucket} {
 			if _, err := tx.CreateBucket(name); err != nil {
@@ -178,36 +190,38 @@ func (s *State) create(dir fs.FileInfo) error {
 	if err = errors.Join(err, db.Close()); err != nil {
 		return err
 	}
-	if owner, ok := dir.Sys().(*syscall.Stat_t); ok && os.Geteuid() == 0 { // the service must be able to open what root created
+
+	// If root creates the file, the service user must still be able to open it.
+	if owner, ok := dir.Sys().(*syscall.Stat_t); ok && os.Geteuid() == 0 {
 		if err := os.Chown(name, int(owner.Uid), int(owner.Gid)); err != nil {
 			return err
 		}
 	}
+
 	if err := os.Link(name, s.path(fileName)); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
 	return nil
 }
 
-var errDamaged = errors.New("damaged file")
-
-// openFile opens a file that may hold anything.
+// openFile opens a bbolt file. It returns errDamaged if the content is invalid.
 func openFile(name string, o *bbolt.Options) (db *bbolt.DB, err error) {
-	defer catch(&err)()
+	defer catchDamage(&err)()
+
 	db, err = bbolt.Open(name, 0o600, o)
-	_, system := errors.AsType[syscall.Errno](err)
+	_, isSystemError := errors.AsType[syscall.Errno](err)
 	switch {
 	case errors.Is(err, bbolterrors.ErrTimeout):
 		return nil, ErrInUse
-	case err != nil && !system: // it is about the content
+	case err != nil && !isSystemError:
 		return nil, fmt.Errorf("%w: %w", errDamaged, err)
 	}
 	return db, err
 }
 
-// catch turns the panics of bbolt into errDamaged. It panics at a page that makes no
-// sense, and a page beyond the end of a file that was cut off is a memory fault.
-func catch(err *error) func() {
+// catchDamage returns a function to defer, which turns a panic in bbolt into errDamaged. bbolt panics on
+// an invalid page, and reading a page beyond the end of a truncated file causes a memory fault.
+func catchDamage(err *error) func() {
 	before := debug.SetPanicOnFault(true)
 	return func() {
 		debug.SetPanicOnFault(before)
@@ -217,27 +231,33 @@ func catch(err *error) func() {
 	}
 }
 
-// load reads everything, and so finds all damage.
+// load reads every record, so that any damage is found at startup.
 func (s *State) load(db *bbolt.DB) (err error) {
-	defer catch(&err)()
+	defer catchDamage(&err)()
+
 	s.runs = nil
 	clear(s.samples)
 	return db.View(func(tx *bbolt.Tx) error {
 		if err := get(tx, metaBucket, metaKey, &s.meta); err != nil {
 			return err
 		}
-		if err := each(tx, runsBucket, func(_ string, r *remediate.Run) { s.runs = append(s.runs, r) }); err != nil {
+
+		err := each(tx, runsBucket, func(_ string, r *remediate.Run) { s.runs = append(s.runs, r) })
+		if err != nil {
 			return err
 		}
 		slices.SortFunc(s.runs, newestFirst)
+
+		// Alerts are not kept in memory, so they are only verified.
 		if err := each(tx, alertsBucket, func(string, *Alert) {}); err != nil {
 			return err
 		}
+
 		return each(tx, samplesBucket, func(cluster string, all *[]history.Sample) { s.samples[cluster] = *all })
 	})
 }
 
-// Close closes the file.
+// Close closes the state file.
 func (s *State) Close() error {
 	if s.db == nil {
 		return nil
@@ -245,42 +265,52 @@ func (s *State) Close() error {
 	return s.db.Close()
 }
 
-// Fit returns why only dry runs are allowed; nil: everything is.
+// Fit returns the reason why only dry runs are allowed, or nil if the state is usable.
 func (s *State) Fit() error {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
+
 	if s.fault != nil || s.inMemory {
 		return s.fault
 	}
 	if _, err := os.Stat(s.path(damagedName)); err == nil {
-		return fmt.Errorf("the state file was damaged, and earlier runs are unknown; remove %s to start over", s.path(damagedName))
+		return fmt.Errorf("the state file was damaged, and earlier runs are unknown; remove %s to start over",
+			s.path(damagedName))
 	}
 	return s.failed
 }
 
-// write changes the file. Concurrent calls share a commit, so that a slow disk can store
-// many alerts per second. f may be called more than once.
+// write calls f in a write transaction, possibly more than once. Concurrent calls share a commit, so
+// that even a slow disk can store many alerts per second.
 func (s *State) write(f func(tx *bbolt.Tx) error) error {
 	if s.db == nil {
-		return cmp.Or(s.fault, errors.New("the state was opened read-only"))
+		return s.readOnlyError()
 	}
+
 	err := s.db.Batch(f)
 	if err != nil {
 		err = fmt.Errorf("write %s: %w", s.path(fileName), err)
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.failed = err
 	return err
 }
 
-// put stores a value as JSON behind a checksum of key and value: bbolt has none for its
-// pages, and a flipped bit must not pass for a different past.
+// readOnlyError explains why a state without an open file cannot be written.
+func (s *State) readOnlyError() error {
+	return cmp.Or(s.fault, errors.New("the state was opened read-only"))
+}
+
+// put stores a value as JSON, preceded by a checksum of the key and the value. bbolt has no checksums
+// for data pages, and a flipped bit must not go unnoticed.
 func put(tx *bbolt.Tx, bucket, key []byte, value any) error {
 	data, err := json.Marshal(value)
 	if err != nil {
 		return err
 	}
+
 	sum := binary.BigEndian.AppendUint32(nil, checksum(key, data))
 	return tx.Bucket(bucket).Put(key, append(sum, data...))
 }
@@ -299,7 +329,7 @@ func decode(key, stored []byte, into any) error {
 	return nil
 }
 
-// get reads a value that exists.
+// get decodes the value of a key. A missing key counts as damage.
 func get(tx *bbolt.Tx, bucket, key []byte, into any) error {
 	b := tx.Bucket(bucket)
 	if b == nil {
@@ -308,12 +338,13 @@ func get(tx *bbolt.Tx, bucket, key []byte, into any) error {
 	return decode(key, b.Get(key), into)
 }
 
-// each reads all values of a bucket.
+// each decodes every value in a bucket and calls f with it.
 func each[T any](tx *bbolt.Tx, bucket []byte, f func(key string, value *T)) error {
 	b := tx.Bucket(bucket)
 	if b == nil {
 		return fmt.Errorf("%w: no bucket %s", errDamaged, bucket)
 	}
+
 	return b.ForEach(func(key, stored []byte) error {
 		value := new(T)
 		if err := decode(key, stored, value); err != nil {
@@ -324,47 +355,60 @@ func each[T any](tx *bbolt.Tx, bucket []byte, f func(key string, value *T)) erro
 	})
 }
 
-// Pause lets no run start until Resume, also after a restart.
+// Pause prevents runs from starting until Resume is called, even across restarts. by names the caller.
 func (s *State) Pause(by string) error {
 	s.log.Warn("paused", "by", by)
 	return s.setMeta(func(m *meta) {
 		if m.Paused.IsZero() {
-			m.Paused, m.PausedBy = s.now(), by
+			m.Paused = s.now()
+			m.PausedBy = by
 		}
 	})
 }
 
-// Resume ends the pause, and closes all circuit breakers.
+// Resume ends the pause and closes all circuit breakers. by names the caller.
 func (s *State) Resume(by string) error {
 	s.log.Warn("resumed", "by", by)
-	return s.setMeta(func(m *meta) { m.Paused, m.PausedBy, m.Resumed = time.Time{}, "", s.now() })
+	return s.setMeta(func(m *meta) {
+		m.Paused = time.Time{}
+		m.PausedBy = ""
+		m.Resumed = s.now()
+	})
 }
 
 func (s *State) setMeta(change func(*meta)) error {
-	var now meta
+	var updated meta
 	err := s.write(func(tx *bbolt.Tx) error {
-		if err := get(tx, metaBucket, metaKey, &now); err != nil {
+		if err := get(tx, metaBucket, metaKey, &updated); err != nil {
 			return err
 		}
-		change(&now)
-		return put(tx, metaBucket, metaKey, now)
+		change(&updated)
+		return put(tx, metaBucket, metaKey, updated)
 	})
 	if err != nil {
 		return err
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.meta = now
+	s.meta = updated
 	return nil
 }
 
 // Ledger implements remediate.State.
 func (s *State) Ledger() remediate.Ledger {
 	fault := s.Fit()
+
 	s.mu.RLock()
 	defer s.mu.RUnlock()
+
 	return remediate.Ledger{
-		Runs: s.runs, Since: s.meta.Since, Paused: s.meta.Paused, PausedBy: s.meta.PausedBy, Resumed: s.meta.Resumed, Fault: fault,
+		Runs:     s.runs,
+		Since:    s.meta.Since,
+		Paused:   s.meta.Paused,
+		PausedBy: s.meta.PausedBy,
+		Resumed:  s.meta.Resumed,
+		Fault:    fault,
 	}
 }
 
@@ -373,10 +417,13 @@ func (s *State) PutSamples(cluster string, all []history.Sample) {
 	s.mu.Lock()
 	s.samples[cluster] = all
 	s.mu.Unlock()
+
 	if s.db == nil {
 		return
 	}
-	if err := s.write(func(tx *bbolt.Tx) error { return put(tx, samplesBucket, []byte(cluster), all) }); err != nil {
+
+	err := s.write(func(tx *bbolt.Tx) error { return put(tx, samplesBucket, []byte(cluster), all) })
+	if err != nil {
 		s.log.Error("cannot store revision samples", "cluster", cluster, "err", err)
 	}
 }
@@ -388,8 +435,8 @@ func (s *State) Samples(cluster string) []history.Sample {
 	return s.samples[cluster]
 }
 
-// Retain deletes the alerts of all clusters but these, and all samples but those with these keys. Runs
-// stay: a cluster that is removed and added again gets no new budget.
+// Retain deletes the alerts of clusters that are not in clusters, and the samples whose key is not in
+// sampleKeys. Runs are kept, so that removing and adding a cluster does not reset its budget.
 func (s *State) Retain(clusters, sampleKeys []string) error {
 	if s.db == nil {
 		return nil

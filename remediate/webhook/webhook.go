@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package webhook finds the policies that Alertmanager's notifications start.
+// Package webhook parses Alertmanager notifications and matches their alerts with policies.
 //
-// An alert is a hint. Its labels choose among the configured policies and clusters, and
-// whether it fires counts. Nothing else in a notification chooses anything.
+// An alert is only a hint. Its labels select among the configured policies and clusters, and its status
+// says whether it is firing. The rest of a notification has no influence on a run.
 package webhook
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -18,20 +19,20 @@ import (
 	"github.com/etcdops/etcdops/remediate/state"
 )
 
-// HeartbeatAlert always fires, to show that notifications arrive. It starts no run,
-// whatever the matchers of a policy are.
+// HeartbeatAlert is the name of an alert that always fires, to show that notifications are arriving.
+// It never starts a run, even if a policy matches it.
 const HeartbeatAlert = "EtcdRemediationHeartbeat"
 
-// UnknownCluster counts alerts that match a policy, but have no known cluster.
+// UnknownCluster is the metric label value for alerts that match a policy but name no known cluster.
 const UnknownCluster = "unknown_cluster"
 
-// The states of an alert.
+// The values of Alert.Status.
 const (
 	Firing   = string(model.AlertFiring)
 	Resolved = string(model.AlertResolved)
 )
 
-// Message is one notification. New versions of Alertmanager may add fields.
+// Message is a webhook notification. Unknown fields are ignored, because Alertmanager may add some.
 type Message struct {
 	Version         string  `json:"version"`
 	Receiver        string  `json:"receiver"`
@@ -45,10 +46,11 @@ type Alert struct {
 	Labels model.LabelSet `json:"labels"`
 }
 
-// Name is the alert's name.
+// Name returns the value of the alertname label.
 func (a Alert) Name() string { return string(a.Labels[model.AlertNameLabel]) }
 
-// Parse reads a notification of version 4, the only one since Alertmanager 0.6.
+// Parse decodes and validates a notification. It accepts version 4 of the format, which is the only
+// one since Alertmanager 0.6.
 func Parse(body []byte) (m Message, err error) {
 	if err := json.Unmarshal(body, &m); err != nil {
 		return m, fmt.Errorf("invalid JSON: %.200s", err.Error())
@@ -57,13 +59,16 @@ func Parse(body []byte) (m Message, err error) {
 		return m, fmt.Errorf("invalid version %.20q: want an Alertmanager webhook notification, version 4", m.Version)
 	}
 	if m.Alerts == nil {
-		return m, fmt.Errorf("no alerts")
+		return m, errors.New("no alerts")
 	}
+
 	for i, a := range m.Alerts {
 		if a.Status != Firing && a.Status != Resolved {
 			return m, fmt.Errorf("alerts[%d]: invalid status %.20q: want firing or resolved", i, a.Status)
 		}
-		for name, value := range a.Labels { // Alertmanager leaves them out of the fingerprint, too
+
+		// Alertmanager also leaves empty labels out of the fingerprint.
+		for name, value := range a.Labels {
 			if value == "" {
 				delete(a.Labels, name)
 			}
@@ -75,41 +80,52 @@ func Parse(body []byte) (m Message, err error) {
 	return m, nil
 }
 
-// Router knows which alerts start which policies.
+// Router matches alerts with policies.
 type Router struct {
-	ClusterLabel string   // the label that names the cluster
-	Clusters     []string // all that are in use
+	ClusterLabel string   // the alert label that names the cluster
+	Clusters     []string // names of the clusters in use
 	Policies     []config.Policy
 
-	// NeedsLabel says that the only cluster may be just one of several, so an alert has to name it.
+	// NeedsLabel requires ClusterLabel even if there is only one cluster, because more may be added.
 	NeedsLabel bool
-	// Invalid are clusters that are configured, but cannot be used.
+	// Invalid lists the clusters that are configured but cannot be used.
 	Invalid []string
-	// Leaving are clusters that were removed, with the time until which their alerts may still arrive.
+	// Leaving maps removed clusters to the time until which their alerts are silently ignored.
 	Leaving map[string]time.Time
 }
 
-// Match returns what an alert asks for: one entry per policy. If policies match but the cluster of the
-// alert is unknown, it returns why.
+// Match returns one entry for each policy that the alert starts. If a policy matches but the alert's
+// cluster is unknown or invalid, problem explains that.
 func (r *Router) Match(a Alert) (matched []state.Alert, problem string) {
 	if a.Name() == HeartbeatAlert {
 		return nil, ""
 	}
+
 	cluster := string(a.Labels[model.LabelName(r.ClusterLabel)])
 	if cluster == "" && len(r.Clusters) == 1 && !r.NeedsLabel {
 		cluster = r.Clusters[0]
 	}
+
 	for _, p := range r.Policies {
+		if len(p.Matchers) == 0 || !p.Matchers.Matches(a.Labels) {
+			continue
+		}
+
 		switch {
-		case len(p.Matchers) == 0 || !p.Matchers.Matches(a.Labels):
 		case slices.Contains(r.Invalid, cluster):
 			problem = fmt.Sprintf("the configuration of cluster %s is invalid; see the status page", cluster)
 		case time.Now().Before(r.Leaving[cluster]):
+			// Alerts of a removed cluster keep arriving for a while.
 		case !slices.Contains(r.Clusters, cluster):
-			problem = fmt.Sprintf("the %s label is %.100q, but must be the name of a configured cluster; see alert_cluster_label", r.ClusterLabel, cluster)
+			problem = fmt.Sprintf("the %s label is %.100q, but must be the name of a configured cluster; see alert_cluster_label",
+				r.ClusterLabel, cluster)
 		case slices.Contains(p.Clusters, cluster):
 			matched = append(matched, state.Alert{
-				Policy: p.Name, Cluster: cluster, Name: a.Name(), Fingerprint: a.Labels.Fingerprint().String(), Resolved: a.Status == Resolved,
+				Policy:      p.Name,
+				Cluster:     cluster,
+				Name:        a.Name(),
+				Fingerprint: a.Labels.Fingerprint().String(),
+				Resolved:    a.Status == Resolved,
 			})
 		}
 	}
