@@ -20,7 +20,7 @@ func (g Guard) checks(c *RunContext, s *Step) bool {
 	return slices.Contains(g.Steps, s.Action)
 }
 
-// verdict asks the guard about a step.
+// verdict evaluates the guard for a step.
 func (g Guard) verdict(ctx context.Context, c *RunContext, s *Step) Verdict {
 	err := g.Check(ctx, c, s)
 	if err == nil {
@@ -35,10 +35,11 @@ func (g Guard) verdict(ctx context.Context, c *RunContext, s *Step) Verdict {
 	return Verdict{Guard: g.Name, Verdict: VerdictError, Reason: display.Printable(err.Error())}
 }
 
-// Lasting reports whether the verdict is a refusal that does not end by itself.
+// Lasting reports whether the verdict is a refusal that will not clear on its own.
 func (v Verdict) Lasting() bool { return v.Verdict != VerdictAllow && v.Ends == 0 }
 
-// worseThan orders verdicts: a lasting refusal, a long one, a short one, a warning.
+// worseThan orders verdicts from worst to best: a lasting refusal, a long refusal, a short refusal, a
+// warning, and an unconditional allow.
 func (v Verdict) worseThan(other Verdict) bool {
 	switch {
 	case v.Lasting() || other.Lasting():
@@ -50,7 +51,7 @@ func (v Verdict) worseThan(other Verdict) bool {
 	}
 }
 
-// Check returns the worst verdict of each guard on some steps. A guard that does not apply allows.
+// Check returns each guard's worst verdict for the steps. A guard allows the steps that it does not check.
 func Check(ctx context.Context, c *RunContext, guards []Guard, steps ...*Step) []Verdict {
 	verdicts := make([]Verdict, len(guards))
 	for i, g := range guards {
@@ -67,7 +68,7 @@ func Check(ctx context.Context, c *RunContext, guards []Guard, steps ...*Step) [
 	return verdicts
 }
 
-// worstRefusal returns the refusal that lasts longest; nil if all verdicts allow.
+// worstRefusal returns the refusal that lasts longest, or nil if there is none.
 func worstRefusal(verdicts []Verdict) error {
 	worst := Verdict{Verdict: VerdictAllow}
 	for _, v := range verdicts {
@@ -82,20 +83,21 @@ func worstRefusal(verdicts []Verdict) error {
 	return &Blocked{Guard: worst.Guard, Reason: worst.Reason, After: worst.Ends}
 }
 
-// lasts reports whether an error is anything but a refusal that may end by itself.
-func lasts(err error) bool {
+// isLasting reports whether err is an error other than a temporary refusal.
+func isLasting(err error) bool {
 	if b, ok := AsBlocked(err); ok {
 		return b.After == 0
 	}
 	return err != nil
 }
 
-// Preflight asks the guards about every kind of step that c.Policy can take, whether or not the
-// cluster needs it now. During an outage it is too late to change the configuration.
+// Preflight evaluates the guards for every kind of step that c.Policy can take, whether or not the
+// cluster needs it now. During an outage it would be too late to fix the configuration.
 func Preflight(ctx context.Context, c RunContext, guards []Guard) []Verdict {
 	noSpace := c.Seen.NoSpace()
 	preventive := c.Policy.Explicit.MinQuotaUsed && !noSpace
-	c.Outage = c.Policy.EndsOutage() && !preventive || c.OnlyRescues() || c.NeedsRescue()
+	recovers := c.Policy.EndsOutage() && !preventive
+	c.Outage = recovers || c.OnlyRescues() || c.NeedsRescue()
 
 	kinds := []string{c.Policy.Action}
 	if c.Policy.Action == config.ActionRecoverSpace {
@@ -113,7 +115,7 @@ func Preflight(ctx context.Context, c RunContext, guards []Guard) []Verdict {
 		steps = append(steps, &Step{Action: kind, Tentative: true})
 	}
 
-	// Today's sizes count, unless a compaction is about to change them.
+	// The current sizes apply, unless a compaction is about to change them.
 	if slices.Contains(kinds, StepDefrag) {
 		for _, m := range c.Seen.HealthyVoters() {
 			steps = append(steps, &Step{Action: StepDefrag, MemberID: etcd.FormatID(m.ID), Tentative: noSpace})

@@ -23,7 +23,7 @@ type RunContext struct {
 	Backups  []*backup.Store
 	Live     Live
 	History  History
-	// DefaultRescueDirectory takes the rescue snapshots that no store takes; empty: there is none.
+	// DefaultRescueDirectory receives rescue snapshots if no store can. It is optional.
 	DefaultRescueDirectory string
 
 	Policy config.Policy
@@ -35,15 +35,15 @@ type RunContext struct {
 
 	// StillAllowed returns an error if a long step must stop, for example after a pause.
 	StillAllowed func(ctx context.Context, s *Step) error
-	// Progress shows a person what the run is doing.
+	// Progress tells the operator what the run is doing.
 	Progress func(format string, args ...any)
 }
 
 // Observe replaces c.Seen with a new observation.
 func (c *RunContext) Observe(ctx context.Context) { c.Seen = c.Live.Observe(ctx) }
 
-// Keys returns the keys as the member at url has them.
-func (c *RunContext) Keys(url string) keyspace.API { return memberKeys{c.Live, url} }
+// Keys returns an API that reads keys from the member at url.
+func (c *RunContext) Keys(url string) keyspace.API { return memberKeys{live: c.Live, url: url} }
 
 type memberKeys struct {
 	live Live
@@ -79,8 +79,8 @@ func (c *RunContext) AlarmSteps() []*Step {
 	return steps
 }
 
-// Fingerprint changes when a recovery that could not help is worth another attempt: keys were
-// deleted, or members were restarted, defragmented or given another quota.
+// Fingerprint summarizes an observation. It changes when a failed recovery is worth another attempt,
+// because keys were deleted, or members were restarted, defragmented or given another quota.
 func Fingerprint(o *etcd.Observation) string {
 	parts := []any{o.Revision()}
 	for _, m := range o.Reachable() {
@@ -90,59 +90,61 @@ func Fingerprint(o *etcd.Observation) string {
 	return fmt.Sprint(parts...)
 }
 
-// Live sends requests to a cluster. The caller chooses the endpoint. Requests for a certain
-// member return etcd.ErrOtherMember if another one answers at url, as behind a load balancer.
+// Live sends requests to a cluster. The caller chooses the endpoint. A request for a specific member
+// returns etcd.ErrOtherMember if a different member responds at url, as can happen behind a load balancer.
 type Live interface {
-	// Observe asks every endpoint. It writes no raft entry.
+	// Observe queries every endpoint. It writes no raft entry.
 	Observe(ctx context.Context) *etcd.Observation
-	// Compacted returns the revision of the last compaction, 0 if there was none.
+	// Compacted returns the revision of the last compaction, or 0 if there was none.
 	Compacted(ctx context.Context, m etcd.MemberState) (int64, error)
+	// Range reads keys from the member at url.
 	Range(ctx context.Context, url string, q etcd.RangeRequest) (etcd.RangeResponse, error)
 
-	// MayDefragment returns etcd.ErrPermissionDenied if the user of etcd may not send the requests below.
+	// MayDefragment returns etcd.ErrPermissionDenied if the etcd user may not send the requests below.
 	MayDefragment(ctx context.Context, url string) error
-	// Defragment blocks the member. If ctx ends, the member continues nevertheless.
+	// Defragment defragments a member, which blocks it. The member continues even if ctx is canceled.
 	Defragment(ctx context.Context, url string, member uint64) error
-	// MoveLeader asks the leader at url to transfer the leadership to the member target.
+	// MoveLeader asks the leader at url to transfer leadership to the target member.
 	MoveLeader(ctx context.Context, url string, leader, target uint64) error
-	// Compact compacts the cluster, and waits up to 10 s until the member has finished.
+	// Compact compacts the cluster, and waits up to 10 seconds for the member to finish.
 	Compact(ctx context.Context, url string, member uint64, revision int64) error
 	// Delete deletes the keys that still have the given mod revision, in one transaction.
-	// deleted[i] says whether it deleted keys[i]; revision is that of the deletes.
+	// deleted[i] reports whether keys[i] was deleted, and revision is the revision of the transaction.
 	Delete(ctx context.Context, url string, keys []etcd.KeyValue) (deleted []bool, revision int64, err error)
-	// Disarm clears the alarm NOSPACE of one member.
+	// Disarm clears the NOSPACE alarm of one member.
 	Disarm(ctx context.Context, url string, member uint64) error
 	// TryWrite checks that the cluster accepts writes. It grants and revokes a lease, and
 	// changes no key.
 	TryWrite(ctx context.Context, url string) error
-	// Snapshot writes the member's database and its sha256 to w.
+	// Snapshot writes the member's database to w, followed by its SHA-256 checksum.
 	Snapshot(ctx context.Context, url string, member uint64, w io.Writer) error
 }
 
-// History is what this process has observed of a cluster since it started.
+// History gives access to this process's past observations of a cluster.
 type History interface {
-	// Stable returns since when leader, term, members and versions have not changed, and the
-	// last change. The time is zero if the cluster is not stable now, or was not observed for 30 s.
+	// Stable returns the time since which the leader, term, members and versions have been unchanged,
+	// and a description of the last change. The time is zero if the cluster is currently unstable or has
+	// not been observed for 30 seconds.
 	Stable() (since time.Time, last string)
-	// Latest returns the newest periodic observation. Before the first one it is empty.
+	// Latest returns the newest periodic observation, or an empty one if there has been none.
 	Latest() *etcd.Observation
-	// LastWritable returns when the cluster was last observed without the NOSPACE alarm; zero: never.
+	// LastWritable returns when the cluster was last observed without the NOSPACE alarm, or the zero time.
 	LastWritable() time.Time
-	// LastActivity returns when somebody last seemed to compact, defragment or delete many keys.
+	// LastActivity returns when a client last appeared to compact, defragment or delete many keys.
 	LastActivity() time.Time
-	// TermSince returns when the current raft term was first observed; zero: never.
+	// TermSince returns when the current raft term was first observed, or the zero time.
 	TermSince() time.Time
-	// Changed describes what has changed since the last observation; empty: nothing.
+	// Changed describes how o differs from the last observation. It is empty if nothing has changed.
 	Changed(o *etcd.Observation) string
-	// ExpectLeader says that this process is moving the leadership to a member, so that the
+	// ExpectLeader announces that this process is transferring leadership to a member, so that the
 	// change does not make the cluster unstable.
 	ExpectLeader(member uint64)
-	// Maintain says that this process is working on a member, such as a defragmentation. The
-	// member need not answer until 30 s after the call of done.
+	// Maintain announces that this process is working on a member, for example defragmenting it. The
+	// member may be unresponsive until 30 seconds after done is called.
 	Maintain(member uint64) (done func())
-	// RevisionAt returns the highest revision that is known to be as old as t or older; false if
-	// there is no sample from that time.
+	// RevisionAt returns the highest revision that is known to have existed at t. ok is false if there
+	// is no sample that old.
 	RevisionAt(t time.Time) (revision int64, ok bool)
-	// FirstSample returns the oldest sample of a revision; false if there is none.
+	// FirstSample returns the oldest revision sample. ok is false if there is none.
 	FirstSample() (at time.Time, revision int64, ok bool)
 }

@@ -4,70 +4,80 @@ package remediate
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 	"time"
 )
 
-const poorRuns = 2 // in a row open the circuit breaker
+// maxIneffectiveRuns is the number of consecutive ineffective runs that opens the circuit breaker.
+const maxIneffectiveRuns = 2
 
-// Ledger is what is known of earlier runs. An account is that of a policy, see Policy.Account.
+// Ledger is the record of earlier runs. Its methods group runs by account; see config.Policy.Account.
 type Ledger struct {
-	Runs     []*Run    // newest first; they must not be modified
-	Since    time.Time // since when runs are stored: this replica does not know older ones, nor those of other replicas
-	Paused   time.Time // since when no run may start; zero: not paused
+	// Runs is sorted newest first and must not be modified.
+	Runs []*Run
+	// Since is when this replica began to store runs. Older runs and those of other replicas are unknown.
+	Since time.Time
+	// Paused is when the remediator was paused, or zero if it is not paused.
+	Paused   time.Time
 	PausedBy string
-	Resumed  time.Time // closes the circuit breakers that earlier runs opened
-	Fault    error     // why state cannot be read or written: then only dry runs are allowed
+	// Resumed is when the remediator was last resumed. Circuit breakers ignore earlier runs.
+	Resumed time.Time
+	// Fault is set if the state cannot be read or written. Only dry runs are allowed then.
+	Fault error
 }
 
-// applied returns the maintenance runs that changed the cluster and have ended, newest first.
+// applied returns the finished maintenance runs that changed the cluster, newest first.
 func (l Ledger) applied(cluster, account string) (all []*Run) {
 	for _, r := range l.Runs {
-		if r.Cluster == cluster && r.Account() == account && r.Ended() && r.Applied() && !r.Outage() {
+		sameAccount := r.Cluster == cluster && r.Account() == account
+		if sameAccount && r.Ended() && r.Applied() && !r.Outage() {
 			all = append(all, r)
 		}
 	}
 	return all
 }
 
-// RunTimes returns when the runs that changed the cluster ended, in order, if that was after a time.
+// RunTimes returns the finish times of the maintenance runs that changed the cluster, oldest first. It
+// only includes runs that finished after the given time.
 func (l Ledger) RunTimes(cluster, account string, after time.Time) (times []time.Time) {
 	for _, r := range l.applied(cluster, account) {
 		if r.FinishedAt.After(after) {
 			times = append(times, r.FinishedAt)
 		}
 	}
+
 	slices.SortFunc(times, time.Time.Compare)
 	return times
 }
 
-// Breaker returns why the circuit breaker is open; empty: it is closed. It opens when
-// the last two runs had almost no effect.
-func (l Ledger) Breaker(cluster, account string) (open string) {
-	poor := 0
+// Breaker returns why the circuit breaker is open, or an empty string if it is closed. The breaker opens
+// when the last two runs each reclaimed less than a tenth of their estimate.
+func (l Ledger) Breaker(cluster, account string) (reason string) {
+	var ineffective []*Run
 	for _, r := range l.applied(cluster, account) {
-		estimated := r.Estimated()
-		if estimated <= 0 {
-			continue // it says nothing
+		if r.Estimated() <= 0 {
+			continue // the run was not expected to reclaim anything
 		}
-		if r.FinishedAt.Before(l.Resumed) || r.Reclaimed() >= estimated/10 {
+		if r.FinishedAt.Before(l.Resumed) || r.Reclaimed() >= r.Estimated()/10 {
 			break
 		}
 
-		if poor++; poor == 1 {
-			open = fmt.Sprintf("run %s reclaimed %d of %d bytes: %s", r.ID, r.Reclaimed(), estimated, r.Reason)
-		}
-		if poor == poorRuns {
-			return fmt.Sprintf("the last %d runs had almost no effect; %s", poor, open)
+		ineffective = append(ineffective, r)
+		if len(ineffective) == maxIneffectiveRuns {
+			last := ineffective[0]
+			return fmt.Sprintf("the last %d runs had almost no effect; run %s reclaimed %d of %d bytes: %s",
+				len(ineffective), last.ID, last.Reclaimed(), last.Estimated(), last.Reason)
 		}
 	}
 	return ""
 }
 
-// Recoveries returns how many NOSPACE alarms the runs of a policy have ended after a time.
+// Recoveries returns how many NOSPACE alarms the runs of a policy have disarmed since the given time.
 func (l Ledger) Recoveries(cluster, policy string, after time.Time) (count int) {
 	for _, r := range l.Runs {
-		if r.Cluster == cluster && r.Policy == policy && r.FinishedAt.After(after) && r.Last(StepDisarm) != nil {
+		samePolicy := r.Cluster == cluster && r.Policy == policy
+		if samePolicy && r.FinishedAt.After(after) && r.Last(StepDisarm) != nil {
 			count++
 		}
 	}
@@ -80,20 +90,27 @@ func (l Ledger) Snapshots(cluster string) (all []*Step) {
 	var removed []string
 	for s := range l.steps(cluster) {
 		removed = append(removed, s.Removed...)
-		if s.Action == StepSnapshot && s.Done() && s.File != "" && !slices.Contains(removed, s.File) {
+
+		wroteFile := s.Action == StepSnapshot && s.Done() && s.File != ""
+		if wroteFile && !slices.Contains(removed, s.File) {
 			all = append(all, s)
 		}
 	}
+
 	slices.Reverse(all)
 	return all
 }
 
-// steps are the steps that were started in the cluster, newest first, except those of rescues.
-func (l Ledger) steps(cluster string) func(yield func(*Step) bool) {
+// steps yields the steps that were started on the cluster, newest first, except those of rescues.
+func (l Ledger) steps(cluster string) iter.Seq[*Step] {
 	return func(yield func(*Step) bool) {
 		for _, r := range l.Runs {
+			if r.Cluster != cluster || r.Rescues() {
+				continue
+			}
+
 			for _, s := range slices.Backward(r.Steps) {
-				if r.Cluster == cluster && !r.Rescues() && !s.StartedAt.IsZero() && !yield(s) {
+				if !s.StartedAt.IsZero() && !yield(s) {
 					return
 				}
 			}

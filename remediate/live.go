@@ -13,22 +13,22 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd/mutate"
 )
 
-// observeTime limits an observation, even if endpoints hang.
-const observeTime = 5 * time.Second
+// observeTimeout limits an observation, even if endpoints hang.
+const observeTimeout = 5 * time.Second
 
-// liveCluster is a real cluster.
+// liveCluster implements Live for a real cluster.
 type liveCluster struct {
 	*mutate.Client
 	cluster *etcd.Cluster
 }
 
-// NewLive gives a real cluster.
+// NewLive returns a Live that sends its requests to cluster.
 func NewLive(cluster *etcd.Cluster) Live {
-	return &liveCluster{mutate.New(cluster), cluster}
+	return &liveCluster{Client: mutate.New(cluster), cluster: cluster}
 }
 
 func (l *liveCluster) Observe(ctx context.Context) *etcd.Observation {
-	ctx, cancel := context.WithTimeout(ctx, observeTime)
+	ctx, cancel := context.WithTimeout(ctx, observeTimeout)
 	defer cancel()
 
 	return l.cluster.Observe(ctx, etcd.Processes|etcd.FailFast)
@@ -49,7 +49,7 @@ func (l *liveCluster) Range(ctx context.Context, url string, q etcd.RangeRequest
 
 func (l *liveCluster) MayDefragment(ctx context.Context, url string) error {
 	if client := l.cluster.Client(url); client != nil {
-		// etcd checks the role before it finds that there is no such revision.
+		// etcd checks the role before it rejects the revision, so nothing is hashed.
 		if _, err := client.HashKV(ctx, math.MaxInt64); errors.Is(err, etcd.ErrPermissionDenied) {
 			return err
 		}

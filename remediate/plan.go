@@ -14,21 +14,23 @@ import (
 // alarm is disarmed. Otherwise the next writes would raise it again.
 const DisarmBelow = 0.9
 
-// Plan is the most that a run may do. It is printed, approved and stored as it is.
+// Plan is the most that a run may do. The same value is printed, approved and stored.
 type Plan struct {
-	Outage  bool    `json:"outage"`  // the rules for NOSPACE or a rescue apply instead of those for maintenance
-	Summary string  `json:"summary"` // what was measured; without phases, why there is nothing to do
+	// Outage is set if the rules for NOSPACE or a rescue apply instead of those for maintenance.
+	Outage bool `json:"outage"`
+	// Summary states what was measured. If there are no phases, it explains why there is nothing to do.
+	Summary string  `json:"summary"`
 	Phases  []Phase `json:"phases"`
-	// Revision is the newest one that a survivor had when a rescue was planned.
+	// Revision is the highest revision of any survivor when a rescue was planned.
 	Revision int64 `json:"revision,omitempty"`
-	// Basis identifies the cluster and the policy. An approval ends when either changes.
+	// Basis identifies the cluster and the policy. An approval becomes invalid when either changes.
 	Basis string `json:"basis"`
 }
 
-// Condition says when a phase is needed.
+// Condition determines when a phase is needed.
 type Condition string
 
-// The conditions. Each of the last three includes IfFull.
+// The conditions of a phase. The last three imply IfFull.
 const (
 	Always       Condition = ""
 	IfFull       Condition = "full"        // a database is still too large
@@ -42,7 +44,7 @@ type Phase struct {
 	Index       int       `json:"index"`
 	Action      string    `json:"action"` // the kind of its steps
 	If          Condition `json:"if,omitempty"`
-	Description string    `json:"description"` // condition and limits, for people
+	Description string    `json:"description"` // human-readable condition and limits
 
 	Members    []string      `json:"members,omitempty"`       // defrag: member IDs in hex, each at most once
 	MoveLeader bool          `json:"move_leader,omitempty"`   // defrag
@@ -52,7 +54,7 @@ type Phase struct {
 	MaxKeys    int64         `json:"max_keys,omitempty"`      // prune_events
 }
 
-// Add appends phases.
+// Add appends phases to the plan and sets their Index.
 func (p *Plan) Add(phases ...Phase) {
 	for _, phase := range phases {
 		phase.Index = len(p.Phases)

@@ -23,41 +23,41 @@ import (
 type Action interface {
 	// Plan returns the most that a run of c.Policy may do, given c.Seen. It changes nothing.
 	Plan(ctx context.Context, c *RunContext) (*Plan, error)
-	// Steps returns the next steps of a phase, given c.Seen: none if the phase is complete or not
+	// Steps returns the next steps of a phase, given c.Seen, or none if the phase is complete or not
 	// needed. It changes nothing.
 	Steps(ctx context.Context, c *RunContext, phase Phase) ([]*Step, error)
-	// Apply executes a step, verifies it, and adds the results to it. If ctx ends, it stops after
-	// the current transaction or member.
+	// Apply executes a step, verifies it, and records the results in it. If ctx is canceled, Apply stops
+	// after the current transaction or member.
 	Apply(ctx context.Context, c *RunContext, phase Phase, s *Step) error
 }
 
-// Guard is a safety check. It is asked about all planned steps before the first one, and again
-// right before each step.
+// Guard is a safety check. It is evaluated for all planned steps before the first one, and again right
+// before each step.
 type Guard struct {
-	Name  string   // in records and metrics
-	Steps []string // the kinds of steps that it checks
-	// Check returns nil or a Warning to allow a step, a *Blocked to refuse it, and any other error
-	// if it cannot be evaluated, which refuses, too.
+	Name  string   // appears in run records and as the guard label of metrics
+	Steps []string // the kinds of steps that the guard checks
+	// Check returns nil or a Warning to allow a step, and a *Blocked to refuse it. Any other error means
+	// that the guard cannot be evaluated, which also refuses the step.
 	Check func(ctx context.Context, c *RunContext, s *Step) error
 
-	MaintenanceOnly bool // it does not apply to a recovery from NOSPACE or a rescue
-	DuringStep      bool // it is also asked during long steps
+	MaintenanceOnly bool // the guard does not apply to a recovery from NOSPACE or a rescue
+	DuringStep      bool // the guard is also evaluated during long steps
 }
 
-// Warning is the answer of a guard that allows a step despite a risk.
+// Warning is the result of a guard that allows a step despite a risk.
 type Warning string //nolint:errname // it is not a failure
 
 func (w Warning) Error() string { return string(w) }
 
-// Warn returns a Warning.
+// Warn returns a Warning with a formatted message.
 func Warn(format string, args ...any) error { return Warning(fmt.Sprintf(format, args...)) }
 
 // Blocked is a refusal by a guard or an action.
 type Blocked struct { //nolint:errname // it is a refusal first
 	Guard  string // set by the runner if a Guard refuses
 	Reason string // what is wrong, where, and what to do
-	// After is the time until the refusal may end by itself; 0 if that is unknown or needs a
-	// person. Runs by hand wait for it, and alerts are retried then.
+	// After is the time until the refusal may clear on its own. It is 0 if that is unknown or an
+	// operator has to act. Manual runs wait that long, and alerts are retried then.
 	After time.Duration
 }
 
@@ -68,12 +68,12 @@ func (b *Blocked) Error() string {
 	return b.Guard + ": " + b.Reason
 }
 
-// Refuse returns a refusal.
+// Refuse returns a refusal that is not expected to clear on its own.
 func Refuse(format string, args ...any) error {
 	return &Blocked{Reason: fmt.Sprintf(format, args...)}
 }
 
-// RefuseFor returns a refusal that may end after some time.
+// RefuseFor returns a refusal that may clear after the given time, which is at least a second.
 func RefuseFor(after time.Duration, format string, args ...any) error {
 	return &Blocked{Reason: fmt.Sprintf(format, args...), After: max(after, time.Second)}
 }
@@ -92,7 +92,7 @@ const (
 	StepSnapshot   = "snapshot"
 )
 
-// Step is one change to one member, with its result. It is stored, and shown by the API.
+// Step is one change to one member, with its result. Steps are stored and shown by the API.
 type Step struct {
 	Action     string    `json:"action"` // one of the kinds above
 	Phase      int       `json:"phase"`  // index in the plan
@@ -100,50 +100,59 @@ type Step struct {
 	Member     string    `json:"member"`
 	MemberID   string    `json:"member_id,omitempty"` // in hex, as etcdctl prints it
 	Reason     string    `json:"reason"`
-	StartedAt  time.Time `json:"started_at,omitzero"` // zero: only planned
+	StartedAt  time.Time `json:"started_at,omitzero"` // zero if the step is only planned
 	FinishedAt time.Time `json:"finished_at,omitzero"`
-	// BeforeBytes and AfterBytes are the size of the member's database; of a compaction the
-	// largest size in use.
-	BeforeBytes int64  `json:"before_bytes"`
-	AfterBytes  int64  `json:"after_bytes"`
-	Keys        int64  `json:"keys"`     // to delete, and afterwards: deleted
-	Revision    int64  `json:"revision"` // of a wait, a compaction, the last delete or a snapshot; for a defragmentation under NOSPACE the compacted one
-	Error       string `json:"error"`
 
-	// Tentative marks a planned step that depends on the result of earlier ones. It has no sizes.
+	// BeforeBytes and AfterBytes are the size of the member's database. For a compaction, they are the
+	// largest size in use of any voter.
+	BeforeBytes int64 `json:"before_bytes"`
+	AfterBytes  int64 `json:"after_bytes"`
+	// Keys is the number of keys to delete and, once the step has run, the number that were deleted.
+	// For a snapshot, it is the number of keys in the file.
+	Keys int64 `json:"keys"`
+	// Revision is the revision of a wait, a compaction, the last delete or a snapshot. For a
+	// defragmentation under NOSPACE, it is the compacted revision.
+	Revision int64  `json:"revision"`
+	Error    string `json:"error"`
+
+	// Tentative marks a planned step that depends on the result of earlier steps. It has no sizes.
 	Tentative bool `json:"tentative,omitempty"`
 
-	Estimate int64    `json:"estimate_bytes,omitempty"` // that the step should reclaim
-	File     string   `json:"file,omitempty"`           // of a snapshot
+	Estimate int64    `json:"estimate_bytes,omitempty"` // bytes that the step is expected to reclaim
+	File     string   `json:"file,omitempty"`           // path of the snapshot
 	Removed  []string `json:"removed,omitempty"`        // older snapshots that retention deleted
-	Warning  string   `json:"warning,omitempty"`        // what a person must do although the step succeeded
+	Warning  string   `json:"warning,omitempty"`        // needs attention although the step succeeded
 
-	// The cluster of a snapshot, and its raft log at that time. A restored cluster may keep
-	// its id and get a higher revision (etcdutl snapshot restore --bump-revision), but its raft
-	// log starts again.
+	// These fields identify the cluster and the state of its raft log when a snapshot was taken. A
+	// restored cluster may keep its ID and get a higher revision (etcdutl snapshot restore
+	// --bump-revision), but its raft log starts over.
 	ClusterID string `json:"cluster_id,omitempty"` // in hex
 	RaftTerm  uint64 `json:"raft_term,omitempty"`
 	RaftIndex uint64 `json:"raft_index,omitempty"`
 
-	Detail any `json:"-"` // for the action, from Steps to Apply
+	Detail any `json:"-"` // passes data from Action.Steps to Action.Apply
 }
 
-// MemberStep returns a step on a member.
+// MemberStep returns a step for a member, with a formatted reason.
 func MemberStep(kind string, m etcd.MemberState, format string, args ...any) *Step {
 	return &Step{
-		Action: kind, URL: m.URL, Member: m.Name, MemberID: etcd.FormatID(m.ID),
-		Reason: fmt.Sprintf(format, args...), BeforeBytes: m.Status.DBSize,
+		Action:      kind,
+		URL:         m.URL,
+		Member:      m.Name,
+		MemberID:    etcd.FormatID(m.ID),
+		Reason:      fmt.Sprintf(format, args...),
+		BeforeBytes: m.Status.DBSize,
 	}
 }
 
-// Done says whether the step succeeded.
+// Done reports whether the step has succeeded.
 func (s *Step) Done() bool { return !s.FinishedAt.IsZero() && s.Error == "" }
 
-// Interrupts says whether the step takes a member out of service or changes the leader.
+// Interrupts reports whether the step takes a member out of service or changes the leader.
 func (s *Step) Interrupts() bool { return s.Action == StepDefrag || s.Action == StepMoveLeader }
 
-// Target returns the member that a step is for. It compares ids: several members may share a
-// URL, and the member may have another endpoint than before.
+// Target returns the member that a step is for. It compares IDs, because several members may share a
+// URL, and a member's endpoint may have changed.
 func Target(o *etcd.Observation, s *Step) (etcd.MemberState, bool) {
 	for _, m := range o.Members {
 		if etcd.FormatID(m.ID) == s.MemberID {

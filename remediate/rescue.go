@@ -16,24 +16,25 @@ import (
 )
 
 // LoginNeedsQuorum explains a login that has timed out during a rescue.
-const LoginNeedsQuorum = "a login with a password needs a quorum; use a client certificate whose common name is a user with the root role, or copy the member's data directory"
+const LoginNeedsQuorum = "a login with a password needs a quorum; " +
+	"use a client certificate whose common name is a user with the root role, or copy the member's data directory"
 
 // Rescues reports whether the run takes a snapshot because the cluster has lost its quorum.
 func (c *RunContext) Rescues() bool { return c.Outage && c.Policy.Action == config.ActionSnapshot }
 
 // OnlyRescues reports whether the run has nothing to do while the cluster has a quorum.
 func (c *RunContext) OnlyRescues() bool {
-	answersAlert := c.Policy.Action == config.ActionSnapshot && c.Run.Trigger.Alert == config.QuorumLostAlert
-	return answersAlert || c.Policy.OnlyRescues()
+	forQuorumLoss := c.Policy.Action == config.ActionSnapshot && c.Run.Trigger.Alert == config.QuorumLostAlert
+	return forQuorumLoss || c.Policy.OnlyRescues()
 }
 
-// NeedsRescue reports whether the policy takes snapshots, and a member answers without a quorum.
+// NeedsRescue reports whether the policy takes snapshots and a member is responding without a quorum.
 func (c *RunContext) NeedsRescue() bool {
 	return c.Policy.Action == config.ActionSnapshot && len(c.Seen.Survivors()) > 0
 }
 
-// RescueDirectory returns the directory for rescue snapshots, which may not exist yet: that of the
-// policy's store if this process can write there, and otherwise c.DefaultRescueDirectory.
+// RescueDirectory returns the directory for rescue snapshots, which may not exist yet. It is the directory
+// of the policy's store if this process can write to it, and c.DefaultRescueDirectory otherwise.
 func (c *RunContext) RescueDirectory() string {
 	store := c.SnapshotStore()
 	if store == nil {
@@ -55,19 +56,22 @@ func ExistingAncestor(dir string) string {
 	return dir
 }
 
-// noSnapshotSource explains why no member can be asked for a snapshot.
+// noSnapshotSource explains why no member can provide a snapshot.
 func noSnapshotSource(o *etcd.Observation) error {
 	for _, e := range o.Endpoints {
 		if etcd.IsLoginTimeout(e.StatusErr) {
-			return &Blocked{Guard: RefusedPlan, Reason: fmt.Sprintf("cannot log in at %s: %s", e.URL, LoginNeedsQuorum)}
+			return refusePlan("cannot log in at %s: %s", e.URL, LoginNeedsQuorum)
 		}
 	}
 
-	reasons := []string{"no member is responding to status requests (if a member was restarted without a quorum, stop it and copy its member/snap/db file)"}
+	reasons := []string{
+		"no member is responding to status requests " +
+			"(if a member was restarted without a quorum, stop it and copy its member/snap/db file)",
+	}
 	for _, e := range o.Endpoints {
 		if e.StatusErr != nil {
 			reasons = append(reasons, fmt.Sprintf("%s: %v", e.URL, e.StatusErr))
 		}
 	}
-	return &Blocked{Guard: RefusedPlan, Reason: strings.Join(reasons, "; ")}
+	return refusePlan("%s", strings.Join(reasons, "; "))
 }

@@ -13,7 +13,7 @@ import (
 // Outcome is the result of a run.
 type Outcome string
 
-// The outcomes. It is empty while the run is executed.
+// The outcomes of a run. A run in progress has an empty outcome.
 const (
 	Succeeded        Outcome = "succeeded"
 	Failed           Outcome = "failed"
@@ -25,7 +25,7 @@ const (
 	Expired          Outcome = "expired"
 )
 
-// Outcomes lists them for metrics that exist from the start.
+// Outcomes lists all outcomes, so that their metrics can be initialized.
 var Outcomes = []Outcome{Succeeded, Failed, Refused, Planned, NothingToDo, Interrupted, AwaitingApproval, Expired}
 
 // The kinds of triggers.
@@ -34,12 +34,12 @@ const (
 	TriggerHand  = "hand"
 )
 
-// Trigger is what started a run.
+// Trigger describes what started a run.
 type Trigger struct {
 	Kind        string `json:"kind"`
 	Alert       string `json:"alert"`
 	Fingerprint string `json:"fingerprint"`
-	By          string `json:"by,omitempty"` // the local user of a run by hand
+	By          string `json:"by,omitempty"` // who started a manual run or approved the plan
 
 	FiringSince time.Time `json:"firing_since,omitzero"` // the first notification since the alert was last resolved
 }
@@ -48,22 +48,22 @@ type Trigger struct {
 const (
 	VerdictAllow  = "allow"
 	VerdictRefuse = "refuse"
-	VerdictError  = "error" // it could not be evaluated, which refuses
+	VerdictError  = "error" // the guard could not be evaluated, which counts as a refusal
 )
 
-// Verdict is the answer of one guard.
+// Verdict is the result of one guard.
 type Verdict struct {
 	Guard   string        `json:"guard"`
 	Verdict string        `json:"verdict"`
-	Reason  string        `json:"reason"`            // if it allows, a warning or nothing
-	Ends    time.Duration `json:"ends_ns,omitempty"` // until the refusal may end by itself; 0: unknown
+	Reason  string        `json:"reason"`            // for VerdictAllow, an optional warning
+	Ends    time.Duration `json:"ends_ns,omitempty"` // time until the refusal may clear; 0 if unknown
 }
 
-// Run is one run of an action on one cluster. It is stored, and shown by the API.
+// Run is one execution of an action on one cluster. Runs are stored and shown by the API.
 type Run struct {
 	ID          string    `json:"id"`
 	Cluster     string    `json:"cluster"`
-	Policy      string    `json:"policy"` // empty: a run by hand with the defaults of the action
+	Policy      string    `json:"policy"` // empty for a manual run with the action's defaults
 	Action      string    `json:"action"`
 	Mode        string    `json:"mode"`
 	Trigger     Trigger   `json:"trigger"`
@@ -78,24 +78,30 @@ type Run struct {
 	Guards      []Verdict `json:"guards"`
 	Steps       []*Step   `json:"steps"`
 
-	Progress string `json:"progress,omitempty"` // of the current step; only in answers of the API
+	// Progress describes the current step. It is only set in API responses.
+	Progress string `json:"progress,omitempty"`
 
-	RefusedBy      string        `json:"-"` // the guard
-	RetryAfter     time.Duration `json:"-"` // at least one guard refuses for that long
-	StepRejected   bool          `json:"-"` // a member could not be defragmented, and not because of a timeout
-	StalledAt      string        `json:"-"` // the Fingerprint of the cluster, if another attempt is useless until it changes
+	// RefusedBy is the name of the guard that refused the run.
+	RefusedBy string `json:"-"`
+	// RetryAfter is the time until that refusal may clear.
+	RetryAfter time.Duration `json:"-"`
+	// StepRejected is set if a defragmentation failed with an error that is not transient.
+	StepRejected bool `json:"-"`
+	// StalledAt is the cluster's Fingerprint, if another attempt is useless until that changes.
+	StalledAt string `json:"-"`
+
 	IgnoreCooldown bool          `json:"ignore_cooldown,omitempty"`
-	ExpiresAt      time.Time     `json:"expires_at,omitzero"` // of a run that awaits approval
-	Waited         time.Duration `json:"waited_ns,omitempty"` // does not count for max_duration
+	ExpiresAt      time.Time     `json:"expires_at,omitzero"` // deadline for the approval
+	Waited         time.Duration `json:"waited_ns,omitempty"` // does not count toward max_duration
 }
 
-// Account identifies the cooldown and the budget of the run, as Policy.Account does.
+// Account identifies the cooldown and the budget that the run counts toward; see config.Policy.Account.
 func (r *Run) Account() string { return config.Policy{Name: r.Policy, Action: r.Action}.Account() }
 
-// Ended says whether nothing more can come of the run.
+// Ended reports whether the run has a final outcome.
 func (r *Run) Ended() bool { return r.Outcome != "" && r.Outcome != AwaitingApproval }
 
-// Applied says whether the run started to change the cluster. Such runs count for the
+// Applied reports whether the run has started to change the cluster. Such runs count toward the
 // cooldown and the budget.
 func (r *Run) Applied() bool {
 	for _, s := range r.Steps {
@@ -106,7 +112,7 @@ func (r *Run) Applied() bool {
 	return false
 }
 
-// Reclaimed is by how many bytes the run made databases smaller.
+// Reclaimed returns the number of bytes by which the run has shrunk the databases.
 func (r *Run) Reclaimed() int64 {
 	var sum int64
 	for _, s := range r.Steps {
@@ -117,7 +123,7 @@ func (r *Run) Reclaimed() int64 {
 	return sum
 }
 
-// Estimated is how many bytes the steps should have reclaimed.
+// Estimated returns the number of bytes that the started steps were expected to reclaim.
 func (r *Run) Estimated() int64 {
 	var sum int64
 	for _, s := range r.Steps {
@@ -128,7 +134,7 @@ func (r *Run) Estimated() int64 {
 	return sum
 }
 
-// Pruned is how many keys the run deleted.
+// Pruned returns the number of keys that the run has deleted.
 func (r *Run) Pruned() int64 {
 	var sum int64
 	for _, s := range r.Steps {
@@ -145,10 +151,10 @@ func (r *Run) Outage() bool { return r.Plan != nil && r.Plan.Outage }
 // Rescues reports whether the run takes a snapshot because the cluster has lost its quorum.
 func (r *Run) Rescues() bool { return r.Outage() && r.Action == config.ActionSnapshot }
 
-// Manual reports whether a person has started the run.
+// Manual reports whether an operator started the run.
 func (r *Run) Manual() bool { return r.Trigger.Kind == TriggerHand }
 
-// Last returns the last step of a kind that has succeeded; nil if there is none.
+// Last returns the last successful step of a kind, or nil if there is none.
 func (r *Run) Last(kind string) *Step {
 	for _, s := range slices.Backward(r.Steps) {
 		if s.Action == kind && s.Done() {
@@ -158,7 +164,7 @@ func (r *Run) Last(kind string) *Step {
 	return nil
 }
 
-// Did reports whether a step of a kind has succeeded in a phase, for a member; 0: for any.
+// Did reports whether a step of a kind has succeeded for a member in a phase. Member 0 matches any member.
 func (r *Run) Did(phase Phase, kind string, member uint64) bool {
 	return slices.ContainsFunc(r.Steps, func(s *Step) bool {
 		sameMember := member == 0 || s.MemberID == etcd.FormatID(member)

@@ -23,40 +23,48 @@ import (
 )
 
 const (
-	storeTime    = 10 * time.Minute // to retry storing the end of a run
-	approvalTime = 30 * time.Minute // for a person to approve a plan
+	storeTimeout    = 10 * time.Minute // how long storing the outcome of a run is retried
+	approvalTimeout = 30 * time.Minute // how long an operator has to approve a plan
 
-	// Whatever MaxWait is, a recovery from NOSPACE waits out short refusals, and so does a run that
-	// has begun to change the cluster.
+	// Regardless of MaxWait, a recovery from NOSPACE waits for short refusals to clear, and so does a run
+	// that has already taken a step.
 	outageWait  = 25 * time.Second
 	startedWait = 2 * time.Minute
 
-	// maxObservationAge is how long ago the cluster may have been observed when a step is chosen.
+	// maxObservationAge is the maximum age of the observation from which a step is chosen.
 	maxObservationAge = 200 * time.Millisecond
 	// maxRetries limits how often a phase of a recovery repeats a step after a timeout.
 	maxRetries = 3
 )
 
-// RefusedPlan names the refusal of a plan that no longer fits the cluster or the policy.
+// RefusedPlan is the guard name under which a run is refused if its plan no longer fits the cluster or
+// the policy.
 const RefusedPlan = "plan"
 
 var (
-	// ErrQueued says that it is the turn of another run of this process.
+	// ErrQueued is returned by Turn.Take while another run in this process has the turn.
 	ErrQueued = errors.New("another run is in progress")
 
 	errRulesChanged = errors.New("the NOSPACE alarm was raised or disarmed")
 )
 
-// State stores runs with their steps. Nothing may be changed that it cannot store.
+// refusePlan returns a lasting refusal under the name RefusedPlan.
+func refusePlan(format string, args ...any) error {
+	return &Blocked{Guard: RefusedPlan, Reason: fmt.Sprintf(format, args...)}
+}
+
+// State stores runs and their steps. A step is only applied after it has been stored.
 type State interface {
+	// PutRun stores a run, replacing an earlier version with the same ID.
 	PutRun(r *Run) error
+	// Ledger returns the stored runs and the pause state.
 	Ledger() Ledger
 }
 
 // Turn is the right of one run to change a cluster.
 type Turn interface {
-	// Take makes sure that the run may take a step. It returns ErrQueued after a few seconds, or a
-	// *Blocked. isNew says that another run may have acted since the last call.
+	// Take acquires the turn for a step, unless the run already has it. It returns ErrQueued after waiting
+	// for a few seconds, or a *Blocked. isNew is true if another run may have acted since the last call.
 	Take(ctx context.Context, c *RunContext, s *Step) (isNew bool, err error)
 	// Err returns a *Blocked if the turn was lost.
 	Err() error
@@ -64,15 +72,15 @@ type Turn interface {
 	Release()
 }
 
-// Runner plans and executes one run. Its outcome is in Cluster.Run.
+// Runner plans and executes one run. It records the outcome in Context.Run.
 type Runner struct {
-	Cluster *RunContext
+	Context *RunContext
 	Action  Action
 	Guards  []Guard
 	State   State
 	Turn    Turn
 	Log     *slog.Logger
-	// MaxWait is how long the run may wait in total for guards that refuse for a limited time.
+	// MaxWait is how long the run may wait in total for guards that refuse temporarily.
 	MaxWait time.Duration
 
 	began      time.Time
@@ -80,10 +88,10 @@ type Runner struct {
 	guardWaits time.Duration
 }
 
-// DryRun plans the run and asks the guards about all its steps. The error says that the run cannot
-// be stored.
+// DryRun plans the run and evaluates the guards for all its steps. It only returns an error if the run
+// cannot be stored.
 func (r *Runner) DryRun(ctx context.Context) error {
-	run := r.Cluster.Run
+	run := r.Context.Run
 
 	steps, err := r.prepare(ctx)
 	run.Steps = append(run.Steps, steps...)
@@ -98,22 +106,23 @@ func (r *Runner) DryRun(ctx context.Context) error {
 	}
 }
 
-// Execute executes the approved plan in Run.Plan, or a new one if there is none. The error says
-// that the run cannot be stored: then nothing more was changed.
+// Execute executes the approved plan in Run.Plan, or makes a new plan if there is none. It only returns
+// an error if the run cannot be stored, in which case it has made no further changes.
 func (r *Runner) Execute(ctx context.Context) error {
 	defer r.Turn.Release()
-	r.Cluster.StillAllowed = r.stillAllowed
+	r.Context.StillAllowed = r.stillAllowed
 
 	if _, err := r.prepare(ctx); err != nil {
 		return r.finish(ctx, Failed, err)
 	}
 
-	// A cluster that the guards distrust is no evidence that there is nothing to do. They trust
-	// every cluster with a snapshot.
-	phases := r.Cluster.Run.Plan.Phases
-	if len(phases) == 0 && r.Cluster.Policy.Action != config.ActionSnapshot {
-		r.Cluster.Outage = r.Cluster.Policy.EndsOutage()
-		if refusal := worstRefusal(Check(ctx, r.Cluster, r.Guards, &Step{Action: StepWait})); lasts(refusal) {
+	// An empty plan only means that there is nothing to do if the guards trust the cluster. Snapshots
+	// are exempt, because they are allowed on any cluster.
+	phases := r.Context.Run.Plan.Phases
+	if len(phases) == 0 && r.Context.Policy.Action != config.ActionSnapshot {
+		r.Context.Outage = r.Context.Policy.EndsOutage()
+		verdicts := Check(ctx, r.Context, r.Guards, &Step{Action: StepWait})
+		if refusal := worstRefusal(verdicts); isLasting(refusal) {
 			return r.finish(ctx, Refused, refusal)
 		}
 	}
@@ -126,9 +135,9 @@ func (r *Runner) Execute(ctx context.Context) error {
 	return r.finish(ctx, Succeeded, nil)
 }
 
-// prepare sets the plan of the run, and waits until the guards allow its steps, which it returns.
+// prepare plans the run, waits until the guards allow the planned steps, and returns those steps.
 func (r *Runner) prepare(ctx context.Context) (steps []*Step, err error) {
-	c := r.Cluster
+	c := r.Context
 	r.began = c.Now()
 	r.observe(ctx)
 
@@ -146,13 +155,14 @@ func (r *Runner) prepare(ctx context.Context) (steps []*Step, err error) {
 
 // plan makes a plan if the run has none, and verifies that it still applies.
 func (r *Runner) plan(ctx context.Context) error {
-	c := r.Cluster
+	c := r.Context
 	rescues := c.NeedsRescue()
 	if c.Policy.Action == config.ActionSnapshot && !c.Seen.AnyUp() {
 		return noSnapshotSource(c.Seen)
 	}
-	if !rescues && (!c.Seen.AnyUp() || c.Seen.ListErr != nil) {
-		return r.refusalOr(ctx, &Blocked{Guard: RefusedPlan, Reason: "no member is responding"})
+	membersUnknown := !c.Seen.AnyUp() || c.Seen.ListErr != nil
+	if membersUnknown && !rescues {
+		return r.refusalOr(ctx, refusePlan("no member is responding"))
 	}
 
 	policy, err := json.Marshal(c.Policy)
@@ -162,7 +172,9 @@ func (r *Runner) plan(ctx context.Context) error {
 	basis := fmt.Sprintf("%s-%x-%.8x", c.Address, c.Seen.ClusterID, sha256.Sum256(policy))
 
 	if c.Run.Plan == nil {
-		c.Outage = rescues || c.Policy.EndsOutage() && c.Seen.NoSpace()
+		recovers := c.Policy.EndsOutage() && c.Seen.NoSpace()
+		c.Outage = rescues || recovers
+
 		plan, err := r.Action.Plan(ctx, c)
 		if err != nil {
 			return r.refusalOr(ctx, err)
@@ -175,7 +187,7 @@ func (r *Runner) plan(ctx context.Context) error {
 	c.Outage = c.Run.Plan.Outage
 
 	if c.Run.Plan.Basis != basis {
-		return &Blocked{Guard: RefusedPlan, Reason: "the policy, an endpoint or the cluster ID has changed since the plan was made; plan again"}
+		return refusePlan("the policy, an endpoint or the cluster ID has changed since the plan was made; plan again")
 	}
 	if c.RulesChanged() {
 		return errRulesChanged
@@ -183,16 +195,16 @@ func (r *Runner) plan(ctx context.Context) error {
 	return nil
 }
 
-// checkPlan asks the guards about the steps of all phases, so that no run starts or waits only to
-// be refused later.
+// checkPlan evaluates the guards for the steps of all phases, so that a run does not start or wait only
+// to be refused later.
 func (r *Runner) checkPlan(ctx context.Context) (steps []*Step, err error) {
-	c := r.Cluster
+	c := r.Context
 	plan := c.Run.Plan
 
 	if len(plan.Phases) == 0 {
 		c.Run.Guards = Preflight(ctx, *c, r.Guards)
 		c.Run.Reason = plan.Summary
-		if refusal := worstRefusal(c.Run.Guards); lasts(refusal) {
+		if refusal := worstRefusal(c.Run.Guards); isLasting(refusal) {
 			c.Run.Reason += "; when it is needed, it would be refused: " + refusal.Error()
 		}
 		return nil, nil
@@ -219,7 +231,8 @@ func (r *Runner) checkPlan(ctx context.Context) (steps []*Step, err error) {
 	}
 	err = r.check(ctx, required...)
 
-	// Compaction and defragmentation may be enough, so what only forbids deletes stops no recovery.
+	// Compaction and defragmentation may be enough, so a guard that only forbids deletes does not stop a
+	// recovery.
 	for i, v := range Check(ctx, c, r.Guards, lastResort...) {
 		if v.worseThan(c.Run.Guards[i]) {
 			r.warn("if events have to be deleted: " + v.Reason)
@@ -228,13 +241,13 @@ func (r *Runner) checkPlan(ctx context.Context) (steps []*Step, err error) {
 	return steps, err
 }
 
-// refusalOr returns a lasting refusal of the policy if there is one, and otherwise err. It explains
-// more than a failed request, and makes it pointless to wait.
+// refusalOr returns a lasting refusal of the policy if there is one, and err otherwise. Such a refusal
+// is more informative than a failed request, and makes waiting pointless.
 func (r *Runner) refusalOr(ctx context.Context, err error) error {
-	c := r.Cluster
+	c := r.Context
 
 	c.Run.Guards = Preflight(ctx, *c, r.Guards)
-	if refusal := worstRefusal(c.Run.Guards); lasts(refusal) {
+	if refusal := worstRefusal(c.Run.Guards); isLasting(refusal) {
 		return refusal
 	}
 	return err
@@ -242,7 +255,8 @@ func (r *Runner) refusalOr(ctx context.Context, err error) error {
 
 // executePhase takes steps until the phase is complete or no longer needed.
 func (r *Runner) executePhase(ctx context.Context, phase Phase) error {
-	for retries := 0; ; {
+	retries := 0
+	for {
 		var step *Step
 		err := r.untilAllowed(ctx, func() (err error) {
 			step, err = r.nextStep(ctx, phase)
@@ -254,14 +268,14 @@ func (r *Runner) executePhase(ctx context.Context, phase Phase) error {
 
 		err = r.executeStep(ctx, phase, step)
 		if err == nil && step.Action == StepDisarm {
-			return nil // the alarm is gone because of this run
+			return nil // this run has cleared the alarm
 		}
-		if err == nil && r.Cluster.Rescues() {
+		if err == nil && r.Context.Rescues() {
 			return nil // without a quorum, another observation takes seconds
 		}
 		if err != nil {
 			retries++
-			if !mayContinue(r.Cluster, step, err) || retries > maxRetries {
+			if !mayContinue(r.Context, step, err) || retries > maxRetries {
 				return err
 			}
 		}
@@ -270,21 +284,21 @@ func (r *Runner) executePhase(ctx context.Context, phase Phase) error {
 	}
 }
 
-// mayContinue reports whether a run goes on after a step has failed.
+// mayContinue reports whether a run continues after a step has failed.
 func mayContinue(c *RunContext, s *Step, err error) bool {
 	switch {
 	case !c.Outage, s.Action == StepDefrag:
 		return false
 	case s.Action == StepMoveLeader: // the leader can be defragmented without it
 		return true
-	case c.Rescues(): // with the next survivor
+	case c.Rescues(): // the next survivor may succeed
 		return true
 	default:
 		return etcd.IsTransient(err)
 	}
 }
 
-// nextStep returns a step that may be applied right now; nil if the phase needs no more.
+// nextStep returns a step that may be applied right now, or nil if the phase is complete.
 func (r *Runner) nextStep(ctx context.Context, phase Phase) (*Step, error) {
 	step, err := r.allowedStep(ctx, phase)
 	if err != nil || step == nil {
@@ -297,8 +311,8 @@ func (r *Runner) nextStep(ctx context.Context, phase Phase) (*Step, error) {
 	}
 
 	queued := time.Now()
-	isNew, err := r.Turn.Take(ctx, r.Cluster, step)
-	r.Cluster.Run.Waited += time.Since(queued)
+	isNew, err := r.Turn.Take(ctx, r.Context, step)
+	r.Context.Run.Waited += time.Since(queued)
 	if err != nil {
 		return nil, err
 	}
@@ -316,7 +330,7 @@ func (r *Runner) nextStep(ctx context.Context, phase Phase) (*Step, error) {
 // allowedStep returns the next step of a phase for the last observation, if the plan and the guards
 // allow it.
 func (r *Runner) allowedStep(ctx context.Context, phase Phase) (*Step, error) {
-	c := r.Cluster
+	c := r.Context
 	switch {
 	case !c.Seen.AnyUp():
 		return nil, &Blocked{Guard: RefusedPlan, Reason: "no member is responding", After: time.Second}
@@ -335,7 +349,7 @@ func (r *Runner) allowedStep(ctx context.Context, phase Phase) (*Step, error) {
 	step := steps[0]
 	step.Phase = phase.Index
 	if !phase.allows(c.Run, step) {
-		return nil, &Blocked{Guard: RefusedPlan, Reason: fmt.Sprintf("the %s step (%s) is not in the plan", step.Action, step.Reason)}
+		return nil, refusePlan("the %s step (%s) is not in the plan", step.Action, step.Reason)
 	}
 	if err := r.check(ctx, step); err != nil {
 		return nil, err
@@ -343,9 +357,9 @@ func (r *Runner) allowedStep(ctx context.Context, phase Phase) (*Step, error) {
 	return step, r.checkDuration()
 }
 
-// settle waits between the maintenance of two members.
+// settle waits for the policy's settle time between the maintenance of two members.
 func (r *Runner) settle(ctx context.Context, next *Step) error {
-	c := r.Cluster
+	c := r.Context
 	last := c.Run.Last(StepDefrag)
 	if c.Outage || last == nil || !next.Interrupts() {
 		return nil
@@ -369,7 +383,7 @@ func (r *Runner) settle(ctx context.Context, next *Step) error {
 
 // executeStep records a step, applies it and records its result.
 func (r *Runner) executeStep(ctx context.Context, phase Phase, s *Step) error {
-	c := r.Cluster
+	c := r.Context
 	run := c.Run
 	log := r.Log.With("step", s.Action, "url", s.URL)
 
@@ -394,10 +408,12 @@ func (r *Runner) executeStep(ctx context.Context, phase Phase, s *Step) error {
 			"before_bytes", s.BeforeBytes, "after_bytes", s.AfterBytes, "keys", s.Keys, "revision", s.Revision)
 	}
 
-	if errors.Is(err, etcd.ErrOtherMember) && s.Action != StepCompact { // nothing was sent, so it does not count for the cooldown
+	// The request was not sent, so the step must not count toward the cooldown.
+	if errors.Is(err, etcd.ErrOtherMember) && s.Action != StepCompact {
 		s.StartedAt = time.Time{}
 		s.FinishedAt = time.Time{}
-		err = &Blocked{Guard: RefusedPlan, Reason: fmt.Sprintf("%s does not always reach %s; configure the client URL of each member in endpoints", s.URL, s.Member)}
+		err = refusePlan("%s does not always reach %s; configure the client URL of each member in endpoints",
+			s.URL, s.Member)
 	}
 
 	if storeErr := r.State.PutRun(run); storeErr != nil && err == nil {
@@ -406,10 +422,12 @@ func (r *Runner) executeStep(ctx context.Context, phase Phase, s *Step) error {
 	return err
 }
 
-// untilAllowed calls try, and again after a new observation for as long as the run is queued or may
-// wait for a refusal to end.
+// untilAllowed calls try. For as long as the run is queued or may wait for a refusal to clear, it observes
+// the cluster again and repeats the call.
 func (r *Runner) untilAllowed(ctx context.Context, try func() error) error {
-	for logged := ""; ; r.observe(ctx) {
+	var logged string // the last guard that was logged
+
+	for ; ; r.observe(ctx) {
 		err := try()
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
@@ -427,11 +445,11 @@ func (r *Runner) untilAllowed(ctx context.Context, try func() error) error {
 			r.Log.Info("waiting for a guard", "guard", b.Guard, "reason", b.Reason)
 			logged = b.Guard
 		}
-		r.Cluster.Progress("waiting: %s", b)
+		r.Context.Progress("waiting: %s", b)
 		r.Turn.Release()
 
 		pause := min(max(b.After/10, time.Second), 10*time.Second)
-		r.guardWaits += pause + r.Cluster.Seen.Took
+		r.guardWaits += pause + r.Context.Seen.Took
 		if err := r.sleep(ctx, pause); err != nil {
 			return err
 		}
@@ -440,7 +458,7 @@ func (r *Runner) untilAllowed(ctx context.Context, try func() error) error {
 
 // waitLimit returns how long the run may wait for guards in total.
 func (r *Runner) waitLimit() time.Duration {
-	run := r.Cluster.Run
+	run := r.Context.Run
 	switch {
 	case len(run.Steps) > 0:
 		return r.MaxWait + startedWait
@@ -452,22 +470,22 @@ func (r *Runner) waitLimit() time.Duration {
 }
 
 func (r *Runner) observe(ctx context.Context) {
-	r.Cluster.Observe(ctx)
-	r.Cluster.Ledger = r.State.Ledger()
+	r.Context.Observe(ctx)
+	r.Context.Ledger = r.State.Ledger()
 	r.observed = time.Now()
 }
 
-// sleep waits. The time does not count for max_duration.
+// sleep waits for d. The time does not count toward max_duration.
 func (r *Runner) sleep(ctx context.Context, d time.Duration) error {
-	r.Cluster.Run.Waited += d
+	r.Context.Run.Waited += d
 	return timeutil.Sleep(ctx, d)
 }
 
-// check asks the guards about steps, records their verdicts, and returns the worst refusal.
+// check evaluates the guards for the steps, records their verdicts, and returns the worst refusal.
 func (r *Runner) check(ctx context.Context, steps ...*Step) error {
-	run := r.Cluster.Run
+	run := r.Context.Run
 
-	run.Guards = Check(ctx, r.Cluster, r.Guards, steps...)
+	run.Guards = Check(ctx, r.Context, r.Guards, steps...)
 	for _, v := range run.Guards {
 		if v.Verdict == VerdictAllow && v.Reason != "" {
 			r.warn(v.Reason)
@@ -478,14 +496,14 @@ func (r *Runner) check(ctx context.Context, steps ...*Step) error {
 
 // warn records a warning once.
 func (r *Runner) warn(warning string) {
-	run := r.Cluster.Run
+	run := r.Context.Run
 	if !slices.Contains(run.Warnings, warning) {
 		run.Warnings = append(run.Warnings, warning)
 	}
 }
 
 func (r *Runner) checkDuration() error {
-	c := r.Cluster
+	c := r.Context
 	worked := c.Now().Sub(r.began) - c.Run.Waited
 	if limit := c.Policy.MaxDuration; limit > 0 && worked > limit {
 		return fmt.Errorf("the run is taking longer than max_duration (%s); raise it or use --max-duration", limit)
@@ -493,23 +511,26 @@ func (r *Runner) checkDuration() error {
 	return nil
 }
 
-// stillAllowed checks what may change during a long step.
+// stillAllowed repeats the checks whose result may change during a long step.
 func (r *Runner) stillAllowed(ctx context.Context, s *Step) error {
-	c := r.Cluster
+	c := r.Context
 	c.Ledger = r.State.Ledger()
 
 	guards := slices.DeleteFunc(slices.Clone(r.Guards), func(g Guard) bool { return !g.DuringStep })
 	return cmp.Or(context.Cause(ctx), worstRefusal(Check(ctx, c, guards, s)), r.Turn.Err(), r.checkDuration())
 }
 
-// finish sets the outcome of the run and stores it. Without an error, the outcome is the given one.
-// Storing is retried: a run without an end does not count for the cooldown and the budget.
+// finish sets the outcome of the run and stores it. If err is not nil, it determines the outcome.
 func (r *Runner) finish(ctx context.Context, outcome Outcome, err error) error {
-	c := r.Cluster
+	c := r.Context
 	run := c.Run
 
 	if errors.Is(err, errRulesChanged) {
-		err = &Blocked{Guard: RefusedPlan, Reason: "etcd has raised the NOSPACE alarm, so the run has to start again with a new plan", After: time.Second}
+		err = &Blocked{
+			Guard:  RefusedPlan,
+			Reason: "etcd has raised the NOSPACE alarm, so the run has to start again with a new plan",
+			After:  time.Second,
+		}
 		if c.Outage {
 			outcome = Succeeded
 			err = nil
@@ -530,7 +551,7 @@ func (r *Runner) finish(ctx context.Context, outcome Outcome, err error) error {
 	case len(run.Steps) == 0, outcome == Succeeded && !run.Applied():
 		outcome = NothingToDo
 	case outcome == AwaitingApproval:
-		run.ExpiresAt = c.Now().Add(approvalTime)
+		run.ExpiresAt = c.Now().Add(approvalTimeout)
 	}
 
 	run.Outcome = outcome
@@ -539,12 +560,21 @@ func (r *Runner) finish(ctx context.Context, outcome Outcome, err error) error {
 	run.StartedAt = cmp.Or(run.StartedAt, r.began)
 	run.FinishedAt = c.Now()
 
+	return r.storeOutcome(ctx)
+}
+
+// storeOutcome stores the finished run. It retries, because a run without an outcome does not count
+// toward the cooldown and the budget.
+func (r *Runner) storeOutcome(ctx context.Context) error {
+	c := r.Context
+	run := c.Run
+
 	for {
 		err := r.State.PutRun(run)
 		if err == nil {
 			return nil
 		}
-		if ctx.Err() != nil || c.Now().Sub(run.FinishedAt) > storeTime {
+		if ctx.Err() != nil || c.Now().Sub(run.FinishedAt) > storeTimeout {
 			return fmt.Errorf("store the end of the run: %w", err)
 		}
 
@@ -554,7 +584,7 @@ func (r *Runner) finish(ctx context.Context, outcome Outcome, err error) error {
 	}
 }
 
-// refuse records a refusal. Those of actions appear next to the verdicts of the guards.
+// refuse records a refusal. An action's refusal is listed with the verdicts of the guards.
 func (r *Run) refuse(b *Blocked) {
 	r.RefusedBy = b.Guard
 	r.RetryAfter = b.After
@@ -582,7 +612,8 @@ func reason(run *Run, err error) string {
 	}
 
 	planned := english.Plural(len(run.Steps), "step", "")
-	if slices.ContainsFunc(run.Steps, func(s *Step) bool { return s.Tentative }) { // their number is not known yet
+	// The number of steps is not known while some are tentative.
+	if slices.ContainsFunc(run.Steps, func(s *Step) bool { return s.Tentative }) {
 		planned = english.Plural(len(run.Plan.Phases), "phase", "")
 	}
 
@@ -592,9 +623,10 @@ func reason(run *Run, err error) string {
 	case err != nil:
 		return err.Error()
 	case run.Outcome == NothingToDo:
-		return cmp.Or(run.Reason, "no step of the plan is needed") // the action may say why
+		return cmp.Or(run.Reason, "no step of the plan is needed") // the action may have given a reason
 	case run.Outcome == AwaitingApproval:
-		return fmt.Sprintf("%s planned, waiting for approval until %s", planned, run.ExpiresAt.UTC().Format(time.RFC3339))
+		return fmt.Sprintf("%s planned, waiting for approval until %s",
+			planned, run.ExpiresAt.UTC().Format(time.RFC3339))
 	case run.Outcome == Planned:
 		return planned + " planned, nothing was changed"
 	}
@@ -606,7 +638,8 @@ func reason(run *Run, err error) string {
 	return strings.Join(append([]string{result}, notes...), "; ")
 }
 
-// snapshotResult ends the reason of a snapshot run with its file, or with the fact that it has none.
+// snapshotResult returns a suffix for the reason of a snapshot run. It names the file, or states that
+// none was written.
 func snapshotResult(run *Run) string {
 	switch written := run.Last(StepSnapshot); {
 	case run.Action != config.ActionSnapshot, run.Outcome == NothingToDo:

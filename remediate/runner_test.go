@@ -108,7 +108,7 @@ func newScene(members ...string) *scene {
 		Run:    &Run{ID: "r", Mode: config.ModeEnforce},
 	}
 	s.r = &Runner{
-		Cluster: s.c, Action: s, State: s, Turn: s, Log: slog.New(slog.DiscardHandler),
+		Context: s.c, Action: s, State: s, Turn: s, Log: slog.New(slog.DiscardHandler),
 		Guards: []Guard{{Name: "health", Steps: []string{StepDefrag}, Check: s.check, DuringStep: true}},
 	}
 	return s

@@ -11,14 +11,16 @@ import (
 )
 
 const (
-	verifyTime = 10 * time.Minute // to list stores and to verify files before one step
-	listAge    = 30 * time.Second // the list of a store is used for this long: a prune has many steps
+	// verifyTimeout limits the time for listing stores and verifying files before one step.
+	verifyTimeout = 10 * time.Minute
+	// maxListingAge is how long a store's listing is reused, because pruning takes many steps.
+	maxListingAge = 30 * time.Second
 )
 
-// SnapshotTime is the layout of the time in the names of snapshots, in UTC.
+// SnapshotTime is the layout of the UTC timestamp in snapshot file names.
 const SnapshotTime = "20060102T150405Z"
 
-// SnapshotStore returns the directory store to which the policy writes snapshots; nil if there is none.
+// SnapshotStore returns the directory store that the policy writes snapshots to, or nil if there is none.
 func (c *RunContext) SnapshotStore() *backup.Store {
 	if c.Policy.OnlyRescues() {
 		return nil
@@ -38,21 +40,24 @@ func (c *RunContext) SnapshotName() string {
 	return c.Name + "-" + c.Now().UTC().Format(SnapshotTime) + ".db"
 }
 
-// NoSnapshot says why there is no verified snapshot that is younger than Policy.RequireSnapshot; empty:
-// there is one.
+// NoSnapshot explains why no verified snapshot is younger than Policy.RequireSnapshot. It returns an
+// empty string if there is such a snapshot.
 func (c *RunContext) NoSnapshot(ctx context.Context) (reason string) {
-	ctx, cancel := context.WithTimeout(ctx, verifyTime)
+	ctx, cancel := context.WithTimeout(ctx, verifyTimeout)
 	defer cancel()
+
 	reason = "the cluster has no backups"
 	for _, b := range c.Backups {
 		b.Observe(c.Seen)
-		if r := b.Report(); c.Now().Sub(r.Checked) < listAge && c.unusable(r) == "" {
+		if r := b.Report(); c.Now().Sub(r.Checked) < maxListingAge && c.unusable(r) == "" {
 			return ""
 		}
+
 		if err := b.Refresh(ctx); err != nil {
 			reason = fmt.Sprintf("%s: %v", b.Config.Name, err)
 			continue
 		}
+
 		b.Verify(ctx)
 		if reason = c.unusable(b.Report()); reason == "" {
 			return ""
@@ -62,10 +67,12 @@ func (c *RunContext) NoSnapshot(ctx context.Context) (reason string) {
 	return reason
 }
 
-// unusable says why the newest verified snapshot of a store is too old, or is not one of this
-// cluster. A copy has a recent time and old keys, so its revision is compared, too.
+// unusable explains why the newest verified snapshot in a store is too old or belongs to another cluster.
+// It also compares revisions, because a copy of an old snapshot has a recent file time.
 func (c *RunContext) unusable(r backup.Report) string {
-	limit, now := c.Policy.RequireSnapshot, c.Now()
+	limit := c.Policy.RequireSnapshot
+	now := c.Now()
+
 	switch {
 	case r.Err != nil:
 		return r.Err.Error()
@@ -78,12 +85,15 @@ func (c *RunContext) unusable(r backup.Report) string {
 	case now.Sub(r.Valid.Comparison.DataTime) >= limit:
 		return fmt.Sprintf("%s is %s old", r.Valid.Name, now.Sub(r.Valid.Comparison.DataTime).Round(time.Second))
 	}
+
 	revision := r.Valid.Verdict.Contents.StartRevision // the newest record may have been compacted
 	if head := c.Seen.Revision(); revision > head {
-		return fmt.Sprintf("%s has revision %d, but the cluster is at %d, so it is from another cluster or from before a restore", r.Valid.Name, revision, head)
+		return fmt.Sprintf("%s has revision %d, but the cluster is at %d, so it is from another cluster or from before a restore",
+			r.Valid.Name, revision, head)
 	}
 	if past, ok := c.History.RevisionAt(now.Add(-limit)); ok && revision < past {
-		return fmt.Sprintf("%s has revision %d, which is older than %s, so it is a copy of an older snapshot", r.Valid.Name, revision, limit)
+		return fmt.Sprintf("%s has revision %d, which is older than %s, so it is a copy of an older snapshot",
+			r.Valid.Name, revision, limit)
 	}
 	return ""
 }

@@ -358,7 +358,7 @@ func execute(ctx context.Context, t *testing.T, c *remediate.RunContext) *remedi
 	guards := slices.DeleteFunc(guard.All(guard.Options{}), func(g remediate.Guard) bool {
 		return !slices.Contains([]string{"corrupt", "quota", "store"}, g.Name)
 	})
-	runner := remediate.Runner{Cluster: c, Action: action.New(), Guards: guards, State: f, Turn: f, Log: slog.New(slog.DiscardHandler)}
+	runner := remediate.Runner{Context: c, Action: action.New(), Guards: guards, State: f, Turn: f, Log: slog.New(slog.DiscardHandler)}
 
 	start := runner.Execute
 	if c.Run.Mode == config.ModePlan {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package dispatch starts runs: for an alert until it is handled, and for a person at
-// once. One run at a time changes a cluster, and a limited number of clusters is changed
-// at the same time.
+// Package dispatch starts runs. It retries a run for an alert until the alert is handled, and starts
+// a manual run immediately. Only one run changes a cluster at a time, and only a limited number of
+// clusters are changed concurrently.
 package dispatch
 
 import (
@@ -23,41 +23,44 @@ import (
 )
 
 const (
-	// After a refusal that does not say how long it lasts, the pause doubles.
-	firstRetry = time.Minute
-	lastRetry  = 10 * time.Minute
-	// outageRetry is the pause between two attempts to end NOSPACE or to take a rescue snapshot.
+	// After a refusal of unknown duration, the retry delay doubles from minRetryDelay to maxRetryDelay.
+	minRetryDelay = time.Minute
+	maxRetryDelay = 10 * time.Minute
+	// outageRetry is the delay between two attempts to end NOSPACE or to take a rescue snapshot.
 	outageRetry = 15 * time.Second
 
-	// Each run reads its cluster, so alerts for many clusters start gradually: maxStarting at a
-	// time. A run that takes longer than startTime makes room for the next one.
+	// Each run reads its cluster, so runs for many clusters are started gradually, maxStarting at a
+	// time. A run no longer counts as starting after startTime.
 	maxStarting = 4
 	startTime   = 2 * time.Second
 
 	noSpaceAlert = "EtcdAlarmNoSpace"
 )
 
-// ErrRemoved is why the runs of a cluster end when it leaves the configuration.
+// ErrRemoved is the cause with which a run is stopped when its cluster leaves the configuration.
 var ErrRemoved = errors.New("the cluster was removed from the configuration, or its settings are invalid")
 
 var errChanged = errors.New("the settings of the cluster have changed")
 
-// Config is what a reload replaces.
+// Config is the part of a Dispatcher's configuration that a reload replaces.
 type Config struct {
-	Clusters []remediate.RunContext // without the fields of a run
+	Clusters []remediate.RunContext // templates, without the fields that belong to a run
 	Policies []config.Policy
 	Guards   []remediate.Guard
 }
 
-// Options describe a Dispatcher.
+// Options configure a Dispatcher.
 type Options struct {
-	State  *state.State
+	State *state.State
+	// Action returns a new action for each run.
 	Action func() remediate.Action
-	// Lock takes the lock that runs of all processes share. It returns nil if there is none to take.
-	Lock       func(ctx context.Context, cluster string) (Lock, error)
-	Concurrent int                  // clusters that are in maintenance at the same time
-	Finished   func(*remediate.Run) // called for each run that has an outcome
-	Log        *slog.Logger
+	// Lock acquires the lock that the runs of all processes share. It returns nil if no lock is used.
+	Lock func(ctx context.Context, cluster string) (Lock, error)
+	// Concurrent is the number of clusters that may be in maintenance at the same time.
+	Concurrent int
+	// Finished is called for each run that has reached an outcome.
+	Finished func(*remediate.Run)
+	Log      *slog.Logger
 }
 
 // Dispatcher starts runs.
@@ -70,29 +73,36 @@ type Dispatcher struct {
 	mu        sync.Mutex
 	config    Config
 	turns     map[string]*turn    // by cluster: the run that may change it
-	running   map[string]*running // by run id
+	running   map[string]*running // by run ID
 	attempts  map[alertKey]Attempt
-	newestRun time.Time // when it was created
+	newestRun time.Time // creation time of the newest run
 	stopped   bool
 }
 
-// alertKey is an alert until it is handled or resolved. One that fires again later has a new one.
+// target is a policy on a cluster.
+type target struct {
+	policy  string
+	cluster string
+}
+
+// alertKey identifies an alert until it is handled or resolved. If it fires again, it has a new key.
 type alertKey struct {
-	policy, cluster string
-	accepted        int64
+	target
+	accepted int64
 }
 
 func keyOf(a state.Alert) alertKey {
-	return alertKey{a.Policy, a.Cluster, a.AcceptedAt.UnixNano()}
+	return alertKey{target: target{policy: a.Policy, cluster: a.Cluster}, accepted: a.AcceptedAt.UnixNano()}
 }
 
-// Attempt is the last run for an alert that is still pending.
+// Attempt describes the last run for an alert that is still pending.
 type Attempt struct {
-	Run   *remediate.Run // nil: there was none
-	Count int
-	Next  time.Time // of the next attempt; zero: now
+	Run   *remediate.Run // nil if there has been no run
+	Count int            // number of attempts so far
+	Next  time.Time      // time of the next attempt; zero means now
 }
 
+// running is a run in progress.
 type running struct {
 	cluster     string
 	alertPolicy string // empty for a manual run
@@ -102,7 +112,7 @@ type running struct {
 	progress    string
 }
 
-// New returns a Dispatcher without configuration. Alerts are handled while Run runs.
+// New returns a Dispatcher with an empty Config. It handles alerts once Run is called.
 func New(o Options) *Dispatcher {
 	return &Dispatcher{
 		Options:  o,
@@ -113,9 +123,9 @@ func New(o Options) *Dispatcher {
 	}
 }
 
-// Configure replaces the configuration. Runs on a cluster that was removed, or has another Live, end
-// after their current step, and the others keep their configuration. Refused alerts are tried again
-// if their policy has changed.
+// Configure replaces the configuration. If a cluster was removed or has a new client, its runs stop
+// after their current step. All other runs keep their configuration. Refused alerts are retried if
+// their policy has changed.
 func (d *Dispatcher) Configure(c Config) {
 	defer d.Wake()
 	d.mu.Lock()
@@ -160,7 +170,7 @@ func (d *Dispatcher) current() Config {
 	return d.config
 }
 
-// Retry tries all pending alerts now.
+// Retry makes all pending alerts due immediately.
 func (d *Dispatcher) Retry() {
 	d.mu.Lock()
 	for key, attempt := range d.attempts {
@@ -168,10 +178,11 @@ func (d *Dispatcher) Retry() {
 		d.attempts[key] = attempt
 	}
 	d.mu.Unlock()
+
 	d.Wake()
 }
 
-// Wake looks for new alerts now.
+// Wake makes the Dispatcher check for new alerts immediately.
 func (d *Dispatcher) Wake() {
 	select {
 	case d.wake <- struct{}{}:
@@ -179,15 +190,17 @@ func (d *Dispatcher) Wake() {
 	}
 }
 
-// Run handles alerts until ctx ends, and then waits for the runs, which end after the
-// current step.
+// Run handles alerts until ctx is canceled. It then waits for the runs in progress, which stop after
+// their current step.
 func (d *Dispatcher) Run(ctx context.Context) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
+
 	for ctx.Err() == nil {
 		d.State.CorrectTimes()
 		d.expire()
 		d.startDue(ctx)
+
 		select {
 		case <-tick.C:
 		case <-d.wake:
@@ -197,7 +210,7 @@ func (d *Dispatcher) Run(ctx context.Context) {
 	d.Wait()
 }
 
-// Wait starts no more runs, and waits for those that have started.
+// Wait prevents new runs from starting and waits for those in progress.
 func (d *Dispatcher) Wait() {
 	d.mu.Lock()
 	d.stopped = true
@@ -212,11 +225,12 @@ type dueAlert struct {
 	since  time.Time
 }
 
-// startDue starts runs for the alerts that need one now: all that are urgent, and of the others the
-// few that have waited longest.
+// startDue starts a run for every urgent alert that is due, and for the few routine alerts that have
+// waited longest.
 func (d *Dispatcher) startDue(ctx context.Context) {
 	configuration := d.current()
-	busy := d.busyAlerts() // before the alerts are read: a run settles its alert before it ends
+	// A run settles its alert before it finishes, so the runs must be read before the alerts.
+	busy := d.busyAlerts()
 
 	var urgent, routine []dueAlert
 	for _, a := range d.State.Alerts() {
@@ -224,7 +238,8 @@ func (d *Dispatcher) startDue(ctx context.Context) {
 		attempt := d.LastAttempt(a)
 
 		switch {
-		case busy[[2]string{a.Policy, a.Cluster}]:
+		case busy[target{policy: a.Policy, cluster: a.Cluster}]:
+			continue
 		case a.Handled:
 			if err == nil {
 				d.reopenIfNeeded(a, policy, cluster.History.Latest())
@@ -232,6 +247,7 @@ func (d *Dispatcher) startDue(ctx context.Context) {
 		case err != nil:
 			d.handled(a, "the configuration no longer allows this run: "+err.Error())
 		case !attempt.isDue(policy, cluster.History.Latest()):
+			continue
 		case isUrgent(a, policy, cluster.History.Latest()):
 			urgent = append(urgent, dueAlert{Alert: a, policy: policy})
 		default:
@@ -243,13 +259,23 @@ func (d *Dispatcher) startDue(ctx context.Context) {
 	room := max(maxStarting-d.starting(), 0)
 
 	for _, a := range slices.Concat(urgent, routine[:min(len(routine), room)]) {
-		run := d.newRun(a.Cluster, a.policy, remediate.Trigger{Kind: remediate.TriggerAlert, Alert: a.Name, Fingerprint: a.Fingerprint, FiringSince: a.FiringSince})
-		run.Mode = a.policy.Mode
-		run.AcceptedAt = a.AcceptedAt
-		if _, err := d.start(ctx, run, Request{Cluster: a.Cluster, Policy: a.Policy}); err != nil {
-			d.Log.Error("run failed to start", "policy", a.Policy, "cluster", a.Cluster, "err", err)
-			d.settle(run)
-		}
+		d.startAlert(ctx, a)
+	}
+}
+
+func (d *Dispatcher) startAlert(ctx context.Context, a dueAlert) {
+	run := d.newRun(a.Cluster, a.policy, remediate.Trigger{
+		Kind:        remediate.TriggerAlert,
+		Alert:       a.Name,
+		Fingerprint: a.Fingerprint,
+		FiringSince: a.FiringSince,
+	})
+	run.Mode = a.policy.Mode
+	run.AcceptedAt = a.AcceptedAt
+
+	if _, err := d.start(ctx, run, Request{Cluster: a.Cluster, Policy: a.Policy}); err != nil {
+		d.Log.Error("run failed to start", "policy", a.Policy, "cluster", a.Cluster, "err", err)
+		d.settle(run)
 	}
 }
 
@@ -261,12 +287,14 @@ func isUrgent(a state.Alert, policy config.Policy, latest *etcd.Observation) boo
 		return false
 	case policy.Action == config.ActionSnapshot:
 		return a.Name == config.QuorumLostAlert || len(latest.Survivors()) > 0
+	case policy.EndsOutage():
+		return a.Name == noSpaceAlert || latest.NoSpace()
 	default:
-		return policy.EndsOutage() && (a.Name == noSpaceAlert || latest.NoSpace())
+		return false
 	}
 }
 
-// starting returns the number of runs in progress that have begun within startTime.
+// starting returns the number of runs in progress that were started less than startTime ago.
 func (d *Dispatcher) starting() (count int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -279,32 +307,35 @@ func (d *Dispatcher) starting() (count int) {
 	return count
 }
 
-// busyAlerts returns policy and cluster of the alerts whose run is in progress or awaits approval.
-func (d *Dispatcher) busyAlerts() map[[2]string]bool {
-	busy := map[[2]string]bool{}
+// busyAlerts returns the targets of the alerts whose run is in progress or awaiting approval.
+func (d *Dispatcher) busyAlerts() map[target]bool {
+	busy := map[target]bool{}
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
 	for _, r := range d.running {
-		busy[[2]string{r.alertPolicy, r.cluster}] = true
+		busy[target{policy: r.alertPolicy, cluster: r.cluster}] = true
 	}
 	for _, r := range d.State.Runs() {
 		if r.Outcome == remediate.AwaitingApproval {
-			busy[[2]string{r.Policy, r.Cluster}] = true
+			busy[target{policy: r.Policy, cluster: r.Cluster}] = true
 		}
 	}
 	return busy
 }
 
-// reopenIfNeeded keeps looking after a run. If the database fills up again or the quorum is lost
-// again at once, the alert never resolves, and Alertmanager sends no new notification.
+// reopenIfNeeded makes a handled alert pending again if the outage has returned. When the database fills
+// up or the quorum is lost again right after a run, the alert never resolves, so Alertmanager sends no
+// new notification.
 func (d *Dispatcher) reopenIfNeeded(a state.Alert, policy config.Policy, latest *etcd.Observation) {
 	if !policy.EndsOutage() && policy.Action != config.ActionSnapshot {
 		return
 	}
 
-	runs := slices.DeleteFunc(d.State.Runs(), func(r *remediate.Run) bool { return r.Cluster != a.Cluster || r.Policy != a.Policy })
+	runs := slices.DeleteFunc(d.State.Runs(), func(r *remediate.Run) bool {
+		return r.Cluster != a.Cluster || r.Policy != a.Policy
+	})
 	outdated := slices.ContainsFunc(runs, func(r *remediate.Run) bool { return !latest.At.After(r.FinishedAt) })
 	last := &remediate.Run{}
 	if len(runs) > 0 {
@@ -324,15 +355,18 @@ func (d *Dispatcher) reopenIfNeeded(a state.Alert, policy config.Policy, latest 
 	d.Wake()
 }
 
-// hasNewDataToRescue reports whether the quorum is lost, and a survivor has other data than the
-// last run of a policy for snapshots has seen.
+// hasNewDataToRescue reports whether a snapshot policy needs another run: the quorum is lost, and the
+// newest survivor has data that the last run did not see.
 func hasNewDataToRescue(policy config.Policy, latest *etcd.Observation, last *remediate.Run) bool {
 	if policy.Action != config.ActionSnapshot {
 		return false
 	}
 
 	survivors := latest.Survivors()
-	return len(survivors) > 0 && (!last.Rescues() || last.Plan.Revision != survivors[0].Status.Revision)
+	if len(survivors) == 0 {
+		return false
+	}
+	return !last.Rescues() || last.Plan.Revision != survivors[0].Status.Revision
 }
 
 // isDue reports whether it is time for another attempt.
@@ -341,12 +375,12 @@ func (a Attempt) isDue(policy config.Policy, latest *etcd.Observation) bool {
 		return true
 	}
 
-	isNewer := latest.At.After(a.Run.FinishedAt) && latest.AlarmsErr == nil
-	alarmChanged := policy.EndsOutage() && a.Run.Plan != nil && latest.NoSpace() != a.Run.Outage()
+	observedSince := latest.At.After(a.Run.FinishedAt)
+	alarmChanged := a.Run.Plan != nil && latest.AlarmsErr == nil && latest.NoSpace() != a.Run.Outage()
 	switch {
-	case isNewer && alarmChanged:
+	case observedSince && policy.EndsOutage() && alarmChanged:
 		return true
-	case latest.At.After(a.Run.FinishedAt) && hasNewDataToRescue(policy, latest, a.Run):
+	case observedSince && hasNewDataToRescue(policy, latest, a.Run):
 		return true
 	case a.Run.StalledAt == remediate.Fingerprint(latest):
 		return false
@@ -360,7 +394,7 @@ func (d *Dispatcher) pending(policy, cluster string) (state.Alert, bool) {
 	return a, firing && !a.Handled
 }
 
-// settle decides what becomes of a pending alert after its run.
+// settle marks the alert of a finished run as handled, or schedules another attempt.
 func (d *Dispatcher) settle(run *remediate.Run) {
 	a, pending := d.pending(run.Policy, run.Cluster)
 	if !pending || run.Trigger.Kind != remediate.TriggerAlert || run.Outcome == remediate.AwaitingApproval {
@@ -372,7 +406,8 @@ func (d *Dispatcher) settle(run *remediate.Run) {
 		d.handled(a, "")
 		return
 	case remediate.Failed:
-		if run.Applied() && !run.Outage() { // a person has to look, or the alert is sent again
+		// Failed maintenance is not repeated until Alertmanager sends the alert again.
+		if run.Applied() && !run.Outage() {
 			d.handled(a, "")
 			return
 		}
@@ -382,15 +417,15 @@ func (d *Dispatcher) settle(run *remediate.Run) {
 	defer d.mu.Unlock()
 
 	count := d.attempts[keyOf(a)].Count
-	d.attempts[keyOf(a)] = Attempt{Run: run, Count: count + 1, Next: time.Now().Add(retryPause(run, count))}
+	d.attempts[keyOf(a)] = Attempt{Run: run, Count: count + 1, Next: time.Now().Add(retryDelay(run, count))}
 	maps.DeleteFunc(d.attempts, func(key alertKey, _ Attempt) bool {
 		return key.policy == a.Policy && key.cluster == a.Cluster && key != keyOf(a)
 	})
 }
 
-// retryPause returns the time between a run that did not succeed and the next attempt.
-func retryPause(run *remediate.Run, earlierAttempts int) time.Duration {
-	backoff := min(firstRetry<<min(earlierAttempts, 10), lastRetry)
+// retryDelay returns the time between an unsuccessful run and the next attempt.
+func retryDelay(run *remediate.Run, earlierAttempts int) time.Duration {
+	backoff := min(minRetryDelay<<min(earlierAttempts, 10), maxRetryDelay)
 	forOutage := config.Policy{Action: run.Action}.EndsOutage() || run.Trigger.Alert == config.QuorumLostAlert
 	unreachable := run.Plan == nil && forOutage
 	lastStepFailed := len(run.Steps) > 0 && !run.Steps[len(run.Steps)-1].Done()
@@ -405,8 +440,8 @@ func retryPause(run *remediate.Run, earlierAttempts int) time.Duration {
 	case run.Outage() && lastStepFailed:
 		return outageRetry
 	case run.Outage():
-		// Expiring leases keep changing a large database that stays full. It must not be
-		// defragmented or read all the time.
+		// Expiring leases keep changing a database that stays full. If it is large, it must not be
+		// defragmented or read continuously.
 		worked := run.FinishedAt.Sub(run.StartedAt) - run.Waited
 		return min(max(outageRetry, 2*worked), 2*time.Minute)
 	case unreachable:
@@ -426,6 +461,7 @@ func (d *Dispatcher) LastAttempt(a state.Alert) Attempt {
 	return d.attempts[keyOf(a)]
 }
 
+// handled marks an alert as handled. If why is not empty, it logs that the alert was dropped.
 func (d *Dispatcher) handled(a state.Alert, why string) {
 	if why != "" {
 		d.Log.Warn("alert dropped", "alert", a.Name, "policy", a.Policy, "cluster", a.Cluster, "reason", why)
@@ -435,7 +471,7 @@ func (d *Dispatcher) handled(a state.Alert, why string) {
 	}
 }
 
-// expire ends runs that were not approved in time, or whose plan is for another situation.
+// expire finishes the runs that were not approved in time, or whose plan no longer applies.
 func (d *Dispatcher) expire() {
 	d.approving.Lock()
 	defer d.approving.Unlock()
@@ -453,6 +489,7 @@ func (d *Dispatcher) expire() {
 	}
 }
 
+// whyExpired returns why a run can no longer be approved, or an empty string if it can.
 func (d *Dispatcher) whyExpired(r *remediate.Run) string {
 	if r.Plan == nil {
 		return "the run was planned by an older version"
@@ -474,13 +511,16 @@ func (d *Dispatcher) whyExpired(r *remediate.Run) string {
 	if err != nil || !policy.EndsOutage() {
 		return ""
 	}
-	if latest := cluster.History.Latest(); latest.At.After(r.FinishedAt) && latest.AlarmsErr == nil && latest.NoSpace() != r.Outage() {
+
+	latest := cluster.History.Latest()
+	alarmChanged := latest.AlarmsErr == nil && latest.NoSpace() != r.Outage()
+	if latest.At.After(r.FinishedAt) && alarmChanged {
 		return "the NOSPACE alarm was raised or disarmed after the plan was made"
 	}
 	return ""
 }
 
-// WhenIdle calls f in the background when the current runs on a cluster have ended.
+// WhenIdle calls f in the background once the cluster's current runs have finished.
 func (d *Dispatcher) WhenIdle(cluster string, f func()) {
 	d.mu.Lock()
 	runs := slices.Collect(maps.Values(d.running))
@@ -496,7 +536,7 @@ func (d *Dispatcher) WhenIdle(cluster string, f func()) {
 	}()
 }
 
-// Queued is the number of runs that are waiting to take their first step.
+// Queued returns the number of runs that are waiting to take their first step.
 func (d *Dispatcher) Queued() (waiting int) {
 	for _, r := range d.State.Runs() {
 		if r.Outcome == "" && r.StartedAt.IsZero() {
@@ -506,24 +546,27 @@ func (d *Dispatcher) Queued() (waiting int) {
 	return waiting
 }
 
-// Progress describes how far the current step of a run is; empty: it is not known.
+// Progress describes the progress of a run's current step. It returns an empty string if that is unknown.
 func (d *Dispatcher) Progress(id string) string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	if r := d.running[id]; r != nil {
 		return r.progress
 	}
 	return ""
 }
 
-// Stop ends a run after its current step.
+// Stop stops a run after its current step. It returns ErrUnknownRun if the run is not in progress.
 func (d *Dispatcher) Stop(id string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	r := d.running[id]
 	if r == nil {
 		return ErrUnknownRun
 	}
+
 	r.stop(errors.New("an operator stopped the run"))
 	return nil
 }

@@ -16,21 +16,24 @@ import (
 	"github.com/etcdops/etcdops/remediate/state"
 )
 
-// Request is what a person asks for.
+// Request describes a manual run.
 type Request struct {
-	Action         string `json:"action"`
-	Cluster        string `json:"cluster"`
-	Policy         string `json:"policy,omitempty"` // empty: the first one of the action that allows the cluster
-	Plan           bool   `json:"plan,omitempty"`   // a dry run, which is not stored
-	IgnoreCooldown bool   `json:"ignore_cooldown,omitempty"`
-	WaitSeconds    int    `json:"wait_seconds,omitempty"` // for guards that refuse for a limited time
+	Action  string `json:"action"`
+	Cluster string `json:"cluster"`
+	// Policy defaults to the first policy for the action that allows the cluster.
+	Policy string `json:"policy,omitempty"`
+	// Plan requests a dry run, which is not stored.
+	Plan           bool `json:"plan,omitempty"`
+	IgnoreCooldown bool `json:"ignore_cooldown,omitempty"`
+	// WaitSeconds is how long the run may wait for guards that refuse temporarily.
+	WaitSeconds int `json:"wait_seconds,omitempty"`
 
-	// Only the commands on this host may send these.
+	// Only commands on the same host may set these fields.
 	Overrides *config.Overrides `json:"overrides,omitempty"`
-	Confirmed *remediate.Plan   `json:"confirmed,omitempty"` // the plan that the person has read
+	Confirmed *remediate.Plan   `json:"confirmed,omitempty"` // the plan that the operator has confirmed
 }
 
-// Errors of what a person asks for.
+// Errors that Start, Approve and Stop return.
 var (
 	ErrUnknownRun  = errors.New("no such run")
 	ErrNotAwaiting = errors.New("the run is not waiting for approval")
@@ -38,14 +41,14 @@ var (
 	ErrStopping    = errors.New("the remediator is shutting down")
 )
 
-// UsageError is a request that does not fit the configuration.
+// UsageError reports a request that the configuration does not allow.
 type UsageError string
 
 func (e UsageError) Error() string { return string(e) }
 
 func usage(format string, args ...any) error { return UsageError(fmt.Sprintf(format, args...)) }
 
-// cluster returns the cluster with a name.
+// cluster looks up a cluster by name.
 func (c Config) cluster(name string) (cluster remediate.RunContext, exists bool) {
 	for i := range c.Clusters {
 		if c.Clusters[i].Name == name {
@@ -55,25 +58,31 @@ func (c Config) cluster(name string) (cluster remediate.RunContext, exists bool)
 	return cluster, false
 }
 
-// choose finds the cluster and the parameters of a run.
+// choose returns the policy and the cluster for a request. The error is a UsageError.
 func (c Config) choose(q Request) (p config.Policy, cluster remediate.RunContext, err error) {
 	cluster, exists := c.cluster(q.Cluster)
 	if !exists {
 		return p, cluster, usage("unknown cluster %q", q.Cluster)
 	}
+
 	for _, p := range c.Policies {
-		fits := (q.Action == "" || p.Action == q.Action) && slices.Contains(p.Clusters, q.Cluster)
-		isDefault := q.Policy == "" && !p.OnlyRescues() // a person who asks for a snapshot also wants one with a quorum
+		sameAction := q.Action == "" || p.Action == q.Action
+		named := q.Policy == p.Name
+		// A manual snapshot must also be taken while there is a quorum, so a rescue policy is not a default.
+		isDefault := q.Policy == "" && !p.OnlyRescues()
+		selected := named || isDefault
+
 		switch {
-		case fits && (isDefault || q.Policy == p.Name):
-			p.Clusters = []string{q.Cluster} // plans and approvals outlast changes of the other ones
+		case selected && sameAction && slices.Contains(p.Clusters, q.Cluster):
+			p.Clusters = []string{q.Cluster} // plans and approvals stay valid when other clusters change
 			return p, cluster, nil
-		case q.Policy == p.Name && q.Action != "" && p.Action != q.Action:
+		case named && !sameAction:
 			return p, cluster, usage("policy %s is for %s, not for %s", p.Name, p.Action, q.Action)
-		case q.Policy == p.Name:
+		case named:
 			return p, cluster, usage("policy %s does not allow cluster %s", p.Name, q.Cluster)
 		}
 	}
+
 	if q.Policy != "" {
 		return p, cluster, usage("unknown policy %q", q.Policy)
 	}
@@ -83,13 +92,13 @@ func (c Config) choose(q Request) (p config.Policy, cluster remediate.RunContext
 	return config.DefaultPolicy(q.Action), cluster, nil
 }
 
-// manualPolicy applies the person's flags to a policy.
+// manualPolicy applies the operator's flags to a policy.
 func (q Request) manualPolicy(p config.Policy) config.Policy {
 	return p.ForManualRun(*cmp.Or(q.Overrides, &config.Overrides{}))
 }
 
-// Start starts a run for a person, and returns it at once; a dry run is complete when it
-// returns. ctx is the run's, not the request's.
+// Start starts a manual run in the background and returns it. A dry run is complete when Start returns.
+// ctx must last as long as the run, so it cannot be the context of an HTTP request. by names the operator.
 func (d *Dispatcher) Start(ctx context.Context, q Request, by string) (*remediate.Run, error) {
 	p, _, err := d.current().choose(q)
 	if err != nil {
@@ -110,8 +119,13 @@ func (d *Dispatcher) Start(ctx context.Context, q Request, by string) (*remediat
 	return d.start(ctx, run, q)
 }
 
-// Refusal is a lasting reason for which a policy would be refused when its alert fires.
-type Refusal struct{ Cluster, Policy, Guard, Reason string }
+// Refusal is a lasting reason why a policy would be refused when its alert fires.
+type Refusal struct {
+	Cluster string
+	Policy  string
+	Guard   string
+	Reason  string
+}
 
 func (r Refusal) String() string {
 	return fmt.Sprintf("policy %s would be refused on cluster %s: %s: %s", r.Policy, r.Cluster, r.Guard, r.Reason)
@@ -132,7 +146,7 @@ func (d *Dispatcher) Preflight(ctx context.Context, name string) (refusals []Ref
 			seen = cluster.Live.Observe(ctx)
 		}
 
-		// The ledger stays empty: pauses, breakers and faults of the state are reported by themselves.
+		// The ledger stays empty, because pauses, open breakers and state errors are reported separately.
 		cluster.Policy = p
 		cluster.Seen = seen
 		cluster.Now = time.Now
@@ -149,19 +163,23 @@ func (d *Dispatcher) Preflight(ctx context.Context, name string) (refusals []Ref
 	return refusals
 }
 
-// Approve starts a run that waits for an approval. It does no more than its stored plan.
+// Approve starts a run that is awaiting approval. The run does no more than its stored plan.
 func (d *Dispatcher) Approve(ctx context.Context, id, by string) (*remediate.Run, error) {
 	d.approving.Lock()
 	defer d.approving.Unlock()
+
 	waiting := d.State.Run(id)
 	switch {
 	case waiting == nil:
 		return nil, ErrUnknownRun
-	case waiting.Outcome == remediate.Expired, waiting.Outcome == remediate.AwaitingApproval && d.whyExpired(waiting) != "":
+	case waiting.Outcome == remediate.Expired:
 		return nil, ErrExpired
 	case waiting.Outcome != remediate.AwaitingApproval:
 		return nil, ErrNotAwaiting
+	case d.whyExpired(waiting) != "":
+		return nil, ErrExpired
 	}
+
 	q := Request{Action: waiting.Action, Cluster: waiting.Cluster, Policy: waiting.Policy}
 	p, _, err := d.current().choose(q)
 	if err != nil {
@@ -170,6 +188,7 @@ func (d *Dispatcher) Approve(ctx context.Context, id, by string) (*remediate.Run
 	if p.Mode == config.ModePlan {
 		return nil, usage("policy %s is now in plan mode", p.Name)
 	}
+
 	run := d.newRun(q.Cluster, p, waiting.Trigger)
 	run.ID = id
 	run.Mode = waiting.Mode
@@ -193,13 +212,21 @@ func (d *Dispatcher) newRun(cluster string, p config.Policy, t remediate.Trigger
 	d.newestRun = now
 
 	return &remediate.Run{
-		ID:      fmt.Sprintf("%s-%08x", now.UTC().Format("20060102T150405Z"), now.Nanosecond()),
-		Cluster: cluster, Policy: p.Name, Action: p.Action, Mode: config.ModeEnforce, Trigger: t, AcceptedAt: now,
-		Guards: []remediate.Verdict{}, Steps: []*remediate.Step{}, // [] in JSON, and not null
+		ID:         fmt.Sprintf("%s-%08x", now.UTC().Format("20060102T150405Z"), now.Nanosecond()),
+		Cluster:    cluster,
+		Policy:     p.Name,
+		Action:     p.Action,
+		Mode:       config.ModeEnforce,
+		Trigger:    t,
+		AcceptedAt: now,
+
+		// The API shows these as [] rather than null.
+		Guards: []remediate.Verdict{},
+		Steps:  []*remediate.Step{},
 	}
 }
 
-// start stores a run, executes it in the background, and returns it as it is now.
+// start stores a run and executes it in the background. It returns a copy of the run as it was accepted.
 func (d *Dispatcher) start(ctx context.Context, run *remediate.Run, q Request) (*remediate.Run, error) {
 	ctx, stop := context.WithCancelCause(ctx)
 	entry := &running{cluster: run.Cluster, since: time.Now(), stop: stop, ended: make(chan struct{})}
@@ -243,7 +270,7 @@ func (d *Dispatcher) start(ctx context.Context, run *remediate.Run, q Request) (
 	return &accepted, nil
 }
 
-// execute executes a run, and settles its alert.
+// execute executes a run and settles its alert.
 func (d *Dispatcher) execute(ctx context.Context, run *remediate.Run, q Request) {
 	err := d.tryExecute(ctx, run, q)
 	switch {
@@ -257,8 +284,8 @@ func (d *Dispatcher) execute(ctx context.Context, run *remediate.Run, q Request)
 	d.settle(run)
 }
 
-// tryExecute executes a run with the current configuration.
-// An error says that it did not start, or that its end cannot be stored.
+// tryExecute executes a run with the current configuration. It returns an error if the run did not
+// start or its outcome cannot be stored.
 func (d *Dispatcher) tryExecute(ctx context.Context, run *remediate.Run, q Request) error {
 	c := d.current()
 	p, cluster, err := c.choose(q)
@@ -274,7 +301,7 @@ func (d *Dispatcher) tryExecute(ctx context.Context, run *remediate.Run, q Reque
 	cluster.Now = time.Now
 	cluster.Progress = func(format string, args ...any) { d.setProgress(run.ID, fmt.Sprintf(format, args...)) }
 	runner := remediate.Runner{
-		Cluster: &cluster,
+		Context: &cluster,
 		Action:  d.Action(),
 		Guards:  c.Guards,
 		State:   d.State,
@@ -297,11 +324,11 @@ func (d *Dispatcher) tryExecute(ctx context.Context, run *remediate.Run, q Reque
 		return err
 	}
 
-	d.finished(run)
+	d.report(run)
 	return nil
 }
 
-// unstored is for dry runs by hand.
+// unstored is the state for manual dry runs, which are not recorded.
 type unstored struct{ *state.State }
 
 // PutRun implements remediate.State.
@@ -316,17 +343,21 @@ func (d *Dispatcher) setProgress(id, text string) {
 	}
 }
 
-// finish ends a run that is not executed.
+// finish records the outcome of a run that was not executed.
 func (d *Dispatcher) finish(run *remediate.Run, outcome remediate.Outcome, reason string) {
-	run.Outcome, run.Reason, run.FinishedAt = outcome, reason, time.Now()
+	run.Outcome = outcome
+	run.Reason = reason
+	run.FinishedAt = time.Now()
 	run.Interrupted = outcome == remediate.Interrupted
+
 	if err := d.State.PutRun(run); err != nil {
 		d.Log.Error("cannot store run", "run", run.ID, "err", err)
 	}
-	d.finished(run)
+	d.report(run)
 }
 
-func (d *Dispatcher) finished(run *remediate.Run) {
+// report logs the outcome of a run and calls Options.Finished.
+func (d *Dispatcher) report(run *remediate.Run) {
 	log := d.Log.Info
 	switch run.Outcome {
 	case remediate.Failed, remediate.Interrupted:
@@ -337,7 +368,7 @@ func (d *Dispatcher) finished(run *remediate.Run) {
 	if run.Rescues() && run.Outcome == remediate.Planned {
 		log = d.Log.Warn
 	}
-	if run.Manual() { // the person is shown the result
+	if run.Manual() { // the operator already sees the result
 		log = d.Log.Info
 	}
 
@@ -346,5 +377,6 @@ func (d *Dispatcher) finished(run *remediate.Run) {
 	if why := d.State.Ledger().Breaker(run.Cluster, run.Account()); why != "" {
 		d.Log.Error("circuit breaker is open", "cluster", run.Cluster, "policy", run.Policy, "reason", why)
 	}
+
 	d.Finished(run)
 }

@@ -19,13 +19,16 @@ const queueTime = 5 * time.Second
 
 var errPreempted = errors.New("a recovery from NOSPACE needs the cluster")
 
-// Lock keeps the runs of other processes off a cluster.
+// Lock prevents the runs of other processes from changing a cluster.
 type Lock interface {
+	// Holds reports whether the lock is still held.
 	Holds() bool
+	// Unlock releases the lock.
 	Unlock()
 }
 
-// turn implements remediate.Turn: first among the runs of this process, then among processes.
+// turn implements remediate.Turn. It first excludes the other runs in this process, and then takes the
+// Lock to exclude other processes.
 type turn struct {
 	d       *Dispatcher
 	run     *remediate.Run
@@ -51,7 +54,8 @@ func (t *turn) Take(ctx context.Context, c *remediate.RunContext, s *remediate.S
 		if err := t.checkStillWanted(c.Policy); err != nil {
 			return false, err
 		}
-		if t.taken = t.reserve(c.Outage); t.taken {
+		t.taken = t.reserve(c.Outage)
+		if t.taken {
 			break
 		}
 
@@ -74,6 +78,7 @@ func (t *turn) checkStillWanted(planned config.Policy) error {
 	policy, _, err := t.d.current().choose(t.request)
 	_, pending := t.d.pending(t.run.Policy, t.run.Cluster)
 	approved := t.run.Trigger.By != ""
+	requiresApproval := policy.Mode == config.ModeApprove && !approved
 
 	var reason string
 	switch {
@@ -81,7 +86,7 @@ func (t *turn) checkStillWanted(planned config.Policy) error {
 		reason = err.Error()
 	case t.run.Manual():
 		return nil
-	case policy.Mode == config.ModePlan, policy.Mode == config.ModeApprove && !approved:
+	case policy.Mode == config.ModePlan || requiresApproval:
 		reason = fmt.Sprintf("policy %s is now in %s mode", policy.Name, policy.Mode)
 	case !t.run.Applied() && !reflect.DeepEqual(policy, planned):
 		reason = fmt.Sprintf("policy %s has changed since the plan was made", policy.Name)
@@ -93,8 +98,8 @@ func (t *turn) checkStillWanted(planned config.Policy) error {
 	return &remediate.Blocked{Guard: remediate.RefusedPlan, Reason: reason}
 }
 
-// reserve takes the cluster if it is free. A recovery from NOSPACE does not count for
-// max_concurrent_clusters, and stops maintenance of its cluster after the current step.
+// reserve reserves the cluster if it is free. A recovery from NOSPACE does not count toward
+// max_concurrent_clusters, and stops any maintenance of its cluster after the current step.
 func (t *turn) reserve(outage bool) bool {
 	d := t.d
 	d.mu.Lock()
@@ -124,7 +129,11 @@ func (t *turn) reserve(outage bool) bool {
 
 func (t *turn) Err() error {
 	if t.lock != nil && !t.lock.Holds() {
-		return &remediate.Blocked{Guard: "election", Reason: "the lock's lease could not be renewed", After: queueTime}
+		return &remediate.Blocked{
+			Guard:  "election",
+			Reason: "the lock's lease could not be renewed",
+			After:  queueTime,
+		}
 	}
 	return nil
 }

@@ -136,7 +136,7 @@ func (s *scene) verdict(ctx context.Context, guard string) remediate.Verdict {
 	s.Seen.Join(nil, map[string]uint64{"https://m1:2379": 1, "https://m2:2379": 2, "https://m3:2379": 3, "https://m4:2379": 4})
 
 	i := slices.Index(Names(), guard)
-	return remediate.Check(ctx, s.Cluster, All(s.options)[i:i+1], s.step)[0]
+	return remediate.Check(ctx, s.RunContext, All(s.options)[i:i+1], s.step)[0]
 }
 
 // ask returns the refusal of a guard, and when to retry.
@@ -159,7 +159,7 @@ func TestAllow(t *testing.T) {
 			}
 		}
 	}
-	want := "paused state election window breaker cooldown budget members corrupt agreement health lag version voters stable defragmenting clock permission disk queries quota pause values snapshot store"
+	want := "paused state election window breaker cooldown budget members corrupt agreement health lag version voters stable defragmenting clock permission disk queries quota max_pause values snapshot store"
 	if got := strings.Join(Names(), " "); got != want { // of metrics
 		t.Errorf("names: %s", got)
 	}
@@ -167,7 +167,7 @@ func TestAllow(t *testing.T) {
 
 // TestIncomplete: guards refuse what they cannot check.
 func TestIncomplete(t *testing.T) {
-	ofCluster := strings.Fields("members corrupt agreement health lag version voters stable defragmenting clock disk quota pause")
+	ofCluster := strings.Fields("members corrupt agreement health lag version voters stable defragmenting clock disk quota max_pause")
 	for name, test := range map[string]struct {
 		change func(*scene)
 		want   []string
