@@ -18,13 +18,18 @@ import (
 )
 
 const (
-	maxLag     = 1000            // raft entries
-	catchingUp = 100             // members that are asked at almost the same time differ by a few entries
-	maxSkew    = 5 * time.Second // between a member's clock and ours: ages are computed from both
-	soon       = 5 * time.Second // when to look again after a refusal that should not last
+	// maxLag is how many raft entries a member may be behind during maintenance.
+	maxLag = 1000
+	// catchingUp is how many raft entries a member must be behind to count as catching up. Even members
+	// that are queried at almost the same time differ by a few entries.
+	catchingUp = 100
+	// maxSkew limits the difference between a member's clock and the local one. Ages depend on both.
+	maxSkew = 5 * time.Second
+	// soon is the retry delay for refusals that are expected to clear quickly.
+	soon = 5 * time.Second
 )
 
-// members refuses maintenance if a member has never started or has no endpoint. Learners may exist.
+// members refuses maintenance if a member has never started or has no endpoint, or if a learner is down.
 func members(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	if c.Outage {
 		return nil
@@ -33,9 +38,11 @@ func members(_ context.Context, c *remediate.RunContext, _ *remediate.Step) erro
 	for _, m := range c.Seen.Members {
 		switch {
 		case !m.Started():
-			return remediate.Refuse("member %s was added but has never started; start or remove it", etcd.FormatID(m.ID))
+			return remediate.Refuse("member %s was added but has never started; start or remove it",
+				etcd.FormatID(m.ID))
 		case m.URL == "":
-			return remediate.Refuse("no endpoint reaches member %s; add its client URL to the cluster's endpoints", m.Label())
+			return remediate.Refuse("no endpoint reaches member %s; add its client URL to the cluster's endpoints",
+				m.Label())
 		case m.Learner && !m.Up():
 			return remediate.Refuse("learner %s is not responding: %v; start or remove it", m.Label(), m.StatusErr)
 		}
@@ -43,15 +50,16 @@ func members(_ context.Context, c *remediate.RunContext, _ *remediate.Step) erro
 	return nil
 }
 
-// agreement refuses if the reachable members are not of one cluster with one member list.
+// agreement refuses if the reachable members report different cluster IDs or member lists.
 func agreement(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	if all := c.Seen.Disagreements(); len(all) > 0 {
-		return remediate.Refuse("the endpoints disagree: %s; check that all endpoints belong to the same cluster", all[0])
+		return remediate.Refuse("the endpoints disagree: %s; check that all endpoints belong to the same cluster",
+			all[0])
 	}
 	return nil
 }
 
-// health refuses maintenance unless every voter answers a linearizable read and all agree on the
+// health refuses maintenance unless every voter serves a linearizable read and all agree on the
 // leader. A recovery from NOSPACE needs only a quorum.
 func health(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	if c.Outage {
@@ -60,7 +68,7 @@ func health(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error
 
 	for _, m := range c.Seen.Voters() {
 		if m.Defragmenting() {
-			continue // it has a guard of its own
+			continue // the defragmenting guard reports this
 		}
 		if health := m.Healthy(); health.Status != etcd.True {
 			return remediate.Refuse("voter %s is unhealthy: %s; repair or replace it first", m.Label(), health.Reason)
@@ -76,7 +84,7 @@ func health(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error
 	return nil
 }
 
-// quorum refuses unless most voters are healthy, and names those that are skipped.
+// quorum refuses unless a majority of the voters is healthy. It warns about voters that are down.
 func quorum(c *remediate.RunContext) error {
 	voters := c.Seen.Voters()
 	needed := etcd.QuorumSize(len(voters))
@@ -90,18 +98,22 @@ func quorum(c *remediate.RunContext) error {
 
 	switch healthy := len(c.Seen.HealthyVoters()); {
 	case len(voters)-len(down) < needed:
-		return remediate.Refuse("a quorum of %d voters is needed, but these cannot be reached: %s; start them or add their endpoints", needed, strings.Join(down, ", "))
+		return remediate.Refuse("a quorum of %d voters is needed, but these cannot be reached: %s; start them or add their endpoints",
+			needed, strings.Join(down, ", "))
 	case healthy < needed:
-		return remediate.RefuseFor(soon, "%d of %d voters can serve a linearizable read, but a quorum of %d with a leader is needed", healthy, len(voters), needed)
+		return remediate.RefuseFor(soon,
+			"%d of %d voters can serve a linearizable read, but a quorum of %d with a leader is needed",
+			healthy, len(voters), needed)
 	case len(down) > 0:
-		return remediate.Warn("members that are down are skipped, and may raise the alarm again when they return: %s", strings.Join(down, ", "))
+		return remediate.Warn("members that are down are skipped, and may raise the alarm again when they return: %s",
+			strings.Join(down, ", "))
 	}
 	return nil
 }
 
-// lag refuses maintenance while a member, also a learner, is far behind: taking another one out of
-// service could cost the quorum for longer than a moment. A recovery from NOSPACE only waits for
-// the member of the step.
+// lag refuses maintenance while any member, including a learner, is far behind. Taking another member
+// out of service could then cause more than a brief loss of quorum. A recovery from NOSPACE only waits
+// for the member that the step is for.
 func lag(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	if !c.Outage {
 		for _, m := range c.Seen.Reachable() {
@@ -114,7 +126,9 @@ func lag(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
 
 	m, ok := remediate.Target(c.Seen, s)
 	if ok && !s.Tentative && isCatchingUp(c.Seen, m) {
-		return remediate.RefuseFor(soon, "%s has not caught up with the leader; if it is cut off, stop it so that it is skipped", m.Label())
+		return remediate.RefuseFor(soon,
+			"%s has not caught up with the leader; if it is cut off, stop it so that it is skipped",
+			m.Label())
 	}
 	return nil
 }
@@ -132,32 +146,37 @@ func isCatchingUp(o *etcd.Observation, m etcd.MemberState) bool {
 	return m.Healthy().Status != etcd.True || behind(o, m) > catchingUp
 }
 
-// corrupt refuses while the alarm CORRUPT is raised: members have different data, and any
-// change may spread or hide it. NOSPACE does not refuse.
+// corrupt refuses while the CORRUPT alarm or an unknown alarm is raised. With CORRUPT, the members have
+// different data, and any change may spread or hide the damage.
 func corrupt(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	for _, a := range c.Seen.Alarms {
 		if a.Type == etcd.AlarmNoSpace {
 			continue
 		}
 		if a.Type != etcd.AlarmCorrupt {
-			return remediate.Refuse("unknown alarm %s is raised; upgrade to a version of etcd_remediator that supports this etcd version", a.Type)
+			return remediate.Refuse("unknown alarm %s is raised; upgrade to a version of etcd_remediator that supports this etcd version",
+				a.Type)
 		}
-		name := "an unknown member" // etcd omits the id if it could not find the member
+
+		name := "an unknown member" // etcd omits the ID if it could not identify the member
 		if a.MemberID != 0 {
 			name = etcd.FormatID(a.MemberID)
 		}
 		if m, ok := c.Seen.Member(a.MemberID); ok {
 			name = m.Label()
 		}
-		return remediate.Refuse("the CORRUPT alarm is raised for %s; find out which members have the correct data", name)
+		return remediate.Refuse("the CORRUPT alarm is raised for %s; find out which members have the correct data",
+			name)
 	}
+
 	if c.Seen.AlarmsErr != nil {
 		return fmt.Errorf("the alarms are unknown: %w", c.Seen.AlarmsErr)
 	}
 	return nil
 }
 
-// version refuses known issues that make the step dangerous, and maintenance during an upgrade.
+// version refuses if a known etcd issue makes the step dangerous. It also refuses maintenance during an
+// upgrade.
 func version(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	reachable := c.Seen.Reachable()
 	for _, m := range reachable {
@@ -168,12 +187,14 @@ func version(_ context.Context, c *remediate.RunContext, s *remediate.Step) erro
 
 	for _, m := range reachable {
 		if first := reachable[0]; m.Status.Version != first.Status.Version {
-			return refuseMaintenance(c, "%s runs etcd %s and %s runs %s; finish the upgrade", first.Label(), first.Status.Version, m.Label(), m.Status.Version)
+			return refuseMaintenance(c, "%s runs etcd %s and %s runs %s; finish the upgrade",
+				first.Label(), first.Status.Version, m.Label(), m.Status.Version)
 		}
 	}
 	return nil
 }
 
+// checkKnownIssues refuses if the member's etcd version has an issue that affects the step.
 func checkKnownIssues(c *remediate.RunContext, s *remediate.Step, m etcd.MemberState) error {
 	v, err := semver.NewVersion(m.Status.Version)
 	if err != nil {
@@ -183,7 +204,7 @@ func checkKnownIssues(c *remediate.RunContext, s *remediate.Step, m etcd.MemberS
 		return remediate.Refuse("etcd %s is not supported; upgrade to 3.4 or later", v)
 	}
 
-	// A recovery takes both kinds of steps, so the refusal names all issues at once.
+	// A recovery both compacts and defragments, so its refusal lists the issues of both at once.
 	isTarget := s.MemberID == "" || s.MemberID == etcd.FormatID(m.ID)
 	compacts := s.Action == remediate.StepCompact
 	defragments := s.Action == remediate.StepDefrag && isTarget
@@ -196,10 +217,13 @@ func checkKnownIssues(c *remediate.RunContext, s *remediate.Step, m etcd.MemberS
 	for _, issue := range etcd.KnownIssues(m.Status.Version) {
 		breaksDefrag := issue.Defrag && defragments
 		breaksCompaction := issue.Compact && compacts
-		text := fmt.Sprintf("issue %s (%s)", issue.Number, issue.Description)
+		affected := breaksDefrag || breaksCompaction
+		if !affected || slices.Contains(c.Policy.AcceptKnownIssues, issue.Number) {
+			continue
+		}
 
+		text := fmt.Sprintf("issue %s (%s)", issue.Number, issue.Description)
 		switch {
-		case !breaksDefrag && !breaksCompaction, slices.Contains(c.Policy.AcceptKnownIssues, issue.Number):
 		case !issue.WhileCatchingUp:
 			issues = append(issues, text)
 			numbers = append(numbers, issue.Number)
@@ -209,14 +233,16 @@ func checkKnownIssues(c *remediate.RunContext, s *remediate.Step, m etcd.MemberS
 	}
 
 	if len(issues) > 0 {
+		setting := strings.Join(numbers, `", "`)
+		flags := strings.Join(numbers, " --accept-known-issue=")
 		return remediate.Refuse(`etcd %s has %s; upgrade, set accept_known_issues: ["%s"], or use --accept-known-issue=%s`,
-			v, strings.Join(issues, " and "), strings.Join(numbers, `", "`), strings.Join(numbers, " --accept-known-issue="))
+			v, strings.Join(issues, " and "), setting, flags)
 	}
 	return whileCatchingUp
 }
 
-// stable refuses until leader, term, members and versions have been the same for a while,
-// as observed by this process, and every member has run for as long.
+// stable refuses until this process has observed the same leader, term, members and versions for
+// stable_for, and every member has been running for at least that long.
 func stable(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	now := c.Now()
 	required := c.Policy.StableFor
@@ -232,22 +258,26 @@ func stable(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error
 		return remediate.RefuseFor(required, "the cluster is not stable: %s", last)
 	}
 	if age := now.Sub(since); age < required {
-		return remediate.RefuseFor(required-age, "the cluster has been stable for %s, but stable_for (--stable-for) is %s; last change: %s", round(age), required, last)
+		return remediate.RefuseFor(required-age,
+			"the cluster has been stable for %s, but stable_for (--stable-for) is %s; last change: %s",
+			round(age), required, last)
 	}
 	if change := c.History.Changed(c.Seen); change != "" {
 		return remediate.RefuseFor(required, "the cluster has just changed: %s", change)
 	}
+
 	for _, m := range c.Seen.Reachable() {
-		// The member's clock is at least SkewMin ahead of ours.
+		// The member's clock is at least SkewMin ahead of the local one.
 		if age := now.Add(m.Process.SkewMin).Sub(m.Process.Started); age < required {
-			return remediate.RefuseFor(required-age, "%s was started %s ago, but stable_for (--stable-for) is %s", m.Label(), round(age), required)
+			return remediate.RefuseFor(required-age, "%s was started %s ago, but stable_for (--stable-for) is %s",
+				m.Label(), round(age), required)
 		}
 	}
 	return nil
 }
 
-// stableLeader is what a stable_for that the user has set means under NOSPACE, where members may
-// be down. It only delays the start.
+// stableLeader implements stable_for under NOSPACE, where members may be down. It only applies if the
+// user has set stable_for explicitly, and only delays the first step.
 func stableLeader(c *remediate.RunContext) error {
 	if !c.Policy.Explicit.StableFor || len(c.Run.Steps) > 0 {
 		return nil
@@ -256,30 +286,36 @@ func stableLeader(c *remediate.RunContext) error {
 	now := c.Now()
 	age := now.Sub(cmp.Or(c.History.TermSince(), now))
 	if required := c.Policy.StableFor; age < required {
-		return remediate.RefuseFor(required-age, "stable_for (--stable-for) prolongs the outage: the same leader has been observed for %s of %s", round(age), required)
+		return remediate.RefuseFor(required-age,
+			"stable_for (--stable-for) prolongs the outage: the same leader has been observed for %s of %s",
+			round(age), required)
 	}
 	return nil
 }
 
-// defragmenting refuses while any member is being defragmented, by anybody.
+// defragmenting refuses while any member is being defragmented, no matter by whom.
 func defragmenting(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	for _, m := range c.Seen.Members {
-		switch {
-		case !m.Defragmenting():
-		case m.Process.DefragInflight || m.Failure == etcd.ReasonDefragmenting:
-			return remediate.RefuseFor(soon, "%s is being defragmented", m.Label())
-		default:
-			return remediate.RefuseFor(soon, "%s is not reporting its status, and its /metrics cannot be read to rule out a defragmentation", m.Label())
+		if !m.Defragmenting() {
+			continue
 		}
+
+		if m.Process.DefragInflight || m.Failure == etcd.ReasonDefragmenting {
+			return remediate.RefuseFor(soon, "%s is being defragmented", m.Label())
+		}
+		return remediate.RefuseFor(soon,
+			"%s is not reporting its status, and its /metrics cannot be read to rule out a defragmentation",
+			m.Label())
 	}
 	return nil
 }
 
-// clock refuses maintenance if the clock of a member differs from ours.
+// clock refuses maintenance if a member's clock differs from the local one by more than maxSkew.
 func clock(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	for _, m := range c.Seen.Reachable() {
 		if m.Process.SkewMin > maxSkew || m.Process.SkewMax < -maxSkew {
-			return refuseMaintenance(c, "the clock of %s differs from the local clock by more than %s; check time synchronization on both hosts", m.Label(), maxSkew)
+			return refuseMaintenance(c, "the clock of %s differs from the local clock by more than %s; check time synchronization on both hosts",
+				m.Label(), maxSkew)
 		}
 	}
 	return nil

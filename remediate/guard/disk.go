@@ -19,11 +19,12 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-// UnknownDisk ends the refusal that accept_unknown_disk lifts.
-const UnknownDisk = "set data_dirs, query it in require_queries, or accept the risk with accept_unknown_disk: true or --accept-unknown-disk"
+// UnknownDisk is the suffix of the refusal that accept_unknown_disk overrides.
+const UnknownDisk = "set data_dirs, query it in require_queries, " +
+	"or accept the risk with accept_unknown_disk: true or --accept-unknown-disk"
 
-// disk refuses to defragment without room for the copy of the data in use: a full disk stops the
-// member.
+// disk refuses to defragment a member whose disk has no room for a copy of the data in use, because a
+// full disk stops the member.
 func (o Options) disk(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	if s.MemberID == "" {
 		return nil
@@ -34,33 +35,19 @@ func (o Options) disk(ctx context.Context, c *remediate.RunContext, s *remediate
 	}
 
 	copySize := 1.2 * float64(m.Status.DBInUse)
-	if s.Tentative { // a compaction comes first
+	if s.Tentative { // the size after the compaction is not known yet
 		copySize = 0
 	}
 
 	if dir := c.DataDirs[m.URL]; dir != "" {
-		free, volume, err := diskSpace(dir)
-		if need := copySize + reserve(volume); err == nil && free < need {
-			return remediate.Refuse("%s has %s free in %s, but a defragmentation needs at least %s; free some space or enlarge the disk", m.Label(), display.Size(free), dir, display.Size(need))
-		}
-		if err != nil {
-			return unknownDisk(c, fmt.Sprintf("%s (%v)", m.Label(), err))
-		}
-		return nil
+		return checkDataDir(c, m, dir, copySize)
 	}
 
 	queries := slices.DeleteFunc(slices.Clone(c.Policy.RequireQueries), func(q string) bool {
 		return !spaceQuery.MatchString(q) || inodeQuery.MatchString(q)
 	})
 	if len(queries) == 0 || c.Policy.AcceptUnknownDisk {
-		var names []string
-		for _, voter := range c.Seen.Voters() {
-			if voter.Up() && c.DataDirs[voter.URL] == "" {
-				names = append(names, voter.Label())
-			}
-		}
-		slices.Sort(names)
-		return unknownDisk(c, english.WordSeries(names, "and"))
+		return unknownDisk(c, votersWithoutDataDir(c))
 	}
 
 	for _, query := range queries {
@@ -71,23 +58,53 @@ func (o Options) disk(ctx context.Context, c *remediate.RunContext, s *remediate
 	return nil
 }
 
+// checkDataDir checks the free space of a member whose data directory is on this host.
+func checkDataDir(c *remediate.RunContext, m etcd.MemberState, dir string, copySize float64) error {
+	free, volume, err := diskSpace(dir)
+	if err != nil {
+		return unknownDisk(c, fmt.Sprintf("%s (%v)", m.Label(), err))
+	}
+
+	if need := copySize + reserve(volume); free < need {
+		return remediate.Refuse("%s has %s free in %s, but a defragmentation needs at least %s; free some space or enlarge the disk",
+			m.Label(), display.Size(free), dir, display.Size(need))
+	}
+	return nil
+}
+
+// votersWithoutDataDir lists the names of the reachable voters that have no entry in data_dirs.
+func votersWithoutDataDir(c *remediate.RunContext) string {
+	var names []string
+	for _, voter := range c.Seen.Voters() {
+		if voter.Up() && c.DataDirs[voter.URL] == "" {
+			names = append(names, voter.Label())
+		}
+	}
+
+	slices.Sort(names)
+	return english.WordSeries(names, "and")
+}
+
+// unknownDisk returns the verdict for members whose free disk space is unknown.
 func unknownDisk(c *remediate.RunContext, members string) error {
 	switch {
 	case !c.Policy.AcceptUnknownDisk && c.Run.Manual():
-		return remediate.Refuse("the free disk space of %s is unknown; confirm the run at a terminal, %s", members, UnknownDisk)
+		return remediate.Refuse("the free disk space of %s is unknown; confirm the run at a terminal, %s",
+			members, UnknownDisk)
 	case !c.Policy.AcceptUnknownDisk:
 		return remediate.Refuse("the free disk space of %s is unknown; %s", members, UnknownDisk)
 	case c.Run.Manual():
-		return remediate.Warn("the free disk space of %s is unknown, and a defragmentation needs 1.2 times the data in use", members)
+		return remediate.Warn("the free disk space of %s is unknown, and a defragmentation needs 1.2 times the data in use",
+			members)
 	default:
 		return nil
 	}
 }
 
-// reserve returns the bytes that must stay free on a volume, for the write-ahead log.
+// reserve returns the bytes that must stay free for the write-ahead log on a volume of the given size.
 func reserve(volume float64) float64 { return min(volume/10, 1<<30) }
 
-// diskSpace returns the free and the total bytes of the file system of a directory.
+// diskSpace returns the free and total bytes of the file system that contains dir.
 func diskSpace(dir string) (free, total float64, err error) {
 	space, err := disk.Stat(dir)
 	if err != nil {
@@ -96,46 +113,66 @@ func diskSpace(dir string) (free, total float64, err error) {
 	return float64(space.FreeBytes), float64(space.TotalBytes), nil
 }
 
+// These patterns recognize queries and metrics that measure free disk space.
 var (
 	spaceQuery = regexp.MustCompile(`(?i)(filesystem|disk|volume|fs)_\w*(free|avail|used|usage)`)
 	inodeQuery = regexp.MustCompile(`(?i)_files_|inode`)
 	freeBytes  = regexp.MustCompile(`(free|avail)\w*_bytes$`)
 )
 
-// queryDisk refuses unless a query returns a series about the file system of that member.
-func (o Options) queryDisk(ctx context.Context, c *remediate.RunContext, m etcd.MemberState, query string, copySize float64) error {
+// queryDisk refuses unless the query returns a series for the member's file system, with enough free space.
+func (o Options) queryDisk(
+	ctx context.Context,
+	c *remediate.RunContext,
+	m etcd.MemberState,
+	query string,
+	copySize float64,
+) error {
 	result, err := o.evaluate(ctx, query)
 	if err != nil {
 		return err
 	}
+
 	found := false
 	for _, sample := range result {
 		// The volume is at least as large as its free space and the database.
 		need := copySize + reserve(float64(sample.Value)+float64(m.Status.DBSize))
 
 		switch series := sample.Metric; {
-		case !isAbout(series, c, m):
+		case !describesMember(series, c, m):
+			continue
 		case series["mountpoint"] != "" && !strings.Contains(query, "mountpoint"):
-			return remediate.Refuse("query %s does not select the mountpoint of the data directory of %s", query, m.Label())
+			return remediate.Refuse("query %s does not select the mountpoint of the data directory of %s",
+				query, m.Label())
 		case freeBytes.MatchString(string(series[model.MetricNameLabel])) && float64(sample.Value) < need:
-			return remediate.Refuse("%s has %s free according to query %s, but a defragmentation needs %s", m.Label(), display.Size(float64(sample.Value)), query, display.Size(need))
+			return remediate.Refuse("%s has %s free according to query %s, but a defragmentation needs %s",
+				m.Label(), display.Size(float64(sample.Value)), query, display.Size(need))
 		case sample.Value > 0:
 			found = true
 		}
 	}
+
 	if !found {
-		return remediate.Refuse("query %s returns no series for %s: its disk is too full, or no label identifies the member", query, m.Label())
+		return remediate.Refuse("query %s returns no series for %s: its disk is too full, or no label identifies the member",
+			query, m.Label())
 	}
 	return nil
 }
 
-// isAbout says whether a label of a series identifies the member, and none another one.
-func isAbout(series model.Metric, c *remediate.RunContext, m etcd.MemberState) bool {
+// memberLabels are the labels whose value may identify a member.
+var memberLabels = []model.LabelName{
+	"instance", "exported_instance", "node", "nodename", "host", "hostname",
+	"pod", "url", "endpoint", "member", "member_id", "server",
+}
+
+// describesMember reports whether a label of the series identifies m, and no label identifies another member.
+func describesMember(series model.Metric, c *remediate.RunContext, m etcd.MemberState) bool {
 	if cluster := series["cluster"]; cluster != "" && string(cluster) != c.Name {
 		return false
 	}
+
 	found := false
-	for _, label := range []model.LabelName{"instance", "exported_instance", "node", "nodename", "host", "hostname", "pod", "url", "endpoint", "member", "member_id", "server"} {
+	for _, label := range memberLabels {
 		id := identify(string(series[label]), c.Seen.Members)
 		if id != 0 && id != m.ID {
 			return false
@@ -145,16 +182,16 @@ func isAbout(series model.Metric, c *remediate.RunContext, m etcd.MemberState) b
 	return found
 }
 
-// identify returns the member with that name, id or host; 0 if there is none or several.
+// identify returns the ID of the member whose name, ID or host matches a label value. It returns 0 unless
+// exactly one member matches.
 func identify(value string, members []etcd.MemberState) (id uint64) {
+	if value == "" {
+		return 0
+	}
+
 	for _, m := range members {
-		names := []string{m.Name, etcd.FormatID(m.ID)}
-		for _, u := range slices.Concat(m.ClientURLs, m.PeerURLs) {
-			if host := hostOf(u); host != "localhost" && !net.ParseIP(host).IsLoopback() { // which every host has
-				names = append(names, host)
-			}
-		}
-		if value != "" && (slices.Contains(names, value) || slices.Contains(names, hostOf(value))) {
+		names := namesOf(m)
+		if slices.Contains(names, value) || slices.Contains(names, hostOf(value)) {
 			if id != 0 {
 				return 0
 			}
@@ -164,12 +201,24 @@ func identify(value string, members []etcd.MemberState) (id uint64) {
 	return id
 }
 
+// namesOf returns a member's name, ID and hosts. It omits loopback addresses, which every host has.
+func namesOf(m etcd.MemberState) []string {
+	names := []string{m.Name, etcd.FormatID(m.ID)}
+	for _, u := range slices.Concat(m.ClientURLs, m.PeerURLs) {
+		if host := hostOf(u); host != "localhost" && !net.ParseIP(host).IsLoopback() {
+			names = append(names, host)
+		}
+	}
+	return names
+}
+
 // hostOf returns the host of a URL or an address.
 func hostOf(s string) string {
 	if _, rest, ok := strings.Cut(s, "://"); ok {
 		s = rest
 	}
 	s, _, _ = strings.Cut(s, "/")
+
 	if host, _, err := net.SplitHostPort(s); err == nil {
 		return host
 	}

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package guard checks whether a step may run. Every guard checks one thing in the
-// observation that was made right before, and none changes anything.
+// Package guard implements the safety checks that decide whether a step may run. Each guard checks one
+// condition against the most recent observation, and none of them changes anything.
 package guard
 
 import (
@@ -18,28 +18,32 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-// Query evaluates a PromQL expression. A scalar is a sample without labels.
+// Query evaluates a PromQL expression. A scalar result is returned as a sample without labels.
 type Query func(ctx context.Context, promql string) (model.Vector, error)
 
-// Options are what the guards need besides the cluster.
+// Options are the dependencies of the guards that are not part of a RunContext.
 type Options struct {
-	// Leader returns the replica that has won the election of a cluster (empty: none has a lease), and
-	// whether it is this process. It is nil without an election.
-	Leader  func(ctx context.Context, c *remediate.RunContext) (name string, isSelf bool, err error)
-	Windows []timeinterval.TimeInterval // when alerts may start a run; at any time if empty
-	Query   Query                       // nil if no Prometheus is configured
+	// Leader returns the name of the replica that has won a cluster's election, and whether that is this
+	// process. The name is empty if no replica holds a lease. Leader is nil if the election is disabled.
+	Leader func(ctx context.Context, c *remediate.RunContext) (name string, isSelf bool, err error)
+	// Windows are the times at which alerts may start a run. If it is empty, any time is allowed.
+	Windows []timeinterval.TimeInterval
+	// Query is nil if no Prometheus server is configured.
+	Query Query
 }
 
-// All returns the guards in the order in which they are shown.
+// All returns the guards in the order in which they are displayed.
 func All(o Options) []remediate.Guard {
 	var (
 		defrag     = []string{remediate.StepDefrag}
 		prune      = []string{remediate.StepPrune}
 		interrupts = []string{remediate.StepDefrag, remediate.StepMoveLeader}
-		changes    = slices.Concat(interrupts, prune, []string{remediate.StepWait, remediate.StepCompact, remediate.StepDisarm})
+		others     = []string{remediate.StepWait, remediate.StepCompact, remediate.StepDisarm}
+		changes    = slices.Concat(interrupts, prune, others)
 		all        = slices.Concat(changes, []string{remediate.StepSnapshot})
 	)
 
+	// TestMutants removes these entries one by one, so each must stay on a single line.
 	return []remediate.Guard{
 		// May this process act now?
 		{Name: "paused", Steps: all, Check: paused, DuringStep: true},
@@ -74,7 +78,7 @@ func All(o Options) []remediate.Guard {
 	}
 }
 
-// Names returns the names of all guards, for metrics that exist from the start.
+// Names returns the names of all guards, so that their metrics can be initialized.
 func Names() []string {
 	var names []string
 	for _, g := range All(Options{}) {
@@ -85,7 +89,7 @@ func Names() []string {
 
 type check = func(context.Context, *remediate.RunContext, *remediate.Step) error
 
-// part is a part of an observation that a guard needs. Each includes the ones before.
+// part is a part of an observation that a guard needs. Each part includes the previous ones.
 type part int
 
 const (
@@ -93,7 +97,8 @@ const (
 	process         // start time and clock of every reachable member, from its /metrics
 )
 
-// requires refuses if the observation is incomplete. A recovery from NOSPACE does not need /metrics.
+// requires wraps a check so that it fails if the observation lacks a part. A recovery from NOSPACE does
+// not need the members' /metrics.
 func requires(p part, f check) check {
 	return func(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 		if err := checkMemberList(c.Seen); err != nil {
@@ -120,15 +125,18 @@ func checkMemberList(o *etcd.Observation) error {
 	return nil
 }
 
-// unreachable explains with one of the endpoints why none can be used.
+// unreachable explains why the cluster cannot be reached, using one endpoint as an example.
 func unreachable(e etcd.Answers) error {
 	switch e.Failure {
 	case etcd.ReasonTLS:
-		return fmt.Errorf("cannot connect to %s: %w; check the URL and the certificates (tls, or --etcd.ca-file, --etcd.cert-file and --etcd.key-file)", e.URL, e.StatusErr)
+		return fmt.Errorf("cannot connect to %s: %w; check the URL and the certificates (tls, or --etcd.ca-file, --etcd.cert-file and --etcd.key-file)",
+			e.URL, e.StatusErr)
 	case etcd.ReasonAuth:
-		return fmt.Errorf("cannot log in at %s: %w; check the user and the password (auth, or --etcd.username and --etcd.password-file)", e.URL, e.StatusErr)
+		return fmt.Errorf("cannot log in at %s: %w; check the user and the password (auth, or --etcd.username and --etcd.password-file)",
+			e.URL, e.StatusErr)
 	default:
-		return fmt.Errorf("no endpoint is responding: %s: %w; if that member is down, specify another endpoint (endpoints, --etcd.endpoints) or use another control plane node", e.URL, e.StatusErr)
+		return fmt.Errorf("no endpoint is responding: %s: %w; if that member is down, specify another endpoint (endpoints, --etcd.endpoints) or use another control plane node",
+			e.URL, e.StatusErr)
 	}
 }
 
@@ -136,7 +144,8 @@ func checkProcesses(o *etcd.Observation) error {
 	for _, m := range o.Reachable() {
 		switch {
 		case m.ProcessErr != nil:
-			return fmt.Errorf("the start time and clock of %s are unknown (set metrics_urls if it serves /metrics at another URL): %w", m.Label(), m.ProcessErr)
+			return fmt.Errorf("the start time and clock of %s are unknown (set metrics_urls if it serves /metrics at another URL): %w",
+				m.Label(), m.ProcessErr)
 		case m.Process.Started.IsZero() || m.Process.SkewMax <= m.Process.SkewMin:
 			return fmt.Errorf("the start time and clock of %s are unknown", m.Label())
 		}
@@ -144,7 +153,7 @@ func checkProcesses(o *etcd.Observation) error {
 	return nil
 }
 
-// refuseMaintenance refuses maintenance, and only warns in a recovery from NOSPACE.
+// refuseMaintenance returns a refusal during maintenance, and only a warning during an outage.
 func refuseMaintenance(c *remediate.RunContext, format string, args ...any) error {
 	if c.Outage {
 		return remediate.Warn(format, args...)
@@ -152,7 +161,7 @@ func refuseMaintenance(c *remediate.RunContext, format string, args ...any) erro
 	return remediate.Refuse(format, args...)
 }
 
-// target returns the member that a step is for.
+// target returns the member that a step is for, or an error if its database size is unknown.
 func target(c *remediate.RunContext, s *remediate.Step) (etcd.MemberState, error) {
 	m, ok := remediate.Target(c.Seen, s)
 	switch {

@@ -16,18 +16,20 @@ import (
 
 const (
 	day = 24 * time.Hour
-	// takeoverTime is how long a replica watches a leader do nothing about NOSPACE before it acts.
+	// takeoverTime is how long a replica waits for the leader to act on NOSPACE before it takes over.
 	takeoverTime = 15 * time.Second
 )
 
+// paused refuses while an operator has paused the remediator.
 func paused(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	if l := c.Ledger; !l.Paused.IsZero() {
-		return remediate.Refuse("paused by %s since %s; to continue, run etcd_remediator resume (POST /-/resume)", cmp.Or(l.PausedBy, "an unknown user"), l.Paused.UTC().Format(time.RFC3339))
+		return remediate.Refuse("paused by %s since %s; to continue, run etcd_remediator resume (POST /-/resume)",
+			cmp.Or(l.PausedBy, "an unknown user"), l.Paused.UTC().Format(time.RFC3339))
 	}
 	return nil
 }
 
-// state refuses if runs cannot be stored: what is not recorded must not be done.
+// state refuses if runs cannot be stored, because every change must be recorded.
 func state(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	if c.Ledger.Fault != nil {
 		return remediate.Refuse("state cannot be read or written: %v", c.Ledger.Fault)
@@ -35,12 +37,12 @@ func state(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error 
 	return nil
 }
 
-// election lets the elected replica start runs for alerts. From its first step on, a run is
-// protected by its lock. Under NOSPACE etcd grants no lease, so a replica also acts if there is no
-// leader, or if the leader does nothing.
+// election allows only the elected replica to start runs for alerts. From its first step on, a run is
+// protected by its lock instead. Under NOSPACE etcd grants no leases, so a replica also acts if there is
+// no leader, or if the leader is inactive.
 func (o Options) election(ctx context.Context, c *remediate.RunContext, _ *remediate.Step) error {
-	byPerson := c.Run.Manual() || c.Run.Trigger.By != ""
-	if o.Leader == nil || byPerson || c.Run.Mode == config.ModePlan || len(c.Run.Steps) > 0 {
+	byOperator := c.Run.Manual() || c.Run.Trigger.By != ""
+	if o.Leader == nil || byOperator || c.Run.Mode == config.ModePlan || len(c.Run.Steps) > 0 {
 		return nil
 	}
 
@@ -51,54 +53,66 @@ func (o Options) election(ctx context.Context, c *remediate.RunContext, _ *remed
 	case isSelf, leader == "" && c.Seen.NoSpace():
 		return nil
 	case leader == "":
-		return remediate.RefuseFor(soon, "no replica has been elected; if this persists, check the log and make sure that the etcd user can write below election.prefix")
+		return remediate.RefuseFor(soon,
+			"no replica has been elected; if this persists, check the log and make sure that the etcd user can write below election.prefix")
 	}
 
-	lastChange := slices.MaxFunc([]time.Time{c.Run.AcceptedAt, c.History.LastActivity(), c.History.LastWritable()}, time.Time.Compare)
+	changes := []time.Time{c.Run.AcceptedAt, c.History.LastActivity(), c.History.LastWritable()}
+	lastChange := slices.MaxFunc(changes, time.Time.Compare)
 	if c.Outage && c.Now().Sub(lastChange) >= takeoverTime {
-		return remediate.Warn("acting without a lock: the elected replica %s has changed nothing for %s", leader, takeoverTime)
+		return remediate.Warn("acting without a lock: the elected replica %s has changed nothing for %s",
+			leader, takeoverTime)
 	}
 	return remediate.RefuseFor(soon, "%s %s", Standby, leader)
 }
 
-// Standby begins the refusal of a replica that leaves an alert to another one.
+// Standby is the prefix of the refusal with which a replica leaves an alert to the leader.
 const Standby = "this process is not the leader; alerts are handled by"
 
-// window applies to alerts only. A person chooses the time.
+// window refuses runs for alerts outside the configured time windows. Manual runs are always allowed.
 func (o Options) window(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
-	open := func(t time.Time) bool { // a window without a location is in UTC, as in Alertmanager
-		return slices.ContainsFunc(o.Windows, func(w timeinterval.TimeInterval) bool { return w.ContainsTime(t.UTC()) })
-	}
 	now := c.Now()
-	if len(o.Windows) == 0 || c.Run.Manual() || open(now) {
+	if len(o.Windows) == 0 || c.Run.Manual() || o.inWindow(now) {
 		return nil
 	}
-	const ahead = 8 * day
-	for next := now.Truncate(time.Minute).Add(time.Minute); next.Sub(now) < ahead; next = next.Add(time.Minute) {
-		if open(next) {
-			return remediate.RefuseFor(next.Sub(now), "outside the time windows; the next one opens at %s", next.UTC().Format(time.RFC3339))
+
+	const lookahead = 8 * day
+	nextMinute := now.Truncate(time.Minute).Add(time.Minute)
+	for next := nextMinute; next.Sub(now) < lookahead; next = next.Add(time.Minute) {
+		if o.inWindow(next) {
+			return remediate.RefuseFor(next.Sub(now), "outside the time windows; the next one opens at %s",
+				next.UTC().Format(time.RFC3339))
 		}
 	}
-	return remediate.Refuse("outside the time windows; none opens within %d days", ahead/day)
+	return remediate.Refuse("outside the time windows; none opens within %d days", lookahead/day)
 }
 
-// breaker refuses after runs that achieved almost nothing.
+// inWindow reports whether t is in a time window. As in Alertmanager, a window without a location is in UTC.
+func (o Options) inWindow(t time.Time) bool {
+	return slices.ContainsFunc(o.Windows, func(w timeinterval.TimeInterval) bool { return w.ContainsTime(t.UTC()) })
+}
+
+// breaker refuses after consecutive runs that had almost no effect.
 func breaker(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	if why := c.Ledger.Breaker(c.Name, c.Policy.Account()); why != "" {
-		return remediate.Refuse("the circuit breaker is open: %s; find the cause, then run etcd_remediator resume (POST /-/resume)", why)
+		return remediate.Refuse("the circuit breaker is open: %s; find the cause, then run etcd_remediator resume (POST /-/resume)",
+			why)
 	}
 	return nil
 }
 
-// cooldown refuses for a while after a run that changed something.
+// cooldown refuses until the policy's cooldown has passed since the last run that changed something.
 func cooldown(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	runs := c.Ledger.RunTimes(c.Name, c.Policy.Account(), time.Time{})
 	if len(runs) == 0 || ignoresCooldown(c.Run) {
 		return nil
 	}
+
 	last := runs[len(runs)-1]
 	if left := last.Add(c.Policy.Cooldown).Sub(c.Now()); left > 0 {
-		return remediate.RefuseFor(left, "the cooldown of %s after the run at %s has %s left; to act sooner, start a manual run with --ignore-cooldown", c.Policy.Cooldown, last.UTC().Format(time.RFC3339), round(left))
+		return remediate.RefuseFor(left,
+			"the cooldown of %s after the run at %s has %s left; to act sooner, start a manual run with --ignore-cooldown",
+			c.Policy.Cooldown, last.UTC().Format(time.RFC3339), round(left))
 	}
 	return nil
 }
@@ -107,22 +121,31 @@ func ignoresCooldown(r *remediate.Run) bool {
 	return r.IgnoreCooldown && r.Manual()
 }
 
-// budget refuses if a policy has used its runs of the last 24 hours. If earlier runs are
-// unknown, as after a takeover, one run is allowed until the first cooldown has passed.
+// budget refuses if a policy has reached max_runs_per_day in the last 24 hours. If earlier runs are
+// unknown, for example after a takeover, only one run is allowed until the first cooldown has passed.
 func budget(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
-	limit, now := c.Policy.MaxRunsPerDay, c.Now()
+	limit := c.Policy.MaxRunsPerDay
 	if limit <= 0 {
 		return remediate.Refuse("max_runs_per_day is %d", limit)
 	}
+
+	now := c.Now()
 	runs := c.Ledger.RunTimes(c.Name, c.Policy.Account(), now.Add(-day))
-	if since := c.Ledger.Since; now.Sub(since) < day && len(runs) > 0 && !ignoresCooldown(c.Run) {
-		if left := since.Add(c.Policy.Cooldown).Sub(now); left > 0 {
-			return remediate.RefuseFor(left, "earlier runs are unknown, so only one run is allowed until the first cooldown of %s has passed (--ignore-cooldown)", c.Policy.Cooldown)
+
+	incomplete := now.Sub(c.Ledger.Since) < day
+	if incomplete && len(runs) > 0 && !ignoresCooldown(c.Run) {
+		if left := c.Ledger.Since.Add(c.Policy.Cooldown).Sub(now); left > 0 {
+			return remediate.RefuseFor(left,
+				"earlier runs are unknown, so only one run is allowed until the first cooldown of %s has passed (--ignore-cooldown)",
+				c.Policy.Cooldown)
 		}
 	}
+
 	if len(runs) >= limit {
 		left := runs[len(runs)-limit].Add(day).Sub(now)
-		return remediate.RefuseFor(left, "%d of %d runs have been used in the last 24 hours (max_runs_per_day, --max-runs-per-day); the next run is allowed in %s", len(runs), limit, round(left))
+		return remediate.RefuseFor(left,
+			"%d of %d runs have been used in the last 24 hours (max_runs_per_day, --max-runs-per-day); the next run is allowed in %s",
+			len(runs), limit, round(left))
 	}
 	return nil
 }

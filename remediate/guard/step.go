@@ -21,16 +21,17 @@ import (
 	"github.com/etcdops/etcdops/remediate/events"
 )
 
-// voters refuses to interrupt a member or the leadership if there are fewer than three
-// voters: the cluster would be unavailable meanwhile.
+// voters refuses to interrupt a member or move leadership if there are fewer than three voters, because
+// the cluster would be unavailable in the meantime.
 func voters(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	if n := len(c.Seen.Voters()); n < 3 && !c.Policy.AllowSmallCluster {
-		return remediate.Refuse("the cluster has %s and would be unavailable during this step; to accept that, set allow_small_cluster: true or use --allow-small-cluster", english.Plural(n, "voter", ""))
+		return remediate.Refuse("the cluster has %s and would be unavailable during this step; to accept that, set allow_small_cluster: true or use --allow-small-cluster",
+			english.Plural(n, "voter", ""))
 	}
 	return nil
 }
 
-// permission refuses if the etcd user lacks the root role, before other steps are taken in vain.
+// permission refuses if the etcd user lacks the root role, so that a run does not fail halfway.
 func permission(ctx context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	m, ok := c.Seen.Reader()
 	if !ok || len(c.Run.Steps) > 0 || c.NeedsRescue() {
@@ -43,12 +44,14 @@ func permission(ctx context.Context, c *remediate.RunContext, _ *remediate.Step)
 	return nil
 }
 
-// queries refuses unless each of the policy's PromQL expressions returns something.
+// queries refuses unless each of the policy's PromQL expressions returns at least one series.
 func (o Options) queries(ctx context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	for _, q := range c.Policy.RequireQueries {
-		if result, err := o.evaluate(ctx, q); err != nil {
+		result, err := o.evaluate(ctx, q)
+		if err != nil {
 			return err
-		} else if len(result) == 0 {
+		}
+		if len(result) == 0 {
 			return remediate.Refuse("query %s returns nothing (require_queries, --ignore-queries)", q)
 		}
 	}
@@ -59,8 +62,10 @@ func (o Options) evaluate(ctx context.Context, query string) (model.Vector, erro
 	if o.Query == nil {
 		return nil, errors.New("require_queries needs remediation.prometheus.url")
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
+
 	result, err := o.Query(ctx, query)
 	if err != nil {
 		return nil, fmt.Errorf("query %s: %w", query, err)
@@ -88,8 +93,8 @@ func quota(_ context.Context, c *remediate.RunContext, s *remediate.Step) error 
 	return nil
 }
 
-// checkDisarm wants every reachable database well below the lowest quota. A person may disarm below
-// the quota itself, or without knowing it.
+// checkDisarm requires every reachable database to be well below the lowest quota. A manual run only
+// gets a warning if a database is just below the quota, or if the quota is unknown.
 func checkDisarm(c *remediate.RunContext, s *remediate.Step) (warning error) {
 	if slices.ContainsFunc(c.Seen.Reachable(), func(m etcd.MemberState) bool { return m.Quota == 0 }) {
 		if !c.Run.Manual() {
@@ -128,12 +133,41 @@ func checkDisarm(c *remediate.RunContext, s *remediate.Step) (warning error) {
 	return warning
 }
 
-// livenessPause is the longest pause that a member survives: kubeadm's liveness probe kills etcd
-// after 80 s.
-const livenessPause = 75 * time.Second
+const (
+	// livenessPause is the longest pause that a member is assumed to survive. kubeadm's liveness probe
+	// kills etcd after 80 seconds.
+	livenessPause = 75 * time.Second
+	// assumedDefragRate is used until a rate has been measured, in bytes per second.
+	assumedDefragRate = 100e6
+	// minMeasuredSize is the smallest database whose defragmentation gives a meaningful rate, in bytes.
+	minMeasuredSize = 16 << 20
+)
 
-// maxPause refuses to defragment a member that would not answer for too long. The rate is that
-// of the slowest defragmentation in this run. Small databases (below 16 MiB) do not show it.
+// defragRate returns the rate of the run's slowest defragmentation in bytes per second, and describes
+// where that number comes from.
+func defragRate(run *remediate.Run) (rate float64, source string) {
+	for _, s := range run.Steps {
+		if s.Action != remediate.StepDefrag || !s.Done() {
+			continue
+		}
+		seconds := s.FinishedAt.Sub(s.StartedAt).Seconds()
+		if seconds <= 0 || s.AfterBytes < minMeasuredSize {
+			continue
+		}
+
+		if measured := float64(s.AfterBytes) / seconds; rate == 0 || measured < rate {
+			rate = measured
+			source = "measured on " + s.Member
+		}
+	}
+
+	if rate == 0 {
+		return assumedDefragRate, "an assumption"
+	}
+	return rate, source
+}
+
+// maxPause refuses to defragment a member that would be unresponsive for longer than max_pause.
 func maxPause(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	if s.Tentative {
 		return nil
@@ -142,19 +176,8 @@ func maxPause(_ context.Context, c *remediate.RunContext, s *remediate.Step) err
 	if err != nil {
 		return err
 	}
-	rate, source := 0.0, ""
-	for _, done := range c.Run.Steps {
-		took := done.FinishedAt.Sub(done.StartedAt).Seconds()
-		if done.Action != remediate.StepDefrag || !done.Done() || took <= 0 || done.AfterBytes < 16<<20 {
-			continue
-		}
-		if r := float64(done.AfterBytes) / took; rate == 0 || r < rate {
-			rate, source = r, "measured on "+done.Member
-		}
-	}
-	if rate == 0 {
-		rate, source = 100e6, "an assumption"
-	}
+
+	rate, source := defragRate(c.Run)
 	seconds := float64(m.Status.DBInUse) / rate
 	if seconds <= c.Policy.Defrag.MaxPause.Seconds() {
 		return nil
@@ -167,16 +190,18 @@ func maxPause(_ context.Context, c *remediate.RunContext, s *remediate.Step) err
 
 	switch {
 	case !c.Outage:
-		return remediate.Refuse("%s; raise it or use --max-pause to accept that, but note that a Kubernetes API server that uses this member loses its leases after 10s, and kubeadm's liveness probe kills etcd after 80s", estimate)
+		return remediate.Refuse("%s; raise it or use --max-pause to accept that, but note that a Kubernetes API server that uses this member loses its leases after 10s, and kubeadm's liveness probe kills etcd after 80s",
+			estimate)
 	case mayBeKilled && quorumNeedsIt:
-		return remediate.Refuse("%s; a liveness probe may kill the member, and the quorum needs it; raise max_pause or use --max-pause to accept that", estimate)
+		return remediate.Refuse("%s; a liveness probe may kill the member, and the quorum needs it; raise max_pause or use --max-pause to accept that",
+			estimate)
 	default:
 		return remediate.Warn("%s", estimate)
 	}
 }
 
-// values tells in advance that the events are encrypted at rest, from the first of them. A step
-// that deletes checks each value itself.
+// values refuses a plan if the first page of events is encrypted at rest. This is only an early check:
+// the step that deletes events examines each value.
 func values(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	m, ok := c.Seen.Reader()
 	if !s.Tentative || !ok {
@@ -187,6 +212,7 @@ func values(ctx context.Context, c *remediate.RunContext, s *remediate.Step) err
 	if err != nil {
 		return err
 	}
+
 	cursor := events.NewCursor(prefix, 0)
 	keys, err := cursor.Next(ctx, c.Keys(m.URL))
 	if err != nil || len(keys) == 0 {
@@ -210,13 +236,15 @@ func snapshot(ctx context.Context, c *remediate.RunContext, s *remediate.Step) e
 		return nil
 	}
 
-	// A verification can take minutes, and the recovery may not need it.
+	// Verification can take minutes, and the recovery may finish without deleting anything.
 	if s.Tentative && c.Outage && c.Seen.NoSpace() {
-		return remediate.Warn("require_snapshot needs a verified snapshot that is younger than %s, and there is no directory to write one", maxAge)
+		return remediate.Warn("require_snapshot needs a verified snapshot that is younger than %s, and there is no directory to write one",
+			maxAge)
 	}
 
 	if why := c.NoSnapshot(ctx); why != "" {
-		return remediate.Refuse("no verified snapshot is younger than %s (require_snapshot): %s; take one, configure a directory for it (backups, --backup.path), or use --require-snapshot=off", maxAge, why)
+		return remediate.Refuse("no verified snapshot is younger than %s (require_snapshot): %s; take one, configure a directory for it (backups, --backup.path), or use --require-snapshot=off",
+			maxAge, why)
 	}
 	return nil
 }
@@ -229,13 +257,15 @@ func store(_ context.Context, c *remediate.RunContext, s *remediate.Step) error 
 
 	destination := c.SnapshotStore()
 	if destination == nil {
-		return remediate.Refuse("cluster %s has no backup store whose path is a directory; add one to backups or use --backup.path", c.Name)
+		return remediate.Refuse("cluster %s has no backup store whose path is a directory; add one to backups or use --backup.path",
+			c.Name)
 	}
 	settings := destination.Config
 	dir := settings.Directory()
 
 	if matches, _ := path.Match(settings.Pattern, c.SnapshotName()); !matches {
-		return remediate.Refuse("store %s would ignore files named %s-TIME.db because its pattern is %q", settings.Name, c.Name, settings.Pattern)
+		return remediate.Refuse("store %s would ignore files named %s-TIME.db because its pattern is %q",
+			settings.Name, c.Name, settings.Pattern)
 	}
 	if err := unix.Access(dir, unix.W_OK); err != nil {
 		return remediate.Refuse("cannot write a snapshot to %s: %v", dir, err)
@@ -243,16 +273,17 @@ func store(_ context.Context, c *remediate.RunContext, s *remediate.Step) error 
 
 	free, _, err := diskSpace(dir)
 	if need := 2 * float64(s.BeforeBytes); err == nil && free < need {
-		return remediate.Refuse("%s has %s free, but a snapshot of %s needs %s", dir, display.Size(free), s.Member, display.Size(need))
+		return remediate.Refuse("%s has %s free, but a snapshot of %s needs %s",
+			dir, display.Size(free), s.Member, display.Size(need))
 	}
 	return err
 }
 
-// walRoom is the space that a member needs for two more files of its write-ahead log, in bytes.
+// walRoom is the space that a member needs for two more write-ahead log files, in bytes.
 const walRoom = 128e6
 
-// checkRescueDirectory leaves room for a survivor that may use the same disk: for its write-ahead
-// log, and for a database that a new leader sends.
+// checkRescueDirectory refuses unless the snapshot leaves enough room for a survivor that shares the disk.
+// The survivor needs space for its write-ahead log, and for a database that a new leader may send it.
 func checkRescueDirectory(c *remediate.RunContext, s *remediate.Step) error {
 	dir := c.RescueDirectory()
 	existing := remediate.ExistingAncestor(dir)
