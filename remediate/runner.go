@@ -617,8 +617,9 @@ func reason(run *Run, err error) string {
 		planned = english.Plural(len(run.Plan.Phases), "phase", "")
 	}
 
+	hadStarted := done > 0 || run.Interrupted
 	switch {
-	case err != nil && (done > 0 || run.Interrupted):
+	case err != nil && hadStarted:
 		return fmt.Sprintf("stopped after %s: %v", english.Plural(done, "step", ""), err)
 	case err != nil:
 		return err.Error()

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package action plans the actions of the remediator (defrag, compact, prune_events, disarm,
+// Package action plans the remediator's actions (defrag, compact, prune_events, disarm,
 // snapshot and recover_space) and applies their steps.
 //
 // Each step is chosen from the newest observation, so a new run continues where an interrupted one
@@ -21,7 +21,7 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-// Names of refusals, next to those of the guards.
+// The names under which actions refuse. They are reported like the names of guards.
 const (
 	refusedKeep      = "keep"       // the age of revisions is unknown, or too low
 	refusedOlderThan = "older_than" // too few events are old enough to end the alarm
@@ -29,20 +29,20 @@ const (
 	refusedValues    = "values"     // the events are encrypted at rest
 )
 
-// retrySoon is when to look again after a refusal that should not last, such as a missing leader.
+// retrySoon is the retry delay for refusals that are expected to clear quickly, such as a missing leader.
 const retrySoon = 5 * time.Second
 
-// Refusals returns the names under which actions refuse, for metrics that exist from the start.
+// Refusals returns the names under which actions refuse, so that their metrics can be initialized.
 func Refusals() []string {
 	return []string{remediate.RefusedPlan, refusedKeep, refusedOlderThan, refusedMaxKeys, refusedValues}
 }
 
 type action struct {
 	pruner    pruner
-	compacted map[uint64]int64 // by member ID: the last compaction that it is known to have finished
+	compacted map[uint64]int64 // by member ID: revision of the last compaction that the member has finished
 }
 
-// New returns the action for one run. The policy of the run says what it plans.
+// New returns the Action for a single run. The run's policy determines what it plans.
 func New() remediate.Action { return &action{compacted: map[uint64]int64{}} }
 
 func (a *action) Plan(ctx context.Context, c *remediate.RunContext) (*remediate.Plan, error) {
@@ -117,12 +117,12 @@ func (a *action) Apply(ctx context.Context, c *remediate.RunContext, phase remed
 	return fmt.Errorf("unknown step %q", s.Action)
 }
 
-// refuse returns a refusal. after is when it may have ended, 0 if that is unknown.
+// refuse returns a refusal that may clear after the given time. An after of 0 means a lasting refusal.
 func refuse(name string, after time.Duration, format string, args ...any) error {
 	return &remediate.Blocked{Guard: name, Reason: fmt.Sprintf(format, args...), After: after}
 }
 
-// reader returns the member for requests that any voter can answer.
+// reader returns the member to use for requests that any voter can serve.
 func reader(c *remediate.RunContext) (etcd.MemberState, error) {
 	m, ok := c.Seen.Reader()
 	if !ok {
@@ -131,11 +131,12 @@ func reader(c *remediate.RunContext) (etcd.MemberState, error) {
 	return m, nil
 }
 
-// describeSizes states the measured sizes of all databases.
+// describeSizes describes the measured size of each database, and the quota.
 func describeSizes(o *etcd.Observation) string {
 	var sizes []string
 	for _, m := range o.Reachable() {
-		sizes = append(sizes, fmt.Sprintf("%s has %s (%s in use)", m.Label(), display.Size(m.Status.DBSize), display.Size(m.Status.DBInUse)))
+		sizes = append(sizes, fmt.Sprintf("%s has %s (%s in use)",
+			m.Label(), display.Size(m.Status.DBSize), display.Size(m.Status.DBInUse)))
 	}
 	slices.Sort(sizes)
 
@@ -146,8 +147,8 @@ func describeSizes(o *etcd.Observation) string {
 	return strings.Join(sizes, ", ") + "; the quota is " + quota
 }
 
-// observeUntil observes the cluster until a condition is true, or returns false after the timeout.
-// It does not stop when ctx ends: the result of a step must be known.
+// observeUntil observes the cluster until condition is true, and returns false if the timeout expires
+// first. It ignores the cancellation of ctx, because the result of a step must be known.
 func observeUntil(ctx context.Context, c *remediate.RunContext, timeout time.Duration, condition func() bool) bool {
 	for start := time.Now(); time.Since(start) < timeout; time.Sleep(250 * time.Millisecond) {
 		c.Observe(context.WithoutCancel(ctx))

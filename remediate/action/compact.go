@@ -33,7 +33,7 @@ func compactPhase(keep time.Duration) remediate.Phase {
 
 func compactSteps(ctx context.Context, c *remediate.RunContext, phase remediate.Phase) ([]*remediate.Step, error) {
 	revision, err := compactionLimit(c, phase)
-	if err != nil && !c.Outage { // under NOSPACE, waiting is a phase of its own
+	if err != nil && !c.Outage { // under NOSPACE, a separate phase waits for revisions to age
 		return nil, err
 	}
 
@@ -46,7 +46,8 @@ func compactSteps(ctx context.Context, c *remediate.RunContext, phase remediate.
 		return nil, nil
 	}
 
-	s := remediate.MemberStep(remediate.StepCompact, m, "remove %s before revision %d", english.Plural(int(revision-compacted), "revision", ""), revision)
+	s := remediate.MemberStep(remediate.StepCompact, m, "remove %s before revision %d",
+		english.Plural(int(revision-compacted), "revision", ""), revision)
 	s.Revision = revision
 	s.BeforeBytes = largestInUse(c.Seen)
 	return []*remediate.Step{s}, nil
@@ -74,16 +75,18 @@ func revisionBefore(c *remediate.RunContext, age time.Duration) (int64, error) {
 			recorded = max(c.Now().Sub(first), 0)
 		}
 		return 0, refuse(refusedKeep, max(age-recorded, 0)+time.Second,
-			"revisions have been recorded for %s, but %s are needed to determine their age; wait or lower --keep (for events: --older-than)", display.Whole(recorded), age)
+			"revisions have been recorded for %s, but %s are needed to determine their age; wait or lower --keep (for events: --older-than)",
+			display.Whole(recorded), age)
 	}
 
 	if head := c.Seen.Revision(); revision > head {
-		return 0, refuse(refusedKeep, retrySoon, "the revision went back from %d to %d: the cluster was restored", revision, head)
+		return 0, refuse(refusedKeep, retrySoon, "the revision went back from %d to %d: the cluster was restored",
+			revision, head)
 	}
 	return revision, nil
 }
 
-// compactedRevision returns the lowest revision that can be read, and the member that was asked.
+// compactedRevision returns the member that it queried, and the lowest revision that can still be read.
 func compactedRevision(ctx context.Context, c *remediate.RunContext) (etcd.MemberState, int64, error) {
 	m, err := reader(c)
 	if err != nil {
@@ -94,18 +97,19 @@ func compactedRevision(ctx context.Context, c *remediate.RunContext) (etcd.Membe
 	return m, max(revision, 1), err
 }
 
-// compact sends the same compaction to each healthy voter, which answers when it has finished.
+// compact sends the same compaction to each healthy voter. A voter responds when it has finished.
 func (a *action) compact(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s *remediate.Step) error {
-	for _, m := range c.Seen.Members { // a compaction slows all of them down
+	for _, m := range c.Seen.Members { // a compaction slows down every member
 		defer c.History.Maintain(m.ID)()
 	}
 
-	// A member of etcd 3.6 may report the freed pages only after its next commit, and a full cluster
-	// accepts no write. The second round causes that commit.
+	// An etcd 3.6 member may report the freed pages only after its next commit, and a full cluster
+	// accepts no writes. The second round causes that commit.
 	voters := c.Seen.HealthyVoters()
 	for _, m := range slices.Concat(voters, voters) {
 		if !isStillOld(c, phase, s.Revision) {
-			return fmt.Errorf("the cluster has changed since the step began, so the age of revision %d is unknown", s.Revision)
+			return fmt.Errorf("the cluster has changed since the step began, so the age of revision %d is unknown",
+				s.Revision)
 		}
 		if err := awaitCompaction(ctx, c, s, m); err != nil {
 			return err
@@ -118,8 +122,8 @@ func (a *action) compact(ctx context.Context, c *remediate.RunContext, phase rem
 	return nil
 }
 
-// isStillOld reports whether a compaction may continue: after a restore, the same revision is new
-// again. During a long step the history gets ahead of c.Seen, which is no sign of a restore.
+// isStillOld reports whether a compaction may continue. After a restore, the same revision number refers
+// to new data. During a long step the history gets ahead of c.Seen, which does not indicate a restore.
 func isStillOld(c *remediate.RunContext, phase remediate.Phase, revision int64) bool {
 	if c.Outage && phase.Keep == 0 {
 		return revision <= c.Seen.Revision()
@@ -129,9 +133,11 @@ func isStillOld(c *remediate.RunContext, phase remediate.Phase, revision int64) 
 	return known && revision <= min(old, c.Seen.Revision())
 }
 
-// finishCompactionStep removes no history: the cluster has been compacted to that revision already.
+// finishCompactionStep returns a step that waits for a member to finish a compaction. It removes no
+// history, because the cluster has already been compacted to that revision.
 func finishCompactionStep(m etcd.MemberState, compacted int64) *remediate.Step {
-	s := remediate.MemberStep(remediate.StepWait, m, "wait until %s has finished the compaction to revision %d", m.Label(), compacted)
+	s := remediate.MemberStep(remediate.StepWait, m, "wait until %s has finished the compaction to revision %d",
+		m.Label(), compacted)
 	s.BeforeBytes = 0
 	s.Revision = compacted
 	return s
@@ -139,7 +145,7 @@ func finishCompactionStep(m etcd.MemberState, compacted int64) *remediate.Step {
 
 func (a *action) finishCompaction(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	m, _ := remediate.Target(c.Seen, s)
-	for range 2 { // see compact
+	for range 2 { // the second round makes etcd 3.6 report the freed pages; see compact
 		if err := awaitCompaction(ctx, c, s, m); err != nil {
 			return err
 		}
@@ -149,8 +155,8 @@ func (a *action) finishCompaction(ctx context.Context, c *remediate.RunContext, 
 	return nil
 }
 
-// awaitCompaction waits until a member has finished the compaction to the revision of a step. That
-// may take minutes, so it waits for as long as the same process keeps answering.
+// awaitCompaction waits until a member has finished compacting to the step's revision. That may take
+// minutes, so it keeps waiting as long as the member is responding and has not restarted.
 func awaitCompaction(ctx context.Context, c *remediate.RunContext, s *remediate.Step, m etcd.MemberState) error {
 	for {
 		err := c.Live.Compact(ctx, m.URL, m.ID, s.Revision)

@@ -18,7 +18,7 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-// fragmented is the reclaimable share of a database from which remediate.IfFragmented holds.
+// fragmented is the reclaimable fraction of a database at which remediate.IfFragmented becomes true.
 const fragmented = 0.05
 
 func planDefrag(c *remediate.RunContext) *remediate.Plan {
@@ -39,15 +39,18 @@ func planDefrag(c *remediate.RunContext) *remediate.Plan {
 	return plan
 }
 
-// belowThreshold says why a member need not be defragmented. That is not known of one that is down.
+// belowThreshold explains why a member does not need to be defragmented. It returns an empty string if the
+// member needs it, or is down so that its size is unknown.
 func belowThreshold(m etcd.MemberState, limits config.Defrag) string {
 	switch {
 	case !m.Up():
 		return ""
 	case m.Reclaimable() == 0 || m.Reclaimable() < int64(limits.MinReclaimable):
-		return fmt.Sprintf("%s, less than min_reclaimable %s (--min-reclaimable)", reclaimable(m), limits.MinReclaimable)
+		return fmt.Sprintf("%s, less than min_reclaimable %s (--min-reclaimable)",
+			reclaimable(m), limits.MinReclaimable)
 	case m.Fragmentation() < limits.MinFragmentation:
-		return fmt.Sprintf("%s, less than min_fragmentation %g (--min-fragmentation)", reclaimable(m), limits.MinFragmentation)
+		return fmt.Sprintf("%s, less than min_fragmentation %g (--min-fragmentation)",
+			reclaimable(m), limits.MinFragmentation)
 	}
 	return ""
 }
@@ -59,8 +62,8 @@ func reclaimable(m etcd.MemberState) string {
 	return fmt.Sprintf("%s of %s reclaimable", display.Size(m.Reclaimable()), display.Size(m.Status.DBSize))
 }
 
-// defragPhase moves the leadership also under NOSPACE: a leader that is being defragmented renews no
-// leases, but still lets them expire.
+// defragPhase returns a phase that defragments the members. It moves leadership even under NOSPACE,
+// because a leader that is being defragmented does not renew leases but still lets them expire.
 func defragPhase(c *remediate.RunContext, members []etcd.MemberState) remediate.Phase {
 	phase := remediate.Phase{Action: remediate.StepDefrag}
 	phase.MoveLeader = c.Policy.Defrag.MoveLeader && len(c.Seen.Voters()) > 1
@@ -81,7 +84,8 @@ func defragPhase(c *remediate.RunContext, members []etcd.MemberState) remediate.
 	return phase
 }
 
-// leaderLast keeps the order of the member IDs otherwise, so that two actors choose the same member.
+// leaderLast moves the leader to the end. The other members stay sorted by ID, so that two remediators
+// choose the same member.
 func leaderLast(members []etcd.MemberState) []etcd.MemberState {
 	i := slices.IndexFunc(members, isLeader)
 	if i < 0 {
@@ -92,7 +96,11 @@ func leaderLast(members []etcd.MemberState) []etcd.MemberState {
 
 func isLeader(m etcd.MemberState) bool { return m.Status.Leader == m.ID }
 
-func (a *action) defragSteps(ctx context.Context, c *remediate.RunContext, phase remediate.Phase) (steps []*remediate.Step, err error) {
+func (a *action) defragSteps(
+	ctx context.Context,
+	c *remediate.RunContext,
+	phase remediate.Phase,
+) (steps []*remediate.Step, err error) {
 	var compacted int64
 	if c.Outage {
 		if _, compacted, err = compactedRevision(ctx, c); err != nil {
@@ -100,7 +108,7 @@ func (a *action) defragSteps(ctx context.Context, c *remediate.RunContext, phase
 		}
 	}
 
-	// Once one member has shown that events must go, the others are defragmented only afterwards.
+	// Once one member has shown that events must be deleted, the others wait until that is done.
 	if c.Outage && phase.If == remediate.IfFull && stillFullSize(c, compacted) > 0 {
 		if helps, err := a.pruner.helps(ctx, c); err != nil || helps {
 			return nil, err
@@ -112,7 +120,7 @@ func (a *action) defragSteps(ctx context.Context, c *remediate.RunContext, phase
 			continue
 		}
 
-		// The compaction may be somebody else's, or the member may have been down during ours.
+		// Another client may have started the compaction, or the member may have been down during ours.
 		if compacted > 1 && a.compacted[m.ID] != compacted {
 			steps = append(steps, finishCompactionStep(m, compacted))
 		}
@@ -121,7 +129,7 @@ func (a *action) defragSteps(ctx context.Context, c *remediate.RunContext, phase
 			move, err := moveLeaderStep(c, phase, m)
 			if err == nil {
 				steps = append(steps, move)
-			} else if !c.Outage { // it is not worth a longer outage
+			} else if !c.Outage { // the transfer is not worth prolonging an outage
 				return nil, err
 			}
 		}
@@ -134,6 +142,7 @@ func (a *action) defragSteps(ctx context.Context, c *remediate.RunContext, phase
 	return steps, nil
 }
 
+// needsDefrag reports whether the phase still has to defragment a member.
 func needsDefrag(c *remediate.RunContext, phase remediate.Phase, m etcd.MemberState, compacted int64) bool {
 	switch {
 	case !slices.Contains(phase.Members, etcd.FormatID(m.ID)), c.Run.Did(phase, remediate.StepDefrag, m.ID):
@@ -151,8 +160,8 @@ func needsDefrag(c *remediate.RunContext, phase remediate.Phase, m etcd.MemberSt
 	return !isPointless(c, m, compacted) && lastDefrag(c, m, compacted) == nil
 }
 
-// isPointless reports whether a member that stayed full has shown that the defragmentation of m would
-// gain nothing. A person may disarm the alarm right below the quota, so for them every page counts.
+// isPointless reports whether defragmenting m would gain nothing, judging by a member that stayed full.
+// A manual run may disarm the alarm just below the quota, so in that case every page counts.
 func isPointless(c *remediate.RunContext, m etcd.MemberState, compacted int64) bool {
 	quota := c.Seen.LowestQuota()
 	smallest := stillFullSize(c, compacted)
@@ -160,22 +169,23 @@ func isPointless(c *remediate.RunContext, m etcd.MemberState, compacted int64) b
 		return false
 	}
 
-	alreadyThere := !c.Run.Manual() && isAbout(m.Status.DBSize, smallest)
-	return smallest >= quota || alreadyThere
+	alreadyMinimal := !c.Run.Manual() && similarSize(m.Status.DBSize, smallest)
+	return smallest >= quota || alreadyMinimal
 }
 
-// isAbout compares the sizes of databases. Every commit needs some pages, and so do deletes.
-func isAbout(size, other int64) bool { return max(size-other, other-size) <= other/20 }
+// similarSize reports whether size is within 5% of other. The tolerance is needed because every commit,
+// even a delete, allocates some pages.
+func similarSize(size, other int64) bool { return max(size-other, other-size) <= other/20 }
 
-// lastDefrag returns the defragmentation of a member during this alarm, if nothing was compacted
-// since and its result is still there; otherwise nil.
+// lastDefrag returns the member's last defragmentation during this alarm. It returns nil if there is none,
+// or if the cluster has been compacted or the database size has changed since.
 func lastDefrag(c *remediate.RunContext, m etcd.MemberState, compacted int64) *remediate.Step {
 	for _, s := range slices.Backward(c.AlarmSteps()) {
 		if s.Action != remediate.StepDefrag || s.MemberID != etcd.FormatID(m.ID) || !s.Done() {
 			continue
 		}
 
-		if s.Revision == compacted && isAbout(m.Status.DBSize, s.AfterBytes) {
+		if s.Revision == compacted && similarSize(m.Status.DBSize, s.AfterBytes) {
 			return s
 		}
 		break
@@ -183,21 +193,25 @@ func lastDefrag(c *remediate.RunContext, m etcd.MemberState, compacted int64) *r
 	return nil
 }
 
-// moveLeaderStep chooses the healthy voter with the fastest read as the next leader.
+// moveLeaderStep returns a step that transfers leadership to the healthy voter with the fastest read.
 func moveLeaderStep(c *remediate.RunContext, phase remediate.Phase, leader etcd.MemberState) (*remediate.Step, error) {
 	tried := slices.ContainsFunc(c.Run.Steps, func(s *remediate.Step) bool {
 		return s.Phase == phase.Index && s.Action == remediate.StepMoveLeader && s.MemberID == etcd.FormatID(leader.ID)
 	})
 	if tried {
-		return nil, refuse(remediate.RefusedPlan, 0, "%s became the leader again after it had transferred leadership", leader.Label())
+		return nil, refuse(remediate.RefusedPlan, 0, "%s became the leader again after it had transferred leadership",
+			leader.Label())
 	}
 
 	target, ok := c.Seen.Reader()
 	if !ok || target.ID == leader.ID {
-		return nil, refuse(remediate.RefusedPlan, retrySoon, "no other voter is healthy, so %s cannot transfer leadership", leader.Label())
+		return nil, refuse(remediate.RefusedPlan, retrySoon,
+			"no other voter is healthy, so %s cannot transfer leadership",
+			leader.Label())
 	}
 
-	s := remediate.MemberStep(remediate.StepMoveLeader, leader, "transfer leadership to %s before %s is defragmented", target.Label(), leader.Label())
+	s := remediate.MemberStep(remediate.StepMoveLeader, leader, "transfer leadership to %s before %s is defragmented",
+		target.Label(), leader.Label())
 	s.BeforeBytes = 0
 	s.Detail = target.ID
 	return s, nil
@@ -223,33 +237,36 @@ func moveLeader(ctx context.Context, c *remediate.RunContext, s *remediate.Step)
 	return nil
 }
 
-// defragment does not stop if ctx ends: the member would continue, and nothing would wait for it.
+// defragment defragments a member and waits until it is healthy again. It ignores the cancellation of ctx,
+// because the member would continue with nothing waiting for it.
 func defragment(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	m, _ := remediate.Target(c.Seen, s)
 	defer c.History.Maintain(m.ID)()
 
-	// 2 GB took 13 s on a common disk, and 100 MB took more than a minute on a very busy one.
+	// 2 GB took 13 seconds on an ordinary disk, and 100 MB took more than a minute on a very busy one.
 	timeout := 3*time.Minute + time.Duration(m.Status.DBSize)*30*time.Nanosecond
 	request, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
 	defer cancel()
 
 	switch err := c.Live.Defragment(request, m.URL, m.ID); {
 	case err != nil && request.Err() != nil:
-		return fmt.Errorf("%s has not finished its defragmentation within %s and may still be working on it: %w", m.Label(), timeout, err)
+		return fmt.Errorf("%s has not finished its defragmentation within %s and may still be working on it: %w",
+			m.Label(), timeout, err)
 	case err != nil:
 		c.Run.StepRejected = !etcd.IsTransient(err)
-		// etcd closes the copy before it removes it, and has forgotten its name by then.
+		// etcd closes the temporary file before removing it, and has lost the file name by then.
 		return fmt.Errorf("%w; %s may have left a member/snap/db.tmp.* file in its data directory", err, m.Label())
 	}
 
-	// Another actor may have queued a defragmentation of the same member.
+	// Another client may have queued a second defragmentation of the same member.
 	recoveryTime := 30*time.Second + c.Now().Sub(s.StartedAt)
 	healthy := observeUntil(ctx, c, recoveryTime, func() bool {
 		m, _ = remediate.Target(c.Seen, s)
 		return m.Healthy().Status == etcd.True
 	})
 	if !healthy {
-		return fmt.Errorf("%s is unhealthy %s after its defragmentation: %s", s.Member, display.Whole(recoveryTime), m.Healthy().Reason)
+		return fmt.Errorf("%s is unhealthy %s after its defragmentation: %s",
+			s.Member, display.Whole(recoveryTime), m.Healthy().Reason)
 	}
 
 	s.AfterBytes = m.Status.DBSize

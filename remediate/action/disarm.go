@@ -24,10 +24,14 @@ func planDisarm(c *remediate.RunContext) *remediate.Plan {
 }
 
 func disarmPhase() remediate.Phase {
-	return remediate.Phase{Action: remediate.StepDisarm, Description: "if the databases are small enough: disarm the NOSPACE alarm, and check that writes are accepted"}
+	return remediate.Phase{
+		Action:      remediate.StepDisarm,
+		Description: "if the databases are small enough: disarm the NOSPACE alarm, and check that writes are accepted",
+	}
 }
 
-// disarmSteps disarms NOSPACE and no other alarm, also for members that are down or were removed.
+// disarmSteps returns a step that disarms all NOSPACE alarms, including those of members that are down or
+// have been removed. It leaves other alarms alone.
 func disarmSteps(c *remediate.RunContext) ([]*remediate.Step, error) {
 	m, err := reader(c)
 	if err != nil {

@@ -22,47 +22,49 @@ import (
 )
 
 const (
-	// pruneTo is the share of the quota down to which a recovery deletes events.
+	// pruneTo is the fraction of the quota down to which a recovery deletes events.
 	pruneTo = 0.8
 
-	stepKeys = 20_000 // per step: the guards check the cluster in between
-	// Keys per transaction. Other writers wait for it, and etcd allows 128 (--max-txn-ops).
+	// stepKeys is the number of keys per step. The guards check the cluster between steps.
+	stepKeys = 20_000
+	// These are the numbers of keys per transaction. Other writers wait for a transaction, and etcd
+	// allows 128 operations by default (--max-txn-ops).
 	pacedTxnKeys   = 25
 	unpacedTxnKeys = 100
 
-	// batchAge is how long a batch is used after it was read. A cluster cannot be restored faster.
+	// batchAge is how long a batch may be used after it was read. Restoring a cluster takes longer.
 	batchAge = 10 * time.Second
 )
 
 // pruner deletes Kubernetes events for one run. A key is deleted only if events.Filter allows it and
 // its mod revision is still the one that was read.
 type pruner struct {
-	position *position // after the last batch that was deleted; nil: nothing is selected yet
-	batch    *batch    // read, and not deleted yet
-	lastKey  string    // of the last transaction that was answered
+	position *position // end of the last deleted batch; nil until events have been selected
+	batch    *batch    // keys that have been read but not deleted yet
+	lastKey  string    // last key of the last successful transaction
 
-	startRevision int64 // the newest one when the run began
+	startRevision int64 // the newest revision when the run began
 
-	inVain bool               // deleting events cannot end the alarm
-	limit  *remediate.Blocked // the setting that is the reason for that, if any
+	cannotHelp bool               // deleting events cannot end the alarm
+	limit      *remediate.Blocked // names the setting that is responsible for cannotHelp, if any
 }
 
-// position is how far the selected events have been read.
+// position records how far the selected events have been read.
 type position struct {
 	cursor    events.Cursor
 	selection events.Selection
 	keysLeft  int64
 }
 
-// batch is the keys that one step deletes.
+// batch holds the keys that one step deletes.
 type batch struct {
 	keys   []etcd.KeyValue // without values
 	end    position
 	readAt time.Time
 
-	classes  map[events.Class]int // of the keys that were examined
-	causes   map[string]int       // events with the same reason, reporter and namespace
-	notEvent string               // an example of such a key
+	classes  map[events.Class]int // number of examined keys in each class
+	causes   map[string]int       // number of events with the same reason, reporter and namespace
+	notEvent string               // an example of a key that is not an event
 	undated  bool                 // an event has no readable time, and its revision is not known to be old
 }
 
@@ -82,7 +84,8 @@ func (p *pruner) plan(ctx context.Context, c *remediate.RunContext) (*remediate.
 	return plan, nil
 }
 
-// prunePhase finds and counts the events. whyNot says that they are not a problem.
+// prunePhase finds and counts the events, and returns the phase that deletes them. If they are not a
+// problem, whyNot explains that instead.
 func prunePhase(ctx context.Context, c *remediate.RunContext) (phase remediate.Phase, whyNot string, err error) {
 	m, err := reader(c)
 	if err != nil {
@@ -100,8 +103,9 @@ func prunePhase(ctx context.Context, c *remediate.RunContext) (phase remediate.P
 		return phase, "there are no keys below " + prefix, err
 	}
 
-	askedByPerson := c.Run.Manual() && c.Policy.Action == config.ActionPruneEvents
-	if !c.Outage && !askedByPerson && count < int64(policy.MinKeys) {
+	// An alert is only a hint, so confirm that the events are numerous or large enough to be a problem.
+	requested := c.Run.Manual() && c.Policy.Action == config.ActionPruneEvents
+	if !c.Outage && !requested && count < int64(policy.MinKeys) {
 		cursor := events.NewCursor(prefix, 0)
 		bytes, err := cursor.Bytes(ctx, api)
 		quota := c.Seen.LowestQuota()
@@ -130,7 +134,8 @@ func describeAge(phase remediate.Phase) string {
 	return "older than " + phase.OlderThan.String()
 }
 
-// countEvents uses one long request only if there are no writers that would have to wait for it.
+// countEvents counts the keys below a prefix. It uses a single slow request only under NOSPACE, when there
+// are no writers that it could delay.
 func countEvents(ctx context.Context, c *remediate.RunContext, api keyspace.API, prefix string) (int64, error) {
 	if c.Outage {
 		return countKeys(ctx, api, prefix, 0)
@@ -141,11 +146,12 @@ func countEvents(ctx context.Context, c *remediate.RunContext, api keyspace.API,
 }
 
 func countKeys(ctx context.Context, api keyspace.API, prefix string, revision int64) (int64, error) {
-	answer, err := api.Range(ctx, etcd.RangeRequest{Span: etcd.PrefixSpan(prefix), Revision: revision, CountOnly: true})
-	return answer.Count, err
+	request := etcd.RangeRequest{Span: etcd.PrefixSpan(prefix), Revision: revision, CountOnly: true}
+	response, err := api.Range(ctx, request)
+	return response.Count, err
 }
 
-// newFilter dates events by the revisions that this process has observed.
+// newFilter returns the filter for a phase. It dates events by the revisions that this process has observed.
 func newFilter(c *remediate.RunContext, phase remediate.Phase) (events.Filter, error) {
 	filter := events.Filter{Prefix: phase.Prefix, AcceptOpaque: c.Policy.PruneEvents.AcceptOpaqueValues}
 	if phase.OlderThan == 0 {
@@ -179,17 +185,17 @@ func (p *pruner) helps(ctx context.Context, c *remediate.RunContext) (bool, erro
 		return len(steps) > 0, err
 	}
 
-	if p.position == nil && !p.inVain {
+	if p.position == nil && !p.cannotHelp {
 		if err := p.selectOldest(ctx, c, phase); err != nil {
 			return false, refuseIfCompacted(err)
 		}
-		p.inVain = p.position == nil
+		p.cannotHelp = p.position == nil
 	}
-	return !p.inVain, nil
+	return !p.cannotHelp, nil
 }
 
-// selectOldest selects as many events as a recovery needs, or none if they cannot end the alarm. It
-// reads at the compacted revision, so that a repeated run or a second actor selects the same events.
+// selectOldest selects as many events as a recovery needs, or none if deleting them cannot end the alarm.
+// It reads at the compacted revision, so that a repeated run or a second remediator selects the same events.
 func (p *pruner) selectOldest(ctx context.Context, c *remediate.RunContext, phase remediate.Phase) error {
 	m, compacted, err := compactedRevision(ctx, c)
 	if err != nil {
@@ -201,11 +207,14 @@ func (p *pruner) selectOldest(ctx context.Context, c *remediate.RunContext, phas
 		return nil
 	}
 
-	// The compaction is skipped if the cluster does not look full at that moment.
+	// The run may have skipped its compaction because the cluster did not look full at that moment.
 	if compacted < p.startRevision {
-		return refuse(remediate.RefusedPlan, 0, "revision %d was not compacted, so deleting events may be unnecessary; the recovery has to start again", p.startRevision)
+		return refuse(remediate.RefusedPlan, 0,
+			"revision %d was not compacted, so deleting events may be unnecessary; the recovery has to start again",
+			p.startRevision)
 	}
 
+	// Survey the events first. The other keys are only read if deleting all events might be enough.
 	api := c.Keys(m.URL)
 	survey := events.NewSurvey(size)
 	err = addKeys(ctx, c, api, phase, survey, events.NewCursor(phase.Prefix, compacted))
@@ -221,7 +230,7 @@ func (p *pruner) selectOldest(ctx context.Context, c *remediate.RunContext, phas
 	target := int64(pruneTo * float64(quota))
 	selection, sizeAfter := survey.Oldest(target, keysLeft)
 
-	// The sizes are estimates, so there is a margin.
+	// The sizes are estimates, so allow for an error of 5% of the freed space.
 	endsAlarm := func(after int64) bool { return after <= target || !isFull(c, after+(size-after)/20) }
 
 	switch {
@@ -229,21 +238,39 @@ func (p *pruner) selectOldest(ctx context.Context, c *remediate.RunContext, phas
 		if err := checkNoMassDelete(ctx, api, phase.Prefix, compacted); err != nil {
 			return err
 		}
-		p.position = &position{cursor: events.NewCursor(phase.Prefix, compacted), selection: selection, keysLeft: keysLeft}
+		p.position = &position{
+			cursor:    events.NewCursor(phase.Prefix, compacted),
+			selection: selection,
+			keysLeft:  keysLeft,
+		}
+
 	case endsAlarm(survey.SizeWithout(events.Deletable)):
-		p.limit = &remediate.Blocked{Guard: refusedMaxKeys, Reason: fmt.Sprintf(
-			"max_keys prolongs the outage: it allows %d more events during this alarm, which is not enough. Raise it, or add a higher --max-keys to `etcd_remediator run recover_space`", keysLeft)}
+		p.setLimit(refusedMaxKeys,
+			"max_keys prolongs the outage: it allows %d more events during this alarm, which is not enough. "+
+				"Raise it, or add a higher --max-keys to `etcd_remediator run recover_space`",
+			keysLeft)
+
 	case endsAlarm(survey.SizeWithout(events.Deletable, events.TooYoung)):
-		p.limit = &remediate.Blocked{Guard: refusedOlderThan, Reason: fmt.Sprintf(
-			"older_than prolongs the outage: too few events are known to be older than %s. To delete younger ones, add --older-than=0s to `etcd_remediator run recover_space`", phase.OlderThan)}
+		p.setLimit(refusedOlderThan,
+			"older_than prolongs the outage: too few events are known to be older than %s. "+
+				"To delete younger ones, add --older-than=0s to `etcd_remediator run recover_space`",
+			phase.OlderThan)
+
 	case endsAlarm(survey.SizeWithout(events.Deletable, events.TooYoung, events.Encrypted)):
-		p.limit = &remediate.Blocked{Guard: refusedValues, Reason: "The events are encrypted at rest; " + events.EncryptedHelp}
+		p.setLimit(refusedValues, "The events are encrypted at rest; %s", events.EncryptedHelp)
+
 	case endsAlarm(survey.SizeWithout(events.Deletable, events.TooYoung, events.NotEvent)):
-		p.limit = &remediate.Blocked{Guard: refusedValues, Reason: fmt.Sprintf(
-			"About %s below %s are never deleted: they are too large to decode, or not the event that their key names. Inspect them with `etcdctl get --limit=3 --prefix %s`",
-			display.Size(size-survey.SizeWithout(events.NotEvent)), phase.Prefix, shellWord(phase.Prefix))}
+		p.setLimit(refusedValues,
+			"About %s below %s are never deleted: they are too large to decode, or not the event that their key names. "+
+				"Inspect them with `etcdctl get --limit=3 --prefix %s`",
+			display.Size(size-survey.SizeWithout(events.NotEvent)), phase.Prefix, shellWord(phase.Prefix))
 	}
 	return nil
+}
+
+// setLimit records why the events that could end the alarm may not be deleted.
+func (p *pruner) setLimit(name, format string, args ...any) {
+	p.limit = &remediate.Blocked{Guard: name, Reason: fmt.Sprintf(format, args...)}
 }
 
 // prunedDuringAlarm returns how many events this run and earlier ones have deleted.
@@ -256,8 +283,15 @@ func prunedDuringAlarm(c *remediate.RunContext) (keys int64) {
 	return keys
 }
 
-// addKeys adds the keys of some cursors to a survey.
-func addKeys(ctx context.Context, c *remediate.RunContext, api keyspace.API, phase remediate.Phase, survey *events.Survey, cursors ...events.Cursor) error {
+// addKeys reads the cursors to the end and adds their keys to the survey.
+func addKeys(
+	ctx context.Context,
+	c *remediate.RunContext,
+	api keyspace.API,
+	phase remediate.Phase,
+	survey *events.Survey,
+	cursors ...events.Cursor,
+) error {
 	filter, err := newFilter(c, phase)
 	if err != nil {
 		return err
@@ -280,8 +314,8 @@ func addKeys(ctx context.Context, c *remediate.RunContext, api keyspace.API, pha
 	return nil
 }
 
-// checkNoMassDelete refuses if somebody has deleted many other keys since the compaction: another
-// compaction may then be enough. A few keys always disappear, because their leases expire.
+// checkNoMassDelete refuses if many other keys have been deleted since the compaction, because another
+// compaction may then be enough. A few keys always disappear when their leases expire.
 func checkNoMassDelete(ctx context.Context, api keyspace.API, prefix string, compacted int64) error {
 	countOthers := func(revision int64) (int64, error) {
 		all, err := api.Range(ctx, etcd.RangeRequest{Span: etcd.PrefixSpan(""), Revision: revision, CountOnly: true})
@@ -302,14 +336,17 @@ func checkNoMassDelete(ctx context.Context, api keyspace.API, prefix string, com
 	}
 
 	if deleted := before - now; deleted > max(before/20, 10) {
-		return refuse(remediate.RefusedPlan, 0, "%d other keys were deleted after the compaction, so deleting events may be unnecessary; the recovery has to start again", deleted)
+		return refuse(remediate.RefusedPlan, 0,
+			"%d other keys were deleted after the compaction, so deleting events may be unnecessary; the recovery has to start again",
+			deleted)
 	}
 	return nil
 }
 
 func refuseIfCompacted(err error) error {
 	if errors.Is(err, etcd.ErrCompacted) {
-		return refuse(remediate.RefusedPlan, 0, "another client has compacted the cluster, so the sizes are out of date; the recovery has to start again")
+		return refuse(remediate.RefusedPlan, 0,
+			"another client has compacted the cluster, so the sizes are out of date; the recovery has to start again")
 	}
 	return err
 }
@@ -322,37 +359,58 @@ func (p *pruner) steps(ctx context.Context, c *remediate.RunContext, phase remed
 	}
 
 	if p.position == nil { // maintenance deletes all events that are old enough
-		p.position = &position{cursor: events.NewCursor(phase.Prefix, 0), selection: events.All(), keysLeft: phase.MaxKeys}
+		p.position = &position{
+			cursor:    events.NewCursor(phase.Prefix, 0),
+			selection: events.All(),
+			keysLeft:  phase.MaxKeys,
+		}
 	}
 	if p.batch == nil || c.Now().Sub(p.batch.readAt) > batchAge {
 		if p.batch, err = readBatch(ctx, c, c.Keys(m.URL), phase, *p.position); err != nil {
 			return nil, refuseIfCompacted(err)
 		}
 
-		// A recovery reads an old revision, which still has the keys that a failed step has deleted.
-		p.batch.keys = slices.DeleteFunc(p.batch.keys, func(kv etcd.KeyValue) bool { return string(kv.Key) <= p.lastKey })
-	}
-	b := p.batch
-
-	if len(b.keys) == 0 {
-		if c.Run.Last(remediate.StepPrune) != nil {
-			return nil, nil
-		}
-		if _, err := revisionBefore(c, phase.OlderThan); err != nil && b.undated {
-			return nil, err
-		}
-		if encrypted := b.classes[events.Encrypted]; encrypted > 0 {
-			return nil, refuse(refusedValues, 0, "%d values below %s are encrypted at rest; %s", encrypted, phase.Prefix, events.EncryptedHelp)
-		}
-		c.Run.Reason = fmt.Sprintf("no key below %s is known to be an event %s", phase.Prefix, describeAge(phase))
-		return nil, nil
+		// A recovery reads at an old revision, which still contains the keys that a failed step has deleted.
+		p.batch.keys = slices.DeleteFunc(p.batch.keys, func(kv etcd.KeyValue) bool {
+			return string(kv.Key) <= p.lastKey
+		})
 	}
 
-	s := remediate.MemberStep(remediate.StepPrune, m, "delete %d events %s below %s", len(b.keys), describeAge(phase), phase.Prefix)
+	if len(p.batch.keys) == 0 {
+		return nil, p.batch.explainEmpty(c, phase)
+	}
+	return []*remediate.Step{p.batch.step(m, phase)}, nil
+}
+
+// explainEmpty returns a refusal if a batch is empty because the age or the content of the events is
+// unknown. Otherwise the phase is complete.
+func (b *batch) explainEmpty(c *remediate.RunContext, phase remediate.Phase) error {
+	if c.Run.Last(remediate.StepPrune) != nil {
+		return nil
+	}
+
+	if _, err := revisionBefore(c, phase.OlderThan); err != nil && b.undated {
+		return err
+	}
+	if encrypted := b.classes[events.Encrypted]; encrypted > 0 {
+		return refuse(refusedValues, 0, "%d values below %s are encrypted at rest; %s",
+			encrypted, phase.Prefix, events.EncryptedHelp)
+	}
+
+	c.Run.Reason = fmt.Sprintf("no key below %s is known to be an event %s", phase.Prefix, describeAge(phase))
+	return nil
+}
+
+// step returns the step that deletes the batch through member m.
+func (b *batch) step(m etcd.MemberState, phase remediate.Phase) *remediate.Step {
+	s := remediate.MemberStep(remediate.StepPrune, m, "delete %d events %s below %s",
+		len(b.keys), describeAge(phase), phase.Prefix)
 	s.BeforeBytes = 0
 	s.Keys = int64(len(b.keys))
+
 	if len(b.causes) > 0 {
-		cause := slices.MaxFunc(slices.Sorted(maps.Keys(b.causes)), func(x, y string) int { return cmp.Compare(b.causes[x], b.causes[y]) })
+		byCount := func(x, y string) int { return cmp.Compare(b.causes[x], b.causes[y]) }
+		cause := slices.MaxFunc(slices.Sorted(maps.Keys(b.causes)), byCount)
 		s.Reason += fmt.Sprintf(", %d of them %s", b.causes[cause], cause)
 	}
 	if !b.end.cursor.Done() && b.end.keysLeft > 0 {
@@ -361,11 +419,17 @@ func (p *pruner) steps(ctx context.Context, c *remediate.RunContext, phase remed
 	if b.notEvent != "" {
 		s.Warning = fmt.Sprintf("kept keys that are not events: %d, such as %s", b.classes[events.NotEvent], b.notEvent)
 	}
-	return []*remediate.Step{s}, nil
+	return s
 }
 
-// readBatch reads on from a position until it has the keys for one step.
-func readBatch(ctx context.Context, c *remediate.RunContext, api keyspace.API, phase remediate.Phase, from position) (*batch, error) {
+// readBatch continues reading from a position until it has enough keys for one step.
+func readBatch(
+	ctx context.Context,
+	c *remediate.RunContext,
+	api keyspace.API,
+	phase remediate.Phase,
+	from position,
+) (*batch, error) {
 	filter, err := newFilter(c, phase)
 	if err != nil {
 		return nil, err
@@ -378,7 +442,9 @@ func readBatch(ctx context.Context, c *remediate.RunContext, api keyspace.API, p
 		if err != nil {
 			return nil, err
 		}
-		if !c.Outage { // writers have waited for the request
+
+		// Writers had to wait for the request, so give them time to catch up.
+		if !c.Outage {
 			if err := timeutil.Sleep(ctx, time.Since(start)/2); err != nil {
 				return nil, err
 			}
@@ -395,10 +461,11 @@ func readBatch(ctx context.Context, c *remediate.RunContext, api keyspace.API, p
 	return b, nil
 }
 
-// add adds a key if it may be deleted.
+// add classifies a key, and adds it to the batch if it may be deleted.
 func (b *batch) add(kv etcd.KeyValue, filter events.Filter) {
 	class, event := filter.Classify(kv)
 	b.classes[class]++
+
 	if class == events.NotEvent {
 		b.notEvent = cmp.Or(b.notEvent, string(kv.Key))
 	}
@@ -417,7 +484,7 @@ func (b *batch) add(kv etcd.KeyValue, filter events.Filter) {
 	}
 }
 
-// describeCause leaves out what the event does not have.
+// describeCause describes an event by its reason, reporter and namespace, omitting empty fields.
 func describeCause(event kubernetes.Event) string {
 	cause := fmt.Sprintf("in namespace %.50q", event.Namespace)
 	if event.Component != "" {
@@ -429,8 +496,8 @@ func describeCause(event kubernetes.Event) string {
 	return cause
 }
 
-// apply deletes the batch. If it is paced, it deletes no faster than keys_per_second, and pauses
-// for at least as long as each transaction takes: other writes wait for it.
+// apply deletes the batch. When paced, it deletes no faster than keys_per_second, and pauses after each
+// transaction for at least as long as it took, because other writes have to wait for it.
 func (p *pruner) apply(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	b := p.batch
 	perSecond := max(c.Policy.PruneEvents.KeysPerSecond, 1)
@@ -456,6 +523,7 @@ func (p *pruner) apply(ctx context.Context, c *remediate.RunContext, s *remediat
 		if err != nil {
 			return err
 		}
+
 		p.lastKey = string(keys[len(keys)-1].Key)
 		b.keys = b.keys[len(keys):]
 		c.Progress("prune_events: %d of %d", total-len(b.keys), total)
@@ -486,7 +554,8 @@ func deleteKeys(ctx context.Context, c *remediate.RunContext, s *remediate.Step,
 	}
 
 	if errors.Is(err, etcd.ErrNoSpace) {
-		return fmt.Errorf("etcd before 3.4.20 and 3.5.7 rejects conditional deletes above the quota (raise --quota-backend-bytes): %w", err)
+		return fmt.Errorf("etcd before 3.4.20 and 3.5.7 rejects conditional deletes above the quota (raise --quota-backend-bytes): %w",
+			err)
 	}
 	return err
 }

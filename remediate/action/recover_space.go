@@ -36,7 +36,7 @@ func planRecovery(ctx context.Context, c *remediate.RunContext) (*remediate.Plan
 		return plan, nil
 	}
 
-	// A policy that keeps history makes the run wait, so it first frees what it can at once.
+	// A policy that keeps history makes the run wait, so the run first frees whatever it can immediately.
 	var keep time.Duration
 	if c.Policy.Explicit.Keep {
 		keep = c.Policy.Compact.Keep
@@ -57,12 +57,13 @@ func planRecovery(ctx context.Context, c *remediate.RunContext) (*remediate.Plan
 // planPrevention frees space under the maintenance rules.
 func planPrevention(ctx context.Context, c *remediate.RunContext) (*remediate.Plan, error) {
 	plan := &remediate.Plan{Summary: "there is no NOSPACE alarm: " + describeSizes(c.Seen)}
-	plan.Summary += fmt.Sprintf(", and a database counts as full at %.0f%% of the quota (min_quota_used)", 100*c.Policy.MinQuotaUsed)
+	plan.Summary += fmt.Sprintf(", and a database counts as full at %.0f%% of the quota (min_quota_used)",
+		100*c.Policy.MinQuotaUsed)
 	if !isAnyFull(c) {
 		return plan, nil
 	}
 
-	// A compaction that is not needed is not worth waiting until the age of revisions is known.
+	// If a defragmentation is enough, do not wait until the age of revisions is known just to compact.
 	_, agesKnown := c.History.RevisionAt(c.Now().Add(-c.Policy.Compact.Keep))
 	if !agesKnown && !isFull(c, largestInUse(c.Seen)) {
 		plan.Add(when(remediate.IfFull, defragPhase(c, c.Seen.Voters()))...)
@@ -74,7 +75,8 @@ func planPrevention(ctx context.Context, c *remediate.RunContext) (*remediate.Pl
 	return plan, addPruning(ctx, c, plan, c.Policy.Compact.Keep)
 }
 
-// addPruning adds the last resort, if the policy allows it and there are events.
+// addPruning adds the phases that delete events as a last resort, if the policy allows that and there are
+// events.
 func addPruning(ctx context.Context, c *remediate.RunContext, plan *remediate.Plan, keep time.Duration) error {
 	if c.Policy.PruneEvents == nil {
 		return nil
@@ -94,12 +96,12 @@ func addPruning(ctx context.Context, c *remediate.RunContext, plan *remediate.Pl
 	return nil
 }
 
-// reclaimPhases free the space of everything that was overwritten or deleted so far.
+// reclaimPhases returns the phases that free the space of all overwritten and deleted keys.
 func reclaimPhases(c *remediate.RunContext, keep time.Duration) []remediate.Phase {
 	return []remediate.Phase{waitPhase(keep), compactPhase(keep), defragPhase(c, c.Seen.Voters())}
 }
 
-// when makes phases conditional.
+// when sets the condition of the phases and adds it to their descriptions.
 func when(condition remediate.Condition, phases ...remediate.Phase) []remediate.Phase {
 	text := map[remediate.Condition]string{
 		remediate.IfFull:       "if still full",
@@ -115,7 +117,7 @@ func when(condition remediate.Condition, phases ...remediate.Phase) []remediate.
 	return phases
 }
 
-// isNeeded evaluates the condition of a phase. Fragmentation is checked for each member.
+// isNeeded evaluates the condition of a phase. needsDefrag checks the fragmentation of each member.
 func (a *action) isNeeded(ctx context.Context, c *remediate.RunContext, condition remediate.Condition) (bool, error) {
 	switch {
 	case condition == remediate.Always:
@@ -123,7 +125,8 @@ func (a *action) isNeeded(ctx context.Context, c *remediate.RunContext, conditio
 	case !c.Outage && len(c.Seen.Reachable()) < len(c.Seen.Members):
 		return false, refuse(remediate.RefusedPlan, retrySoon, "not all members are reporting their database size")
 	case isAnyDefragmenting(c):
-		return false, refuse(remediate.RefusedPlan, retrySoon, "a member is being defragmented, so the size of its database is unknown")
+		return false, refuse(remediate.RefusedPlan, retrySoon,
+			"a member is being defragmented, so the size of its database is unknown")
 	case !isAnyFull(c):
 		return false, nil
 	case condition == remediate.IfPruned:
@@ -135,8 +138,8 @@ func (a *action) isNeeded(ctx context.Context, c *remediate.RunContext, conditio
 	}
 }
 
-// isFull reports whether a database of that size is too large. Under NOSPACE it is unless the
-// quota shows the opposite.
+// isFull reports whether a database of the given size is too large. Under NOSPACE, any size is too large
+// if the quota is unknown.
 func isFull(c *remediate.RunContext, bytes int64) bool {
 	quota := float64(c.Seen.LowestQuota())
 	if c.Outage {
@@ -145,7 +148,8 @@ func isFull(c *remediate.RunContext, bytes int64) bool {
 	return quota > 0 && float64(bytes) >= c.Policy.MinQuotaUsed*quota
 }
 
-// isAnyFull counts a member that is being defragmented as full: it does not report its size.
+// isAnyFull reports whether any voter's database is too large. Under NOSPACE, a member that is being
+// defragmented counts as full, because it does not report its size.
 func isAnyFull(c *remediate.RunContext) bool {
 	return slices.ContainsFunc(c.Seen.Voters(), func(m etcd.MemberState) bool {
 		if !m.Up() {
@@ -159,10 +163,10 @@ func isAnyDefragmenting(c *remediate.RunContext) bool {
 	return slices.ContainsFunc(c.Seen.Members, func(m etcd.MemberState) bool { return !m.Up() && m.Defragmenting() })
 }
 
-// stillFullSize returns the size of a database that was defragmented after the compaction to a
-// revision and is still full; 0 if there is none. All members have the same data, so only then is it
-// known that compaction and defragmentation are not enough. The size in use does not show that: it
-// counts pages that are almost empty.
+// stillFullSize returns the size of a database that is still full although it was defragmented after the
+// given compaction, or 0 if there is none. All members have the same data, so such a database proves that
+// compaction and defragmentation are not enough. The size in use cannot prove that, because it includes
+// pages that are almost empty.
 func stillFullSize(c *remediate.RunContext, compacted int64) int64 {
 	for _, m := range c.Seen.HealthyVoters() {
 		if s := lastDefrag(c, m, compacted); s != nil && isFull(c, s.AfterBytes) {
@@ -172,8 +176,8 @@ func stillFullSize(c *remediate.RunContext, compacted int64) int64 {
 	return 0
 }
 
-// explainIfStillFull returns an error that says what fills the database and what to do next, if the
-// phases of a recovery have not freed enough.
+// explainIfStillFull returns an error if a recovery has not freed enough space. The error describes what
+// is filling the database and what to do next.
 func (a *action) explainIfStillFull(ctx context.Context, c *remediate.RunContext) error {
 	quota := c.Seen.LowestQuota()
 	if c.Policy.Action != config.ActionRecoverSpace || quota == 0 || !isAnyFull(c) {
@@ -194,7 +198,8 @@ func (a *action) explainIfStillFull(ctx context.Context, c *remediate.RunContext
 	if err != nil {
 		contents = fmt.Sprintf("its contents are unknown (%v)", err)
 	}
-	problem := fmt.Sprintf("after compaction and defragmentation the database still takes up %d%% of the quota of %s: %s", 100*size/quota, describeLowestQuota(c.Seen), contents)
+	problem := fmt.Sprintf("after compaction and defragmentation the database still takes up %d%% of the quota of %s: %s",
+		100*size/quota, describeLowestQuota(c.Seen), contents)
 
 	if limit := a.pruner.limit; limit != nil {
 		return refuse(limit.Guard, 0, "%s. %s", problem, limit.Reason)
@@ -211,7 +216,7 @@ func (a *action) explainIfStillFull(ctx context.Context, c *remediate.RunContext
 	return errors.New(message)
 }
 
-// describeLowestQuota names the members that have it, if others have a higher one.
+// describeLowestQuota formats the lowest quota. If the quotas differ, it names the members with the lowest.
 func describeLowestQuota(o *etcd.Observation) string {
 	var lowest []string
 	for _, m := range o.Reachable() {
@@ -226,7 +231,7 @@ func describeLowestQuota(o *etcd.Observation) string {
 	return display.Size(o.LowestQuota()) + " on " + english.WordSeries(lowest, "and")
 }
 
-// describePruning says in a sentence what a recovery that could not help did about events.
+// describePruning returns a sentence about what an unsuccessful recovery did with the events.
 func describePruning(c *remediate.RunContext, usage keyspace.Usage) string {
 	phase, planned := plannedPruning(c)
 	mayHaveEvents := usage.Resource != "" && usage.Resource != "events" && usage.Share < 0.95
@@ -235,7 +240,8 @@ func describePruning(c *remediate.RunContext, usage keyspace.Usage) string {
 	case pruned > 0:
 		return fmt.Sprintf("Deleting %d events during this alarm was not enough.", pruned)
 	case planned:
-		return fmt.Sprintf("Deleting the events below %s cannot end the alarm (an estimate), so none were deleted.", phase.Prefix)
+		return fmt.Sprintf("Deleting the events below %s cannot end the alarm (an estimate), so none were deleted.",
+			phase.Prefix)
 	case c.Policy.PruneEvents == nil && mayHaveEvents:
 		return "Nothing was deleted. `etcd_remediator run recover_space --prune-events` deletes the oldest events if that can end the alarm."
 	default:
@@ -243,7 +249,7 @@ func describePruning(c *remediate.RunContext, usage keyspace.Usage) string {
 	}
 }
 
-// nextCommand says what to do about a database that is full of live keys.
+// nextCommand advises the operator how to shrink a database that is full of live keys.
 func nextCommand(c *remediate.RunContext, usage keyspace.Usage) string {
 	phase, _ := plannedPruning(c)
 	if usage.Resource == "events" && usage.Prefix != phase.Prefix {
@@ -269,7 +275,8 @@ func nextCommand(c *remediate.RunContext, usage keyspace.Usage) string {
 	if c.Run.Manual() {
 		then = "Then run `etcd_remediator run recover_space` again, with any other flags as before"
 	}
-	return fmt.Sprintf("Next, run `%s` and remove what is not needed with `%s`, or raise --quota-backend-bytes on every member. %s", list, remove, then)
+	return fmt.Sprintf("Next, run `%s` and remove what is not needed with `%s`, or raise --quota-backend-bytes on every member. %s",
+		list, remove, then)
 }
 
 // plannedPruning returns the phase of the plan that deletes events, if there is one.
@@ -284,7 +291,7 @@ func plannedPruning(c *remediate.RunContext) (remediate.Phase, bool) {
 
 var plainWord = regexp.MustCompile(`^[\w/][\w./-]*$`)
 
-// shellWord quotes a part of a key for a command that a person may paste.
+// shellWord quotes text if necessary, so that it is safe in a command that an operator pastes into a shell.
 func shellWord(text string) string {
 	if plainWord.MatchString(text) {
 		return text

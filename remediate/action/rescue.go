@@ -26,18 +26,18 @@ import (
 const (
 	// newestRescues is how many rescue snapshots are kept in addition to the first ones of an outage.
 	newestRescues = 3
-	// rescueStallTime is how long a survivor may send nothing before the next one is asked.
+	// rescueStallTime is how long a survivor may send nothing before the next survivor is tried.
 	rescueStallTime = 15 * time.Second
 )
 
-// rescueFile is a rescue snapshot. Its name has all that is needed to find duplicates and to
-// limit their number, so both work without the state of the remediator.
+// rescueFile is a rescue snapshot. Its name contains everything that is needed to find duplicates and to
+// limit the number of files, so both work even if the remediator's state is lost.
 type rescueFile struct {
 	path      string
 	time      time.Time
 	clusterID string // in hex
 	revision  int64
-	index     uint64 // of the last applied raft entry: leases, users and members change no revision
+	index     uint64 // applied raft index; changes to leases, users and members do not raise the revision
 }
 
 // newRescueFile returns the file for a snapshot of a survivor that is taken now.
@@ -49,7 +49,8 @@ func newRescueFile(c *remediate.RunContext, m etcd.MemberState) rescueFile {
 		index:     m.Status.RaftAppliedIndex,
 	}
 
-	name := fmt.Sprintf("%s-rescue-%s-%s-rev%d-index%d.db", c.Name, f.time.Format(remediate.SnapshotTime), f.clusterID, f.revision, f.index)
+	name := fmt.Sprintf("%s-rescue-%s-%s-rev%d-index%d.db",
+		c.Name, f.time.Format(remediate.SnapshotTime), f.clusterID, f.revision, f.index)
 	f.path = filepath.Join(c.RescueDirectory(), name)
 	return f
 }
@@ -57,7 +58,7 @@ func newRescueFile(c *remediate.RunContext, m etcd.MemberState) rescueFile {
 // rescueFiles returns the rescue snapshots of the cluster in a directory, oldest first.
 func rescueFiles(c *remediate.RunContext, dir string) []rescueFile {
 	pattern := regexp.MustCompile(`^` + regexp.QuoteMeta(c.Name) + `-rescue-(\w+)-([0-9a-f]+)-rev(\d+)-index(\d+)\.db$`)
-	entries, _ := os.ReadDir(dir) // the guard `store` reports a directory that cannot be used
+	entries, _ := os.ReadDir(dir) // the store guard reports an unusable directory
 
 	var files []rescueFile
 	for _, entry := range entries {
@@ -69,16 +70,26 @@ func rescueFiles(c *remediate.RunContext, dir string) []rescueFile {
 		taken, timeErr := time.Parse(remediate.SnapshotTime, parts[1])
 		revision, revisionErr := strconv.ParseInt(parts[3], 10, 64)
 		index, indexErr := strconv.ParseUint(parts[4], 10, 64)
-		if errors.Join(timeErr, revisionErr, indexErr) == nil {
-			files = append(files, rescueFile{path: filepath.Join(dir, entry.Name()), time: taken, clusterID: parts[2], revision: revision, index: index})
+		if errors.Join(timeErr, revisionErr, indexErr) != nil {
+			continue
 		}
+
+		files = append(files, rescueFile{
+			path:      filepath.Join(dir, entry.Name()),
+			time:      taken,
+			clusterID: parts[2],
+			revision:  revision,
+			index:     index,
+		})
 	}
 
-	slices.SortFunc(files, func(a, b rescueFile) int { return cmp.Or(a.time.Compare(b.time), cmp.Compare(a.index, b.index)) })
+	slices.SortFunc(files, func(a, b rescueFile) int {
+		return cmp.Or(a.time.Compare(b.time), cmp.Compare(a.index, b.index))
+	})
 	return files
 }
 
-// findRescued returns a valid rescue snapshot with the current data of a survivor; empty if there is none.
+// findRescued returns the path of a valid rescue snapshot with a survivor's current data, or an empty string.
 func findRescued(ctx context.Context, c *remediate.RunContext, m etcd.MemberState) string {
 	wanted := newRescueFile(c, m)
 
@@ -115,8 +126,8 @@ func planRescue(ctx context.Context, c *remediate.RunContext) *remediate.Plan {
 
 	plan.Add(remediate.Phase{
 		Action: remediate.StepSnapshot,
-		Description: fmt.Sprintf("write a rescue snapshot of the member with the newest data and verify it, then delete rescue snapshots other than the newest %d and the first of the outage",
-			newestRescues),
+		Description: fmt.Sprintf("write a rescue snapshot of the member with the newest data and verify it, "+
+			"then delete rescue snapshots other than the newest %d and the first of the outage", newestRescues),
 	})
 	return plan
 }
@@ -143,18 +154,20 @@ func rescueSteps(ctx context.Context, c *remediate.RunContext) ([]*remediate.Ste
 	}
 
 	file := newRescueFile(c, m)
-	s := remediate.MemberStep(remediate.StepSnapshot, m, "write %s of %s to %s", display.Size(m.Status.DBSize), m.Label(), file.path)
+	s := remediate.MemberStep(remediate.StepSnapshot, m, "write %s of %s to %s",
+		display.Size(m.Status.DBSize), m.Label(), file.path)
 	s.Detail = rescueSource{member: m, file: file}
 	return []*remediate.Step{s}, nil
 }
 
-// rescueSource is the Detail of a step. A survivor may be missing from Observation.Members.
+// rescueSource is the Detail of a rescue step. It holds the member, because a survivor may be missing from
+// Observation.Members.
 type rescueSource struct {
 	member etcd.MemberState
 	file   rescueFile
 }
 
-// rescue writes a rescue snapshot, and gives it its name when it is complete and verified.
+// rescue writes a rescue snapshot. The file gets its final name only when it is complete and verified.
 func rescue(ctx context.Context, c *remediate.RunContext, s *remediate.Step, source rescueSource) error {
 	m := source.member
 	name := source.file.path
@@ -176,12 +189,10 @@ func rescue(ctx context.Context, c *remediate.RunContext, s *remediate.Step, sou
 		return fmt.Errorf("snapshot of %s: %w", m.Label(), err)
 	}
 
-	if err := os.Rename(partial.Name(), name); err != nil {
+	if err := renameDurably(partial.Name(), name); err != nil {
 		return err
 	}
-	if err := syncDirectory(filepath.Dir(name)); err != nil {
-		return err
-	}
+
 	s.File = name
 	s.Revision = contents.StartRevision
 	s.Keys = contents.Keys
@@ -218,14 +229,18 @@ func createPartial(dir, prefix string) (*os.File, error) {
 		}
 	}
 
-	file, err := os.CreateTemp(dir, prefix) // with mode 0600: it has every secret of the cluster
+	// The file will contain all of the cluster's secrets. CreateTemp uses mode 0600.
+	file, err := os.CreateTemp(dir, prefix)
 	if err != nil {
 		return nil, err
 	}
-	_ = unix.Flock(int(file.Fd()), unix.LOCK_EX) // where locks do not work, nobody removes the file
+
+	// If the file system does not support locks, removeUnlocked fails as well and keeps the file.
+	_ = unix.Flock(int(file.Fd()), unix.LOCK_EX)
 	return file, nil
 }
 
+// removeUnlocked removes a file unless another process has locked it.
 func removeUnlocked(name string) {
 	file, err := os.OpenFile(name, os.O_WRONLY, 0)
 	if err != nil {
@@ -238,16 +253,18 @@ func removeUnlocked(name string) {
 	}
 }
 
-// deleteOldRescues keeps the newest rescue snapshots and the first one of the outage. That is the
-// first since the alert began to fire. Attempts to repair the cluster may resolve the alert in
-// between, and the state may be lost, so the first of the last 24 hours is kept, too.
+// deleteOldRescues deletes all rescue snapshots except the newest ones and the first one since the alert
+// began to fire. Repair attempts may resolve the alert in between, and the state may be lost, so the first
+// snapshot of the last 24 hours is also kept.
 //
-// A manual run has no alert, and keeps the oldest file. It also keeps the files of other cluster
-// IDs: without a configuration file, all clusters have the same name.
+// A manual run has no alert, so it keeps the oldest file. It also keeps the files of other cluster IDs,
+// because all clusters have the same name when there is no configuration file.
 func deleteOldRescues(c *remediate.RunContext, s *remediate.Step, written rescueFile) error {
 	older := slices.DeleteFunc(rescueFiles(c, filepath.Dir(written.path)), func(f rescueFile) bool {
-		return f.path == written.path || c.Run.Manual() && f.clusterID != written.clusterID
+		otherCluster := c.Run.Manual() && f.clusterID != written.clusterID
+		return f.path == written.path || otherCluster
 	})
+
 	firstSince := func(t time.Time) int {
 		return slices.IndexFunc(older, func(f rescueFile) bool { return !f.time.Before(t.Truncate(time.Second)) })
 	}

@@ -30,7 +30,8 @@ func planSnapshot(ctx context.Context, c *remediate.RunContext) *remediate.Plan 
 
 	phase := remediate.Phase{Action: remediate.StepSnapshot, Description: "write a snapshot and verify it"}
 	if s := c.Policy.Snapshot; s != nil && s.Keep > 0 {
-		phase.Description += fmt.Sprintf(", then delete all but the newest %d of the remediator's own snapshots", s.Keep)
+		phase.Description += fmt.Sprintf(", then delete all but the newest %d of the remediator's own snapshots",
+			s.Keep)
 	}
 
 	plan := &remediate.Plan{Summary: describeSizes(c.Seen)}
@@ -38,7 +39,7 @@ func planSnapshot(ctx context.Context, c *remediate.RunContext) *remediate.Plan 
 	return plan
 }
 
-// withSnapshot puts the snapshot that the policy requires before a phase that deletes events.
+// withSnapshot returns the prune phase, preceded by a snapshot phase if the policy requires one.
 func withSnapshot(c *remediate.RunContext, prune remediate.Phase) []remediate.Phase {
 	store := c.SnapshotStore()
 	if c.Policy.RequireSnapshot == 0 || store == nil {
@@ -46,11 +47,12 @@ func withSnapshot(c *remediate.RunContext, prune remediate.Phase) []remediate.Ph
 		return []remediate.Phase{prune}
 	}
 
-	description := fmt.Sprintf("write a snapshot to %s, unless a verified one is younger than %s (require_snapshot)", store.Config.Directory(), c.Policy.RequireSnapshot)
+	description := fmt.Sprintf("write a snapshot to %s, unless a verified one is younger than %s (require_snapshot)",
+		store.Config.Directory(), c.Policy.RequireSnapshot)
 	return []remediate.Phase{{Action: remediate.StepSnapshot, Description: description}, prune}
 }
 
-// snapshotSteps needs only one member that answers.
+// snapshotSteps returns the step that writes a snapshot. It needs only one responding member.
 func snapshotSteps(ctx context.Context, c *remediate.RunContext) ([]*remediate.Step, error) {
 	if c.Rescues() {
 		return rescueSteps(ctx, c)
@@ -61,12 +63,13 @@ func snapshotSteps(ctx context.Context, c *remediate.RunContext) ([]*remediate.S
 		return nil, nil
 	}
 
-	// A snapshot without a quorum must not take part in the rotation.
+	// A snapshot that is taken without a quorum must not take part in the rotation.
 	switch lostQuorum := len(c.Seen.Survivors()) > 0; {
 	case lostQuorum && beforePruning:
 		return nil, refuse(remediate.RefusedPlan, retrySoon, "no voter can serve a linearizable read")
 	case lostQuorum:
-		return nil, refuse(remediate.RefusedPlan, 0, "the cluster has lost its quorum since the plan was made; plan again for a rescue snapshot")
+		return nil, refuse(remediate.RefusedPlan, 0,
+			"the cluster has lost its quorum since the plan was made; plan again for a rescue snapshot")
 	}
 
 	store := c.SnapshotStore()
@@ -74,12 +77,7 @@ func snapshotSteps(ctx context.Context, c *remediate.RunContext) ([]*remediate.S
 		return nil, errors.New("there is no directory for the snapshot")
 	}
 
-	m, healthy := c.Seen.Reader()
-	for _, voter := range c.Seen.Voters() {
-		if !healthy && voter.Status.RaftAppliedIndex > m.Status.RaftAppliedIndex {
-			m = voter
-		}
-	}
+	m := snapshotSource(c.Seen)
 	if !m.Up() {
 		return nil, refuse(remediate.RefusedPlan, 0, "no voter is responding")
 	}
@@ -89,12 +87,29 @@ func snapshotSteps(ctx context.Context, c *remediate.RunContext) ([]*remediate.S
 		return nil, refuse(remediate.RefusedPlan, time.Second, "%s already exists", file)
 	}
 
-	s := remediate.MemberStep(remediate.StepSnapshot, m, "write %s of %s to %s", display.Size(m.Status.DBSize), m.Label(), file)
+	s := remediate.MemberStep(remediate.StepSnapshot, m, "write %s of %s to %s",
+		display.Size(m.Status.DBSize), m.Label(), file)
 	s.Detail = file
 	return []*remediate.Step{s}, nil
 }
 
-// snapshot gives the file its name when it is complete and verified.
+// snapshotSource returns a healthy voter if there is one, and otherwise the voter with the newest data.
+func snapshotSource(o *etcd.Observation) etcd.MemberState {
+	m, healthy := o.Reader()
+	if healthy {
+		return m
+	}
+
+	for _, voter := range o.Voters() {
+		if voter.Status.RaftAppliedIndex > m.Status.RaftAppliedIndex {
+			m = voter
+		}
+	}
+	return m
+}
+
+// snapshot writes a snapshot and deletes old ones. The file gets its final name only when it is complete
+// and verified.
 func snapshot(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	if source, ok := s.Detail.(rescueSource); ok {
 		return rescue(ctx, c, s, source)
@@ -102,23 +117,27 @@ func snapshot(ctx context.Context, c *remediate.RunContext, s *remediate.Step) e
 
 	m, _ := remediate.Target(c.Seen, s)
 	name := s.Detail.(string)
-	partial := filepath.Join(filepath.Dir(name), ".partial-"+c.Name) // stores ignore it, and the next snapshot replaces it after a crash
+
+	// Stores ignore this file. After a crash, the next snapshot replaces it.
+	partial := filepath.Join(filepath.Dir(name), ".partial-"+c.Name)
 	defer func() { _ = os.Remove(partial) }()
-	contents, err := write(ctx, c, s, m, partial)
+
+	contents, err := writeSnapshot(ctx, c, s, m, partial)
 	if err != nil {
 		return fmt.Errorf("snapshot of %s: %w", m.Label(), err)
 	}
 	if _, err := os.Lstat(name); err == nil {
 		return fmt.Errorf("%s already exists", name)
 	}
-	if err := os.Rename(partial, name); err != nil {
+	if err := renameDurably(partial, name); err != nil {
 		return err
 	}
-	if err := syncDirectory(filepath.Dir(name)); err != nil {
-		return err
-	}
-	s.File, s.Revision, s.Keys = name, contents.StartRevision, contents.Keys
-	s.ClusterID, s.RaftTerm = etcd.FormatID(m.Status.ClusterID), m.Status.RaftTerm
+
+	s.File = name
+	s.Revision = contents.StartRevision
+	s.Keys = contents.Keys
+	s.ClusterID = etcd.FormatID(m.Status.ClusterID)
+	s.RaftTerm = m.Status.RaftTerm
 	for _, voter := range c.Seen.Voters() {
 		s.RaftIndex = max(s.RaftIndex, voter.Status.RaftIndex)
 	}
@@ -127,15 +146,23 @@ func snapshot(ctx context.Context, c *remediate.RunContext, s *remediate.Step) e
 		s.Warning = "kept all older snapshots: the members disagree, so the new snapshot may have the wrong data"
 		return nil
 	}
-	return deleteOld(c, s)
+	return deleteOldSnapshots(c, s)
 }
 
-// write writes a snapshot to a new file and verifies it.
-func write(ctx context.Context, c *remediate.RunContext, s *remediate.Step, m etcd.MemberState, name string) (*backup.Contents, error) {
+// writeSnapshot writes a snapshot to a new file and verifies it.
+func writeSnapshot(
+	ctx context.Context,
+	c *remediate.RunContext,
+	s *remediate.Step,
+	m etcd.MemberState,
+	name string,
+) (*backup.Contents, error) {
 	if err := os.Remove(name); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, err
 	}
-	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600) // it has every secret of the cluster
+
+	// The file will contain all of the cluster's secrets.
+	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return nil, err
 	}
@@ -145,8 +172,15 @@ func write(ctx context.Context, c *remediate.RunContext, s *remediate.Step, m et
 }
 
 // download writes a snapshot to an empty file and verifies it. It fails if the member sends nothing
-// for stallTime; 0: no limit.
-func download(ctx context.Context, c *remediate.RunContext, s *remediate.Step, m etcd.MemberState, file *os.File, stallTime time.Duration) (*backup.Contents, error) {
+// for stallTime, unless that is 0.
+func download(
+	ctx context.Context,
+	c *remediate.RunContext,
+	s *remediate.Step,
+	m etcd.MemberState,
+	file *os.File,
+	stallTime time.Duration,
+) (*backup.Contents, error) {
 	stallTime = cmp.Or(stallTime, math.MaxInt64)
 	stream, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -174,7 +208,12 @@ func download(ctx context.Context, c *remediate.RunContext, s *remediate.Step, m
 	if err := file.Sync(); err != nil {
 		return nil, err
 	}
-	verdict, err := backup.VerifyFile(ctx, file.Name(), "", nil)
+	return verifySnapshot(ctx, file.Name(), m)
+}
+
+// verifySnapshot checks that a file is a valid snapshot that contains the member's observed revision.
+func verifySnapshot(ctx context.Context, name string, m etcd.MemberState) (*backup.Contents, error) {
+	verdict, err := backup.VerifyFile(ctx, name, "", nil)
 	switch {
 	case err != nil:
 		return nil, err
@@ -183,7 +222,8 @@ func download(ctx context.Context, c *remediate.RunContext, s *remediate.Step, m
 	case verdict.Contents == nil:
 		return nil, fmt.Errorf("verification failed: %w", verdict.Skipped)
 	case verdict.Contents.StartRevision < m.Status.Revision:
-		return nil, fmt.Errorf("the snapshot ends at revision %d, but the member was already at %d", verdict.Contents.StartRevision, m.Status.Revision)
+		return nil, fmt.Errorf("the snapshot ends at revision %d, but the member was already at %d",
+			verdict.Contents.StartRevision, m.Status.Revision)
 	}
 	return verdict.Contents, nil
 }
@@ -192,23 +232,27 @@ type writerFunc func([]byte) (int, error)
 
 func (f writerFunc) Write(data []byte) (int, error) { return f(data) }
 
-// syncDirectory makes the names of files durable.
-func syncDirectory(name string) error {
-	dir, err := os.Open(name)
+// renameDurably renames a file and syncs its directory, so that the new name survives a crash.
+func renameDurably(from, to string) error {
+	if err := os.Rename(from, to); err != nil {
+		return err
+	}
+
+	dir, err := os.Open(filepath.Dir(to))
 	if err != nil {
 		return err
 	}
 	return errors.Join(dir.Sync(), dir.Close())
 }
 
-// deleteOld deletes the oldest snapshots of earlier runs. If the cluster seems to have lost data, it
-// deletes none: they may be the only good ones. Each snapshot is compared with the next, since
-// a restored cluster soon has a higher revision than before.
-func deleteOld(c *remediate.RunContext, s *remediate.Step) error {
+// deleteOldSnapshots deletes the oldest snapshots of earlier runs. If the cluster seems to have lost data,
+// it deletes none, because they may be the only good ones.
+func deleteOldSnapshots(c *remediate.RunContext, s *remediate.Step) error {
 	older := slices.DeleteFunc(c.Ledger.Snapshots(c.Name), func(old *remediate.Step) bool {
 		_, err := os.Lstat(old.File)
 		return err != nil || old.File == s.File || filepath.Dir(old.File) != filepath.Dir(s.File)
 	})
+
 	keep := 0
 	if c.Policy.Snapshot != nil {
 		keep = c.Policy.Snapshot.Keep
@@ -216,23 +260,35 @@ func deleteOld(c *remediate.RunContext, s *remediate.Step) error {
 	if keep <= 0 || len(older) < keep {
 		return nil
 	}
-	for i, old := range older {
-		next := s
-		if i+1 < len(older) {
-			next = older[i+1]
-		}
-		if next.ClusterID != old.ClusterID || next.Revision < old.Revision || next.RaftTerm < old.RaftTerm || next.RaftIndex < old.RaftIndex || s.Keys < old.Keys/2 {
-			s.Warning = fmt.Sprintf("kept all older snapshots, since the cluster was restored or lost data after %s; check that file, then move or delete it", old.File)
-		}
-	}
-	if s.Warning != "" {
+
+	if last := lastBeforeDataLoss(older, s); last != nil {
+		s.Warning = fmt.Sprintf("kept all older snapshots, since the cluster was restored or lost data after %s; check that file, then move or delete it",
+			last.File)
 		return nil
 	}
+
 	for _, old := range older[:len(older)+1-keep] {
 		if err := os.Remove(old.File); err != nil {
 			return fmt.Errorf("delete old snapshot: %w", err)
 		}
 		s.Removed = append(s.Removed, old.File)
+	}
+	return nil
+}
+
+// lastBeforeDataLoss returns the last of the older snapshots after which the cluster was restored or lost
+// half of its keys, or nil if there is none. Each snapshot is compared with the next one, because a
+// restored cluster soon has a higher revision than before.
+func lastBeforeDataLoss(older []*remediate.Step, newest *remediate.Step) *remediate.Step {
+	next := newest
+	for _, old := range slices.Backward(older) {
+		otherCluster := next.ClusterID != old.ClusterID
+		wentBack := next.Revision < old.Revision || next.RaftTerm < old.RaftTerm || next.RaftIndex < old.RaftIndex
+		lostKeys := newest.Keys < old.Keys/2
+		if otherCluster || wentBack || lostKeys {
+			return old
+		}
+		next = old
 	}
 	return nil
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-// Before a compaction to the newest revision, watchers get time to receive it.
+// Before a compaction to the newest revision, watchers are given this much time to receive that revision.
 const (
 	watcherTime     = 5 * time.Second
 	slowWatcherTime = 30 * time.Second
@@ -23,14 +23,15 @@ const (
 
 func waitPhase(keep time.Duration) remediate.Phase {
 	phase := remediate.Phase{Action: remediate.StepWait, Keep: keep}
-	phase.Description = fmt.Sprintf("give watchers %s to catch up (up to %s while etcd reports slow ones)", watcherTime, slowWatcherTime)
+	phase.Description = fmt.Sprintf("give watchers %s to catch up (up to %s while etcd reports slow ones)",
+		watcherTime, slowWatcherTime)
 	if keep > 0 {
 		phase.Description = fmt.Sprintf("wait until the newest revision is %s old (compact.keep)", keep)
 	}
 	return phase
 }
 
-// waitSteps waits for the newest revision, unless that was compacted already.
+// waitSteps returns a step that waits for the newest revision to age, unless it is already compacted.
 func waitSteps(ctx context.Context, c *remediate.RunContext, phase remediate.Phase) ([]*remediate.Step, error) {
 	_, compacted, err := compactedRevision(ctx, c)
 	newest := c.Seen.Revision()
@@ -43,16 +44,17 @@ func waitSteps(ctx context.Context, c *remediate.RunContext, phase remediate.Pha
 	case phase.Keep == 0:
 		s.Reason = fmt.Sprintf("give watchers time to receive revision %d", newest)
 	case c.Outage:
-		s.Reason = fmt.Sprintf("compact.keep prolongs the outage until revision %d is %s old; to end it now, use run recover_space --keep=0s", newest, phase.Keep)
+		s.Reason = fmt.Sprintf("compact.keep prolongs the outage until revision %d is %s old; to end it now, use run recover_space --keep=0s",
+			newest, phase.Keep)
 	default:
 		s.Reason = fmt.Sprintf("revision %d may be compacted when it is %s old (compact.keep)", newest, phase.Keep)
 	}
 	return []*remediate.Step{s}, nil
 }
 
-// wait observes the cluster until the revision of the step may be compacted, or need not be.
+// wait observes the cluster until the step's revision may be compacted, or the compaction is no longer needed.
 func wait(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s *remediate.Step) error {
-	// Revisions look up to 2 % younger than they are, and are sampled every few seconds.
+	// Revisions look up to 2% younger than they are, and are only sampled every few seconds.
 	limit := phase.Keep + phase.Keep/20 + time.Minute
 	waitedBefore := c.Run.Waited
 
@@ -65,15 +67,18 @@ func wait(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s
 		case c.RulesChanged():
 			return nil
 		case noLongerFull:
-			s.Revision = 0 // it has not aged, and must not be compacted
+			s.Revision = 0 // the revision is not old enough, and must not be compacted
 			return nil
 		case mayCompact(c, phase, s.Revision, waited):
 			if phase.Keep == 0 && hasSlowWatchers(c.Seen) {
-				s.Warning = fmt.Sprintf("etcd still reported slow watchers after %s; they may have to list their keys again", slowWatcherTime)
+				s.Warning = fmt.Sprintf("etcd still reported slow watchers after %s; they may have to list their keys again",
+					slowWatcherTime)
 			}
 			return nil
 		case waited > limit:
-			return refuse(refusedKeep, retrySoon, "the age of revision %d is unknown: members were restarted or restored during the wait", s.Revision)
+			return refuse(refusedKeep, retrySoon,
+				"the age of revision %d is unknown: members were restarted or restored during the wait",
+				s.Revision)
 		}
 
 		if phase.Keep > 0 {
@@ -81,6 +86,7 @@ func wait(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s
 		} else if hasSlowWatchers(c.Seen) {
 			c.Progress("waited %s of up to %s for slow watchers", display.Whole(waited), slowWatcherTime)
 		}
+
 		if err := cmp.Or(timeutil.Sleep(ctx, time.Second), c.StillAllowed(ctx, s)); err != nil {
 			return err
 		}
@@ -88,6 +94,7 @@ func wait(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s
 	}
 }
 
+// mayCompact reports whether the wait before compacting to a revision is over.
 func mayCompact(c *remediate.RunContext, phase remediate.Phase, revision int64, waited time.Duration) bool {
 	if phase.Keep > 0 {
 		old, err := revisionBefore(c, phase.Keep)

@@ -300,6 +300,7 @@ func (d *Dispatcher) tryExecute(ctx context.Context, run *remediate.Run, q Reque
 	cluster.Run = run
 	cluster.Now = time.Now
 	cluster.Progress = func(format string, args ...any) { d.setProgress(run.ID, fmt.Sprintf(format, args...)) }
+
 	runner := remediate.Runner{
 		Context: &cluster,
 		Action:  d.Action(),

@@ -11,22 +11,22 @@ import (
 	"github.com/etcdops/etcdops/internal/kubernetes"
 )
 
-// writeTime is how much older than its write an event may look: times in it are in whole seconds,
-// and after an outage of etcd, client-go tries for two minutes to write it.
+// writeTime is how much earlier than its write an event's timestamp may be. Timestamps are in whole
+// seconds, and after an etcd outage, client-go retries the write for two minutes.
 const writeTime = 2*time.Minute + 10*time.Second
 
-// EncryptedHelp says what to do about Encrypted values.
+// EncryptedHelp tells the operator how to delete Encrypted values.
 const EncryptedHelp = "to delete them below /registry/events/ anyway, set accept_opaque_values: true or use --accept-opaque-values"
 
-// Class says whether a key may be deleted, or why not.
+// Class indicates whether a key may be deleted, or why not.
 type Class uint8
 
-// The classes.
+// The classes of keys.
 const (
-	Other Class = iota // not below the prefix
-	NotEvent
-	Encrypted
-	TooYoung // or of unknown age
+	Other     Class = iota // not below the events prefix
+	NotEvent               // not the event that the key names
+	Encrypted              // encrypted at rest
+	TooYoung               // too young, or of unknown age
 	Deletable
 )
 
@@ -35,14 +35,16 @@ type Filter struct {
 	Prefix       string
 	AcceptOpaque bool // values that are encrypted at rest count as events
 
-	Cutoff      time.Time // events that have changed since then stay; zero: age does not matter
-	OldRevision int64     // revisions up to this one are known to be older than Cutoff
-	// FirstRevision is the first one that was observed. Keys that have not changed since are dated
-	// by the times in the event.
+	// Cutoff protects the events that have changed since that time. If it is zero, age does not matter.
+	Cutoff time.Time
+	// OldRevision is the highest revision that is known to be older than Cutoff.
+	OldRevision int64
+	// FirstRevision is the first revision that was observed. Keys that have not changed since then are
+	// dated by the timestamps in the event.
 	FirstRevision int64
 }
 
-// Classify returns the class of a key, and the event in it if that can be decoded.
+// Classify returns the class of a key, and the event that it holds if the value can be decoded.
 func (f Filter) Classify(kv etcd.KeyValue) (Class, kubernetes.Event) {
 	key := string(kv.Key)
 	if !strings.HasPrefix(key, f.Prefix) {
@@ -66,6 +68,7 @@ func (f Filter) Classify(kv etcd.KeyValue) (Class, kubernetes.Event) {
 	}
 }
 
+// isOld reports whether an event is known to be older than Cutoff.
 func (f Filter) isOld(revision int64, changed time.Time) bool {
 	if f.Cutoff.IsZero() || revision <= f.OldRevision {
 		return true

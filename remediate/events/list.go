@@ -24,12 +24,13 @@ const (
 	firstPageKeys = 100
 	maxPageKeys   = 1000
 	pageBytes     = 1 << 20
-	maxWalk       = 20_000 // keys in the span of one request
-	slowWalk      = 20 * time.Millisecond
+	maxWalk       = 20_000                // keys that one request should make etcd walk
+	slowWalk      = 20 * time.Millisecond // a slower request stops spans from growing
 )
 
-// FindPrefix returns the prefix of a policy, or its counterpart if the API server stores its objects
-// below another root than /registry/, as on OpenShift. A prefix from a flag is never replaced.
+// FindPrefix returns the policy's events prefix. If the API server stores its objects below a root other
+// than /registry/, as on OpenShift, it returns the corresponding prefix below that root. A prefix that was
+// set with a flag is never replaced.
 func FindPrefix(ctx context.Context, api keyspace.API, policy config.Policy) (string, error) {
 	configured := policy.PruneEvents.Prefix
 	rest, isDefault := strings.CutPrefix(configured, kubernetes.DefaultRoot)
@@ -57,22 +58,22 @@ func FindPrefix(ctx context.Context, api keyspace.API, policy config.Policy) (st
 
 // Cursor reads the keys below an events prefix in pages. A copy continues from the same position.
 //
-// Whatever its limit is, a request makes etcd walk its whole span, and writers wait meanwhile. So a
-// span ends with a namespace, after more and more of them while pages are short. In a large
-// namespace it has only the keys that share their first bytes with the next key: all bytes after a
-// page with many keys behind it, and one fewer after each short page.
+// Regardless of its limit, a request makes etcd walk its whole span while writers wait. Spans therefore
+// end at a namespace boundary, and cover more namespaces as long as pages come back short. Within a large
+// namespace, a span only covers the keys that share a prefix with the next key. That prefix is the whole
+// key after a page with many keys behind it, and shrinks by one byte after each short page.
 type Cursor struct {
 	prefix   string
 	revision int64
 
-	next   []byte   // the first key that was not read; nil at the end
-	ends   [][]byte // of the events of each namespace, and of the prefix
+	next   []byte   // the first key that has not been read; nil at the end
+	ends   [][]byte // where the events of each namespace end, followed by the end of the prefix
 	limit  int      // keys per page
 	more   int      // additional namespaces per request
-	shared int      // bytes that the keys of a span share
+	shared int      // length of the prefix that the keys in a span share
 }
 
-// NewCursor returns a cursor that reads at a revision; 0: at the newest one.
+// NewCursor returns a cursor that reads at the given revision, or at the newest one if that is 0.
 func NewCursor(prefix string, revision int64) Cursor {
 	return Cursor{prefix: prefix, revision: revision, next: []byte(prefix), limit: firstPageKeys}
 }
@@ -86,11 +87,11 @@ func OtherKeys(prefix string, revision int64) []Cursor {
 	}
 }
 
-// Done reports whether all keys were read.
+// Done reports whether all keys have been read.
 func (c *Cursor) Done() bool { return c.next == nil }
 
-// Next returns the next keys with their values, or none at the end. The error is
-// etcd.ErrCompacted if the revision of the cursor is gone.
+// Next returns the next keys with their values, or none at the end. It returns etcd.ErrCompacted if the
+// cursor's revision has been compacted.
 func (c *Cursor) Next(ctx context.Context, api keyspace.API) ([]etcd.KeyValue, error) {
 	if c.ends == nil {
 		c.ends = namespaceEnds(ctx, api, c.prefix)
@@ -104,7 +105,8 @@ func (c *Cursor) Next(ctx context.Context, api keyspace.API) ([]etcd.KeyValue, e
 		case err != nil:
 			return nil, fmt.Errorf("list keys: %w", err)
 		case len(keys) > 0:
-			c.limit = min(max(int(pageBytes*int64(len(keys))/totalSize(keys)), 1), maxPageKeys)
+			keysPerPage := int(pageBytes * int64(len(keys)) / totalSize(keys))
+			c.limit = min(max(keysPerPage, 1), maxPageKeys)
 			return keys, nil
 		}
 	}
@@ -160,14 +162,14 @@ func (c *Cursor) readSpan(ctx context.Context, api keyspace.API) ([]etcd.KeyValu
 		c.more = 2*c.more + 1
 	}
 
-	if time.Since(start) > slowWalk { // deleted keys are walked, too, until they are compacted
+	if time.Since(start) > slowWalk { // etcd also walks deleted keys until they are compacted
 		c.more = 0
 	}
 	return page.Keys, nil
 }
 
-// namespaceEnds returns where the events of each namespace end, if the namespaces can be read, and
-// where all of them end.
+// namespaceEnds returns the sorted keys at which the events of each namespace end, and the end of the
+// prefix. If the namespaces cannot be read, it returns only the latter.
 func namespaceEnds(ctx context.Context, api keyspace.API, prefix string) [][]byte {
 	ends := [][]byte{etcd.PrefixSpan(prefix).To}
 	root, allNamespaces := kubernetes.RootOfEvents(prefix)

@@ -11,48 +11,49 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// A defragmentation writes the records in the order of their revisions. bbolt puts as many of them
-// into one node as fill 90 % of a page, but at least two, and gives each node whole pages. Its page
-// size is that of the host, which etcd does not report.
+// A defragmentation writes the records in revision order. bbolt fills each node with records up to 90% of
+// a page, but with at least two, and allocates whole pages for it. bbolt uses the host's page size, which
+// etcd does not report.
 const (
 	usualPage    = 4 << 10
 	largePage    = 64 << 10 // on some ARM hosts
 	nodeRecords  = 2
 	nodeHeader   = 16
-	recordHeader = 16 + 17 // bbolt's element, and the revision as its key
+	recordHeader = 16 + 17 // bbolt's element header, and the revision that serves as its key
 )
 
-// A survey of more than maxRecords keys keeps only evenly spaced runs of revisions.
+// A survey of more than maxRecords keys only keeps a sample: evenly spaced runs of runRevisions revisions.
 const (
 	maxRecords   = 400_000
 	runRevisions = 16
 )
 
-// record is a key as it is stored.
+// record is a key-value pair as stored by bbolt.
 type record struct {
 	revision int64
 	bytes    int32
 	class    Class
 }
 
-// Survey estimates the size of a defragmented database after events were deleted. That does not
-// follow from the events alone: between larger objects, an event may use space that would otherwise
-// stay empty, or it may cost a whole page. So a survey needs all keys.
+// Survey estimates the size of a defragmented database after events have been deleted. It needs all keys,
+// not just the events. Between larger objects, an event may use space that would otherwise stay empty, or
+// it may cost a whole page.
 type Survey struct {
-	Keys int64 // that were added
-	// AtMost is an upper limit of the bytes that deleting all events can free. It needs only the keys
-	// below the events prefix.
+	// Keys is the number of keys that have been added.
+	Keys int64
+	// AtMost is an upper bound on the bytes that deleting all events can free. It only depends on the
+	// keys below the events prefix.
 	AtMost int64
 
-	size    int64    // measured, with all keys
-	records []record // of every step-th run of revisions
-	step    int64
+	size    int64    // measured size of the database with all keys
+	records []record // the sample
+	step    int64    // the sample contains one in this many runs of revisions
 }
 
-// NewSurvey returns an empty survey of a database that has a size after its defragmentation.
+// NewSurvey returns an empty survey. size is the size of the defragmented database in bytes.
 func NewSurvey(size int64) *Survey { return &Survey{size: size, step: 1} }
 
-// Add counts a key.
+// Add adds a key to the survey.
 func (s *Survey) Add(kv etcd.KeyValue, class Class) {
 	r := record{revision: kv.ModRevision, bytes: int32(kv.Size) + recordHeader, class: class}
 
@@ -71,18 +72,20 @@ func (s *Survey) Add(kv etcd.KeyValue, class Class) {
 	}
 }
 
+// skips reports whether a record is left out of the sample.
 func (s *Survey) skips(r record) bool {
-	run := 1 + r.revision/runRevisions // no step would skip run 0
+	run := 1 + r.revision/runRevisions // numbered from 1, because run 0 would never be skipped
 	return run%s.step != 0
 }
 
-// SizeWithout returns the estimated bytes of the database without the keys of some classes.
+// SizeWithout estimates the size of the database in bytes without the keys of the given classes.
 func (s *Survey) SizeWithout(classes ...Class) int64 {
 	return s.estimator()(func(_ int, r record) bool { return slices.Contains(classes, r.class) })
 }
 
-// Oldest selects the oldest deletable events without which the database has a size, but no more than
-// maxKeys. It also returns the estimated size without them, which is larger if there are too few.
+// Oldest selects the oldest deletable events that must go for the database to shrink to size bytes, but
+// no more than maxKeys. It also returns the estimated size without them, which is larger than size if
+// there are too few.
 func (s *Survey) Oldest(size, maxKeys int64) (selection Selection, sizeAfter int64) {
 	estimate := s.estimator()
 	sizeWithoutFirst := func(n int) int64 {
@@ -132,20 +135,21 @@ func (s *Survey) estimator() func(deleted func(int, record) bool) int64 {
 	return func(deleted func(int, record) bool) int64 { return overhead + s.pack(page, deleted) }
 }
 
-// hasMixedTransactions reports whether events share a revision with other keys. An API server writes
-// one key in each.
+// hasMixedTransactions reports whether events share a revision with other keys. That is unusual, because
+// an API server writes one key per transaction.
 func (s *Survey) hasMixedTransactions() bool {
 	for i := 1; i < len(s.records); i++ {
 		a := s.records[i-1]
 		b := s.records[i]
-		if a.revision == b.revision && (a.class == Other) != (b.class == Other) {
+		mixed := (a.class == Other) != (b.class == Other)
+		if a.revision == b.revision && mixed {
 			return true
 		}
 	}
 	return false
 }
 
-// pack returns the bytes of the pages for all records that are not deleted.
+// pack returns the total size of the pages that hold the records that are not deleted.
 func (s *Survey) pack(page int64, deleted func(int, record) bool) int64 {
 	var total, node, count int64
 	for i, r := range s.records {
@@ -165,14 +169,14 @@ func (s *Survey) pack(page int64, deleted func(int, record) bool) int64 {
 	return (total + nodeSize(page, node)) * s.step
 }
 
-// nodeSize returns the bytes that a node with records of a total size needs.
+// nodeSize returns the size of the pages for a node whose records take up the given number of bytes.
 func nodeSize(page, records int64) int64 {
 	pages := (nodeHeader + records + page - 1) / page
 	return pages * page
 }
 
-// totalSize estimates the bytes that keys take up in a defragmented database, if each one lies
-// between keys of the same size.
+// totalSize estimates the bytes that keys take up in a defragmented database, assuming that each key is
+// surrounded by keys of the same size.
 func totalSize(keys []etcd.KeyValue) (total int64) {
 	for _, kv := range keys {
 		size := int64(kv.Size) + recordHeader
@@ -182,14 +186,17 @@ func totalSize(keys []etcd.KeyValue) (total int64) {
 	return total
 }
 
-// Selection chooses among deletable events: all before a revision, and the first few of that revision.
-// The same keys in the same order give the same choice.
-type Selection struct{ revision, keys int64 }
+// Selection chooses among the deletable events. It includes all events before a revision, and the first
+// few with that revision. The same keys in the same order always give the same selection.
+type Selection struct {
+	revision int64
+	keys     int64 // how many more events with that revision are selected
+}
 
 // All selects every deletable event.
 func All() Selection { return Selection{revision: math.MaxInt64} }
 
-// Wants reports whether a key is selected if it is deletable.
+// Wants reports whether a key is selected, provided that it is deletable.
 func (s *Selection) Wants(kv etcd.KeyValue) bool {
 	if kv.ModRevision == s.revision {
 		return s.keys > 0

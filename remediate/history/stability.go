@@ -67,6 +67,7 @@ func newView(o *etcd.Observation) view {
 		responding++
 		v.addVoter(m, responding == 1)
 	}
+
 	v.members = list.Fingerprint()
 	v.quorum = responding >= etcd.QuorumSize(len(o.Voters()))
 

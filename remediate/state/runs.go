@@ -159,7 +159,8 @@ func (s *State) markInterrupted() {
 		if err := s.PutRun(&run); err != nil {
 			s.log.Error("cannot store interrupted run", "run", run.ID, "err", err)
 		}
-		s.log.Warn("a run was interrupted when the remediator stopped", "run", run.ID, "policy", run.Policy, "cluster", run.Cluster)
+		s.log.Warn("a run was interrupted when the remediator stopped",
+			"run", run.ID, "policy", run.Policy, "cluster", run.Cluster)
 	}
 }
 
