@@ -110,7 +110,7 @@ func TestSnapshotErrors(t *testing.T) {
 		`its pattern is "etcd-*.db"`:             {func(_ *fake, c *remediate.RunContext) { c.Backups[1].Config.Pattern = "etcd-*.db" }, remediate.Refused},
 		"whose path is a directory":              {func(_ *fake, c *remediate.RunContext) { c.Policy.Snapshot.Store = "offsite" }, remediate.Refused},
 		"but a snapshot of m2 needs 2.0 EiB":     {func(f *fake, _ *remediate.RunContext) { f.members[1].Status.DBSize = 1 << 60 }, remediate.Refused},
-		noon + " exists": {func(_ *fake, c *remediate.RunContext) {
+		noon + " already exists": {func(_ *fake, c *remediate.RunContext) {
 			_ = os.Rename(filepath.Join(c.Backups[1].Config.Path, "other.db"), filepath.Join(c.Backups[1].Config.Path, noon))
 		}, remediate.Refused},
 	} {
@@ -118,7 +118,7 @@ func TestSnapshotErrors(t *testing.T) {
 			f, c := store(t)
 			test.edit(f, c)
 			wantOutcome(t, execute(t.Context(), t, c), test.outcome, want)
-			if want == noon+" exists" {
+			if want == noon+" already exists" {
 				wantFiles(t, c, "prod-20261121T120000Z.db", "prod-20261122T120000Z.db", noon)
 				return
 			}
