@@ -60,7 +60,7 @@ func TestBackupComparison(t *testing.T) {
 		`backup_problem{store="copy",reason="outdated"} 1`,
 	)
 	check(t, e.get(t, "/").has(http.StatusOK,
-		"The newest backup is of another cluster",
+		"The newest backup is from another cluster",
 		theirs.Member(0).PeerURL(),
 		"The newest backup has old data",
 	))

@@ -48,7 +48,7 @@ func TestExporterPerMember(t *testing.T) {
 			var errs []error
 			for i, e := range exporters {
 				want := []string{`keyspace_keys 5`, `exporter_collector_success{collector="keyspace"} 1`}
-				page := "this exporter, of member "
+				page := "this exporter, for member "
 				if i != chosen {
 					want = []string{
 						"keyspace_keys none",
@@ -57,7 +57,7 @@ func TestExporterPerMember(t *testing.T) {
 						`exporter_collector_success{collector="hash"} none`,
 						`exporter_collector_success{collector="writers"} none`,
 					}
-					page = "the exporter of member "
+					page = "the exporter for member "
 				}
 
 				s := e.scrape(t, "/metrics")

@@ -135,7 +135,7 @@ func TestStatus(t *testing.T) {
 
 	// With its only endpoint down, status cannot tell whether the other members are running.
 	must(t, l.Member(0).Kill())
-	runStatus(t, flags, exitCritical, "No endpoint answers", "Quorum +unknown", "Largest +unknown")
+	runStatus(t, flags, exitCritical, "No endpoint is responding", "Quorum +unknown", "Largest +unknown")
 }
 
 // TestStatusLargeObjects stores a few large objects among many small ones, and then adds old revisions.

@@ -222,9 +222,9 @@ func (s *server) statusPage(w http.ResponseWriter, r *http.Request) {
 		p.IsList = false
 	}
 
-	var all []Cluster
+	var all []scrapedCluster
 	for _, c := range shown {
-		one := Cluster{Name: c.name, Labels: c.labels, ConfigErr: c.configErr}
+		one := scrapedCluster{Name: c.name, Labels: c.labels, ConfigErr: c.configErr}
 		if c.monitor != nil {
 			one.Last = c.monitor.scraper.Last()
 		}

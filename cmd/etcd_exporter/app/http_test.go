@@ -16,10 +16,12 @@ import (
 
 func testServer(t *testing.T, o Options, clusters ...config.Cluster) *server {
 	t.Helper()
+
 	o.Logger = slog.New(slog.DiscardHandler)
 	o.ScrapeTimeout = time.Second
 	s := newServer(o)
 	s.apply(t.Context(), &config.Config{Clusters: clusters})
+
 	t.Cleanup(s.clusters.close)
 	return s
 }
@@ -33,60 +35,105 @@ func TestRequests(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	internal := testServer(t, Options{Collectors: []string{"status"}}, testCluster("one"))
-	twoEndpoints := testCluster("one")
-	twoEndpoints.Endpoints = append(twoEndpoints.Endpoints, "http://127.0.0.1:2")
+
+	direct := testServer(t, Options{Collectors: []string{"status"}}, testCluster("one"))
 	behindProxy := testServer(t, Options{ExternalURL: external}, testCluster("one"))
-	for _, test := range []struct {
+	withoutClusters := testServer(t, Options{})
+
+	cluster := testCluster("one")
+	cluster.Endpoints = append(cluster.Endpoints, "http://127.0.0.1:2")
+	withTwoEndpoints := testServer(t, Options{}, cluster)
+
+	tests := []struct {
 		server  *server
 		request string
 		status  int
 		want    string
 	}{
-		{internal, "GET /sd", 200, `[{"targets":["example.com"],"labels":{"__metrics_path__":"/probe","__param_cluster":"one","__scheme__":"http","cluster":"one"}}]`},
-		{internal, "GET /sd/native", 200, `[{"targets":["example.com"],"labels":{"__metrics_path__":"/native","__param_cluster":"one","__param_url":"http://127.0.0.1:1","__scheme__":"http","cluster":"one","instance":"127.0.0.1:1","via":"etcd_exporter"}}]`},
-		{behindProxy, "GET /sd", 200, `[{"targets":["exporter.example"],"labels":{"__metrics_path__":"/etcd/probe","__param_cluster":"one","__scheme__":"https","cluster":"one"}}]`},
-		{testServer(t, Options{}), "GET /sd", 200, "[]"}, // Prometheus rejects null
-		{internal, "GET /probe", 400, "known clusters: one"},
-		{internal, "GET /probe?cluster=one&cluster=two", 400, "exactly once"},
-		{internal, "GET /probe?cluster=http://10.0.0.1:2379", 404, "unknown cluster"},
-		{internal, "GET /probe?cluster=one&collect[]=tls", 400, "not an enabled collector"},
-		{internal, "GET /native?cluster=one", 502, "127.0.0.1:1"},
-		{internal, "GET /native?cluster=one&url=", 400, "url"},
-		{testServer(t, Options{}, twoEndpoints), "GET /native?cluster=one", 400, "url"},
-		{internal, "GET /native?cluster=one&url=http://10.0.0.9:1", 404, "not an endpoint"},
-		{internal, "GET /native?cluster=two&url=http://127.0.0.1:1", 404, "unknown cluster"},
-		{internal, "POST /metrics", 405, ""},
-		{internal, "GET /-/reload", 405, ""},
-		{internal, "GET /debug/pprof/", 404, ""},
-		{internal, "GET /-/healthy", 200, "healthy"},
-		{internal, "GET /-/ready", 200, "ready"},
-	} {
+		{
+			server:  direct,
+			request: "GET /sd",
+			status:  200,
+			want: `[{"targets":["example.com"],"labels":{` +
+				`"__metrics_path__":"/probe","__param_cluster":"one","__scheme__":"http","cluster":"one"}}]`,
+		},
+		{
+			server:  direct,
+			request: "GET /sd/native",
+			status:  200,
+			want: `[{"targets":["example.com"],"labels":{` +
+				`"__metrics_path__":"/native","__param_cluster":"one","__param_url":"http://127.0.0.1:1",` +
+				`"__scheme__":"http","cluster":"one","instance":"127.0.0.1:1","via":"etcd_exporter"}}]`,
+		},
+		{
+			server:  behindProxy,
+			request: "GET /sd",
+			status:  200,
+			want: `[{"targets":["exporter.example"],"labels":{` +
+				`"__metrics_path__":"/etcd/probe","__param_cluster":"one","__scheme__":"https","cluster":"one"}}]`,
+		},
+		{server: withoutClusters, request: "GET /sd", status: 200, want: "[]"}, // Prometheus rejects null
+		{server: direct, request: "GET /probe", status: 400, want: "known clusters: one"},
+		{server: direct, request: "GET /probe?cluster=one&cluster=two", status: 400, want: "exactly once"},
+		{server: direct, request: "GET /probe?cluster=http://10.0.0.1:2379", status: 404, want: "unknown cluster"},
+		{
+			server:  direct,
+			request: "GET /probe?cluster=one&collect[]=tls",
+			status:  400,
+			want:    "not an enabled collector",
+		},
+		{server: direct, request: "GET /native?cluster=one", status: 502, want: "127.0.0.1:1"},
+		{server: direct, request: "GET /native?cluster=one&url=", status: 400, want: "url"},
+		{server: withTwoEndpoints, request: "GET /native?cluster=one", status: 400, want: "url"},
+		{
+			server:  direct,
+			request: "GET /native?cluster=one&url=http://10.0.0.9:1",
+			status:  404,
+			want:    "not an endpoint",
+		},
+		{
+			server:  direct,
+			request: "GET /native?cluster=two&url=http://127.0.0.1:1",
+			status:  404,
+			want:    "unknown cluster",
+		},
+		{server: direct, request: "POST /metrics", status: 405},
+		{server: direct, request: "GET /-/reload", status: 405},
+		{server: direct, request: "GET /debug/pprof/", status: 404},
+		{server: direct, request: "GET /-/healthy", status: 200, want: "healthy"},
+		{server: direct, request: "GET /-/ready", status: 200, want: "ready"},
+	}
+
+	for _, test := range tests {
 		method, path, _ := strings.Cut(test.request, " ")
 		w := httptest.NewRecorder()
 		test.server.routes().ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), method, path, nil))
-		if text := strings.TrimSpace(w.Body.String()); w.Code != test.status || !strings.Contains(text, test.want) || strings.Contains(text, "\n") {
-			t.Errorf("%s: %d %s, want %d %s", test.request, w.Code, text, test.status, test.want)
+
+		text := strings.TrimSpace(w.Body.String())
+		if w.Code != test.status || !strings.Contains(text, test.want) || strings.Contains(text, "\n") {
+			t.Errorf("%s: got %d %s, want %d and one line with %s", test.request, w.Code, text, test.status, test.want)
 		}
 	}
 }
 
 func TestTimeout(t *testing.T) {
 	s := &server{options: Options{ScrapeTimeout: 5 * time.Second, TimeoutOffset: 250 * time.Millisecond}}
-	for header, want := range map[string]time.Duration{
+	tests := map[string]time.Duration{
 		"":     5 * time.Second,
 		"10":   5 * time.Second, // the flag is the upper bound
 		"3":    2750 * time.Millisecond,
-		"0.25": 5 * time.Second, // nothing is left of it
+		"0.25": 5 * time.Second, // the offset leaves no time
 		"-1":   5 * time.Second,
 		"NaN":  5 * time.Second,
 		"Inf":  5 * time.Second,
 		"ten":  5 * time.Second,
-	} {
+	}
+
+	for header, want := range tests {
 		r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/metrics", nil)
 		r.Header.Set("X-Prometheus-Scrape-Timeout-Seconds", header)
 		if got := s.timeout(r); got != want {
-			t.Errorf("header %q: timeout %v, want %v", header, got, want)
+			t.Errorf("header %q: got timeout %v, want %v", header, got, want)
 		}
 	}
 }

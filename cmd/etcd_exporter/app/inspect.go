@@ -257,15 +257,15 @@ func (in *inspection) estimate(ctx context.Context, cluster *etcd.Cluster, o *et
 
 // problems returns those of the status page, and one with the level Unknown for everything that
 // could not be checked. The worst come first. A cluster without any is healthy.
-func (in *inspection) problems(now time.Time) []Problem {
+func (in *inspection) problems(now time.Time) []Diagnosis {
 	if in.onlyForwards { // the endpoint may be a port with only metrics, which would look down
-		return []Problem{{
+		return []Diagnosis{{
 			Level: Unknown, Alert: "EtcdMonitoringDegraded", Summary: "The cluster was not checked",
 			Details: []string{"no collector is enabled"}, Next: "Remove --collector.disable-defaults, and use a client URL as the endpoint.",
 		}}
 	}
 
-	var all []Problem
+	var all []Diagnosis
 	for _, p := range Problems(in.Results, now) {
 		mayBeOurTimeout := in.Starved && (p.Alert == "EtcdQuorumLost" || p.Alert == "EtcdMemberDown")
 		if mayBeOurTimeout {
@@ -282,7 +282,7 @@ func (in *inspection) problems(now time.Time) []Problem {
 
 	unknown := func(summary, next string, details []string) {
 		if len(details) > 0 {
-			all = append(all, Problem{Level: Unknown, Alert: "EtcdMonitoringDegraded", Summary: summary, Details: details, Next: next})
+			all = append(all, Diagnosis{Level: Unknown, Alert: "EtcdMonitoringDegraded", Summary: summary, Details: details, Next: next})
 		}
 	}
 	if in.Starved {
@@ -294,7 +294,7 @@ func (in *inspection) problems(now time.Time) []Problem {
 	}
 	unknown("A backup could not be verified", "Check the store and the scratch directory, or raise --timeout.", in.backupGaps())
 
-	slices.SortStableFunc(all, func(a, b Problem) int { return cmp.Compare(b.Level, a.Level) })
+	slices.SortStableFunc(all, func(a, b Diagnosis) int { return cmp.Compare(b.Level, a.Level) })
 	return all
 }
 

@@ -15,29 +15,34 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// nativeMetrics streams a member's own /metrics, fetched with the cluster's credentials. The URL
-// must be one of the cluster's known endpoints. Without one, it is that of the local member.
+// nativeMetrics streams a member's own /metrics, fetched with the cluster's credentials. The url
+// parameter must be one of the cluster's known endpoints, and defaults to the local member.
 func (s *server) nativeMetrics(w http.ResponseWriter, r *http.Request) {
 	c, release, ok := s.findCluster(w, r)
 	if !ok {
 		return
 	}
 	defer release()
+
 	given := r.URL.Query()["url"]
 	if len(given) == 0 && c.monitor != nil {
 		given = []string{c.monitor.config.LocalEndpoint()}
 	}
 	if len(given) != 1 || given[0] == "" {
-		http.Error(w, "the parameter url must be given, once; /sd/native lists the endpoints", http.StatusBadRequest)
+		http.Error(w, "the url parameter must be given exactly once; /sd/native lists the endpoints", http.StatusBadRequest)
 		return
 	}
+
 	endpoint := strings.TrimSuffix(given[0], "/")
 	if !slices.ContainsFunc(c.endpoints(), func(e etcd.Endpoint) bool { return e.URL == endpoint }) {
-		http.Error(w, fmt.Sprintf("%.200q is not an endpoint of cluster %s; /sd/native lists them", endpoint, c.name), http.StatusNotFound)
+		message := fmt.Sprintf("%.200q is not an endpoint of cluster %s; /sd/native lists the endpoints", endpoint, c.name)
+		http.Error(w, message, http.StatusNotFound)
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(r.Context(), s.timeout(r))
 	defer cancel()
+
 	resp, err := c.monitor.etcd.Metrics(ctx, endpoint, r.Header.Get("Accept-Encoding"))
 	if err != nil {
 		code := http.StatusBadGateway
@@ -48,15 +53,19 @@ func (s *server) nativeMetrics(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer resp.Body.Close()
+
 	header := w.Header()
 	header.Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
 	header.Set("X-Content-Type-Options", "nosniff")
 	if encoding := resp.Header.Get("Content-Encoding"); encoding != "" {
 		header.Set("Content-Encoding", encoding)
 	}
-	if deadline, ok := ctx.Deadline(); ok { // a client that stops reading must not hold its connection
+
+	// A client that stops reading must not keep its connection forever.
+	if deadline, ok := ctx.Deadline(); ok {
 		_ = http.NewResponseController(w).SetWriteDeadline(deadline.Add(time.Second))
 	}
+
 	if _, err := io.Copy(w, resp.Body); err != nil {
 		s.log.Debug("native metrics interrupted", "cluster", c.name, "url", endpoint, "err", err)
 		panic(http.ErrAbortHandler) // so that the client notices that the response is incomplete

@@ -4,7 +4,7 @@ package app
 
 import (
 	"cmp"
-	_ "embed" // the templates
+	_ "embed" // for the template and the style sheet
 	"fmt"
 	"html/template"
 	"io"
@@ -29,36 +29,43 @@ var (
 	pageCSS string
 )
 
-// Cluster is a cluster on the status page.
-type Cluster struct {
+// scrapedCluster is the input for the status page: a cluster and the results of its most recent scrape.
+type scrapedCluster struct {
 	Name      string
 	Labels    map[string]string
-	ConfigErr error              // a bad file or missing credentials
+	ConfigErr error              // set if the cluster's file is invalid or its credentials are missing
 	Last      *collector.Results // nil before the first scrape
 }
 
-// clusterView is what the template shows of a cluster.
+// clusterView is the template data for one cluster.
 type clusterView struct {
-	Cluster
+	scrapedCluster
+
 	State    string
 	Level    Level
-	Problems []Problem
-	Facts    [][2]string   // name and value
-	Voters   string        // healthy ones, such as "2 of 3"; empty if no member is known
+	Problems []Diagnosis
+	Facts    []fact
+	Voters   string        // healthy voters, such as "2 of 3"; empty if no members are known
 	Largest  *etcd.Answers // the endpoint with the largest database, or nil
-	Age      string
+	Age      string        // time since the last scrape
 }
 
-// page is a status page.
+// fact is an entry in the summary of a cluster.
+type fact struct {
+	Name  string
+	Value string
+}
+
+// page is the template data for the status page.
 type page struct {
 	Version string
-	Shard   string // I/N, or empty
+	Shard   string // I/N, or empty without --shard
 	Now     time.Time
-	IsFleet bool // /metrics has no cluster, and / is a list
-	IsList  bool // one row for each cluster, instead of the details of one
+	IsFleet bool // whether clusters are scraped at /probe rather than /metrics
+	IsList  bool // whether to show one row per cluster rather than the details of one
 
-	Clusters []clusterView // worst first
-	Counts   []stateCount  // likewise
+	Clusters []clusterView // most severe first
+	Counts   []stateCount  // most severe first
 }
 
 // stateCount is the number of clusters in a state.
@@ -68,10 +75,10 @@ type stateCount struct {
 	Clusters int
 }
 
-func (p page) write(w io.Writer, clusters []Cluster) error {
-	now := p.Now
+// write renders the page for the given clusters.
+func (p page) write(w io.Writer, clusters []scrapedCluster) error {
 	for _, c := range clusters {
-		p.Clusters = append(p.Clusters, viewOf(c, now))
+		p.Clusters = append(p.Clusters, viewOf(c, p.Now))
 	}
 	slices.SortStableFunc(p.Clusters, func(a, b clusterView) int {
 		return cmp.Or(cmp.Compare(b.Level, a.Level), cmp.Compare(b.State, a.State))
@@ -84,13 +91,21 @@ func (p page) write(w io.Writer, clusters []Cluster) error {
 		p.Counts[len(p.Counts)-1].Clusters++
 	}
 
-	html := template.New("page").Funcs(template.FuncMap{
+	html, err := template.New("page").Funcs(templateFuncs(p.Now)).Parse(pageHTML)
+	if err != nil {
+		return err
+	}
+	return html.Execute(w, p)
+}
+
+func templateFuncs(now time.Time) template.FuncMap {
+	return template.FuncMap{
 		"clean":        func(s string) string { return display.Clean(s, 200) },
 		"detail":       func(s string) string { return display.Clean(s, 500) },
 		"plural":       english.Plural,
 		"bytes":        display.Size[int64],
 		"comma":        humanize.Comma,
-		"ago":          func(t time.Time) string { return humanize.RelTime(t, now, "ago", "from now") },
+		"ago":          func(t time.Time) string { return relativeTime(t, now) },
 		"id":           etcd.FormatID,
 		"milliseconds": func(d time.Duration) time.Duration { return d.Round(time.Millisecond) },
 		"interval":     func(d time.Duration) model.Duration { return model.Duration(d) },
@@ -98,29 +113,18 @@ func (p page) write(w io.Writer, clusters []Cluster) error {
 		"issues":       etcd.KnownIssues,
 		"group":        keyspace.Label,
 		"first":        func(n int, groups []keyspace.Group) []keyspace.Group { return groups[:min(n, len(groups))] },
-	})
-	if _, err := html.Parse(pageHTML); err != nil {
-		return err
 	}
-	return html.Execute(w, p)
 }
 
-// configProblem is that of a cluster with a bad file or missing credentials.
-func configProblem(c Cluster) Problem {
-	summary := "The configuration is invalid: the last valid one is in use"
-	if c.Last == nil {
-		summary = "The configuration is invalid: the cluster is not monitored"
-	}
-
-	p := Problem{Level: Warning, Alert: "EtcdMonitoringDegraded", Summary: summary, Details: strings.Split(c.ConfigErr.Error(), "\n")}
-	return p.withNextStep()
-}
-
-func viewOf(c Cluster, now time.Time) clusterView {
-	v := clusterView{Cluster: c, State: "not scraped yet", Level: Unknown}
+func viewOf(c scrapedCluster, now time.Time) clusterView {
+	v := clusterView{scrapedCluster: c, State: "not scraped yet", Level: Unknown}
 	if c.Last != nil {
 		v.Problems = Problems(c.Last, now)
-		v.describe(now)
+		v.Largest = largestDatabase(c.Last.Endpoints)
+		v.Age = display.Whole(now.Sub(c.Last.At))
+		v.describeQuorum()
+		v.describeVoters()
+		v.describeData()
 	}
 	if c.ConfigErr != nil {
 		v.Problems = append(v.Problems, configProblem(c))
@@ -133,38 +137,68 @@ func viewOf(c Cluster, now time.Time) clusterView {
 	return v
 }
 
-// describe adds what the last scrape has found, apart from problems.
-func (v *clusterView) describe(now time.Time) {
-	c := v.Cluster
-	for i := range c.Last.Endpoints {
-		e := &c.Last.Endpoints[i]
-		if e.Up() && (v.Largest == nil || e.Status.DBSize > v.Largest.Status.DBSize) {
-			v.Largest = e
+// configProblem describes a cluster's ConfigErr.
+func configProblem(c scrapedCluster) Diagnosis {
+	summary := "The configuration is invalid, so the last valid one is still in use"
+	if c.Last == nil {
+		summary = "The configuration is invalid, so the cluster is not monitored"
+	}
+
+	return Diagnosis{
+		Level:   Warning,
+		Alert:   "EtcdMonitoringDegraded",
+		Summary: summary,
+		Details: strings.Split(c.ConfigErr.Error(), "\n"),
+	}.withNextStep()
+}
+
+// largestDatabase returns the endpoint with the largest database, or nil if all are down.
+func largestDatabase(endpoints []etcd.Answers) *etcd.Answers {
+	var largest *etcd.Answers
+	for i, e := range endpoints {
+		if !e.Up() {
+			continue
+		}
+		if largest == nil || e.Status.DBSize > largest.Status.DBSize {
+			largest = &endpoints[i]
 		}
 	}
+	return largest
+}
 
-	v.Age = now.Sub(c.Last.At).Round(time.Second).String()
-	v.State, v.Level = "healthy", OK
-	quorum := c.Last.HasQuorum()
-	if quorum.Status == etcd.False && len(c.Last.Members) == 0 { // the endpoints may be a minority
+func (v *clusterView) addFact(name, format string, args ...any) {
+	v.Facts = append(v.Facts, fact{Name: name, Value: display.Clean(fmt.Sprintf(format, args...), 200)})
+}
+
+// describeQuorum adds the quorum, and sets the state that the cluster has if no problem is found.
+func (v *clusterView) describeQuorum() {
+	quorum := v.Last.HasQuorum()
+	if quorum.Status == etcd.False && len(v.Last.Members) == 0 { // the endpoints may be a minority of the members
 		quorum = etcd.Condition{Reason: etcd.ErrNoMemberList.Error()}
 	}
-	if quorum.Status == etcd.Unknown {
-		v.State, v.Level = "unknown", Unknown
-	}
 
-	fact := func(name, format string, args ...any) {
-		v.Facts = append(v.Facts, [2]string{name, display.Clean(fmt.Sprintf(format, args...), 200)})
-	}
+	v.State = "healthy"
+	v.Level = OK
 	switch quorum.Status {
 	case etcd.True:
-		fact("Quorum", "yes")
+		v.addFact("Quorum", "yes")
 	case etcd.False:
-		fact("Quorum", "lost")
+		v.addFact("Quorum", "lost")
 	default:
-		fact("Quorum", "unknown: %s", quorum.Reason)
+		v.addFact("Quorum", "unknown: %s", quorum.Reason)
+		v.State = "unknown"
+		v.Level = Unknown
 	}
-	voters, healthy, seen := c.Last.Voters(), 0, 0
+}
+
+// describeVoters adds the number of healthy voters and the failure tolerance.
+func (v *clusterView) describeVoters() {
+	voters := v.Last.Voters()
+	if len(voters) == 0 {
+		return
+	}
+
+	var seen, healthy int
 	for _, m := range voters {
 		if m.URL != "" {
 			seen++
@@ -173,42 +207,47 @@ func (v *clusterView) describe(now time.Time) {
 			healthy++
 		}
 	}
-	if len(voters) > 0 {
-		v.Voters = fmt.Sprintf("%d of %d", healthy, len(voters))
-		fact("Healthy voters", "%s", v.Voters)
-	}
-	switch n, unknown := c.Last.FailureTolerance(); {
-	case len(voters) == 0:
-	case unknown == "":
-		fact("Failure tolerance", "%d", max(n, 0))
+	v.Voters = fmt.Sprintf("%d of %d", healthy, len(voters))
+	v.addFact("Healthy voters", "%s", v.Voters)
+
+	tolerance, whyUnknown := v.Last.FailureTolerance()
+	switch {
+	case whyUnknown == "":
+		v.addFact("Failure tolerance", "%d", max(tolerance, 0))
 	case seen < len(voters):
-		fact("Failure tolerance", "unknown: the exporter sees %d of %d members", seen, len(voters))
+		v.addFact("Failure tolerance", "unknown: the exporter sees %d of %d members", seen, len(voters))
 	default:
-		fact("Failure tolerance", "unknown: %s", unknown)
+		v.addFact("Failure tolerance", "unknown: %s", whyUnknown)
 	}
-	if leader, ok := c.Last.Leader(); ok {
-		fact("Leader", "%s", leader.Label())
+}
+
+// describeData adds the leader, the revisions, the exporter that counts keys, and the alarms.
+func (v *clusterView) describeData() {
+	if leader, ok := v.Last.Leader(); ok {
+		v.addFact("Leader", "%s", leader.Label())
 	}
-	if revision := c.Last.Revision(); revision > 0 {
-		fact("Revision", "%s", humanize.Comma(revision))
+	if revision := v.Last.Revision(); revision > 0 {
+		v.addFact("Revision", "%s", humanize.Comma(revision))
 	}
-	if c.Last.CompactErr == nil && c.Last.CompactRevision > 0 {
-		fact("Compacted at", "%s", humanize.Comma(c.Last.CompactRevision))
+	if v.Last.CompactErr == nil && v.Last.CompactRevision > 0 {
+		v.addFact("Compacted at", "%s", humanize.Comma(v.Last.CompactRevision))
 	}
-	switch duty := c.Last.Duty; {
+
+	switch duty := v.Last.Duty; {
 	case duty == nil:
 	case duty.IsOurs:
-		fact("Keys are counted by", "this exporter, of member %s", duty.Member)
+		v.addFact("Keys are counted by", "this exporter, for member %s", duty.Member)
 	case duty.Member != "":
-		fact("Keys are counted by", "the exporter of member %s", duty.Member)
+		v.addFact("Keys are counted by", "the exporter for member %s", duty.Member)
 	default:
-		fact("Keys are counted by", "unknown: no voter answers")
+		v.addFact("Keys are counted by", "unknown: no voter is responding")
 	}
+
 	var alarms []string
-	for _, a := range c.Last.Alarms {
+	for _, a := range v.Last.Alarms {
 		alarms = append(alarms, a.Type)
 	}
 	if len(alarms) > 0 {
-		fact("Alarms", "%s", strings.Join(alarms, ", "))
+		v.addFact("Alarms", "%s", strings.Join(alarms, ", "))
 	}
 }

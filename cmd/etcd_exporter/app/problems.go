@@ -19,10 +19,10 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// Level is how bad something is.
+// Level is the severity of a problem. Higher levels are worse.
 type Level int
 
-// The levels, in the words of the alerts.
+// Warning and Critical correspond to the severity label of the alerts.
 const (
 	OK Level = iota
 	Unknown
@@ -32,239 +32,260 @@ const (
 
 func (l Level) String() string { return [...]string{"ok", "unknown", "warning", "critical"}[l] }
 
-// MarshalText makes JSON readable.
+// MarshalText encodes the level as its name.
 func (l Level) MarshalText() ([]byte, error) { return []byte(l.String()), nil }
 
-// Problem is something that is wrong with a cluster. It has the name and the severity of the
-// alert that reports it.
-type Problem struct {
+// Diagnosis describes a problem with a cluster and what to do about it. It has the name and severity of
+// the alert that reports the same problem.
+type Diagnosis struct {
 	Level   Level
 	Alert   string
 	Summary string
-	Details []string // affected members, endpoints or stores
-	Next    string   // what to do first, in whole sentences
-	Command string   // that does it, without the flags that select the cluster; may be empty
+	Details []string // one entry per affected member, endpoint or store
+	Next    string   // the first step to take, in full sentences
+	Command string   // optional command for that step, without the flags that select the cluster
 }
 
 // Runbook returns the URL of the alert's runbook.
-func (p Problem) Runbook() string {
-	return "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/" + p.Alert + ".md"
+func (d Diagnosis) Runbook() string {
+	return "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/" + d.Alert + ".md"
 }
 
-// These limits are the defaults of the alerts.
+// These thresholds match the defaults of the alerting rules.
 const (
 	quotaWarning     = 0.75
 	quotaCritical    = 0.9
 	maxClockSkew     = time.Second
-	overdueIntervals = 2 // after which a backup is stale
+	overdueIntervals = 2 // a backup is stale after this many intervals
 
-	// The time that a certificate has left, but at most a share of its lifetime.
+	// A certificate is reported when it expires within the duration and also within the fraction of its
+	// lifetime, so that short-lived certificates are not reported constantly.
 	caWarning           = 180 * 24 * time.Hour
 	certificateWarning  = 30 * 24 * time.Hour
 	certificateCritical = 7 * 24 * time.Hour
 	lifetimeWarning     = 0.2
 	lifetimeCritical    = 0.1
 
-	// A disk needs a reserve, and room for a copy of the data in use.
+	// A disk needs room for a copy of the data in use, plus a reserve.
 	diskCopyFactor   = 1.2
 	diskReserveShare = 0.1
 	minDiskReserve   = 64e6 // bytes
-	maxDiskReserve   = 1e9
+	maxDiskReserve   = 1e9  // bytes
 	minFreeInodes    = 1000
 )
 
-// Slow reads are a problem if there were that many in a row, for that long.
+// Slow reads are reported once at least minSlowReads consecutive reads have been slow for minSlowTime.
 const (
 	minSlowReads = 3
 	minSlowTime  = time.Minute
 )
 
-// addProblem adds a detail to a problem.
-type addProblem func(level Level, alert, summary, format string, args ...any)
-
-// Problems finds what is wrong with a cluster, the worst first.
-func Problems(r *collector.Results, now time.Time) []Problem {
-	var all []Problem
-	add := func(level Level, alert, summary, format string, args ...any) {
-		detail := fmt.Sprintf(format, args...)
-		for i := range all {
-			if all[i].Alert == alert && all[i].Summary == summary {
-				all[i].Level, all[i].Details = max(all[i].Level, level), append(all[i].Details, detail)
-				return
-			}
-		}
-		all = append(all, Problem{Level: level, Alert: alert, Summary: summary, Details: []string{detail}}.withNextStep())
-	}
-
-	quorum := r.HasQuorum()
-	survivor := slices.IndexFunc(r.Endpoints, func(e etcd.Answers) bool { return e.Stalled && etcd.IsLoginTimeout(e.StatusErr) })
-	switch leader := r.HasLeader(); {
-	case survivor >= 0 && !r.AnyUp():
-		add(Critical, "EtcdQuorumLost", noLogin, "%s", r.Endpoints[survivor].URL)
-	case quorum.Status == etcd.False && len(r.Members) == 0 && !r.AnyUp():
-		add(Critical, "EtcdQuorumLost", noAnswer, "the member list is unknown, so members at other addresses may still have a quorum")
-	case quorum.Status == etcd.False:
-		add(Critical, "EtcdQuorumLost", "The cluster has lost its quorum: writes fail", "%s", quorum.Reason)
-	case leader.Status == etcd.False && quorum.Status != etcd.True && len(r.Members) == len(r.Endpoints):
-		add(Critical, "EtcdQuorumLost", "The cluster has no leader: writes fail", "%s", leader.Reason)
-	}
-	for _, of := range []string{etcd.ViewClusterID, etcd.ViewMembership, etcd.ViewLeader} {
-		different := map[string]bool{}
-		for _, view := range r.Views(of) {
-			different[view] = true
-		}
-		if len(different) > 1 {
-			add(Critical, "EtcdMembersDisagree", "Members disagree", "%d different values of %s", len(different), strings.ReplaceAll(of, "_", " "))
-		}
-	}
-	for _, a := range r.Alarms {
-		member, _ := r.Member(a.MemberID)
-		name := cmp.Or(member.Name, etcd.FormatID(a.MemberID))
-		if a.Type == etcd.AlarmNoSpace {
-			add(Critical, "EtcdAlarmNoSpace", "The database is full: etcd refuses writes until space is freed and the alarm is disarmed", "%s", name)
-		} else {
-			add(Critical, "EtcdDataInconsistent", "Members have different data", "alarm %s for %s", a.Type, name)
-		}
-	}
-	if r.Hash != nil && !r.Hash.Consistent {
-		add(Critical, "EtcdDataInconsistent", "Members have different data", "different hashes at revision %d", r.Hash.Revision)
-	}
-
-	for _, m := range r.Members {
-		health := m.Healthy()
-		switch {
-		case !m.Started():
-			add(Warning, "EtcdMemberNotJoined", "A member was added and never started", "%s", etcd.FormatID(m.ID))
-		case m.Learner:
-			add(Warning, "EtcdMemberNotJoined", "A learner was not promoted", "%s", m.Label())
-		case health.Status == etcd.False:
-			add(Warning, "EtcdMemberDown", "A member is down or unhealthy", "%s: %s", m.Label(), health.Reason)
-		}
-	}
-	for i := range r.Endpoints {
-		e := &r.Endpoints[i]
-		switch {
-		case e.CannotConnect():
-			add(Warning, "EtcdMonitoringDegraded", cannotConnect, "%s: %v", e.URL, e.StatusErr)
-		case !e.Up() && len(r.Members) == 0:
-			add(Warning, "EtcdMemberDown", "A member is down or unhealthy", "%s: %v", e.URL, e.StatusErr)
-		}
-		if level := quotaLevel(e); level > OK {
-			add(level, "EtcdQuotaLow", "The database is close to its quota", "%s: %s of %s", e.URL, display.Size(e.Status.DBSize), display.Size(e.Quota))
-		}
-		diskProblems(e, r.Disks[e.URL], add)
-		if slow := r.SlowReads[e.URL]; slow.Count >= minSlowReads && r.At.Sub(slow.Since) >= minSlowTime {
-			add(Warning, "EtcdRequestsSlow", "The exporter's linearizable reads are slow", "%s: each of the last %d took more than %s", e.URL, slow.Count, collector.SlowRead)
-		}
-		if c, ok := r.Clocks[e.URL]; ok && c.Skew.Abs()-c.MaxError > maxClockSkew {
-			add(Warning, "EtcdClockSkew", "A member's clock differs from the exporter's", "%s: %s", e.URL, c.Skew.Round(time.Millisecond))
-		}
-	}
-	for _, c := range r.Certificates {
-		if level := certificateLevel(c, now); level > OK {
-			add(level, "EtcdCertificateExpiring", "A certificate expires soon or has expired", "%s: %s certificate %s (%s)",
-				humanize.RelTime(c.NotAfter, now, "ago", "from now"), c.Role, c.Subject, cmp.Or(c.URL, "in the exporter's TLS files"))
-		}
-	}
-	for _, b := range r.Backups {
-		storeProblems(b.Config, b.Report(), r.Duty != nil, now, add)
-	}
-	for _, name := range slices.Sorted(maps.Keys(r.Failing)) {
-		if name != "backup" && quorum.Status != etcd.False {
-			for line := range strings.SplitSeq(r.Failing[name].Error(), "\n") { // one for each joined error
-				add(Warning, "EtcdMonitoringDegraded", "A collector of the exporter is failing", "%s: %s", name, line)
-			}
-		}
-	}
-	slices.SortStableFunc(all, func(a, b Problem) int { return cmp.Compare(b.Level, a.Level) })
-	return all
-}
-
-// Summaries of problems that have another next step than the rest of their alert.
+// These summaries have a different next step than the other problems of their alert.
 const (
-	noAnswer      = "No endpoint answers"
-	noLogin       = "A member is running, but the login times out, as it does without a quorum"
+	noResponse    = "No endpoint is responding"
+	noLogin       = "A member is running, but logins are timing out, which suggests that quorum is lost"
 	cannotConnect = "The exporter cannot connect to an endpoint"
 )
 
-// Commands of next steps. Those that change etcd show their plan and ask first.
+// These commands are suggested as next steps. Before changing etcd, they show a plan and ask for
+// confirmation.
 const (
 	snapshotCommand     = "etcd_remediator run snapshot"
 	recoverSpaceCommand = "etcd_remediator run recover_space"
 )
 
-// withNextStep adds the first step of the runbook.
-func (p Problem) withNextStep() Problem {
-	switch p.Alert {
-	case "EtcdQuorumLost":
-		p.Next = "Do not restart the members that still run. Save a snapshot, then start those that are down."
-		p.Command = snapshotCommand
-	case "EtcdAlarmNoSpace":
-		p.Next = "Compact, defragment and disarm the alarm. The remediator asks first, and deletes no key."
-		p.Command = recoverSpaceCommand
-	case "EtcdQuotaLow":
-		p.Next = "Delete keys that are not needed, then compact and defragment. Or raise --quota-backend-bytes."
-	case "EtcdMembersDisagree":
-		p.Next = "Check that all endpoints are of one cluster, and the network of the member that differs."
-	case "EtcdDataInconsistent":
-		p.Next = "Do not disarm the alarm. Save a snapshot of every member, then compare their hashes."
-	case "EtcdMemberNotJoined":
-		p.Next = "Start a new member or remove it. Promote a learner once it has caught up."
-	case "EtcdMemberDown":
-		p.Next = "On its host, read the end of etcd's log, and check disk space, memory and network."
-	case "EtcdDiskLow":
-		p.Next = "Delete files that are not etcd's, or enlarge the disk. Never touch member/wal or member/snap."
-	case "EtcdRequestsSlow":
-		p.Next = "Check the disk latency and the CPU of the members, and the network between them."
-	case "EtcdClockSkew":
-		p.Next = "Check the time service on the member's host and on the exporter's."
-	case "EtcdCertificateExpiring":
-		p.Next = "Renew the certificate with the same names. A CA takes several steps."
-	case "EtcdBackupStale":
-		p.Next = "Check the store and the job that writes to it or tests it, then run that job."
-	case "EtcdBackupInvalid":
-		p.Next = "Keep the older backups. Take a new one from another member, and verify it."
-	case "EtcdMonitoringDegraded":
-		p.Next = "Correct the setting or the permission that the error names."
-	}
+// Problems returns the problems of a cluster, most severe first.
+func Problems(r *collector.Results, now time.Time) []Diagnosis {
+	var found diagnoses
+	found.checkQuorum(r)
+	found.checkAgreement(r)
+	found.checkAlarmsAndHashes(r)
+	found.checkMembers(r)
 
-	switch p.Summary {
-	case noAnswer:
-		p.Next = "Check the endpoints, and whether etcd runs there. Ask another member before you restart any."
-		p.Command = ""
-	case noLogin:
-		p.Next = "Do not restart this member. Check the others, and start those that are down."
-		p.Command = ""
-	case cannotConnect:
-		p.Next = "Check the URL, the CA, the client certificate, and the user and password."
+	for i := range r.Endpoints {
+		found.checkEndpoint(r, &r.Endpoints[i])
 	}
-	return p
+	found.checkCertificates(r, now)
+	for _, store := range r.Backups {
+		found.checkStore(store.Config, store.Report(), r.Duty != nil, now)
+	}
+	found.checkCollectors(r)
+
+	found.sort()
+	return found
 }
 
-// storeProblems adds those of a store's backups and drills. With an exporter for each member they
-// may be on any of their hosts, and only the alerts can tell that all have none.
-func storeProblems(store backup.Config, r backup.Report, perMember bool, now time.Time, add addProblem) {
+// diagnoses collects the problems of one cluster.
+type diagnoses []Diagnosis
+
+// add records a problem with one formatted detail. Problems with the same alert and summary are merged.
+func (ds *diagnoses) add(level Level, alert, summary, format string, args ...any) {
+	i := slices.IndexFunc(*ds, func(d Diagnosis) bool { return d.Alert == alert && d.Summary == summary })
+	if i < 0 {
+		i = len(*ds)
+		*ds = append(*ds, Diagnosis{Alert: alert, Summary: summary}.withNextStep())
+	}
+
+	d := &(*ds)[i]
+	d.Level = max(d.Level, level)
+	d.Details = append(d.Details, fmt.Sprintf(format, args...))
+}
+
+// sort moves the most severe problems to the front.
+func (ds *diagnoses) sort() {
+	slices.SortStableFunc(*ds, func(a, b Diagnosis) int { return cmp.Compare(b.Level, a.Level) })
+}
+
+func (ds *diagnoses) checkQuorum(r *collector.Results) {
+	quorum := r.HasQuorum()
+	leader := r.HasLeader()
+	survivor := slices.IndexFunc(r.Endpoints, func(e etcd.Answers) bool {
+		return e.Stalled && etcd.IsLoginTimeout(e.StatusErr)
+	})
+	seesAllMembers := len(r.Members) == len(r.Endpoints)
+
+	switch {
+	case survivor >= 0 && !r.AnyUp():
+		ds.add(Critical, "EtcdQuorumLost", noLogin, "%s", r.Endpoints[survivor].URL)
+	case quorum.Status == etcd.False && len(r.Members) == 0 && !r.AnyUp():
+		ds.add(Critical, "EtcdQuorumLost", noResponse,
+			"the member list is unknown, so members at other addresses may still have a quorum")
+	case quorum.Status == etcd.False:
+		ds.add(Critical, "EtcdQuorumLost", "The cluster has lost quorum, so writes are failing", "%s", quorum.Reason)
+	case leader.Status == etcd.False && quorum.Status != etcd.True && seesAllMembers:
+		ds.add(Critical, "EtcdQuorumLost", "The cluster has no leader, so writes are failing", "%s", leader.Reason)
+	}
+}
+
+// checkAgreement checks that all endpoints report the same cluster ID, members and leader.
+func (ds *diagnoses) checkAgreement(r *collector.Results) {
+	for _, subject := range []string{etcd.ViewClusterID, etcd.ViewMembership, etcd.ViewLeader} {
+		distinct := map[string]bool{}
+		for _, view := range r.Views(subject) {
+			distinct[view] = true
+		}
+
+		if len(distinct) > 1 {
+			ds.add(Critical, "EtcdMembersDisagree", "Members disagree",
+				"%d different values for the %s", len(distinct), strings.ReplaceAll(subject, "_", " "))
+		}
+	}
+}
+
+func (ds *diagnoses) checkAlarmsAndHashes(r *collector.Results) {
+	const (
+		full         = "The database is full: etcd rejects writes until space is freed and the alarm is disarmed"
+		inconsistent = "Members have different data"
+	)
+
+	for _, a := range r.Alarms {
+		member, _ := r.Member(a.MemberID)
+		name := cmp.Or(member.Name, etcd.FormatID(a.MemberID))
+		if a.Type == etcd.AlarmNoSpace {
+			ds.add(Critical, "EtcdAlarmNoSpace", full, "%s", name)
+		} else {
+			ds.add(Critical, "EtcdDataInconsistent", inconsistent, "%s alarm on %s", a.Type, name)
+		}
+	}
+
+	if r.Hash != nil && !r.Hash.Consistent {
+		ds.add(Critical, "EtcdDataInconsistent", inconsistent, "different hashes at revision %d", r.Hash.Revision)
+	}
+}
+
+func (ds *diagnoses) checkMembers(r *collector.Results) {
+	for _, m := range r.Members {
+		health := m.Healthy()
+		switch {
+		case !m.Started():
+			ds.add(Warning, "EtcdMemberNotJoined", "A member was added but has never started", "%s", etcd.FormatID(m.ID))
+		case m.Learner:
+			ds.add(Warning, "EtcdMemberNotJoined", "A learner has not been promoted", "%s", m.Label())
+		case health.Status == etcd.False:
+			ds.add(Warning, "EtcdMemberDown", "A member is down or unhealthy", "%s: %s", m.Label(), health.Reason)
+		}
+	}
+}
+
+// checkEndpoint checks an endpoint's connection, quota, disks, read latency and clock.
+func (ds *diagnoses) checkEndpoint(r *collector.Results, e *etcd.Answers) {
+	switch {
+	case e.CannotConnect():
+		ds.add(Warning, "EtcdMonitoringDegraded", cannotConnect, "%s: %v", e.URL, e.StatusErr)
+	case !e.Up() && len(r.Members) == 0:
+		ds.add(Warning, "EtcdMemberDown", "A member is down or unhealthy", "%s: %v", e.URL, e.StatusErr)
+	}
+
+	if level := quotaLevel(e); level > OK {
+		ds.add(level, "EtcdQuotaLow", "The database is close to its quota",
+			"%s: %s of %s", e.URL, display.Size(e.Status.DBSize), display.Size(e.Quota))
+	}
+	ds.checkDisks(e, r.Disks[e.URL])
+
+	slow := r.SlowReads[e.URL]
+	if slow.Count >= minSlowReads && r.At.Sub(slow.Since) >= minSlowTime {
+		ds.add(Warning, "EtcdRequestsSlow", "The exporter's linearizable reads are slow",
+			"%s: each of the last %d reads took more than %s", e.URL, slow.Count, collector.SlowRead)
+	}
+
+	clock, ok := r.Clocks[e.URL]
+	if ok && clock.Skew.Abs()-clock.MaxError > maxClockSkew {
+		ds.add(Warning, "EtcdClockSkew", "A member's clock differs from the exporter's",
+			"%s: %s", e.URL, clock.Skew.Round(time.Millisecond))
+	}
+}
+
+// checkDisks checks a member's disks. If the member is down, the size of its data is unknown, so only
+// the reserve is required.
+func (ds *diagnoses) checkDisks(e *etcd.Answers, disks []collector.Disk) {
+	for _, disk := range disks {
+		need := min(max(diskReserveShare*disk.Size, minDiskReserve), maxDiskReserve)
+		if !disk.WAL && e.Up() {
+			need += diskCopyFactor * float64(e.Status.DBInUse)
+		}
+
+		if disk.Free < need {
+			ds.add(Warning, "EtcdDiskLow", "A member is running out of disk space",
+				"%s: the %s disk has %s of %s free, and needs %s",
+				e.URL, disk.Name(), display.Size(disk.Free), display.Size(disk.Size), display.Size(need))
+		}
+		if disk.LimitsInodes && disk.FreeInodes < minFreeInodes {
+			ds.add(Warning, "EtcdDiskLow", "A member is running out of inodes",
+				"%s: the %s disk has %.0f inodes left", e.URL, disk.Name(), disk.FreeInodes)
+		}
+	}
+}
+
+func (ds *diagnoses) checkCertificates(r *collector.Results, now time.Time) {
+	for _, c := range r.Certificates {
+		if level := certificateLevel(c, now); level > OK {
+			location := cmp.Or(c.URL, "in the exporter's TLS files")
+			ds.add(level, "EtcdCertificateExpiring", "A certificate is about to expire or has expired",
+				"%s: %s certificate %s (%s)", relativeTime(c.NotAfter, now), c.Role, c.Subject, location)
+		}
+	}
+}
+
+// checkStore checks a store's backups and restore drills. With one exporter per member, they may be on
+// another member's host, so only the alerts can detect that they are missing everywhere.
+func (ds *diagnoses) checkStore(store backup.Config, r backup.Report, perMember bool, now time.Time) {
 	if r.Checked.IsZero() {
 		return
 	}
 
 	isEmpty := store.Path != "" && r.Err == nil && r.Files == 0 && len(r.Problems) == 0
 	if !perMember || !isEmpty {
-		backupProblems(store, r, now, add)
+		ds.checkBackupAge(store, r, now)
+		ds.checkNewestBackup(store, r.Newest)
 	}
 
 	hasNoDrill := r.DrillErr == nil && r.Drill.Time.IsZero()
 	if !perMember || !hasNoDrill {
-		drillProblems(store, r, now, add)
+		ds.checkDrill(store, r, now)
 	}
 }
 
-func backupProblems(store backup.Config, r backup.Report, now time.Time, add addProblem) {
-	details := []string{store.Name}
-	for _, p := range r.Problems {
-		details = append(details, p.Error())
-	}
-
+func (ds *diagnoses) checkBackupAge(store backup.Config, r backup.Report, now time.Time) {
 	var last time.Time
 	if r.Unverified != nil {
 		last = r.Unverified.Time
@@ -275,62 +296,121 @@ func backupProblems(store backup.Config, r backup.Report, now time.Time, add add
 
 	switch {
 	case r.Err != nil:
-		add(Warning, "EtcdBackupStale", "A backup store cannot be read", "%s: %v", store.Name, r.Err)
+		ds.add(Warning, "EtcdBackupStale", "A backup store cannot be read", "%s: %v", store.Name, r.Err)
 	case overdue && r.Partial():
-		add(Warning, "EtcdBackupStale", "A backup store cannot be read", "%s", strings.Join(details, ": "))
+		ds.add(Warning, "EtcdBackupStale", "A backup store cannot be read", "%s", describeProblems(store, r))
 	case r.Newest != nil && r.Newest.Comparison.Current.Status == etcd.False:
-		add(Warning, "EtcdBackupStale", "The newest backup has old data", "%s: %s: %s", store.Name, r.Newest.Name, r.Newest.Comparison.Current.Reason)
+		ds.add(Warning, "EtcdBackupStale", "The newest backup has old data",
+			"%s: %s: %s", store.Name, r.Newest.Name, r.Newest.Comparison.Current.Reason)
 	case last.IsZero():
-		add(Warning, "EtcdBackupStale", "There is no valid backup", "%s", strings.Join(details, ": "))
+		ds.add(Warning, "EtcdBackupStale", "There is no valid backup", "%s", describeProblems(store, r))
 	case overdue:
-		add(Warning, "EtcdBackupStale", "There is no recent backup", "%s: the last one is from %s, one is due every %s", store.Name, humanize.RelTime(last, now, "ago", "from now"), model.Duration(store.Interval))
-	}
-
-	if f := r.Newest; f != nil && f.Verdict.Valid() && f.Invalid() {
-		add(Warning, "EtcdBackupInvalid", "The newest backup is of another cluster", "%s: %s: %s", store.Name, f.Name, f.Comparison.SameCluster.Reason)
-	} else if f != nil && f.Invalid() {
-		add(Warning, "EtcdBackupInvalid", "The newest backup cannot be restored", "%s: %s: %v", store.Name, f.Name, f.Verdict.Problem)
+		ds.add(Warning, "EtcdBackupStale", "There is no recent backup",
+			"%s: the last backup was taken %s, but one is due every %s",
+			store.Name, relativeTime(last, now), model.Duration(store.Interval))
 	}
 }
 
-func drillProblems(store backup.Config, r backup.Report, now time.Time, add addProblem) {
+// checkNewestBackup reports an invalid backup. f is nil if the store has none.
+func (ds *diagnoses) checkNewestBackup(store backup.Config, f *backup.File) {
+	if f == nil || !f.Invalid() {
+		return
+	}
+
+	if f.Verdict.Valid() {
+		ds.add(Warning, "EtcdBackupInvalid", "The newest backup is from another cluster",
+			"%s: %s: %s", store.Name, f.Name, f.Comparison.SameCluster.Reason)
+	} else {
+		ds.add(Warning, "EtcdBackupInvalid", "The newest backup cannot be restored",
+			"%s: %s: %v", store.Name, f.Name, f.Verdict.Problem)
+	}
+}
+
+func (ds *diagnoses) checkDrill(store backup.Config, r backup.Report, now time.Time) {
 	const stale = "There is no recent restore drill"
 
 	switch {
 	case store.DrillResultFile == "":
 	case r.DrillErr != nil:
-		add(Warning, "EtcdBackupStale", stale, "%s: %v", store.Name, r.DrillErr)
+		ds.add(Warning, "EtcdBackupStale", stale, "%s: %v", store.Name, r.DrillErr)
 	case r.Drill.Time.IsZero():
-		add(Warning, "EtcdBackupStale", stale, "%s: there is no result yet; run etcd_restore_drill", store.Name)
+		ds.add(Warning, "EtcdBackupStale", stale, "%s: there is no result yet; run etcd_restore_drill", store.Name)
 	case now.Sub(r.Drill.Time) > overdueIntervals*store.DrillInterval:
-		add(Warning, "EtcdBackupStale", stale, "%s: the last one ended %s, one is due every %s", store.Name, humanize.RelTime(r.Drill.Time, now, "ago", "from now"), model.Duration(store.DrillInterval))
+		ds.add(Warning, "EtcdBackupStale", stale, "%s: the last drill finished %s, but one is due every %s",
+			store.Name, relativeTime(r.Drill.Time, now), model.Duration(store.DrillInterval))
 	}
 
 	if !r.Drill.Time.IsZero() && !r.Drill.Success {
-		add(Warning, "EtcdBackupInvalid", "The last restore drill failed", "%s", store.Name)
+		ds.add(Warning, "EtcdBackupInvalid", "The last restore drill failed", "%s", store.Name)
 	}
 }
 
-// diskProblems checks the disks of a member. One that is down needs only the reserve, since the
-// size of its data is unknown.
-func diskProblems(e *etcd.Answers, disks []collector.Disk, add addProblem) {
-	for _, disk := range disks {
-		need := min(max(diskReserveShare*disk.Size, minDiskReserve), maxDiskReserve)
-		if !disk.WAL && e.Up() {
-			need += diskCopyFactor * float64(e.Status.DBInUse)
-		}
+// checkCollectors reports failing collectors, unless the failure is explained by a lost quorum or is
+// already covered by checkStore.
+func (ds *diagnoses) checkCollectors(r *collector.Results) {
+	if r.HasQuorum().Status == etcd.False {
+		return
+	}
 
-		if disk.Free < need {
-			add(Warning, "EtcdDiskLow", "A member is running out of disk space", "%s: the %s disk has %s of %s free, and needs %s",
-				e.URL, disk.Name(), display.Size(disk.Free), display.Size(disk.Size), display.Size(need))
+	for _, name := range slices.Sorted(maps.Keys(r.Failing)) {
+		if name == "backup" {
+			continue
 		}
-		if disk.LimitsInodes && disk.FreeInodes < minFreeInodes {
-			add(Warning, "EtcdDiskLow", "A member is running out of inodes", "%s: the %s disk has %.0f left", e.URL, disk.Name(), disk.FreeInodes)
+		for line := range strings.SplitSeq(r.Failing[name].Error(), "\n") { // joined errors have one line each
+			ds.add(Warning, "EtcdMonitoringDegraded", "One of the exporter's collectors is failing", "%s: %s", name, line)
 		}
 	}
 }
 
-// quotaLevel compares a database with its quota. It is OK if the quota is unknown.
+// withNextStep returns d with the first step from its runbook.
+func (d Diagnosis) withNextStep() Diagnosis {
+	switch d.Alert {
+	case "EtcdQuorumLost":
+		d.Next = "Do not restart the running members. Save a snapshot, then start the members that are down."
+		d.Command = snapshotCommand
+	case "EtcdAlarmNoSpace":
+		d.Next = "Compact, defragment and disarm the alarm. This command asks first and deletes no keys."
+		d.Command = recoverSpaceCommand
+	case "EtcdQuotaLow":
+		d.Next = "Delete unneeded keys, then compact and defragment. Or raise --quota-backend-bytes."
+	case "EtcdMembersDisagree":
+		d.Next = "Check that all endpoints belong to the same cluster, then check the differing member's network."
+	case "EtcdDataInconsistent":
+		d.Next = "Do not disarm the alarm. Save a snapshot of every member, then compare their hashes."
+	case "EtcdMemberNotJoined":
+		d.Next = "Start the new member or remove it. Promote a learner once it has caught up."
+	case "EtcdMemberDown":
+		d.Next = "On the member's host, check etcd's recent logs, disk space, memory and network."
+	case "EtcdDiskLow":
+		d.Next = "Delete unrelated files or grow the disk. Never touch member/wal or member/snap."
+	case "EtcdRequestsSlow":
+		d.Next = "Check the members' disk latency and CPU usage, and the network between them."
+	case "EtcdClockSkew":
+		d.Next = "Check time synchronization on both the member's and the exporter's host."
+	case "EtcdCertificateExpiring":
+		d.Next = "Renew the certificate, keeping the same names. Replacing a CA takes several steps."
+	case "EtcdBackupStale":
+		d.Next = "Check the store and the backup or restore drill job, then rerun the job."
+	case "EtcdBackupInvalid":
+		d.Next = "Keep the older backups. Take a new one from another member, and verify it."
+	case "EtcdMonitoringDegraded":
+		d.Next = "Fix the setting or permission mentioned in the error."
+	}
+
+	switch d.Summary {
+	case noResponse:
+		d.Next = "Check the endpoints and whether etcd is running. Query another member before restarting any."
+		d.Command = ""
+	case noLogin:
+		d.Next = "Do not restart this member. Check the other members, and start any that are down."
+		d.Command = ""
+	case cannotConnect:
+		d.Next = "Check the URL, the CA, the client certificate, and the user name and password."
+	}
+	return d
+}
+
+// quotaLevel rates a member's database size against its quota. It returns OK if the quota is unknown.
 func quotaLevel(e *etcd.Answers) Level {
 	switch used, known := e.QuotaUsed(); {
 	case !known || used < quotaWarning:
@@ -342,7 +422,7 @@ func quotaLevel(e *etcd.Answers) Level {
 	}
 }
 
-// certificateLevel checks the time that a certificate has left.
+// certificateLevel rates the time that is left until a certificate expires.
 func certificateLevel(c collector.Certificate, now time.Time) Level {
 	warning := certificateWarning
 	if c.Role == collector.RoleIssuer {
@@ -359,3 +439,15 @@ func certificateLevel(c collector.Certificate, now time.Time) Level {
 		return OK
 	}
 }
+
+// describeProblems returns the name of a store followed by its problems.
+func describeProblems(store backup.Config, r backup.Report) string {
+	parts := []string{store.Name}
+	for _, p := range r.Problems {
+		parts = append(parts, p.Error())
+	}
+	return strings.Join(parts, ": ")
+}
+
+// relativeTime formats t relative to now, such as "3 hours ago" or "2 days from now".
+func relativeTime(t, now time.Time) string { return humanize.RelTime(t, now, "ago", "from now") }

@@ -17,19 +17,20 @@ import (
 )
 
 const (
-	// maxReported is how many clusters a report may have. They are all inspected at the same time.
+	// maxReported is the maximum number of clusters in a report. They are inspected concurrently.
 	maxReported = 4
 	// redacted replaces private text in a report.
 	redacted = "(redacted)"
 
-	reportContains = "addresses; names of clusters, members, backup stores and files; error messages; subjects, issuers and hosts of certificates; " +
-		"numbers and sizes of keys; names of built-in Kubernetes resources and the default prefixes"
-	reportLeavesOut = "passwords, tokens and private keys; values; all other parts of keys, including prefixes, namespaces and custom resources; " +
-		"fields whose value is unknown"
+	reportContains = "addresses; names of clusters, members, backup stores and files; error messages; " +
+		"certificate subjects, issuers and hosts; key counts and sizes; " +
+		"names of built-in Kubernetes resources and the default prefixes"
+	reportLeavesOut = "passwords, tokens and private keys; values; " +
+		"all other parts of keys, including prefixes, namespaces and custom resources; fields whose value is unknown"
 )
 
-// report is the output of the command report. It is meant to be published, so each field is copied
-// by name.
+// report is the output of the report command. Because it is meant to be published, every field is
+// copied explicitly.
 type report struct {
 	Version  string          `json:"version"`
 	Platform string          `json:"platform"`
@@ -44,7 +45,7 @@ type clusterReport struct {
 	BackupContents []backupContents `json:"backup_contents,omitempty"`
 }
 
-// backupContents are the largest resources in the newest valid snapshot of a store.
+// backupContents lists the largest resources in a store's newest valid snapshot.
 type backupContents struct {
 	Store     string          `json:"store"`
 	Resources []resourceUsage `json:"resources"`
@@ -57,8 +58,8 @@ type resourceUsage struct {
 	OldBytes int64  `json:"old_bytes"`
 }
 
-// Report looks at clusters for at most timeout, and writes what it has found, to attach it to an
-// issue. The clusters may be down.
+// Report inspects the target's clusters for at most timeout, and writes the results as JSON that is safe
+// to attach to a public issue. A cluster that is down is not an error.
 func Report(ctx context.Context, o Options, target Target, timeout time.Duration, out io.Writer) error {
 	found, source, err := target.find(maxReported)
 	if err != nil {
@@ -86,15 +87,19 @@ func Report(ctx context.Context, o Options, target Target, timeout time.Duration
 	if err := group.Wait(); err != nil {
 		return err
 	}
+
 	return printJSON(out, r)
 }
 
+// report returns the results of the inspection without any private data.
 func (in *inspection) report(source string) clusterReport {
 	r := clusterReport{clusterFacts: in.facts(source, time.Now()), keyFacts: publicKeyFacts(in.keyFacts())}
+
 	for i, p := range r.Problems {
-		r.Problems[i].Command = "" // it would need flags, which name users and files
+		r.Problems[i].Command = "" // the command would need flags that reveal user and file names
 		r.Problems[i].Details = withoutBuckets(p.Details)
 	}
+
 	for i, b := range r.Backups {
 		r.Backups[i].Problems = withoutBuckets(b.Problems)
 	}
@@ -106,20 +111,28 @@ func (in *inspection) report(source string) clusterReport {
 
 		contents := backupContents{Store: s.config.Name, Resources: []resourceUsage{}}
 		for _, row := range s.Usage.Tables(listedGroups)[0].Rows {
-			contents.Resources = append(contents.Resources, resourceUsage{Name: publicName(row.Name), Keys: row.Keys, Bytes: row.Bytes, OldBytes: row.OldBytes})
+			contents.Resources = append(contents.Resources, resourceUsage{
+				Name:     publicName(row.Name),
+				Keys:     row.Keys,
+				Bytes:    row.Bytes,
+				OldBytes: row.OldBytes,
+			})
 		}
 		r.BackupContents = append(r.BackupContents, contents)
 	}
 	return r
 }
 
-// publicKeyFacts copies the numbers, the errors, which name no keys, and the public names.
+// publicKeyFacts returns a copy with private names redacted. Errors are kept, because they contain no keys.
 func publicKeyFacts(private keyFacts) keyFacts {
 	public := keyFacts{KeyCounts: []keyCountFacts{}}
 	for _, c := range private.KeyCounts {
 		count := keyCountFacts{Prefix: publicName(c.Prefix), Keys: c.Keys, Hint: c.Hint, Error: c.Error}
-		hasResources := slices.Contains(kubernetes.DefaultRoots(), c.Prefix) // a namespace may be called secrets
+
+		// Below any other prefix, a group called "secrets" may be a namespace rather than a resource.
+		hasResources := slices.Contains(kubernetes.DefaultRoots(), c.Prefix)
 		for _, g := range c.Groups {
+
 			group := groupCount{Name: redacted, Keys: g.Keys}
 			if hasResources {
 				group.Name = publicName(g.Name)
@@ -130,20 +143,32 @@ func publicKeyFacts(private keyFacts) keyFacts {
 	}
 
 	if e := private.Estimate; e != nil {
-		public.Estimate = &estimateFacts{Keys: e.Keys, Bytes: e.Bytes, Complete: e.Complete, UnexplainedBytes: e.UnexplainedBytes, Error: e.Error}
+		public.Estimate = &estimateFacts{
+			Keys:             e.Keys,
+			Bytes:            e.Bytes,
+			Complete:         e.Complete,
+			UnexplainedBytes: e.UnexplainedBytes,
+			Error:            e.Error,
+		}
 		if e.Prefix != "" {
 			public.Estimate.Prefix = publicName(e.Prefix)
 		}
+
 		for _, g := range e.Groups {
-			public.Estimate.Groups = append(public.Estimate.Groups, groupSize{Resource: publicName(g.Resource), Keys: g.Keys, Bytes: g.Bytes, Share: g.Share})
+			public.Estimate.Groups = append(public.Estimate.Groups, groupSize{
+				Resource: publicName(g.Resource),
+				Keys:     g.Keys,
+				Bytes:    g.Bytes,
+				Share:    g.Share,
+			})
 		}
 	}
 	return public
 }
 
-// publicName returns a part of a key only if it is the same in every Kubernetes cluster. The
-// position in the key proves nothing: applications put tokens and addresses in any segment,
-// and some use /registry/ as well.
+// publicName redacts a key segment unless it is the same in every Kubernetes cluster. A segment's
+// position does not make it safe: applications put tokens and addresses anywhere in a key, and some
+// of them also use /registry/.
 func publicName(name string) string {
 	if kubernetes.WellKnown(name) {
 		return name
@@ -151,10 +176,11 @@ func publicName(name string) string {
 	return redacted
 }
 
-// bucketName matches the name of a bucket in the error of a snapshot. In a damaged file it can be
-// any data.
+// bucketName matches a bbolt bucket name in a snapshot error. In a damaged file, the name can contain
+// arbitrary data.
 var bucketName = regexp.MustCompile(`bucket "(?:[^"\\]|\\.)*"`)
 
+// withoutBuckets redacts the bucket names in error messages.
 func withoutBuckets(messages []string) []string {
 	var public []string
 	for _, message := range messages {

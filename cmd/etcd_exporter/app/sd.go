@@ -8,13 +8,13 @@ import (
 	"net/http"
 )
 
-// targetGroup is one entry of Prometheus' http_sd_configs.
+// targetGroup is one entry in a Prometheus HTTP service discovery response.
 type targetGroup struct {
 	Targets []string          `json:"targets"`
 	Labels  map[string]string `json:"labels"`
 }
 
-// sd lists the clusters, one target group each, so that one scrape job covers all.
+// sd lists one target group per cluster, so that a single scrape job covers all of them.
 func (s *server) sd(w http.ResponseWriter, r *http.Request) {
 	groups := []targetGroup{}
 	for _, c := range s.clusters.list() {
@@ -26,15 +26,15 @@ func (s *server) sd(w http.ResponseWriter, r *http.Request) {
 	writeJSON(w, groups)
 }
 
-// sdNative lists the endpoints for /native, one target group each. instance is
-// the member's own host:port, as if Prometheus scraped it itself. via tells the
-// rules that a failed scrape may be the fault of the exporter, not of the member.
+// sdNative lists one target group per endpoint, to be scraped through /native. The instance label is
+// the member's own host:port, as if Prometheus scraped it directly. The via label lets the rules know
+// that a failed scrape may be the exporter's fault rather than the member's.
 func (s *server) sdNative(w http.ResponseWriter, r *http.Request) {
 	groups := []targetGroup{}
 	for _, c := range s.clusters.list() {
 		for _, e := range c.endpoints() {
 			if cfg := c.monitor.config; cfg.ExporterPerMember && e.URL != cfg.LocalEndpoint() {
-				continue // its own exporter lists it
+				continue // listed by that member's own exporter
 			}
 
 			groups = append(groups, s.target(r, c, "/native", map[string]string{
@@ -49,14 +49,18 @@ func (s *server) sdNative(w http.ResponseWriter, r *http.Request) {
 	writeJSON(w, groups)
 }
 
-// target makes a target group that leads back to this exporter.
+// target returns a target group that points back to this exporter.
 func (s *server) target(r *http.Request, c cluster, path string, labels map[string]string) targetGroup {
-	scheme, host := "http", r.Host
+	scheme := "http"
 	if r.TLS != nil {
 		scheme = "https"
 	}
-	if own := s.options.ExternalURL; own != nil {
-		scheme, host, path = own.Scheme, own.Host, own.JoinPath(path).Path
+
+	host := r.Host
+	if external := s.options.ExternalURL; external != nil {
+		scheme = external.Scheme
+		host = external.Host
+		path = external.JoinPath(path).Path
 	}
 
 	maps.Copy(labels, c.labels)
@@ -68,5 +72,5 @@ func (s *server) target(r *http.Request, c cluster, path string, labels map[stri
 func writeJSON(w http.ResponseWriter, v any) {
 	w.Header().Set("Content-Type", "application/json; charset=utf-8")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
-	_ = json.NewEncoder(w).Encode(v) // fails if the client has disconnected
+	_ = json.NewEncoder(w).Encode(v) // fails only if the client has disconnected
 }

@@ -10,14 +10,14 @@ import (
 	"strings"
 )
 
-// Shard is the share of the clusters that one process monitors. The zero value has all of them. It
-// is a kingpin.Value.
+// Shard selects the clusters that one process monitors. The zero value selects all clusters. It
+// implements kingpin.Value.
 type Shard struct {
-	index int // from 0
+	index int // zero-based
 	count int
 }
 
-// Set parses I/N.
+// Set parses a shard in the form I/N.
 func (s *Shard) Set(text string) error {
 	first, second, _ := strings.Cut(text, "/")
 	index, indexErr := strconv.Atoi(first)
@@ -34,11 +34,12 @@ func (s *Shard) String() string { return fmt.Sprintf("%d/%d", s.index, s.total()
 
 func (s *Shard) total() int { return max(s.count, 1) }
 
-// of returns the index of the shard that has a cluster. Processes of different versions must
-// agree on it, so the hash cannot be changed.
+// of returns the index of the shard that a cluster belongs to. Different exporter versions must agree
+// on the result, so the hash function must never change.
 func (s *Shard) of(cluster string) int {
 	sum := sha256.Sum256([]byte(cluster))
 	return int(binary.BigEndian.Uint64(sum[:]) % uint64(s.total()))
 }
 
+// has reports whether a cluster belongs to this shard.
 func (s *Shard) has(cluster string) bool { return s.of(cluster) == s.index }

@@ -16,16 +16,16 @@ import (
 	"github.com/etcdops/etcdops/internal/keyspace"
 )
 
-// listedGroups is how many groups of keys the JSON of status and report lists.
+// listedGroups is the maximum number of key groups in the JSON output of status and report.
 const listedGroups = 10
 
-// status is the output of the command status. docs/exporter.md describes its fields.
+// status is the output of the status command. docs/exporter.md describes its fields.
 type status struct {
 	clusterFacts
 	keyFacts
 }
 
-// keyFacts has everything that names keys.
+// keyFacts holds all the parts of a status that can contain key names.
 type keyFacts struct {
 	KeyCounts []keyCountFacts `json:"key_counts"`
 	Estimate  *estimateFacts  `json:"size_estimate,omitempty"`
@@ -63,7 +63,7 @@ type groupSize struct {
 	Bytes     int64   `json:"bytes"`
 	Share     float64 `json:"share"`
 
-	name string // for text
+	name string // shown in the text output
 }
 
 type objectSize struct {
@@ -71,9 +71,11 @@ type objectSize struct {
 	Bytes int64  `json:"bytes"`
 }
 
-// Status looks at a cluster for at most timeout, and prints what it has found as text or json. It
-// returns the level of the worst problem. A fault of the cluster is not an error.
-func Status(ctx context.Context, o Options, target Target, timeout time.Duration, output string, out io.Writer) (Level, error) {
+// Status inspects a cluster for at most timeout, and prints the results in the output format "text" or
+// "json". It returns the level of the most severe problem. A problem with the cluster is not an error.
+func Status(
+	ctx context.Context, o Options, target Target, timeout time.Duration, output string, out io.Writer,
+) (Level, error) {
 	found, source, err := target.find(1)
 	if err != nil {
 		return Unknown, err
@@ -103,36 +105,51 @@ func (in *inspection) keyFacts() keyFacts {
 		if count.Err == nil {
 			c.Keys = new(count.Keys)
 		}
+
 		for _, g := range count.Groups[:min(len(count.Groups), listedGroups)] {
 			c.Groups = append(c.Groups, groupCount{Name: keyspace.Label(g.Name), Keys: g.Keys})
 		}
 		facts.KeyCounts = append(facts.KeyCounts, c)
 	}
 
-	s := in.sizes
-	switch {
-	case s == nil:
-		return facts
-	case s.err != nil:
-		facts.Estimate = &estimateFacts{Error: s.err.Error()}
-		return facts
+	if in.sizes != nil {
+		facts.Estimate = in.sizes.facts()
+	}
+	return facts
+}
+
+func (s *sizes) facts() *estimateFacts {
+	if s.err != nil {
+		return &estimateFacts{Error: s.err.Error()}
 	}
 
-	e := &estimateFacts{Prefix: keyName(s.prefix), Keys: new(s.Keys), Bytes: new(s.Bytes), UnexplainedBytes: s.Unexplained, Complete: s.Effort == keyspace.Complete}
+	e := &estimateFacts{
+		Prefix:           keyName(s.prefix),
+		Keys:             new(s.Keys),
+		Bytes:            new(s.Bytes),
+		Complete:         s.Effort == keyspace.Complete,
+		UnexplainedBytes: s.Unexplained,
+	}
+
 	for _, g := range s.Groups {
 		e.Groups = append(e.Groups, groupSize{
-			Resource: keyName(g.Resource), Namespace: keyName(g.Namespace), Prefix: keyName(g.Prefix),
-			Keys: g.Keys, Bytes: g.Bytes, Share: g.Share, name: g.Name(),
+			Resource:  keyName(g.Resource),
+			Namespace: keyName(g.Namespace),
+			Prefix:    keyName(g.Prefix),
+			Keys:      g.Keys,
+			Bytes:     g.Bytes,
+			Share:     g.Share,
+			name:      g.Name(),
 		})
 	}
 	for _, object := range s.Objects {
 		e.Objects = append(e.Objects, objectSize{Key: keyName(object.Key), Bytes: object.Bytes})
 	}
-	facts.Estimate = e
-	return facts
+	return e
+
 }
 
-// keyName escapes a part of a key as the labels of metrics do. An empty one stays empty.
+// keyName escapes a key segment the same way as metric labels do, but leaves an empty segment empty.
 func keyName(name string) string {
 	if name == "" {
 		return ""
@@ -147,18 +164,19 @@ func errorText(err error) string {
 	return err.Error()
 }
 
-// answer is a Condition in JSON.
-type answer struct {
+// condition is the JSON form of an etcd.Condition.
+type condition struct {
 	Status string `json:"status"` // yes, no or unknown
 	Reason string `json:"reason,omitempty"`
 }
 
-func answerOf(c etcd.Condition) answer {
+func conditionOf(c etcd.Condition) condition {
 	words := map[etcd.ConditionStatus]string{etcd.True: "yes", etcd.False: "no", etcd.Unknown: "unknown"}
-	return answer{Status: words[c.Status], Reason: c.Reason}
+	return condition{Status: words[c.Status], Reason: c.Reason}
 }
 
-// printJSON also escapes the invisible characters that JSON allows: a terminal may obey them.
+// printJSON prints indented JSON. It escapes all invisible characters, even those that JSON allows,
+// because a terminal might interpret them.
 func printJSON(out io.Writer, value any) error {
 	encoded, err := json.MarshalIndent(value, "", "  ")
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// clusterFacts is the part of a status that report publishes too. No field may contain a secret, or
-// any part of a key or a value. What is unknown is omitted, because a zero would be a claim.
+// clusterFacts is the part of a status that the report command also publishes. No field may contain a
+// secret, or any part of a key or value. Unknown values are omitted rather than reported as zero.
 type clusterFacts struct {
 	Cluster  string         `json:"cluster"`
 	State    string         `json:"state"`
@@ -18,11 +18,11 @@ type clusterFacts struct {
 	Source   string         `json:"source"`
 	Problems []problemFacts `json:"problems"`
 
-	ClusterID        string `json:"cluster_id,omitempty"`
-	Quorum           answer `json:"quorum"`
-	FailureTolerance *int   `json:"failure_tolerance,omitempty"`
-	Revision         int64  `json:"revision,omitempty"`
-	CompactRevision  *int64 `json:"compact_revision,omitempty"`
+	ClusterID        string    `json:"cluster_id,omitempty"`
+	Quorum           condition `json:"quorum"`
+	FailureTolerance *int      `json:"failure_tolerance,omitempty"`
+	Revision         int64     `json:"revision,omitempty"`
+	CompactRevision  *int64    `json:"compact_revision,omitempty"`
 
 	Members      []memberFacts      `json:"members"`
 	Endpoints    []endpointFacts    `json:"endpoints"`
@@ -32,7 +32,7 @@ type clusterFacts struct {
 	Backups      []storeFacts       `json:"backups"`
 
 	level Level
-	stray []string // URLs of the endpoints that lead to no known member
+	stray []string // URLs of the endpoints that belong to no known member
 }
 
 type problemFacts struct {
@@ -46,27 +46,27 @@ type problemFacts struct {
 }
 
 type memberFacts struct {
-	Name       string   `json:"name"`
-	ID         string   `json:"id"`
-	Learner    bool     `json:"learner"`
-	Healthy    answer   `json:"healthy"`
-	Endpoint   string   `json:"endpoint,omitempty"`
-	PeerURLs   []string `json:"peer_urls"`
-	ClientURLs []string `json:"client_urls,omitempty"`
+	Name       string    `json:"name"`
+	ID         string    `json:"id"`
+	Learner    bool      `json:"learner"`
+	Healthy    condition `json:"healthy"`
+	Endpoint   string    `json:"endpoint,omitempty"`
+	PeerURLs   []string  `json:"peer_urls"`
+	ClientURLs []string  `json:"client_urls,omitempty"`
 }
 
 type endpointFacts struct {
-	URL        string        `json:"url"`
-	Discovered bool          `json:"discovered"`
-	Up         bool          `json:"up"`
-	Failure    string        `json:"failure,omitempty"`
-	Error      string        `json:"error,omitempty"`
-	Status     *answersFacts `json:"status,omitempty"`
-	Disks      []diskFacts   `json:"disks,omitempty"`
+	URL        string         `json:"url"`
+	Discovered bool           `json:"discovered"`
+	Up         bool           `json:"up"`
+	Failure    string         `json:"failure,omitempty"`
+	Error      string         `json:"error,omitempty"`
+	Status     *responseFacts `json:"status,omitempty"`
+	Disks      []diskFacts    `json:"disks,omitempty"`
 }
 
-// answersFacts is what an endpoint that is up has answered.
-type answersFacts struct {
+// responseFacts holds the responses of an endpoint that is up.
+type responseFacts struct {
 	MemberID         string   `json:"member_id"`
 	ClusterID        string   `json:"cluster_id"`
 	LeaderID         string   `json:"leader_id,omitempty"`
@@ -124,45 +124,46 @@ type fileFacts struct {
 	Name        string    `json:"name"`
 	Time        time.Time `json:"time"`
 	SizeBytes   *int64    `json:"size_bytes,omitempty"`
-	Valid       answer    `json:"valid"`
-	SameCluster answer    `json:"same_cluster"`
+	Valid       condition `json:"valid"`
+	SameCluster condition `json:"same_cluster"`
 	Revision    *int64    `json:"revision,omitempty"`
 	Keys        *int64    `json:"keys,omitempty"`
 }
 
-// drillFacts omits the reason of a failure, which can name keys.
+// drillFacts omits the failure reason, which can contain key names.
 type drillFacts struct {
 	Time    time.Time `json:"time"`
 	Success bool      `json:"success"`
 }
 
+// facts converts an inspection to its JSON form. source says where the endpoints came from.
 func (in *inspection) facts(source string, now time.Time) clusterFacts {
 	f := clusterFacts{
-		Cluster: in.config.Name, State: "healthy", Time: now.UTC().Truncate(time.Second), Source: source,
-		Revision: in.Revision(), AlarmsError: errorText(in.AlarmsErr),
-		Problems: []problemFacts{}, Members: []memberFacts{}, Alarms: []alarmFacts{}, Certificates: []certificateFacts{}, Backups: []storeFacts{},
+		Cluster:     in.config.Name,
+		State:       "healthy",
+		Time:        now.UTC().Truncate(time.Second),
+		Source:      source,
+		Quorum:      conditionOf(in.quorum()),
+		Revision:    in.Revision(),
+		AlarmsError: errorText(in.AlarmsErr),
+
+		// Encode empty lists as [] rather than null.
+		Problems:     []problemFacts{},
+		Members:      []memberFacts{},
+		Alarms:       []alarmFacts{},
+		Certificates: []certificateFacts{},
+		Backups:      []storeFacts{},
 	}
 
 	for _, p := range in.problems(now) {
 		f.level = max(f.level, p.Level)
 		f.State = f.level.String()
-		f.Problems = append(f.Problems, problemFacts{
-			Level: p.Level, Alert: p.Alert, Summary: p.Summary, Details: p.Details, Next: p.Next, Command: p.Command, Runbook: p.Runbook(),
-		})
+		f.Problems = append(f.Problems, problemFactsOf(p))
 	}
 
-	quorum := in.HasQuorum()
-	switch {
-	case quorum.Status == etcd.True:
-	case in.Starved:
-		quorum = etcd.Condition{Reason: starvedReason}
-	case len(in.Members) == 0: // the endpoints may be a minority
-		quorum = etcd.Condition{Reason: etcd.ErrNoMemberList.Error()}
-	}
-	f.Quorum = answerOf(quorum)
-
-	if n, unknown := in.FailureTolerance(); unknown == "" && len(in.Members) > 0 && !in.Starved {
-		f.FailureTolerance = new(max(n, 0))
+	tolerance, whyUnknown := in.FailureTolerance()
+	if whyUnknown == "" && len(in.Members) > 0 && !in.Starved {
+		f.FailureTolerance = new(max(tolerance, 0))
 	}
 	if in.ClusterID != 0 {
 		f.ClusterID = etcd.FormatID(in.ClusterID)
@@ -172,25 +173,23 @@ func (in *inspection) facts(source string, now time.Time) clusterFacts {
 	}
 
 	for _, m := range in.Members {
-		health := m.Healthy()
-		if in.Starved && health.Status == etcd.False {
-			health = etcd.Condition{Reason: starvedReason}
-		}
-
-		f.Members = append(f.Members, memberFacts{
-			Name: m.Name, ID: etcd.FormatID(m.ID), Learner: m.Learner, Healthy: answerOf(health),
-			Endpoint: m.URL, PeerURLs: m.PeerURLs, ClientURLs: m.ClientURLs,
-		})
+		f.Members = append(f.Members, in.memberFacts(m))
 	}
 	for _, e := range in.Endpoints {
 		f.Endpoints = append(f.Endpoints, in.endpointFacts(e))
 	}
+
 	for _, e := range in.strayEndpoints() {
 		f.stray = append(f.stray, e.URL)
 	}
 	for _, a := range in.Alarms {
-		f.Alarms = append(f.Alarms, alarmFacts{Alarm: a.Type, Member: in.MemberName(a.MemberID), MemberID: etcd.FormatID(a.MemberID)})
+		f.Alarms = append(f.Alarms, alarmFacts{
+			Alarm:    a.Type,
+			Member:   in.MemberName(a.MemberID),
+			MemberID: etcd.FormatID(a.MemberID),
+		})
 	}
+
 	for _, c := range in.Certificates {
 		f.Certificates = append(f.Certificates, certificateFactsOf(c))
 	}
@@ -200,8 +199,59 @@ func (in *inspection) facts(source string, now time.Time) clusterFacts {
 	return f
 }
 
+// quorum is like HasQuorum, but is unknown if the evidence for a lost quorum is unreliable.
+func (in *inspection) quorum() etcd.Condition {
+	quorum := in.HasQuorum()
+
+	switch {
+	case quorum.Status == etcd.True:
+		return quorum
+	case in.Starved:
+		return etcd.Condition{Reason: starvedReason}
+	case len(in.Members) == 0: // the endpoints may be a minority of the members
+		return etcd.Condition{Reason: etcd.ErrNoMemberList.Error()}
+	}
+	return quorum
+}
+
+func problemFactsOf(d Diagnosis) problemFacts {
+	return problemFacts{
+		Level:   d.Level,
+		Alert:   d.Alert,
+		Summary: d.Summary,
+		Details: d.Details,
+		Next:    d.Next,
+		Command: d.Command,
+		Runbook: d.Runbook(),
+	}
+}
+
+func (in *inspection) memberFacts(m etcd.MemberState) memberFacts {
+	health := m.Healthy()
+	if in.Starved && health.Status == etcd.False {
+		health = etcd.Condition{Reason: starvedReason}
+	}
+
+	return memberFacts{
+		Name:       m.Name,
+		ID:         etcd.FormatID(m.ID),
+		Learner:    m.Learner,
+		Healthy:    conditionOf(health),
+		Endpoint:   m.URL,
+		PeerURLs:   m.PeerURLs,
+		ClientURLs: m.ClientURLs,
+	}
+}
+
 func (in *inspection) endpointFacts(e etcd.Answers) endpointFacts {
-	f := endpointFacts{URL: e.URL, Discovered: e.Discovered, Up: e.Up(), Failure: string(e.Failure), Error: errorText(e.StatusErr)}
+	f := endpointFacts{
+		URL:        e.URL,
+		Discovered: e.Discovered,
+		Up:         e.Up(),
+		Failure:    string(e.Failure),
+		Error:      errorText(e.StatusErr),
+	}
+
 	for _, disk := range in.Disks[e.URL] {
 		f.Disks = append(f.Disks, diskFacts{Disk: disk.Name(), FreeBytes: int64(disk.Free), SizeBytes: int64(disk.Size)})
 	}
@@ -210,12 +260,23 @@ func (in *inspection) endpointFacts(e etcd.Answers) endpointFacts {
 	}
 
 	s := e.Status
-	f.Status = &answersFacts{
-		MemberID: etcd.FormatID(s.MemberID), ClusterID: etcd.FormatID(s.ClusterID), Version: s.Version, StorageVersion: s.StorageVersion,
-		DBSizeBytes: s.DBSize, DBInUseBytes: s.DBInUse, DBQuotaBytes: e.Quota,
-		Revision: s.Revision, RaftTerm: s.RaftTerm, RaftIndex: s.RaftIndex, RaftAppliedIndex: s.RaftAppliedIndex,
-		ReadSeconds: e.ReadTook.Seconds(), ReadError: errorText(e.ReadErr), MemberListError: errorText(e.ListErr),
+	f.Status = &responseFacts{
+		MemberID:         etcd.FormatID(s.MemberID),
+		ClusterID:        etcd.FormatID(s.ClusterID),
+		Version:          s.Version,
+		StorageVersion:   s.StorageVersion,
+		DBSizeBytes:      s.DBSize,
+		DBInUseBytes:     s.DBInUse,
+		DBQuotaBytes:     e.Quota,
+		Revision:         s.Revision,
+		RaftTerm:         s.RaftTerm,
+		RaftIndex:        s.RaftIndex,
+		RaftAppliedIndex: s.RaftAppliedIndex,
+		ReadSeconds:      e.ReadTook.Seconds(),
+		ReadError:        errorText(e.ReadErr),
+		MemberListError:  errorText(e.ListErr),
 	}
+
 	if s.Leader != 0 {
 		f.Status.LeaderID = etcd.FormatID(s.Leader)
 	}
@@ -230,7 +291,15 @@ func (in *inspection) endpointFacts(e etcd.Answers) endpointFacts {
 }
 
 func certificateFactsOf(c collector.Certificate) certificateFacts {
-	f := certificateFacts{Role: c.Role, URL: c.URL, Subject: c.Subject.String(), Issuer: c.Issuer.String(), NotBefore: c.NotBefore, NotAfter: c.NotAfter}
+	f := certificateFacts{
+		Role:      c.Role,
+		URL:       c.URL,
+		Subject:   c.Subject.String(),
+		Issuer:    c.Issuer.String(),
+		NotBefore: c.NotBefore,
+		NotAfter:  c.NotAfter,
+	}
+
 	f.Hosts = append(f.Hosts, c.DNSNames...)
 	for _, address := range c.IPAddresses {
 		f.Hosts = append(f.Hosts, address.String())
@@ -243,6 +312,7 @@ func (in *inspection) storeFacts(s storeResult) storeFacts {
 	if s.Checked.IsZero() {
 		f.Error = in.late.Error()
 	}
+
 	for _, p := range s.Problems {
 		f.Problems = append(f.Problems, p.Error())
 	}
@@ -253,10 +323,14 @@ func (in *inspection) storeFacts(s storeResult) storeFacts {
 		f.Drill = &drillFacts{Time: s.Drill.Time.UTC(), Success: s.Drill.Success}
 	}
 
-	file := s.Newest
-	if file == nil {
-		return f
+	if s.Newest != nil {
+		f.Newest = in.newestFileFacts(s)
 	}
+	return f
+}
+
+func (in *inspection) newestFileFacts(s storeResult) *fileFacts {
+	file := s.Newest
 
 	var valid etcd.Condition
 	switch {
@@ -269,16 +343,21 @@ func (in *inspection) storeFacts(s storeResult) storeFacts {
 	case !s.done:
 		valid.Reason = in.late.Error()
 	default:
-		valid.Reason = "it could not be read completely"
+		valid.Reason = "the file could not be read completely"
 	}
 
-	f.Newest = &fileFacts{Name: file.Name, Time: file.Time.UTC(), Valid: answerOf(valid), SameCluster: answerOf(file.Comparison.SameCluster)}
+	f := &fileFacts{
+		Name:        file.Name,
+		Time:        file.Time.UTC(),
+		Valid:       conditionOf(valid),
+		SameCluster: conditionOf(file.Comparison.SameCluster),
+	}
 	if file.Size >= 0 {
-		f.Newest.SizeBytes = new(file.Size)
+		f.SizeBytes = new(file.Size)
 	}
 	if v := file.Verdict; v != nil && v.Contents != nil {
-		f.Newest.Revision = new(v.Contents.Revision)
-		f.Newest.Keys = new(v.Contents.Keys)
+		f.Revision = new(v.Contents.Revision)
+		f.Keys = new(v.Contents.Keys)
 	}
 	return f
 }

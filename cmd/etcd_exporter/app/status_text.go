@@ -17,20 +17,20 @@ import (
 	"github.com/etcdops/etcdops/internal/display"
 )
 
-// These limits keep a status on one screen. The JSON has everything.
+// These limits keep the text output on one screen. The JSON output is not shortened.
 const (
 	screenColumns = 100
 	labelColumns  = 14
-	maxCellLength = 60  // characters
-	maxTextLength = 400 // characters
-	shownItems    = 3   // of groups of keys, and of the details of a problem
-	largeObject   = 100 << 10
+	maxCellLength = 60        // characters
+	maxTextLength = 400       // characters
+	shownItems    = 3         // key groups per list, and details per problem
+	largeObject   = 100 << 10 // size in bytes from which a key is listed as large
 )
 
-// screen is text for a terminal. Its methods clean what they write, because names come from etcd.
+// screen builds text for a terminal. Its methods sanitize their input, because names come from etcd.
 type screen struct{ strings.Builder }
 
-// paragraph writes a text after a prefix, and wraps it below its first word.
+// paragraph writes a prefix followed by wrapped text. Continuation lines are indented to match the prefix.
 func (s *screen) paragraph(prefix, text string) {
 	line := prefix
 	for i, word := range strings.Split(display.Clean(text, maxTextLength), " ") {
@@ -47,7 +47,7 @@ func (s *screen) paragraph(prefix, text string) {
 	fmt.Fprintln(s, line)
 }
 
-// field writes a label with one paragraph for each text, and nothing if there is none.
+// field writes a label followed by one paragraph per text. It writes nothing if there are no texts.
 func (s *screen) field(label string, texts ...string) {
 	for _, text := range texts {
 		s.paragraph(fmt.Sprintf("%-*s", labelColumns, label), text)
@@ -66,7 +66,24 @@ func (s *screen) table(rows [][]string) {
 	w.Flush()
 }
 
-// text formats a status. The problems come last, where they stay visible on a small terminal.
+// problem writes a problem with its details and next step.
+func (s *screen) problem(p problemFacts) {
+	s.paragraph(strings.ToUpper(p.Level.String())+": ", p.Summary)
+	for _, detail := range p.Details[:min(len(p.Details), shownItems)] {
+		s.paragraph("  - ", detail)
+	}
+	if more := len(p.Details) - shownItems; more > 0 {
+		s.paragraph("  - ", fmt.Sprintf("and %d more: see --output=json", more))
+	}
+
+	s.paragraph("  Next: ", p.Next)
+	if p.Command != "" { // neither wrapped nor shortened, so that it can be pasted
+		fmt.Fprintln(s, "  Run: ", p.Command)
+	}
+	s.paragraph("  See:  ", p.Runbook)
+}
+
+// text formats a status for a terminal. Problems come last, so that they stay visible on a small screen.
 func (s status) text() string {
 	var out screen
 	out.field("Cluster", s.Cluster+" is "+s.stateText())
@@ -87,19 +104,7 @@ func (s status) text() string {
 
 	for _, p := range s.Problems {
 		out.WriteString("\n")
-		out.paragraph(strings.ToUpper(p.Level.String())+": ", p.Summary)
-		for _, detail := range p.Details[:min(len(p.Details), shownItems)] {
-			out.paragraph("  - ", detail)
-		}
-		if more := len(p.Details) - shownItems; more > 0 {
-			out.paragraph("  - ", fmt.Sprintf("and %d more: see --output=json", more))
-		}
-
-		out.paragraph("  Next: ", p.Next)
-		if p.Command != "" { // neither wrapped nor shortened, so that it can be pasted
-			fmt.Fprintln(&out, "  Run: ", p.Command)
-		}
-		out.paragraph("  See:  ", p.Runbook)
+		out.problem(p)
 	}
 	return out.String()
 }
@@ -130,7 +135,7 @@ func (s status) sourceText() string {
 	return text
 }
 
-// memberRows has a row for each member, and for each endpoint that leads to none.
+// memberRows returns a header, a row per member, and a row per endpoint that belongs to no member.
 func (s status) memberRows() [][]string {
 	var rows [][]string
 	for _, m := range s.Members {
@@ -143,14 +148,15 @@ func (s status) memberRows() [][]string {
 		e := s.endpoint(url)
 		state := "up"
 		if !e.Up {
-			state = "no answer: " + e.Failure
+			state = "no response: " + e.Failure
 		}
 		rows = append(rows, endpointRow("-", state, e))
 	}
+
 	return slices.Insert(rows, 0, []string{"MEMBER", "ENDPOINT", "STATE", "VERSION", "DB SIZE", "IN USE", "QUOTA"})
 }
 
-// endpoint returns the zero value if there is none with that URL.
+// endpoint returns the endpoint with the given URL, or the zero value if there is none.
 func (s status) endpoint(url string) endpointFacts {
 	for _, e := range s.Endpoints {
 		if e.URL == url {
@@ -204,7 +210,7 @@ func (s status) quorumText() string {
 	case s.Quorum.Status != "yes":
 		return "unknown: " + s.Quorum.Reason
 	case s.FailureTolerance == nil:
-		return "yes; how many members may fail is unknown"
+		return "yes, but the failure tolerance is unknown"
 	case *s.FailureTolerance == 0:
 		return "yes, but no voter may fail"
 	default:
@@ -233,7 +239,8 @@ func (s status) issueTexts() []string {
 	var texts []string
 	for _, e := range s.Endpoints {
 		if e.Status != nil && len(e.Status.KnownIssues) > 0 {
-			texts = append(texts, fmt.Sprintf("later releases than %s fix %s", e.Status.Version, firstOf(e.Status.KnownIssues, shownItems)))
+			issues := firstOf(e.Status.KnownIssues, shownItems)
+			texts = append(texts, fmt.Sprintf("%s, fixed in releases after %s", issues, e.Status.Version))
 		}
 	}
 	return slices.Compact(slices.Sorted(slices.Values(texts)))
@@ -245,12 +252,13 @@ func (s status) certificateTexts() []string {
 	}
 
 	first := s.Certificates[0]
-	return []string{fmt.Sprintf("first expiry on %s (%s): %s certificate %s", first.NotAfter.Format(time.DateOnly), s.ago(first.NotAfter), first.Role, first.Subject)}
+	return []string{fmt.Sprintf("first expiry on %s (%s): %s certificate %s",
+		first.NotAfter.Format(time.DateOnly), s.ago(first.NotAfter), first.Role, first.Subject)}
 }
 
 func (s status) backupTexts() []string {
 	if len(s.Backups) == 0 {
-		return []string{"not checked: name a store with --backup.path or in the configuration file"}
+		return []string{"not checked: specify a store with --backup.path or in the configuration file"}
 	}
 
 	var texts []string
@@ -265,7 +273,7 @@ func (s status) backupTexts() []string {
 		case f.Valid.Status == "no":
 			text = fmt.Sprintf("%s (%s) is invalid", f.Name, s.ago(f.Time))
 		default:
-			text = fmt.Sprintf("whether %s (%s) is valid is unknown: %s", f.Name, s.ago(f.Time), f.Valid.Reason)
+			text = fmt.Sprintf("%s (%s) has not been verified: %s", f.Name, s.ago(f.Time), f.Valid.Reason)
 		}
 		texts = append(texts, b.Store+": "+text)
 	}
@@ -283,7 +291,8 @@ func (s status) sizeTexts() []string {
 
 	var texts []string
 	if e.UnexplainedBytes > 0 {
-		texts = append(texts, fmt.Sprintf("about %s in use are not explained by live keys: %s", display.Size(e.UnexplainedBytes), s.unexplainedText()))
+		texts = append(texts, fmt.Sprintf("about %s in use are not explained by live keys: %s",
+			display.Size(e.UnexplainedBytes), s.unexplainedText()))
 	}
 
 	keys := keysText(*e.Keys)
@@ -299,15 +308,17 @@ func (s status) sizeTexts() []string {
 		source = "all values"
 	}
 	texts = append(texts, fmt.Sprintf("about %s in %s (an estimate from %s):", display.Size(*e.Bytes), keys, source))
+
 	for _, g := range e.Groups[:min(len(e.Groups), shownItems)] {
-		texts = append(texts, fmt.Sprintf("%.0f %% %s: %s in %s", 100*g.Share, g.name, display.Size(g.Bytes), keysText(g.Keys)))
+		texts = append(texts, fmt.Sprintf("%.0f %% %s: %s in %s",
+			100*g.Share, g.name, display.Size(g.Bytes), keysText(g.Keys)))
 	}
 	return texts
 }
 
-// unexplainedText says what else may fill a database. Only a snapshot can tell for sure.
+// unexplainedText suggests what else may be taking up space. Only a snapshot can show it for certain.
 func (s status) unexplainedText() string {
-	const others = "leases, or large values that the samples have missed"
+	const others = "leases, or large values that the samples missed"
 
 	switch {
 	case s.CompactRevision == nil:
@@ -315,7 +326,8 @@ func (s status) unexplainedText() string {
 	case *s.CompactRevision >= s.Revision:
 		return "they may be partly empty pages, " + others
 	default:
-		return fmt.Sprintf("they may be old revisions (%s are not compacted), %s", humanize.Comma(s.Revision-*s.CompactRevision), others)
+		uncompacted := humanize.Comma(s.Revision - *s.CompactRevision)
+		return fmt.Sprintf("they may be old revisions (%s are not compacted), %s", uncompacted, others)
 	}
 }
 
@@ -358,7 +370,7 @@ func (s status) countTexts() []string {
 	return texts
 }
 
-func (s status) ago(t time.Time) string { return humanize.RelTime(t, s.Time, "ago", "from now") }
+func (s status) ago(t time.Time) string { return relativeTime(t, s.Time) }
 
 func keysText(n int64) string {
 	return humanize.Comma(n) + " " + english.PluralWord(int(n), "key", "")

@@ -11,17 +11,17 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-// Target selects the cluster of the commands status, top and report.
+// Target selects the cluster for the status, top and report commands.
 type Target struct {
 	ConfigFile string
-	Name       string         // of a cluster; may be empty
-	Flags      config.Cluster // what the flags set, without a ConfigFile
-	Args       []string       // the --etcd.* flags that the user has set
+	Name       string         // value of --cluster, if any
+	Flags      config.Cluster // cluster settings from flags, used if ConfigFile is empty
+	Args       []string       // the --etcd.* flags that the user set, for repeating them in suggested commands
 	Getenv     func(string) string
 }
 
-// find returns between one and most clusters, and where their endpoints come from.
-func (t Target) find(most int) (found []config.Cluster, source string, err error) {
+// find returns at least one and at most limit clusters, and where their endpoints came from.
+func (t Target) find(limit int) (found []config.Cluster, source string, err error) {
 	var all *config.Config
 	if t.ConfigFile != "" {
 		source = t.ConfigFile
@@ -37,8 +37,9 @@ func (t Target) find(most int) (found []config.Cluster, source string, err error
 		switch t.Name {
 		case failed.Name:
 			return nil, "", failed.Err
-		case "": // it may be the one that is meant
-			return nil, "", fmt.Errorf("cluster %s is invalid: correct it, or choose another one with --cluster: %w", failed.Name, failed.Err)
+		case "": // the user may have meant this cluster
+			return nil, "", fmt.Errorf("cluster %s is invalid: correct it, or choose another one with --cluster: %w",
+				failed.Name, failed.Err)
 		}
 	}
 
@@ -52,19 +53,19 @@ func (t Target) find(most int) (found []config.Cluster, source string, err error
 
 	switch {
 	case len(names) == 0:
-		return nil, "", fmt.Errorf("%s has no cluster", source)
+		return nil, "", fmt.Errorf("%s lists no clusters", source)
 	case len(found) == 0:
-		return nil, "", fmt.Errorf("unknown cluster %q, the configured clusters are %s", t.Name, firstOf(names, 10))
-	case len(found) > most:
+		return nil, "", fmt.Errorf("unknown cluster %q; the configured clusters are %s", t.Name, firstOf(names, 10))
+	case len(found) > limit:
 		return nil, "", fmt.Errorf("several clusters are configured: choose one with --cluster: %s", firstOf(names, 10))
 	}
 	return found, source, nil
 }
 
-// complete makes a command of etcd_remediator select the cluster that was found: without flags it
-// might act on another one. It returns "" if the command cannot be known to work.
+// complete adds the flags that make an etcd_remediator command select cluster c. Without them, it might
+// act on a different cluster. It returns "" if the command is not certain to work.
 func (t Target) complete(command string, c config.Cluster, source string) string {
-	needsStore := command == snapshotCommand && t.ConfigFile != "" // the file may have none to write to
+	needsStore := command == snapshotCommand && t.ConfigFile != "" // the file may have no writable store
 	if command == "" || needsStore {
 		return ""
 	}
@@ -73,7 +74,7 @@ func (t Target) complete(command string, c config.Cluster, source string) string
 	switch {
 	case t.ConfigFile != "":
 		args = []string{"--config.file=" + t.ConfigFile, "--cluster=" + c.Name}
-	case source == "ETCDCTL_ENDPOINTS": // it may have been set for one command only
+	case source == "ETCDCTL_ENDPOINTS": // the variable may have been set for this command only
 		args = append(args, "--etcd.endpoints="+strings.Join(c.Endpoints, ","))
 	}
 	for _, arg := range args {
@@ -81,19 +82,24 @@ func (t Target) complete(command string, c config.Cluster, source string) string
 	}
 
 	isSet := func(variable string) bool { return t.Getenv(variable) != "" }
+	credentials := []string{
+		"ETCDCTL_CACERT", "ETCDCTL_CERT", "ETCDCTL_USER", "ETCDCTL_PASSWORD", "ETCDCTL_INSECURE_SKIP_TLS_VERIFY",
+	}
+
 	switch {
 	case !isSet("SUDO_USER"):
 		return command
-	case slices.ContainsFunc([]string{"ETCDCTL_CACERT", "ETCDCTL_CERT", "ETCDCTL_USER", "ETCDCTL_PASSWORD", "ETCDCTL_INSECURE_SKIP_TLS_VERIFY"}, isSet):
+	case slices.ContainsFunc(credentials, isSet):
 		return "sudo -E " + command
 	default:
 		return "sudo " + command
 	}
 }
 
+// plainWord matches arguments that need no quoting.
 var plainWord = regexp.MustCompile(`^[\w./:,=-]+$`)
 
-// shellWord quotes an argument of a command that a person may paste.
+// shellWord quotes an argument so that it can be pasted into a shell.
 func shellWord(text string) string {
 	if plainWord.MatchString(text) {
 		return text
@@ -101,7 +107,7 @@ func shellWord(text string) string {
 	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
 
-// firstOf joins at most n items, and counts the others.
+// firstOf joins the first n items and mentions how many more there are.
 func firstOf(items []string, n int) string {
 	if len(items) <= n {
 		return strings.Join(items, ", ")
