@@ -19,9 +19,10 @@ import (
 )
 
 const (
-	// maxConnecting is how many clusters open their first connections at a time.
+	// maxConnecting is how many clusters may open their first connections concurrently.
 	maxConnecting = 4
-	// maxClockSamples at a time. Samples are most of the requests, and so a busy host gets fewer.
+	// maxClockSamples is how many clock samples may be taken concurrently. They make up most requests,
+	// so this limit reduces the load on a busy host.
 	maxClockSamples = 32
 )
 
@@ -32,20 +33,20 @@ type clusters struct {
 	limits  collector.Limits
 
 	mu      sync.RWMutex
-	byName  map[string]cluster // replaced, never changed
-	isFleet bool               // the number of clusters is not always one
-	closing sync.WaitGroup
+	byName  map[string]cluster // replaced as a whole, never modified
+	isFleet bool               // false only if there is always exactly one cluster
+	closing sync.WaitGroup     // monitors that are being closed
 }
 
 // cluster is a configured cluster.
 type cluster struct {
 	name      string
 	labels    map[string]string
-	configErr error    // a bad file or missing credentials
-	monitor   *monitor // nil if the cluster has had no valid settings so far
+	configErr error    // set if the cluster's file is invalid or its credentials are missing
+	monitor   *monitor // nil if the cluster has never had a valid configuration
 }
 
-// endpoints returns the configured and the discovered ones.
+// endpoints returns the configured and discovered endpoints.
 func (c cluster) endpoints() []etcd.Endpoint {
 	if c.monitor == nil {
 		return nil
@@ -53,13 +54,13 @@ func (c cluster) endpoints() []etcd.Endpoint {
 	return c.monitor.etcd.Endpoints()
 }
 
-// monitor has the connections and background jobs of a cluster.
+// monitor holds the connections and background jobs of a cluster.
 type monitor struct {
-	config   config.Cluster // without labels, so that they can change while it runs
+	config   config.Cluster // excludes the labels, so that changing them does not restart the monitor
 	etcd     *etcd.Cluster
 	scraper  *collector.Scraper
 	jobs     *collector.Jobs
-	requests sync.WaitGroup // that use it
+	requests sync.WaitGroup // HTTP requests that are using the monitor
 }
 
 func newClusters(o Options) *clusters {
@@ -72,10 +73,10 @@ func newClusters(o Options) *clusters {
 	return &clusters{options: o, log: o.Logger, limits: limits}
 }
 
-// apply opens new and changed clusters. An unchanged cluster keeps its connections and results.
-// One that was removed is closed when its last request has ended. Calls must not overlap.
+// apply opens new and changed clusters. An unchanged cluster keeps its connections and results, and a
+// removed cluster is closed once its last request has finished. Calls must not overlap.
 //
-// It returns false if a cluster could not be opened, which another call may fix.
+// It returns false if any cluster could not be opened, in which case it is worth calling again.
 func (c *clusters) apply(ctx context.Context, cfg *config.Config) (complete bool) {
 	old := c.byName
 	next := map[string]cluster{}
@@ -88,6 +89,7 @@ func (c *clusters) apply(ctx context.Context, cfg *config.Config) (complete bool
 
 		one := cluster{name: wanted.Name, labels: wanted.Labels, monitor: old[wanted.Name].monitor}
 		wanted.Labels = nil
+
 		if one.monitor == nil || !one.monitor.config.Equal(wanted) {
 			if opened, err := c.open(ctx, wanted); err == nil {
 				one.monitor = opened
@@ -126,7 +128,7 @@ func (c *clusters) apply(ctx context.Context, cfg *config.Config) (complete bool
 	return complete
 }
 
-// logChanges logs each error once. old is nil at the start.
+// logChanges logs added, changed and removed clusters, and each error once. old is nil at startup.
 func (c *clusters) logChanges(old, next map[string]cluster) {
 	for _, name := range slices.Sorted(maps.Keys(next)) {
 		before, existed := old[name]
@@ -137,12 +139,12 @@ func (c *clusters) logChanges(old, next map[string]cluster) {
 		case isNewErr && now.monitor == nil:
 			c.log.Error("invalid configuration, the cluster is not monitored", "cluster", name, "err", now.configErr)
 		case isNewErr:
-			c.log.Error("invalid configuration, keeping the last valid one of the cluster", "cluster", name, "err", now.configErr)
-		case now.configErr != nil || old == nil:
+			c.log.Error("invalid configuration, keeping the cluster's last valid one", "cluster", name, "err", now.configErr)
+		case now.configErr != nil || old == nil: // nothing new to log
 		case !existed:
 			c.log.Info("cluster added", "cluster", name)
 		case before.configErr != nil:
-			c.log.Info("the configuration of the cluster is valid again", "cluster", name)
+			c.log.Info("cluster configuration is valid again", "cluster", name)
 		case before.monitor != now.monitor || !maps.Equal(before.labels, now.labels):
 			c.log.Info("cluster changed", "cluster", name)
 		}
@@ -155,6 +157,7 @@ func (c *clusters) logChanges(old, next map[string]cluster) {
 	}
 }
 
+// open creates the monitor for a cluster and starts its background jobs.
 func (c *clusters) open(ctx context.Context, cfg config.Cluster) (*monitor, error) {
 	log := c.log.With("cluster", cfg.Name)
 	backups, err := backup.Open(cfg, log)
@@ -181,12 +184,17 @@ func (c *clusters) open(ctx context.Context, cfg config.Cluster) (*monitor, erro
 		deps.OwnMember = cfg.LocalEndpoint()
 	}
 
-	m := &monitor{config: cfg, etcd: client, jobs: deps.Jobs, scraper: collector.NewScraper(c.options.Collectors, deps)}
+	m := &monitor{
+		config:  cfg,
+		etcd:    client,
+		jobs:    deps.Jobs,
+		scraper: collector.NewScraper(c.options.Collectors, deps),
+	}
 	m.jobs.Go(func(ctx context.Context) { m.scraper.Start(ctx, c.options.ScrapeTimeout) })
 	return m, nil
 }
 
-// use returns the named cluster. It stays open until release is called.
+// use returns the named cluster, which stays open until release is called.
 func (c *clusters) use(name string) (one cluster, release func(), ok bool) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
@@ -199,7 +207,7 @@ func (c *clusters) use(name string) (one cluster, release func(), ok bool) {
 	return one, one.monitor.requests.Done, true
 }
 
-// only returns the name of the one cluster, or "" for a fleet.
+// only returns the name of the single cluster, or "" if the exporter monitors a fleet.
 func (c *clusters) only() string {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
@@ -213,7 +221,7 @@ func (c *clusters) only() string {
 	return ""
 }
 
-// list returns the clusters in the order of their names.
+// list returns the clusters, sorted by name.
 func (c *clusters) list() []cluster {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
@@ -225,8 +233,8 @@ func (c *clusters) list() []cluster {
 	return all
 }
 
-// close closes all clusters. It does not wait forever: a read from a dead file system never
-// returns.
+// close closes all clusters. It waits for at most shutdownTimeout, because a read from an unresponsive
+// file system may never return.
 func (c *clusters) close() {
 	for _, one := range c.list() {
 		if one.monitor != nil {
@@ -239,9 +247,10 @@ func (c *clusters) close() {
 		c.closing.Wait()
 		close(closed)
 	}()
+
 	select {
 	case <-closed:
-	case <-time.After(shutdownTime):
+	case <-time.After(shutdownTimeout):
 		c.log.Warn("timed out waiting for background jobs")
 	}
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package app is the program etcd_exporter: its clusters, web server, reload and status
-// page.
+// Package app implements etcd_exporter: its web server and status page, configuration reloading, and
+// the status, top and report commands.
 package app
 
 import (
@@ -29,61 +29,67 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-// Options are the flags of the program.
+// Options holds the global flags of etcd_exporter.
 type Options struct {
 	ConfigFile       string
-	Cluster          config.Cluster // described by flags, without a ConfigFile
+	Cluster          config.Cluster // cluster settings from flags, used if ConfigFile is empty
 	Collectors       []string       // names of the enabled collectors
 	ScrapeTimeout    time.Duration
 	TimeoutOffset    time.Duration // subtracted from the timeout that Prometheus sends
 	Shard            Shard
-	MaxKeyCounts     int      // at a time, of all clusters
-	MaxSnapshotReads int      // likewise
-	ExternalURL      *url.URL // nil: the Host header of the request
+	MaxKeyCounts     int      // concurrent key counts across all clusters
+	MaxSnapshotReads int      // concurrent snapshot reads across all clusters
+	ExternalURL      *url.URL // nil to use the Host header of each request
 	Pprof            bool
 	Web              *web.FlagConfig
 	Logger           *slog.Logger
 }
 
 const (
-	writeTimeout = 30 * time.Second // for a client to read its answer
-	shutdownTime = 5 * time.Second  // for running scrapes at the end
+	// writeTimeout is how long a client may take to read a response.
+	writeTimeout = 30 * time.Second
+	// shutdownTimeout is how long running scrapes and jobs may take to finish at shutdown.
+	shutdownTimeout = 5 * time.Second
 )
 
-// server is the running program.
+// server is a running exporter.
 type server struct {
 	options  Options
 	log      *slog.Logger
 	clusters *clusters
 	registry *prometheus.Registry
 
-	reloading  sync.Mutex
+	reloading  sync.Mutex     // guards the fields in this block
 	loader     *config.Loader // nil without a configuration file
-	config     *config.Config // in use
-	incomplete bool           // one of its clusters could not be opened
+	config     *config.Config // the active configuration
+	incomplete bool           // whether any cluster in config could not be opened
 
-	successful prometheus.Gauge // the last reload
-	reloadTime prometheus.Gauge
-	lastScrape prometheus.Gauge
+	reloadSuccessful prometheus.Gauge
+	reloadTime       prometheus.Gauge
+	lastScrape       prometheus.Gauge
 }
 
-// Check reads the configuration and the flags of the web server, and reports errors.
+// Check loads and validates the configuration, including that of the web server.
 func Check(o Options) (*config.Config, error) {
 	cfg, err := load(o)
 	if err != nil {
 		return nil, err
 	}
+
+	// Some errors are only detected by the object store clients.
 	var errs []error
-	for _, c := range cfg.Clusters { // some errors only the libraries of the object stores know
+	for _, c := range cfg.Clusters {
 		_, err := backup.Open(c, slog.New(slog.DiscardHandler))
 		errs = append(errs, err)
 	}
+
 	if err := web.Validate(*o.Web.WebConfigFile); err != nil {
 		errs = append(errs, fmt.Errorf("--web.config.file: %w", err))
 	}
 	return cfg, errors.Join(errs...)
 }
 
+// load reads the configuration once. Unlike server.load, it fails if any cluster is invalid.
 func load(o Options) (*config.Config, error) {
 	if o.ConfigFile != "" {
 		return config.Load(o.ConfigFile)
@@ -91,24 +97,32 @@ func load(o Options) (*config.Config, error) {
 	return config.FromFlags(o.Cluster)
 }
 
-// Run serves until ctx ends. Each value from reload reloads the configuration.
+// Run serves HTTP requests until ctx is done. It reloads the configuration whenever it receives from reload.
 func Run(ctx context.Context, o Options, reload <-chan os.Signal) error {
 	s := newServer(o)
 	cfg, err := s.load()
 	if err != nil {
 		return err
 	}
+
 	if err := web.Validate(*o.Web.WebConfigFile); err != nil {
 		return fmt.Errorf("--web.config.file: %w", err)
 	}
 
-	o.Logger.Info("starting etcd_exporter", "version", version.Version, "revision", version.GetRevision(),
-		"clusters", len(cfg.Clusters), "shard", o.Shard.String(), "collectors", strings.Join(o.Collectors, ","))
+	o.Logger.Info("starting etcd_exporter",
+		"version", version.Version,
+		"revision", version.GetRevision(),
+		"clusters", len(cfg.Clusters),
+		"shard", o.Shard.String(),
+		"collectors", strings.Join(o.Collectors, ","),
+	)
+
 	s.apply(ctx, cfg)
 	s.reloaded()
 	defer s.clusters.close()
 
-	go s.follow(ctx, reload) // not waited for: it may hang on a dead file system
+	// Do not wait for this goroutine, because it may hang on an unresponsive file system.
+	go s.watchConfig(ctx, reload)
 	return s.serve(ctx)
 }
 
@@ -118,18 +132,26 @@ func newServer(o Options) *server {
 		s.loader = config.NewLoader(o.ConfigFile)
 	}
 
-	s.successful = collector.ReloadSuccessful.NewGauge()
+	s.reloadSuccessful = collector.ReloadSuccessful.NewGauge()
 	s.reloadTime = collector.ReloadTimestamp.NewGauge()
 	s.lastScrape = collector.LastScrape.NewGauge()
 	shard := collector.ShardInfo.NewGaugeVec()
 	shard.WithLabelValues(strconv.Itoa(o.Shard.index), strconv.Itoa(o.Shard.total())).Set(1)
 
-	s.registry.MustRegister(versioncollector.NewCollector("etcd_exporter"), collectors.NewGoCollector(),
-		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), s.successful, s.reloadTime, s.lastScrape, shard)
+	s.registry.MustRegister(
+		versioncollector.NewCollector("etcd_exporter"),
+		collectors.NewGoCollector(),
+		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
+		s.reloadSuccessful,
+		s.reloadTime,
+		s.lastScrape,
+		shard,
+	)
 	return s
 }
 
-// load reads the configuration. Clusters fail alone, unless there can be no other.
+// load reads the configuration. An invalid cluster is an error only if it is the only possible cluster.
+// Otherwise the other clusters are still monitored.
 func (s *server) load() (*config.Config, error) {
 	var cfg *config.Config
 	var err error
@@ -142,7 +164,8 @@ func (s *server) load() (*config.Config, error) {
 		return nil, err
 	}
 
-	if len(cfg.Clusters) == 1 && len(cfg.Failed) == 0 && len(cfg.ClusterFiles) == 0 {
+	isOnlyCluster := len(cfg.Clusters) == 1 && len(cfg.Failed) == 0 && len(cfg.ClusterFiles) == 0
+	if isOnlyCluster {
 		if _, err := backup.Open(cfg.Clusters[0], slog.New(slog.DiscardHandler)); err != nil {
 			return nil, err
 		}
@@ -150,15 +173,15 @@ func (s *server) load() (*config.Config, error) {
 	return cfg, nil
 }
 
-// follow applies reloads and changes of the cluster files until ctx ends.
-func (s *server) follow(ctx context.Context, reload <-chan os.Signal) {
+// watchConfig handles reload signals and changes to the cluster files until ctx is done.
+func (s *server) watchConfig(ctx context.Context, reload <-chan os.Signal) {
 	ticker := time.NewTicker(config.RefreshInterval)
 	defer ticker.Stop()
 
 	for {
 		select {
 		case <-reload:
-			_, _ = s.reload(ctx) // it logs the errors
+			_, _ = s.reload(ctx) // reload logs its errors
 		case <-ticker.C:
 			s.refresh(ctx)
 		case <-ctx.Done():
@@ -167,11 +190,11 @@ func (s *server) follow(ctx context.Context, reload <-chan os.Signal) {
 	}
 }
 
-// serve runs the web server until ctx ends or it fails.
+// serve runs the web server until it fails or ctx is done.
 func (s *server) serve(ctx context.Context) error {
 	httpServer := &http.Server{
 		Handler:           s.routes(),
-		ErrorLog:          slog.NewLogLogger(s.log.Handler(), slog.LevelDebug), // failed handshakes of port scanners
+		ErrorLog:          slog.NewLogLogger(s.log.Handler(), slog.LevelDebug), // mostly port scanners
 		ReadHeaderTimeout: 10 * time.Second,
 		ReadTimeout:       30 * time.Second,
 		IdleTimeout:       5 * time.Minute,
@@ -187,23 +210,24 @@ func (s *server) serve(ctx context.Context) error {
 	}
 
 	s.log.Info("shutting down")
-	ending, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownTime)
+	shutdownCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownTimeout)
 	defer cancel()
-	if httpServer.Shutdown(ending) != nil {
+
+	if httpServer.Shutdown(shutdownCtx) != nil {
 		return httpServer.Close()
 	}
 	return nil
 }
 
-// reload reads the configuration again. If that fails, the previous one stays in use. Otherwise it
-// returns the clusters that have failed alone.
+// reload rereads the configuration. If that fails, the previous configuration stays active. Otherwise
+// it returns the individual clusters whose configuration is invalid.
 func (s *server) reload(ctx context.Context) (failed []cluster, err error) {
-	s.reloading.Lock() // else the older of two files may win
+	s.reloading.Lock() // before loading, so that an older file cannot replace a newer one
 	defer s.reloading.Unlock()
 
 	cfg, err := s.load()
 	if err != nil {
-		s.successful.Set(0)
+		s.reloadSuccessful.Set(0)
 		s.log.Error("reload failed, keeping the previous configuration", "err", err)
 		return nil, err
 	}
@@ -214,16 +238,18 @@ func (s *server) reload(ctx context.Context) (failed []cluster, err error) {
 	return slices.DeleteFunc(s.clusters.list(), func(c cluster) bool { return c.configErr == nil }), nil
 }
 
+// reloaded records a successful load in the metrics.
 func (s *server) reloaded() {
-	s.successful.Set(1)
+	s.reloadSuccessful.Set(1)
 	s.reloadTime.SetToCurrentTime()
 }
 
-// refresh applies changes of the cluster files, and tries failed clusters again.
+// refresh applies changes to the cluster files, and retries the clusters that could not be opened.
 func (s *server) refresh(ctx context.Context) {
 	if s.loader == nil {
 		return
 	}
+
 	s.reloading.Lock()
 	defer s.reloading.Unlock()
 
@@ -234,6 +260,7 @@ func (s *server) refresh(ctx context.Context) {
 	}
 }
 
+// apply logs new warnings and activates a configuration.
 func (s *server) apply(ctx context.Context, cfg *config.Config) {
 	for _, warning := range cfg.Warnings {
 		if s.config == nil || !slices.Contains(s.config.Warnings, warning) {
@@ -241,7 +268,7 @@ func (s *server) apply(ctx context.Context, cfg *config.Config) {
 		}
 	}
 
-	// The clusters are closed after the last scrape, and not when ctx ends.
+	// Clusters must outlive ctx, so that running scrapes can finish at shutdown.
 	s.incomplete = !s.clusters.apply(context.WithoutCancel(ctx), cfg)
 	s.config = cfg
 }

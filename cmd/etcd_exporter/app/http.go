@@ -22,8 +22,8 @@ import (
 	"github.com/etcdops/etcdops/collector"
 )
 
-// minTimeout is the shortest useful timeout of a scrape. A scraper that allows less has given
-// up before any answer could arrive.
+// minTimeout is the shortest useful scrape timeout. A scraper that allows less would give up before any
+// response could arrive.
 const minTimeout = 50 * time.Millisecond
 
 // timeoutHeader is sent by Prometheus with every scrape.
@@ -33,17 +33,20 @@ func (s *server) routes() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /metrics", s.recordScrape(s.metrics))
 	mux.HandleFunc("GET /probe", s.recordScrape(s.probe))
+	mux.HandleFunc("GET /native", s.recordScrape(s.nativeMetrics))
 	mux.HandleFunc("GET /sd", s.sd)
 	mux.HandleFunc("GET /sd/native", s.sdNative)
-	mux.HandleFunc("GET /native", s.recordScrape(s.nativeMetrics))
+
 	mux.HandleFunc("GET /{$}", s.statusPage)
 	mux.HandleFunc("GET /style.css", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/css; charset=utf-8")
 		_, _ = w.Write([]byte(pageCSS))
 	})
-	mux.HandleFunc("GET /-/healthy", text("etcd_exporter is healthy\n"))
-	mux.HandleFunc("GET /-/ready", text("etcd_exporter is ready\n"))
+
+	mux.HandleFunc("GET /-/healthy", staticText("etcd_exporter is healthy\n"))
+	mux.HandleFunc("GET /-/ready", staticText("etcd_exporter is ready\n"))
 	mux.HandleFunc("POST /-/reload", s.reloadRequest)
+
 	if s.options.Pprof {
 		mux.HandleFunc("GET /debug/pprof/", pprof.Index)
 		mux.HandleFunc("GET /debug/pprof/cmdline", pprof.Cmdline)
@@ -52,12 +55,13 @@ func (s *server) routes() http.Handler {
 		mux.HandleFunc("GET /debug/pprof/trace", pprof.Trace)
 	}
 
-	// A page in an operator's browser must not be able to POST here. Clients that send neither
+	// A web page in an operator's browser must not be able to POST here. Clients that send neither
 	// Origin nor Sec-Fetch-Site, such as curl, are not affected.
 	return http.NewCrossOriginProtection().Handler(mux)
 }
 
-// recordScrape records when Prometheus, as opposed to a person or a check, last sent a request.
+// recordScrape wraps a handler to record the time of the last request from Prometheus. Requests from
+// other clients do not count.
 func (s *server) recordScrape(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get(timeoutHeader) != "" {
@@ -67,7 +71,7 @@ func (s *server) recordScrape(next http.HandlerFunc) http.HandlerFunc {
 	}
 }
 
-func text(body string) http.HandlerFunc {
+func staticText(body string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(body)) }
 }
 
@@ -85,19 +89,19 @@ func (s *server) reloadRequest(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// metrics serves the exporter's own metrics and, unless it has a fleet, those of its cluster.
+// metrics serves the exporter's own metrics. With a single cluster, it also serves that cluster's metrics.
 func (s *server) metrics(w http.ResponseWriter, r *http.Request) {
 	c, release, ok := s.clusters.use(s.clusters.only())
 	defer release()
 
 	if !ok {
-		s.answer(w, r, s.registry, configValid(s.clusters.list()...))
+		s.writeMetrics(w, r, s.registry, configValid(s.clusters.list()...))
 		return
 	}
 	s.scrape(w, r, c, nil, s.registry)
 }
 
-// probe serves the metrics of one cluster, selected by name. A URL is never taken from a request.
+// probe serves the metrics of the cluster named in the request. A request can never supply a URL to scrape.
 func (s *server) probe(w http.ResponseWriter, r *http.Request) {
 	c, release, ok := s.findCluster(w, r)
 	if !ok {
@@ -108,19 +112,24 @@ func (s *server) probe(w http.ResponseWriter, r *http.Request) {
 	only := r.URL.Query()["collect[]"]
 	for _, name := range only {
 		if c.monitor != nil && !slices.Contains(c.monitor.scraper.Names(), name) {
-			http.Error(w, fmt.Sprintf("collect[]=%.60q is not an enabled collector; enabled collectors: %s",
-				name, strings.Join(c.monitor.scraper.Names(), ", ")), http.StatusBadRequest)
+			message := fmt.Sprintf("collect[]=%.60q is not an enabled collector; enabled collectors: %s",
+				name, strings.Join(c.monitor.scraper.Names(), ", "))
+			http.Error(w, message, http.StatusBadRequest)
 			return
 		}
 	}
+
 	s.scrape(w, r, c, only)
 }
 
-// scrape serves the metrics of a cluster together with others.
-func (s *server) scrape(w http.ResponseWriter, r *http.Request, c cluster, only []string, others ...prometheus.Gatherer) {
+// scrape serves a cluster's metrics together with those of the other gatherers. If only is not empty,
+// it runs only those collectors.
+func (s *server) scrape(
+	w http.ResponseWriter, r *http.Request, c cluster, only []string, others ...prometheus.Gatherer,
+) {
 	others = append(others, configValid(c))
 	if c.monitor == nil {
-		s.answer(w, r, others...)
+		s.writeMetrics(w, r, others...)
 		return
 	}
 
@@ -129,13 +138,17 @@ func (s *server) scrape(w http.ResponseWriter, r *http.Request, c cluster, only 
 		http.Error(w, "scrape: "+err.Error(), http.StatusServiceUnavailable)
 		return
 	}
-	s.answer(w, r, append(others, prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) { return families, nil }))...)
+
+	scraped := prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) { return families, nil })
+	s.writeMetrics(w, r, append(others, scraped)...)
 }
 
+// configValid returns a gatherer that reports whether each cluster's configuration is valid.
 func configValid(clusters ...cluster) prometheus.Gatherer {
 	valid := collector.ConfigValid.NewGaugeVec()
 	for _, c := range clusters {
-		if series := valid.WithLabelValues(c.name); c.configErr == nil {
+		series := valid.WithLabelValues(c.name) // starts at 0
+		if c.configErr == nil {
 			series.Set(1)
 		}
 	}
@@ -145,38 +158,43 @@ func configValid(clusters ...cluster) prometheus.Gatherer {
 	return registry
 }
 
-func (s *server) answer(w http.ResponseWriter, r *http.Request, gatherers ...prometheus.Gatherer) {
-	// A client that stops reading must not hold its connection forever.
+func (s *server) writeMetrics(w http.ResponseWriter, r *http.Request, gatherers ...prometheus.Gatherer) {
+	// A client that stops reading must not keep its connection forever.
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeTimeout))
+
 	promhttp.HandlerFor(prometheus.Gatherers(gatherers), promhttp.HandlerOpts{
-		ErrorLog:      slog.NewLogLogger(s.log.Handler(), slog.LevelDebug), // clients that disconnect
+		ErrorLog:      slog.NewLogLogger(s.log.Handler(), slog.LevelDebug), // mostly disconnected clients
 		ErrorHandling: promhttp.ContinueOnError,
 	}).ServeHTTP(w, r)
 }
 
-// findCluster finds the cluster that the parameter cluster names. If there is none it has
-// answered the request. The cluster stays open until release is called.
+// findCluster returns the cluster named by the cluster parameter, which stays open until release is
+// called. If there is no such cluster, it writes an error response and returns false.
 func (s *server) findCluster(w http.ResponseWriter, r *http.Request) (c cluster, release func(), ok bool) {
 	names := r.URL.Query()["cluster"]
 	if len(names) != 1 || names[0] == "" {
-		http.Error(w, "give the parameter cluster exactly once; known clusters: "+s.knownClusters(), http.StatusBadRequest)
+		message := "the cluster parameter must be given exactly once; known clusters: " + s.knownClusters()
+		http.Error(w, message, http.StatusBadRequest)
 		return cluster{}, nil, false
 	}
 
 	name := names[0]
 	c, release, ok = s.clusters.use(name)
-	shard := &s.options.Shard
-	switch {
-	case ok:
-	case !shard.has(name):
-		http.Error(w, fmt.Sprintf("unknown cluster %.100q: this is shard %s, and that name belongs to shard %d", name, shard, shard.of(name)), http.StatusNotFound)
-	default:
-		http.Error(w, fmt.Sprintf("unknown cluster %.100q; known clusters: %s", name, s.knownClusters()), http.StatusNotFound)
+	if ok {
+		return c, release, true
 	}
-	return c, release, ok
+
+	message := fmt.Sprintf("unknown cluster %.100q; known clusters: %s", name, s.knownClusters())
+	if shard := &s.options.Shard; !shard.has(name) {
+		message = fmt.Sprintf("unknown cluster %.100q: this is shard %s, and that name belongs to shard %d",
+			name, shard, shard.of(name))
+	}
+	http.Error(w, message, http.StatusNotFound)
+	return c, release, false
+
 }
 
-// knownClusters returns the first few names, for an error.
+// knownClusters returns the first few cluster names for an error message.
 func (s *server) knownClusters() string {
 	const shown = 10
 
@@ -186,13 +204,13 @@ func (s *server) knownClusters() string {
 		names = append(names, c.name)
 	}
 	if len(all) > shown {
-		names = append(names, fmt.Sprintf("and %d more, which /sd lists", len(all)-shown))
+		names = append(names, fmt.Sprintf("and %d more (see /sd)", len(all)-shown))
 	}
 	return cmp.Or(strings.Join(names, ", "), "none")
 }
 
-// timeout is the shorter one of --scrape.timeout and the timeout that Prometheus sends, minus
-// the offset. An invalid header is ignored.
+// timeout returns the timeout that Prometheus sends minus the offset, capped at --scrape.timeout. An
+// invalid or very short timeout is ignored.
 func (s *server) timeout(r *http.Request) time.Duration {
 	seconds, _ := strconv.ParseFloat(r.Header.Get(timeoutHeader), 64)
 	timeout := time.Duration(seconds*float64(time.Second)) - s.options.TimeoutOffset
@@ -202,8 +220,8 @@ func (s *server) timeout(r *http.Request) time.Duration {
 	return timeout
 }
 
-// statusPage shows the results of the last scrapes: of one cluster, or a row for each. It sends no
-// request to etcd.
+// statusPage shows the results of the last scrapes, either in detail for one cluster or as one row per
+// cluster. It sends no requests to etcd.
 func (s *server) statusPage(w http.ResponseWriter, r *http.Request) {
 	p := page{Version: version.Version, Now: time.Now(), IsFleet: s.clusters.only() == ""}
 	if s.options.Shard != (Shard{}) {
@@ -231,18 +249,19 @@ func (s *server) statusPage(w http.ResponseWriter, r *http.Request) {
 		all = append(all, one)
 	}
 
-	var text bytes.Buffer
-	if err := p.write(&text, all); err != nil {
+	var body bytes.Buffer
+	if err := p.write(&body, all); err != nil {
 		http.Error(w, "status page: "+err.Error(), http.StatusInternalServerError)
 		return
 	}
 
-	// Names of members come from outside: the browser is the second line of defense.
+	// Member names are untrusted. They are escaped, and these headers are a second line of defense.
 	h := w.Header()
 	h.Set("Content-Type", "text/html; charset=utf-8")
-	h.Set("Content-Security-Policy", "default-src 'none'; style-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'")
+	h.Set("Content-Security-Policy",
+		"default-src 'none'; style-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'")
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Referrer-Policy", "no-referrer")
 	h.Set("Cache-Control", "no-store")
-	_, _ = text.WriteTo(w)
+	_, _ = body.WriteTo(w)
 }

@@ -3,7 +3,6 @@
 package app
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,41 +22,41 @@ import (
 )
 
 const (
-	// collectInterval is how often an inspection asks the collectors whether they are done.
+	// collectInterval is how often an inspection checks whether the collectors have finished.
 	collectInterval = 50 * time.Millisecond
 
-	starvedReason = "requests timed out while this program was waiting for a CPU"
+	starvedReason = "requests timed out while this process was waiting for a CPU"
 )
 
-// inspection is one look at a cluster, for the commands status and report.
+// inspection holds the results of examining a cluster once, for the status and report commands.
 type inspection struct {
 	*collector.Results
 	config config.Cluster
-	late   error // the error of whatever was not done in time
+	late   error // reported for anything that did not finish in time
 
 	onlyForwards bool // no collector is enabled
-	checksClocks bool
+	checksClocks bool // the clock collector is enabled
 	counts       []collector.KeyCount
 	sizes        *sizes // nil if the keyspace collector is disabled
 	stores       []storeResult
 }
 
-// sizes is the estimate of what fills the database of one member.
+// sizes is an estimate of what takes up space in one member's database.
 type sizes struct {
 	keyspace.Estimate
-	prefix string // empty, unless the user may only read the keys below it
+	prefix string // set if the etcd user may only read the keys below this prefix
 	err    error
 }
 
-// storeResult is what is known about a backup store.
+// storeResult is the result of checking a backup store.
 type storeResult struct {
 	backup.Report
 	config backup.Config
-	done   bool // it was listed and verified in time
+	done   bool // whether the store was listed and verified in time
 }
 
-// inspect looks at a cluster and returns within timeout. An error means that the configuration is
-// invalid or ctx has ended: faults of the cluster are part of the result.
+// inspect examines a cluster and returns within timeout. It returns an error only if the configuration
+// is invalid or ctx is done. Problems with the cluster are part of the result.
 func inspect(ctx context.Context, o Options, cfg config.Cluster, timeout time.Duration) (*inspection, error) {
 	log := slog.New(slog.DiscardHandler)
 	stores, err := backup.Open(cfg, log)
@@ -74,20 +73,15 @@ func inspect(ctx context.Context, o Options, cfg config.Cluster, timeout time.Du
 	}
 	defer cluster.Close()
 
-	// With a deadline, a rate limit would give up just before it, and a backup would look unreadable.
+	// Cancel instead of setting a deadline. A rate limiter fails early if it would miss a deadline, which
+	// would make a backup look unreadable.
 	limited, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer time.AfterFunc(timeout, cancel).Stop()
 
 	observation := observeOnce(limited, cluster, min(o.ScrapeTimeout, timeout/2), len(stores) > 0)
 
-	// The collectors hash and writers would need minutes, and backups are verified below.
-	names := []string{"status", "members", "alarms", "tls"}
-	for _, optional := range []string{"clock", "keyspace"} {
-		if slices.Contains(o.Collectors, optional) {
-			names = append(names, optional)
-		}
-	}
+	names := inspectionCollectors(o.Collectors)
 	scraper := collector.NewScraper(names, collector.Deps{
 		Jobs:             collector.NewJobs(limited),
 		Cluster:          cluster,
@@ -98,19 +92,26 @@ func inspect(ctx context.Context, o Options, cfg config.Cluster, timeout time.Du
 		Log:              log,
 	})
 
-	in := &inspection{config: cfg, late: fmt.Errorf("not finished within %s", timeout), checksClocks: slices.Contains(names, "clock")}
-	in.onlyForwards = len(o.Collectors) == 0
+	in := &inspection{
+		config:       cfg,
+		late:         fmt.Errorf("not finished within %s", timeout),
+		onlyForwards: len(o.Collectors) == 0,
+		checksClocks: slices.Contains(names, "clock"),
+		stores:       make([]storeResult, len(stores)),
+	}
 
 	var group sync.WaitGroup
-	group.Go(func() { finishes(limited, func() { collectAll(limited, scraper, observation, in.checksClocks) }) })
+	group.Go(func() {
+		finishes(limited, func() { collectAll(limited, scraper, observation, in.checksClocks) })
+	})
 	if slices.Contains(names, "keyspace") && len(cfg.Keyspaces) > 0 {
 		group.Go(func() { in.sizes = in.estimate(limited, cluster, observation) })
 	}
-	in.stores = make([]storeResult, len(stores))
 	for i, store := range stores {
 		group.Go(func() { in.stores[i] = checkStore(limited, store, observation) })
 	}
 	group.Wait()
+
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
@@ -119,19 +120,31 @@ func inspect(ctx context.Context, o Options, cfg config.Cluster, timeout time.Du
 	return in, nil
 }
 
+// inspectionCollectors returns the collectors that an inspection runs. The hash and writers collectors
+// would take minutes, and backups are verified separately.
+func inspectionCollectors(enabled []string) []string {
+	names := []string{"status", "members", "alarms", "tls"}
+	for _, optional := range []string{"clock", "keyspace"} {
+		if slices.Contains(enabled, optional) {
+			names = append(names, optional)
+		}
+	}
+	return names
+}
+
 func observeOnce(ctx context.Context, cluster *etcd.Cluster, timeout time.Duration, hasBackups bool) *etcd.Observation {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
 	extra := etcd.Certificates | etcd.Compaction
-	if hasBackups { // the start of the members tells whether there was a restore
+	if hasBackups { // the members' start times show whether there may have been a restore
 		extra |= etcd.Processes
 	}
 	return cluster.Observe(ctx, extra)
 }
 
-// finishes runs f and reports whether it has returned before the end of ctx. It does not wait any
-// longer, because a call to a dead file system never returns.
+// finishes runs f and reports whether it returned before ctx was done. It does not wait any longer,
+// because a call to an unresponsive file system may never return.
 func finishes(ctx context.Context, f func()) bool {
 	done := make(chan struct{})
 	go func() {
@@ -150,7 +163,7 @@ func finishes(ctx context.Context, f func()) bool {
 func collectAll(ctx context.Context, scraper *collector.Scraper, o *etcd.Observation, checksClocks bool) {
 	isCounting := func(k *collector.Keyspace) bool { return !k.Count().Tried }
 	for {
-		_, _ = scraper.Collect(o, nil) // the error is about metrics
+		_, _ = scraper.Collect(o, nil) // the error only affects the metrics, which are not used
 
 		last := scraper.Last()
 		awaitsClocks := checksClocks && lacksClocks(last)
@@ -164,7 +177,7 @@ func collectAll(ctx context.Context, scraper *collector.Scraper, o *etcd.Observa
 	}
 }
 
-// lacksClocks reports whether an endpoint that is up has neither a clock skew nor an error yet.
+// lacksClocks reports whether the clock skew of any reachable endpoint is still being measured.
 func lacksClocks(r *collector.Results) bool {
 	return r.Failing["clock"] == nil && slices.ContainsFunc(r.Endpoints, func(e etcd.Answers) bool {
 		_, known := r.Clocks[e.URL]
@@ -172,18 +185,23 @@ func lacksClocks(r *collector.Results) bool {
 	})
 }
 
-// keep copies the results of the collectors. last is nil if they hang.
+// keep stores the collectors' results in the inspection. last is nil if the collectors are hanging.
 func (in *inspection) keep(last *collector.Results, o *etcd.Observation, stores []*backup.Store) {
-	results := collector.Results{Observation: o, Failing: map[string]error{"status": fmt.Errorf("read disks and certificate files: %w", in.late)}}
+	results := collector.Results{
+		Observation: o,
+		Failing:     map[string]error{"status": fmt.Errorf("read disks and certificate files: %w", in.late)},
+	}
 	if last != nil {
 		results = *last
 	}
+
 	if in.config.ExporterPerMember {
 		results.Duty = &collector.Duty{IsOurs: true} // a command always counts the keys itself
 	}
+
 	results.Backups = stores
 	results.Failing = maps.Clone(results.Failing)
-	delete(results.Failing, "keyspace") // its error names prefixes
+	delete(results.Failing, "keyspace") // its error contains key prefixes
 	in.Results = &results
 
 	for _, k := range results.Keys {
@@ -196,8 +214,7 @@ func (in *inspection) keep(last *collector.Results, o *etcd.Observation, stores 
 	}
 }
 
-// withoutKeys returns the cause of an error of a scan, without the prefix that was scanned. err may
-// be nil.
+// withoutKeys unwraps a scan error to its cause, which does not contain the scanned prefix. err may be nil.
 func withoutKeys(err error) error {
 	if request, ok := errors.AsType[*etcd.Error](err); ok {
 		return request
@@ -214,26 +231,27 @@ func withoutKeys(err error) error {
 	}
 }
 
+// checkStore lists and verifies a backup store until ctx is done.
 func checkStore(ctx context.Context, store *backup.Store, o *etcd.Observation) storeResult {
 	store.Observe(o)
 	done := finishes(ctx, func() {
-		if store.Refresh(ctx) == nil { // the report has the error
+		if store.Refresh(ctx) == nil { // an error ends up in the report
 			store.Verify(ctx)
 		}
 	})
 	return storeResult{Report: store.Report(), config: store.Config, done: done}
 }
 
-// estimate finds what fills the database. If it is nearly full, the estimate is the same thorough one
-// as that of etcd_remediator.
+// estimate estimates what takes up space in the database. If the database is nearly full, it uses the
+// same thorough method as etcd_remediator.
 func (in *inspection) estimate(ctx context.Context, cluster *etcd.Cluster, o *etcd.Observation) *sizes {
 	reader, ok := o.Reader()
-	if reachable := o.Reachable(); !ok && len(reachable) > 0 { // its reads need no quorum
+	if reachable := o.Reachable(); !ok && len(reachable) > 0 { // the estimate does not need a quorum
 		reader = reachable[0]
 	}
 	client := cluster.Client(reader.URL)
 	if client == nil {
-		return &sizes{err: errors.New("no member answers")}
+		return &sizes{err: errors.New("no member is responding")}
 	}
 
 	effort := keyspace.Quick
@@ -243,7 +261,9 @@ func (in *inspection) estimate(ctx context.Context, cluster *etcd.Cluster, o *et
 
 	s := &sizes{}
 	s.Estimate, s.err = keyspace.EstimateDatabase(ctx, client, reader.Status.DBInUse, effort)
-	if prefix := in.config.Keyspaces[0].Prefix; errors.Is(s.err, etcd.ErrPermissionDenied) && strings.HasSuffix(prefix, "/") {
+
+	prefix := in.config.Keyspaces[0].Prefix
+	if errors.Is(s.err, etcd.ErrPermissionDenied) && strings.HasSuffix(prefix, "/") {
 		s.prefix = prefix
 		s.Estimate, s.err = keyspace.EstimateSizes(ctx, client, prefix, effort)
 	}
@@ -255,49 +275,78 @@ func (in *inspection) estimate(ctx context.Context, cluster *etcd.Cluster, o *et
 	return s
 }
 
-// problems returns those of the status page, and one with the level Unknown for everything that
-// could not be checked. The worst come first. A cluster without any is healthy.
+// problems returns the problems that the status page would show, plus an Unknown problem for each thing
+// that could not be checked, most severe first. A cluster without any problems is healthy.
 func (in *inspection) problems(now time.Time) []Diagnosis {
-	if in.onlyForwards { // the endpoint may be a port with only metrics, which would look down
-		return []Diagnosis{{
-			Level: Unknown, Alert: "EtcdMonitoringDegraded", Summary: "The cluster was not checked",
-			Details: []string{"no collector is enabled"}, Next: "Remove --collector.disable-defaults, and use a client URL as the endpoint.",
-		}}
+	var all diagnoses
+	addUnknown := func(summary, next string, details ...string) {
+		if len(details) == 0 {
+			return
+		}
+		all = append(all, Diagnosis{
+			Level:   Unknown,
+			Alert:   "EtcdMonitoringDegraded",
+			Summary: summary,
+			Details: details,
+			Next:    next,
+		})
 	}
 
-	var all []Diagnosis
+	// The endpoint may be a metrics-only port, which would appear to be down.
+	if in.onlyForwards {
+		addUnknown("The cluster was not checked",
+			"Remove --collector.disable-defaults, and use a client URL as the endpoint.",
+			"no collector is enabled")
+		return all
+	}
+
 	for _, p := range Problems(in.Results, now) {
-		mayBeOurTimeout := in.Starved && (p.Alert == "EtcdQuorumLost" || p.Alert == "EtcdMemberDown")
-		if mayBeOurTimeout {
+		if in.isMisleading(p) {
 			continue
 		}
-
-		if p.Alert == "EtcdMonitoringDegraded" { // it says nothing about the cluster
+		if p.Alert == "EtcdMonitoringDegraded" { // the cluster itself may be fine
 			p.Level = Unknown
 		}
-		if p.Alert != "EtcdQuotaLow" || !in.HasAlarm(etcd.AlarmNoSpace) {
-			all = append(all, p)
-		}
+		all = append(all, p)
 	}
 
-	unknown := func(summary, next string, details []string) {
-		if len(details) > 0 {
-			all = append(all, Diagnosis{Level: Unknown, Alert: "EtcdMonitoringDegraded", Summary: summary, Details: details, Next: next})
-		}
-	}
 	if in.Starved {
-		unknown("Members that timed out may be healthy", "Run the command again, or on a host that is less busy.", []string{starvedReason})
+		addUnknown("Members that timed out may be healthy",
+			"Run the command again, or on a host that is less busy.",
+			starvedReason)
 	}
-	if in.AnyUp() { // otherwise one cause would be repeated
-		unknown("The view of the members is incomplete", "Configure one endpoint for each member and no others, or enable discovery.", in.memberGaps())
-		unknown("The keys could not be measured", "Use a user that may read them, raise --timeout, or add --no-collector.keyspace.", in.keyGaps())
-	}
-	unknown("A backup could not be verified", "Check the store and the scratch directory, or raise --timeout.", in.backupGaps())
 
-	slices.SortStableFunc(all, func(a, b Diagnosis) int { return cmp.Compare(b.Level, a.Level) })
+	// If all endpoints are down, these would only repeat the same cause.
+	if in.AnyUp() {
+		addUnknown("Not all members could be checked",
+			"Configure exactly one endpoint per member, or enable discovery.",
+			in.memberGaps()...)
+		addUnknown("The keys could not be measured",
+			"Use an etcd user that may read them, raise --timeout, or add --no-collector.keyspace.",
+			in.keyGaps()...)
+	}
+
+	addUnknown("A backup could not be verified",
+		"Check the store and the scratch directory, or raise --timeout.",
+		in.backupGaps()...)
+
+	all.sort()
 	return all
 }
 
+// isMisleading reports whether a problem may be caused by this process lacking CPU, or is superseded by
+// the NOSPACE alarm.
+func (in *inspection) isMisleading(d Diagnosis) bool {
+	switch d.Alert {
+	case "EtcdQuorumLost", "EtcdMemberDown":
+		return in.Starved
+	case "EtcdQuotaLow":
+		return in.HasAlarm(etcd.AlarmNoSpace)
+	}
+	return false
+}
+
+// memberGaps describes what could not be determined about the members.
 func (in *inspection) memberGaps() []string {
 	var gaps []string
 	if in.ListErr != nil {
@@ -311,9 +360,10 @@ func (in *inspection) memberGaps() []string {
 
 	for _, e := range in.strayEndpoints() {
 		switch {
-		case len(in.Members) == 0, e.CannotConnect(): // reported already
+		case len(in.Members) == 0, e.CannotConnect(): // already reported
 		case e.Up():
-			gaps = append(gaps, fmt.Sprintf("%s: its member %s is not in the member list", e.URL, etcd.FormatID(e.Status.MemberID)))
+			id := etcd.FormatID(e.Status.MemberID)
+			gaps = append(gaps, fmt.Sprintf("%s: its member %s is not in the member list", e.URL, id))
 		default:
 			gaps = append(gaps, fmt.Sprintf("%s: %v", e.URL, e.StatusErr))
 		}
@@ -325,7 +375,7 @@ func (in *inspection) memberGaps() []string {
 	return gaps
 }
 
-// strayEndpoints returns the endpoints that are not known to lead to a member of the member list.
+// strayEndpoints returns the endpoints that are not known to belong to a member in the member list.
 func (in *inspection) strayEndpoints() []etcd.Answers {
 	return slices.DeleteFunc(slices.Clone(in.Endpoints), func(e etcd.Answers) bool {
 		if e.Up() {
@@ -336,7 +386,7 @@ func (in *inspection) strayEndpoints() []etcd.Answers {
 	})
 }
 
-// keyGaps names no keys or prefixes.
+// keyGaps describes why keys could not be counted or sized, without naming any keys or prefixes.
 func (in *inspection) keyGaps() []string {
 	var gaps []string
 	for _, count := range in.counts {
@@ -344,12 +394,14 @@ func (in *inspection) keyGaps() []string {
 			gaps = append(gaps, fmt.Sprintf("count the keys: %v", count.Err))
 		}
 	}
+
 	if in.sizes != nil && in.sizes.err != nil {
-		gaps = append(gaps, fmt.Sprintf("estimate their size: %v", in.sizes.err))
+		gaps = append(gaps, fmt.Sprintf("estimate the key sizes: %v", in.sizes.err))
 	}
 	return slices.Compact(gaps)
 }
 
+// backupGaps describes why backups could not be verified.
 func (in *inspection) backupGaps() []string {
 	var gaps []string
 	for _, s := range in.stores {
@@ -357,13 +409,9 @@ func (in *inspection) backupGaps() []string {
 		switch {
 		case !s.done:
 			gaps = append(gaps, fmt.Sprintf("%s: %v", s.config.Name, in.late))
-		case s.Err != nil: // reported already
+		case s.Err != nil: // already reported
 		case isUndecided || s.Partial():
-			reasons := []string{s.config.Name}
-			for _, p := range s.Problems {
-				reasons = append(reasons, p.Error())
-			}
-			gaps = append(gaps, strings.Join(reasons, ": "))
+			gaps = append(gaps, describeProblems(s.config, s.Report))
 		}
 	}
 	return gaps

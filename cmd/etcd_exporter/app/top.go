@@ -13,20 +13,21 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// Top runs the command top.
-func Top(ctx context.Context, target Target, what top.Options, stdout, stderr io.Writer) error {
+// Top runs the top command: it watches the target's cluster and prints which keys are written most often.
+func Top(ctx context.Context, target Target, options top.Options, stdout, stderr io.Writer) error {
 	found, source, err := target.find(1)
 	if err != nil {
 		return err
 	}
+
 	cfg := found[0]
 	fmt.Fprintf(stderr, "Using cluster %s at %s (from %s)\n", cfg.Name, strings.Join(cfg.Endpoints, ", "), source)
 
-	cluster, err := etcd.NewCluster(cfg, slog.New(slog.DiscardHandler)) // errors are part of the output
+	cluster, err := etcd.NewCluster(cfg, slog.New(slog.DiscardHandler)) // top prints errors itself
 	if err != nil {
 		return err
 	}
 	defer cluster.Close()
 
-	return top.Run(ctx, cluster, what, stdout)
+	return top.Run(ctx, cluster, options, stdout)
 }
