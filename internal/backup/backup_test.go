@@ -434,7 +434,6 @@ func TestOtherNames(t *testing.T) {
 	}
 
 	for name, content := range files {
-
 		f := newFixture(t, Config{})
 		f.write("notes.txt", []byte("text"), time.Minute)
 		f.write("certificates.tar.gz", gzipped([]byte("pki")), time.Minute)

@@ -231,7 +231,7 @@ func (h *history) sameCluster(f File) etcd.Condition {
 		return contradiction("the snapshot has revision %d, but this cluster has only reached revision %d: "+
 			"check the backup job's endpoint", contents.StartRevision, h.last.Revision())
 	case isAhead:
-		return etcd.Condition{Reason: "the snapshot has a higher revision than the cluster, which may have been restored since"}
+		return etcd.Condition{Reason: "the snapshot is ahead of the cluster, which may have been restored since"}
 	}
 	return etcd.Condition{Status: etcd.True}
 }
@@ -260,7 +260,6 @@ func similar(a, b etcd.Member) bool {
 // members in a snapshot. This identifies a cluster even after all of its members have been replaced,
 // because the cluster ID is the first 8 bytes of the SHA-1 of the initial members' sorted IDs (see
 // RaftCluster.genID in etcd).
-
 func hasFounders(c *Contents, clusterID uint64) bool {
 	ids := slices.Clone(c.RemovedMembers)
 	for _, m := range c.Members {

@@ -200,7 +200,6 @@ func (s *Store) verifyInTurn(ctx context.Context, f File) (valid bool, err error
 	defer func() { turn.Load().End() }()
 
 	keepTurn := func(int64) {
-
 		if turn.Load().Extend(maxReadStall) {
 			return
 		}

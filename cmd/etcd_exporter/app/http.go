@@ -191,7 +191,6 @@ func (s *server) findCluster(w http.ResponseWriter, r *http.Request) (c cluster,
 	}
 	http.Error(w, message, http.StatusNotFound)
 	return c, release, false
-
 }
 
 // knownClusters returns the first few cluster names for an error message.

@@ -132,7 +132,6 @@ func publicKeyFacts(private keyFacts) keyFacts {
 		// Below any other prefix, a group called "secrets" may be a namespace rather than a resource.
 		hasResources := slices.Contains(kubernetes.DefaultRoots(), c.Prefix)
 		for _, g := range c.Groups {
-
 			group := groupCount{Name: redacted, Keys: g.Keys}
 			if hasResources {
 				group.Name = publicName(g.Name)

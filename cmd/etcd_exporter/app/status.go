@@ -146,7 +146,6 @@ func (s *sizes) facts() *estimateFacts {
 		e.Objects = append(e.Objects, objectSize{Key: keyName(object.Key), Bytes: object.Bytes})
 	}
 	return e
-
 }
 
 // keyName escapes a key segment the same way as metric labels do, but leaves an empty segment empty.

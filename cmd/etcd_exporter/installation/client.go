@@ -154,7 +154,6 @@ func (c client) get(ctx context.Context, u *url.URL, address netip.Addr) (body s
 	}
 
 	response, err := c.httpClient(address).Do(request)
-
 	if err != nil {
 		return "", now, err
 	}
