@@ -369,7 +369,7 @@ func (d Diagnosis) withNextStep() Diagnosis {
 		d.Next = "Do not restart the running members. Save a snapshot, then start the members that are down."
 		d.Command = snapshotCommand
 	case "EtcdAlarmNoSpace":
-		d.Next = "Compact, defragment and disarm the alarm. This command asks first and deletes no keys."
+		d.Next = "Compact, defragment and disarm the alarm. The remediator asks first and deletes no keys."
 		d.Command = recoverSpaceCommand
 	case "EtcdQuotaLow":
 		d.Next = "Delete unneeded keys, then compact and defragment. Or raise --quota-backend-bytes."
