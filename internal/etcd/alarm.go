@@ -14,13 +14,13 @@ import (
 
 var errNoVoter = errors.New("alarms are unknown: no voting member is responding")
 
-// alarmText matches an AlarmMember as protobuf prints it. The spaces differ by version (3.7 prints
-// two) and by build, the order of the fields is fixed. An id of 0 is omitted: etcd does not know the
-// member of every corruption.
+// alarmText matches an AlarmMember in protobuf's text format. The spacing varies by version (3.7 prints
+// two spaces) and by build, but the field order is fixed. A member ID of 0 is omitted, which happens
+// when etcd cannot attribute a corruption to a member.
 var alarmText = regexp.MustCompile(`^\s*(?:memberID:\s*"?(\d+)"?[\s,]+)?alarm:\s*"?(NOSPACE|CORRUPT)"?\s*$`)
 
-// statusAlarms reads the alarms from the Status of all endpoints. This needs no raft entry, as
-// AlarmList does.
+// statusAlarms collects the alarms from the Status responses of all endpoints. Unlike AlarmList, Status
+// does not write a raft entry. If err is not nil, alarms may be incomplete.
 func statusAlarms(o *Observation) (alarms []Alarm, err error) {
 	voters := 0
 	for i := range o.Endpoints {
@@ -28,30 +28,36 @@ func statusAlarms(o *Observation) (alarms []Alarm, err error) {
 		if !e.Up() {
 			continue
 		}
+
 		if !e.Status.Learner {
 			voters++
 		}
+
 		for _, text := range e.Status.Errors {
-			alarm, ok := parseAlarm(text)
-			switch {
-			case ok && !slices.Contains(alarms, alarm):
-				alarms = append(alarms, alarm)
-			case !ok && strings.TrimSpace(text) != "" && text != "etcdserver: no leader":
+			alarm, isAlarm := parseAlarm(text)
+			isExpected := isAlarm || strings.TrimSpace(text) == "" || text == "etcdserver: no leader"
+			if !isExpected {
 				err = fmt.Errorf("unknown error in the status of %s: %.100q", e.URL, text)
+			}
+			if isAlarm && !slices.Contains(alarms, alarm) {
+				alarms = append(alarms, alarm)
 			}
 		}
 	}
+
 	if voters == 0 {
 		err = errNoVoter
 	}
 	return alarms, err
 }
 
+// parseAlarm parses an element of Status.Errors. ok is false if the text does not describe an alarm.
 func parseAlarm(text string) (alarm Alarm, ok bool) {
 	m := alarmText.FindStringSubmatch(text)
 	if m == nil {
 		return Alarm{}, false
 	}
+
 	id, err := strconv.ParseUint(cmp.Or(m[1], "0"), 10, 64)
 	return Alarm{MemberID: id, Type: m[2]}, err == nil
 }

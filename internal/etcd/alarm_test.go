@@ -8,12 +8,14 @@ import (
 
 func TestParseAlarm(t *testing.T) {
 	const id = 10276657743932975437
-	noSpace, corrupt := Alarm{id, AlarmNoSpace}, Alarm{id, AlarmCorrupt}
+	noSpace := Alarm{MemberID: id, Type: AlarmNoSpace}
+	corrupt := Alarm{MemberID: id, Type: AlarmCorrupt}
+
 	for text, want := range map[string]Alarm{
 		"memberID:10276657743932975437 alarm:NOSPACE ": noSpace, // 3.4 to 3.6
 		"memberID:10276657743932975437  alarm:NOSPACE": noSpace, // 3.7
 		"memberID:10276657743932975437 alarm:CORRUPT ": corrupt,
-		"alarm:CORRUPT ": {0, AlarmCorrupt},
+		"alarm:CORRUPT ": {Type: AlarmCorrupt},
 		"memberID: 10276657743932975437\nalarm: NOSPACE\n":   noSpace,
 		`memberID:"10276657743932975437", alarm:"NOSPACE"`:   noSpace,
 		"memberID:18446744073709551616 alarm:NOSPACE ":       {}, // too large
@@ -25,8 +27,11 @@ func TestParseAlarm(t *testing.T) {
 		"etcdserver: too many requests":                      {},
 	} {
 		got, ok := parseAlarm(text)
-		if ok != (want.Type != "") || ok && got != want {
-			t.Errorf("parseAlarm(%q) = %v, %v, want %v", text, got, ok, want)
+		if wantOK := want.Type != ""; ok != wantOK {
+			t.Errorf("parseAlarm(%q): ok = %t, want %t", text, ok, wantOK)
+		}
+		if ok && got != want {
+			t.Errorf("parseAlarm(%q) = %v, want %v", text, got, want)
 		}
 	}
 }
@@ -35,11 +40,13 @@ func TestStatusAlarms(t *testing.T) {
 	o := &Observation{Endpoints: []Answers{{Endpoint: Endpoint{URL: "a"}}, {Endpoint: Endpoint{URL: "b"}}}}
 	o.Endpoints[0].Status.Errors = []string{"memberID:2 alarm:NOSPACE ", "etcdserver: no leader"}
 	o.Endpoints[1].Status.Errors = []string{"memberID:2 alarm:NOSPACE ", "memberID:1 alarm:CORRUPT "}
+
 	if alarms, err := statusAlarms(o); err != nil || len(alarms) != 2 {
-		t.Errorf("alarms %v, %v", alarms, err)
+		t.Errorf("got %v, %v; want two alarms and no error", alarms, err)
 	}
+
 	o.Endpoints[1].Status.Errors[1] = "a new kind of error"
 	if alarms, err := statusAlarms(o); err == nil || len(alarms) != 1 {
-		t.Errorf("with an unknown error: alarms %v, %v", alarms, err)
+		t.Errorf("with an unknown status error: got %v, %v; want one alarm and an error", alarms, err)
 	}
 }

@@ -18,29 +18,33 @@ import (
 )
 
 const (
-	maxAnswer = 1 << 20 // bytes of a gRPC message
-	// maxKeys is the same for keys and values. etcd limits a request to 1.5 MiB by default, and so
-	// a value.
-	maxKeys = 16 << 20
+	// maxResponseBytes limits the size of a gRPC response.
+	maxResponseBytes = 1 << 20
+	// maxRangeBytes is the limit for responses that contain keys and values. By default, etcd limits a
+	// request, and therefore a value, to 1.5 MiB.
+	maxRangeBytes = 16 << 20
 
 	requestTimeout = 10 * time.Second
-	// hashTimeout is for reading the whole database (1.9 GB took 7 s).
+	// hashTimeout applies to HashKV, which reads the whole database (1.9 GB took 7 s).
 	hashTimeout = 2 * time.Minute
 )
 
-// Client sends requests to one endpoint. It connects with the first one.
+// requestFunc sends a request with the given client.
+type requestFunc = func(context.Context, *clientv3.Client) error
+
+// Client sends requests to one endpoint. It connects when the first request is sent.
 type Client struct {
 	cluster *Cluster
 	dialer  *dialer
 	login   *login
-	member  uint64 // that advertised the URL, if it was discovered
+	member  uint64 // the member that advertised the URL; 0 for a configured URL
 	pinned  bool   // connects only once, so that all requests reach the same member
-	// loginErr is why the first login of a pinned client has failed. Without a quorum, each of its
-	// requests would otherwise wait for a login again.
+	// loginErr is the error from a pinned client's first login. It is kept because, without a quorum,
+	// every request would otherwise wait for another login to time out.
 	loginErr error
 
 	metricsHTTP *http.Client
-	clockHTTP   *http.Client // separate, because the timeout of a sample closes the connection
+	clockHTTP   *http.Client // separate, because a clock sample that times out closes the connection
 	httpURL     string       // base URL of /metrics
 	scraped     atomic.Bool  // /metrics is read regularly, so its connection is worth keeping
 
@@ -52,13 +56,15 @@ type Client struct {
 	certificates cached[chain]
 }
 
-// newClient returns a client that is not connected yet. allowed checks the addresses of a
-// discovered URL; it is nil for a configured one.
+// newClient returns a client that is not connected yet. allowed validates the addresses that a
+// discovered URL resolves to. It is nil for a configured URL.
 func (c *Cluster) newClient(url string, allowed func(netip.Addr) error) *Client {
 	d := &dialer{url: url, secrets: c.currentSecrets, allowed: allowed}
 	client := &Client{cluster: c, dialer: d, login: newLogin()}
+
 	if configured := c.cfg.MetricsURLs[url]; configured != "" {
-		d = &dialer{url: strings.TrimSuffix(strings.TrimSuffix(configured, "/"), "/metrics"), secrets: c.currentSecrets}
+		baseURL := strings.TrimSuffix(strings.TrimSuffix(configured, "/"), "/metrics")
+		d = &dialer{url: baseURL, secrets: c.currentSecrets}
 	}
 
 	client.httpURL = d.httpURL()
@@ -67,8 +73,8 @@ func (c *Cluster) newClient(url string, allowed func(netip.Addr) error) *Client 
 	return client
 }
 
-// connect returns the connection for a request. The caller must call requests.Done when the request
-// has ended.
+// connect returns the connection to use for a request. The caller must call requests.Done when the
+// request has finished.
 func (c *Client) connect() (*connection, error) {
 	secrets, err := c.cluster.currentSecrets()
 	if err != nil {
@@ -81,9 +87,7 @@ func (c *Client) connect() (*connection, error) {
 		return nil, errClosed
 	}
 
-	old := c.conn
-	reusable := old != nil && (c.pinned || old.secrets == secrets && !old.isBroken())
-	if !reusable {
+	if old := c.conn; !c.canReuse(old, secrets) {
 		conn, err := c.newConnection(secrets)
 		if err != nil {
 			return nil, err
@@ -98,6 +102,17 @@ func (c *Client) connect() (*connection, error) {
 	return c.conn, nil
 }
 
+// canReuse reports whether conn, which may be nil, can carry another request.
+func (c *Client) canReuse(conn *connection, current *secrets) bool {
+	if conn == nil {
+		return false
+	}
+	if c.pinned {
+		return true
+	}
+	return conn.secrets == current && !conn.isBroken()
+}
+
 // isConnected reports whether the member has completed a handshake.
 func (c *Client) isConnected() bool {
 	c.mu.Lock()
@@ -106,8 +121,10 @@ func (c *Client) isConnected() bool {
 	return c.conn != nil && c.conn.client.ActiveConnection().GetState() == connectivity.Ready
 }
 
-// read sends a request that only reads, and returns its answer.
-func read[T any](ctx context.Context, c *Client, method string, f func(context.Context, *clientv3.Client) (T, error)) (answer T, err error) {
+// read sends a read-only request with a timeout and returns its response.
+func read[T any](
+	ctx context.Context, c *Client, method string, f func(context.Context, *clientv3.Client) (T, error),
+) (response T, err error) {
 	timeout := requestTimeout
 	if method == "HashKV" {
 		timeout = hashTimeout
@@ -116,17 +133,17 @@ func read[T any](ctx context.Context, c *Client, method string, f func(context.C
 	defer cancel()
 
 	err = c.send(ctx, method, func(ctx context.Context, client *clientv3.Client) (err error) {
-		answer, err = f(ctx, client)
+		response, err = f(ctx, client)
 		return err
 	})
-	return answer, err
+	return response, err
 }
 
-// send calls f to send a request. If the member refuses the auth token, it requests a new one and
-// calls f once more.
-func (c *Client) send(ctx context.Context, method string, f func(context.Context, *clientv3.Client) error) error {
+// send calls f to send a request. If the member rejects the auth token, send logs in again and calls f
+// once more.
+func (c *Client) send(ctx context.Context, method string, f requestFunc) error {
 	began := time.Now()
-	hasTime := ctx.Err() == nil // otherwise nothing is sent, which says nothing about the connection
+	hasTime := ctx.Err() == nil // otherwise nothing is sent, and the connection is not to blame
 
 	conn, err := c.connect()
 	if err == nil {
@@ -142,28 +159,31 @@ func (c *Client) send(ctx context.Context, method string, f func(context.Context
 	return err
 }
 
-// Close closes the connections.
+// Close closes the client's connections. Later requests fail.
 func (c *Client) Close() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	if c.conn != nil && !c.closed {
 		go c.conn.client.Close()
 	}
 	c.closed = true
+
 	if c.metricsHTTP != nil {
 		c.closeIdleHTTP()
 	}
 }
 
-// Send sends a request that changes something, or that takes long. It is sent once: if the
-// connection is lost or ctx ends, nobody knows whether the member executes it, and the caller
-// has to check. Only a request that was refused because of an expired auth token is sent again.
+// Send sends a request that changes the cluster or takes a long time. Only package mutate may call it.
 //
-// member is the one that must receive the request; 0 stands for any. Then the request has a
-// connection of its own, over which the member has just answered. Send returns ErrOtherMember
-// if there is no such connection. Only the package mutate may call it.
-func (c *Cluster) Send(ctx context.Context, endpoint string, member uint64, method string, f func(context.Context, *clientv3.Client) error) error {
+// The request is not retried, unless it was rejected because of an expired auth token. If the
+// connection is lost or ctx is done, the member may still execute it, so the caller has to check.
+//
+// If member is not 0, the request must reach that member. Send then uses a dedicated connection on
+// which the member has just responded, and returns ErrOtherMember if it cannot establish one.
+func (c *Cluster) Send(ctx context.Context, endpoint string, member uint64, method string, f requestFunc) error {
 	c.reloadSecrets()
+
 	client := c.Client(endpoint)
 	if client == nil {
 		return fmt.Errorf("%s: %w", method, c.unknownEndpoint(endpoint))
@@ -171,28 +191,39 @@ func (c *Cluster) Send(ctx context.Context, endpoint string, member uint64, meth
 	if member == 0 {
 		return client.send(ctx, method, f)
 	}
-	// A load balancer chooses a member for each connection, or for each request.
-	const connections, confirmations = 10, 20
-	for try := 1; ; try++ {
-		own := &Client{cluster: c, dialer: client.dialer, login: client.login, pinned: true}
-		var err error
-		for i := 0; i < confirmations && err == nil; i++ {
-			var status Status
-			if status, err = own.Status(ctx); err == nil && status.MemberID != member {
-				err = fmt.Errorf("%s: %w: %s instead of %s", method, ErrOtherMember, FormatID(status.MemberID), FormatID(member))
-			}
-		}
-		if err == nil {
-			err = own.send(ctx, method, f)
-		}
-		own.Close()
-		if !errors.Is(err, ErrOtherMember) || try == connections {
+
+	// A load balancer may choose a different member for the next connection.
+	const maxConnections = 10
+	for attempt := 1; ; attempt++ {
+		err := client.sendPinned(ctx, member, method, f)
+		if !errors.Is(err, ErrOtherMember) || attempt == maxConnections {
 			return err
 		}
 	}
 }
 
-// share returns a context that ends when a part of the remaining time has passed.
+// sendPinned opens a new connection, confirms that it reaches member, and sends the request over it.
+func (c *Client) sendPinned(ctx context.Context, member uint64, method string, f requestFunc) error {
+	pinned := &Client{cluster: c.cluster, dialer: c.dialer, login: c.login, pinned: true}
+	defer pinned.Close()
+
+	// One confirmation is not enough, because some load balancers choose a member for each request.
+	const confirmations = 20
+	for range confirmations {
+		status, err := pinned.Status(ctx)
+		if err != nil {
+			return err
+		}
+		if status.MemberID != member {
+			return fmt.Errorf("%s: %w: %s instead of %s",
+				method, ErrOtherMember, FormatID(status.MemberID), FormatID(member))
+		}
+	}
+
+	return pinned.send(ctx, method, f)
+}
+
+// share returns a context that expires after the given fraction of the time that ctx has left.
 func share(ctx context.Context, part float64) (context.Context, context.CancelFunc) {
 	deadline, ok := ctx.Deadline()
 	if !ok {

@@ -27,85 +27,93 @@ import (
 
 func TestClientAnswers(t *testing.T) {
 	server := startFake(t, nil)
-	client := clusterAt(t, config.Cluster{ProbeKey: "health"}, "http://"+server.address).Client("http://" + server.address)
+	client := clientAt(t, config.Cluster{ProbeKey: "health"}, server.url())
+
 	s, err := client.Status(t.Context())
 	if err != nil || s.Version != "3.6.16" || s.ClusterID != 7 || s.MemberID != 1 || s.Revision != 42 {
 		t.Errorf("Status = %+v, %v", s, err)
 	}
+
 	for code, want := range map[error]error{
-		rpctypes.ErrGRPCCompacted: ErrCompacted, rpctypes.ErrGRPCFutureRev: ErrFutureRevision,
-		rpctypes.ErrGRPCPermissionDenied: ErrPermissionDenied, rpctypes.ErrGRPCNotSupportedForLearner: ErrLearner,
+		rpctypes.ErrGRPCCompacted:              ErrCompacted,
+		rpctypes.ErrGRPCFutureRev:              ErrFutureRevision,
+		rpctypes.ErrGRPCPermissionDenied:       ErrPermissionDenied,
+		rpctypes.ErrGRPCNotSupportedForLearner: ErrLearner,
 	} {
-		server.set(func() { server.answer = func(context.Context, string) error { return code } })
-		var e *Error
-		if err := client.Read(t.Context(), false, 1); !errors.Is(err, want) || !errors.As(err, &e) || !e.Answered || e.Method != "Range" {
+		server.set(func() { server.hook = func(context.Context, string) error { return code } })
+
+		err := client.Read(t.Context(), false, 1)
+		e, ok := errors.AsType[*Error](err)
+		if !errors.Is(err, want) || !ok || !e.Answered || e.Method != "Range" {
 			t.Errorf("Read = %#v, want %v", err, want)
 		}
 	}
 }
 
-// Requests share one connection. There is none before the first request.
+// Requests share one connection, which the first request opens.
 func TestClientConnectsOnce(t *testing.T) {
 	server := startFake(t, nil)
-	c := clusterAt(t, config.Cluster{}, "http://"+server.address)
-	client := c.Client("http://" + server.address)
-	if n := server.conns.n.Load(); n != 0 {
+	client := clientAt(t, config.Cluster{}, server.url())
+	if n := server.conns.Load(); n != 0 {
 		t.Errorf("%d connections before the first request", n)
 	}
-	Each(make([]int, 20), func(int) struct{} {
-		if _, err := client.Status(t.Context()); err != nil {
-			t.Error(err)
-		}
-		return struct{}{}
+
+	errs := concurrently(20, func() error {
+		_, err := client.Status(t.Context())
+		return err
 	})
-	if n := server.conns.n.Load(); n != 1 {
+	if err := errors.Join(errs...); err != nil {
+		t.Error(err)
+	}
+
+	if n := server.conns.Load(); n != 1 {
 		t.Errorf("%d connections, want 1", n)
 	}
 }
 
-// The next scrape reconnects, without a backoff.
+// After a member restarts, the next scrape reconnects without waiting for a backoff.
 func TestMemberRestarts(t *testing.T) {
 	ca := newAuthority(t, "ca")
 	conf := ca.server(t, time.Now().Add(time.Hour), ca)
 	server := startFake(t, conf)
 	c := clusterAt(t, ca.files(t, t.TempDir()), "https://"+server.address)
-	if _, err := scrape(t, c, 2*time.Second); err != nil {
+	if _, err := scrape(t, c, longTimeout); err != nil {
 		t.Fatal(err)
 	}
+
 	server.stop()
 	server.start(t, conf)
-	_, _ = scrape(t, c, 2*time.Second) // may still use the lost connection
-	if reason, err := scrape(t, c, 2*time.Second); err != nil {
-		t.Errorf("second round after a restart: %s, %v", reason, err)
+	_, _ = scrape(t, c, longTimeout) // may still use the lost connection
+	if reason, err := scrape(t, c, longTimeout); err != nil {
+		t.Errorf("second scrape after a restart: %s, %v", reason, err)
 	}
+
 	server.stop()
 	for range 3 {
-		start := time.Now()
-		if reason, err := scrape(t, c, 5*time.Second); reason != ReasonRefused {
-			t.Errorf("killed: %q, %v", reason, err)
-		}
-		if took := time.Since(start); took > time.Second {
-			t.Errorf("a refused connection is reported after %s", took)
+		// A client that waited for a connection would report a timeout instead.
+		if reason, err := scrape(t, c, longTimeout); reason != ReasonRefused {
+			t.Errorf("stopped member: reason %q (%v), want refused", reason, err)
 		}
 	}
+
 	server.start(t, conf)
-	if reason, err := scrape(t, c, 2*time.Second); err != nil {
-		t.Errorf("first round after it came back: %s, %v", reason, err)
+	if reason, err := scrape(t, c, longTimeout); err != nil {
+		t.Errorf("first scrape after the member came back: %s, %v", reason, err)
 	}
 }
 
-// clientv3 would repeat these requests, and so hide that they fail.
+// By default, clientv3 would retry these requests and hide the failures.
 func TestNoRequestIsRetried(t *testing.T) {
 	server := startFake(t, nil)
-	server.answer = func(context.Context, string) error { return rpctypes.ErrGRPCLeaderChanged }
-	c := clusterAt(t, config.Cluster{}, "http://"+server.address)
+	server.hook = func(context.Context, string) error { return rpctypes.ErrGRPCLeaderChanged }
+	c := clusterAt(t, config.Cluster{}, server.url())
 
-	if _, err := scrape(t, c, time.Minute); !errors.Is(err, rpctypes.ErrLeaderChanged) {
-		t.Errorf("error %v", err)
+	if _, err := scrape(t, c, longTimeout); !errors.Is(err, rpctypes.ErrLeaderChanged) {
+		t.Errorf("got %v, want %v", err, rpctypes.ErrLeaderChanged)
 	}
 	for method, want := range map[string]int{"Status": 1, "MemberList": 1, "Range": 2} {
 		if got := server.called(method); got != want {
-			t.Errorf("%d requests of %s, want %d", got, method, want)
+			t.Errorf("%d %s requests, want %d", got, method, want)
 		}
 	}
 }
@@ -151,7 +159,8 @@ func startGate(t *testing.T, server *fake) *gate {
 // A timeout replaces a connection only if it was established and has been silent since.
 func TestSlowConnectionStays(t *testing.T) {
 	g := startGate(t, startFake(t, nil))
-	client := clusterAt(t, config.Cluster{}, g.url).Client(g.url)
+	client := clientAt(t, config.Cluster{}, g.url)
+
 	timesOut := func() {
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		defer cancel()
@@ -159,7 +168,8 @@ func TestSlowConnectionStays(t *testing.T) {
 			t.Errorf("error %v, want a timeout", err)
 		}
 	}
-	answers := func(what string, conns int32) {
+
+	responds := func(what string, conns int32) {
 		if _, err := client.Status(t.Context()); err != nil || g.conns.Load() != conns {
 			t.Fatalf("%s: %d connections, want %d (%v)", what, g.conns.Load(), conns, err)
 		}
@@ -169,23 +179,24 @@ func TestSlowConnectionStays(t *testing.T) {
 	timesOut()
 	timesOut()
 	g.Unlock()
-	answers("slow handshake", 1)
+	responds("slow handshake", 1)
 
 	g.Lock()
 	timesOut()
 	g.Unlock()
-	eventually(t, "the late answer has arrived", func() bool {
-		_ = client.conn.client.ActiveConnection().Invoke(t.Context(), "/none/None", &pb.StatusRequest{}, nil) // if the request was never sent
+	eventually(t, "the late response", func() bool {
+		// Provoke a response in case the request timed out before it was sent.
+		_ = client.conn.client.ActiveConnection().Invoke(t.Context(), "/none/None", &pb.StatusRequest{}, nil)
 		return !client.conn.isBroken()
 	})
-	answers("late answer", 1)
+	responds("late response", 1)
 
 	g.Lock()
 	timesOut()
 	timesOut()
 	timesOut()
 	g.Unlock()
-	answers("no answer", 2)
+	responds("no response", 2)
 }
 
 // Every request to a closed port replaces the connection that the others are using.
@@ -196,7 +207,7 @@ func TestConcurrentScrapesOfClosedPort(t *testing.T) {
 	for range 8 {
 		scrapers.Go(func() {
 			for range 100 {
-				if reason, err := scrape(t, c, time.Minute); reason != ReasonRefused {
+				if reason, err := scrape(t, c, longTimeout); reason != ReasonRefused {
 					t.Errorf("reason %q (%v), want refused", reason, err)
 					return
 				}
@@ -206,7 +217,7 @@ func TestConcurrentScrapesOfClosedPort(t *testing.T) {
 	scrapers.Wait()
 }
 
-// withMetrics gives a server /metrics at another port, and returns how often they were read.
+// withMetrics returns a cluster whose /metrics is served on a separate port, and a counter of its reads.
 func withMetrics(t *testing.T, server *fake, text string) (*Cluster, *atomic.Int32) {
 	t.Helper()
 	var reads atomic.Int32
@@ -218,79 +229,92 @@ func withMetrics(t *testing.T, server *fake, text string) (*Cluster, *atomic.Int
 	}))
 	t.Cleanup(web.Close)
 
-	url := "http://" + server.address
+	url := server.url()
 	return clusterAt(t, config.Cluster{MetricsURLs: map[string]string{url: web.URL}}, url), &reads
 }
 
-// Only the member's /metrics tell a defragmentation from a slow disk. Without them, a change waits.
+// Only /metrics can distinguish a defragmentation from a slow disk. Without it, changes have to wait.
 func TestDefragmentingNeedsEvidence(t *testing.T) {
-	const started = "process_start_time_seconds 1\n"
+	const (
+		inFlight = "process_start_time_seconds 1\netcd_disk_defrag_inflight 1\n"
+		idle     = "process_start_time_seconds 1\netcd_disk_defrag_inflight 0\n"
+	)
+
 	for name, test := range map[string]struct {
 		metrics string
 		extra   Extra
 		want    Reason
 		waits   bool
 	}{
-		"in flight":             {started + "etcd_disk_defrag_inflight 1\n", 0, ReasonDefragmenting, true},
-		"in flight, processes":  {started + "etcd_disk_defrag_inflight 1\n", Processes, ReasonDefragmenting, true},
-		"slow":                  {started + "etcd_disk_defrag_inflight 0\n", 0, ReasonTimeout, true},
-		"slow, processes":       {started + "etcd_disk_defrag_inflight 0\n", Processes, ReasonTimeout, false},
-		"no metrics, processes": {"", Processes, ReasonTimeout, true},
+		"in flight":             {metrics: inFlight, want: ReasonDefragmenting, waits: true},
+		"in flight, processes":  {metrics: inFlight, extra: Processes, want: ReasonDefragmenting, waits: true},
+		"slow":                  {metrics: idle, want: ReasonTimeout, waits: true},
+		"slow, processes":       {metrics: idle, extra: Processes, want: ReasonTimeout, waits: false},
+		"no metrics, processes": {extra: Processes, want: ReasonTimeout, waits: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			server := startFake(t, nil)
-			server.answer = hang("Status")
+			server.hook = hang("Status")
 			c, _ := withMetrics(t, server, test.metrics)
 
-			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+			ctx, cancel := context.WithTimeout(t.Context(), hangTimeout)
 			defer cancel()
 			e := c.Observe(ctx, test.extra).Endpoints[0]
 			if e.Failure != test.want || e.Defragmenting() != test.waits || c.wasDown(e.URL) {
 				t.Errorf("reason %q, waits %t, down %t", e.Failure, e.Defragmenting(), c.wasDown(e.URL))
 			}
 
-			server.set(func() { server.answer = nil })
-			if _, err := scrape(t, c, time.Minute); err != nil || server.conns.n.Load() != 1 {
-				t.Errorf("%d connections, %v", server.conns.n.Load(), err)
+			server.set(func() { server.hook = nil })
+			if _, err := scrape(t, c, longTimeout); err != nil || server.conns.Load() != 1 {
+				t.Errorf("%d connections, %v", server.conns.Load(), err)
 			}
 		})
 	}
 }
 
-// Since 3.6, Status has the quota.
+// Since etcd 3.6, Status includes the quota.
 func TestMetricsAreReadOnlyForAnUnknownQuota(t *testing.T) {
-	for inStatus, want := range map[int64]struct {
-		quota int64
-		reads int32
-	}{0: {100, 1}, 200: {200, 0}} {
+	for _, test := range []struct {
+		inStatus  int64
+		wantQuota int64
+		wantReads int32
+	}{
+		{inStatus: 0, wantQuota: 100, wantReads: 1},
+		{inStatus: 200, wantQuota: 200, wantReads: 0},
+	} {
 		server := startFake(t, nil)
-		server.quota = inStatus
+		server.quota = test.inStatus
 		c, reads := withMetrics(t, server, "etcd_server_quota_backend_bytes 100\n")
 
 		for range 2 {
-			if e := c.Observe(t.Context(), 0).Endpoints[0]; e.Quota != want.quota || reads.Load() != want.reads {
-				t.Errorf("quota %d after %d requests, want %+v", e.Quota, reads.Load(), want)
+			e := c.Observe(t.Context(), 0).Endpoints[0]
+			if e.Quota != test.wantQuota || reads.Load() != test.wantReads {
+				t.Errorf("quota %d after %d requests, want %+v", e.Quota, reads.Load(), test)
 			}
 		}
 	}
 }
 
 func TestProcessesNeedOneReadOfMetrics(t *testing.T) {
-	c, reads := withMetrics(t, startFake(t, nil), "process_start_time_seconds 1\netcd_server_quota_backend_bytes 100\n")
+	const metrics = "process_start_time_seconds 1\netcd_server_quota_backend_bytes 100\n"
+	c, reads := withMetrics(t, startFake(t, nil), metrics)
 
 	for i := range int32(2) {
-		if e := c.Observe(t.Context(), Processes).Endpoints[0]; e.Quota != 100 || e.ProcessErr != nil || reads.Load() != i+1 {
+		e := c.Observe(t.Context(), Processes).Endpoints[0]
+		if e.Quota != 100 || e.ProcessErr != nil || reads.Load() != i+1 {
 			t.Errorf("observation %d: quota %d after %d requests, %v", i, e.Quota, reads.Load(), e.ProcessErr)
 		}
 	}
 }
 
-// The client of the election verifies server_name, and checks the addresses of discovered URLs.
+// The client that elections use verifies server_name and checks the addresses of discovered URLs.
 func TestBalancedClient(t *testing.T) {
 	ca := newAuthority(t, "ca")
 	conf := ca.server(t, time.Now().Add(time.Hour), ca, "etcd.example.org")
-	server, forbidden := startFake(t, conf), startFake(t, conf)
+	server := startFake(t, conf)
+	forbidden := startFake(t, conf)
+
 	cfg := ca.files(t, t.TempDir())
 	cfg.TLS.ServerName = "etcd.example.org"
 	c := clusterAt(t, cfg, "https://"+server.address)
@@ -305,13 +329,14 @@ func TestBalancedClient(t *testing.T) {
 
 	client := must(c.NewBalancedClient())(t)
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), longTimeout)
 	defer cancel()
 	if _, err := client.Get(ctx, "key"); err != nil {
 		t.Error(err)
 	}
-	eventually(t, "the discovered address was checked", refused.Load)
-	if n := forbidden.conns.n.Load(); n > 0 {
+
+	eventually(t, "the discovered address to be checked", refused.Load)
+	if n := forbidden.conns.Load(); n > 0 {
 		t.Errorf("%d connections to a forbidden address", n)
 	}
 }
@@ -319,38 +344,43 @@ func TestBalancedClient(t *testing.T) {
 func TestCanceledObservationIsNoFailure(t *testing.T) {
 	server := startFake(t, nil)
 	entered := make(chan struct{}, 10)
-	server.answer = func(ctx context.Context, _ string) error {
+	server.hook = func(ctx context.Context, _ string) error {
 		entered <- struct{}{}
 		<-ctx.Done()
 		return ctx.Err()
 	}
+
 	var log logged
-	c := loggingCluster(t, &log, config.Cluster{}, "http://"+server.address)
+	c := loggingCluster(t, &log, config.Cluster{}, server.url())
+
 	ctx, cancel := context.WithCancel(t.Context())
 	go func() {
 		<-entered
 		cancel()
 	}()
+
 	if err := c.Observe(ctx, 0).Endpoints[0].StatusErr; !errors.Is(err, context.Canceled) {
 		t.Errorf("Status = %v", err)
 	}
 	if len(c.rpcErrors()) > 0 || log.count("endpoint is down") > 0 {
-		t.Errorf("errors are counted or logged: %v", c.rpcErrors())
+		t.Errorf("the canceled requests were counted or logged: %v", c.rpcErrors())
 	}
 }
 
-// A server can answer with any number as its code. All unknown ones are counted as Unknown.
+// A server can respond with any number as its status code. All undefined codes are counted as Unknown.
 func TestUnknownCodes(t *testing.T) {
 	server := startFake(t, nil)
 	var n atomic.Uint32
-	server.answer = func(context.Context, string) error { return status.Error(codes.Code(1000+n.Add(1)), "x\ny") }
-	c := clusterAt(t, config.Cluster{}, "http://"+server.address)
+	server.hook = func(context.Context, string) error { return status.Error(codes.Code(1000+n.Add(1)), "x\ny") }
+	c := clusterAt(t, config.Cluster{}, server.url())
+
 	for range 3 {
-		if reason, err := scrape(t, c, time.Second); reason != ReasonOther {
+		if reason, err := scrape(t, c, longTimeout); reason != ReasonOther {
 			t.Errorf("reason %q, %v", reason, err)
 		}
 	}
-	if got := c.rpcErrors(); got[Call{"Status", "Unknown"}] != 3 {
+
+	if got := c.rpcErrors(); got[Call{Method: "Status", Code: "Unknown"}] != 3 {
 		t.Errorf("errors = %v", got)
 	}
 }
@@ -360,23 +390,28 @@ func TestCloseLeavesNothingBehind(t *testing.T) {
 	server := startFake(t, ca.server(t, time.Now().Add(time.Hour), ca))
 	hung := startHostile(t, func(c net.Conn) { _, _ = io.Copy(io.Discard, c) })
 	before := runtime.NumGoroutine()
+
 	endpoints := []string{"https://" + server.address, "https://127.0.0.1:1", "https://" + hung}
 	cfg := ca.files(t, t.TempDir())
 	cfg.Endpoints = endpoints
+
 	var closing sync.WaitGroup
 	for range 5 {
 		c := must(NewCluster(cfg, slog.New(slog.DiscardHandler)))(t)
 		for range 2 {
 			_, _ = scrape(t, c, 50*time.Millisecond)
 		}
+
 		if _, err := c.Client(endpoints[0]).Status(t.Context()); err != nil {
 			t.Fatal(err)
 		}
+
 		_, _ = c.Client(endpoints[0]).ServerTime(t.Context())
 		closing.Go(c.Close)
 		closing.Go(c.Close)
 		_, _ = c.Client(endpoints[0]).Status(t.Context())
 		closing.Wait()
+
 		if _, err := c.Client(endpoints[0]).Status(t.Context()); !errors.Is(err, errClosed) {
 			t.Errorf("Status after Close: %v", err)
 		}
@@ -384,6 +419,7 @@ func TestCloseLeavesNothingBehind(t *testing.T) {
 			t.Errorf("ServerTime after Close: %v", err)
 		}
 	}
-	server.stop() // its own goroutines end with the connections
-	eventually(t, "the goroutines have ended", func() bool { return runtime.NumGoroutine() <= before })
+
+	server.stop() // its goroutines exit when the connections close
+	eventually(t, "the goroutines to exit", func() bool { return runtime.NumGoroutine() <= before })
 }

@@ -15,39 +15,46 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-// Cluster has a client for each endpoint of a cluster, and remembers what later observations
-// need.
+// Cluster holds a client for each endpoint of an etcd cluster, and the state that carries over from one
+// observation to the next. It is safe for concurrent use.
 type Cluster struct {
 	cfg    config.Cluster
 	log    *slog.Logger
 	policy policy
 
 	mu         sync.Mutex
-	secrets    *secrets // nil: they could not be read so far
+	secrets    *secrets // nil until the files have been read successfully
 	secretsErr error
 	clients    map[string]*Client // by URL
 	discovered []string           // in the order of the member list
-	refused    map[string]bool    // advertised URLs that were logged as refused
+	refused    map[string]bool    // advertised URLs whose rejection has been logged
 	closed     bool
 
-	list       *MemberList       // the last one; nil before the first
-	served     map[string]uint64 // by endpoint: the member that answered last
-	down       map[string]Reason // by endpoint, as logged
-	stalled    map[string]bool   // by endpoint: Answers.Stalled in the last observation
-	failed     map[Call]uint64   // requests since start
+	list       *MemberList       // the most recent member list; nil until one has been received
+	served     map[string]uint64 // by endpoint: the member that responded last
+	down       map[string]Reason // by endpoint: the failure that was logged last
+	stalled    map[string]bool   // by endpoint: whether it was stalled in the last observation
+	failed     map[Call]uint64   // number of failed requests since startup
 	peers      map[string]*cached[chain]
 	compaction compaction
 }
 
-// NewCluster returns a cluster with the configured endpoints. It sends no request yet. Invalid
+// NewCluster returns a cluster with the configured endpoints. It does not connect yet. Invalid
 // certificates or passwords are logged, and requests fail until they are replaced.
 func NewCluster(cfg config.Cluster, log *slog.Logger) (*Cluster, error) {
 	c := &Cluster{
-		cfg: cfg, log: log, policy: newPolicy(&cfg),
-		clients: map[string]*Client{}, refused: map[string]bool{},
-		served: map[string]uint64{}, down: map[string]Reason{}, stalled: map[string]bool{},
-		failed: map[Call]uint64{}, peers: map[string]*cached[chain]{},
+		cfg:     cfg,
+		log:     log,
+		policy:  newPolicy(&cfg),
+		clients: map[string]*Client{},
+		refused: map[string]bool{},
+		served:  map[string]uint64{},
+		down:    map[string]Reason{},
+		stalled: map[string]bool{},
+		failed:  map[Call]uint64{},
+		peers:   map[string]*cached[chain]{},
 	}
+
 	c.reloadSecrets()
 	for _, endpoint := range cfg.Endpoints {
 		c.clients[endpoint] = c.newClient(endpoint, nil)
@@ -55,10 +62,11 @@ func NewCluster(cfg config.Cluster, log *slog.Logger) (*Cluster, error) {
 	return c, nil
 }
 
-// Endpoints returns the configured endpoints, then the discovered ones.
+// Endpoints returns the configured endpoints, followed by the discovered ones.
 func (c *Cluster) Endpoints() []Endpoint {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	var all []Endpoint
 	for _, u := range c.cfg.Endpoints {
 		all = append(all, Endpoint{URL: u})
@@ -69,22 +77,37 @@ func (c *Cluster) Endpoints() []Endpoint {
 	return all
 }
 
-// Call is a kind of failed request.
+// Call identifies a class of failed requests by method and status code.
 type Call struct {
 	Method string // Status, MemberList, Range, ...
 	Code   string // gRPC code
 }
 
-// count counts a failed request, unless the error is an expected answer or we canceled it.
+// count records a failed request, unless the failure is expected.
 func (c *Cluster) count(err error) {
 	e, ok := errors.AsType[*Error](err)
-	if !ok || errors.Is(err, context.Canceled) || errors.Is(err, ErrCompacted) || errors.Is(err, ErrFutureRevision) || errors.Is(err, ErrLearner) ||
-		(e.Method == "Range" || e.Method == "Watch") && errors.Is(err, ErrPermissionDenied) {
+	if !ok || e.isExpected() {
 		return
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.failed[Call{Method: e.Method, Code: e.Code}]++
+}
+
+// isExpected reports whether the request was canceled or failed in a way that is normal for a healthy
+// member.
+func (e *Error) isExpected() bool {
+	switch {
+	case errors.Is(e, context.Canceled), errors.Is(e, ErrLearner):
+		return true
+	case errors.Is(e, ErrCompacted), errors.Is(e, ErrFutureRevision):
+		return true
+	case errors.Is(e, ErrPermissionDenied):
+		return e.Method == "Range" || e.Method == "Watch"
+	default:
+		return false
+	}
 }
 
 func (c *Cluster) rpcErrors() map[Call]uint64 {
@@ -97,28 +120,29 @@ func (c *Cluster) unknownEndpoint(url string) error {
 	return fmt.Errorf("%q is not an endpoint of cluster %s", url, c.cfg.Name)
 }
 
-// Client returns the client of an endpoint, nil if there is no such endpoint.
+// Client returns the client for an endpoint, or nil if the cluster has no such endpoint.
 func (c *Cluster) Client(endpoint string) *Client {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.clients[endpoint]
 }
 
-// Metrics requests the /metrics of an endpoint. encoding becomes the header Accept-Encoding. The
-// caller closes the body. Reading it fails after 32 MiB.
+// Metrics fetches an endpoint's /metrics, with encoding as the Accept-Encoding header. The caller must
+// close the response body. Reading more than 32 MiB from it fails.
 func (c *Cluster) Metrics(ctx context.Context, endpoint, encoding string) (*http.Response, error) {
 	client := c.Client(endpoint)
 	if client == nil {
 		return nil, c.unknownEndpoint(endpoint)
 	}
+
 	c.reloadSecrets()
 	client.scraped.Store(true)
 	resp, _, err := client.metrics(ctx, encoding)
 	return resp, err
 }
 
-// OwnCertificates returns our client certificate with its intermediates, nil if there is none, and
-// the certificates of the CA file.
+// OwnCertificates returns the client certificate followed by its intermediates, and the certificates in
+// the CA file. Either is nil if it is not configured.
 func (c *Cluster) OwnCertificates() (own, cas []*x509.Certificate) {
 	secrets, err := c.currentSecrets()
 	if err != nil {
@@ -131,6 +155,7 @@ func (c *Cluster) OwnCertificates() (own, cas []*x509.Certificate) {
 func (c *Cluster) Close() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	c.closed = true
 	for _, client := range c.clients {
 		client.Close()

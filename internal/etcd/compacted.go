@@ -10,23 +10,27 @@ import (
 	"slices"
 )
 
-// compaction is the last known compacted revision.
+// compaction caches the result of the last search for the compacted revision.
 type compaction struct {
 	clusterID uint64
-	head      int64 // revision of the key space at that time
-	lowest    int64 // lowest readable revision; 0: not known
+	head      int64 // newest revision at the time of the search
+	lowest    int64 // lowest readable revision; 0 if unknown
 }
 
-// askCompaction finds the compacted revision. The endpoint with the highest revision is asked,
-// and if it fails the next one.
-func (c *Cluster) askCompaction(ctx context.Context, o *Observation) (revision int64, err error) {
+// findCompaction queries the endpoint with the highest revision for the compacted revision. If that
+// fails, it tries one more endpoint.
+func (c *Cluster) findCompaction(ctx context.Context, o *Observation) (revision int64, err error) {
 	var candidates []*Answers
 	for i := range o.Endpoints {
 		if e := &o.Endpoints[i]; e.Up() && e.Status.ClusterID == o.ClusterID {
 			candidates = append(candidates, e)
 		}
 	}
-	slices.SortStableFunc(candidates, func(a, b *Answers) int { return cmp.Compare(b.Status.Revision, a.Status.Revision) })
+
+	slices.SortStableFunc(candidates, func(a, b *Answers) int {
+		return cmp.Compare(b.Status.Revision, a.Status.Revision)
+	})
+
 	err = errors.New("no endpoint is responding")
 	for _, e := range candidates[:min(2, len(candidates))] {
 		if revision, err = c.CompactRevision(ctx, e.URL, e.Status); err == nil {
@@ -36,8 +40,8 @@ func (c *Cluster) askCompaction(ctx context.Context, o *Observation) (revision i
 	return revision, err
 }
 
-// ForgetCompaction makes the next CompactRevision search all revisions. The last known result is
-// wrong after a restore that went unnoticed.
+// ForgetCompaction makes the next call to CompactRevision search all revisions. The cached result is
+// wrong if the cluster was restored without that being detected.
 func (c *Cluster) ForgetCompaction() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -45,22 +49,29 @@ func (c *Cluster) ForgetCompaction() {
 	c.compaction = compaction{}
 }
 
-// CompactRevision finds the revision of the last compaction; 0 if there was none. No request
-// returns it, but a count at a revision fails with "compacted" in 0.2 ms, so the lowest readable
-// revision is found by bisection. If there was no compaction since the last call, that takes one
-// request. status is a recent answer of the endpoint.
+// CompactRevision returns the revision of the last compaction, or 0 if there has been none. status must
+// be a recent response from the endpoint at url.
+//
+// No RPC returns this revision. However, a count at a compacted revision fails within 0.2 ms, so a
+// binary search finds the lowest readable revision. If there has been no compaction since the last
+// call, one request is enough.
 func (c *Cluster) CompactRevision(ctx context.Context, url string, status Status) (int64, error) {
 	client := c.Client(url)
 	if client == nil {
 		return 0, c.unknownEndpoint(url)
 	}
+
 	c.mu.Lock()
 	known := c.compaction
 	c.mu.Unlock()
-	if status.ClusterID != known.clusterID || status.Revision < known.head { // another state was restored
+
+	wasRestored := status.ClusterID != known.clusterID || status.Revision < known.head
+	if wasRestored {
 		known = compaction{}
 	}
-	low, high := max(known.lowest, 1), max(status.Revision, 1) // the newest revision can always be read
+
+	low := max(known.lowest, 1)
+	high := max(status.Revision, 1) // the newest revision is always readable
 	for next := low; ; next = low + (high-low)/2 {
 		err := client.Read(ctx, false, next)
 		switch {
@@ -71,14 +82,17 @@ func (c *Cluster) CompactRevision(ctx context.Context, url string, status Status
 		default:
 			return 0, fmt.Errorf("find compacted revision at %s: %w", url, err)
 		}
+
 		if low >= high {
 			break
 		}
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.compaction = compaction{clusterID: status.ClusterID, head: status.Revision, lowest: high}
-	if high == 1 { // the first revision can be read: nothing was ever compacted
+
+	if high == 1 { // the first revision is readable, so nothing has been compacted
 		return 0, nil
 	}
 	return high, nil

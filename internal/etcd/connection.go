@@ -23,20 +23,20 @@ import (
 // handshakeTimeout is how long a connection that is being established may stay silent.
 const handshakeTimeout = 10 * time.Second
 
-// connection is the clientv3 client of an endpoint. It connects with the first request, and again
-// with the next one after the connection was lost.
+// connection wraps the clientv3 client for an endpoint. It connects on the first request. If the
+// connection is lost, it reconnects on the next request.
 type connection struct {
-	client  *clientv3.Client // not embedded, which would hide its methods from the linter
-	secrets *secrets         // that it was made with
+	client  *clientv3.Client // not embedded, because that would hide its methods from the linter
+	secrets *secrets         // the credentials that the client was created with
 
-	heard      atomic.Pointer[time.Time] // when the latest bytes arrived
-	unanswered atomic.Pointer[time.Time] // when a request began that has timed out; nil: none has
-	requests   sync.WaitGroup            // in flight
+	lastReceived atomic.Pointer[time.Time] // when data last arrived
+	timedOut     atomic.Pointer[time.Time] // start of a request that timed out; nil if none has
+	requests     sync.WaitGroup            // in flight
 }
 
-// clientConfig returns the settings that all clientv3 clients have. The first endpoint decides
-// whether TLS is used. dial replaces gRPC's dialer, which knows nothing of allow_cidrs and reads the
-// proxy variables.
+// clientConfig returns the settings that all clientv3 clients share. The first endpoint determines
+// whether TLS is used. dial replaces gRPC's dialer, which does not enforce allow_cidrs and which honors
+// the proxy environment variables.
 func clientConfig(endpoints []string, s *secrets, dial func(context.Context, string) (net.Conn, error)) clientv3.Config {
 	cfg := clientv3.Config{
 		Endpoints: endpoints,
@@ -47,7 +47,7 @@ func clientConfig(endpoints []string, s *secrets, dial func(context.Context, str
 			grpc.WithNoProxy(),
 			grpc.WithAuthority(s.tls.ServerName), // clientv3 would verify the endpoint's host instead
 			grpc.WithMaxHeaderListSize(maxHeader),
-			// The defaults are 32 KiB each. Answers are small, and there may be thousands of endpoints.
+			// The defaults are 32 KiB each. Responses are small, and there may be thousands of endpoints.
 			grpc.WithReadBufferSize(4 << 10),
 			grpc.WithWriteBufferSize(4 << 10),
 		},
@@ -58,7 +58,7 @@ func clientConfig(endpoints []string, s *secrets, dial func(context.Context, str
 	return cfg
 }
 
-// newConnection returns a client that sends each request once, and reports every failure.
+// newConnection returns a connection that never retries a request, so that every failure is reported.
 func (c *Client) newConnection(s *secrets) (*connection, error) {
 	conn := &connection{secrets: s}
 
@@ -77,20 +77,23 @@ func (c *Client) newConnection(s *secrets) (*connection, error) {
 		if reconnecting {
 			c.quota.expire() // the member may have been restarted with another quota
 		}
-		return monitoredConn{raw, conn}, nil
+		return monitoredConn{Conn: raw, owner: conn}, nil
 	})
 
-	cfg.MaxUnaryRetries = 1 // it counts the first attempt
-	// A long request, such as a snapshot, ends if its member has disappeared.
+	cfg.MaxUnaryRetries = 1 // includes the first attempt
+	// Keepalives abort a long request, such as a snapshot, if the member disappears.
 	cfg.DialKeepAliveTime = 30 * time.Second
 	cfg.DialKeepAliveTimeout = 30 * time.Second
 	cfg.DialOptions = append(cfg.DialOptions,
 		grpc.WithChainUnaryInterceptor(limitRequest),
-		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxAnswer)),
-		// Only a request connects: not clientv3's load balancer, and not a timer after a failure.
+		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxResponseBytes)),
+		// Connect only when a request is sent. Disable clientv3's load balancer and gRPC's retry timer.
 		grpc.WithDisableServiceConfig(),
-		grpc.WithConnectParams(grpc.ConnectParams{Backoff: backoff.Config{BaseDelay: time.Hour, Multiplier: 1, MaxDelay: time.Hour}}),
+		grpc.WithConnectParams(grpc.ConnectParams{
+			Backoff: backoff.Config{BaseDelay: time.Hour, Multiplier: 1, MaxDelay: time.Hour},
+		}),
 	)
+
 	if cfg.TLS != nil {
 		cfg.TLS.VerifyConnection = func(state tls.ConnectionState) error {
 			c.certificates.set(state.PeerCertificates, nil)
@@ -104,22 +107,29 @@ func (c *Client) newConnection(s *secrets) (*connection, error) {
 	}
 
 	// By default, Status, HashKV and Defragment open a connection for each request.
-	client.Maintenance = clientv3.NewMaintenanceFromMaintenanceClient(clientv3.RetryMaintenanceClient(client, client.ActiveConnection()), client)
+	maintenance := clientv3.RetryMaintenanceClient(client, client.ActiveConnection())
+	client.Maintenance = clientv3.NewMaintenanceFromMaintenanceClient(maintenance, client)
+
 	conn.client = client
 	return conn, nil
 }
 
-// limitRequest replaces two defaults of clientv3. It waits for a connection, which would turn a
-// refused connection or a failed handshake into a timeout, and it accepts answers of 2 GiB.
-func limitRequest(ctx context.Context, method string, request, answer any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
-	limit := maxAnswer
+// limitRequest overrides two clientv3 defaults. clientv3 waits for a connection, which turns a refused
+// connection or a failed handshake into a timeout, and it accepts responses of up to 2 GiB.
+func limitRequest(
+	ctx context.Context, method string, request, response any,
+	conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
+) error {
+	limit := maxResponseBytes
 	if r, ok := request.(*pb.RangeRequest); ok && !r.GetCountOnly() {
-		limit = maxKeys
+		limit = maxRangeBytes
 	}
-	return invoke(ctx, method, request, answer, conn, append(options, grpc.WaitForReady(false), grpc.MaxCallRecvMsgSize(limit))...)
+
+	options = append(options, grpc.WaitForReady(false), grpc.MaxCallRecvMsgSize(limit))
+	return invoke(ctx, method, request, response, conn, options...)
 }
 
-// monitoredConn notes when bytes arrive.
+// monitoredConn records when data arrives.
 type monitoredConn struct {
 	net.Conn
 	owner *connection
@@ -128,31 +138,33 @@ type monitoredConn struct {
 func (m monitoredConn) Read(p []byte) (int, error) {
 	n, err := m.Conn.Read(p)
 	if n > 0 {
-		m.owner.heard.Store(new(time.Now()))
+		m.owner.lastReceived.Store(new(time.Now()))
 	}
 	return n, err
 }
 
-// noteTimeout notes that a request that began at that time has timed out.
+// noteTimeout records that a request that started at began has timed out.
 func (c *connection) noteTimeout(began time.Time) {
 	if c.silentSince() == nil {
-		c.unanswered.Store(&began)
+		c.timedOut.Store(&began)
 	}
 }
 
-// silentSince returns when a request began that has timed out, if nothing has arrived since then.
+// silentSince returns the start time of a request that timed out. It returns nil if there is no such
+// request, or if data has arrived since then.
 func (c *connection) silentSince() *time.Time {
-	since := c.unanswered.Load()
-	if heard := c.heard.Load(); since != nil && heard != nil && heard.After(*since) {
+	since := c.timedOut.Load()
+	received := c.lastReceived.Load()
+	if since != nil && received != nil && received.After(*since) {
 		return nil
 	}
 	return since
 }
 
-// isBroken reports whether the next request needs a new client. After a failed attempt to connect,
-// gRPC would only repeat that error. And a connection over which nothing has arrived since a request
-// that timed out may be dead, which TCP would need minutes to notice. One that is only slow stays:
-// under load, new handshakes would make everything slower.
+// isBroken reports whether the next request needs a new client. After a failed connection attempt, gRPC
+// would only repeat the error. A connection that has been silent since a request timed out may be dead,
+// and TCP would take minutes to detect that. A connection that is merely slow is kept, because new
+// handshakes would add to the load.
 func (c *connection) isBroken() bool {
 	since := c.silentSince()
 	switch c.client.ActiveConnection().GetState() {
@@ -165,8 +177,8 @@ func (c *connection) isBroken() bool {
 	}
 }
 
-// drain closes the client when its requests have ended, or after requestTimeout. gRPC cancels the
-// requests of a closed client, which would hide their answers or why they failed.
+// drain closes the client once its requests have finished, or after requestTimeout. Closing it earlier
+// would cancel those requests and hide their responses or errors.
 func (c *connection) drain() {
 	deadline := time.AfterFunc(requestTimeout, func() { _ = c.client.ActiveConnection().Close() })
 	defer deadline.Stop()
@@ -175,9 +187,11 @@ func (c *connection) drain() {
 	_ = c.client.Close() // takes up to five seconds if the server does not read
 }
 
-// NewBalancedClient returns a client that uses any endpoint, retries, and logs in by itself, as
-// etcd's election and lock need it. The caller closes it. It has the current credentials: create a
-// new one after a failure. Only the package mutate may call it.
+// NewBalancedClient returns a client that balances across all endpoints, retries, and logs in
+// automatically, as etcd's election and lock require. Only package mutate may call it.
+//
+// The caller must close the client. Its credentials are not reloaded, so create a new client after a
+// failure.
 func (c *Cluster) NewBalancedClient() (*clientv3.Client, error) {
 	c.reloadSecrets()
 	s, err := c.currentSecrets()
@@ -196,14 +210,14 @@ func (c *Cluster) NewBalancedClient() (*clientv3.Client, error) {
 	cfg := clientConfig(urls, s, c.dialAddress)
 	cfg.Username = c.cfg.Auth.Username
 	cfg.Password = s.password
-	cfg.MaxCallRecvMsgSize = maxKeys
+	cfg.MaxCallRecvMsgSize = maxRangeBytes
 	cfg.DialTimeout = 5 * time.Second
 	cfg.DialKeepAliveTime = 5 * time.Second
 	cfg.DialKeepAliveTimeout = 5 * time.Second
 	return clientv3.New(cfg)
 }
 
-// dialAddress connects to the endpoint that clientv3 names by HOST:PORT or unix:PATH.
+// dialAddress connects to the endpoint that clientv3 identifies as HOST:PORT or unix:PATH.
 func (c *Cluster) dialAddress(ctx context.Context, address string) (net.Conn, error) {
 	for _, e := range c.Endpoints() {
 		if client := c.Client(e.URL); client != nil && e.Address() == (Endpoint{URL: address}).Address() {

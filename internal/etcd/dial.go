@@ -23,16 +23,17 @@ import (
 
 const (
 	probeTimeout = time.Second
-	// preface starts an HTTP/2 connection. An empty SETTINGS frame follows it.
-	preface       = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + "\x00\x00\x00\x04\x00\x00\x00\x00\x00"
+	// preface is the HTTP/2 connection preface, followed by an empty SETTINGS frame.
+	preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + "\x00\x00\x00\x04\x00\x00\x00\x00\x00"
+	// settingsFrame is the type of a SETTINGS frame. The type is the fourth byte of a frame.
 	settingsFrame = 4
 )
 
-// dialer opens connections to one URL. It ignores the environment variables that name a proxy.
+// dialer opens connections to one URL. It ignores the proxy environment variables.
 type dialer struct {
 	url     string
 	secrets func() (*secrets, error)
-	allowed func(netip.Addr) error // nil: any address
+	allowed func(netip.Addr) error // nil allows any address
 }
 
 func usesTLS(url string) bool {
@@ -48,8 +49,8 @@ func (d *dialer) isTLS() bool { return usesTLS(d.url) }
 
 func (d *dialer) address() string { return Endpoint{URL: d.url}.Address() }
 
-// serverName returns the name that the server's certificate must have by default. For a socket,
-// clientv3 takes the name of the file without a port.
+// serverName returns the name that the server's certificate must match by default. For a socket,
+// clientv3 uses the file name without the port.
 func (d *dialer) serverName() string {
 	name := path.Base(d.address())
 	if host, _, err := net.SplitHostPort(name); err == nil {
@@ -58,8 +59,8 @@ func (d *dialer) serverName() string {
 	return strings.Trim(name, "[]")
 }
 
-// dial opens a connection. The address is checked after a name has been resolved, so that no
-// answer of a name server leads to a forbidden one.
+// dial opens a connection. It checks the address after name resolution, so that a DNS response cannot
+// redirect it to a forbidden address.
 func (d *dialer) dial(ctx context.Context) (net.Conn, error) {
 	nd := net.Dialer{KeepAlive: 30 * time.Second}
 	if d.allowed != nil {
@@ -71,6 +72,7 @@ func (d *dialer) dial(ctx context.Context) (net.Conn, error) {
 			return d.allowed(at.Addr())
 		}
 	}
+
 	if isSocket(d.url) {
 		return nd.DialContext(ctx, "unix", d.address())
 	}
@@ -83,13 +85,16 @@ func (d *dialer) connect(ctx context.Context, protocol string) (net.Conn, error)
 	if err != nil {
 		return nil, err
 	}
+
 	raw, err := d.dial(ctx)
 	if err != nil || !d.isTLS() {
 		return raw, err
 	}
+
 	conf := secrets.tls.Clone()
 	conf.ServerName = cmp.Or(conf.ServerName, d.serverName())
 	conf.NextProtos = []string{protocol}
+
 	conn := tls.Client(raw, conf)
 	if err := conn.HandshakeContext(ctx); err != nil {
 		_ = raw.Close()
@@ -98,51 +103,82 @@ func (d *dialer) connect(ctx context.Context, protocol string) (net.Conn, error)
 	return conn, nil
 }
 
-// probe returns why no gRPC connection can be established, nil if it finds no reason.
-func (d *dialer) probe(ctx context.Context) error {
+// diagnose opens a connection to find out why gRPC cannot connect. It returns nil if it finds no cause.
+func (d *dialer) diagnose(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
+
 	conn, err := d.connect(ctx, "h2")
 	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {
 		return err
 	}
-	if err == nil { // with TLS 1.3 a server refuses a client certificate only after the handshake
+	if err == nil { // with TLS 1.3, a server rejects a client certificate only after the handshake
 		_, err = firstFrame(ctx, conn)
 	}
-	isCut := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
-	speaksTLS, speaksPlain := errSpeaksTLS, errSpeaksPlain
-	if isSocket(d.url) {
-		speaksTLS, speaksPlain = errSocketTLS, errSocketPlain
-	}
-	switch {
-	case !d.isTLS():
+
+	if !d.isTLS() {
 		if chain, _ := d.certificates(ctx); len(chain) > 0 {
-			return speaksTLS
+			return d.schemeError()
 		}
 		return nil
+	}
+
+	switch {
 	case err == nil || isTimeout(err):
 		return err
-	case !isCut:
+	case !isClosedByPeer(err):
 		return &reasonError{ReasonTLS, err}
+	case d.servesPlaintext(ctx):
+		return d.schemeError()
+	default:
+		return err
 	}
-	if raw, dialErr := d.dial(ctx); dialErr == nil {
-		if answer, readErr := firstFrame(ctx, raw); readErr == nil && (strings.HasPrefix(answer, "HTTP/") || answer[3] == settingsFrame) {
-			return speaksPlain
-		}
-	}
-	return err
 }
 
-// firstFrame starts HTTP/2, returns how the answer starts, and closes the connection.
+// schemeError returns the error for a URL whose scheme does not match the server's use of TLS.
+func (d *dialer) schemeError() error {
+	switch {
+	case isSocket(d.url) && d.isTLS():
+		return errSocketPlain
+	case isSocket(d.url):
+		return errSocketTLS
+	case d.isTLS():
+		return errSpeaksPlain
+	default:
+		return errSpeaksTLS
+	}
+}
+
+// servesPlaintext reports whether the server responds to HTTP without TLS.
+func (d *dialer) servesPlaintext(ctx context.Context) bool {
+	conn, err := d.dial(ctx)
+	if err != nil {
+		return false
+	}
+
+	response, err := firstFrame(ctx, conn)
+	if err != nil {
+		return false
+	}
+	return strings.HasPrefix(response, "HTTP/") || response[3] == settingsFrame
+}
+
+func isClosedByPeer(err error) bool {
+	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) ||
+		errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
+}
+
+// firstFrame sends the HTTP/2 preface, returns the first five bytes of the response, and closes conn.
 func firstFrame(ctx context.Context, conn net.Conn) (string, error) {
 	defer conn.Close()
 	if deadline, ok := ctx.Deadline(); ok {
 		_ = conn.SetDeadline(deadline)
 	}
-	_, _ = io.WriteString(conn, preface) // if that fails, the answer says why
-	answer := make([]byte, 5)
-	_, err := io.ReadFull(conn, answer)
-	return string(answer), err
+
+	_, _ = io.WriteString(conn, preface) // if the write fails, the read returns the reason
+	response := make([]byte, 5)
+	_, err := io.ReadFull(conn, response)
+	return string(response), err
 }
 
 // chain is a certificate chain, leaf first.
@@ -155,25 +191,31 @@ func (d *dialer) certificates(ctx context.Context) (chain, error) {
 		return nil, err
 	}
 	defer raw.Close()
-	conf := &tls.Config{ServerName: d.serverName(), InsecureSkipVerify: true} //nolint:gosec // nothing is sent over it
+
+	conf := &tls.Config{
+		ServerName:         d.serverName(),
+		InsecureSkipVerify: true, //nolint:gosec // no data is sent over this connection
+	}
 	if own, err := d.secrets(); err == nil {
 		conf.GetClientCertificate = own.tls.GetClientCertificate
 		if own.tls.ServerName != "" {
 			conf.ServerName = own.tls.ServerName
 		}
 	}
+
 	var seen chain
 	conf.VerifyConnection = func(state tls.ConnectionState) error {
 		seen = state.PeerCertificates
 		return nil
 	}
+
 	if err = tls.Client(raw, conf).HandshakeContext(ctx); len(seen) > 0 {
-		err = nil // with TLS 1.2 a server may refuse our certificate after it has presented its own
+		err = nil // with TLS 1.2, a server may reject our certificate after presenting its own
 	}
 	return seen, err
 }
 
-// cached keeps an answer for ten minutes, and an error for one minute.
+// cached stores a result for ten minutes, or an error for one minute.
 type cached[T any] struct {
 	mu    sync.Mutex
 	value T
@@ -181,13 +223,18 @@ type cached[T any] struct {
 	until time.Time
 }
 
+// get returns the cached result. If that has expired, it calls request and caches the new result.
 func (c *cached[T]) get(request func() (T, error)) (T, error) {
 	c.mu.Lock()
-	value, err, isFresh := c.value, c.err, time.Now().Before(c.until)
+	value := c.value
+	err := c.err
+	isFresh := time.Now().Before(c.until)
 	c.mu.Unlock()
+
 	if isFresh {
 		return value, err
 	}
+
 	value, err = request()
 	if !errors.Is(err, context.Canceled) {
 		c.set(value, err)
@@ -200,12 +247,16 @@ func (c *cached[T]) set(value T, err error) {
 	if err != nil {
 		age = time.Minute
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.value, c.err, c.until = value, err, time.Now().Add(age)
+
+	c.value = value
+	c.err = err
+	c.until = time.Now().Add(age)
 }
 
-// expire makes the next get send its request.
+// expire discards the cached result.
 func (c *cached[T]) expire() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -16,24 +16,28 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-// maxDiscovered is the maximum number of discovered endpoints, and of peer URLs. etcd recommends
-// at most seven members.
+// maxDiscovered limits both the number of discovered endpoints and the number of peer URLs. etcd
+// recommends at most seven members.
 const maxDiscovered = 64
 
-// discover keeps a new member list, and uses its client URLs as endpoints if that is configured.
+// discover stores a new member list. If discovery is enabled, it updates the endpoints to match the
+// client URLs in the list.
 func (c *Cluster) discover(list *MemberList) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	c.list = list
 	if c.closed || !c.cfg.Discover {
 		return
 	}
+
 	var found []string
 	for _, member := range list.Members {
 		for _, advertised := range member.ClientURLs {
 			if slices.Contains(c.cfg.Endpoints, advertised) {
 				continue
 			}
+
 			u, err := c.policy.accept(advertised, c.isLocal(member.ID))
 			if err == nil {
 				isSame := func(e string) bool { return strings.EqualFold(e, u.String()) }
@@ -42,14 +46,14 @@ func (c *Cluster) discover(list *MemberList) {
 				}
 				err = c.add(u, member.ID, len(found))
 			}
-			if err == nil {
-				found = append(found, u.String())
-			} else if !c.refused[advertised] && len(c.refused) < maxDiscovered {
-				c.refused[advertised] = true
-				c.log.Warn("client URL in the member list is not used", "member", FormatID(member.ID), "advertised", fmt.Sprintf("%.200q", advertised), "reason", err)
+			if err != nil {
+				c.logRefused(member.ID, advertised, err)
+				continue
 			}
+			found = append(found, u.String())
 		}
 	}
+
 	for _, gone := range c.discovered {
 		if !slices.Contains(found, gone) {
 			c.clients[gone].Close()
@@ -62,7 +66,19 @@ func (c *Cluster) discover(list *MemberList) {
 	c.discovered = found
 }
 
-// add adds the client of a discovered URL, unless there is one already.
+// logRefused logs once why an advertised URL is not used.
+func (c *Cluster) logRefused(member uint64, advertised string, reason error) {
+	if c.refused[advertised] || len(c.refused) >= maxDiscovered {
+		return
+	}
+
+	c.refused[advertised] = true
+	c.log.Warn("client URL in the member list is not used",
+		"member", FormatID(member), "advertised", fmt.Sprintf("%.200q", advertised), "reason", reason)
+}
+
+// add creates a client for a discovered URL, unless one exists for the same member. found is the number
+// of URLs discovered so far.
 func (c *Cluster) add(u *url.URL, member uint64, found int) error {
 	old := c.clients[u.String()]
 	switch {
@@ -71,6 +87,7 @@ func (c *Cluster) add(u *url.URL, member uint64, found int) error {
 	case old != nil && old.member == member:
 		return nil
 	}
+
 	client := c.newClient(u.String(), c.allows(member))
 	if old != nil {
 		old.Close()
@@ -80,7 +97,7 @@ func (c *Cluster) add(u *url.URL, member uint64, found int) error {
 	return nil
 }
 
-// allows returns a check of the addresses that a member's URLs lead to.
+// allows returns a function that validates the addresses to which a member's URLs resolve.
 func (c *Cluster) allows(member uint64) func(netip.Addr) error {
 	return func(addr netip.Addr) error {
 		c.mu.Lock()
@@ -89,29 +106,34 @@ func (c *Cluster) allows(member uint64) func(netip.Addr) error {
 	}
 }
 
-// isLocal says whether a member runs on this host: it answered at a loopback endpoint, or another
-// one did and all members only use loopback addresses among each other, as on a laptop.
+// isLocal reports whether a member runs on this host. That is the case if it responded at a loopback
+// endpoint, or if another member did and all peer URLs are loopback addresses, as on a laptop.
 func (c *Cluster) isLocal(member uint64) bool {
-	isRemote := func(u string) bool { return !isLoopback(u) }
-	answered := false
+	anyLocal := false
 	for endpoint, id := range c.served {
-		if !isRemote(endpoint) {
-			answered = true
-			if id == member {
-				return true
-			}
+		if !isLoopback(endpoint) {
+			continue
 		}
+		if id == member {
+			return true
+		}
+		anyLocal = true
 	}
-	return answered && c.list != nil && !slices.ContainsFunc(c.list.Members, func(m Member) bool {
-		return len(m.PeerURLs) == 0 || slices.ContainsFunc(m.PeerURLs, isRemote)
-	})
+
+	return anyLocal && c.list != nil && !slices.ContainsFunc(c.list.Members, mayBeRemote)
 }
 
-// policy decides which advertised URLs may be used. Everybody who can add a member controls the
-// member list, so it must not lead the exporter with its client certificate to another service.
+// mayBeRemote reports whether a member's peer URLs are missing or include a non-loopback address.
+func mayBeRemote(m Member) bool {
+	isRemote := func(u string) bool { return !isLoopback(u) }
+	return len(m.PeerURLs) == 0 || slices.ContainsFunc(m.PeerURLs, isRemote)
+}
+
+// policy decides which advertised URLs may be used. Anyone who can add a member controls the member list,
+// and must not be able to direct the exporter and its client certificate to another service.
 type policy struct {
-	scheme   string         // https as soon as one configured endpoint uses TLS
-	prefixes []netip.Prefix // allow_cidrs; empty: any
+	scheme   string         // https if any configured endpoint uses TLS
+	prefixes []netip.Prefix // allow_cidrs; empty allows any address
 }
 
 func newPolicy(cfg *config.Cluster) policy {
@@ -122,28 +144,33 @@ func newPolicy(cfg *config.Cluster) policy {
 	return p
 }
 
-// hostName matches host names that may be advertised. They become part of a label.
+// hostName matches the host names that a member may advertise. They end up in label values.
 var hostName = regexp.MustCompile(`^[a-z0-9_]([a-z0-9_.-]{0,251}[a-z0-9_])?$`)
 
-// accept checks an advertised client URL and normalizes it. local says that its member runs on
-// this host.
+// accept validates an advertised client URL and returns it in normalized form. local is true if the
+// member runs on this host.
 func (p policy) accept(advertised string, local bool) (*url.URL, error) {
 	if isSocket(advertised) {
 		return nil, errors.New("a unix socket is only used if it is a configured endpoint")
 	}
+
 	u, err := url.Parse(advertised)
 	if err != nil {
 		return nil, errors.New("invalid URL")
 	}
+
 	port, portErr := strconv.ParseUint(u.Port(), 10, 16)
+	hasPort := portErr == nil && port != 0
+	endsAfterPort := strings.Trim(u.Path, "/") == "" && u.RawQuery == "" && u.Fragment == ""
 	switch {
 	case u.Scheme != p.scheme:
 		return nil, fmt.Errorf("the scheme must be %s to match the configured endpoints", p.scheme)
 	case u.User != nil:
 		return nil, errors.New("the URL contains a user name")
-	case portErr != nil || port == 0 || strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "":
+	case !hasPort || !endsAfterPort:
 		return nil, errors.New("the URL is not of the form scheme://host:port")
 	}
+
 	host := plainHost(u)
 	switch addr, err := netip.ParseAddr(host); {
 	case err == nil:
@@ -156,12 +183,15 @@ func (p policy) accept(advertised string, local bool) (*url.URL, error) {
 	case !local && isLoopbackHost(host):
 		return nil, fmt.Errorf("%w: loopback address of another host", errForbidden)
 	}
+
 	return &url.URL{Scheme: u.Scheme, Host: net.JoinHostPort(host, strconv.FormatUint(port, 10))}, nil
 }
 
-// address checks an address, as advertised or as a name was resolved.
+// address validates an IP address that was advertised or that a host name resolved to.
 func (p policy) address(addr netip.Addr, local bool) error {
 	addr = addr.Unmap().WithZone("")
+	contains := func(prefix netip.Prefix) bool { return prefix.Contains(addr) }
+
 	switch {
 	case addr.IsUnspecified():
 		return fmt.Errorf("%w: unspecified address", errForbidden)
@@ -169,7 +199,7 @@ func (p policy) address(addr netip.Addr, local bool) error {
 		return fmt.Errorf("%w: link-local or multicast", errForbidden)
 	case addr.IsLoopback() && !local:
 		return fmt.Errorf("%w: loopback address of another host", errForbidden)
-	case len(p.prefixes) > 0 && !slices.ContainsFunc(p.prefixes, func(n netip.Prefix) bool { return n.Contains(addr) }):
+	case len(p.prefixes) > 0 && !slices.ContainsFunc(p.prefixes, contains):
 		return fmt.Errorf("%w: outside allow_cidrs", errForbidden)
 	}
 	return nil
@@ -178,13 +208,21 @@ func (p policy) address(addr netip.Addr, local bool) error {
 // plainHost returns a URL's host in lower case, without trailing dots.
 func plainHost(u *url.URL) string { return strings.ToLower(strings.TrimRight(u.Hostname(), ".")) }
 
-// isLoopback says whether the host of a URL is a loopback address, or the URL is a unix socket.
+// isLoopback reports whether a URL refers to a loopback address or a Unix socket.
 func isLoopback(raw string) bool {
+	if isSocket(raw) {
+		return true
+	}
+
 	u, err := url.Parse(raw)
-	return isSocket(raw) || err == nil && isLoopbackHost(plainHost(u))
+	return err == nil && isLoopbackHost(plainHost(u))
 }
 
 func isLoopbackHost(host string) bool {
+	if host == "localhost" || strings.HasSuffix(host, ".localhost") {
+		return true
+	}
+
 	addr, err := netip.ParseAddr(host)
-	return host == "localhost" || strings.HasSuffix(host, ".localhost") || err == nil && addr.Unmap().IsLoopback()
+	return err == nil && addr.Unmap().IsLoopback()
 }

@@ -16,7 +16,7 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// Errors of an endpoint that callers handle.
+// Errors that an endpoint returns and that callers test for with errors.Is.
 var (
 	ErrCompacted        = rpctypes.ErrCompacted
 	ErrFutureRevision   = rpctypes.ErrFutureRev
@@ -25,8 +25,9 @@ var (
 	ErrNoSpace          = rpctypes.ErrNoSpace
 	ErrTooManyOps       = rpctypes.ErrTooManyOps
 	ErrNotLeader        = rpctypes.ErrNotLeader
-	// ErrOtherMember says that a URL leads to several members, and not reliably to the one that
-	// must receive the request.
+
+	// ErrOtherMember means that a URL is served by several members, so a request cannot be directed
+	// reliably to a specific one.
 	ErrOtherMember = errors.New("a different member responded at this URL, which may be a load balancer")
 
 	errClosed      = errors.New("client is closed")
@@ -36,57 +37,61 @@ var (
 	errSpeaksPlain = &reasonError{ReasonTLS, errors.New("the endpoint does not use TLS: use http:// in its URL")}
 	errSocketTLS   = &reasonError{ReasonTLS, errors.New("the socket expects TLS: use unixs:// in its URL")}
 	errSocketPlain = &reasonError{ReasonTLS, errors.New("the socket does not use TLS: use unix:// in its URL and remove the TLS settings")}
+	errGRPCProxy   = errors.New("the endpoint is an etcd grpc-proxy, which reports itself instead of the members")
 	errNotEtcd     = &reasonError{ReasonNotEtcd, errors.New("the endpoint is not an etcd member; it only emulates etcd, like kine")}
 )
 
-// tokenErrors are returned for a request whose auth token is missing or has expired.
+// tokenErrors are etcd's errors for a request whose auth token is missing or has expired.
 var tokenErrors = []error{rpctypes.ErrInvalidAuthToken, rpctypes.ErrAuthOldRevision, rpctypes.ErrUserEmpty}
 
-// isTokenError reports whether a member has refused a request because of its auth token. The
-// Snapshot call of etcd 3.4 and 3.5 returns these errors with another prefix.
+// isTokenError reports whether a member rejected a request because of its auth token. In etcd 3.4 and
+// 3.5, the Snapshot RPC returns these errors with a different prefix.
 func isTokenError(err error) bool {
 	text := strings.Replace(status.Convert(err).Message(), "auth: ", "etcdserver: ", 1)
 	return slices.ContainsFunc(tokenErrors, func(known error) bool { return known.Error() == text })
 }
 
-// Error is a failed request to one endpoint.
+// Error describes a failed request to one endpoint.
 type Error struct {
 	Method   string // Status, MemberList, Range, Authenticate, ...
 	Code     string // gRPC code; Unavailable if there was no connection
-	Answered bool   // the member itself refused the request, so it is alive
+	Answered bool   // the error came from the member, which is therefore running
 	Err      error
 }
 
 func (e *Error) Error() string { return e.Method + ": " + e.Err.Error() }
 func (e *Error) Unwrap() error { return e.Err }
 
-// isLost says whether there was no connection, or it was lost during the request.
+// isLost reports whether the connection could not be established or was lost during the request.
 func (e *Error) isLost() bool { return e.Code == codes.Unavailable.String() && !e.Answered }
 
-// wrap turns an error of a request or a connection into an *Error.
+// wrap converts a request or connection error to an *Error. It returns nil for nil.
 func wrap(method string, err error) error {
 	if _, ok := errors.AsType[*Error](err); ok || err == nil {
 		return err
 	}
-	if status.Convert(err).Message() == "auth: permission denied" { // from the maintenance API of etcd 3.4, with the code Unknown
+
+	// The maintenance API of etcd 3.4 returns this error with the Unknown code.
+	if status.Convert(err).Message() == "auth: permission denied" {
 		err = rpctypes.ErrGRPCPermissionDenied
 	}
 
-	e := &Error{Method: method, Code: codes.Unavailable.String(), Answered: isAnswer(err), Err: rpctypes.Error(err)}
+	e := &Error{
+		Method:   method,
+		Code:     codes.Unavailable.String(),
+		Answered: isFromServer(err),
+		Err:      rpctypes.Error(err),
+	}
+
 	known, isKnown := errors.AsType[rpctypes.EtcdError](e.Err)
 	s, isStatus := status.FromError(err)
+
 	switch {
 	case isKnown:
 		e.Code = known.Code().String()
 	case isStatus:
-		code := s.Code()
+		code := normalizeCode(s)
 		e.Err = fmt.Errorf("%.300s", s.Message())
-		if code > codes.Unauthenticated { // a server can send any number, and each would be a series
-			code = codes.Unknown
-		}
-		if code == codes.Unknown && s.Message() == context.DeadlineExceeded.Error() { // etcd 3.4 may notice our deadline first
-			code = codes.DeadlineExceeded
-		}
 		if code == codes.DeadlineExceeded {
 			e.Err = context.DeadlineExceeded
 		}
@@ -99,36 +104,58 @@ func wrap(method string, err error) error {
 	return e
 }
 
-// isAnswer says whether an error can only come from the server. gRPC's client itself returns
-// Unavailable, DeadlineExceeded and Canceled, and Unknown, Internal and ResourceExhausted for
-// what it cannot read.
-func isAnswer(err error) bool {
+// normalizeCode returns the code under which a gRPC error is reported.
+func normalizeCode(s *status.Status) codes.Code {
+	code := s.Code()
+	if code > codes.Unauthenticated { // a server can send any number, and each would create a series
+		code = codes.Unknown
+	}
+
+	// etcd 3.4 may notice that the deadline has passed before the client does.
+	if code == codes.Unknown && s.Message() == context.DeadlineExceeded.Error() {
+		return codes.DeadlineExceeded
+	}
+	return code
+}
+
+// isFromServer reports whether an error can only have come from the server. The gRPC client generates
+// Unavailable, DeadlineExceeded and Canceled itself, as well as Unknown, Internal and ResourceExhausted
+// for responses that it cannot read.
+func isFromServer(err error) bool {
 	if _, ok := errors.AsType[rpctypes.EtcdError](rpctypes.Error(err)); ok {
 		return true
 	}
-	s, _ := status.FromError(err)
-	return slices.Contains([]codes.Code{
-		codes.PermissionDenied, codes.Unauthenticated, codes.InvalidArgument, codes.FailedPrecondition, codes.OutOfRange, codes.NotFound,
-	}, s.Code())
+
+	switch status.Code(err) {
+	case codes.PermissionDenied, codes.Unauthenticated, codes.InvalidArgument,
+		codes.FailedPrecondition, codes.OutOfRange, codes.NotFound:
+		return true
+	default:
+		return false
+	}
 }
 
-// contextError returns the error of ctx if its end interrupted a request. gRPC reports that in
-// different ways. The error of a login that the request needed keeps its method.
+// contextError returns ctx.Err() if the request was interrupted because ctx is done, which gRPC reports
+// in several ways. A login timeout is returned unchanged, so that it still names its method.
 func contextError(ctx context.Context, err error) error {
-	if ctx.Err() == nil || isAnswer(err) || IsLoginTimeout(err) {
+	if ctx.Err() == nil || isFromServer(err) || IsLoginTimeout(err) {
 		return err
 	}
 	return ctx.Err()
 }
 
-// isTimeout is also true for the kernel's timeout of a connection (ETIMEDOUT).
+// isTimeout reports whether a deadline has passed or the kernel timed out the connection (ETIMEDOUT).
 func isTimeout(err error) bool {
-	timeout, ok := errors.AsType[net.Error](err)
-	return errors.Is(err, context.DeadlineExceeded) || ok && timeout.Timeout()
+	if errors.Is(err, context.DeadlineExceeded) {
+		return true
+	}
+
+	netErr, ok := errors.AsType[net.Error](err)
+	return ok && netErr.Timeout()
 }
 
-// IsTransient reports whether a request failed because of a timeout, a lost connection or a
-// change of the leader, so that it may succeed when it is sent again.
+// IsTransient reports whether a request failed because of a timeout, a lost connection or a leader
+// change, and may therefore succeed if it is retried.
 func IsTransient(err error) bool {
 	// gRPC cancels a request that is still in flight when a replaced connection is closed.
 	transient := []string{codes.Unavailable.String(), codes.DeadlineExceeded.String(), codes.Canceled.String()}
@@ -137,31 +164,36 @@ func IsTransient(err error) bool {
 	return ok && slices.Contains(transient, e.Code)
 }
 
-// IsLoginTimeout reports whether a member has asked for an auth token and then could not issue
-// one, which needs a quorum.
+// IsLoginTimeout reports whether a member required an auth token but could not issue one in time.
+// Issuing a token requires a quorum.
 func IsLoginTimeout(err error) bool {
 	e, ok := errors.AsType[*Error](err)
-	return ok && e.Method == "Authenticate" && (isTimeout(err) || e.Answered && IsTransient(err))
+	if !ok || e.Method != "Authenticate" {
+		return false
+	}
+
+	timedOutOnServer := e.Answered && IsTransient(err)
+	return isTimeout(err) || timedOutOnServer
 }
 
-// IsTooLarge reports whether a response exceeded the size limit of the client.
+// IsTooLarge reports whether a response exceeded the client's size limit.
 func IsTooLarge(err error) bool {
 	e, ok := errors.AsType[*Error](err)
 	return ok && !e.Answered && e.Code == codes.ResourceExhausted.String()
 }
 
-// Reason is why an endpoint does not answer, as in the metric endpoint_failure.
+// Reason explains why an endpoint is down. It is the reason label of etcdops_endpoint_failure.
 type Reason string
 
-// The reasons of a failure.
+// Reasons why an endpoint can be down.
 const (
-	ReasonRefused       Reason = "refused"       // no process listens on the port or socket
-	ReasonTimeout       Reason = "timeout"       // no answer before the deadline
-	ReasonDefragmenting Reason = "defragmenting" // no answer to Status, and the member's /metrics report a defragmentation
-	ReasonTLS           Reason = "tls"           // the two ends do not agree on TLS or trust
-	ReasonAuth          Reason = "auth"          // user, password or token refused
-	ReasonDNS           Reason = "dns"           // the host name never had an address, or the name server fails
-	ReasonNotEtcd       Reason = "not_etcd"      // a program that emulates etcd
+	ReasonRefused       Reason = "refused"       // nothing is listening on the port or socket
+	ReasonTimeout       Reason = "timeout"       // no response before the deadline
+	ReasonDefragmenting Reason = "defragmenting" // Status timed out and /metrics reports a defragmentation
+	ReasonTLS           Reason = "tls"           // mismatched TLS settings or an untrusted certificate
+	ReasonAuth          Reason = "auth"          // the user, password or token was rejected
+	ReasonDNS           Reason = "dns"           // the host name has never resolved, or DNS is failing
+	ReasonNotEtcd       Reason = "not_etcd"      // the server only emulates etcd
 	ReasonOther         Reason = "other"
 )
 
@@ -173,7 +205,7 @@ type reasonError struct {
 
 func (e *reasonError) Unwrap() error { return e.error }
 
-// Classify returns the reason of a failed request.
+// Classify returns the reason why a request failed.
 func Classify(err error) Reason {
 	if known, ok := errors.AsType[*reasonError](err); ok {
 		return known.reason
@@ -181,16 +213,28 @@ func Classify(err error) Reason {
 	if _, ok := errors.AsType[*net.DNSError](err); ok {
 		return ReasonDNS
 	}
-	e, ok := errors.AsType[*Error](err)
+
 	switch {
-	case errors.Is(err, syscall.ECONNREFUSED), errors.Is(err, syscall.ENOENT): // etcd removes its socket when it stops
+	case errors.Is(err, syscall.ECONNREFUSED), errors.Is(err, syscall.ENOENT): // etcd removes its socket on exit
 		return ReasonRefused
-	case ok && (e.Code == codes.Unauthenticated.String() || e.Code == codes.PermissionDenied.String()),
-		errors.Is(err, rpctypes.ErrAuthFailed), errors.Is(err, rpctypes.ErrUserEmpty), errors.Is(err, rpctypes.ErrAuthOldRevision):
+	case isAuthError(err):
 		return ReasonAuth
 	case isTimeout(err):
 		return ReasonTimeout
 	default:
 		return ReasonOther
 	}
+}
+
+// isAuthError reports whether a member rejected the credentials or denied access.
+func isAuthError(err error) bool {
+	if e, ok := errors.AsType[*Error](err); ok {
+		if e.Code == codes.Unauthenticated.String() || e.Code == codes.PermissionDenied.String() {
+			return true
+		}
+	}
+
+	return errors.Is(err, rpctypes.ErrAuthFailed) ||
+		errors.Is(err, rpctypes.ErrUserEmpty) ||
+		errors.Is(err, rpctypes.ErrAuthOldRevision)
 }

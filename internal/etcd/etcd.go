@@ -2,10 +2,11 @@
 
 // Package etcd reads from etcd clusters.
 //
-// A Cluster has a Client for each endpoint, so that an endpoint that hangs does not delay
-// others. Each sends its requests with a clientv3 client of its own, without retries.
-// Cluster.Observe asks all of them and returns an Observation, which everything else reads.
-// Only the package mutate sends requests that change something.
+// A Cluster has a separate Client for each endpoint, so that a hanging endpoint does not delay the
+// others. Each Client uses its own clientv3 client, with retries disabled. Cluster.Observe queries all
+// endpoints and returns an Observation, on which metrics and safety checks are based.
+//
+// Requests that modify a cluster are in package mutate.
 package etcd
 
 import (
@@ -16,13 +17,13 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-// Endpoint is one client URL.
+// Endpoint is a client URL of a cluster.
 type Endpoint struct {
 	URL        string // without a trailing slash
 	Discovered bool   // learned from the member list, not configured
 }
 
-// Address returns HOST:PORT, or the path of a unix socket.
+// Address returns HOST:PORT, or the path of a Unix socket.
 func (e Endpoint) Address() string {
 	if path, ok := config.SocketPath(e.URL); ok {
 		return path
@@ -33,7 +34,7 @@ func (e Endpoint) Address() string {
 	return e.URL
 }
 
-// Member is one row of the member list (Cluster.MemberList).
+// Member is an entry in the response to the Cluster.MemberList RPC.
 type Member struct {
 	ID         uint64   `json:"id"`
 	Name       string   `json:"name"` // empty until the member has started once
@@ -42,16 +43,16 @@ type Member struct {
 	Learner    bool     `json:"learner"`
 }
 
-// Started says whether the member ever started: etcd publishes its name then.
+// Started reports whether the member has ever started. A member publishes its name when it first starts.
 func (m Member) Started() bool { return m.Name != "" }
 
-// MemberList is the member list as one member has it.
+// MemberList is the member list as seen by one member.
 type MemberList struct {
 	ClusterID uint64   `json:"cluster_id"`
 	Members   []Member `json:"members"`
 }
 
-// Status is one member's answer to Maintenance.Status. Sizes are in bytes.
+// Status is a member's response to the Maintenance.Status RPC. Sizes are in bytes.
 type Status struct {
 	ClusterID        uint64   `json:"cluster_id"`
 	MemberID         uint64   `json:"member_id"`
@@ -59,8 +60,8 @@ type Status struct {
 	StorageVersion   string   `json:"storage_version"` // since 3.6
 	DBSize           int64    `json:"db_size"`
 	DBInUse          int64    `json:"db_in_use"`
-	DBQuota          int64    `json:"db_quota"` // since 3.6, else 0
-	Leader           uint64   `json:"leader"`   // 0: none
+	DBQuota          int64    `json:"db_quota"` // 0 before 3.6
+	Leader           uint64   `json:"leader"`   // 0 if there is no leader
 	RaftTerm         uint64   `json:"raft_term"`
 	RaftIndex        uint64   `json:"raft_index"`
 	RaftAppliedIndex uint64   `json:"raft_applied_index"`
@@ -69,87 +70,96 @@ type Status struct {
 	Errors           []string `json:"errors"` // alarms, and "no leader", as text
 }
 
-// Alarm is one raised alarm.
+// Alarm is an active alarm.
 type Alarm struct {
 	MemberID uint64 `json:"member_id"`
 	Type     string `json:"type"` // AlarmNoSpace or AlarmCorrupt
 }
 
-// The two alarms that etcd has.
+// Alarm types.
 const (
 	AlarmNoSpace = "NOSPACE"
 	AlarmCorrupt = "CORRUPT"
 )
 
-// ServerTime is the Date header of an HTTP answer, which shows the member's clock, and the local
-// time before and after.
-type ServerTime struct{ Sent, Received, Date time.Time }
+// ServerTime is a reading of a member's clock.
+type ServerTime struct {
+	Sent     time.Time // local time when the HTTP request was sent
+	Received time.Time // local time when the response arrived
+	Date     time.Time // the Date header, which has a resolution of one second
+}
 
-// FormatID formats an id as etcdctl does.
+// FormatID formats a member or cluster ID in hexadecimal, as etcdctl does.
 func FormatID(id uint64) string { return strconv.FormatUint(id, 16) }
 
-// Span is the keys from From up to To, without To. An empty To stands for the key From alone.
-type Span struct{ From, To []byte }
+// Span is the key range [From, To). If To is empty, the span consists of the single key From.
+type Span struct {
+	From []byte
+	To   []byte
+}
 
-// NoEnd is the To of a span that ends with the last key.
+// NoEnd is the value of Span.To for a span without an upper bound.
 var NoEnd = []byte{0}
 
-// PrefixSpan is all keys with a prefix.
+// PrefixSpan returns the span of all keys that start with prefix.
 func PrefixSpan(prefix string) Span {
 	if prefix == "" {
-		return Span{NoEnd, NoEnd}
+		return Span{From: NoEnd, To: NoEnd}
 	}
+
 	end := []byte(prefix)
 	for i := len(end) - 1; i >= 0; i-- {
 		if end[i] < 0xff {
 			end[i]++
-			return Span{[]byte(prefix), end[:i+1]}
+			return Span{From: []byte(prefix), To: end[:i+1]}
 		}
 	}
-	return Span{[]byte(prefix), NoEnd}
+	return Span{From: []byte(prefix), To: NoEnd}
 }
 
-// RangeRequest is a request for keys as the member itself has them (serializable). The server
-// walks and counts the whole span whatever Limit is, and locks its index against writes
-// meanwhile, so spans should be short.
+// RangeRequest is a serializable read, which a member serves from its local data. Keep spans short:
+// regardless of Limit, the server walks and counts the whole span, and blocks writes to its index while
+// it does.
 type RangeRequest struct {
 	Span
-	Revision  int64 // at which the keys are read; 0: the newest
-	Limit     int64 // the number of keys to return, in order; 0: all
-	CountOnly bool  // return no key
-	KeysOnly  bool  // return no value (up to 3.6 the server reads them nevertheless)
+	Revision  int64 // revision to read at; 0 for the newest
+	Limit     int64 // maximum number of keys to return, in key order; 0 for no limit
+	CountOnly bool  // return only the count
+	KeysOnly  bool  // omit the values (up to 3.6, the server still reads them)
 }
 
-// KeyValue is one key. Value is empty if only keys were requested, and for a deleted key.
+// KeyValue is a key with its value. Value is empty for a deleted key, or if only keys were requested.
 type KeyValue struct {
-	Key, Value  []byte
+	Key         []byte
+	Value       []byte
 	ModRevision int64
-	Size        int  // bytes of the record as etcd stores it (only Range with values)
-	Created     bool // this change created the key (only Watch)
-	Deleted     bool // this change deleted it (only Watch)
+	Size        int  // size of the stored record in bytes (only set by Range with values)
+	Created     bool // this change created the key (only set by Watch)
+	Deleted     bool // this change deleted the key (only set by Watch)
 
-	// Previous is the value before this change (only Watch). It is nil for a new key, and if
-	// that revision has been compacted.
+	// Previous is the value before this change (only set by Watch). It is nil for a new key, or if
+	// the previous revision has been compacted.
 	Previous []byte
 }
 
-// RangeResponse is the keys of a span.
+// RangeResponse is the result of a RangeRequest.
 type RangeResponse struct {
 	Keys     []KeyValue
-	Count    int64 // of all keys in the span, whatever the limit was
+	Count    int64 // number of keys in the span, regardless of the limit
 	Revision int64
 }
 
-// KVHash is one member's answer to Maintenance.HashKV.
+// KVHash is a member's response to the Maintenance.HashKV RPC.
 type KVHash struct {
-	MemberID, ClusterID uint64
-	Hash                uint32
-	CompactRevision     int64
-	HashRevision        int64 // since 3.6, else 0
+	MemberID        uint64
+	ClusterID       uint64
+	Hash            uint32
+	CompactRevision int64
+	HashRevision    int64 // 0 before 3.6
 }
 
-// WatchBatch is the changes that a watch received at one time, in the order of their revisions.
+// WatchBatch holds the changes from one watch response, ordered by revision.
 type WatchBatch struct {
 	Keys  []KeyValue
-	Bytes int // of the answer
+	Bytes int // size of the response
 }

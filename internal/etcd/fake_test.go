@@ -24,7 +24,14 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-// fake is an etcd server that answers what it is told to.
+const (
+	// longTimeout is for requests that are expected to finish. No test should ever reach it.
+	longTimeout = time.Minute
+	// hangTimeout is for observations that wait for a hanging request, and therefore use most of it.
+	hangTimeout = 3 * time.Second
+)
+
+// fake is an etcd server whose responses are controlled by the test.
 type fake struct {
 	pb.UnimplementedMaintenanceServer
 	pb.UnimplementedClusterServer
@@ -33,37 +40,35 @@ type fake struct {
 	pb.UnimplementedWatchServer
 
 	address string
-	conns   counting
+	conns   atomic.Int32 // accepted so far
 
 	mu       sync.Mutex
 	server   *grpc.Server
-	password string // empty: no authentication
-	token    string // the one that is valid
+	password string // empty disables authentication
+	token    string // the currently valid token
 	calls    map[string]int
-	answer   func(ctx context.Context, method string) error // called first; nil error: the usual answer
+	hook     func(ctx context.Context, method string) error // runs first; an error replaces the response
 	members  []*pb.Member
-	watch    func(pb.Watch_WatchServer) error // what happens on a watch stream
-	count    int                              // of tokens issued
-	known    bool                             // the client's certificate names a user: a token is not needed
+	watch    func(pb.Watch_WatchServer) error // handles watch streams
+	issued   int                              // number of tokens
+	certAuth bool                             // the client certificate names a user, so no token is needed
 
-	quota    int64 // in Status
-	emulated bool  // without ids, as kine
-	balanced bool  // each request goes to another one of two members
+	quota    int64 // reported in Status
+	emulated bool  // omit the IDs, as kine does
+	balanced bool  // alternate between two members, as a load balancer does
 	turn     atomic.Uint64
 }
 
-// counting counts the connections a server has accepted.
-type counting struct{ n atomic.Int32 }
-
+// countingListener counts the connections that it accepts.
 type countingListener struct {
 	net.Listener
-	conns *counting
+	conns *atomic.Int32
 }
 
 func (l countingListener) Accept() (net.Conn, error) {
 	conn, err := l.Listener.Accept()
 	if err == nil {
-		l.conns.n.Add(1)
+		l.conns.Add(1)
 	}
 	return conn, err
 }
@@ -76,21 +81,27 @@ func startFake(t *testing.T, conf *tls.Config) *fake {
 	return f
 }
 
-// start listens on the address it had before, if any.
+// url returns the client URL of a server without TLS.
+func (f *fake) url() string { return "http://" + f.address }
+
+// start starts the server. After a stop, it listens on the same address again.
 func (f *fake) start(t *testing.T, conf *tls.Config) {
 	t.Helper()
 	listener := listen(t, f.address)
 	f.address = listener.Addr().String()
+
 	options := []grpc.ServerOption{grpc.UnaryInterceptor(f.intercept)}
 	if conf != nil {
 		options = append(options, grpc.Creds(credentials.NewTLS(conf)))
 	}
+
 	server := grpc.NewServer(options...)
 	pb.RegisterMaintenanceServer(server, f)
 	pb.RegisterClusterServer(server, f)
 	pb.RegisterKVServer(server, f)
 	pb.RegisterAuthServer(server, f)
 	pb.RegisterWatchServer(server, f)
+
 	f.mu.Lock()
 	f.server = server
 	f.mu.Unlock()
@@ -104,6 +115,7 @@ func (f *fake) stop() {
 	server.Stop()
 }
 
+// set changes the server while it is running.
 func (f *fake) set(change func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -116,24 +128,32 @@ func (f *fake) called(method string) int {
 	return f.calls[method]
 }
 
-func (f *fake) intercept(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
+func (f *fake) intercept(
+	ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler,
+) (any, error) {
 	method := info.FullMethod[strings.LastIndex(info.FullMethod, "/")+1:]
 	given := metadata.ValueFromIncomingContext(ctx, rpctypes.TokenFieldNameGRPC)
+
 	f.mu.Lock()
 	f.calls[method]++
-	answer, token, secured, known := f.answer, f.token, f.password != "", f.known
+	hook := f.hook
+	token := f.token
+	secured := f.password != ""
+	certAuth := f.certAuth
 	f.mu.Unlock()
-	if secured && method != "Authenticate" && method != "Status" { // as real ones: anybody may ask Status
+
+	if secured && method != "Authenticate" && method != "Status" { // etcd serves Status without a token
 		switch {
-		case len(given) == 0 && known:
+		case len(given) == 0 && certAuth:
 		case len(given) == 0:
 			return nil, rpctypes.ErrGRPCUserEmpty
 		case given[0] != token:
 			return nil, rpctypes.ErrGRPCInvalidAuthToken
 		}
 	}
-	if answer != nil {
-		if err := answer(ctx, method); err != nil {
+
+	if hook != nil {
+		if err := hook(ctx, method); err != nil {
 			return nil, err
 		}
 	}
@@ -145,7 +165,8 @@ func (f *fake) Status(context.Context, *pb.StatusRequest) (*pb.StatusResponse, e
 }
 
 func (f *fake) Alarm(context.Context, *pb.AlarmRequest) (*pb.AlarmResponse, error) {
-	return &pb.AlarmResponse{Alarms: []*pb.AlarmMember{{MemberID: 1, Alarm: pb.AlarmType_NOSPACE}, {MemberID: 1}}}, nil
+	alarms := []*pb.AlarmMember{{MemberID: 1, Alarm: pb.AlarmType_NOSPACE}, {MemberID: 1}}
+	return &pb.AlarmResponse{Alarms: alarms}, nil
 }
 
 func (f *fake) MemberList(context.Context, *pb.MemberListRequest) (*pb.MemberListResponse, error) {
@@ -161,14 +182,16 @@ func (f *fake) Range(context.Context, *pb.RangeRequest) (*pb.RangeResponse, erro
 func (f *fake) Authenticate(_ context.Context, r *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	switch {
 	case f.password == "":
 		return nil, rpctypes.ErrGRPCAuthNotEnabled
 	case r.GetPassword() != f.password:
 		return nil, rpctypes.ErrGRPCAuthFailed
 	}
-	f.count++
-	f.token = "token." + strings.Repeat("I", f.count)
+
+	f.issued++
+	f.token = "token." + strings.Repeat("I", f.issued)
 	return &pb.AuthenticateResponse{Token: f.token}, nil
 }
 
@@ -183,6 +206,7 @@ func (f *fake) header() *pb.ResponseHeader {
 	if f.emulated {
 		return &pb.ResponseHeader{}
 	}
+
 	id := uint64(1)
 	if f.balanced {
 		id += f.turn.Add(1) % 2
@@ -190,7 +214,7 @@ func (f *fake) header() *pb.ResponseHeader {
 	return &pb.ResponseHeader{ClusterId: 7, MemberId: id, Revision: 42}
 }
 
-// hang is an answer that never comes.
+// hang returns a hook that blocks the given methods until the request is canceled.
 func hang(methods ...string) func(context.Context, string) error {
 	return func(ctx context.Context, method string) error {
 		if !slices.Contains(methods, method) {
@@ -201,7 +225,13 @@ func hang(methods ...string) func(context.Context, string) error {
 	}
 }
 
-// clusterAt makes a Cluster of the endpoints, closed when the test ends.
+// clientAt returns the client of a cluster with a single endpoint.
+func clientAt(t *testing.T, cfg config.Cluster, url string) *Client {
+	t.Helper()
+	return clusterAt(t, cfg, url).Client(url)
+}
+
+// clusterAt returns a cluster with the given endpoints. It is closed at the end of the test.
 func clusterAt(t *testing.T, cfg config.Cluster, endpoints ...string) *Cluster {
 	t.Helper()
 	return loggingCluster(t, io.Discard, cfg, endpoints...)
@@ -215,27 +245,29 @@ func loggingCluster(t *testing.T, log io.Writer, cfg config.Cluster, endpoints .
 	return c
 }
 
-// scrape observes the cluster and gives what became of the first endpoint's Status.
+// scrape observes the cluster and returns the outcome of the first endpoint's Status request.
 func scrape(t *testing.T, c *Cluster, timeout time.Duration) (Reason, error) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
+
 	first := c.Observe(ctx, 0).Endpoints[0]
 	return first.Failure, first.StatusErr
 }
 
-// Each calls f for all elements at the same time.
-func Each[S, T any](all []S, f func(S) T) []T {
-	answers := make([]T, len(all))
+// concurrently calls f in n goroutines and returns the results.
+func concurrently(n int, f func() error) []error {
+	errs := make([]error, n)
+
 	var group sync.WaitGroup
-	for i, one := range all {
-		group.Go(func() { answers[i] = f(one) })
+	for i := range errs {
+		group.Go(func() { errs[i] = f() })
 	}
 	group.Wait()
-	return answers
+	return errs
 }
 
-// logged is a log that may be read while others write to it.
+// logged is a log buffer that is safe for concurrent use.
 type logged struct {
 	mu   sync.Mutex
 	text strings.Builder

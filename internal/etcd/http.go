@@ -21,41 +21,43 @@ import (
 )
 
 const (
-	// clockPath is a path that etcd does not serve: a 404 has a Date header and reads no
-	// backend, so that it is answered even during a defragmentation.
-	clockPath  = "/etcdops/clock"
-	maxMetrics = 32 << 20 // bytes of a /metrics answer; that of a busy member has about 200 KiB
-	maxHeader  = 64 << 10
+	// clockPath is a path that etcd does not serve. The 404 response has a Date header and does not
+	// touch the backend, so it is sent even during a defragmentation.
+	clockPath = "/etcdops/clock"
 
-	dialTimeout = 3 * time.Second // of an HTTP connection, including the handshake
+	maxMetrics = 32 << 20 // bytes in a /metrics response; a busy member returns about 200 KiB
+	maxHeader  = 64 << 10 // bytes
+
+	dialTimeout = 3 * time.Second // for an HTTP connection, including the TLS handshake
 )
 
-// httpClient returns a client for HTTP/1.1. It uses the secrets that are current when it
-// connects, and follows no redirect.
+// httpClient returns an HTTP/1.1 client that does not follow redirects. Each new connection uses the
+// current secrets.
 //
-// Its requests take turns on one connection. A member at its connection limit still serves that
-// one, while a second would be established by the kernel and never answered.
+// All requests share one connection. A member that has reached its connection limit still serves that
+// connection, whereas the kernel would accept a second one that never gets a response.
 func (d *dialer) httpClient() *http.Client {
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
-		// The transport continues to dial when the request has ended.
+		// The transport keeps dialing after the request has been canceled.
 		ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 		defer cancel()
 		return d.connect(ctx, "http/1.1")
 	}
+
 	return &http.Client{
-		Transport: &http.Transport{ // Proxy is nil, so that no environment variable is read
+		Transport: &http.Transport{ // Proxy is nil, so the proxy environment variables are ignored
 			DialContext:            dial,
 			DialTLSContext:         dial,
 			MaxResponseHeaderBytes: maxHeader,
 			MaxConnsPerHost:        1,
 			IdleConnTimeout:        2 * time.Minute,
-			DisableCompression:     true, // the caller chooses
+			DisableCompression:     true, // the caller sets Accept-Encoding
 		},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 }
 
-// httpURL returns the base URL of HTTP requests.
+// httpURL returns the base URL for HTTP requests.
 func (d *dialer) httpURL() string {
 	switch {
 	case !isSocket(d.url):
@@ -73,12 +75,13 @@ func (c *Client) closeIdleHTTP() {
 	c.clockHTTP.CloseIdleConnections()
 }
 
-// ServerTime reads the Date header of an HTTP answer of the endpoint.
+// ServerTime reads the member's clock from the Date header of an HTTP response.
 func (c *Client) ServerTime(ctx context.Context) (ServerTime, error) {
 	resp, at, err := c.get(ctx, c.clockHTTP, http.MethodHead, clockPath, "")
 	if err != nil {
 		return at, err
 	}
+
 	_ = resp.Body.Close()
 	return at, nil
 }
@@ -89,16 +92,19 @@ func (c *Client) metrics(ctx context.Context, encoding string) (*http.Response, 
 	if err != nil {
 		return nil, at, fmt.Errorf("fetch metrics from %s: %w", c.dialer.url, err)
 	}
-	if resp.StatusCode != http.StatusOK || !strings.HasPrefix(resp.Header.Get("Content-Type"), "text/plain") {
+
+	contentType := resp.Header.Get("Content-Type")
+	if resp.StatusCode != http.StatusOK || !strings.HasPrefix(contentType, "text/plain") {
 		_ = resp.Body.Close()
 		return nil, at, fmt.Errorf("fetch metrics from %s: %s/metrics returned %q with content type %.40q instead of metrics",
-			c.dialer.url, c.httpURL, resp.Status, resp.Header.Get("Content-Type"))
+			c.dialer.url, c.httpURL, resp.Status, contentType)
 	}
+
 	resp.Body = http.MaxBytesReader(nil, resp.Body, maxMetrics)
 	return resp, at, nil
 }
 
-// The metrics of etcd that Quota and Process read.
+// Names of the etcd metrics that this package reads.
 const (
 	metricQuota        = "etcd_server_quota_backend_bytes"
 	metricStarted      = "process_start_time_seconds"
@@ -106,8 +112,8 @@ const (
 	metricSlowWatchers = "etcd_debugging_mvcc_slow_watcher_total"
 )
 
-// Quota reads the quota from /metrics, for versions whose Status does not report it. The answer is
-// cached: the flag can only change with a restart.
+// Quota returns the backend quota in bytes from /metrics, for versions whose Status does not include it.
+// The result is cached, because changing the quota requires a restart.
 func (c *Client) Quota(ctx context.Context) (int64, error) {
 	return c.quota.get(func() (int64, error) {
 		values, _, err := c.readMetrics(ctx, metricQuota)
@@ -115,8 +121,8 @@ func (c *Client) Quota(ctx context.Context) (int64, error) {
 	})
 }
 
-// Process reads the endpoint's own /metrics, and its clock from the Date header. It also renews
-// the answer of Quota.
+// Process reads the endpoint's /metrics, and the member's clock from the Date header. It also refreshes
+// the value that Quota caches.
 func (c *Client) Process(ctx context.Context) (Process, error) {
 	c.scraped.Store(true)
 	values, at, err := c.readMetrics(ctx, metricStarted, metricDefrag, metricSlowWatchers, metricQuota)
@@ -127,16 +133,18 @@ func (c *Client) Process(ctx context.Context) (Process, error) {
 	if quota, ok := values[metricQuota]; ok {
 		c.quota.set(int64(quota), nil)
 	}
+
 	return Process{
 		Started:        time.UnixMilli(int64(values[metricStarted] * 1000)),
 		DefragInflight: values[metricDefrag] > 0,
 		SlowWatchers:   int(values[metricSlowWatchers]),
-		// The server wrote the header in the second that it names.
-		SkewMin: at.Date.Sub(at.Received), SkewMax: at.Date.Add(time.Second).Sub(at.Sent),
+		// The Date header is truncated to whole seconds.
+		SkewMin: at.Date.Sub(at.Received),
+		SkewMax: at.Date.Add(time.Second).Sub(at.Sent),
 	}, nil
 }
 
-// isDefragmenting reports whether the endpoint's /metrics say that it is being defragmented.
+// isDefragmenting reports whether the endpoint's /metrics shows a defragmentation in progress.
 func (c *Client) isDefragmenting(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -145,13 +153,15 @@ func (c *Client) isDefragmenting(ctx context.Context) bool {
 	return err == nil && values[metricDefrag] > 0
 }
 
-// readMetrics reads metrics without labels from the endpoint's /metrics. The first one is required.
+// readMetrics reads the named unlabeled metrics from the endpoint's /metrics. It fails if the first of
+// them is missing.
 func (c *Client) readMetrics(ctx context.Context, names ...string) (map[string]float64, ServerTime, error) {
 	resp, at, err := c.metrics(ctx, "")
 	if err != nil {
 		return nil, at, err
 	}
 	defer resp.Body.Close()
+
 	values := map[string]float64{}
 	lines := bufio.NewScanner(resp.Body)
 	for lines.Scan() {
@@ -159,32 +169,39 @@ func (c *Client) readMetrics(ctx context.Context, names ...string) (map[string]f
 		if !slices.Contains(names, name) {
 			continue
 		}
+
 		value, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
-		if err != nil || !(value >= 0 && value < math.MaxInt64/1000) { // NaN as well
+		inRange := value >= 0 && value < math.MaxInt64/1000 // false for NaN
+		if err != nil || !inRange {
 			return nil, at, fmt.Errorf("metrics from %s: invalid value %.40q for %s", c.dialer.url, text, name)
 		}
 		values[name] = value
 	}
+
 	if _, ok := values[names[0]]; !ok {
 		return nil, at, cmp.Or(lines.Err(), fmt.Errorf("metrics from %s do not include %s", c.dialer.url, names[0]))
 	}
 	return values, at, nil
 }
 
-// get sends a request. The time does not include a handshake, which would make the reading of the
-// clock less exact.
-func (c *Client) get(ctx context.Context, client *http.Client, method, path, encoding string) (*http.Response, ServerTime, error) {
-	var at ServerTime
+// get sends an HTTP request and reads the member's clock from the response. The measured interval
+// excludes the handshake, which would make the reading less precise.
+func (c *Client) get(
+	ctx context.Context, client *http.Client, method, path, encoding string,
+) (*http.Response, ServerTime, error) {
 	c.mu.Lock()
 	closed := c.closed
 	c.mu.Unlock()
 	if closed {
 		return nil, ServerTime{}, errClosed
 	}
+
+	var at ServerTime
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		GotConn:              func(httptrace.GotConnInfo) { at.Sent = time.Now() },
 		GotFirstResponseByte: func() { at.Received = time.Now() },
 	})
+
 	req, err := http.NewRequestWithContext(ctx, method, c.httpURL+path, nil)
 	if err != nil {
 		return nil, ServerTime{}, err
@@ -194,21 +211,32 @@ func (c *Client) get(ctx context.Context, client *http.Client, method, path, enc
 	}
 	req.Header.Set("User-Agent", "etcdops")
 	req.Close = client == c.metricsHTTP && !c.scraped.Load()
+
 	resp, err := client.Do(req)
-	if failed, ok := errors.AsType[*url.Error](err); ok { // its text repeats the URL
-		err = failed.Err
-	}
-	if errors.Is(err, io.EOF) || err != nil && (strings.Contains(err.Error(), "server closed idle connection") || strings.Contains(err.Error(), "malformed HTTP response")) {
-		err = errNoHTTP
-	}
 	if err != nil {
-		return nil, ServerTime{}, fmt.Errorf("%.200w", err) // it may contain what the server sent
+		return nil, ServerTime{}, httpError(err)
 	}
+
 	if at.Date, err = http.ParseTime(resp.Header.Get("Date")); err != nil {
 		_ = resp.Body.Close()
 		return nil, ServerTime{}, fmt.Errorf("invalid Date header %.60q", resp.Header.Get("Date"))
 	}
 	return resp, at, nil
+}
+
+// httpError converts an error from an http.Client to one that is suitable for logs.
+func httpError(err error) error {
+	if urlErr, ok := errors.AsType[*url.Error](err); ok { // its message repeats the URL
+		err = urlErr.Err
+	}
+
+	isNotHTTP := errors.Is(err, io.EOF) ||
+		strings.Contains(err.Error(), "server closed idle connection") ||
+		strings.Contains(err.Error(), "malformed HTTP response")
+	if isNotHTTP {
+		err = errNoHTTP
+	}
+	return fmt.Errorf("%.200w", err) // truncated, because it may contain data from the server
 }
 
 // errNoHTTP means that the port serves only gRPC, as with --listen-client-http-urls.

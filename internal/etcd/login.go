@@ -9,58 +9,81 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
-	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc/metadata"
 )
 
-// login is the auth token of an endpoint. Authenticate writes a raft entry, so a token is used
-// until a member refuses it.
+// login holds the auth token for an endpoint. Authenticate writes a raft entry, so a token is reused
+// until a member rejects it.
 //
-// That is why clientv3 is not given the password. It would log in when it is created and before
-// each stream, so that neither Status nor a snapshot would work without a quorum. It would also log
-// in once for each of several concurrent requests, and again for each new connection of Send.
+// This is why clientv3 is not given the password. clientv3 logs in when it is created and before each
+// stream, so neither Status nor Snapshot would work without a quorum. It would also log in separately
+// for concurrent requests, and again for each connection that Send opens.
 type login struct {
-	token atomic.Pointer[string] // nil: none was requested yet; empty: auth is disabled
-	turn  chan struct{}          // has an element during Authenticate, so that requests share one
+	token atomic.Pointer[string] // nil before the first login; empty if auth is disabled
+	turn  chan struct{}          // semaphore held during Authenticate, so that requests share one login
 }
 
 func newLogin() *login { return &login{turn: make(chan struct{}, 1)} }
 
-// withToken calls f with the auth token, if a user is configured.
-func (c *Client) withToken(ctx context.Context, conn *connection, f func(context.Context, *clientv3.Client) error) error {
+// withToken calls f with the auth token in its context, if a user is configured. It logs in when there is
+// no token yet or the member rejects it.
+func (c *Client) withToken(ctx context.Context, conn *connection, f requestFunc) error {
 	if c.cluster.cfg.Auth.Username == "" {
-		// With --client-cert-auth, a member refuses what it was answering while a user or a role changed.
-		for try := 1; ; try++ {
-			if err := f(ctx, conn.client); try == 3 || !errors.Is(rpctypes.Error(err), rpctypes.ErrAuthOldRevision) {
-				return err
-			}
-		}
+		return retryOldAuthRevision(ctx, conn, f)
 	}
+
 	if c.login.token.Load() == nil && c.loginErr == nil {
-		some, cancel := share(ctx, 1./3)
-		err := c.authenticate(some, conn, nil)
-		cancel()
-		refused, ok := errors.AsType[*Error](err)
-		if ok && (Classify(err) == ReasonAuth || !refused.Answered && !isTimeout(err)) {
+		if err := c.firstLogin(ctx, conn); err != nil {
 			return err
 		}
-		// Without a quorum the cluster cannot issue a token. The request is sent without:
-		// Status needs none.
-		if c.pinned {
-			c.loginErr = err
-		}
 	}
+
 	token := c.login.token.Load()
 	err := f(addToken(ctx, token), conn.client)
-	if isTokenError(err) {
-		if c.loginErr != nil {
-			return c.loginErr
-		}
-		if err = c.authenticate(ctx, conn, token); err == nil {
-			err = f(addToken(ctx, c.login.token.Load()), conn.client)
+	if !isTokenError(err) {
+		return err
+	}
+
+	if c.loginErr != nil {
+		return c.loginErr
+	}
+	if err := c.authenticate(ctx, conn, token); err != nil {
+		return err
+	}
+	return f(addToken(ctx, c.login.token.Load()), conn.client)
+}
+
+// retryOldAuthRevision calls f up to three times. With --client-cert-auth, a member rejects requests that
+// were in flight while a user or role changed.
+func retryOldAuthRevision(ctx context.Context, conn *connection, f requestFunc) error {
+	const maxAttempts = 3
+	for attempt := 1; ; attempt++ {
+		err := f(ctx, conn.client)
+		if attempt == maxAttempts || !errors.Is(rpctypes.Error(err), rpctypes.ErrAuthOldRevision) {
+			return err
 		}
 	}
-	return err
+}
+
+// firstLogin spends up to a third of the remaining time on obtaining a token. It returns an error only
+// if the credentials were rejected or the connection failed. Without a quorum, the cluster cannot issue
+// a token, but a request is still worth sending because Status does not need one.
+func (c *Client) firstLogin(ctx context.Context, conn *connection) error {
+	ctx, cancel := share(ctx, 1./3)
+	defer cancel()
+
+	err := c.authenticate(ctx, conn, nil)
+	if failed, ok := errors.AsType[*Error](err); ok {
+		cannotConnect := !failed.Answered && !isTimeout(err)
+		if Classify(err) == ReasonAuth || cannotConnect {
+			return err
+		}
+	}
+
+	if c.pinned {
+		c.loginErr = err
+	}
+	return nil
 }
 
 func addToken(ctx context.Context, token *string) context.Context {
@@ -77,25 +100,29 @@ func (c *Client) authenticate(ctx context.Context, conn *connection, stale *stri
 	if c.dialer.isTLS() && c.cluster.cfg.TLS.InsecureSkipVerify {
 		return wrap(method, errUnverified)
 	}
+
 	select {
 	case c.login.turn <- struct{}{}:
 		defer func() { <-c.login.turn }()
 	case <-ctx.Done():
 		return wrap(method, ctx.Err())
 	}
+
 	if token := c.login.token.Load(); token != nil && token != stale {
 		return nil
 	}
-	// The stale token stays until there is a new one: etcd may take a request without any for
-	// one of the certificate's user.
+
+	// Keep the stale token until there is a new one. etcd may attribute a request without a token to
+	// the user named in the client certificate.
 	r, err := conn.client.Authenticate(ctx, c.cluster.cfg.Auth.Username, conn.secrets.password)
 	if err == nil || errors.Is(err, rpctypes.ErrAuthNotEnabled) {
 		c.login.token.Store(new((*pb.AuthenticateResponse)(r).GetToken()))
 		return nil
 	}
+
 	err = wrap(method, contextError(ctx, err))
 	if Classify(err) == ReasonAuth {
-		c.login.token.Store(nil) // even Status fails then, to report it
+		c.login.token.Store(nil) // makes even Status fail, so that the problem is reported
 	}
 	return err
 }

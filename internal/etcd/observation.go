@@ -15,75 +15,78 @@ import (
 	"time"
 )
 
-// Observation is what the endpoints of a cluster answered at one time. It is plain
-// data: metrics, the status page and the safety checks of the remediator read the same
-// fields and the same interpretation, which are the methods below.
+// Observation holds the responses of a cluster's endpoints at one point in time. It is plain data. The
+// metrics, the status page and the remediator's safety checks all read the same fields and interpret
+// them through the same methods.
 type Observation struct {
 	At        time.Time     // when the first request was sent
-	Took      time.Duration // until the last answer
+	Took      time.Duration // time until the last response
 	Endpoints []Answers     // configured endpoints first
 
-	// Starved says that requests timed out while this process was waiting for a CPU for most of the
-	// time. The members may be healthy.
+	// Starved is true if requests timed out while this process spent most of its time waiting for a CPU.
+	// The members may well be healthy.
 	Starved bool
 
-	// ClusterID is the one that most voters report; 0 if no voter answers.
+	// ClusterID is the ID that most voters report, or 0 if no voter responded.
 	ClusterID uint64
-	// Members is the member list that most endpoints report, in the order of the ids, each
-	// member with the answers of its endpoint. ListErr says why the list is not current; then
-	// Members is the last list that was seen, if there was one.
+	// Members is the member list that most endpoints report, sorted by ID. If ListErr is set, it is the
+	// last known list, if any.
 	Members []MemberState
-	ListErr error
+	ListErr error // why Members is not current
 
 	Alarms    []Alarm
-	AlarmsErr error // why some alarms may be missing
+	AlarmsErr error // why Alarms may be incomplete
 
-	// CompactRevision is the revision of the last compaction, 0 if there was none. It is only
-	// known if Compaction was requested.
+	// CompactRevision is the revision of the last compaction, or 0 if there has been none. It is only
+	// set with the Compaction option.
 	CompactRevision int64
 	CompactErr      error
 
-	PeerCertificates []PeerCertificate // if Certificates were requested
-	RPCErrors        map[Call]uint64   // failed requests to the cluster since the program started
+	PeerCertificates []PeerCertificate // only set with the Certificates option
+	RPCErrors        map[Call]uint64   // number of failed requests to the cluster since startup
 }
 
-// Answers is what one endpoint answered. Each answer has an error of its own.
+// Answers holds the responses of one endpoint. Each request has its own error field.
 type Answers struct {
 	Endpoint
 	Status    Status
 	StatusErr error
-	Failure   Reason // why there is no Status; empty if the endpoint is up
-	// Stalled says that Status timed out, but the member answered a request that needs no database.
-	// A member that is being defragmented does that, and so does one with a slow disk.
+	Failure   Reason // why Status failed; empty if the endpoint is up
+	// Stalled is true if Status timed out but the member served a request that does not need the
+	// database. This happens during a defragmentation or when the disk is slow.
 	Stalled bool
 
 	List    *MemberList // as the endpoint sees it
 	ListErr error
 
-	// A linearizable read of the probe key goes through the leader and a quorum, a
-	// serializable one is answered by the member alone. A refused permission is an answer.
-	ReadErr, SerializableErr   error
-	ReadTook, SerializableTook time.Duration
+	// Results of reading the probe key. The linearizable read involves the leader and a quorum, and the
+	// serializable read is served locally. "Permission denied" counts as success.
+	ReadErr          error
+	ReadTook         time.Duration
+	SerializableErr  error
+	SerializableTook time.Duration
 
-	Quota int64 // size limit of the database in bytes; 0 if not known
+	Quota int64 // database size limit in bytes; 0 if unknown
 
-	Certificates []*x509.Certificate // presented by the endpoint, leaf first; if requested
+	Certificates []*x509.Certificate // server chain, leaf first; only set with the Certificates option
 
-	Process    Process // if Processes were requested
+	Process    Process // only set with the Processes option
 	ProcessErr error
 }
 
-// Process is what only the member's own /metrics tell.
+// Process holds the information that is only available from a member's /metrics.
 type Process struct {
-	Started        time.Time // by the member's clock
+	Started        time.Time // according to the member's clock
 	DefragInflight bool      // etcd_disk_defrag_inflight (3.4.18, 3.5 and later)
 	SlowWatchers   int       // watchers that have not been sent the newest revision
-	// The member's clock minus ours lies between these bounds, by one Date header.
-	SkewMin, SkewMax time.Duration
+
+	// SkewMin and SkewMax bound the member's clock minus the local clock, based on one Date header.
+	SkewMin time.Duration
+	SkewMax time.Duration
 }
 
-// MemberState is a member of the member list with the answers of one of its endpoints.
-// URL is empty if no endpoint leads to the member.
+// MemberState combines an entry in the member list with the responses from one of the member's
+// endpoints. URL is empty if no endpoint is known for the member.
 type MemberState struct {
 	Member
 	Answers
@@ -96,7 +99,7 @@ type PeerCertificate struct {
 }
 
 var (
-	// ErrNoMemberList says that no endpoint has reported a member list so far.
+	// ErrNoMemberList means that no endpoint has returned a member list yet.
 	ErrNoMemberList = errors.New("no endpoint has reported a member list")
 	errOldList      = errors.New("no endpoint is reporting a member list; using the last known list")
 	errNeverStarted = errors.New("the member has never started")
@@ -106,7 +109,7 @@ var (
 // ConditionStatus is True, False or Unknown, as in Kubernetes.
 type ConditionStatus int
 
-// The statuses of a Condition.
+// Possible values of Condition.Status.
 const (
 	Unknown ConditionStatus = iota
 	True
@@ -115,24 +118,23 @@ const (
 
 func (s ConditionStatus) String() string { return [...]string{"Unknown", "True", "False"}[s] }
 
-// Condition is the answer to a question about the cluster. Reason says why it is False
-// or Unknown.
+// Condition is the result of a check on a cluster or member. Reason explains a False or Unknown status.
 type Condition struct {
 	Status ConditionStatus
 	Reason string
 }
 
-// Up says whether the endpoint answered Maintenance.Status.
+// Up reports whether the endpoint responded to Maintenance.Status.
 func (a *Answers) Up() bool { return a.URL != "" && a.StatusErr == nil }
 
-// CannotConnect says whether the reason for the missing answer lies between us and the
-// endpoint, so that nothing is known about the member.
+// CannotConnect reports whether the request failed because of a problem between the client and the
+// endpoint, such as TLS or DNS. In that case, the member's state is unknown.
 func (a *Answers) CannotConnect() bool {
 	return slices.Contains([]Reason{ReasonTLS, ReasonAuth, ReasonDNS, ReasonNotEtcd}, a.Failure)
 }
 
-// QuotaUsed is the size of the database as a share of its quota, 0 to 1. At 1 etcd
-// raises the alarm NOSPACE. ok is false if the quota is not known.
+// QuotaUsed returns the database size as a fraction of the quota. etcd raises the NOSPACE alarm when it
+// reaches 1. ok is false if the endpoint is down or the quota is unknown.
 func (a *Answers) QuotaUsed() (share float64, ok bool) {
 	if !a.Up() || a.Quota <= 0 {
 		return 0, false
@@ -140,10 +142,10 @@ func (a *Answers) QuotaUsed() (share float64, ok bool) {
 	return float64(a.Status.DBSize) / float64(a.Quota), true
 }
 
-// Reclaimable is how many bytes of the database a defragmentation would free.
+// Reclaimable returns the number of bytes that a defragmentation would free.
 func (a *Answers) Reclaimable() int64 { return max(a.Status.DBSize-a.Status.DBInUse, 0) }
 
-// Fragmentation is the reclaimable share of the database, 0 to 1.
+// Fragmentation returns the reclaimable fraction of the database, from 0 to 1.
 func (a *Answers) Fragmentation() float64 {
 	if a.Status.DBSize <= 0 {
 		return 0
@@ -151,9 +153,9 @@ func (a *Answers) Fragmentation() float64 {
 	return float64(a.Reclaimable()) / float64(a.Status.DBSize)
 }
 
-// Defragmenting reports whether a change has to wait because the member may be being defragmented.
-// Unless Processes were read, a stalled member is assumed to be. To state it as a fact, use
-// Failure or Process.DefragInflight.
+// Defragmenting reports whether a defragmentation may be in progress, in which case changes must wait.
+// Without the Processes option, a stalled member is assumed to be defragmenting. For a definite result,
+// use Failure or Process.DefragInflight.
 func (a *Answers) Defragmenting() bool {
 	if a.Process.Started.IsZero() {
 		return a.Failure == ReasonDefragmenting || a.Stalled
@@ -161,43 +163,43 @@ func (a *Answers) Defragmenting() bool {
 	return a.Process.DefragInflight
 }
 
-// Label is the member's name, or its id if it has none.
+// Label returns the member's name, or its ID if it has no name.
 func (m *MemberState) Label() string { return cmp.Or(m.Name, FormatID(m.ID)) }
 
-// Healthy says whether the member serves: a voter answers a linearizable read, a
-// learner its Status.
+// Healthy checks whether the member is serving requests. A voter must complete a linearizable read,
+// whereas a learner only has to respond to Status.
 func (m *MemberState) Healthy() Condition {
 	switch {
 	case !m.Started():
-		return Condition{False, errNeverStarted.Error()}
+		return Condition{Status: False, Reason: errNeverStarted.Error()}
 	case m.URL == "":
-		return Condition{Unknown, errNoEndpoint.Error()}
+		return Condition{Status: Unknown, Reason: errNoEndpoint.Error()}
 	case m.StatusErr != nil && m.CannotConnect():
-		return Condition{Unknown, fmt.Sprintf("cannot connect (%s): %v", m.Failure, m.StatusErr)}
+		return Condition{Status: Unknown, Reason: fmt.Sprintf("cannot connect (%s): %v", m.Failure, m.StatusErr)}
 	case m.StatusErr != nil:
-		return Condition{False, fmt.Sprintf("not responding (%s): %v", m.Failure, m.StatusErr)}
+		return Condition{Status: False, Reason: fmt.Sprintf("not responding (%s): %v", m.Failure, m.StatusErr)}
 	case !m.Learner && m.ReadErr != nil:
-		return Condition{False, fmt.Sprintf("linearizable read failed: %v", m.ReadErr)}
+		return Condition{Status: False, Reason: fmt.Sprintf("linearizable read failed: %v", m.ReadErr)}
 	default:
 		return Condition{Status: True}
 	}
 }
 
-// AnyUp says whether an endpoint answered Maintenance.Status.
+// AnyUp reports whether at least one endpoint responded to Maintenance.Status.
 func (o *Observation) AnyUp() bool {
 	return slices.ContainsFunc(o.Endpoints, func(e Answers) bool { return e.Up() })
 }
 
-// Voters are the members that vote, started or not.
+// Voters returns the voting members, including those that have never started.
 func (o *Observation) Voters() []MemberState {
 	return slices.DeleteFunc(slices.Clone(o.Members), func(m MemberState) bool { return m.Learner })
 }
 
-// QuorumSize returns how many voters must agree.
+// QuorumSize returns the number of voters that form a majority.
 func QuorumSize(voters int) int { return voters/2 + 1 }
 
-// VoterHealth gives the health of each voter. Before the first member list every configured
-// endpoint that is down counts as an unhealthy voter.
+// VoterHealth returns the health of each voter. Until a member list is available, each configured
+// endpoint stands in for a voter, and counts as unhealthy if it is down.
 func (o *Observation) VoterHealth() []Condition {
 	var all []Condition
 	for _, m := range o.Voters() {
@@ -207,26 +209,30 @@ func (o *Observation) VoterHealth() []Condition {
 		}
 		all = append(all, c)
 	}
+
 	for i := range o.Endpoints {
 		e := &o.Endpoints[i]
 		switch {
 		case len(o.Members) > 0 || e.Discovered:
 		case e.Up() || e.CannotConnect():
-			all = append(all, Condition{Unknown, ErrNoMemberList.Error()})
+			all = append(all, Condition{Status: Unknown, Reason: ErrNoMemberList.Error()})
 		default:
-			all = append(all, Condition{False, e.URL + " is not responding"})
+			all = append(all, Condition{Status: False, Reason: e.URL + " is not responding"})
 		}
 	}
 	return all
 }
 
-// HasQuorum says whether the cluster accepts writes. One successful linearizable read proves
-// it. It is False only if so many voters are known to be unhealthy that the others are no quorum.
+// HasQuorum checks whether the cluster has a quorum. One successful linearizable read proves that it
+// does. The result is False only if the voters that may still be healthy are too few for a quorum.
 func (o *Observation) HasQuorum() Condition {
 	if slices.ContainsFunc(o.Endpoints, func(e Answers) bool { return e.Up() && e.ReadErr == nil }) {
 		return Condition{Status: True}
 	}
-	voters, unhealthy, unknown := o.VoterHealth(), 0, 0
+
+	voters := o.VoterHealth()
+	unhealthy := 0
+	unknown := 0
 	for _, c := range voters {
 		switch c.Status {
 		case False:
@@ -235,32 +241,39 @@ func (o *Observation) HasQuorum() Condition {
 			unknown++
 		}
 	}
+
 	quorum := QuorumSize(len(voters))
 	if len(voters) > 0 && len(voters)-unhealthy < quorum {
-		return Condition{False, fmt.Sprintf("%d of %d voters are unhealthy, and a quorum needs %d healthy voters", unhealthy, len(voters), quorum)}
+		const format = "%d of %d voters are unhealthy, and a quorum needs %d healthy voters"
+		return Condition{Status: False, Reason: fmt.Sprintf(format, unhealthy, len(voters), quorum)}
 	}
-	return Condition{Unknown, fmt.Sprintf("%d of %d voters cannot be observed", unknown, len(voters))}
+	return Condition{Status: Unknown, Reason: fmt.Sprintf("%d of %d voters cannot be observed", unknown, len(voters))}
 }
 
-// HasLeader says whether a voter that answers knows a leader.
+// HasLeader checks whether any reachable voter reports a leader.
 func (o *Observation) HasLeader() Condition {
+	reportsLeader := func(e Answers) bool { return e.Up() && !e.Status.Learner && e.Status.Leader != 0 }
+	isObservable := func(e Answers) bool { return !e.CannotConnect() }
+
 	switch {
-	case slices.ContainsFunc(o.Endpoints, func(e Answers) bool { return e.Up() && !e.Status.Learner && e.Status.Leader != 0 }):
+	case slices.ContainsFunc(o.Endpoints, reportsLeader):
 		return Condition{Status: True}
-	case !slices.ContainsFunc(o.Endpoints, func(e Answers) bool { return !e.CannotConnect() }):
-		return Condition{Unknown, "cannot connect to any endpoint"}
+	case !slices.ContainsFunc(o.Endpoints, isObservable):
+		return Condition{Status: Unknown, Reason: "cannot connect to any endpoint"}
 	default:
-		return Condition{False, "no reachable voter reports a leader"}
+		return Condition{Status: False, Reason: "no reachable voter reports a leader"}
 	}
 }
 
-// FailureTolerance is how many more voters may fail before the quorum is lost. reason is
-// not empty if that is unknown, such as when the health of a voter is.
+// FailureTolerance returns how many more voters can fail before the quorum is lost. If the number is
+// unknown, for example because a voter cannot be observed, reason explains why.
 func (o *Observation) FailureTolerance() (n int, reason string) {
-	voters, healthy := o.VoterHealth(), 0
+	voters := o.VoterHealth()
 	if len(voters) == 0 {
 		return 0, ErrNoMemberList.Error()
 	}
+
+	healthy := 0
 	for _, c := range voters {
 		switch c.Status {
 		case True:
@@ -272,15 +285,15 @@ func (o *Observation) FailureTolerance() (n int, reason string) {
 	return healthy - QuorumSize(len(voters)), ""
 }
 
-// What voters may report differently.
+// Properties of a cluster on which voters can disagree. See Observation.Views.
 const (
 	ViewMembership = "membership"
 	ViewLeader     = "leader"
 	ViewClusterID  = "cluster_id"
 )
 
-// Views gives what each voter's endpoint reports, by URL. Learners refuse member lists and
-// lag behind by design, so they are left out.
+// Views returns the value that each voter's endpoint reports for a property, keyed by URL. Learners are
+// omitted, because they refuse to list members and lag behind by design.
 func (o *Observation) Views(of string) map[string]string {
 	views := map[string]string{}
 	for i := range o.Endpoints {
@@ -298,29 +311,33 @@ func (o *Observation) Views(of string) map[string]string {
 	return views
 }
 
-// Disagreements lists, in one line each, where endpoints do not describe one cluster: voters
-// report different cluster ids or member lists, or do not report a list, or a member that
-// answers is not in the list of the others.
+// Disagreements returns a message for each sign that the endpoints do not form a single cluster. Voters
+// may report different cluster IDs, different member lists or no list at all, or a responding member may
+// be missing from the list.
 func (o *Observation) Disagreements() []string {
 	var all []string
 	for _, of := range []string{ViewClusterID, ViewMembership} {
-		first := map[string]string{} // endpoint by view
+		first := map[string]string{} // for each view, the lowest URL that reports it
 		for url, view := range o.Views(of) {
 			if first[view] == "" || url < first[view] {
 				first[view] = url
 			}
 		}
 		if len(first) > 1 {
-			all = append(all, fmt.Sprintf("%s report a different %s", strings.Join(slices.Sorted(maps.Values(first)), " and "), strings.ReplaceAll(of, "_", " ")))
+			urls := strings.Join(slices.Sorted(maps.Values(first)), " and ")
+			all = append(all, fmt.Sprintf("%s report a different %s", urls, strings.ReplaceAll(of, "_", " ")))
 		}
 	}
+
 	for i := range o.Endpoints {
 		e := &o.Endpoints[i]
 		if !e.Up() {
 			continue
 		}
+
 		if _, listed := o.Member(e.Status.MemberID); !listed && len(o.Members) > 0 {
-			all = append(all, fmt.Sprintf("%s is served by member %s, which is not in the member list", e.URL, FormatID(e.Status.MemberID)))
+			all = append(all, fmt.Sprintf("%s is served by member %s, which is not in the member list",
+				e.URL, FormatID(e.Status.MemberID)))
 		}
 		if e.List == nil && !e.Status.Learner {
 			all = append(all, fmt.Sprintf("%s does not report its member list: %v", e.URL, e.ListErr))
@@ -329,83 +346,116 @@ func (o *Observation) Disagreements() []string {
 	return all
 }
 
-// Join sets the cluster id and the member list that most endpoints report, and gives each
-// member the answers of its endpoint. last is the list to use if no endpoint reports one, nil if
-// there is none; served is the member that answered last at each endpoint.
+// Join derives ClusterID and Members from Endpoints, going by what most endpoints report.
+//
+// last is the member list to fall back on if no endpoint returned one, and may be nil. served maps each
+// endpoint to the member that last responded there.
 func (o *Observation) Join(last *MemberList, served map[string]uint64) {
-	type group struct {
-		list     *MemberList
-		size     int
-		furthest uint64 // applied raft index of its furthest endpoint
-	}
-	groups, clusterIDs := map[string]*group{}, map[uint64]int{}
-	var most *group
-	o.ClusterID = 0
 	for i := range o.Endpoints {
 		e := &o.Endpoints[i]
+		if e.Up() && e.Status.DBQuota > 0 {
+			e.Quota = e.Status.DBQuota
+		}
 
-		// Headless Services and Docker remove the name of a member that has stopped.
-		hasAnswered := served[e.URL] != 0
-		if lookup, ok := errors.AsType[*net.DNSError](e.StatusErr); ok && lookup.IsNotFound && hasAnswered {
+		// Headless Services and Docker remove the DNS name of a member that has stopped.
+		hasResponded := served[e.URL] != 0
+		if lookup, ok := errors.AsType[*net.DNSError](e.StatusErr); ok && lookup.IsNotFound && hasResponded {
 			e.Failure = ReasonOther
 		}
-
-		if e.Up() {
-			if e.Status.DBQuota > 0 {
-				e.Quota = e.Status.DBQuota
-			}
-			if !e.Status.Learner {
-				clusterIDs[e.Status.ClusterID]++
-			}
-			if n := clusterIDs[e.Status.ClusterID]; n > clusterIDs[o.ClusterID] {
-				o.ClusterID = e.Status.ClusterID
-			}
-		}
-		if e.List == nil {
-			continue
-		}
-		key := e.List.Fingerprint()
-		if groups[key] == nil {
-			groups[key] = &group{list: e.List}
-		}
-		g := groups[key]
-		g.size++
-		g.furthest = max(g.furthest, e.Status.RaftAppliedIndex)
-		if most == nil || g.size > most.size || g.size == most.size && g.furthest > most.furthest {
-			most = g
-		}
 	}
-	list := last
+
+	o.ClusterID = o.majorityClusterID()
+
+	list := o.majorityList()
 	switch {
-	case most != nil:
-		list, o.ListErr = most.list, nil
 	case list != nil:
+		o.ListErr = nil
+	case last != nil:
+		list = last
 		o.ListErr = errOldList
 	default:
-		o.Members, o.ListErr = nil, ErrNoMemberList
+		o.Members = nil
+		o.ListErr = ErrNoMemberList
 		return
 	}
+
 	o.Members = make([]MemberState, 0, len(list.Members))
 	for _, m := range list.Members {
-		state := MemberState{Member: m}
-		if e := endpointOf(m, o.Endpoints, served); e != nil {
-			state.Answers = *e
-			if m.Learner && errors.Is(e.ReadErr, ErrLearner) { // it refuses such reads by design
-				state.ReadErr = nil
-			}
-		} else {
-			err := errNoEndpoint
-			if !m.Started() {
-				err = errNeverStarted
-			}
-			state.StatusErr, state.ListErr, state.ReadErr, state.SerializableErr, state.ProcessErr = err, err, err, err, err
-		}
-		o.Members = append(o.Members, state)
+		o.Members = append(o.Members, newMemberState(m, endpointOf(m, o.Endpoints, served)))
 	}
 	slices.SortFunc(o.Members, func(a, b MemberState) int { return cmp.Compare(a.ID, b.ID) })
 }
 
-// Member gives the member with that id.
+// majorityClusterID returns the cluster ID that most voters report, or 0 if no voter responded.
+func (o *Observation) majorityClusterID() uint64 {
+	var majority uint64
+	votes := map[uint64]int{}
+	for _, e := range o.Endpoints {
+		if !e.Up() || e.Status.Learner {
+			continue
+		}
+
+		votes[e.Status.ClusterID]++
+		if votes[e.Status.ClusterID] > votes[majority] {
+			majority = e.Status.ClusterID
+		}
+	}
+	return majority
+}
+
+// majorityList returns the member list that most endpoints report, or nil if none reported a list. A tie
+// goes to the list from the endpoint that has applied the most raft entries.
+func (o *Observation) majorityList() *MemberList {
+	type candidate struct {
+		list    *MemberList
+		votes   int
+		applied uint64 // highest applied raft index among the endpoints that report the list
+	}
+
+	candidates := map[string]*candidate{}
+	best := &candidate{}
+	for _, e := range o.Endpoints {
+		if e.List == nil {
+			continue
+		}
+
+		key := e.List.Fingerprint()
+		if candidates[key] == nil {
+			candidates[key] = &candidate{list: e.List}
+		}
+		c := candidates[key]
+		c.votes++
+		c.applied = max(c.applied, e.Status.RaftAppliedIndex)
+
+		winsTie := c.votes == best.votes && c.applied > best.applied
+		if c.votes > best.votes || winsTie {
+			best = c
+		}
+	}
+	return best.list
+}
+
+// newMemberState combines a member with the responses from its endpoint. e is nil if it has no endpoint.
+func newMemberState(m Member, e *Answers) MemberState {
+	if e == nil {
+		err := errNoEndpoint
+		if !m.Started() {
+			err = errNeverStarted
+		}
+		return MemberState{
+			Member:  m,
+			Answers: Answers{StatusErr: err, ListErr: err, ReadErr: err, SerializableErr: err, ProcessErr: err},
+		}
+	}
+
+	state := MemberState{Member: m, Answers: *e}
+	if m.Learner && errors.Is(e.ReadErr, ErrLearner) { // learners reject linearizable reads by design
+		state.ReadErr = nil
+	}
+	return state
+}
+
+// Member returns the member with the given ID, and whether it is in the member list.
 func (o *Observation) Member(id uint64) (MemberState, bool) {
 	i := slices.IndexFunc(o.Members, func(m MemberState) bool { return m.ID == id })
 	if i < 0 {
@@ -414,7 +464,7 @@ func (o *Observation) Member(id uint64) (MemberState, bool) {
 	return o.Members[i], true
 }
 
-// MemberName is the name of the member with that id, if it is known.
+// MemberName returns the name of the member with the given ID, or "" if it is unknown.
 func (o *Observation) MemberName(id uint64) string {
 	m, _ := o.Member(id)
 	return m.Name
@@ -428,7 +478,7 @@ func (o *Observation) memberList() *MemberList {
 	return list
 }
 
-// Leader gives the member that leads. ok is false if no voter knows one, or if they differ.
+// Leader returns the leader. ok is false if no voter reports a leader or the voters disagree.
 func (o *Observation) Leader() (leader MemberState, ok bool) {
 	var id uint64
 	for _, m := range o.Voters() {
@@ -440,13 +490,14 @@ func (o *Observation) Leader() (leader MemberState, ok bool) {
 			return MemberState{}, false
 		}
 	}
+
 	if id == 0 {
 		return MemberState{}, false
 	}
 	return o.Member(id)
 }
 
-// Revision is the highest revision that a member of the cluster reports.
+// Revision returns the highest revision that any member of the cluster reports.
 func (o *Observation) Revision() int64 {
 	var highest int64
 	for i := range o.Endpoints {
@@ -454,6 +505,7 @@ func (o *Observation) Revision() int64 {
 			highest = max(highest, e.Status.Revision)
 		}
 	}
+
 	for _, m := range o.Members {
 		if m.Up() {
 			highest = max(highest, m.Status.Revision)
@@ -462,18 +514,18 @@ func (o *Observation) Revision() int64 {
 	return highest
 }
 
-// Reachable returns the members that answered Maintenance.Status, including learners.
+// Reachable returns the members that responded to Maintenance.Status, including learners.
 func (o *Observation) Reachable() []MemberState {
 	return slices.DeleteFunc(slices.Clone(o.Members), func(m MemberState) bool { return !m.Up() })
 }
 
-// HealthyVoters returns the voters that answered a linearizable read.
+// HealthyVoters returns the voters that completed a linearizable read.
 func (o *Observation) HealthyVoters() []MemberState {
 	return slices.DeleteFunc(o.Voters(), func(m MemberState) bool { return m.Healthy().Status != True })
 }
 
-// LowestQuota is the lowest known quota of a reachable member in bytes; 0 if none is known. Before
-// etcd 3.6 only /metrics has the quota, and k3s and RKE2 serve that on loopback only.
+// LowestQuota returns the lowest quota among the reachable members in bytes, or 0 if none is known. Before
+// etcd 3.6, the quota is only available from /metrics, which k3s and RKE2 serve only on loopback.
 func (o *Observation) LowestQuota() int64 {
 	var lowest int64
 	for _, m := range o.Reachable() {
@@ -484,13 +536,13 @@ func (o *Observation) LowestQuota() int64 {
 	return lowest
 }
 
-// HasAlarm says whether an alarm of that type is raised for any member.
+// HasAlarm reports whether an alarm of the given type is active for any member.
 func (o *Observation) HasAlarm(kind string) bool {
 	return slices.ContainsFunc(o.Alarms, func(a Alarm) bool { return a.Type == kind })
 }
 
-// NoSpace reports whether the cluster is rejecting writes because of the NOSPACE alarm. Healthy
-// voters decide: a member that is cut off keeps reporting an alarm that was disarmed.
+// NoSpace reports whether the cluster is rejecting writes because of the NOSPACE alarm. It relies on the
+// healthy voters, if any, because a partitioned member keeps reporting an alarm after it is disarmed.
 func (o *Observation) NoSpace() bool {
 	voters := o.HealthyVoters()
 	if len(voters) == 0 {
@@ -507,27 +559,29 @@ func (o *Observation) NoSpace() bool {
 	return false
 }
 
-// Reader chooses the member for large reads: the healthy follower with the fastest read,
-// or the leader if there is no other.
+// Reader chooses a member for expensive reads. It returns the healthy follower with the fastest
+// linearizable read, or the leader if no follower is healthy. The result is false if no voter is healthy.
 func (o *Observation) Reader() (MemberState, bool) {
 	all := slices.DeleteFunc(o.Voters(), func(m MemberState) bool { return !m.Up() || m.ReadErr != nil })
 	if len(all) == 0 {
 		return MemberState{}, false
 	}
+
 	slices.SortFunc(all, func(a, b MemberState) int { return cmp.Compare(a.ReadTook, b.ReadTook) })
 	i := slices.IndexFunc(all, func(m MemberState) bool { return m.Status.Leader != m.ID })
 	return all[max(i, 0)], true
 }
 
-// Fingerprint is equal for two lists that agree in every field of every member, whatever
-// their order.
+// Fingerprint returns a string that is the same for two lists if they have the same cluster ID and the
+// same members, in any order.
 func (m *MemberList) Fingerprint() string {
 	members := slices.Clone(m.Members)
 	for i := range members {
 		members[i].PeerURLs = slices.Sorted(slices.Values(members[i].PeerURLs))
 		members[i].ClientURLs = slices.Sorted(slices.Values(members[i].ClientURLs))
 	}
+
 	slices.SortFunc(members, func(a, b Member) int { return cmp.Compare(a.ID, b.ID) })
-	text, _ := json.Marshal(MemberList{ClusterID: m.ClusterID, Members: members}) // plain data: it cannot fail
+	text, _ := json.Marshal(MemberList{ClusterID: m.ClusterID, Members: members}) // cannot fail for plain data
 	return string(text)
 }

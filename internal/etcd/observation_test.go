@@ -14,63 +14,101 @@ import (
 )
 
 func TestConditions(t *testing.T) {
+	const unknown = -9 // stands for an unknown failure tolerance
 	last := etcdtest.Cluster(3).Endpoints[0].List
+	failAll := func(o *etcd.Observation, reason etcd.Reason) {
+		for i := range o.Endpoints {
+			etcdtest.Fail(&o.Endpoints[i], reason)
+		}
+	}
+
 	for name, test := range map[string]struct {
 		change    func(o *etcd.Observation)
 		last      *etcd.MemberList
 		quorum    etcd.ConditionStatus
-		tolerance int // -9: unknown
+		tolerance int
 	}{
-		"healthy":     {func(*etcd.Observation) {}, nil, etcd.True, 1},
-		"one is down": {func(o *etcd.Observation) { etcdtest.Fail(&o.Endpoints[2], etcd.ReasonRefused) }, nil, etcd.True, 0},
-		"two are down": {func(o *etcd.Observation) {
-			etcdtest.Fail(&o.Endpoints[1], etcd.ReasonRefused)
-			etcdtest.Fail(&o.Endpoints[2], etcd.ReasonTimeout)
-			o.Endpoints[0].ReadErr = context.DeadlineExceeded
-		}, nil, etcd.False, -2},
-		"all are down": {func(o *etcd.Observation) {
-			for i := range o.Endpoints {
-				etcdtest.Fail(&o.Endpoints[i], etcd.ReasonRefused)
-			}
-		}, last, etcd.False, -2},
-		"all are down, and no member list was ever seen": {func(o *etcd.Observation) {
-			for i := range o.Endpoints {
-				etcdtest.Fail(&o.Endpoints[i], etcd.ReasonRefused)
-			}
-		}, nil, etcd.False, -2},
-		"wrong certificate": {func(o *etcd.Observation) {
-			for i := range o.Endpoints {
-				etcdtest.Fail(&o.Endpoints[i], etcd.ReasonTLS)
-			}
-		}, last, etcd.Unknown, -9},
-		"two of three configured": {func(o *etcd.Observation) { o.Endpoints = o.Endpoints[:2] }, nil, etcd.True, -9},
-		"two of three configured, both down": {func(o *etcd.Observation) {
-			o.Endpoints = o.Endpoints[:2]
-			etcdtest.Fail(&o.Endpoints[0], etcd.ReasonRefused)
-			etcdtest.Fail(&o.Endpoints[1], etcd.ReasonRefused)
-		}, last, etcd.False, -9},
-		"one exporter per host, its member is down": {func(o *etcd.Observation) {
-			o.Endpoints = o.Endpoints[:1]
-			etcdtest.Fail(&o.Endpoints[0], etcd.ReasonRefused)
-		}, last, etcd.Unknown, -9},
+		"healthy": {
+			change:    func(*etcd.Observation) {},
+			quorum:    etcd.True,
+			tolerance: 1,
+		},
+		"one is down": {
+			change:    func(o *etcd.Observation) { etcdtest.Fail(&o.Endpoints[2], etcd.ReasonRefused) },
+			quorum:    etcd.True,
+			tolerance: 0,
+		},
+		"two are down": {
+			change: func(o *etcd.Observation) {
+				etcdtest.Fail(&o.Endpoints[1], etcd.ReasonRefused)
+				etcdtest.Fail(&o.Endpoints[2], etcd.ReasonTimeout)
+				o.Endpoints[0].ReadErr = context.DeadlineExceeded
+			},
+			quorum:    etcd.False,
+			tolerance: -2,
+		},
+		"all are down": {
+			change:    func(o *etcd.Observation) { failAll(o, etcd.ReasonRefused) },
+			last:      last,
+			quorum:    etcd.False,
+			tolerance: -2,
+		},
+		"all are down, and no member list was ever seen": {
+			change:    func(o *etcd.Observation) { failAll(o, etcd.ReasonRefused) },
+			quorum:    etcd.False,
+			tolerance: -2,
+		},
+		"wrong certificate": {
+			change:    func(o *etcd.Observation) { failAll(o, etcd.ReasonTLS) },
+			last:      last,
+			quorum:    etcd.Unknown,
+			tolerance: unknown,
+		},
+		"two of three configured": {
+			change:    func(o *etcd.Observation) { o.Endpoints = o.Endpoints[:2] },
+			quorum:    etcd.True,
+			tolerance: unknown,
+		},
+		"two of three configured, both down": {
+			change: func(o *etcd.Observation) {
+				o.Endpoints = o.Endpoints[:2]
+				failAll(o, etcd.ReasonRefused)
+			},
+			last:      last,
+			quorum:    etcd.False,
+			tolerance: unknown,
+		},
+		"one exporter per host, its member is down": {
+			change: func(o *etcd.Observation) {
+				o.Endpoints = o.Endpoints[:1]
+				failAll(o, etcd.ReasonRefused)
+			},
+			last:      last,
+			quorum:    etcd.Unknown,
+			tolerance: unknown,
+		},
 	} {
 		o := etcdtest.Cluster(3)
 		test.change(o)
 		o.Join(test.last, nil)
-		if got := o.HasQuorum(); got.Status != test.quorum || got.Status != etcd.True && got.Reason == "" {
-			t.Errorf("%s: quorum %v", name, got)
+
+		got := o.HasQuorum()
+		lacksReason := got.Status != etcd.True && got.Reason == ""
+		if got.Status != test.quorum || lacksReason {
+			t.Errorf("%s: quorum %v, want %v", name, got, test.quorum)
 		}
-		n, unknown := o.FailureTolerance()
-		if unknown != "" {
-			n = -9
+
+		n, reason := o.FailureTolerance()
+		if reason != "" {
+			n = unknown
 		}
 		if n != test.tolerance {
-			t.Errorf("%s: tolerance %d %s", name, n, unknown)
+			t.Errorf("%s: tolerance %d (%s), want %d", name, n, reason, test.tolerance)
 		}
 	}
 }
 
-// A name that disappears is a fault of the member. Other DNS errors say nothing about it.
+// If a DNS name disappears, the member counts as down. Other DNS errors leave its state unknown.
 func TestNamesDisappear(t *testing.T) {
 	answered := map[string]uint64{"https://m2:2379": 2, "https://m3:2379": 3}
 
@@ -99,21 +137,41 @@ func TestNamesDisappear(t *testing.T) {
 
 func TestDisagreements(t *testing.T) {
 	other := etcd.MemberList{ClusterID: 0xd, Members: []etcd.Member{{ID: 3, Name: "m3"}}}
+
 	for name, test := range map[string]struct {
 		change func(o *etcd.Observation)
 		want   []string
 	}{
-		"healthy":     {func(*etcd.Observation) {}, nil},
-		"other list":  {func(o *etcd.Observation) { o.Endpoints[2].List = &other }, []string{"https://m1:2379 and https://m3:2379 report a different membership"}},
-		"not in list": {func(o *etcd.Observation) { o.Endpoints[2].Status.MemberID = 9 }, []string{"https://m3:2379 is served by member 9, which is not in the member list"}},
-		"no list":     {func(o *etcd.Observation) { o.Endpoints[2].List, o.Endpoints[2].ListErr = nil, errors.New("no answer") }, []string{"https://m3:2379 does not report its member list: no answer"}},
-		"a learner may lag behind": {func(o *etcd.Observation) {
-			o.Endpoints[2].Status.Learner, o.Endpoints[2].Status.Leader, o.Endpoints[2].List = true, 7, nil
-		}, nil},
+		"healthy": {
+			change: func(*etcd.Observation) {},
+		},
+		"other list": {
+			change: func(o *etcd.Observation) { o.Endpoints[2].List = &other },
+			want:   []string{"https://m1:2379 and https://m3:2379 report a different membership"},
+		},
+		"not in list": {
+			change: func(o *etcd.Observation) { o.Endpoints[2].Status.MemberID = 9 },
+			want:   []string{"https://m3:2379 is served by member 9, which is not in the member list"},
+		},
+		"no list": {
+			change: func(o *etcd.Observation) {
+				o.Endpoints[2].List = nil
+				o.Endpoints[2].ListErr = errors.New("timeout")
+			},
+			want: []string{"https://m3:2379 does not report its member list: timeout"},
+		},
+		"a learner may lag behind": {
+			change: func(o *etcd.Observation) {
+				o.Endpoints[2].Status.Learner = true
+				o.Endpoints[2].Status.Leader = 7
+				o.Endpoints[2].List = nil
+			},
+		},
 	} {
 		o := etcdtest.Cluster(3)
 		test.change(o)
 		o.Join(nil, nil)
+
 		if got := o.Disagreements(); !slices.Equal(got, test.want) {
 			t.Errorf("%s: %q, want %q", name, got, test.want)
 		}

@@ -13,32 +13,35 @@ import (
 	"time"
 )
 
-// Extra selects answers that not every reader of an Observation needs.
+// Extra is a set of options for Observe. Most of them request data that only some callers need.
 type Extra uint8
 
 const (
-	// Certificates of the client and peer URLs: at most one handshake per URL in 10 minutes.
+	// Certificates reads the certificates at the client and peer URLs. It performs at most one
+	// handshake per URL every 10 minutes.
 	Certificates Extra = 1 << iota
-	// Compaction is the compacted revision.
+	// Compaction determines the compacted revision.
 	Compaction
-	// Processes are the members' own /metrics and their clocks. The quota is read again, too.
+	// Processes reads each member's /metrics and clock, and refreshes the quota.
 	Processes
-	// FailFast waits only briefly for endpoints that were down in the last observation. Use it
-	// next to regular observations without it, which notice when a slow endpoint is back.
+	// FailFast waits only briefly for endpoints that were down in the last observation. Use it only in
+	// addition to regular observations, which detect when a slow endpoint has recovered.
 	FailFast
 )
 
 // failFastTimeout is how long FailFast waits for an endpoint that was down.
 const failFastTimeout = 400 * time.Millisecond
 
-// Observe asks all endpoints at the same time and returns at the deadline of ctx at the
-// latest, with whatever has arrived: an endpoint that hangs costs only its own answers.
+// Observe queries all endpoints concurrently. It returns no later than the deadline of ctx, with the
+// responses that have arrived by then. A hanging endpoint does not affect the results for the others.
 func (c *Cluster) Observe(ctx context.Context, extra Extra) *Observation {
 	c.reloadSecrets()
+
 	c.mu.Lock()
 	isFirst := c.list == nil
 	c.mu.Unlock()
-	if c.cfg.Discover && isFirst { // so that even the first observation has every endpoint
+
+	if c.cfg.Discover && isFirst { // discover first, so that even this observation includes every endpoint
 		half, cancel := share(ctx, 1./2)
 		c.observe(half, 0)
 		cancel()
@@ -46,9 +49,12 @@ func (c *Cluster) Observe(ctx context.Context, extra Extra) *Observation {
 	return c.observe(ctx, extra)
 }
 
+// observe takes one observation in two rounds. The first sends the independent requests to all endpoints,
+// and the second sends those that depend on the results of the first.
 func (c *Cluster) observe(ctx context.Context, extra Extra) *Observation {
 	o := &Observation{At: time.Now()}
 	starved := watchScheduling()
+
 	var clients []*Client
 	for _, e := range c.Endpoints() {
 		if client := c.Client(e.URL); client != nil {
@@ -56,81 +62,67 @@ func (c *Cluster) observe(ctx context.Context, extra Extra) *Observation {
 			clients = append(clients, client)
 		}
 	}
-	// If an endpoint hangs, the requests that depend on other answers still need some time.
+
+	// Leave time for the second round in case an endpoint hangs.
 	first, cancel := share(ctx, 2./3)
 	defer cancel()
 	brief, cancelBrief := context.WithTimeout(first, failFastTimeout)
 	defer cancelBrief()
 
-	evidence, cancelEvidence := context.WithCancel(ctx)
-	defer cancelEvidence()
+	// A check for a defragmentation may start in the first round and finish in the second.
+	defragCtx, cancelDefrag := context.WithCancel(ctx)
+	defer cancelDefrag()
 
 	var group sync.WaitGroup
-	failFast := make([]bool, len(clients))
-	defragmenting := make([]func() bool, len(clients))
+	observers := make([]*endpointObserver, len(clients))
 	for i, client := range clients {
-		e := &o.Endpoints[i]
-		defragmenting[i] = sync.OnceValue(func() bool { return client.isDefragmenting(evidence) })
-		wasConnected := client.isConnected() // otherwise the handshake may be what takes long
-		ifLate := func() {
-			if extra&Processes == 0 && wasConnected {
-				defragmenting[i]()
-			}
+		observers[i] = &endpointObserver{
+			client:          client,
+			result:          &o.Endpoints[i],
+			extra:           extra,
+			failFast:        extra&FailFast != 0 && c.wasDown(o.Endpoints[i].URL),
+			isDefragmenting: sync.OnceValue(func() bool { return client.isDefragmenting(defragCtx) }),
 		}
 
-		failFast[i] = extra&FailFast != 0 && c.wasDown(e.URL)
-		if failFast[i] {
-			client.observe(brief, &group, e, extra, ifLate)
+		if observers[i].failFast {
+			observers[i].start(brief, &group)
 		} else {
-			client.observe(first, &group, e, extra, ifLate)
+			observers[i].start(first, &group)
 		}
 	}
 	group.Wait()
+
 	o.Starved = starved() && o.hasTimeout()
 	c.join(o)
-
 	o.Alarms, o.AlarmsErr = statusAlarms(o)
+
 	if extra&Compaction != 0 {
-		group.Go(func() { o.CompactRevision, o.CompactErr = c.askCompaction(ctx, o) })
+		group.Go(func() { o.CompactRevision, o.CompactErr = c.findCompaction(ctx, o) })
 	}
 	if extra&Certificates != 0 {
-		c.askPeerCertificates(ctx, &group, o)
+		c.readPeerCertificates(ctx, &group, o)
 	}
-	for i, client := range clients {
-		e := &o.Endpoints[i]
-		if e.Failure != ReasonTimeout {
-			continue
-		}
-
-		e.Stalled = e.ListErr == nil
-		if !e.Stalled && !failFast[i] {
-			group.Go(func() {
-				_, err := client.ServerTime(ctx)
-				e.Stalled = err == nil
-			})
-		}
-
-		needsMetrics := extra&Processes == 0 && (e.ListErr == nil || !failFast[i]) && client.isConnected()
-		group.Go(func() {
-			if e.Process.DefragInflight || needsMetrics && defragmenting[i]() {
-				e.Failure = ReasonDefragmenting
-			}
-		})
+	for _, observer := range observers {
+		observer.explainTimeout(ctx, &group)
 	}
 	group.Wait()
-	c.join(o) // again, with the changed reasons
+
+	c.join(o) // again, because the second round may have changed failure reasons
 	o.Took = time.Since(o.At)
-	if !errors.Is(ctx.Err(), context.Canceled) && !o.Starved { // what was cut short says nothing about the cluster
+
+	// Requests that were cut short on our side are not evidence about the cluster.
+	if !errors.Is(ctx.Err(), context.Canceled) && !o.Starved {
 		c.logFailures(o)
 		if o.ListErr == nil {
 			c.discover(o.memberList())
 		}
 	}
+
 	o.RPCErrors = c.rpcErrors()
 	return o
 }
 
-// wasDown reports whether an endpoint gave no sign of life in the last observation.
+// wasDown reports whether an endpoint was completely unresponsive in the last observation.
 func (c *Cluster) wasDown(endpoint string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -138,10 +130,11 @@ func (c *Cluster) wasDown(endpoint string) bool {
 	return c.down[endpoint] != "" && c.down[endpoint] != ReasonDefragmenting && !c.stalled[endpoint]
 }
 
-// join interprets the answers with what earlier observations have shown.
+// join records which member serves each endpoint, and calls o.Join with the state from earlier observations.
 func (c *Cluster) join(o *Observation) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	for i := range o.Endpoints {
 		if e := &o.Endpoints[i]; e.Up() && c.clients[e.URL] != nil {
 			c.served[e.URL] = e.Status.MemberID
@@ -150,72 +143,121 @@ func (c *Cluster) join(o *Observation) {
 	o.Join(c.list, c.served)
 }
 
-// observe sends all requests to one endpoint. It calls ifLate if Status has used half of its time:
-// after all of it, a defragmentation that has blocked it may be over.
-func (c *Client) observe(ctx context.Context, group *sync.WaitGroup, e *Answers, extra Extra, ifLate func()) {
-	askProcess := sync.OnceFunc(func() {
-		if extra&Processes != 0 {
+// endpointObserver sends the requests of one observation to one endpoint.
+type endpointObserver struct {
+	client   *Client
+	result   *Answers
+	extra    Extra
+	failFast bool // the endpoint was down, and the caller does not want to wait for it
+
+	// isDefragmenting reads /metrics on the first call, and returns the same result on later calls.
+	isDefragmenting func() bool
+}
+
+// start sends the requests of the first round in goroutines of group.
+func (o *endpointObserver) start(ctx context.Context, group *sync.WaitGroup) {
+	c := o.client
+	e := o.result
+	wasConnected := c.isConnected()
+
+	readProcess := sync.OnceFunc(func() {
+		if o.extra&Processes != 0 {
 			c.quota.expire()
 			e.Process, e.ProcessErr = c.Process(ctx)
 		}
 	})
-	group.Go(askProcess)
+	group.Go(readProcess)
 
 	group.Go(func() {
-		c.askStatus(ctx, e, ifLate)
+		o.readStatus(ctx, wasConnected)
 
-		if e.Up() && e.Status.DBQuota == 0 { // Status has it since 3.6
+		if e.Up() && e.Status.DBQuota == 0 { // Status includes the quota since 3.6
 			group.Go(func() {
-				askProcess() // waits for it, which saves a second read of /metrics
+				readProcess() // waiting for it saves a second read of /metrics
 				e.Quota, _ = c.Quota(ctx)
 			})
 		}
 
-		// A new connection has just shown the certificates, which saves a handshake.
-		if extra&Certificates != 0 && c.dialer.isTLS() && ctx.Err() == nil {
-			e.Certificates, _ = c.certificates.get(func() (chain, error) { return c.dialer.certificates(ctx) }) // StatusErr says if the endpoint is down
+		// If Status opened a new connection, the certificates are already cached, which saves a handshake.
+		// Errors are ignored, because StatusErr already reports an endpoint that is down.
+		if o.extra&Certificates != 0 && c.dialer.isTLS() && ctx.Err() == nil {
+			e.Certificates, _ = c.certificates.get(func() (chain, error) { return c.dialer.certificates(ctx) })
 		}
 	})
+
 	group.Go(func() { e.List, e.ListErr = c.MemberList(ctx) })
 	group.Go(func() { e.ReadTook, e.ReadErr = c.probe(ctx, true) })
 	group.Go(func() { e.SerializableTook, e.SerializableErr = c.probe(ctx, false) })
 }
 
-// askStatus requests the status, and finds the reason of a failure.
-func (c *Client) askStatus(ctx context.Context, e *Answers, ifLate func()) {
-	if deadline, ok := ctx.Deadline(); ok {
-		late := time.AfterFunc(time.Until(deadline)/2, ifLate)
-		defer late.Stop()
+// readStatus calls Status and, if that fails, determines the reason.
+func (o *endpointObserver) readStatus(ctx context.Context, wasConnected bool) {
+	// Check for a defragmentation once Status has used half of its time, because the defragmentation may
+	// be over by the time Status times out. On a new connection, the handshake may be the slow part.
+	deadline, hasDeadline := ctx.Deadline()
+	if hasDeadline && wasConnected && o.extra&Processes == 0 {
+		timer := time.AfterFunc(time.Until(deadline)/2, func() { o.isDefragmenting() })
+		defer timer.Stop()
 	}
 
-	if e.Status, e.StatusErr = c.Status(ctx); e.StatusErr == nil {
+	e := o.result
+	if e.Status, e.StatusErr = o.client.Status(ctx); e.StatusErr == nil {
 		return
 	}
 
 	e.Failure = Classify(e.StatusErr)
 	if failed, ok := errors.AsType[*Error](e.StatusErr); ok && failed.isLost() && e.Failure == ReasonOther {
-		// gRPC reports only a text, so one more connection is opened to find the reason.
-		if cause := c.dialer.probe(ctx); cause != nil {
-			e.StatusErr, e.Failure = wrap("Status", cause), Classify(cause)
+		// gRPC reports connection errors only as text, so open another connection to find the cause.
+		if cause := o.client.dialer.diagnose(ctx); cause != nil {
+			e.StatusErr = wrap("Status", cause)
+			e.Failure = Classify(cause)
 		}
 	}
 }
 
-// probe reads the probe key.
+// explainTimeout finds out whether a member whose Status timed out is stalled or is being defragmented.
+// It sends its requests in goroutines of group.
+func (o *endpointObserver) explainTimeout(ctx context.Context, group *sync.WaitGroup) {
+	e := o.result
+	if e.Failure != ReasonTimeout {
+		return
+	}
+
+	listedMembers := e.ListErr == nil
+	e.Stalled = listedMembers
+	if !listedMembers && !o.failFast {
+		group.Go(func() {
+			_, err := o.client.ServerTime(ctx)
+			e.Stalled = err == nil
+		})
+	}
+
+	worthWaiting := listedMembers || !o.failFast
+	needsMetrics := o.extra&Processes == 0 && worthWaiting && o.client.isConnected()
+	group.Go(func() {
+		defragmenting := e.Process.DefragInflight
+		if !defragmenting && needsMetrics {
+			defragmenting = o.isDefragmenting()
+		}
+		if defragmenting {
+			e.Failure = ReasonDefragmenting
+		}
+	})
+}
+
+// probe reads the probe key and returns how long that took.
 func (c *Client) probe(ctx context.Context, linearizable bool) (time.Duration, error) {
 	start := time.Now()
 	err := c.Read(ctx, linearizable, 0)
-	if errors.Is(err, ErrPermissionDenied) { // it is an answer, too
+	if errors.Is(err, ErrPermissionDenied) { // the member still served the request
 		err = nil
 	}
 	return time.Since(start), err
 }
 
-// endpointOf chooses the endpoint that represents a member: one that the member answers at,
-// preferably healthy and configured; else one where it answered last or that it advertises,
-// which tells why there is no answer.
+// endpointOf chooses the endpoint that represents a member, or returns nil if there is none. It prefers
+// an endpoint that is up, then one that passed the linearizable read, then a configured one.
 func endpointOf(m Member, endpoints []Answers, served map[string]uint64) *Answers {
-	var best *Answers
 	rank := func(e *Answers) (n int) {
 		if e.Up() {
 			n += 4
@@ -228,10 +270,11 @@ func endpointOf(m Member, endpoints []Answers, served map[string]uint64) *Answer
 		}
 		return n
 	}
+
+	var best *Answers
 	for i := range endpoints {
 		e := &endpoints[i]
-		advertised := slices.ContainsFunc(m.ClientURLs, func(u string) bool { return strings.EqualFold(strings.TrimSuffix(u, "/"), e.URL) })
-		if e.Up() && e.Status.MemberID != m.ID || !e.Up() && served[e.URL] != m.ID && (!advertised || served[e.URL] != 0) {
+		if !servesMember(e, m, served) {
 			continue
 		}
 		if best == nil || rank(e) > rank(best) {
@@ -241,42 +284,72 @@ func endpointOf(m Member, endpoints []Answers, served map[string]uint64) *Answer
 	return best
 }
 
-// askPeerCertificates reads the certificates of all peer URLs. One that cannot be reached is
-// left out: a firewall may close a peer port to us.
-func (c *Cluster) askPeerCertificates(ctx context.Context, group *sync.WaitGroup, o *Observation) {
+// servesMember reports whether endpoint e belongs to member m. An endpoint that is down is attributed to
+// the member that last responded there or, failing that, to any member that advertises it. Its error
+// then explains why the member is not responding.
+func servesMember(e *Answers, m Member, served map[string]uint64) bool {
+	if e.Up() {
+		return e.Status.MemberID == m.ID
+	}
+
+	last := served[e.URL]
+	if last == m.ID {
+		return true
+	}
+	return last == 0 && containsURL(m.ClientURLs, e.URL)
+}
+
+// containsURL reports whether endpoint is among urls, ignoring case and their trailing slashes.
+func containsURL(urls []string, endpoint string) bool {
+	return slices.ContainsFunc(urls, func(u string) bool {
+		return strings.EqualFold(strings.TrimSuffix(u, "/"), endpoint)
+	})
+}
+
+// readPeerCertificates reads the certificates at all peer URLs in goroutines of group. It skips
+// unreachable URLs, because a firewall may block access to the peer port.
+func (c *Cluster) readPeerCertificates(ctx context.Context, group *sync.WaitGroup, o *Observation) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	known := c.peers
 	c.peers = map[string]*cached[chain]{}
-	var mu sync.Mutex
+
+	var mu sync.Mutex // guards o.PeerCertificates
 	for _, m := range o.Members {
 		for _, peerURL := range m.PeerURLs {
 			u, err := url.Parse(peerURL)
-			if err != nil || u.Scheme != "https" || u.Port() == "" || c.peers[peerURL] != nil || len(c.peers) == maxDiscovered {
+			if err != nil || u.Scheme != "https" || u.Port() == "" {
 				continue
 			}
+			if c.peers[peerURL] != nil || len(c.peers) == maxDiscovered {
+				continue
+			}
+
 			certificates := cmp.Or(known[peerURL], &cached[chain]{})
 			c.peers[peerURL] = certificates
 			d := &dialer{url: u.String(), secrets: c.currentSecrets, allowed: c.allows(m.ID)}
+
 			group.Go(func() {
 				found, _ := certificates.get(func() (chain, error) { return d.certificates(ctx) })
 				if len(found) > 0 {
 					mu.Lock()
 					defer mu.Unlock()
-					o.PeerCertificates = append(o.PeerCertificates, PeerCertificate{peerURL, found})
+					o.PeerCertificates = append(o.PeerCertificates, PeerCertificate{URL: peerURL, Chain: found})
 				}
 			})
 		}
 	}
 }
 
-// logFailures logs which endpoints went down or came back.
+// logFailures logs the endpoints that have gone down or recovered since the last observation.
 func (c *Cluster) logFailures(o *Observation) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	for i := range o.Endpoints {
 		e := &o.Endpoints[i]
-		if c.closed || c.clients[e.URL] == nil { // we may have closed the connections
+		if c.closed || c.clients[e.URL] == nil { // closing the client may have caused the failure
 			continue
 		}
 
@@ -284,6 +357,7 @@ func (c *Cluster) logFailures(o *Observation) {
 		if c.down[e.URL] == e.Failure {
 			continue
 		}
+
 		c.down[e.URL] = e.Failure
 		if e.Up() {
 			c.log.Info("endpoint is up again", "url", e.URL)

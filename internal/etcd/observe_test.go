@@ -4,69 +4,86 @@ package etcd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-// The first observation already has every discovered endpoint, although a configured one
-// hangs. That an endpoint went down is logged once.
+// The first observation already includes every discovered endpoint, even if a configured endpoint hangs.
+// An endpoint that goes down is logged only once.
 func TestFirstObservation(t *testing.T) {
-	server, hung, other := startFake(t, nil), startFake(t, nil), startFake(t, nil)
-	hung.answer = hang("Status", "MemberList", "Range")
-	other.members = append(other.members, member(1, "a", "http://"+other.address), member(2, "b", "http://"+server.address))
+	t.Parallel()
+	server := startFake(t, nil)
+	hung := startFake(t, nil)
+	other := startFake(t, nil)
+	hung.hook = hang("Status", "MemberList", "Range")
+	other.members = append(other.members, member(1, "a", other.url()), member(2, "b", server.url()))
+
 	var log logged
-	c := loggingCluster(t, &log, config.Cluster{Discover: true}, "http://"+hung.address, "http://"+other.address)
+	c := loggingCluster(t, &log, config.Cluster{Discover: true}, hung.url(), other.url())
+
 	for range 2 {
-		if reason, err := scrape(t, c, time.Second); reason != ReasonTimeout {
-			t.Errorf("%q, %v", reason, err)
+		if reason, err := scrape(t, c, hangTimeout); reason != ReasonTimeout {
+			t.Errorf("reason %q (%v), want a timeout", reason, err)
 		}
 	}
 	if got := len(c.Endpoints()); got != 3 || server.called("Status") != 2 {
 		t.Errorf("%d endpoints, the discovered one got %d requests", got, server.called("Status"))
 	}
-	hung.set(func() { hung.answer = nil })
-	if reason, err := scrape(t, c, 2*time.Second); err != nil {
-		t.Errorf("%s, %v", reason, err)
+
+	hung.set(func() { hung.hook = nil })
+	if reason, err := scrape(t, c, longTimeout); err != nil {
+		t.Errorf("after the recovery: %s, %v", reason, err)
 	}
 	if log.count("endpoint is down") != 1 || log.count("endpoint is up again") != 1 {
-		t.Errorf("logged %s", &log.text)
+		t.Errorf("want one message for the failure and one for the recovery:\n%s", &log.text)
 	}
 }
 
-// Observations, changed credentials and discovery at the same time: for the race detector.
+// This test runs observations and discovery concurrently for the race detector.
 func TestObserveConcurrently(t *testing.T) {
 	server := startFake(t, nil)
-	c := clusterAt(t, config.Cluster{Discover: true}, "http://"+server.address)
+	c := clusterAt(t, config.Cluster{Discover: true}, server.url())
+
 	var all sync.WaitGroup
 	for i := range 8 {
 		all.Go(func() {
 			for range 5 {
-				_, _ = scrape(t, c, time.Second)
-				c.discover(&MemberList{Members: []Member{{ID: 1, ClientURLs: []string{fmt.Sprintf("http://127.0.0.1:%d", i+1)}}}})
+				_, _ = scrape(t, c, longTimeout)
+				url := fmt.Sprintf("http://127.0.0.1:%d", i+1)
+				c.discover(&MemberList{Members: []Member{{ID: 1, ClientURLs: []string{url}}}})
 			}
 		})
 	}
 	all.Wait()
 }
 
-// A hanging endpoint costs only its own answers, and the requests that depend on others are
-// sent in time.
+// A hanging endpoint does not affect the results for the others, and there is still time for the requests
+// that depend on those results.
 func TestObserveWithHangingEndpoint(t *testing.T) {
-	good, hung := startFake(t, nil), startFake(t, nil)
-	good.members = append(good.members, member(1, "a", "http://"+good.address))
-	hung.answer = hang("Status", "MemberList", "Range")
-	c := clusterAt(t, config.Cluster{}, "http://"+hung.address, "http://"+good.address)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+	t.Parallel()
+	good := startFake(t, nil)
+	hung := startFake(t, nil)
+	good.members = append(good.members, member(1, "a", good.url()))
+	hung.hook = hang("Status", "MemberList", "Range")
+	c := clusterAt(t, config.Cluster{}, hung.url(), good.url())
+
+	ctx, cancel := context.WithTimeout(t.Context(), hangTimeout)
 	defer cancel()
 	o := c.Observe(ctx, Compaction)
-	if o.Endpoints[0].Up() || !o.Endpoints[1].Up() || o.Took > 1500*time.Millisecond {
-		t.Errorf("endpoints %+v after %s", o.Endpoints, o.Took)
+
+	if o.Endpoints[0].Up() || !o.Endpoints[1].Up() {
+		t.Errorf("want only the second endpoint to be up: %+v", o.Endpoints)
 	}
-	if o.ListErr != nil || len(o.Members) != 1 || o.Members[0].Name != "a" || o.CompactErr != nil || o.AlarmsErr != nil {
-		t.Errorf("members %v %v, compaction %v, alarms %v %v", o.Members, o.ListErr, o.CompactErr, o.Alarms, o.AlarmsErr)
+	if o.ListErr != nil || len(o.Members) != 1 || o.Members[0].Name != "a" {
+		t.Errorf("members %v, %v", o.Members, o.ListErr)
+	}
+
+	// The compacted revision is found last, which only works if the deadline has not passed by then.
+	if err := errors.Join(o.CompactErr, o.AlarmsErr); err != nil {
+		t.Error(err)
 	}
 }

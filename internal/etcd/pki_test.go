@@ -20,7 +20,7 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-// authority is a CA made for one test.
+// authority is a certificate authority for one test.
 type authority struct {
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
@@ -31,35 +31,43 @@ func newAuthority(t *testing.T, name string) *authority {
 	t.Helper()
 	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))(t)
 	template := &x509.Certificate{
-		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: name},
-		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour),
-		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,
+		SerialNumber:          big.NewInt(1),
+		Subject:               pkix.Name{CommonName: name},
+		NotBefore:             time.Now().Add(-time.Hour),
+		NotAfter:              time.Now().Add(time.Hour),
+		IsCA:                  true,
+		BasicConstraintsValid: true,
+		KeyUsage:              x509.KeyUsageCertSign,
 	}
+
 	der := must(x509.CreateCertificate(rand.Reader, template, template, key.Public(), key))(t)
 	cert := must(x509.ParseCertificate(der))(t)
-	return &authority{cert, key, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})}
+	return &authority{cert: cert, key: key, pem: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})}
 }
 
-// leaf issues a certificate for 127.0.0.1 and the names, usable on either side.
+// leaf issues a certificate for both server and client use. Without names, it is valid for 127.0.0.1.
 func (a *authority) leaf(t *testing.T, name string, notAfter time.Time, names ...string) (certPEM, keyPEM []byte) {
 	t.Helper()
 	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))(t)
 	template := &x509.Certificate{
-		SerialNumber: big.NewInt(time.Now().UnixNano()), Subject: pkix.Name{CommonName: name},
-		NotBefore: time.Now().Add(-time.Hour), NotAfter: notAfter,
-		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
-		DNSNames:    names,
+		SerialNumber: big.NewInt(time.Now().UnixNano()),
+		Subject:      pkix.Name{CommonName: name},
+		NotBefore:    time.Now().Add(-time.Hour),
+		NotAfter:     notAfter,
+		ExtKeyUsage:  []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
+		DNSNames:     names,
 	}
 	if len(names) == 0 {
 		template.IPAddresses = []net.IP{net.IPv4(127, 0, 0, 1)}
 	}
+
 	der := must(x509.CreateCertificate(rand.Reader, template, a.cert, key.Public(), a.key))(t)
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}),
 		pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: must(x509.MarshalPKCS8PrivateKey(key))(t)})
 }
 
-// server is a TLS configuration for a fake etcd; with clients it asks for a
-// certificate of theirs.
+// server returns a TLS configuration for a fake etcd. If clients is not nil, the server requires a client
+// certificate from that CA.
 func (a *authority) server(t *testing.T, notAfter time.Time, clients *authority, names ...string) *tls.Config {
 	t.Helper()
 	pair := must(tls.X509KeyPair(a.leaf(t, "server", notAfter, names...)))(t)
@@ -72,10 +80,15 @@ func (a *authority) server(t *testing.T, notAfter time.Time, clients *authority,
 	return conf
 }
 
-// files writes the CA and a client pair into dir and names them in a Config.
+// files writes the CA and a client key pair to dir, and returns a configuration that uses them.
 func (a *authority) files(t *testing.T, dir string) config.Cluster {
 	t.Helper()
-	cfg := config.Cluster{TLS: config.TLS{CAFile: filepath.Join(dir, "ca.crt"), CertFile: filepath.Join(dir, "client.crt"), KeyFile: filepath.Join(dir, "client.key")}}
+	cfg := config.Cluster{TLS: config.TLS{
+		CAFile:   filepath.Join(dir, "ca.crt"),
+		CertFile: filepath.Join(dir, "client.crt"),
+		KeyFile:  filepath.Join(dir, "client.key"),
+	}}
+
 	cert, key := a.leaf(t, "client", time.Now().Add(time.Hour))
 	write(t, cfg.TLS.CAFile, a.pem)
 	write(t, cfg.TLS.CertFile, cert)
@@ -100,12 +113,14 @@ func must[T any](value T, err error) func(testing.TB) T {
 	}
 }
 
-// eventually waits for a condition that another goroutine brings about.
+// eventually polls until the condition holds.
 func eventually(t *testing.T, what string, holds func() bool) {
 	t.Helper()
-	for end := time.Now().Add(5 * time.Second); !holds(); time.Sleep(2 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("after 5 s still not so: %s", what)
+	deadline := time.Now().Add(longTimeout)
+	for !holds() {
+		if time.Now().After(deadline) {
+			t.Fatalf("timed out waiting for %s", what)
 		}
+		time.Sleep(2 * time.Millisecond)
 	}
 }

@@ -21,61 +21,79 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// maxRows limits a member list. Each URL counts as well, because each row becomes a series.
+// maxRows limits the number of members plus URLs in a member list, because each of them becomes a series.
 const maxRows = 1024
 
-// Status requests Maintenance.Status.
+// Status calls the Maintenance.Status RPC.
 func (c *Client) Status(ctx context.Context) (Status, error) {
-	answer, err := read(ctx, c, "Status", func(ctx context.Context, client *clientv3.Client) (*clientv3.StatusResponse, error) {
+	getStatus := func(ctx context.Context, client *clientv3.Client) (*clientv3.StatusResponse, error) {
 		return client.Status(ctx, c.dialer.url)
-	})
+	}
+	response, err := read(ctx, c, "Status", getStatus)
 	if err != nil {
 		return Status{}, err
 	}
 
-	r := (*pb.StatusResponse)(answer)
+	r := (*pb.StatusResponse)(response)
 	if r.GetHeader().GetClusterId() == 0 && r.GetHeader().GetMemberId() == 0 {
 		return Status{}, wrap("Status", errNotEtcd)
 	}
+
 	return Status{
-		ClusterID: r.GetHeader().GetClusterId(), MemberID: r.GetHeader().GetMemberId(),
-		Version: r.GetVersion(), StorageVersion: r.GetStorageVersion(),
-		DBSize: r.GetDbSize(), DBInUse: r.GetDbSizeInUse(), DBQuota: r.GetDbSizeQuota(),
-		Leader: r.GetLeader(), RaftTerm: r.GetRaftTerm(),
-		RaftIndex: r.GetRaftIndex(), RaftAppliedIndex: r.GetRaftAppliedIndex(),
-		Revision: r.GetHeader().GetRevision(), Learner: r.GetIsLearner(), Errors: r.GetErrors(),
+		ClusterID:        r.GetHeader().GetClusterId(),
+		MemberID:         r.GetHeader().GetMemberId(),
+		Version:          r.GetVersion(),
+		StorageVersion:   r.GetStorageVersion(),
+		DBSize:           r.GetDbSize(),
+		DBInUse:          r.GetDbSizeInUse(),
+		DBQuota:          r.GetDbSizeQuota(),
+		Leader:           r.GetLeader(),
+		RaftTerm:         r.GetRaftTerm(),
+		RaftIndex:        r.GetRaftIndex(),
+		RaftAppliedIndex: r.GetRaftAppliedIndex(),
+		Revision:         r.GetHeader().GetRevision(),
+		Learner:          r.GetIsLearner(),
+		Errors:           r.GetErrors(),
 	}, nil
 }
 
-// MemberList requests the member list as the member itself has it (serializable), which needs no
-// leader.
+// MemberList returns the member's local view of the member list. The request is serializable, so it
+// works without a leader.
 func (c *Client) MemberList(ctx context.Context) (*MemberList, error) {
-	r, err := read(ctx, c, "MemberList", func(ctx context.Context, client *clientv3.Client) (*clientv3.MemberListResponse, error) {
+	listMembers := func(ctx context.Context, client *clientv3.Client) (*clientv3.MemberListResponse, error) {
 		return client.MemberList(ctx, clientv3.WithSerializable())
-	})
+	}
+	r, err := read(ctx, c, "MemberList", listMembers)
 	if err != nil {
 		return nil, err
 	}
 
-	list, rows := &MemberList{ClusterID: r.Header.GetClusterId()}, 0
+	list := &MemberList{ClusterID: r.Header.GetClusterId()}
+	rows := 0
 	for _, m := range r.Members {
 		if m.GetID() == 0 {
-			return nil, wrap("MemberList", errors.New("the endpoint is an etcd grpc-proxy, which reports itself instead of the members"))
+			return nil, wrap("MemberList", errGRPCProxy)
 		}
-		if rows += 1 + len(m.GetPeerURLs()) + len(m.GetClientURLs()); rows > maxRows {
+
+		rows += 1 + len(m.GetPeerURLs()) + len(m.GetClientURLs())
+		if rows > maxRows {
 			return nil, wrap("MemberList", fmt.Errorf("invalid member list: more than %d rows", maxRows))
 		}
+
 		list.Members = append(list.Members, Member{
-			ID: m.GetID(), Name: m.GetName(), PeerURLs: withoutUser(m.GetPeerURLs()),
-			ClientURLs: withoutUser(m.GetClientURLs()), Learner: m.GetIsLearner(),
+			ID:         m.GetID(),
+			Name:       m.GetName(),
+			PeerURLs:   redactUser(m.GetPeerURLs()),
+			ClientURLs: redactUser(m.GetClientURLs()),
+			Learner:    m.GetIsLearner(),
 		})
 	}
 	return list, nil
 }
 
-// withoutUser replaces the user and password in advertised URLs, which become labels and log
-// lines. Discovery still sees that there was one, and refuses the URL.
-func withoutUser(advertised []string) []string {
+// redactUser masks the user and password in advertised URLs, which end up in labels and logs. The
+// placeholder that remains still causes discovery to reject the URL.
+func redactUser(advertised []string) []string {
 	urls := slices.Clone(advertised)
 	for i := range urls {
 		if u, err := url.Parse(urls[i]); err == nil && u.User != nil {
@@ -86,8 +104,9 @@ func withoutUser(advertised []string) []string {
 	return urls
 }
 
-// Read counts the probe key, so that no value is read or sent. A linearizable read goes through
-// the leader and a quorum, others are answered by the member alone. Revision 0 is the current one.
+// Read performs a count-only read of the probe key, so no value is loaded or sent. A linearizable read
+// involves the leader and a quorum, whereas a serializable read is served locally. A revision of 0 means
+// the current revision.
 func (c *Client) Read(ctx context.Context, linearizable bool, revision int64) error {
 	options := []clientv3.OpOption{clientv3.WithCountOnly(), clientv3.WithRev(revision)}
 	if !linearizable {
@@ -99,15 +118,21 @@ func (c *Client) Read(ctx context.Context, linearizable bool, revision int64) er
 }
 
 func (c *Client) getKeys(ctx context.Context, key string, options []clientv3.OpOption) (*pb.RangeResponse, error) {
-	answer, err := read(ctx, c, "Range", func(ctx context.Context, client *clientv3.Client) (*clientv3.GetResponse, error) {
+	get := func(ctx context.Context, client *clientv3.Client) (*clientv3.GetResponse, error) {
 		return client.Get(ctx, key, options...)
-	})
-	return (*pb.RangeResponse)(answer), err
+	}
+	response, err := read(ctx, c, "Range", get)
+	return (*pb.RangeResponse)(response), err
 }
 
-// Range requests keys.
+// Range reads or counts the keys in a span with the KV.Range RPC.
 func (c *Client) Range(ctx context.Context, q RangeRequest) (RangeResponse, error) {
-	options := []clientv3.OpOption{clientv3.WithRange(string(q.To)), clientv3.WithRev(q.Revision), clientv3.WithLimit(q.Limit), clientv3.WithSerializable()}
+	options := []clientv3.OpOption{
+		clientv3.WithRange(string(q.To)),
+		clientv3.WithRev(q.Revision),
+		clientv3.WithLimit(q.Limit),
+		clientv3.WithSerializable(),
+	}
 	if q.CountOnly {
 		options = append(options, clientv3.WithCountOnly())
 	}
@@ -116,41 +141,58 @@ func (c *Client) Range(ctx context.Context, q RangeRequest) (RangeResponse, erro
 	}
 
 	r, err := c.getKeys(ctx, string(q.From), options)
-	answer := RangeResponse{Count: r.GetCount(), Revision: r.GetHeader().GetRevision()}
+	response := RangeResponse{Count: r.GetCount(), Revision: r.GetHeader().GetRevision()}
 	for _, kv := range r.GetKvs() {
-		answer.Keys = append(answer.Keys, KeyValue{Key: kv.GetKey(), Value: kv.GetValue(), ModRevision: kv.GetModRevision(), Size: proto.Size(kv)})
+		response.Keys = append(response.Keys, KeyValue{
+			Key:         kv.GetKey(),
+			Value:       kv.GetValue(),
+			ModRevision: kv.GetModRevision(),
+			Size:        proto.Size(kv),
+		})
 	}
-	return answer, err
+	return response, err
 }
 
-// HashKV requests the hash of the keys at a revision. If auth is enabled it needs the root role.
+// HashKV returns the hash of all keys at a revision. If auth is enabled, it requires the root role.
 func (c *Client) HashKV(ctx context.Context, revision int64) (KVHash, error) {
-	answer, err := read(ctx, c, "HashKV", func(ctx context.Context, client *clientv3.Client) (*clientv3.HashKVResponse, error) {
+	hashKV := func(ctx context.Context, client *clientv3.Client) (*clientv3.HashKVResponse, error) {
 		return client.HashKV(ctx, c.dialer.url, revision)
-	})
+	}
+	response, err := read(ctx, c, "HashKV", hashKV)
 
-	r := (*pb.HashKVResponse)(answer)
+	r := (*pb.HashKVResponse)(response)
 	return KVHash{
-		MemberID: r.GetHeader().GetMemberId(), ClusterID: r.GetHeader().GetClusterId(),
-		Hash: r.GetHash(), CompactRevision: r.GetCompactRevision(), HashRevision: r.GetHashRevision(),
+		MemberID:        r.GetHeader().GetMemberId(),
+		ClusterID:       r.GetHeader().GetClusterId(),
+		Hash:            r.GetHash(),
+		CompactRevision: r.GetCompactRevision(),
+		HashRevision:    r.GetHashRevision(),
 	}, err
 }
 
-// Watch calls f for all changes in the span from a revision on (0: from now on), until ctx ends,
-// f returns an error, or the watch fails. Values are always sent. Watch returns ErrCompacted if the
-// revision was compacted.
+// Watch calls f for all changes in the span, including their values, until ctx is done, f returns an
+// error, or the watch fails. It starts at the given revision, or with the next change if revision is 0.
+// It returns ErrCompacted if the revision has been compacted.
 func (c *Client) Watch(ctx context.Context, span Span, revision int64, f func(WatchBatch) error) error {
 	const method = "Watch"
-	watch, cancel := context.WithCancel(ctx) // ends the stream
+	watch, cancel := context.WithCancel(ctx) // closes the stream
 	defer cancel()
+
 	var stream pb.Watch_WatchClient
 	err := c.send(watch, method, func(ctx context.Context, client *clientv3.Client) (err error) {
-		stream, err = openWatch(ctx, client.ActiveConnection(), &pb.WatchCreateRequest{Key: span.From, RangeEnd: span.To, StartRevision: revision, Fragment: true, PrevKv: true})
+		stream, err = openWatch(ctx, client.ActiveConnection(), &pb.WatchCreateRequest{
+			Key:           span.From,
+			RangeEnd:      span.To,
+			StartRevision: revision,
+			Fragment:      true,
+			PrevKv:        true,
+		})
 		return err
 	})
 	if err != nil {
 		return err
 	}
+
 	for {
 		r, err := stream.Recv()
 		if err == nil {
@@ -161,32 +203,44 @@ func (c *Client) Watch(ctx context.Context, span Span, revision int64, f func(Wa
 			c.cluster.count(err)
 			return err
 		}
-		batch := WatchBatch{Bytes: proto.Size(r)}
-		for _, e := range r.GetEvents() {
-			batch.Keys = append(batch.Keys, KeyValue{
-				Key: e.GetKv().GetKey(), Value: e.GetKv().GetValue(), ModRevision: e.GetKv().GetModRevision(),
-				Deleted: e.GetType() == mvccpb.Event_DELETE, Created: e.GetType() == mvccpb.Event_PUT && e.GetKv().GetVersion() == 1,
-				Previous: e.GetPrevKv().GetValue(),
-			})
-		}
-		if err := f(batch); err != nil {
+
+		if err := f(newWatchBatch(r)); err != nil {
 			return err
 		}
 	}
 }
 
-// openWatch waits until the server has created the watch, so that an expired token is noticed
-// while it can be renewed. It uses the stub because clientv3's Watch reconnects forever, which would
-// make a member that is down look like one without writes.
+func newWatchBatch(r *pb.WatchResponse) WatchBatch {
+	batch := WatchBatch{Bytes: proto.Size(r)}
+	for _, event := range r.GetEvents() {
+		kv := event.GetKv()
+		batch.Keys = append(batch.Keys, KeyValue{
+			Key:         kv.GetKey(),
+			Value:       kv.GetValue(),
+			ModRevision: kv.GetModRevision(),
+			Created:     event.GetType() == mvccpb.Event_PUT && kv.GetVersion() == 1,
+			Deleted:     event.GetType() == mvccpb.Event_DELETE,
+			Previous:    event.GetPrevKv().GetValue(),
+		})
+	}
+	return batch
+}
+
+// openWatch waits until the server has created the watch, so that an expired token is detected while it
+// can still be renewed. It uses the gRPC stub because clientv3's Watch reconnects forever, which would
+// make a member that is down look idle.
 func openWatch(ctx context.Context, conn *grpc.ClientConn, create *pb.WatchCreateRequest) (pb.Watch_WatchClient, error) {
-	stream, err := pb.NewWatchClient(conn).Watch(ctx, grpc.MaxCallRecvMsgSize(2*maxKeys)) // a change has two values
+	const limit = 2 * maxRangeBytes // an event contains both the old and the new value
+	stream, err := pb.NewWatchClient(conn).Watch(ctx, grpc.MaxCallRecvMsgSize(limit))
 	if err != nil {
 		return nil, err
 	}
+
 	err = stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: create}})
 	if err != nil && !errors.Is(err, io.EOF) { // after EOF, Recv returns the reason
 		return nil, err
 	}
+
 	r, err := stream.Recv()
 	if err == nil {
 		err = watchError(r)
@@ -194,7 +248,8 @@ func openWatch(ctx context.Context, conn *grpc.ClientConn, create *pb.WatchCreat
 	return stream, err
 }
 
-// watchError returns why the server canceled a watch, nil if it did not. It only sends a text.
+// watchError returns the reason why the server canceled a watch, or nil if it did not. The server sends
+// the reason as text only.
 func watchError(r *pb.WatchResponse) error {
 	if !r.GetCanceled() {
 		return nil
@@ -202,6 +257,7 @@ func watchError(r *pb.WatchResponse) error {
 	if r.GetCompactRevision() > 0 {
 		return rpctypes.ErrGRPCCompacted
 	}
+
 	reason := r.GetCancelReason()
 	if _, text, ok := strings.Cut(reason, "desc = "); ok {
 		reason = text

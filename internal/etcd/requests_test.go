@@ -5,7 +5,6 @@ package etcd
 import (
 	"context"
 	"errors"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -21,33 +20,40 @@ import (
 
 func TestPrefixSpan(t *testing.T) {
 	for prefix, to := range map[string]string{
-		"/registry/": "/registry0", "a": "b", "a\xff": "b", "\xff\xff": "\x00", "a\x00": "a\x01",
+		"/registry/": "/registry0",
+		"a":          "b",
+		"a\xff":      "b",
+		"\xff\xff":   "\x00",
+		"a\x00":      "a\x01",
 	} {
 		if s := PrefixSpan(prefix); string(s.From) != prefix || string(s.To) != to {
 			t.Errorf("PrefixSpan(%q) = %q to %q, want to %q", prefix, s.From, s.To, to)
 		}
 	}
+
 	if s := PrefixSpan(""); string(s.From) != "\x00" || string(s.To) != "\x00" {
-		t.Errorf("all keys are %q to %q", s.From, s.To)
+		t.Errorf("the empty prefix gives %q to %q", s.From, s.To)
 	}
 }
 
-// A request without an answer is counted, and does not delay the next one.
+// A request that times out is counted as an error and does not affect the next request.
 func TestRangeThatHangs(t *testing.T) {
 	server := startFake(t, nil)
-	url := "http://" + server.address
+	url := server.url()
 	c := clusterAt(t, config.Cluster{}, url)
-	server.set(func() { server.answer = hang("Range") })
+
+	server.set(func() { server.hook = hang("Range") })
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
 	if _, err := c.Client(url).Range(ctx, RangeRequest{}); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("error %v", err)
+		t.Errorf("got %v, want a timeout", err)
 	}
-	server.set(func() { server.answer = nil })
+
+	server.set(func() { server.hook = nil })
 	if _, err := c.Client(url).Range(t.Context(), RangeRequest{}); err != nil {
 		t.Error(err)
 	}
-	if n := c.rpcErrors()[Call{"Range", "DeadlineExceeded"}]; n != 1 {
+	if n := c.rpcErrors()[Call{Method: "Range", Code: "DeadlineExceeded"}]; n != 1 {
 		t.Errorf("errors counted: %v", c.rpcErrors())
 	}
 }
@@ -55,15 +61,19 @@ func TestRangeThatHangs(t *testing.T) {
 func TestEmulatedEtcd(t *testing.T) {
 	server := startFake(t, nil)
 	server.emulated = true
-	url := "http://" + server.address
+	url := server.url()
+
 	o := clusterAt(t, config.Cluster{}, url).Observe(t.Context(), 0)
-	if e := o.Endpoints[0]; e.Failure != ReasonNotEtcd || !e.CannotConnect() || o.HasLeader().Status != Unknown || o.HasQuorum().Status == False {
-		t.Errorf("%+v, leader %+v, quorum %+v", e, o.HasLeader(), o.HasQuorum())
+	if e := o.Endpoints[0]; e.Failure != ReasonNotEtcd || !e.CannotConnect() {
+		t.Errorf("reason %q (%v), want %q", e.Failure, e.StatusErr, ReasonNotEtcd)
+	}
+	if o.HasLeader().Status != Unknown || o.HasQuorum().Status == False {
+		t.Errorf("leader %+v, quorum %+v", o.HasLeader(), o.HasQuorum())
 	}
 }
 
-// created reads the request for a watch and confirms it.
-func created(stream pb.Watch_WatchServer) error {
+// confirmWatch receives the request to create a watch and confirms it.
+func confirmWatch(stream pb.Watch_WatchServer) error {
 	if _, err := stream.Recv(); err != nil {
 		return err
 	}
@@ -71,75 +81,90 @@ func created(stream pb.Watch_WatchServer) error {
 }
 
 func put(key string, version int64) *mvccpb.Event {
-	return &mvccpb.Event{Type: mvccpb.Event_PUT, Kv: &mvccpb.KeyValue{Key: []byte(key), Value: []byte("value"), ModRevision: 41, Version: version}}
+	kv := &mvccpb.KeyValue{Key: []byte(key), Value: []byte("value"), ModRevision: 41, Version: version}
+	return &mvccpb.Event{Type: mvccpb.Event_PUT, Kv: kv}
 }
 
 func TestWatch(t *testing.T) {
 	server := startFake(t, nil)
-	url := "http://" + server.address
+	url := server.url()
 	c := clusterAt(t, config.Cluster{}, url)
+
 	server.watch = func(stream pb.Watch_WatchServer) error {
-		if err := created(stream); err != nil {
+		if err := confirmWatch(stream); err != nil {
 			return err
 		}
+
 		gone := &mvccpb.Event{Type: mvccpb.Event_DELETE, Kv: &mvccpb.KeyValue{Key: []byte("c"), ModRevision: 42}}
-		answers := []*pb.WatchResponse{
+		responses := []*pb.WatchResponse{
 			{Header: &pb.ResponseHeader{Revision: 41}, Events: []*mvccpb.Event{put("a", 1), put("b", 2)}},
-			{Header: &pb.ResponseHeader{Revision: 41}}, // progress
+			{Header: &pb.ResponseHeader{Revision: 41}}, // progress notification
 			{Header: &pb.ResponseHeader{Revision: 42}, Events: []*mvccpb.Event{gone}},
 		}
-		for _, a := range answers {
-			if err := stream.Send(a); err != nil {
+		for _, response := range responses {
+			if err := stream.Send(response); err != nil {
 				return err
 			}
 		}
 		<-stream.Context().Done()
 		return nil
 	}
+
 	enough := errors.New("enough")
 	var seen []KeyValue
 	err := c.Client(url).Watch(t.Context(), PrefixSpan(""), 0, func(b WatchBatch) error {
 		if b.Bytes == 0 {
-			t.Error("a batch of 0 bytes")
+			t.Error("the batch has a size of 0 bytes")
 		}
-		if seen = append(seen, b.Keys...); len(seen) == 3 {
+		seen = append(seen, b.Keys...)
+		if len(seen) == 3 {
 			return enough
 		}
 		return nil
 	})
+
 	if !errors.Is(err, enough) {
-		t.Errorf("error %v", err)
+		t.Fatalf("got %v after %d changes, want the callback's error", err, len(seen))
 	}
-	if len(seen) != 3 || !seen[0].Created || seen[1].Created || seen[1].Deleted || !seen[2].Deleted || string(seen[0].Value) != "value" {
-		t.Errorf("seen %+v", seen)
+	if !seen[0].Created || string(seen[0].Value) != "value" {
+		t.Errorf("want a created key, got %+v", seen[0])
+	}
+	if seen[1].Created || seen[1].Deleted {
+		t.Errorf("want an updated key, got %+v", seen[1])
+	}
+	if !seen[2].Deleted {
+		t.Errorf("want a deleted key, got %+v", seen[2])
 	}
 }
 
 func TestWatchIsRefused(t *testing.T) {
 	server := startFake(t, nil)
-	url := "http://" + server.address
+	url := server.url()
 	c := clusterAt(t, config.Cluster{}, url)
-	for _, k := range []struct {
-		answer *pb.WatchResponse
-		want   error
+
+	denied := status.Convert(rpctypes.ErrGRPCPermissionDenied).Message()
+	for _, test := range []struct {
+		response *pb.WatchResponse
+		want     error
 	}{
-		{&pb.WatchResponse{Canceled: true, CompactRevision: 30}, ErrCompacted},
-		{&pb.WatchResponse{Canceled: true, CancelReason: status.Convert(rpctypes.ErrGRPCPermissionDenied).Message()}, ErrPermissionDenied},
+		{response: &pb.WatchResponse{Canceled: true, CompactRevision: 30}, want: ErrCompacted},
+		{response: &pb.WatchResponse{Canceled: true, CancelReason: denied}, want: ErrPermissionDenied},
 	} {
 		for _, early := range []bool{true, false} {
 			server.set(func() {
 				server.watch = func(stream pb.Watch_WatchServer) error {
 					if !early {
-						if err := created(stream); err != nil {
+						if err := confirmWatch(stream); err != nil {
 							return err
 						}
 					}
-					return stream.Send(k.answer)
+					return stream.Send(test.response)
 				}
 			})
+
 			err := c.Client(url).Watch(t.Context(), PrefixSpan(""), 1, func(WatchBatch) error { return nil })
-			if !errors.Is(err, k.want) || (Classify(err) == ReasonAuth) != errors.Is(err, ErrPermissionDenied) {
-				t.Errorf("early %v: error %v, want %v", early, err, k.want)
+			if !errors.Is(err, test.want) || (Classify(err) == ReasonAuth) != errors.Is(err, ErrPermissionDenied) {
+				t.Errorf("early %v: error %v, want %v", early, err, test.want)
 			}
 		}
 	}
@@ -147,12 +172,10 @@ func TestWatchIsRefused(t *testing.T) {
 
 // A watch renews an expired token.
 func TestWatchRenewsItsToken(t *testing.T) {
-	server := startFake(t, nil)
-	url := "http://" + server.address
-	server.password = "secret"
-	password := filepath.Join(t.TempDir(), "password")
-	write(t, password, []byte("secret"))
-	c := clusterAt(t, config.Cluster{Auth: config.Auth{Username: "exporter", PasswordFile: password}}, url)
+	server, cfg := secured(t)
+	url := server.url()
+	c := clusterAt(t, cfg, url)
+
 	enough := errors.New("enough")
 	server.watch = func(stream pb.Watch_WatchServer) error {
 		token := metadata.ValueFromIncomingContext(stream.Context(), rpctypes.TokenFieldNameGRPC)
@@ -160,36 +183,42 @@ func TestWatchRenewsItsToken(t *testing.T) {
 			if _, err := stream.Recv(); err != nil {
 				return err
 			}
-			return stream.Send(&pb.WatchResponse{Created: true, Canceled: true, CancelReason: status.Convert(rpctypes.ErrGRPCInvalidAuthToken).Message()})
+			reason := status.Convert(rpctypes.ErrGRPCInvalidAuthToken).Message()
+			return stream.Send(&pb.WatchResponse{Created: true, Canceled: true, CancelReason: reason})
 		}
-		if err := created(stream); err != nil {
+
+		if err := confirmWatch(stream); err != nil {
 			return err
 		}
 		return stream.Send(&pb.WatchResponse{Events: []*mvccpb.Event{put("a", 1)}})
 	}
+
 	for range 2 {
 		err := c.Client(url).Watch(t.Context(), PrefixSpan(""), 0, func(WatchBatch) error { return enough })
 		if !errors.Is(err, enough) {
-			t.Errorf("error %v", err)
+			t.Errorf("got %v, want the callback's error", err)
 		}
 		server.set(func() { server.token = "another" })
 	}
 }
 
-// TestLargeAnswers: keys and values may be larger than other answers.
+// Responses with keys and values may exceed the size limit for other responses.
 func TestLargeAnswers(t *testing.T) {
 	server := startFake(t, nil)
-	url := "http://" + server.address
+	url := server.url()
 	c := clusterAt(t, config.Cluster{}, url)
-	large := strings.Repeat("x", 2*maxAnswer)
+
+	large := strings.Repeat("x", 2*maxResponseBytes)
 	server.watch = func(stream pb.Watch_WatchServer) error {
-		if err := created(stream); err != nil {
+		if err := confirmWatch(stream); err != nil {
 			return err
 		}
 		return stream.Send(&pb.WatchResponse{Events: []*mvccpb.Event{put(large, 1)}})
 	}
+
 	enough := errors.New("enough")
-	if err := c.Client(url).Watch(t.Context(), PrefixSpan(""), 0, func(WatchBatch) error { return enough }); !errors.Is(err, enough) {
-		t.Errorf("error %v", err)
+	err := c.Client(url).Watch(t.Context(), PrefixSpan(""), 0, func(WatchBatch) error { return enough })
+	if !errors.Is(err, enough) {
+		t.Errorf("got %v, want the callback's error", err)
 	}
 }

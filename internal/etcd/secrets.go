@@ -14,47 +14,76 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-// secrets are the contents of the CA, certificate, key and password files.
+// secrets holds the credentials from the CA, certificate, key and password files.
 type secrets struct {
-	files    [4]string
+	files    secretFiles
 	tls      *tls.Config
 	own      []*x509.Certificate // the client certificate, then its intermediates
 	cas      []*x509.Certificate
 	password string
 }
 
-// readSecrets reads the files. It returns old if they have not changed. Errors name the file and
-// never its content.
-func readSecrets(cfg *config.Cluster, old *secrets) (*secrets, error) {
-	s := &secrets{password: string(cfg.Auth.Password)}
-	for i, name := range [...]string{cfg.TLS.CAFile, cfg.TLS.CertFile, cfg.TLS.KeyFile, cfg.Auth.PasswordFile} {
-		if name == "" {
+// secretFiles holds the raw file contents, which are compared to detect changes.
+type secretFiles struct {
+	ca       string
+	cert     string
+	key      string
+	password string
+}
+
+// readSecretFiles reads the files that are configured.
+func readSecretFiles(cfg *config.Cluster) (secretFiles, error) {
+	var files secretFiles
+	for _, file := range []struct {
+		name    string
+		content *string
+		reason  Reason
+	}{
+		{name: cfg.TLS.CAFile, content: &files.ca, reason: ReasonTLS},
+		{name: cfg.TLS.CertFile, content: &files.cert, reason: ReasonTLS},
+		{name: cfg.TLS.KeyFile, content: &files.key, reason: ReasonTLS},
+		{name: cfg.Auth.PasswordFile, content: &files.password, reason: ReasonAuth},
+	} {
+		if file.name == "" {
 			continue
 		}
-		data, err := os.ReadFile(name)
-		reason := ReasonTLS
-		if name == cfg.Auth.PasswordFile {
-			reason = ReasonAuth
-			if s.password = strings.TrimRight(string(data), "\r\n"); err == nil && s.password == "" {
-				err = fmt.Errorf("%s: the password is empty", name)
-			}
-		}
+
+		data, err := os.ReadFile(file.name)
 		if err != nil {
-			return nil, &reasonError{reason, err}
+			return secretFiles{}, &reasonError{file.reason, err}
 		}
-		s.files[i] = string(data)
+		*file.content = string(data)
 	}
-	if old != nil && s.files == old.files {
+	return files, nil
+}
+
+// readSecrets reads and parses the credentials. It returns old if the files have not changed. Errors
+// include the file name but never the contents.
+func readSecrets(cfg *config.Cluster, old *secrets) (*secrets, error) {
+	files, err := readSecretFiles(cfg)
+	if err != nil {
+		return nil, err
+	}
+	if old != nil && files == old.files {
 		return old, nil
 	}
+
+	s := &secrets{files: files, password: string(cfg.Auth.Password)}
+	if cfg.Auth.PasswordFile != "" {
+		s.password = strings.TrimRight(files.password, "\r\n")
+		if s.password == "" {
+			return nil, &reasonError{ReasonAuth, fmt.Errorf("%s: the password is empty", cfg.Auth.PasswordFile)}
+		}
+	}
+
 	s.tls = &tls.Config{
 		MinVersion:         tls.VersionTLS12,
 		ServerName:         cfg.TLS.ServerName,
 		InsecureSkipVerify: cfg.TLS.InsecureSkipVerify, //nolint:gosec // the user's explicit choice, off by default
 	}
+
 	if cfg.TLS.CAFile != "" {
-		var err error
-		if s.cas, err = parseCertificates([]byte(s.files[0])); err != nil {
+		if s.cas, err = parseCertificates([]byte(files.ca)); err != nil {
 			return nil, &reasonError{ReasonTLS, fmt.Errorf("%s: %w", cfg.TLS.CAFile, err)}
 		}
 		s.tls.RootCAs = x509.NewCertPool()
@@ -62,25 +91,27 @@ func readSecrets(cfg *config.Cluster, old *secrets) (*secrets, error) {
 			s.tls.RootCAs.AddCert(ca)
 		}
 	}
+
 	if cfg.TLS.CertFile != "" {
-		pair, err := tls.X509KeyPair([]byte(s.files[1]), []byte(s.files[2]))
+		pair, err := tls.X509KeyPair([]byte(files.cert), []byte(files.key))
 		if err != nil {
 			return nil, &reasonError{ReasonTLS, fmt.Errorf("%s and %s: %w", cfg.TLS.CertFile, cfg.TLS.KeyFile, err)}
 		}
-		// It is sent whatever CAs the server names, so that the server says what is wrong with it,
-		// and not that there is none.
+
+		// Send the certificate regardless of which CAs the server accepts. The server then reports what is
+		// wrong with it instead of reporting that it is missing.
 		s.tls.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &pair, nil }
 		s.tls.Certificates = []tls.Certificate{pair}
-		s.own, _ = parseCertificates([]byte(s.files[1])) // X509KeyPair has found one
+		s.own, _ = parseCertificates([]byte(files.cert)) // X509KeyPair has already validated it
 	}
 	return s, nil
 }
 
-// maxCertificateFile is in bytes. A bundle of all public CAs has about 200 KiB.
+// maxCertificateFile is the size limit in bytes. A bundle of all public CAs is about 200 KiB.
 const maxCertificateFile = 4 << 20
 
-// ReadCertificates returns the certificates of a PEM file, at least one. Errors name the file and
-// never its content.
+// ReadCertificates returns the certificates in a PEM file, or an error if there are none. Errors include
+// the file name but never the contents.
 func ReadCertificates(name string) ([]*x509.Certificate, error) {
 	info, err := os.Stat(name)
 	if err != nil {
@@ -102,8 +133,8 @@ func ReadCertificates(name string) ([]*x509.Certificate, error) {
 	return certs, nil
 }
 
-// parseCertificates reads the certificates of a PEM file. Like crypto/x509, it skips those that
-// it cannot read, and fails only if there is no other.
+// parseCertificates parses the certificates in PEM data. Like crypto/x509, it skips invalid certificates
+// and fails only if none is valid.
 func parseCertificates(data []byte) ([]*x509.Certificate, error) {
 	var certs []*x509.Certificate
 	failed := errors.New("no PEM certificate in the file")
@@ -111,22 +142,25 @@ func parseCertificates(data []byte) ([]*x509.Certificate, error) {
 		if block.Type != "CERTIFICATE" {
 			continue
 		}
+
 		if cert, err := x509.ParseCertificate(block.Bytes); err != nil {
 			failed = err
 		} else {
 			certs = append(certs, cert)
 		}
 	}
+
 	if len(certs) == 0 {
 		return nil, failed
 	}
 	return certs, nil
 }
 
-// currentSecrets returns the secrets in use, or why there are none.
+// currentSecrets returns the secrets in use, or the error that prevented them from being loaded.
 func (c *Cluster) currentSecrets() (*secrets, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	if c.secrets == nil {
 		return nil, c.secretsErr
 	}
@@ -139,6 +173,7 @@ func (c *Cluster) currentSecrets() (*secrets, error) {
 func (c *Cluster) reloadSecrets() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	old := c.secrets
 	s, err := readSecrets(&c.cfg, old)
 	if err != nil {
@@ -148,7 +183,9 @@ func (c *Cluster) reloadSecrets() {
 		c.secretsErr = err
 		return
 	}
-	c.secrets, c.secretsErr = s, nil
+
+	c.secrets = s
+	c.secretsErr = nil
 	if old != nil && s != old {
 		c.log.Info("credentials changed, reconnecting")
 		for _, client := range c.clients {

@@ -5,6 +5,7 @@ package etcd
 import (
 	"context"
 	"errors"
+	"sync"
 	"testing"
 	"time"
 
@@ -17,7 +18,7 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-// send sends an Alarm request, which stands for one that changes something.
+// send sends an Alarm request as a stand-in for a request that modifies the cluster.
 func send(ctx context.Context, c *Cluster, url string, member uint64) error {
 	return c.Send(ctx, url, member, "Alarm", func(ctx context.Context, client *clientv3.Client) error {
 		_, err := client.AlarmList(ctx)
@@ -25,12 +26,13 @@ func send(ctx context.Context, c *Cluster, url string, member uint64) error {
 	})
 }
 
-// A request for one member is not sent if another member answers, or if a load balancer sends
-// each request to a different one.
+// A request for a specific member is not sent if a different member responds, or if a load balancer
+// alternates between members.
 func TestSendNeedsTheMember(t *testing.T) {
 	server := startFake(t, nil)
-	url := "http://" + server.address
+	url := server.url()
 	c := clusterAt(t, config.Cluster{}, url)
+
 	sent := 0
 	change := func(member uint64) error {
 		return c.Send(t.Context(), url, member, "Defragment", func(context.Context, *clientv3.Client) error {
@@ -38,12 +40,14 @@ func TestSendNeedsTheMember(t *testing.T) {
 			return nil
 		})
 	}
+
 	if err := change(1); err != nil || sent != 1 {
 		t.Errorf("the member itself: error %v, sent %d times", err, sent)
 	}
 	if err := change(2); !errors.Is(err, ErrOtherMember) || sent != 1 {
 		t.Errorf("another member: error %v, sent %d times", err, sent)
 	}
+
 	server.balanced = true
 	for member := range uint64(2) {
 		if err := change(member + 1); !errors.Is(err, ErrOtherMember) || sent != 1 {
@@ -52,54 +56,63 @@ func TestSendNeedsTheMember(t *testing.T) {
 	}
 }
 
-// A change is sent once, because the member may have executed it although the answer was lost.
+// A change is sent only once, because the member may have executed it even though the response was lost.
 func TestSendOnce(t *testing.T) {
 	server := startFake(t, nil)
-	url := "http://" + server.address
+	url := server.url()
 	c := clusterAt(t, config.Cluster{}, url)
-	for _, code := range []codes.Code{codes.Unavailable, codes.Canceled, codes.DeadlineExceeded, codes.ResourceExhausted} {
+
+	for _, code := range []codes.Code{
+		codes.Unavailable, codes.Canceled, codes.DeadlineExceeded, codes.ResourceExhausted,
+	} {
 		before := server.called("Alarm")
 		server.set(func() {
-			server.answer = func(context.Context, string) error { return status.Error(code, "gone") }
+			server.hook = func(context.Context, string) error { return status.Error(code, "gone") }
 		})
+
 		err := send(t.Context(), c, url, 0)
-		var e *Error
-		if !errors.As(err, &e) || e.Method != "Alarm" || e.Code != code.String() {
+		if e, ok := errors.AsType[*Error](err); !ok || e.Method != "Alarm" || e.Code != code.String() {
 			t.Errorf("%s: error %v", code, err)
 		}
 		if n := server.called("Alarm") - before; n != 1 {
 			t.Errorf("%s: sent %d times", code, n)
 		}
 	}
-	// The server stops during the request.
+
+	// Restart the server while the request is in flight.
 	begun := make(chan struct{})
 	server.set(func() {
-		server.answer = func(ctx context.Context, _ string) error {
+		server.hook = func(ctx context.Context, _ string) error {
 			close(begun)
 			<-ctx.Done()
 			return ctx.Err()
 		}
 	})
+
 	before := server.called("Alarm")
-	go func() {
+	var restart sync.WaitGroup
+	defer restart.Wait()
+	restart.Go(func() {
 		<-begun
 		server.stop()
-		server.set(func() { server.answer = nil })
+		server.set(func() { server.hook = nil })
 		server.start(t, nil)
-	}()
+	})
+
 	if err := send(t.Context(), c, url, 0); err == nil {
-		t.Error("no error after a lost answer")
+		t.Error("the lost response was not reported")
 	}
 	if n := server.called("Alarm") - before; n != 1 {
-		t.Errorf("sent %d times", n)
+		t.Errorf("sent %d times, want 1", n)
 	}
 }
 
-// If the connection is lost after the member has answered, a new one may lead to another member.
+// If the connection is lost after the member was confirmed, a new one could reach a different member.
 func TestSendStaysWithTheMember(t *testing.T) {
 	server := startFake(t, nil)
-	url := "http://" + server.address
+	url := server.url()
 	c := clusterAt(t, config.Cluster{}, url)
+
 	err := c.Send(t.Context(), url, 1, "Alarm", func(ctx context.Context, client *clientv3.Client) error {
 		server.stop()
 		server.start(t, nil)
@@ -112,14 +125,16 @@ func TestSendStaysWithTheMember(t *testing.T) {
 	}
 }
 
-// A member refuses an expired token before it does anything, so the request is sent once more.
+// A member rejects an expired token before it executes the request, so sending it once more is safe.
 func TestSendRenewsTheToken(t *testing.T) {
 	server, cfg := secured(t)
-	url := "http://" + server.address
+	url := server.url()
 	c := clusterAt(t, cfg, url)
+
 	if err := send(t.Context(), c, url, 0); err != nil {
 		t.Fatal(err)
 	}
+
 	server.set(func() { server.token = "another" })
 	if err := send(t.Context(), c, url, 0); err != nil {
 		t.Error(err)
@@ -127,32 +142,36 @@ func TestSendRenewsTheToken(t *testing.T) {
 	if n := server.called("Alarm"); n != 3 {
 		t.Errorf("sent %d times, want 3", n)
 	}
+
 	server.set(func() {
-		server.answer = func(_ context.Context, method string) error {
+		server.hook = func(_ context.Context, method string) error {
 			if method == "Alarm" {
 				return rpctypes.ErrGRPCInvalidAuthToken
 			}
 			return nil
 		}
 	})
+
 	before := server.called("Alarm")
 	if err := send(t.Context(), c, url, 0); Classify(err) != ReasonAuth {
-		t.Errorf("error %v", err)
+		t.Errorf("got %v, want an authentication error", err)
 	}
 	if n := server.called("Alarm") - before; n != 2 {
 		t.Errorf("sent %d times with an invalid token, want 2", n)
 	}
 }
 
-// A member that is being defragmented answers nothing else. Its other requests time out, and
-// new ones get a new connection, but the defragmentation keeps its own.
+// While a member is being defragmented, other requests time out and their connection is replaced. The
+// defragmentation must keep its own connection.
 func TestSendKeepsItsConnection(t *testing.T) {
 	server := startFake(t, nil)
-	url := "http://" + server.address
+	url := server.url()
 	c := clusterAt(t, config.Cluster{}, url)
-	begun, end := make(chan struct{}), make(chan struct{})
+
+	begun := make(chan struct{})
+	end := make(chan struct{})
 	server.set(func() {
-		server.answer = func(ctx context.Context, method string) error {
+		server.hook = func(ctx context.Context, method string) error {
 			if method == "Alarm" {
 				close(begun)
 				<-end
@@ -161,18 +180,22 @@ func TestSendKeepsItsConnection(t *testing.T) {
 			return hang("Range")(ctx, method)
 		}
 	})
+
 	done := make(chan error)
 	go func() { done <- send(t.Context(), c, url, 1) }()
 	<-begun
+
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	if _, err := c.Client(url).Range(ctx, RangeRequest{}); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("error %v", err)
+		t.Errorf("got %v, want a timeout", err)
 	}
-	server.set(func() { server.answer = nil })
+
+	server.set(func() { server.hook = nil })
 	if _, err := c.Client(url).Range(t.Context(), RangeRequest{}); err != nil {
 		t.Error(err)
 	}
+
 	close(end)
 	if err := <-done; err != nil {
 		t.Errorf("the request lost its connection: %v", err)

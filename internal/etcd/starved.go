@@ -11,17 +11,18 @@ import (
 // schedulingProbe is how long watchScheduling sleeps at a time.
 const schedulingProbe = 50 * time.Millisecond
 
-// watchScheduling measures how late this process is woken from short sleeps. The function that it
-// returns ends that, and reports whether the process has waited for a CPU for most of the time.
+// watchScheduling starts to measure how late this process wakes up from short sleeps. The returned
+// function stops the measurement and reports whether the process spent most of the time waiting for a CPU.
 func watchScheduling() (starved func() bool) {
 	began := time.Now()
 	stop := make(chan struct{})
 	sleeps := make(chan int)
+
 	go func() {
 		for n := 0; ; n++ {
 			select {
 			case <-time.After(schedulingProbe):
-				runtime.Gosched() // a goroutine that a timer wakes would skip the queue
+				runtime.Gosched() // a goroutine woken by a timer would otherwise skip the run queue
 			case <-stop:
 				sleeps <- n
 				return
@@ -39,7 +40,10 @@ func watchScheduling() (starved func() bool) {
 
 // hasTimeout reports whether a request to any endpoint has timed out.
 func (o *Observation) hasTimeout() bool {
-	return slices.ContainsFunc(o.Endpoints, func(e Answers) bool {
-		return slices.ContainsFunc([]error{e.StatusErr, e.ListErr, e.ReadErr, e.SerializableErr}, func(err error) bool { return err != nil && isTimeout(err) })
-	})
+	for _, e := range o.Endpoints {
+		if slices.ContainsFunc([]error{e.StatusErr, e.ListErr, e.ReadErr, e.SerializableErr}, isTimeout) {
+			return true
+		}
+	}
+	return false
 }

@@ -6,16 +6,15 @@ import (
 	"cmp"
 	"errors"
 	"slices"
-	"strings"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 )
 
-// Survivors returns the members that still answer after the cluster has lost its quorum, the one
-// with the newest data first. It returns none if the cluster has a quorum.
+// Survivors returns the members that are still responding after the cluster has lost its quorum, ordered
+// from the newest data to the oldest. It returns nil if the cluster has a quorum.
 //
-// Unlike HasQuorum it needs no view of the other members and no member list, and it ignores
-// endpoints that lead to another cluster.
+// Unlike HasQuorum, it needs neither a member list nor access to the other members, and it ignores
+// endpoints that belong to another cluster.
 func (o *Observation) Survivors() []MemberState {
 	own := o.ownEndpoints()
 	if slices.ContainsFunc(own, showsQuorum) {
@@ -30,7 +29,7 @@ func (o *Observation) Survivors() []MemberState {
 		}
 	}
 
-	// A learner of etcd 3.4 serves no snapshot, so it comes after a voter with the same keys.
+	// In etcd 3.4, a learner cannot serve a snapshot, so it sorts after a voter with the same keys.
 	slices.SortStableFunc(survivors, func(a, b MemberState) int {
 		return cmp.Or(
 			cmp.Compare(b.Status.Revision, a.Status.Revision),
@@ -42,20 +41,22 @@ func (o *Observation) Survivors() []MemberState {
 	return survivors
 }
 
-// showsQuorum reports whether the answers of an endpoint are evidence of a quorum. Without one, a
-// linearizable read times out. It also fails after an election, and under the CORRUPT alarm.
+// showsQuorum reports whether an endpoint's responses are evidence of a quorum. Without a quorum, a
+// linearizable read times out. With one, it can still fail after an election or under the CORRUPT alarm.
 func showsQuorum(e Answers) bool {
 	wasElected := errors.Is(e.ReadErr, rpctypes.ErrLeaderChanged)
 	knowsLeader := e.Status.Leader != 0 && !e.Status.Learner // a learner never notices that its leader is gone
-	wasRefused := !isTimeout(e.ReadErr) && !IsTransient(e.ReadErr)
+	wasRejected := !isTimeout(e.ReadErr) && !IsTransient(e.ReadErr)
+	rejectedDespiteLeader := knowsLeader && wasRejected
 
-	return e.ReadErr == nil || wasElected || knowsLeader && wasRefused
+	return e.ReadErr == nil || wasElected || rejectedDespiteLeader
 }
 
-// ownEndpoints returns the endpoints that answer and belong to the configured cluster. If they
-// report several cluster IDs, the majority says little, since most members may be down. The cluster
-// that accounts for the most configured endpoints wins, then the one with more answers, and then
-// one without a quorum.
+// ownEndpoints returns the endpoints that are up and belong to the configured cluster.
+//
+// If the endpoints report different cluster IDs, a simple majority is unreliable, because most members
+// may be down. The cluster that accounts for the most configured endpoints wins. Ties go to the cluster
+// with more responding endpoints, and then to one without a quorum.
 func (o *Observation) ownEndpoints() []Answers {
 	var own []Answers
 	for _, e := range o.Endpoints {
@@ -78,7 +79,7 @@ func (o *Observation) ownEndpoints() []Answers {
 	return own
 }
 
-// configuredEndpointsOf counts the configured endpoints that are in a group or in its member lists.
+// configuredEndpointsOf counts the configured endpoints that appear in group or in its member lists.
 func (o *Observation) configuredEndpointsOf(group []Answers) (count int) {
 	var urls []string
 	for _, e := range group {
@@ -89,16 +90,15 @@ func (o *Observation) configuredEndpointsOf(group []Answers) (count int) {
 	}
 
 	for _, e := range o.Endpoints {
-		isSame := func(u string) bool { return strings.EqualFold(strings.TrimSuffix(u, "/"), e.URL) }
-		if !e.Discovered && slices.ContainsFunc(urls, isSame) {
+		if !e.Discovered && containsURL(urls, e.URL) {
 			count++
 		}
 	}
 	return count
 }
 
-// listedMember returns the member that answers at an endpoint. Its name is empty if no endpoint of
-// the group has a member list, which learners refuse.
+// listedMember returns the member that serves endpoint e. The name is empty if no endpoint in the group
+// returned a member list, which learners refuse to do.
 func listedMember(group []Answers, e Answers) Member {
 	for _, other := range group {
 		for _, m := range cmp.Or(other.List, &MemberList{}).Members {
@@ -110,7 +110,7 @@ func listedMember(group []Answers, e Answers) Member {
 	return Member{ID: e.Status.MemberID, Learner: e.Status.Learner}
 }
 
-// isCorrupt reports whether the member knows of a CORRUPT alarm for itself.
+// isCorrupt reports whether the member has a CORRUPT alarm for itself in its Status.
 func (a *Answers) isCorrupt() bool {
 	return slices.ContainsFunc(a.Status.Errors, func(text string) bool {
 		alarm, _ := parseAlarm(text)
@@ -118,7 +118,7 @@ func (a *Answers) isCorrupt() bool {
 	})
 }
 
-// falseFirst compares two conditions like cmp.Compare.
+// falseFirst compares two booleans like cmp.Compare, with false ordered before true.
 func falseFirst(a, b bool) int {
 	switch {
 	case a == b:

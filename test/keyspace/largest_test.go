@@ -18,8 +18,8 @@ import (
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-// TestLargest compares the estimate with a listing. It connects as a manual run does, with a
-// password from etcdctl's variables.
+// TestLargest checks the estimate against a listing. Like a manual run, it connects with a password from
+// etcdctl's environment variables.
 func TestLargest(t *testing.T) {
 	const reports = "/registry/example.com/reports/"
 	check := func(err error) {
@@ -62,7 +62,14 @@ func TestLargest(t *testing.T) {
 	check(err)
 	t.Logf("%s after %s; the listing gives %.3f", got, time.Since(begun), share)
 
-	want := keyspace.Usage{Resource: "reports.example.com", Namespace: "ci", Prefix: reports, Keys: 25, Share: got.Share, Bytes: got.Bytes}
+	want := keyspace.Usage{
+		Resource:  "reports.example.com",
+		Namespace: "ci",
+		Prefix:    reports,
+		Keys:      25,
+		Share:     got.Share,
+		Bytes:     got.Bytes,
+	}
 	if got != want || math.Abs(got.Share-share) > 0.05 {
 		t.Errorf("got %#v, want reports in ci with a share of %.2f", got, share)
 	}

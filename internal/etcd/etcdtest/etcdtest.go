@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package etcdtest makes observations of etcd clusters for tests.
+// Package etcdtest builds observations of etcd clusters for tests.
 package etcdtest
 
 import (
@@ -10,34 +10,54 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// Cluster gives the answers of a healthy cluster with voters m1 (the leader), m2, ... at
-// https://m1:2379, ... Call Join on it after any change.
+// Cluster returns an observation of a healthy cluster with voters m1 (the leader), m2, ... at
+// https://m1:2379, https://m2:2379, ... Call its Join method before use and after every change.
 func Cluster(voters int) *etcd.Observation {
-	o := &etcd.Observation{}
 	list := &etcd.MemberList{ClusterID: 0xc}
 	for i := range voters {
 		name := fmt.Sprint("m", i+1)
 		list.Members = append(list.Members, etcd.Member{
-			ID: uint64(i + 1), Name: name, PeerURLs: []string{"https://" + name + ":2380"}, ClientURLs: []string{"https://" + name + ":2379"},
+			ID:         uint64(i + 1),
+			Name:       name,
+			PeerURLs:   []string{"https://" + name + ":2380"},
+			ClientURLs: []string{"https://" + name + ":2379"},
 		})
 	}
+
+	o := &etcd.Observation{}
 	for _, m := range list.Members {
 		o.Endpoints = append(o.Endpoints, etcd.Answers{
-			Endpoint: etcd.Endpoint{URL: m.ClientURLs[0]}, List: list, Quota: 8000,
+			Endpoint: etcd.Endpoint{URL: m.ClientURLs[0]},
+			List:     list,
+			Quota:    8000,
 			Status: etcd.Status{
-				ClusterID: 0xc, MemberID: m.ID, Version: "3.6.16", StorageVersion: "3.6.0", DBSize: 2000, DBInUse: 1000,
-				Leader: 1, RaftTerm: 2, RaftIndex: 120, RaftAppliedIndex: 120, Revision: 100,
+				ClusterID:        0xc,
+				MemberID:         m.ID,
+				Version:          "3.6.16",
+				StorageVersion:   "3.6.0",
+				DBSize:           2000,
+				DBInUse:          1000,
+				Leader:           1,
+				RaftTerm:         2,
+				RaftIndex:        120,
+				RaftAppliedIndex: 120,
+				Revision:         100,
 			},
 		})
 	}
 	return o
 }
 
-// Fail makes all requests to an endpoint fail for a reason.
+// Fail marks all requests to an endpoint as failed for the given reason.
 func Fail(e *etcd.Answers, reason etcd.Reason) {
 	err := errors.New("request failed")
 	*e = etcd.Answers{
-		Endpoint: e.Endpoint, Failure: reason,
-		StatusErr: err, ListErr: err, ReadErr: err, SerializableErr: err, ProcessErr: err,
+		Endpoint:        e.Endpoint,
+		Failure:         reason,
+		StatusErr:       err,
+		ListErr:         err,
+		ReadErr:         err,
+		SerializableErr: err,
+		ProcessErr:      err,
 	}
 }

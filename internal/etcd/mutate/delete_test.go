@@ -19,39 +19,46 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// store is an etcd server that knows transactions of the kind that Delete makes.
+// store is a fake etcd server that supports the transactions that Delete sends.
 type store struct {
 	pb.UnimplementedKVServer
 	t        *testing.T
-	keys     map[string]int64 // last change
+	keys     map[string]int64 // ModRevision by key
 	revision int64
 	txns     int
-	answer   func(*pb.TxnRequest) (*pb.TxnResponse, error) // instead of the usual one
+	respond  func(*pb.TxnRequest) (*pb.TxnResponse, error) // replaces the normal response if set
 }
 
 func (s *store) Txn(_ context.Context, r *pb.TxnRequest) (*pb.TxnResponse, error) {
 	s.txns++
 	if len(r.GetCompare()) == 0 || len(r.GetCompare()) != len(r.GetSuccess()) {
-		s.t.Errorf("%d operations behind %d comparisons", len(r.GetSuccess()), len(r.GetCompare()))
+		s.t.Errorf("%d operations are guarded by %d comparisons", len(r.GetSuccess()), len(r.GetCompare()))
 	}
+
 	for i, op := range r.GetSuccess() {
-		d, c := op.GetRequestDeleteRange(), r.GetCompare()[i]
-		if d == nil || len(d.GetRangeEnd()) > 0 || string(d.GetKey()) != string(c.GetKey()) ||
-			c.GetTarget() != pb.Compare_MOD || c.GetResult() != pb.Compare_EQUAL || c.GetModRevision() <= 0 {
+		d := op.GetRequestDeleteRange()
+		c := r.GetCompare()[i]
+		deletesOneKey := d != nil && len(d.GetRangeEnd()) == 0 && string(d.GetKey()) == string(c.GetKey())
+		isGuarded := c.GetTarget() == pb.Compare_MOD && c.GetResult() == pb.Compare_EQUAL && c.GetModRevision() > 0
+		if !deletesOneKey || !isGuarded {
 			s.t.Errorf("operation %d, %v, is not a guarded delete of one key", i, op)
 		}
 	}
-	if s.answer != nil {
-		return s.answer(r)
+
+	if s.respond != nil {
+		return s.respond(r)
 	}
+
 	out := &pb.TxnResponse{Succeeded: true}
 	for _, c := range r.GetCompare() {
 		out.Succeeded = out.Succeeded && s.keys[string(c.GetKey())] == c.GetModRevision()
 	}
+
 	if out.Succeeded {
 		s.revision++
 	}
 	out.Header = &pb.ResponseHeader{Revision: s.revision}
+
 	for _, c := range r.GetCompare() {
 		key := string(c.GetKey())
 		if out.Succeeded {
@@ -61,13 +68,18 @@ func (s *store) Txn(_ context.Context, r *pb.TxnRequest) (*pb.TxnResponse, error
 			}})
 			continue
 		}
+
 		found := &pb.RangeResponse{}
 		if at := s.keys[key]; at > 0 {
 			found.Kvs = []*mvccpb.KeyValue{{Key: c.GetKey(), ModRevision: at}}
 		}
-		out.Responses = append(out.Responses, &pb.ResponseOp{Response: &pb.ResponseOp_ResponseRange{ResponseRange: found}})
+		out.Responses = append(out.Responses, rangeOp(found))
 	}
 	return out, nil
+}
+
+func rangeOp(r *pb.RangeResponse) *pb.ResponseOp {
+	return &pb.ResponseOp{Response: &pb.ResponseOp_ResponseRange{ResponseRange: r}}
 }
 
 func startStore(t *testing.T) (*store, *Client, string) {
@@ -76,11 +88,13 @@ func startStore(t *testing.T) (*store, *Client, string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s := &store{t: t, keys: map[string]int64{"a": 11, "b": 12, "c": 13, "d": 14}, revision: 20}
 	server := grpc.NewServer()
 	pb.RegisterKVServer(server, s)
 	go func() { _ = server.Serve(listener) }()
 	t.Cleanup(server.Stop)
+
 	url := "http://" + listener.Addr().String()
 	c, err := etcd.NewCluster(config.Cluster{Name: "fake", Endpoints: []string{url}}, slog.New(slog.DiscardHandler))
 	if err != nil {
@@ -95,44 +109,50 @@ func listing() []etcd.KeyValue {
 		{Key: []byte("a"), ModRevision: 11},
 		{Key: []byte("b"), ModRevision: 10}, // has changed
 		{Key: []byte("c"), ModRevision: 13},
-		{Key: []byte("x"), ModRevision: 9}, // has gone
+		{Key: []byte("x"), ModRevision: 9}, // no longer exists
 	}
 }
 
 func TestDelete(t *testing.T) {
 	s, m, url := startStore(t)
+
 	deleted, revision, err := m.Delete(t.Context(), url, listing())
 	if err != nil || !slices.Equal(deleted, []bool{true, false, true, false}) || revision != 21 || s.txns != 2 {
 		t.Errorf("deleted %v at %d by %d transactions, error %v", deleted, revision, s.txns, err)
 	}
 	if len(s.keys) != 2 || s.keys["b"] != 12 || s.keys["d"] != 14 {
-		t.Errorf("left are %v", s.keys)
+		t.Errorf("remaining keys: %v, want b and d", s.keys)
 	}
 }
 
-// An unexpected answer neither causes a loop nor counts as a delete.
+// An unexpected response neither causes a loop nor counts as a delete.
 func TestDeleteUnexpectedAnswers(t *testing.T) {
 	same := func(r *pb.TxnRequest) (*pb.TxnResponse, error) {
 		out := &pb.TxnResponse{}
 		for _, c := range r.GetCompare() {
-			out.Responses = append(out.Responses, &pb.ResponseOp{Response: &pb.ResponseOp_ResponseRange{ResponseRange: &pb.RangeResponse{
-				Kvs: []*mvccpb.KeyValue{{Key: c.GetKey(), ModRevision: c.GetModRevision()}},
-			}}})
+			kv := &mvccpb.KeyValue{Key: c.GetKey(), ModRevision: c.GetModRevision()}
+			out.Responses = append(out.Responses, rangeOp(&pb.RangeResponse{Kvs: []*mvccpb.KeyValue{kv}}))
 		}
 		return out, nil
 	}
-	for name, answer := range map[string]func(*pb.TxnRequest) (*pb.TxnResponse, error){
-		"refuses the unchanged": same,
-		"says too little":       func(*pb.TxnRequest) (*pb.TxnResponse, error) { return &pb.TxnResponse{Succeeded: true}, nil },
-		"is full":               func(*pb.TxnRequest) (*pb.TxnResponse, error) { return nil, rpctypes.ErrGRPCNoSpace },
+
+	for name, respond := range map[string]func(*pb.TxnRequest) (*pb.TxnResponse, error){
+		"fails although nothing has changed": same,
+		"too few responses": func(*pb.TxnRequest) (*pb.TxnResponse, error) {
+			return &pb.TxnResponse{Succeeded: true}, nil
+		},
+		"no space": func(*pb.TxnRequest) (*pb.TxnResponse, error) {
+			return nil, rpctypes.ErrGRPCNoSpace
+		},
 	} {
 		s, m, url := startStore(t)
-		s.answer = answer
+		s.respond = respond
+
 		deleted, revision, err := m.Delete(t.Context(), url, listing())
 		if err == nil || slices.Contains(deleted, true) || len(deleted) != 4 || revision != 0 || s.txns != 1 {
 			t.Errorf("%s: deleted %v at %d by %d transactions, error %v", name, deleted, revision, s.txns, err)
 		}
-		if errors.Is(err, etcd.ErrNoSpace) != (name == "is full") {
+		if errors.Is(err, etcd.ErrNoSpace) != (name == "no space") {
 			t.Errorf("%s: error %v", name, err)
 		}
 	}

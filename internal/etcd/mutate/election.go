@@ -21,12 +21,12 @@ import (
 	"github.com/etcdops/etcdops/internal/timeutil"
 )
 
-// Election chooses which of several replicas handles the alerts of a cluster. It is etcd's own
-// election: each replica has a lease and a key with it, and the oldest key wins. Under NOSPACE a
-// lease can be renewed but not granted, so only replicas that joined earlier take part.
+// Election chooses which of several replicas handles a cluster's alerts. It uses etcd's election recipe:
+// each replica writes a key that is attached to its lease, and the oldest key wins. Under NOSPACE, leases
+// can be renewed but not granted, so only replicas that joined earlier can take part.
 //
-// An election is not mutual exclusion: a request that was sent before the lease expired may arrive
-// later. So each step must be safe to repeat.
+// An election does not guarantee mutual exclusion, because a request that was sent before the lease
+// expired may arrive afterward. Every step must therefore be safe to repeat.
 type Election struct {
 	tenure
 	client *Client
@@ -35,11 +35,11 @@ type Election struct {
 	ttl    time.Duration
 	log    *slog.Logger
 
-	leading bool // as logged; only Run uses it
+	leading bool // the state that was logged last; only used by Run
 }
 
-// Elect takes part in the election below a prefix. Run does the work. The ttl is in whole
-// seconds.
+// Elect prepares an election below prefix. Call Run to take part in it. ttl is truncated to whole seconds
+// and must be at least two seconds.
 func (m *Client) Elect(prefix, name string, ttl time.Duration, log *slog.Logger) (*Election, error) {
 	if len(prefix) < 2 || !strings.HasSuffix(prefix, "/") || strings.HasPrefix(prefix, kubernetes.DefaultRoot) {
 		return nil, fmt.Errorf("election: invalid prefix %q: must be outside /registry/ and end with a slash", prefix)
@@ -50,7 +50,7 @@ func (m *Client) Elect(prefix, name string, ttl time.Duration, log *slog.Logger)
 	return &Election{client: m, prefix: prefix, name: name, ttl: ttl, log: log}, nil
 }
 
-// hold records that this replica was the leader after a renewal that was sent at a time.
+// hold records that this replica is the leader, as confirmed by a lease renewal sent at the given time.
 func (e *Election) hold(sent time.Time) {
 	if !e.leading {
 		e.log.Info("became leader", "name", e.name)
@@ -60,6 +60,7 @@ func (e *Election) hold(sent time.Time) {
 	e.extend(sent, e.ttl)
 }
 
+// lose records that this replica is not the leader.
 func (e *Election) lose() {
 	if e.leading {
 		e.log.Info("lost leadership", "name", e.name)
@@ -69,8 +70,8 @@ func (e *Election) lose() {
 	e.extend(time.Now(), 0)
 }
 
-// Leader returns the name of the replica that has won the election below a prefix, as the member at
-// url knows it. It is empty if no replica has a lease.
+// Leader returns the name of the replica that has won the election below prefix, as seen by the member
+// at url. The name is empty if no replica holds a lease.
 func (m *Client) Leader(ctx context.Context, url, prefix string) (string, error) {
 	client := m.cluster.Client(url)
 	if client == nil {
@@ -82,11 +83,13 @@ func (m *Client) Leader(ctx context.Context, url, prefix string) (string, error)
 		return "", err
 	}
 
-	oldest := slices.MinFunc(candidates.Keys, func(a, b etcd.KeyValue) int { return cmp.Compare(a.ModRevision, b.ModRevision) })
+	oldest := slices.MinFunc(candidates.Keys, func(a, b etcd.KeyValue) int {
+		return cmp.Compare(a.ModRevision, b.ModRevision)
+	})
 	return string(oldest.Value), nil
 }
 
-// Run takes part until ctx ends, and then resigns. It retries after every failure.
+// Run takes part in the election until ctx is done, and then resigns. It retries after every failure.
 func (e *Election) Run(ctx context.Context) {
 	logged := ""
 	for ctx.Err() == nil {
@@ -115,49 +118,57 @@ func (e *Election) run(ctx context.Context) error {
 	return e.campaign(ctx, session)
 }
 
-// campaign takes part with a lease until that or the key is lost.
+// campaign takes part in the election until ctx is done or the session's lease or key is lost.
 func (e *Election) campaign(ctx context.Context, session *concurrency.Session) error {
 	election := concurrency.NewElection(session, e.prefix+"election")
 	key := fmt.Sprintf("%selection/%x", e.prefix, session.Lease())
+
 	ctx, stop := context.WithCancel(ctx)
 	ended := make(chan struct{})
 	var campaignErr error
 	go func() {
 		defer close(ended)
-		campaignErr = election.Campaign(ctx, e.name) // writes the key, and waits until it is the oldest
+		campaignErr = election.Campaign(ctx, e.name) // writes the key and waits until it is the oldest
 	}()
+
 	defer func() {
 		stop()
 		e.lose()
-		// Campaign resigns without a deadline, which would wait for a lost connection forever.
+
+		// Campaign resigns without a deadline, so it would block forever on a lost connection.
 		timeout := time.AfterFunc(e.ttl, func() { _ = session.Client().Close() })
 		<-ended
 		timeout.Stop()
 	}()
-	for wait := ended; ; {
+
+	campaigning := ended // nil once this replica has been elected
+	for {
 		leader, err := e.renew(ctx, session, election)
 		switch {
 		case errors.Is(err, rpctypes.ErrLeaseNotFound):
 			return err
-		case wait == nil && err == nil && leader != key:
+		case campaigning == nil && err == nil && leader != key:
 			return errors.New("this replica's election key was deleted")
 		}
+
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-wait:
+		case <-campaigning:
 			if campaignErr != nil {
 				return fmt.Errorf("campaign: %w", campaignErr)
 			}
-			wait = nil
+			campaigning = nil
 		case <-time.After(e.ttl / 10):
 		}
 	}
 }
 
-// renew renews the lease and returns the leader's key. After a failure, a leader stays one
-// for as long as its last renewal is good.
-func (e *Election) renew(ctx context.Context, session *concurrency.Session, election *concurrency.Election) (leader string, err error) {
+// renew renews the lease and returns the leader's key. If it fails, a leader keeps its role for as long
+// as its last renewal is valid.
+func (e *Election) renew(
+	ctx context.Context, session *concurrency.Session, election *concurrency.Election,
+) (leader string, err error) {
 	sent := time.Now()
 	if err := e.client.renew(ctx, session); err != nil {
 		return "", err

@@ -14,16 +14,16 @@ import (
 	"go.etcd.io/etcd/client/v3/concurrency"
 )
 
-// tenure is the time for which this process may rely on a lease.
+// tenure is the period during which this process may rely on a lease.
 type tenure struct {
 	mu    sync.Mutex
 	since time.Time // when the last renewal was sent
 	until time.Time
 }
 
-// Holds reports whether this process may rely on its lease. That ends when two thirds of the TTL
-// have passed since the last renewal was sent, by the monotonic clock or by the wall clock: the
-// monotonic one stops while a machine is suspended.
+// Holds reports whether this process may still rely on its lease, which it may for two thirds of the TTL
+// after the last renewal was sent. It checks the wall clock as well as the monotonic clock, because the
+// monotonic clock stops while a machine is suspended.
 func (t *tenure) Holds() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -33,7 +33,7 @@ func (t *tenure) Holds() bool {
 	return now.Before(t.until) && wall.Before(t.until) && !wall.Before(t.since)
 }
 
-// extend records a renewal that was sent at a time. A TTL of 0 ends the tenure.
+// extend records a renewal that was sent at the given time. A TTL of 0 ends the tenure.
 func (t *tenure) extend(sent time.Time, ttl time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -42,7 +42,7 @@ func (t *tenure) extend(sent time.Time, ttl time.Duration) {
 	t.until = sent.Add(ttl * 2 / 3)
 }
 
-// newSession grants a lease, which the caller must renew. Under NOSPACE it returns etcd.ErrNoSpace.
+// newSession grants a lease, which the caller must renew. Under NOSPACE, it returns etcd.ErrNoSpace.
 func newSession(ctx context.Context, client *clientv3.Client, ttl time.Duration) (*concurrency.Session, error) {
 	ctx, cancel := context.WithTimeout(ctx, ttl/3)
 	defer cancel()
@@ -54,8 +54,8 @@ func newSession(ctx context.Context, client *clientv3.Client, ttl time.Duration)
 	return concurrency.NewSession(client, concurrency.WithLease(lease.ID), concurrency.WithTTL(int(ttl.Seconds())))
 }
 
-// renew renews a lease. The session's own renewals are not enough: they stay with one member,
-// which does not answer while it is being defragmented.
+// renew renews a lease. The session's own keepalives are not enough, because they always go to the same
+// member, which does not respond while it is being defragmented.
 func (m *Client) renew(ctx context.Context, session *concurrency.Session) error {
 	client := session.Client()
 	if urls := m.endpoints(); !slices.Equal(urls, client.Endpoints()) {
@@ -68,7 +68,7 @@ func (m *Client) renew(ctx context.Context, session *concurrency.Session) error 
 	})
 }
 
-// onAnyEndpoint repeats a request that times out. The client sends each attempt to the next endpoint.
+// onAnyEndpoint retries a request that times out. The client sends each attempt to the next endpoint.
 func onAnyEndpoint(ctx context.Context, client *clientv3.Client, request func(context.Context) error) (err error) {
 	const timeout = 1500 * time.Millisecond
 

@@ -13,11 +13,11 @@ import (
 	"github.com/etcdops/etcdops/internal/timeutil"
 )
 
-// ErrLocked says that another process has the lock.
+// ErrLocked means that another process holds the lock.
 var ErrLocked = concurrency.ErrLocked
 
-// Lock is held by the process that is changing a cluster. Like an Election it cannot stop a request
-// that was already sent.
+// Lock is held by the process that is changing a cluster. Like an Election, it cannot stop a request
+// that has already been sent.
 type Lock struct {
 	tenure
 	session  *concurrency.Session
@@ -25,8 +25,8 @@ type Lock struct {
 	renewing sync.WaitGroup
 }
 
-// TryLock takes the lock below a prefix and keeps it until Unlock. The TTL is in whole seconds. It
-// returns ErrLocked if the lock is taken, and etcd.ErrNoSpace under NOSPACE.
+// TryLock acquires the lock below prefix and holds it until Unlock is called. ttl is truncated to whole
+// seconds. It returns ErrLocked if another process holds the lock, and etcd.ErrNoSpace under NOSPACE.
 func (m *Client) TryLock(ctx context.Context, prefix string, ttl time.Duration) (*Lock, error) {
 	client, err := m.cluster.NewBalancedClient()
 	if err != nil {
@@ -44,12 +44,9 @@ func (m *Client) TryLock(ctx context.Context, prefix string, ttl time.Duration) 
 	lock := &Lock{session: session, stop: stop}
 	lock.extend(sent, ttl)
 	lock.renewing.Go(func() {
-		for {
-			if timeutil.Sleep(ctx, ttl/10) != nil {
-				return
-			}
-
-			if sent := time.Now(); m.renew(ctx, session) == nil {
+		for timeutil.Sleep(ctx, ttl/10) == nil {
+			sent := time.Now()
+			if m.renew(ctx, session) == nil {
 				lock.extend(sent, ttl)
 			}
 		}
@@ -61,7 +58,7 @@ func tryLock(ctx context.Context, client *clientv3.Client, name string, ttl time
 	ctx, cancel := context.WithTimeout(ctx, ttl/3)
 	defer cancel()
 
-	// Look first, so that a process that waits for the lock writes nothing.
+	// Check first, so that a process that is waiting for the lock does not write anything.
 	holders, err := client.Get(ctx, name+"/", clientv3.WithPrefix(), clientv3.WithCountOnly())
 	if err != nil {
 		return nil, err
@@ -81,7 +78,7 @@ func tryLock(ctx context.Context, client *clientv3.Client, name string, ttl time
 	return session, nil
 }
 
-// Unlock releases the lock. If etcd does not answer, the lock ends with its lease.
+// Unlock releases the lock. If etcd does not respond, the lock is released when its lease expires.
 func (l *Lock) Unlock() {
 	l.stop()
 	l.renewing.Wait()

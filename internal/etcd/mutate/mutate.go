@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package mutate has all requests that change etcd. Only remediate may import it, and `make lint`
-// shows that the exporter does not link it.
+// Package mutate contains all requests that modify etcd. Only the remediator may import it, and
+// `make lint` verifies that the exporter does not link it.
 //
-// It cannot send what is never safe: a defragmentation always names the member, the alarm CORRUPT
-// is never disarmed, and a key is only deleted if it has not changed since it was read.
+// The API rules out requests that are never safe. A defragmentation must name its member, the CORRUPT
+// alarm cannot be disarmed, and a key is deleted only if it has not changed since it was read.
 //
-// No request is retried: if the answer was lost, nobody knows whether the member executed the
-// request, and the caller has to check.
+// Requests are not retried. If a response is lost, the member may or may not have executed the request,
+// and the caller has to check.
 package mutate
 
 import (
@@ -24,42 +24,46 @@ import (
 )
 
 const (
-	// shortTimeout is for all requests but Defragment and Snapshot.
+	// shortTimeout applies to all requests except Defragment and Snapshot.
 	shortTimeout = 10 * time.Second
-	tryTTL       = 10 // seconds that the lease of TryWrite lasts if it cannot be revoked
+	// tryTTL is the TTL in seconds of the lease that TryWrite grants, in case it cannot be revoked.
+	tryTTL = 10
 )
 
-// Client changes one cluster. Each method names the endpoint that gets the request. Errors are
-// those of package etcd.
+// Client modifies one cluster. The url parameter of its methods selects the endpoint that receives the
+// request. Failed requests return the errors of package etcd.
 type Client struct {
 	cluster *etcd.Cluster
 }
 
-// New returns a client that uses the connections of the cluster.
+// New returns a client that uses the cluster's connections.
 func New(cluster *etcd.Cluster) *Client { return &Client{cluster: cluster} }
 
-// send sends a short request to a member, 0: to any.
-func (m *Client) send(ctx context.Context, url string, member uint64, method string, f func(context.Context, *clientv3.Client) error) error {
+// send sends a request with shortTimeout. A member of 0 accepts whichever member serves url.
+func (m *Client) send(
+	ctx context.Context, url string, member uint64, method string, f func(context.Context, *clientv3.Client) error,
+) error {
 	ctx, cancel := context.WithTimeout(ctx, shortTimeout)
 	defer cancel()
 	return m.cluster.Send(ctx, url, member, method, f)
 }
 
-// Defragment rewrites the member's database without its free pages. Meanwhile the member answers
-// hardly any request. Only ctx limits the wait, and the member continues after its end. If
-// Defragment returns etcd.ErrOtherMember, nothing was done.
+// Defragment rewrites the member's database without its free pages. The member serves almost no requests
+// in the meantime. The call waits until ctx is done, but canceling ctx does not stop the member. If the
+// error is etcd.ErrOtherMember, nothing was defragmented.
 func (m *Client) Defragment(ctx context.Context, url string, member uint64) error {
 	if member == 0 {
 		return errors.New("defragment: a member ID is required")
 	}
+
 	return m.cluster.Send(ctx, url, member, "Defragment", func(ctx context.Context, client *clientv3.Client) error {
 		_, err := client.Defragment(ctx, url)
 		return err
 	})
 }
 
-// MoveLeader makes the leader, which must be the named member at url, transfer leadership to
-// target. It returns when target leads. If the member does not lead, it returns etcd.ErrNotLeader.
+// MoveLeader transfers leadership from leader, which must be the member at url, to target. It returns once
+// target is the leader. It returns etcd.ErrNotLeader if the member at url is not the leader.
 func (m *Client) MoveLeader(ctx context.Context, url string, leader, target uint64) error {
 	return m.send(ctx, url, leader, "MoveLeader", func(ctx context.Context, client *clientv3.Client) error {
 		_, err := client.MoveLeader(ctx, target)
@@ -67,10 +71,10 @@ func (m *Client) MoveLeader(ctx context.Context, url string, leader, target uint
 	})
 }
 
-// Compact discards the history before revision in the whole cluster, and returns when the named
-// member has removed it from its database. A member also waits for that if the revision was
-// compacted before, so etcd's ErrCompacted counts as success. A timeout does not stop the
-// compaction: call Compact again to keep waiting.
+// Compact discards the history before revision throughout the cluster, and waits until the given member
+// has removed it from its database. A member also waits if the revision has already been compacted, so
+// ErrCompacted counts as success. A timeout does not stop the compaction. Call Compact again to keep
+// waiting.
 func (m *Client) Compact(ctx context.Context, url string, member uint64, revision int64) error {
 	err := m.send(ctx, url, member, "Compact", func(ctx context.Context, client *clientv3.Client) error {
 		_, err := client.Compact(ctx, revision, clientv3.WithCompactPhysical())
@@ -82,7 +86,7 @@ func (m *Client) Compact(ctx context.Context, url string, member uint64, revisio
 	return err
 }
 
-// Disarm clears the alarm NOSPACE of one member.
+// Disarm clears the NOSPACE alarm of one member.
 func (m *Client) Disarm(ctx context.Context, url string, member uint64) error {
 	return m.send(ctx, url, 0, "Alarm", func(ctx context.Context, client *clientv3.Client) error {
 		_, err := client.AlarmDisarm(ctx, &clientv3.AlarmMember{MemberID: member, Alarm: pb.AlarmType_NOSPACE})
@@ -90,8 +94,8 @@ func (m *Client) Disarm(ctx context.Context, url string, member uint64) error {
 	})
 }
 
-// TryWrite checks that the cluster accepts writes: it grants a lease, which needs space like a
-// key, and revokes it. If there is no space, it returns etcd.ErrNoSpace.
+// TryWrite checks that the cluster is accepting writes by granting and revoking a lease, which is subject
+// to the quota just like a put. It returns etcd.ErrNoSpace if the cluster is out of space.
 func (m *Client) TryWrite(ctx context.Context, url string) error {
 	var lease *clientv3.LeaseGrantResponse
 	err := m.send(ctx, url, 0, "LeaseGrant", func(ctx context.Context, client *clientv3.Client) (err error) {
@@ -101,22 +105,24 @@ func (m *Client) TryWrite(ctx context.Context, url string) error {
 	if err != nil {
 		return err
 	}
+
 	return m.send(ctx, url, 0, "LeaseRevoke", func(ctx context.Context, client *clientv3.Client) error {
 		_, err := client.Revoke(ctx, lease.ID)
 		return err
 	})
 }
 
-// Snapshot writes the member's database to w, followed by its sha256 (32 bytes), as the member
-// sends it. Nothing is verified, and after an error w has no usable snapshot. It changes nothing,
-// but keeps a transaction of the member open, and needs the same permissions as Defragment.
+// Snapshot streams the member's database to w, followed by its 32-byte SHA-256 hash. It does not verify
+// the data, and after an error the data in w is unusable. A snapshot does not modify the cluster, but it
+// keeps a transaction open on the member and requires the same permissions as Defragment.
 func (m *Client) Snapshot(ctx context.Context, url string, member uint64, w io.Writer) error {
 	return m.cluster.Send(ctx, url, member, "Snapshot", func(ctx context.Context, client *clientv3.Client) error {
-		// clientv3's Snapshot retries without a limit, which would hide a lost connection or a refused token.
+		// clientv3's Snapshot retries forever, which would hide a lost connection or a rejected token.
 		stream, err := pb.NewMaintenanceClient(client.ActiveConnection()).Snapshot(ctx, &pb.SnapshotRequest{})
 		if err != nil {
 			return err
 		}
+
 		for {
 			r, err := stream.Recv()
 			if errors.Is(err, io.EOF) {

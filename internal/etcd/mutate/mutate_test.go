@@ -12,7 +12,7 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// nowhere returns a client of a cluster without endpoints.
+// nowhere returns a client for a cluster without endpoints.
 func nowhere(t *testing.T) *Client {
 	t.Helper()
 	c, err := etcd.NewCluster(config.Cluster{Name: "none"}, slog.New(slog.DiscardHandler))
@@ -26,33 +26,36 @@ func nowhere(t *testing.T) *Client {
 func TestElectRejectsPrefix(t *testing.T) {
 	for _, prefix := range []string{"", "/", "/etcdops", "/registry/", "/registry/events/"} {
 		if _, err := nowhere(t).Elect(prefix, "a", 15*time.Second, slog.Default()); err == nil {
-			t.Errorf("election below %q", prefix)
+			t.Errorf("prefix %q was accepted", prefix)
 		}
 	}
 }
 
-// TestHoldsEndsBeforeTheLease: a leader that cannot renew stops when two thirds of the
-// lease have passed since the renewal was sent.
+// A leader that cannot renew its lease steps down two thirds of the TTL after it sent the last renewal.
 func TestHoldsEndsBeforeTheLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e, err := nowhere(t).Elect("/etcdops/", "a", 15*time.Second, slog.New(slog.DiscardHandler))
 		if err != nil || e.Holds() {
 			t.Fatalf("before the election: %v", err)
 		}
+
 		sent := time.Now()
-		time.Sleep(2 * time.Second) // the answer took that long
+		time.Sleep(2 * time.Second) // a slow response
 		e.hold(sent)
 		time.Sleep(8*time.Second - time.Millisecond)
 		if !e.Holds() {
-			t.Error("it stopped too early")
+			t.Error("the leader stepped down too early")
 		}
+
 		time.Sleep(time.Millisecond)
 		if e.Holds() {
-			t.Error("it does not stop")
+			t.Error("the leader did not step down")
 		}
+
 		e.hold(time.Now())
-		if e.lose(); e.Holds() {
-			t.Error("it does not stop when another replica leads")
+		e.lose()
+		if e.Holds() {
+			t.Error("the leader did not step down after losing the election")
 		}
 	})
 }
