@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package kubernetes decodes what an API server stores in etcd: its keys, and its Event
-// objects. Both may come from anybody who can write to etcd.
+// Package kubernetes describes how a Kubernetes API server stores its objects in etcd: the key layout, the
+// value encodings, and the metadata that identifies a writer. It treats all input as untrusted, because
+// anyone with write access to etcd can store arbitrary keys and values.
 package kubernetes
 
 import (
@@ -17,80 +18,121 @@ import (
 	"k8s.io/apimachinery/pkg/util/json"
 )
 
-// maxEventBytes limits what is decoded. A real event has a few kilobytes; a decoded one
-// can take 40 times the memory of its value.
+// maxEventBytes is the size of the largest value that is decoded. Real events are a few kilobytes, and
+// decoding can take 40 times as much memory as the value itself.
 const maxEventBytes = 512 << 10
 
-// Reasons why a value cannot be decoded.
+// Errors returned by DecodeEvent.
 var (
 	ErrEncrypted = errors.New("value is encrypted at rest")
 	ErrNotEvent  = errors.New("value is not a Kubernetes Event")
 )
 
-// Event is a stored Event. Its texts may be long, and invalid UTF-8.
+// Event is a summary of a stored Event. Its strings may be long and may contain invalid UTF-8.
 type Event struct {
-	Namespace, Name string
-	Type, Reason    string // Type is Normal or Warning
-	Component       string // the reporter
-	InvolvedObject  Object
-	Changed         time.Time // the newest time in the event; zero if there is none
+	Namespace      string
+	Name           string
+	Type           string // Normal or Warning
+	Reason         string
+	Component      string // the component that reported the event
+	InvolvedObject Object
+	Changed        time.Time // the latest timestamp in the event; zero if there is none
 }
 
-// Object is the object that an event is about.
-type Object struct{ Kind, Namespace, Name string }
+// Object identifies the object that an event is about.
+type Object struct {
+	Kind      string
+	Namespace string
+	Name      string
+}
 
-// DecodeEvent decodes a stored value: Kubernetes' protobuf envelope, or JSON as in older
-// clusters. Events of events.k8s.io are stored as core v1, too. Anything but an Event with
-// a name and a namespace is an error: ErrEncrypted or ErrNotEvent.
+// DecodeEvent decodes a stored value, which is either protobuf in a Kubernetes envelope or, in older
+// clusters, JSON. Events created through events.k8s.io are also stored as core/v1. For anything other than
+// an Event with a name and a namespace, the error is ErrEncrypted or wraps ErrNotEvent.
 func DecodeEvent(value []byte) (event Event, err error) {
 	defer func() { // the generated decoders may panic
 		if r := recover(); r != nil {
-			event, err = Event{}, fmt.Errorf("%w: decoder panicked: %.200v", ErrNotEvent, r)
+			event = Event{}
+			err = fmt.Errorf("%w: decoder panicked: %.200v", ErrNotEvent, r)
 		}
 	}()
-	var stored corev1.Event
-	switch {
-	case IsEncrypted(value):
+
+	if IsEncrypted(value) {
 		return Event{}, ErrEncrypted
-	case len(value) > maxEventBytes:
-		err = fmt.Errorf("too large (%d bytes)", len(value))
-	case bytes.HasPrefix(value, []byte(protobufMarker)):
-		var envelope runtime.Unknown
-		err = envelope.Unmarshal(value[len(protobufMarker):])
-		if err == nil && envelope.ContentEncoding+envelope.ContentType != "" { // an API server sets neither
-			err = errors.New("unexpected content type")
-		}
-		if err == nil {
-			err = stored.Unmarshal(envelope.Raw)
-		}
-		stored.Kind, stored.APIVersion = envelope.Kind, envelope.APIVersion
-	default:
-		err = json.Unmarshal(value, &stored) // case-sensitive, unlike encoding/json
 	}
+
+	stored, err := unmarshalEvent(value)
 	switch {
 	case err != nil:
 		return Event{}, fmt.Errorf("%w: %.200s", ErrNotEvent, err.Error())
 	case stored.APIVersion != "v1" || stored.Kind != "Event":
-		return Event{}, fmt.Errorf("%w: got kind %.60q with API version %.60q", ErrNotEvent, stored.Kind, stored.APIVersion)
+		return Event{}, fmt.Errorf("%w: got kind %.60q with API version %.60q",
+			ErrNotEvent, stored.Kind, stored.APIVersion)
 	case stored.Name == "" || stored.Namespace == "":
 		return Event{}, fmt.Errorf("%w: the name or the namespace is missing", ErrNotEvent)
 	}
-	// client-go's older recorder sets source and the timestamps, the newer one reportingComponent,
-	// eventTime and series.
-	event = Event{
-		Namespace: stored.Namespace, Name: stored.Name, Type: stored.Type, Reason: stored.Reason,
-		Component:      cmp.Or(stored.Source.Component, stored.ReportingController),
-		InvolvedObject: Object{stored.InvolvedObject.Kind, stored.InvolvedObject.Namespace, stored.InvolvedObject.Name},
+
+	// client-go's older recorder sets source, and the newer one sets reportingComponent.
+	return Event{
+		Namespace: stored.Namespace,
+		Name:      stored.Name,
+		Type:      stored.Type,
+		Reason:    stored.Reason,
+		Component: cmp.Or(stored.Source.Component, stored.ReportingController),
+		InvolvedObject: Object{
+			Kind:      stored.InvolvedObject.Kind,
+			Namespace: stored.InvolvedObject.Namespace,
+			Name:      stored.InvolvedObject.Name,
+		},
+		Changed: lastChange(stored),
+	}, nil
+}
+
+// unmarshalEvent decodes an unencrypted value without checking its kind.
+func unmarshalEvent(value []byte) (*corev1.Event, error) {
+	if len(value) > maxEventBytes {
+		return nil, fmt.Errorf("too large (%d bytes)", len(value))
 	}
-	times := []metav1.Time{stored.CreationTimestamp, stored.FirstTimestamp, stored.LastTimestamp, metav1.Time(stored.EventTime)}
-	if stored.Series != nil {
-		times = append(times, metav1.Time(stored.Series.LastObservedTime))
+
+	event := &corev1.Event{}
+	data, isProtobuf := bytes.CutPrefix(value, []byte(protobufMarker))
+	if !isProtobuf {
+		return event, json.Unmarshal(value, event) // case-sensitive, unlike encoding/json
 	}
+
+	var envelope runtime.Unknown
+	if err := envelope.Unmarshal(data); err != nil {
+		return nil, err
+	}
+	if envelope.ContentEncoding != "" || envelope.ContentType != "" { // an API server sets neither
+		return nil, errors.New("unexpected content type")
+	}
+	if err := event.Unmarshal(envelope.Raw); err != nil {
+		return nil, err
+	}
+
+	event.Kind = envelope.Kind
+	event.APIVersion = envelope.APIVersion
+	return event, nil
+}
+
+// lastChange returns the latest plausible timestamp in an event, or the zero time if there is none.
+func lastChange(event *corev1.Event) time.Time {
+	// client-go's older recorder sets the first and last timestamps, and the newer one eventTime and series.
+	times := []metav1.Time{
+		event.CreationTimestamp, event.FirstTimestamp, event.LastTimestamp, metav1.Time(event.EventTime),
+	}
+	if event.Series != nil {
+		times = append(times, metav1.Time(event.Series.LastObservedTime))
+	}
+
+	var latest time.Time
 	for _, t := range times {
-		// One before 1970 or after 9999 is impossible: formats and arithmetic fail on it.
-		if t.Unix() > 0 && t.Year() <= 9999 && t.After(event.Changed) {
-			event.Changed = t.UTC()
+		// Years before 1970 or after 9999 cannot be real, and would break formatting and arithmetic.
+		isPlausible := t.Unix() > 0 && t.Year() <= 9999
+		if isPlausible && t.After(latest) {
+			latest = t.UTC()
 		}
 	}
-	return event, nil
+	return latest
 }

@@ -21,11 +21,16 @@ var (
 	last  = first.Add(time.Hour)
 )
 
-// wanted is an event as the older recorder makes it.
+// wanted returns an event as the older recorder creates it.
 func wanted() kubernetes.Event {
 	return kubernetes.Event{
-		Namespace: "shop", Name: "web-0.17c", Type: "Warning", Reason: "BackOff", Component: "kubelet",
-		InvolvedObject: kubernetes.Object{Kind: "Pod", Namespace: "shop", Name: "web-0"}, Changed: last,
+		Namespace:      "shop",
+		Name:           "web-0.17c",
+		Type:           "Warning",
+		Reason:         "BackOff",
+		Component:      "kubelet",
+		InvolvedObject: kubernetes.Object{Kind: "Pod", Namespace: "shop", Name: "web-0"},
+		Changed:        last,
 	}
 }
 
@@ -38,7 +43,7 @@ func stored(t testing.TB, e kubernetes.Event) []byte {
 	return value
 }
 
-// encode stores any object that has a protobuf form.
+// encode returns the stored form of any object that has a protobuf encoding.
 func encode(t testing.TB, apiVersion, kind string, object interface{ Marshal() ([]byte, error) }) []byte {
 	t.Helper()
 	raw, err := object.Marshal()
@@ -53,39 +58,58 @@ func encode(t testing.TB, apiVersion, kind string, object interface{ Marshal() (
 }
 
 func TestDecodeEvent(t *testing.T) {
-	// Made by hand: no encoder that shares the decoder's faults.
-	bytes := "k8s\x00" + "\x0a\x0b" + "\x0a\x02v1" + "\x12\x05Event" + // TypeMeta
+	// This value is encoded manually, so that the test does not rely on an encoder with the decoder's bugs.
+	manual := "k8s\x00" + "\x0a\x0b" + "\x0a\x02v1" + "\x12\x05Event" + // TypeMeta
 		"\x12\x1c" + // raw, 28 bytes
 		"\x0a\x0a" + "\x0a\x03e-1" + "\x1a\x03dev" + // metadata: name, namespace
 		"\x12\x06" + "\x0a\x04Node" + // involvedObject: kind
 		"\x1a\x06Rotten" + // reason
 		"\x1a\x00\x22\x00"
-	json := `{"kind":"Event","apiVersion":"v1","metadata":{"name":"web-0.17c","namespace":"shop","creationTimestamp":"2026-11-01T12:00:00Z"},` +
-		`"involvedObject":{"kind":"Pod","namespace":"shop","name":"web-0"},"reason":"BackOff","type":"Warning","count":7,` +
-		`"source":{"component":"kubelet","host":"worker-1"},"firstTimestamp":"2026-11-01T12:00:00Z","lastTimestamp":"2026-11-01T13:00:00Z"}`
+
+	json := `{
+		"kind": "Event", "apiVersion": "v1",
+		"metadata": {"name": "web-0.17c", "namespace": "shop", "creationTimestamp": "2026-11-01T12:00:00Z"},
+		"involvedObject": {"kind": "Pod", "namespace": "shop", "name": "web-0"},
+		"reason": "BackOff", "type": "Warning", "count": 7,
+		"source": {"component": "kubelet", "host": "worker-1"},
+		"firstTimestamp": "2026-11-01T12:00:00Z", "lastTimestamp": "2026-11-01T13:00:00Z"
+	}`
+
 	newer := encode(t, "v1", "Event", &corev1.Event{
 		ObjectMeta:          metav1.ObjectMeta{Namespace: "shop", Name: "n"},
 		EventTime:           metav1.NewMicroTime(first),
 		Series:              &corev1.EventSeries{Count: 3, LastObservedTime: metav1.NewMicroTime(last)},
-		ReportingController: "default-scheduler", ReportingInstance: "master-1",
+		ReportingController: "default-scheduler",
+		ReportingInstance:   "master-1",
 	})
 	odd := &corev1.Event{
 		ObjectMeta:     metav1.ObjectMeta{Namespace: "shop", Name: "n", CreationTimestamp: metav1.Unix(-5, 0)},
 		FirstTimestamp: metav1.Unix(1<<55, 0),
 	}
+
 	for name, test := range map[string]struct {
 		value []byte
 		want  kubernetes.Event
 	}{
-		"protobuf": {stored(t, wanted()), wanted()},
-		"by hand": {[]byte(bytes), kubernetes.Event{
-			Namespace: "dev", Name: "e-1", Reason: "Rotten", InvolvedObject: kubernetes.Object{Kind: "Node"},
-		}},
-		"JSON": {[]byte(json), wanted()},
-		"newer recorder": {newer, kubernetes.Event{
-			Namespace: "shop", Name: "n", Component: "default-scheduler", Changed: last,
-		}},
-		"times that cannot be": {encode(t, "v1", "Event", odd), kubernetes.Event{Namespace: "shop", Name: "n"}},
+		"protobuf": {value: stored(t, wanted()), want: wanted()},
+		"JSON":     {value: []byte(json), want: wanted()},
+		"encoded manually": {
+			value: []byte(manual),
+			want: kubernetes.Event{
+				Namespace:      "dev",
+				Name:           "e-1",
+				Reason:         "Rotten",
+				InvolvedObject: kubernetes.Object{Kind: "Node"},
+			},
+		},
+		"newer recorder": {
+			value: newer,
+			want:  kubernetes.Event{Namespace: "shop", Name: "n", Component: "default-scheduler", Changed: last},
+		},
+		"implausible times": {
+			value: encode(t, "v1", "Event", odd),
+			want:  kubernetes.Event{Namespace: "shop", Name: "n"},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, err := kubernetes.DecodeEvent(test.value)
@@ -104,50 +128,62 @@ func TestDecodeEventRefuses(t *testing.T) {
 	event := &corev1.Event{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "n"}}
 	nameless := wanted()
 	nameless.Name = ""
-	adrift := wanted()
-	adrift.Namespace = ""
+	noNamespace := wanted()
+	noNamespace.Namespace = ""
+
 	raw, err := event.Marshal()
 	if err != nil {
 		t.Fatal(err)
 	}
-	asJSON := &runtime.Unknown{TypeMeta: runtime.TypeMeta{APIVersion: "v1", Kind: "Event"}, Raw: raw, ContentType: "application/json"}
+	asJSON := &runtime.Unknown{
+		TypeMeta:    runtime.TypeMeta{APIVersion: "v1", Kind: "Event"},
+		Raw:         raw,
+		ContentType: "application/json",
+	}
 	wrapped, err := asJSON.Marshal()
 	if err != nil {
 		t.Fatal(err)
 	}
+
+	const metadata = `"metadata":{"name":"n","namespace":"shop"}`
 	for name, test := range map[string]struct {
-		value []byte
-		want  error
+		value     []byte
+		encrypted bool
 	}{
-		"encrypted":           {[]byte("k8s:enc:aescbc:v1:key1:\x01\x02"), kubernetes.ErrEncrypted},
-		"large and encrypted": {append([]byte("k8s:enc:kms:v2:p:"), make([]byte, 1<<20)...), kubernetes.ErrEncrypted},
-		"empty":               {nil, kubernetes.ErrNotEvent},
-		"text":                {[]byte("hello"), kubernetes.ErrNotEvent},
-		"only the magic":      {[]byte("k8s\x00"), kubernetes.ErrNotEvent},
-		"cut":                 {good[:len(good)/2], kubernetes.ErrNotEvent},
-		"too large":           {append(good, make([]byte, 1<<20)...), kubernetes.ErrNotEvent},
-		"a pod":               {encode(t, "v1", "Pod", &corev1.Pod{ObjectMeta: event.ObjectMeta}), kubernetes.ErrNotEvent},
-		"another kind":        {encode(t, "v1", "event", event), kubernetes.ErrNotEvent},
-		"another group":       {encode(t, "events.k8s.io/v1", "Event", event), kubernetes.ErrNotEvent},
-		"another version":     {encode(t, "v1beta1", "Event", event), kubernetes.ErrNotEvent},
-		"without a name":      {stored(t, nameless), kubernetes.ErrNotEvent},
-		"without a namespace": {stored(t, adrift), kubernetes.ErrNotEvent},
-		"content type":        {append([]byte("k8s\x00"), wrapped...), kubernetes.ErrNotEvent},
-		"JSON secret":         {[]byte(`{"kind":"Secret","apiVersion":"v1","metadata":{"name":"n","namespace":"shop"}}`), kubernetes.ErrNotEvent},
-		"JSON in capitals":    {[]byte(`{"KIND":"Event","APIVERSION":"v1","metadata":{"name":"n","namespace":"shop"}}`), kubernetes.ErrNotEvent},
-		"JSON and more":       {[]byte(`{"kind":"Event","apiVersion":"v1","metadata":{"name":"n","namespace":"shop"}} {}`), kubernetes.ErrNotEvent},
-		"deep JSON":           {[]byte(strings.Repeat(`{"a":`, 100_000)), kubernetes.ErrNotEvent},
+		"encrypted":           {value: []byte("k8s:enc:aescbc:v1:key1:\x01\x02"), encrypted: true},
+		"large and encrypted": {value: append([]byte("k8s:enc:kms:v2:p:"), make([]byte, 1<<20)...), encrypted: true},
+		"empty":               {value: nil},
+		"text":                {value: []byte("hello")},
+		"only the marker":     {value: []byte("k8s\x00")},
+		"truncated":           {value: good[:len(good)/2]},
+		"too large":           {value: append(good, make([]byte, 1<<20)...)},
+		"a pod":               {value: encode(t, "v1", "Pod", &corev1.Pod{ObjectMeta: event.ObjectMeta})},
+		"another kind":        {value: encode(t, "v1", "event", event)},
+		"another group":       {value: encode(t, "events.k8s.io/v1", "Event", event)},
+		"another version":     {value: encode(t, "v1beta1", "Event", event)},
+		"without a name":      {value: stored(t, nameless)},
+		"without a namespace": {value: stored(t, noNamespace)},
+		"content type":        {value: append([]byte("k8s\x00"), wrapped...)},
+		"JSON secret":         {value: []byte(`{"kind":"Secret","apiVersion":"v1",` + metadata + `}`)},
+		"JSON in uppercase":   {value: []byte(`{"KIND":"Event","APIVERSION":"v1",` + metadata + `}`)},
+		"trailing JSON":       {value: []byte(`{"kind":"Event","apiVersion":"v1",` + metadata + `} {}`)},
+		"deep JSON":           {value: []byte(strings.Repeat(`{"a":`, 100_000))},
 	} {
 		t.Run(name, func(t *testing.T) {
+			want := kubernetes.ErrNotEvent
+			if test.encrypted {
+				want = kubernetes.ErrEncrypted
+			}
+
 			got, err := kubernetes.DecodeEvent(test.value)
-			if !errors.Is(err, test.want) {
-				t.Fatalf("error %v, want %v", err, test.want)
+			if !errors.Is(err, want) {
+				t.Fatalf("error %v, want %v", err, want)
 			}
 			if got != (kubernetes.Event{}) {
-				t.Errorf("there is an event beside the error: %+v", got)
+				t.Errorf("an event was returned along with the error: %+v", got)
 			}
 			if len(err.Error()) > 500 {
-				t.Errorf("the error has %d bytes", len(err.Error()))
+				t.Errorf("the error message is %d bytes long", len(err.Error()))
 			}
 		})
 	}
@@ -160,6 +196,7 @@ func FuzzDecodeEvent(f *testing.F) {
 	f.Add([]byte("k8s\x00\x0a\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01"))
 	f.Add([]byte("k8s:enc:secretbox:v1:k:"))
 	f.Add([]byte(`{"kind":"Event","apiVersion":"v1","metadata":{"name":"n","namespace":"m"},"count":-1}`))
+
 	f.Fuzz(func(t *testing.T, value []byte) {
 		e, err := kubernetes.DecodeEvent(value)
 		switch {
@@ -167,14 +204,16 @@ func FuzzDecodeEvent(f *testing.F) {
 			if e.Name == "" || e.Namespace == "" {
 				t.Fatalf("an event without a name or a namespace: %+v", e)
 			}
-			escaped := strings.ContainsRune(string(value), '\\') // JSON may spell it otherwise
-			if !escaped && !strings.Contains(string(value), "Event") || !escaped && !strings.Contains(string(value), "v1") {
-				t.Fatalf("%q says nowhere that it is an event", value)
+
+			mayBeEscaped := strings.ContainsRune(string(value), '\\') // JSON can escape any character
+			namesKind := strings.Contains(string(value), "Event") && strings.Contains(string(value), "v1")
+			if !mayBeEscaped && !namesKind {
+				t.Fatalf("%q was accepted although it does not contain the kind and version", value)
 			}
 		case !errors.Is(err, kubernetes.ErrNotEvent) && !errors.Is(err, kubernetes.ErrEncrypted):
-			t.Fatalf("an error of no kind: %v", err)
+			t.Fatalf("unexpected kind of error: %v", err)
 		case len(err.Error()) > 1000:
-			t.Fatalf("an error of %d bytes", len(err.Error()))
+			t.Fatalf("the error message is %d bytes long", len(err.Error()))
 		}
 	})
 }

@@ -6,36 +6,53 @@ import (
 	"strings"
 )
 
-// Key is what a key tells about the object of Kubernetes stored in it.
-type Key struct{ Resource, Namespace, Name string }
+// Key identifies the Kubernetes object that is stored under an etcd key.
+type Key struct {
+	Resource  string // as it appears in keys, such as minions for nodes
+	Namespace string // empty for cluster-scoped objects
+	Name      string
+}
 
-// ParseKey parses /registry/RESOURCE/NAMESPACE/NAME, or /registry/RESOURCE/NAME for
-// objects without a namespace. OpenShift uses /kubernetes.io/ and /openshift.io/ instead.
-// Some resources have two segments: those of API groups, whose first one has a dot, and a few
-// core ones. In any other key, the first two segments are the resource and the rest is the
-// name. It never fails.
+// ParseKey parses /registry/RESOURCE/NAMESPACE/NAME, or /registry/RESOURCE/NAME for cluster-scoped
+// objects. It also accepts OpenShift's roots, /kubernetes.io/ and /openshift.io/. RESOURCE has two segments
+// if the first is an API group, and for a few core resources.
+//
+// ParseKey never fails. For any other key, it treats the first two segments as the resource and the rest
+// as the name.
 func ParseKey(key string) Key {
 	root, rest := cut(key, 2)
 	if !IsKnownRoot(root+"/") || rest == "" || rest[0] == '/' {
 		segments := 2
 		if strings.HasPrefix(key, "/") {
-			segments = 3 // the first one is empty
+			segments = 3 // the segment before the leading slash is empty
 		}
 		resource, name := cut(key, segments)
 		return Key{Resource: resource, Name: name}
 	}
+
 	resource, names := cut(rest, 1)
-	switch two, rest := cut(rest, 2); {
-	case strings.Contains(resource, "."), two == "services/specs", two == "services/endpoints", two == "ranges/serviceips", two == "ranges/servicenodeports":
-		resource, names = two, rest
+	if twoSegments, remainder := cut(rest, 2); isAPIGroup(resource) || isNestedResource(twoSegments) {
+		resource = twoSegments
+		names = remainder
 	}
+
 	if namespace, name, ok := strings.Cut(names, "/"); ok {
-		return Key{resource, namespace, name}
+		return Key{Resource: resource, Namespace: namespace, Name: name}
 	}
 	return Key{Resource: resource, Name: names}
 }
 
-// cut cuts a text after its first n segments.
+// isNestedResource reports whether name is one of the core resources that have two path segments.
+func isNestedResource(name string) bool {
+	switch name {
+	case "services/specs", "services/endpoints", "ranges/serviceips", "ranges/servicenodeports":
+		return true
+	default:
+		return false
+	}
+}
+
+// cut splits text at its nth slash. If there are fewer slashes, tail is empty.
 func cut(text string, n int) (head, tail string) {
 	end := -1
 	for range n {

@@ -119,6 +119,35 @@ func StoredName(group, resource string, custom bool) string {
 	}
 }
 
+// ResourceAt identifies the resource whose keys start with the path segments first and second below a
+// root. It returns the name that kubectl uses, such as reports.example.com, and the name in keys. For the
+// directory of a whole API group, second is empty, and so is the returned name.
+func ResourceAt(first, second string) (name, stored string) {
+	both := first + "/" + second
+
+	switch {
+	case isAPIGroup(first) && second == "":
+		return "", first
+	case isAPIGroup(first):
+		return second + "." + first, both
+	case both == "services/specs":
+		return "services", both
+	case both == "services/endpoints":
+		return "endpoints", both
+	case first == "minions":
+		return "nodes", first
+	case first == "controllers":
+		return "replicationcontrollers", first
+	default:
+		return first, first
+	}
+}
+
+// isAPIGroup reports whether the first path segment below a root is an API group rather than a resource.
+func isAPIGroup(segment string) bool {
+	return strings.Contains(segment, ".")
+}
+
 // InternalResources returns the resources that kube-apiserver stores for itself and does not serve.
 func InternalResources() []string {
 	return []string{"masterleases", "peerserverleases", "ranges/serviceips", "ranges/servicenodeports"}

@@ -12,16 +12,16 @@ import (
 	"k8s.io/apimachinery/pkg/util/json"
 )
 
-// An object has one entry in managedFields for each manager, operation and subresource. When a
-// request adds a field or changes its value, the API server gives that field to the request's entry,
-// takes it from all others, and sets the entry's time, in whole seconds. Entries of the scale
-// subresource have no time. A removed field disappears from its entry, whoever removed it.
+// An object has one managedFields entry for each combination of manager, operation and subresource. When a
+// request adds a field or changes its value, the API server assigns the field to that request's entry,
+// removes it from all other entries, and sets the entry's time, in whole seconds. Entries for the scale
+// subresource have no time. A removed field disappears from its entry, regardless of who removed it.
 
 // recordedManagers returns the entries that are new, have a later time, or have more fields.
 func recordedManagers(before, after *object) []metav1.ManagedFieldsEntry {
 	var recorded []metav1.ManagedFieldsEntry
 	for _, entry := range after.ManagedFields {
-		// The API server makes up these two, for fields whose manager it has forgotten.
+		// The API server uses these two placeholders for fields whose manager is no longer known.
 		if entry.Manager == "before-first-apply" || entry.Manager == "ancient-changes" {
 			continue
 		}
@@ -34,8 +34,8 @@ func recordedManagers(before, after *object) []metav1.ManagedFieldsEntry {
 	return recorded
 }
 
-// ownerOfChanges returns the manager that owns the changed values. It finds the writers that leave
-// the entries as they are, because they write the same fields again within a second.
+// ownerOfChanges returns the manager that owns the changed values. This identifies writers that leave the
+// entries unchanged because they rewrite the same fields within one second.
 func ownerOfChanges(before, after *object) Write {
 	all := fieldSet{}
 	for _, entry := range slices.Concat(before.ManagedFields, after.ManagedFields) {
@@ -58,7 +58,8 @@ func ownerOfChanges(before, after *object) Write {
 		return Write{Unknown: Undecided}
 	}
 
-	// A writer would have the newest time. Admission webhooks change values without being recorded.
+	// The writer's entry would have the latest time. If it does not, an admission webhook may have
+	// changed the value, which is not recorded.
 	for _, entry := range after.ManagedFields {
 		if owners[0].Time.Before(entry.Time) {
 			return Write{Unknown: Undecided}
@@ -67,7 +68,7 @@ func ownerOfChanges(before, after *object) Write {
 	return onlyManager(owners)
 }
 
-// onlyManager returns the manager of some entries, if they all have the same.
+// onlyManager attributes a write to the manager that all entries have in common, if there is one.
 func onlyManager(entries []metav1.ManagedFieldsEntry) Write {
 	w := Write{Writer: entries[0].Manager, Subresource: entries[0].Subresource}
 	for _, entry := range entries {
@@ -81,6 +82,7 @@ func onlyManager(entries []metav1.ManagedFieldsEntry) Write {
 	return w
 }
 
+// lostFields reports whether any entry has disappeared or lost a field.
 func lostFields(before, after *object) bool {
 	return slices.ContainsFunc(before.ManagedFields, func(old metav1.ManagedFieldsEntry) bool {
 		entry, found := after.entryLike(old)
@@ -88,7 +90,7 @@ func lostFields(before, after *object) bool {
 	})
 }
 
-// entryLike returns the entry that corresponds to one of another version of the object.
+// entryLike returns the object's entry that corresponds to other, an entry from a different version.
 func (o *object) entryLike(other metav1.ManagedFieldsEntry) (metav1.ManagedFieldsEntry, bool) {
 	for _, entry := range o.ManagedFields {
 		sameRequest := entry.Operation == other.Operation && entry.Subresource == other.Subresource
@@ -99,6 +101,7 @@ func (o *object) entryLike(other metav1.ManagedFieldsEntry) (metav1.ManagedField
 	return metav1.ManagedFieldsEntry{}, false
 }
 
+// hasMoreFields reports whether entry has a field that other does not.
 func hasMoreFields(entry, other metav1.ManagedFieldsEntry) bool {
 	if bytes.Equal(entry.FieldsV1.GetRawBytes(), other.FieldsV1.GetRawBytes()) {
 		return false
@@ -106,7 +109,7 @@ func hasMoreFields(entry, other metav1.ManagedFieldsEntry) bool {
 	return !fieldsOf(other).contains(fieldsOf(entry))
 }
 
-// fieldSet is a tree of fields in the format FieldsV1. A step is "f:NAME" in a map, "k:KEYS" or
+// fieldSet is a tree of fields in the FieldsV1 format. A step is "f:NAME" in a map, "k:KEYS" or
 // "v:VALUE" in a list, or "." for the parent itself.
 type fieldSet map[string]fieldSet
 
@@ -129,16 +132,18 @@ func (s fieldSet) add(other fieldSet) {
 
 func (s fieldSet) contains(other fieldSet) bool {
 	for step, below := range other {
-		own, found := s[step]
-		if step != "." && (!found || !own.contains(below)) {
+		if step == "." {
+			continue
+		}
+		if own, found := s[step]; !found || !own.contains(below) {
 			return false
 		}
 	}
 	return true
 }
 
-// changed reports whether a field of the set has a new value. all has the fields of all managers: to
-// own a map or a list whose elements have owners of their own says nothing about these elements.
+// changed reports whether a field in the set has a new value. all holds the fields of all managers. It is
+// needed because owning a map or list does not imply owning elements that have their own managers.
 func (s fieldSet) changed(all fieldSet, before, after any) bool {
 	if after == nil {
 		return false
@@ -155,8 +160,8 @@ func (s fieldSet) changed(all fieldSet, before, after any) bool {
 	return false
 }
 
-// follow returns the part of a value that a step selects, or nil. A "v:" step selects nothing: such
-// an element cannot change without a change of the set.
+// follow returns the part of a value that a step selects, or nil. A "v:" step selects nothing, because such
+// an element cannot change without changing the field set as well.
 func follow(value any, step string) any {
 	kind, selector, _ := strings.Cut(step, ":")
 	switch value := value.(type) {
@@ -173,6 +178,7 @@ func follow(value any, step string) any {
 	return nil
 }
 
+// elementWith returns the first list element whose fields match keys, or nil.
 func elementWith(keys map[string]any, list []any) any {
 	for _, element := range list {
 		fields, matches := element.(map[string]any)

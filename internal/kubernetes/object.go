@@ -30,6 +30,7 @@ type object struct {
 	protobuf bool   // otherwise JSON, as for custom resources
 }
 
+// message is an API type with a generated protobuf decoder.
 type message interface{ Unmarshal(data []byte) error }
 
 // decodeObject decodes the kind and the metadata of a stored value.
@@ -66,7 +67,7 @@ func (o *object) decode(into message) error {
 // fullKind returns the API version and the kind, such as "apps/v1 Deployment".
 func (o *object) fullKind() string { return o.APIVersion + " " + o.Kind }
 
-// content returns the fields by their names in JSON, without the managed fields. It is nil if the
+// content returns the object's fields by their JSON names, without managedFields. It returns nil if the
 // object cannot be decoded.
 func (o *object) content() map[string]any {
 	var content map[string]any
@@ -86,8 +87,9 @@ func (o *object) content() map[string]any {
 	return content
 }
 
-// newMessage returns the type of a kind: protobuf does not store the names of fields. Each type
-// makes the program larger, so only the metadata is known of kinds that are rarely updated.
+// newMessage returns an empty object of the given kind. The Go type is needed because protobuf does not
+// store field names. Each type adds to the binary size, so for kinds that are rarely updated, only the
+// metadata is decoded.
 func newMessage(fullKind string) message {
 	switch fullKind {
 	case "v1 ConfigMap":
@@ -145,8 +147,8 @@ func newMessage(fullKind string) message {
 	}
 }
 
-// timeless returns the object without times and managed fields, in a form that serves only for
-// comparison. Times are recognized by their form.
+// timeless returns the object without timestamps and managed fields, in a form that is only useful for
+// comparison. Timestamps are recognized by their format.
 func (o *object) timeless() []byte {
 	if !o.protobuf {
 		text, _ := json.Marshal(withoutTimes(o.content()))
@@ -157,51 +159,60 @@ func (o *object) timeless() []byte {
 	metadata.ManagedFields = nil
 	encoded, _ := metadata.Marshal()
 	_, _, size := protowire.ConsumeField(o.encoded) // the metadata is the first field of every object
-	return fields(fields(nil, encoded), o.encoded[size:])
+	return appendFields(appendFields(nil, encoded), o.encoded[size:])
 }
 
-// fields appends the fields of a protobuf message to out, without times and lengths. What is not a
-// message is appended as it is.
-func fields(out, message []byte) []byte {
-	start, rest := len(out), message
-	for len(rest) > 0 {
-		number, kind, tag := protowire.ConsumeTag(rest)
+// appendFields appends the fields of a protobuf message to out, omitting timestamps and length prefixes.
+// Data that is not a valid message, such as a string, is appended unchanged.
+func appendFields(out, message []byte) []byte {
+	start := len(out)
+	for rest := message; len(rest) > 0; {
+		number, kind, tagSize := protowire.ConsumeTag(rest)
 		size := -1
-		if tag > 0 {
-			size = protowire.ConsumeFieldValue(number, kind, rest[tag:])
+		if tagSize > 0 {
+			size = protowire.ConsumeFieldValue(number, kind, rest[tagSize:])
 		}
 		if size < 0 {
 			return append(out[:start], message...)
 		}
-		out = append(out, rest[:tag]...)
-		if value, n := protowire.ConsumeBytes(rest[tag:]); kind == protowire.BytesType && n > 0 {
-			if !isTime(value) {
-				out = fields(out, value)
-			}
-		} else {
-			out = append(out, rest[tag:tag+size]...)
+
+		out = append(out, rest[:tagSize]...)
+		rest = rest[tagSize:]
+
+		value, n := protowire.ConsumeBytes(rest)
+		switch {
+		case kind != protowire.BytesType || n <= 0:
+			out = append(out, rest[:size]...)
+		case !isTime(value):
+			out = appendFields(out, value)
 		}
-		rest = rest[tag+size:]
+		rest = rest[size:]
 	}
 	return out
 }
 
-// isTime says whether a message looks like a Time of Kubernetes: the seconds since 1970 after 2001,
-// and nanoseconds.
+// isTime reports whether a message looks like a Kubernetes timestamp, which has a field with the Unix time
+// in seconds (between the years 2001 and 2286) and a field with nanoseconds.
 func isTime(message []byte) bool {
 	number, kind, tag := protowire.ConsumeTag(message)
 	if number != 1 || kind != protowire.VarintType {
 		return false
 	}
+
 	seconds, size := protowire.ConsumeVarint(message[tag:])
 	if size < 0 || seconds < 1e9 || seconds > 1e10 {
 		return false
 	}
+
 	rest := message[tag+size:]
 	number, kind, tag = protowire.ConsumeTag(rest)
-	return number == 2 && kind == protowire.VarintType && protowire.ConsumeFieldValue(number, kind, rest[tag:]) == len(rest)-tag
+	if number != 2 || kind != protowire.VarintType {
+		return false
+	}
+	return protowire.ConsumeFieldValue(number, kind, rest[tag:]) == len(rest)-tag
 }
 
+// withoutTimes replaces the RFC 3339 timestamps in a decoded JSON value with nil. It modifies value.
 func withoutTimes(value any) any {
 	switch v := value.(type) {
 	case map[string]any:

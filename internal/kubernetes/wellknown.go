@@ -3,7 +3,7 @@
 package kubernetes
 
 // WellKnown reports whether a name is a default prefix, or the name under which kube-apiserver
-// stores a common built-in resource. Such a name reveals nothing about a cluster.
+// stores a common built-in resource. Such names are the same in every cluster, so they are safe to publish.
 func WellKnown(name string) bool {
 	switch name {
 	case "/registry/", "/registry/events/", "/kubernetes.io/", "/kubernetes.io/events/",

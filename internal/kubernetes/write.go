@@ -13,7 +13,8 @@ import (
 // Unknown is the reason why the writer of a change is unknown.
 type Unknown string
 
-// The reasons. The API server records no field manager for deletes, removed fields and bindings.
+// Reasons why a writer can be unknown. The API server does not record a field manager for deletes, removed
+// fields or bindings.
 const (
 	Deleted         Unknown = "deleted" // also the start of a graceful deletion
 	RemovedFields   Unknown = "removed fields"
@@ -39,17 +40,17 @@ type Change struct {
 	Deleted  bool
 }
 
-// Write is what two versions of an object say about the request between them.
+// Write describes the request that turned one version of an object into the next.
 type Write struct {
 	// Writer is a field manager, the holder that renewed a Lease, or the reporter of an Event.
 	// Clients choose these names themselves.
 	Writer      string
 	Unknown     Unknown // empty if there is a Writer
-	Subresource string  // that was written, such as status
-	Unchanged   bool    // except for times and managed fields
+	Subresource string  // the subresource that was written, such as status
+	Unchanged   bool    // nothing changed except timestamps and managed fields
 }
 
-// Attribute finds out who made a change, by comparing the value with the previous one.
+// Attribute determines who made a change by comparing the value with the previous one.
 func Attribute(change Change) (w Write) {
 	defer func() { // the generated decoders may panic
 		if recover() != nil {
@@ -80,18 +81,18 @@ func Attribute(change Change) (w Write) {
 	}
 
 	w = writerOf(before, after)
-	// To renew a lease is to change its time.
+	// Renewing a Lease changes only its timestamp, but that is not a redundant write.
 	w.Unchanged = after.fullKind() != leaseKind && bytes.Equal(before.timeless(), after.timeless())
 	return w
 }
 
-// writerOf returns who turned one version of an object into the next.
+// writerOf determines who turned one version of an object into the next.
 func writerOf(before, after *object) Write {
 	if !before.DeletionTimestamp.Equal(after.DeletionTimestamp) {
 		return Write{Unknown: Deleted}
 	}
 
-	// These names say more than the field manager: which node, or which controller of a program.
+	// These names are more specific than the field manager. They identify a node or a single controller.
 	if name := cmp.Or(renewingHolder(before, after), eventReporter(before, after)); name != "" {
 		return Write{Writer: name}
 	}
@@ -144,7 +145,7 @@ func occurrences(event *corev1.Event) int32 {
 	return event.Count
 }
 
-// isBinding reports whether an existing Pod got its node. Only pods/binding can do that.
+// isBinding reports whether an existing Pod was assigned to a node, which only pods/binding can do.
 func isBinding(before, after *object) bool {
 	var old, pod corev1.Pod
 	if before.fullKind() != podKind || before.decode(&old) != nil || after.decode(&pod) != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/etcdops/etcdops/internal/kubernetes"
 )
 
-// These tests use handmade objects. TestAPIServerAttribution in test/kubernetes uses real ones.
+// These tests use synthetic objects. TestAPIServerAttribution in test/kubernetes uses real ones.
 
 func at(second int64) *metav1.Time { return &metav1.Time{Time: time.Unix(1_800_000_000+second, 0)} }
 
@@ -50,7 +50,8 @@ func formats(t *testing.T) map[string]func(*corev1.Pod) []byte {
 
 // sharedPod has four managers. Three of them wrote in the same second.
 func sharedPod() *corev1.Pod {
-	kubelet := entry("kubelet", 5, `{"f:status":{"f:conditions":{"k:{\"type\":\"Ready\"}":{".":{},"f:reason":{},"f:lastProbeTime":{}}}}}`)
+	kubelet := entry("kubelet", 5,
+		`{"f:status":{"f:conditions":{"k:{\"type\":\"Ready\"}":{".":{},"f:reason":{},"f:lastProbeTime":{}}}}}`)
 	kubelet.Subresource = "status"
 
 	pod := &corev1.Pod{ObjectMeta: managed(
@@ -143,12 +144,17 @@ func TestUpdates(t *testing.T) {
 func TestOtherChanges(t *testing.T) {
 	pod := func(m metav1.ObjectMeta) []byte { return encode(t, "v1", "Pod", &corev1.Pod{ObjectMeta: m}) }
 	lease := func(m metav1.ObjectMeta, renewed int64) []byte {
-		spec := coordinationv1.LeaseSpec{HolderIdentity: new("worker-1"), RenewTime: &metav1.MicroTime{Time: at(renewed).Time}}
+		spec := coordinationv1.LeaseSpec{
+			HolderIdentity: new("worker-1"),
+			RenewTime:      &metav1.MicroTime{Time: at(renewed).Time},
+		}
 		return encode(t, "coordination.k8s.io/v1", "Lease", &coordinationv1.Lease{ObjectMeta: m, Spec: spec})
 	}
 	event := func(m metav1.ObjectMeta, count int32) []byte {
-		return encode(t, "v1", "Event", &corev1.Event{ObjectMeta: m, Count: count, Source: corev1.EventSource{Component: "scheduler"}})
+		source := corev1.EventSource{Component: "scheduler"}
+		return encode(t, "v1", "Event", &corev1.Event{ObjectMeta: m, Count: count, Source: source})
 	}
+
 	first := managed(entry("helm", 0, `{"f:spec":{}}`))
 	labeled := managed(first.ManagedFields[0], entry("labeler", 1, `{"f:metadata":{"f:labels":{"f:a":{}}}}`))
 
@@ -156,21 +162,66 @@ func TestOtherChanges(t *testing.T) {
 		change kubernetes.Change
 		want   string // writer or reason
 	}{
-		"created":           {kubernetes.Change{Value: pod(first), Created: true}, "helm"},
-		"created as a copy": {kubernetes.Change{Value: pod(labeled), Created: true}, "undecided"},
-		"deleted":           {kubernetes.Change{Previous: pod(first), Deleted: true}, "deleted"},
-		"compacted":         {kubernetes.Change{Value: pod(first)}, "previous version compacted"},
-		"not managed":       {kubernetes.Change{Previous: pod(managed()), Value: pod(managed())}, "no managed fields"},
-		"lease renewed":     {kubernetes.Change{Previous: lease(first, 0), Value: lease(first, 1)}, "worker-1"},
-		"lease labeled":     {kubernetes.Change{Previous: lease(first, 0), Value: lease(labeled, 0)}, "labeler"},
-		"event created":     {kubernetes.Change{Value: event(first, 0), Created: true}, "scheduler"},
-		"event repeated":    {kubernetes.Change{Previous: event(first, 1), Value: event(first, 2)}, "scheduler"},
-		"event labeled":     {kubernetes.Change{Previous: event(first, 1), Value: event(labeled, 1)}, "labeler"},
-		"encrypted":         {kubernetes.Change{Value: []byte("k8s:enc:kms:v2:x:"), Created: true}, "encrypted"},
-		"text":              {kubernetes.Change{Value: []byte("hello"), Created: true}, "unrecognized value"},
-		"other JSON":        {kubernetes.Change{Value: []byte(`{"metadata":{}}`), Created: true}, "unrecognized value"},
-		"empty":             {kubernetes.Change{Created: true}, "unrecognized value"},
-		"half a pod":        {kubernetes.Change{Value: pod(first)[:50], Created: true}, "unrecognized value"},
+		"created": {
+			change: kubernetes.Change{Value: pod(first), Created: true},
+			want:   "helm",
+		},
+		"created as a copy": {
+			change: kubernetes.Change{Value: pod(labeled), Created: true},
+			want:   "undecided",
+		},
+		"deleted": {
+			change: kubernetes.Change{Previous: pod(first), Deleted: true},
+			want:   "deleted",
+		},
+		"compacted": {
+			change: kubernetes.Change{Value: pod(first)},
+			want:   "previous version compacted",
+		},
+		"not managed": {
+			change: kubernetes.Change{Previous: pod(managed()), Value: pod(managed())},
+			want:   "no managed fields",
+		},
+		"lease renewed": {
+			change: kubernetes.Change{Previous: lease(first, 0), Value: lease(first, 1)},
+			want:   "worker-1",
+		},
+		"lease labeled": {
+			change: kubernetes.Change{Previous: lease(first, 0), Value: lease(labeled, 0)},
+			want:   "labeler",
+		},
+		"event created": {
+			change: kubernetes.Change{Value: event(first, 0), Created: true},
+			want:   "scheduler",
+		},
+		"event repeated": {
+			change: kubernetes.Change{Previous: event(first, 1), Value: event(first, 2)},
+			want:   "scheduler",
+		},
+		"event labeled": {
+			change: kubernetes.Change{Previous: event(first, 1), Value: event(labeled, 1)},
+			want:   "labeler",
+		},
+		"encrypted": {
+			change: kubernetes.Change{Value: []byte("k8s:enc:kms:v2:x:"), Created: true},
+			want:   "encrypted",
+		},
+		"text": {
+			change: kubernetes.Change{Value: []byte("hello"), Created: true},
+			want:   "unrecognized value",
+		},
+		"other JSON": {
+			change: kubernetes.Change{Value: []byte(`{"metadata":{}}`), Created: true},
+			want:   "unrecognized value",
+		},
+		"empty": {
+			change: kubernetes.Change{Created: true},
+			want:   "unrecognized value",
+		},
+		"half a pod": {
+			change: kubernetes.Change{Value: pod(first)[:50], Created: true},
+			want:   "unrecognized value",
+		},
 	} {
 		if w := kubernetes.Attribute(test.change); w.Writer+string(w.Unknown) != test.want {
 			t.Errorf("%s: %+v, want %s", name, w, test.want)
