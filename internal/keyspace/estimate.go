@@ -14,67 +14,76 @@ import (
 )
 
 const (
-	firstValues    = 3        // per request; a value may have 1.5 MiB
-	recordOverhead = 50       // approximate bytes that etcd stores next to a key and its value
-	sampleBytes    = 16 << 20 // read per region
-	listedBytes    = 64 << 20 // of the values whose keys one request lists
-	pageValues     = 100      // per request of Complete
-	safePageValues = 10       // fit in an answer, whatever their size is
-	largestObjects = 3        // in an Estimate
+	firstValues    = 3        // values read per request; each can be up to 1.5 MiB
+	recordOverhead = 50       // approximate bytes that etcd stores in addition to a key and its value
+	sampleBytes    = 16 << 20 // maximum bytes sampled per region
+	listedBytes    = 64 << 20 // maximum total size of the values whose keys one request lists
+	pageValues     = 100      // values per request with Complete
+	safePageValues = 10       // this many values fit in a response, regardless of their size
+	largestObjects = 3        // number of objects in an Estimate
 )
 
 // Effort selects how many requests an estimate may send.
 type Effort int
 
-// Thorough tells more directories apart than Quick, and reads more values. Complete reads all.
+// Levels of effort, in increasing order.
 const (
-	Quick Effort = iota
-	Thorough
-	Complete
+	Quick    Effort = iota
+	Thorough        // distinguishes more directories and samples more values
+	Complete        // reads all values
 )
 
+// limits are the budgets that an Effort stands for.
 type limits struct {
-	searchRequests int   // after that many requests, no further directory is opened
-	directoryParts int   // the rest of a directory is estimated as a whole
+	searchRequests int   // no more directories are opened after this many requests
+	directoryParts int   // beyond this many parts, the rest of a directory is estimated as a whole
 	sampleRequests int   // shared by all regions
-	sampleKeys     int64 // samples are drawn from that many keys at the start of a region
-	readAll        bool  // instead of samples
+	sampleKeys     int64 // samples are drawn from this many keys at the start of a region
+	readAll        bool  // read all values instead of sampling
 }
 
 func (e Effort) limits() limits {
 	if e == Quick {
 		return limits{searchRequests: 800, directoryParts: 200, sampleRequests: 150, sampleKeys: 200}
 	}
-	return limits{searchRequests: 6000, directoryParts: 1000, sampleRequests: 3000, sampleKeys: 10_000, readAll: e == Complete}
+	return limits{
+		searchRequests: 6000,
+		directoryParts: 1000,
+		sampleRequests: 3000,
+		sampleKeys:     10_000,
+		readAll:        e == Complete,
+	}
 }
 
 // region is a span of keys below one directory, with an estimate of their size.
 type region struct {
 	span      etcd.Span
 	directory string
-	root      string // prefix of the Kubernetes API server that has the keys, if any
+	root      string // root of the Kubernetes API server that owns the keys, if any
 	keys      int64
 	keyBytes  int64 // mean size of a key with its value
-	nested    bool  // it is a whole directory that may have subdirectories
-	encoded   bool  // a value has Kubernetes' encoding or encryption
+	nested    bool  // the region is a whole directory that may have subdirectories
+	encoded   bool  // at least one value looks like a Kubernetes object
 }
 
 func (r region) bytes() int64 { return r.keys * r.keyBytes }
 
-// estimator divides the keys into regions. Each has its own sample, so that many small keys in one
-// directory cannot hide a few large ones in another.
+// estimator divides the keys into regions. Each region is sampled separately, so that many small keys in
+// one directory cannot hide a few large values in another.
 type estimator struct {
 	limits
 	api      API
 	requests int
-	objects  []Object // the largest that were read, in descending order
+	objects  []Object // the largest objects read so far, in descending order
 
 	large map[[2]string]etcd.RangeResponse // count and first values of spans with many keys
 }
 
-// Range counts the requests, and lets a span begin before the first key: etcd rejects an empty key.
-// A directory is counted, read and opened, and etcd would walk all its keys each time. So the first
-// of these requests fetches what the others need.
+// Range implements API on top of e.api. It counts the requests, and replaces an empty start key, which
+// etcd rejects.
+//
+// Counting, reading and opening a directory would each make etcd walk all of its keys. The first of these
+// requests therefore fetches what the others need, and the response is cached.
 func (e *estimator) Range(ctx context.Context, q etcd.RangeRequest) (etcd.RangeResponse, error) {
 	e.requests++
 	if len(q.From) == 0 {
@@ -82,26 +91,26 @@ func (e *estimator) Range(ctx context.Context, q etcd.RangeRequest) (etcd.RangeR
 	}
 
 	span := [2]string{string(q.From), string(q.To)}
-	if answer, ok := e.large[span]; ok && q.Limit <= firstValues {
-		answer.Keys = answer.Keys[:min(int(q.Limit), len(answer.Keys))]
-		return answer, nil
+	if response, ok := e.large[span]; ok && q.Limit <= firstValues {
+		response.Keys = response.Keys[:min(int(q.Limit), len(response.Keys))]
+		return response, nil
 	}
 
 	if q.CountOnly {
 		q = etcd.RangeRequest{Span: q.Span, Limit: firstValues}
 	}
-	answer, err := e.api.Range(ctx, q)
+	response, err := e.api.Range(ctx, q)
 	if err != nil || q.KeysOnly {
-		return answer, err
+		return response, err
 	}
 
-	if answer.Count > fewKeys {
-		e.large[span] = answer
+	if response.Count > fewKeys {
+		e.large[span] = response
 	}
-	for _, kv := range answer.Keys {
+	for _, kv := range response.Keys {
 		e.remember(Object{Key: string(kv.Key), Bytes: int64(len(kv.Value))})
 	}
-	return answer, nil
+	return response, nil
 }
 
 // remember keeps an object if it is among the largest.
@@ -115,7 +124,7 @@ func (e *estimator) remember(object Object) {
 	e.objects = e.objects[:min(len(e.objects), largestObjects)]
 }
 
-// estimate returns regions that together have all keys below a directory.
+// estimate returns regions that together cover all keys below a directory.
 func (e *estimator) estimate(ctx context.Context, directory string) ([]region, error) {
 	var regions []region
 	pending := []region{{directory: directory, nested: true}}
@@ -144,7 +153,7 @@ func (e *estimator) estimate(ctx context.Context, directory string) ([]region, e
 		return regions, nil
 	}
 
-	// Small regions come first, and leave the requests that they do not need to the others.
+	// Sample small regions first, so that the requests they do not need are left for the larger ones.
 	slices.SortFunc(regions, func(a, b region) int { return cmp.Compare(a.keys, b.keys) })
 	limit := e.requests + e.sampleRequests
 	for i := range regions {
@@ -156,7 +165,7 @@ func (e *estimator) estimate(ctx context.Context, directory string) ([]region, e
 	return regions, nil
 }
 
-// open returns the regions of a directory.
+// open divides a directory into regions.
 func (e *estimator) open(ctx context.Context, parent region) ([]region, error) {
 	s := &scan{api: e, prefix: parent.directory, search: e.directoryParts, page: 1}
 	if err := s.explore(ctx, s.prefix, endOf(s.prefix)); err != nil {
@@ -175,9 +184,11 @@ func (e *estimator) open(ctx context.Context, parent region) ([]region, error) {
 		}
 		children = append(children, child)
 
-		revealsRoot := child.encoded && (p.group == kubernetes.Namespaces || p.group == kubernetes.Events)
-		if root == "" && (revealsRoot || kubernetes.IsKnownRoot(parent.directory)) {
-			root = parent.directory
+		// Namespaces or Events that look like Kubernetes objects reveal a custom root.
+		isIndicator := p.group == kubernetes.Namespaces || p.group == kubernetes.Events
+		revealsRoot := child.encoded && isIndicator
+		if revealsRoot || kubernetes.IsKnownRoot(parent.directory) {
+			root = cmp.Or(root, parent.directory)
 		}
 	}
 
@@ -187,7 +198,7 @@ func (e *estimator) open(ctx context.Context, parent region) ([]region, error) {
 	return children, nil
 }
 
-// read estimates a part of a directory from its first values.
+// read estimates the size of one part of a directory from its first values.
 func (e *estimator) read(ctx context.Context, directory string, p part) (region, error) {
 	r := region{span: etcd.Span{From: []byte(p.from), To: []byte(p.to)}, directory: directory}
 	if p.to == "" {
@@ -197,16 +208,17 @@ func (e *estimator) read(ctx context.Context, directory string, p part) (region,
 		r.directory += p.group + "/"
 	}
 
-	answer, err := e.Range(ctx, etcd.RangeRequest{Span: r.span, Limit: firstValues})
+	response, err := e.Range(ctx, etcd.RangeRequest{Span: r.span, Limit: firstValues})
 	if err != nil {
 		return region{}, err
 	}
-	r.keys = answer.Count
+	r.keys = response.Count
 
-	// A directory that begins with plain keys is taken to have only those: opening it would list them all.
+	// If a directory starts with plain keys, assume that it has no subdirectories. Opening it would
+	// list all of its keys.
 	hasDirectories := r.directory == "/" || kubernetes.IsKnownRoot(r.directory)
-	for _, kv := range answer.Keys {
-		r.keyBytes += storedBytes(kv) / int64(len(answer.Keys))
+	for _, kv := range response.Keys {
+		r.keyBytes += storedBytes(kv) / int64(len(response.Keys))
 		r.encoded = r.encoded || kubernetes.LooksLikeObject(kv.Value)
 		hasDirectories = hasDirectories || strings.Contains(strings.TrimPrefix(string(kv.Key), r.directory), "/")
 	}
@@ -220,7 +232,7 @@ func (e *estimator) sample(ctx context.Context, r *region, n int) error {
 		return nil
 	}
 
-	// etcd may load the values of the keys that it lists.
+	// etcd may load the values even if only keys are requested.
 	limit := min(e.sampleKeys, listedBytes/r.keyBytes+1)
 	listing, err := e.Range(ctx, etcd.RangeRequest{Span: r.span, Limit: limit, KeysOnly: true})
 	if err != nil {
@@ -228,15 +240,16 @@ func (e *estimator) sample(ctx context.Context, r *region, n int) error {
 	}
 
 	var total, values int64
-	order := rand.New(rand.NewPCG(1, 1)).Perm(len(listing.Keys)) // the same keys give the same estimate
+	order := rand.New(rand.NewPCG(1, 1)).Perm(len(listing.Keys)) // a fixed seed makes estimates repeatable
 	for _, i := range order[:min(n, len(order))] {
 		key := listing.Keys[i].Key
-		answer, err := e.Range(ctx, etcd.RangeRequest{Span: etcd.Span{From: key, To: slices.Concat(key, []byte{0})}, Limit: 1})
+		span := etcd.Span{From: key, To: slices.Concat(key, []byte{0})}
+		response, err := e.Range(ctx, etcd.RangeRequest{Span: span, Limit: 1})
 		if err != nil {
 			return err
 		}
 
-		for _, kv := range answer.Keys { // none if it was just deleted
+		for _, kv := range response.Keys { // empty if the key has just been deleted
 			total += storedBytes(kv)
 			values++
 			r.keyBytes = total / values
@@ -248,9 +261,9 @@ func (e *estimator) sample(ctx context.Context, r *region, n int) error {
 	return nil
 }
 
-// measure replaces the estimate of a region with the size of all its values.
+// measure replaces a region's estimate with the actual size of its values.
 func (e *estimator) measure(ctx context.Context, r *region) error {
-	if r.keys <= firstValues { // they were read already
+	if r.keys <= firstValues { // all values have already been read
 		return nil
 	}
 
@@ -259,25 +272,28 @@ func (e *estimator) measure(ctx context.Context, r *region) error {
 	if len(rest.From) == 0 {
 		rest.From = []byte{0}
 	}
-	for limit := int64(pageValues); values < r.keys; {
-		answer, err := e.api.Range(ctx, etcd.RangeRequest{Span: rest, Limit: limit})
+
+	limit := int64(pageValues)
+	for values < r.keys {
+		response, err := e.api.Range(ctx, etcd.RangeRequest{Span: rest, Limit: limit})
 		if etcd.IsTooLarge(err) && limit > safePageValues {
 			limit = safePageValues
 			continue
 		}
-		if err != nil || len(answer.Keys) == 0 { // the others were just deleted
+		if err != nil || len(response.Keys) == 0 { // the remaining keys have just been deleted
 			return err
 		}
 
-		for _, kv := range answer.Keys {
+		for _, kv := range response.Keys {
 			e.remember(Object{Key: string(kv.Key), Bytes: int64(len(kv.Value))})
 			total += storedBytes(kv)
 			values++
 		}
 		r.keyBytes = total / values
-		rest.From = slices.Concat(answer.Keys[len(answer.Keys)-1].Key, []byte{0})
+		rest.From = slices.Concat(response.Keys[len(response.Keys)-1].Key, []byte{0})
 	}
 	return nil
 }
 
+// storedBytes estimates the space that a key and its value take up in the database.
 func storedBytes(kv etcd.KeyValue) int64 { return int64(len(kv.Key) + len(kv.Value) + recordOverhead) }

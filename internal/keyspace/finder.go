@@ -12,22 +12,24 @@ import (
 	"github.com/etcdops/etcdops/internal/kubernetes"
 )
 
-// Finder finds out what a cluster stores when a prefix has no keys. It remembers what it has learned,
-// so that it can be asked after every scan. It is safe for concurrent use, and its zero value is ready.
+// Finder determines what a cluster stores when a configured prefix has no keys. It caches its findings,
+// so it is cheap enough to call after every scan. It is safe for concurrent use, and the zero value is
+// ready to use.
 type Finder struct {
 	mu       sync.Mutex
 	root     string
-	parts    []part // of all keys
-	searched int64  // keys at the last search for an unusual root
+	parts    []part // from the last count of all keys
+	searched int64  // number of keys at the time of the last search for a custom root
 }
 
-// Root returns the prefix of a Kubernetes API server. If there is none, it returns the result of Keys.
+// Root returns the prefix of a Kubernetes API server. If there is none, it returns the number of keys
+// instead, as counted by Keys.
 func (f *Finder) Root(ctx context.Context, api API) (root string, keys int64, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
 	if f.root == "" {
-		f.root, err = usualRoot(ctx, api, namespacesOf)
+		f.root, err = findDefaultRoot(ctx, api, namespacesOf)
 	}
 	if f.root != "" || err != nil {
 		return f.root, 0, err
@@ -43,7 +45,7 @@ func (f *Finder) Root(ctx context.Context, api API) (root string, keys int64, er
 		return "", keys, nil
 	}
 
-	root, err = usualRoot(ctx, api, allOf) // an etcd only for events has no namespaces
+	root, err = findDefaultRoot(ctx, api, allOf) // an etcd that stores only events has no namespaces
 	if root == "" && err == nil {
 		root, err = Root(ctx, api, "/")
 	}
@@ -59,7 +61,7 @@ func (f *Finder) Root(ctx context.Context, api API) (root string, keys int64, er
 	return "", keys, nil
 }
 
-// Keys counts all keys, except for the bookkeeping of the API server and of the remediator.
+// Keys counts all keys, except for the bookkeeping keys of the API server and the remediator.
 func (f *Finder) Keys(ctx context.Context, api API) (int64, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -69,7 +71,8 @@ func (f *Finder) Keys(ctx context.Context, api API) (int64, error) {
 func (f *Finder) count(ctx context.Context, api API) (int64, error) {
 	s := &scan{api: api, search: maxParts - len(f.parts), page: 1, totalOnly: true}
 	if len(f.parts) == 0 {
-		s.cuts = cutsOf(append(kubernetes.DefaultRoots(), "", "/", kubernetes.EventsPrefix(kubernetes.DefaultRoot))...)
+		directories := append(kubernetes.DefaultRoots(), "", "/", kubernetes.EventsPrefix(kubernetes.DefaultRoot))
+		s.cuts = cutsOf(directories...)
 	}
 	if err := s.run(ctx, "", f.parts); err != nil {
 		return 0, fmt.Errorf("count all keys: %w", err)
@@ -78,17 +81,18 @@ func (f *Finder) count(ctx context.Context, api API) (int64, error) {
 
 	keys := s.result(0).Keys
 	for _, prefix := range []string{kubernetes.CompactRevisionKey, "/etcdops/"} {
-		answer, err := api.Range(ctx, etcd.RangeRequest{Span: etcd.PrefixSpan(prefix), CountOnly: true})
+		response, err := api.Range(ctx, etcd.RangeRequest{Span: etcd.PrefixSpan(prefix), CountOnly: true})
 		if err != nil {
 			return 0, fmt.Errorf("count all keys: %w", err)
 		}
-		keys -= answer.Count
+		keys -= response.Count
 	}
 	return max(keys, 0), nil
 }
 
-// usualRoot returns the first of the usual roots that has keys between any two of its bounds, or nothing.
-func usualRoot(ctx context.Context, api API, boundsOf func(root string) []string) (string, error) {
+// findDefaultRoot returns the first default root that has any keys, or an empty string. boundsOf selects the
+// keys to check, with one request for each pair of consecutive bounds.
+func findDefaultRoot(ctx context.Context, api API, boundsOf func(root string) []string) (string, error) {
 	s := &scan{api: api}
 	for _, root := range kubernetes.DefaultRoots() {
 		bounds := boundsOf(root)
@@ -105,11 +109,13 @@ func usualRoot(ctx context.Context, api API, boundsOf func(root string) []string
 	return "", nil
 }
 
+// namespacesOf returns the bounds of the Namespace objects below root.
 func namespacesOf(root string) []string {
 	namespaces := kubernetes.NamespacesPrefix(root)
 	return []string{namespaces, endOf(namespaces)}
 }
 
+// allOf returns bounds that divide all keys below root into several spans.
 func allOf(root string) []string {
 	return slices.Concat([]string{root}, cutsOf(root, kubernetes.EventsPrefix(root)), []string{endOf(root)})
 }

@@ -4,9 +4,9 @@
 // the path segment after the prefix: a resource below /registry/, a namespace below
 // /registry/events/.
 //
-// etcd walks its index over the whole span of a Range request, regardless of the limit, and
-// blocks writers meanwhile: 20,000 keys take 5 ms, a million 0.26 s. Therefore a scan counts
-// one group at a time, and pauses after each large one for as long as the request took.
+// For a Range request, etcd walks its index over the whole span, regardless of the limit, and blocks
+// writers while it does: 20,000 keys take 5 ms, and a million take 0.26 s. A scan therefore counts one
+// group at a time, and pauses after each large group for as long as the request took.
 package keyspace
 
 import (
@@ -22,17 +22,20 @@ import (
 )
 
 const (
-	// Walking fewKeys takes about as long as the request itself.
+	// fewKeys is how many keys etcd walks in about the time that an empty request takes.
 	fewKeys = 1500
 	// windowKeys is how many keys one request should walk. Larger groups are split.
 	windowKeys = 20_000
-	// maxParts limits the requests per scan. Keys of other groups are counted without a group.
+	// maxParts limits the requests per scan. Keys beyond that only count toward the total.
 	maxParts = 20_000
+	// pageKeys is how many keys one request lists when they are directly below the prefix.
 	pageKeys = 1000
-	longKey  = 400 // bytes after the prefix; Kubernetes' keys are shorter
+	// longKey is the length after the prefix, in bytes, beyond which keys are not told apart. Kubernetes
+	// keys are shorter.
+	longKey = 400
 )
 
-// API is the request that a Counter needs.
+// API is the part of etcd.Client that this package uses.
 type API interface {
 	Range(ctx context.Context, q etcd.RangeRequest) (etcd.RangeResponse, error)
 }
@@ -45,30 +48,31 @@ type Group struct {
 
 // Result is the outcome of a scan.
 type Result struct {
-	Keys   int64   // below the prefix
-	Groups []Group // the largest, in descending order
+	Keys   int64   // total number of keys below the prefix
+	Groups []Group // the largest groups, in descending order
 	Leaf   int64   // keys directly below the prefix
-	Other  int64   // all other keys
-	Found  int     // groups
+	Other  int64   // keys that are in neither Groups nor Leaf
+	Found  int     // number of groups, including those not in Groups
 
 	Requests    int
 	RequestTime time.Duration // total duration of the requests
 }
 
-// Counter counts the keys of one prefix repeatedly. It is not safe for concurrent use.
+// Counter counts the keys below one prefix, and reuses what it learned in the previous scan. It is not
+// safe for concurrent use.
 type Counter struct {
 	prefix    string
-	maxGroups int    // in a Result
-	parts     []part // of the last complete scan, in the order of keys
+	maxGroups int    // limit for Result.Groups
+	parts     []part // from the last complete scan, in key order
 	scanned   bool
 }
 
-// New returns a Counter. Results have at most maxGroups groups.
+// New returns a Counter whose results list at most maxGroups groups.
 func New(prefix string, maxGroups int) *Counter {
 	return &Counter{prefix: prefix, maxGroups: maxGroups}
 }
 
-// Scan counts the keys. An error leaves the Counter unchanged. Each scan can use another member.
+// Scan counts the keys. If it fails, the Counter is unchanged. Each scan may use a different member.
 func (c *Counter) Scan(ctx context.Context, api API) (Result, error) {
 	s := &scan{api: api, prefix: c.prefix, search: maxParts - len(c.parts), page: 1}
 	if len(c.parts) == 0 {
@@ -82,7 +86,8 @@ func (c *Counter) Scan(ctx context.Context, api API) (Result, error) {
 		err = s.first(ctx)
 	}
 	if err != nil {
-		return Result{Requests: s.requests, RequestTime: s.requestTime}, fmt.Errorf("count keys below %q: %w", s.prefix, err)
+		cost := Result{Requests: s.requests, RequestTime: s.requestTime}
+		return cost, fmt.Errorf("count keys below %q: %w", s.prefix, err)
 	}
 
 	c.parts = s.parts
@@ -90,13 +95,14 @@ func (c *Counter) Scan(ctx context.Context, api API) (Result, error) {
 	return s.result(c.maxGroups), nil
 }
 
-// Root returns the prefix of a Kubernetes API server below a directory that is not /registry/, such
-// as OpenShift's /kubernetes.io/ or /k8s/prod/. It is empty if there is none.
+// Root searches the directory above for the prefix of a Kubernetes API server, such as OpenShift's
+// /kubernetes.io/ or a custom /k8s/prod/. It returns an empty string if there is none.
 func Root(ctx context.Context, api API, above string) (string, error) {
 	top, err := New(above, 20).Scan(ctx, api)
 	if err != nil {
 		return "", err
 	}
+
 	for _, g := range top.Groups {
 		root := above + string(g.Name) + "/"
 		for _, prefix := range []string{kubernetes.NamespacesPrefix(root), kubernetes.EventsPrefix(root)} {
@@ -105,6 +111,7 @@ func Root(ctx context.Context, api API, above string) (string, error) {
 				return root, err
 			}
 		}
+
 		if above == "/" { // --etcd-prefix rarely has more than two segments
 			if deeper, err := Root(ctx, api, root); err != nil || deeper != "" {
 				return deeper, err
@@ -114,7 +121,7 @@ func Root(ctx context.Context, api API, above string) (string, error) {
 	return "", nil
 }
 
-// result sums up the parts of each group.
+// result adds up the parts of each group.
 func (s *scan) result(maxGroups int) Result {
 	r := Result{Keys: s.unknown, Requests: s.requests, RequestTime: s.requestTime}
 	groups := map[string]int64{}
@@ -126,14 +133,17 @@ func (s *scan) result(maxGroups int) Result {
 			groups[p.group] += p.keys
 		}
 	}
+
 	for name, keys := range groups {
-		r.Groups = append(r.Groups, Group{[]byte(name), keys})
+		r.Groups = append(r.Groups, Group{Name: []byte(name), Keys: keys})
 	}
 	slices.SortFunc(r.Groups, func(a, b Group) int {
 		return cmp.Or(cmp.Compare(b.Keys, a.Keys), strings.Compare(string(a.Name), string(b.Name)))
 	})
+
 	r.Found = len(r.Groups)
 	r.Groups = r.Groups[:min(len(r.Groups), maxGroups)]
+
 	r.Other = r.Keys - r.Leaf
 	for _, g := range r.Groups {
 		r.Other -= g.Keys

@@ -4,6 +4,7 @@ package keyspace
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"maps"
@@ -16,13 +17,13 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// store is an etcd member in memory.
+// store is an in-memory etcd member.
 type store struct {
 	keys     []string // sorted
 	denied   string   // prefix that may not be read
 	requests int
-	largest  int // number of keys that one request walked
-	walked   int // number of keys that all requests walked
+	largest  int // most keys walked by a single request
+	walked   int // keys walked by all requests
 }
 
 func newStore(keys ...string) *store {
@@ -40,27 +41,32 @@ func (s *store) put(keys ...string) {
 func (s *store) delete(gone func(key string) bool) { s.keys = slices.DeleteFunc(s.keys, gone) }
 
 func (s *store) Range(ctx context.Context, q etcd.RangeRequest) (etcd.RangeResponse, error) {
-	from, to := string(q.From), string(q.To)
+	from := string(q.From)
+	to := string(q.To)
 	if s.denied != "" && strings.HasPrefix(from, s.denied) {
 		return etcd.RangeResponse{}, etcd.ErrPermissionDenied
 	}
-	first, end := sort.SearchStrings(s.keys, from), len(s.keys)
+
+	first := sort.SearchStrings(s.keys, from)
+	end := len(s.keys)
 	if to != "\x00" {
 		end = max(first, sort.SearchStrings(s.keys, to))
 	}
+
 	s.requests++
 	s.largest = max(s.largest, end-first)
 	s.walked += end - first
-	a := etcd.RangeResponse{Count: int64(end - first)}
+
+	response := etcd.RangeResponse{Count: int64(end - first)}
 	if !q.CountOnly {
 		for _, key := range s.keys[first:min(end, first+int(q.Limit))] {
-			a.Keys = append(a.Keys, etcd.KeyValue{Key: []byte(key)})
+			response.Keys = append(response.Keys, etcd.KeyValue{Key: []byte(key)})
 		}
 	}
-	return a, ctx.Err()
+	return response, ctx.Err()
 }
 
-// counts is what a listing tells: the keys of each group, and __leaf__.
+// counts returns the true number of keys in each group, and of those directly below the prefix as __leaf__.
 func (s *store) counts(prefix string) map[string]int64 {
 	counts := map[string]int64{}
 	for _, key := range s.keys {
@@ -75,14 +81,16 @@ func (s *store) counts(prefix string) map[string]int64 {
 	return counts
 }
 
-// exact scans, and compares the counts with a listing.
+// exact runs a scan and checks its result against the true counts.
 func exact(t *testing.T, c *Counter, s *store) Result {
 	t.Helper()
 	r, err := c.Scan(t.Context(), s)
 	if err != nil {
 		t.Fatal(err)
 	}
-	counts, sum := map[string]int64{}, r.Leaf+r.Other
+
+	counts := map[string]int64{}
+	sum := r.Leaf + r.Other
 	if r.Leaf > 0 {
 		counts["__leaf__"] = r.Leaf
 	}
@@ -90,6 +98,7 @@ func exact(t *testing.T, c *Counter, s *store) Result {
 		counts[string(g.Name)] = g.Keys
 		sum += g.Keys
 	}
+
 	if want := s.counts(c.prefix); !maps.Equal(counts, want) || r.Other != 0 || sum != r.Keys {
 		t.Errorf("%d keys, %d others and %v, want %v", r.Keys, r.Other, counts, want)
 	}
@@ -106,10 +115,14 @@ func numbered(format string, n int) []string {
 
 func TestOddKeys(t *testing.T) {
 	s := newStore(slices.Concat(
-		numbered("/r/kube/%d", 5), numbered("/r/kube-system/%d", 7), []string{"/r/kube", "/r/kube-system", "/r/kube0", "/r/kube."},
-		[]string{"/r/one/x", "/r/", "/r//", "/r//x", "/r/\x00/\xff", "/r/\xff\xff", "/r/\xff\xff/a", "/r/\xff/\xff\xff\xff", "/r/a/b/c/d", "/r/a/r/a"},
+		numbered("/r/kube/%d", 5),
+		numbered("/r/kube-system/%d", 7),
+		[]string{"/r/kube", "/r/kube-system", "/r/kube0", "/r/kube."},
+		[]string{"/r/one/x", "/r/", "/r//", "/r//x", "/r/a/b/c/d", "/r/a/r/a"},
+		[]string{"/r/\x00/\xff", "/r/\xff\xff", "/r/\xff\xff/a", "/r/\xff/\xff\xff\xff"},
 		[]string{"/r", "/q/x", "/r0", "/s/x", "\x00", "\xff\xff/x"},
 	)...)
+
 	for _, prefix := range []string{"/r/", "/r/a/", "/", "/r", "\xff", "\xff\xff/", "/none/"} {
 		c := New(prefix, 100)
 		exact(t, c, s)
@@ -117,8 +130,8 @@ func TestOddKeys(t *testing.T) {
 	}
 }
 
-// TestRandomKeys makes few different names, so that groups come and go and names are
-// prefixes of each other.
+// TestRandomKeys uses a small alphabet, so that groups appear and disappear and names are prefixes of
+// each other.
 func TestRandomKeys(t *testing.T) {
 	for seed := range uint64(60) {
 		random := rand.New(rand.NewPCG(seed, 1))
@@ -130,6 +143,7 @@ func TestRandomKeys(t *testing.T) {
 			}
 			return "/p/" + text.String()
 		}
+
 		s := newStore("/p", "/p0", "/o/x")
 		c := New("/p/", 10_000)
 		for range 5 {
@@ -141,13 +155,14 @@ func TestRandomKeys(t *testing.T) {
 			s.delete(func(string) bool { return random.IntN(5) < dice })
 			exact(t, c, s)
 		}
+
 		if t.Failed() {
 			t.Fatalf("seed %d", seed)
 		}
 	}
 }
 
-// TestNamespaces counts the events of listed namespaces with one request each.
+// The events of an existing namespace are counted with a single request.
 func TestNamespaces(t *testing.T) {
 	const prefix = "/registry/events/"
 	s := newStore(numbered("/registry/namespaces/team-%04d", 3000)...)
@@ -157,6 +172,7 @@ func TestNamespaces(t *testing.T) {
 	}
 	s.put(numbered(prefix+"team-0007/%d", 200)...)
 	s.put(numbered(prefix+"unlisted/%d", 200)...)
+
 	c := New(prefix, 5000)
 	exact(t, c, s)
 	if s.requests > 6100 {
@@ -168,49 +184,56 @@ func TestNamespaces(t *testing.T) {
 
 	s.denied = prefix
 	if _, err := c.Scan(t.Context(), s); !errors.Is(err, etcd.ErrPermissionDenied) {
-		t.Errorf("error %v", err)
+		t.Errorf("got %v, want %v", err, etcd.ErrPermissionDenied)
 	}
+
 	s.denied = ""
 	if r, err := c.Scan(t.Context(), s); err != nil || r.Found != 3001 {
-		t.Errorf("after an error %d groups (%v)", r.Found, err)
+		t.Errorf("scan after an error: %d groups (%v), want 3001", r.Found, err)
 	}
 }
 
-// TestFirstScan shows that no request walks all events: there may be a million.
+// Even in the first scan, no request walks all events, of which there may be a million.
 func TestFirstScan(t *testing.T) {
 	s := newStore(numbered("/registry/namespaces/team-%d", 50)...)
 	for i := range 50 {
 		s.put(numbered(fmt.Sprintf("/registry/events/team-%d/%%d", i), 1000)...)
 	}
-	for _, resource := range []string{"apiregistration.k8s.io/apiservices", "configmaps/default", "minions", "pods/default", "services/specs/default"} {
+	for _, resource := range []string{
+		"apiregistration.k8s.io/apiservices", "configmaps/default", "minions", "pods/default", "services/specs/default",
+	} {
 		s.put(numbered("/registry/"+resource+"/%d", 100)...)
 	}
+
 	exact(t, New("/registry/", 100), s)
 	if s.largest > 2000 || s.walked > 60_000 {
 		t.Errorf("%d requests walked %d keys, the largest one %d", s.requests, s.walked, s.largest)
 	}
 }
 
-// TestManyGroups shows that a later scan needs one request per group, and finds what changed.
+// Later scans need one request per group, and still detect changes.
 func TestManyGroups(t *testing.T) {
 	s := newStore()
 	for i := range 10_000 {
 		s.keys = append(s.keys, numbered(fmt.Sprintf("/p/%04x-%d/%%02d", i*7, i), 10)...)
 	}
 	s.put()
+
 	c := New("/p/", 20_000)
 	exact(t, c, s)
+
 	s.requests = 0
 	s.put(numbered("/p/0007-1/x%d", 3000)...)
 	s.put("/p/0007/new")
 	s.delete(func(key string) bool { return strings.HasPrefix(key, "/p/8") })
+
 	exact(t, c, s)
 	if s.requests > 10_010 {
-		t.Errorf("%d requests", s.requests)
+		t.Errorf("%d requests for 10,000 groups", s.requests)
 	}
 }
 
-// TestPartsAreLimited has more groups than a scan counts.
+// If there are more groups than a scan can track, the total is still correct.
 func TestPartsAreLimited(t *testing.T) {
 	s := newStore(numbered("/p/%06d/x", 2*maxParts)...)
 	c := New("/p/", 10)
@@ -222,12 +245,14 @@ func TestPartsAreLimited(t *testing.T) {
 	}
 }
 
-// TestLargeSpansAreSplit: from the third scan on no request walks many keys.
+// From the third scan on, no request walks more than one window of keys.
 func TestLargeSpansAreSplit(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 1))
 	for name, key := range map[string]func(i int) string{
-		"one pod":  func(int) string { return fmt.Sprintf("ns/checkout-backend-7d9f8c6b5-x2x4p.%016x", random.Uint64()) },
-		"binary":   func(int) string { return fmt.Sprintf("ns/%s", binary(random.Uint64())) },
+		"one pod": func(int) string {
+			return fmt.Sprintf("ns/checkout-backend-7d9f8c6b5-x2x4p.%016x", random.Uint64())
+		},
+		"binary":   func(int) string { return "ns/" + string(binary.LittleEndian.AppendUint64(nil, random.Uint64())) },
 		"leaves":   func(i int) string { return fmt.Sprintf("key-%d", i) },
 		"prefixes": func(i int) string { return "ns/" + strings.Repeat("a", i%300) + fmt.Sprint(i) },
 	} {
@@ -237,10 +262,13 @@ func TestLargeSpansAreSplit(t *testing.T) {
 				s.keys = append(s.keys, "/p/"+key(i))
 			}
 			s.put()
+
 			c := New("/p/", 10)
 			exact(t, c, s)
 			exact(t, c, s)
-			s.largest, s.requests = 0, 0
+
+			s.largest = 0
+			s.requests = 0
 			exact(t, c, s)
 			if s.largest > windowKeys || s.requests > 100 {
 				t.Errorf("%d requests, the largest walked %d keys", s.requests, s.largest)
@@ -249,22 +277,16 @@ func TestLargeSpansAreSplit(t *testing.T) {
 	}
 }
 
-func binary(n uint64) string {
-	var text []byte
-	for range 8 {
-		text, n = append(text, byte(n)), n>>8
-	}
-	return string(text)
-}
-
-// TestRoot finds the prefix of an API server among the keys of other programs.
+// Root finds an API server's prefix among the keys of other applications.
 func TestRoot(t *testing.T) {
 	other := numbered("/calico/resources/%d", 50)
+
 	for _, want := range []string{"", "/kubernetes.io/", "/k8s/prod/"} {
 		s := newStore(other...)
 		if want != "" {
 			s.put(want+"namespaces/default", want+"pods/default/a")
 		}
+
 		if root, err := Root(t.Context(), s, "/"); root != want || err != nil {
 			t.Errorf("found %q (%v), want %q", root, err, want)
 		}
@@ -280,7 +302,7 @@ func withoutEvents(root string) *store {
 	return s
 }
 
-// TestNoRequestWalksAllKeys scans as the collector does when a prefix is empty.
+// TestNoRequestWalksAllKeys sends the requests that the collector sends when a prefix is empty.
 func TestNoRequestWalksAllKeys(t *testing.T) {
 	onlyEvents := newStore()
 	for _, namespace := range []string{"apps", "default", "kube-system", "monitoring", "shop"} {
@@ -291,9 +313,9 @@ func TestNoRequestWalksAllKeys(t *testing.T) {
 		store *store
 		root  string
 	}{
-		"no events":            {withoutEvents("/registry/"), "/registry/"},
-		"OpenShift, no events": {withoutEvents("/kubernetes.io/"), "/kubernetes.io/"},
-		"only events":          {onlyEvents, "/registry/"},
+		"no events":            {store: withoutEvents("/registry/"), root: "/registry/"},
+		"OpenShift, no events": {store: withoutEvents("/kubernetes.io/"), root: "/kubernetes.io/"},
+		"only events":          {store: onlyEvents, root: "/registry/"},
 	} {
 		s := test.store
 		var finder Finder
@@ -307,14 +329,17 @@ func TestNoRequestWalksAllKeys(t *testing.T) {
 				t.Errorf("%s: the root is %q (%v)", name, root, err)
 			}
 
-			if s.largest > windowKeys+500 || scan > 0 && s.requests > 50 {
-				t.Errorf("%s, scan %d: %d requests, the largest walked %d of %d keys", name, scan, s.requests, s.largest, len(s.keys))
+			if s.largest > windowKeys+500 {
+				t.Errorf("%s, scan %d: a request walked %d of %d keys", name, scan, s.largest, len(s.keys))
+			}
+			if scan > 0 && s.requests > 50 {
+				t.Errorf("%s, scan %d: %d requests, want at most 50", name, scan, s.requests)
 			}
 		}
 	}
 }
 
-// TestOtherApplications counts keys that are not Kubernetes', in few and short requests.
+// Keys of other applications are counted with a few short requests.
 func TestOtherApplications(t *testing.T) {
 	s := newStore("compact_rev_key", "/etcdops/remediator/leader/1")
 	var finder Finder

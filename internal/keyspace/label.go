@@ -11,14 +11,14 @@ import (
 
 const maxLabel = 200 // bytes
 
-// Label returns a group's name as a label value: valid UTF-8, not empty, of limited
-// length and different for each name. Names that Kubernetes allows stay as they are.
-// Others are escaped as in Go. The labels __other__ and __leaf__ belong to no name.
+// Label converts a group name to a label value that is valid UTF-8, non-empty, limited in length and
+// unique to that name. Names that are valid in Kubernetes are unchanged, and others are escaped like Go
+// strings. No name maps to the reserved values __other__ or __leaf__.
 func Label(name []byte) string {
 	switch text := escape(name); {
 	case text == "":
 		return `\empty`
-	case len(text) > maxLabel: // the name has more than 50 bytes
+	case len(text) > maxLabel: // escaping at most quadruples the length, so name has over 50 bytes
 		return fmt.Sprintf(`%s\sha256:%x`, escape(name[:50]), sha256.Sum256(name))
 	default:
 		return text

@@ -11,13 +11,20 @@ import (
 func TestLabel(t *testing.T) {
 	long := strings.Repeat("a", 201)
 	for name, want := range map[string]string{
-		"kube-system": "kube-system", "ns_1.example": "ns_1.example", "_one": "_one", "日本": "日本",
-		"": `\empty`, `\empty`: `\\empty`, "__other__": `\x5f_other__`, `\x5f_leaf__`: `\\x5f_leaf__`,
-		"a\nb\xff\u200b": `a\nb\xff\u200b`, "\ufffd": "\ufffd",
-		long: long[:50] + `\sha256:a92efd82109373e58f9a2056dee01e807e216ce6075f7051207c0a9f7d666e50`,
+		"kube-system":    "kube-system",
+		"ns_1.example":   "ns_1.example",
+		"_one":           "_one",
+		"日本":             "日本",
+		"":               `\empty`,
+		`\empty`:         `\\empty`,
+		"__other__":      `\x5f_other__`,
+		`\x5f_leaf__`:    `\\x5f_leaf__`,
+		"a\nb\xff\u200b": `a\nb\xff\u200b`,
+		"\ufffd":         "\ufffd",
+		long:             long[:50] + `\sha256:a92efd82109373e58f9a2056dee01e807e216ce6075f7051207c0a9f7d666e50`,
 	} {
 		if got := Label([]byte(name)); got != want {
-			t.Errorf("label of %q: %q, want %q", name, got, want)
+			t.Errorf("Label(%q) = %q, want %q", name, got, want)
 		}
 	}
 }
@@ -27,13 +34,15 @@ func FuzzLabel(f *testing.F) {
 	f.Add([]byte("\xff"), []byte(`\xff`))
 	f.Add([]byte(strings.Repeat("\x01", 100)), []byte(strings.Repeat("é", 120)))
 	f.Add([]byte(""), []byte(`\empty`))
+
 	f.Fuzz(func(t *testing.T, a, b []byte) {
-		first, second := Label(a), Label(b)
+		first := Label(a)
+		second := Label(b)
 		if (first == second) != (string(a) == string(b)) {
-			t.Fatalf("labels of %q and %q: %q and %q", a, b, first, second)
+			t.Fatalf("labels must be equal only for equal names: %q gives %q, and %q gives %q", a, first, b, second)
 		}
 		if first == "" || !utf8.ValidString(first) || len(first) > 300 || strings.HasPrefix(first, "__") {
-			t.Fatalf("label of %q: %q", a, first)
+			t.Fatalf("Label(%q) = %q, which is not a valid group label", a, first)
 		}
 	})
 }

@@ -11,37 +11,38 @@ import (
 	"strings"
 
 	"github.com/etcdops/etcdops/internal/etcd"
+	"github.com/etcdops/etcdops/internal/kubernetes"
 )
 
 const (
 	// largestGroups is the number of groups in an Estimate.
 	largestGroups = 10
-	// maxComplete is the size in bytes of the largest database whose values may all be read.
+	// maxComplete is the largest database, in bytes, for which all values may be read.
 	maxComplete = 512 << 20
-	// minMismatch is the difference in bytes between a database and its keys below which it does not
-	// matter.
+	// minMismatch is the smallest difference in bytes between a database and its keys that is worth
+	// investigating.
 	minMismatch = 4 << 20
-	// Partly empty pages usually add less than usualOverhead to the size of the keys, and at most
-	// maxOverhead: two values of a little more than half a page need two pages.
+	// Partly empty pages usually add less than usualOverhead to the size of the keys. In the worst case,
+	// each value is just over half a page and needs a page of its own, which adds maxOverhead.
 	usualOverhead = 0.6
 	maxOverhead   = 1.2
 )
 
-// Estimate says what takes the most bytes among the live keys. Old revisions are not included.
+// Estimate describes which live keys take up the most space. It does not include old revisions.
 type Estimate struct {
-	Keys    int64    // counted
+	Keys    int64    // exact
 	Bytes   int64    // estimated
-	Groups  []Usage  // the largest, in descending order
-	Objects []Object // the largest among those that were read, in descending order
+	Groups  []Usage  // the largest groups, in descending order
+	Objects []Object // the largest objects that were read, in descending order
 
-	Effort Effort // that it was made with
-	// Unexplained is the bytes of the database that are not in live keys, if they are more than any
-	// overhead. Only EstimateDatabase sets it.
+	Effort Effort // the effort that produced this estimate
+	// Unexplained is the number of bytes in use that live keys do not account for. It is 0 if page
+	// overhead could explain the difference. Only EstimateDatabase sets it.
 	Unexplained int64
 }
 
-// rest returns the bytes of a database that are not in live keys, or 0 if they are less than the
-// given share of their size.
+// rest returns the bytes in use that live keys do not account for. It returns 0 if that is less than
+// overhead times the size of the keys, or less than minMismatch.
 func (e *Estimate) rest(inUse int64, overhead float64) int64 {
 	rest := inUse - e.Bytes
 	if rest < minMismatch || float64(rest) < overhead*float64(e.Bytes) {
@@ -58,11 +59,11 @@ type Object struct {
 
 // Usage is the estimated size of a Kubernetes resource, or of another directory.
 type Usage struct {
-	Resource  string  // kubectl's name, such as reports.example.com; empty for other keys
-	Namespace string  // has more than half of the resource's bytes; empty if none has
-	Prefix    string  // of the keys, in all namespaces; empty if they have no directory of their own
-	Share     float64 // of the bytes of all live keys, from 0 to 1; 0 if there are no keys
-	Keys      int64   // counted
+	Resource  string  // name as in kubectl, such as reports.example.com; empty for non-Kubernetes keys
+	Namespace string  // the namespace with more than half of the resource's bytes, if any
+	Prefix    string  // common prefix across all namespaces; empty if the keys are not in a directory
+	Share     float64 // fraction of the size of all live keys, from 0 to 1; 0 if there are no keys
+	Keys      int64   // exact
 	Bytes     int64   // estimated
 }
 
@@ -88,7 +89,7 @@ func (u Usage) Name() string {
 	}
 }
 
-// Largest returns the largest group of a thorough EstimateDatabase.
+// Largest runs EstimateDatabase with Thorough effort and returns the largest group.
 func Largest(ctx context.Context, api API, inUse int64) (Usage, error) {
 	estimate, err := EstimateDatabase(ctx, api, inUse, Thorough)
 	if err != nil || len(estimate.Groups) == 0 {
@@ -97,10 +98,12 @@ func Largest(ctx context.Context, api API, inUse int64) (Usage, error) {
 	return estimate.Groups[0], nil
 }
 
-// EstimateDatabase is EstimateSizes for all keys, checked against the bytes that the database has in
-// use; 0 if they are unknown. Samples miss a few large values among many small ones, or count them
-// many times. So if the two do not fit, it tries again with more effort: up to 512 MiB, it reads all
-// values.
+// EstimateDatabase runs EstimateSizes for all keys and checks the result against inUse, the bytes that
+// the database has in use. Pass 0 if that is unknown.
+//
+// Sampling can miss a few large values among many small ones, or give them too much weight. If the
+// estimate does not match inUse, it is therefore repeated with more effort. For databases of up to
+// 512 MiB, that means reading all values.
 func EstimateDatabase(ctx context.Context, api API, inUse int64, effort Effort) (Estimate, error) {
 	estimate, err := EstimateSizes(ctx, api, "", effort)
 	if err != nil || inUse == 0 {
@@ -111,19 +114,25 @@ func EstimateDatabase(ctx context.Context, api API, inUse int64, effort Effort) 
 	if inUse <= maxComplete {
 		more = Complete
 	}
+
 	overhead := usualOverhead
 	isTooHigh := estimate.Bytes > inUse+minMismatch
-	if more > effort && (isTooHigh || estimate.rest(inUse, overhead) > 0) {
-		if better, err := EstimateSizes(ctx, api, "", more); err == nil { // else the first one stays, with its rest
+	isTooLow := estimate.rest(inUse, overhead) > 0
+	mismatch := isTooHigh || isTooLow
+	if mismatch && more > effort {
+		// If the second attempt fails, the first estimate is still useful.
+		if better, err := EstimateSizes(ctx, api, "", more); err == nil {
 			estimate = better
 		}
 	}
+
 	if estimate.Effort > Quick {
 		overhead = maxOverhead
 	}
 	estimate.Unexplained = estimate.rest(inUse, overhead)
 
-	// The size in use lags behind the latest writes, so only samples can be too high.
+	// Cap a sampled estimate at the size in use. A complete one may legitimately exceed it, because the
+	// size in use lags behind the latest writes.
 	if estimate.Effort != Complete && estimate.Bytes > inUse+minMismatch {
 		estimate.Bytes = inUse
 		for i, g := range estimate.Groups {
@@ -133,10 +142,11 @@ func EstimateDatabase(ctx context.Context, api API, inUse int64, effort Effort) 
 	return estimate, nil
 }
 
-// EstimateSizes estimates which Kubernetes resources, or which other directories, take the most
-// bytes. It counts the keys of each directory and samples their values, so it can miss a few large
-// values among very many small ones of the same directory. It needs permission to read all keys
-// below the given directory, which is empty or ends with a slash.
+// EstimateSizes estimates which Kubernetes resources, or other directories, take up the most space below
+// directory, which must be empty or end with a slash. It requires permission to read all of those keys.
+//
+// It counts the keys in each directory and samples their values, so it can miss a few large values among
+// very many small ones in the same directory.
 func EstimateSizes(ctx context.Context, api API, directory string, effort Effort) (Estimate, error) {
 	e := &estimator{limits: effort.limits(), api: api, large: map[[2]string]etcd.RangeResponse{}}
 	regions, err := e.estimate(ctx, directory)
@@ -169,8 +179,8 @@ func EstimateSizes(ctx context.Context, api API, directory string, effort Effort
 	return estimate, nil
 }
 
-// describe sums up the regions of an owner. A directory right below its prefix that has most of the
-// bytes becomes the namespace of a resource, and replaces any other owner.
+// describe adds up an owner's regions. If one immediate subdirectory holds most of the bytes, it is
+// reported as the namespace of a Kubernetes resource, or in place of any other owner.
 func describe(owner Usage, regions []region) Usage {
 	subdirectories := map[string]Usage{}
 	for _, r := range regions {
@@ -179,7 +189,11 @@ func describe(owner Usage, regions []region) Usage {
 
 		if name, _, _ := strings.Cut(strings.TrimPrefix(r.directory, owner.Prefix), "/"); name != "" {
 			sum := subdirectories[name]
-			subdirectories[name] = Usage{Prefix: owner.Prefix + name + "/", Keys: sum.Keys + r.keys, Bytes: sum.Bytes + r.bytes()}
+			subdirectories[name] = Usage{
+				Prefix: owner.Prefix + name + "/",
+				Keys:   sum.Keys + r.keys,
+				Bytes:  sum.Bytes + r.bytes(),
+			}
 		}
 	}
 
@@ -194,34 +208,20 @@ func describe(owner Usage, regions []region) Usage {
 	return owner
 }
 
-// ownerOf returns the resource that a region belongs to, or else its top directory.
+// ownerOf returns the Kubernetes resource that a region belongs to, or otherwise its top-level directory.
 func ownerOf(r region) Usage {
 	first, rest, _ := strings.Cut(strings.TrimPrefix(r.directory, r.root), "/")
 	second, _, _ := strings.Cut(rest, "/")
-	oneLevel := r.root + first + "/"
-	twoLevels := oneLevel + second + "/"
-	isAPIGroup := strings.Contains(first, ".")
 
 	switch {
 	case first == "" && second == "":
 		return Usage{}
 	case first == "":
-		return Usage{Prefix: twoLevels}
-	case r.root == "", isAPIGroup && second == "":
-		return Usage{Prefix: oneLevel}
-	case isAPIGroup:
-		return Usage{Resource: second + "." + first, Prefix: twoLevels}
-
-	// Kubernetes stores a few resources under other names.
-	case first == "services" && second == "specs":
-		return Usage{Resource: "services", Prefix: twoLevels}
-	case first == "services" && second == "endpoints":
-		return Usage{Resource: "endpoints", Prefix: twoLevels}
-	case first == "minions":
-		return Usage{Resource: "nodes", Prefix: oneLevel}
-	case first == "controllers":
-		return Usage{Resource: "replicationcontrollers", Prefix: oneLevel}
+		return Usage{Prefix: r.root + "/" + second + "/"}
+	case r.root == "":
+		return Usage{Prefix: first + "/"}
 	default:
-		return Usage{Resource: first, Prefix: oneLevel}
+		resource, stored := kubernetes.ResourceAt(first, second)
+		return Usage{Resource: resource, Prefix: kubernetes.ResourcePrefix(r.root, stored)}
 	}
 }

@@ -20,20 +20,20 @@ type valueStore struct {
 }
 
 func (s *valueStore) Range(ctx context.Context, q etcd.RangeRequest) (etcd.RangeResponse, error) {
-	answer, err := s.store.Range(ctx, q)
+	response, err := s.store.Range(ctx, q)
 	if q.KeysOnly {
-		return answer, err
+		return response, err
 	}
 
 	total := 0
-	for i, kv := range answer.Keys {
-		answer.Keys[i].Value = s.value[:s.sizes[string(kv.Key)]]
-		total += len(answer.Keys[i].Value)
+	for i, kv := range response.Keys {
+		response.Keys[i].Value = s.value[:s.sizes[string(kv.Key)]]
+		total += len(response.Keys[i].Value)
 	}
 	if total > 5<<20 {
 		return etcd.RangeResponse{}, errors.New("the response is too large")
 	}
-	return answer, err
+	return response, err
 }
 
 func TestLargest(t *testing.T) {
@@ -114,10 +114,11 @@ func TestLargest(t *testing.T) {
 
 			text := regexp.MustCompile(`^about \d\d % ` + regexp.QuoteMeta(test.text) + `$`)
 			if !text.MatchString(got.String()) || got.Prefix != test.prefix || math.Abs(got.Share-share) > 0.03 {
-				t.Errorf("got %q with prefix %q, want a share of %.2f for %q with prefix %q", got, got.Prefix, share, test.text, test.prefix)
+				t.Errorf("got %q with prefix %q, want a share of %.2f for %q with prefix %q",
+					got, got.Prefix, share, test.text, test.prefix)
 			}
 			if s.requests > 15_000 {
-				t.Errorf("%d requests", s.requests)
+				t.Errorf("%d requests, want at most 15,000", s.requests)
 			}
 
 			s.requests = 0
@@ -125,8 +126,11 @@ func TestLargest(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if keys := int64(test.largest.count + test.others.count); quick.Keys != keys || quick.Groups[0].Prefix != test.prefix || s.requests > 2500 {
-				t.Errorf("quick estimate after %d requests: %+v, want %d keys and the prefix %q", s.requests, quick, keys, test.prefix)
+
+			keys := int64(test.largest.count + test.others.count)
+			if quick.Keys != keys || quick.Groups[0].Prefix != test.prefix || s.requests > 2500 {
+				t.Errorf("quick estimate after %d requests: %+v, want %d keys and the prefix %q",
+					s.requests, quick, keys, test.prefix)
 			}
 		})
 	}
@@ -134,6 +138,6 @@ func TestLargest(t *testing.T) {
 
 func TestLargestWithoutKeys(t *testing.T) {
 	if got, err := Largest(t.Context(), newStore(), 0); err != nil || got != (Usage{}) {
-		t.Errorf("got %v, %v", got, err)
+		t.Errorf("got %v, %v; want an empty result", got, err)
 	}
 }
