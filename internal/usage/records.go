@@ -9,51 +9,61 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 )
 
-// maxTracked limits the memory to tell old revisions from current ones to about 80 MB.
+// maxTracked limits the memory for distinguishing old revisions from current ones to about 80 MB.
 const maxTracked = 4 << 20
 
-// ErrTooManyKeys means that the keys cannot be counted.
+// ErrTooManyKeys means that a snapshot taken during a compaction has too many keys to count them.
 var ErrTooManyKeys = fmt.Errorf("cannot count more than %d keys in a snapshot that was taken during a compaction", maxTracked)
 
-// Records sums up the records in which etcd stores its keys, the newest first.
+// Records adds up the MVCC records in which etcd stores its keys. They must be added newest first.
 //
-// The newest record of a key shows whether it exists. Keys that were not written since the last
-// compaction have only one. While a compaction is running, any key may have old ones.
+// A key's newest record determines whether it exists. Keys that have not been written since the last
+// compaction have only one record. While a compaction is running, any key may have older records.
 type Records struct {
-	Revision int64 // of the newest record
+	Revision int64 // revision of the newest record
 	Usage    *Usage
 
 	compacted  int64 // revision of the last compaction; 0 if one is running
 	compacting bool
 	seed       maphash.Seed
-	written    map[uint64]struct{} // keys that were written since the compaction, as hashes
+	written    map[uint64]struct{} // hashes of the keys written since the compaction
 	tracked    int                 // maximum size of written
 }
 
-// NewRecords expects the records after the compaction of a revision, or during the next one.
+// NewRecords returns an empty Records. compacted is the revision of the last finished compaction, and
+// compacting is true if another one was in progress.
 func NewRecords(compacted int64, compacting bool) *Records {
 	if compacting {
 		compacted = 0
 	}
-	return &Records{Usage: New(), compacted: compacted, compacting: compacting, seed: maphash.MakeSeed(), written: map[uint64]struct{}{}, tracked: maxTracked}
+
+	return &Records{
+		Usage:      New(),
+		compacted:  compacted,
+		compacting: compacting,
+		seed:       maphash.MakeSeed(),
+		written:    map[uint64]struct{}{},
+		tracked:    maxTracked,
+	}
 }
 
-// Add adds a record of size bytes. A tombstone is the record of a deletion. The only error is
+// Add adds a record of size bytes. A tombstone is the record of a deletion. The only possible error is
 // ErrTooManyKeys.
 func (r *Records) Add(revision int64, kv *mvccpb.KeyValue, size int64, tombstone bool) error {
 	r.Revision = max(r.Revision, revision)
-	if len(kv.GetKey()) == 0 { // etcdutl snapshot restore --bump-revision writes one
+	if len(kv.GetKey()) == 0 { // etcdutl snapshot restore --bump-revision writes an empty key
 		return nil
 	}
 
 	hash := maphash.Bytes(r.seed, kv.GetKey())
 	_, replaced := r.written[hash]
+
 	var keys int64
 	switch {
 	case replaced:
 	case revision > r.compacted && len(r.written) == r.tracked:
-		// Too many keys to remember. The number of keys is still right if no record is missing: a put
-		// with version 1 created a key, and a tombstone deleted one.
+		// There are too many keys to track. The count is still correct as long as no record is missing,
+		// because a put with version 1 created a key and a tombstone deleted one.
 		if r.compacting {
 			return ErrTooManyKeys
 		}
@@ -70,6 +80,7 @@ func (r *Records) Add(revision int64, kv *mvccpb.KeyValue, size int64, tombstone
 			keys = 1
 		}
 	}
+
 	r.Usage.Add(kv.GetKey(), kv.GetValue(), size, keys, !replaced && !tombstone)
 	return nil
 }

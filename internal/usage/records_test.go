@@ -9,25 +9,38 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 )
 
-// TestTooManyKeys: the keys are counted without remembering them, but not during a compaction.
+// Keys can be counted without tracking all of them, except during a compaction.
 func TestTooManyKeys(t *testing.T) {
-	records := []struct { // the newest first
+	records := []struct { // newest first
 		key       string
 		version   int64
 		tombstone bool
 	}{
-		{"c", 2, false}, {"a", 0, true}, {"b", 1, false}, {"c", 1, false}, {"b", 0, true}, {"d", 4, false}, // after the compaction
-		{"d", 3, false}, {"b", 7, false}, {"a", 1, false},
+		// Written after the compaction.
+		{key: "c", version: 2},
+		{key: "a", tombstone: true},
+		{key: "b", version: 1},
+		{key: "c", version: 1},
+		{key: "b", tombstone: true},
+		{key: "d", version: 4},
+
+		// Left by the compaction.
+		{key: "d", version: 3},
+		{key: "b", version: 7},
+		{key: "a", version: 1},
 	}
+
 	for tracked := range 5 {
 		for _, compacting := range []bool{false, true} {
 			r := NewRecords(3, compacting)
 			r.tracked = tracked
+
 			var err error
 			for i, record := range records {
 				kv := &mvccpb.KeyValue{Key: []byte(record.key), Version: record.version}
 				err = errors.Join(err, r.Add(int64(len(records)-i), kv, 1, record.tombstone))
 			}
+
 			if compacting && tracked < 4 {
 				if !errors.Is(err, ErrTooManyKeys) {
 					t.Errorf("during a compaction, %d tracked: %v", tracked, err)

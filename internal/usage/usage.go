@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package usage shows what fills a database: the space that keys and their old revisions take up, by
-// Kubernetes resource and namespace. Keys of other programs are grouped by directory. It keeps the
-// names of keys, and no values.
+// Package usage breaks down the space that keys and their old revisions take up in a database, by
+// Kubernetes resource and namespace. Keys of other applications are grouped by directory. It retains key
+// names but never values.
 package usage
 
 import (
@@ -16,20 +16,21 @@ import (
 )
 
 const (
-	maxDirectories = 100_000 // while a database is read
-	maxDepth       = 6       // of directories; Kubernetes uses five
-	maxObjects     = 20
-	maxEncryptions = 50
-	maxNameLength  = 300
-	// others is the last segment of a directory that stands for several small ones.
+	maxDirectories = 100_000 // directories kept in memory while a database is being read
+	maxDepth       = 6       // directory levels; Kubernetes uses five
+	maxObjects     = 20      // largest objects to report
+	maxEncryptions = 50      // distinct entries in Usage.Secrets
+	maxNameLength  = 300     // bytes of a key that are retained
+
+	// others is the last segment of a directory into which several small directories were merged.
 	others = "*"
 )
 
-// Sum is the space that some keys take up, or a difference.
+// Sum is the space that a set of keys takes up, or the difference between two such sums.
 type Sum struct {
 	Keys     int64 `json:"keys"`
-	Bytes    int64 `json:"bytes"`     // of all stored revisions
-	OldBytes int64 `json:"old_bytes"` // of revisions that were replaced or deleted
+	Bytes    int64 `json:"bytes"`     // size of all stored revisions
+	OldBytes int64 `json:"old_bytes"` // size of the revisions that were replaced or deleted
 }
 
 // Row is a Sum with a name.
@@ -38,13 +39,13 @@ type Row struct {
 	Sum
 }
 
-// Table sums up the keys by one property, the largest first.
+// Table groups the keys by one property, with the largest row first.
 type Table struct {
 	By   string `json:"by"`
 	Rows []Row  `json:"rows"`
 }
 
-// sums are Sums by name.
+// sums maps names to their Sum.
 type sums map[string]*Sum
 
 func (s sums) add(name string, sum Sum, sign int64) {
@@ -56,58 +57,80 @@ func (s sums) add(name string, sum Sum, sign int64) {
 	s[name].OldBytes += sign * sum.OldBytes
 }
 
+// sorted returns the nonzero sums in descending order of their absolute size.
 func (s sums) sorted() []Row {
 	rows := make([]Row, 0, len(s))
 	for name, sum := range s {
-		if *sum != (Sum{}) { // a difference
-			rows = append(rows, Row{name, *sum})
+		if *sum != (Sum{}) { // a difference can be zero
+			rows = append(rows, Row{Name: name, Sum: *sum})
 		}
 	}
+
 	slices.SortFunc(rows, func(a, b Row) int {
 		return cmp.Or(cmp.Compare(max(b.Bytes, -b.Bytes), max(a.Bytes, -a.Bytes)), cmp.Compare(a.Name, b.Name))
 	})
 	return rows
 }
 
-// Usage sums up keys by directory: the name up to the last slash, such as /registry/pods/shop/. If
-// there are too many directories, the smallest ones are merged with their neighbors.
+// Usage adds up keys by directory, which is the key up to its last slash, such as /registry/pods/shop/. If
+// there are too many directories, the smallest ones are merged with their siblings.
 type Usage struct {
-	Secrets map[string]int64 // number of Kubernetes' Secrets by the way they are encrypted at rest
+	Secrets map[string]int64 // number of Kubernetes Secrets by how they are encrypted at rest
 
 	directories sums
-	objects     []Row // the largest ones, in descending order
+	objects     []Row // the largest objects, in descending order
 }
 
 // New returns an empty Usage.
 func New() *Usage { return &Usage{directories: sums{}, Secrets: map[string]int64{}} }
 
-// Add adds a revision of a key. size includes its metadata, keys is how it changes the number of keys.
-// Only the newest revision of an existing key is current.
+// Add records one revision of a key. size is in bytes and includes the metadata. keys is the resulting
+// change in the number of keys. current is true only for the newest revision of a key that still exists.
 func (u *Usage) Add(key, value []byte, size, keys int64, current bool) {
 	key = key[:min(len(key), maxNameLength)]
-	directory, sum := head(string(key), maxDepth), Sum{Keys: keys, Bytes: size}
+	directory := head(string(key), maxDepth)
+	sum := Sum{Keys: keys, Bytes: size}
 	if !current {
 		sum.OldBytes = size
 	}
+
 	u.directories.add(directory, sum, 1)
 	if len(u.directories) > maxDirectories {
 		u.Shrink(maxDirectories / 10)
 	}
-	if !current {
-		return
-	}
-	if len(u.objects) < maxObjects || size > u.objects[maxObjects-1].Bytes {
-		at, _ := slices.BinarySearchFunc(u.objects, size, func(o Row, size int64) int { return cmp.Compare(size, o.Bytes) })
-		u.objects = slices.Insert(u.objects[:min(len(u.objects), maxObjects-1)], at, Row{string(key), Sum{Keys: 1, Bytes: size}})
-	}
-	if kubernetes.IsSecretsPrefix(head(directory, 3)) {
-		if how := kubernetes.SecretEncryption(value); how != "" && (u.Secrets[how] > 0 || len(u.Secrets) < maxEncryptions) {
-			u.Secrets[how]++
+
+	if current {
+		u.addObject(key, size)
+		if kubernetes.IsSecretsPrefix(head(directory, 3)) {
+			u.addSecret(value)
 		}
 	}
 }
 
-// Shrink merges small directories until there are at most n. Up to n/2 large ones stay.
+// addObject keeps an object if it is among the largest.
+func (u *Usage) addObject(key []byte, size int64) {
+	if len(u.objects) >= maxObjects && size <= u.objects[maxObjects-1].Bytes {
+		return
+	}
+
+	at, _ := slices.BinarySearchFunc(u.objects, size, func(o Row, size int64) int { return cmp.Compare(size, o.Bytes) })
+	kept := u.objects[:min(len(u.objects), maxObjects-1)]
+	u.objects = slices.Insert(kept, at, Row{Name: string(key), Sum: Sum{Keys: 1, Bytes: size}})
+}
+
+// addSecret counts a Secret by how it is encrypted.
+func (u *Usage) addSecret(value []byte) {
+	encryption := kubernetes.SecretEncryption(value)
+	if encryption == "" {
+		return
+	}
+
+	if u.Secrets[encryption] > 0 || len(u.Secrets) < maxEncryptions {
+		u.Secrets[encryption]++
+	}
+}
+
+// Shrink merges small directories until at most n remain. Up to n/2 of the largest are left as they are.
 func (u *Usage) Shrink(n int) {
 	for depth := maxDepth - 1; len(u.directories) > n; depth-- {
 		var sizes []int64
@@ -115,6 +138,7 @@ func (u *Usage) Shrink(n int) {
 			sizes = append(sizes, sum.Bytes)
 		}
 		slices.Sort(sizes)
+
 		merged := sums{}
 		for name, sum := range u.directories {
 			if parent := head(name, depth); sum.Bytes <= sizes[len(sizes)-n/2] && parent != name {
@@ -126,7 +150,7 @@ func (u *Usage) Shrink(n int) {
 	}
 }
 
-// head returns a name up to its last slash, or up to the one with the number depth.
+// head returns name up to and including its depth-th slash, or its last slash if it has fewer.
 func head(name string, depth int) string {
 	end := 0
 	for range depth {
@@ -135,7 +159,7 @@ func head(name string, depth int) string {
 	return name[:end]
 }
 
-// Since returns the difference from an older Usage.
+// Since returns the change from old to u.
 func (u *Usage) Since(old *Usage) *Usage {
 	difference := New()
 	for name, sum := range u.directories {
@@ -156,9 +180,12 @@ func (u *Usage) Total() Sum {
 	return *total[""]
 }
 
-// Tables returns the largest resources, namespaces, pairs of both, and the 20 largest objects.
+// Tables returns four tables: by resource, by namespace, by both, and by object. The first three have at
+// most the given number of rows, and the last lists the 20 largest objects.
 func (u *Usage) Tables(rows int) []Table {
-	resources, namespaces, pairs := sums{}, sums{}, sums{}
+	resources := sums{}
+	namespaces := sums{}
+	pairs := sums{}
 	for directory, sum := range u.directories {
 		key := kubernetes.ParseKey(directory)
 		pair := key.Resource
@@ -168,24 +195,35 @@ func (u *Usage) Tables(rows int) []Table {
 		} else if key.Name != "" {
 			pair = directory
 		}
+
 		resources.add(key.Resource, *sum, 1)
 		pairs.add(pair, *sum, 1)
 	}
-	tables := []Table{{"resource", resources.sorted()}, {"namespace", namespaces.sorted()}, {"resource and namespace", pairs.sorted()}}
+
+	tables := []Table{
+		{By: "resource", Rows: resources.sorted()},
+		{By: "namespace", Rows: namespaces.sorted()},
+		{By: "resource and namespace", Rows: pairs.sorted()},
+	}
 	for i, t := range tables {
 		tables[i].Rows = t.Rows[:min(rows, len(t.Rows))]
 	}
-	return append(tables, Table{"object", u.objects})
+	return append(tables, Table{By: "object", Rows: u.objects})
 }
 
-// Groups returns the sums of the largest groups below a prefix. As for the key counts, a group is the
-// next segment of the name. leaf are the bytes of keys without one, other those of all other groups.
+// Groups returns the largest groups below prefix, up to the given number. As in package keyspace, a group
+// is the next path segment. leaf is the size in bytes of the keys directly below the prefix, and other is
+// the size of all remaining groups.
 func (u *Usage) Groups(prefix string, most int) (groups []Row, leaf, other int64) {
 	below := sums{}
 	for directory, sum := range u.directories {
 		rest, ok := strings.CutPrefix(directory, prefix)
-		switch group, _, nested := strings.Cut(rest, "/"); {
-		case !ok:
+		if !ok {
+			continue
+		}
+
+		group, _, nested := strings.Cut(rest, "/")
+		switch {
 		case !nested:
 			leaf += sum.Bytes
 		case group == others:
@@ -194,6 +232,7 @@ func (u *Usage) Groups(prefix string, most int) (groups []Row, leaf, other int64
 			below.add(group, *sum, 1)
 		}
 	}
+
 	groups = below.sorted()
 	for _, g := range groups[min(most, len(groups)):] {
 		other += g.Bytes
@@ -201,21 +240,25 @@ func (u *Usage) Groups(prefix string, most int) (groups []Row, leaf, other int64
 	return groups[:min(most, len(groups))], leaf, other
 }
 
-// Change describes a difference: +1.2 GiB, 97 % of it ephemeralreports in ci.
+// Change summarizes a result of Since, for example "+1.2 GiB, 97 % of it ephemeralreports in ci".
 func (u *Usage) Change() string {
-	total, pairs := u.Total().Bytes, u.Tables(len(u.directories))[2].Rows
-	text, same := Signed(total), int64(0)
-	pairs = slices.DeleteFunc(pairs, func(r Row) bool { return r.Bytes > 0 != (total > 0) || r.Bytes == 0 })
-	for _, r := range pairs {
-		same += r.Bytes
-	}
+	total := u.Total().Bytes
+
+	// Consider only the rows that changed in the same direction as the total.
+	pairs := u.Tables(len(u.directories))[2].Rows
+	pairs = slices.DeleteFunc(pairs, func(r Row) bool { return r.Bytes == 0 || (r.Bytes > 0) != (total > 0) })
 	if len(pairs) == 0 {
-		return text
+		return Signed(total)
 	}
-	return fmt.Sprintf("%s, %d %% of it %s", text, 100*pairs[0].Bytes/same, pairs[0].Name)
+
+	var sum int64
+	for _, r := range pairs {
+		sum += r.Bytes
+	}
+	return fmt.Sprintf("%s, %d %% of it %s", Signed(total), 100*pairs[0].Bytes/sum, pairs[0].Name)
 }
 
-// Signed formats a difference of bytes.
+// Signed formats a size difference with its sign, such as "+1.2 GiB".
 func Signed(bytes int64) string {
 	if bytes < 0 {
 		return "-" + display.Size(-bytes)

@@ -12,7 +12,7 @@ import (
 	"github.com/etcdops/etcdops/internal/usage"
 )
 
-// cluster has three pods in shop and n reports in ci.
+// cluster returns the usage of three pods in the shop namespace and n reports in the ci namespace.
 func cluster(n int) *usage.Usage {
 	u := usage.New()
 	for i := range 3 {
@@ -29,9 +29,12 @@ func cluster(n int) *usage.Usage {
 func TestTables(t *testing.T) {
 	u := cluster(40)
 	want := map[string]string{
-		"resource": "pods 3 4503 1500", "namespace": "shop 3 4503 1500", "resource and namespace": "pods in shop 3 4503 1500",
-		"object": "/registry/pods/shop/web-2 1 1002 0",
+		"resource":               "pods 3 4503 1500",
+		"namespace":              "shop 3 4503 1500",
+		"resource and namespace": "pods in shop 3 4503 1500",
+		"object":                 "/registry/pods/shop/web-2 1 1002 0",
 	}
+
 	for _, table := range u.Tables(10) {
 		r := table.Rows[0]
 		if got := fmt.Sprint(r.Name, " ", r.Keys, " ", r.Bytes, " ", r.OldBytes); got != want[table.By] {
@@ -41,9 +44,11 @@ func TestTables(t *testing.T) {
 			t.Errorf("%s has %d rows", table.By, len(table.Rows))
 		}
 	}
+
 	if total := u.Total(); total != (usage.Sum{Keys: 44, Bytes: 8513, OldBytes: 1500}) {
 		t.Errorf("total %+v", total)
 	}
+
 	groups, leaf, other := u.Groups("/registry/", 1)
 	if len(groups) != 1 || groups[0].Name != "pods" || leaf != 10 || other != 4000 {
 		t.Errorf("groups %+v, leaf %d, other %d", groups, leaf, other)
@@ -51,8 +56,10 @@ func TestTables(t *testing.T) {
 }
 
 func TestChange(t *testing.T) {
-	small, large := cluster(10), cluster(20_000)
+	small := cluster(10)
+	large := cluster(20_000)
 	small.Add([]byte("/registry/secrets/shop/a"), nil, 600_000, 1, true)
+
 	for want, change := range map[string]*usage.Usage{
 		"+1.3 MiB, 100 % of it reports.kyverno.io/ephemeralreports in ci": large.Since(small),
 		"-1.3 MiB, 100 % of it reports.kyverno.io/ephemeralreports in ci": small.Since(large),
@@ -62,9 +69,10 @@ func TestChange(t *testing.T) {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}
+
 	for _, table := range small.Since(small).Tables(10) {
 		if len(table.Rows) > 0 {
-			t.Errorf("there is no difference, but %+v", table)
+			t.Errorf("want no rows without a difference, got %+v", table)
 		}
 	}
 }
@@ -72,47 +80,68 @@ func TestChange(t *testing.T) {
 func TestSecrets(t *testing.T) {
 	u := usage.New()
 	for i, value := range []string{
-		"k8s:enc:aescbc:v1:key1:\x01\x02", "k8s:enc:aescbc:v1:key1:\x03", "k8s:enc:kms:v2:vault:x", "k8s\x00plain", "k8s\x00plain", `{"kind":"Secret"}`,
-		"text", "", "k8s:enc:", "k8s:enc:aescbc:" + strings.Repeat("x", 1000),
+		"k8s:enc:aescbc:v1:key1:\x01\x02",
+		"k8s:enc:aescbc:v1:key1:\x03",
+		"k8s:enc:kms:v2:vault:x",
+		"k8s\x00plain",
+		"k8s\x00plain",
+		`{"kind":"Secret"}`,
+
+		// These are not counted.
+		"text",
+		"",
+		"k8s:enc:",
+		"k8s:enc:aescbc:" + strings.Repeat("x", 1000),
 	} {
 		u.Add(fmt.Appendf(nil, "/registry/secrets/shop/%d", i), []byte(value), 100, 1, true)
 	}
+
 	u.Add([]byte("/registry/secrets/shop/0"), []byte("k8s\x00old revision"), 100, 0, false)
 	u.Add([]byte("/registry/pods/secrets/0"), []byte("k8s\x00"), 100, 1, true)
-	if want := map[string]int64{"aescbc:v1:key1": 2, "kms:v2:vault": 1, "not encrypted": 3}; !maps.Equal(u.Secrets, want) {
+
+	want := map[string]int64{"aescbc:v1:key1": 2, "kms:v2:vault": 1, "not encrypted": 3}
+	if !maps.Equal(u.Secrets, want) {
 		t.Errorf("%v, want %v", u.Secrets, want)
 	}
 }
 
-// TestMemory adds many more directories than it keeps. Nothing is lost in the sums.
+// TestMemory adds far more directories than Usage keeps. The totals must still be exact.
 func TestMemory(t *testing.T) {
 	const n = 150_000
 	for name, key := range map[string]string{
-		"own directories": "/lock/%d/holder", "slashes": "%d" + strings.Repeat("/", 500), "namespaces": "/registry/pods/team-%d/web",
+		"own directories": "/lock/%d/holder",
+		"slashes":         "%d" + strings.Repeat("/", 500),
+		"namespaces":      "/registry/pods/team-%d/web",
 	} {
 		t.Run(name, func(t *testing.T) {
 			var before, after runtime.MemStats
 			runtime.GC()
 			runtime.ReadMemStats(&before)
+
 			u := usage.New()
 			u.Add([]byte("/registry/pods/large/web"), nil, 1e6, 1, true)
 			for i := range n {
 				u.Add(fmt.Appendf(nil, key, i), nil, 100, 1, true)
 			}
+
 			runtime.GC()
 			runtime.ReadMemStats(&after)
 			if used := int64(after.HeapAlloc) - int64(before.HeapAlloc); used > 32<<20 {
-				t.Errorf("%d MiB", used>>20)
+				t.Errorf("the heap grew by %d MiB, want at most 32", used>>20)
 			}
+
 			u.Shrink(1000)
 			if total := u.Total(); total.Keys != n+1 || total.Bytes != 100*n+1e6 {
 				t.Errorf("total %+v", total)
 			}
+
 			if name == "namespaces" {
-				if resources := u.Tables(2)[0].Rows; len(resources) != 1 || resources[0].Name != "pods" || resources[0].Keys != n+1 {
+				resources := u.Tables(2)[0].Rows
+				if len(resources) != 1 || resources[0].Name != "pods" || resources[0].Keys != n+1 {
 					t.Errorf("resources %+v", resources)
 				}
-				if groups, _, other := u.Groups("/registry/pods/", 1000); other < 90*n || len(groups) == 0 || groups[0].Name != "large" {
+				groups, _, other := u.Groups("/registry/pods/", 1000)
+				if other < 90*n || len(groups) == 0 || groups[0].Name != "large" {
 					t.Errorf("%d groups, other %d", len(groups), other)
 				}
 			}
