@@ -423,6 +423,7 @@ func (o *Observation) majorityList() *MemberList {
 		if candidates[key] == nil {
 			candidates[key] = &candidate{list: e.List}
 		}
+
 		c := candidates[key]
 		c.votes++
 		c.applied = max(c.applied, e.Status.RaftAppliedIndex)

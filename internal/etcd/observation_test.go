@@ -110,16 +110,16 @@ func TestConditions(t *testing.T) {
 
 // If a DNS name disappears, the member counts as down. Other DNS errors leave its state unknown.
 func TestNamesDisappear(t *testing.T) {
-	answered := map[string]uint64{"https://m2:2379": 2, "https://m3:2379": 3}
+	served := map[string]uint64{"https://m2:2379": 2, "https://m3:2379": 3}
 
 	for name, test := range map[string]struct {
 		err    *net.DNSError
 		served map[string]uint64
 		quorum etcd.ConditionStatus
 	}{
-		"the names have worked":   {err: &net.DNSError{IsNotFound: true}, served: answered, quorum: etcd.False},
+		"the names have worked":   {err: &net.DNSError{IsNotFound: true}, served: served, quorum: etcd.False},
 		"they have never worked":  {err: &net.DNSError{IsNotFound: true}, quorum: etcd.Unknown},
-		"the name server is down": {err: &net.DNSError{IsTimeout: true}, served: answered, quorum: etcd.Unknown},
+		"the name server is down": {err: &net.DNSError{IsTimeout: true}, served: served, quorum: etcd.Unknown},
 	} {
 		o := etcdtest.Cluster(3)
 		o.Endpoints[0].ReadErr = context.DeadlineExceeded

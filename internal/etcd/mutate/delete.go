@@ -45,7 +45,8 @@ func (m *Client) Delete(
 			return deleted, revision, err
 		}
 		if len(r.GetResponses()) != len(todo) {
-			return deleted, revision, fmt.Errorf("delete: got %d responses for %d operations", len(r.GetResponses()), len(todo))
+			return deleted, revision, fmt.Errorf("delete: got %d responses for %d operations",
+				len(r.GetResponses()), len(todo))
 		}
 
 		var unchanged []int
