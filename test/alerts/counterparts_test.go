@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// Series of etcd. Those that end with a comma or an open brace are for histogram.
+// etcd's series. Those that end with a comma or an opening brace are prefixes for histogram.
 const (
 	hasLeader       = "etcd_server_has_leader"
 	leaderChanges   = "etcd_server_leader_changes_seen_total"
@@ -36,81 +36,115 @@ const defaultQuota = 2 << 30
 
 func serverID(member int) string { return fmt.Sprintf(`etcd_server_id{server_id="a%d"}`, member) }
 
-// counterpart is an alert of upstream, ours for the same fault, and a fault just over
+// counterpart pairs an upstream alert with our alert for the same fault. The fault is just above
 // upstream's threshold.
 type counterpart struct {
 	upstream string
-	severity string // upstream's
+	severity string // The severity of the upstream alert.
 	ours     string
-	fault    metrics // replace those of healthy members
-	down     bool    // the members cannot be scraped after five minutes
-	members  int     // that have the fault; default: one of three
-	minutes  int     // until both alerts have fired; default: 30
+	fault    metrics // These replace the metrics of a healthy member.
+	down     bool    // The faulty members cannot be scraped after five minutes.
+	members  int     // The number of faulty members, out of three. The default is 1.
+	minutes  int     // The time until both alerts have fired. The default is 30.
 }
 
 var counterparts = []counterpart{
 	{upstream: "etcdMembersDown", severity: "warning", ours: "EtcdMemberDown", down: true},
 	{upstream: "etcdInsufficientMembers", severity: "critical", ours: "EtcdQuorumLost", down: true, members: 2},
 	{
-		upstream: "etcdNoLeader", severity: "critical", ours: "EtcdQuorumLost",
-		fault: metrics{hasLeader: "1x5 " + constant(0)}, members: 3,
+		upstream: "etcdNoLeader",
+		severity: "critical",
+		ours:     "EtcdQuorumLost",
+		fault:    metrics{hasLeader: "1x5 " + constant(0)},
+		members:  3,
 	},
 	{
-		upstream: "etcdNoLeader", severity: "critical", ours: "EtcdMemberDown",
-		fault: metrics{hasLeader: "1x5 " + constant(0)},
+		upstream: "etcdNoLeader",
+		severity: "critical",
+		ours:     "EtcdMemberDown",
+		fault:    metrics{hasLeader: "1x5 " + constant(0)},
 	},
 	{
-		upstream: "etcdHighNumberOfLeaderChanges", severity: "warning", ours: "EtcdLeaderChanges",
-		fault: metrics{leaderChanges: "1x10 2 2 3 3 4 4 " + constant(5)}, members: 3,
+		upstream: "etcdHighNumberOfLeaderChanges",
+		severity: "warning",
+		ours:     "EtcdLeaderChanges",
+		fault:    metrics{leaderChanges: "1x10 2 2 3 3 4 4 " + constant(5)},
+		members:  3,
 	},
 	{
-		upstream: "etcdHighNumberOfFailedGRPCRequests", severity: "warning", ours: "EtcdErrorBudgetBurn",
-		fault: metrics{goodWrites: perMinute(989), failedWrites: perMinute(11)},
+		upstream: "etcdHighNumberOfFailedGRPCRequests",
+		severity: "warning",
+		ours:     "EtcdErrorBudgetBurn",
+		fault:    metrics{goodWrites: perMinute(989), failedWrites: perMinute(11)},
 	},
 	{
-		upstream: "etcdHighNumberOfFailedGRPCRequests", severity: "critical", ours: "EtcdErrorBudgetBurn",
-		fault: metrics{goodWrites: perMinute(949), failedWrites: perMinute(51)},
+		upstream: "etcdHighNumberOfFailedGRPCRequests",
+		severity: "critical",
+		ours:     "EtcdErrorBudgetBurn",
+		fault:    metrics{goodWrites: perMinute(949), failedWrites: perMinute(51)},
 	},
 	{
-		upstream: "etcdGRPCRequestsSlow", severity: "critical", ours: "EtcdRequestsSlow",
-		fault: histogram(writeSeconds, 0.1, 0.25, 16), // 0.156 s
+		upstream: "etcdGRPCRequestsSlow",
+		severity: "critical",
+		ours:     "EtcdRequestsSlow",
+		fault:    histogram(writeSeconds, 0.1, 0.25, 16), // 0.156 s
 	},
 	{
-		upstream: "etcdMemberCommunicationSlow", severity: "warning", ours: "EtcdPeerUnreachable",
-		fault: histogram(roundTripSeconds, 0.1024, 0.2048, 20), // 0.154 s
+		upstream: "etcdMemberCommunicationSlow",
+		severity: "warning",
+		ours:     "EtcdPeerUnreachable",
+		fault:    histogram(roundTripSeconds, 0.1024, 0.2048, 20), // 0.154 s
 	},
 	{
-		upstream: "etcdHighNumberOfFailedProposals", severity: "warning", ours: "EtcdErrorBudgetBurn",
-		fault: metrics{failedProposals: perMinute(306)}, minutes: 35,
+		upstream: "etcdHighNumberOfFailedProposals",
+		severity: "warning",
+		ours:     "EtcdErrorBudgetBurn",
+		fault:    metrics{failedProposals: perMinute(306)},
+		minutes:  35,
 	},
 	{
-		upstream: "etcdHighFsyncDurations", severity: "warning", ours: "EtcdDiskSlow",
-		fault: histogram(fsyncSeconds, 0.256, 0.512, 300), // 0.503 s
+		upstream: "etcdHighFsyncDurations",
+		severity: "warning",
+		ours:     "EtcdDiskSlow",
+		fault:    histogram(fsyncSeconds, 0.256, 0.512, 300), // 0.503 s
 	},
 	{
-		upstream: "etcdHighFsyncDurations", severity: "critical", ours: "EtcdDiskSlow",
-		fault: histogram(fsyncSeconds, 0.512, 1.024, 300), // 1.007 s
+		upstream: "etcdHighFsyncDurations",
+		severity: "critical",
+		ours:     "EtcdDiskSlow",
+		fault:    histogram(fsyncSeconds, 0.512, 1.024, 300), // 1.007 s
 	},
 	{
-		upstream: "etcdHighCommitDurations", severity: "warning", ours: "EtcdDiskSlow",
-		fault: histogram(commitSeconds, 0.128, 0.256, 300), // 0.252 s
+		upstream: "etcdHighCommitDurations",
+		severity: "warning",
+		ours:     "EtcdDiskSlow",
+		fault:    histogram(commitSeconds, 0.128, 0.256, 300), // 0.252 s
 	},
 	{
-		upstream: "etcdDatabaseQuotaLowSpace", severity: "critical", ours: "EtcdQuotaLow",
-		fault: metrics{sizeBytes: constant(2045e6), inUseBytes: constant(2045e6)},
+		upstream: "etcdDatabaseQuotaLowSpace",
+		severity: "critical",
+		ours:     "EtcdQuotaLow",
+		fault:    metrics{sizeBytes: constant(2045e6), inUseBytes: constant(2045e6)},
 	},
 	{
-		upstream: "etcdExcessiveDatabaseGrowth", severity: "warning", ours: "EtcdQuotaLow",
-		fault: metrics{sizeBytes: perMinute(8.7e6), inUseBytes: perMinute(8.7e6)}, minutes: 150, // full after 247
+		upstream: "etcdExcessiveDatabaseGrowth",
+		severity: "warning",
+		ours:     "EtcdQuotaLow",
+		// The database is full after 247 minutes.
+		fault:   metrics{sizeBytes: perMinute(8.7e6), inUseBytes: perMinute(8.7e6)},
+		minutes: 150,
 	},
 	{
-		upstream: "etcdDatabaseHighFragmentationRatio", severity: "warning", ours: "EtcdFragmented",
-		fault: metrics{sizeBytes: constant(214e6), inUseBytes: constant(106e6)}, minutes: 130,
+		upstream: "etcdDatabaseHighFragmentationRatio",
+		severity: "warning",
+		ours:     "EtcdFragmented",
+		fault:    metrics{sizeBytes: constant(214e6), inUseBytes: constant(106e6)},
+		minutes:  130,
 	},
 }
 
-// TestUpstreamCounterparts shows that with etcd's own metrics alone, an alert of ours fires for
-// each alert of upstream.
+// TestUpstreamCounterparts checks that one of our alerts fires for each upstream alert, using only
+// etcd's own metrics.
 func TestUpstreamCounterparts(t *testing.T) {
 	upstream := upstreamRules(t)
 	for _, group := range readGroups(t, upstream) {
@@ -127,6 +161,7 @@ func TestUpstreamCounterparts(t *testing.T) {
 	t.Run("healthy", func(t *testing.T) {
 		testRules(t, files, counterpart{}.input(), []check{{alerts: anyAlert, minute: 150, fired: false}})
 	})
+
 	for _, c := range counterparts {
 		t.Run(c.upstream+" "+c.severity, func(t *testing.T) {
 			minute := cmp.Or(c.minutes, 30)
@@ -149,6 +184,7 @@ func (c counterpart) input() (all []series) {
 		case faulty:
 			maps.Copy(member, c.fault)
 		}
+
 		all = append(all, member.of(fmt.Sprintf("192.0.2.%d:2381", i+1))...)
 	}
 	return all
@@ -168,13 +204,15 @@ func healthyMember(i int) metrics {
 		goodWrites:      perMinute(1000),
 		failedWrites:    constant(0),
 	}
+
 	maps.Copy(member, histogram(readSeconds, 0.1, 0.25, 0))
 	maps.Copy(member, histogram(writeSeconds, 0.1, 0.25, 0))
 	return member
 }
 
-// histogram has 1,000 observations a minute. The slow ones are between two bounds in seconds,
-// all others below them. The comments above give the resulting 99th percentiles.
+// histogram returns buckets with 1,000 observations per minute. The slow observations are between
+// lower and upper, in seconds, and all others are below lower. The comments in counterparts give
+// the resulting 99th percentiles.
 func histogram(prefix string, lower, upper float64, slow int64) metrics {
 	return metrics{
 		fmt.Sprintf(`%sle="%g"}`, prefix, lower): perMinute(1000 - slow),

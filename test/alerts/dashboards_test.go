@@ -14,8 +14,8 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-// empty has the reason why a query may have no result, by dashboard, panel and letter.
-var empty = map[string]string{
+// mayBeEmpty lists the queries that may have no result, by dashboard, panel and ref ID, with the reason.
+var mayBeEmpty = map[string]string{
 	"details/Endpoints B":           "a new version of etcd",
 	"details/Backups E":             "no restore drill",
 	"details/Recovery time A":       "no restore drill",
@@ -34,27 +34,35 @@ var empty = map[string]string{
 // panel is a dashboard, a row or a panel.
 type panel struct {
 	Title   string
-	Targets []struct{ Expr, RefID string }
-	Panels  []panel
+	Targets []struct {
+		Expr  string
+		RefID string
+	}
+	Panels []panel
 }
 
-// queries returns the queries in and below p by panel and letter.
+// queries returns the queries of p and its children, keyed by panel title and ref ID.
 func (p panel) queries() map[string]string {
 	all := map[string]string{}
 	for _, target := range p.Targets {
 		all[p.Title+" "+target.RefID] = target.Expr
 	}
+
 	for _, child := range p.Panels {
 		maps.Copy(all, child.queries())
 	}
 	return all
 }
 
-// testDashboards checks that every query of every panel has had a result since the start.
+// testDashboards checks that every query of every panel has returned a result since began.
 func testDashboards(t *testing.T, s *stack.Stack, began time.Time) {
 	variables := strings.NewReplacer(
-		"$clusters", ".*", "$cluster_label", "lab", "$job_label", "",
-		"$__rate_interval", "5s", "$__interval", "10s", "$__range", "20m",
+		"$clusters", ".*",
+		"$cluster_label", "lab",
+		"$job_label", "",
+		"$__rate_interval", "5s",
+		"$__interval", "10s",
+		"$__range", "20m",
 		"[1h:1m]", "[30s:1s]",
 	)
 
@@ -65,7 +73,7 @@ func testDashboards(t *testing.T, s *stack.Stack, began time.Time) {
 
 		for title, query := range dashboard.queries() {
 			series, err := s.Series(t.Context(), variables.Replace(query), began)
-			missing := series == 0 && empty[name+"/"+title] == ""
+			missing := series == 0 && mayBeEmpty[name+"/"+title] == ""
 			if err != nil || missing {
 				t.Errorf("%s/%s: %d series, %v: %s", name, title, series, err, query)
 			}

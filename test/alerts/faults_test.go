@@ -29,32 +29,34 @@ import (
 // action changes a running stack.
 type action = func(context.Context, *stack.Stack) error
 
-// fault is a fault and the alerts that must fire.
+// fault describes a fault and the alerts that must fire for it.
 type fault struct {
 	name   string
-	want   []string      // with the exporter
-	direct []string      // without the exporter
-	also   []string      // other alerts that are correct
-	quiet  bool          // this is no fault: none of our alerts may fire
-	within time.Duration // limit for the wanted alerts, if we promise one
+	want   []string      // Alerts that must fire with the exporter.
+	direct []string      // Alerts that must fire without the exporter.
+	also   []string      // Other alerts that may fire.
+	quiet  bool          // This is a healthy state, so none of our alerts may fire.
+	within time.Duration // The documented deadline for the wanted alerts, if any.
 
-	// These durations are divided by scale.
-	scale  int           // default: 1, real time
-	before time.Duration // that the cluster is healthy; default: defaultBefore
-	lasts  time.Duration // default: defaultLasts
+	// The durations below are divided by scale.
+	scale  int           // The default is 1, which is real time.
+	before time.Duration // How long the cluster is healthy first. The default is defaultBefore.
+	lasts  time.Duration // How long the fault is observed. The default is defaultLasts.
 
 	lab   lab.Options
 	setup func(*testing.T, *stack.Options)
-	// standIn returns the metrics of a component that does not run here.
+
+	// standIn returns the metrics of a component that is not running in the test.
 	standIn func(caused bool) string
-	cause   action
-	repair  action // nil if the fault stays
+
+	cause  action
+	repair action // If nil, the fault is not repaired.
 }
 
 // fast is the scale of faults that take more than half an hour.
 const fast = 10
 
-// faults begin with three members unless lab says otherwise. The first is the leader.
+// faults start with three members unless lab is set. The first member is the leader.
 var faults = []fault{
 	{
 		name:   "A member is stopped",
@@ -181,10 +183,12 @@ var faults = []fault{
 		},
 	},
 	{
-		name:   "The server certificate of a member has expired",
-		want:   []string{"EtcdCertificateExpiring"},
-		cause:  func(ctx context.Context, s *stack.Stack) error { return serverCert(ctx, s, time.Now().Add(-time.Hour)) },
-		repair: func(ctx context.Context, s *stack.Stack) error { return serverCert(ctx, s, time.Time{}) },
+		name: "The server certificate of a member has expired",
+		want: []string{"EtcdCertificateExpiring"},
+		cause: func(ctx context.Context, s *stack.Stack) error {
+			return replaceServerCert(ctx, s, time.Now().Add(-time.Hour))
+		},
+		repair: func(ctx context.Context, s *stack.Stack) error { return replaceServerCert(ctx, s, time.Time{}) },
 	},
 	{
 		name:  "A learner is not promoted",
@@ -226,11 +230,11 @@ var faults = []fault{
 		want:   []string{"EtcdDiskSlow"},
 		direct: []string{"EtcdDiskSlow"},
 		lab:    lab.Options{Fsync: true},
-		also:   []string{"EtcdPeerUnreachable"}, // strace stops the member at every system call
+		also:   []string{"EtcdPeerUnreachable"}, // strace stops the member at every system call.
 		cause:  delayFsync,
 		repair: func(context.Context, *stack.Stack) error {
 			err := tracer.Process.Signal(syscall.SIGTERM)
-			_ = tracer.Wait() // it reports the signal
+			_ = tracer.Wait() // The error only reports the signal.
 			return err
 		},
 	},
@@ -239,8 +243,8 @@ var faults = []fault{
 		lab:    single,
 		want:   []string{"EtcdAlarmNoSpace"},
 		direct: []string{"EtcdAlarmNoSpace"},
-		also:   []string{"EtcdQuotaLow"}, // while it fills
-		cause: func(ctx context.Context, s *stack.Stack) error { // backups continue
+		also:   []string{"EtcdQuotaLow"}, // It can fire while the database is filling up.
+		cause: func(ctx context.Context, s *stack.Stack) error { // Backups keep running.
 			return errors.Join(s.Lab.FillToNoSpace(ctx), s.TakeBackup(ctx))
 		},
 		repair: func(ctx context.Context, s *stack.Stack) error { return s.Lab.RecoverSpace(ctx) },
@@ -256,10 +260,10 @@ var faults = []fault{
 	},
 	{
 		name:   "The cluster was restored without a revision bump",
-		before: 15 * time.Minute, // the alert compares with revisions that are five to nine minutes old
+		before: 15 * time.Minute, // The alert compares with revisions that are five to nine minutes old.
 		lab:    single,
 		want:   []string{"EtcdRevisionRegressed"},
-		also:   []string{"EtcdQuorumLost", "EtcdErrorBudgetBurn"}, // during the restore
+		also:   []string{"EtcdQuorumLost", "EtcdErrorBudgetBurn"}, // These can fire during the restore.
 		cause: func(ctx context.Context, s *stack.Stack) error {
 			return s.Lab.Restore(ctx, filepath.Join(s.BackupDir(), "script.db"))
 		},
@@ -268,43 +272,49 @@ var faults = []fault{
 
 func nothing(context.Context, *stack.Stack) error { return nil }
 
-func removeMembers(ctx context.Context, s *stack.Stack, which func(*etcdserverpb.Member) bool) error {
+// removeMembers removes all members for which matches returns true.
+func removeMembers(ctx context.Context, s *stack.Stack, matches func(*etcdserverpb.Member) bool) error {
 	client, err := s.Lab.Client()
 	if err != nil {
 		return err
 	}
+
 	list, err := client.MemberList(ctx)
 	if err != nil {
 		return err
 	}
+
 	for _, m := range list.Members {
-		if which(m) {
-			_, removed := client.MemberRemove(ctx, m.ID)
-			err = errors.Join(err, removed)
+		if matches(m) {
+			_, removeErr := client.MemberRemove(ctx, m.ID)
+			err = errors.Join(err, removeErr)
 		}
 	}
 	return err
 }
 
-// tracer delays fsync of a follower. A slow leader would delay all requests.
+// tracer is the strace process that delayFsync starts.
 var tracer *exec.Cmd
 
+// delayFsync delays each fsync of a follower by 400 ms. A slow leader would delay all requests.
 func delayFsync(ctx context.Context, s *stack.Stack) error {
 	leader, err := s.Lab.Leader(ctx)
 	if err != nil {
 		return err
 	}
+
 	m := s.Lab.Member((leader + 1) % 3)
 	tracer = exec.CommandContext(ctx, "strace", "-f", "-qq", "-o", "/dev/null", "-e", "trace=fdatasync,fsync",
 		"-e", "inject=fdatasync,fsync:delay_enter=400000", "-p", strconv.Itoa(m.PID()))
 	tracer.Stderr = os.Stderr
+
 	if err := tracer.Start(); err != nil {
-		return fmt.Errorf("strace (apt-get install strace): %w", err)
+		return fmt.Errorf("start strace: %w", err)
 	}
 	return nil
 }
 
-// crashLoop has a member up for four minutes and down for six, for an hour.
+// crashLoop keeps a member down for six minutes and up for four, repeatedly for an hour.
 func crashLoop(ctx context.Context, s *stack.Stack) error {
 	m := s.Lab.Member(1)
 	for range 6 {
@@ -312,6 +322,7 @@ func crashLoop(ctx context.Context, s *stack.Stack) error {
 			return err
 		}
 		time.Sleep(6 * time.Minute / fast)
+
 		if err := m.Restart(ctx); err != nil {
 			return err
 		}
@@ -320,6 +331,7 @@ func crashLoop(ctx context.Context, s *stack.Stack) error {
 	return nil
 }
 
+// moveLeader transfers leadership every two minutes.
 func moveLeader(ctx context.Context, s *stack.Stack) error {
 	for i := range 8 {
 		if err := s.Lab.MoveLeader(ctx, (i+1)%3); err != nil {
@@ -360,17 +372,21 @@ func putKeys(ctx context.Context, l *lab.Lab, prefix string, n, size int) error 
 	return nil
 }
 
+// flippedBackup adds a newer copy of the backup with one bit flipped.
 func flippedBackup(ctx context.Context, s *stack.Stack) error {
 	if err := s.TakeBackup(ctx); err != nil {
 		return err
 	}
+
 	data, err := os.ReadFile(filepath.Join(s.BackupDir(), "script.db"))
 	if err != nil {
 		return err
 	}
+
 	data[len(data)/2] ^= 1
+
 	flipped := filepath.Join(s.BackupDir(), "flipped.db")
-	later := time.Now().Add(time.Second) // file systems may have a coarse clock
+	later := time.Now().Add(time.Second) // File systems may have a coarse clock.
 	return errors.Join(os.WriteFile(flipped, data, 0o600), os.Chtimes(flipped, later, later))
 }
 
@@ -380,6 +396,7 @@ func write(ctx context.Context, s *stack.Stack, n int) error {
 	if err != nil {
 		return err
 	}
+
 	for i := range n {
 		if _, err := client.Put(ctx, "/gallery/key", fmt.Sprint(i)); err != nil {
 			return err
@@ -399,43 +416,51 @@ func overwrite(ctx context.Context, s *stack.Stack) error {
 	return nil
 }
 
+// foreignClient gives the exporter a client certificate from a CA that etcd does not trust.
 func foreignClient(_ context.Context, s *stack.Stack) error {
 	pair, err := s.Lab.ForeignCA().Client(pki.Spec{CommonName: "exporter"})
 	if err != nil {
 		return err
 	}
+
 	dir, err := os.MkdirTemp(s.Dir(), "foreign-")
 	if err != nil {
 		return err
 	}
-	cert, key := filepath.Join(dir, "client.crt"), filepath.Join(dir, "client.key")
+
+	cert := filepath.Join(dir, "client.crt")
+	key := filepath.Join(dir, "client.key")
 	return errors.Join(pair.Write(cert, key), s.UseClient(cert, key))
 }
 
-// serverCert replaces the certificate of a member. It restarts the member and the exporter,
-// which checks certificates every ten minutes.
-func serverCert(ctx context.Context, s *stack.Stack, until time.Time) error {
+// replaceServerCert replaces a member's server certificate and restarts the member. It also
+// restarts the exporter, which otherwise checks certificates only every ten minutes.
+func replaceServerCert(ctx context.Context, s *stack.Stack, until time.Time) error {
 	m := s.Lab.Member(1)
 	pair, err := s.Lab.CA().Server(pki.Spec{CommonName: m.Name(), Hosts: pki.Loopback(), NotAfter: until})
 	if err != nil {
 		return err
 	}
+
 	if err := errors.Join(pair.Write(m.ServerCert(), m.ServerKey()), m.Restart(ctx), s.StopExporter()); err != nil {
 		return err
 	}
 	return s.StartExporter(ctx)
 }
 
-// alterMember changes a value in the database of one member. Hashes are compared after compactions.
+// alterMember changes a value in one member's database. It then compacts, because the exporter
+// compares hashes only after a compaction.
 func alterMember(ctx context.Context, s *stack.Stack) error {
 	client, err := s.Lab.Client()
 	if err != nil {
 		return err
 	}
+
 	const altered = "/gallery/altered"
 	if _, err := client.Put(ctx, altered, "value"); err != nil {
 		return err
 	}
+
 	m := s.Lab.Member(1)
 	if err := errors.Join(m.Stop(ctx), m.AlterValue(altered), m.Restart(ctx)); err != nil {
 		return err
@@ -443,6 +468,7 @@ func alterMember(ctx context.Context, s *stack.Stack) error {
 	if err := s.Lab.WaitReady(ctx); err != nil {
 		return err
 	}
+
 	last, err := client.Put(ctx, "/gallery/last", "")
 	if err != nil {
 		return err

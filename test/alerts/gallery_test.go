@@ -25,10 +25,10 @@ import (
 )
 
 const (
-	shippedInterval = 30 * time.Second // of scrapes and evaluations
+	shippedInterval = 30 * time.Second // The scrape and evaluation interval.
 	pollInterval    = 3 * time.Second
 	defaultBefore   = 5 * time.Minute
-	defaultLasts    = 23 * time.Minute // upstream's alerts wait for up to 20 minutes
+	defaultLasts    = 23 * time.Minute // Upstream's alerts wait for up to 20 minutes.
 )
 
 var gallery = slices.Concat(faults, hiddenFaults)
@@ -38,23 +38,24 @@ type result struct {
 	Fault    string  `json:"fault"`
 	Scale    int     `json:"scale"`
 	StandIn  bool    `json:"standIn"`
-	Alerts   []alert `json:"alerts"`   // ours, with the exporter
-	Direct   []alert `json:"direct"`   // ours, without it
-	Upstream []alert `json:"upstream"` // of etcd's own mixin
+	Alerts   []alert `json:"alerts"`   // Our alerts with the exporter.
+	Direct   []alert `json:"direct"`   // Our alerts without the exporter.
+	Upstream []alert `json:"upstream"` // The alerts of etcd's own mixin.
 }
 
 type alert struct {
 	Name     string `json:"alert"`
 	Severity string `json:"severity"`
-	Seconds  int    `json:"seconds"` // from the cause to the alert, multiplied by the scale
+	Seconds  int    `json:"seconds"` // The time from the fault to the alert, multiplied by the scale.
 }
 
-// TestGallery causes each fault in a cluster of its own. The right alerts fire, and no other
-// critical ones. When the fault is repaired, they are resolved. A second Prometheus scrapes etcd
-// directly, and evaluates both our rules and upstream's.
+// TestGallery causes each fault in its own cluster. The expected alerts must fire, no other critical
+// alerts may fire, and the alerts must resolve when the fault is repaired. A second Prometheus
+// scrapes etcd directly, and evaluates both our rules and upstream's.
 func TestGallery(t *testing.T) {
 	programs := build(t)
-	turn := time.Tick(15 * time.Second) // starting all clusters at once would overload the host
+	turn := time.Tick(15 * time.Second) // Starting all clusters at once would overload the host.
+
 	for _, f := range gallery {
 		t.Run(f.name, func(t *testing.T) {
 			t.Parallel()
@@ -71,6 +72,7 @@ func TestGallery(t *testing.T) {
 			if t.Failed() {
 				return
 			}
+
 			record(t, r)
 
 			if f.repair != nil {
@@ -86,7 +88,7 @@ type experiment struct {
 	fault
 	t      *testing.T
 	stack  *stack.Stack
-	second *stack.Program // the Prometheus without the exporter
+	second *stack.Program // The Prometheus without the exporter.
 	caused atomic.Bool
 }
 
@@ -100,15 +102,18 @@ func (e *experiment) start(programs string) {
 		Every:    e.scaled(shippedInterval),
 		Repeat:   stack.ShippedRepeat,
 		Mode:     "plan",
-		Config: strings.NewReplacer( // the exporter's defaults
+		Config: strings.NewReplacer( // Restore the exporter's default intervals.
 			"/registry/, interval: 1s", "/registry/, interval: "+e.scaled(time.Minute).String(),
 			"interval: 1s", "interval: "+e.scaled(30*time.Second).String(),
 		).Replace,
 	}
-	options.Lab.Args = slices.Concat(e.lab.Args, []string{"--heartbeat-interval=500", "--election-timeout=5000"}) // for busy hosts
+
+	// Longer raft timeouts tolerate busy hosts.
+	options.Lab.Args = slices.Concat(e.lab.Args, []string{"--heartbeat-interval=500", "--election-timeout=5000"})
 	if e.setup != nil {
 		e.setup(e.t, &options)
 	}
+
 	e.stack = start(e.t, options)
 	must(e.t, e.stack.RemoveRemediator(e.t.Context()), e.stack.Lab.MoveLeader(e.t.Context(), 0))
 	load(e.t, e.stack, 2*time.Second, 50)
@@ -120,6 +125,7 @@ func (e *experiment) start(programs string) {
 		must(e.t, e.stack.AddJob(e.t.Context(), job))
 		jobs = append(jobs, job)
 	}
+
 	e.startSecond(jobs)
 }
 
@@ -133,7 +139,7 @@ func (e *experiment) serve(contentType string, body func() string) string {
 	return server.Listener.Addr().String()
 }
 
-// directJob scrapes all series of all members, also of those that are started later.
+// directJob returns a scrape job for all series of all members, including members that start later.
 func (e *experiment) directJob() string {
 	l := e.stack.Lab
 	discovery := e.serve("application/json", func() string {
@@ -147,13 +153,16 @@ func (e *experiment) directJob() string {
 
 	job := fmt.Sprintf("job_name: etcd, http_sd_configs: [{url: 'http://%s', refresh_interval: 5s}]", discovery)
 	if e.lab.TLS != lab.Plain {
-		job += fmt.Sprintf(", scheme: https, tls_config: {ca_file: %q, cert_file: %q, key_file: %q}", l.CAFile(), l.ClientCert(), l.ClientKey())
+		job += fmt.Sprintf(", scheme: https, tls_config: {ca_file: %q, cert_file: %q, key_file: %q}",
+			l.CAFile(), l.ClientCert(), l.ClientKey())
 	}
 	return "{" + job + "}"
 }
 
+// startSecond starts the Prometheus that has no exporter.
 func (e *experiment) startSecond(jobs []string) {
 	t := e.t
+
 	dir := t.TempDir()
 	for _, file := range append(shippedRules(t), upstreamRules(t)) {
 		text, err := os.ReadFile(file)
@@ -163,13 +172,15 @@ func (e *experiment) startSecond(jobs []string) {
 
 	const template = `{global: {scrape_interval: %[1]s, evaluation_interval: %[1]s}, rule_files: ['*.yaml'], scrape_configs: [%s]}`
 	config := filepath.Join(dir, "prometheus.yml")
-	must(t, os.WriteFile(config, fmt.Appendf(nil, template, e.scaled(shippedInterval), strings.Join(jobs, ", ")), 0o600))
+	text := fmt.Appendf(nil, template, e.scaled(shippedInterval), strings.Join(jobs, ", "))
+	must(t, os.WriteFile(config, text, 0o600))
 
 	var err error
 	e.second, err = stack.StartProgram(t.Context(), tool(t, "prometheus"),
 		"--config.file="+config, "--storage.tsdb.path="+filepath.Join(dir, "data"), "--web.listen-address=127.0.0.1:0")
 	must(t, err)
 	t.Cleanup(func() { must(t, e.second.Stop()) })
+
 	t.Logf("Prometheus: %s with the exporter, %s without", e.stack.Prometheus.URL, e.second.URL)
 }
 
@@ -177,12 +188,13 @@ func (e *experiment) startSecond(jobs []string) {
 func (e *experiment) observe() result {
 	for _, prometheus := range []*stack.Program{e.stack.Prometheus, e.second} {
 		if ours := e.ours(prometheus); len(ours) > 0 {
-			e.t.Errorf("%v fire before the fault", ours)
+			e.t.Errorf("%v are firing before the fault", ours)
 		}
 	}
 
 	began := time.Now()
 	e.caused.Store(true)
+
 	var cause sync.WaitGroup
 	defer cause.Wait()
 	cause.Go(func() {
@@ -191,11 +203,23 @@ func (e *experiment) observe() result {
 		}
 	})
 
-	r := result{Fault: e.name, Scale: e.scale, StandIn: e.standIn != nil, Alerts: []alert{}, Direct: []alert{}, Upstream: []alert{}}
+	r := result{
+		Fault:    e.name,
+		Scale:    e.scale,
+		StandIn:  e.standIn != nil,
+		Alerts:   []alert{},
+		Direct:   []alert{},
+		Upstream: []alert{},
+	}
 	note := func(column string, list *[]alert, a stack.Alert) {
-		fired := alert{Name: a.Name(), Severity: a.Labels["severity"], Seconds: int(time.Since(began).Seconds()) * e.scale}
-		known := slices.ContainsFunc(*list, func(b alert) bool { return b.Name == fired.Name && b.Severity == fired.Severity })
-		if !known {
+		fired := alert{
+			Name:     a.Name(),
+			Severity: a.Labels["severity"],
+			Seconds:  int(time.Since(began).Seconds()) * e.scale,
+		}
+
+		isSame := func(other alert) bool { return other.Name == fired.Name && other.Severity == fired.Severity }
+		if !slices.ContainsFunc(*list, isSame) {
 			*list = append(*list, fired)
 			e.t.Logf("%s: %v: %s", column, fired, a.Annotations["description"])
 		}
@@ -217,33 +241,37 @@ func (e *experiment) observe() result {
 	return r
 }
 
+// check fails the test if a wanted alert is missing or late, or if a forbidden alert has fired.
 func (e *experiment) check(setup string, fired []alert, want []string) {
 	for _, name := range want {
 		at := slices.IndexFunc(fired, func(a alert) bool { return a.Name == name })
 		switch {
 		case at < 0:
-			e.t.Errorf("%s, %s does not fire", setup, name)
+			e.t.Errorf("%s, %s did not fire", setup, name)
 		case e.within > 0 && fired[at].Seconds > int(e.within.Seconds()):
-			e.t.Errorf("%s, %s fires after %d s, want at most %s", setup, name, fired[at].Seconds, e.within)
+			e.t.Errorf("%s, %s fired after %d s, want at most %s", setup, name, fired[at].Seconds, e.within)
 		}
 	}
 
 	for _, a := range fired {
 		expected := slices.Contains(e.want, a.Name) || slices.Contains(e.also, a.Name)
-		overloaded := a.Name == "EtcdPeerUnreachable" // on loopback, the sign of a host too busy to measure on
-		if !expected && (e.quiet || overloaded || a.Severity == "critical") {
+
+		// On loopback, slow peers mean that the host is too busy for valid measurements.
+		overloaded := a.Name == "EtcdPeerUnreachable"
+		forbidden := e.quiet || overloaded || a.Severity == "critical"
+		if forbidden && !expected {
 			e.t.Errorf("%s, %s (%s) must not fire", setup, a.Name, a.Severity)
 		}
 	}
 }
 
-// awaitResolved waits until no alert fires, except EtcdErrorBudgetBurn, which looks back for hours.
+// awaitResolved waits until no alert is firing, except EtcdErrorBudgetBurn, which looks back for hours.
 func (e *experiment) awaitResolved() {
 	must(e.t, stack.Await(e.t.Context(), e.scaled(2*time.Hour), "all alerts are resolved", func() error {
 		time.Sleep(pollInterval)
 		for id, a := range firing(e.t, e.stack.Prometheus) {
 			if a.Name() != "EtcdErrorBudgetBurn" {
-				return fmt.Errorf("%s fires", id)
+				return fmt.Errorf("%s is firing", id)
 			}
 		}
 		return nil
@@ -258,9 +286,10 @@ func (e *experiment) ours(prometheus *stack.Program) []string {
 
 func isUpstream(alert string) bool { return strings.HasPrefix(alert, "etcd") }
 
+// galleryFile guards mixin/gallery.json.
 var galleryFile sync.Mutex
 
-// record replaces one row of mixin/gallery.json, and drops those of faults that no longer exist.
+// record replaces one row of mixin/gallery.json, and drops the rows of faults that no longer exist.
 func record(t *testing.T, r result) {
 	t.Helper()
 	galleryFile.Lock()

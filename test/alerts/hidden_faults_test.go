@@ -29,15 +29,15 @@ const (
 	volumeBytes = 512 * mebibyte
 )
 
-// Clusters for faults. One member is enough where the others would only cost memory.
+// Cluster options for the faults. A single member saves memory where peers do not matter.
 var (
 	relayed = lab.Options{TLS: lab.Plain, Relay: true}
 	single  = lab.Options{Members: 1}
 	large   = lab.Options{Members: 1, QuotaBytes: defaultQuota}
 )
 
-// hiddenFaults are those in which every member passes its health checks, and healthy states that
-// look like such faults.
+// hiddenFaults are faults in which every member passes its health checks, and healthy states that
+// resemble such faults.
 var hiddenFaults = []fault{
 	{
 		name:   "Requests are slow (0.4 s between the members)",
@@ -82,12 +82,14 @@ var hiddenFaults = []fault{
 		cause:  leakWatchers,
 	},
 	{
-		name:   "A 512 MiB volume is 97% full",
-		want:   []string{"EtcdDiskLow"},
-		lab:    single,
-		setup:  smallVolume,
-		cause:  fillVolume,
-		repair: func(_ context.Context, s *stack.Stack) error { return os.Remove(filepath.Join(s.Lab.Dir(), "filler")) },
+		name:  "A 512 MiB volume is 97% full",
+		want:  []string{"EtcdDiskLow"},
+		lab:   single,
+		setup: smallVolume,
+		cause: fillVolume,
+		repair: func(_ context.Context, s *stack.Stack) error {
+			return os.Remove(filepath.Join(s.Lab.Dir(), "filler"))
+		},
 	},
 	{
 		name:  "The API server's client certificate expires in two days",
@@ -121,7 +123,10 @@ var hiddenFaults = []fault{
 		lab:    large,
 		setup: func(_ *testing.T, o *stack.Options) {
 			o.Prepare = func(ctx context.Context, l *lab.Lab) error {
-				return errors.Join(putKeys(ctx, l, "/kept/", 1100, mebibyte/10), putKeys(ctx, l, "/gallery/", 1400, mebibyte/10))
+				return errors.Join(
+					putKeys(ctx, l, "/kept/", 1100, mebibyte/10),
+					putKeys(ctx, l, "/gallery/", 1400, mebibyte/10),
+				)
 			}
 		},
 		cause: func(ctx context.Context, s *stack.Stack) error { return deletePrefix(ctx, s, "/gallery/") },
@@ -161,7 +166,9 @@ var hiddenFaults = []fault{
 		quiet: true,
 		lab:   large,
 		setup: func(_ *testing.T, o *stack.Options) {
-			o.Prepare = func(ctx context.Context, l *lab.Lab) error { return putKeys(ctx, l, "/registry/pods/", 150_000, 2) }
+			o.Prepare = func(ctx context.Context, l *lab.Lab) error {
+				return putKeys(ctx, l, "/registry/pods/", 150_000, 2)
+			}
 		},
 		cause: nothing,
 	},
@@ -174,8 +181,8 @@ func delayPeers(oneWay time.Duration) action {
 	}
 }
 
-// leakConnections holds more connections than etcd accepts with 1,024 files, of which it
-// reserves 150.
+// leakConnections opens more connections than etcd accepts with a limit of 1,024 open files, 150 of
+// which are reserved.
 func leakConnections(ctx context.Context, s *stack.Stack) error {
 	address := strings.TrimPrefix(s.Lab.Member(0).ClientURL(), "http://")
 	for range 900 {
@@ -194,12 +201,16 @@ func leakWatchers(ctx context.Context, s *stack.Stack) error {
 	if err != nil {
 		return err
 	}
+
 	stream, err := etcdserverpb.NewWatchClient(client.ActiveConnection()).Watch(ctx)
 	if err != nil {
 		return err
 	}
 
-	create := &etcdserverpb.WatchRequest_CreateRequest{CreateRequest: &etcdserverpb.WatchCreateRequest{Key: []byte("/gallery/key")}}
+	create := &etcdserverpb.WatchRequest_CreateRequest{
+		CreateRequest: &etcdserverpb.WatchCreateRequest{Key: []byte("/gallery/key")},
+	}
+
 	minutes := time.Tick(time.Minute / fast)
 	for range 60 {
 		for range 2000 {
@@ -207,6 +218,7 @@ func leakWatchers(ctx context.Context, s *stack.Stack) error {
 				return err
 			}
 		}
+
 		for range 2000 {
 			if _, err := stream.Recv(); err != nil {
 				return err
@@ -217,17 +229,20 @@ func leakWatchers(ctx context.Context, s *stack.Stack) error {
 	return nil
 }
 
-// smallVolume puts the cluster on a file system of its own.
+// smallVolume puts the cluster on its own file system.
 func smallVolume(t *testing.T, o *stack.Options) {
 	t.Helper()
+
 	dir := t.TempDir()
 	if err := unix.Mount("tmpfs", dir, "tmpfs", 0, fmt.Sprint("size=", volumeBytes)); err != nil {
 		t.Fatalf("mount (make gallery provides a namespace for it): %v", err)
 	}
+
 	t.Cleanup(func() { must(t, unix.Unmount(dir, unix.MNT_DETACH)) })
 	o.Lab.Dir = dir
 }
 
+// fillVolume leaves 3% of the volume free.
 func fillVolume(_ context.Context, s *stack.Stack) error {
 	var volume unix.Statfs_t
 	if err := unix.Statfs(s.Lab.Dir(), &volume); err != nil {
@@ -240,12 +255,14 @@ func fillVolume(_ context.Context, s *stack.Stack) error {
 		return err
 	}
 	defer filler.Close()
+
 	return unix.Fallocate(int(filler.Fd()), 0, 0, free-volumeBytes*3/100)
 }
 
-// kubeadmHost gives the exporter a static pod manifest of the member.
+// kubeadmHost gives the exporter a static pod manifest for the member.
 func kubeadmHost(t *testing.T, o *stack.Options) {
 	t.Helper()
+
 	manifest := filepath.Join(t.TempDir(), "etcd.yaml")
 	o.Prepare = func(_ context.Context, l *lab.Lab) error {
 		const pod = `spec: {containers: [{command: [etcd, "--advertise-client-urls=%s", "--trusted-ca-file=%s"]}]}`
@@ -254,12 +271,13 @@ func kubeadmHost(t *testing.T, o *stack.Options) {
 
 	edit := o.Config
 	o.Config = func(text string) string {
-		return strings.Replace(edit(text), "    discover:", fmt.Sprintf("    kubeadm_manifest: %q\n    discover:", manifest), 1)
+		setting := fmt.Sprintf("    kubeadm_manifest: %q\n", manifest)
+		return strings.Replace(edit(text), "    discover:", setting+"    discover:", 1)
 	}
 }
 
-// expiringAPIServerCert writes the certificate where kubeadm has it, above the directory of
-// etcd's CA.
+// expiringAPIServerCert writes a client certificate that expires in two days. Like kubeadm, it puts
+// the file in the parent of the directory that contains etcd's CA.
 func expiringAPIServerCert(_ context.Context, s *stack.Stack) error {
 	pair, err := s.Lab.CA().Client(pki.Spec{
 		CommonName: "kube-apiserver-etcd-client",
@@ -274,7 +292,7 @@ func expiringAPIServerCert(_ context.Context, s *stack.Stack) error {
 	return pair.Write(name+".crt", name+".key")
 }
 
-// nearlyFill writes until the database is at 96% of its quota. Backups continue.
+// nearlyFill writes until the database is at 96% of its quota, and then takes a backup.
 func nearlyFill(ctx context.Context, s *stack.Stack) error {
 	client, err := s.Lab.Client()
 	if err != nil {
@@ -293,17 +311,18 @@ func nearlyFill(ctx context.Context, s *stack.Stack) error {
 		if err := putKeys(ctx, s.Lab, fmt.Sprintf("/gallery/%04d/", i), 20, 16_000); err != nil {
 			return err
 		}
-		time.Sleep(120 * time.Millisecond) // etcd updates the size when it commits, every 100 ms
+		time.Sleep(120 * time.Millisecond) // etcd updates the size when it commits, every 100 ms.
 	}
 }
 
-// grow writes half of a quota of 64 MiB in two hours. Backups and compactions continue.
+// grow fills half of a 64 MiB quota in two hours, while backups and compactions keep running.
 func grow(ctx context.Context, s *stack.Stack) error {
 	minutes := time.Tick(time.Minute / fast)
 	for i := range 120 {
 		if err := putKeys(ctx, s.Lab, fmt.Sprintf("/gallery/%04d/", i), 17, 16_000); err != nil {
 			return err
 		}
+
 		if i%5 == 0 {
 			if err := errors.Join(deletePrefix(ctx, s, "/load/"), s.TakeBackup(ctx)); err != nil {
 				return err
@@ -314,7 +333,8 @@ func grow(ctx context.Context, s *stack.Stack) error {
 	return nil
 }
 
-// grantSameLease fails once a second for 20 minutes. Our rules blame the client for this code.
+// grantSameLease causes a FailedPrecondition error every second for 20 minutes. Our rules attribute
+// this code to the client.
 func grantSameLease(ctx context.Context, s *stack.Stack) error {
 	client, err := s.Lab.Client()
 	if err != nil {
@@ -332,12 +352,12 @@ func grantSameLease(ctx context.Context, s *stack.Stack) error {
 	return nil
 }
 
-// smallNode is node_exporter on a host with 160 MiB. Nothing enforces that limit.
+// smallNode returns node_exporter's metric for a host with 160 MiB of memory. The limit is not enforced.
 func smallNode(bool) string {
 	return fmt.Sprintf(`node_memory_MemTotal_bytes{job="node",instance="127.0.0.1:9100"} %d`+"\n", 160*mebibyte)
 }
 
-// managedAPIServer has the object counts of Kubernetes 1.34, which exports them under two names.
+// managedAPIServer returns the object counts of Kubernetes 1.34, which exports them under two names.
 func managedAPIServer(caused bool) string {
 	var text strings.Builder
 	count := func(resource, group string, objects int) {

@@ -27,24 +27,28 @@ const (
 	// oldEvents take up about 45% of the quota, so that compacting alone is not enough. They are
 	// too few for EtcdKeysFlood.
 	oldEvents = 14_000
-	// After fillTime the values alone, without etcd's overhead, would have filled the quota.
+
+	// After fillTime, the values alone would have filled the quota, even without etcd's overhead.
 	fillTime  = 52 * time.Minute
 	writeTime = 55 * time.Minute
-	// historyBytes is the size of a value. With its metadata it fits 8 pages of the database.
+
+	// historyBytes is the size of each value. With its metadata, it fits into 8 database pages.
 	historyBytes = 32_000
 )
 
-// TestPrevention lets history and old events fill a database, with the shipped rules, routes and
-// policies in real time. Prometheus and the remediator start without any history.
+// TestPrevention fills a database with history and old events in real time, and checks that the
+// shipped rules, routes and policies prevent NOSPACE. Prometheus and the remediator start without
+// any history.
 func TestPrevention(t *testing.T) {
 	s := start(t, stack.Options{
 		Shipped: true,
 		Prepare: writeOldEvents,
 		Lab: lab.Options{
 			QuotaBytes: preventionQuota,
-			Args:       []string{"--heartbeat-interval=500", "--election-timeout=10000"}, // for busy hosts
+			Args:       []string{"--heartbeat-interval=500", "--election-timeout=10000"}, // Tolerate busy hosts.
 		},
 	})
+
 	client, err := s.Lab.Client()
 	must(t, err)
 
@@ -80,7 +84,8 @@ func TestPrevention(t *testing.T) {
 	}
 
 	written := accepted * historyBytes
-	t.Logf("%d writes accepted, %d failed; %d bytes written, %d were free; peak %d%%", accepted, failed, written, free, 100*peak/preventionQuota)
+	t.Logf("%d writes accepted, %d failed; %d bytes written, %d were free; peak %d%%",
+		accepted, failed, written, free, 100*peak/preventionQuota)
 	if written <= free {
 		t.Error("the writes would not have filled the database")
 	}
@@ -93,16 +98,18 @@ func TestPrevention(t *testing.T) {
 
 	runs, err := s.Runs(t.Context())
 	must(t, err)
+
+	isPrune := func(step stack.Step) bool { return step.Action == "prune_events" && step.Keys > 0 }
 	pruned := slices.ContainsFunc(runs, func(r stack.Run) bool {
-		deleted := slices.ContainsFunc(r.Steps, func(step stack.Step) bool { return step.Action == "prune_events" && step.Keys > 0 })
-		return r.Policy == "prevent" && r.Outcome == "succeeded" && deleted
+		return r.Policy == "prevent" && r.Outcome == "succeeded" && slices.ContainsFunc(r.Steps, isPrune)
 	})
 	if !pruned {
-		t.Error("no successful run of the policy prevent has deleted events")
+		t.Error("no successful run of the prevent policy deleted events")
 	}
 }
 
-// writeOldEvents must run before the remediator starts, which otherwise knows that they are new.
+// writeOldEvents must run before the remediator starts. Otherwise, the remediator would see from
+// their revisions that the events are new.
 func writeOldEvents(ctx context.Context, l *lab.Lab) error {
 	client, err := l.Client()
 	if err != nil {
@@ -116,7 +123,7 @@ func writeOldEvents(ctx context.Context, l *lab.Lab) error {
 			Namespace: "ci",
 			Name:      name,
 			Reason:    "BackOff",
-			Type:      strings.Repeat("x", 1600), // two events to a page
+			Type:      strings.Repeat("x", 1600), // Two events fit into a page.
 			Changed:   time.Now().Add(-45 * time.Minute),
 		})
 		if err != nil {
@@ -136,11 +143,12 @@ func writeOldEvents(ctx context.Context, l *lab.Lab) error {
 // largestDatabase returns the size of the largest database file in bytes.
 func largestDatabase(t *testing.T, s *stack.Stack) (size int64) {
 	t.Helper()
+
 	client, err := s.Lab.Client()
 	must(t, err)
 
 	for _, url := range s.Lab.Endpoints() {
-		must(t, stack.Await(t.Context(), 2*time.Minute, url+" answers", func() error {
+		must(t, stack.Await(t.Context(), 2*time.Minute, url+" responds", func() error {
 			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 			defer cancel()
 
@@ -157,6 +165,7 @@ func largestDatabase(t *testing.T, s *stack.Stack) (size int64) {
 // logPrevention logs all notifications, runs and steps.
 func logPrevention(t *testing.T, s *stack.Stack, began time.Time) {
 	t.Helper()
+
 	for _, n := range s.People.Heard(began) {
 		t.Logf("%4.1f min  %s (%s) is %s", n.At.Sub(began).Minutes(), n.Name(), n.To, n.Status)
 	}

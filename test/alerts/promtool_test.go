@@ -15,21 +15,21 @@ import (
 )
 
 const (
-	// inputMinutes is the length of input series, which have one sample a minute.
+	// inputMinutes is the length of the input series, which have one sample per minute.
 	inputMinutes = 240
 	anyAlert     = `alertname=~".+"`
 )
 
-// series is an input series of promtool.
+// series is an input series for promtool.
 type series struct {
 	Series string `yaml:"series"`
 	Values string `yaml:"values"`
 }
 
-// metrics are the values of one target's series in promtool's notation, by name and labels.
+// metrics maps the series of one target to their values in promtool's notation.
 type metrics map[string]string
 
-// of returns the series with the labels of a target.
+// of returns the series with the target labels of the given instance.
 func (m metrics) of(instance string) (all []series) {
 	for id, values := range m {
 		name, labels, _ := strings.Cut(strings.TrimSuffix(id, "}"), "{")
@@ -45,9 +45,9 @@ func constant(value int64) string { return fmt.Sprintf("%dx%d", value, inputMinu
 
 func perMinute(increase int64) string { return fmt.Sprintf("0+%dx%d", increase, inputMinutes) }
 
-// check says whether some alert has fired up to a minute.
+// check asserts whether a matching alert has fired by the given minute.
 type check struct {
-	alerts string // matchers
+	alerts string // Label matchers for ALERTS.
 	minute int
 	fired  bool
 }
@@ -55,16 +55,22 @@ type check struct {
 // shippedRules returns the rule files of an installation without a remediator.
 func shippedRules(t *testing.T) []string {
 	t.Helper()
+
 	dir, err := filepath.Abs(filepath.Join(root, "alerts"))
 	must(t, err)
+
 	files, err := filepath.Glob(filepath.Join(dir, "*.yaml"))
 	must(t, err)
-	return slices.DeleteFunc(files, func(file string) bool { return filepath.Base(file) == "etcdops-remediation.yaml" })
+
+	return slices.DeleteFunc(files, func(file string) bool {
+		return filepath.Base(file) == "etcdops-remediation.yaml"
+	})
 }
 
 // groupNames returns the names of the groups in rule files.
 func groupNames(t *testing.T, files []string) (names []string) {
 	t.Helper()
+
 	for _, file := range files {
 		for _, group := range readGroups(t, file) {
 			names = append(names, group.Name)
@@ -83,6 +89,7 @@ type ruleGroup struct {
 
 func readGroups(t *testing.T, file string) []ruleGroup {
 	t.Helper()
+
 	text, err := os.ReadFile(file)
 	must(t, err)
 
@@ -94,6 +101,7 @@ func readGroups(t *testing.T, file string) []ruleGroup {
 // testRules evaluates rule files with promtool.
 func testRules(t *testing.T, files []string, input []series, checks []check) {
 	t.Helper()
+
 	type object = map[string]any
 
 	var queries []object
@@ -109,11 +117,13 @@ func testRules(t *testing.T, files []string, input []series, checks []check) {
 
 	text, err := yaml.Marshal(object{
 		"rule_files":       files,
-		"group_eval_order": groupNames(t, files), // otherwise it is random
+		"group_eval_order": groupNames(t, files), // The default order is random.
 		"tests":            []object{{"interval": "1m", "input_series": input, "promql_expr_test": queries}},
 	})
+	must(t, err)
+
 	file := filepath.Join(t.TempDir(), "test.yaml")
-	must(t, err, os.WriteFile(file, text, 0o600))
+	must(t, os.WriteFile(file, text, 0o600))
 
 	promtool := exec.CommandContext(t.Context(), tool(t, "promtool"), "test", "rules", file)
 	if output, err := promtool.CombinedOutput(); err != nil {

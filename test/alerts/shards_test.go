@@ -19,8 +19,8 @@ import (
 
 var shippedTimers = flag.Bool("shards.shipped", false, "run TestShards with the shipped timers, which takes about 25 minutes")
 
-// fleet is one real etcd under many names, three exporters, and a Prometheus with
-// deploy/prometheus-shards.yml.
+// fleet consists of one real etcd cluster that is configured under many names, three exporter
+// shards, and a Prometheus that uses deploy/prometheus-shards.yml.
 type fleet struct {
 	t          *testing.T
 	dir        string
@@ -61,14 +61,15 @@ func TestShards(t *testing.T) {
 	f.await("the missing shard fires", fmt.Sprintf(degraded, "shards"), []string{""})
 	f.await("the removed cluster has no alert", fmt.Sprintf("ALERTS{cluster=%q}", removed), nil)
 
-	// With short timers, a busy host can cause any alert for a moment.
+	// With shortened timers, a busy host can briefly fire any alert.
 	if *shippedTimers {
-		const others = `last_over_time(ALERTS{alertstate="firing", alertname!="EtcdExporterDown", reason!~"shards|cluster_configuration"}[1d])`
+		const others = `last_over_time(ALERTS{alertstate="firing", alertname!="EtcdExporterDown", ` +
+			`reason!~"shards|cluster_configuration"}[1d])`
 		f.await("nothing else has fired", others, nil)
 		f.await("no other cluster has fired", "last_over_time("+exporterDown+"[1d])", orphans)
 	}
 
-	// Service discovery of the dead shard now returns nothing, so its clusters have no targets.
+	// The dead shard's service discovery returns nothing after a restart, so its clusters have no targets.
 	must(t, f.prometheus.Stop())
 	f.startPrometheus()
 	f.await("the clusters of the dead shard fire after a restart of Prometheus",
@@ -77,7 +78,9 @@ func TestShards(t *testing.T) {
 
 func startFleet(t *testing.T, clusters int) *fleet {
 	t.Helper()
+
 	tool(t, "prometheus")
+
 	programs := t.TempDir()
 	must(t, stack.Build(root, programs, "etcd_exporter"))
 
@@ -110,6 +113,7 @@ func (f *fleet) writeCluster(name, certFile string) {
     endpoints: [%s]
     tls: {ca_file: %q, cert_file: %q, key_file: %q}
 `
+
 	endpoints := strings.Join(f.etcd.Endpoints(), ", ")
 	text := fmt.Sprintf(file, name, endpoints, f.etcd.CAFile(), certFile, f.etcd.ClientKey())
 	must(f.t, os.Rename(f.write("new", text), f.clusterFile(name)))
@@ -123,7 +127,8 @@ func (f *fleet) write(name, text string) string {
 
 func (f *fleet) configurePrometheus() {
 	rules := filepath.Join(f.dir, "alerts")
-	must(f.t, os.CopyFS(rules, os.DirFS(filepath.Join(root, "alerts"))), os.Remove(filepath.Join(rules, "etcdops-remediation.yaml")))
+	must(f.t, os.CopyFS(rules, os.DirFS(filepath.Join(root, "alerts"))))
+	must(f.t, os.Remove(filepath.Join(rules, "etcdops-remediation.yaml")))
 
 	var changes []string
 	for i, shard := range f.shards {
@@ -140,10 +145,14 @@ func (f *fleet) configurePrometheus() {
 }
 
 func (f *fleet) startPrometheus() {
-	args := []string{"--config.file=" + filepath.Join(f.dir, "prometheus.yml"), "--storage.tsdb.path=" + filepath.Join(f.dir, "data")}
+	args := []string{
+		"--config.file=" + filepath.Join(f.dir, "prometheus.yml"),
+		"--storage.tsdb.path=" + filepath.Join(f.dir, "data"),
+	}
 	if !*shippedTimers {
 		args = append(args, "--scrape.discovery-reload-interval=200ms")
 	}
+
 	f.prometheus = f.start(tool(f.t, "prometheus"), args...)
 }
 
@@ -153,14 +162,12 @@ func (f *fleet) start(binary string, args ...string) *stack.Program {
 
 	f.t.Cleanup(func() {
 		must(f.t, p.Stop())
-		if log := p.Log(); f.t.Failed() {
-			f.t.Logf("the log of %s ends:\n%s", p.Name, log[max(0, len(log)-4000):])
-		}
+		logOnFailure(f.t, p)
 	})
 	return p
 }
 
-// clusters returns the cluster label of each result of a query, in order.
+// clusters returns the sorted cluster labels of a query's results.
 func (f *fleet) clusters(ctx context.Context, query string) ([]string, error) {
 	samples, err := f.prometheus.Query(ctx, query)
 
@@ -172,7 +179,7 @@ func (f *fleet) clusters(ctx context.Context, query string) ([]string, error) {
 	return names, err
 }
 
-// clustersOf returns the clusters that Prometheus scrapes from a shard: at least one.
+// clustersOf waits until Prometheus scrapes at least one cluster from the shard, and returns their names.
 func (f *fleet) clustersOf(shard *stack.Program) (names []string) {
 	query := fmt.Sprintf(`up{job="etcd_cluster", instance=%q}`, strings.TrimPrefix(shard.URL, "http://"))
 	must(f.t, stack.Await(f.t.Context(), time.Minute, "a shard has clusters", func() (err error) {
@@ -188,6 +195,7 @@ func (f *fleet) clustersOf(shard *stack.Program) (names []string) {
 // await waits until a query returns exactly one series for each of the wanted clusters.
 func (f *fleet) await(what, query string, want []string) {
 	f.t.Helper()
+
 	within := 3 * time.Minute
 	if *shippedTimers {
 		within = 20 * time.Minute
@@ -201,5 +209,6 @@ func (f *fleet) await(what, query string, want []string) {
 		}
 		return err
 	}))
+
 	f.t.Logf("%s, after another %s", what, time.Since(began).Round(time.Second))
 }

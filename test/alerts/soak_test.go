@@ -22,17 +22,25 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-// TestSoak has a healthy cluster with load, compactions and backups. No alert fires for three
-// times as long as the slowest alert waits.
+// TestSoak runs a healthy cluster with load, compactions and backups. No alert may fire during
+// three times the longest `for` duration.
 func TestSoak(t *testing.T) {
 	s := start(t, stack.Options{
-		Scale: 60, Every: time.Second, // with a larger scale, a few slow scrapes count as an outage
-		Lab: lab.Options{Fsync: true, Args: []string{"--auto-compaction-mode=periodic", "--auto-compaction-retention=10s"}},
+		Scale: 60, // With a larger scale, a few slow scrapes would count as an outage.
+		Every: time.Second,
+		Lab: lab.Options{
+			Fsync: true,
+			Args:  []string{"--auto-compaction-mode=periodic", "--auto-compaction-retention=10s"},
+		},
 	})
+
 	load(t, s, 10*time.Millisecond, 500)
 	awaitQuiet(t, s)
-	began, duration := time.Now(), 3*slowest(t, s)
-	t.Logf("the soak takes %s", duration)
+
+	began := time.Now()
+	duration := 3 * longestFor(t, s)
+	t.Logf("the soak test takes %s", duration)
+
 	reported := map[string]bool{}
 	for second := 0; time.Since(began) < duration; second++ {
 		for id, a := range firing(t, s.Prometheus) {
@@ -41,38 +49,46 @@ func TestSoak(t *testing.T) {
 				t.Errorf("%5.1f s  %s fires: %s", time.Since(began).Seconds(), id, a.Annotations["description"])
 			}
 		}
+
 		if second%30 == 0 {
 			must(t, s.TakeBackup(t.Context()))
 		}
-		if second%5 == 0 { // events expire
+		if second%5 == 0 { // Simulate events that expire.
 			must(t, deletePrefix(t.Context(), s, "/registry/events/"), s.Flood(t.Context(), 400))
 		}
 		time.Sleep(time.Second)
 	}
+
 	runs, err := s.Runs(t.Context())
 	must(t, err)
-	notices := slices.DeleteFunc(s.People.Heard(began), func(n stack.Notice) bool { return n.Status == "resolved" }) // from the start
+
+	// Alerts that fired during startup may still be reported as resolved.
+	notices := slices.DeleteFunc(s.People.Heard(began), func(n stack.Notice) bool { return n.Status == "resolved" })
 	if len(runs) > 0 || len(notices) > 0 {
-		t.Errorf("%d runs of the remediator, notifications: %v", len(runs), notices)
+		t.Errorf("got %d remediator runs and the notifications %v, want none", len(runs), notices)
 	}
 }
 
-// slowest returns the longest `for` of all alerts.
-func slowest(t *testing.T, s *stack.Stack) (longest time.Duration) {
+// longestFor returns the longest `for` duration of all alerts.
+func longestFor(t *testing.T, s *stack.Stack) (longest time.Duration) {
 	t.Helper()
+
 	files, err := filepath.Glob(filepath.Join(s.Dir(), "alerts", "*.yaml"))
 	must(t, err)
+
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		must(t, err)
+
 		for _, found := range regexp.MustCompile(`(?m)^ *"?for"?: "?(\w+)`).FindAllStringSubmatch(string(text), -1) {
 			duration, err := model.ParseDuration(found[1])
 			must(t, err)
 			longest = max(longest, time.Duration(duration))
 		}
 	}
+
 	if longest == 0 {
-		t.Fatal("no rules")
+		t.Fatal("no rule has a `for` duration")
 	}
 	return longest
 }
@@ -80,8 +96,9 @@ func slowest(t *testing.T, s *stack.Stack) (longest time.Duration) {
 // firing returns the firing alerts by name and severity.
 func firing(t *testing.T, prometheus *stack.Program) map[string]stack.Alert {
 	t.Helper()
+
 	var alerts []stack.Alert
-	must(t, stack.Await(t.Context(), time.Minute, "Prometheus answers", func() (err error) {
+	must(t, stack.Await(t.Context(), time.Minute, "Prometheus responds", func() (err error) {
 		alerts, err = prometheus.Alerts(t.Context())
 		return err
 	}))
@@ -98,9 +115,11 @@ func firing(t *testing.T, prometheus *stack.Program) map[string]stack.Alert {
 // awaitQuiet waits until no alert is pending or firing.
 func awaitQuiet(t *testing.T, s *stack.Stack) {
 	t.Helper()
+
 	must(t, stack.Await(t.Context(), 5*time.Minute, "no alerts", func() error {
 		alerts, err := s.Alerts(t.Context())
 		must(t, err)
+
 		alerts = slices.DeleteFunc(alerts, func(a stack.Alert) bool { return a.Name() == heartbeat })
 		if len(alerts) > 0 {
 			return fmt.Errorf("%d alerts, the first is %s: %v", len(alerts), alerts[0].State, alerts[0].Labels)
@@ -109,11 +128,13 @@ func awaitQuiet(t *testing.T, s *stack.Stack) {
 	}))
 }
 
-// load writes and reads keys in turn until the test ends. Requests may fail.
+// load writes and reads the given number of keys in turn until the test ends. It ignores errors.
 func load(t *testing.T, s *stack.Stack, interval time.Duration, keys int) {
 	t.Helper()
+
 	client, err := s.Lab.Client()
 	must(t, err)
+
 	go func() {
 		for i := 0; t.Context().Err() == nil; i++ {
 			key := fmt.Sprintf("/load/%04d", i%keys)
@@ -127,16 +148,19 @@ func load(t *testing.T, s *stack.Stack, interval time.Duration, keys int) {
 	}()
 }
 
-// deletePrefix deletes keys and compacts. Followers update their size in use with the next write.
+// deletePrefix deletes keys and compacts. It then writes a key, because followers update their
+// size in use only with the next write.
 func deletePrefix(ctx context.Context, s *stack.Stack, prefix string) error {
 	client, err := s.Lab.Client()
 	if err != nil {
 		return err
 	}
+
 	gone, err := client.Delete(ctx, prefix, clientv3.WithPrefix())
 	if err != nil {
 		return err
 	}
+
 	_, err = client.Compact(ctx, gone.Header.Revision, clientv3.WithCompactPhysical())
 	return errors.Join(err, s.Write(ctx))
 }

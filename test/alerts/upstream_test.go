@@ -19,10 +19,10 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// upstreamModule contains etcd's own mixin, which is called upstream here.
+// upstreamModule contains etcd's own mixin, which these tests call upstream.
 const upstreamModule = "go.etcd.io/etcd/v3@v3.7.3"
 
-// upstreamTest is a test of upstream's test.yaml.
+// upstreamTest is one test in upstream's test.yaml.
 type upstreamTest struct {
 	Interval string   `yaml:"interval"`
 	Input    []series `yaml:"input_series"`
@@ -39,6 +39,7 @@ type upstreamTest struct {
 func TestUpstreamInputs(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(upstreamDir(t), "test.yaml"))
 	must(t, err)
+
 	var file struct{ Tests []upstreamTest }
 	must(t, yaml.Unmarshal(text, &file))
 
@@ -58,16 +59,18 @@ func TestUpstreamInputs(t *testing.T) {
 			testRules(t, shippedRules(t), complete(test.Input), checks)
 		})
 	}
+
 	if faults != 6 || len(file.Tests) != 7 {
 		t.Errorf("%d faults in %d tests, want 6 in 7", faults, len(file.Tests))
 	}
 }
 
-// translateChecks expects our counterpart wherever upstream expects an alert. If upstream names
-// an instance, ours must name the same member and no other.
+// translateChecks expects our counterpart wherever upstream expects an alert. If the upstream alert
+// names an instance, ours must not fire for any other member.
 func translateChecks(t *testing.T, test upstreamTest) (checks []check) {
 	t.Helper()
-	// Minutes that we may take longer than upstream.
+
+	// How many minutes later than upstream our alerts may fire.
 	later := map[string]int{
 		"etcdHighNumberOfLeaderChanges":      2,
 		"etcdExcessiveDatabaseGrowth":        30,
@@ -79,6 +82,7 @@ func translateChecks(t *testing.T, test upstreamTest) (checks []check) {
 		if at < 0 {
 			t.Fatalf("%s has no counterpart", original.Alert)
 		}
+
 		ours := fmt.Sprintf("alertname=%q", counterparts[at].ours)
 		minute := int(time.Duration(original.At).Minutes()) + later[original.Alert]
 
@@ -95,8 +99,8 @@ func translateChecks(t *testing.T, test upstreamTest) (checks []check) {
 
 var instanceLabel = regexp.MustCompile(`instance="([^"]+)"`)
 
-// complete extends upstream's series, and adds what a scrape of any real etcd has. The added
-// series show no fault: they only end when their target goes down.
+// complete extends upstream's series, and adds the series that a scrape of any real member has. The
+// added series show no fault, except that they end when their target goes down.
 func complete(input []series) (completed []series) {
 	targets := map[string]metrics{} // by instance
 	instance := ""
@@ -105,9 +109,10 @@ func complete(input []series) (completed []series) {
 		if found := instanceLabel.FindStringSubmatch(labels); found != nil {
 			instance = found[1]
 		} else {
-			// Every scraped series has an instance. It gets that of the series before it.
+			// Every scraped series has an instance label, so use that of the previous series.
 			s.Series = fmt.Sprintf("%s{instance=%q,%s", name, instance, labels)
 		}
+
 		s.Values = extend(s.Values)
 		completed = append(completed, s)
 
@@ -129,6 +134,7 @@ func complete(input []series) (completed []series) {
 			added[inUseBytes] = size
 			added[quotaBytes] = constant(defaultQuota)
 		}
+
 		maps.DeleteFunc(added, func(name, _ string) bool { return given[name] != "" })
 		completed = append(completed, added.of(instance)...)
 	}
@@ -146,8 +152,9 @@ func extend(values string) string {
 // upstreamDir returns the directory of upstream's mixin in the module cache.
 func upstreamDir(t *testing.T) string {
 	t.Helper()
+
 	download := exec.CommandContext(t.Context(), "go", "mod", "download", "-json", upstreamModule)
-	download.Dir = t.TempDir() // outside our module, whose go.sum must not change
+	download.Dir = t.TempDir() // Run outside our module, so that go.sum does not change.
 	output, err := download.Output()
 	if err != nil {
 		t.Fatalf("download %s: %v\n%s", upstreamModule, err, output)
@@ -158,11 +165,12 @@ func upstreamDir(t *testing.T) string {
 	return filepath.Join(module.Dir, "contrib", "mixin")
 }
 
-// upstreamRules renders upstream's alerts with its defaults, and returns the name of the file.
+// upstreamRules renders upstream's alerts with their default settings, and returns the file's path.
 func upstreamRules(t *testing.T) string {
 	t.Helper()
+
 	const program = `((import 'config.libsonnet') + (import 'alerts/alerts.libsonnet')).prometheusAlerts`
-	file := filepath.Join(t.TempDir(), "upstream.yaml") // JSON is YAML
+	file := filepath.Join(t.TempDir(), "upstream.yaml") // JSON is valid YAML.
 
 	render := exec.CommandContext(t.Context(), tool(t, "jsonnet"), "-J", upstreamDir(t), "-o", file, "-e", program)
 	if output, err := render.CombinedOutput(); err != nil {

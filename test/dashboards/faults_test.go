@@ -19,15 +19,16 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-var keep = flag.Duration("keep", 0, "how long TestFaults keeps running at its end, for make dashboards")
+var keep = flag.Duration("keep", 0, "how long TestFaults keeps its clusters running at the end, for use with make dashboards")
 
+// fault is a fault in one cluster, and what the dashboards must show for it.
 type fault struct {
 	cluster string
 	options lab.Options
 	cause   func(context.Context, *lab.Lab) error
 	alert   string
-	subject string // of the alert
-	shows   string // in another panel on the first screen of the details, as a regular expression
+	subject string // A regular expression for the alert's subject.
+	shows   string // A regular expression for another panel on the first screen of the Details dashboard.
 }
 
 var faults = []fault{
@@ -70,18 +71,18 @@ var faults = []fault{
 	},
 }
 
-// TestFaults causes five faults in real time and draws the dashboards to bin/dashboards. Each fault
-// and its member or resource must be visible without scrolling.
+// TestFaults causes five faults in real time and renders the dashboards to bin/dashboards. Each
+// fault and the affected member or resource must be visible without scrolling.
 func TestFaults(t *testing.T) {
 	s, labs := startFleet(t, faults)
 	defer time.Sleep(*keep)
 
-	// A flood needs a usual number of keys, and the graphs a time before the faults.
+	// Flood detection needs a baseline key count, and the graphs need some time before the faults.
 	await(t, s, `cluster_source_group:etcdops_keys:usual{cluster="cairo"} offset 1m`)
 	for i, f := range faults {
 		must(t, f.cause(t.Context(), labs[i]))
 	}
-	must(t, s.Fill(t.Context())) // work for the remediator
+	must(t, s.Fill(t.Context())) // Give the remediator something to do.
 
 	for _, f := range faults {
 		await(t, s, fmt.Sprintf(`ALERTS{alertstate="firing", alertname=%q, cluster=%q} offset 30s`, f.alert, f.cluster))
@@ -100,6 +101,7 @@ func TestFaults(t *testing.T) {
 func TestGrafanaVersions(t *testing.T) {
 	s, labs := startFleet(t, faults[:2])
 	await(t, s, `cluster:etcdops_healthy:sum{etcd_job="kube-etcd"} == 3`)
+
 	for i, l := range labs {
 		must(t, faults[i].cause(t.Context(), l))
 	}
@@ -112,6 +114,7 @@ func TestGrafanaVersions(t *testing.T) {
 // await waits until a query has a result.
 func await(t *testing.T, s *stack.Stack, query string) {
 	t.Helper()
+
 	ticks := time.Tick(2 * time.Second)
 	for began := time.Now(); time.Since(began) < 25*time.Minute; <-ticks {
 		if series, err := s.Series(t.Context(), query, time.Now()); err == nil && series > 0 {
@@ -122,22 +125,26 @@ func await(t *testing.T, s *stack.Stack, query string) {
 	t.Fatalf("no result for %s", query)
 }
 
-// node runs a script of tools/dashboards.
+// node runs a script in tools/dashboards.
 func node(t *testing.T, script string, args ...string) {
 	t.Helper()
+
 	cmd := exec.CommandContext(t.Context(), "node", filepath.Join("tools", "dashboards", script))
 	cmd.Args = append(cmd.Args, args...)
 	cmd.Dir = root
 	cmd.Stdout = t.Output()
 	cmd.Stderr = cmd.Stdout
+
 	must(t, cmd.Run())
 }
 
-// checkScreen checks the text that is visible on the first screen of a picture.
+// checkScreen checks the text that is visible on the first screen of a rendered dashboard.
 func checkScreen(t *testing.T, picture, want string) {
 	t.Helper()
+
 	text, err := os.ReadFile(filepath.Join(root, "bin", "dashboards", picture+".txt"))
 	must(t, err)
+
 	if !regexp.MustCompile(want).Match(text) {
 		t.Errorf("%s does not show %q:\n%s", picture, want, text)
 	}

@@ -25,10 +25,11 @@ import (
 )
 
 // startFleet starts a stack with the shipped timers, whose own cluster is named lab, and one more
-// cluster for each fault. Prometheus also scrapes the first of these as the job kube-etcd, without
-// a cluster label, so that it looks like an etcd that no exporter knows.
+// cluster for each fault. Prometheus also scrapes the first of those as the kube-etcd job, without
+// a cluster label, so that it looks like a cluster that no exporter monitors.
 func startFleet(t *testing.T, faults []fault) (*stack.Stack, []*lab.Lab) {
 	t.Helper()
+
 	var labs []*lab.Lab
 	var clusters strings.Builder
 	for _, f := range faults {
@@ -43,6 +44,7 @@ func startFleet(t *testing.T, faults []fault) (*stack.Stack, []*lab.Lab) {
 
 	programs := t.TempDir()
 	must(t, stack.Build(root, programs, "etcd_exporter", "etcd_remediator"))
+
 	s, err := stack.Start(t.Context(), stack.Options{
 		Root:     root,
 		Programs: programs,
@@ -57,16 +59,19 @@ func startFleet(t *testing.T, faults []fault) (*stack.Stack, []*lab.Lab) {
 	targets := strings.ReplaceAll(strings.Join(labs[0].Endpoints(), ", "), "http://", "")
 	must(t, s.AddJob(t.Context(), "{job_name: kube-etcd, static_configs: [{targets: ["+targets+"]}]}"))
 	t.Logf("Prometheus: %s", s.Prometheus.URL)
+
 	return s, labs
 }
 
-// startCluster starts three members with the leader m0, some keys, and a client that keeps working.
+// startCluster starts three members with m0 as the leader, loads some keys, and keeps a client busy.
 func startCluster(t *testing.T, options lab.Options) *lab.Lab {
 	t.Helper()
+
 	ctx := t.Context()
 	options.TLS = lab.Plain
 	options.Fsync = true
 	options.Args = []string{"--heartbeat-interval=500", "--election-timeout=5000"}
+
 	l, err := lab.Start(ctx, options)
 	must(t, err)
 	t.Cleanup(func() { must(t, l.Close()) })
@@ -84,6 +89,7 @@ func startCluster(t *testing.T, options lab.Options) *lab.Lab {
 			_, _ = client.Get(ctx, "/registry/leases/kube-system/scheduler")
 		}
 	})
+
 	return l
 }
 
@@ -109,20 +115,28 @@ func fillWithConfigMaps(ctx context.Context, l *lab.Lab) error {
 	return err
 }
 
-// floodNamespace writes 30,000 events to a namespace that is last in the alphabet.
+// floodNamespace writes 30,000 events to a namespace that sorts last.
 func floodNamespace(ctx context.Context, l *lab.Lab) error {
 	client, err := l.Client()
-	for batch := 0; batch < 300 && err == nil; batch++ {
+	if err != nil {
+		return err
+	}
+
+	for batch := range 300 {
 		var puts []clientv3.Op
 		for i := range 100 {
-			puts = append(puts, clientv3.OpPut(fmt.Sprintf("/registry/events/webshop/cart-%d.%d", batch, i), "BackOff"))
+			key := fmt.Sprintf("/registry/events/webshop/cart-%d.%d", batch, i)
+			puts = append(puts, clientv3.OpPut(key, "BackOff"))
 		}
-		_, err = client.Txn(ctx).Then(puts...).Commit()
+
+		if _, err := client.Txn(ctx).Then(puts...).Commit(); err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }
 
-// slowDisk delays each sync of m1 by 600 ms until the context ends.
+// slowDisk delays each fsync of m1 by 600 ms until the context is canceled.
 func slowDisk(ctx context.Context, l *lab.Lab) error {
 	tracer := exec.CommandContext(ctx, "strace", "-f", "-qq", "-o", os.DevNull, "-e", "trace=fdatasync,fsync",
 		"-e", "inject=fdatasync,fsync:delay_enter=600000", "-p", strconv.Itoa(l.Member(1).PID()))

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package dashboards tests the queries of dashboards/ with the rules of alerts/. Two slow tests
-// need Node: make dashboards-check passes the panels through the library of each Grafana version,
-// and make dashboards-faults draws them during faults.
+// Package dashboards tests the queries in dashboards/ together with the rules in alerts/. Two slow
+// tests require Node: make dashboards-check processes the panels with the libraries of each
+// Grafana version, and make dashboards-faults renders them during faults.
 package dashboards
 
 import (
@@ -12,12 +12,13 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/etcdops/etcdops/test/need"
 	"github.com/etcdops/etcdops/test/stack"
 )
 
 var root = filepath.Join("..", "..")
 
-// must ends the test on any error.
+// must fails the test if any of the errors is not nil.
 func must(t testing.TB, errs ...error) {
 	t.Helper()
 	if err := errors.Join(errs...); err != nil {
@@ -25,20 +26,19 @@ func must(t testing.TB, errs ...error) {
 	}
 }
 
-// tool returns a tool of make tools. Without it the test is skipped, but not in CI.
+// tool returns the path of a tool that make tools builds.
 func tool(t *testing.T, name string) string {
 	t.Helper()
+
 	file, err := stack.Tool(root, name)
-	if _, missing := errors.AsType[*stack.NoToolError](err); missing && os.Getenv("CI") == "" {
-		t.Skip(err)
-	}
-	must(t, err)
+	need.Tool(t, err)
 	return file
 }
 
-// ruleFiles returns the absolute names of files of alerts/.
+// ruleFiles returns the absolute paths of the given rule groups in alerts/.
 func ruleFiles(t *testing.T, groups ...string) (files []string) {
 	t.Helper()
+
 	for _, group := range groups {
 		file, err := filepath.Abs(filepath.Join(root, "alerts", "etcdops-"+group+".yaml"))
 		must(t, err)
@@ -47,11 +47,13 @@ func ruleFiles(t *testing.T, groups ...string) (files []string) {
 	return files
 }
 
+// mapping is a YAML mapping.
 type mapping = map[string]any
 
-// writeYAML returns a temporary file with the document.
+// writeYAML writes the document to a temporary file and returns its path.
 func writeYAML(t *testing.T, document mapping) string {
 	t.Helper()
+
 	file := filepath.Join(t.TempDir(), "file.yml")
 	text, err := json.Marshal(document)
 	must(t, err, os.WriteFile(file, text, 0o600))
@@ -60,15 +62,21 @@ func writeYAML(t *testing.T, document mapping) string {
 
 type dashboard struct {
 	Templating struct {
-		List []struct{ Name, Query string }
+		List []struct {
+			Name  string
+			Query string
+		}
 	}
 	Panels []panel
 }
 
 type panel struct {
-	Title           string
-	Targets         []struct{ Expr, RefID string }
-	Panels          []panel // of a collapsed row
+	Title   string
+	Targets []struct {
+		Expr  string
+		RefID string
+	}
+	Panels          []panel // The panels in a collapsed row.
 	Transformations []struct {
 		Options struct{ Sort []sortKey }
 	}
@@ -87,9 +95,10 @@ type sortKey struct {
 	Desc  bool
 }
 
-// load reads a dashboard and opens its rows.
+// load reads a dashboard and expands its collapsed rows.
 func load(t *testing.T, name string) (d dashboard) {
 	t.Helper()
+
 	text, err := os.ReadFile(filepath.Join(root, "dashboards", "etcdops-"+name+".json"))
 	must(t, err, json.Unmarshal(text, &d))
 
@@ -99,9 +108,10 @@ func load(t *testing.T, name string) (d dashboard) {
 	return d
 }
 
-// panel returns the panel with that title.
+// panel returns the panel with the given title.
 func (d dashboard) panel(t *testing.T, title string) panel {
 	t.Helper()
+
 	for _, p := range d.Panels {
 		if p.Title == title {
 			return p

@@ -16,7 +16,7 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-// nativePanels need only etcd's own metrics. The first group stands for etcd's own dashboard.
+// nativePanels need only etcd's own metrics. The first group corresponds to etcd's own dashboard.
 var nativePanels = []string{
 	"Healthy members", "Requests by method", "Failures by method", "Active streams", "Database size",
 	"Disk: WAL fsync", "Disk: backend commit", "Memory", "Client traffic in", "Client traffic out",
@@ -26,10 +26,11 @@ var nativePanels = []string{
 	"Peer connections", "Pending proposals", "Revisions", "CPU", "File descriptors",
 }
 
-// TestWithoutExporter chooses each of two jobs in the details, one of them without a cluster
-// label. The panels must show the members of that job, and no others.
+// TestWithoutExporter selects each of two jobs on the Details dashboard, one of them without a
+// cluster label. The panels must show the members of that job and no others.
 func TestWithoutExporter(t *testing.T) {
 	binary := tool(t, "prometheus")
+
 	l, err := lab.Start(t.Context(), lab.Options{TLS: lab.Plain, Fsync: true})
 	must(t, err)
 	t.Cleanup(func() { must(t, l.Close()) })
@@ -38,6 +39,7 @@ func TestWithoutExporter(t *testing.T) {
 	for _, endpoint := range l.Endpoints() {
 		targets = append(targets, strings.TrimPrefix(endpoint, "http://"))
 	}
+
 	config := writeYAML(t, mapping{
 		"global":     mapping{"scrape_interval": "3s", "evaluation_interval": "3s"},
 		"rule_files": ruleFiles(t, "sources", "requests", "hosts"),
@@ -46,7 +48,9 @@ func TestWithoutExporter(t *testing.T) {
 			{"job_name": "store", "static_configs": []mapping{{"targets": targets[1:], "labels": mapping{"cluster": "prod"}}}},
 		},
 	})
-	p, err := stack.StartProgram(t.Context(), binary, "--config.file="+config, "--storage.tsdb.path="+t.TempDir(), "--web.listen-address=127.0.0.1:0")
+
+	p, err := stack.StartProgram(t.Context(), binary,
+		"--config.file="+config, "--storage.tsdb.path="+t.TempDir(), "--web.listen-address=127.0.0.1:0")
 	must(t, err)
 	t.Cleanup(func() { must(t, p.Stop()) })
 
@@ -64,7 +68,7 @@ func TestWithoutExporter(t *testing.T) {
 	}
 }
 
-// viewer runs the queries of the details as Grafana does after someone has chosen a cluster.
+// viewer runs the queries of the Details dashboard as Grafana does after a user selects a cluster.
 type viewer struct {
 	t          *testing.T
 	prometheus string
@@ -72,7 +76,7 @@ type viewer struct {
 	cluster    string
 }
 
-// shows returns an error if a panel is empty or has other members.
+// shows returns an error if a panel is empty or shows any member that is not in members.
 func (v viewer) shows(title string, members []string) error {
 	variables, err := v.variables()
 	if err != nil {
@@ -92,48 +96,53 @@ func (v viewer) shows(title string, members []string) error {
 		member, named := s.Metric["member"]
 		return named && !slices.Contains(members, member)
 	})
+
 	if len(all) == 0 || foreign {
 		return fmt.Errorf("got %v, want series of %v", all, members)
 	}
 	return nil
 }
 
-// variables runs the queries of the hidden variables, which follow the data source and the cluster.
+// variables resolves the hidden variables, which come after the data source and cluster variables.
 func (v viewer) variables() (*strings.Replacer, error) {
 	pairs := []string{"$__rate_interval", "2m"}
 	for _, variable := range v.details.Templating.List[2:] {
-		found, err := v.query(strings.NewReplacer("query_result", "", "$cluster", v.cluster).Replace(variable.Query))
+		expr := strings.NewReplacer("query_result", "", "$cluster", v.cluster).Replace(variable.Query)
+		found, err := v.query(expr)
 		if err != nil {
 			return nil, err
 		}
 		if len(found) != 1 {
-			return nil, fmt.Errorf("the variable %s has the values %v", variable.Name, found)
+			return nil, fmt.Errorf("variable %s has the values %v, want exactly one", variable.Name, found)
 		}
 
-		labels := found[0].Metric // at most one of the two
+		labels := found[0].Metric // At most one of the two labels is set.
 		pairs = append(pairs, "$"+variable.Name, labels["cluster"]+labels["etcd_job"])
 	}
+
 	return strings.NewReplacer(pairs...), nil
 }
 
 type series struct{ Metric map[string]string }
 
 func (v viewer) query(expr string) ([]series, error) {
-	request, err := http.NewRequestWithContext(v.t.Context(), http.MethodGet, v.prometheus+"/api/v1/query?query="+url.QueryEscape(expr), http.NoBody)
+	address := v.prometheus + "/api/v1/query?query=" + url.QueryEscape(expr)
+	request, err := http.NewRequestWithContext(v.t.Context(), http.MethodGet, address, http.NoBody)
 	must(v.t, err)
+
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {
 		return nil, err
 	}
 	defer response.Body.Close()
 
-	var answer struct {
+	var body struct {
 		Error string
 		Data  struct{ Result []series }
 	}
-	err = json.NewDecoder(response.Body).Decode(&answer)
-	if answer.Error != "" {
-		return nil, fmt.Errorf("%s: %s", expr, answer.Error)
+	err = json.NewDecoder(response.Body).Decode(&body)
+	if body.Error != "" {
+		return nil, fmt.Errorf("%s: %s", expr, body.Error)
 	}
-	return answer.Data.Result, err
+	return body.Data.Result, err
 }

@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// Values for promtool, one per minute. Queries run at the last one, before a delayed alert can fire.
+// Series values for promtool, one per minute. Queries run at the last one, before a delayed alert can fire.
 const (
 	always   = "1x5"
 	never    = "0x5"
@@ -19,13 +19,14 @@ const (
 	vanishes = "1x4 stale"
 )
 
-// input has the values of series, and result the value for each set of labels.
-type (
-	input  map[string]string
-	result map[string]float64
-)
+// input maps each series to its values.
+type input map[string]string
 
-// exported returns the exporter's series for members of the given health. Empty is unknown.
+// result maps each label set that a query returns to its value.
+type result map[string]float64
+
+// exported returns the exporter's series for members with the given health values. An empty string
+// means that the member's health is unknown.
 func exported(cluster string, health ...string) input {
 	in := input{}
 	for i, values := range health {
@@ -44,10 +45,11 @@ func scraped(labels string, up ...string) input {
 	in := input{}
 	for i, values := range up {
 		target := fmt.Sprintf(`{%s, instance="host%d"`, labels, i)
-		answers := strings.ReplaceAll(values, "0", "stale")
+		whileUp := strings.ReplaceAll(values, "0", "stale")
+
 		in["up"+target+"}"] = values
-		in["etcd_server_has_leader"+target+"}"] = answers
-		in[fmt.Sprintf("etcd_server_id%s, server_id=%[1]q}", target)] = answers
+		in["etcd_server_has_leader"+target+"}"] = whileUp
+		in[fmt.Sprintf("etcd_server_id%s, server_id=%[1]q}", target)] = whileUp
 	}
 	return in
 }
@@ -63,15 +65,22 @@ func (in input) alert(state, labels string) input {
 	return in.with(fmt.Sprintf(`ALERTS{alertname="EtcdKeysFlood", alertstate=%q, %s}`, state, labels), always)
 }
 
-// evaluate checks the results of queries at a time, with the recording rules.
+// evaluate loads the recording rules and checks the results of queries at the given time.
 func evaluate(t *testing.T, in input, at string, want map[string]result) {
 	t.Helper()
+
 	var series, queries []mapping
 	for name, values := range in {
 		series = append(series, mapping{"series": name, "values": values})
 	}
 
-	variables := strings.NewReplacer("$clusters", ".*", "$cluster_label", "prod", "$job_label", "", "$__interval", "1m", "$__range", "1h")
+	variables := strings.NewReplacer(
+		"$clusters", ".*",
+		"$cluster_label", "prod",
+		"$job_label", "",
+		"$__interval", "1m",
+		"$__range", "1h",
+	)
 	for query, rows := range want {
 		var samples []mapping
 		for labels, value := range rows {
@@ -85,19 +94,23 @@ func evaluate(t *testing.T, in input, at string, want map[string]result) {
 		"group_eval_order": []string{"etcdops-sources", "etcdops-history", "etcdops-backups"},
 		"tests":            []mapping{{"input_series": series, "promql_expr_test": queries}},
 	})
-	if output, err := exec.CommandContext(t.Context(), tool(t, "promtool"), "test", "rules", file).CombinedOutput(); err != nil {
+
+	promtool := exec.CommandContext(t.Context(), tool(t, "promtool"), "test", "rules", file)
+	if output, err := promtool.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, output)
 	}
 }
 
 type status struct {
-	value       float64
-	Text, Color string
+	value float64
+	Text  string
+	Color string
 }
 
-// statuses returns the value mappings of the column Status by their words.
+// statuses returns the value mappings of the Status column, keyed by their text.
 func statuses(t *testing.T, clusters panel) map[string]status {
 	t.Helper()
+
 	var mappings []struct{ Options map[int]status }
 	for _, property := range clusters.FieldConfig.Overrides[1].Properties {
 		if property.ID == "mappings" {
@@ -113,6 +126,7 @@ func statuses(t *testing.T, clusters panel) map[string]status {
 	return words
 }
 
+// TestWorstFirst checks that the overview sorts clusters by status, and that only healthy is green.
 func TestWorstFirst(t *testing.T) {
 	clusters := load(t, "overview").panel(t, "Clusters")
 	last := clusters.Transformations[len(clusters.Transformations)-1].Options.Sort
@@ -133,11 +147,13 @@ func TestWorstFirst(t *testing.T) {
 // TestClusters checks the first table of the overview, with all cases in one Prometheus.
 func TestClusters(t *testing.T) {
 	cases := []struct {
-		name, want string
-		input      input
+		name  string
+		want  string
+		input input
 	}{
 		{
-			name: "fine", want: "healthy",
+			name: "fine",
+			want: "healthy",
 			input: exported("fine", always, always, always).
 				alert("firing", `cluster="fine", severity="none"`).
 				with(`etcdops_backup_interval_seconds{cluster="fine", store="s3"}`, always).
@@ -150,41 +166,48 @@ func TestClusters(t *testing.T) {
 		{name: "long-gone", want: "unknown", input: exported("long-gone", "1 stale")},
 		{name: "one-unseen", want: "unknown", input: exported("one-unseen", always, always, "")},
 		{
-			name: "wrong-ca", want: "unknown",
+			name: "wrong-ca",
+			want: "unknown",
 			input: input{
 				`etcdops_endpoint_up{cluster="wrong-ca", url="a"}`:                    never,
 				`etcdops_endpoint_failure{cluster="wrong-ca", url="a", reason="tls"}`: always,
 			},
 		},
 		{
-			name: "invalid", want: "unknown",
+			name:  "invalid",
+			want:  "unknown",
 			input: input{`etcdops_exporter_cluster_config_valid{cluster="invalid", name="invalid"}`: never},
 		},
 		{
-			name: "starting", want: "unknown",
+			name: "starting",
+			want: "unknown",
 			input: input{
 				`etcdops_exporter_cluster_config_valid{cluster="starting", name="starting"}`: always,
 				`etcdops_exporter_collector_success{cluster="starting", collector="etcd"}`:   never,
 			},
 		},
 		{
-			name: "never-scraped", want: "unknown",
+			name:  "never-scraped",
+			want:  "unknown",
 			input: input{`ALERTS{alertname="EtcdExporterDown", alertstate="pending", cluster="never-scraped"}`: always},
 		},
 		{
-			name: "full", want: "critical",
+			name:  "full",
+			want:  "critical",
 			input: exported("full", always).with(`etcdops_alarm_active{cluster="full", member="m0", alarm="NOSPACE"}`, "0x4 1"),
 		},
 		{name: "soon", want: "pending", input: exported("soon", always).alert("pending", `cluster="soon", severity="critical"`)},
 		{
-			name: "both", want: "critical",
+			name: "both",
+			want: "critical",
 			input: exported("both", always).
 				alert("firing", `cluster="both", severity="warning"`).
 				alert("firing", `cluster="both", severity="critical"`),
 		},
 		{name: "shop/etcd", want: "healthy", input: scraped(`job="etcd", namespace="shop"`, always, always, always)},
 		{
-			name: "one-target", want: "unknown",
+			name: "one-target",
+			want: "unknown",
 			input: scraped(`job="one-target"`, always).
 				with(`etcd_network_active_peers{job="one-target", instance="host0", Local="1", Remote="2"}`, always),
 		},
@@ -192,7 +215,8 @@ func TestClusters(t *testing.T) {
 		{name: "edge/main", want: "down", input: scraped(`cluster="edge", job="main"`, fails, fails, fails)},
 		{name: "edge/events", want: "unknown", input: scraped(`cluster="edge", job="events"`, vanishes)},
 		{
-			name: "flooded/etcd", want: "warning",
+			name:  "flooded/etcd",
+			want:  "warning",
 			input: scraped(`cluster="flooded", job="etcd"`, always).alert("firing", `cluster="flooded", severity="warning"`),
 		},
 		{name: "managed", want: "no alerts", input: input{`apiserver_storage_size_bytes{cluster="managed"}`: always}},
@@ -208,35 +232,46 @@ func TestClusters(t *testing.T) {
 		rows[fmt.Sprintf("{name=%q}", c.name)] = words[c.want].value
 	}
 
-	// Any other label would split a row or add a column. `unless` ignores __name__, hence the copy.
+	// Any other label would split a row or add a column. `unless` ignores __name__, so the query
+	// copies the name to a regular label.
 	first := clusters.Targets[0].Expr
 	want := map[string]result{first: rows}
 	for _, column := range clusters.Targets[1:] {
 		want["group("+column.Expr+")"] = result{"{}": 1}
 		want[fmt.Sprintf(`label_join(%s, "metric", "", "__name__") unless (%s)`, column.Expr, first)] = nil
 	}
+
 	evaluate(t, all, "5m", want)
 }
 
-// TestPanels checks the first query of some panels for the cluster prod.
+// TestPanels checks the first query of selected panels for the prod cluster.
 func TestPanels(t *testing.T) {
 	cases := []struct {
-		name, dashboard, panel, at string
-		input                      input
-		want                       result
+		name      string
+		dashboard string
+		panel     string
+		at        string
+		input     input
+		want      result
 	}{
 		{
-			name: "an alert of the only API server", dashboard: "details", panel: "Alerts", at: "5m",
+			name: "an alert from the only API server", dashboard: "details", panel: "Alerts", at: "5m",
 			input: exported("prod", always).alert("firing", `severity="warning", group="secrets"`),
 			want:  result{`{alertname="EtcdKeysFlood", subject="secrets"}`: 3},
 		},
 		{
-			name: "only an API server", dashboard: "details", panel: "Quota used by member", at: "5m",
-			input: input{`apiserver_storage_size_bytes{cluster="prod"}`: "4294967296x5"},
-			want:  result{`{member="database"}`: 0.5},
+			name:      "only an API server",
+			dashboard: "details",
+			panel:     "Quota used by member",
+			at:        "5m",
+			input:     input{`apiserver_storage_size_bytes{cluster="prod"}`: "4294967296x5"},
+			want:      result{`{member="database"}`: 0.5},
 		},
 		{
-			name: "few new keys among many old ones", dashboard: "details", panel: "New keys by resource", at: "5m",
+			name:      "few new keys among many old ones",
+			dashboard: "details",
+			panel:     "New keys by resource",
+			at:        "5m",
 			input: input{
 				`apiserver_storage_objects{cluster="prod", resource="events"}`:     "9000x5",
 				`apiserver_storage_objects{cluster="prod", resource="configmaps"}`: "10x4 60",
@@ -246,7 +281,7 @@ func TestPanels(t *testing.T) {
 			want: result{`{group="events"}`: 0, `{group="configmaps"}`: 50, `{group="reports"}`: 7},
 		},
 		{
-			name: "current sizes before those of a backup", dashboard: "details", panel: "Bytes by resource", at: "5m",
+			name: "current sizes take precedence over backup sizes", dashboard: "details", panel: "Bytes by resource", at: "5m",
 			input: input{
 				`apiserver_resource_objects{cluster="prod", resource="configmaps"}`:             "52x5",
 				`apiserver_resource_size_estimate_bytes{cluster="prod", resource="configmaps"}`: "1e6x5",
@@ -255,7 +290,10 @@ func TestPanels(t *testing.T) {
 			want: result{`{group="configmaps "}`: 52e6},
 		},
 		{
-			name: "dead endpoints keep their names", dashboard: "details", panel: "Endpoints", at: "20m",
+			name:      "dead endpoints keep their names",
+			dashboard: "details",
+			panel:     "Endpoints",
+			at:        "20m",
 			input: input{
 				`etcdops_endpoint_info{cluster="prod", url="a", member="m0"}`:       "1 stale",
 				`etcdops_member_info{cluster="prod", client_urls="b", member="m1"}`: "1x20",
@@ -267,12 +305,18 @@ func TestPanels(t *testing.T) {
 			want: result{`{member="m0", url="a"}`: 0, `{member="m1", url="b"}`: 0},
 		},
 		{
-			name: "a new member waits for its name", dashboard: "details", panel: "Health", at: "0m",
-			input: scraped(`cluster="prod", job="etcd", via="etcd_exporter"`, always),
-			want:  nil,
+			name:      "a new member waits for its name",
+			dashboard: "details",
+			panel:     "Health",
+			at:        "0m",
+			input:     scraped(`cluster="prod", job="etcd", via="etcd_exporter"`, always),
+			want:      nil,
 		},
 		{
-			name: "a run counts once", dashboard: "remediation", panel: "Runs by outcome", at: "5m",
+			name:      "a run counts once",
+			dashboard: "remediation",
+			panel:     "Runs by outcome",
+			at:        "5m",
 			input: input{
 				`etcdops_remediation_runs_total{policy="now"}`:     "0x4 1",
 				`etcdops_remediation_runs_total{policy="earlier"}`: "0x3 1 1",

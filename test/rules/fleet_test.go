@@ -9,30 +9,33 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/etcdops/etcdops/test/need"
 	"github.com/etcdops/etcdops/test/stack"
 )
 
 // forever is later than the end of any test.
 const forever = 999
 
-// process is an exporter that the shipped configuration scrapes for some time. Its target vanishes
-// afterwards.
+// process is an exporter that is scraped with the shipped configuration for some time. After that,
+// its target disappears.
 type process struct {
 	instance string
-	shard    string // I/N; default: 0/1
-	job      string // of /metrics; default: etcd_exporter
-	from, to int    // minutes; without `to`, it never stops
+	shard    string // I/N. The default is 0/1.
+	job      string // The job that scrapes /metrics. The default is etcd_exporter.
+	from     int    // The minute in which the process starts.
+	to       int    // The minute in which it stops, or 0 if it keeps running.
 }
 
-// during returns the values of a series that exists while the process runs, but not from minute end.
+// during returns the values of a series that exists while the process runs, and ends before minute end.
 func (p process) during(value string, end int) string {
 	if p.to != 0 {
 		end = min(end, p.to)
 	}
+
 	return strings.Repeat("_ ", p.from) + fmt.Sprintf("%sx%d stale", value, end-p.from-1)
 }
 
-// target returns the labels of /metrics.
+// target returns the target labels of /metrics.
 func (p process) target() string {
 	if p.job == "" {
 		p.job = "etcd_exporter"
@@ -40,16 +43,18 @@ func (p process) target() string {
 	return fmt.Sprintf("job=%q,instance=%q", p.job, p.instance)
 }
 
-// probe returns the labels of a cluster's /probe.
+// probe returns the target labels of a cluster's /probe.
 func (p process) probe(name string) string {
 	return fmt.Sprintf(`job="etcd_cluster",instance=%q,cluster=%q`, p.instance, name)
 }
 
-func valid(name, target string) string {
+// configValid returns the name of the series that shows whether a cluster's configuration is valid.
+func configValid(name, target string) string {
 	return fmt.Sprintf("etcdops_exporter_cluster_config_valid{name=%q,%s}", name, target)
 }
 
-func reached(target string) string {
+// collectorSuccess returns the name of the series that shows whether the exporter checked etcd.
+func collectorSuccess(target string) string {
 	return `etcdops_exporter_collector_success{collector="etcd",` + target + "}"
 }
 
@@ -58,6 +63,7 @@ func (p process) shardInfo(target string) series {
 	if p.shard == "" {
 		p.shard = "0/1"
 	}
+
 	shard, shards, _ := strings.Cut(p.shard, "/")
 	return series{
 		fmt.Sprintf("etcdops_exporter_shard_info{shard=%q,shards=%q,%s}", shard, shards, target): p.during("1", forever),
@@ -69,15 +75,19 @@ func (p process) shardInfo(target string) series {
 func (p process) scrape(name, target string, end int) series {
 	values := p.during("1", end)
 	return series{
-		valid(name, target): values,
-		reached(target):     values,
+		configValid(name, target):                     values,
+		collectorSuccess(target):                      values,
 		`etcdops_endpoint_up{url="a",` + target + "}": values,
 	}
 }
 
 // until returns the series of a process with a cluster that is removed in minute end.
 func (p process) until(end int, name string) series {
-	return merge(p.shardInfo(p.target()), p.scrape(name, p.probe(name), end), series{valid(name, p.target()): p.during("1", end)})
+	return merge(
+		p.shardInfo(p.target()),
+		p.scrape(name, p.probe(name), end),
+		series{configValid(name, p.target()): p.during("1", end)},
+	)
 }
 
 // with returns the series of a process with healthy clusters.
@@ -89,32 +99,37 @@ func (p process) with(names ...string) series {
 	return s
 }
 
-// alone returns the series of a process whose /metrics has its only cluster.
+// alone returns the series of a process that serves its only cluster at /metrics.
 func (p process) alone(labels string) series {
 	return merge(p.shardInfo(p.target()+labels), p.scrape("default", p.target()+labels, forever))
 }
 
-func down(name string) string { return fmt.Sprintf("EtcdExporterDown{cluster=%q}", name) }
+func exporterDown(name string) string { return fmt.Sprintf("EtcdExporterDown{cluster=%q}", name) }
 
 func degraded(name, reason string) string {
 	return fmt.Sprintf("EtcdMonitoringDegraded{cluster=%q,reason=%q}", name, reason)
 }
 
-// render returns a directory with the rules for other knobs.
-func render(t *testing.T, knobs map[string]string) string {
+// render renders the rules with the given mixin settings, and returns their directory.
+func render(t *testing.T, settings map[string]string) string {
 	t.Helper()
+
+	_, err := stack.Tool(root, "jsonnet")
+	need.Tool(t, err)
+
 	dir := t.TempDir()
-	if err := stack.Render(t.Context(), root, dir, knobs); err != nil {
+	if err := stack.Render(t.Context(), root, dir, settings); err != nil {
 		t.Fatal(err)
 	}
+
 	return filepath.Join(dir, "alerts")
 }
 
-// TestFleet changes clusters and exporters in minute 10.
+// TestFleet adds, removes and breaks clusters and exporters, mostly in minute 10.
 func TestFleet(t *testing.T) {
 	t.Parallel()
 
-	// Without this group, nothing asks for etcd's own metrics.
+	// Without the performance group, no alert requires etcd's own metrics.
 	rules := render(t, map[string]string{"groups+": "{ performance: false }"})
 
 	const shardMissing = `EtcdMonitoringDegraded{reason="shards",shards="2"}`
@@ -126,8 +141,8 @@ func TestFleet(t *testing.T) {
 	for _, test := range []struct {
 		name    string
 		input   series
-		minutes int      // default: 30
-		want    []string // they fire at the end, and no others before
+		minutes int      // The default is 30.
+		want    []string // These fire at the end, and no others fire earlier.
 	}{
 		{name: "a cluster is removed", input: merge(x.with("a"), x.until(10, "b"))},
 		{
@@ -144,25 +159,25 @@ func TestFleet(t *testing.T) {
 			name:    "the exporter's target vanishes, after a cluster was removed",
 			input:   merge(dying.with("a"), dying.until(3, "b")),
 			minutes: 150,
-			want:    []string{down("a")},
+			want:    []string{exporterDown("a")},
 		},
 		{
 			name:    "one of two exporters in a job vanishes, and the other is replaced later",
 			input:   merge(dying.with("a"), process{instance: "y", to: 22}.with("b"), process{instance: "z", from: 20}.with("b")),
 			minutes: 40,
-			want:    []string{down("a")},
+			want:    []string{exporterDown("a")},
 		},
 		{
 			name:  "an exporter vanishes, and one of another job starts",
 			input: merge(dying.with("a"), process{instance: "y", job: "other", from: 11}.with("b")),
-			want:  []string{down("a")},
+			want:  []string{exporterDown("a")},
 		},
 		{
 			name: "an exporter fails, and another starts in its job",
 			input: merge(dying.with("a"), process{instance: "y", from: 11}.with("b"), series{
 				"up{" + x.target() + "}": "1x9 0x99",
 			}),
-			want: []string{down("a")},
+			want: []string{exporterDown("a")},
 		},
 		{
 			name:  "one of two exporters of the same clusters dies, and a cluster is removed from the other",
@@ -175,9 +190,13 @@ func TestFleet(t *testing.T) {
 				process{instance: "y", shard: "1/2"}.until(11, "b"),
 			),
 			minutes: 45,
-			want:    []string{down("a"), shardMissing},
+			want:    []string{exporterDown("a"), shardMissing},
 		},
-		{name: "a shard never starts", input: process{instance: "x", shard: "0/2"}.with("a"), want: []string{shardMissing}},
+		{
+			name:  "a shard never starts",
+			input: process{instance: "x", shard: "0/2"}.with("a"),
+			want:  []string{shardMissing},
+		},
 		{
 			name: "two shards become one, without one of the clusters",
 			input: merge(
@@ -190,66 +209,71 @@ func TestFleet(t *testing.T) {
 			name: "a cluster moves to a shard that never starts",
 			input: merge(
 				process{instance: "x", shard: "0/2", from: 10}.with(), dying.with("b"), x.scrape("a", x.probe("a"), forever),
-				series{valid("a", x.target()): "1x99", "up{" + x.target() + "}": "1x99"},
+				series{configValid("a", x.target()): "1x99", "up{" + x.target() + "}": "1x99"},
 			),
-			want: []string{down("b"), shardMissing},
+			want: []string{exporterDown("b"), shardMissing},
 		},
 		{
-			name:  "listed clusters are not scraped: one any more, one never",
-			input: merge(x.until(10, "a"), series{valid("a", x.target()): "1x99", valid("b", x.target()): "1x99"}),
-			want:  []string{down("a"), down("b")},
+			name:  "one listed cluster is no longer scraped, and another never was",
+			input: merge(x.until(10, "a"), series{configValid("a", x.target()): "1x99", configValid("b", x.target()): "1x99"}),
+			want:  []string{exporterDown("a"), exporterDown("b")},
 		},
 		{
 			name:  "Prometheus does not scrape /metrics",
 			input: merge(x.scrape("a", x.probe("a"), 10), x.scrape("b", x.probe("b"), forever)),
-			want:  []string{down("a")},
+			want:  []string{exporterDown("a")},
 		},
 		{
 			name: "Prometheus relabels the clusters, and one is removed",
 			input: merge(
 				x.with(), x.scrape("a", x.probe("eu-a"), forever), x.scrape("b", x.probe("eu-b"), 10),
-				series{valid("a", x.target()): "1x99", valid("b", x.target()): "1x9 stale"},
+				series{configValid("a", x.target()): "1x99", configValid("b", x.target()): "1x9 stale"},
 			),
 		},
 		{
 			name:  "/metrics and /probe have different instances",
-			input: merge(x.with(), y.scrape("a", y.probe("a"), 10), series{valid("a", x.target()): "1x9 stale"}),
+			input: merge(x.with(), y.scrape("a", y.probe("a"), 10), series{configValid("a", x.target()): "1x9 stale"}),
 		},
 		{name: "a cluster at /metrics has no label", input: x.alone("")},
-		{name: "a cluster at /metrics gets another label", input: merge(dying.alone(inProd), late.alone(`,cluster="eu"`))},
+		{
+			name:  "a cluster at /metrics gets another label",
+			input: merge(dying.alone(inProd), late.alone(`,cluster="eu"`)),
+		},
 		{
 			name:  "one of two clusters at /metrics vanishes",
 			input: merge(dying.alone(inProd), y.alone(`,cluster="eu"`)),
-			want:  []string{down("prod")},
+			want:  []string{exporterDown("prod")},
 		},
 		{
 			name:  "a cluster at /metrics is invalid",
-			input: merge(x.shardInfo(x.target()+inProd), series{valid("default", x.target()+inProd): "0x99"}),
+			input: merge(x.shardInfo(x.target()+inProd), series{configValid("default", x.target()+inProd): "0x99"}),
 			want:  []string{degraded("prod", "cluster_configuration")},
 		},
 		{
-			name: "clusters are invalid: from the start, later, with the last valid file, and in the remediator",
+			name: "clusters are invalid from the start, later, with a last valid file, and in the remediator",
 			input: merge(x.until(10, "b"), x.with("c", "d"), series{
-				valid("a", x.target()):   "0x99",
-				valid("a", x.probe("a")): "0x99",
-				valid("b", x.target()):   "1x9 0x99",
-				valid("b", x.probe("b")): "1x9 0x99",
-				valid("c", x.target()):   "1x9 0x99",
-				valid("c", x.probe("c")): "1x9 0x99",
+				configValid("a", x.target()):   "0x99",
+				configValid("a", x.probe("a")): "0x99",
+				configValid("b", x.target()):   "1x9 0x99",
+				configValid("b", x.probe("b")): "1x9 0x99",
+				configValid("c", x.target()):   "1x9 0x99",
+				configValid("c", x.probe("c")): "1x9 0x99",
 
 				`etcdops_remediation_cluster_config_valid{cluster="a"}`: "0x99",
 				`etcdops_remediation_cluster_config_valid{cluster="d"}`: "0x99",
 			}),
 			want: []string{
-				degraded("a", "cluster_configuration"), degraded("b", "cluster_configuration"),
-				degraded("c", "cluster_configuration"), degraded("d", "cluster_configuration"),
+				degraded("a", "cluster_configuration"),
+				degraded("b", "cluster_configuration"),
+				degraded("c", "cluster_configuration"),
+				degraded("d", "cluster_configuration"),
 			},
 		},
 		{
 			name: "one cluster waits eight minutes for its turn, the other forever",
 			input: merge(x.with("a", "b"), series{
-				reached(x.probe("a")): "0x7 1x99",
-				reached(x.probe("b")): "0x99",
+				collectorSuccess(x.probe("a")): "0x7 1x99",
+				collectorSuccess(x.probe("b")): "0x99",
 
 				`etcdops_endpoint_up{url="a",` + x.probe("a") + "}": "_x8 1x99",
 				`etcdops_endpoint_up{url="a",` + x.probe("b") + "}": "_",
@@ -264,7 +288,7 @@ func TestFleet(t *testing.T) {
 	}
 }
 
-// TestRemovedWithFaults removes a cluster whose alerts would last for an hour or more.
+// TestRemovedWithFaults removes a cluster whose alerts would otherwise keep firing for an hour or more.
 func TestRemovedWithFaults(t *testing.T) {
 	t.Parallel()
 
@@ -280,8 +304,8 @@ func TestRemovedWithFaults(t *testing.T) {
 		vanishing(merge(c.exporter(exporter), c.own(forwarded)), removed),
 		p.with(),
 		series{
-			valid("prod", p.target()): "1x24 stale",
-			valid("prod", exporter):   "1x24 stale",
+			configValid("prod", p.target()): "1x24 stale",
+			configValid("prod", exporter):   "1x24 stale",
 
 			`etcdops_member_healthy{member="m1",member_id="a1",` + exporter + "}":       strings.Repeat("1 1 0 0 0 ", 5) + "stale",
 			`etcdops_exporter_collector_success{collector="keyspace",` + exporter + "}": "0x24 stale",
@@ -327,7 +351,8 @@ func TestUnknownAfterRemoval(t *testing.T) {
 		period{from: 35, to: 35, want: []string{`EtcdRemediatorUnreachable{cluster="prod"}`}})
 }
 
-// TestRemovedButScraped checks that etcd's own metrics still alert after the exporter has left.
+// TestRemovedButScraped checks that etcd's own metrics still fire alerts after the cluster has been
+// removed from the exporter.
 func TestRemovedButScraped(t *testing.T) {
 	p := process{instance: "exporter"}
 	input := merge(p.until(2, "prod"), cluster{id: "a", down: 1}.own(direct))
@@ -336,13 +361,17 @@ func TestRemovedButScraped(t *testing.T) {
 		period{from: 15, to: 15, want: []string{`EtcdMemberDown{cluster="prod",etcd_job="etcd",member="10.0.0.1:2381"}`}})
 }
 
-// TestRoutingLabels checks that alerts have the labels of their cluster, also without its exporter.
+// TestRoutingLabels checks that alerts keep their cluster's routing labels while the exporter is down.
 func TestRoutingLabels(t *testing.T) {
 	t.Parallel()
 
 	p := process{instance: "x", to: 3}
-	input := merge(p.with("b"), p.scrape("a", p.probe("a")+`,team="red"`, forever), series{valid("a", p.target()): "1x2 stale"})
+	input := merge(
+		p.with("b"),
+		p.scrape("a", p.probe("a")+`,team="red"`, forever),
+		series{configValid("a", p.target()): "1x2 stale"},
+	)
 
 	expectPeriods(t, render(t, map[string]string{"routingLabels": "['team', 'tier']"}), input,
-		period{to: 70, want: []string{`EtcdExporterDown{cluster="a",team="red"}`, down("b")}})
+		period{to: 70, want: []string{`EtcdExporterDown{cluster="a",team="red"}`, exporterDown("b")}})
 }

@@ -12,23 +12,26 @@ import (
 	"testing"
 )
 
-// node is a control plane node in one minute, with a member and the pods of the Helm chart.
+// node is the state of a control plane node in one minute. It runs a member and the Helm chart's pods.
 type node struct {
-	off       bool // without power
-	removed   bool // from etcd and from Kubernetes
-	cutOff    bool // from the other nodes, but not from Prometheus
-	unscraped bool // only its exporter is down
-	full      bool // its exporter sees full databases and the NOSPACE alarm
+	off       bool // The node has no power.
+	removed   bool // It was removed from etcd and from Kubernetes.
+	cutOff    bool // It is cut off from the other nodes, but not from Prometheus.
+	unscraped bool // Only its exporter is down.
+	full      bool // Its exporter sees full databases and the NOSPACE alarm.
 
-	// More samples of its programs. Each key is NAME or NAME{LABELS}.
-	exporter, remediator samples
+	// Additional samples from the node's exporter and remediator.
+	exporter   samples
+	remediator samples
 }
 
+// samples maps NAME or NAME{LABELS} to a value.
 type samples map[string]float64
 
 // nodes are cp0 to cp2 at 10.0.0.0 to 10.0.0.2.
 type nodes [3]node
 
+// number returns 1 for true and 0 for false.
 func number(condition bool) float64 {
 	if condition {
 		return 1
@@ -36,12 +39,17 @@ func number(condition bool) float64 {
 	return 0
 }
 
+// reaches reports whether one node can reach the member on another.
 func (n *nodes) reaches(from, to int) bool {
-	isConnected := from == to || !n[from].cutOff && !n[to].cutOff
-	return isConnected && !n[to].off && !n[to].removed
+	if n[to].off || n[to].removed {
+		return false
+	}
+
+	partitioned := n[from].cutOff || n[to].cutOff
+	return from == to || !partitioned
 }
 
-// observed returns what the exporter of a node reports.
+// observed returns the samples that a node's exporter reports.
 func (n *nodes) observed(by int) samples {
 	var voters, reached int
 	for i := range n {
@@ -58,10 +66,12 @@ func (n *nodes) observed(by int) samples {
 		"etcdops_cluster_quorum_size":                          float64(voters/2 + 1),
 		"etcdops_cluster_has_quorum":                           number(hasQuorum),
 	}
+
 	for i := range n {
 		if n[i].removed {
 			continue
 		}
+
 		url := fmt.Sprintf(`url="https://10.0.0.%d:2379"`, i)
 		member := fmt.Sprintf(`member="cp%d",member_id="a%d"`, i, i)
 
@@ -69,6 +79,7 @@ func (n *nodes) observed(by int) samples {
 		s[`etcdops_member_info{learner="false",`+member+"}"] = 1
 		s["etcdops_member_healthy{"+member+"}"] = number(hasQuorum && n.reaches(by, i))
 		s[`etcdops_alarm_active{alarm="NOSPACE",`+member+"}"] = number(n[by].full && i == 0)
+
 		if n.reaches(by, i) {
 			s["etcdops_endpoint_info{"+url+","+member+"}"] = 1
 			s["etcdops_endpoint_db_size_bytes{"+url+"}"] = 1e7 + 1e9*number(n[by].full)
@@ -89,6 +100,7 @@ func (n *nodes) scraped() samples {
 		if !isUp {
 			return
 		}
+
 		for key, value := range s {
 			name, labels, _ := strings.Cut(strings.TrimSuffix(key, "}"), "{")
 			all[name+"{"+target+","+labels+"}"] = value
@@ -99,6 +111,7 @@ func (n *nodes) scraped() samples {
 		if node.removed {
 			continue
 		}
+
 		exporter := fmt.Sprintf(`cluster="prod",instance="10.0.0.%d:10379"`, i)
 		isUp := !node.off && !node.unscraped
 		observed := n.observed(i)
@@ -108,14 +121,16 @@ func (n *nodes) scraped() samples {
 			"etcd_server_has_leader":                          observed["etcdops_cluster_has_quorum"],
 			fmt.Sprintf(`etcd_server_id{server_id="a%d"}`, i): 1,
 		})
+
 		if node.remediator != nil {
 			add(fmt.Sprintf(`job="etcd_remediator",instance="10.0.0.%d:10380"`, i), !node.off, node.remediator)
 		}
 	}
+
 	return all
 }
 
-// simulate returns the series of healthy nodes, which a function changes in each minute.
+// simulate returns the series of three nodes. In each minute, change modifies a set of healthy nodes.
 func simulate(minutes int, change func(minute int, n *nodes)) series {
 	values := map[string][]string{}
 	for minute := range minutes + 1 {
@@ -137,30 +152,34 @@ func simulate(minutes int, change func(minute int, n *nodes)) series {
 	return s
 }
 
-// store returns the samples of a readable backup store and a drill that are due every ten minutes.
+// store returns the samples of a readable backup store whose backups and drills are due every ten minutes.
 func store(more ...samples) samples {
 	s := samples{
 		`etcdops_backup_interval_seconds{store="local"}`:               600,
 		`etcdops_backup_restore_drill_interval_seconds{store="local"}`: 600,
 		`etcdops_backup_store_up{store="local"}`:                       1,
 	}
+
 	for _, m := range more {
 		maps.Copy(s, m)
 	}
 	return s
 }
 
+// backup returns the samples of a backup that was taken in the given minute.
 func backup(minute int, isValid bool) samples {
 	s := samples{
 		`etcdops_backup_timestamp_seconds{store="local"}`: float64(60 * minute),
 		`etcdops_backup_verified{store="local"}`:          number(isValid),
 	}
+
 	if isValid {
 		s[`etcdops_backup_valid_timestamp_seconds{store="local"}`] = float64(60 * minute)
 	}
 	return s
 }
 
+// drill returns the samples of a restore drill that ran in the given minute.
 func drill(minute int, succeeded bool) samples {
 	return samples{
 		`etcdops_backup_restore_drill_timestamp_seconds{store="local"}`: float64(60 * minute),
@@ -168,11 +187,15 @@ func drill(minute int, succeeded bool) samples {
 	}
 }
 
-// replica returns the samples of a remediator that started in one minute, as of another. Alertmanager
-// sends a heartbeat every 11 minutes.
+// replica returns the samples, at the given minute, of a remediator that started in minute started.
+// Alertmanager sends a heartbeat every 11 minutes.
 func replica(started, minute int) samples {
 	last := minute - minute%11
-	return samples{heartbeat: (1 + 60*float64(last)) * number(last >= started)} // 0 means never
+	if last < started {
+		return samples{heartbeat: 0} // No heartbeat has arrived yet.
+	}
+
+	return samples{heartbeat: 1 + 60*float64(last)}
 }
 
 func memberDown(name string) string {
@@ -204,11 +227,12 @@ func TestNodes(t *testing.T) {
 			change: func(minute int, n *nodes) {
 				for i := range n {
 					n[i].exporter = store()
-					n[i].remediator = replica(0, minute) // Alertmanager sends a new alert at once
+					n[i].remediator = replica(0, minute) // Alertmanager sends a new alert immediately.
 					if minute >= 23+i {
 						n[i].remediator = replica(23+i, minute)
 					}
 				}
+
 				n[1].exporter = store(backup(minute, true), drill(minute, true))
 				if minute <= 20 {
 					n[0].exporter[events] = 60000
@@ -226,6 +250,7 @@ func TestNodes(t *testing.T) {
 					n[i].exporter = store()
 					n[i].remediator = replica(0, minute)
 				}
+
 				n[2].exporter = store(backup(minute, true), drill(minute, true))
 				n[2].off = minute >= 15
 				n[2].removed = minute >= 36
@@ -247,7 +272,9 @@ func TestNodes(t *testing.T) {
 			},
 			periods: []period{
 				{from: 6, to: 6, want: []string{`EtcdQuorumLost{cluster="prod"}`}},
-				{from: 9, to: 9, want: []string{`EtcdQuorumLost{cluster="prod"}`, memberDown("cp0"), memberDown("cp1"), memberDown("cp2")}},
+				{from: 9, to: 9, want: []string{
+					`EtcdQuorumLost{cluster="prod"}`, memberDown("cp0"), memberDown("cp1"), memberDown("cp2"),
+				}},
 			},
 		},
 		{
@@ -256,11 +283,14 @@ func TestNodes(t *testing.T) {
 				for i := range n {
 					n[i].full = minute < 4
 				}
+
 				n[2].off = minute >= 3
 			},
 			periods: []period{
 				{from: 3, to: 3, want: []string{noSpace}},
-				{from: 5, to: 5, pending: true, want: []string{memberDown("cp2"), `EtcdQuotaLow{cluster="prod",member="cp2"}`}},
+				{from: 5, to: 5, pending: true, want: []string{
+					memberDown("cp2"), `EtcdQuotaLow{cluster="prod",member="cp2"}`,
+				}},
 				{from: 9, to: 9, pending: true, want: []string{memberDown("cp2")}},
 			},
 		},
@@ -295,7 +325,7 @@ func TestNodes(t *testing.T) {
 			},
 		},
 		{
-			name: "each fault gives one alert, whether one program sees it or all",
+			name: "each fault fires one alert, whether one node reports it or all do",
 			change: func(minute int, n *nodes) {
 				for i := range n {
 					n[i].exporter = samples{
@@ -305,6 +335,7 @@ func TestNodes(t *testing.T) {
 					n[i].remediator = replica(0, minute)
 					n[i].remediator[`etcdops_remediation_runs_total{cluster="prod",policy="full",outcome="failed"}`] = number(minute > 2)
 				}
+
 				n[minute/7].exporter[events] = 200000
 				n[0].exporter[`etcdops_endpoint_disk_free_bytes{url="https://10.0.0.0:2379"}`] = 1e6
 			},
@@ -318,7 +349,7 @@ func TestNodes(t *testing.T) {
 			}}},
 		},
 		{
-			name: "older failures on other nodes do not count, but the newest does",
+			name: "only the newest result counts, not older failures on other nodes",
 			change: func(minute int, n *nodes) {
 				n[0].exporter = store(backup(1, false), drill(1, false), samples{
 					"etcdops_cluster_hash_consistent":        0,
@@ -349,6 +380,7 @@ func TestNodes(t *testing.T) {
 					n[i].remediator["etcdops_remediation_leader"] = number(i == 0)
 					n[i].remediator[election] = number(i != 0)
 				}
+
 				n[2].remediator[heartbeat] = 0
 			},
 			periods: []period{{from: 1, to: 19, pending: true}, {to: 36, want: []string{unreachable}}},

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package rules runs the shipped rule files with promtool on combinations of sources and labels.
-// Each case lists all alerts that fire, so a duplicate fails it as silence does.
+// Package rules runs the shipped rule files with promtool, on combinations of sources and labels.
+// Each case lists every alert that fires, so both duplicate and missing alerts fail the test.
 package rules
 
 import (
@@ -15,6 +15,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/etcdops/etcdops/test/need"
 	"github.com/etcdops/etcdops/test/stack"
 )
 
@@ -35,12 +36,12 @@ func merge(all ...series) series {
 	return merged
 }
 
-// cluster is an etcd with the members m1 to m3 at 10.0.0.1 to 10.0.0.3, and a quota of 1 GB.
+// cluster is an etcd cluster with members m1 to m3 at 10.0.0.1 to 10.0.0.3, and a 1 GB quota.
 type cluster struct {
-	id    string // member IDs are id+"1" to id+"3"; without it, no series has one
-	down  int    // members that stop in minute 3, beginning with m1
-	full  bool   // m3 uses 93 % of the quota
-	flood bool   // there are 200,000 events
+	id    string // Member IDs are id+"1" to id+"3". If empty, etcd_server_id is left out.
+	down  int    // The number of members that stop in minute 3, starting with m1.
+	full  bool   // m3 uses 93% of its quota.
+	flood bool   // There are 200,000 events.
 }
 
 // whileUp returns the values of a series that ends when the member stops.
@@ -73,7 +74,7 @@ func (c cluster) events() string {
 	return "100x99"
 }
 
-// own returns etcd's own metrics, scraped with the given target labels.
+// own returns etcd's own metrics, as scraped with the given target labels.
 func (c cluster) own(labels string) series {
 	s := series{}
 	for m := 1; m <= 3; m++ {
@@ -86,20 +87,23 @@ func (c cluster) own(labels string) series {
 		if m > c.down {
 			s["etcd_server_has_leader{"+target+"}"] = failing(c.down > 1)
 		}
+
 		if c.id != "" {
 			s[fmt.Sprintf(`etcd_server_id{%s,server_id="%s%d"}`, target, c.id, m)] = c.whileUp(m, "1")
 		}
 	}
+
 	return s
 }
 
-// exporter returns the exporter's metrics.
+// exporter returns the exporter's metrics with the given target labels.
 func (c cluster) exporter(labels string) series {
 	s := series{
 		`etcdops_cluster_members{role="voter",` + labels + "}":                           "3x99",
 		"etcdops_cluster_quorum_size{" + labels + "}":                                    "2x99",
 		`etcdops_keyspace_group_keys{prefix="/registry/",group="events",` + labels + "}": c.events(),
 	}
+
 	for m := 1; m <= 3; m++ {
 		endpoint := fmt.Sprintf(`%s,url="https://10.0.0.%d:2379"`, labels, m)
 		member := fmt.Sprintf(`member="m%d",member_id="%s%d"`, m, c.id, m)
@@ -111,6 +115,7 @@ func (c cluster) exporter(labels string) series {
 		s["etcdops_member_info{"+labels+","+member+"}"] = "1x99"
 		s["etcdops_member_healthy{"+labels+","+member+"}"] = failing(m <= c.down || c.down > 1)
 	}
+
 	return s
 }
 
@@ -139,30 +144,44 @@ func expectAlerts(t *testing.T, input series, minutes int, want []string) {
 	expectPeriods(t, filepath.Join(root, "alerts"), input, period{to: minutes, want: want})
 }
 
-// period has all alerts that fire at some time between two minutes, inclusive.
+// period lists all alerts that fire at any time between two minutes, inclusive.
 type period struct {
-	from, to int
-	pending  bool // pending alerts count too
-	want     []string
+	from    int
+	to      int
+	pending bool // Pending alerts also count.
+	want    []string
 }
 
-// expectPeriods is like expectAlerts, for the rule files in a directory. The alerts on the
-// remediator and on backups are loaded if the input has their series. The heartbeat's alert is ignored.
-func expectPeriods(t *testing.T, dir string, input series, periods ...period) {
-	t.Helper()
-	type object = map[string]any
+// object is a mapping in a promtool test file.
+type object = map[string]any
 
-	promtool, err := stack.Tool(root, "promtool")
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir, err = filepath.Abs(dir)
-	if err != nil {
-		t.Fatal(err)
+// check returns the promtool expression test for the period. It ignores the heartbeat alert.
+func (p period) check() object {
+	var samples []object
+	for _, alert := range p.want {
+		name, labels, _ := strings.Cut(alert, "{")
+		samples = append(samples, object{"labels": fmt.Sprintf("{alertname=%q,%s", name, labels), "value": 1})
 	}
 
-	// Readers run before the groups that they read, which gives the longest delays.
+	states := "firing"
+	if p.pending {
+		states += "|pending"
+	}
+
+	const fired = `group without (alertstate, severity) (last_over_time(ALERTS{alertstate=~%q, severity!="none"}[%dm1s]))`
+	return object{
+		"expr":        fmt.Sprintf(fired, states, p.to-p.from),
+		"eval_time":   fmt.Sprintf("%dm", p.to),
+		"exp_samples": samples,
+	}
+}
+
+// ruleGroups returns the names and files of the rule groups in dir, in evaluation order. The
+// remediation and backup groups are included only if the input has their series.
+func ruleGroups(dir string, input series) (groups, files []string) {
+	// Each group runs before the groups that it depends on, which produces the longest delays.
 	names := "performance exporter membership space cluster history hosts requests sources"
+
 	selectors := strings.Join(slices.Collect(maps.Keys(input)), " ")
 	if strings.Contains(selectors, heartbeat) {
 		names = "remediation " + names
@@ -170,37 +189,41 @@ func expectPeriods(t *testing.T, dir string, input series, periods ...period) {
 	if strings.Contains(selectors, "etcdops_backup_") {
 		names = "backups " + names
 	}
-	var files, groups []string
+
 	for name := range strings.FieldsSeq(names) {
 		file := filepath.Join(dir, "etcdops-"+name+".yaml")
-		if _, err := os.Stat(file); err == nil { // a knob may turn the group off
-			groups = append(groups, "etcdops-"+name)
-			files = append(files, file)
+		if _, err := os.Stat(file); err != nil {
+			continue // The group is disabled in the mixin's settings.
 		}
-	}
 
-	var inputs, checks []object
+		groups = append(groups, "etcdops-"+name)
+		files = append(files, file)
+	}
+	return groups, files
+}
+
+// expectPeriods evaluates the rule files in dir, and fails unless each period has exactly the
+// wanted alerts.
+func expectPeriods(t *testing.T, dir string, input series, periods ...period) {
+	t.Helper()
+
+	promtool, err := stack.Tool(root, "promtool")
+	need.Tool(t, err)
+
+	dir, err = filepath.Abs(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	groups, files := ruleGroups(dir, input)
+
+	var inputs []object
 	for _, name := range slices.Sorted(maps.Keys(input)) {
 		inputs = append(inputs, object{"series": name, "values": input[name]})
 	}
+
+	var checks []object
 	for _, p := range periods {
-		var samples []object
-		for _, alert := range p.want {
-			name, labels, _ := strings.Cut(alert, "{")
-			samples = append(samples, object{"labels": fmt.Sprintf("{alertname=%q,%s", name, labels), "value": 1})
-		}
-
-		states := "firing"
-		if p.pending {
-			states += "|pending"
-		}
-
-		const fired = `group without (alertstate, severity) (last_over_time(ALERTS{alertstate=~%q, severity!="none"}[%dm1s]))`
-		checks = append(checks, object{
-			"expr":        fmt.Sprintf(fired, states, p.to-p.from),
-			"eval_time":   fmt.Sprintf("%dm", p.to),
-			"exp_samples": samples,
-		})
+		checks = append(checks, p.check())
 	}
 
 	text, err := json.Marshal(object{
@@ -216,7 +239,8 @@ func expectPeriods(t *testing.T, dir string, input series, periods ...period) {
 	if err := os.WriteFile(file, text, 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	if output, err := exec.CommandContext(t.Context(), promtool, "test", "rules", file).CombinedOutput(); err != nil {
-		t.Errorf("%v\n%s", err, output)
+		t.Errorf("promtool: %v\n%s", err, output)
 	}
 }

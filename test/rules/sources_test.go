@@ -17,7 +17,7 @@ const (
 	secondPod = `job="etcd_cluster",cluster="prod",instance="second"`
 )
 
-// TestOneAlert causes three faults in one cluster, which several sources report.
+// TestOneAlert checks that each of three faults fires one alert, although several sources report it.
 func TestOneAlert(t *testing.T) {
 	c := cluster{id: "a", down: 1, full: true, flood: true}
 	withoutIDs := cluster{down: 1, full: true, flood: true}
@@ -27,14 +27,41 @@ func TestOneAlert(t *testing.T) {
 		input   series
 		cluster string
 	}{
-		{name: "shipped", input: merge(c.exporter(exporter), c.own(forwarded), c.apiserver(apiserver)), cluster: inProd},
-		{name: "same label", input: merge(c.exporter(exporter), c.own(direct), c.apiserver(apiserver+inProd)), cluster: inProd},
-		{name: "only the exporter has a label", input: merge(c.exporter(exporter), c.own(kubeEtcd), c.apiserver(apiserver)), cluster: inProd},
-		{name: "only the exporter has none", input: merge(c.exporter(atMetrics), c.own(direct), c.apiserver(apiserver+inProd))},
+		{
+			name:    "shipped",
+			input:   merge(c.exporter(exporter), c.own(forwarded), c.apiserver(apiserver)),
+			cluster: inProd,
+		},
+		{
+			name:    "same label",
+			input:   merge(c.exporter(exporter), c.own(direct), c.apiserver(apiserver+inProd)),
+			cluster: inProd,
+		},
+		{
+			name:    "only the exporter has a label",
+			input:   merge(c.exporter(exporter), c.own(kubeEtcd), c.apiserver(apiserver)),
+			cluster: inProd,
+		},
+		{
+			name:  "only the exporter has none",
+			input: merge(c.exporter(atMetrics), c.own(direct), c.apiserver(apiserver+inProd)),
+		},
 		{name: "no label", input: merge(c.exporter(atMetrics), c.own(kubeEtcd), c.apiserver(apiserver))},
-		{name: "everything twice", input: merge(c.exporter(exporter), c.exporter(secondPod), c.own(forwarded), c.own(kubeEtcd)), cluster: inProd},
-		{name: "one job with and without the label", input: merge(c.exporter(exporter), c.own(direct), c.own(`job="etcd"`)), cluster: inProd},
-		{name: "etcd_server_id is dropped", input: merge(c.exporter(exporter), withoutIDs.own(kubeEtcd)), cluster: inProd},
+		{
+			name:    "everything twice",
+			input:   merge(c.exporter(exporter), c.exporter(secondPod), c.own(forwarded), c.own(kubeEtcd)),
+			cluster: inProd,
+		},
+		{
+			name:    "one job with and without the label",
+			input:   merge(c.exporter(exporter), c.own(direct), c.own(`job="etcd"`)),
+			cluster: inProd,
+		},
+		{
+			name:    "etcd_server_id is dropped",
+			input:   merge(c.exporter(exporter), withoutIDs.own(kubeEtcd)),
+			cluster: inProd,
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			expectAlerts(t, test.input, 20, []string{
@@ -46,7 +73,7 @@ func TestOneAlert(t *testing.T) {
 	}
 }
 
-// TestSources checks that no source hides a fault of another cluster, or invents one.
+// TestSources checks that no source hides a fault in another cluster or causes a false alert.
 func TestSources(t *testing.T) {
 	healthy := cluster{id: "a"}
 	monitored := merge(healthy.exporter(exporter), healthy.own(forwarded))
@@ -77,7 +104,7 @@ func TestSources(t *testing.T) {
 			want:    []string{`EtcdQuotaLow{source="apiserver"}`},
 		},
 		{
-			name: "k3s serves etcd's metrics at the API server, alone and beside other jobs",
+			name: "k3s serves etcd's metrics on the API server port, alone and next to other jobs",
 			input: merge(
 				cluster{id: "b", down: 1}.own(`job="apiserver",cluster="k3s"`),
 				cluster{id: "a", down: 1}.own(`job="apiserver"`+inProd),
@@ -91,12 +118,14 @@ func TestSources(t *testing.T) {
 			},
 		},
 		{
-			name:    "the quota is turned off",
-			input:   merge(healthy.own(direct), series{"etcd_server_quota_backend_bytes{" + direct + `,instance="10.0.0.1:2381"}`: "-1x99"}),
+			name: "the quota is disabled",
+			input: merge(healthy.own(direct), series{
+				"etcd_server_quota_backend_bytes{" + direct + `,instance="10.0.0.1:2381"}`: "-1x99",
+			}),
 			minutes: 18,
 		},
 		{
-			name: "a lost quorum explains the slow and failed requests of the API server",
+			name: "a lost quorum explains the API server's slow and failed requests",
 			input: merge(cluster{id: "a", down: 2}.exporter(exporter), cluster{id: "a", down: 2}.own(forwarded), series{
 				"etcd_request_duration_seconds_sum{" + apiserver + "}":   "0x2 0+500x99",
 				"etcd_request_duration_seconds_count{" + apiserver + "}": "0+100x99",
@@ -200,7 +229,7 @@ func TestSources(t *testing.T) {
 			minutes: 15,
 		},
 		{
-			name:    "a full managed etcd next to that of an application",
+			name:    "a full managed etcd next to an application's etcd",
 			input:   merge(monitored, series{"apiserver_storage_size_bytes{" + apiserver + "}": "8e9x99"}),
 			minutes: 15,
 			want:    []string{`EtcdQuotaLow{source="apiserver"}`},
@@ -244,8 +273,17 @@ func TestSources(t *testing.T) {
 			minutes: 8,
 			want:    []string{`EtcdMemberDown{cluster="prod",member="m1"}`},
 		},
-		{name: "a job that has never worked, next to an API server", input: merge(healthy.apiserver(apiserver), neverUp), minutes: 8},
-		{name: "a job that has never worked, alone", input: neverUp, minutes: 4, want: []string{`EtcdQuorumLost{etcd_job="kube-system/kube-etcd"}`}},
+		{
+			name:    "a job that has never worked, next to an API server",
+			input:   merge(healthy.apiserver(apiserver), neverUp),
+			minutes: 8,
+		},
+		{
+			name:    "a job that has never worked, alone",
+			input:   neverUp,
+			minutes: 4,
+			want:    []string{`EtcdQuorumLost{etcd_job="kube-system/kube-etcd"}`},
+		},
 		{
 			name: "an exporter without a member list, next to another etcd",
 			input: merge(cluster{id: "b", down: 1}.own(annotated), series{
@@ -275,7 +313,7 @@ func TestSources(t *testing.T) {
 			minutes: 10,
 		},
 		{
-			name: "targets vanish: of a cluster, of an API server, and of a job that the exporter replaces",
+			name: "targets disappear for a cluster, an API server, and a job that the exporter replaces",
 			input: merge(
 				vanishing(cluster{id: "b"}.own(annotated), 3),
 				vanishing(healthy.apiserver(apiserver+`,cluster="eks"`), 3),
