@@ -8,26 +8,34 @@ import (
 	"time"
 )
 
-// earlier returns a ledger of runs of the policy p, oldest first. Each has changed the cluster, and
-// reclaimed some of 100 bytes.
-func earlier(runs ...Run) (l Ledger) {
+// ledgerOf returns a ledger with the given runs of policy p on cluster prod, which are passed oldest first.
+func ledgerOf(runs ...Run) (l Ledger) {
 	start := time.Now().Add(-time.Hour)
 	for i, r := range runs {
 		at := start.Add(time.Duration(i) * time.Minute)
-		r.ID, r.Cluster, r.Policy, r.StartedAt, r.FinishedAt = string('a'+rune(i)), "prod", "p", at, at
+		r.ID = string('a' + rune(i))
+		r.Cluster = "prod"
+		r.Policy = "p"
+		r.StartedAt = at
+		r.FinishedAt = at
 		for _, s := range r.Steps {
-			s.StartedAt, s.FinishedAt = at, at
+			s.StartedAt = at
+			s.FinishedAt = at
 		}
 		l.Runs = append([]*Run{&r}, l.Runs...)
 	}
 	return l
 }
 
+// reclaimed returns a run that reclaimed n of an estimated 100 bytes.
 func reclaimed(n int64) Run {
-	return Run{Outcome: Succeeded, Steps: []*Step{{Action: StepDefrag, BeforeBytes: 100, AfterBytes: 100 - n, Estimate: 100}}}
+	return Run{
+		Outcome: Succeeded,
+		Steps:   []*Step{{Action: StepDefrag, BeforeBytes: 100, AfterBytes: 100 - n, Estimate: 100}},
+	}
 }
 
-// TestBreaker: two poor runs in a row open it, and Resume closes it.
+// TestBreaker checks that two consecutive ineffective runs open the breaker, and that a resume closes it.
 func TestBreaker(t *testing.T) {
 	refused := Run{Outcome: Refused}
 	recovery := reclaimed(0)
@@ -37,13 +45,14 @@ func TestBreaker(t *testing.T) {
 		ledger Ledger
 		open   bool
 	}{
-		{earlier(reclaimed(5), reclaimed(50), reclaimed(5)), false},
-		{earlier(reclaimed(50), reclaimed(5), refused, reclaimed(0)), true},
-		{earlier(reclaimed(5), recovery), false},
+		{ledger: ledgerOf(reclaimed(5), reclaimed(50), reclaimed(5)), open: false},
+		{ledger: ledgerOf(reclaimed(50), reclaimed(5), refused, reclaimed(0)), open: true},
+		{ledger: ledgerOf(reclaimed(5), recovery), open: false},
 	} {
 		if why := test.ledger.Breaker("prod", "p"); (why != "") != test.open {
-			t.Errorf("open: %q, want %t", why, test.open)
+			t.Errorf("got reason %q, want open to be %t", why, test.open)
 		}
+
 		test.ledger.Resumed = time.Now()
 		if why := test.ledger.Breaker("prod", "p"); why != "" {
 			t.Errorf("open after Resume: %s", why)
@@ -51,9 +60,9 @@ func TestBreaker(t *testing.T) {
 	}
 }
 
-// TestSnapshots: only files that were written and not removed count.
+// TestSnapshots checks that only files that were written and not removed are returned.
 func TestSnapshots(t *testing.T) {
-	l := earlier(Run{Steps: []*Step{
+	l := ledgerOf(Run{Steps: []*Step{
 		{Action: StepSnapshot, File: "a"},
 		{Action: StepSnapshot, File: "b"},
 		{Action: StepSnapshot, File: "c", Removed: []string{"a"}},
@@ -65,9 +74,9 @@ func TestSnapshots(t *testing.T) {
 		files = append(files, s.File)
 	}
 	if strings.Join(files, " ") != "b c" {
-		t.Errorf("snapshots %v", files)
+		t.Errorf("got snapshots %v, want b and c", files)
 	}
 	if len(l.Snapshots("dev")) > 0 {
-		t.Error("steps of another cluster")
+		t.Error("got the snapshots of another cluster")
 	}
 }

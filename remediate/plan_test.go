@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestOutsideThePlan: whatever an action asks for, the runner keeps to the plan.
+// TestOutsideThePlan checks that the runner refuses steps that the plan does not allow.
 func TestOutsideThePlan(t *testing.T) {
 	defrag := Phase{Action: StepDefrag, Members: []string{"1"}}
 	prune := Phase{Action: StepPrune, MaxKeys: 10}
@@ -28,17 +28,17 @@ func TestOutsideThePlan(t *testing.T) {
 
 		run := s.run(t)
 		if run.Outcome != Refused || len(run.Steps) != 1 || !strings.HasSuffix(run.Reason, "is not in the plan") {
-			t.Errorf("%s: %s: %s", name, run.Outcome, run.Reason)
+			t.Errorf("%s: want a refusal after one step, got %s: %s", name, run.Outcome, run.Reason)
 		}
 	}
 }
 
-// TestLostTurn: the lock may end after it was taken, for example while the cluster settles.
+// TestLostTurn checks that a run stops if it loses its lock, for example while the cluster settles.
 func TestLostTurn(t *testing.T) {
 	s := newScene("1", "2")
 	s.apply = func() { s.turnErr = &Blocked{Guard: "election", Reason: "lost"} }
 
 	if run := s.run(t); run.RefusedBy != "election" || len(run.Steps) != 1 {
-		t.Errorf("%s: %s", run.Outcome, run.Reason)
+		t.Errorf("want a refusal by the election guard after one step, got %s: %s", run.Outcome, run.Reason)
 	}
 }

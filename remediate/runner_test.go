@@ -18,12 +18,12 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd/etcdtest"
 )
 
-// scene is the action, the state, the turn and the cluster of one run. It records what the runner does.
+// scene fakes the action, state, turn and cluster of one run, and records the runner's calls.
 type scene struct {
 	Live
 	calls    []string
-	phase    Phase   // the only one of the plan
-	steps    []*Step // that the action wants to take
+	phase    Phase   // the plan's only phase
+	steps    []*Step // the steps that the action returns
 	planErr  error
 	applyErr error
 	turnErr  error
@@ -59,7 +59,7 @@ func (s *scene) check(_ context.Context, _ *RunContext, step *Step) error {
 	return s.guard(step)
 }
 
-// refuse makes the guard answer err for a member.
+// refuse makes the guard return err for a member.
 func (s *scene) refuse(member string, err error) {
 	s.guard = func(step *Step) error {
 		if step.MemberID == member {
@@ -103,18 +103,25 @@ func newScene(members ...string) *scene {
 	}
 
 	s.c = &RunContext{
-		Name: "prod", Live: s, Now: time.Now, Progress: func(string, ...any) {},
-		Policy: config.Policy{MaxDuration: time.Hour, Defrag: config.Defrag{Settle: 30 * time.Second}},
-		Run:    &Run{ID: "r", Mode: config.ModeEnforce},
+		Name:     "prod",
+		Live:     s,
+		Now:      time.Now,
+		Progress: func(string, ...any) {},
+		Policy:   config.Policy{MaxDuration: time.Hour, Defrag: config.Defrag{Settle: 30 * time.Second}},
+		Run:      &Run{ID: "r", Mode: config.ModeEnforce},
 	}
 	s.r = &Runner{
-		Context: s.c, Action: s, State: s, Turn: s, Log: slog.New(slog.DiscardHandler),
-		Guards: []Guard{{Name: "health", Steps: []string{StepDefrag}, Check: s.check, DuringStep: true}},
+		Context: s.c,
+		Action:  s,
+		State:   s,
+		Turn:    s,
+		Log:     slog.New(slog.DiscardHandler),
+		Guards:  []Guard{{Name: "health", Steps: []string{StepDefrag}, Check: s.check, DuringStep: true}},
 	}
 	return s
 }
 
-// run executes the run with a clock that need not wait.
+// run executes the run with a fake clock.
 func (s *scene) run(t *testing.T) *Run {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -129,10 +136,11 @@ func (s *scene) run(t *testing.T) *Run {
 	return s.c.Run
 }
 
-// TestOrder: every step is checked, stored, executed and stored again.
+// TestOrder checks that every step is checked, stored, executed and stored again.
 func TestOrder(t *testing.T) {
 	s := newScene("1", "2")
 	run := s.run(t)
+
 	want := []string{
 		"observe", "check 1", "check 2",
 		"check 1", "store 1 ", "apply 1", "store 1 ",
@@ -148,17 +156,18 @@ func TestOrder(t *testing.T) {
 	}
 }
 
-// TestPlan: a dry run shows all steps and refusals, and changes nothing.
+// TestPlan checks that a dry run reports all steps and refusals, and changes nothing.
 func TestPlan(t *testing.T) {
 	s := newScene("1", "2", "3")
 	s.c.Run.Mode = config.ModePlan
 	s.refuse("2", Refuse("not the second"))
+
 	run := s.run(t)
 	if run.Outcome != Refused || len(run.Steps) != 3 || run.Applied() || slices.Contains(s.calls, "apply 1") {
 		t.Errorf("%s with %d steps: %v", run.Outcome, len(run.Steps), s.calls)
 	}
 	if v := run.Guards[0]; v.Verdict != VerdictRefuse || v.Reason != "not the second" {
-		t.Errorf("the refusal is hidden: %+v", v)
+		t.Errorf("the verdict does not report the refusal: %+v", v)
 	}
 
 	s = newScene("1")
@@ -178,59 +187,79 @@ func TestOutcomes(t *testing.T) {
 	}{
 		"nothing to do": {
 			set:     func(s *scene) { s.steps = nil },
-			outcome: NothingToDo, reason: "no step of the plan is needed",
+			outcome: NothingToDo,
+			reason:  "no step of the plan is needed",
 		},
 		"guard refuses": {
-			set:     func(s *scene) { s.refuse("1", Refuse("ill")) },
-			outcome: Refused, reason: "health: ill",
+			set:     func(s *scene) { s.refuse("1", Refuse("unhealthy")) },
+			outcome: Refused,
+			reason:  "health: unhealthy",
 		},
 		"guard fails": {
 			set:     func(s *scene) { s.refuse("1", broken) },
-			outcome: Refused, reason: "health: broken\ufffd[2J",
+			outcome: Refused,
+			reason:  "health: broken\ufffd[2J",
 		},
 		"guard warns": {
 			set:     func(s *scene) { s.refuse("1", Warn("risky")) },
-			outcome: Succeeded, reason: "2 steps done; risky", applied: true,
+			outcome: Succeeded,
+			reason:  "2 steps done; risky",
+			applied: true,
 		},
 		"a later step is impossible": {
 			set:     func(s *scene) { s.refuse("2", Refuse("no disk")) },
-			outcome: Refused, reason: "health: no disk",
+			outcome: Refused,
+			reason:  "health: no disk",
 		},
 		"guard refuses the next": {
-			set:     func(s *scene) { s.apply = func() { s.refuse("2", Refuse("ill")) } },
-			outcome: Refused, reason: "stopped after 1 step: health: ill", applied: true,
+			set:     func(s *scene) { s.apply = func() { s.refuse("2", Refuse("unhealthy")) } },
+			outcome: Refused,
+			reason:  "stopped after 1 step: health: unhealthy",
+			applied: true,
 		},
 		"a short refusal never ends": {
 			set:     func(s *scene) { s.apply = func() { s.refuse("2", RefuseFor(time.Second, "busy")) } },
-			outcome: Refused, reason: "stopped after 1 step: health: busy", applied: true,
+			outcome: Refused,
+			reason:  "stopped after 1 step: health: busy",
+			applied: true,
 		},
 		"plan refuses": {
 			set:     func(s *scene) { s.planErr = &Blocked{Guard: "keep", Reason: "too young"} },
-			outcome: Refused, reason: "keep: too young",
+			outcome: Refused,
+			reason:  "keep: too young",
 		},
 		"plan fails": {
 			set:     func(s *scene) { s.planErr = broken },
-			outcome: Failed, reason: "broken",
+			outcome: Failed,
+			reason:  "broken",
 		},
-		"another member answers": {
+		"another member responds": {
 			set:     func(s *scene) { s.applyErr = etcd.ErrOtherMember },
-			outcome: Refused, reason: "plan: ",
+			outcome: Refused,
+			reason:  "plan: ",
 		},
 		"step fails": {
 			set:     func(s *scene) { s.applyErr = broken },
-			outcome: Failed, reason: "broken", applied: true,
+			outcome: Failed,
+			reason:  "broken",
+			applied: true,
 		},
 		"step cannot be stored": {
 			set:     func(s *scene) { s.storeErr["store 1 "] = broken },
-			outcome: Failed, reason: "store step: broken",
+			outcome: Failed,
+			reason:  "store step: broken",
 		},
-		"end cannot be stored": {
+		"outcome cannot be stored": {
 			set:     func(s *scene) { s.storeErr["store 2 succeeded"] = broken },
-			outcome: Succeeded, reason: "2 steps done", applied: true,
+			outcome: Succeeded,
+			reason:  "2 steps done",
+			applied: true,
 		},
 		"longer than allowed": {
 			set:     func(s *scene) { s.apply = func() { time.Sleep(2 * time.Hour) } },
-			outcome: Failed, reason: "stopped after 1 step: the run is taking longer than max_duration (1h0m0s)", applied: true,
+			outcome: Failed,
+			reason:  "stopped after 1 step: the run is taking longer than max_duration (1h0m0s)",
+			applied: true,
 		},
 		"paused during the step": {
 			set: func(s *scene) {
@@ -239,35 +268,45 @@ func TestOutcomes(t *testing.T) {
 					s.applyErr = s.c.StillAllowed(context.Background(), s.steps[0])
 				}
 			},
-			outcome: Refused, reason: "health: paused", applied: true,
+			outcome: Refused,
+			reason:  "health: paused",
+			applied: true,
 		},
 		"waits do not count": {
 			set:     func(s *scene) { s.c.Policy.Defrag.Settle = 2 * time.Hour },
-			outcome: Succeeded, reason: "2 steps done", applied: true,
+			outcome: Succeeded,
+			reason:  "2 steps done",
+			applied: true,
 		},
 		"the run only waits": {
 			set:     func(s *scene) { s.steps = []*Step{{Action: StepWait}} },
-			outcome: NothingToDo, reason: "no step",
+			outcome: NothingToDo,
+			reason:  "no step",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newScene("1", "2")
 			test.set(s)
+
 			run := s.run(t)
-			if run.Outcome != test.outcome || !strings.HasPrefix(run.Reason, test.reason) || run.Applied() != test.applied {
-				t.Errorf("%s: %q, applied: %t", run.Outcome, run.Reason, run.Applied())
+			if run.Outcome != test.outcome || !strings.HasPrefix(run.Reason, test.reason) {
+				t.Errorf("got %s: %q, want %s: %q", run.Outcome, run.Reason, test.outcome, test.reason)
+			}
+			if run.Applied() != test.applied {
+				t.Errorf("Applied() = %t, want %t", run.Applied(), test.applied)
 			}
 			if test.outcome == Refused && run.RefusedBy == "" {
-				t.Error("refused by nobody")
+				t.Error("RefusedBy is empty")
 			}
 			if name == "step cannot be stored" && slices.Contains(s.calls, "apply 1") {
-				t.Error("a step that is not stored was executed")
+				t.Error("a step was executed without being stored")
 			}
 		})
 	}
 }
 
-// TestMaxWait: a manual run waits for refusals that end soon. Others say when to retry.
+// TestMaxWait checks that a run waits for refusals that clear within MaxWait, and otherwise reports when to
+// retry.
 func TestMaxWait(t *testing.T) {
 	for _, test := range []struct {
 		maxWait time.Duration
@@ -300,7 +339,7 @@ func TestMaxWait(t *testing.T) {
 	}
 }
 
-// TestStop: the current step is finished, the next one does not start.
+// TestStop checks that a canceled run finishes its current step and does not start the next one.
 func TestStop(t *testing.T) {
 	s := newScene("1", "2")
 	synctest.Test(t, func(t *testing.T) {
@@ -310,6 +349,7 @@ func TestStop(t *testing.T) {
 			t.Fatal(err)
 		}
 	})
+
 	run := s.c.Run
 	if run.Outcome != Interrupted || !run.Interrupted || len(run.Steps) != 1 || !run.Steps[0].Done() {
 		t.Errorf("%s with %d steps: %s", run.Outcome, len(run.Steps), run.Reason)

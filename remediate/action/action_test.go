@@ -27,35 +27,36 @@ import (
 const (
 	mib      = 1 << 20
 	prefix   = "/registry/events/"
-	keyBytes = 12 << 10 // that each key takes in the database of a fake
+	keyBytes = 12 << 10 // size of each key in the fake's database
 )
 
-// fake is a cluster in memory: m1 to m3 with 100 MiB each, all in use, where m1 leads. It is
-// also the history, the turn and the state. If it has keys, the sizes follow from what is
-// written, deleted, compacted and defragmented.
+// fake is an in-memory cluster with the members m1 (the leader), m2 and m3. Each has a database of 100 MiB,
+// all of it in use. Once the fake has keys, the sizes follow the writes, deletes, compactions and
+// defragmentations. It also implements the History, Turn and State interfaces.
 type fake struct {
-	mu                  sync.Mutex
-	members             []etcd.MemberState
-	leader              uint64
-	revision, compacted int64
-	alarms              []etcd.Alarm
-	keys                map[string]etcd.KeyValue
-	garbage             map[int64]int64 // bytes that a compaction of that revision frees
-	samples             []sample
-	lastDelete          sample
-	deleted             map[int64][]etcd.KeyValue // by the revision of the delete
-	runs                []*remediate.Run          // newest first
-	writable            time.Time
-	snapshots           []*remediate.Step
-	content             []byte // of a snapshot
-	hangs               string // URL of a member that never sends its snapshot
+	mu         sync.Mutex
+	members    []etcd.MemberState
+	leader     uint64
+	revision   int64
+	compacted  int64
+	alarms     []etcd.Alarm
+	keys       map[string]etcd.KeyValue
+	garbage    map[int64]int64 // by revision: bytes that compacting it frees
+	samples    []sample
+	lastDelete sample
+	deleted    map[int64][]etcd.KeyValue // by the revision of the delete
+	runs       []*remediate.Run          // newest first
+	writable   time.Time
+	snapshots  []*remediate.Step
+	content    []byte // the snapshot that members send
+	hangs      string // URL of a member that never sends its snapshot
 
-	calls []string         // requests that change something
-	fail  map[string]error // by the first word of a call
-	on    func(call string)
-	edit  func(*etcd.Observation)
-	stale bool        // a compaction changes the reported size only at the next write
-	walks []etcd.Span // spans of requests for values
+	calls []string                // requests that change something
+	fail  map[string]error        // errors to return, by the first word of a call
+	on    func(call string)       // called before each call
+	edit  func(*etcd.Observation) // modifies each observation
+	stale bool                    // a compaction changes the reported size only at the next write
+	walks []etcd.Span             // spans of the requests that read values
 }
 
 type sample struct {
@@ -64,7 +65,13 @@ type sample struct {
 }
 
 func newFake() *fake {
-	f := &fake{leader: 1, revision: 1000, fail: map[string]error{}, garbage: map[int64]int64{}, keys: map[string]etcd.KeyValue{}}
+	f := &fake{
+		leader:   1,
+		revision: 1000,
+		fail:     map[string]error{},
+		garbage:  map[int64]int64{},
+		keys:     map[string]etcd.KeyValue{},
+	}
 	f.deleted = map[int64][]etcd.KeyValue{}
 	for id := range uint64(3) {
 		f.add(id + 1)
@@ -76,17 +83,22 @@ func (f *fake) add(id uint64) *etcd.MemberState {
 	f.members = append(f.members, etcd.MemberState{
 		Member: etcd.Member{ID: id, Name: fmt.Sprintf("m%d", id)},
 		Answers: etcd.Answers{
-			Endpoint: etcd.Endpoint{URL: fmt.Sprintf("http://m%d", id)}, ReadTook: time.Duration(id),
-			Status: etcd.Status{MemberID: id, DBSize: 100 * mib, DBInUse: 100 * mib}, Quota: 1000 * mib, List: &etcd.MemberList{},
+			Endpoint: etcd.Endpoint{URL: fmt.Sprintf("http://m%d", id)},
+			ReadTook: time.Duration(id),
+			Status:   etcd.Status{MemberID: id, DBSize: 100 * mib, DBInUse: 100 * mib},
+			Quota:    1000 * mib,
+			List:     &etcd.MemberList{},
 		},
 	})
 	return &f.members[len(f.members)-1]
 }
 
-// small gives all members a quota of 16 MiB and an empty database, whose size follows the keys.
+// small gives all members a quota of 16 MiB and an empty database.
 func (f *fake) small() *fake {
 	for i := range f.members {
-		f.members[i].Quota, f.members[i].Status.DBSize, f.members[i].Status.DBInUse = 16*mib, 4096, 4096
+		f.members[i].Quota = 16 * mib
+		f.members[i].Status.DBSize = 4096
+		f.members[i].Status.DBInUse = 4096
 	}
 	return f
 }
@@ -100,6 +112,7 @@ func (f *fake) call(format string, args ...any) error {
 	if f.on != nil {
 		f.on(call)
 	}
+
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.calls = append(f.calls, call)
@@ -107,12 +120,13 @@ func (f *fake) call(format string, args ...any) error {
 	return f.fail[name]
 }
 
-// put writes a key now.
+// put writes a key at the next revision.
 func (f *fake) put(key string, value []byte) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	f.revision++
-	f.samples = append(f.samples, sample{time.Now(), f.revision})
+	f.samples = append(f.samples, sample{at: time.Now(), revision: f.revision})
 	if _, ok := f.keys[key]; ok {
 		f.garbage[f.revision] += keyBytes
 	}
@@ -126,14 +140,22 @@ func (f *fake) measure() {
 	for _, n := range f.garbage {
 		used += n
 	}
+
 	for i := range f.members {
 		s := &f.members[i].Status
-		s.DBInUse, s.DBSize = max(used, 1), max(used, s.DBSize)
+		s.DBInUse = max(used, 1)
+		s.DBSize = max(used, s.DBSize)
 	}
 }
 
 func (f *fake) event(namespace, name string, changed time.Time) {
-	value, err := kubernetestest.Event(kubernetes.Event{Namespace: namespace, Name: name, Reason: "BackOff", Component: "kubelet", Changed: changed})
+	value, err := kubernetestest.Event(kubernetes.Event{
+		Namespace: namespace,
+		Name:      name,
+		Reason:    "BackOff",
+		Component: "kubelet",
+		Changed:   changed,
+	})
 	if err != nil {
 		panic(err)
 	}
@@ -148,6 +170,7 @@ func (f *fake) flood(n int) {
 	time.Sleep(time.Hour)
 }
 
+// raise raises the NOSPACE alarm for all members.
 func (f *fake) raise() {
 	for _, m := range f.members {
 		f.alarms = append(f.alarms, etcd.Alarm{MemberID: m.ID, Type: etcd.AlarmNoSpace})
@@ -157,13 +180,17 @@ func (f *fake) raise() {
 func (f *fake) Observe(context.Context) *etcd.Observation {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	o := &etcd.Observation{Members: slices.Clone(f.members), Alarms: slices.Clone(f.alarms)}
 	for i := range o.Members {
-		o.Members[i].Status.Leader, o.Members[i].Status.Revision = f.leader, f.revision
+		o.Members[i].Status.Leader = f.leader
+		o.Members[i].Status.Revision = f.revision
 		for _, a := range f.alarms {
-			o.Members[i].Status.Errors = append(o.Members[i].Status.Errors, fmt.Sprintf("memberID:%d alarm:%s ", a.MemberID, a.Type))
+			o.Members[i].Status.Errors = append(o.Members[i].Status.Errors, fmt.Sprintf("memberID:%d alarm:%s ",
+				a.MemberID, a.Type))
 		}
 	}
+
 	if f.edit != nil {
 		f.edit(o)
 	}
@@ -181,6 +208,7 @@ func (f *fake) Defragment(ctx context.Context, url string, _ uint64) error {
 	if err := f.call("defragment %s", url); err != nil {
 		return err
 	}
+
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if len(f.keys) > 0 {
@@ -202,13 +230,15 @@ func (f *fake) Compact(_ context.Context, url string, _ uint64, revision int64) 
 	if err := f.call("compact %s %d", url, revision); err != nil {
 		return err
 	}
+
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.stale { // the sizes are those from before this compaction
+	if f.stale { // report the sizes from before this compaction
 		defer maps.DeleteFunc(f.garbage, func(at, _ int64) bool { return at <= revision })
 	} else {
 		maps.DeleteFunc(f.garbage, func(at, _ int64) bool { return at <= revision })
 	}
+
 	f.compacted = revision
 	if len(f.keys) > 0 {
 		f.measure()
@@ -220,7 +250,9 @@ func (f *fake) Disarm(_ context.Context, url string, member uint64) error {
 	if err := f.call("disarm %s m%d", url, member); err != nil {
 		return err
 	}
-	f.alarms = slices.DeleteFunc(f.alarms, func(a etcd.Alarm) bool { return a.MemberID == member && a.Type == etcd.AlarmNoSpace })
+	f.alarms = slices.DeleteFunc(f.alarms, func(a etcd.Alarm) bool {
+		return a.MemberID == member && a.Type == etcd.AlarmNoSpace
+	})
 	return nil
 }
 
@@ -242,11 +274,14 @@ func (f *fake) Delete(_ context.Context, _ string, keys []etcd.KeyValue) ([]bool
 	if err := f.call("delete %d", len(keys)); err != nil {
 		return nil, 0, err
 	}
+
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	f.revision++
-	f.samples = append(f.samples, sample{time.Now(), f.revision})
-	f.lastDelete = sample{time.Now(), f.revision}
+	f.samples = append(f.samples, sample{at: time.Now(), revision: f.revision})
+	f.lastDelete = sample{at: time.Now(), revision: f.revision}
+
 	deleted := make([]bool, len(keys))
 	for i, kv := range keys {
 		if f.keys[string(kv.Key)].ModRevision == kv.ModRevision {
@@ -256,6 +291,7 @@ func (f *fake) Delete(_ context.Context, _ string, keys []etcd.KeyValue) ([]bool
 			f.garbage[f.revision] += keyBytes
 		}
 	}
+
 	f.measure()
 	return deleted, f.revision, nil
 }
@@ -263,6 +299,7 @@ func (f *fake) Delete(_ context.Context, _ string, keys []etcd.KeyValue) ([]bool
 func (f *fake) Range(_ context.Context, _ string, q etcd.RangeRequest) (etcd.RangeResponse, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	if q.Revision > 0 && q.Revision < f.compacted {
 		return etcd.RangeResponse{}, etcd.ErrCompacted
 	}
@@ -281,13 +318,15 @@ func (f *fake) Range(_ context.Context, _ string, q etcd.RangeRequest) (etcd.Ran
 
 	var found []string
 	for key := range keys {
-		if key >= string(q.From) && (key < string(q.To) || slices.Equal(q.To, etcd.NoEnd)) {
+		beforeEnd := key < string(q.To) || slices.Equal(q.To, etcd.NoEnd)
+		if key >= string(q.From) && beforeEnd {
 			found = append(found, key)
 		}
 	}
-	answer := etcd.RangeResponse{Count: int64(len(found)), Revision: f.revision}
+
+	response := etcd.RangeResponse{Count: int64(len(found)), Revision: f.revision}
 	if q.CountOnly {
-		return answer, nil
+		return response, nil
 	}
 
 	slices.Sort(found)
@@ -295,15 +334,16 @@ func (f *fake) Range(_ context.Context, _ string, q etcd.RangeRequest) (etcd.Ran
 		found = found[:min(int(q.Limit), len(found))]
 	}
 	for _, key := range found {
-		answer.Keys = append(answer.Keys, keys[key])
+		response.Keys = append(response.Keys, keys[key])
 	}
-	return answer, nil
+	return response, nil
 }
 
 func (f *fake) RevisionAt(t time.Time) (revision int64, ok bool) {
 	for _, s := range f.samples {
 		if !s.at.After(t) {
-			revision, ok = s.revision, true
+			revision = s.revision
+			ok = true
 		}
 	}
 	return revision, ok
@@ -328,10 +368,11 @@ func (f *fake) TermSince() time.Time             { return time.Time{} }
 func (f *fake) Take(context.Context, *remediate.RunContext, *remediate.Step) (bool, error) {
 	return true, nil
 }
+
 func (f *fake) Err() error { return nil }
 func (f *fake) Release()   {}
 
-// Ledger has the earlier runs, and one with the snapshots.
+// Ledger returns the earlier runs, followed by one that wrote the existing snapshots.
 func (f *fake) Ledger() remediate.Ledger {
 	return remediate.Ledger{Runs: append(slices.Clone(f.runs), &remediate.Run{Cluster: "prod", Steps: f.snapshots})}
 }
@@ -345,8 +386,13 @@ func (f *fake) PutRun(run *remediate.Run) error {
 
 func (f *fake) cluster(p config.Policy) *remediate.RunContext {
 	return &remediate.RunContext{
-		Name: "prod", Policy: p, Live: f, History: f, Now: time.Now, Progress: func(string, ...any) {},
-		Run: &remediate.Run{ID: fmt.Sprint(len(f.runs)), Cluster: "prod"},
+		Name:     "prod",
+		Policy:   p,
+		Live:     f,
+		History:  f,
+		Now:      time.Now,
+		Progress: func(string, ...any) {},
+		Run:      &remediate.Run{ID: fmt.Sprint(len(f.runs)), Cluster: "prod"},
 	}
 }
 
@@ -358,7 +404,14 @@ func execute(ctx context.Context, t *testing.T, c *remediate.RunContext) *remedi
 	guards := slices.DeleteFunc(guard.All(guard.Options{}), func(g remediate.Guard) bool {
 		return !slices.Contains([]string{"corrupt", "quota", "store"}, g.Name)
 	})
-	runner := remediate.Runner{Context: c, Action: action.New(), Guards: guards, State: f, Turn: f, Log: slog.New(slog.DiscardHandler)}
+	runner := remediate.Runner{
+		Context: c,
+		Action:  action.New(),
+		Guards:  guards,
+		State:   f,
+		Turn:    f,
+		Log:     slog.New(slog.DiscardHandler),
+	}
 
 	start := runner.Execute
 	if c.Run.Mode == config.ModePlan {
@@ -388,7 +441,13 @@ func (f *fake) plan(t *testing.T, p config.Policy) *remediate.Run {
 
 func policy(name string) config.Policy {
 	p := config.Default[config.Policy]()
-	p.Action, p.PruneEvents = name, &config.PruneEvents{Prefix: prefix, OlderThan: 30 * time.Minute, MaxKeys: 500_000, KeysPerSecond: 5000}
+	p.Action = name
+	p.PruneEvents = &config.PruneEvents{
+		Prefix:        prefix,
+		OlderThan:     30 * time.Minute,
+		MaxKeys:       500_000,
+		KeysPerSecond: 5000,
+	}
 	return p
 }
 
@@ -406,7 +465,7 @@ func wantCalls(t *testing.T, f *fake, want ...string) {
 	}
 }
 
-// wantSteps compares the kinds of steps, repeated ones once.
+// wantSteps checks the kinds of the run's steps. Consecutive steps of the same kind count as one.
 func wantSteps(t *testing.T, run *remediate.Run, want string) {
 	t.Helper()
 	var kinds []string

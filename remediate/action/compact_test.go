@@ -19,7 +19,7 @@ func TestCompact(t *testing.T) {
 	for name, test := range map[string]struct {
 		old       int64 // revision that was current 10 minutes ago; the newest one is 1000
 		compacted int64
-		want      int64 // 0: nothing to do
+		want      int64 // 0 if there is nothing to do
 	}{
 		"to a revision that is old enough": {old: 900, compacted: 400, want: 900},
 		"compacted before":                 {old: 900, compacted: 900},
@@ -31,12 +31,14 @@ func TestCompact(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f := newFake()
 				f.compacted = test.compacted
-				f.samples = []sample{{time.Now(), test.old}}
+				f.samples = []sample{{at: time.Now(), revision: test.old}}
 				time.Sleep(10 * time.Minute)
-				f.samples = append(f.samples, sample{time.Now(), 1000})
+				f.samples = append(f.samples, sample{at: time.Now(), revision: 1000})
+
 				run := f.run(t, policy(config.ActionCompact))
 				if test.want == 0 {
-					wantOutcome(t, run, remediate.NothingToDo, fmt.Sprintf("all revisions after %d are kept", test.compacted))
+					wantOutcome(t, run, remediate.NothingToDo, fmt.Sprintf("all revisions after %d are kept",
+						test.compacted))
 					wantCalls(t, f)
 					return
 				}
@@ -55,17 +57,22 @@ func TestCompact(t *testing.T) {
 func TestCompactRefuses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake()
-		wantOutcome(t, f.run(t, policy(config.ActionCompact)), remediate.Refused, "keep: revisions have been recorded for 0s, but 10m0s are needed")
-		f.samples = []sample{{time.Now(), 900}}
+		wantOutcome(t, f.run(t, policy(config.ActionCompact)), remediate.Refused,
+			"keep: revisions have been recorded for 0s, but 10m0s are needed")
+
+		f.samples = []sample{{at: time.Now(), revision: 900}}
 		time.Sleep(3 * time.Minute)
 		run := f.run(t, policy(config.ActionCompact))
 		wantOutcome(t, run, remediate.Refused, "recorded for 3m0s")
 		if run.RetryAfter != 7*time.Minute+time.Second {
 			t.Errorf("retry after %s", run.RetryAfter)
 		}
+
 		time.Sleep(time.Hour)
 		f.revision = 800
-		wantOutcome(t, f.run(t, policy(config.ActionCompact)), remediate.Refused, "the revision went back from 900 to 800")
+		wantOutcome(t, f.run(t, policy(config.ActionCompact)), remediate.Refused,
+			"the revision went back from 900 to 800")
+
 		f.edit = func(o *etcd.Observation) { o.Members = nil }
 		f.revision = 1000
 		wantOutcome(t, f.run(t, policy(config.ActionCompact)), remediate.Refused, "")
@@ -73,12 +80,15 @@ func TestCompactRefuses(t *testing.T) {
 	})
 }
 
-// TestCompactWaits: a member keeps compacting after the request has timed out.
+// TestCompactWaits checks that the run waits for a member that keeps compacting after a request has timed out.
 func TestCompactWaits(t *testing.T) {
-	for takes, want := range map[time.Duration]remediate.Outcome{5 * time.Minute: remediate.Succeeded, 2 * time.Hour: remediate.Failed} {
+	for takes, want := range map[time.Duration]remediate.Outcome{
+		5 * time.Minute: remediate.Succeeded,
+		2 * time.Hour:   remediate.Failed,
+	} {
 		synctest.Test(t, func(t *testing.T) {
 			f := newFake()
-			f.samples = []sample{{time.Now(), 900}}
+			f.samples = []sample{{at: time.Now(), revision: 900}}
 			time.Sleep(time.Hour)
 
 			start := time.Now()
@@ -99,11 +109,12 @@ func TestCompactWaits(t *testing.T) {
 	}
 }
 
-// TestCompactOutlastsKeep: revisions that were written during the step become old before it ends.
+// TestCompactOutlastsKeep checks that a compaction succeeds if it takes longer than keep, so that revisions
+// written during the step become old.
 func TestCompactOutlastsKeep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake()
-		f.samples = []sample{{time.Now(), 900}}
+		f.samples = []sample{{at: time.Now(), revision: 900}}
 		time.Sleep(time.Hour)
 
 		p := policy(config.ActionCompact)
@@ -111,7 +122,7 @@ func TestCompactOutlastsKeep(t *testing.T) {
 		f.on = func(string) {
 			if len(f.samples) == 1 {
 				f.revision += 100
-				f.samples = append(f.samples, sample{time.Now(), f.revision})
+				f.samples = append(f.samples, sample{at: time.Now(), revision: f.revision})
 				time.Sleep(2 * time.Second)
 			}
 		}
@@ -119,13 +130,14 @@ func TestCompactOutlastsKeep(t *testing.T) {
 	})
 }
 
-// TestCompactRestored: the cluster is restored after the first compaction, and its revisions start again.
+// TestCompactRestored checks that the step stops if the cluster is restored after the first request.
 func TestCompactRestored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake()
-		f.samples = []sample{{time.Now(), 900}}
+		f.samples = []sample{{at: time.Now(), revision: 900}}
 		time.Sleep(time.Hour)
 		f.on = func(string) { f.samples = nil }
+
 		wantOutcome(t, f.run(t, policy(config.ActionCompact)), remediate.Failed, "the age of revision 900 is unknown")
 		wantCalls(t, f, "compact http://m1 900")
 	})
@@ -134,9 +146,10 @@ func TestCompactRestored(t *testing.T) {
 func TestCompactErrors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake()
-		f.samples = []sample{{time.Now(), 900}}
+		f.samples = []sample{{at: time.Now(), revision: 900}}
 		time.Sleep(time.Hour)
 		f.fail["compact"] = errTest
+
 		wantOutcome(t, f.run(t, policy(config.ActionCompact)), remediate.Failed, "test error")
 	})
 }

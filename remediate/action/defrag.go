@@ -160,7 +160,7 @@ func needsDefrag(c *remediate.RunContext, phase remediate.Phase, m etcd.MemberSt
 	return !isPointless(c, m, compacted) && lastDefrag(c, m, compacted) == nil
 }
 
-// isPointless reports whether defragmenting m would gain nothing, judging by a member that stayed full.
+// isPointless reports whether defragmenting m would free no useful space, judging by a member that stayed full.
 // A manual run may disarm the alarm just below the quota, so in that case every page counts.
 func isPointless(c *remediate.RunContext, m etcd.MemberState, compacted int64) bool {
 	quota := c.Seen.LowestQuota()

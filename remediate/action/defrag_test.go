@@ -14,11 +14,12 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-// fragmented has free space in all members: most in the leader m1, and more in m3 than in m2.
+// fragmented returns a cluster with free space in all members. The leader m1 has the most, followed by m3.
 func fragmented() *fake {
 	f := newFake()
 	for i, used := range []int64{100, 400, 200} {
-		f.members[i].Status.DBSize, f.members[i].Status.DBInUse = 1000*mib, used*mib
+		f.members[i].Status.DBSize = 1000 * mib
+		f.members[i].Status.DBInUse = used * mib
 	}
 	return f
 }
@@ -32,24 +33,48 @@ func TestDefrag(t *testing.T) {
 
 		run = f.run(t, policy(config.ActionDefrag))
 		wantOutcome(t, run, remediate.Succeeded, "")
-		wantCalls(t, f, "defragment http://m2", "defragment http://m3", "expect m2", "move_leader http://m1 m2", "defragment http://m1")
-		if run.Reclaimed() != 2300*mib || run.Estimated() != 2300*mib || run.Steps[0].Reason != "600 MiB of 1000 MiB reclaimable" {
-			t.Errorf("reclaimed %d of %d bytes: %s", run.Reclaimed(), run.Estimated(), run.Steps[0].Reason)
+		wantCalls(t, f,
+			"defragment http://m2",
+			"defragment http://m3",
+			"expect m2",
+			"move_leader http://m1 m2",
+			"defragment http://m1",
+		)
+		if run.Reclaimed() != 2300*mib || run.Estimated() != 2300*mib {
+			t.Errorf("reclaimed %d of %d bytes, want 2300 MiB for both", run.Reclaimed(), run.Estimated())
 		}
-		wantOutcome(t, f.run(t, policy(config.ActionDefrag)), remediate.NothingToDo, "m1: 0 B of 100 MiB reclaimable, less than min_reclaimable 100MiB (--min-reclaimable); m2: ")
+		const want = "600 MiB of 1000 MiB reclaimable"
+		if got := run.Steps[0].Reason; got != want {
+			t.Errorf("got reason %q, want %q", got, want)
+		}
+
+		wantOutcome(t, f.run(t, policy(config.ActionDefrag)), remediate.NothingToDo,
+			"m1: 0 B of 100 MiB reclaimable, less than min_reclaimable 100MiB (--min-reclaimable); m2: ")
 	})
 }
 
-// TestDefragSkips: these members are left as they are.
+// TestDefragSkips checks which members are not defragmented.
 func TestDefragSkips(t *testing.T) {
 	for name, test := range map[string]struct {
 		edit   func(*etcd.MemberState)
 		reason string
 	}{
-		"a learner":               {func(m *etcd.MemberState) { m.Learner = true }, ""},
-		"little to reclaim":       {func(m *etcd.MemberState) { m.Status.DBSize = 163 * mib; m.Status.DBInUse = 151 * mib }, "m2: 12 MiB of 163 MiB reclaimable, less than min_reclaimable 100MiB"},
-		"little fragmentation":    {func(m *etcd.MemberState) { m.Status.DBInUse = 700 * mib }, "m2: 300 MiB of 1000 MiB reclaimable, less than min_fragmentation 0.45"},
-		"more in use than exists": {func(m *etcd.MemberState) { m.Status.DBInUse = 2000 * mib }, "m2: 0 B"},
+		"a learner": {edit: func(m *etcd.MemberState) { m.Learner = true }},
+		"little to reclaim": {
+			edit: func(m *etcd.MemberState) {
+				m.Status.DBSize = 163 * mib
+				m.Status.DBInUse = 151 * mib
+			},
+			reason: "m2: 12 MiB of 163 MiB reclaimable, less than min_reclaimable 100MiB",
+		},
+		"little fragmentation": {
+			edit:   func(m *etcd.MemberState) { m.Status.DBInUse = 700 * mib },
+			reason: "m2: 300 MiB of 1000 MiB reclaimable, less than min_fragmentation 0.45",
+		},
+		"more in use than exists": {
+			edit:   func(m *etcd.MemberState) { m.Status.DBInUse = 2000 * mib },
+			reason: "m2: 0 B",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFake()
@@ -57,6 +82,7 @@ func TestDefragSkips(t *testing.T) {
 			if run := f.plan(t, policy(config.ActionDefrag)); len(run.Steps) != 1 {
 				t.Fatalf("%d steps before the change: %s", len(run.Steps), run.Reason)
 			}
+
 			test.edit(&f.members[1])
 			wantOutcome(t, f.plan(t, policy(config.ActionDefrag)), remediate.NothingToDo, test.reason)
 		})
@@ -66,6 +92,7 @@ func TestDefragSkips(t *testing.T) {
 func TestDefragLeader(t *testing.T) {
 	stay := policy(config.ActionDefrag)
 	stay.Defrag.MoveLeader = false
+
 	for name, test := range map[string]struct {
 		edit    func(*fake)
 		policy  config.Policy
@@ -73,30 +100,64 @@ func TestDefragLeader(t *testing.T) {
 		reason  string
 		calls   string
 	}{
-		"move_leader is off": {func(*fake) {}, stay, remediate.Succeeded, "", "defragment http://m1"},
-		"the only voter":     {func(f *fake) { f.members = f.members[:1] }, policy(config.ActionDefrag), remediate.Succeeded, "", "defragment http://m1"},
-		"no other one is healthy": {func(f *fake) {
-			f.members[1].ReadErr, f.members[2].ReadErr = errTest, errTest
-		}, policy(config.ActionDefrag), remediate.Refused, "no other voter is healthy", ""},
-		"no member list": {func(f *fake) {
-			f.edit = func(o *etcd.Observation) { *o = etcd.Observation{ListErr: errTest} }
-		}, policy(config.ActionDefrag), remediate.Refused, "the member list is unknown: test error", ""},
-		"the transfer fails": {func(f *fake) {
-			f.fail["move_leader"] = errTest
-		}, policy(config.ActionDefrag), remediate.Failed, "test error", "expect m2,move_leader http://m1 m2"},
-		"the leader does not change": {func(f *fake) {
-			f.edit = func(o *etcd.Observation) {
-				for i := range o.Members {
-					o.Members[i].Status.Leader = 1
+		"move_leader is off": {
+			edit:    func(*fake) {},
+			policy:  stay,
+			outcome: remediate.Succeeded,
+			calls:   "defragment http://m1",
+		},
+		"the only voter": {
+			edit:    func(f *fake) { f.members = f.members[:1] },
+			policy:  policy(config.ActionDefrag),
+			outcome: remediate.Succeeded,
+			calls:   "defragment http://m1",
+		},
+		"no other one is healthy": {
+			edit: func(f *fake) {
+				f.members[1].ReadErr = errTest
+				f.members[2].ReadErr = errTest
+			},
+			policy:  policy(config.ActionDefrag),
+			outcome: remediate.Refused,
+			reason:  "no other voter is healthy",
+		},
+		"no member list": {
+			edit: func(f *fake) {
+				f.edit = func(o *etcd.Observation) { *o = etcd.Observation{ListErr: errTest} }
+			},
+			policy:  policy(config.ActionDefrag),
+			outcome: remediate.Refused,
+			reason:  "the member list is unknown: test error",
+		},
+		"the transfer fails": {
+			edit: func(f *fake) {
+				f.fail["move_leader"] = errTest
+			},
+			policy:  policy(config.ActionDefrag),
+			outcome: remediate.Failed,
+			reason:  "test error",
+			calls:   "expect m2,move_leader http://m1 m2",
+		},
+		"the leader does not change": {
+			edit: func(f *fake) {
+				f.edit = func(o *etcd.Observation) {
+					for i := range o.Members {
+						o.Members[i].Status.Leader = 1
+					}
 				}
-			}
-		}, policy(config.ActionDefrag), remediate.Failed, "did not transfer leadership", "expect m2,move_leader http://m1 m2"},
+			},
+			policy:  policy(config.ActionDefrag),
+			outcome: remediate.Failed,
+			reason:  "did not transfer leadership",
+			calls:   "expect m2,move_leader http://m1 m2",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f := newFake()
 				f.members[0].Status.DBSize = 1000 * mib
 				test.edit(f)
+
 				wantOutcome(t, f.run(t, test.policy), test.outcome, test.reason)
 				if got := strings.Join(f.calls, ","); got != test.calls {
 					t.Errorf("calls %s\nwant  %s", got, test.calls)
@@ -106,7 +167,7 @@ func TestDefragLeader(t *testing.T) {
 	}
 }
 
-// TestDefragOfNewLeader: a follower that becomes the leader after the plan is defragmented last.
+// TestDefragOfNewLeader checks that a follower that becomes the leader during the run is defragmented last.
 func TestDefragOfNewLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := fragmented()
@@ -116,7 +177,13 @@ func TestDefragOfNewLeader(t *testing.T) {
 		}
 
 		wantOutcome(t, f.run(t, policy(config.ActionDefrag)), remediate.Succeeded, "")
-		wantCalls(t, f, "defragment http://m2", "defragment http://m1", "expect m1", "move_leader http://m3 m1", "defragment http://m3")
+		wantCalls(t, f,
+			"defragment http://m2",
+			"defragment http://m1",
+			"expect m1",
+			"move_leader http://m3 m1",
+			"defragment http://m3",
+		)
 	})
 }
 
@@ -125,9 +192,9 @@ func TestDefragErrors(t *testing.T) {
 		err     error
 		outcome remediate.Outcome
 	}{
-		"m2 may have left a member/snap/db.tmp.* file":     {errTest, remediate.Failed},
-		"configure the client URL of each member":          {etcd.ErrOtherMember, remediate.Refused},
-		"has not finished its defragmentation within 3m31": {context.DeadlineExceeded, remediate.Failed},
+		"m2 may have left a member/snap/db.tmp.* file":     {err: errTest, outcome: remediate.Failed},
+		"configure the client URL of each member":          {err: etcd.ErrOtherMember, outcome: remediate.Refused},
+		"has not finished its defragmentation within 3m31": {err: context.DeadlineExceeded, outcome: remediate.Failed},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			f := fragmented()
@@ -137,23 +204,25 @@ func TestDefragErrors(t *testing.T) {
 					time.Sleep(5 * time.Minute)
 				}
 			}
+
 			wantOutcome(t, f.run(t, policy(config.ActionDefrag)), test.outcome, want)
 			wantCalls(t, f, "defragment http://m2") // and no other member
 		})
 	}
 }
 
-// TestDefragInterrupted: the current member is completed, and no other one is started.
+// TestDefragInterrupted checks that a canceled run finishes the current member and does not start another.
 func TestDefragInterrupted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := fragmented()
 		ctx, stop := context.WithCancel(t.Context())
 		f.on = func(string) { stop() }
+
 		run := execute(ctx, t, f.cluster(policy(config.ActionDefrag)))
 		wantOutcome(t, run, remediate.Interrupted, "")
 		wantCalls(t, f, "defragment http://m2")
 		if !run.Steps[0].Done() || run.Steps[0].AfterBytes != 400*mib {
-			t.Errorf("step %+v", run.Steps[0])
+			t.Errorf("the step was not completed: %+v", run.Steps[0])
 		}
 	})
 }
@@ -164,21 +233,38 @@ func TestDefragVerify(t *testing.T) {
 		outcome remediate.Outcome
 		reason  string
 	}{
-		"healthy after a while": {func(m *etcd.MemberState, since time.Duration) {
-			if since < 20*time.Second {
-				m.StatusErr = errTest
-			}
-		}, remediate.Succeeded, ""},
-		"unhealthy": {func(m *etcd.MemberState, _ time.Duration) { m.ReadErr = errTest }, remediate.Failed, "m3 is unhealthy 30s after"},
-		"no effect": {func(m *etcd.MemberState, _ time.Duration) { m.Status.DBSize = 990 * mib }, remediate.Failed, "had no effect: still 790 MiB of 990 MiB"},
-		"more data": {func(m *etcd.MemberState, _ time.Duration) {
-			m.Status.DBSize, m.Status.DBInUse = 1001*mib, 1001*mib
-		}, remediate.Succeeded, ""},
+		"healthy after a while": {
+			edit: func(m *etcd.MemberState, since time.Duration) {
+				if since < 20*time.Second {
+					m.StatusErr = errTest
+				}
+			},
+			outcome: remediate.Succeeded,
+		},
+		"unhealthy": {
+			edit:    func(m *etcd.MemberState, _ time.Duration) { m.ReadErr = errTest },
+			outcome: remediate.Failed,
+			reason:  "m3 is unhealthy 30s after",
+		},
+		"no effect": {
+			edit:    func(m *etcd.MemberState, _ time.Duration) { m.Status.DBSize = 990 * mib },
+			outcome: remediate.Failed,
+			reason:  "had no effect: still 790 MiB of 990 MiB",
+		},
+		"more data": {
+			edit: func(m *etcd.MemberState, _ time.Duration) {
+				m.Status.DBSize = 1001 * mib
+				m.Status.DBInUse = 1001 * mib
+			},
+			outcome: remediate.Succeeded,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f := newFake()
-				f.members[2].Status.DBSize, f.members[2].Status.DBInUse = 1000*mib, 200*mib
+				f.members[2].Status.DBSize = 1000 * mib
+				f.members[2].Status.DBInUse = 200 * mib
+
 				var done time.Time
 				f.on = func(string) { done = time.Now() }
 				f.edit = func(o *etcd.Observation) {
@@ -186,6 +272,7 @@ func TestDefragVerify(t *testing.T) {
 						test.edit(&o.Members[2], time.Since(done))
 					}
 				}
+
 				wantOutcome(t, f.run(t, policy(config.ActionDefrag)), test.outcome, test.reason)
 			})
 		})

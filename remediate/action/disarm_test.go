@@ -14,7 +14,12 @@ import (
 func TestDisarm(t *testing.T) {
 	f := newFake()
 	wantOutcome(t, f.run(t, policy(config.ActionDisarm)), remediate.NothingToDo, "there is no NOSPACE alarm")
-	f.alarms = []etcd.Alarm{{MemberID: 2, Type: etcd.AlarmCorrupt}, {MemberID: 1, Type: etcd.AlarmNoSpace}, {MemberID: 9, Type: etcd.AlarmNoSpace}} // 9 was removed
+
+	f.alarms = []etcd.Alarm{
+		{MemberID: 2, Type: etcd.AlarmCorrupt},
+		{MemberID: 1, Type: etcd.AlarmNoSpace},
+		{MemberID: 9, Type: etcd.AlarmNoSpace}, // a removed member
+	}
 	wantOutcome(t, f.run(t, policy(config.ActionDisarm)), remediate.Refused, "CORRUPT")
 
 	f.alarms = f.alarms[1:]
@@ -30,24 +35,72 @@ func TestDisarmRefuses(t *testing.T) {
 		outcome remediate.Outcome
 		reason  string
 	}{
-		"just below":              {func(f *fake) { f.members[2].Status.DBSize = 900*mib - 1 }, remediate.Succeeded, ""},
-		"at the limit":            {func(f *fake) { f.members[2].Status.DBSize = 900 * mib }, remediate.Refused, "the database of m3 is 900 MiB"},
-		"of the lowest quota":     {func(f *fake) { f.members[1].Quota = 105 * mib }, remediate.Refused, "90% of the quota of 105 MiB"},
-		"a learner":               {func(f *fake) { m := f.add(4); m.Learner, m.Status.DBSize = true, 950*mib }, remediate.Refused, "etcd does not defragment learners"},
-		"unknown size":            {func(f *fake) { f.members[2].Status.DBSize = 0 }, remediate.Refused, "the database size of m3 is unknown"},
-		"unknown quota":           {func(f *fake) { f.members[2].Quota = 0 }, remediate.Refused, "quota of a member is unknown"},
-		"no answer":               {func(f *fake) { f.members[2].StatusErr = errTest }, remediate.Succeeded, ""},
-		"no members":              {func(f *fake) { f.members = nil }, remediate.Refused, "no voters"},
-		"unknown alarms":          {func(f *fake) { f.edit = func(o *etcd.Observation) { o.AlarmsErr = errTest } }, remediate.Refused, "the alarms are unknown"},
-		"etcd refuses":            {func(f *fake) { f.fail["disarm"] = errTest }, remediate.Failed, "test error"},
-		"writes are rejected":     {func(f *fake) { f.fail["try_write"] = errTest }, remediate.Failed, "a write failed: test error"},
-		"full right before it is": {func(f *fake) { f.edit = fullLater() }, remediate.Refused, "the database of m3 is 950 MiB"},
+		"just below": {
+			edit:    func(f *fake) { f.members[2].Status.DBSize = 900*mib - 1 },
+			outcome: remediate.Succeeded,
+		},
+		"at the limit": {
+			edit:    func(f *fake) { f.members[2].Status.DBSize = 900 * mib },
+			outcome: remediate.Refused,
+			reason:  "the database of m3 is 900 MiB",
+		},
+		"above the lowest quota": {
+			edit:    func(f *fake) { f.members[1].Quota = 105 * mib },
+			outcome: remediate.Refused,
+			reason:  "90% of the quota of 105 MiB",
+		},
+		"a learner": {
+			edit: func(f *fake) {
+				m := f.add(4)
+				m.Learner = true
+				m.Status.DBSize = 950 * mib
+			},
+			outcome: remediate.Refused,
+			reason:  "etcd does not defragment learners",
+		},
+		"unknown size": {
+			edit:    func(f *fake) { f.members[2].Status.DBSize = 0 },
+			outcome: remediate.Refused,
+			reason:  "the database size of m3 is unknown",
+		},
+		"unknown quota": {
+			edit:    func(f *fake) { f.members[2].Quota = 0 },
+			outcome: remediate.Refused,
+			reason:  "quota of a member is unknown",
+		},
+		"no response": {edit: func(f *fake) { f.members[2].StatusErr = errTest }, outcome: remediate.Succeeded},
+		"no members": {
+			edit:    func(f *fake) { f.members = nil },
+			outcome: remediate.Refused,
+			reason:  "no voters",
+		},
+		"unknown alarms": {
+			edit:    func(f *fake) { f.edit = func(o *etcd.Observation) { o.AlarmsErr = errTest } },
+			outcome: remediate.Refused,
+			reason:  "the alarms are unknown",
+		},
+		"etcd refuses": {
+			edit:    func(f *fake) { f.fail["disarm"] = errTest },
+			outcome: remediate.Failed,
+			reason:  "test error",
+		},
+		"writes are rejected": {
+			edit:    func(f *fake) { f.fail["try_write"] = errTest },
+			outcome: remediate.Failed,
+			reason:  "a write failed: test error",
+		},
+		"full after the plan": {
+			edit:    func(f *fake) { f.edit = fullLater() },
+			outcome: remediate.Refused,
+			reason:  "the database of m3 is 950 MiB",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f := newFake()
 				f.alarms = []etcd.Alarm{{MemberID: 1, Type: etcd.AlarmNoSpace}}
 				test.edit(f)
+
 				run := f.run(t, policy(config.ActionDisarm))
 				wantOutcome(t, run, test.outcome, test.reason)
 				if run.Outcome == remediate.Refused {
@@ -58,17 +111,19 @@ func TestDisarmRefuses(t *testing.T) {
 	}
 }
 
-// fullLater fills m3 after the plan.
+// fullLater returns an edit that fills m3 after the plan has been made.
 func fullLater() func(*etcd.Observation) {
 	observations := 0
 	return func(o *etcd.Observation) {
-		if observations++; observations > 1 {
+		observations++
+		if observations > 1 {
 			o.Members[2].Status.DBSize = 950 * mib
 		}
 	}
 }
 
-// On k3s and RKE2 with etcd 3.5, only the quota of the local member is known. It still counts.
+// TestDisarmWithOneKnownQuota checks that a quota applies even if the others are unknown. On k3s and RKE2
+// with etcd 3.5, only the local member's quota is known.
 func TestDisarmWithOneKnownQuota(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake()

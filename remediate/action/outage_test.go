@@ -15,10 +15,10 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-// surplus is how many events of fullOfEvents are above 80 % of the quota.
+// surplus is the number of events in fullOfEvents that exceed 80% of the quota.
 const surplus = 189
 
-// failSecondDelete makes that one transaction fail after some time.
+// failSecondDelete makes the second delete transaction fail after a delay.
 func (f *fake) failSecondDelete(after time.Duration, err error) {
 	deletes := 0
 	f.on = func(call string) {
@@ -27,14 +27,16 @@ func (f *fake) failSecondDelete(after time.Duration, err error) {
 			return
 		}
 
-		if deletes++; deletes == 2 {
+		deletes++
+		if deletes == 2 {
 			time.Sleep(after)
 			f.fail["delete"] = err
 		}
 	}
 }
 
-// TestRecoverOldestFirst: also after a timeout, only the oldest events are deleted, and each counts once.
+// TestRecoverOldestFirst checks that only the oldest events are deleted and each is counted once, even after
+// a timeout.
 func TestRecoverOldestFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := fullOfEvents()
@@ -76,7 +78,8 @@ func TestMaxKeysPerAlarm(t *testing.T) {
 	})
 }
 
-// TestRecoverInVain: events that cannot end the alarm stay, and no step is repeated until keys are deleted.
+// TestRecoverInVain checks that events are kept if deleting them cannot end the alarm, and that no step is
+// repeated until keys are deleted.
 func TestRecoverInVain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake().small()
@@ -95,7 +98,7 @@ func TestRecoverInVain(t *testing.T) {
 			t.Errorf("stalled at %q", run.StalledAt)
 		}
 
-		// A lease expires. One follower shows that this is not enough.
+		// A lease expires. Defragmenting one follower shows that this is not enough.
 		delete(f.keys, "/registry/secrets/shop/0")
 		f.revision++
 		wantSteps(t, f.run(t, p), "wait compact defrag")
@@ -108,7 +111,7 @@ func TestRecoverInVain(t *testing.T) {
 	})
 }
 
-// TestEarlierDeletesAreReported: a later run of the same alarm does not claim that no events were deleted.
+// TestEarlierDeletesAreReported checks that a later run during the same alarm reports the earlier deletes.
 func TestEarlierDeletesAreReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := fullOfEvents()
@@ -124,7 +127,7 @@ func TestEarlierDeletesAreReported(t *testing.T) {
 	})
 }
 
-// TestAdvice: events are not the largest resource, and one member still has the old quota.
+// TestAdvice checks the advice when events are not the largest resource and one member has a lower quota.
 func TestAdvice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake().small()
@@ -143,8 +146,8 @@ func TestAdvice(t *testing.T) {
 	})
 }
 
-// TestNoPruningWithoutCompaction: the member with the lowest quota misses an observation,
-// so the cluster seems to need no compaction.
+// TestNoPruningWithoutCompaction checks that no events are deleted if the compaction was skipped. The member
+// with the lowest quota misses an observation, so the cluster briefly seems to need no compaction.
 func TestNoPruningWithoutCompaction(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake().small()
@@ -176,7 +179,10 @@ func TestNoPruningWithoutCompaction(t *testing.T) {
 }
 
 func TestSlowWatchers(t *testing.T) {
-	for _, test := range []struct{ slowFor, want time.Duration }{
+	for _, test := range []struct {
+		slowFor time.Duration
+		want    time.Duration
+	}{
 		{want: 5 * time.Second},
 		{slowFor: 12 * time.Second, want: 12 * time.Second},
 		{slowFor: time.Hour, want: 30 * time.Second},
@@ -205,7 +211,7 @@ func TestWaitEndsWithTheAlarm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := fullOfHistory()
 		start := time.Now()
-		f.samples = []sample{{start, f.revision}}
+		f.samples = []sample{{at: start, revision: f.revision}}
 		f.edit = func(*etcd.Observation) {
 			if time.Since(start) > time.Minute {
 				f.alarms = nil
@@ -217,7 +223,7 @@ func TestWaitEndsWithTheAlarm(t *testing.T) {
 		wantOutcome(t, f.run(t, p), remediate.NothingToDo, "no longer active")
 		wantCalls(t, f)
 		if waited := time.Since(start); waited > 2*time.Minute {
-			t.Errorf("waited %s", waited)
+			t.Errorf("the run waited for %s, although the alarm was disarmed after a minute", waited)
 		}
 	})
 }
@@ -230,6 +236,7 @@ func TestRecoverNamesForeignValues(t *testing.T) {
 		}
 		f.raise()
 
-		wantOutcome(t, f.run(t, policy(config.ActionRecoverSpace)), remediate.Refused, "not the event that their key names")
+		wantOutcome(t, f.run(t, policy(config.ActionRecoverSpace)), remediate.Refused,
+			"not the event that their key names")
 	})
 }

@@ -13,9 +13,9 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-const fill = 15 * mib / keyBytes // keys that fill a small cluster
+const fill = 15 * mib / keyBytes // number of keys that fill a small cluster
 
-// fullOfHistory is full of old revisions of one key.
+// fullOfHistory returns a cluster that is full of old revisions of one key.
 func fullOfHistory() *fake {
 	f := newFake().small()
 	for range fill {
@@ -26,7 +26,7 @@ func fullOfHistory() *fake {
 	return f
 }
 
-// fullOfEvents is full of events.
+// fullOfEvents returns a cluster that is full of events.
 func fullOfEvents() *fake {
 	f := newFake().small()
 	f.put("/registry/pods/shop/web", nil)
@@ -45,7 +45,7 @@ func wantRecovered(t *testing.T, f *fake, run *remediate.Run) {
 	t.Helper()
 	wantOutcome(t, run, remediate.Succeeded, "")
 	if f.compacted < f.lastDelete.revision {
-		t.Errorf("compacted to %d, and the last delete is %d", f.compacted, f.lastDelete.revision)
+		t.Errorf("compacted to revision %d, but the last delete is at %d", f.compacted, f.lastDelete.revision)
 	}
 	if len(f.alarms) > 0 || f.calls[len(f.calls)-1] != "try_write" {
 		t.Errorf("alarms %v, calls %q", f.alarms, f.calls)
@@ -57,58 +57,88 @@ func TestRecover(t *testing.T) {
 		cluster func() *fake
 		want    string
 	}{
-		"nothing to do": {newFake, ""},
-		"enough space":  {func() *fake { f := newFake(); f.raise(); return f }, "disarm"},
-		"history":       {fullOfHistory, "wait compact defrag move_leader defrag disarm"},
-		"late sizes": {func() *fake {
-			f := fullOfHistory()
-			f.stale = true
-			return f
-		}, "wait compact defrag move_leader defrag disarm"},
-		"late size of one member": {func() *fake {
-			f := fullOfHistory()
-			f.edit = func(o *etcd.Observation) {
-				if s := &o.Members[1].Status; s.DBSize > 10*mib {
-					s.DBInUse = s.DBSize
+		"nothing to do": {cluster: newFake},
+		"enough space": {
+			cluster: func() *fake {
+				f := newFake()
+				f.raise()
+				return f
+			},
+			want: "disarm",
+		},
+		"history": {cluster: fullOfHistory, want: "wait compact defrag move_leader defrag disarm"},
+		"late sizes": {
+			cluster: func() *fake {
+				f := fullOfHistory()
+				f.stale = true
+				return f
+			},
+			want: "wait compact defrag move_leader defrag disarm",
+		},
+		"late size of one member": {
+			cluster: func() *fake {
+				f := fullOfHistory()
+				f.edit = func(o *etcd.Observation) {
+					if s := &o.Members[1].Status; s.DBSize > 10*mib {
+						s.DBInUse = s.DBSize
+					}
 				}
-			}
-			return f
-		}, "wait compact defrag move_leader defrag disarm"},
-		"free space": {func() *fake {
-			f := newFake().small()
-			for i := range f.members {
-				f.members[i].Status.DBSize, f.members[i].Status.DBInUse = 15*mib, 2*mib
-			}
-			f.raise()
-			return f
-		}, "wait compact defrag move_leader defrag disarm"},
-		"new history": {func() *fake {
-			f := newFake().small()
-			f.put("/registry/leases/a", nil)
-			time.Sleep(time.Hour)
-			for range fill {
+				return f
+			},
+			want: "wait compact defrag move_leader defrag disarm",
+		},
+		"free space": {
+			cluster: func() *fake {
+				f := newFake().small()
+				for i := range f.members {
+					f.members[i].Status.DBSize = 15 * mib
+					f.members[i].Status.DBInUse = 2 * mib
+				}
+				f.raise()
+				return f
+			},
+			want: "wait compact defrag move_leader defrag disarm",
+		},
+		"new history": {
+			cluster: func() *fake {
+				f := newFake().small()
 				f.put("/registry/leases/a", nil)
-			}
-			f.raise()
-			return f
-		}, "wait compact defrag move_leader defrag disarm"},
-		"events": {fullOfEvents, "wait compact defrag prune_events wait compact defrag move_leader defrag disarm"},
-		"events without history": {func() *fake {
-			f := fullOfEvents()
-			f.compacted = f.revision
-			return f
-		}, "wait defrag prune_events wait compact defrag move_leader defrag disarm"},
-		"compacted by another program": {func() *fake {
-			f := fullOfHistory()
-			f.compacted = f.revision
-			clear(f.garbage)
-			return f
-		}, "wait defrag wait defrag wait move_leader defrag disarm"},
+				time.Sleep(time.Hour)
+				for range fill {
+					f.put("/registry/leases/a", nil)
+				}
+				f.raise()
+				return f
+			},
+			want: "wait compact defrag move_leader defrag disarm",
+		},
+		"events": {
+			cluster: fullOfEvents,
+			want:    "wait compact defrag prune_events wait compact defrag move_leader defrag disarm",
+		},
+		"events without history": {
+			cluster: func() *fake {
+				f := fullOfEvents()
+				f.compacted = f.revision
+				return f
+			},
+			want: "wait defrag prune_events wait compact defrag move_leader defrag disarm",
+		},
+		"compacted by another client": {
+			cluster: func() *fake {
+				f := fullOfHistory()
+				f.compacted = f.revision
+				clear(f.garbage)
+				return f
+			},
+			want: "wait defrag wait defrag wait move_leader defrag disarm",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f := test.cluster()
 				f.plan(t, policy(config.ActionRecoverSpace))
+
 				run := f.run(t, policy(config.ActionRecoverSpace))
 				wantSteps(t, run, test.want)
 				if test.want == "" {
@@ -121,14 +151,15 @@ func TestRecover(t *testing.T) {
 	}
 }
 
-// TestPlanCountsPhases: the number of steps depends on what the compaction frees.
+// TestPlanCountsPhases checks that a dry run counts phases, because the number of steps depends on what the
+// compaction frees.
 func TestPlanCountsPhases(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		wantOutcome(t, fullOfHistory().plan(t, withoutPrune()), remediate.Planned, "4 phases planned")
 	})
 }
 
-// TestPreventionWithoutHistory: a first run waits for keep only if it needs a compaction.
+// TestPreventionWithoutHistory checks that a first run only waits for keep if it needs a compaction.
 func TestPreventionWithoutHistory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake().small()
@@ -145,8 +176,8 @@ func TestPreventionWithoutHistory(t *testing.T) {
 	})
 }
 
-// TestRecoverWaits: the compaction after a prune goes past the last delete, and only when that
-// is old enough. A new run continues after an interrupted one.
+// TestRecoverWaits checks that a run continues after an interrupted one. Its compaction covers the last
+// delete, but only once that is old enough.
 func TestRecoverWaits(t *testing.T) {
 	for _, keep := range []time.Duration{5 * time.Second, 10 * time.Minute} {
 		synctest.Test(t, func(t *testing.T) {
@@ -154,17 +185,21 @@ func TestRecoverWaits(t *testing.T) {
 			clear(f.keys)
 			f.put("/registry/pods/shop/web", nil)
 			f.garbage[f.revision] = 15 * mib
-			f.lastDelete = sample{time.Now(), f.revision} // by an earlier run
+			f.lastDelete = sample{at: time.Now(), revision: f.revision} // by an earlier run
 			time.Sleep(time.Second)
+
 			p := withoutPrune()
 			p.Compact.Keep = keep
 			p.Explicit.Keep = true
 			run := f.run(t, p)
 			wantRecovered(t, f, run)
 			wantSteps(t, run, "compact wait compact defrag move_leader defrag disarm")
+
 			i := slices.IndexFunc(run.Steps, func(s *remediate.Step) bool { return s.Action == remediate.StepWait })
-			if next := run.Steps[i+1]; next.Revision < f.lastDelete.revision || next.StartedAt.Sub(f.lastDelete.at) < keep {
-				t.Errorf("compacted to %d at %s, and the last delete was %+v", next.Revision, next.StartedAt, f.lastDelete)
+			next := run.Steps[i+1]
+			if next.Revision < f.lastDelete.revision || next.StartedAt.Sub(f.lastDelete.at) < keep {
+				t.Errorf("compacted to %d at %s, and the last delete was %+v",
+					next.Revision, next.StartedAt, f.lastDelete)
 			}
 		})
 	}
@@ -177,20 +212,36 @@ func TestRecoverRefuses(t *testing.T) {
 		outcome remediate.Outcome
 		reason  string
 	}{
-		"no prune":      {func(*fake) {}, withoutPrune(), remediate.Failed, "Nothing was deleted."},
-		"unknown quota": {func(f *fake) { f.members[1].Quota = 0 }, withoutPrune(), remediate.Refused, "quota: "},
-		"unknown alarms": {func(f *fake) {
-			f.edit = func(o *etcd.Observation) { o.AlarmsErr = errTest }
-			f.members[1].Quota = 0
-		}, withoutPrune(), remediate.Refused, "the alarms are unknown"},
+		"no prune": {
+			edit:    func(*fake) {},
+			policy:  withoutPrune(),
+			outcome: remediate.Failed,
+			reason:  "Nothing was deleted.",
+		},
+		"unknown quota": {
+			edit:    func(f *fake) { f.members[1].Quota = 0 },
+			policy:  withoutPrune(),
+			outcome: remediate.Refused,
+			reason:  "quota: ",
+		},
+		"unknown alarms": {
+			edit: func(f *fake) {
+				f.edit = func(o *etcd.Observation) { o.AlarmsErr = errTest }
+				f.members[1].Quota = 0
+			},
+			policy:  withoutPrune(),
+			outcome: remediate.Refused,
+			reason:  "the alarms are unknown",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f := fullOfEvents()
 				test.edit(f)
+
 				wantOutcome(t, f.run(t, test.policy), test.outcome, test.reason)
 				if len(f.alarms) != 3 {
-					t.Errorf("alarms %v", f.alarms)
+					t.Errorf("got alarms %v, want all three to remain", f.alarms)
 				}
 			})
 		})

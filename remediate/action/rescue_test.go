@@ -21,7 +21,7 @@ import (
 // rescued is the file that a rescue of withoutQuorum writes.
 const rescued = "prod-rescue-20261123T120000Z-0-rev84-index0.db"
 
-// withoutQuorum is like store, but no member answers a linearizable read.
+// withoutQuorum is like store, but no member can serve a linearizable read.
 func withoutQuorum(t *testing.T) (f *fake, c *remediate.RunContext, dir string) {
 	t.Helper()
 	f, c = store(t)
@@ -43,7 +43,7 @@ func touch(t *testing.T, dir string, names ...string) {
 	}
 }
 
-// wantRescues also expects the files of store, which no rescue may delete.
+// wantRescues checks the rescue files. It also expects the files that store created, which must be kept.
 func wantRescues(t *testing.T, c *remediate.RunContext, want ...string) {
 	t.Helper()
 	wantFiles(t, c, append([]string{"other.db", "prod-20261121T120000Z.db", "prod-20261122T120000Z.db"}, want...)...)
@@ -63,10 +63,22 @@ func TestRescueRetention(t *testing.T) {
 		trigger remediate.Trigger
 		kept    []int
 	}{
-		"the alert has fired for days":      {remediate.Trigger{FiringSince: time.Date(2026, 11, 20, 0, 0, 0, 5, time.UTC)}, []int{2, 4, 7, 8}},
-		"the second outage of the day":      {remediate.Trigger{FiringSince: time.Date(2026, 11, 23, 1, 30, 0, 0, time.UTC)}, []int{4, 5, 7, 8}},
-		"the state was lost a moment ago":   {remediate.Trigger{FiringSince: time.Date(2026, 11, 23, 11, 59, 0, 0, time.UTC)}, []int{4, 7, 8}},
-		"a person may have another cluster": {remediate.Trigger{Kind: remediate.TriggerHand}, []int{0, 1, 4, 7, 8}},
+		"the alert has fired for days": {
+			trigger: remediate.Trigger{FiringSince: time.Date(2026, 11, 20, 0, 0, 0, 5, time.UTC)},
+			kept:    []int{2, 4, 7, 8},
+		},
+		"the second outage of the day": {
+			trigger: remediate.Trigger{FiringSince: time.Date(2026, 11, 23, 1, 30, 0, 0, time.UTC)},
+			kept:    []int{4, 5, 7, 8},
+		},
+		"the state was lost a moment ago": {
+			trigger: remediate.Trigger{FiringSince: time.Date(2026, 11, 23, 11, 59, 0, 0, time.UTC)},
+			kept:    []int{4, 7, 8},
+		},
+		"a manual run keeps other clusters": {
+			trigger: remediate.Trigger{Kind: remediate.TriggerHand},
+			kept:    []int{0, 1, 4, 7, 8},
+		},
 	} {
 		t.Run(title, func(t *testing.T) {
 			_, c, dir := withoutQuorum(t)
@@ -84,18 +96,27 @@ func TestRescueRetention(t *testing.T) {
 	}
 }
 
-// TestRescueWritesDataOnce: only a valid file with the same data makes a rescue unnecessary.
+// TestRescueWritesDataOnce checks that only a valid file with the same data makes a rescue unnecessary.
 func TestRescueWritesDataOnce(t *testing.T) {
 	const earlier = "prod-rescue-20261123T110000Z-0-rev84-index0.db"
 	for title, test := range map[string]struct {
 		edit    func(f *fake, file []byte)
 		outcome remediate.Outcome
 	}{
-		"same data":       {func(*fake, []byte) {}, remediate.NothingToDo},
-		"damaged file":    {func(_ *fake, file []byte) { file[5000] ^= 1 }, remediate.Succeeded},
-		"restored":        {func(f *fake, _ []byte) { f.revision = 80 }, remediate.Succeeded},
-		"another user":    {func(f *fake, _ []byte) { f.members[2].Status.RaftAppliedIndex++ }, remediate.Succeeded},
-		"another cluster": {func(f *fake, _ []byte) { f.members = f.members[:1]; f.members[0].Status.ClusterID = 7 }, remediate.Succeeded},
+		"same data":    {edit: func(*fake, []byte) {}, outcome: remediate.NothingToDo},
+		"damaged file": {edit: func(_ *fake, file []byte) { file[5000] ^= 1 }, outcome: remediate.Succeeded},
+		"restored":     {edit: func(f *fake, _ []byte) { f.revision = 80 }, outcome: remediate.Succeeded},
+		"another user": {
+			edit:    func(f *fake, _ []byte) { f.members[2].Status.RaftAppliedIndex++ },
+			outcome: remediate.Succeeded,
+		},
+		"another cluster": {
+			edit: func(f *fake, _ []byte) {
+				f.members = f.members[:1]
+				f.members[0].Status.ClusterID = 7
+			},
+			outcome: remediate.Succeeded,
+		},
 	} {
 		t.Run(title, func(t *testing.T) {
 			f, c, dir := withoutQuorum(t)
@@ -116,7 +137,8 @@ func TestRescueTriesNextSurvivor(t *testing.T) {
 		f.hangs = "http://m1"
 		f.members[0].List = &etcd.MemberList{Members: []etcd.Member{f.members[0].Member}}
 
-		wantOutcome(t, execute(t.Context(), t, c), remediate.Succeeded, "another member may have newer data: snapshot of m1: the member has sent nothing for 15s")
+		wantOutcome(t, execute(t.Context(), t, c), remediate.Succeeded,
+			"another member may have newer data: snapshot of m1: the member has sent nothing for 15s")
 		wantCalls(t, f, "snapshot http://m1", "snapshot http://m2")
 		wantRescues(t, c, rescued)
 	})
@@ -127,8 +149,14 @@ func TestRescueErrors(t *testing.T) {
 		edit    func(*fake)
 		outcome remediate.Outcome
 	}{
-		"verification failed: checksum_mismatch":     {func(f *fake) { f.content[5000] ^= 1 }, remediate.Failed},
-		"a rescue snapshot of 1.0 EiB needs 2.0 EiB": {func(f *fake) { f.members[0].Status.DBSize = 1 << 60 }, remediate.Refused},
+		"verification failed: checksum_mismatch": {
+			edit:    func(f *fake) { f.content[5000] ^= 1 },
+			outcome: remediate.Failed,
+		},
+		"a rescue snapshot of 1.0 EiB needs 2.0 EiB": {
+			edit:    func(f *fake) { f.members[0].Status.DBSize = 1 << 60 },
+			outcome: remediate.Refused,
+		},
 	} {
 		t.Run(want, func(t *testing.T) {
 			f, c, _ := withoutQuorum(t)
@@ -142,7 +170,7 @@ func TestRescueErrors(t *testing.T) {
 	}
 }
 
-// TestRescueUnderCorruptAlarm: of members with the same revision, the one that the alarm names is last.
+// TestRescueUnderCorruptAlarm checks that among members with the same revision, the corrupt one is tried last.
 func TestRescueUnderCorruptAlarm(t *testing.T) {
 	f, c, _ := withoutQuorum(t)
 	f.alarms = []etcd.Alarm{{MemberID: 1, Type: etcd.AlarmCorrupt}}
@@ -151,11 +179,13 @@ func TestRescueUnderCorruptAlarm(t *testing.T) {
 	wantCalls(t, f, "snapshot http://m2")
 }
 
-// TestRescuePartialFiles: the file of a crashed process is removed, that of a running one is not.
+// TestRescuePartialFiles checks that the partial file of a crashed process is removed, and that the file of a
+// running process is kept.
 func TestRescuePartialFiles(t *testing.T) {
 	_, c, dir := withoutQuorum(t)
 	const inUse = ".partial-rescue-prod-2"
 	touch(t, dir, ".partial-rescue-prod-1", inUse)
+
 	file, err := os.Open(filepath.Join(dir, inUse))
 	if err != nil {
 		t.Fatal(err)
@@ -169,7 +199,7 @@ func TestRescuePartialFiles(t *testing.T) {
 	wantFiles(t, c, inUse, "other.db", "prod-20261121T120000Z.db", "prod-20261122T120000Z.db", rescued)
 }
 
-// TestQuorumLostAfterPlan: a snapshot without a quorum never becomes a regular one.
+// TestQuorumLostAfterPlan checks that a regular snapshot is refused if the quorum is lost after planning.
 func TestQuorumLostAfterPlan(t *testing.T) {
 	f, c := store(t)
 	c.Run.Mode = config.ModePlan

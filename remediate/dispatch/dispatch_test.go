@@ -23,26 +23,29 @@ import (
 	"github.com/etcdops/etcdops/remediate/state"
 )
 
-// world is a dispatcher with a real state. Clusters, actions and guards are not real.
+// world is a dispatcher with a real state, and fake clusters, actions and guards.
 type world struct {
 	remediate.Live
 	remediate.History
 	*Dispatcher
-	ctx    context.Context // of the runs
+	ctx    context.Context // the context of the runs
 	cancel context.CancelFunc
 
-	atWork, most atomic.Int64 // steps at the same time, and the most there ever were
-	applied      atomic.Int64
-	took         time.Duration // each step
-	refuse       atomic.Pointer[remediate.Blocked]
-	stepErr      error
-	noSpace      atomic.Bool
-	noQuorum     atomic.Bool
-	stalls       bool // runs say that another attempt is useless
-	writes       atomic.Int64
+	// These fields control the fakes.
+	took     time.Duration // duration of each step
+	refuse   atomic.Pointer[remediate.Blocked]
+	stepErr  error
+	noSpace  atomic.Bool
+	noQuorum atomic.Bool
+	stalls   bool // runs report that another attempt is useless
+	writes   atomic.Int64
 
-	mu       sync.Mutex
-	finished []remediate.Outcome
+	// These fields record what has happened.
+	active    atomic.Int64 // steps in progress
+	maxActive atomic.Int64
+	applied   atomic.Int64
+	mu        sync.Mutex
+	finished  []remediate.Outcome
 }
 
 func (w *world) Observe(context.Context) *etcd.Observation { return w.Latest() }
@@ -69,7 +72,7 @@ func (w *world) check(context.Context, *remediate.RunContext, *remediate.Step) e
 	return nil
 }
 
-// once is an action of one step. If the policy keeps history, it waits first.
+// once is an action with a single step. If the policy keeps history, it waits first.
 type once struct{ *world }
 
 func (once) Plan(_ context.Context, c *remediate.RunContext) (*remediate.Plan, error) {
@@ -97,11 +100,12 @@ func (o once) Apply(ctx context.Context, c *remediate.RunContext, phase remediat
 	}
 
 	o.mu.Lock()
-	o.most.Store(max(o.most.Load(), o.atWork.Add(1)))
+	o.maxActive.Store(max(o.maxActive.Load(), o.active.Add(1)))
 	took := o.took
 	o.mu.Unlock()
-	defer o.atWork.Add(-1)
-	time.Sleep(took) // of a synctest bubble
+
+	defer o.active.Add(-1)
+	time.Sleep(took) // on the fake clock of synctest
 	o.applied.Add(1)
 
 	if c.Outage && o.stepErr == nil {
@@ -110,7 +114,7 @@ func (o once) Apply(ctx context.Context, c *remediate.RunContext, phase remediat
 	return o.stepErr
 }
 
-// inWorld runs f beside a dispatcher with the policy p, for clusters a and b.
+// inWorld runs f while a dispatcher is running with policy p for the clusters a and b.
 func inWorld(t *testing.T, mode string, concurrent int, f func(w *world)) {
 	t.Helper()
 	dir := t.TempDir()
@@ -119,11 +123,14 @@ func inWorld(t *testing.T, mode string, concurrent int, f func(w *world)) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		w := &world{}
 		w.Dispatcher = New(Options{
-			State: s, Concurrent: concurrent, Log: slog.New(slog.DiscardHandler),
-			Action: func() remediate.Action { return once{w} },
-			Lock:   func(context.Context, string) (Lock, error) { return nil, nil },
+			State:      s,
+			Concurrent: concurrent,
+			Log:        slog.New(slog.DiscardHandler),
+			Action:     func() remediate.Action { return once{w} },
+			Lock:       func(context.Context, string) (Lock, error) { return nil, nil },
 			Finished: func(r *remediate.Run) {
 				w.mu.Lock()
 				defer w.mu.Unlock()
@@ -131,6 +138,7 @@ func inWorld(t *testing.T, mode string, concurrent int, f func(w *world)) {
 			},
 		})
 		w.configure(mode, "a", "b")
+
 		ctx, cancel := context.WithCancel(t.Context())
 		w.ctx = ctx
 		w.cancel = cancel
@@ -139,7 +147,9 @@ func inWorld(t *testing.T, mode string, concurrent int, f func(w *world)) {
 			defer close(ended)
 			w.Run(ctx)
 		}()
+
 		f(w)
+
 		cancel()
 		<-ended
 		if err := s.Close(); err != nil {
@@ -161,7 +171,8 @@ func (w *world) configure(mode string, clusters ...string) {
 
 func (w *world) notify(t *testing.T, cluster, fingerprint string, resolved bool) {
 	t.Helper()
-	if err := w.State.Accept([]state.Alert{{Policy: "p", Cluster: cluster, Name: "a", Fingerprint: fingerprint, Resolved: resolved}}); err != nil {
+	alert := state.Alert{Policy: "p", Cluster: cluster, Name: "a", Fingerprint: fingerprint, Resolved: resolved}
+	if err := w.State.Accept([]state.Alert{alert}); err != nil {
 		t.Fatal(err)
 	}
 	w.Wake()
@@ -174,26 +185,29 @@ func (w *world) outcomes() []remediate.Outcome {
 }
 
 func (w *world) waiting() (all []*remediate.Run) {
-	return slices.DeleteFunc(w.State.Runs(), func(r *remediate.Run) bool { return r.Outcome != remediate.AwaitingApproval })
+	return slices.DeleteFunc(w.State.Runs(), func(r *remediate.Run) bool {
+		return r.Outcome != remediate.AwaitingApproval
+	})
 }
 
-// settle waits until everything that is left waits for time to pass.
-func settle(d time.Duration) {
+// advance moves the fake clock forward, and waits until all goroutines are blocked.
+func advance(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
 }
 
-// TestDuplicates: however often an alert is sent, there is one run.
+// TestDuplicates checks that repeated notifications of an alert start only one run.
 func TestDuplicates(t *testing.T) {
 	inWorld(t, config.ModeEnforce, 1, func(w *world) {
 		w.took = time.Minute
 		for i := range 10 {
 			w.notify(t, "a", fmt.Sprint(i%2), false)
-			settle(time.Second)
+			advance(time.Second)
 		}
-		settle(2 * time.Minute)
+
+		advance(2 * time.Minute)
 		if n := w.applied.Load(); n != 1 {
-			t.Errorf("%d runs", n)
+			t.Errorf("%d runs changed the cluster, want 1", n)
 		}
 		if all := w.State.Alerts(); len(all) != 1 || !all[0].Handled {
 			t.Errorf("alerts after the run: %+v", all)
@@ -201,196 +215,216 @@ func TestDuplicates(t *testing.T) {
 	})
 }
 
-// TestRetries: a refusal is tried again later and later, until it passes or the alert is
-// resolved.
+// TestRetries checks that a refused run is retried with a growing delay, until it is allowed or the alert
+// is resolved.
 func TestRetries(t *testing.T) {
 	inWorld(t, config.ModeEnforce, 1, func(w *world) {
-		w.refuse.Store(&remediate.Blocked{Reason: "ill"})
+		w.refuse.Store(&remediate.Blocked{Reason: "unhealthy"})
 		w.notify(t, "a", "1", false)
-		settle(30 * time.Minute)
-		if tries := len(w.outcomes()); tries != 6 { // at once, and after 1, 2, 4, 8 and 10 minutes
-			t.Errorf("%d attempts in half an hour", tries)
+		advance(30 * time.Minute)
+		if tries := len(w.outcomes()); tries != 6 { // immediately, and after 1, 2, 4, 8 and 10 minutes
+			t.Errorf("got %d attempts in half an hour, want 6", tries)
 		}
+
 		w.refuse.Store(nil)
-		settle(11 * time.Minute)
+		advance(11 * time.Minute)
 		if n := w.applied.Load(); n != 1 {
-			t.Errorf("%d runs once the guard allows", n)
+			t.Errorf("got %d runs after the guard allowed them, want 1", n)
 		}
-		w.refuse.Store(&remediate.Blocked{Reason: "ill"})
+
+		w.refuse.Store(&remediate.Blocked{Reason: "unhealthy"})
 		w.notify(t, "a", "1", false)
-		settle(5 * time.Second)
+		advance(5 * time.Second)
 		w.notify(t, "a", "1", true)
-		settle(5 * time.Second)
+		advance(5 * time.Second)
 		tries := len(w.outcomes())
-		settle(time.Hour)
+		advance(time.Hour)
 		if now := len(w.outcomes()); now != tries {
-			t.Errorf("a resolved alert was tried %d times more", now-tries)
+			t.Errorf("a resolved alert was retried %d times", now-tries)
 		}
 	})
 }
 
-// TestRetryAfter: a refusal that lasts five hours is tried again in five hours, or when
-// its policy changes.
+// TestRetryAfter checks that a run that is refused for five hours is retried after five hours, or when its
+// policy changes.
 func TestRetryAfter(t *testing.T) {
 	inWorld(t, config.ModeEnforce, 1, func(w *world) {
 		w.refuse.Store(&remediate.Blocked{Reason: "cooldown", After: 5 * time.Hour})
 		w.notify(t, "a", "1", false)
-		settle(4*time.Hour + 59*time.Minute)
+		advance(4*time.Hour + 59*time.Minute)
 		if tries := len(w.outcomes()); tries != 1 {
-			t.Errorf("%d attempts before the time", tries)
+			t.Errorf("got %d attempts during the refusal, want 1", tries)
 		}
+
 		w.refuse.Store(nil)
-		settle(2 * time.Minute)
+		advance(2 * time.Minute)
 		if n := w.applied.Load(); n != 1 {
-			t.Errorf("%d runs after it", n)
+			t.Errorf("got %d runs after the refusal, want 1", n)
 		}
+
 		w.refuse.Store(&remediate.Blocked{Reason: "cooldown", After: 5 * time.Hour})
 		w.notify(t, "a", "1", false)
-		settle(time.Minute)
+		advance(time.Minute)
 		w.refuse.Store(nil)
 		w.editPolicy(func(p *config.Policy) { p.Cooldown = time.Minute })
-		settle(time.Second)
+		advance(time.Second)
 		if n := w.applied.Load(); n != 2 {
-			t.Errorf("%d runs after a reload", n)
+			t.Errorf("got %d runs after a reload, want 2", n)
 		}
 	})
 }
 
-// TestSixHours: then an alert is not tried any more.
+// TestSixHours checks that an alert is no longer retried six hours after its last notification.
 func TestSixHours(t *testing.T) {
 	inWorld(t, config.ModeEnforce, 1, func(w *world) {
-		w.refuse.Store(&remediate.Blocked{Reason: "ill"})
+		w.refuse.Store(&remediate.Blocked{Reason: "unhealthy"})
 		w.notify(t, "a", "1", false)
-		settle(6*time.Hour + time.Minute)
+		advance(6*time.Hour + time.Minute)
+
 		tries := len(w.outcomes())
-		settle(time.Hour)
+		advance(time.Hour)
 		if now := len(w.outcomes()); now != tries {
-			t.Errorf("%d more attempts", now-tries)
+			t.Errorf("an expired alert was retried %d times", now-tries)
 		}
 	})
 }
 
-// TestFailureEndsIt: the first failure of a run that changed something is the last.
+// TestFailureEndsIt checks that a run that fails after changing something is not retried.
 func TestFailureEndsIt(t *testing.T) {
 	inWorld(t, config.ModeEnforce, 1, func(w *world) {
 		w.stepErr = errors.New("broken")
 		w.notify(t, "a", "1", false)
-		settle(time.Hour)
+		advance(time.Hour)
 		if got := w.outcomes(); !slices.Equal(got, []remediate.Outcome{remediate.Failed}) {
-			t.Errorf("outcomes %v", got)
+			t.Errorf("got outcomes %v, want one failure", got)
 		}
 	})
 }
 
-// TestOneAtATime: on all clusters no more than configured, and on one cluster one.
+// TestOneAtATime checks that each cluster has one active run at a time, and that the number of clusters
+// with an active run is limited.
 func TestOneAtATime(t *testing.T) {
 	for _, concurrent := range []int{1, 2} {
 		inWorld(t, config.ModeEnforce, concurrent, func(w *world) {
 			w.took = time.Minute
 			w.notify(t, "a", "1", false)
 			w.notify(t, "b", "2", false)
-			settle(time.Second)
+			advance(time.Second)
+
 			for range 3 {
 				if _, err := w.Start(w.ctx, Request{Action: config.ActionCompact, Cluster: "a"}, "ann"); err != nil {
 					t.Fatal(err)
 				}
 			}
-			settle(10 * time.Second)
+
+			advance(10 * time.Second)
 			if n := w.Queued(); n != 5-concurrent {
-				t.Errorf("%d are queued", n)
+				t.Errorf("%d runs are queued, want %d", n, 5-concurrent)
 			}
-			settle(10 * time.Minute)
-			if most := w.most.Load(); most != int64(concurrent) || w.applied.Load() != 5 {
-				t.Errorf("%d at the same time, want %d; %d runs", most, concurrent, w.applied.Load())
+
+			advance(10 * time.Minute)
+			if n := w.maxActive.Load(); n != int64(concurrent) {
+				t.Errorf("got %d concurrent steps, want %d", n, concurrent)
+			}
+			if n := w.applied.Load(); n != 5 {
+				t.Errorf("got %d runs, want 5", n)
 			}
 		})
 	}
 }
 
-// TestApproval: a run waits for its approval once, for half an hour.
+// TestApproval checks that a run can be approved once, and only within half an hour.
 func TestApproval(t *testing.T) {
 	inWorld(t, config.ModeApprove, 1, func(w *world) {
 		accept := func() *remediate.Run {
 			w.notify(t, "a", "1", false)
-			settle(5 * time.Minute)
+			advance(5 * time.Minute)
 			waiting := w.waiting()
 			if len(waiting) != 1 {
-				t.Fatalf("%d runs wait for an approval", len(waiting))
+				t.Fatalf("%d runs are awaiting approval, want 1", len(waiting))
 			}
 			return waiting[0]
 		}
+
 		first := accept()
 		if len(first.Steps) != 1 || w.applied.Load() != 0 {
 			t.Fatalf("%d steps planned, %d done before the approval", len(first.Steps), w.applied.Load())
 		}
+
 		if _, err := w.Approve(w.ctx, first.ID, "ann"); err != nil {
 			t.Fatal(err)
 		}
-		settle(time.Second)
-		if run := w.State.Run(first.ID); run.Outcome != remediate.Succeeded || run.Trigger.By != "ann" || w.applied.Load() != 1 {
-			t.Fatalf("%+v", run)
+		advance(time.Second)
+		run := w.State.Run(first.ID)
+		if run.Outcome != remediate.Succeeded || run.Trigger.By != "ann" || w.applied.Load() != 1 {
+			t.Fatalf("the approved run did not succeed: %+v", run)
 		}
+
 		if _, err := w.Approve(w.ctx, first.ID, "bob"); !errors.Is(err, ErrNotAwaiting) {
-			t.Errorf("a second approval: %v", err)
+			t.Errorf("second approval: got %v, want ErrNotAwaiting", err)
 		}
 		if _, err := w.Approve(w.ctx, "none", "bob"); !errors.Is(err, ErrUnknownRun) {
-			t.Errorf("of an unknown run: %v", err)
+			t.Errorf("approval of an unknown run: got %v, want ErrUnknownRun", err)
 		}
+
 		second := accept()
-		settle(31 * time.Minute)
+		advance(31 * time.Minute)
 		if _, err := w.Approve(w.ctx, second.ID, "ann"); !errors.Is(err, ErrExpired) {
-			t.Errorf("too late: %v", err)
+			t.Errorf("late approval: got %v, want ErrExpired", err)
 		}
 		if all := w.State.Alerts(); len(all) != 1 || !all[0].Handled {
-			t.Errorf("alerts: %+v", all)
+			t.Errorf("want one handled alert, got %+v", all)
 		}
 	})
 }
 
-// TestStop: a run that waits is not started, one that has started is finished, and the
-// alert is there at the next start.
+// TestStop checks that a shutdown finishes the active run, does not start a queued one, and leaves the
+// queued run's alert pending.
 func TestStop(t *testing.T) {
 	inWorld(t, config.ModeEnforce, 1, func(w *world) {
 		w.took = time.Minute
 		w.notify(t, "a", "1", false)
-		settle(time.Second)
+		advance(time.Second)
 		w.notify(t, "b", "2", false)
-		settle(10 * time.Second)
+		advance(10 * time.Second)
+
 		w.cancel()
-		settle(2 * time.Minute)
+		advance(2 * time.Minute)
 		if n := w.applied.Load(); n != 1 {
-			t.Errorf("%d steps", n)
+			t.Errorf("got %d steps, want 1", n)
 		}
-		if _, err := w.Start(w.ctx, Request{Action: config.ActionCompact, Cluster: "a"}, "ann"); !errors.Is(err, ErrStopping) {
-			t.Errorf("a run after the end: %v", err)
+		_, err := w.Start(w.ctx, Request{Action: config.ActionCompact, Cluster: "a"}, "ann")
+		if !errors.Is(err, ErrStopping) {
+			t.Errorf("Start after the shutdown: got %v, want ErrStopping", err)
 		}
 		if _, pending := w.pending("p", "b"); !pending {
-			t.Error("the alert that waited is gone")
+			t.Error("the queued run's alert is no longer pending")
 		}
 	})
 }
 
-// TestReload: the configuration of the time when a run starts counts.
+// TestReload checks that a queued run uses the configuration that is current when it starts.
 func TestReload(t *testing.T) {
 	for name, test := range map[string]struct {
 		change func(w *world)
 		want   int64
 	}{
-		"nothing changed":            {func(*world) {}, 2},
-		"a dry run":                  {func(w *world) { w.configure(config.ModePlan, "a", "b") }, 1},
-		"the cluster is not allowed": {func(w *world) { w.configure(config.ModeEnforce, "a") }, 1},
-		"no policy":                  {func(w *world) { w.configure("") }, 1},
-		"the alert was resolved":     {func(w *world) { w.notify(t, "b", "2", true) }, 1},
+		"nothing changed":            {change: func(*world) {}, want: 2},
+		"a dry run":                  {change: func(w *world) { w.configure(config.ModePlan, "a", "b") }, want: 1},
+		"the cluster is not allowed": {change: func(w *world) { w.configure(config.ModeEnforce, "a") }, want: 1},
+		"no policy":                  {change: func(w *world) { w.configure("") }, want: 1},
+		"the alert was resolved":     {change: func(w *world) { w.notify(t, "b", "2", true) }, want: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, config.ModeEnforce, 1, func(w *world) {
 				w.took = time.Minute
 				w.notify(t, "a", "1", false)
-				settle(5 * time.Second)
+				advance(5 * time.Second)
 				w.notify(t, "b", "2", false)
-				settle(5 * time.Second)
+				advance(5 * time.Second)
+
 				test.change(w)
-				settle(5 * time.Minute)
+				advance(5 * time.Minute)
 				if n := w.applied.Load(); n != test.want {
 					t.Errorf("%d runs changed something, want %d", n, test.want)
 				}
@@ -399,36 +433,45 @@ func TestReload(t *testing.T) {
 	}
 }
 
-// TestApprovedRunWaits: it does not expire while it waits for another run, and does not
-// start if its policy has changed meanwhile.
+// TestApprovedRunWaits checks that an approved run does not expire while it is queued, and does not start
+// if its policy has changed in the meantime.
 func TestApprovedRunWaits(t *testing.T) {
 	for _, allowed := range []bool{true, false} {
 		inWorld(t, config.ModeApprove, 1, func(w *world) {
 			w.took = time.Hour
 			w.notify(t, "a", "1", false)
-			settle(29 * time.Minute)
+			advance(29 * time.Minute)
+
 			if _, err := w.Start(w.ctx, Request{Action: config.ActionCompact, Cluster: "b"}, "ann"); err != nil {
 				t.Fatal(err)
 			}
-			settle(time.Second)
+			advance(time.Second)
+
 			id := w.waiting()[0].ID
 			if _, err := w.Approve(w.ctx, id, "ann"); err != nil {
 				t.Fatal(err)
 			}
+
 			if !allowed {
 				w.configure(config.ModeApprove, "b")
 			}
-			settle(3 * time.Hour)
+
+			advance(3 * time.Hour)
 			run := w.State.Run(id)
-			if allowed && run.Outcome != remediate.Succeeded ||
-				!allowed && (run.Outcome != remediate.Refused || !strings.Contains(run.Reason, "does not allow") || run.FinishedAt.IsZero()) {
-				t.Errorf("allowed %t: %+v", allowed, run)
+			if allowed && run.Outcome != remediate.Succeeded {
+				t.Errorf("want a successful run, got %+v", run)
+			}
+
+			refused := run.Outcome == remediate.Refused && strings.Contains(run.Reason, "does not allow")
+			finished := refused && !run.FinishedAt.IsZero()
+			if !allowed && !finished {
+				t.Errorf("want a finished run that the policy has refused, got %+v", run)
 			}
 		})
 	}
 }
 
-// TestUsage: requests that do not fit the configuration.
+// TestUsage checks that invalid requests return a UsageError, and that a manual dry run is not stored.
 func TestUsage(t *testing.T) {
 	inWorld(t, config.ModePlan, 1, func(w *world) {
 		for name, q := range map[string]Request{
@@ -439,9 +482,10 @@ func TestUsage(t *testing.T) {
 		} {
 			_, err := w.Start(w.ctx, q, "ann")
 			if _, usage := errors.AsType[UsageError](err); !usage {
-				t.Errorf("%s: %v", name, err)
+				t.Errorf("%s: got %v, want a UsageError", name, err)
 			}
 		}
+
 		run, err := w.Start(w.ctx, Request{Action: config.ActionCompact, Cluster: "a", Plan: true}, "ann")
 		if err != nil || run.Outcome != remediate.Planned || len(w.State.Runs()) > 0 {
 			t.Errorf("a dry run: %v, %+v; stored %v", err, run, w.State.Runs())

@@ -20,16 +20,16 @@ func (w *world) editPolicy(edit func(*config.Policy)) {
 	c.Policies = slices.Clone(c.Policies)
 	edit(&c.Policies[0])
 	w.Configure(c)
-	settle(0) // in a bubble, time stands still while the dispatcher waits for a mutex
+	advance(0) // the fake clock does not advance while the dispatcher is waiting for a mutex
 }
 
-// startManually starts a run, and lets it begin.
+// startManually starts a manual run and gives it time to begin.
 func (w *world) startManually(t *testing.T, q Request) {
 	t.Helper()
 	if _, err := w.Start(w.ctx, q, "ann"); err != nil {
 		t.Fatal(err)
 	}
-	settle(time.Second)
+	advance(time.Second)
 }
 
 // fill raises NOSPACE, and sends an alert for a policy that recovers from it.
@@ -40,10 +40,10 @@ func (w *world) fill(t *testing.T, cluster string) {
 	w.notify(t, cluster, "1", false)
 }
 
-// wantAfter lets time pass, and compares the outcomes of all runs so far.
+// wantAfter advances the clock, and checks the outcomes of all runs so far.
 func (w *world) wantAfter(t *testing.T, d time.Duration, want ...remediate.Outcome) {
 	t.Helper()
-	settle(d)
+	advance(d)
 	if got := w.outcomes(); !slices.Equal(got, want) {
 		t.Errorf("outcomes %v, want %v", got, want)
 	}
@@ -52,7 +52,7 @@ func (w *world) wantAfter(t *testing.T, d time.Duration, want ...remediate.Outco
 func TestApprovalEndsWithPolicy(t *testing.T) {
 	inWorld(t, config.ModeApprove, 1, func(w *world) {
 		w.notify(t, "a", "1", false)
-		settle(time.Minute)
+		advance(time.Minute)
 		w.editPolicy(func(p *config.Policy) { p.AcceptUnknownDisk = true })
 
 		if _, err := w.Approve(w.ctx, w.waiting()[0].ID, "ann"); err != nil {
@@ -62,20 +62,21 @@ func TestApprovalEndsWithPolicy(t *testing.T) {
 	})
 }
 
-// TestQueuedRunEndsWithPolicy: the alert gets a new run, with the new limits.
+// TestQueuedRunEndsWithPolicy checks that a queued run is refused when its policy changes, and that the alert
+// gets a new run with the new limits.
 func TestQueuedRunEndsWithPolicy(t *testing.T) {
 	inWorld(t, config.ModeEnforce, 1, func(w *world) {
 		w.took = time.Minute
 		w.startManually(t, Request{Action: config.ActionCompact, Cluster: "b"})
 		w.notify(t, "a", "1", false)
-		settle(time.Second)
+		advance(time.Second)
 
 		w.editPolicy(func(p *config.Policy) { p.RequireSnapshot = time.Hour })
 		w.wantAfter(t, 5*time.Minute, remediate.Refused, remediate.Succeeded, remediate.Succeeded)
 	})
 }
 
-// TestPreemption: a recovery stops the maintenance of its cluster after the current step.
+// TestPreemption checks that a recovery stops the maintenance of its cluster after the current step.
 func TestPreemption(t *testing.T) {
 	inWorld(t, config.ModeEnforce, 1, func(w *world) {
 		w.took = time.Minute
@@ -83,8 +84,8 @@ func TestPreemption(t *testing.T) {
 
 		w.fill(t, "a")
 		w.wantAfter(t, 3*time.Minute, remediate.Interrupted, remediate.Succeeded)
-		if most := w.most.Load(); most != 1 {
-			t.Errorf("%d steps at the same time", most)
+		if n := w.maxActive.Load(); n != 1 {
+			t.Errorf("got %d concurrent steps, want 1", n)
 		}
 	})
 }
@@ -99,7 +100,7 @@ func TestRecoveryIgnoresOtherClusters(t *testing.T) {
 	})
 }
 
-// TestRescueWaitsForNobody: a rescue takes no turn, and is repeated only for new data.
+// TestRescueWaitsForNobody checks that a rescue does not wait for its turn, and is only repeated for new data.
 func TestRescueWaitsForNobody(t *testing.T) {
 	inWorld(t, config.ModeEnforce, 1, func(w *world) {
 		w.took = time.Hour
@@ -118,7 +119,7 @@ func TestRescueWaitsForNobody(t *testing.T) {
 		w.writes.Add(1)
 		w.wantAfter(t, 5*time.Second, remediate.Succeeded, remediate.Succeeded)
 		w.notify(t, "a", "1", false)
-		settle(time.Second)
+		advance(time.Second)
 		if got := w.State.Runs()[0].Trigger.FiringSince; !got.Equal(firingSince) {
 			t.Errorf("the alert has fired since %s, want %s", got, firingSince)
 		}
@@ -127,7 +128,11 @@ func TestRescueWaitsForNobody(t *testing.T) {
 
 func TestWaitingBlocksNobody(t *testing.T) {
 	inWorld(t, config.ModeEnforce, 1, func(w *world) {
-		w.startManually(t, Request{Action: config.ActionCompact, Cluster: "a", Overrides: &config.Overrides{Keep: new(time.Hour)}})
+		w.startManually(t, Request{
+			Action:    config.ActionCompact,
+			Cluster:   "a",
+			Overrides: &config.Overrides{Keep: new(time.Hour)},
+		})
 
 		w.notify(t, "b", "1", false)
 		w.startManually(t, Request{Action: config.ActionCompact, Cluster: "a"})
@@ -136,7 +141,7 @@ func TestWaitingBlocksNobody(t *testing.T) {
 	})
 }
 
-// TestReopen: while the alert is firing, another alarm needs no notification.
+// TestReopen checks that while the alert is firing, a new alarm starts a run without another notification.
 func TestReopen(t *testing.T) {
 	inWorld(t, config.ModeEnforce, 1, func(w *world) {
 		w.fill(t, "a")
@@ -160,7 +165,7 @@ func TestRecoveryIsRetried(t *testing.T) {
 	})
 }
 
-// TestLongRecoveryIsRetried: the pause after a failed step does not grow with the work before it.
+// TestLongRecoveryIsRetried checks that the delay after a failed step does not depend on how long the run took.
 func TestLongRecoveryIsRetried(t *testing.T) {
 	inWorld(t, config.ModeEnforce, 1, func(w *world) {
 		w.stepErr = errors.New("timeout")
@@ -171,7 +176,7 @@ func TestLongRecoveryIsRetried(t *testing.T) {
 	})
 }
 
-// TestStalled: a recovery that cannot help is repeated only after the cluster has changed.
+// TestStalled checks that a recovery that cannot help is only repeated after the cluster has changed.
 func TestStalled(t *testing.T) {
 	inWorld(t, config.ModeEnforce, 1, func(w *world) {
 		w.stepErr = errors.New("still full")
@@ -185,54 +190,66 @@ func TestStalled(t *testing.T) {
 	})
 }
 
-// TestManyAlerts: routine runs start gradually, also if they hang, and a recovery does not wait for them.
+// TestManyAlerts checks that routine runs start gradually even if they hang, and that a recovery does not wait
+// for them.
 func TestManyAlerts(t *testing.T) {
 	const routine = 40
 	inWorld(t, config.ModeEnforce, routine, func(w *world) {
 		w.took = time.Hour
 		c := w.current()
-		c.Policies = []config.Policy{{Name: "recover", Mode: config.ModeEnforce, Action: config.ActionRecoverSpace, Clusters: []string{"a"}}}
+		c.Policies = []config.Policy{{
+			Name:     "recover",
+			Mode:     config.ModeEnforce,
+			Action:   config.ActionRecoverSpace,
+			Clusters: []string{"a"},
+		}}
 
 		var alerts []state.Alert
 		for i := range routine {
 			name := fmt.Sprint(i)
-			c.Policies = append(c.Policies, config.Policy{Name: name, Mode: config.ModeEnforce, Action: config.ActionCompact, Clusters: []string{name}})
+			c.Policies = append(c.Policies, config.Policy{
+				Name:     name,
+				Mode:     config.ModeEnforce,
+				Action:   config.ActionCompact,
+				Clusters: []string{name},
+			})
 			c.Clusters = append(c.Clusters, remediate.RunContext{Name: name, Live: w, History: w})
 			alerts = append(alerts, state.Alert{Policy: name, Cluster: name})
 		}
 		w.Configure(c)
-		settle(0)
+		advance(0)
 
 		w.noSpace.Store(true)
 		if err := w.State.Accept(append(alerts, state.Alert{Policy: "recover", Cluster: "a"})); err != nil {
 			t.Fatal(err)
 		}
-		settle(1500 * time.Millisecond)
+		advance(1500 * time.Millisecond)
 		runs := w.State.Runs()
 		if len(runs) != 1+maxStarting || !runs[len(runs)-1].Outage() {
 			t.Errorf("%d runs have started, want the recovery and then %d others", len(runs), maxStarting)
 		}
 
-		settle(time.Minute)
-		if n := w.atWork.Load(); n != 1+routine {
-			t.Errorf("%d runs are at work after a minute, want all", n)
+		advance(time.Minute)
+		if n := w.active.Load(); n != 1+routine {
+			t.Errorf("%d runs are active after a minute, want %d", n, 1+routine)
 		}
 	})
 }
 
-// TestOtherClustersChange: a queued run and the pause after a refusal do not notice it.
+// TestOtherClustersChange checks that adding or removing other clusters affects neither a queued run nor the
+// retry delay after a refusal.
 func TestOtherClustersChange(t *testing.T) {
 	inWorld(t, config.ModeEnforce, 1, func(w *world) {
 		w.took = time.Minute
 		w.startManually(t, Request{Action: config.ActionCompact, Cluster: "b"})
 		w.notify(t, "a", "1", false)
-		settle(time.Second)
+		advance(time.Second)
 		w.configure(config.ModeEnforce, "a", "b", "c")
 		w.wantAfter(t, 5*time.Minute, remediate.Succeeded, remediate.Succeeded)
 
-		w.refuse.Store(&remediate.Blocked{Reason: "ill"})
+		w.refuse.Store(&remediate.Blocked{Reason: "unhealthy"})
 		w.notify(t, "a", "1", false)
-		settle(time.Second)
+		advance(time.Second)
 		w.configure(config.ModeEnforce, "a")
 		w.wantAfter(t, 30*time.Second, remediate.Succeeded, remediate.Succeeded, remediate.Refused)
 	})

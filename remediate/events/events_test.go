@@ -17,7 +17,7 @@ import (
 
 const prefix = "/registry/events/"
 
-// store has keys in their order, and rejects responses above 16 MiB.
+// store serves a sorted list of keys. It rejects responses that are larger than 16 MiB.
 type store struct {
 	keys      []etcd.KeyValue
 	longWalks int
@@ -43,9 +43,14 @@ func (s *store) Range(_ context.Context, q etcd.RangeRequest) (etcd.RangeRespons
 	return etcd.RangeResponse{Keys: keys, Count: count}, nil
 }
 
-// TestCursor: each key below the prefix is read once, and few requests make etcd walk many keys.
+// TestCursor checks that each key below the prefix is read once, and that few requests make etcd walk
+// many keys.
 func TestCursor(t *testing.T) {
-	for name, test := range map[string]struct{ keys, namespaces, size int }{
+	for name, test := range map[string]struct {
+		keys       int
+		namespaces int
+		size       int
+	}{
 		"no events":           {},
 		"exactly one page":    {keys: firstPageKeys, namespaces: 1, size: 500},
 		"deleted namespaces":  {keys: 5000, namespaces: 300, size: 500},
@@ -88,6 +93,6 @@ func TestCursorValueTooLarge(t *testing.T) {
 
 	cursor := NewCursor(prefix, 0)
 	if _, err := cursor.Next(t.Context(), s); !etcd.IsTooLarge(err) {
-		t.Errorf("error %v", err)
+		t.Errorf("got error %v, want one for a response that is too large", err)
 	}
 }

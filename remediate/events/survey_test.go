@@ -55,7 +55,7 @@ func defragmentedSize(t *testing.T, page int, keys []etcd.KeyValue) (size int64)
 	return size
 }
 
-// TestSurvey compares the estimates with bbolt. Keys with a name are deletable events.
+// TestSurvey compares the estimates with real bbolt files. Records that have a key are deletable events.
 func TestSurvey(t *testing.T) {
 	event := func(size int) etcd.KeyValue { return etcd.KeyValue{Key: []byte("event"), Size: size} }
 	alternate := func(pod, size int) func(int) etcd.KeyValue {
@@ -74,12 +74,18 @@ func TestSurvey(t *testing.T) {
 	}
 
 	for name, test := range map[string]struct {
-		keys, page int
-		perTxn     int // 0: one key
-		key        func(i int) etcd.KeyValue
-		helps      bool
+		keys   int
+		page   int
+		perTxn int // keys per transaction; the default is 1
+		key    func(i int) etcd.KeyValue
+		helps  bool
 	}{
-		"only events":                {keys: 20_000, page: usualPage, key: func(int) etcd.KeyValue { return event(700) }, helps: true},
+		"only events": {
+			keys:  20_000,
+			page:  usualPage,
+			key:   func(int) etcd.KeyValue { return event(700) },
+			helps: true,
+		},
 		"events in empty space":      {keys: 8000, page: usualPage, key: alternate(2200, 600)},
 		"events that cost a page":    {keys: 4000, page: usualPage, key: alternate(3900, 200), helps: true},
 		"a flood after such events":  {keys: 8000, page: usualPage, key: flood, helps: true},
@@ -116,7 +122,8 @@ func TestSurvey(t *testing.T) {
 				want = before * 85 / 100
 			}
 			if max(after, estimate, want)-min(after, estimate, want) > before/50 {
-				t.Errorf("%d bytes became %d, and the estimate was %d, want %d", before, after, estimate, want)
+				t.Errorf("the size went from %d to %d bytes with an estimate of %d, want %d",
+					before, after, estimate, want)
 			}
 			if len(survey.records) > maxRecords {
 				t.Errorf("the survey keeps %d records", len(survey.records))
@@ -125,11 +132,16 @@ func TestSurvey(t *testing.T) {
 	}
 }
 
-// TestOldest: each of 100 events takes up two pages, and ten of them share a revision.
+// TestOldest selects from 100 events that take up two pages each. Every ten of them share a revision.
 func TestOldest(t *testing.T) {
 	const size = 2 * usualPage
 
-	for name, test := range map[string]struct{ needed, maxKeys, want, newest int64 }{
+	for name, test := range map[string]struct {
+		needed  int64
+		maxKeys int64
+		want    int64
+		newest  int64
+	}{
 		"as many as needed":   {needed: 34, maxKeys: 100, want: 34, newest: 4},
 		"max_keys":            {needed: 34, maxKeys: 12, want: 12, newest: 2},
 		"max_keys is used up": {needed: 34},
@@ -153,7 +165,8 @@ func TestOldest(t *testing.T) {
 		}
 
 		if count != test.want || newest != test.newest {
-			t.Errorf("%s: selected %d keys up to revision %d", name, count, newest)
+			t.Errorf("%s: selected %d keys up to revision %d, want %d up to %d",
+				name, count, newest, test.want, test.newest)
 		}
 	}
 }

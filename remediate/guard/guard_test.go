@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 	"time"
+	_ "time/tzdata" // TestLimits needs a time zone, which the host may not have
 
 	"github.com/prometheus/alertmanager/timeinterval"
 	"github.com/prometheus/common/model"
@@ -26,27 +27,32 @@ const (
 	mib = 1 << 20
 )
 
-// scene is a defragmentation of the follower m2 in a healthy cluster of three voters and the
+// scene is a defragmentation of the follower m2 in a healthy cluster with three voters and the
 // learner m4. Every guard allows it.
 type scene struct {
 	*remediate.RunContext
 	step    *remediate.Step
 	options Options
 
-	// What History answers.
+	// The values that History returns.
 	stableSince time.Time
 	changed     string
 	activity    time.Time
 	revision    int64
 }
 
-// ran adds runs that ended so long ago and have changed the cluster, the newest first.
+// ran adds runs that changed the cluster and finished the given times ago, newest first.
 func (s *scene) ran(action string, outcome remediate.Outcome, ago ...time.Duration) {
 	for _, d := range ago {
 		at := noon.Add(-d)
 		s.Ledger.Runs = append(s.Ledger.Runs, &remediate.Run{
-			Cluster: "prod", Policy: "reclaim", Action: action, Outcome: outcome, StartedAt: at, FinishedAt: at,
-			Steps: []*remediate.Step{{Action: remediate.StepDefrag, StartedAt: at, FinishedAt: at}},
+			Cluster:    "prod",
+			Policy:     "reclaim",
+			Action:     action,
+			Outcome:    outcome,
+			StartedAt:  at,
+			FinishedAt: at,
+			Steps:      []*remediate.Step{{Action: remediate.StepDefrag, StartedAt: at, FinishedAt: at}},
 		})
 	}
 }
@@ -65,37 +71,54 @@ func (h history) RevisionAt(time.Time) (int64, bool) { return h.revision, h.revi
 
 // elect makes a replica the leader. This process is r1.
 func (s *scene) elect(leader string) {
-	s.options.Leader = func(context.Context, *remediate.RunContext) (string, bool, error) { return leader, leader == "r1", nil }
+	s.options.Leader = func(context.Context, *remediate.RunContext) (string, bool, error) {
+		return leader, leader == "r1", nil
+	}
 }
 
-// root is a cluster whose user has the root role.
+// root is a cluster whose etcd user has the root role.
 type root struct{ remediate.Live }
 
 func (root) MayDefragment(context.Context, string) error { return nil }
 
 func newScene() *scene {
 	s := &scene{stableSince: noon.Add(-time.Hour)}
+
 	o := etcdtest.Cluster(4)
 	o.Endpoints[3].List.Members[3].Learner = true
 	for i := range o.Endpoints {
 		e := &o.Endpoints[i]
-		e.Quota, e.Status.DBInUse, e.Status.DBSize, e.Status.Learner = 8*gib, gib, 3*gib, i == 3
-		e.Status.RaftIndex, e.Status.RaftAppliedIndex = 9000, 9000
+		e.Quota = 8 * gib
+		e.Status.DBInUse = gib
+		e.Status.DBSize = 3 * gib
+		e.Status.Learner = i == 3
+		e.Status.RaftIndex = 9000
+		e.Status.RaftAppliedIndex = 9000
 		e.Process = etcd.Process{Started: noon.Add(-time.Hour), SkewMin: -time.Second, SkewMax: time.Second}
 	}
+
 	s.RunContext = &remediate.RunContext{
-		Name: "prod", Seen: o, History: history{scene: s}, Live: root{}, Now: func() time.Time { return noon },
-		Run: &remediate.Run{Action: config.ActionDefrag, Trigger: remediate.Trigger{Kind: remediate.TriggerAlert}},
+		Name:    "prod",
+		Seen:    o,
+		History: history{scene: s},
+		Live:    root{},
+		Now:     func() time.Time { return noon },
+		Run:     &remediate.Run{Action: config.ActionDefrag, Trigger: remediate.Trigger{Kind: remediate.TriggerAlert}},
 		Policy: config.Policy{
-			Name: "reclaim", Action: config.ActionDefrag, Cooldown: 6 * time.Hour, MaxRunsPerDay: 4, AcceptUnknownDisk: true,
-			StableFor: 10 * time.Minute, Defrag: config.Defrag{MaxPause: 30 * time.Second},
+			Name:              "reclaim",
+			Action:            config.ActionDefrag,
+			Cooldown:          6 * time.Hour,
+			MaxRunsPerDay:     4,
+			AcceptUnknownDisk: true,
+			StableFor:         10 * time.Minute,
+			Defrag:            config.Defrag{MaxPause: 30 * time.Second},
 		},
 	}
 	s.step = &remediate.Step{Action: remediate.StepDefrag, MemberID: "2"}
 	return s
 }
 
-// m is the answers of a member's endpoint.
+// m returns the responses of member n's endpoint.
 func (s *scene) m(n int) *etcd.Answers { return &s.Seen.Endpoints[n-1] }
 
 func (s *scene) fail(n int) { etcdtest.Fail(s.m(n), etcd.ReasonRefused) }
@@ -108,10 +131,11 @@ func (s *scene) each(f func(e *etcd.Answers)) {
 
 // row is a change to the scene, and the refusal that it causes.
 type row struct {
-	guard, name string
-	change      func(*scene)
-	want        string // a part of the reason; empty: the guard allows
-	after       time.Duration
+	guard  string
+	name   string
+	change func(*scene)
+	want   string        // part of the reason; empty if the guard allows the step
+	after  time.Duration // expected retry delay
 }
 
 func checkRows(t *testing.T, rows []row) {
@@ -120,9 +144,10 @@ func checkRows(t *testing.T, rows []row) {
 		t.Run(r.guard+"/"+r.name, func(t *testing.T) {
 			s := newScene()
 			r.change(s)
-			got, after := s.ask(t.Context(), r.guard)
+
+			got, after := s.refusal(t.Context(), r.guard)
 			if (got == "") != (r.want == "") || !strings.Contains(got, r.want) {
-				t.Errorf("%q, want %q", got, r.want)
+				t.Errorf("got refusal %q, want %q", got, r.want)
 			}
 			if after != r.after {
 				t.Errorf("retry after %s, want %s", after, r.after)
@@ -131,16 +156,21 @@ func checkRows(t *testing.T, rows []row) {
 	}
 }
 
-// verdict asks a guard as the runner does.
+// verdict evaluates a guard as the runner does.
 func (s *scene) verdict(ctx context.Context, guard string) remediate.Verdict {
-	s.Seen.Join(nil, map[string]uint64{"https://m1:2379": 1, "https://m2:2379": 2, "https://m3:2379": 3, "https://m4:2379": 4})
+	s.Seen.Join(nil, map[string]uint64{
+		"https://m1:2379": 1,
+		"https://m2:2379": 2,
+		"https://m3:2379": 3,
+		"https://m4:2379": 4,
+	})
 
 	i := slices.Index(Names(), guard)
 	return remediate.Check(ctx, s.RunContext, All(s.options)[i:i+1], s.step)[0]
 }
 
-// ask returns the refusal of a guard, and when to retry.
-func (s *scene) ask(ctx context.Context, guard string) (reason string, after time.Duration) {
+// refusal returns a guard's reason for refusing, if any, and the retry delay.
+func (s *scene) refusal(ctx context.Context, guard string) (reason string, after time.Duration) {
 	v := s.verdict(ctx, guard)
 	if v.Verdict == remediate.VerdictAllow {
 		return "", 0
@@ -148,52 +178,105 @@ func (s *scene) ask(ctx context.Context, guard string) (reason string, after tim
 	return v.Reason, v.Ends
 }
 
-// TestAllow: in a healthy cluster every guard allows every kind of step.
+// TestAllow checks that every guard allows every kind of change in a healthy cluster.
 func TestAllow(t *testing.T) {
-	for _, kind := range []string{remediate.StepDefrag, remediate.StepMoveLeader, remediate.StepCompact, remediate.StepPrune, remediate.StepWait, remediate.StepDisarm} {
+	kinds := []string{
+		remediate.StepDefrag,
+		remediate.StepMoveLeader,
+		remediate.StepCompact,
+		remediate.StepPrune,
+		remediate.StepWait,
+		remediate.StepDisarm,
+	}
+	for _, kind := range kinds {
 		for _, name := range Names() {
 			s := newScene()
 			s.step.Action = kind
-			if reason, _ := s.ask(t.Context(), name); reason != "" {
+			if reason, _ := s.refusal(t.Context(), name); reason != "" {
 				t.Errorf("%s refuses %q: %s", name, kind, reason)
 			}
 		}
 	}
-	want := "paused state election window breaker cooldown budget members corrupt agreement health lag version voters stable defragmenting clock permission disk queries quota max_pause values snapshot store"
-	if got := strings.Join(Names(), " "); got != want { // of metrics
-		t.Errorf("names: %s", got)
+
+	// The names are metric label values, so they must not change by accident.
+	want := "paused state election window breaker cooldown budget " +
+		"members corrupt agreement health lag version voters stable defragmenting clock " +
+		"permission disk queries quota max_pause values snapshot store"
+	if got := strings.Join(Names(), " "); got != want {
+		t.Errorf("got names %q, want %q", got, want)
 	}
 }
 
-// TestIncomplete: guards refuse what they cannot check.
+// TestIncomplete checks that guards refuse when the information that they need is missing.
 func TestIncomplete(t *testing.T) {
-	ofCluster := strings.Fields("members corrupt agreement health lag version voters stable defragmenting clock disk quota max_pause")
+	clusterGuards := strings.Fields("members corrupt agreement health lag version voters stable defragmenting clock " +
+		"disk quota max_pause")
+
 	for name, test := range map[string]struct {
 		change func(*scene)
 		want   []string
 	}{
-		"no observation":   {func(s *scene) { s.Seen = &etcd.Observation{} }, ofCluster},
-		"no member list":   {func(s *scene) { s.each(func(e *etcd.Answers) { e.List = nil }) }, ofCluster},
-		"no voters":        {func(s *scene) { s.m(1).List.Members = s.m(1).List.Members[3:] }, ofCluster},
-		"a dead voter":     {func(s *scene) { s.fail(3) }, []string{"health"}},
-		"a dead learner":   {func(s *scene) { s.fail(4) }, []string{"members"}},
-		"no metrics":       {func(s *scene) { s.m(3).ProcessErr = errors.New("404") }, []string{"stable", "defragmenting", "clock"}},
-		"no start time":    {func(s *scene) { s.m(3).Process.Started = time.Time{} }, []string{"stable", "defragmenting", "clock"}},
-		"no Date header":   {func(s *scene) { s.m(3).Process.SkewMin, s.m(3).Process.SkewMax = 0, 0 }, []string{"stable", "defragmenting", "clock"}},
-		"the target":       {func(s *scene) { s.fail(2); s.Policy.AcceptUnknownDisk = false }, []string{"health", "disk", "quota", "max_pause"}},
-		"size of target":   {func(s *scene) { s.m(2).Status.DBInUse = 0 }, []string{"disk", "quota", "max_pause"}},
-		"unknown target":   {func(s *scene) { s.step.MemberID = "9" }, []string{"disk", "quota", "max_pause"}},
-		"no alarms":        {func(s *scene) { s.Seen.AlarmsErr = errors.New("timeout") }, []string{"corrupt"}},
-		"no version":       {func(s *scene) { s.each(func(e *etcd.Answers) { e.Status.Version = "" }) }, []string{"version"}},
-		"queries, no URL":  {func(s *scene) { s.Policy.RequireQueries = []string{"up"} }, []string{"queries"}},
-		"queries that err": {func(s *scene) { s.query("up", errors.New("timeout")) }, []string{"queries"}},
+		"no observation": {change: func(s *scene) { s.Seen = &etcd.Observation{} }, want: clusterGuards},
+		"no member list": {
+			change: func(s *scene) { s.each(func(e *etcd.Answers) { e.List = nil }) },
+			want:   clusterGuards,
+		},
+		"no voters": {
+			change: func(s *scene) { s.m(1).List.Members = s.m(1).List.Members[3:] },
+			want:   clusterGuards,
+		},
+		"a dead voter":   {change: func(s *scene) { s.fail(3) }, want: []string{"health"}},
+		"a dead learner": {change: func(s *scene) { s.fail(4) }, want: []string{"members"}},
+		"no metrics": {
+			change: func(s *scene) { s.m(3).ProcessErr = errors.New("404") },
+			want:   []string{"stable", "defragmenting", "clock"},
+		},
+		"no start time": {
+			change: func(s *scene) { s.m(3).Process.Started = time.Time{} },
+			want:   []string{"stable", "defragmenting", "clock"},
+		},
+		"no Date header": {
+			change: func(s *scene) {
+				s.m(3).Process.SkewMin = 0
+				s.m(3).Process.SkewMax = 0
+			},
+			want: []string{"stable", "defragmenting", "clock"},
+		},
+		"the target": {
+			change: func(s *scene) {
+				s.fail(2)
+				s.Policy.AcceptUnknownDisk = false
+			},
+			want: []string{"health", "disk", "quota", "max_pause"},
+		},
+		"size of target": {
+			change: func(s *scene) { s.m(2).Status.DBInUse = 0 },
+			want:   []string{"disk", "quota", "max_pause"},
+		},
+		"unknown target": {
+			change: func(s *scene) { s.step.MemberID = "9" },
+			want:   []string{"disk", "quota", "max_pause"},
+		},
+		"no alarms": {
+			change: func(s *scene) { s.Seen.AlarmsErr = errors.New("timeout") },
+			want:   []string{"corrupt"},
+		},
+		"no version": {
+			change: func(s *scene) { s.each(func(e *etcd.Answers) { e.Status.Version = "" }) },
+			want:   []string{"version"},
+		},
+		"queries, no URL": {
+			change: func(s *scene) { s.Policy.RequireQueries = []string{"up"} },
+			want:   []string{"queries"},
+		},
+		"failing queries": {change: func(s *scene) { s.query("up", errors.New("timeout")) }, want: []string{"queries"}},
 	} {
 		var got []string
 		for _, guard := range Names() {
 			s := newScene()
 			s.step.Action = remediate.StepDefrag
 			test.change(s)
-			if reason, _ := s.ask(t.Context(), guard); reason != "" {
+			if reason, _ := s.refusal(t.Context(), guard); reason != "" {
 				got = append(got, guard)
 			}
 		}
@@ -203,7 +286,7 @@ func TestIncomplete(t *testing.T) {
 	}
 }
 
-// query makes Prometheus return series.
+// query makes the policy require a query, and sets the result that Prometheus returns.
 func (s *scene) query(query string, err error, result ...*model.Sample) {
 	s.Policy.RequireQueries = []string{query}
 	s.options.Query = func(context.Context, string) (model.Vector, error) { return result, err }
@@ -213,15 +296,23 @@ func TestLimits(t *testing.T) {
 	at := func(from, to int) timeinterval.TimeInterval {
 		return timeinterval.TimeInterval{Times: []timeinterval.TimeRange{{StartMinute: from * 60, EndMinute: to * 60}}}
 	}
+
 	berlin, err := time.LoadLocation("Europe/Berlin")
 	if err != nil {
-		t.Skip("no time zones on this machine")
+		t.Fatal(err)
 	}
-	there := at(13, 14) // in Berlin it is 13:00
-	there.Location = &timeinterval.Location{Location: berlin}
-	past := timeinterval.TimeInterval{Years: []timeinterval.YearRange{{InclusiveRange: timeinterval.InclusiveRange{Begin: 2020, End: 2021}}}}
+	inBerlin := at(13, 14) // noon in UTC is 13:00 in Berlin
+	inBerlin.Location = &timeinterval.Location{Location: berlin}
+
+	past := timeinterval.TimeInterval{
+		Years: []timeinterval.YearRange{{InclusiveRange: timeinterval.InclusiveRange{Begin: 2020, End: 2021}}},
+	}
 	windows := func(w ...timeinterval.TimeInterval) func(*scene) { return func(s *scene) { s.options.Windows = w } }
-	byHand := func(s *scene) { s.Run.Trigger.Kind, s.Run.IgnoreCooldown = remediate.TriggerHand, true }
+
+	manual := func(s *scene) {
+		s.Run.Trigger.Kind = remediate.TriggerHand
+		s.Run.IgnoreCooldown = true
+	}
 	const hour = time.Hour
 	ran := func(ago ...time.Duration) func(*scene) {
 		return func(s *scene) { s.ran(config.ActionDefrag, remediate.Succeeded, ago...) }
@@ -234,37 +325,118 @@ func TestLimits(t *testing.T) {
 			}
 		}
 	}
+
 	checkRows(t, []row{
-		{"paused", "by a person", func(s *scene) { s.Ledger.Paused, s.Ledger.PausedBy = noon, "ann" }, "paused by ann since 2026-11-24T12:00:00Z; to continue, run etcd_remediator resume", 0},
-		{"state", "damaged", func(s *scene) { s.Ledger.Fault = errors.New("damaged") }, "state cannot be read or written: damaged", 0},
+		{
+			guard: "paused",
+			name:  "by an operator",
+			change: func(s *scene) {
+				s.Ledger.Paused = noon
+				s.Ledger.PausedBy = "ann"
+			},
+			want: "paused by ann since 2026-11-24T12:00:00Z; to continue, run etcd_remediator resume",
+		},
+		{
+			guard:  "state",
+			name:   "damaged",
+			change: func(s *scene) { s.Ledger.Fault = errors.New("damaged") },
+			want:   "state cannot be read or written: damaged",
+		},
 
-		{"election", "leader", func(s *scene) { s.elect("r1") }, "", 0},
-		{"election", "another leader", func(s *scene) { s.elect("r2") }, "alerts are handled by r2", soon},
-		{"election", "no leader", func(s *scene) { s.elect("") }, "no replica has been elected", soon},
+		{guard: "election", name: "leader", change: func(s *scene) { s.elect("r1") }},
+		{
+			guard:  "election",
+			name:   "another leader",
+			change: func(s *scene) { s.elect("r2") },
+			want:   "alerts are handled by r2",
+			after:  soon,
+		},
+		{
+			guard:  "election",
+			name:   "no leader",
+			change: func(s *scene) { s.elect("") },
+			want:   "no replica has been elected",
+			after:  soon,
+		},
 
-		{"window", "open", windows(at(1, 2), at(12, 13)), "", 0},
-		{"window", "end", windows(at(11, 12)), "the next one opens at 2026-11-25T11:00:00Z", 23 * time.Hour},
-		{"window", "time zone", windows(there), "", 0},
-		{"window", "never", windows(past), "none opens within 8 days", 0},
-		{"window", "by hand", func(s *scene) { windows(past)(s); byHand(s) }, "", 0},
+		{guard: "window", name: "open", change: windows(at(1, 2), at(12, 13))},
+		{
+			guard:  "window",
+			name:   "end",
+			change: windows(at(11, 12)),
+			want:   "the next one opens at 2026-11-25T11:00:00Z",
+			after:  23 * time.Hour,
+		},
+		{guard: "window", name: "time zone", change: windows(inBerlin)},
+		{guard: "window", name: "never", change: windows(past), want: "none opens within 8 days"},
+		{
+			guard: "window",
+			name:  "manual run",
+			change: func(s *scene) {
+				windows(past)(s)
+				manual(s)
+			},
+		},
 
-		{"breaker", "open", func(s *scene) {
-			ran(30*hour, 40*hour)(s)
-			s.Ledger.Runs[0].Steps[0].Estimate, s.Ledger.Runs[1].Steps[0].Estimate = 100, 100
-		}, "the last 2 runs had almost no effect", 0},
+		{
+			guard: "breaker",
+			name:  "open",
+			change: func(s *scene) {
+				ran(30*hour, 40*hour)(s)
+				s.Ledger.Runs[0].Steps[0].Estimate = 100
+				s.Ledger.Runs[1].Steps[0].Estimate = 100
+			},
+			want: "the last 2 runs had almost no effect",
+		},
 
-		{"cooldown", "over", ran(6 * hour), "", 0},
-		{"cooldown", "not over", ran(6*hour - time.Minute), "1m0s left", time.Minute},
-		{"cooldown", "recoveries do not count", recovered(0), "", 0},
-		{"cooldown", "ignored by hand", func(s *scene) { ran(0)(s); byHand(s) }, "", 0},
-		{"cooldown", "ignored by an alert", func(s *scene) { ran(0)(s); s.Run.IgnoreCooldown = true }, "left", 6 * time.Hour},
+		{guard: "cooldown", name: "over", change: ran(6 * hour)},
+		{guard: "cooldown", name: "not over", change: ran(6*hour - time.Minute), want: "1m0s left", after: time.Minute},
+		{guard: "cooldown", name: "recoveries do not count", change: recovered(0)},
+		{
+			guard: "cooldown",
+			name:  "ignored by a manual run",
+			change: func(s *scene) {
+				ran(0)(s)
+				manual(s)
+			},
+		},
+		{
+			guard: "cooldown",
+			name:  "ignored by an alert",
+			change: func(s *scene) {
+				ran(0)(s)
+				s.Run.IgnoreCooldown = true
+			},
+			want:  "left",
+			after: 6 * time.Hour,
+		},
 
-		{"budget", "one left", ran(hour, 10*hour, 20*hour, 30*hour), "", 0},
-		{"budget", "used", ran(hour, 5*hour, 10*hour, 20*hour), "4 of 4 runs have been used in the last 24 hours", 4 * time.Hour},
-		{"budget", "recoveries do not count", recovered(hour, 2*hour, 3*hour, 4*hour), "", 0},
-		{"budget", "none", func(s *scene) { s.Policy.MaxRunsPerDay = 0 }, "max_runs_per_day is 0", 0},
-		{"budget", "new state, first run", func(s *scene) { s.Ledger.Since = noon.Add(-hour) }, "", 0},
-		{"budget", "new state, second run", func(s *scene) { s.Ledger.Since = noon.Add(-hour); ran(hour)(s) }, "earlier runs are unknown", 5 * time.Hour},
+		{guard: "budget", name: "one left", change: ran(hour, 10*hour, 20*hour, 30*hour)},
+		{
+			guard:  "budget",
+			name:   "used",
+			change: ran(hour, 5*hour, 10*hour, 20*hour),
+			want:   "4 of 4 runs have been used in the last 24 hours",
+			after:  4 * time.Hour,
+		},
+		{guard: "budget", name: "recoveries do not count", change: recovered(hour, 2*hour, 3*hour, 4*hour)},
+		{
+			guard:  "budget",
+			name:   "none",
+			change: func(s *scene) { s.Policy.MaxRunsPerDay = 0 },
+			want:   "max_runs_per_day is 0",
+		},
+		{guard: "budget", name: "new state, first run", change: func(s *scene) { s.Ledger.Since = noon.Add(-hour) }},
+		{
+			guard: "budget",
+			name:  "new state, second run",
+			change: func(s *scene) {
+				s.Ledger.Since = noon.Add(-hour)
+				ran(hour)(s)
+			},
+			want:  "earlier runs are unknown",
+			after: 5 * time.Hour,
+		},
 	})
 }
 
@@ -277,6 +449,7 @@ func TestCluster(t *testing.T) {
 			}
 		}
 	}
+
 	accept := func(issue string) func(*scene) {
 		return func(s *scene) { s.Policy.AcceptKnownIssues = []string{issue} }
 	}
@@ -284,72 +457,232 @@ func TestCluster(t *testing.T) {
 	behind := func(entries uint64) func(*scene) {
 		return func(s *scene) { s.m(2).Status.RaftAppliedIndex -= entries }
 	}
+
 	small := func(kind string) func(*scene) {
-		return func(s *scene) { s.m(1).List.Members, s.step.Action = s.m(1).List.Members[:2], kind }
+		return func(s *scene) {
+			s.m(1).List.Members = s.m(1).List.Members[:2]
+			s.step.Action = kind
+		}
 	}
 	alarm := func(kind string, member uint64) func(*scene) {
 		return func(s *scene) {
 			s.Seen.Alarms = []etcd.Alarm{{MemberID: 1, Type: etcd.AlarmNoSpace}, {MemberID: member, Type: kind}}
 		}
 	}
+
 	skew := func(low, high time.Duration) func(*scene) {
-		return func(s *scene) { s.m(4).Process.SkewMin, s.m(4).Process.SkewMax = low, high }
+		return func(s *scene) {
+			s.m(4).Process.SkewMin = low
+			s.m(4).Process.SkewMax = high
+		}
 	}
+
 	checkRows(t, []row{
-		{"members", "never started", func(s *scene) { s.m(1).List.Members[2].Name = "" }, "member 3 was added but has never started", 0},
-		{"members", "no endpoint", func(s *scene) { s.Seen.Endpoints = s.Seen.Endpoints[:3] }, "no endpoint reaches member m4", 0},
+		{
+			guard:  "members",
+			name:   "never started",
+			change: func(s *scene) { s.m(1).List.Members[2].Name = "" },
+			want:   "member 3 was added but has never started",
+		},
+		{
+			guard:  "members",
+			name:   "no endpoint",
+			change: func(s *scene) { s.Seen.Endpoints = s.Seen.Endpoints[:3] },
+			want:   "no endpoint reaches member m4",
+		},
 
-		{"health", "no read", func(s *scene) { s.m(3).ReadErr = errors.New("timeout") }, "voter m3 is unhealthy: linearizable read failed: timeout", 0},
-		{"health", "dead learner", func(s *scene) { s.fail(4) }, "", 0},
-		{"health", "no leader", func(s *scene) { s.m(3).Status.Leader = 0 }, "voter m3 has no leader", 0},
-		{"health", "two leaders", func(s *scene) { s.m(3).Status.Leader = 3 }, "disagree on the leader", 0},
-		{"health", "leader is a learner", func(s *scene) { s.each(func(e *etcd.Answers) { e.Status.Leader = 4 }) }, "disagree on the leader", 0},
-		{"agreement", "two clusters", func(s *scene) { s.m(3).Status.ClusterID = 9 }, "report a different cluster id", 0},
-		{"agreement", "two member lists", func(s *scene) { s.m(3).List = &etcd.MemberList{ClusterID: 0xc} }, "report a different membership", 0},
+		{
+			guard:  "health",
+			name:   "no read",
+			change: func(s *scene) { s.m(3).ReadErr = errors.New("timeout") },
+			want:   "voter m3 is unhealthy: linearizable read failed: timeout",
+		},
+		{guard: "health", name: "dead learner", change: func(s *scene) { s.fail(4) }},
+		{
+			guard:  "health",
+			name:   "no leader",
+			change: func(s *scene) { s.m(3).Status.Leader = 0 },
+			want:   "voter m3 has no leader",
+		},
+		{
+			guard:  "health",
+			name:   "two leaders",
+			change: func(s *scene) { s.m(3).Status.Leader = 3 },
+			want:   "disagree on the leader",
+		},
+		{
+			guard:  "health",
+			name:   "leader is a learner",
+			change: func(s *scene) { s.each(func(e *etcd.Answers) { e.Status.Leader = 4 }) },
+			want:   "disagree on the leader",
+		},
+		{
+			guard:  "agreement",
+			name:   "two clusters",
+			change: func(s *scene) { s.m(3).Status.ClusterID = 9 },
+			want:   "report a different cluster id",
+		},
+		{
+			guard:  "agreement",
+			name:   "two member lists",
+			change: func(s *scene) { s.m(3).List = &etcd.MemberList{ClusterID: 0xc} },
+			want:   "report a different membership",
+		},
 
-		{"lag", "at the limit", behind(1000), "", 0},
-		{"lag", "beyond it", behind(1001), "m2 is 1001 raft entries behind", soon},
-		{"lag", "a learner", func(s *scene) { s.m(4).Status.RaftAppliedIndex = 1 }, "m4 is 8999 raft entries behind", soon},
+		{guard: "lag", name: "at the limit", change: behind(1000)},
+		{guard: "lag", name: "above the limit", change: behind(1001), want: "m2 is 1001 raft entries behind", after: soon},
+		{
+			guard:  "lag",
+			name:   "a learner",
+			change: func(s *scene) { s.m(4).Status.RaftAppliedIndex = 1 },
+			want:   "m4 is 8999 raft entries behind",
+			after:  soon,
+		},
 
-		{"health", "a snapshot needs one member", func(s *scene) {
-			s.m(2).StatusErr = errors.New("refused")
-			s.step = &remediate.Step{Action: remediate.StepSnapshot}
-		}, "", 0},
-		{"corrupt", "NOSPACE", alarm(etcd.AlarmNoSpace, 2), "", 0},
-		{"corrupt", "CORRUPT", alarm(etcd.AlarmCorrupt, 2), "CORRUPT alarm is raised for m2", 0},
-		{"corrupt", "of no member", alarm(etcd.AlarmCorrupt, 0), "raised for an unknown member", 0},
-		{"corrupt", "new kind", alarm("MELTDOWN", 9), "unknown alarm MELTDOWN is raised", 0},
-		{"corrupt", "partly unknown", func(s *scene) { alarm(etcd.AlarmCorrupt, 2)(s); s.Seen.AlarmsErr = errors.New("timeout") }, "CORRUPT", 0},
+		{
+			guard: "health",
+			name:  "a snapshot needs one member",
+			change: func(s *scene) {
+				s.m(2).StatusErr = errors.New("refused")
+				s.step = &remediate.Step{Action: remediate.StepSnapshot}
+			},
+		},
+		{guard: "corrupt", name: "NOSPACE", change: alarm(etcd.AlarmNoSpace, 2)},
+		{
+			guard:  "corrupt",
+			name:   "CORRUPT",
+			change: alarm(etcd.AlarmCorrupt, 2),
+			want:   "CORRUPT alarm is raised for m2",
+		},
+		{
+			guard:  "corrupt",
+			name:   "without a member ID",
+			change: alarm(etcd.AlarmCorrupt, 0),
+			want:   "raised for an unknown member",
+		},
+		{guard: "corrupt", name: "new kind", change: alarm("MELTDOWN", 9), want: "unknown alarm MELTDOWN is raised"},
+		{
+			guard: "corrupt",
+			name:  "partly unknown",
+			change: func(s *scene) {
+				alarm(etcd.AlarmCorrupt, 2)(s)
+				s.Seen.AlarmsErr = errors.New("timeout")
+			},
+			want: "CORRUPT",
+		},
 
-		{"version", "mixed", func(s *scene) { s.m(4).Status.Version = "3.7.0" }, "m1 runs etcd 3.6.16 and m4 runs 3.7.0", 0},
-		{"version", "old", version("3.3.27"), "not supported", 0},
-		{"version", "new", version("4.0.0"), "", 0},
-		{"version", "defrag", version("3.5.5"), "issue 14685", 0},
-		{"version", "defrag, fixed", version("3.5.6"), "", 0},
-		{"version", "defrag, accepted", version("3.5.5", accept("14685")), "", 0},
-		{"version", "defrag, another one accepted", version("3.5.5", accept("20650")), "issue 14685", 0},
-		{"version", "no defrag", version("3.5.14", compact), "", 0},
-		{"version", "compact", version("3.5.13", compact), "issue 17780", 0},
-		{"version", "no compact", version("3.5.13"), "", 0},
-		{"version", "catching up", version("3.6.4", behind(101)), "issue 20650", soon},
-		{"version", "caught up", version("3.6.4", behind(100)), "", 0},
+		{
+			guard:  "version",
+			name:   "mixed",
+			change: func(s *scene) { s.m(4).Status.Version = "3.7.0" },
+			want:   "m1 runs etcd 3.6.16 and m4 runs 3.7.0",
+		},
+		{guard: "version", name: "old", change: version("3.3.27"), want: "not supported"},
+		{guard: "version", name: "new", change: version("4.0.0")},
+		{guard: "version", name: "defrag", change: version("3.5.5"), want: "issue 14685"},
+		{guard: "version", name: "defrag, fixed", change: version("3.5.6")},
+		{guard: "version", name: "defrag, accepted", change: version("3.5.5", accept("14685"))},
+		{
+			guard:  "version",
+			name:   "defrag, another one accepted",
+			change: version("3.5.5", accept("20650")),
+			want:   "issue 14685",
+		},
+		{guard: "version", name: "no defrag", change: version("3.5.14", compact)},
+		{guard: "version", name: "compact", change: version("3.5.13", compact), want: "issue 17780"},
+		{guard: "version", name: "no compact", change: version("3.5.13")},
+		{
+			guard:  "version",
+			name:   "catching up",
+			change: version("3.6.4", behind(101)),
+			want:   "issue 20650",
+			after:  soon,
+		},
+		{guard: "version", name: "caught up", change: version("3.6.4", behind(100))},
 
-		{"voters", "two", small(remediate.StepDefrag), "the cluster has 2 voters", 0},
-		{"voters", "move leader", small(remediate.StepMoveLeader), "the cluster has 2 voters", 0},
-		{"voters", "compact", small(remediate.StepCompact), "", 0},
-		{"voters", "accepted", func(s *scene) { small(remediate.StepDefrag)(s); s.Policy.AllowSmallCluster = true }, "", 0},
+		{guard: "voters", name: "two", change: small(remediate.StepDefrag), want: "the cluster has 2 voters"},
+		{
+			guard:  "voters",
+			name:   "move leader",
+			change: small(remediate.StepMoveLeader),
+			want:   "the cluster has 2 voters",
+		},
+		{guard: "voters", name: "compact", change: small(remediate.StepCompact)},
+		{
+			guard: "voters",
+			name:  "accepted",
+			change: func(s *scene) {
+				small(remediate.StepDefrag)(s)
+				s.Policy.AllowSmallCluster = true
+			},
+		},
 
-		{"stable", "not", func(s *scene) { s.stableSince = time.Time{} }, "not stable: first observation", 10 * time.Minute},
-		{"stable", "not yet", func(s *scene) { s.stableSince = noon.Add(-9 * time.Minute) }, "stable for 9m0s, but stable_for (--stable-for) is 10m0s", time.Minute},
-		{"stable", "just changed", func(s *scene) { s.changed = "the leader changed" }, "just changed: the leader changed", 10 * time.Minute},
-		{"stable", "restarted member", func(s *scene) { s.m(4).Process.Started = noon.Add(-5 * time.Minute) }, "m4 was started 4m59s ago", 5*time.Minute + time.Second},
+		{
+			guard:  "stable",
+			name:   "unstable",
+			change: func(s *scene) { s.stableSince = time.Time{} },
+			want:   "not stable: first observation",
+			after:  10 * time.Minute,
+		},
+		{
+			guard:  "stable",
+			name:   "not yet",
+			change: func(s *scene) { s.stableSince = noon.Add(-9 * time.Minute) },
+			want:   "stable for 9m0s, but stable_for (--stable-for) is 10m0s",
+			after:  time.Minute,
+		},
+		{
+			guard:  "stable",
+			name:   "just changed",
+			change: func(s *scene) { s.changed = "the leader changed" },
+			want:   "just changed: the leader changed",
+			after:  10 * time.Minute,
+		},
+		{
+			guard:  "stable",
+			name:   "restarted member",
+			change: func(s *scene) { s.m(4).Process.Started = noon.Add(-5 * time.Minute) },
+			want:   "m4 was started 4m59s ago",
+			after:  5*time.Minute + time.Second,
+		},
 
-		{"defragmenting", "in flight", func(s *scene) { s.m(4).Process.DefragInflight = true }, "m4 is being defragmented", soon},
-		{"defragmenting", "no status", func(s *scene) { etcdtest.Fail(s.m(3), etcd.ReasonDefragmenting) }, "m3 is being defragmented", soon},
-		{"defragmenting", "no evidence", func(s *scene) { etcdtest.Fail(s.m(3), etcd.ReasonTimeout); s.m(3).Stalled = true }, "to rule out a defragmentation", soon},
+		{
+			guard:  "defragmenting",
+			name:   "in flight",
+			change: func(s *scene) { s.m(4).Process.DefragInflight = true },
+			want:   "m4 is being defragmented",
+			after:  soon,
+		},
+		{
+			guard:  "defragmenting",
+			name:   "no status",
+			change: func(s *scene) { etcdtest.Fail(s.m(3), etcd.ReasonDefragmenting) },
+			want:   "m3 is being defragmented",
+			after:  soon,
+		},
+		{
+			guard: "defragmenting",
+			name:  "no evidence",
+			change: func(s *scene) {
+				etcdtest.Fail(s.m(3), etcd.ReasonTimeout)
+				s.m(3).Stalled = true
+			},
+			want:  "to rule out a defragmentation",
+			after: soon,
+		},
 
-		{"clock", "may be right", skew(5*time.Second, 6*time.Second), "", 0},
-		{"clock", "ahead", skew(5001*time.Millisecond, 6*time.Second), "clock of m4 differs from the local clock by more than 5s", 0},
-		{"clock", "behind", skew(-7*time.Second, -5001*time.Millisecond), "clock of m4 differs", 0},
+		{guard: "clock", name: "within the uncertainty", change: skew(5*time.Second, 6*time.Second)},
+		{
+			guard:  "clock",
+			name:   "ahead",
+			change: skew(5001*time.Millisecond, 6*time.Second),
+			want:   "clock of m4 differs from the local clock by more than 5s",
+		},
+		{
+			guard:  "clock",
+			name:   "behind",
+			change: skew(-7*time.Second, -5001*time.Millisecond),
+			want:   "clock of m4 differs",
+		},
 	})
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// scene is a cluster of the voters a (the leader), b and c with ids 1 to 3, and its history by
-// clocks that the test sets.
+// scene is a cluster with the voters a (the leader), b and c, which have the IDs 1 to 3, and a History
+// whose clocks the test controls.
 type scene struct {
 	*testing.T
 	history *History
@@ -45,8 +45,14 @@ func cluster() *etcd.Observation {
 			Answers: etcd.Answers{
 				Endpoint: etcd.Endpoint{URL: "https://" + label + ":2379"},
 				Status: etcd.Status{
-					ClusterID: 77, MemberID: id, Version: "3.6.16", Leader: 1, RaftTerm: 5,
-					RaftIndex: 9000, RaftAppliedIndex: 9000, Revision: 1000,
+					ClusterID:        77,
+					MemberID:         id,
+					Version:          "3.6.16",
+					Leader:           1,
+					RaftTerm:         5,
+					RaftIndex:        9000,
+					RaftAppliedIndex: 9000,
+					Revision:         1000,
 				},
 				Process: etcd.Process{Started: start.Add(-90 * time.Minute)},
 			},
@@ -55,25 +61,26 @@ func cluster() *etcd.Observation {
 	return o
 }
 
-// pass lets time go by on both clocks.
+// pass advances both clocks.
 func (s *scene) pass(d time.Duration) {
-	s.now.wall, s.now.uptime = s.now.wall.Add(d), s.now.uptime+d
+	s.now.wall = s.now.wall.Add(d)
+	s.now.uptime = s.now.uptime + d
 }
 
-// observe observes the cluster after some time.
+// observe advances the clocks and then observes the cluster.
 func (s *scene) observe(after time.Duration) {
 	s.pass(after)
 	s.history.add(newView(s.seen), s.now)
 }
 
-// watch observes the cluster every five seconds.
+// watch observes the cluster at the default interval for a duration.
 func (s *scene) watch(d time.Duration) {
 	for ; d > 0; d -= defaultInterval {
 		s.observe(defaultInterval)
 	}
 }
 
-// all changes every Status.
+// all applies a change to the status of every member.
 func (s *scene) all(change func(*etcd.Status)) {
 	for i := range s.seen.Members {
 		change(&s.seen.Members[i].Status)
@@ -82,7 +89,10 @@ func (s *scene) all(change func(*etcd.Status)) {
 
 // lead elects a leader in the next term.
 func (s *scene) lead(id uint64) {
-	s.all(func(st *etcd.Status) { st.Leader, st.RaftTerm = id, st.RaftTerm+1 })
+	s.all(func(st *etcd.Status) {
+		st.Leader = id
+		st.RaftTerm = st.RaftTerm + 1
+	})
 }
 
 func (s *scene) silence(id uint64) {
@@ -95,11 +105,12 @@ func (s *scene) revive(id uint64) { s.seen.Members[id-1].StatusErr = nil }
 func (s *scene) write(n int64) {
 	s.all(func(st *etcd.Status) {
 		st.Revision += n
-		st.RaftIndex, st.RaftAppliedIndex = st.RaftIndex+uint64(n), st.RaftAppliedIndex+uint64(n)
+		st.RaftIndex = st.RaftIndex + uint64(n)
+		st.RaftAppliedIndex = st.RaftAppliedIndex + uint64(n)
 	})
 }
 
-// wantStable checks for how long the cluster has been stable; below 0: it is not.
+// wantStable checks how long the cluster has been stable. A negative duration expects it to be unstable.
 func (s *scene) wantStable(want time.Duration) (last string) {
 	s.Helper()
 	since, last := s.history.Stable()
@@ -114,45 +125,56 @@ func (s *scene) wantStable(want time.Duration) (last string) {
 	return last
 }
 
-// store keeps samples.
+// store is a SampleStore in memory.
 type store struct{ kept []Sample }
 
 func (s *store) Samples(string) []Sample { return s.kept }
 
 func (s *store) PutSamples(_ string, all []Sample) { s.kept = all }
 
-// TestRun: a slow observation delays no other, and one that was cut short does not count.
+// TestRun checks that a slow observation does not delay the next one, and that a canceled one is ignored.
 func TestRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		start, calls := time.Now(), []time.Duration{}
-		h := New(Options{Cluster: "prod", Observe: func(ctx context.Context, extra etcd.Extra) *etcd.Observation {
+		start := time.Now()
+		calls := []time.Duration{}
+		observe := func(ctx context.Context, extra etcd.Extra) *etcd.Observation {
 			if ctx.Err() != nil {
 				return nil
 			}
-			if extra == 0 { // and not after the gap before the first one
+			if extra == 0 { // ignore the additional observation after a gap
 				calls = append(calls, time.Since(start))
 			}
 			if len(calls) == 3 {
 				time.Sleep(4 * time.Second)
 			}
 			return cluster()
-		}})
+		}
+
+		h := New(Options{Cluster: "prod", Observe: observe})
 		if h.Observed() {
 			t.Error("observed before Run")
 		}
+
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan struct{})
-		go func() { defer close(done); h.Run(ctx) }()
+		go func() {
+			defer close(done)
+			h.Run(ctx)
+		}()
+
 		time.Sleep(22 * time.Second)
 		synctest.Wait()
-		if want := []time.Duration{0, 5 * time.Second, 10 * time.Second, 15 * time.Second, 20 * time.Second}; !slices.Equal(calls, want) {
-			t.Errorf("observed at %v", calls)
+		want := []time.Duration{0, 5 * time.Second, 10 * time.Second, 15 * time.Second, 20 * time.Second}
+		if !slices.Equal(calls, want) {
+			t.Errorf("observed at %v, want %v", calls, want)
 		}
+
 		cancel()
 		<-done
 		if since, last := h.Stable(); time.Since(since) != 22*time.Second {
 			t.Errorf("stable since %s (%s)", since, last)
 		}
+
 		time.Sleep(31 * time.Second)
 		if since, last := h.Stable(); !since.IsZero() {
 			t.Errorf("stable without an observation for 31 s: %s", last)

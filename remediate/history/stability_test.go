@@ -11,7 +11,8 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// TestStable: a change restarts the time, and Changed describes it before the next observation.
+// TestStable checks that a change restarts the stable period, and that Changed describes it before the next
+// periodic observation.
 func TestStable(t *testing.T) {
 	for want, change := range map[string]func(*scene){
 		"":                                 func(s *scene) { s.write(400) },
@@ -23,48 +24,64 @@ func TestStable(t *testing.T) {
 	} {
 		s := newScene(t)
 		s.watch(10 * time.Minute)
+
 		change(s)
 		if got := s.history.Changed(s.seen); !strings.HasPrefix(got, want) || (got == "") != (want == "") {
 			t.Errorf("changed: %q, want %q", got, want)
 		}
+
 		s.watch(time.Minute)
 		if want == "" {
 			s.wantStable(11*time.Minute - defaultInterval)
-		} else if last := s.wantStable(time.Minute - defaultInterval); !strings.HasPrefix(last, want) || !strings.HasSuffix(last, " (55s ago)") {
+			continue
+		}
+		last := s.wantStable(time.Minute - defaultInterval)
+		if !strings.HasPrefix(last, want) || !strings.HasSuffix(last, " (55s ago)") {
 			t.Errorf("last change: %q, want %q", last, want)
 		}
 	}
 }
 
-// TestUnstable: the cluster is not stable during a problem, and the time starts after it.
+// TestUnstable checks that the cluster is unstable during a problem, and that the stable period starts
+// afterward.
 func TestUnstable(t *testing.T) {
 	const noLeader = "the voters had no common leader"
 	for name, test := range map[string]struct {
 		problem func(*scene)
 		want    string
 	}{
-		"silent voter":   {func(s *scene) { s.silence(2) }, "b did not respond"},
-		"no leader":      {func(s *scene) { s.all(func(st *etcd.Status) { st.Leader = 0 }) }, noLeader},
-		"two leaders":    {func(s *scene) { s.seen.Members[2].Status.Leader = 3 }, noLeader},
-		"two terms":      {func(s *scene) { s.seen.Members[2].Status.RaftTerm = 6 }, noLeader},
-		"no member list": {func(s *scene) { s.seen.ListErr = errors.New("no list") }, "no list"},
-		"empty list":     {func(s *scene) { s.seen.Members = nil }, "the member list has no voters"},
-		"no observation": {func(s *scene) { s.seen = nil }, "the cluster was not observed"},
-		"unknown member": {func(s *scene) {
-			s.seen.Endpoints = []etcd.Answers{{Endpoint: etcd.Endpoint{URL: "https://x:2379"}, List: &etcd.MemberList{}, Status: etcd.Status{MemberID: 9}}}
-		}, "https://x:2379 is served by member 9"},
+		"silent voter":   {problem: func(s *scene) { s.silence(2) }, want: "b did not respond"},
+		"no leader":      {problem: func(s *scene) { s.all(func(st *etcd.Status) { st.Leader = 0 }) }, want: noLeader},
+		"two leaders":    {problem: func(s *scene) { s.seen.Members[2].Status.Leader = 3 }, want: noLeader},
+		"two terms":      {problem: func(s *scene) { s.seen.Members[2].Status.RaftTerm = 6 }, want: noLeader},
+		"no member list": {problem: func(s *scene) { s.seen.ListErr = errors.New("no list") }, want: "no list"},
+		"empty list":     {problem: func(s *scene) { s.seen.Members = nil }, want: "the member list has no voters"},
+		"no observation": {problem: func(s *scene) { s.seen = nil }, want: "the cluster was not observed"},
+		"unknown member": {
+			problem: func(s *scene) {
+				s.seen.Endpoints = []etcd.Answers{{
+					Endpoint: etcd.Endpoint{URL: "https://x:2379"},
+					List:     &etcd.MemberList{},
+					Status:   etcd.Status{MemberID: 9},
+				}}
+			},
+			want: "https://x:2379 is served by member 9",
+		},
 	} {
 		s := newScene(t)
 		s.watch(10 * time.Minute)
+
 		test.problem(s)
 		s.observe(defaultInterval)
 		if last := s.wantStable(-1); !strings.HasPrefix(last, test.want) {
 			t.Errorf("%s: %q, want %q", name, last, test.want)
 		}
+
 		s.seen = cluster()
 		s.observe(defaultInterval)
 		s.wantStable(0)
 	}
+
 	s := newScene(t)
 	s.seen.Members[2].Learner = true
 	s.silence(3) // learners do not vote
@@ -72,52 +89,102 @@ func TestUnstable(t *testing.T) {
 	s.wantStable(time.Minute - defaultInterval)
 }
 
-// TestGap: a cluster that was not observed is not stable, whichever clock shows the gap.
+// TestGap checks that a cluster is unstable after a gap in the observations, whichever clock shows the gap.
 func TestGap(t *testing.T) {
 	for name, pass := range map[string]func(*scene){
 		"both clocks": func(s *scene) { s.pass(31 * time.Second) },
 		"suspended":   func(s *scene) { s.now.wall = s.now.wall.Add(31 * time.Second) },
-		"set back":    func(s *scene) { s.now.uptime += 31 * time.Second; s.now.wall = s.now.wall.Add(-time.Hour) },
+		"set back": func(s *scene) {
+			s.now.uptime += 31 * time.Second
+			s.now.wall = s.now.wall.Add(-time.Hour)
+		},
 	} {
 		s := newScene(t)
 		s.watch(10 * time.Minute)
+
 		pass(s)
 		if last := s.wantStable(-1); last != "the last successful observation was 31s ago" {
-			t.Errorf("%s: %s", name, last)
+			t.Errorf("%s: unexpected last change: %s", name, last)
 		}
+
 		s.observe(0)
 		if last := s.wantStable(0); last != "the cluster was not observed for 31s (0s ago)" {
-			t.Errorf("%s: %s", name, last)
+			t.Errorf("%s: unexpected last change: %s", name, last)
 		}
 	}
 }
 
-// TestExpectLeader: only the expected change of the leader keeps the cluster stable.
+// TestExpectLeader checks that only the expected leader change keeps the cluster stable.
 func TestExpectLeader(t *testing.T) {
 	noLeader := func(s *scene) { s.all(func(st *etcd.Status) { st.Leader = 0 }) }
 	for name, test := range map[string]struct {
 		change func(*scene)
 		stable bool
 	}{
-		"expected":          {func(s *scene) { s.lead(2) }, true},
-		"after an election": {func(s *scene) { noLeader(s); s.observe(defaultInterval); s.lead(2) }, true},
-		"no change":         {func(*scene) {}, true},
-		"another leader":    {func(s *scene) { s.lead(3) }, false},
-		"one after another": {func(s *scene) { s.lead(3); s.observe(defaultInterval); s.lead(2) }, false},
-		"and back":          {func(s *scene) { s.lead(2); s.observe(defaultInterval); s.lead(1) }, false},
-		"elected again":     {func(s *scene) { s.lead(1) }, false},
-		"too late":          {func(s *scene) { s.watch(65 * time.Second); s.lead(2) }, false},
-		"same term":         {func(s *scene) { s.all(func(st *etcd.Status) { st.Leader = 2 }) }, false},
-		"a long election":   {func(s *scene) { noLeader(s); s.watch(40 * time.Second); s.lead(2) }, false},
-		"a silent voter":    {func(s *scene) { noLeader(s); s.silence(3); s.observe(defaultInterval); s.revive(3); s.lead(2) }, false},
+		"expected": {change: func(s *scene) { s.lead(2) }, stable: true},
+		"after an election": {
+			change: func(s *scene) {
+				noLeader(s)
+				s.observe(defaultInterval)
+				s.lead(2)
+			},
+			stable: true,
+		},
+		"no change":      {change: func(*scene) {}, stable: true},
+		"another leader": {change: func(s *scene) { s.lead(3) }, stable: false},
+		"one after another": {
+			change: func(s *scene) {
+				s.lead(3)
+				s.observe(defaultInterval)
+				s.lead(2)
+			},
+			stable: false,
+		},
+		"and back": {
+			change: func(s *scene) {
+				s.lead(2)
+				s.observe(defaultInterval)
+				s.lead(1)
+			},
+			stable: false,
+		},
+		"elected again": {change: func(s *scene) { s.lead(1) }, stable: false},
+		"too late": {
+			change: func(s *scene) {
+				s.watch(65 * time.Second)
+				s.lead(2)
+			},
+			stable: false,
+		},
+		"same term": {change: func(s *scene) { s.all(func(st *etcd.Status) { st.Leader = 2 }) }, stable: false},
+		"a long election": {
+			change: func(s *scene) {
+				noLeader(s)
+				s.watch(40 * time.Second)
+				s.lead(2)
+			},
+			stable: false,
+		},
+		"a silent voter": {
+			change: func(s *scene) {
+				noLeader(s)
+				s.silence(3)
+				s.observe(defaultInterval)
+				s.revive(3)
+				s.lead(2)
+			},
+			stable: false,
+		},
 	} {
 		s := newScene(t)
 		s.watch(10 * time.Minute)
+
 		s.history.ExpectLeader(2)
 		test.change(s)
 		if got := s.history.Changed(s.seen); name == "expected" && got != "" {
-			t.Errorf("the expected leader is a change: %s", got)
+			t.Errorf("the expected leader counts as a change: %s", got)
 		}
+
 		s.observe(defaultInterval)
 		if since, last := s.history.Stable(); since.Equal(start.Add(defaultInterval)) != test.stable {
 			t.Errorf("%s: stable since %s (%s)", name, since, last)
@@ -125,24 +192,28 @@ func TestExpectLeader(t *testing.T) {
 	}
 }
 
-// TestMaintain: a member in maintenance need not answer until 30 s after it. No other change is
-// hidden by it.
+// TestMaintain checks that a member may be unresponsive until 30 seconds after its maintenance, and that
+// maintenance does not hide other changes.
 func TestMaintain(t *testing.T) {
 	for _, members := range []int{1, 3} {
 		s := newScene(t)
 		s.seen.Members = s.seen.Members[:members]
 		s.watch(10 * time.Minute)
+
 		done := s.history.Maintain(1)
 		s.silence(1)
 		s.watch(2 * time.Minute)
+
 		done()
 		s.watch(25 * time.Second)
 		s.wantStable(12*time.Minute + 20*time.Second)
+
 		s.watch(10 * time.Second)
 		if last := s.wantStable(-1); !strings.HasPrefix(last, "a did not respond") {
-			t.Error(last)
+			t.Errorf("unexpected last change: %s", last)
 		}
 	}
+
 	for want, change := range map[string]func(*scene){
 		"b changed from version":    func(s *scene) { s.seen.Members[1].Status.Version = "3.6.17" },
 		"a was reelected":           func(s *scene) { s.lead(1) },
@@ -151,9 +222,11 @@ func TestMaintain(t *testing.T) {
 	} {
 		s := newScene(t)
 		s.watch(10 * time.Minute)
+
 		s.history.Maintain(2)
 		s.silence(2)
 		s.observe(defaultInterval)
+
 		s.revive(2)
 		change(s)
 		s.observe(defaultInterval)

@@ -25,8 +25,10 @@ func open(t *testing.T, dir string) *State {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if s.db != nil {
-		s.db.NoSync, s.db.MaxBatchDelay = true, 0
+		s.db.NoSync = true
+		s.db.MaxBatchDelay = 0
 	}
 	t.Cleanup(func() { _ = s.Close() })
 	return s
@@ -42,40 +44,57 @@ func reopen(t *testing.T, s *State) *State {
 
 var sequence int
 
-// run stores a run that has ended. One that reclaims is a defragmentation of 100 bytes
-// that should have reclaimed 100.
+// run stores a run. Unless reclaimed is noSteps, the run has one defragmentation that was expected to
+// reclaim 100 bytes.
 func run(t *testing.T, s *State, at time.Time, outcome remediate.Outcome, reclaimed int64) *remediate.Run {
 	t.Helper()
+
 	sequence++
-	r := &remediate.Run{ID: fmt.Sprintf("%08d", sequence), Cluster: "prod", Policy: "p", StartedAt: at, FinishedAt: at, Outcome: outcome}
+	r := &remediate.Run{
+		ID:         fmt.Sprintf("%08d", sequence),
+		Cluster:    "prod",
+		Policy:     "p",
+		StartedAt:  at,
+		FinishedAt: at,
+		Outcome:    outcome,
+	}
 	if reclaimed >= 0 {
 		r.Steps = []*remediate.Step{{
-			Action: remediate.StepDefrag, StartedAt: at, FinishedAt: at, BeforeBytes: 100, AfterBytes: 100 - reclaimed, Estimate: 100,
+			Action:      remediate.StepDefrag,
+			StartedAt:   at,
+			FinishedAt:  at,
+			BeforeBytes: 100,
+			AfterBytes:  100 - reclaimed,
+			Estimate:    100,
 		}}
 	}
+
 	if err := s.PutRun(r); err != nil {
 		t.Fatal(err)
 	}
 	return r
 }
 
-const nothing = -1 // reclaimed by a run without a step
+// noSteps makes run store a run without steps.
+const noSteps = -1
 
-// TestRefusalsKeepRuns: attempts that changed nothing push no run out of the history.
+// TestRefusalsKeepRuns checks that attempts that changed nothing do not push other runs out of the history.
 func TestRefusalsKeepRuns(t *testing.T) {
 	s := open(t, t.TempDir())
 	now := time.Now()
 	done := run(t, s, now.Add(-48*time.Hour), remediate.Succeeded, 50)
 	for range maxRuns + 10 {
-		run(t, s, now, remediate.Refused, nothing)
+		run(t, s, now, remediate.Refused, noSteps)
 	}
+
 	s = reopen(t, s)
 	if s.Run(done.ID) == nil || len(s.Runs()) != maxRuns+1 {
-		t.Errorf("the run is kept: %t; %d runs in all", s.Run(done.ID) != nil, len(s.Runs()))
+		t.Errorf("kept the old run: %t; kept %d runs, want %d", s.Run(done.ID) != nil, len(s.Runs()), maxRuns+1)
 	}
 }
 
-// TestInterrupted: a run that had no end is interrupted at the next start, and counts.
+// TestInterrupted checks that an unfinished run is marked as interrupted at the next start, and counts
+// toward the cooldown.
 func TestInterrupted(t *testing.T) {
 	for _, action := range []string{remediate.StepDefrag, remediate.StepWait} {
 		s := open(t, t.TempDir())
@@ -85,28 +104,36 @@ func TestInterrupted(t *testing.T) {
 		if err := s.PutRun(r); err != nil {
 			t.Fatal(err)
 		}
+
 		s = reopen(t, s)
 		got := s.Run(r.ID)
-		if got.Outcome != remediate.Interrupted || !got.Interrupted || len(got.Steps) != 2 || got.Steps[1].Error != "interrupted" || got.Steps[0].Error != "" {
-			t.Errorf("%+v", got)
+		if got.Outcome != remediate.Interrupted || !got.Interrupted {
+			t.Errorf("the run is not marked as interrupted: %+v", got)
+		}
+		if len(got.Steps) != 2 || got.Steps[0].Error != "" || got.Steps[1].Error != "interrupted" {
+			t.Errorf("want only the second step to be interrupted: %+v", got)
 		}
 		if times := s.Ledger().RunTimes("prod", "p", time.Time{}); len(times) != 1 || !times[0].Equal(at) {
-			t.Errorf("it counts at %s, and not at %s", times, at)
+			t.Errorf("run times are %s, want %s", times, at)
 		}
 	}
 }
 
-// TestSetBack: a cooldown begins again when the wall clock was set back, and does not last until it has
-// caught up.
+// TestSetBack checks that a cooldown restarts when the wall clock is set back, instead of lasting until the
+// clock has caught up.
 func TestSetBack(t *testing.T) {
 	s := open(t, t.TempDir())
 	run(t, s, time.Now().Add(365*24*time.Hour), remediate.Succeeded, 50)
+	before := time.Now()
 	s.CorrectTimes()
 	corrected := time.Now()
+
 	s = reopen(t, s)
-	if times := s.Ledger().RunTimes("prod", "p", time.Time{}); len(times) != 1 || times[0].After(corrected) || time.Since(times[0]) > time.Minute {
-		t.Errorf("the run counts at %s", times)
+	times := s.Ledger().RunTimes("prod", "p", time.Time{})
+	if len(times) != 1 || times[0].Before(before) || times[0].After(corrected) {
+		t.Errorf("run times are %s, want one between %s and %s", times, before, corrected)
 	}
+
 	s.now = func() time.Time { return corrected.Add(-time.Hour) }
 	s.CorrectTimes()
 	if since := s.Ledger().Since; since.After(s.now()) {
@@ -114,41 +141,49 @@ func TestSetBack(t *testing.T) {
 	}
 }
 
-// TestAlerts: all alerts of a policy and cluster are one, which ends with the last.
+// TestAlerts checks that the alerts of a policy and cluster are merged, and fire until the last is resolved.
 func TestAlerts(t *testing.T) {
 	s := open(t, t.TempDir())
 	accept := func(fingerprint string, resolved bool) {
 		t.Helper()
-		if err := s.Accept([]Alert{{Policy: "p", Cluster: "prod", Name: "A", Fingerprint: fingerprint, Resolved: resolved}}); err != nil {
+		alert := Alert{Policy: "p", Cluster: "prod", Name: "A", Fingerprint: fingerprint, Resolved: resolved}
+		if err := s.Accept([]Alert{alert}); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	accept("1", false)
 	accept("2", false)
 	accept("1", false)
 	accept("1", true)
+
 	s = reopen(t, s)
 	all := s.Alerts()
 	if len(all) != 1 || all[0].Fingerprint != "1" || all[0].Handled || len(all[0].Firing) != 1 {
-		t.Fatalf("%+v", all)
+		t.Fatalf("want one pending alert with one firing fingerprint, got %+v", all)
 	}
+
 	if err := s.Handle(all[0]); err != nil || !s.Alerts()[0].Handled {
-		t.Errorf("%v, %+v", err, s.Alerts())
+		t.Errorf("after Handle: error %v, alerts %+v", err, s.Alerts())
 	}
+
 	accept("2", false)
 	if s.Alerts()[0].Handled {
-		t.Error("another notification does not count")
+		t.Error("a new notification did not make the alert pending")
 	}
-	s.now = func() time.Time { return time.Now().Add(AlertAge) } // nobody says that 2 is resolved
+
+	// Alert 2 expires without ever being resolved.
+	s.now = func() time.Time { return time.Now().Add(AlertAge) }
 	accept("3", false)
 	accept("3", true)
 	if all := s.Alerts(); len(all) > 0 {
-		t.Errorf("%+v", all)
+		t.Errorf("want no alerts, got %+v", all)
 	}
 }
 
-// TestMeta: pauses and samples are the same after a restart.
+// TestMeta checks that the pause and the samples survive a restart.
 func TestMeta(t *testing.T) {
+	created := time.Now()
 	s := open(t, t.TempDir())
 	sample := history.Sample{At: time.Now().Round(0), Revision: 7}
 	s.PutSamples("prod", []history.Sample{sample})
@@ -157,26 +192,31 @@ func TestMeta(t *testing.T) {
 	if err := s.Pause("ann"); err != nil {
 		t.Fatal(err)
 	}
+
 	s = reopen(t, s)
-	if all := s.Samples("prod"); len(all) != 1 || !all[0].At.Equal(sample.At) || all[0].Revision != 7 || len(s.Samples("dev")) > 0 {
-		t.Errorf("samples %v, %v", all, s.Samples("dev"))
+	if all := s.Samples("prod"); len(all) != 1 || !all[0].At.Equal(sample.At) || all[0].Revision != 7 {
+		t.Errorf("samples of prod are %v, want %v", all, sample)
 	}
-	if l := s.Ledger(); l.Paused.IsZero() || l.PausedBy != "ann" || time.Since(l.Since) > time.Minute {
-		t.Errorf("ledger %+v", l)
+	if all := s.Samples("dev"); len(all) > 0 {
+		t.Errorf("samples of dev are %v, want none", all)
 	}
+	if l := s.Ledger(); l.Paused.IsZero() || l.PausedBy != "ann" || l.Since.Before(created) {
+		t.Errorf("unexpected ledger after a restart: %+v", l)
+	}
+
 	if err := s.Resume("ann"); err != nil || !s.Ledger().Paused.IsZero() || s.Ledger().Resumed.IsZero() {
 		t.Errorf("after Resume: %v, %+v", err, s.Ledger())
 	}
 }
 
-// TestDamage: whatever is wrong with the file, the program starts, allows dry runs only,
-// and still accepts alerts. Once a person has removed the damaged file, all is well.
+// TestDamage checks that a damaged file can be opened, allows only dry runs, and still accepts alerts.
+// Removing the damaged file restores normal operation.
 func TestDamage(t *testing.T) {
 	for name, damage := range map[string]func(data []byte, id string) []byte{
 		"garbage":       func([]byte, string) []byte { return []byte("garbage") },
 		"empty pages":   func(data []byte, _ string) []byte { return make([]byte, len(data)) },
-		"cut off":       func(data []byte, _ string) []byte { return data[:len(data)/3] },
-		"cut to a page": func(data []byte, _ string) []byte { return data[:4096] },
+		"truncated":     func(data []byte, _ string) []byte { return data[:len(data)/3] },
+		"only one page": func(data []byte, _ string) []byte { return data[:4096] },
 		"one bit": func(data []byte, id string) []byte {
 			for at := bytes.Index(data, []byte(id)); at >= 0; {
 				data[at] ^= 1
@@ -197,6 +237,7 @@ func TestDamage(t *testing.T) {
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}
+
 			file := s.path(fileName)
 			data, err := os.ReadFile(file)
 			if err != nil {
@@ -205,19 +246,23 @@ func TestDamage(t *testing.T) {
 			if err := os.WriteFile(file, damage(data, r.ID), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			if err := Read(s.dir, discard).Fit(); err == nil && name != "cut off" { // it may need none of the missing pages
-				t.Error("a dry run finds nothing wrong")
+
+			// A dry run may need none of the pages that a truncated file has lost.
+			if err := Read(s.dir, discard).Fit(); err == nil && name != "truncated" {
+				t.Error("Read did not detect the damage")
 			}
+
 			for range 2 {
 				s = open(t, s.dir)
 				if err := s.Fit(); err == nil || !strings.Contains(err.Error(), "damaged") {
-					t.Fatalf("fit: %v", err)
+					t.Fatalf("got %v, want an error about the damage", err)
 				}
 				if err := s.Accept([]Alert{{Policy: "p", Cluster: "prod", Fingerprint: "1"}}); err != nil {
 					t.Error(err)
 				}
 				_ = s.Close()
 			}
+
 			if err := os.Remove(s.path(damagedName)); err != nil {
 				t.Fatal(err)
 			}
@@ -228,58 +273,65 @@ func TestDamage(t *testing.T) {
 	}
 }
 
-// TestUnwritable: without a file, alerts are refused and attempts are kept in memory.
+// TestUnwritable checks that without a state file, alerts are rejected and attempts are kept in memory.
 func TestUnwritable(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(dir, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	s := open(t, filepath.Join(dir, "state"))
 	if s.Fit() == nil || s.Accept([]Alert{{Policy: "p"}}) == nil || s.Pause("ann") == nil {
-		t.Error("it seems that the state can be written")
+		t.Error("a write succeeded without a state file")
 	}
-	r := run(t, s, time.Now(), remediate.Refused, nothing)
+
+	r := run(t, s, time.Now(), remediate.Refused, noSteps)
 	if s.Run(r.ID) == nil {
-		t.Error("the attempt cannot be seen")
+		t.Error("the attempt was not kept in memory")
 	}
-	r.Outcome, r.Steps = "", []*remediate.Step{{StartedAt: time.Now()}}
+
+	r.Outcome = ""
+	r.Steps = []*remediate.Step{{StartedAt: time.Now()}}
 	if err := s.PutRun(r); err == nil {
-		t.Error("a step may start that is not stored")
+		t.Error("a step was allowed to start without being stored")
 	}
 }
 
-// TestSharedDirectory: a state that other users can change allows nothing.
+// TestSharedDirectory checks that a directory that other users can write to is rejected.
 func TestSharedDirectory(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.Chmod(dir, 0o777); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := open(t, dir).Fit(); err == nil || !strings.Contains(err.Error(), "chmod 700") {
-		t.Errorf("fit: %v", err)
+		t.Errorf("got %v, want an error about the permissions", err)
 	}
 }
 
-// TestRead leaves no file behind, and another process can open the state meanwhile.
+// TestRead checks that Read creates no file and does not keep the state locked.
 func TestRead(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "state")
 	if err := Read(dir, discard).Fit(); err != nil {
 		t.Errorf("without a state: %v", err)
 	}
 	if _, err := os.Stat(dir); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("something was created: %v", err)
+		t.Errorf("Read created the directory: %v", err)
 	}
+
 	s := open(t, dir)
 	r := run(t, s, time.Now(), remediate.Succeeded, 50)
 	if err := Read(dir, discard).Fit(); !errors.Is(err, ErrInUse) {
-		t.Errorf("while it is in use: %v", err)
+		t.Errorf("Read of an open state: got %v, want ErrInUse", err)
 	}
 	if _, err := Open(dir, discard); !errors.Is(err, ErrInUse) {
-		t.Errorf("a second process: %v", err)
+		t.Errorf("second Open: got %v, want ErrInUse", err)
 	}
+
 	_ = s.Close()
 	seen := Read(dir, discard)
 	if seen.Run(r.ID) == nil || seen.Fit() != nil {
-		t.Errorf("the run is seen: %t, %v", seen.Run(r.ID) != nil, seen.Fit())
+		t.Errorf("Read found the run: %t; error: %v", seen.Run(r.ID) != nil, seen.Fit())
 	}
 	reopen(t, s)
 }

@@ -11,35 +11,44 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-// TestParseReal reads a notification of Alertmanager 0.31.1, and computes the same
-// fingerprints.
+// TestParseReal parses a real notification from Alertmanager 0.31.1, and checks that the computed
+// fingerprints match Alertmanager's.
 func TestParseReal(t *testing.T) {
 	body, err := os.ReadFile("testdata/alertmanager-0.31.1.json")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	m, err := Parse(body)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var original struct {
-		Alerts []struct{ Status, Fingerprint string }
+		Alerts []struct {
+			Status      string
+			Fingerprint string
+		}
 	}
 	if err := json.Unmarshal(body, &original); err != nil {
 		t.Fatal(err)
 	}
+
 	if len(m.Alerts) != len(original.Alerts) || len(m.Alerts) < 2 || m.TruncatedAlerts != 1 {
-		t.Fatalf("got %+v", m)
+		t.Fatalf("want %d alerts and one truncated alert, got %+v", len(original.Alerts), m)
 	}
 	for i, a := range m.Alerts {
-		if got := a.Labels.Fingerprint().String(); got != original.Alerts[i].Fingerprint || a.Status != original.Alerts[i].Status || a.Name() == "" {
-			t.Errorf("alert %d: %+v with fingerprint %s, want %+v", i, a, got, original.Alerts[i])
+		want := original.Alerts[i]
+		fingerprint := a.Labels.Fingerprint().String()
+		if fingerprint != want.Fingerprint || a.Status != want.Status || a.Name() == "" {
+			t.Errorf("alert %d: got %+v with fingerprint %s, want %+v", i, a, fingerprint, want)
 		}
 	}
 }
 
 func TestParseErrors(t *testing.T) {
 	alert := func(fields string) string { return `{"version":"4","alerts":[` + fields + `]}` }
+
 	for body, want := range map[string]string{
 		``:                            "invalid JSON",
 		`{"version":"4","alerts":[`:   "invalid JSON",
@@ -57,8 +66,13 @@ func TestParseErrors(t *testing.T) {
 		alert(`1` + strings.Repeat("0", 10_000)):                  "invalid JSON",
 		`{"version":"4","alerts":` + strings.Repeat("[", 500_000): "invalid JSON",
 	} {
-		if _, err := Parse([]byte(body)); err == nil || !strings.Contains(err.Error(), want) || len(err.Error()) > 300 || strings.Contains(err.Error(), "\n") {
-			t.Errorf("%.100s: %v, want %s", body, err, want)
+		_, err := Parse([]byte(body))
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%.100s: got error %v, want %s", body, err, want)
+			continue
+		}
+		if len(err.Error()) > 300 || strings.Contains(err.Error(), "\n") {
+			t.Errorf("%.100s: the error is not a single short line: %v", body, err)
 		}
 	}
 }
@@ -71,6 +85,7 @@ func TestMatch(t *testing.T) {
 		}
 		return config.Policy{Name: name, Clusters: clusters, Matchers: compiled}
 	}
+
 	policies := []config.Policy{
 		policy("reclaim", []string{"prod"}, `alertname="EtcdFragmented"`),
 		policy("full", []string{"prod", "dev"}, `alertname=~"EtcdAlarmNoSpace|EtcdQuotaLow"`, `severity="critical"`),
@@ -79,49 +94,73 @@ func TestMatch(t *testing.T) {
 	}
 	two := &Router{ClusterLabel: "cluster", Clusters: []string{"prod", "dev"}, Policies: policies}
 	one := &Router{ClusterLabel: "cluster", Clusters: []string{"prod"}, Policies: policies}
+
 	for _, test := range []struct {
 		labels  string
 		router  *Router
 		matched string // policy/cluster
-		ignored string
+		problem string
 	}{
-		{`{"alertname":"EtcdAlarmNoSpace","severity":"critical","cluster":"prod"}`, two, "full/prod", ""},
-		{`{"alertname":"EtcdAlarmNoSpace","severity":"critical","cluster":"prod","everything":"yes"}`, two, "full/prod all/prod", ""},
-		{`{"alertname":"EtcdQuotaLow","severity":"warning","cluster":"prod"}`, two, "", ""},
-		{`{"alertname":"XEtcdFragmented","cluster":"prod"}`, two, "", ""},
-		{`{"alertname":"EtcdFragmented","cluster":"dev"}`, two, "", ""},
-		{`{"alertname":"EtcdFragmented","cluster":"../../x"}`, two, "", `the cluster label is "../../x"`},
-		{`{"alertname":"EtcdFragmented"}`, two, "", `the cluster label is ""`},
-		{`{"alertname":"EtcdFragmented"}`, one, "reclaim/prod", ""},
-		{`{"alertname":"EtcdFragmented","cluster":"other"}`, one, "", `the cluster label is "other"`},
-		{`{"alertname":"EtcdRemediationHeartbeat","everything":"yes","cluster":"prod"}`, two, "", ""},
+		{
+			labels:  `{"alertname":"EtcdAlarmNoSpace","severity":"critical","cluster":"prod"}`,
+			router:  two,
+			matched: "full/prod",
+		},
+		{
+			labels:  `{"alertname":"EtcdAlarmNoSpace","severity":"critical","cluster":"prod","everything":"yes"}`,
+			router:  two,
+			matched: "full/prod all/prod",
+		},
+		{labels: `{"alertname":"EtcdQuotaLow","severity":"warning","cluster":"prod"}`, router: two},
+		{labels: `{"alertname":"XEtcdFragmented","cluster":"prod"}`, router: two},
+		{labels: `{"alertname":"EtcdFragmented","cluster":"dev"}`, router: two},
+		{
+			labels:  `{"alertname":"EtcdFragmented","cluster":"../../x"}`,
+			router:  two,
+			problem: `the cluster label is "../../x"`,
+		},
+		{labels: `{"alertname":"EtcdFragmented"}`, router: two, problem: `the cluster label is ""`},
+		{labels: `{"alertname":"EtcdFragmented"}`, router: one, matched: "reclaim/prod"},
+		{
+			labels:  `{"alertname":"EtcdFragmented","cluster":"other"}`,
+			router:  one,
+			problem: `the cluster label is "other"`,
+		},
+		{labels: `{"alertname":"EtcdRemediationHeartbeat","everything":"yes","cluster":"prod"}`, router: two},
 	} {
 		a := Alert{Status: Resolved}
 		if err := json.Unmarshal([]byte(test.labels), &a.Labels); err != nil {
 			t.Fatal(err)
 		}
-		matched, text := test.router.Match(a)
+
+		matched, problem := test.router.Match(a)
 		var got []string
 		for _, m := range matched {
 			got = append(got, m.Policy+"/"+m.Cluster)
 			if m.Name != a.Name() || len(m.Fingerprint) != 16 || !m.Resolved {
-				t.Errorf("%+v", m)
+				t.Errorf("%s: the match does not describe the alert: %+v", test.labels, m)
 			}
 		}
-		if strings.Join(got, " ") != test.matched || !strings.Contains(text, test.ignored) || (text == "") != (test.ignored == "") {
-			t.Errorf("%s: matched %v, ignored %s", test.labels, got, text)
+
+		if strings.Join(got, " ") != test.matched {
+			t.Errorf("%s: matched %v, want %s", test.labels, got, test.matched)
+		}
+		if !strings.Contains(problem, test.problem) || (problem == "") != (test.problem == "") {
+			t.Errorf("%s: got problem %q, want %q", test.labels, problem, test.problem)
 		}
 	}
 }
 
-// FuzzParse: whatever arrives is refused in one line, or can be matched.
+// FuzzParse checks that any input either yields a single-line error or can be matched without a panic.
 func FuzzParse(f *testing.F) {
-	f.Add(`{"version":"4","alerts":[{"status":"firing","labels":{"alertname":"A","cluster":"prod"}}],"truncatedAlerts":18446744073709551615}`)
+	f.Add(`{"version":"4","alerts":[{"status":"firing","labels":{"alertname":"A","cluster":"prod"}}],` +
+		`"truncatedAlerts":18446744073709551615}`)
 	f.Add(`{"version":"4","alerts":[{},{"labels":{"\u0000":"x"}},null]}`)
+
 	f.Fuzz(func(t *testing.T, body string) {
 		m, err := Parse([]byte(body))
 		if err != nil && strings.Contains(err.Error(), "\n") {
-			t.Errorf("%q", err)
+			t.Errorf("the error has several lines: %q", err)
 		}
 		for _, a := range m.Alerts {
 			(&Router{}).Match(a)
