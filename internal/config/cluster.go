@@ -16,54 +16,67 @@ import (
 	"slices"
 	"strings"
 	"time"
-	_ "time/tzdata" // for time_zone: the images have no files but the program
+	_ "time/tzdata" // for time_zone, because the container images contain only the binary
 
 	"github.com/alecthomas/units"
 )
 
-// Cluster is one etcd cluster.
+// Cluster configures the connection to one etcd cluster and what is monitored in it.
 type Cluster struct {
-	// Name of the cluster, unique in all files: the label `cluster` and the parameter of `/probe`.
+	// Name of the cluster, which must be unique across all files. It is used as the `cluster` label and as the
+	// `cluster` parameter of `/probe`.
 	Name string `yaml:"name"`
-	// Labels that `/sd` and `/sd/native` add to the targets of the cluster, such as `team: payments`. Names that metrics or alerts use are rejected.
+	// Labels that `/sd` and `/sd/native` add to the cluster's targets, such as `team: payments`. Label names that
+	// are already used by metrics or alerts are rejected.
 	Labels map[string]string `yaml:"labels" type:"mapping of label names to values"`
-	// Client URLs of the members, as for etcdctl: `https://HOST:PORT`, `http://HOST:PORT`, `HOST:PORT`, or a socket such as `unix:///run/etcd.sock` or `unixs://NAME:PORT`. `HOST:PORT` and `unix:` use TLS if `tls` is set. The path of a socket is relative to the working directory.
+	// Client URLs of the members, in the same formats as for etcdctl: `https://HOST:PORT`, `http://HOST:PORT`,
+	// `HOST:PORT`, or a socket such as `unix:///run/etcd.sock` or `unixs://NAME:PORT`. `HOST:PORT` and `unix:` use
+	// TLS if `tls` is set. Relative socket paths are resolved against the working directory.
 	Endpoints []string `yaml:"endpoints" type:"list of URLs"`
-	// Also use the client URLs in the member list.
+	// Whether to also connect to the client URLs in the member list.
 	Discover bool `yaml:"discover"`
-	// Networks in which discovered URLs are allowed. Empty: all.
+	// Networks that discovered URLs must belong to. If the list is empty, any network is allowed.
 	AllowCIDRs []netip.Prefix `yaml:"allow_cidrs"`
-	// Static pod manifest of kubeadm on this host. `endpoints`, `tls`, `data_dirs` and `wal_dirs` are read from it if they are not set. The exporter also watches the certificates that it names, and the API server's client certificate, if their files exist.
+	// Path to kubeadm's static pod manifest for etcd on this host. It provides defaults for `endpoints`, `tls`,
+	// `data_dirs` and `wal_dirs`. The exporter also monitors the certificates named in the manifest and the API
+	// server's client certificate, if their files exist.
 	KubeadmManifest string `yaml:"kubeadm_manifest" type:"file"`
-	// An exporter runs next to every member, as in a DaemonSet. Its own member is that of `kubeadm_manifest`, or else the first of `endpoints`. Each exporter checks all members, but only one of them runs the collectors `keyspace`, `hash` and `writers`, and `/sd/native` lists only its own member. The remediator ignores this field.
+	// Whether an exporter runs next to every member, as in a DaemonSet. The local member is the one in
+	// `kubeadm_manifest`, or otherwise the first entry in `endpoints`. Every exporter checks all members, but only
+	// one of them runs the `keyspace`, `hash` and `writers` collectors, and `/sd/native` lists only the local
+	// member. The remediator ignores this field.
 	ExporterPerMember bool `yaml:"exporter_per_member"`
-	// TLS of the client connections.
+	// TLS settings for connections to etcd.
 	TLS TLS `yaml:"tls"`
-	// User, if etcd's authentication is enabled.
+	// Credentials to use if etcd authentication is enabled.
 	Auth Auth `yaml:"auth"`
-	// Key that health checks read, without its value. It need not exist.
+	// Key that the health checks read. It does not need to exist, and its value is not transferred.
 	ProbeKey string `yaml:"probe_key" default:"health"`
-	// URLs of `/metrics`, by client URL, for members with `--listen-metrics-urls`.
+	// URL at which each member serves `/metrics`, keyed by client URL. Set this for members that use
+	// `--listen-metrics-urls`.
 	MetricsURLs map[string]string `yaml:"metrics_urls" type:"mapping of client URLs to URLs"`
-	// Data directories of the members on this host, by client URL. Used to read the free disk space.
+	// Data directories of the members on this host, keyed by client URL. They are used to measure free disk space.
 	DataDirs map[string]string `yaml:"data_dirs" type:"mapping of client URLs to directories"`
-	// Directories of the write-ahead logs on this host, by client URL, for members with a separate disk for them. Default: `member/wal` in the data directory, if the exporter may enter it.
+	// Write-ahead log directories on this host, keyed by client URL. Set this for members that keep the log on a
+	// separate disk. Defaults to `member/wal` in the data directory, if the exporter can access it.
 	WALDirs map[string]string `yaml:"wal_dirs" type:"mapping of client URLs to directories"`
-	// More certificates (PEM) whose expiry is exported, such as those of etcd's clients. They are read at every scrape. A missing or invalid file fails only the `tls` collector, which still exports the others.
+	// Additional PEM files whose certificates are monitored for expiry, such as those of etcd clients. They are read
+	// on every scrape. If a file is missing or invalid, the `tls` collector reports a failure but still exports the
+	// other certificates.
 	CertificateFiles []string `yaml:"certificate_files" type:"list of files"`
-	// Prefixes whose keys are counted. If none of them has keys, all keys are counted without groups. `[]` disables key counts.
+	// Prefixes under which keys are counted. If none of them matches any key, the total number of keys is exported
+	// without groups. Set this to `[]` to disable key counts.
 	Keyspaces []Keyspace `yaml:"keyspaces" default:"[{prefix: /registry/}, {prefix: /registry/events/, interval: 30s, max_groups: 500}]"`
-	// Stores with the cluster's snapshots.
+	// Stores that hold the cluster's snapshots.
 	Backups []Backup `yaml:"backups"`
 
-	// KubeadmCertificates are found through KubeadmManifest.
+	// KubeadmCertificates lists the certificate files that were found through KubeadmManifest.
 	KubeadmCertificates []CertificateFile `yaml:"-"`
-	// KubeadmEndpoint is the endpoint of the member of KubeadmManifest; empty if none is known to be.
+	// KubeadmEndpoint is the endpoint of the member in KubeadmManifest, or "" if no endpoint matches it.
 	KubeadmEndpoint string `yaml:"-"`
 }
 
-// LocalEndpoint returns the endpoint of the member that this program runs next to, or "" if that
-// is unknown.
+// LocalEndpoint returns the endpoint of the member that runs next to this process, or "" if it is unknown.
 func (c Cluster) LocalEndpoint() string {
 	switch {
 	case c.KubeadmEndpoint != "":
@@ -75,15 +88,15 @@ func (c Cluster) LocalEndpoint() string {
 	}
 }
 
-// CertificateFile is a PEM file whose certificates must not expire.
+// CertificateFile is a PEM file whose certificates are monitored for expiry.
 type CertificateFile struct {
 	Path      string
-	Host      string // that has the file; empty if unknown
-	APIServer bool   // it is the client certificate of kube-apiserver
-	Optional  bool   // nobody has configured it, so it need not exist
+	Host      string // the host on which the file is stored; empty if unknown
+	APIServer bool   // whether it is kube-apiserver's client certificate
+	Optional  bool   // whether it may be missing, because it was not configured explicitly
 }
 
-// WatchedCertificates returns the certificate files of kubeadm and the configured ones.
+// WatchedCertificates returns kubeadm's certificate files, followed by the configured ones.
 func (c Cluster) WatchedCertificates() []CertificateFile {
 	files := slices.Clone(c.KubeadmCertificates)
 	for _, path := range c.CertificateFiles {
@@ -92,51 +105,30 @@ func (c Cluster) WatchedCertificates() []CertificateFile {
 	return files
 }
 
-// Equal reports whether a reload can keep the running collectors of the cluster. Changed
-// certificates and passwords are used without a reload.
+// Equal reports whether two configurations are the same, so that a reload can keep the cluster's collectors running.
+// It ignores the contents of certificate and password files, which are reloaded separately.
 func (c Cluster) Equal(other Cluster) bool { return reflect.DeepEqual(c, other) }
 
-func (c *Cluster) check(at place) {
+// check validates the cluster, normalizes its URLs, and fills in the settings from kubeadm's manifest.
+func (c *Cluster) check(at location) {
 	checkName(at.field("name"), c.Name)
 	c.Labels = checkLabels(at.field("labels"), c.Labels)
+
 	if c.KubeadmManifest != "" {
 		if err := c.applyKubeadm(); err != nil {
 			at.field("kubeadm_manifest").fileErrorf("%v", err)
 			return
 		}
-
-		const fix = "add its advertised client URL to endpoints, or set discover: true"
-		switch {
-		case c.KubeadmEndpoint != "":
-		case c.ExporterPerMember:
-			at.field("exporter_per_member").errorf("no endpoint is that of the member of kubeadm_manifest: %s", fix)
-		case len(c.DataDirs) == 0:
-			at.field("kubeadm_manifest").warnf("no endpoint is that of its member, so the free disk space is unknown: %s", fix)
-		}
+		c.checkKubeadmEndpoint(at)
 	}
-	endpoints := at.field("endpoints")
+
 	if len(c.Endpoints) == 0 {
-		endpoints.errorf("at least one client URL is needed, such as https://10.0.0.1:2379")
+		at.field("endpoints").errorf("at least one client URL is required, such as https://10.0.0.1:2379")
 		return
 	}
-	urls := unique{}
-	for i, endpoint := range c.Endpoints {
-		u, err := c.clientURL(endpoint)
-		if err != nil {
-			endpoints.item(i).errorf("%v", err)
-		}
-		urls.add(endpoints.item(i), u)
-		c.Endpoints[i] = u
-	}
-	https := slices.ContainsFunc(c.Endpoints, func(e string) bool { return !strings.HasPrefix(e, "http://") })
-	if !https && c.TLS != (TLS{}) {
-		at.field("tls").errorf("every endpoint is http://, so TLS would not be used: write https:// or remove this")
-	}
-	c.TLS.check(at.field("tls"))
-	c.Auth.check(at.field("auth"))
-	if https && c.Auth.Username != "" && c.TLS.InsecureSkipVerify {
-		at.field("tls").field("insecure_skip_verify").errorf("passwords are sent over verified TLS only: set ca_file instead")
-	}
+	c.checkEndpoints(at.field("endpoints"))
+	c.checkCredentials(at)
+
 	c.MetricsURLs = c.byMember(at.field("metrics_urls"), c.MetricsURLs)
 	for _, u := range c.MetricsURLs {
 		if _, err := parseURL(u); err != nil {
@@ -145,14 +137,16 @@ func (c *Cluster) check(at place) {
 	}
 	c.DataDirs = c.byMember(at.field("data_dirs"), c.DataDirs)
 	c.WALDirs = c.byMember(at.field("wal_dirs"), c.WALDirs)
+
 	prefixes := unique{}
 	for i, k := range c.Keyspaces {
 		prefix := at.field("keyspaces").item(i).field("prefix")
 		if k.Prefix == "" {
-			prefix.errorf("a prefix is needed, such as /registry/")
+			prefix.errorf("a prefix is required, such as /registry/")
 		}
 		prefixes.add(prefix, k.Prefix)
 	}
+
 	names := unique{}
 	for i := range c.Backups {
 		store := at.field("backups").item(i)
@@ -161,8 +155,57 @@ func (c *Cluster) check(at place) {
 	}
 }
 
-// byMember normalizes the client URLs that are keys of a setting.
-func (c *Cluster) byMember(at place, in map[string]string) map[string]string {
+// checkKubeadmEndpoint reports the settings that cannot work if no endpoint matches the member in
+// kubeadm's manifest.
+func (c *Cluster) checkKubeadmEndpoint(at location) {
+	if c.KubeadmEndpoint != "" {
+		return
+	}
+
+	const fix = "add its advertised client URL to endpoints, or set discover: true"
+	switch {
+	case c.ExporterPerMember:
+		at.field("exporter_per_member").errorf("no endpoint matches the member in kubeadm_manifest: %s", fix)
+	case len(c.DataDirs) == 0:
+		at.field("kubeadm_manifest").warnf("no endpoint matches the member in the manifest, so the free disk space is unknown: %s", fix)
+	}
+}
+
+// checkEndpoints validates and normalizes the client URLs.
+func (c *Cluster) checkEndpoints(at location) {
+	urls := unique{}
+	for i, endpoint := range c.Endpoints {
+		u, err := c.clientURL(endpoint)
+		if err != nil {
+			at.item(i).errorf("%v", err)
+		}
+
+		urls.add(at.item(i), u)
+		c.Endpoints[i] = u
+	}
+}
+
+// checkCredentials validates the TLS and authentication settings.
+func (c *Cluster) checkCredentials(at location) {
+	if !c.mayUseTLS() && c.TLS != (TLS{}) {
+		at.field("tls").errorf("every endpoint is http://, so TLS would not be used: use https:// or remove the TLS settings")
+	}
+
+	c.TLS.check(at.field("tls"))
+	c.Auth.check(at.field("auth"))
+
+	if c.mayUseTLS() && c.Auth.Username != "" && c.TLS.InsecureSkipVerify {
+		at.field("tls.insecure_skip_verify").errorf("passwords are only sent over verified TLS: set ca_file instead")
+	}
+}
+
+// mayUseTLS reports whether any endpoint is something other than an http:// URL.
+func (c *Cluster) mayUseTLS() bool {
+	return slices.ContainsFunc(c.Endpoints, func(e string) bool { return !strings.HasPrefix(e, "http://") })
+}
+
+// byMember validates and normalizes the keys of a mapping that is keyed by client URL.
+func (c *Cluster) byMember(at location, in map[string]string) map[string]string {
 	out := map[string]string{}
 	for key, value := range in {
 		u, err := c.clientURL(key)
@@ -172,65 +215,68 @@ func (c *Cluster) byMember(at place, in map[string]string) map[string]string {
 		if err != nil {
 			at.errorf("%v", err)
 		}
+
 		out[u] = value
 	}
 	return out
 }
 
-// TLS has the files of a connection. They are reloaded when they change.
+// TLS configures the TLS connections to etcd. Its files are reloaded when they change.
 type TLS struct {
-	// CA certificates (PEM) to verify the members' certificates. Default: those of the system.
+	// PEM file with the CA certificates that verify the members' certificates. Defaults to the system's CA
+	// certificates.
 	CAFile string `yaml:"ca_file" type:"file"`
-	// Client certificate (PEM).
+	// PEM file with the client certificate.
 	CertFile string `yaml:"cert_file" type:"file"`
-	// Key of the client certificate (PEM).
+	// PEM file with the private key of the client certificate.
 	KeyFile string `yaml:"key_file" type:"file"`
-	// Server name to verify in the members' certificates. Default: the host in the URL.
+	// Server name to verify in the members' certificates. Defaults to the host in the URL.
 	ServerName string `yaml:"server_name"`
-	// Do not verify the members' certificates.
+	// Whether to skip verification of the members' certificates.
 	InsecureSkipVerify bool `yaml:"insecure_skip_verify"`
 }
 
-func (t *TLS) check(at place) {
+func (t *TLS) check(at location) {
 	if t.CAFile != "" {
 		pem, err := readFile(t.CAFile)
 		if err == nil && !x509.NewCertPool().AppendCertsFromPEM(pem) {
-			err = errors.New("the file has no certificate (PEM)")
+			err = errors.New("the file has no certificate in PEM format")
 		}
 		if err != nil {
 			at.field("ca_file").fileErrorf("%v", err)
 		}
 	}
+
 	switch {
 	case t.CertFile != "" && t.KeyFile == "":
-		at.field("cert_file").errorf("a client certificate needs its key: set key_file")
+		at.field("cert_file").errorf("a client certificate requires a key: set key_file")
 	case t.CertFile == "" && t.KeyFile != "":
-		at.field("key_file").errorf("a key needs its client certificate: set cert_file")
+		at.field("key_file").errorf("a key requires a client certificate: set cert_file")
 	case t.CertFile != "":
 		if _, err := tls.LoadX509KeyPair(t.CertFile, t.KeyFile); err != nil {
-			at.field("cert_file").fileErrorf("cannot use the certificate and its key: %v", withoutName(err))
+			at.field("cert_file").fileErrorf("cannot load the certificate and key: %v", withoutName(err))
 		}
 		at.field("key_file").checkPrivate(t.KeyFile)
 	}
 }
 
-// Auth is a user of etcd.
+// Auth holds the credentials of an etcd user.
 type Auth struct {
-	// User name.
+	// Name of the etcd user.
 	Username string `yaml:"username"`
-	// File with the password. It is reloaded when it changes.
+	// File that contains the user's password. It is reloaded when it changes.
 	PasswordFile string `yaml:"password_file" type:"file"`
 
-	// Password comes from etcdctl's environment variables, instead of PasswordFile.
+	// Password replaces PasswordFile if the password comes from etcdctl's environment variables.
 	Password Raw `yaml:"-"`
 }
 
-func (a *Auth) check(at place) {
+func (a *Auth) check(at location) {
 	switch {
 	case a.Username != "" && a.PasswordFile == "" && len(a.Password) == 0:
-		at.field("username").errorf("a user needs a password: set password_file")
+		at.field("username").errorf("a username requires a password: set password_file")
 	case a.Username == "" && a.PasswordFile != "":
-		at.field("password_file").errorf("a password needs a user: set username")
+		at.field("password_file").errorf("a password requires a username: set username")
 	case a.PasswordFile != "":
 		if password, err := readFile(a.PasswordFile); err != nil {
 			at.field("password_file").fileErrorf("%v", err)
@@ -241,60 +287,65 @@ func (a *Auth) check(at place) {
 	}
 }
 
-// checkPrivate warns of a secret that every user of the host can read.
-func (p place) checkPrivate(file string) {
+// checkPrivate adds a warning if a file that contains a secret is world-readable.
+func (p location) checkPrivate(file string) {
 	if info, err := os.Stat(file); err == nil && info.Mode()&0o004 != 0 {
-		p.warnf("every user of this host can read the file: run chmod o-r")
+		p.warnf("every user on this host can read the file: restrict it with chmod o-r")
 	}
 }
 
 // Keyspace is a prefix whose keys are counted in the background.
 type Keyspace struct {
-	// Only count keys with this prefix.
+	// Key prefix to count, such as `/registry/`.
 	Prefix string `yaml:"prefix"`
-	// Time between two scans.
+	// Interval between scans.
 	Interval time.Duration `yaml:"interval" default:"1m"`
-	// Maximum number of groups (resources, or namespaces of events) with their own series. The others are counted as `__other__`.
+	// Maximum number of groups (resources, or namespaces for events) that get their own series. The remaining groups
+	// are summed up as `__other__`.
 	MaxGroups int `yaml:"max_groups" default:"200"`
 }
 
-// Backup is a place where snapshots are stored: `path` or `objstore`.
+// Backup configures a store of snapshots. Exactly one of Path and ObjStore is set.
 type Backup struct {
-	// Name of the store, unique in the cluster: the label `store`.
+	// Name of the store, which must be unique within the cluster. It is used as the `store` label.
 	Name string `yaml:"name"`
-	// Directory, one file, or a glob of files.
+	// Path to a directory or a single file, or a glob pattern that matches files.
 	Path string `yaml:"path" type:"file or directory"`
-	// Object store.
+	// Object store to use instead of `path`.
 	ObjStore *ObjStore `yaml:"objstore"`
-	// Pattern of the file names, also in subdirectories. With a slash, it is a pattern of the whole path below the store, such as `*/etcd.backup.gz` or `./*.db`.
+	// Glob pattern for snapshot file names, including files in subdirectories. A pattern that contains a slash is
+	// matched against the whole path within the store, as in `*/etcd.backup.gz` or `./*.db`.
 	Pattern string `yaml:"pattern" default:"\"*.db\""`
-	// Expected time between two snapshots.
+	// Expected interval between snapshots.
 	Interval time.Duration `yaml:"interval" default:"24h"`
-	// How often to list the store. Default: 30s for files, 5m for an object store.
+	// How often to list the store. Defaults to 30s for `path` and 5m for `objstore`.
 	CheckInterval time.Duration `yaml:"check_interval"`
-	// Verify the newest snapshot.
+	// Whether to verify the newest snapshot.
 	Verify bool `yaml:"verify" default:"true"`
-	// Layout of the time in the file names, in Go's format, such as `20060102-150405`, or `unix` for seconds since 1970. It may also be in the name of a directory. Default: use the modification time.
+	// Layout of the timestamp in file or directory names. Use a Go time layout such as `20060102-150405`, or `unix`
+	// for Unix time in seconds. By default, the file's modification time is used.
 	TimeFromName string `yaml:"time_from_name"`
-	// Time zone of those times if the layout has none, such as `Europe/Berlin`.
+	// Time zone for `time_from_name` if the layout does not include one, such as `Europe/Berlin`.
 	TimeZone string `yaml:"time_zone" default:"UTC"`
-	// Maximum read rate. 0: no limit.
+	// Maximum rate at which snapshots are read. 0 means no limit.
 	MaxBytesPerSecond units.Base2Bytes `yaml:"max_bytes_per_second"`
-	// Directory to unpack compressed and remote snapshots. Default: `$TMPDIR`, or `/var/tmp`.
+	// Directory in which compressed and remote snapshots are unpacked. Defaults to `$TMPDIR`, or to `/var/tmp` if
+	// that is not set.
 	ScratchDirectory string `yaml:"scratch_directory" type:"directory"`
-	// Result file of `etcd_restore_drill`.
+	// File to which `etcd_restore_drill` writes its result.
 	DrillResultFile string `yaml:"drill_result_file" type:"file"`
-	// Expected time between two restore drills, if `drill_result_file` is set.
+	// Expected interval between restore drills. It only applies if `drill_result_file` is set.
 	DrillInterval time.Duration `yaml:"drill_interval" default:"168h"`
 
-	// Glob says that Path is one.
+	// Glob is true if Path is a glob pattern.
 	Glob bool `yaml:"-"`
 }
 
-// UnixTime is the value of time_from_name for seconds since 1970.
+// UnixTime is the value of time_from_name for Unix time in seconds.
 const UnixTime = "unix"
 
-// Directory is the path if new snapshots can be written there, and otherwise empty.
+// Directory returns the path to which new snapshots can be written. It returns "" for a glob pattern or an object
+// store.
 func (b *Backup) Directory() string {
 	if b.Glob {
 		return ""
@@ -302,99 +353,111 @@ func (b *Backup) Directory() string {
 	return b.Path
 }
 
-func (b *Backup) check(at place) {
+func (b *Backup) check(at location) {
 	if b.Name == "" {
-		at.field("name").errorf("a name is needed: it is the label store")
+		at.field("name").errorf("a name is required for the store label")
 	}
-	if (b.Path == "") == (b.ObjStore == nil) {
-		at.errorf("either path or objstore is needed")
+	hasPath := b.Path != ""
+	hasObjStore := b.ObjStore != nil
+	if hasPath == hasObjStore {
+		at.errorf("either path or objstore is required, but not both")
 	}
+
 	if b.CheckInterval == 0 {
 		b.CheckInterval = 30 * time.Second
-		if b.ObjStore != nil {
+		if hasObjStore {
 			b.CheckInterval = 5 * time.Minute
 		}
 	}
+
 	b.Glob = strings.ContainsAny(b.Path, "*?[")
 	for name, pattern := range map[string]string{"path": b.Path, "pattern": b.Pattern} {
 		if _, err := filepath.Match(pattern, ""); err != nil {
-			at.field(name).errorf("invalid pattern: a [ is not closed")
+			at.field(name).errorf("invalid pattern: missing closing ]")
 		}
 	}
+
 	if _, err := time.LoadLocation(b.TimeZone); err != nil {
 		at.field("time_zone").errorf("unknown time zone %q: use a name such as Europe/Berlin, or UTC", b.TimeZone)
 	}
-	if at.field("time_zone").given() && b.TimeFromName == "" {
-		at.field("time_zone").errorf("it only applies to times in file names: set time_from_name")
+	if at.field("time_zone").isSet() && b.TimeFromName == "" {
+		at.field("time_zone").errorf("a time zone only applies to timestamps in file names: set time_from_name")
 	}
+
 	isLayout := b.TimeFromName != "" && b.TimeFromName != UnixTime
 	if isLayout && time.Unix(0, 0).Format(b.TimeFromName) == b.TimeFromName {
-		at.field("time_from_name").errorf("the layout has no time: use Go's reference time 2006-01-02 15:04:05, in the format of the file names")
+		at.field("time_from_name").errorf(
+			"the layout has no time fields: write Go's reference time, 2006-01-02 15:04:05, as it would appear in a file name",
+		)
 	}
 }
 
-// ObjStore is an object store, configured as in Thanos.
+// ObjStore configures an object store in the format that Thanos uses.
 type ObjStore struct {
-	// S3, GCS or AZURE.
+	// Type of the object store: `S3`, `GCS` or `AZURE`.
 	Type string `yaml:"type"`
-	// Settings of the store.
+	// Provider-specific settings, in the same format as for Thanos.
 	Config Raw `yaml:"config"`
-	// File with `type` and `config`, instead of the two fields.
+	// File that contains `type` and `config`, as an alternative to setting them here.
 	ConfigFile string `yaml:"config_file" type:"file"`
-	// Only use objects with this prefix.
+	// Prefix of the object names. Objects outside it are ignored.
 	Prefix string `yaml:"prefix"`
 }
 
-// SocketPath returns the file of a URL such as unix:///run/etcd.sock, unix://NAME:PORT or
-// unixs:etcd.sock. ok is false if the URL has another scheme.
+// SocketPath returns the path in a socket URL such as unix:///run/etcd.sock, unix://NAME:PORT or unixs:etcd.sock. ok
+// is false if the URL has another scheme.
 func SocketPath(url string) (path string, ok bool) {
 	scheme, rest, _ := strings.Cut(url, ":")
 	return strings.TrimPrefix(rest, "//"), scheme == "unix" || scheme == "unixs"
 }
 
-// clientURL normalizes the client URL of a member. As in etcdctl, HOST:PORT and unix: use TLS if
-// there is a setting for it.
+// clientURL normalizes a member's client URL. As in etcdctl, HOST:PORT and unix: use TLS if any TLS option is set.
 func (c *Cluster) clientURL(raw string) (string, error) {
 	if strings.HasPrefix(raw, ":") {
 		raw = "127.0.0.1" + raw
 	}
 
 	hasTLS := c.TLS != TLS{}
-	switch path, isSocket := SocketPath(raw); {
-	case isSocket && (path == "" || strings.HasSuffix(path, "/")):
-		return "", errors.New("invalid socket URL: want unix:///PATH with the path of a file")
-	case isSocket && hasTLS:
-		_, rest, _ := strings.Cut(raw, ":")
-		return "unixs:" + rest, nil
-	case isSocket:
+	if path, isSocket := SocketPath(raw); isSocket {
+		if path == "" || strings.HasSuffix(path, "/") {
+			return "", errors.New("invalid socket URL: use unix:///PATH with the path to a file")
+		}
+		if hasTLS {
+			_, rest, _ := strings.Cut(raw, ":")
+			return "unixs:" + rest, nil
+		}
 		return raw, nil
-	case strings.Contains(raw, "://"):
-	case hasTLS:
-		raw = "https://" + raw
-	default:
-		raw = "http://" + raw
+	}
+
+	if !strings.Contains(raw, "://") {
+		scheme := "http://"
+		if hasTLS {
+			scheme = "https://"
+		}
+		raw = scheme + raw
 	}
 
 	u, err := parseURL(raw)
-	if err == nil && (u.Port() == "" || strings.Trim(u.Path, "/") != "") {
-		err = errors.New("invalid client URL: want HOST:PORT, https://HOST:PORT or unix:///PATH")
-	}
 	if err != nil {
 		return "", err
+	}
+	if u.Port() == "" || strings.Trim(u.Path, "/") != "" {
+		return "", errors.New("invalid client URL: use HOST:PORT, https://HOST:PORT or unix:///PATH")
 	}
 	return u.Scheme + "://" + u.Host, nil
 }
 
-// parseURL checks a URL and normalizes its host. Its errors do not contain the URL, which may
-// have a password.
+// parseURL validates an HTTP or HTTPS URL and normalizes its host. Errors omit the URL, because it may
+// contain a password.
 func parseURL(raw string) (*url.URL, error) {
 	u, err := url.Parse(raw)
-	switch {
-	case err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Hostname() == "" || u.RawQuery != "" || u.Fragment != "":
-		return nil, errors.New("invalid URL: want http://HOST:PORT or https://HOST:PORT")
-	case u.User != nil:
-		return nil, errors.New("a URL must not have a user or password")
+	if err != nil || !isPlainHTTPURL(u) {
+		return nil, errors.New("invalid URL: use http://HOST:PORT or https://HOST:PORT")
 	}
+	if u.User != nil {
+		return nil, errors.New("a URL must not have a username or password")
+	}
+
 	host := strings.ToLower(u.Hostname())
 	if address, err := netip.ParseAddr(host); err == nil {
 		host = address.String()
@@ -403,4 +466,10 @@ func parseURL(raw string) (*url.URL, error) {
 		u.Host = net.JoinHostPort(host, u.Port())
 	}
 	return u, nil
+}
+
+// isPlainHTTPURL reports whether u is an HTTP or HTTPS URL with a host, and without a query or fragment.
+func isPlainHTTPURL(u *url.URL) bool {
+	isHTTP := u.Scheme == "http" || u.Scheme == "https"
+	return isHTTP && u.Hostname() != "" && u.RawQuery == "" && u.Fragment == ""
 }

@@ -1,10 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package config reads the configuration that both programs share: a YAML file,
-// or the flags of a single cluster.
+// Package config reads the configuration that all etcdops binaries share. It comes from a YAML file,
+// or from flags that describe a single cluster.
 //
-// Each type documents its fields: docs/configuration.md is generated from comments and tags.
-// The tag default has the default value, and the method check validates the fields.
+// docs/configuration.md is generated from the comments and struct tags of the fields. These tags are used:
+//
+//   - default holds the default value, in YAML.
+//   - zero allows a field with a default to be set to zero, and describes what zero means.
+//   - type is the type to show in the documentation. If it mentions a file or a directory, relative
+//     paths are resolved against the directory of the configuration file.
+//
+// Each type validates its fields in a method named check.
 package config
 
 import (
@@ -22,29 +28,31 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Config is the whole file.
+// Config is the content of a configuration file.
 type Config struct {
-	// The etcd clusters. At least one is needed, unless `cluster_files` is set.
+	// The etcd clusters to connect to. At least one is required, unless `cluster_files` is set.
 	Clusters []Cluster `yaml:"clusters"`
-	// Files with more clusters, as patterns such as `clusters/*.yml`. Changes apply within 5 seconds, without a reload. A file has the field `clusters`, only its list, or only one cluster.
+	// Glob patterns for files with more clusters, such as `clusters/*.yml`. Changes take effect within 5 seconds,
+	// without a reload. Each file contains a `clusters` field, a list of clusters, or a single cluster.
 	ClusterFiles []string `yaml:"cluster_files" type:"list of file patterns"`
-	// Automated remediation. Only etcd_remediator uses it.
+	// Settings for automated remediation. Only etcd_remediator uses them.
 	Remediation *Remediation `yaml:"remediation"`
 
-	// Failed are the clusters with a bad file or missing credentials. One that was valid before is
-	// also in Clusters, with its last valid settings.
+	// Failed lists the clusters with an invalid file or missing credentials. A cluster that used to be valid is also
+	// in Clusters, with its last valid settings.
 	Failed []Failure `yaml:"-"`
-	// Warnings are settings that are valid but probably wrong, one line each.
+	// Warnings describes settings that are valid but probably wrong, with one line per warning.
 	Warnings []string `yaml:"-"`
 }
 
-// Load reads a configuration file and its cluster files. Unlike Loader.Load, it also returns an
-// error if one cluster fails. The error has one line per problem.
+// Load reads a configuration file and its cluster files. Unlike Loader.Load, it returns an error even if only one
+// cluster is invalid. The error has one line per problem.
 func Load(file string) (*Config, error) { return strict(NewLoader(file).Load()) }
 
-// Parse is like Load for a file that has been read already.
+// Parse is like Load, but takes the content of the file.
 func Parse(file string, data []byte) (*Config, error) { return strict(NewLoader(file).parse(data)) }
 
+// strict turns failed clusters into an error.
 func strict(c *Config, err error) (*Config, error) {
 	if err != nil {
 		return nil, err
@@ -55,7 +63,7 @@ func strict(c *Config, err error) (*Config, error) {
 	return c, nil
 }
 
-// parseYAML reads the one document of a file.
+// parseYAML parses a file that must contain exactly one YAML document.
 func parseYAML(data []byte) (*yaml.Node, error) {
 	decoder := yaml.NewDecoder(bytes.NewReader(data))
 	var document yaml.Node
@@ -66,92 +74,112 @@ func parseYAML(data []byte) (*yaml.Node, error) {
 	case err != nil:
 		return nil, err
 	}
-	if err := document.Decode(new(any)); err != nil { // fields given twice, aliases that never end
+
+	if err := document.Decode(new(any)); err != nil { // detects duplicate fields and recursive aliases
 		return nil, err
 	}
 	if !errors.Is(decoder.Decode(&yaml.Node{}), io.EOF) {
-		return nil, errors.New("the file has several YAML documents: remove the line ---")
+		return nil, errors.New("the file has several YAML documents: remove the --- separator")
 	}
 	return document.Content[0], nil
 }
 
-// report collects what is wrong with a configuration.
-type report struct {
-	file     string            // empty where the configuration comes from flags
-	lines    map[string]int    // the fields that the file gives, and their lines
-	flags    map[string]string // the flag or variable that sets a field
+// diagnostics collects the problems and warnings that are found in a configuration.
+type diagnostics struct {
+	file     string            // empty if the configuration comes from flags
+	lines    map[string]int    // line number of each field in the file, by path
+	flags    map[string]string // the flag or variable that set each field, by path
 	problems []problem
 	warnings []string
 }
 
+func newDiagnostics(file string) *diagnostics {
+	return &diagnostics{file: file, lines: map[string]int{}}
+}
+
+// maxProblems limits the problems in an error, because later ones often result from earlier ones.
+const maxProblems = 10
+
 type problem struct {
 	line     int
 	text     string
-	external bool // it is in another file, which may be fixed while this one stays the same
+	external bool // whether it is in a referenced file, and can be fixed without editing this one
 }
 
-// err has the first problems: later ones often follow from them.
-func (r *report) err() error {
-	slices.SortStableFunc(r.problems, func(a, b problem) int { return cmp.Or(a.line-b.line, strings.Compare(a.text, b.text)) })
+// err returns the first maxProblems problems in line order, or nil if there are none.
+func (r *diagnostics) err() error {
+	slices.SortStableFunc(r.problems, func(a, b problem) int {
+		return cmp.Or(a.line-b.line, strings.Compare(a.text, b.text))
+	})
+
 	var errs []error
-	for _, p := range r.problems[:min(len(r.problems), 10)] {
+	for _, p := range r.problems[:min(len(r.problems), maxProblems)] {
 		errs = append(errs, errors.New(p.text))
 	}
 	return errors.Join(errs...)
 }
 
-// yamlError names file and line as all other errors do.
-func (r *report) yamlError(err error) error {
+// yamlError converts an error from the YAML library to the FILE:LINE format of the other errors.
+func (r *diagnostics) yamlError(err error) error {
 	text := strings.TrimPrefix(err.Error(), "yaml: ")
 	if all, ok := errors.AsType[*yaml.TypeError](err); ok {
 		text = all.Errors[0]
 	}
-	if strings.Contains(text, "unknown anchor") { // its name may be a secret that begins with *
+
+	if strings.Contains(text, "unknown anchor") { // the anchor's name may be a secret that starts with *
 		text = "alias without an anchor: quote a value that begins with *"
 	}
+
 	var line int
 	if _, err := fmt.Sscanf(text, "line %d: ", &line); err != nil {
 		return fmt.Errorf("%s: %s", r.file, text)
 	}
+
 	_, text, _ = strings.Cut(text, ": ")
 	return fmt.Errorf("%s:%d: invalid YAML: %s", r.file, line, text)
 }
 
-// place is a field, such as clusters[0].tls.ca_file. Problems name it.
-type place struct {
-	*report
-	path string
+// location identifies a field in the configuration. Its methods report problems with that field.
+type location struct {
+	*diagnostics
+	path string // such as clusters[0].tls.ca_file
 }
 
-func (p place) field(name string) place {
-	return place{p.report, strings.TrimPrefix(p.path+"."+name, ".")}
+func (p location) field(name string) location {
+	return location{diagnostics: p.diagnostics, path: strings.TrimPrefix(p.path+"."+name, ".")}
 }
 
-func (p place) item(i int) place { return place{p.report, fmt.Sprintf("%s[%d]", p.path, i)} }
+func (p location) item(i int) location {
+	return location{diagnostics: p.diagnostics, path: fmt.Sprintf("%s[%d]", p.path, i)}
+}
 
-// given reports whether the file has the field.
-func (p place) given() bool { return p.lines[p.path] > 0 }
+// setLine records the line on which the field appears in the file.
+func (p location) setLine(line int) { p.lines[p.path] = line }
 
-func (p place) errorf(format string, args ...any) {
+// isSet reports whether the field appears in the file.
+func (p location) isSet() bool { return p.lines[p.path] > 0 }
+
+func (p location) errorf(format string, args ...any) {
 	line, text := p.message(format, args...)
 	p.problems = append(p.problems, problem{line: line, text: text})
 }
 
-// fileErrorf is errorf for a problem with the file that the field names.
-func (p place) fileErrorf(format string, args ...any) {
+// fileErrorf is like errorf, but for a problem in the file that the field refers to.
+func (p location) fileErrorf(format string, args ...any) {
 	line, text := p.message(format, args...)
 	p.problems = append(p.problems, problem{line: line, text: text, external: true})
 }
 
-func (p place) warnf(format string, args ...any) {
+func (p location) warnf(format string, args ...any) {
 	_, text := p.message(format, args...)
 	p.warnings = append(p.warnings, text)
 }
 
-// message finds the line of the field, or of the nearest field around it.
-func (p place) message(format string, args ...any) (line int, text string) {
+// message prefixes a text with the flag that set the field, or otherwise with the file, line and path. For a field
+// that is not in the file, it uses the line of the nearest enclosing field.
+func (p location) message(format string, args ...any) (line int, text string) {
 	text = fmt.Sprintf(format, args...)
-	for path := p.path; path != ""; path = path[:max(strings.LastIndexAny(path, ".["), 0)] {
+	for path := p.path; path != ""; path = parentPath(path) {
 		if flag := p.flags[path]; flag != "" {
 			return 0, flag + ": " + text
 		}
@@ -159,29 +187,35 @@ func (p place) message(format string, args ...any) (line int, text string) {
 			line = p.lines[path]
 		}
 	}
+
 	return line, fmt.Sprintf("%s:%d: %s: %s", p.file, max(line, 1), p.path, text)
 }
 
-// unique finds duplicate values.
+// parentPath removes the last field name or index from a path. It returns "" for a top-level field.
+func parentPath(path string) string {
+	return path[:max(strings.LastIndexAny(path, ".["), 0)]
+}
+
+// unique reports values that are added more than once.
 type unique map[string]bool
 
-func (u unique) add(at place, value string) {
+func (u unique) add(at location, value string) {
 	if u[value] && value != "" {
 		at.errorf("duplicate value %q", value)
 	}
 	u[value] = true
 }
 
-// validName fits a label and a URL parameter.
+// validName matches names that are safe to use in label values and URL parameters.
 var validName = regexp.MustCompile(`^[A-Za-z0-9._-]{1,128}$`)
 
-func checkName(at place, name string) {
+func checkName(at location, name string) {
 	if !validName.MatchString(name) {
 		at.errorf("invalid name %q: use 1 to 128 letters, digits, dots, hyphens and underscores", name)
 	}
 }
 
-// readFile omits the name of the file in errors, because users may have written the secret itself
+// readFile is like os.ReadFile, but omits the file name from errors. A user may have entered the secret itself
 // instead of the name of its file.
 func readFile(name string) ([]byte, error) {
 	data, err := os.ReadFile(name)

@@ -10,6 +10,7 @@ import (
 	"encoding/pem"
 	"fmt"
 	"io/fs"
+	"maps"
 	"math/big"
 	"os"
 	"path/filepath"
@@ -23,28 +24,40 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// base is three lines long; what a test adds to it begins on line 4.
+// base is a minimal configuration. It has three lines, so anything that a test appends starts on line 4.
 const base = "clusters:\n  - name: a\n    endpoints: [https://10.0.0.1:2379]\n"
 
-// directory has the files that the configurations of the tests name.
-func directory(t testing.TB) string {
+func must(t testing.TB, err error) {
 	t.Helper()
-	dir := t.TempDir()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// selfSignedCertificate returns a certificate and its private key in PEM format.
+func selfSignedCertificate(t testing.TB) (certPEM, keyPEM string) {
+	t.Helper()
+
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
+	keyDER, err := x509.MarshalPKCS8PrivateKey(key)
+	must(t, err)
+
 	template := &x509.Certificate{SerialNumber: big.NewInt(1), NotAfter: time.Now().Add(time.Hour)}
-	certificate, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	private, err := x509.MarshalPKCS8PrivateKey(key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	public := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate})
-	private = pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})
+	certDER, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
+	must(t, err)
+
+	certPEM = string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certDER}))
+	keyPEM = string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: keyDER}))
+	return certPEM, keyPEM
+}
+
+// fixtureDir returns a temporary directory with the files that the test configurations refer to.
+func fixtureDir(t testing.TB) string {
+	t.Helper()
+
+	dir := t.TempDir()
+	cert, key := selfSignedCertificate(t)
 	manifest := fmt.Sprintf(`kind: Pod
 spec:
   containers:
@@ -52,380 +65,773 @@ spec:
     volumeMounts: [{mountPath: /pki, name: certs}]
   volumes: [{name: data, hostPath: {path: /x}}, {name: certs, hostPath: {path: %s}}]
 `, dir)
-	for name, content := range map[string][]byte{
-		"ca.crt": public, "client.crt": public, "client.key": private, "healthcheck-client.crt": public, "healthcheck-client.key": private,
-		"password": []byte("hunter2\n"), "empty": nil, "etcd.yaml": []byte(manifest),
-	} {
-		if err := os.WriteFile(filepath.Join(dir, name), content, 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
+
+	writeFiles(t, dir, map[string]string{
+		"ca.crt":                 cert,
+		"client.crt":             cert,
+		"client.key":             key,
+		"healthcheck-client.crt": cert,
+		"healthcheck-client.key": key,
+		"password":               "hunter2\n",
+		"empty":                  "",
+		"etcd.yaml":              manifest,
+	})
 	return dir
 }
 
-// example is the file that docs/configuration.md shows.
+// example returns the file that docs/configuration.md shows, with the kubeadm manifest moved to dir.
 func example(t testing.TB, dir string) string {
 	t.Helper()
+
 	data, err := os.ReadFile("testdata/example.yml")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	return strings.Replace(string(data), "/etc/kubernetes/manifests/etcd.yaml", filepath.Join(dir, "etcd.yaml"), 1)
 }
 
 func TestExample(t *testing.T) {
-	dir := directory(t)
-	c, err := Parse(filepath.Join(dir, "etcdops.yml"), []byte(example(t, dir)))
-	if err != nil {
-		t.Fatal(err)
+	dir := fixtureDir(t)
+	file := filepath.Join(dir, "etcdops.yml")
+	c, err := Parse(file, []byte(example(t, dir)))
+	must(t, err)
+	relative, err := Parse(file, []byte(base+"    data_dirs: {'https://10.0.0.1:2379/': data}\n"))
+	must(t, err)
+
+	prod := c.Clusters[0]
+	kubeadm := c.Clusters[1]
+	policies := c.Remediation.Policies
+	inWindow := func(hour int) bool {
+		return c.Remediation.Windows[0].ContainsTime(time.Date(2026, 11, 24, hour, 30, 0, 0, time.UTC))
 	}
-	relative, err := Parse(filepath.Join(dir, "etcdops.yml"), []byte(base+"    data_dirs: {'https://10.0.0.1:2379/': data}\n"))
-	if err != nil {
-		t.Fatal(err)
+
+	tests := map[string]struct {
+		got  any
+		want any
+	}{
+		"relative file":      {got: prod.TLS.CAFile, want: filepath.Join(dir, "ca.crt")},
+		"relative directory": {got: relative.Clusters[0].DataDirs["https://10.0.0.1:2379"], want: filepath.Join(dir, "data")},
+		"duration in days":   {got: prod.Backups[1].Interval, want: 24 * time.Hour},
+		"size":               {got: int64(prod.Backups[0].MaxBytesPerSecond), want: int64(50 << 20)},
+		"manifest endpoint":  {got: kubeadm.Endpoints[0], want: "https://10.0.0.7:2379"},
+		"manifest data dir":  {got: kubeadm.DataDirs[kubeadm.Endpoints[0]], want: "/var/lib/etcd"},
+		"manifest key":       {got: kubeadm.TLS.KeyFile, want: filepath.Join(dir, "healthcheck-client.key")},
+		"matchers":           {got: policies[0].Matchers.String(), want: `{alertname="EtcdFragmented"}`},
+		"explicit limit":     {got: policies[0].Cooldown, want: 12 * time.Hour},
+		"default limit":      {got: policies[1].Cooldown, want: 6 * time.Hour},
+		"nested default":     {got: policies[2].Defrag.MoveLeader, want: true},
+		"inside the window":  {got: inWindow(22), want: true},
+		"outside the window": {got: inWindow(12), want: false},
 	}
-	prod, local, reclaim := c.Clusters[0], c.Clusters[1], c.Remediation.Policies[0]
-	for _, test := range []struct{ name, got, want any }{
-		{"relative file", prod.TLS.CAFile, filepath.Join(dir, "ca.crt")},
-		{"relative directory", relative.Clusters[0].DataDirs["https://10.0.0.1:2379"], filepath.Join(dir, "data")},
-		{"days", prod.Backups[1].Interval, 24 * time.Hour},
-		{"size", int64(prod.Backups[0].MaxBytesPerSecond), int64(50 << 20)},
-		{"manifest", local.Endpoints[0] + local.DataDirs[local.Endpoints[0]] + local.TLS.KeyFile, "https://10.0.0.7:2379/var/lib/etcd" + dir + "/healthcheck-client.key"},
-		{"matchers", reclaim.Matchers.String(), `{alertname="EtcdFragmented"}`},
-		{"given limit", reclaim.Cooldown, 12 * time.Hour},
-		{"default limit", c.Remediation.Policies[1].Cooldown, 6 * time.Hour},
-		{"default in a block", c.Remediation.Policies[2].Defrag.MoveLeader, true},
-		{"window", c.Remediation.Windows[0].ContainsTime(time.Date(2026, 11, 24, 22, 30, 0, 0, time.UTC)), true},
-		{"outside", c.Remediation.Windows[0].ContainsTime(time.Date(2026, 11, 24, 12, 0, 0, 0, time.UTC)), false},
-	} {
-		if !reflect.DeepEqual(test.got, test.want) {
-			t.Errorf("%s: %v, want %v", test.name, test.got, test.want)
+	for name, test := range tests {
+		if test.got != test.want {
+			t.Errorf("%s: got %v, want %v", name, test.got, test.want)
 		}
 	}
+
 	if len(c.Warnings) > 0 {
-		t.Errorf("warnings: %q", c.Warnings)
+		t.Errorf("unexpected warnings: %q", c.Warnings)
 	}
-	if text := fmt.Sprintf("%v %+v %#v", prod, prod.Backups[1].ObjStore, *prod.Backups[1].ObjStore); strings.Contains(text, "bucket") {
-		t.Errorf("the settings of an object store are printed: %s", text)
+
+	store := prod.Backups[1].ObjStore
+	if text := fmt.Sprintf("%v %+v %#v", prod, store, *store); strings.Contains(text, "bucket") {
+		t.Errorf("the object store settings are not hidden: %s", text)
 	}
 }
 
-// TestMisspelledFields misspells every field of the example, which has every field of
-// the schema: one that is ignored could be a safety limit.
+// TestMisspelledFields misspells each field of the example in turn and expects an error, because an
+// ignored field could be a safety limit. It also verifies that the example contains every field.
 func TestMisspelledFields(t *testing.T) {
-	dir := directory(t)
+	dir := fixtureDir(t)
 	var root yaml.Node
-	if err := yaml.Unmarshal([]byte(example(t, dir)), &root); err != nil {
-		t.Fatal(err)
-	}
-	seen := map[string]bool{}
-	var walk func(n *yaml.Node, path string)
-	walk = func(n *yaml.Node, path string) {
-		for i, child := range n.Content {
-			if n.Kind != yaml.MappingNode {
-				walk(child, path)
-				continue
-			}
-			if i%2 == 0 {
-				continue
-			}
-			key := n.Content[i-1]
-			name := strings.TrimPrefix(path+"."+key.Value, ".")
-			seen[name] = true
-			if strings.Contains(name, "objstore.config.") || strings.Contains(name, "labels.") { // Thanos checks these, or the user chooses them
-				continue
-			}
-			key.Value += "x"
-			text, err := yaml.Marshal(&root)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if _, err := Parse(filepath.Join(dir, "etcdops.yml"), text); err == nil {
-				t.Errorf("%s can be misspelled", name)
-			}
-			key.Value = strings.TrimSuffix(key.Value, "x")
-			walk(child, name)
+	must(t, yaml.Unmarshal([]byte(example(t, dir)), &root))
+
+	inExample := map[string]bool{}
+	walkKeys(&root, "", func(path string, key *yaml.Node) {
+		inExample[path] = true
+		if strings.Contains(path, "objstore.config.") || strings.Contains(path, "labels.") {
+			return // Thanos validates the former, and the user chooses the latter.
+		}
+
+		key.Value += "x"
+		text, err := yaml.Marshal(&root)
+		must(t, err)
+		key.Value = strings.TrimSuffix(key.Value, "x")
+
+		if _, err := Parse(filepath.Join(dir, "etcdops.yml"), text); err == nil {
+			t.Errorf("a misspelling of %s was accepted", path)
+		}
+	})
+
+	for _, path := range fieldPaths(reflect.TypeFor[Config](), "") {
+		if !inExample[path] {
+			t.Errorf("the example does not contain %s", path)
 		}
 	}
-	walk(&root, "")
-	var schema func(typ reflect.Type, path string)
-	schema = func(typ reflect.Type, path string) {
-		for typ.Kind() == reflect.Pointer || typ.Kind() == reflect.Slice {
-			typ = typ.Elem()
+}
+
+// walkKeys calls visit for every mapping key under n. Paths do not include list indexes.
+func walkKeys(n *yaml.Node, path string, visit func(path string, key *yaml.Node)) {
+	if n.Kind != yaml.MappingNode {
+		for _, child := range n.Content {
+			walkKeys(child, path, visit)
 		}
-		if typ.Kind() != reflect.Struct {
-			return
-		}
-		for field := range typ.Fields() {
-			name, _, _ := strings.Cut(field.Tag.Get("yaml"), ",")
-			if name == "" || name == "-" {
-				continue
-			}
-			if name = strings.TrimPrefix(path+"."+name, "."); !seen[name] {
-				t.Errorf("the example lacks %s", name)
-			}
-			schema(field.Type, name)
-		}
+		return
 	}
-	schema(reflect.TypeFor[Config](), "")
+
+	for i := 0; i < len(n.Content); i += 2 {
+		key := n.Content[i]
+		keyPath := strings.TrimPrefix(path+"."+key.Value, ".")
+		visit(keyPath, key)
+		walkKeys(n.Content[i+1], keyPath, visit)
+	}
+}
+
+// fieldPaths returns the paths of all YAML fields in a type, recursively.
+func fieldPaths(typ reflect.Type, path string) []string {
+	for typ.Kind() == reflect.Pointer || typ.Kind() == reflect.Slice {
+		typ = typ.Elem()
+	}
+	if typ.Kind() != reflect.Struct {
+		return nil
+	}
+
+	var paths []string
+	for field := range typ.Fields() {
+		name, _, _ := strings.Cut(field.Tag.Get("yaml"), ",")
+		if name == "" || name == "-" {
+			continue
+		}
+
+		fieldPath := strings.TrimPrefix(path+"."+name, ".")
+		paths = append(paths, fieldPath)
+		paths = append(paths, fieldPaths(field.Type, fieldPath)...)
+	}
+	return paths
 }
 
 func TestErrors(t *testing.T) {
-	dir := directory(t)
 	const policies = base + "remediation:\n  policies:\n"
-	for _, test := range []struct{ name, text, want string }{
-		{"empty", "# nothing\n", "etcdops.yml: the file is empty"},
-		{"list", "- a\n", "etcdops.yml: want a mapping"},
-		{"no clusters", "clusters: []\n", ":1: clusters: at least one"},
-		{"tab", "clusters:\n\t- name: a\n", ":2: invalid YAML"},
-		{"two documents", base + "---\n" + base, "several YAML documents"},
-		{"duplicate value", base + "    name: b\n", ":4: invalid YAML: mapping key \"name\" already defined"},
-		{"endless alias", "clusters: &a [*a]\n", "contains itself"},
-		{"secret as an alias", base + "    tls: {key_file: *hunter2}\n", "quote a value that begins with *"},
-		{"unknown field", base + "    auth: {username: u, password: hunter2}\n", ":4: clusters[0].auth.password: unknown field: valid fields are username, password_file"},
-		{"unknown field in a merged mapping", base + "    tls:\n      <<: {bogus: 1}\n", ":5: clusters[0].tls.bogus: unknown field"},
-		{"no list", "clusters:\n  - {name: a, endpoints: http://h:1}\n", ":2: clusters[0].endpoints: want a list"},
-		{"empty entry", base + "remediation:\n  windows:\n    -\n", ":6: remediation.windows[0]: empty entry"},
-		{"window", base + "remediation: {windows: [{times: [{start_time: 25:00, end_time: 05:00}]}]}\n", ":4: remediation.windows[0].times[0]: "},
-		{"switch", base + "    discover: perhaps\n", `:4: clusters[0].discover: invalid value "perhaps": want true or false`},
-		{"number", base + "    keyspaces: [{prefix: /, max_groups: 1.5}]\n", "keyspaces[0].max_groups: invalid value \"1.5\": want a whole number"},
-		{"negative number", base + "    keyspaces: [{prefix: /, max_groups: -1}]\n", "max_groups: must not be negative"},
-		{"duration", base + "    keyspaces: [{prefix: /, interval: 5}]\n", `interval: invalid duration "5": use a number with a unit`},
-		{"zero", base + "    keyspaces: [{prefix: /, interval: 0s}]\n", "interval: must not be zero or empty: leave it out for the default 1m"},
-		{"size", base + "    backups: [{name: b, path: /b, max_bytes_per_second: lots}]\n", `invalid size "lots"`},
-		{"network", base + "    allow_cidrs: [10.0.0.300/8]\n", ":4: clusters[0].allow_cidrs[0]: "},
-		{"name", "clusters: [{name: a/b, endpoints: [http://h:1]}]\n", `:1: clusters[0].name: invalid name "a/b"`},
-		{"same name", base + "  - {name: a, endpoints: [http://h:1]}\n", `:4: clusters[1].name: duplicate value "a"`},
-		{"no endpoints", "clusters: [{name: a}]\n", "clusters[0].endpoints: at least one"},
-		{"unknown scheme", "clusters: [{name: a, endpoints: ['tcp://h:2379']}]\n", "endpoints[0]: invalid URL"},
-		{"only a host", "clusters: [{name: a, endpoints: [h]}]\n", "endpoints[0]: invalid client URL"},
-		{"socket without a path", "clusters: [{name: a, endpoints: ['unix://']}]\n", "endpoints[0]: invalid socket URL"},
-		{"no port", "clusters: [{name: a, endpoints: [http://h]}]\n", "endpoints[0]: invalid client URL"},
-		{"password in a URL", "clusters: [{name: a, endpoints: ['http://root:hunter2@h:1']}]\n", "endpoints[0]: a URL must not have a user"},
-		{"same endpoint", "clusters: [{name: a, endpoints: [http://h:1, http://H:1/]}]\n", `endpoints[1]: duplicate value "http://h:1"`},
-		{"TLS for http", "clusters: [{name: a, endpoints: [http://h:1], tls: {ca_file: ca.crt}}]\n", "tls: every endpoint is http://"},
-		{"no CA file", base + "    tls: {ca_file: hunter2}\n", ":4: clusters[0].tls.ca_file: cannot read the file: no such file"},
-		{"CA file without a certificate", base + "    tls: {ca_file: password}\n", "ca_file: the file has no certificate"},
-		{"certificate without key", base + "    tls: {cert_file: client.crt}\n", "cert_file: a client certificate needs its key"},
-		{"wrong key", base + "    tls: {cert_file: client.crt, key_file: password}\n", "cert_file: cannot use the certificate and its key"},
-		{"user without password", base + "    auth: {username: root}\n", "username: a user needs a password"},
-		{"empty password", base + "    auth: {username: root, password_file: empty}\n", "password_file: the file is empty"},
-		{"password over unverified TLS", base + "    auth: {username: root, password_file: password}\n    tls: {insecure_skip_verify: true}\n", ":5: clusters[0].tls.insecure_skip_verify: passwords"},
-		{"metrics of a stranger", base + "    metrics_urls: {'https://x:1': 'http://x:2'}\n", "metrics_urls: https://x:1 is not an endpoint"},
-		{"backup without a place", base + "    backups: [{name: b}]\n", "backups[0]: either path or objstore"},
-		{"time layout", base + "    backups: [{name: b, path: /b, time_from_name: YYYY-MM-DD}]\n", "time_from_name: the layout has no time"},
-		{"no manifest", "clusters: [{name: a, kubeadm_manifest: password}]\n", "kubeadm_manifest: not a pod manifest"},
-		{"one token for both", base + "remediation: {bearer_token_file: token, admin_token_file: token}\n", "admin_token_file: must be another file"},
-		{"election in Kubernetes", base + "remediation: {election: {prefix: /registry/x/}}\n", "election.prefix: want a prefix outside /registry/"},
-		{"action", policies + "    - {name: p, action: reboot}\n", `:6: remediation.policies[0].action: invalid action "reboot": use defrag, compact`},
-		{"mode", policies + "    - {name: p, action: disarm, mode: yolo}\n", `mode: invalid mode "yolo": use plan`},
-		{"matcher", policies + "    - {name: p, action: disarm, matchers: [alertname]}\n", `matchers: invalid matcher "alertname"`},
-		{"matchers for everything", policies + "    - {name: p, action: disarm, matchers: ['severity!=\"info\"']}\n", "match nearly every alert"},
-		{"unknown cluster", policies + "    - {name: p, action: disarm, clusters: [b]}\n", `clusters[0]: there is no cluster "b"`},
-		{"block of another action", policies + "    - name: p\n      action: defrag\n      compact: {keep: 1h}\n", ":8: remediation.policies[0].compact: only for the action compact or recover_space"},
-		{"queries without a server", policies + "    - {name: p, action: defrag, require_queries: [up]}\n", "require_queries: queries need a server"},
-		{"share above 1", policies + "    - {name: p, action: defrag, defrag: {min_fragmentation: .nan}}\n", "min_fragmentation: must be between 0 and 1"},
-		{"prune without events", policies + "    - {name: p, action: prune_events}\n", ":6: remediation.policies[0]: prune_events is needed"},
-		{"prune without snapshot rule", policies + "    - {name: p, action: recover_space, prune_events: {prefix: /registry/events/}}\n", "require_snapshot is needed"},
-		{"prune pods", policies + "    - {name: p, action: prune_events, require_snapshot: off, prune_events: {prefix: /registry/pods/}}\n", "prefix: invalid prefix"},
-		{"prune a deeper key", policies + "    - {name: p, action: prune_events, require_snapshot: off, prune_events: {prefix: /registry/events/a/b/}}\n", "prefix: invalid prefix"},
-		{"pattern without a cluster", policies + "    - {name: p, action: disarm, clusters: [b*]}\n", `clusters[0]: there is no cluster "b*"`},
-		{"invalid pattern", policies + "    - {name: p, action: disarm, clusters: ['[ab]']}\n", `clusters[0]: invalid name "[ab]"`},
-		{"snapshot without backups", policies + "    - {name: p, action: recover_space, clusters: [a], require_snapshot: 1d}\n", "require_snapshot: cluster a has no backups"},
-		{"snapshot without a store", policies + "    - {name: p, action: snapshot, matchers: ['alertname=\"EtcdBackupStale\"']}\n", "snapshot is needed"},
-		{"snapshot to nowhere", policies + "    - {name: p, action: snapshot, clusters: [a], snapshot: {store: x}}\n", `snapshot: cluster a has no backup store "x"`},
-	} {
+	tests := []struct {
+		name string
+		text string
+		want string
+	}{
+		{
+			name: "empty",
+			text: "# nothing\n",
+			want: "etcdops.yml: the file is empty",
+		},
+		{
+			name: "list",
+			text: "- a\n",
+			want: "etcdops.yml: expected a mapping",
+		},
+		{
+			name: "no clusters",
+			text: "clusters: []\n",
+			want: ":1: clusters: at least one",
+		},
+		{
+			name: "tab",
+			text: "clusters:\n\t- name: a\n",
+			want: ":2: invalid YAML",
+		},
+		{
+			name: "two documents",
+			text: base + "---\n" + base,
+			want: "several YAML documents",
+		},
+		{
+			name: "duplicate field",
+			text: base + "    name: b\n",
+			want: ":4: invalid YAML: mapping key \"name\" already defined",
+		},
+		{
+			name: "recursive alias",
+			text: "clusters: &a [*a]\n",
+			want: "contains itself",
+		},
+		{
+			name: "secret as an alias",
+			text: base + "    tls: {key_file: *hunter2}\n",
+			want: "quote a value that begins with *",
+		},
+		{
+			name: "unknown field",
+			text: base + "    auth: {username: u, password: hunter2}\n",
+			want: ":4: clusters[0].auth.password: unknown field: valid fields are username, password_file",
+		},
+		{
+			name: "unknown field in a merged mapping",
+			text: base + "    tls:\n      <<: {bogus: 1}\n",
+			want: ":5: clusters[0].tls.bogus: unknown field",
+		},
+		{
+			name: "no list",
+			text: "clusters:\n  - {name: a, endpoints: http://h:1}\n",
+			want: ":2: clusters[0].endpoints: expected a list",
+		},
+		{
+			name: "empty entry",
+			text: base + "remediation:\n  windows:\n    -\n",
+			want: ":6: remediation.windows[0]: empty entry",
+		},
+		{
+			name: "window",
+			text: base + "remediation: {windows: [{times: [{start_time: 25:00, end_time: 05:00}]}]}\n",
+			want: ":4: remediation.windows[0].times[0]: ",
+		},
+		{
+			name: "boolean",
+			text: base + "    discover: perhaps\n",
+			want: `:4: clusters[0].discover: invalid value "perhaps": expected true or false`,
+		},
+		{
+			name: "number",
+			text: base + "    keyspaces: [{prefix: /, max_groups: 1.5}]\n",
+			want: "keyspaces[0].max_groups: invalid value \"1.5\": expected an integer",
+		},
+		{
+			name: "negative number",
+			text: base + "    keyspaces: [{prefix: /, max_groups: -1}]\n",
+			want: "max_groups: must not be negative",
+		},
+		{
+			name: "duration",
+			text: base + "    keyspaces: [{prefix: /, interval: 5}]\n",
+			want: `interval: invalid duration "5": use a number with a unit`,
+		},
+		{
+			name: "zero",
+			text: base + "    keyspaces: [{prefix: /, interval: 0s}]\n",
+			want: "interval: must not be zero or empty: omit the field to use the default of 1m",
+		},
+		{
+			name: "size",
+			text: base + "    backups: [{name: b, path: /b, max_bytes_per_second: lots}]\n",
+			want: `invalid size "lots"`,
+		},
+		{
+			name: "network",
+			text: base + "    allow_cidrs: [10.0.0.300/8]\n",
+			want: ":4: clusters[0].allow_cidrs[0]: ",
+		},
+		{
+			name: "name",
+			text: "clusters: [{name: a/b, endpoints: [http://h:1]}]\n",
+			want: `:1: clusters[0].name: invalid name "a/b"`,
+		},
+		{
+			name: "same name",
+			text: base + "  - {name: a, endpoints: [http://h:1]}\n",
+			want: `:4: clusters[1].name: duplicate value "a"`,
+		},
+		{
+			name: "no endpoints",
+			text: "clusters: [{name: a}]\n",
+			want: "clusters[0].endpoints: at least one",
+		},
+		{
+			name: "unknown scheme",
+			text: "clusters: [{name: a, endpoints: ['tcp://h:2379']}]\n",
+			want: "endpoints[0]: invalid URL",
+		},
+		{
+			name: "only a host",
+			text: "clusters: [{name: a, endpoints: [h]}]\n",
+			want: "endpoints[0]: invalid client URL",
+		},
+		{
+			name: "socket without a path",
+			text: "clusters: [{name: a, endpoints: ['unix://']}]\n",
+			want: "endpoints[0]: invalid socket URL",
+		},
+		{
+			name: "no port",
+			text: "clusters: [{name: a, endpoints: [http://h]}]\n",
+			want: "endpoints[0]: invalid client URL",
+		},
+		{
+			name: "password in a URL",
+			text: "clusters: [{name: a, endpoints: ['http://root:hunter2@h:1']}]\n",
+			want: "endpoints[0]: a URL must not have a user",
+		},
+		{
+			name: "same endpoint",
+			text: "clusters: [{name: a, endpoints: [http://h:1, http://H:1/]}]\n",
+			want: `endpoints[1]: duplicate value "http://h:1"`,
+		},
+		{
+			name: "TLS for http",
+			text: "clusters: [{name: a, endpoints: [http://h:1], tls: {ca_file: ca.crt}}]\n",
+			want: "tls: every endpoint is http://",
+		},
+		{
+			name: "no CA file",
+			text: base + "    tls: {ca_file: hunter2}\n",
+			want: ":4: clusters[0].tls.ca_file: cannot read the file: no such file",
+		},
+		{
+			name: "CA file without a certificate",
+			text: base + "    tls: {ca_file: password}\n",
+			want: "ca_file: the file has no certificate",
+		},
+		{
+			name: "certificate without key",
+			text: base + "    tls: {cert_file: client.crt}\n",
+			want: "cert_file: a client certificate requires a key",
+		},
+		{
+			name: "wrong key",
+			text: base + "    tls: {cert_file: client.crt, key_file: password}\n",
+			want: "cert_file: cannot load the certificate and key",
+		},
+		{
+			name: "user without password",
+			text: base + "    auth: {username: root}\n",
+			want: "username: a username requires a password",
+		},
+		{
+			name: "empty password",
+			text: base + "    auth: {username: root, password_file: empty}\n",
+			want: "password_file: the file is empty",
+		},
+		{
+			name: "password over unverified TLS",
+			text: base + "    auth: {username: root, password_file: password}\n    tls: {insecure_skip_verify: true}\n",
+			want: ":5: clusters[0].tls.insecure_skip_verify: passwords",
+		},
+		{
+			name: "metrics URL of an unknown endpoint",
+			text: base + "    metrics_urls: {'https://x:1': 'http://x:2'}\n",
+			want: "metrics_urls: https://x:1 is not an endpoint",
+		},
+		{
+			name: "backup without a location",
+			text: base + "    backups: [{name: b}]\n",
+			want: "backups[0]: either path or objstore",
+		},
+		{
+			name: "time layout",
+			text: base + "    backups: [{name: b, path: /b, time_from_name: YYYY-MM-DD}]\n",
+			want: "time_from_name: the layout has no time",
+		},
+		{
+			name: "no manifest",
+			text: "clusters: [{name: a, kubeadm_manifest: password}]\n",
+			want: "kubeadm_manifest: not a pod manifest",
+		},
+		{
+			name: "one token for both",
+			text: base + "remediation: {bearer_token_file: token, admin_token_file: token}\n",
+			want: "admin_token_file: must differ from",
+		},
+		{
+			name: "election in Kubernetes",
+			text: base + "remediation: {election: {prefix: /registry/x/}}\n",
+			want: "election.prefix: must be outside /registry/",
+		},
+		{
+			name: "action",
+			text: policies + "    - {name: p, action: reboot}\n",
+			want: `:6: remediation.policies[0].action: invalid action "reboot": use one of defrag, compact`,
+		},
+		{
+			name: "mode",
+			text: policies + "    - {name: p, action: disarm, mode: yolo}\n",
+			want: `mode: invalid mode "yolo": use one of plan`,
+		},
+		{
+			name: "matcher",
+			text: policies + "    - {name: p, action: disarm, matchers: [alertname]}\n",
+			want: `matchers: invalid matcher "alertname"`,
+		},
+		{
+			name: "matchers for everything",
+			text: policies + "    - {name: p, action: disarm, matchers: ['severity!=\"info\"']}\n",
+			want: "match nearly every alert",
+		},
+		{
+			name: "unknown cluster",
+			text: policies + "    - {name: p, action: disarm, clusters: [b]}\n",
+			want: `clusters[0]: there is no cluster "b"`,
+		},
+		{
+			name: "block of another action",
+			text: policies + "    - name: p\n      action: defrag\n      compact: {keep: 1h}\n",
+			want: ":8: remediation.policies[0].compact: only applies to the compact or recover_space action",
+		},
+		{
+			name: "queries without a server",
+			text: policies + "    - {name: p, action: defrag, require_queries: [up]}\n",
+			want: "require_queries: queries require a Prometheus server",
+		},
+		{
+			name: "fraction that is not a number",
+			text: policies + "    - {name: p, action: defrag, defrag: {min_fragmentation: .nan}}\n",
+			want: "min_fragmentation: must be between 0 and 1",
+		},
+		{
+			name: "prune without events",
+			text: policies + "    - {name: p, action: prune_events}\n",
+			want: ":6: remediation.policies[0]: prune_events is required",
+		},
+		{
+			name: "prune without snapshot rule",
+			text: policies + "    - {name: p, action: recover_space, prune_events: {prefix: /registry/events/}}\n",
+			want: "require_snapshot is required",
+		},
+		{
+			name: "prune pods",
+			text: policies + "    - {name: p, action: prune_events, require_snapshot: off, prune_events: {prefix: /registry/pods/}}\n",
+			want: "prefix: invalid prefix",
+		},
+		{
+			name: "prune a deeper key",
+			text: policies + "    - {name: p, action: prune_events, require_snapshot: off, prune_events: {prefix: /registry/events/a/b/}}\n",
+			want: "prefix: invalid prefix",
+		},
+		{
+			name: "pattern without a cluster",
+			text: policies + "    - {name: p, action: disarm, clusters: [b*]}\n",
+			want: `clusters[0]: there is no cluster "b*"`,
+		},
+		{
+			name: "invalid pattern",
+			text: policies + "    - {name: p, action: disarm, clusters: ['[ab]']}\n",
+			want: `clusters[0]: invalid name "[ab]"`,
+		},
+		{
+			name: "snapshot without backups",
+			text: policies + "    - {name: p, action: recover_space, clusters: [a], require_snapshot: 1d}\n",
+			want: "require_snapshot: cluster a has no backups",
+		},
+		{
+			name: "snapshot without a store",
+			text: policies + "    - {name: p, action: snapshot, matchers: ['alertname=\"EtcdBackupStale\"']}\n",
+			want: "snapshot is required",
+		},
+		{
+			name: "snapshot to an unknown store",
+			text: policies + "    - {name: p, action: snapshot, clusters: [a], snapshot: {store: x}}\n",
+			want: `snapshot: cluster a has no backup store "x"`,
+		},
+	}
+
+	dir := fixtureDir(t)
+	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			_, err := Parse(filepath.Join(dir, "etcdops.yml"), []byte(test.text))
 			checkError(t, err, test.want)
 		})
 	}
+}
+
+// TestErrorOrder verifies that decoding errors are reported in line order, and without validation errors
+// that may only be their consequence.
+func TestErrorOrder(t *testing.T) {
 	_, err := Parse("etcdops.yml", []byte("b: 1\na: 2\n"+base+strings.Repeat("  - {}\n", 50)))
-	if lines := strings.Split(fmt.Sprint(err), "\n"); len(lines) != 2 || !strings.HasPrefix(lines[0], "etcdops.yml:1: b: ") {
-		t.Errorf("want what is wrong in the order of the file, and only then what could follow from it:\n%v", err)
+
+	lines := strings.Split(fmt.Sprint(err), "\n")
+	if len(lines) != 2 || !strings.HasPrefix(lines[0], "etcdops.yml:1: b: ") {
+		t.Errorf("want only the unknown fields b and a, got:\n%v", err)
 	}
 }
 
-// goNames are words that mean nothing to an operator.
+// goNames matches Go terms that mean nothing to an operator.
 var goNames = regexp.MustCompile(`\b(int|int64|struct|interface|reflect)\b|map\[|\[\]|(config|yaml|time|netip)\.[A-Z]|!!|unmarshal`)
 
-// checkError wants one line that says it, without secrets.
+// checkError verifies that err is a single line that contains want, and that it has no secrets or Go terms.
 func checkError(t *testing.T, err error, want string) {
 	t.Helper()
+
 	text := fmt.Sprint(err)
 	if err == nil || !strings.Contains(text, want) || strings.Contains(text, "\n") {
 		t.Errorf("got  %v\nwant one line with %s", err, want)
 	}
 	if strings.Contains(text, "hunter2") || goNames.MatchString(text) {
-		t.Errorf("a secret, or Go instead of a message: %s", text)
+		t.Errorf("the error contains a secret or a Go term: %s", text)
 	}
 }
 
 func TestWarnings(t *testing.T) {
-	for policy, want := range map[string]string{
-		`matchers: ['alertname="A"'], clusters: [a]`:                                "",
-		`matchers: ['alertname="A"', 'cluster!="b"'], clusters: [a]`:                "",
-		`matchers: ['alertname="EtcdFragmented"'], clusters: [a]`:                   "",
-		`matchers: ['alertname="EtcdFragmentedd"'], clusters: [a]`:                  `there is no alert "EtcdFragmentedd"`,
-		`matchers: [], clusters: [a]`:                                               "",
-		`clusters: [a]`:                                                             "it has no matchers",
-		`matchers: ['alertname="A"']`:                                               "it names no clusters",
-		`matchers: ['alertname="A"', 'alertname="B"'], clusters: [a]`:               "no alert can match all matchers for alertname",
-		`matchers: ['alertname="A"', 'cluster="b"'], clusters: [a]`:                 "no alert can match all matchers for cluster",
-		`matchers: ['alertname="A"'], clusters: [a], compact: {keep: 1m}`:           "keep: below 5m",
-		`matchers: ['alertname=~"A|B"', 'alertname!="A"'], clusters: [a], mode: ''`: "",
-	} {
-		c, err := Parse("etcdops.yml", []byte(base+"remediation: {policies: [{name: p, action: compact, "+policy+"}]}\n"))
+	tests := []struct {
+		policy string
+		want   string // empty if there must be no warning
+	}{
+		{policy: `matchers: ['alertname="A"'], clusters: [a]`},
+		{policy: `matchers: ['alertname="A"', 'cluster!="b"'], clusters: [a]`},
+		{policy: `matchers: ['alertname="EtcdFragmented"'], clusters: [a]`},
+		{policy: `matchers: ['alertname=~"A|B"', 'alertname!="A"'], clusters: [a], mode: ''`},
+		{policy: `matchers: [], clusters: [a]`},
+		{policy: `matchers: ['alertname="EtcdFragmentedd"'], clusters: [a]`, want: `there is no alert "EtcdFragmentedd"`},
+		{policy: `clusters: [a]`, want: "it has no matchers"},
+		{policy: `matchers: ['alertname="A"']`, want: "it lists no clusters"},
+		{policy: `matchers: ['alertname="A"', 'alertname="B"'], clusters: [a]`, want: "can match all matchers for alertname"},
+		{policy: `matchers: ['alertname="A"', 'cluster="b"'], clusters: [a]`, want: "can match all matchers for cluster"},
+		{policy: `matchers: ['alertname="A"'], clusters: [a], compact: {keep: 1m}`, want: "keep: with less than 5m"},
+	}
+
+	for _, test := range tests {
+		text := base + "remediation: {policies: [{name: p, action: compact, " + test.policy + "}]}\n"
+		c, err := Parse("etcdops.yml", []byte(text))
 		if err != nil {
-			t.Errorf("%s: %v", policy, err)
-		} else if got := strings.Join(c.Warnings, "\n"); !strings.Contains(got, want) || (got == "") != (want == "") || strings.Contains(got, "\n") {
-			t.Errorf("%s: %q, want %q", policy, got, want)
+			t.Errorf("%s: %v", test.policy, err)
+			continue
 		}
-	}
-	dir := directory(t)
-	if err := os.Chmod(filepath.Join(dir, "password"), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	c, err := Parse(filepath.Join(dir, "etcdops.yml"), []byte(base+"    auth: {username: u, password_file: password}\n"))
-	if err != nil || len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], ":4: clusters[0].auth.password_file: every user") {
-		t.Errorf("%+v, %v", c, err)
+
+		checkWarning(t, c, test.want)
 	}
 }
 
-// TestEqual: a reload keeps what runs for a cluster unless its settings changed.
+func TestWorldReadableSecret(t *testing.T) {
+	dir := fixtureDir(t)
+	must(t, os.Chmod(filepath.Join(dir, "password"), 0o644))
+
+	c, err := Parse(filepath.Join(dir, "etcdops.yml"), []byte(base+"    auth: {username: u, password_file: password}\n"))
+	must(t, err)
+	checkWarning(t, c, ":4: clusters[0].auth.password_file: every user")
+}
+
+// checkWarning verifies that c has exactly one warning that contains want, or none if want is empty.
+func checkWarning(t *testing.T, c *Config, want string) {
+	t.Helper()
+
+	if want == "" {
+		if len(c.Warnings) > 0 {
+			t.Errorf("unexpected warnings: %q", c.Warnings)
+		}
+		return
+	}
+
+	if len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], want) {
+		t.Errorf("got warnings %q, want one with %q", c.Warnings, want)
+	}
+}
+
+// TestEqual verifies that only a change in the settings makes a reload restart a cluster's collectors.
 func TestEqual(t *testing.T) {
 	text := base + "    backups: [{name: o, objstore: {type: S3, config: {bucket: b, key: 0123}}}]\n"
 	parse := func(text string) Cluster {
 		c, err := Parse("etcdops.yml", []byte(text))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		return c.Clusters[0]
 	}
-	for name, test := range map[string]struct {
+
+	tests := map[string]struct {
 		text string
 		want bool
 	}{
-		"moved and commented":  {"# new\n\n" + strings.Replace(text, "key: 0123}", "'key': 0123} # x\n    ", 1), true},
-		"with defaults":        {text + "    probe_key: health\n    tls: {ca_file: ''}\n", true},
-		"another object store": {strings.Replace(text, "0123", "123", 1), false},
-		"no key counts":        {text + "    keyspaces: []\n", false},
-	} {
+		"reformatted":          {text: "# new\n\n" + strings.Replace(text, "key: 0123}", "'key': 0123} # x\n    ", 1), want: true},
+		"with defaults":        {text: text + "    probe_key: health\n    tls: {ca_file: ''}\n", want: true},
+		"another object store": {text: strings.Replace(text, "0123", "123", 1), want: false},
+		"no key counts":        {text: text + "    keyspaces: []\n", want: false},
+	}
+
+	for name, test := range tests {
 		if got := parse(text).Equal(parse(test.text)); got != test.want {
-			t.Errorf("%s: equal %v", name, got)
+			t.Errorf("%s: Equal returned %t, want %t", name, got, test.want)
 		}
 	}
 }
 
-// As in etcdctl, HOST:PORT and unix: use TLS if there is a setting for it.
+// TestEndpointForms verifies that, as in etcdctl, HOST:PORT and unix: use TLS if any TLS option is set.
 func TestEndpointForms(t *testing.T) {
-	for endpoint, want := range map[string][2]string{
-		"Host:2379":             {"http://host:2379", "https://host:2379"},
-		"[::1]:2379":            {"http://[::1]:2379", "https://[::1]:2379"},
-		"unix://name:2379":      {"unix://name:2379", "unixs://name:2379"},
-		"unix:///run/Etcd.sock": {"unix:///run/Etcd.sock", "unixs:///run/Etcd.sock"},
-		"unix:run/etcd.sock":    {"unix:run/etcd.sock", "unixs:run/etcd.sock"},
-		"unixs://name:2379":     {"unixs://name:2379", "unixs://name:2379"},
-	} {
-		for i, tls := range []TLS{{}, {ServerName: "etcd"}} {
-			c, err := FromFlags(Cluster{Endpoints: []string{endpoint}, TLS: tls, DataDirs: map[string]string{endpoint: "/data"}})
-			if err != nil {
-				t.Fatalf("%s: %v", endpoint, err)
-			}
-			if got := c.Clusters[0]; got.Endpoints[0] != want[i] || got.DataDirs[want[i]] == "" {
-				t.Errorf("%s with %+v: got %v and %v, want %s", endpoint, tls, got.Endpoints, got.DataDirs, want[i])
-			}
+	tests := []struct {
+		endpoint   string
+		withoutTLS string
+		withTLS    string
+	}{
+		{endpoint: "Host:2379", withoutTLS: "http://host:2379", withTLS: "https://host:2379"},
+		{endpoint: "[::1]:2379", withoutTLS: "http://[::1]:2379", withTLS: "https://[::1]:2379"},
+		{endpoint: "unix://name:2379", withoutTLS: "unix://name:2379", withTLS: "unixs://name:2379"},
+		{endpoint: "unix:///run/Etcd.sock", withoutTLS: "unix:///run/Etcd.sock", withTLS: "unixs:///run/Etcd.sock"},
+		{endpoint: "unix:run/etcd.sock", withoutTLS: "unix:run/etcd.sock", withTLS: "unixs:run/etcd.sock"},
+		{endpoint: "unixs://name:2379", withoutTLS: "unixs://name:2379", withTLS: "unixs://name:2379"},
+	}
+
+	check := func(endpoint string, tls TLS, want string) {
+		c, err := FromFlags(Cluster{Endpoints: []string{endpoint}, TLS: tls, DataDirs: map[string]string{endpoint: "/data"}})
+		must(t, err)
+
+		if got := c.Clusters[0]; got.Endpoints[0] != want || got.DataDirs[want] == "" {
+			t.Errorf("%s with %+v: got %v and %v, want %s", endpoint, tls, got.Endpoints, got.DataDirs, want)
 		}
+	}
+	for _, test := range tests {
+		check(test.endpoint, TLS{}, test.withoutTLS)
+		check(test.endpoint, TLS{ServerName: "etcd"}, test.withTLS)
 	}
 }
 
 func TestFlags(t *testing.T) {
-	dir := directory(t)
-	in := func(name string) string { return filepath.Join(dir, name) }
-	c, err := FromFlags(Cluster{KubeadmManifest: in("etcd.yaml"), Endpoints: []string{"https://a:1"}, TLS: TLS{CertFile: in("client.crt"), KeyFile: in("client.key")}})
-	if err != nil || c.Clusters[0].Endpoints[0] != "https://a:1" || c.Clusters[0].TLS.KeyFile != in("client.key") || c.Clusters[0].TLS.CAFile != in("ca.crt") {
-		t.Errorf("the manifest must only add to the flags: %+v, %v", c, err)
-	}
+	dir := fixtureDir(t)
+	path := func(name string) string { return filepath.Join(dir, name) }
 	https := []string{"https://h:1"}
-	for want, cluster := range map[string]Cluster{
-		"--etcd.endpoints: invalid URL":                        {Endpoints: []string{"tcp://h:2379"}},
-		"--etcd.ca-file: cannot read the file":                 {Endpoints: https, TLS: TLS{CAFile: "hunter2"}},
-		"--etcd.key-file: a key needs its":                     {Endpoints: https, TLS: TLS{KeyFile: in("client.key")}},
-		"--etcd.username: a user needs":                        {Endpoints: https, Auth: Auth{Username: "u"}},
-		"--backup.path: invalid pattern":                       {Endpoints: https, Backups: []Backup{{Name: "b", Path: "/b/["}}},
-		"--etcd.kubeadm-manifest: cannot read the file":        {KubeadmManifest: in("none")},
-		"--etcd.kubeadm-manifest: not a pod manifest":          {KubeadmManifest: in("password")},
-		"--etcd.kubeadm-manifest: it names " + in("gone/ca.c"): {KubeadmManifest: moved(t, dir)},
-	} {
-		_, err := FromFlags(cluster)
-		checkError(t, err, want)
-	}
+
+	t.Run("the manifest only fills in missing settings", func(t *testing.T) {
+		c, err := FromFlags(Cluster{
+			KubeadmManifest: path("etcd.yaml"),
+			Endpoints:       https,
+			TLS:             TLS{CertFile: path("client.crt"), KeyFile: path("client.key")},
+		})
+		must(t, err)
+
+		wantTLS := TLS{CAFile: path("ca.crt"), CertFile: path("client.crt"), KeyFile: path("client.key")}
+		if got := c.Clusters[0]; !slices.Equal(got.Endpoints, https) || got.TLS != wantTLS {
+			t.Errorf("got %v with %+v, want %v with %+v", got.Endpoints, got.TLS, https, wantTLS)
+		}
+	})
+
+	t.Run("errors name the flag", func(t *testing.T) {
+		tests := []struct {
+			flags Cluster
+			want  string
+		}{
+			{
+				flags: Cluster{Endpoints: []string{"tcp://h:2379"}},
+				want:  "--etcd.endpoints: invalid URL",
+			},
+			{
+				flags: Cluster{Endpoints: https, TLS: TLS{CAFile: "hunter2"}},
+				want:  "--etcd.ca-file: cannot read the file",
+			},
+			{
+				flags: Cluster{Endpoints: https, TLS: TLS{KeyFile: path("client.key")}},
+				want:  "--etcd.key-file: a key requires a client certificate",
+			},
+			{
+				flags: Cluster{Endpoints: https, Auth: Auth{Username: "u"}},
+				want:  "--etcd.username: a username requires a password",
+			},
+			{
+				flags: Cluster{Endpoints: https, Backups: []Backup{{Name: "b", Path: "/b/["}}},
+				want:  "--backup.path: invalid pattern",
+			},
+			{
+				flags: Cluster{KubeadmManifest: path("none")},
+				want:  "--etcd.kubeadm-manifest: cannot read the file",
+			},
+			{
+				flags: Cluster{KubeadmManifest: path("password")},
+				want:  "--etcd.kubeadm-manifest: not a pod manifest",
+			},
+			{
+				flags: Cluster{KubeadmManifest: manifestWithMissingCA(t, dir)},
+				want:  "--etcd.kubeadm-manifest: the manifest refers to " + path("gone/ca.crt"),
+			},
+		}
+
+		for _, test := range tests {
+			_, err := FromFlags(test.flags)
+			checkError(t, err, test.want)
+		}
+	})
 }
 
-// moved is a manifest whose files this user cannot read.
-func moved(t *testing.T, dir string) string {
+// manifestWithMissingCA writes a copy of the kubeadm manifest that refers to a missing CA file, and returns its
+// path.
+func manifestWithMissingCA(t *testing.T, dir string) string {
 	t.Helper()
+
 	manifest, err := os.ReadFile(filepath.Join(dir, "etcd.yaml"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
+
 	name := filepath.Join(dir, "moved.yaml")
-	if err := os.WriteFile(name, []byte(strings.Replace(string(manifest), "ca.crt", "gone/ca.crt", 1)), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.WriteFile(name, []byte(strings.Replace(string(manifest), "ca.crt", "gone/ca.crt", 1)), 0o600))
 	return name
 }
 
-// TestShippedConfigurations loads what deploy/ and the documentation tell to use. Only
-// the files that they name may be missing here.
+// TestShippedConfigurations loads every configuration in deploy/ and in the documentation. The only
+// acceptable errors are about missing files, such as certificates.
 func TestShippedConfigurations(t *testing.T) {
 	texts := map[string]string{}
-	fenced := regexp.MustCompile("(?s)```yaml\n(.*?)```")
 	for _, root := range []string{"../../README.md", "../../docs", "../../deploy"} {
-		err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
-			if path == "../../deploy/helm" { // values of the chart
-				return filepath.SkipDir
-			}
-			if err != nil || entry.IsDir() || !slices.Contains([]string{".md", ".yml"}, filepath.Ext(path)) {
-				return err
-			}
-			data, err := os.ReadFile(path)
-			blocks := [][]string{{"", string(data)}}
-			if filepath.Ext(path) == ".md" {
-				blocks = fenced.FindAllStringSubmatch(string(data), -1)
-			}
-			for i, block := range blocks {
-				if regexp.MustCompile(`(?m)^clusters:`).MatchString(block[1]) {
-					texts[fmt.Sprintf("%s[%d]", path, i)] = block[1]
-				}
-			}
-			return err
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
+		maps.Copy(texts, findConfigurations(t, root))
 	}
 	if len(texts) < 8 {
-		t.Errorf("only %d configurations found", len(texts))
+		t.Errorf("found only %d configurations, want at least 8", len(texts))
 	}
+
 	for name, text := range texts {
 		_, err := Parse("etcdops.yml", []byte(text))
-		for line := range strings.Lines(fmt.Sprint(err)) {
-			if err != nil && !strings.Contains(line, "no such file") {
+		if err == nil {
+			continue
+		}
+
+		for line := range strings.Lines(err.Error()) {
+			if !strings.Contains(line, "no such file") {
 				t.Errorf("%s: %s", name, line)
 			}
 		}
 	}
 }
 
+// findConfigurations returns the .yml files and Markdown code blocks under root that define clusters, by
+// their location.
+func findConfigurations(t *testing.T, root string) map[string]string {
+	t.Helper()
+
+	yamlBlock := regexp.MustCompile("(?s)```yaml\n(.*?)```")
+	definesClusters := regexp.MustCompile(`(?m)^clusters:`)
+	texts := map[string]string{}
+
+	must(t, filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
+		if path == "../../deploy/helm" { // chart values have a different schema
+			return filepath.SkipDir
+		}
+		if err != nil || entry.IsDir() || !slices.Contains([]string{".md", ".yml"}, filepath.Ext(path)) {
+			return err
+		}
+
+		data, err := os.ReadFile(path)
+		if err != nil {
+			return err
+		}
+
+		blocks := []string{string(data)}
+		if filepath.Ext(path) == ".md" {
+			blocks = nil
+			for _, match := range yamlBlock.FindAllStringSubmatch(string(data), -1) {
+				blocks = append(blocks, match[1])
+			}
+		}
+
+		for i, block := range blocks {
+			if definesClusters.MatchString(block) {
+				texts[fmt.Sprintf("%s[%d]", path, i)] = block
+			}
+		}
+		return nil
+	}))
+	return texts
+}
+
+// FuzzParse verifies that Parse returns either a configuration with clusters, or an error that names the file.
 func FuzzParse(f *testing.F) {
-	f.Add(example(f, "."))
-	for _, seed := range []string{"", base, "a: &a [*a]", "? [a]\n: b\n", base + "    <<: [{tls: }]\n", "clusters: [{name: !!binary aGk=, keyspaces: {}}]", "\x00", "%YAML 9\n"} {
+	seeds := []string{
+		example(f, "."),
+		"",
+		base,
+		"a: &a [*a]",
+		"? [a]\n: b\n",
+		base + "    <<: [{tls: }]\n",
+		"clusters: [{name: !!binary aGk=, keyspaces: {}}]",
+		"\x00",
+		"%YAML 9\n",
+	}
+	for _, seed := range seeds {
 		f.Add(seed)
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		c, err := Parse("etcdops.yml", []byte(text))
-		if (err == nil) != (c != nil && len(c.Clusters) > 0) || err != nil && !strings.HasPrefix(err.Error(), "etcdops.yml:") {
-			t.Errorf("%+v, %v", c, err)
+
+		hasClusters := c != nil && len(c.Clusters) > 0
+		if hasClusters != (err == nil) {
+			t.Errorf("got configuration %+v with error %v", c, err)
+		}
+		if err != nil && !strings.HasPrefix(err.Error(), "etcdops.yml:") {
+			t.Errorf("the error does not name the file: %v", err)
 		}
 	})
 }

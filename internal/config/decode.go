@@ -20,73 +20,95 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// decode reads a YAML node into a value. The library parses the file and reads values;
-// the fields of a struct are matched here. The library's strict mode ends at the first
-// type that has an UnmarshalYAML, where a misspelt cooldown would remove a safety limit,
-// and its errors name Go types instead of fields.
-func (p place) decode(n *yaml.Node, v reflect.Value) error {
+// decode stores a YAML node in v. The YAML library parses the file and decodes scalars, but struct fields
+// are matched here. The library's errors name Go types, whereas these name the path of the field, such as
+// remediation.policies[0].cooldown. Unknown fields are errors, because a misspelled field could silently
+// remove a safety limit.
+func (p location) decode(n *yaml.Node, v reflect.Value) error {
 	if n.Kind == yaml.AliasNode {
 		n = n.Alias
 	}
 	if isNull(n) {
-		return nil // like a missing field
+		return nil // null is the same as a missing field
 	}
+
 	var err error
 	switch into := v.Addr().Interface().(type) {
 	case *time.Duration:
-		// Helm turns off into false.
-		if text := strings.ToLower(n.Value); text != "off" && text != "false" {
-			*into, err = ParseDuration(n.Value)
-			return err
-		}
-		*into = 0
+		*into, err = decodeDuration(n)
 	case *units.Base2Bytes:
 		*into, err = ParseSize(n.Value)
 	case *labels.Matchers:
-		var texts []string
-		if n.Decode(&texts) != nil {
-			return errors.New(`want a list of matchers, such as ['alertname="EtcdFragmented"']`)
-		}
-		*into, err = ParseMatchers(texts)
+		*into, err = decodeMatchers(n)
 	case *Raw:
 		*into, err = marshal(n)
 	case *netip.Prefix:
 		if into.UnmarshalText([]byte(n.Value)) != nil {
-			return fmt.Errorf("invalid network %.80q: use an address and a length, such as 10.0.0.0/8", n.Value)
+			err = fmt.Errorf("invalid network %.80q: use CIDR notation, such as 10.0.0.0/8", n.Value)
 		}
 	case interface{ UnmarshalYAML(func(any) error) error }:
 		err = decodeStrict(n, into)
 	default:
-		switch v.Kind() {
-		case reflect.Pointer:
-			v.Set(reflect.New(v.Type().Elem()))
-			return p.decode(n, v.Elem())
-		case reflect.Struct:
-			return p.decodeFields(n, v)
-		case reflect.Slice:
-			return p.decodeList(n, v)
-		}
-		if n.Decode(into) != nil || v.Kind() == reflect.Int && n.ShortTag() != "!!int" {
-			return fmt.Errorf("invalid value %.80q: want %s", n.Value, kinds[v.Kind()])
-		}
+		err = p.decodeByKind(n, v)
 	}
 	return err
 }
 
-// kinds are the names of types in errors.
-var kinds = map[reflect.Kind]string{
-	reflect.String: "text", reflect.Bool: "true or false", reflect.Int: "a whole number", reflect.Float64: "a number",
-	reflect.Map: "a mapping of names to values",
+// decodeDuration also accepts off, which means zero.
+func decodeDuration(n *yaml.Node) (time.Duration, error) {
+	if text := strings.ToLower(n.Value); text == "off" || text == "false" { // Helm converts off to false
+		return 0, nil
+	}
+	return ParseDuration(n.Value)
 }
 
-func (p place) decodeList(n *yaml.Node, v reflect.Value) error {
-	if n.Kind != yaml.SequenceNode {
-		return errors.New("want a list: [a, b], or one entry per line that begins with -")
+func decodeMatchers(n *yaml.Node) (labels.Matchers, error) {
+	var texts []string
+	if err := n.Decode(&texts); err != nil {
+		return nil, errors.New(`expected a list of matchers, such as ['alertname="EtcdFragmented"']`)
 	}
+	return ParseMatchers(texts)
+}
+
+// decodeByKind decodes the types that have no special syntax.
+func (p location) decodeByKind(n *yaml.Node, v reflect.Value) error {
+	switch v.Kind() {
+	case reflect.Pointer:
+		v.Set(reflect.New(v.Type().Elem()))
+		return p.decode(n, v.Elem())
+	case reflect.Struct:
+		return p.decodeFields(n, v)
+	case reflect.Slice:
+		return p.decodeList(n, v)
+	}
+
+	// The library would truncate a fraction to an integer.
+	needsInteger := v.Kind() == reflect.Int && n.ShortTag() != "!!int"
+	if err := n.Decode(v.Addr().Interface()); err != nil || needsInteger {
+		return fmt.Errorf("invalid value %.80q: expected %s", n.Value, kindNames[v.Kind()])
+	}
+	return nil
+}
+
+// kindNames describes Go types in terms that a user understands.
+var kindNames = map[reflect.Kind]string{
+	reflect.String:  "a string",
+	reflect.Bool:    "true or false",
+	reflect.Int:     "an integer",
+	reflect.Float64: "a number",
+	reflect.Map:     "a mapping of names to values",
+}
+
+func (p location) decodeList(n *yaml.Node, v reflect.Value) error {
+	if n.Kind != yaml.SequenceNode {
+		return errors.New("expected a list: write [a, b], or one entry per line starting with -")
+	}
+
 	v.Set(reflect.MakeSlice(v.Type(), len(n.Content), len(n.Content)))
 	for i, entry := range n.Content {
 		at := p.item(i)
-		at.lines[at.path] = entry.Line
+		at.setLine(entry.Line)
+
 		err := at.decode(entry, v.Index(i))
 		if isNull(entry) {
 			err = errors.New("empty entry: fill it in or remove it")
@@ -98,20 +120,25 @@ func (p place) decodeList(n *yaml.Node, v reflect.Value) error {
 	return nil
 }
 
-func (p place) decodeFields(n *yaml.Node, v reflect.Value) error {
-	given := map[string]yaml.Node{} // merge keys (<<) are resolved by the library
-	if n.Kind != yaml.MappingNode || n.Decode(&given) != nil {
-		return errors.New("want a mapping: fields with values")
+// decodeFields stores a mapping in a struct, after applying the struct's defaults. Problems with single
+// fields are recorded instead of returned, so that all of them can be reported at once.
+func (p location) decodeFields(n *yaml.Node, v reflect.Value) error {
+	nodes := map[string]yaml.Node{} // the library resolves merge keys (<<)
+	if n.Kind != yaml.MappingNode || n.Decode(&nodes) != nil {
+		return errors.New("expected a mapping of fields to values")
 	}
-	for name, value := range given {
-		at := p.field(name)
-		at.lines[at.path] = value.Line
+
+	// Prefer the line of the key, because a value can start on the next line. Merged fields have no key here.
+	for name, node := range nodes {
+		p.field(name).setLine(node.Line)
 	}
-	for i := 0; i < len(n.Content); i += 2 { // a value may begin on the line after its field
-		at := p.field(n.Content[i].Value)
-		at.lines[at.path] = n.Content[i].Line
+	for i := 0; i < len(n.Content); i += 2 {
+		key := n.Content[i]
+		p.field(key.Value).setLine(key.Line)
 	}
+
 	setDefaults(v)
+
 	var known []string
 	for field, value := range v.Fields() {
 		name, _, _ := strings.Cut(field.Tag.Get("yaml"), ",")
@@ -119,86 +146,112 @@ func (p place) decodeFields(n *yaml.Node, v reflect.Value) error {
 			continue
 		}
 		known = append(known, name)
-		node, ok := given[name]
+
+		node, ok := nodes[name]
 		if !ok {
 			continue
 		}
-		delete(given, name)
+		delete(nodes, name)
+
 		at := p.field(name)
 		if err := at.decode(&node, value); err != nil {
 			at.errorf("%v", err)
 			continue
 		}
 		at.checkValue(field, value)
+		if holdsPaths(field) {
+			resolvePaths(value, filepath.Dir(p.file))
+		}
 	}
-	for name := range given {
+
+	for name := range nodes {
 		p.field(name).errorf("unknown field: valid fields are %s", strings.Join(known, ", "))
 	}
 	return nil
 }
 
-// checkValue applies the rules for all fields: numbers are not negative, and a field with a
-// default can only be zero or empty if it has the tag zero. It resolves file names relative to
-// the configuration file.
-func (p place) checkValue(field reflect.StructField, v reflect.Value) {
-	preset, hasDefault := field.Tag.Lookup("default")
+// checkValue applies the rules that hold for all fields. Numbers must not be negative, and a field with a
+// default must not be zero or empty unless it has a zero tag.
+func (p location) checkValue(field reflect.StructField, v reflect.Value) {
+	defaultValue, hasDefault := field.Tag.Lookup("default")
+	allowsZero := !hasDefault || v.Kind() == reflect.Bool || field.Tag.Get("zero") != ""
+
 	switch {
 	case v.CanInt() && v.Int() < 0, v.CanFloat() && v.Float() < 0:
 		p.errorf("must not be negative")
-	case hasDefault && v.IsZero() && v.Kind() != reflect.Bool && field.Tag.Get("zero") == "":
-		p.errorf("must not be zero or empty: leave it out for the default %s", preset)
+	case v.IsZero() && !allowsZero:
+		p.errorf("must not be zero or empty: omit the field to use the default of %s", defaultValue)
 	}
-	if kind := field.Tag.Get("type"); !strings.Contains(kind, "file") && !strings.Contains(kind, "director") {
-		return
-	}
-	absolute := func(name string) string {
-		if name == "" || filepath.IsAbs(name) {
-			return name
+}
+
+// holdsPaths reports whether the type tag of a field mentions files or directories.
+func holdsPaths(field reflect.StructField) bool {
+	docType := field.Tag.Get("type")
+	return strings.Contains(docType, "file") || strings.Contains(docType, "director")
+}
+
+// resolvePaths resolves relative paths against dir. v is a string, a slice of strings, or a map with
+// string values.
+func resolvePaths(v reflect.Value, dir string) {
+	resolve := func(path string) string {
+		if path == "" || filepath.IsAbs(path) {
+			return path
 		}
-		return filepath.Join(filepath.Dir(p.file), name)
+		return filepath.Join(dir, path)
 	}
+
 	switch v.Kind() {
 	case reflect.String:
-		v.SetString(absolute(v.String()))
+		v.SetString(resolve(v.String()))
 	case reflect.Slice:
 		for _, value := range v.Seq2() {
-			value.SetString(absolute(value.String()))
+			value.SetString(resolve(value.String()))
 		}
 	default:
 		for key, value := range v.Seq2() {
-			v.SetMapIndex(key, reflect.ValueOf(absolute(value.String())))
+			v.SetMapIndex(key, reflect.ValueOf(resolve(value.String())))
 		}
 	}
 }
 
-// Default returns a struct with the values of its default tags.
+// Default returns a struct whose fields are set to the values of their default tags.
 func Default[T any]() T {
 	var v T
 	setDefaults(reflect.ValueOf(&v).Elem())
 	return v
 }
 
+// setDefaults resets a struct to the values of its default tags. It panics if a tag is invalid, which
+// any test that loads a configuration detects.
 func setDefaults(v reflect.Value) {
 	v.SetZero()
+
 	for field, value := range v.Fields() {
-		if text, ok := field.Tag.Lookup("default"); ok {
-			var n yaml.Node
-			err := yaml.Unmarshal([]byte(text), &n)
-			if err == nil {
-				err = place{report: &report{lines: map[string]int{}}}.decode(n.Content[0], value)
+		text, hasDefault := field.Tag.Lookup("default")
+		switch {
+		case hasDefault:
+			if err := decodeDefault(text, value); err != nil {
+				panic(fmt.Sprintf("config: invalid default for %s: %v", field.Name, err))
 			}
-			if err != nil {
-				panic(fmt.Sprintf("config: default of %s: %v", field.Name, err)) // any test finds it
-			}
-		} else if value.Kind() == reflect.Struct {
+		case value.Kind() == reflect.Struct:
 			setDefaults(value)
 		}
 	}
 }
 
+func decodeDefault(text string, v reflect.Value) error {
+	var document yaml.Node
+	if err := yaml.Unmarshal([]byte(text), &document); err != nil {
+		return err
+	}
+
+	at := location{diagnostics: newDiagnostics("")}
+	return at.decode(document.Content[0], v)
+}
+
 func isNull(n *yaml.Node) bool { return n.ShortTag() == "!!null" }
 
-// marshal resolves aliases and drops comments, so that equal settings are equal texts.
+// marshal encodes a node with aliases resolved and comments removed, so that equal settings produce equal text.
 func marshal(n *yaml.Node) ([]byte, error) {
 	var v any
 	if err := n.Decode(&v); err != nil {
@@ -207,15 +260,17 @@ func marshal(n *yaml.Node) ([]byte, error) {
 	return yaml.Marshal(v)
 }
 
-// decodeStrict reads a type of another package.
+// decodeStrict decodes a type from another package with the YAML library, rejecting unknown fields.
 func decodeStrict(n *yaml.Node, into any) error {
 	text, err := marshal(n)
 	if err != nil {
 		return err
 	}
+
 	decoder := yaml.NewDecoder(bytes.NewReader(text))
 	decoder.KnownFields(true)
 	err = decoder.Decode(into)
+
 	if all, ok := errors.AsType[*yaml.TypeError](err); ok {
 		text, _, _ := strings.Cut(strings.TrimPrefix(all.Errors[0], "line 1: "), " in type ")
 		return errors.New(text)
@@ -223,8 +278,8 @@ func decodeStrict(n *yaml.Node, into any) error {
 	return err
 }
 
-// ParseDuration reads durations as the flags of both programs do: 250ms, 30s,
-// 1h30m, 7d, 1w.
+// ParseDuration parses a non-negative duration such as 250ms, 30s, 1h30m, 7d or 1w. Flags and configuration files
+// use the same syntax.
 func ParseDuration(text string) (time.Duration, error) {
 	d, err := str2duration.ParseDuration(text)
 	if err != nil || d < 0 {
@@ -233,22 +288,22 @@ func ParseDuration(text string) (time.Duration, error) {
 	return d, nil
 }
 
-// ParseSize reads plain bytes, and units of 1024 (MiB) or 1000 (MB).
+// ParseSize parses a number of bytes, optionally with a binary (MiB) or decimal (MB) unit.
 func ParseSize(text string) (units.Base2Bytes, error) {
 	size, err := strconv.ParseInt(text, 10, 64)
 	if err != nil {
 		size, err = units.ParseStrictBytes(text)
 	}
 	if err != nil || size < 0 {
-		return 0, fmt.Errorf("invalid size %.80q: use bytes, or a unit as in 100MiB or 1GiB", text)
+		return 0, fmt.Errorf("invalid size %.80q: use a number of bytes, or a number with a unit, such as 100MiB or 1GiB", text)
 	}
 	return units.Base2Bytes(size), nil
 }
 
-// ParseMatchers parses Alertmanager's syntax. It rejects matchers that match an alert without
-// labels, because nearly every alert would start the policy.
+// ParseMatchers parses matchers in Alertmanager's syntax. It rejects a list that matches an alert without labels,
+// because nearly every alert would then trigger the policy.
 func ParseMatchers(texts []string) (labels.Matchers, error) {
-	all := labels.Matchers{} // not nil: an empty list says that a policy is for manual runs
+	all := labels.Matchers{} // not nil, because an empty list marks a policy as manual-only
 	for _, text := range texts {
 		parsed, err := labels.ParseMatchers(text)
 		if err != nil || len(parsed) == 0 {
@@ -256,18 +311,19 @@ func ParseMatchers(texts []string) (labels.Matchers, error) {
 		}
 		all = append(all, parsed...)
 	}
+
 	if len(all) > 0 && all.Matches(nil) {
 		return nil, fmt.Errorf(`the matchers %s match nearly every alert: add one such as alertname="EtcdFragmented"`, all)
 	}
 	return all, nil
 }
 
-// Raw is text for another package, such as a password or the YAML of an object store. It may contain
-// secrets, so it is never printed.
+// Raw is text that is passed to another package, such as a password or the YAML settings of an object store. It may
+// contain secrets, so it is never printed.
 type Raw []byte
 
 // Format implements fmt.Formatter.
 func (Raw) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, "<hidden>") }
 
-// MarshalText implements encoding.TextMarshaler, for logs.
+// MarshalText implements encoding.TextMarshaler, which keeps the text out of logs.
 func (Raw) MarshalText() ([]byte, error) { return []byte("<hidden>"), nil }

@@ -19,20 +19,20 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// RefreshInterval is how often a server calls Loader.Refresh. Unlike inotify, polling also works
-// on network file systems, and with the links by which the kubelet updates a volume.
+// RefreshInterval is how often a server calls Loader.Refresh. Unlike inotify, polling also works on network file
+// systems, and with the symbolic links that the kubelet uses to update a volume.
 const RefreshInterval = 5 * time.Second
 
-// readTimeout is how long the credentials of one cluster can delay the others.
+// readTimeout is how long reading one cluster's credentials can delay the other clusters.
 const readTimeout = 5 * time.Second
 
-// Failure is a cluster with a bad file or missing credentials.
+// Failure describes a cluster with an invalid file or missing credentials.
 type Failure struct {
-	// Name is that of the cluster. If no version of its file could be read, it is the name of the
-	// file without the extension.
+	// Name is the name of the cluster. If its file has never been readable, it is the file name without the
+	// extension.
 	Name   string
-	Labels map[string]string // as far as they are known
-	Err    error             // names the file and the line
+	Labels map[string]string // may be missing or incomplete
+	Err    error             // includes the file name and line number
 }
 
 // Err joins the errors of all failed clusters. It is nil if there are none.
@@ -46,22 +46,22 @@ func (c *Config) Err() error {
 	return errors.Join(errs...)
 }
 
-// Loader reads a configuration file and its cluster files. A cluster that fails keeps its last
-// valid settings, if it had any. A Loader is not safe for concurrent use.
+// Loader reads a configuration file and its cluster files. If a cluster becomes invalid, the Loader keeps its last
+// valid settings. A Loader is not safe for concurrent use.
 type Loader struct {
 	file string
 
-	main    *Config                 // as the configuration file has it
-	inline  []*definition           // its clusters
+	main    *Config                 // the content of the main file
+	inline  []*definition           // the clusters in the main file
 	files   map[string]*clusterFile // by path
-	current map[string]definition   // by name: the settings in use
+	current map[string]definition   // the settings in use, by cluster name
 }
 
-// NewLoader returns a Loader that has read nothing yet.
+// NewLoader returns a Loader for a configuration file. It does not read the file yet.
 func NewLoader(file string) *Loader { return &Loader{file: file} }
 
-// Load reads all files. An error is one of the configuration file itself, and leaves the Loader
-// unchanged. Errors of single clusters are in Config.Failed.
+// Load reads all files. It returns an error if the main configuration file is invalid, and then leaves the Loader
+// unchanged. Errors in individual clusters are returned in Config.Failed.
 func (l *Loader) Load() (*Config, error) {
 	data, err := readFile(l.file)
 	if err != nil {
@@ -78,23 +78,25 @@ func (l *Loader) parse(data []byte) (*Config, error) {
 	return l.load(main, r)
 }
 
-// decodeConfig decodes a configuration file without validating it. The report has the bad values.
-func decodeConfig(file string, data []byte) (*Config, *report, error) {
-	r := &report{file: file, lines: map[string]int{}}
+// decodeConfig decodes a configuration file without validating it. Values that cannot be decoded are recorded in the
+// returned diagnostics.
+func decodeConfig(file string, data []byte) (*Config, *diagnostics, error) {
+	r := newDiagnostics(file)
 	root, err := parseYAML(data)
 	if err != nil {
 		return nil, nil, r.yamlError(err)
 	}
 
 	main := &Config{}
-	if err := (place{report: r}).decode(root, reflect.ValueOf(main).Elem()); err != nil {
+	at := location{diagnostics: r}
+	if err := at.decode(root, reflect.ValueOf(main).Elem()); err != nil {
 		return nil, nil, fmt.Errorf("%s: %w", file, err)
 	}
 	return main, r, nil
 }
 
-// StateDir returns remediation.state_dir of a configuration file. It reads no other file, and
-// ignores errors in other fields.
+// StateDir returns the value of remediation.state_dir in a configuration file. It reads no other files and ignores
+// errors in other fields.
 func StateDir(file string) (string, error) {
 	data, err := readFile(file)
 	if err != nil {
@@ -112,14 +114,14 @@ func StateDir(file string) (string, error) {
 	}
 }
 
-// load validates what was decoded. A problem with a value is reported before any that could follow
-// from it.
-func (l *Loader) load(main *Config, r *report) (*Config, error) {
+// load validates a decoded configuration and, if it is valid, makes it the current one. Decoding problems are
+// reported without validating, because they would cause misleading follow-up errors.
+func (l *Loader) load(main *Config, r *diagnostics) (*Config, error) {
 	if err := r.err(); err != nil {
 		return nil, err
 	}
 
-	at := place{report: r}
+	at := location{diagnostics: r}
 	next := &Loader{file: l.file, main: main, inline: main.checkClusters(at), current: l.current}
 	next.files = maps.Clone(l.files)
 	next.readFiles(true)
@@ -141,15 +143,16 @@ func (l *Loader) load(main *Config, r *report) (*Config, error) {
 	return l.config(), nil
 }
 
-// checkClusters validates the clusters of the configuration file. Only what is wrong with other
-// files, such as a missing certificate, fails a cluster alone, unless it is the only one.
-func (c *Config) checkClusters(at place) []*definition {
+// checkClusters validates the clusters in the main file. A problem in a referenced file, such as a missing
+// certificate, fails only the affected cluster, unless there is no other. Any other problem fails the whole
+// configuration.
+func (c *Config) checkClusters(at location) []*definition {
 	if len(c.Clusters) == 0 && len(c.ClusterFiles) == 0 {
-		at.field("clusters").errorf("at least one cluster is needed, here or in cluster_files")
+		at.field("clusters").errorf("at least one cluster is required, either here or in cluster_files")
 	}
 	for i, pattern := range c.ClusterFiles {
 		if _, err := filepath.Match(pattern, ""); err != nil || pattern == "" {
-			at.field("cluster_files").item(i).errorf("invalid pattern: use one such as clusters/*.yml")
+			at.field("cluster_files").item(i).errorf("invalid pattern: use a glob such as clusters/*.yml")
 		}
 	}
 
@@ -159,7 +162,8 @@ func (c *Config) checkClusters(at place) []*definition {
 	for i, cluster := range c.Clusters {
 		d := &definition{at: at.field("clusters").item(i), decoded: &cluster}
 		problems := d.check()
-		if isOnly || slices.ContainsFunc(problems, func(p problem) bool { return !p.external }) {
+		inMainFile := slices.ContainsFunc(problems, func(p problem) bool { return !p.external })
+		if isOnly || inMainFile {
 			at.problems = append(at.problems, problems...)
 		}
 
@@ -169,8 +173,8 @@ func (c *Config) checkClusters(at place) []*definition {
 	return all
 }
 
-// Refresh reads the cluster files again, and checks whether missing credentials have arrived. It
-// returns nil and false if nothing has changed. Load must have succeeded before.
+// Refresh rereads the cluster files and checks whether missing credentials have appeared. It returns nil and false
+// if nothing has changed. It must only be called after Load has succeeded.
 func (l *Loader) Refresh() (c *Config, changed bool) {
 	changed = l.readFiles(false)
 
@@ -188,7 +192,7 @@ func (l *Loader) Refresh() (c *Config, changed bool) {
 	return l.config(), true
 }
 
-// definitions returns the clusters of the configuration file, then those of the cluster files.
+// definitions returns the clusters from the main file, followed by those from the cluster files.
 func (l *Loader) definitions() []*definition {
 	all := slices.Clone(l.inline)
 	for _, path := range slices.Sorted(maps.Keys(l.files)) {
@@ -197,7 +201,7 @@ func (l *Loader) definitions() []*definition {
 	return all
 }
 
-// config chooses the settings of each cluster, and remembers them.
+// config selects the settings to use for each cluster, and saves them as the last valid ones.
 func (l *Loader) config() *Config {
 	var names []string
 	byName := map[string][]*definition{}
@@ -212,6 +216,7 @@ func (l *Loader) config() *Config {
 	c := *l.main
 	c.Clusters = nil
 	c.Warnings = slices.Clone(c.Warnings)
+
 	current := map[string]definition{}
 	for _, name := range names {
 		previous, wasInUse := l.current[name]
@@ -238,15 +243,16 @@ func (l *Loader) config() *Config {
 	}
 
 	if len(names) == 0 {
-		c.Warnings = append(c.Warnings, l.file+": cluster_files: no file with a cluster matches "+strings.Join(c.ClusterFiles, " or "))
+		patterns := strings.Join(c.ClusterFiles, " or ")
+		c.Warnings = append(c.Warnings, l.file+": cluster_files: no clusters found in "+patterns)
 	}
 	l.current = current
 	return &c
 }
 
-// choose returns one of the definitions of a name, and what is wrong with any of them. The preferred
-// file wins, so that a second one cannot take over a cluster. Among others, it is ambiguous which
-// etcd the name stands for, and none may be used.
+// choose selects one of the definitions that share a name, and returns the errors of all of them. The preferred file
+// wins, so that another file cannot take over a cluster. If several other files define the name, it is ambiguous and
+// none of them may be used.
 func choose(all []*definition, preferred string) (chosen *definition, isAmbiguous bool, err error) {
 	candidates := slices.DeleteFunc(slices.Clone(all), func(d *definition) bool { return d.at.file != preferred })
 	if len(candidates) == 0 {
@@ -261,72 +267,75 @@ func choose(all []*definition, preferred string) (chosen *definition, isAmbiguou
 	for _, d := range all {
 		errs = append(errs, d.err)
 		if d != chosen && !d.nameIsGuessed {
-			_, text := d.at.field("name").message("the name is already used in %s: rename or remove one of the two", chosen.at.file)
+			const format = "the name is already used in %s: rename or remove one of the two clusters"
+			_, text := d.at.field("name").message(format, chosen.at.file)
 			errs = append(errs, errors.New(text))
 		}
 	}
 	return chosen, len(candidates) > 1, errors.Join(errs...)
 }
 
-// definition is a cluster as one file has it.
+// definition is a cluster as it is defined in one file.
 type definition struct {
-	at      place
-	decoded *Cluster // before the validation; nil if it could not be decoded
+	at      location
+	decoded *Cluster // before validation; nil if it could not be decoded
 
-	cluster  Cluster // validated; with an error, only its name and labels can be used
+	cluster  Cluster // after validation; if err is set, only the name and labels are usable
 	err      error
 	warnings []string
 
-	nameIsGuessed bool         // from the name of a bad file
-	checking      chan checked // of a validation that hangs, or nil
+	nameIsGuessed bool             // whether the name was derived from the name of an invalid file
+	checking      chan checkResult // delivers the result of a validation that is still running, or nil
 }
 
-// checked is the result of a validation.
-type checked struct {
-	cluster Cluster
-	report  *report
+// checkResult is the result of validating a cluster.
+type checkResult struct {
+	cluster     Cluster
+	diagnostics *diagnostics
 }
 
-// check validates the cluster and reads its credentials. If those are on a dead file system, it
-// fails after readTimeout, and later calls only look whether that attempt has ended.
+// check validates the cluster and reads its credentials. If they are on an unresponsive file system, it fails after
+// readTimeout, and later calls only check whether that attempt has finished.
 func (d *definition) check() []problem {
-	newPlace := func() place {
-		return place{report: &report{file: d.at.file, lines: d.at.lines, flags: d.at.flags}, path: d.at.path}
+	newPlace := func() location {
+		return location{diagnostics: &diagnostics{file: d.at.file, lines: d.at.lines, flags: d.at.flags}, path: d.at.path}
 	}
-	if d.checking != nil && len(d.checking) == 0 {
+
+	isStillRunning := d.checking != nil && len(d.checking) == 0
+	if isStillRunning {
 		return nil
 	}
 
 	if d.checking == nil {
-		// The validation changes lists, and an earlier result may still be in use.
+		// Validation modifies these slices, and an earlier result may still be in use.
 		c := *d.decoded
 		c.Endpoints = slices.Clone(c.Endpoints)
 		c.Backups = slices.Clone(c.Backups)
 
 		at := newPlace()
-		done := make(chan checked, 1)
+		done := make(chan checkResult, 1)
 		d.checking = done
 		go func() {
 			c.check(at)
-			done <- checked{cluster: c, report: at.report}
+			done <- checkResult{cluster: c, diagnostics: at.diagnostics}
 		}()
 	}
 
-	var result checked
+	var result checkResult
 	select {
 	case result = <-d.checking:
 		d.checking = nil
 	case <-time.After(readTimeout):
 		at := newPlace()
-		at.fileErrorf("reading its certificates or its password takes more than %s: check the file system", readTimeout)
-		result = checked{cluster: *d.decoded, report: at.report}
+		at.fileErrorf("reading the certificates or the password took more than %s: check the file system", readTimeout)
+		result = checkResult{cluster: *d.decoded, diagnostics: at.diagnostics}
 		result.cluster.Labels = nil // not validated
 	}
 
 	d.cluster = result.cluster
-	d.err = result.report.err()
-	d.warnings = result.report.warnings
-	return result.report.problems
+	d.err = result.diagnostics.err()
+	d.warnings = result.diagnostics.warnings
+	return result.diagnostics.problems
 }
 
 // clusterFile is a file that matches cluster_files.
@@ -336,9 +345,9 @@ type clusterFile struct {
 	clusters []*definition
 }
 
-// readFiles reads the cluster files, and reports whether one has changed. It parses only those,
-// or all.
-func (l *Loader) readFiles(all bool) (changed bool) {
+// readFiles reads the cluster files and reports whether any of them has changed. Unchanged files are only parsed
+// again if reparse is true.
+func (l *Loader) readFiles(reparse bool) (changed bool) {
 	files := map[string]*clusterFile{}
 	for _, path := range l.paths() {
 		data, err := readClusterFile(path)
@@ -348,7 +357,8 @@ func (l *Loader) readFiles(all bool) (changed bool) {
 
 		f := &clusterFile{data: data, readErr: fmt.Sprint(err)}
 		old := l.files[path]
-		if old != nil && !all && bytes.Equal(old.data, f.data) && old.readErr == f.readErr {
+		isUnchanged := old != nil && bytes.Equal(old.data, f.data) && old.readErr == f.readErr
+		if isUnchanged && !reparse {
 			files[path] = old
 			continue
 		}
@@ -370,20 +380,21 @@ func (l *Loader) readFiles(all bool) (changed bool) {
 	return changed
 }
 
-// paths returns the files that match cluster_files, without hidden ones, which editors leave.
+// paths returns the files that match cluster_files, except for hidden ones such as editors' swap files.
 func (l *Loader) paths() []string {
 	var paths []string
 	for _, pattern := range l.main.ClusterFiles {
 		found, _ := filepath.Glob(pattern) // the pattern is valid
 		paths = append(paths, found...)
 
-		// Glob ignores a directory that cannot be read. That is an error, and its clusters were not
-		// removed.
+		// Glob silently skips an unreadable directory. Report that as an error, and keep the known files
+		// so that their clusters do not appear to have been removed.
 		if _, err := os.ReadDir(filepath.Dir(pattern)); errors.Is(err, fs.ErrPermission) {
 			paths = append(paths, filepath.Dir(pattern)+"/")
 		}
 		for known := range l.files {
-			if matches, _ := filepath.Match(filepath.Clean(pattern), known); matches && !strings.HasSuffix(known, "/") {
+			matches, _ := filepath.Match(filepath.Clean(pattern), known)
+			if matches && !strings.HasSuffix(known, "/") {
 				paths = append(paths, known)
 			}
 		}
@@ -391,12 +402,14 @@ func (l *Loader) paths() []string {
 
 	slices.Sort(paths)
 	return slices.DeleteFunc(slices.Compact(paths), func(path string) bool {
-		return strings.HasPrefix(filepath.Base(path), ".") || filepath.Clean(path) == filepath.Clean(l.file)
+		isHidden := strings.HasPrefix(filepath.Base(path), ".")
+		isMainFile := filepath.Clean(path) == filepath.Clean(l.file)
+		return isHidden || isMainFile
 	})
 }
 
-// readClusterFile returns fs.ErrNotExist only for what is no mistake: a file that was removed, a
-// subdirectory, or a pipe. A path that ends with a slash is a directory that cannot be read.
+// readClusterFile reads a path that paths returned. It returns fs.ErrNotExist for paths that should be ignored: a
+// removed file, a subdirectory or a pipe. A trailing slash marks an unreadable directory.
 func readClusterFile(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	_, linkErr := os.Lstat(path)
@@ -404,18 +417,19 @@ func readClusterFile(path string) ([]byte, error) {
 	case strings.HasSuffix(path, "/"):
 		return nil, errors.New("cannot read the directory: permission denied")
 	case errors.Is(err, fs.ErrNotExist) && linkErr == nil:
-		return nil, errors.New("the target of the link does not exist")
+		return nil, errors.New("the target of the symbolic link does not exist")
 	case err == nil && !info.Mode().IsRegular():
 		return nil, fs.ErrNotExist
 	}
 	return readFile(path)
 }
 
-// parseClusters reads a cluster file. It returns an error if the names of its clusters are unknown.
+// parseClusters parses a cluster file. It returns an error only if the cluster names cannot be determined. Other
+// errors are stored in the definitions.
 func parseClusters(path string, data []byte) ([]*definition, error) {
 	root, err := parseYAML(data)
 	if err != nil {
-		return nil, (&report{file: path}).yamlError(err)
+		return nil, newDiagnostics(path).yamlError(err)
 	}
 	nodes, err := clusterNodes(root)
 	if err != nil {
@@ -424,8 +438,8 @@ func parseClusters(path string, data []byte) ([]*definition, error) {
 
 	var all []*definition
 	for i, node := range nodes {
-		at := place{report: &report{file: path, lines: map[string]int{}}}.field("clusters").item(i)
-		at.lines[at.path] = node.Line
+		at := location{diagnostics: newDiagnostics(path)}.field("clusters").item(i)
+		at.setLine(node.Line)
 
 		var c Cluster
 		if err := at.decode(node, reflect.ValueOf(&c).Elem()); err != nil {
@@ -446,8 +460,8 @@ func parseClusters(path string, data []byte) ([]*definition, error) {
 	return all, nil
 }
 
-// clusterNodes finds the clusters in a file that has the field clusters, only its list, or only
-// one cluster.
+// clusterNodes returns the clusters in a file that contains a clusters field, a list of clusters, or a single
+// cluster.
 func clusterNodes(root *yaml.Node) ([]*yaml.Node, error) {
 	if root.Kind == yaml.SequenceNode {
 		return root.Content, nil
@@ -455,7 +469,7 @@ func clusterNodes(root *yaml.Node) ([]*yaml.Node, error) {
 
 	var fields map[string]yaml.Node
 	if root.Decode(&fields) != nil {
-		return nil, errors.New("want a cluster, or the field clusters with a list of them")
+		return nil, errors.New("expected a cluster, a list of clusters, or a clusters field")
 	}
 
 	list, hasList := fields["clusters"]
@@ -463,23 +477,24 @@ func clusterNodes(root *yaml.Node) ([]*yaml.Node, error) {
 	case !hasList:
 		return []*yaml.Node{root}, nil
 	case len(fields) > 1:
-		return nil, errors.New("a cluster file has only the field clusters: move the others to the configuration file")
+		return nil, errors.New("a cluster file can only contain the clusters field: move the other fields to the main configuration file")
 	case list.Kind != yaml.SequenceNode:
-		return nil, errors.New("clusters: want a list, or [] for none")
+		return nil, errors.New("clusters: expected a list, which may be empty ([])")
 	}
 	return list.Content, nil
 }
 
-// invalidInName matches what validName does not allow.
+// invalidInName matches the characters that validName does not allow.
 var invalidInName = regexp.MustCompile(`[^A-Za-z0-9._-]`)
 
-// failAll returns the clusters of the previous version of a bad file. If there are none, it makes
-// up one with the name of the file, so that the error is reported like any other.
+// failAll marks the clusters from the previous version of an invalid file as failed. If there were none, it returns
+// a placeholder named after the file, so that the error is reported like any other.
 func failAll(path string, old *clusterFile, err error) []*definition {
-	at := place{report: &report{file: path}}
+	at := location{diagnostics: &diagnostics{file: path}}
 	if old == nil || len(old.clusters) == 0 {
 		name := strings.TrimSuffix(filepath.Base(path), filepath.Ext(path))
-		return []*definition{{at: at, cluster: Cluster{Name: invalidInName.ReplaceAllString(name, "_")}, err: err, nameIsGuessed: true}}
+		name = invalidInName.ReplaceAllString(name, "_")
+		return []*definition{{at: at, cluster: Cluster{Name: name}, err: err, nameIsGuessed: true}}
 	}
 
 	var all []*definition

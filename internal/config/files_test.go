@@ -13,32 +13,32 @@ import (
 	"time"
 )
 
-func writeFiles(t *testing.T, dir string, files map[string]string) {
+// writeFiles writes files under dir, creating subdirectories as needed.
+func writeFiles(t testing.TB, dir string, files map[string]string) {
 	t.Helper()
+
 	for name, text := range files {
 		path := filepath.Join(dir, name)
-		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must(t, os.MkdirAll(filepath.Dir(path), 0o700))
+		must(t, os.WriteFile(path, []byte(text), 0o600))
 	}
 }
 
-// summary has the clusters with their ports, and the failed ones.
+// summary lists the clusters as NAME:PORT, followed by the failed clusters as failed:NAME.
 func summary(c *Config) string {
 	var words []string
 	for _, cluster := range c.Clusters {
 		endpoint := cluster.Endpoints[0]
 		words = append(words, cluster.Name+endpoint[strings.LastIndex(endpoint, ":"):])
 	}
+
 	for _, f := range c.Failed {
 		words = append(words, "failed:"+f.Name)
 	}
 	return strings.Join(words, " ")
 }
 
+// clusterText returns the YAML for a cluster with one endpoint and any additional fields.
 func clusterText(name string, port int, more string) string {
 	return fmt.Sprintf("{name: %s, endpoints: ['https://10.0.0.1:%d'], %s}", name, port, more)
 }
@@ -53,24 +53,59 @@ func TestClustersComeAndGo(t *testing.T) {
 	}
 
 	const password = "auth: {username: u, password_file: ../password}"
-	for _, step := range []struct {
+	steps := []struct {
 		name    string
 		write   map[string]string
 		remove  string
-		want    string // empty: no change
+		want    string // summary of the result; empty if nothing may change
 		wantErr string
 	}{
 		{name: "one cluster", write: map[string]string{"c/m.yml": clusterText("m", 1, "")}, want: "m:1"},
 		{name: "nothing"},
-		{name: "an editor's file and a directory", write: map[string]string{"c/.m.yml.swp": "\x00", "c/old/m.yml": "x"}},
-		{name: "a list", write: map[string]string{"c/n.yml": "[" + clusterText("n", 1, "") + "]"}, want: "m:1 n:1"},
-		{name: "a changed file", write: map[string]string{"c/n.yml": "clusters: [" + clusterText("n", 2, "") + "]"}, want: "m:1 n:2"},
-		{name: "a half-written file", write: map[string]string{"c/n.yml": ""}, want: "m:1 n:2 failed:n", wantErr: "n.yml: the file is empty (cluster n)"},
-		{name: "a misspelled name", write: map[string]string{"c/n.yml": "title: n"}, want: "m:1 n:2 failed:n", wantErr: "title: unknown field"},
+		{
+			name:  "an editor's file and a directory",
+			write: map[string]string{"c/.m.yml.swp": "\x00", "c/old/m.yml": "x"},
+		},
+		{
+			name:  "a list",
+			write: map[string]string{"c/n.yml": "[" + clusterText("n", 1, "") + "]"},
+			want:  "m:1 n:1",
+		},
+		{
+			name:  "a changed file",
+			write: map[string]string{"c/n.yml": "clusters: [" + clusterText("n", 2, "") + "]"},
+			want:  "m:1 n:2",
+		},
+		{
+			name:    "a half-written file",
+			write:   map[string]string{"c/n.yml": ""},
+			want:    "m:1 n:2 failed:n",
+			wantErr: "n.yml: the file is empty (cluster n)",
+		},
+		{
+			name:    "a misspelled name",
+			write:   map[string]string{"c/n.yml": "title: n"},
+			want:    "m:1 n:2 failed:n",
+			wantErr: "title: unknown field",
+		},
 		{name: "a removed file", remove: "c/n.yml", want: "m:1"},
-		{name: "a file that was never valid", write: map[string]string{"c/x y.yml": "a: ["}, want: "m:1 failed:x_y", wantErr: "x y.yml:1: invalid YAML"},
-		{name: "policies in a cluster file", write: map[string]string{"c/x y.yml": "clusters: []\nremediation: {}"}, want: "m:1 failed:x_y", wantErr: "only the field clusters"},
-		{name: "a file without clusters", write: map[string]string{"c/x y.yml": "clusters: []"}, want: "m:1"},
+		{
+			name:    "a file that was never valid",
+			write:   map[string]string{"c/x y.yml": "a: ["},
+			want:    "m:1 failed:x_y",
+			wantErr: "x y.yml:1: invalid YAML",
+		},
+		{
+			name:    "policies in a cluster file",
+			write:   map[string]string{"c/x y.yml": "clusters: []\nremediation: {}"},
+			want:    "m:1 failed:x_y",
+			wantErr: "can only contain the clusters field",
+		},
+		{
+			name:  "a file without clusters",
+			write: map[string]string{"c/x y.yml": "clusters: []"},
+			want:  "m:1",
+		},
 		{
 			name:    "a missing password, next to a valid cluster",
 			write:   map[string]string{"c/p.yml": "[" + clusterText("p", 1, password) + "," + clusterText("q", 1, "") + "]"},
@@ -78,27 +113,56 @@ func TestClustersComeAndGo(t *testing.T) {
 			wantErr: "p.yml:1: clusters[0].auth.password_file: cannot read the file: no such file or directory (cluster p)",
 		},
 		{name: "the password is still missing"},
-		{name: "the password arrives", write: map[string]string{"password": "secret"}, want: "m:1 p:1 q:1"},
-		{name: "a label of our metrics", write: map[string]string{"c/p.yml": clusterText("p", 2, "labels: {role: x}")}, want: "m:1 p:1 failed:p", wantErr: "the label role is used"},
-		{name: "an internal label", write: map[string]string{"c/p.yml": clusterText("p", 2, "labels: {__address__: x}")}, want: "m:1 p:1 failed:p", wantErr: "invalid label name"},
-		{name: "a name that is in use", remove: "c/p.yml", write: map[string]string{"c/a.yml": clusterText("m", 9, "")}, want: "m:1 failed:m", wantErr: "already used in"},
+		{
+			name:  "the password arrives",
+			write: map[string]string{"password": "secret"},
+			want:  "m:1 p:1 q:1",
+		},
+		{
+			name:    "a label of our metrics",
+			write:   map[string]string{"c/p.yml": clusterText("p", 2, "labels: {role: x}")},
+			want:    "m:1 p:1 failed:p",
+			wantErr: "the role label is used",
+		},
+		{
+			name:    "an internal label",
+			write:   map[string]string{"c/p.yml": clusterText("p", 2, "labels: {__address__: x}")},
+			want:    "m:1 p:1 failed:p",
+			wantErr: "invalid label name",
+		},
+		{
+			name:    "a name that is in use",
+			remove:  "c/p.yml",
+			write:   map[string]string{"c/a.yml": clusterText("m", 9, "")},
+			want:    "m:1 failed:m",
+			wantErr: "already used in",
+		},
 		{name: "the name becomes free", remove: "c/m.yml", want: "m:9"},
-		{name: "a new name twice", write: map[string]string{"c/y.yml": clusterText("z", 1, ""), "c/z.yml": clusterText("z", 2, "")}, want: "m:9 failed:z", wantErr: "already used in"},
+		{
+			name:    "a new name twice",
+			write:   map[string]string{"c/y.yml": clusterText("z", 1, ""), "c/z.yml": clusterText("z", 2, "")},
+			want:    "m:9 failed:z",
+			wantErr: "already used in",
+		},
 		{name: "one of them is removed", remove: "c/y.yml", want: "m:9 z:2"},
-	} {
+	}
+
+	for _, step := range steps {
 		writeFiles(t, dir, step.write)
 		if step.remove != "" {
-			if err := os.Remove(filepath.Join(dir, step.remove)); err != nil {
-				t.Fatal(err)
-			}
+			must(t, os.Remove(filepath.Join(dir, step.remove)))
 		}
 
 		c, changed := loader.Refresh()
 		if changed != (step.want != "") {
 			t.Fatalf("%s: changed is %t", step.name, changed)
 		}
-		if changed && (summary(c) != step.want || !strings.Contains(fmt.Sprint(c.Err()), step.wantErr)) {
-			t.Fatalf("%s: %s, %v; want %s, %s", step.name, summary(c), c.Err(), step.want, step.wantErr)
+		if !changed {
+			continue
+		}
+
+		if summary(c) != step.want || !strings.Contains(fmt.Sprint(c.Err()), step.wantErr) {
+			t.Fatalf("%s: got %q with error %v, want %q with %q", step.name, summary(c), c.Err(), step.want, step.wantErr)
 		}
 	}
 }
@@ -111,15 +175,13 @@ func TestUnreadableFiles(t *testing.T) {
 		"c/a":         clusterText("a", 1, "auth: {username: u, password_file: ../pipe}"),
 		"c/b":         clusterText("b", 1, ""),
 	})
-	pipe := filepath.Join(dir, "pipe") // blocks as a dead file system does
-	if err := errors.Join(syscall.Mkfifo(pipe, 0o600), os.Symlink("nowhere", filepath.Join(dir, "c/link"))); err != nil {
-		t.Fatal(err)
-	}
+	pipe := filepath.Join(dir, "pipe") // reading it blocks, like on an unresponsive file system
+	must(t, errors.Join(syscall.Mkfifo(pipe, 0o600), os.Symlink("nowhere", filepath.Join(dir, "c/link"))))
 
 	loader := NewLoader(filepath.Join(dir, "etcdops.yml"))
 	c, err := loader.Load()
 	if err != nil || summary(c) != "b:1 failed:a failed:link" {
-		t.Fatalf("%+v, %v", c, err)
+		t.Fatalf("got %+v with error %v, want only cluster b to be valid", c, err)
 	}
 
 	writeFiles(t, dir, map[string]string{"pipe": "secret"})
@@ -127,7 +189,7 @@ func TestUnreadableFiles(t *testing.T) {
 		c, changed = loader.Refresh()
 	}
 	if summary(c) != "a:1 b:1 failed:link" {
-		t.Errorf("after the file system has answered: %s", summary(c))
+		t.Errorf("after the file system has recovered: %s", summary(c))
 	}
 }
 
@@ -135,7 +197,8 @@ func TestMissingCredentialsFailOneCluster(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "etcdops.yml")
 	setSecond := func(more string) {
-		writeFiles(t, dir, map[string]string{"etcdops.yml": "clusters: [" + clusterText("a", 1, "") + "," + clusterText("b", 1, more) + "]"})
+		text := "clusters: [" + clusterText("a", 1, "") + "," + clusterText("b", 1, more) + "]"
+		writeFiles(t, dir, map[string]string{"etcdops.yml": text})
 	}
 
 	setSecond("auth: {username: u, password_file: password}")

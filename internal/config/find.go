@@ -18,15 +18,15 @@ import (
 // flags, or else from etcdctl's environment variables. If neither names endpoints, Find looks for
 // the files of kubeadm, k3s and RKE2 on this host, and finally uses etcd's default address.
 //
-// source says where the endpoints come from, such as "ETCDCTL_ENDPOINTS". Errors name the flag,
+// source describes where the endpoints come from, such as "ETCDCTL_ENDPOINTS". Errors name the flag,
 // variable or file, and never contain a password.
 func Find(flags Cluster, getenv func(string) string) (c *Config, source string, err error) {
-	return findBelow("/", flags, getenv)
+	return findUnder("/", flags, getenv)
 }
 
-// findBelow is Find on a host whose file system begins at root.
-func findBelow(root string, flags Cluster, getenv func(string) string) (*Config, string, error) {
-	f := &finder{cluster: flags, getenv: getenv, origins: maps.Clone(flagOf)}
+// findUnder is like Find, but looks for the host's files under root.
+func findUnder(root string, flags Cluster, getenv func(string) string) (*Config, string, error) {
+	f := &finder{cluster: flags, getenv: getenv, origins: maps.Clone(flagByField)}
 	if err := f.readUser(); err != nil {
 		return nil, "", err
 	}
@@ -42,8 +42,7 @@ func findBelow(root string, flags Cluster, getenv func(string) string) (*Config,
 		return nil, "", suggestSudo(fmt.Errorf("%s: %w", source, err))
 	}
 
-	usesTLS := slices.ContainsFunc(f.cluster.Endpoints, func(e string) bool { return !strings.HasPrefix(e, "http://") })
-	if !usesTLS { // like etcdctl, ignore the variables for TLS
+	if !f.cluster.mayUseTLS() { // like etcdctl, ignore the TLS variables
 		f.cluster.TLS = flags.TLS
 	}
 
@@ -55,14 +54,14 @@ func findBelow(root string, flags Cluster, getenv func(string) string) (*Config,
 	return c, source, err
 }
 
-// finder fills in the settings that the flags have left empty.
+// finder fills in the settings that were not set by flags.
 type finder struct {
 	cluster Cluster
 	getenv  func(string) string
-	origins map[string]string // the flag, variable or file behind each field
+	origins map[string]string // the flag, variable or file that set each field, by path
 }
 
-// onlyCluster begins the paths of all fields in finder.origins.
+// onlyCluster is the prefix of all field paths in finder.origins.
 const onlyCluster = "clusters[0]."
 
 // readUser reads ETCDCTL_USER, which is USER:PASSWORD unless ETCDCTL_PASSWORD is set.
@@ -87,14 +86,14 @@ func (f *finder) readUser() error {
 		return errors.New("--etcd.username: ETCDCTL_USER names another user, so its password is not used: set --etcd.password-file")
 	}
 	if password == "" {
-		return fmt.Errorf("%s: a user needs a password: set --etcd.password-file or ETCDCTL_PASSWORD", origin)
+		return fmt.Errorf("%s: a username requires a password: set --etcd.password-file or ETCDCTL_PASSWORD", origin)
 	}
 
 	auth.Password = Raw(password)
 	return nil
 }
 
-// tlsFile is a field of TLS that names a file.
+// tlsFile is a TLS setting that holds a file name, together with the variable that can set it.
 type tlsFile struct {
 	field    string
 	variable string
@@ -110,11 +109,11 @@ func (f *finder) tlsFiles() []tlsFile {
 	}
 }
 
-// readTLS reads etcdctl's variables for TLS.
+// readTLS fills in the TLS settings from etcdctl's environment variables.
 func (f *finder) readTLS() error {
 	const skipVerify = "ETCDCTL_INSECURE_SKIP_TLS_VERIFY"
-	flagAsksToVerify := f.cluster.TLS.CAFile != ""
-	if text := f.getenv(skipVerify); text != "" && !flagAsksToVerify {
+	hasCAFlag := f.cluster.TLS.CAFile != ""
+	if text := f.getenv(skipVerify); text != "" && !hasCAFlag {
 		skip, err := strconv.ParseBool(text)
 		if err != nil {
 			return fmt.Errorf("%s: invalid value %.40q: use true or false", skipVerify, text)
@@ -132,7 +131,7 @@ func (f *finder) readTLS() error {
 	return nil
 }
 
-// findEndpoints sets the endpoints. It returns their source, also with an error.
+// findEndpoints sets the endpoints and returns where they came from, even if it also returns an error.
 func (f *finder) findEndpoints(root string) (source string, err error) {
 	c := &f.cluster
 	switch hasEndpoints := len(c.Endpoints) > 0; {
@@ -152,8 +151,8 @@ func (f *finder) findEndpoints(root string) (source string, err error) {
 		return variable, nil
 	}
 
-	if f.getenv("ETCDCTL_DISCOVERY_SRV") != "" { // any other cluster would be the wrong one
-		return "ETCDCTL_DISCOVERY_SRV", errors.New("SRV records are not supported: name a member with --etcd.endpoints")
+	if f.getenv("ETCDCTL_DISCOVERY_SRV") != "" { // falling back could select the wrong cluster
+		return "ETCDCTL_DISCOVERY_SRV", errors.New("SRV records are not supported: specify a member with --etcd.endpoints")
 	}
 
 	if source, err := f.readHost(root); source != "" {
@@ -164,8 +163,8 @@ func (f *finder) findEndpoints(root string) (source string, err error) {
 	return "etcd's default address", nil
 }
 
-// AppendEndpoints appends those of a flag or variable, which are separated by commas. Like etcdctl,
-// it accepts quotes, and empty and repeated entries.
+// AppendEndpoints appends the comma-separated endpoints in text. Like etcdctl, it tolerates quotes, empty entries
+// and duplicates.
 func AppendEndpoints(endpoints []string, text string) []string {
 	for endpoint := range strings.SplitSeq(text, ",") {
 		endpoint = strings.Trim(endpoint, " \t\"")
@@ -176,7 +175,8 @@ func AppendEndpoints(endpoints []string, text string) []string {
 	return endpoints
 }
 
-// readHost reads the files of a Kubernetes distribution. source is empty if there is none.
+// readHost reads the settings from the files of a Kubernetes distribution. source is empty if no distribution is
+// found.
 func (f *finder) readHost(root string) (source string, err error) {
 	c := &f.cluster
 	applyKubeadm := func(file string) error {
@@ -184,7 +184,7 @@ func (f *finder) readHost(root string) (source string, err error) {
 		return c.applyKubeadm()
 	}
 
-	for _, distribution := range []struct {
+	distributions := []struct {
 		name  string
 		file  string
 		apply func(file string) error
@@ -192,7 +192,9 @@ func (f *finder) readHost(root string) (source string, err error) {
 		{name: "kubeadm", file: "etc/kubernetes/manifests/etcd.yaml", apply: applyKubeadm},
 		{name: "k3s", file: "var/lib/rancher/k3s/server/db/etcd/config", apply: c.applyK3s},
 		{name: "RKE2", file: "var/lib/rancher/rke2/server/db/etcd/config", apply: c.applyK3s},
-	} {
+	}
+
+	for _, distribution := range distributions {
 		file := filepath.Join(root, distribution.file)
 		if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {
 			continue
@@ -212,7 +214,7 @@ func (f *finder) readHost(root string) (source string, err error) {
 	return "", nil
 }
 
-// checkPermissions returns an error for the first file that this user may not read.
+// checkPermissions returns an error for the first credential file that the current user cannot read.
 func (f *finder) checkPermissions() error {
 	for _, file := range f.tlsFiles() {
 		if _, err := readFile(*file.name); errors.Is(err, fs.ErrPermission) {

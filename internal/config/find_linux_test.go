@@ -12,19 +12,22 @@ import (
 )
 
 func TestFindSuggestsSudo(t *testing.T) {
-	for name, test := range map[string]struct{ file, unreadable string }{
+	tests := map[string]struct {
+		file       string
+		unreadable string
+	}{
 		"manifest":    {file: kubeadmFile, unreadable: kubeadmFile},
 		"directory":   {file: k3sFile, unreadable: "var/lib/rancher/k3s/server"},
 		"certificate": {file: rke2File, unreadable: "ca.crt"},
-	} {
+	}
+
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			enterHost(t, test.file)
-			if err := errors.Join(os.Chmod(".", 0o755), os.Chmod(test.unreadable, 0)); err != nil {
-				t.Fatal(err)
-			}
+			must(t, errors.Join(os.Chmod(".", 0o755), os.Chmod(test.unreadable, 0)))
 			defer os.Chmod(test.unreadable, 0o700)
 
-			// Root can read every file, so this thread reads as nobody. For other users nothing changes.
+			// Root can read every file, so switch this thread to the nobody user. For other users, this has no effect.
 			runtime.LockOSThread()
 			defer runtime.UnlockOSThread()
 			syscall.Setfsuid(65534)
@@ -33,7 +36,7 @@ func TestFindSuggestsSudo(t *testing.T) {
 				t.Skip("this process cannot drop its permission to read all files")
 			}
 
-			_, _, err := findBelow(".", Cluster{}, etcdctlEnv(""))
+			_, _, err := findUnder(".", Cluster{}, etcdctlEnv(""))
 			want := test.file + ": cannot read the file: permission denied: run the command with sudo"
 			if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {
 				t.Errorf("got %v, want one line with %q", err, want)

@@ -17,10 +17,10 @@ const (
 	rke2File    = "var/lib/rancher/rke2/server/db/etcd/config"
 )
 
-// enterHost changes to a directory with certificates and the files of distributions.
+// enterHost changes to a temporary directory with certificates and the given files of Kubernetes distributions.
 func enterHost(t *testing.T, files ...string) {
 	t.Helper()
-	t.Chdir(directory(t))
+	t.Chdir(fixtureDir(t))
 
 	for _, file := range files {
 		content := `advertise-client-urls: https://node:2379
@@ -28,19 +28,17 @@ client-transport-security: {client-cert-auth: true, trusted-ca-file: ca.crt}
 data-dir: /data
 listen-metrics-urls: http://127.0.0.1:2381,http://node:2381`
 		if file == kubeadmFile {
-			content = `spec: {containers: [{command: [etcd, "--advertise-client-urls=https://node:2379", --data-dir=/data, --trusted-ca-file=ca.crt]}]}`
+			content = `spec:
+  containers:
+  - command: [etcd, "--advertise-client-urls=https://node:2379", --data-dir=/data, --trusted-ca-file=ca.crt]`
 		}
 
-		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(file, []byte(content), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		must(t, os.MkdirAll(filepath.Dir(file), 0o755))
+		must(t, os.WriteFile(file, []byte(content), 0o644))
 	}
 }
 
-// etcdctlEnv returns a getenv for a text such as "USER=a KEY=b".
+// etcdctlEnv returns a getenv function for assignments such as "USER=a KEY=b", adding the ETCDCTL_ prefix.
 func etcdctlEnv(text string) func(string) string {
 	variables := map[string]string{}
 	for word := range strings.FieldsSeq(text) {
@@ -54,12 +52,14 @@ func TestFind(t *testing.T) {
 	node := []string{"https://node:2379"}
 	local := []string{"http://127.0.0.1:2379"}
 	client := TLS{CAFile: "ca.crt", CertFile: "client.crt", KeyFile: "client.key"}
+
 	k3s := Cluster{
 		Endpoints:   node,
 		TLS:         client,
 		DataDirs:    map[string]string{node[0]: "/data"},
 		MetricsURLs: map[string]string{node[0]: "http://127.0.0.1:2381"},
 	}
+
 	kubeadm := Cluster{
 		Endpoints:       node,
 		KubeadmManifest: kubeadmFile,
@@ -72,7 +72,7 @@ func TestFind(t *testing.T) {
 		},
 	}
 
-	for name, test := range map[string]struct {
+	tests := map[string]struct {
 		flags  Cluster
 		env    string
 		files  []string
@@ -84,9 +84,13 @@ func TestFind(t *testing.T) {
 		"k3s":     {files: []string{k3sFile}, want: k3s, source: "k3s's " + k3sFile},
 		"RKE2":    {files: []string{rke2File}, want: k3s, source: "RKE2's " + rke2File},
 		"variables before files": {
-			env:    "ENDPOINTS=a:1,https://b:1 CACERT=ca.crt CERT=client.crt KEY=client.key USER=root:hunter2:x",
-			files:  []string{kubeadmFile},
-			want:   Cluster{Endpoints: []string{"https://a:1", "https://b:1"}, TLS: client, Auth: Auth{Username: "root", Password: Raw("hunter2:x")}},
+			env:   "ENDPOINTS=a:1,https://b:1 CACERT=ca.crt CERT=client.crt KEY=client.key USER=root:hunter2:x",
+			files: []string{kubeadmFile},
+			want: Cluster{
+				Endpoints: []string{"https://a:1", "https://b:1"},
+				TLS:       client,
+				Auth:      Auth{Username: "root", Password: Raw("hunter2:x")},
+			},
 			source: "ETCDCTL_ENDPOINTS",
 		},
 		"each flag before its variable": {
@@ -113,13 +117,13 @@ func TestFind(t *testing.T) {
 			want:   Cluster{Endpoints: node, TLS: TLS{InsecureSkipVerify: true}},
 			source: "ETCDCTL_ENDPOINTS",
 		},
-	} {
+	}
+
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			enterHost(t, test.files...)
-			c, source, err := findBelow(".", test.flags, etcdctlEnv(test.env))
-			if err != nil {
-				t.Fatal(err)
-			}
+			c, source, err := findUnder(".", test.flags, etcdctlEnv(test.env))
+			must(t, err)
 
 			test.want.Name = "default"
 			got := fmt.Sprintf("%+v", c.Clusters[0])
@@ -136,21 +140,28 @@ func TestFind(t *testing.T) {
 
 func TestFindErrors(t *testing.T) {
 	enterHost(t)
-	for _, test := range []struct {
+
+	tests := []struct {
 		flags Cluster
 		env   string
 		want  string
 	}{
 		{env: "ENDPOINTS=root:hunter2@a:1", want: "ETCDCTL_ENDPOINTS: a URL must not"},
 		{env: "CACERT=hunter2", want: "ETCDCTL_CACERT: cannot read"},
-		{env: "KEY=client.key", want: "ETCDCTL_KEY: a key needs"},
-		{env: "USER=root", want: "ETCDCTL_USER: a user needs a password"},
+		{env: "KEY=client.key", want: "ETCDCTL_KEY: a key requires"},
+		{env: "USER=root", want: "ETCDCTL_USER: a username requires a password"},
 		{env: "INSECURE_SKIP_TLS_VERIFY=maybe", want: "ETCDCTL_INSECURE_SKIP_TLS_VERIFY: invalid"},
 		{env: "INSECURE_SKIP_TLS_VERIFY=1 USER=root:hunter2", want: "ETCDCTL_INSECURE_SKIP_TLS_VERIFY: passwords"},
-		{flags: Cluster{Auth: Auth{Username: "other"}}, env: "USER=root:hunter2", want: "--etcd.username: ETCDCTL_USER names another"},
+		{
+			flags: Cluster{Auth: Auth{Username: "other"}},
+			env:   "USER=root:hunter2",
+			want:  "--etcd.username: ETCDCTL_USER names another",
+		},
 		{flags: Cluster{TLS: TLS{CAFile: "none"}}, env: "CACERT=ca.crt", want: "--etcd.ca-file: cannot read"},
-	} {
-		_, _, err := findBelow(".", test.flags, etcdctlEnv(test.env))
+	}
+
+	for _, test := range tests {
+		_, _, err := findUnder(".", test.flags, etcdctlEnv(test.env))
 		checkError(t, err, test.want)
 	}
 }

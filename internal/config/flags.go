@@ -2,8 +2,8 @@
 
 package config
 
-// flagOf maps field paths to the flags that set them, so that errors can name the flag.
-var flagOf = map[string]string{
+// flagByField maps field paths to the flags that set them, so that errors can name the flag.
+var flagByField = map[string]string{
 	"clusters[0].endpoints":          "--etcd.endpoints",
 	"clusters[0].kubeadm_manifest":   "--etcd.kubeadm-manifest",
 	"clusters[0].tls":                "--etcd.ca-file",
@@ -16,11 +16,11 @@ var flagOf = map[string]string{
 }
 
 // FromFlags validates the cluster that is configured with the --etcd.* and --backup.* flags.
-func FromFlags(c Cluster) (*Config, error) { return FromCluster(c, flagOf) }
+func FromFlags(c Cluster) (*Config, error) { return FromCluster(c, flagByField) }
 
 // FromCluster validates a single cluster that does not come from a file. origins maps field paths,
 // such as clusters[0].endpoints, to the flag or variable that errors should name instead.
 func FromCluster(c Cluster, origins map[string]string) (*Config, error) {
 	c.Name = "default"
-	return NewLoader("").load(&Config{Clusters: []Cluster{c}}, &report{flags: origins})
+	return NewLoader("").load(&Config{Clusters: []Cluster{c}}, &diagnostics{flags: origins})
 }

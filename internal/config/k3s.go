@@ -11,8 +11,8 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// etcdFile has the fields of etcd's configuration file that are used here. URLs are separated by
-// commas. https://github.com/k3s-io/k3s/issues/3983 shows such a file.
+// etcdFile holds the relevant fields of etcd's own configuration file. URLs are separated by commas. See
+// https://github.com/k3s-io/k3s/issues/3983 for an example.
 type etcdFile struct {
 	ClientURLs  string `yaml:"advertise-client-urls"`
 	MetricsURLs string `yaml:"listen-metrics-urls"`
@@ -22,7 +22,8 @@ type etcdFile struct {
 	} `yaml:"client-transport-security"`
 }
 
-// applyK3s sets the endpoint and missing TLS files from the file that k3s and RKE2 write for etcd.
+// applyK3s sets the endpoint, and any TLS files that are not set, from the etcd configuration file that k3s and RKE2
+// generate.
 func (c *Cluster) applyK3s(name string) error {
 	data, err := readFile(name)
 	if err != nil {
@@ -32,7 +33,7 @@ func (c *Cluster) applyK3s(name string) error {
 	var file etcdFile
 	err = yaml.Unmarshal(data, &file)
 	if err != nil || file.ClientURLs == "" || file.Security.CAFile == "" {
-		return errors.New("not a configuration file of etcd with advertise-client-urls and trusted-ca-file: use --etcd.endpoints")
+		return errors.New("not an etcd configuration file with advertise-client-urls and trusted-ca-file: use --etcd.endpoints")
 	}
 
 	endpoint, _, _ := strings.Cut(file.ClientURLs, ",")

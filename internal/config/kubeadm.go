@@ -13,12 +13,13 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// pod has the fields of a static pod that are used here.
+// pod holds the relevant fields of a static pod manifest.
 type pod struct {
 	Spec struct {
 		Containers []struct {
-			Command, Args []string
-			VolumeMounts  []struct {
+			Command      []string
+			Args         []string
+			VolumeMounts []struct {
 				Name      string
 				MountPath string `yaml:"mountPath"`
 			} `yaml:"volumeMounts"`
@@ -30,7 +31,7 @@ type pod struct {
 	}
 }
 
-// readPod reads a manifest with at least one container.
+// readPod reads a pod manifest, which must have at least one container.
 func readPod(name string) (*pod, error) {
 	data, err := readFile(name)
 	if err != nil {
@@ -44,14 +45,16 @@ func readPod(name string) (*pod, error) {
 	return &p, nil
 }
 
-// flag returns the last value of a flag that takes one, or "" if it is not set.
+// flag returns the value of a flag in the first container, or "" if it is not set. If the flag is repeated, the last
+// value wins.
 func (p *pod) flag(name string) string {
 	words := slices.Concat(p.Spec.Containers[0].Command, p.Spec.Containers[0].Args)
 	for i, word := range slices.Backward(words) {
-		given, value, hasValue := strings.Cut(strings.TrimLeft(word, "-"), "=")
-		if given != name {
+		flagName, value, hasValue := strings.Cut(strings.TrimLeft(word, "-"), "=")
+		if flagName != name {
 			continue
 		}
+
 		if !hasValue && i+1 < len(words) {
 			return words[i+1]
 		}
@@ -60,11 +63,12 @@ func (p *pod) flag(name string) string {
 	return ""
 }
 
-// hostPath returns the path on the host of the file that a flag names, or "" if it is not set.
+// hostPath translates the container path in a flag to a path on the host. It returns "" if the flag is not set.
 func (p *pod) hostPath(flag string) string {
 	name := p.flag(flag)
 	onHost := name
-	longest := 0 // the innermost mount counts
+	longest := 0 // the most specific mount wins
+
 	for _, mount := range p.Spec.Containers[0].VolumeMounts {
 		directory := filepath.Clean(mount.MountPath)
 		rest, isBelow := strings.CutPrefix(name+"/", directory+"/")
@@ -82,8 +86,8 @@ func (p *pod) hostPath(flag string) string {
 	return onHost
 }
 
-// kubeadmCertificates lists the certificate files of etcd and of the API server next to it. All
-// are optional: a host may have no API server, and a container sees only what is mounted.
+// kubeadmCertificates lists the certificate files of etcd and of the API server on the same host. They are all
+// optional, because the host may not run an API server and a container can only see mounted files.
 func kubeadmCertificates(etcd *pod, manifests, endpoint string) []CertificateFile {
 	var paths []string
 	for _, flag := range []string{"trusted-ca-file", "cert-file", "client-cert-file"} {
@@ -111,7 +115,7 @@ func kubeadmCertificates(etcd *pod, manifests, endpoint string) []CertificateFil
 	return files
 }
 
-// applyKubeadm sets missing fields from the manifest.
+// applyKubeadm fills in the fields that are not set from kubeadm's etcd manifest.
 func (c *Cluster) applyKubeadm() error {
 	p, err := readPod(c.KubeadmManifest)
 	if err != nil {
@@ -121,7 +125,7 @@ func (c *Cluster) applyKubeadm() error {
 	endpoint, _, _ := strings.Cut(p.flag("advertise-client-urls"), ",")
 	ca := p.hostPath("trusted-ca-file")
 	if endpoint == "" || ca == "" {
-		return errors.New("not kubeadm's manifest of etcd: --advertise-client-urls or --trusted-ca-file is missing")
+		return errors.New("not a kubeadm etcd manifest: --advertise-client-urls or --trusted-ca-file is missing")
 	}
 
 	if len(c.Endpoints) == 0 {
@@ -136,19 +140,22 @@ func (c *Cluster) applyKubeadm() error {
 	}
 	if c.TLS.CertFile == "" && c.TLS.KeyFile == "" {
 		pair := filepath.Join(filepath.Dir(ca), "healthcheck-client")
-		c.TLS.CertFile, c.TLS.KeyFile = pair+".crt", pair+".key"
+		c.TLS.CertFile = pair + ".crt"
+		c.TLS.KeyFile = pair + ".key"
 		files = append(files, c.TLS.CertFile, c.TLS.KeyFile)
 	}
+
 	for _, file := range files { // usually only root can read them
 		if _, err := readFile(file); err != nil {
-			return fmt.Errorf("it names %s: %w", file, err)
+			return fmt.Errorf("the manifest refers to %s: %w", file, err)
 		}
 	}
 
-	c.KubeadmEndpoint = c.endpointOf(p) // after TLS, which decides the scheme of HOST:PORT
+	c.KubeadmEndpoint = c.endpointOf(p) // the TLS settings above determine the scheme of HOST:PORT
 	if c.KubeadmEndpoint == "" {
 		return nil
 	}
+
 	if dir := p.hostPath("data-dir"); dir != "" && len(c.DataDirs) == 0 {
 		c.DataDirs = map[string]string{c.KubeadmEndpoint: dir}
 	}
@@ -158,11 +165,12 @@ func (c *Cluster) applyKubeadm() error {
 	return nil
 }
 
-// endpointOf returns the endpoint that leads to the member of a manifest: a configured one that it
-// advertises or listens on, or else the one that will be discovered. It returns "" if there is none.
+// endpointOf returns the endpoint of the member in a manifest. This is a configured endpoint that the member
+// advertises or listens on, or otherwise the one that will be discovered. It returns "" if there is none.
 func (c *Cluster) endpointOf(etcd *pod) string {
 	var own []string
-	for raw := range strings.SplitSeq(etcd.flag("advertise-client-urls")+","+etcd.flag("listen-client-urls"), ",") {
+	urls := etcd.flag("advertise-client-urls") + "," + etcd.flag("listen-client-urls")
+	for raw := range strings.SplitSeq(urls, ",") {
 		if u, err := c.clientURL(raw); err == nil {
 			own = append(own, u)
 		}
@@ -173,6 +181,7 @@ func (c *Cluster) endpointOf(etcd *pod) string {
 			return u
 		}
 	}
+
 	if c.Discover && len(own) > 0 {
 		return own[0]
 	}

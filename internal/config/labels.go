@@ -9,8 +9,8 @@ import (
 	"unicode/utf8"
 )
 
-// usedLabels belong to the exporter's metrics, etcd's metrics or the alerts. If a target had one,
-// Prometheus would rename the label of the metric to exported_NAME, and rules would miss it.
+// usedLabels lists the label names that the exporter's metrics, etcd's metrics and the alerts use. If a target had
+// one of them, Prometheus would rename the metric's label to exported_NAME, which would break the rules.
 const usedLabels = `cluster instance job via
 	alarm check client_urls cluster_id code collector disk group issue learner member member_id method name of peer_urls
 	phase prefix reason resource role severity shard shards storage_version store subject url version writer
@@ -20,17 +20,17 @@ const usedLabels = `cluster instance job via
 // validLabel excludes Prometheus' internal labels, which begin with underscores.
 var validLabel = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_]*$`)
 
-// checkLabels reports invalid labels and returns the others.
-func checkLabels(at place, labels map[string]string) map[string]string {
+// checkLabels reports invalid target labels and returns the valid ones.
+func checkLabels(at location, labels map[string]string) map[string]string {
 	var valid map[string]string
 	for name, value := range labels {
 		switch {
 		case !validLabel.MatchString(name):
 			at.errorf("invalid label name %.80q: use letters, digits and underscores, and begin with a letter", name)
 		case !utf8.ValidString(value):
-			at.errorf("the value of %s is not UTF-8", name)
+			at.errorf("the value of %s is not valid UTF-8", name)
 		case slices.Contains(strings.Fields(usedLabels), name):
-			at.errorf("the label %s is used by metrics or alerts: choose another name, such as tenant_%s", name, name)
+			at.errorf("the %s label is used by metrics or alerts: choose another name, such as tenant_%s", name, name)
 		case valid == nil:
 			valid = map[string]string{name: value}
 		default:

@@ -9,20 +9,20 @@ import (
 	"github.com/alecthomas/units"
 )
 
-// Defaults of a manual run: a person is watching it.
+// Manual runs use shorter default waits, because an operator is watching.
 const (
 	manualStableFor = 10 * time.Second
 	manualSettle    = 5 * time.Second
 )
 
-// Overrides are the flags of a manual run. Each one that is set replaces the policy's field of the
-// same name.
+// Overrides holds the flags of a manual run. Each field that is not nil replaces the policy field with the same
+// name.
 type Overrides struct {
 	MaxRunsPerDay     *int
 	MaxDuration       *time.Duration
 	StableFor         *time.Duration
 	AllowSmallCluster *bool
-	AcceptKnownIssues []string // in addition to those of the policy
+	AcceptKnownIssues []string // added to the policy's list
 	AcceptUnknownDisk *bool
 	IgnoreQueries     bool // removes require_queries
 	RequireSnapshot   *time.Duration
@@ -44,7 +44,7 @@ type Overrides struct {
 	AcceptOpaqueValues *bool
 }
 
-// ForManualRun returns the policy with the defaults of a manual run and the person's overrides.
+// ForManualRun returns a copy of the policy with the defaults for manual runs and the operator's overrides applied.
 func (p Policy) ForManualRun(o Overrides) Policy {
 	if !p.Explicit.StableFor {
 		p.StableFor = manualStableFor
@@ -81,7 +81,8 @@ func (p Policy) ForManualRun(o Overrides) Policy {
 	return p
 }
 
-// pruneEvents returns a changed copy of the configured settings; nil if no events may be deleted.
+// pruneEvents returns a copy of the configured settings with the overrides applied, or nil if no events may be
+// deleted.
 func (o Overrides) pruneEvents(configured *PruneEvents) *PruneEvents {
 	enabled := configured != nil
 	override(&enabled, o.PruneEvents)

@@ -17,9 +17,7 @@ func TestForManualRun(t *testing.T) {
       compact: {keep: 10m}
       prune_events: {max_keys: 7}
 `))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	written := c.Remediation.Policies[0]
 	builtIn := DefaultPolicy(ActionRecoverSpace)
 
@@ -27,7 +25,10 @@ func TestForManualRun(t *testing.T) {
 	flags := written.ForManualRun(Overrides{Keep: new(time.Duration(0)), OlderThan: new(time.Hour), MaxKeys: new(9)})
 	prunes := func(p Policy, o Overrides) bool { return p.ForManualRun(o).PruneEvents != nil }
 
-	for name, test := range map[string]struct{ got, want any }{
+	tests := map[string]struct {
+		got  any
+		want any
+	}{
 		"a written default is explicit": {got: plain.Explicit, want: Explicit{StableFor: true, Keep: true}},
 		"a written value stays":         {got: plain.StableFor, want: 10 * time.Minute},
 		"manual settle":                 {got: plain.Defrag.Settle, want: 5 * time.Second},
@@ -39,9 +40,11 @@ func TestForManualRun(t *testing.T) {
 		"a limit allows no deletes":     {got: prunes(builtIn, Overrides{MaxKeys: new(9)}), want: false},
 		"--prune-events":                {got: prunes(builtIn, Overrides{PruneEvents: new(true)}), want: true},
 		"--no-prune-events":             {got: prunes(written, Overrides{PruneEvents: new(false)}), want: false},
-	} {
+	}
+
+	for name, test := range tests {
 		if test.got != test.want {
-			t.Errorf("%s: %v, want %v", name, test.got, test.want)
+			t.Errorf("%s: got %v, want %v", name, test.got, test.want)
 		}
 	}
 }

@@ -26,74 +26,93 @@ import (
 //go:embed alert_names.txt
 var alertNames string
 
-// Remediation says what etcd_remediator may do.
+// Remediation configures what etcd_remediator is allowed to do.
 type Remediation struct {
-	// Directory for accepted alerts, runs, pauses and rescue snapshots. Only the user of the program may have write access.
+	// Directory for accepted alerts, runs, pauses and rescue snapshots. It must be writable only by the user that
+	// runs the remediator.
 	StateDir string `yaml:"state_dir" type:"directory" default:"/var/lib/etcd_remediator"`
-	// Label of alerts with the name of the cluster. Optional if there is only one cluster and no `cluster_files`.
+	// Alert label that holds the cluster name. Alerts may omit it if there is only one cluster and `cluster_files`
+	// is not set.
 	AlertClusterLabel string `yaml:"alert_cluster_label" default:"cluster"`
-	// File with the token that Alertmanager sends, at least 16 bytes. It is reloaded when it changes.
+	// File that contains the bearer token for Alertmanager, which must be at least 16 bytes long. It is reloaded
+	// when it changes.
 	BearerTokenFile string `yaml:"bearer_token_file" type:"file"`
-	// File with the token for administrators, who can also start and approve runs, pause and resume.
+	// File that contains the bearer token for administrators. This token can also start and approve runs, and pause
+	// and resume remediation.
 	AdminTokenFile string `yaml:"admin_token_file" type:"file"`
-	// Leader election. Of several remediators for a cluster, one acts.
+	// Leader election, which selects the remediator that acts on a cluster if there are several.
 	Election Election `yaml:"election"`
-	// Maximum number of clusters in maintenance at the same time. Recoveries from NOSPACE and rescue snapshots do not count.
+	// Maximum number of clusters that can be under maintenance at the same time. NOSPACE recoveries and rescue
+	// snapshots do not count.
 	MaxConcurrentClusters int `yaml:"max_concurrent_clusters" default:"1"`
-	// Times in which alerts may start a run, as [time intervals](https://prometheus.io/docs/alerting/latest/configuration/#time_interval-0) of Alertmanager. Empty: always. They do not apply to a recovery from NOSPACE or a rescue snapshot.
+	// Maintenance windows in which alerts can start a run, as Alertmanager [time
+	// intervals](https://prometheus.io/docs/alerting/latest/configuration/#time_interval-0). If the list is empty,
+	// runs can start at any time. Windows do not apply to NOSPACE recoveries or rescue snapshots.
 	Windows []timeinterval.TimeInterval `yaml:"windows"`
-	// Prometheus server for `require_queries`.
+	// Prometheus server that evaluates `require_queries`.
 	Prometheus Prometheus `yaml:"prometheus"`
-	// Which alerts start which actions.
+	// Policies that map alerts to actions.
 	Policies []Policy `yaml:"policies"`
 }
 
-// Election lets one of several replicas act.
+// Election configures leader election between replicas.
 type Election struct {
-	// Elect a leader. If you disable it, run only one remediator for each cluster.
+	// Whether to elect a leader. If you disable this, run only one remediator per cluster.
 	Enabled bool `yaml:"enabled" default:"true"`
-	// Prefix of the keys in etcd for the election. It must end with a slash.
+	// Prefix of the etcd keys that are used for the election. It must end with a slash.
 	Prefix string `yaml:"prefix" default:"/etcdops/remediator/"`
 }
 
-// Prometheus is a server to query.
+// Prometheus configures the server that evaluates require_queries.
 type Prometheus struct {
-	// URL of the server.
+	// URL of the Prometheus server.
 	URL string `yaml:"url" type:"URL"`
 }
 
-func (r *Remediation) check(at place, file *Config) {
-	if !regexp.MustCompile(`^[a-zA-Z_][a-zA-Z0-9_]*$`).MatchString(r.AlertClusterLabel) {
+// validAlertLabel matches Prometheus label names.
+var validAlertLabel = regexp.MustCompile(`^[a-zA-Z_][a-zA-Z0-9_]*$`)
+
+// check validates the remediation settings against the clusters in file.
+func (r *Remediation) check(at location, file *Config) {
+	if !validAlertLabel.MatchString(r.AlertClusterLabel) {
 		at.field("alert_cluster_label").errorf("invalid label name %q", r.AlertClusterLabel)
 	}
+
 	at.field("bearer_token_file").checkPrivate(r.BearerTokenFile)
 	at.field("admin_token_file").checkPrivate(r.AdminTokenFile)
 	if r.AdminTokenFile != "" && r.AdminTokenFile == r.BearerTokenFile {
-		at.field("admin_token_file").errorf("must be another file than bearer_token_file: Alertmanager's token must not allow more than alerts")
+		at.field("admin_token_file").errorf("must differ from bearer_token_file, so that Alertmanager can only send alerts")
 	}
-	if prefix := r.Election.Prefix; !strings.HasSuffix(prefix, "/") || prefix == "/" || strings.HasPrefix(prefix, kubernetes.DefaultRoot) {
-		at.field("election").field("prefix").errorf("want a prefix outside /registry/ that ends with a slash, such as /etcdops/remediator/")
+
+	prefix := r.Election.Prefix
+	coversKubernetesKeys := prefix == "/" || strings.HasPrefix(prefix, kubernetes.DefaultRoot)
+	if coversKubernetesKeys || !strings.HasSuffix(prefix, "/") {
+		at.field("election.prefix").errorf("must be outside /registry/ and end with a slash, such as /etcdops/remediator/")
 	}
+
 	if r.Prometheus.URL != "" {
 		if _, err := parseURL(r.Prometheus.URL); err != nil {
-			at.field("prometheus").field("url").errorf("%v", err)
+			at.field("prometheus.url").errorf("%v", err)
 		}
 	}
+
 	names := unique{}
 	for i := range r.Policies {
-		p, where := &r.Policies[i], at.field("policies").item(i)
-		names.add(where.field("name"), p.Name)
-		p.check(where, file)
-		if len(p.RequireQueries) > 0 && r.Prometheus.URL == "" {
-			where.field("require_queries").errorf("queries need a server: set remediation.prometheus.url")
+		policy := &r.Policies[i]
+		policyAt := at.field("policies").item(i)
+		names.add(policyAt.field("name"), policy.Name)
+		policy.check(policyAt, file)
+
+		if len(policy.RequireQueries) > 0 && r.Prometheus.URL == "" {
+			policyAt.field("require_queries").errorf("queries require a Prometheus server: set remediation.prometheus.url")
 		}
-		if why := p.neverStarts(r.AlertClusterLabel); why != "" {
-			where.warnf("no alert can start this policy: %s", why)
+		if reason := policy.whyNeverTriggered(r.AlertClusterLabel); reason != "" {
+			policyAt.warnf("no alert can start this policy: %s", reason)
 		}
 	}
 }
 
-// The actions.
+// Values of Policy.Action.
 const (
 	ActionDefrag       = "defrag"
 	ActionCompact      = "compact"
@@ -103,118 +122,140 @@ const (
 	ActionRecoverSpace = "recover_space"
 )
 
-// Actions are all of them.
+// Actions lists all valid actions.
 var Actions = []string{ActionDefrag, ActionCompact, ActionPruneEvents, ActionDisarm, ActionSnapshot, ActionRecoverSpace}
 
-// The modes.
+// Values of Policy.Mode.
 const (
 	ModePlan    = "plan"
 	ModeApprove = "approve"
 	ModeEnforce = "enforce"
 )
 
-// Modes are in the order of what they allow.
+// Modes lists all valid modes, from the most restrictive to the most permissive.
 var Modes = []string{ModePlan, ModeApprove, ModeEnforce}
 
-// Policy says which alerts start which action, and its limits.
+// Policy maps alerts to an action, and sets the limits of that action.
 type Policy struct {
-	// Name of the policy, unique in the file.
+	// Name of the policy, which must be unique.
 	Name string `yaml:"name"`
-	// `plan` is a dry run, `approve` waits for an approval, `enforce` runs the action. Limited by the flag `--mode`, which is also the default.
+	// One of `plan` (only do a dry run), `approve` (wait for approval) or `enforce` (run the action). The `--mode`
+	// flag is both the default and the upper limit.
 	Mode string `yaml:"mode"`
-	// Alertmanager matchers. An alert that matches all of them starts the policy. With `[]`, the policy can only be run by hand.
+	// Alertmanager matchers. An alert must match all of them to trigger the policy. Set this to `[]` for a policy
+	// that is only run manually.
 	Matchers labels.Matchers `yaml:"matchers"`
-	// Clusters to which the policy applies: names, or patterns such as `tenant-*`, in which `*` stands for any text. A pattern also covers clusters that are added to `cluster_files` later.
+	// Clusters to which the policy applies, as names or as patterns such as `tenant-*`, where `*` matches any text.
+	// A pattern also covers clusters that are added to `cluster_files` later.
 	Clusters []string `yaml:"clusters"`
-	// `defrag`, `compact`, `prune_events`, `disarm`, `snapshot` or `recover_space`.
+	// Action to run: `defrag`, `compact`, `prune_events`, `disarm`, `snapshot` or `recover_space`.
 	Action string `yaml:"action"`
-	// Minimum time between two runs on a cluster. 0: no cooldown. It does not apply to a recovery from NOSPACE or a rescue snapshot.
+	// Minimum time between two runs on the same cluster. 0 disables the cooldown. It does not apply to NOSPACE
+	// recoveries or rescue snapshots.
 	Cooldown time.Duration `yaml:"cooldown" default:"6h" zero:"no cooldown"`
-	// Maximum number of runs on a cluster within 24 hours. It does not apply to a recovery from NOSPACE or a rescue snapshot.
+	// Maximum number of runs per cluster within 24 hours. It does not apply to NOSPACE recoveries or rescue
+	// snapshots.
 	MaxRunsPerDay int `yaml:"max_runs_per_day" default:"4"`
-	// Maximum duration of a run, without its waits. After that, it stops after the current step.
+	// Maximum duration of a run, excluding time spent waiting. When it is exceeded, the run stops after the current
+	// step.
 	MaxDuration time.Duration `yaml:"max_duration" default:"1h"`
-	// How long leader, term, members and versions must be unchanged before a run. If it is not set, a manual run uses 10s and a recovery from NOSPACE does not wait.
+	// How long the leader, term, members and versions must have been unchanged before a run. If this is not set,
+	// manual runs use 10s and NOSPACE recoveries do not wait.
 	StableFor time.Duration `yaml:"stable_for" default:"10m"`
-	// Allow maintenance of clusters with fewer than three voters. A recovery from NOSPACE does not need it.
+	// Whether to allow maintenance on clusters with fewer than three voters. NOSPACE recoveries do not require this.
 	AllowSmallCluster bool `yaml:"allow_small_cluster"`
-	// Known etcd issues that do not refuse a run, such as 14685.
+	// Known etcd issues that should not block a run, such as 14685.
 	AcceptKnownIssues []string `yaml:"accept_known_issues"`
-	// Defragment even if the free disk space is unknown. To check it instead, set `data_dirs` or `require_queries`.
+	// Whether to defragment even if the free disk space is unknown. To check the space instead, set `data_dirs` or
+	// `require_queries`.
 	AcceptUnknownDisk bool `yaml:"accept_unknown_disk"`
-	// PromQL expressions. A run is refused if one returns no result.
+	// PromQL expressions that must all return a result. Otherwise the run is refused.
 	RequireQueries []string `yaml:"require_queries"`
-	// Maximum age of the newest verified snapshot, or `off`. Required to delete events.
+	// Maximum age of the newest verified snapshot, or `off`. This field is required if the policy deletes events.
 	RequireSnapshot time.Duration `yaml:"require_snapshot"`
-	// Share of the quota from which `recover_space` frees space before etcd raises NOSPACE, under the maintenance rules.
+	// Fraction of the quota at which `recover_space` starts freeing space before etcd raises the NOSPACE alarm. Such
+	// a run follows the rules for regular maintenance.
 	MinQuotaUsed float64 `yaml:"min_quota_used" default:"0.9"`
-	// Limits of defragmentations, for `defrag` and `recover_space`.
+	// Defragmentation settings for the `defrag` and `recover_space` actions.
 	Defrag Defrag `yaml:"defrag"`
-	// Limits of compactions, for `compact` and `recover_space`.
+	// Compaction settings for the `compact` and `recover_space` actions.
 	Compact Compact `yaml:"compact"`
-	// Events to delete, for `prune_events` and, optionally, `recover_space`.
+	// Which Kubernetes events to delete. This is required for the `prune_events` action and optional for
+	// `recover_space`.
 	PruneEvents *PruneEvents `yaml:"prune_events"`
-	// Destination, for `snapshot`. Without it, the policy must match EtcdQuorumLost, and only writes rescue snapshots to `rescue/` in `state_dir`.
+	// Where the `snapshot` action writes its snapshots. If this is not set, the policy must match the EtcdQuorumLost
+	// alert, and only writes rescue snapshots to `rescue/` in `state_dir`.
 	Snapshot *Snapshot `yaml:"snapshot"`
 
 	Explicit Explicit `yaml:"-"`
 }
 
-// Explicit says which fields of a policy the user has set, in the file or with a flag. Their
-// defaults depend on the situation, but a value that was set is honored in all of them.
+// Explicit records which policy fields the user has set, in the file or with a flag. The defaults of these fields
+// depend on the situation, but an explicit value is always honored.
 type Explicit struct {
-	StableFor, Settle, Keep, OlderThan, KeysPerSecond, MinQuotaUsed bool
-
-	EventsPrefix bool // only by the flag
+	StableFor     bool
+	Settle        bool
+	Keep          bool
+	OlderThan     bool
+	KeysPerSecond bool
+	MinQuotaUsed  bool
+	EventsPrefix  bool // only set by the flag
 }
 
-// Defrag limits defragmentations.
+// Defrag configures when and how members are defragmented.
 type Defrag struct {
-	// Minimum space that the defragmentation of a member frees.
+	// Minimum amount of space that defragmenting a member must reclaim.
 	MinReclaimable units.Base2Bytes `yaml:"min_reclaimable" default:"100MiB" zero:"any"`
-	// Minimum share of the database that is not in use.
+	// Minimum fraction of the database file that must be unused.
 	MinFragmentation float64 `yaml:"min_fragmentation" default:"0.45" zero:"any"`
-	// Pause between two members. If it is not set, a manual run uses 5s. A recovery from NOSPACE does not pause.
+	// Time to wait between members. If this is not set, manual runs use 5s. NOSPACE recoveries do not wait.
 	Settle time.Duration `yaml:"settle" default:"30s" zero:"no pause"`
-	// Move the leadership before defragmenting the leader.
+	// Whether to transfer leadership before defragmenting the leader.
 	MoveLeader bool `yaml:"move_leader" default:"true"`
-	// Maximum estimated time for which a member does not answer during its defragmentation. A recovery from NOSPACE only warns, unless the estimate is also above 75s and the quorum needs the member.
+	// Maximum estimated time for which a member may be unresponsive while it is being defragmented. A NOSPACE
+	// recovery only warns, unless the estimate also exceeds 75s and the member is needed for quorum.
 	MaxPause time.Duration `yaml:"max_pause" default:"30s"`
 }
 
-// Compact limits compactions.
+// Compact configures how much history a compaction keeps.
 type Compact struct {
-	// Keep the revisions that were current within this time. If it is not set, a recovery from NOSPACE compacts to the newest revision. If it is set, the recovery may wait that long, twice if it deletes events.
+	// How much history to keep. If this is not set, a NOSPACE recovery compacts up to the newest revision. If it is
+	// set, the recovery may have to wait this long, or twice as long if it deletes events.
 	Keep time.Duration `yaml:"keep" default:"10m"`
 }
 
-// PruneEvents says which Kubernetes events are deleted.
+// PruneEvents selects the Kubernetes events to delete.
 type PruneEvents struct {
-	// Ends with `/events/` or `/events/NAMESPACE/`. If the API server uses another prefix than `/registry/`, that one is found.
+	// Key prefix of the events, which must end with `/events/` or `/events/NAMESPACE/`. If the API server uses a
+	// prefix other than `/registry/`, it is detected automatically.
 	Prefix string `yaml:"prefix" default:"/registry/events/"`
-	// Minimum time since the last change of an event. If it is not set, a recovery from NOSPACE deletes events of any age, oldest first.
+	// Minimum time since an event was last modified. If this is not set, a NOSPACE recovery deletes events of any
+	// age, oldest first.
 	OlderThan time.Duration `yaml:"older_than" default:"30m"`
-	// Maximum number of events per run, or per NOSPACE alarm.
+	// Maximum number of events to delete per run, or per NOSPACE alarm.
 	MaxKeys int `yaml:"max_keys" default:"5000000"`
-	// Without NOSPACE, an alert deletes events only if there are this many, or if they reach `min_quota_share`.
+	// Number of events at which an alert can trigger deletion. Unless the NOSPACE alarm is active, either this or
+	// `min_quota_share` must be reached.
 	MinKeys int `yaml:"min_keys" default:"10000" zero:"any"`
-	// Without NOSPACE, an alert deletes events only if they take up this share of the quota (an estimate), or if they reach `min_keys`.
+	// Estimated fraction of the quota used by events at which an alert can trigger deletion. Unless the NOSPACE
+	// alarm is active, either this or `min_keys` must be reached.
 	MinQuotaShare float64 `yaml:"min_quota_share" default:"0.1" zero:"any"`
-	// Maximum rate. It is lower while etcd is slow. If it is not set, a recovery from NOSPACE is not paced.
+	// Maximum number of events to delete per second. The rate is reduced while etcd is slow. If this is not set,
+	// NOSPACE recoveries are not rate-limited.
 	KeysPerSecond int `yaml:"keys_per_second" default:"4000"`
-	// Also delete values that cannot be decoded because they are encrypted at rest.
+	// Whether to also delete values that cannot be decoded because they are encrypted at rest.
 	AcceptOpaqueValues bool `yaml:"accept_opaque_values"`
 }
 
-// Snapshot says where snapshots are written.
+// Snapshot configures where the snapshot action writes its snapshots.
 type Snapshot struct {
-	// Name of a store in the cluster's `backups` whose `path` is a directory.
+	// Name of a store in the cluster's `backups`. Its `path` must be a directory.
 	Store string `yaml:"store"`
-	// How many of the remediator's own snapshots to keep. 0: all. Rescue snapshots do not count.
+	// Number of snapshots taken by the remediator to keep. 0 keeps all of them. Rescue snapshots do not count.
 	Keep int `yaml:"keep"`
 }
 
-// DefaultPolicy is what a manual run uses without a policy. It deletes no events.
+// DefaultPolicy returns the policy for a manual run that does not name one. It deletes no events.
 func DefaultPolicy(action string) Policy {
 	p := Default[Policy]()
 	p.Action = action
@@ -222,24 +263,23 @@ func DefaultPolicy(action string) Policy {
 	return p
 }
 
-// EndsOutage reports whether the action of the policy can end a NOSPACE alarm.
+// EndsOutage reports whether the policy's action can clear the NOSPACE alarm.
 func (p Policy) EndsOutage() bool { return p.Action == ActionRecoverSpace || p.Action == ActionDisarm }
 
-// QuorumLostAlert is the alert that asks for a rescue snapshot.
+// QuorumLostAlert is the name of the alert that triggers a rescue snapshot.
 const QuorumLostAlert = "EtcdQuorumLost"
 
-// OnlyRescues reports whether the policy is a configured one that takes snapshots and has no store
-// for regular ones.
+// OnlyRescues reports whether p is a named snapshot policy without a store, which takes only rescue snapshots.
 func (p Policy) OnlyRescues() bool {
 	return p.Action == ActionSnapshot && p.Name != "" && p.Snapshot == nil
 }
 
-// Account is the name that cooldown and budget are kept under: the policy's, or one
-// per action for runs by hand, so that a compaction by hand does not use up the budget
-// of the defragmentation after it.
+// Account returns the key under which the cooldown and budget are tracked in the state file. It is the policy name.
+// Manual runs without a policy have one key per action, so that a manual compaction does not use up the budget of
+// the defragmentation that follows it.
 func (p Policy) Account() string { return cmp.Or(p.Name, "(by hand) "+p.Action) }
 
-// ParseEventsPrefix returns a prefix unchanged, or an error if events cannot be deleted below it.
+// ParseEventsPrefix returns prefix unchanged, or an error if it is not a prefix of Kubernetes events.
 func ParseEventsPrefix(prefix string) (string, error) {
 	if !kubernetes.IsEventsPrefix(prefix) {
 		return "", fmt.Errorf("invalid prefix %q: it must end with /events/ or /events/NAMESPACE/", prefix)
@@ -247,73 +287,92 @@ func ParseEventsPrefix(prefix string) (string, error) {
 	return prefix, nil
 }
 
-func (p *Policy) check(at place, file *Config) {
+// actionsByField lists the policy fields that only apply to some actions.
+var actionsByField = map[string][]string{
+	"defrag":         {ActionDefrag, ActionRecoverSpace},
+	"compact":        {ActionCompact, ActionRecoverSpace},
+	"prune_events":   {ActionPruneEvents, ActionRecoverSpace},
+	"snapshot":       {ActionSnapshot},
+	"min_quota_used": {ActionRecoverSpace},
+}
+
+// check validates the policy against the clusters in file, and records which fields are set explicitly.
+func (p *Policy) check(at location, file *Config) {
+	p.Explicit = Explicit{
+		StableFor:     at.field("stable_for").isSet(),
+		Settle:        at.field("defrag.settle").isSet(),
+		Keep:          at.field("compact.keep").isSet(),
+		OlderThan:     at.field("prune_events.older_than").isSet(),
+		KeysPerSecond: at.field("prune_events.keys_per_second").isSet(),
+		MinQuotaUsed:  at.field("min_quota_used").isSet(),
+	}
+
 	checkName(at.field("name"), p.Name)
 	if p.Mode != "" && !slices.Contains(Modes, p.Mode) {
-		at.field("mode").errorf("invalid mode %q: use %s", p.Mode, strings.Join(Modes, ", "))
-	}
-	if !slices.Contains(Actions, p.Action) {
-		at.field("action").errorf("invalid action %q: use %s", p.Action, strings.Join(Actions, ", "))
+		at.field("mode").errorf("invalid mode %q: use one of %s", p.Mode, strings.Join(Modes, ", "))
 	}
 	if slices.Contains(p.RequireQueries, "") {
-		at.field("require_queries").errorf("empty query")
+		at.field("require_queries").errorf("a query must not be empty")
 	}
-	p.Explicit = Explicit{
-		StableFor:     at.field("stable_for").given(),
-		Settle:        at.field("defrag.settle").given(),
-		Keep:          at.field("compact.keep").given(),
-		OlderThan:     at.field("prune_events.older_than").given(),
-		KeysPerSecond: at.field("prune_events.keys_per_second").given(),
-		MinQuotaUsed:  at.field("min_quota_used").given(),
+
+	if !slices.Contains(Actions, p.Action) {
+		at.field("action").errorf("invalid action %q: use one of %s", p.Action, strings.Join(Actions, ", "))
 	}
-	for block, actions := range map[string][]string{
-		"defrag": {ActionDefrag, ActionRecoverSpace}, "compact": {ActionCompact, ActionRecoverSpace},
-		"prune_events": {ActionPruneEvents, ActionRecoverSpace}, "snapshot": {ActionSnapshot},
-		"min_quota_used": {ActionRecoverSpace},
-	} {
-		if at.field(block).given() && !slices.Contains(actions, p.Action) {
-			at.field(block).errorf("only for the action %s", strings.Join(actions, " or "))
+	for field, actions := range actionsByField {
+		if at.field(field).isSet() && !slices.Contains(actions, p.Action) {
+			at.field(field).errorf("only applies to the %s action", strings.Join(actions, " or "))
 		}
 	}
-	at.field("defrag.min_fragmentation").checkShare(p.Defrag.MinFragmentation)
-	at.field("min_quota_used").checkShare(p.MinQuotaUsed)
+
+	at.field("defrag.min_fragmentation").checkFraction(p.Defrag.MinFragmentation)
+	at.field("min_quota_used").checkFraction(p.MinQuotaUsed)
 	if p.Compact.Keep < 5*time.Minute {
-		at.field("compact").field("keep").warnf("below 5m, watches of Kubernetes may fail and list everything again")
+		at.field("compact.keep").warnf("with less than 5m, Kubernetes watches may fail and have to list all objects again")
 	}
-	if p.Action == ActionPruneEvents && p.PruneEvents == nil {
-		at.errorf("prune_events is needed, such as prune_events: {prefix: /registry/events/}")
-	}
-	if p.PruneEvents != nil {
-		at.field("prune_events.min_quota_share").checkShare(p.PruneEvents.MinQuotaShare)
-		if _, err := ParseEventsPrefix(p.PruneEvents.Prefix); err != nil {
-			at.field("prune_events").field("prefix").errorf("%v", err)
-		}
-		if !at.field("require_snapshot").given() {
-			at.errorf("require_snapshot is needed because events are deleted: set a maximum age such as 24h, or off")
-		}
-	}
-	answersQuorumLoss := slices.ContainsFunc(p.Matchers, func(m *labels.Matcher) bool {
+
+	p.checkPruneEvents(at)
+
+	matchesQuorumLost := slices.ContainsFunc(p.Matchers, func(m *labels.Matcher) bool {
 		return m.Name == "alertname" && m.Matches(QuorumLostAlert)
 	})
-	if p.OnlyRescues() && !answersQuorumLoss {
-		at.errorf("snapshot is needed, such as snapshot: {store: NAME}, unless the policy matches %s", QuorumLostAlert)
+	if p.OnlyRescues() && !matchesQuorumLost {
+		at.errorf("snapshot is required unless the policy matches %s: add snapshot: {store: NAME}", QuorumLostAlert)
 	}
+
 	p.checkClusters(at, file)
 }
 
-// checkClusters compares the policy with the clusters of the configuration file. Those of cluster
-// files may change at any time, and are left to ForRemediator.
-func (p *Policy) checkClusters(at place, file *Config) {
+// checkPruneEvents validates the settings for deleting events.
+func (p *Policy) checkPruneEvents(at location) {
+	if p.PruneEvents == nil {
+		if p.Action == ActionPruneEvents {
+			at.errorf("prune_events is required for this action: add prune_events: {prefix: /registry/events/}")
+		}
+		return
+	}
+
+	at.field("prune_events.min_quota_share").checkFraction(p.PruneEvents.MinQuotaShare)
+	if _, err := ParseEventsPrefix(p.PruneEvents.Prefix); err != nil {
+		at.field("prune_events.prefix").errorf("%v", err)
+	}
+
+	if !at.field("require_snapshot").isSet() {
+		at.errorf("require_snapshot is required because the policy deletes events: set it to a maximum age such as 24h, or to off")
+	}
+}
+
+// checkClusters validates the policy against the clusters in the main file. Clusters from cluster files can change
+// at any time, so ForRemediator checks them instead.
+func (p *Policy) checkClusters(at location, file *Config) {
 	names := unique{}
 	for i, pattern := range p.Clusters {
 		where := at.field("clusters").item(i)
 		names.add(where, pattern)
 
-		exists := slices.ContainsFunc(file.Clusters, func(c Cluster) bool { return matchesName(pattern, c.Name) })
 		switch {
 		case !validName.MatchString(strings.ReplaceAll(pattern, "*", "x")):
-			where.errorf("invalid name %q: use that of a cluster, or a pattern with *, such as tenant-*", pattern)
-		case !exists && len(file.ClusterFiles) == 0:
+			where.errorf("invalid name %q: use a cluster name, or a pattern such as tenant-*", pattern)
+		case !file.hasCluster(pattern) && len(file.ClusterFiles) == 0:
 			where.errorf("there is no cluster %q", pattern)
 		}
 	}
@@ -325,7 +384,7 @@ func (p *Policy) checkClusters(at place, file *Config) {
 	}
 }
 
-// matchesName reports whether a valid item of Policy.Clusters stands for a cluster.
+// matchesName reports whether a valid entry of Policy.Clusters matches a cluster name.
 func matchesName(pattern, cluster string) bool {
 	matches, _ := path.Match(pattern, cluster)
 	return matches
@@ -335,10 +394,12 @@ func (p *Policy) covers(cluster string) bool {
 	return slices.ContainsFunc(p.Clusters, func(pattern string) bool { return matchesName(pattern, cluster) })
 }
 
-// ForRemediator returns a copy of the configuration in which each policy lists the names of the
-// clusters that it covers now. A cluster moves to Failed if it lacks what one of its policies needs, or
-// if check returns an error: without that policy, a manual run would use the defaults instead of its
-// limits.
+// ForRemediator returns a copy of the configuration in which the cluster patterns of each policy are
+// replaced by the names of the clusters that they currently match.
+//
+// A cluster is moved to Failed if check returns an error for it, or if it lacks a backup store that one of
+// its policies needs. Dropping only that policy would be unsafe, because a manual run would then use the
+// defaults instead of the policy's limits.
 func (c *Config) ForRemediator(check func(Cluster) error) *Config {
 	resolved := *c
 	resolved.Clusters = nil
@@ -355,23 +416,18 @@ func (c *Config) ForRemediator(check func(Cluster) error) *Config {
 			}
 		}
 
-		known := slices.IndexFunc(resolved.Failed, func(f Failure) bool { return f.Name == cluster.Name })
-		switch {
-		case err == nil:
+		if err != nil {
+			resolved.addFailure(cluster, err)
+		} else {
 			resolved.Clusters = append(resolved.Clusters, cluster)
-		case known >= 0:
-			resolved.Failed[known].Err = errors.Join(resolved.Failed[known].Err, err)
-		default:
-			resolved.Failed = append(resolved.Failed, Failure{Name: cluster.Name, Labels: cluster.Labels, Err: err})
 		}
 	}
 
 	for _, p := range c.Remediation.Policies {
 		for _, pattern := range p.Clusters {
-			exists := slices.ContainsFunc(resolved.Clusters, func(c Cluster) bool { return matchesName(pattern, c.Name) })
-			hasFailed := slices.ContainsFunc(resolved.Failed, func(f Failure) bool { return matchesName(pattern, f.Name) })
-			if !exists && !hasFailed {
-				resolved.Warnings = append(resolved.Warnings, fmt.Sprintf("policy %s: no cluster in cluster_files matches %q at the moment", p.Name, pattern))
+			if !resolved.hasCluster(pattern) {
+				warning := fmt.Sprintf("policy %s: no cluster in cluster_files currently matches %q", p.Name, pattern)
+				resolved.Warnings = append(resolved.Warnings, warning)
 			}
 		}
 
@@ -387,17 +443,36 @@ func (c *Config) ForRemediator(check func(Cluster) error) *Config {
 	return &resolved
 }
 
-func (p place) checkShare(share float64) {
-	if share > 1 || math.IsNaN(share) {
+// addFailure adds a cluster to c.Failed, or adds err to its entry if it has already failed.
+func (c *Config) addFailure(cluster Cluster, err error) {
+	i := slices.IndexFunc(c.Failed, func(f Failure) bool { return f.Name == cluster.Name })
+	if i >= 0 {
+		c.Failed[i].Err = errors.Join(c.Failed[i].Err, err)
+		return
+	}
+
+	c.Failed = append(c.Failed, Failure{Name: cluster.Name, Labels: cluster.Labels, Err: err})
+}
+
+// hasCluster reports whether a pattern matches any cluster, including failed ones.
+func (c *Config) hasCluster(pattern string) bool {
+	matchesValid := slices.ContainsFunc(c.Clusters, func(cluster Cluster) bool { return matchesName(pattern, cluster.Name) })
+	matchesFailed := slices.ContainsFunc(c.Failed, func(f Failure) bool { return matchesName(pattern, f.Name) })
+	return matchesValid || matchesFailed
+}
+
+// checkFraction reports a value above 1. Negative values are already rejected during decoding.
+func (p location) checkFraction(value float64) {
+	if value > 1 || math.IsNaN(value) {
 		p.errorf("must be between 0 and 1")
 	}
 }
 
-// missingBackups returns the field of the policy that the stores of a cluster do not fit, and why.
-// Both are empty if they fit.
+// missingBackups checks that the cluster has the backup stores that the policy needs. If it does not, it returns the
+// policy field and a description of the problem. Otherwise both results are empty.
 func (p *Policy) missingBackups(c Cluster) (field, problem string) {
 	if p.RequireSnapshot > 0 && len(c.Backups) == 0 {
-		return "require_snapshot", fmt.Sprintf("cluster %s has no backups: add them or write off", c.Name)
+		return "require_snapshot", fmt.Sprintf("cluster %s has no backups: add a store, or set require_snapshot to off", c.Name)
 	}
 
 	isDestination := func(b Backup) bool { return b.Name == p.Snapshot.Store && b.Directory() != "" }
@@ -407,31 +482,44 @@ func (p *Policy) missingBackups(c Cluster) (field, problem string) {
 	return "", ""
 }
 
-// neverStarts returns why no alert can start the policy, or an empty string.
-func (p *Policy) neverStarts(clusterLabel string) string {
+// whyNeverTriggered returns the reason why no alert can trigger the policy, or "" if it finds none.
+func (p *Policy) whyNeverTriggered(clusterLabel string) string {
 	if p.Matchers == nil {
-		return "it has no matchers; write `matchers: []` if it is only for manual runs"
+		return "it has no matchers; set `matchers: []` if it is only for manual runs"
 	}
 	if len(p.Clusters) == 0 {
-		return "it names no clusters"
+		return "it lists no clusters"
 	}
+
 	hasPattern := slices.ContainsFunc(p.Clusters, func(name string) bool { return strings.Contains(name, "*") })
 	for _, m := range p.Matchers {
-		values := []string{m.Value}
-		if m.Name == clusterLabel && !hasPattern {
-			values = append([]string{""}, p.Clusters...) // with one cluster, alerts may lack the label
-		} else if m.Type != labels.MatchEqual {
-			values = nil
+		var candidates []string // the only values that the label can have, if they are known
+		switch {
+		case m.Name == clusterLabel && !hasPattern:
+			candidates = append([]string{""}, p.Clusters...) // with only one cluster, alerts may omit the label
+		case m.Type == labels.MatchEqual:
+			candidates = []string{m.Value}
 		}
-		possible := func(value string) bool {
-			return !slices.ContainsFunc(p.Matchers, func(o *labels.Matcher) bool { return o.Name == m.Name && !o.Matches(value) })
-		}
-		if len(values) > 0 && !slices.ContainsFunc(values, possible) {
+
+		isAccepted := func(value string) bool { return p.acceptsLabel(m.Name, value) }
+		if len(candidates) > 0 && !slices.ContainsFunc(candidates, isAccepted) {
 			return fmt.Sprintf("no alert can match all matchers for %s (use =~ for several values)", m.Name)
 		}
-		if m.Name == "alertname" && strings.HasPrefix(m.Value, "Etcd") && !slices.ContainsFunc(strings.Fields(alertNames), m.Matches) {
+
+		namesOurAlert := m.Name == "alertname" && strings.HasPrefix(m.Value, "Etcd")
+		if namesOurAlert && !slices.ContainsFunc(strings.Fields(alertNames), m.Matches) {
 			return fmt.Sprintf("there is no alert %q in etcdops", m.Value)
 		}
 	}
 	return ""
+}
+
+// acceptsLabel reports whether a value satisfies all of the policy's matchers for one label.
+func (p *Policy) acceptsLabel(name, value string) bool {
+	for _, m := range p.Matchers {
+		if m.Name == name && !m.Matches(value) {
+			return false
+		}
+	}
+	return true
 }

@@ -33,7 +33,7 @@ clusters:
       - name: archive
         objstore: {config_file: archive.yml}
         interval: 7d
-  - name: this-host # a control plane node that kubeadm set up
+  - name: this-host # a control plane node set up by kubeadm
     kubeadm_manifest: /etc/kubernetes/manifests/etcd.yaml
     exporter_per_member: true
 cluster_files: [clusters/*.yml]
