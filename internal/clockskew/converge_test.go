@@ -8,178 +8,235 @@ import (
 	"time"
 )
 
-// TestConvergence: half a second after one sample, below 10 ms after nine.
+// TestConvergence verifies that the error is half a second after one sample, and below 10ms after nine.
 func TestConvergence(t *testing.T) {
 	t.Parallel()
-	for _, spacing := range []time.Duration{time.Second, 2 * time.Second, 5 * time.Second} {
+
+	for _, interval := range []time.Duration{time.Second, 2 * time.Second, 5 * time.Second} {
 		var worst time.Duration
 		for seed := range uint64(300) {
 			w := newWorld(seed, true)
-			w.lateness = time.Millisecond
-			w.turn(0, w.between(-10*time.Minute, 10*time.Minute), w.ppm(100))
+			w.maxWakeupDelay = time.Millisecond
+			w.changeServerClock(0, w.between(-10*time.Minute, 10*time.Minute), w.randomDrift(100))
+
 			var e Estimator
-			for n := 1; n <= 9; n++ {
-				offset, half := sampleOnce(t, w, &e)
-				if n == 1 && (half < 500*time.Millisecond || half > 501*time.Millisecond) {
-					t.Fatalf("seed %d: first half width is %v, want about 500ms", seed, half)
-				}
-				if n == 9 && max(half, (offset-w.truth(w.now)).Abs()) >= 10*time.Millisecond {
-					t.Fatalf("seed %d, every %v: %v ± %v after 9 samples, truth %v", seed, spacing, offset, half, w.truth(w.now))
-				}
-				if n == 9 {
-					worst = max(worst, half)
-				}
-				w.now += spacing
+			offset, maxError := sampleOnce(t, w, &e)
+			if maxError < 500*time.Millisecond || maxError > 501*time.Millisecond {
+				t.Fatalf("seed %d: the error after one sample is %v, want about 500ms", seed, maxError)
 			}
+
+			for range 8 {
+				w.now += interval
+				offset, maxError = sampleOnce(t, w, &e)
+			}
+			if max(maxError, (offset-w.trueOffset()).Abs()) >= 10*time.Millisecond {
+				t.Fatalf("seed %d, every %v: got %v ± %v after 9 samples, want %v", seed, interval, offset, maxError, w.trueOffset())
+			}
+			worst = max(worst, maxError)
 		}
-		t.Logf("every %v: worst bound after 9 samples %v", spacing, worst)
+
+		t.Logf("every %v: the largest error after 9 samples is %v", interval, worst)
 	}
 }
 
-// sampleOnce adds a phased sample and returns the estimate on its arrival.
-func sampleOnce(t *testing.T, w *world, e *Estimator) (offset, half time.Duration) {
+// sampleOnce takes a sample at the time that the estimator suggests, and returns the new estimate.
+func sampleOnce(t *testing.T, w *world, e *Estimator) (offset, maxError time.Duration) {
 	t.Helper()
-	s, _ := w.phased(t, e)
+
+	w.sleepUntilNext(t, e)
+	s := w.request()
 	if err := e.Add(s.sent, s.received, s.date); err != nil {
 		t.Fatal(err)
 	}
-	offset, half, _ = e.Estimate(w.localTime(w.now))
-	return offset, half
+
+	offset, maxError, _ = e.Estimate(w.localTime(w.now))
+	return offset, maxError
 }
 
-// TestSteadyState: once converged the bound stays small for good. It would
-// jump to half a second whenever an edge's evidence left the window unrenewed.
+// schedule describes how regularly samples are taken.
+type schedule struct {
+	minInterval    time.Duration
+	maxInterval    time.Duration
+	maxWakeupDelay time.Duration
+}
+
+// TestSteadyState verifies that the error stays small after it has converged. It would jump back to half
+// a second if a bound reached maxBoundAge without being confirmed.
 func TestSteadyState(t *testing.T) {
 	t.Parallel()
+
 	tests := []struct {
-		spacingMin, spacingMax time.Duration
-		lateness               time.Duration
-		want                   time.Duration
+		schedule schedule
+		want     time.Duration
 	}{
-		{time.Second, time.Second, time.Millisecond, 7 * time.Millisecond},
-		{5 * time.Second, 15 * time.Second, time.Millisecond, 10 * time.Millisecond},
-		{15 * time.Second, 15 * time.Second, time.Millisecond, 10 * time.Millisecond},
-		{60 * time.Second, 60 * time.Second, time.Millisecond, 35 * time.Millisecond},
-		{5 * time.Second, 15 * time.Second, 10 * time.Millisecond, 35 * time.Millisecond}, // later than the margin
+		{
+			schedule: schedule{minInterval: time.Second, maxInterval: time.Second, maxWakeupDelay: time.Millisecond},
+			want:     7 * time.Millisecond,
+		},
+		{
+			schedule: schedule{minInterval: 5 * time.Second, maxInterval: 15 * time.Second, maxWakeupDelay: time.Millisecond},
+			want:     10 * time.Millisecond,
+		},
+		{
+			schedule: schedule{minInterval: 15 * time.Second, maxInterval: 15 * time.Second, maxWakeupDelay: time.Millisecond},
+			want:     10 * time.Millisecond,
+		},
+		{
+			schedule: schedule{minInterval: time.Minute, maxInterval: time.Minute, maxWakeupDelay: time.Millisecond},
+			want:     35 * time.Millisecond,
+		},
+		{
+			// The caller wakes up later than timerSlack allows for.
+			schedule: schedule{minInterval: 5 * time.Second, maxInterval: 15 * time.Second, maxWakeupDelay: 10 * time.Millisecond},
+			want:     35 * time.Millisecond,
+		},
 	}
-	for _, tt := range tests {
-		t.Run(fmt.Sprintf("every %v to %v, late %v", tt.spacingMin, tt.spacingMax, tt.lateness), func(t *testing.T) {
+
+	for _, test := range tests {
+		s := test.schedule
+		t.Run(fmt.Sprintf("every %v to %v, late %v", s.minInterval, s.maxInterval, s.maxWakeupDelay), func(t *testing.T) {
 			t.Parallel()
+
 			var worst time.Duration
 			for seed := range uint64(30) {
-				worst = max(worst, steadyWorst(t, seed, tt.spacingMin, tt.spacingMax, tt.lateness))
+				worst = max(worst, worstSteadyError(t, seed, s))
 			}
-			t.Logf("worst bound %v", worst)
-			if worst >= tt.want {
-				t.Errorf("worst bound is %v, want below %v", worst, tt.want)
+			if worst >= test.want {
+				t.Errorf("the largest error is %v, want less than %v", worst, test.want)
 			}
 		})
 	}
 }
 
-// steadyWorst is the widest bound over 500 samples after the first 9, seen
-// just before the next sample.
-func steadyWorst(t *testing.T, seed uint64, spacingMin, spacingMax, lateness time.Duration) (worst time.Duration) {
+// worstSteadyError returns the largest error during the 500 samples that follow the first 9. The error is
+// measured just before each sample, when it is at its highest.
+func worstSteadyError(t *testing.T, seed uint64, s schedule) (worst time.Duration) {
 	t.Helper()
+
 	w := newWorld(seed, seed%2 == 0)
-	w.lateness = lateness
-	// The extremes keep the truth at one edge; in between it wanders.
-	ppm := []int64{-100, 0, 100, w.ppm(100)}[seed%4]
-	w.turn(0, w.between(-time.Second, time.Second), ppm)
+	w.maxWakeupDelay = s.maxWakeupDelay
+
+	// The maximum drift keeps the true offset at one of the bounds. Every fourth seed varies the drift.
+	drifts := []int64{-100, 0, 100, w.randomDrift(100)}
+	variesDrift := seed%4 == 3
+	w.changeServerClock(0, w.between(-time.Second, time.Second), drifts[seed%4])
+
 	var e Estimator
 	for n := 1; n <= 509; n++ {
 		sampleOnce(t, w, &e)
-		w.now += w.between(spacingMin, spacingMax)
-		offset, half, _ := e.Estimate(w.localTime(w.now))
-		if truth := w.truth(w.now); (offset - truth).Abs() > half {
-			t.Fatalf("seed %d: truth %v is outside %v ± %v after %d samples", seed, truth, offset, half, n)
+		w.now += w.between(s.minInterval, s.maxInterval)
+
+		offset, maxError, _ := e.Estimate(w.localTime(w.now))
+		if (offset - w.trueOffset()).Abs() > maxError {
+			t.Fatalf("seed %d: got %v ± %v after %d samples, want %v", seed, offset, maxError, n, w.trueOffset())
 		}
 		if n >= 9 {
-			worst = max(worst, half)
+			worst = max(worst, maxError)
 		}
-		if seed%4 == 3 && n%50 == 0 {
-			w.turn(w.now, 0, w.ppm(100))
+
+		if variesDrift && n%50 == 0 {
+			w.changeServerClock(w.now, 0, w.randomDrift(100))
 		}
 	}
 	return worst
 }
 
-// TestStep: a step of the server's clock leaves the truth outside for less
-// than 12 samples, one of our own never; then the bound narrows again.
+// TestStep verifies that the estimate is correct again within 12 samples after a step of the server's
+// clock, and is never wrong after a step of the local clock. In both cases, the error must shrink again.
 func TestStep(t *testing.T) {
 	t.Parallel()
-	for _, by := range []time.Duration{
+
+	sizes := []time.Duration{
 		time.Millisecond, 5 * time.Millisecond, 100 * time.Millisecond, 700 * time.Millisecond,
 		time.Second, 30 * time.Second, 10 * time.Minute, 5 * time.Hour,
-	} {
-		for _, local := range []bool{false, true} {
-			t.Run(fmt.Sprintf("%v local %v", by, local), func(t *testing.T) {
+	}
+	for _, size := range sizes {
+		for local, wantUntilCorrect := range map[bool]int{false: 12, true: 0} {
+			t.Run(fmt.Sprintf("%v local %v", size, local), func(t *testing.T) {
 				t.Parallel()
-				var inside, narrow int
+
+				var untilCorrect, untilPrecise int
 				for seed := range uint64(100) {
-					i, n := recovery(t, seed, by*time.Duration(1-2*int64(seed%2)), local)
-					inside, narrow = max(inside, i), max(narrow, n)
+					by := size
+					if seed%2 == 1 {
+						by = -size
+					}
+
+					correct, precise := samplesToRecover(t, seed, by, local)
+					untilCorrect = max(untilCorrect, correct)
+					untilPrecise = max(untilPrecise, precise)
 				}
-				t.Logf("inside from sample %d on, below 10ms from sample %d on", inside, narrow)
-				if inside > 12 || (local && inside > 0) {
-					t.Errorf("truth inside from sample %d on only", inside)
+
+				if untilCorrect > wantUntilCorrect {
+					t.Errorf("the estimate was correct after %d samples, want at most %d", untilCorrect, wantUntilCorrect)
 				}
-				if narrow > 20 {
-					t.Errorf("bound below 10ms from sample %d on only, want 20", narrow)
+				if untilPrecise > 20 {
+					t.Errorf("the error was below 10ms after %d samples, want at most 20", untilPrecise)
 				}
 			})
 		}
 	}
 }
 
-// recovery returns from which sample after a step on the truth is inside, and
-// the bound below 10 ms as well; 0 means from the step itself on.
-func recovery(t *testing.T, seed uint64, by time.Duration, local bool) (inside, narrow int) {
+// samplesToRecover steps the local or the server's clock. It returns the number of samples until the true
+// offset stays within the bounds, and until the error also stays below 10ms.
+func samplesToRecover(t *testing.T, seed uint64, by time.Duration, local bool) (correct, precise int) {
 	t.Helper()
+
 	w := newWorld(seed, true)
-	ppm := w.ppm(100)
-	w.turn(0, w.between(-time.Second, time.Second), ppm)
+	ppm := w.randomDrift(100)
+	w.changeServerClock(0, w.between(-time.Second, time.Second), ppm)
+
 	var e Estimator
 	for range 15 + w.rng.IntN(15) {
 		sampleOnce(t, w, &e)
 		w.now += 5 * time.Second
 	}
+
 	if local {
-		w.local = append(w.local, step{w.now, by})
+		w.localSteps = append(w.localSteps, step{at: w.now, by: by})
 	} else {
-		w.turn(w.now, by, ppm)
+		w.changeServerClock(w.now, by, ppm)
 	}
+
 	for n := range 40 {
-		offset, half, _ := e.Estimate(w.localTime(w.now))
-		if (offset - w.truth(w.now)).Abs() > half {
-			inside, narrow = n+1, n+1
+		offset, maxError, _ := e.Estimate(w.localTime(w.now))
+		if (offset - w.trueOffset()).Abs() > maxError {
+			correct = n + 1
+			precise = n + 1
 		}
-		if half >= 10*time.Millisecond {
-			narrow = n + 1
+		if maxError >= 10*time.Millisecond {
+			precise = n + 1
 		}
+
 		sampleOnce(t, w, &e)
 		w.now += 5 * time.Second
 	}
-	return inside, narrow
+	return correct, precise
 }
 
 func TestRejectedSamples(t *testing.T) {
 	t.Parallel()
+
 	monotonic := newWorld(1, true).start
-	for name, s := range map[string]sample{
-		"received before sent":     {epoch, epoch.Add(-time.Second), epoch},
-		"stepped back in flight":   {monotonic, stepWall(monotonic.Add(time.Millisecond), -time.Hour), epoch},
-		"year 1":                   {epoch, epoch, time.Time{}},
-		"year 9999":                {epoch, epoch, epoch.AddDate(7973, 0, 0)},
-		"local year 9999, as well": {epoch.AddDate(7973, 0, 0), epoch.AddDate(7973, 0, 0), epoch},
-	} {
+	year9999 := epoch.AddDate(7973, 0, 0)
+	samples := map[string]sample{
+		"received before sent":   {sent: epoch, received: epoch.Add(-time.Second), date: epoch},
+		"stepped back in flight": {sent: monotonic, received: stepWall(monotonic.Add(time.Millisecond), -time.Hour), date: epoch},
+		"server in year 1":       {sent: epoch, received: epoch, date: time.Time{}},
+		"server in year 9999":    {sent: epoch, received: epoch, date: year9999},
+		"client in year 9999":    {sent: year9999, received: year9999, date: epoch},
+	}
+
+	for name, s := range samples {
 		var e Estimator
 		if err := e.Add(epoch, epoch, epoch); err != nil {
 			t.Fatal(err)
 		}
+
 		before := e
 		if err := e.Add(s.sent, s.received, s.date); err == nil || e != before {
-			t.Errorf("%s: error %v, estimate %+v", name, err, e)
+			t.Errorf("%s: got error %v and state %+v, want an error and no change", name, err, e)
 		}
 	}
 }

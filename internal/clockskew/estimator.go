@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package clockskew estimates a server's clock minus ours from the Date
-// headers of its answers, without any agent on the server.
+// Package clockskew estimates the offset of a server's clock from the local clock. It uses only the Date
+// headers of HTTP responses, so it needs no agent on the server.
 //
-// A Date header only has whole seconds, but every answer limits the offset,
-// independent of the latency in each direction:
+// A Date header has a resolution of one second, but every response bounds the offset, regardless of the
+// latency in each direction:
 //
-//	Date - received < offset < Date + 1 s - sent
+//	Date - received < offset < Date + 1s - sent
 //
-// A request that is in flight when the server's second changes halves the possible
-// range, down to about a round trip. The package only calculates: it reads no clock
-// and does no I/O. An Estimator is not safe for concurrent use.
+// A request that is in flight when the server's clock ticks to the next second halves the possible range,
+// down to about one round-trip time. The package does no I/O and never reads the clock itself.
 package clockskew
 
 import (
@@ -19,105 +18,133 @@ import (
 )
 
 const (
-	// window is the number of samples that a bound is used for without a sample that supports
-	// it. This detects steps of the server's clock.
-	window = 12
-	// renewAfter is the number of samples after which such a bound is widened, more each time,
-	// so that the next samples test it again.
-	renewAfter = 7
-	// timerSlack is the expected delay when a sleeping caller wakes up.
+	// maxBoundAge is the number of samples after which a bound is discarded unless a newer sample has
+	// confirmed it. This is how steps of the server's clock are detected.
+	maxBoundAge = 12
+	// widenAfter is the age at which an unconfirmed bound starts to be widened, by a growing amount, so
+	// that the next samples test it again.
+	widenAfter = 7
+	// timerSlack is how late a sleeping caller is expected to wake up.
 	timerSlack = time.Millisecond
-	// driftDivisor is 100 ppm, the maximum drift between two clocks that are not
-	// adjusted. Crystals have 20 to 50 ppm each.
+	// driftDivisor corresponds to 100 ppm, the maximum drift between two unsynchronized clocks. A typical
+	// crystal oscillator is off by 20 to 50 ppm.
 	driftDivisor = 10_000
+	// maxRoundTrip is the longest round-trip time of a valid sample.
 	maxRoundTrip = time.Minute
-	// limit rejects impossible dates. Wrong clocks do show 1970 and 2038, but not year 1 or
-	// 9999. time.Duration is limited to 292 years.
-	limit = 100 * 365 * 24 * time.Hour
+	// maxOffset rejects implausible dates. A wrong clock may show 1970 or 2038, but not year 1 or 9999.
+	// It also stays within the 292 years that a time.Duration can hold.
+	maxOffset = 100 * 365 * 24 * time.Hour
 )
 
-// Estimator estimates the clock of one server. The zero value is ready to use.
+// Estimator estimates the clock offset of one server. The zero value is ready to use. An Estimator is not
+// safe for concurrent use.
 type Estimator struct {
-	lo, hi       time.Duration // the possible range of the offset at asOf
-	loAge, hiAge int           // samples since one supported the bound
-	asOf         time.Time     // when the newest sample was received; zero: there is none
-	roundTrip    time.Duration // without the effect of single slow answers
+	asOf      time.Time     // when the latest sample was received; zero before the first
+	lo        time.Duration // lower bound of the offset at asOf
+	hi        time.Duration // upper bound of the offset at asOf
+	loAge     int           // samples since lo was last confirmed
+	hiAge     int           // samples since hi was last confirmed
+	roundTrip time.Duration // recent round-trip time, smoothed against single slow responses
 }
 
-// Add adds a sample: when a request was sent, when its answer was received, and the answer's
-// Date. The first two should have the monotonic reading of time.Now, which distinguishes steps
-// of our own clock from those of the server's. After an error the sample is ignored.
+// Add adds a sample, which consists of the time when a request was sent, the time when its response was
+// received, and the response's Date header. sent and received should come from time.Now, because their
+// monotonic readings distinguish steps of the local clock from steps of the server's clock.
+//
+// Add returns an error and ignores the sample if its times are implausible.
 func (e *Estimator) Add(sent, received, date time.Time) error {
-	// If our clock was stepped or the machine was suspended meanwhile, the two clocks differ.
-	mono, wall := received.Sub(sent), wallSub(received, sent)
-	trip, lo := max(mono, wall), wallSub(date, received)
-	switch {
-	case min(mono, wall) < 0 || trip > maxRoundTrip:
-		return fmt.Errorf("invalid round trip of %v", min(mono, wall))
-	case lo.Abs() >= limit:
-		return fmt.Errorf("invalid server time: year %d, local year %d", date.Year(), received.Year())
+	// The two durations differ if the local clock was stepped or the machine was suspended in between.
+	monotonic := received.Sub(sent)
+	wall := wallSub(received, sent)
+	roundTrip := max(monotonic, wall)
+	if shortest := min(monotonic, wall); shortest < 0 || roundTrip > maxRoundTrip {
+		return fmt.Errorf("invalid round-trip time %v", shortest)
 	}
-	drift := trip/driftDivisor + 1
-	lo, hi := lo-drift, lo+time.Second+trip+drift
+
+	offset := wallSub(date, received)
+	if offset.Abs() >= maxOffset {
+		return fmt.Errorf("invalid server time: the year is %d, but the local year is %d", date.Year(), received.Year())
+	}
+
+	drift := roundTrip/driftDivisor + 1
+	lo := offset - drift
+	hi := offset + time.Second + roundTrip + drift
 	if e.asOf.IsZero() {
-		*e = Estimator{lo: lo, hi: hi, asOf: received, roundTrip: trip}
+		*e = Estimator{lo: lo, hi: hi, asOf: received, roundTrip: roundTrip}
 		return nil
 	}
-	oldLo, oldHi := e.at(received)
-	e.asOf, e.roundTrip = received, min(trip, 2*e.roundTrip)
-	e.lo, e.loAge = e.combine(lo, oldLo, e.loAge+1)
-	e.hi, e.hiAge = e.combine(-hi, -oldHi, e.hiAge+1) // an upper bound is a lower one of the negative offset
+
+	oldLo, oldHi := e.boundsAt(received)
+	e.asOf = received
+	e.roundTrip = min(roundTrip, 2*e.roundTrip)
+
+	// An upper bound of the offset is a lower bound of the negated offset.
+	e.lo, e.loAge = e.mergeLowerBound(lo, oldLo, e.loAge+1)
+	e.hi, e.hiAge = e.mergeLowerBound(-hi, -oldHi, e.hiAge+1)
 	e.hi = -e.hi
-	if e.lo > e.hi { // a clock was stepped
-		e.lo, e.hi, e.loAge, e.hiAge = lo, hi, 0, 0
+
+	// Contradictory bounds mean that a clock was stepped, so start over from this sample.
+	if e.lo > e.hi {
+		*e = Estimator{lo: lo, hi: hi, asOf: received, roundTrip: e.roundTrip}
 	}
 	return nil
 }
 
-// combine returns the new value of a lower bound and its age.
-func (e *Estimator) combine(sample, old time.Duration, age int) (time.Duration, int) {
-	if sample >= old || age >= window {
+// mergeLowerBound combines the lower bound from a new sample with an old one of the given age. It returns
+// the resulting bound and its age.
+func (e *Estimator) mergeLowerBound(sample, old time.Duration, age int) (time.Duration, int) {
+	if sample >= old || age >= maxBoundAge {
 		return sample, 0
 	}
-	if age >= renewAfter {
-		old -= (e.roundTrip + timerSlack) << (age - renewAfter)
+
+	if age >= widenAfter {
+		old -= (e.roundTrip + timerSlack) << (age - widenAfter)
 	}
 	return old, age
 }
 
-// at returns the possible range at a later time: wider by the drift, and on one side by a step
-// of our own clock since then.
-func (e *Estimator) at(now time.Time) (lo, hi time.Duration) {
-	mono, wall := now.Sub(e.asOf), wallSub(now, e.asOf)
-	// The monotonic clock stops while the machine is suspended, but clocks still drift.
-	drift := max(mono, -mono, wall)/driftDivisor + 1
-	stepped := min(max(wall-mono, -limit), limit)
-	return max(e.lo-drift-max(stepped, 0), -limit), min(e.hi+drift+max(-stepped, 0), limit)
+// boundsAt returns the bounds of the offset at a later time. Drift widens both bounds, and a step of the
+// local clock since the latest sample widens one of them.
+func (e *Estimator) boundsAt(now time.Time) (lo, hi time.Duration) {
+	monotonic := now.Sub(e.asOf)
+	wall := wallSub(now, e.asOf)
+
+	// The monotonic clock stops while the machine is suspended, but the clocks keep drifting.
+	drift := max(monotonic, -monotonic, wall)/driftDivisor + 1
+	step := min(max(wall-monotonic, -maxOffset), maxOffset)
+
+	lo = e.lo - drift - max(step, 0)
+	hi = e.hi + drift + max(-step, 0)
+	return max(lo, -maxOffset), min(hi, maxOffset)
 }
 
-// Estimate returns the server's clock minus ours, as of now. The error is at most
-// halfWidth if the clocks drift by at most 100 ppm. After a step of the server's clock
-// this is true again within 12 samples. If the times have monotonic readings, a step
-// of our own clock widens the range immediately. ok is false before the first sample.
-func (e *Estimator) Estimate(now time.Time) (offset, halfWidth time.Duration, ok bool) {
+// Estimate returns the server's clock minus the local clock at the given time. ok is false before the
+// first sample.
+//
+// The true offset is within maxError of the result, provided that the clocks drift by at most 100 ppm.
+// After a step of the server's clock, this holds again within 12 samples. A step of the local clock
+// increases maxError immediately, if the times have monotonic readings.
+func (e *Estimator) Estimate(now time.Time) (offset, maxError time.Duration, ok bool) {
 	if e.asOf.IsZero() {
 		return 0, 0, false
 	}
-	lo, hi := e.at(now)
+
+	lo, hi := e.boundsAt(now)
 	return lo + (hi-lo)/2, (hi - lo + 1) / 2, true
 }
 
-// Next returns the best time for the next request, less than a second after now: the server's
-// second changes while the request is in flight if the offset is in the middle of the possible
-// range. So the answer halves the range.
+// Next returns the best time for the next request, which is less than a second after now. If the estimate
+// is exact, the server's clock ticks while that request is in flight, so the response halves the range.
 func (e *Estimator) Next(now time.Time) time.Time {
-	middle, _, ok := e.Estimate(now)
+	offset, _, ok := e.Estimate(now)
 	if !ok {
 		return now
 	}
-	phase := (time.Duration(now.Nanosecond()) + middle%time.Second + e.roundTrip/2) % time.Second
+
+	// phase is how far into its current second the server would be if a request were sent now.
+	phase := (time.Duration(now.Nanosecond()) + offset%time.Second + e.roundTrip/2) % time.Second
 	return now.Add((time.Second - phase) % time.Second)
 }
 
-// wallSub returns a - b by the wall clock. Sub would use the monotonic one.
+// wallSub returns a - b according to the wall clock. Time.Sub would use the monotonic clock.
 func wallSub(a, b time.Time) time.Duration { return a.Round(0).Sub(b.Round(0)) }

@@ -9,31 +9,42 @@ import (
 	"unsafe"
 )
 
-// world simulates two clocks and the way between them. Its own time is the
-// local monotonic clock, in time since the start.
+// world simulates a local clock, a server's clock, and a loopback connection between them. Points in time
+// are durations since start, measured on the local monotonic clock.
 type world struct {
-	rng       *rand.Rand
-	start     time.Time
-	monotonic bool // whether local times carry monotonic readings
-	now       time.Duration
-	server    []segment // the server's clock minus the unstepped local one
-	local     []step    // steps of the local wall clock
-	latency   func() (there, back time.Duration)
-	lateness  time.Duration // the most by which a sleeping caller wakes up late
+	rng            *rand.Rand
+	start          time.Time
+	now            time.Duration
+	monotonic      bool          // whether local times have monotonic readings
+	server         []segment     // the server's offset from the local clock, ignoring localSteps
+	localSteps     []step        // steps of the local wall clock
+	maxWakeupDelay time.Duration // how late a sleeping caller can wake up
 }
 
-// segment: from at on, the offset starts at base and drifts at ppm.
+// segment is a period in which the server's clock drifts at a constant rate.
 type segment struct {
-	at, base time.Duration
-	ppm      int64
+	start  time.Duration
+	offset time.Duration // at start
+	ppm    int64
 }
 
-type step struct{ at, by time.Duration }
+// step is a jump of a clock.
+type step struct {
+	at time.Duration
+	by time.Duration
+}
 
-// epoch is a fixed wall time, so that a seed says everything about a run.
+// sample holds the arguments of Estimator.Add.
+type sample struct {
+	sent     time.Time
+	received time.Time
+	date     time.Time
+}
+
+// epoch is a fixed wall time, so that a run depends only on its seed.
 var epoch = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
-// newWorld starts at a random phase of the second, on loopback.
+// newWorld returns a world that starts at a random fraction of a second after epoch.
 func newWorld(seed uint64, monotonic bool) *world {
 	rng := rand.New(rand.NewPCG(seed, 1))
 	start := epoch.Add(time.Duration(rng.Int64N(int64(time.Second))))
@@ -41,47 +52,52 @@ func newWorld(seed uint64, monotonic bool) *world {
 		now := time.Now()
 		start = now.Add(start.Sub(now))
 	}
-	return &world{rng: rng, start: start, monotonic: monotonic, latency: loopback(rng)}
+
+	return &world{rng: rng, start: start, monotonic: monotonic}
 }
 
+// between returns a random duration from lo to hi, inclusive.
 func (w *world) between(lo, hi time.Duration) time.Duration {
 	return lo + time.Duration(w.rng.Int64N(int64(hi-lo)+1))
 }
 
-func (w *world) ppm(limit int64) int64 { return w.rng.Int64N(2*limit+1) - limit }
+// randomDrift returns a drift from -maxPPM to maxPPM, inclusive.
+func (w *world) randomDrift(maxPPM int64) int64 { return w.rng.Int64N(2*maxPPM+1) - maxPPM }
 
-// loopback takes 0.2 to 1 ms, split at random between the directions.
-func loopback(rng *rand.Rand) func() (there, back time.Duration) {
-	return func() (time.Duration, time.Duration) {
-		trip := 200*time.Microsecond + time.Duration(rng.Int64N(int64(800*time.Microsecond)))
-		there := time.Duration(rng.Float64() * float64(trip))
-		return there, trip - there
-	}
+// latency returns a round-trip time of 0.2ms to 1ms, split randomly between the two directions.
+func (w *world) latency() (there, back time.Duration) {
+	roundTrip := 200*time.Microsecond + time.Duration(w.rng.Int64N(int64(800*time.Microsecond)))
+	there = time.Duration(w.rng.Float64() * float64(roundTrip))
+	return there, roundTrip - there
 }
 
-// turn makes the server's clock jump at a time and drift on at a new rate.
-func (w *world) turn(at, jump time.Duration, ppm int64) {
-	base := jump
-	if len(w.server) > 0 {
-		base += w.serverAhead(at)
-	}
-	w.server = append(w.server, segment{at, base, ppm})
+// changeServerClock makes the server's clock jump at the given time, and then drift at a new rate.
+func (w *world) changeServerClock(at, jump time.Duration, ppm int64) {
+	w.server = append(w.server, segment{start: at, offset: w.serverOffset(at) + jump, ppm: ppm})
 }
 
-func (w *world) serverAhead(at time.Duration) time.Duration {
-	var ahead time.Duration
+// serverOffset returns how far the server's clock is ahead at the given time, ignoring local steps.
+func (w *world) serverOffset(at time.Duration) time.Duration {
+	const million = 1_000_000
+
+	var offset time.Duration
 	for _, s := range w.server {
-		if s.at > at {
+		if s.start > at {
 			break
 		}
-		ahead = s.base + (at-s.at)/1_000_000*time.Duration(s.ppm) + (at-s.at)%1_000_000*time.Duration(s.ppm)/1_000_000
+
+		// Split the multiplication to avoid an overflow.
+		elapsed := at - s.start
+		drift := int64(elapsed/million)*s.ppm + int64(elapsed%million)*s.ppm/million
+		offset = s.offset + time.Duration(drift)
 	}
-	return ahead
+	return offset
 }
 
-func (w *world) localSteps(at time.Duration) time.Duration {
+// localOffset returns the sum of the local clock's steps up to the given time.
+func (w *world) localOffset(at time.Duration) time.Duration {
 	var sum time.Duration
-	for _, s := range w.local {
+	for _, s := range w.localSteps {
 		if s.at <= at {
 			sum += s.by
 		}
@@ -89,72 +105,73 @@ func (w *world) localSteps(at time.Duration) time.Duration {
 	return sum
 }
 
-// truth is the server's wall clock minus the local wall clock.
-func (w *world) truth(at time.Duration) time.Duration {
-	return w.serverAhead(at) - w.localSteps(at)
+// trueOffset returns the server's wall clock minus the local wall clock, right now.
+func (w *world) trueOffset() time.Duration {
+	return w.serverOffset(w.now) - w.localOffset(w.now)
 }
 
-// localTime is what time.Now would return.
+// localTime returns what time.Now would return at the given time.
 func (w *world) localTime(at time.Duration) time.Time {
-	t, by := w.start.Add(at), w.localSteps(at)
+	t := w.start.Add(at)
 	if w.monotonic {
-		return stepWall(t, by)
+		return stepWall(t, w.localOffset(at))
 	}
-	return t.Add(by)
+	return t.Add(w.localOffset(at))
 }
 
-// sample is an answer of the server.
-type sample struct{ sent, received, date time.Time }
-
-// request sends one at the world's now and leaves now at its arrival.
-func (w *world) request() (s sample, sent time.Duration) {
+// request simulates a request, and advances w.now to the arrival of the response.
+func (w *world) request() sample {
 	there, back := w.latency()
-	sent = w.now
-	answered := sent + there
-	w.now = answered + back
-	server := w.start.Round(0).Add(answered + w.serverAhead(answered))
-	return sample{w.localTime(sent), w.localTime(w.now), server.Truncate(time.Second)}, sent
+	sent := w.now
+	handled := sent + there
+	w.now = handled + back
+
+	serverTime := w.start.Round(0).Add(handled + w.serverOffset(handled))
+	return sample{sent: w.localTime(sent), received: w.localTime(w.now), date: serverTime.Truncate(time.Second)}
 }
 
-// phased waits for the moment the estimator asks for, then sends.
-func (w *world) phased(t testing.TB, e *Estimator) (s sample, sent time.Duration) {
+// sleepUntilNext advances w.now to the time that the estimator suggests, plus a random wakeup delay.
+func (w *world) sleepUntilNext(t testing.TB, e *Estimator) {
 	t.Helper()
+
 	now := w.localTime(w.now)
 	wait := e.Next(now).Sub(now)
 	if wait < 0 || wait >= time.Second {
-		t.Fatalf("Next asks to wait %v, want less than 1s", wait)
+		t.Fatalf("Next returned a wait of %v, want less than 1s", wait)
 	}
+
 	w.now += wait
-	if w.lateness > 0 {
-		w.now += w.between(0, w.lateness)
+	if w.maxWakeupDelay > 0 {
+		w.now += w.between(0, w.maxWakeupDelay)
 	}
-	return w.request()
 }
 
-// stepWall moves the wall clock of t and leaves the monotonic reading that t
-// must have. There is no way to do it through the time package, whose readings always move alike,
-// so this relies on the layout of time.Time; it is checked by TestStepWall.
+// stepWall moves the wall clock reading of t without changing its monotonic reading, which t must have.
+// Package time always moves both, so this depends on the memory layout of time.Time. TestStepWall
+// verifies that it still works.
 func stepWall(t time.Time, by time.Duration) time.Time {
-	moved := t.Add(by)
 	type layout struct {
 		wall uint64
-		ext  int64 // the monotonic reading, ns
+		ext  int64 // the monotonic reading, in nanoseconds
 		loc  *time.Location
 	}
+
+	moved := t.Add(by)
 	(*layout)(unsafe.Pointer(&moved)).ext -= int64(by)
 	return moved
 }
 
 func TestStepWall(t *testing.T) {
 	t.Parallel()
+
 	now := time.Now()
 	for _, by := range []time.Duration{0, time.Millisecond, -3 * time.Hour} {
 		got := stepWall(now, by)
-		if mono := got.Sub(now); mono != 0 {
-			t.Errorf("step by %v moved the monotonic reading by %v", by, mono)
+		if monotonic := got.Sub(now); monotonic != 0 {
+			t.Errorf("a step of %v moved the monotonic reading by %v", by, monotonic)
 		}
-		if wall := got.Round(0).Sub(now.Round(0)); wall != by {
-			t.Errorf("step by %v moved the wall clock by %v", by, wall)
+		if wall := wallSub(got, now); wall != by {
+			t.Errorf("a step of %v moved the wall clock by %v", by, wall)
 		}
 	}
 }

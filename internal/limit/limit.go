@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package limit bounds how many clusters do the same kind of work at a time. Unlike with a plain
-// semaphore, work that hangs does not keep the others waiting.
+// Package limit restricts how many clusters do the same kind of work concurrently. It is a semaphore
+// whose slots expire, so work that hangs cannot block the other clusters.
 package limit
 
 import (
@@ -12,13 +12,16 @@ import (
 	"golang.org/x/sync/semaphore"
 )
 
-// Limit grants turns in the order in which they were requested. A nil Limit grants all at once.
-type Limit struct{ slots *semaphore.Weighted }
+// Limit grants turns in the order in which they were requested. A nil Limit grants every turn immediately.
+type Limit struct {
+	slots *semaphore.Weighted
+}
 
-// New returns a Limit of n turns at a time.
+// New returns a Limit that allows n concurrent turns.
 func New(n int) *Limit { return &Limit{slots: semaphore.NewWeighted(int64(n))} }
 
-// Wait waits for a turn, which expires after d unless it is extended. The error is that of ctx.
+// Wait blocks until a turn is available. The turn expires after d unless it is extended. If ctx is canceled first,
+// Wait returns its error.
 func (l *Limit) Wait(ctx context.Context, d time.Duration) (*Turn, error) {
 	release := func() {}
 	if l != nil {
@@ -27,25 +30,27 @@ func (l *Limit) Wait(ctx context.Context, d time.Duration) (*Turn, error) {
 		}
 		release = sync.OnceFunc(func() { l.slots.Release(1) })
 	}
+
 	return &Turn{release: release, expiry: time.AfterFunc(d, release)}, nil
 }
 
-// Turn is the right to work. Its expiry does not stop the work; it lets the next one begin.
+// Turn is a slot in a Limit. When it expires, the work continues, but the slot is given to the next caller.
 type Turn struct {
 	release func()
 	expiry  *time.Timer
 }
 
-// Extend reports progress: the turn expires d from now. It returns false if it has already expired.
+// Extend resets the turn to expire after d. It returns false if the turn has already expired or ended.
 func (t *Turn) Extend(d time.Duration) bool {
 	if !t.expiry.Stop() {
 		return false
 	}
+
 	t.expiry.Reset(d)
 	return true
 }
 
-// End lets the next one begin. It may be called more than once.
+// End releases the turn. It is safe to call more than once.
 func (t *Turn) End() {
 	t.expiry.Stop()
 	t.release()

@@ -8,11 +8,12 @@ import (
 	"time"
 )
 
+// TestTurns verifies that a hanging turn expires, and that an extended turn keeps its slot.
 func TestTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		limit := New(1)
 		start := time.Now()
-		wait := func(want time.Duration) *Turn {
+		waitUntil := func(want time.Duration) *Turn {
 			t.Helper()
 			turn, err := limit.Wait(t.Context(), 5*time.Second)
 			if err != nil || time.Since(start) != want {
@@ -21,12 +22,12 @@ func TestTurns(t *testing.T) {
 			return turn
 		}
 
-		hanging := wait(0)
-		working := wait(5 * time.Second)
+		hanging := waitUntil(0)
+		working := waitUntil(5 * time.Second)
 		if hanging.Extend(time.Second) {
 			t.Error("an expired turn was extended")
 		}
-		hanging.End() // must not free the slot of the other one
+		hanging.End() // must not release the slot that working holds
 
 		go func() {
 			for range 3 {
@@ -35,6 +36,6 @@ func TestTurns(t *testing.T) {
 			}
 			working.End()
 		}()
-		wait(17 * time.Second).End()
+		waitUntil(17 * time.Second).End()
 	})
 }
