@@ -132,6 +132,7 @@ func (h *hashChecker) check(ctx context.Context) time.Duration {
 func (h *hashChecker) fetchHashes(ctx context.Context, o *etcd.Observation, revision int64) (map[uint64]etcd.KVHash, error) {
 	hashes := map[uint64]etcd.KVHash{}
 	var errs []error
+
 	for _, e := range backgroundEndpoints(o) {
 		client := h.cluster.Client(e.URL)
 		if e.Status.Learner || client == nil {

@@ -270,6 +270,7 @@ func (k *Keyspace) scan(ctx context.Context) time.Duration {
 	start := time.Now()
 	var requestTime time.Duration
 	var errs []error
+
 	for _, e := range backgroundEndpoints(latest) {
 		client := k.cluster.Client(e.URL)
 		if client == nil {
@@ -279,6 +280,7 @@ func (k *Keyspace) scan(ctx context.Context) time.Duration {
 		api := turnClient{client: client, turn: turn}
 		result, err := k.counter.Scan(ctx, api)
 		requestTime += result.RequestTime
+
 		if ctx.Err() != nil { // a reload or shutdown, not a failure of the member
 			return 0
 		}

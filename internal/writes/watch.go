@@ -160,6 +160,7 @@ func (w *Watcher) pickMember(ctx context.Context) (member, error) {
 	var best member
 	var lowestPenalty int
 	noMemberErr := errors.New("no endpoint can be watched")
+
 	for _, m := range members {
 		if err := checkWatchable(m.Status, m.StatusErr); err != nil {
 			noMemberErr = fmt.Errorf("%w; %s: %w", noMemberErr, m.URL, err)

@@ -38,7 +38,8 @@ func formatSummary(s writes.Summary) string {
 	_ = tables.Flush() // writing to a strings.Builder cannot fail
 
 	if s.Encrypted > 0 {
-		fmt.Fprintf(&out, "\n%d values are encrypted, so their writers are unknown and they are missing from the event tables\n", s.Encrypted)
+		fmt.Fprintf(&out, "\n%d values are encrypted, so their writers are unknown "+
+			"and the event tables may be incomplete\n", s.Encrypted)
 	}
 	for _, note := range s.Notes {
 		fmt.Fprintf(&out, "\n%s", escape(note))

@@ -142,6 +142,7 @@ func formatExample(value yaml.Node) string {
 func (c *configuration) describe(typeName, path string) []section {
 	own := section{Path: path}
 	var nested []section
+
 	for _, f := range c.structs[typeName].Fields.List {
 		row, ok := describeField(f)
 		if !ok {
