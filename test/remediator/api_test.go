@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -28,27 +27,32 @@ const (
 	adminToken   = "the-token-of-the-admin"
 )
 
-// dead are two clusters that do not answer.
-const dead = "clusters:\n  - {name: lab, endpoints: [http://127.0.0.1:1]}\n  - {name: other, endpoints: [http://127.0.0.1:1]}\n"
+// unreachableClusters configures two clusters that do not respond.
+const unreachableClusters = `clusters:
+  - {name: lab, endpoints: [http://127.0.0.1:1]}
+  - {name: other, endpoints: [http://127.0.0.1:1]}
+`
 
 // withTokens adds both tokens to a configuration.
 func withTokens(t *testing.T, file string) string {
 	t.Helper()
 	dir := filepath.Dir(file)
-	must(t, os.WriteFile(filepath.Join(dir, "bearer"), []byte(webhookToken+"\n"), 0o600), os.WriteFile(filepath.Join(dir, "admin"), []byte(adminToken+"\n"), 0o600))
+	must(t, os.WriteFile(filepath.Join(dir, "bearer"), []byte(webhookToken+"\n"), 0o600),
+		os.WriteFile(filepath.Join(dir, "admin"), []byte(adminToken+"\n"), 0o600))
 	edit(t, file, "  policies:", "  bearer_token_file: bearer\n  admin_token_file: admin\n  policies:")
 	return file
 }
 
-// basic is a header of a user with that password.
-func basic(password string) string {
+// basicAuthHeader returns a basic authentication header with the given password, as NAME=VALUE.
+func basicAuthHeader(password string) string {
 	return "Authorization=Basic " + base64.StdEncoding.EncodeToString([]byte("me:"+password))
 }
 
-// TestAPI: each path answers with each status of the contract.
+// TestAPI checks the status codes of each path.
 func TestAPI(t *testing.T) {
 	t.Parallel()
-	s := serve(t, withTokens(t, writeConfig(t, dead, "name: reclaim, "+defrag)))
+	s := serve(t, withTokens(t, writeConfig(t, unreachableClusters, defragPolicy)))
+
 	const (
 		alerts  = "/api/v1/alerts"
 		runs    = "/api/v1/runs"
@@ -56,56 +60,63 @@ func TestAPI(t *testing.T) {
 		browser = "Origin=https://elsewhere.example"
 		text    = "Content-Type=text/plain"
 	)
-	good := message("firing", "Other", "lab")
+	good := notification("firing", "Other", "lab")
+	tooLarge := strings.Repeat("x", 1<<20+1)
+
 	type call struct {
-		method, path, body, token, header string
-		want                              int
+		method string
+		path   string
+		body   string
+		token  string
+		header string // NAME=VALUE
+		want   int
 	}
 	calls := []call{
-		{"POST", alerts, good, webhookToken, "", 200},
-		{"POST", alerts, good, adminToken, "", 200},
-		{"POST", alerts, good, "", "", 401},
-		{"POST", alerts, good, "another-token", "", 401},
-		{"POST", alerts, good, webhookToken, browser, 403},
-		{"POST", alerts, good, webhookToken, "Sec-Fetch-Site=same-origin", 403},
-		{"POST", alerts, "{", webhookToken, "", 400},
-		{"GET", alerts, "", webhookToken, "", 405},
-		{"POST", alerts, strings.Repeat("x", 1<<20+1), webhookToken, "", 413},
-		{"POST", alerts, good, webhookToken, text, 415},
-		{"POST", alerts, good, webhookToken, "Content-Encoding=gzip", 415},
+		{method: "POST", path: alerts, body: good, token: webhookToken, want: 200},
+		{method: "POST", path: alerts, body: good, token: adminToken, want: 200},
+		{method: "POST", path: alerts, body: good, want: 401},
+		{method: "POST", path: alerts, body: good, token: "another-token", want: 401},
+		{method: "POST", path: alerts, body: good, token: webhookToken, header: browser, want: 403},
+		{method: "POST", path: alerts, body: good, token: webhookToken, header: "Sec-Fetch-Site=same-origin", want: 403},
+		{method: "POST", path: alerts, body: "{", token: webhookToken, want: 400},
+		{method: "GET", path: alerts, token: webhookToken, want: 405},
+		{method: "POST", path: alerts, body: tooLarge, token: webhookToken, want: 413},
+		{method: "POST", path: alerts, body: good, token: webhookToken, header: text, want: 415},
+		{method: "POST", path: alerts, body: good, token: webhookToken, header: "Content-Encoding=gzip", want: 415},
 
-		{"POST", "/api/v2/alerts", good, webhookToken, "", 404},
+		{method: "POST", path: "/api/v2/alerts", body: good, token: webhookToken, want: 404},
 
-		{"GET", runs, "", webhookToken, "", 200},
-		{"GET", runs, "", "", "", 401},
-		{"GET", runs + "?limit=0", "", webhookToken, "", 400},
-		{"GET", runs + "?cluster=%zz", "", webhookToken, "", 400},
-		{"GET", runs + "/20260102T030405Z-00000000", "", webhookToken, "", 404},
-		{"DELETE", runs, "", adminToken, "", 405},
-		{"POST", approve, "{}", adminToken, "", 404},
+		{method: "GET", path: runs, token: webhookToken, want: 200},
+		{method: "GET", path: runs, want: 401},
+		{method: "GET", path: runs + "?limit=0", token: webhookToken, want: 400},
+		{method: "GET", path: runs + "?cluster=%zz", token: webhookToken, want: 400},
+		{method: "GET", path: runs + "/20260102T030405Z-00000000", token: webhookToken, want: 404},
+		{method: "DELETE", path: runs, token: adminToken, want: 405},
+		{method: "POST", path: approve, body: "{}", token: adminToken, want: 404},
 
-		{"GET", "/", "", webhookToken, "", 200},
-		{"GET", "/", "", "", "", 401},
-		{"GET", "/", "", "", basic(webhookToken), 200}, // as browsers send it
-		{"GET", "/", "", "", basic("another-token"), 401},
-		{"POST", "/-/pause", "{}", "", basic(webhookToken), 403},
-		{"GET", "/elsewhere", "", adminToken, "", 404},
-		{"GET", "/metrics", "", "", "", 200},
-		{"GET", "/-/healthy", "", "", "", 200},
-		{"GET", "/-/ready", "", "", "", 200},
-		{"GET", "/debug/pprof/", "", adminToken, "", 404},
+		{method: "GET", path: "/", token: webhookToken, want: 200},
+		{method: "GET", path: "/", want: 401},
+		{method: "GET", path: "/", header: basicAuthHeader(webhookToken), want: 200}, // as browsers send it
+		{method: "GET", path: "/", header: basicAuthHeader("another-token"), want: 401},
+		{method: "POST", path: "/-/pause", body: "{}", header: basicAuthHeader(webhookToken), want: 403},
+		{method: "GET", path: "/elsewhere", token: adminToken, want: 404},
+		{method: "GET", path: "/metrics", want: 200},
+		{method: "GET", path: "/-/healthy", want: 200},
+		{method: "GET", path: "/-/ready", want: 200},
+		{method: "GET", path: "/debug/pprof/", token: adminToken, want: 404},
 	}
 	for _, path := range []string{approve, "/-/pause", "/-/resume", "/-/reload"} {
 		calls = append(calls,
-			call{"POST", path, "{}", "", "", 401},
-			call{"POST", path, "{}", webhookToken, "", 403},
-			call{"POST", path, "{}", adminToken, browser, 403},
-			call{"POST", path, "{}", adminToken, text, 415},
-			call{"GET", path, "", adminToken, "", 405})
+			call{method: "POST", path: path, body: "{}", want: 401},
+			call{method: "POST", path: path, body: "{}", token: webhookToken, want: 403},
+			call{method: "POST", path: path, body: "{}", token: adminToken, header: browser, want: 403},
+			call{method: "POST", path: path, body: "{}", token: adminToken, header: text, want: 415},
+			call{method: "GET", path: path, token: adminToken, want: 405})
 		if path != approve {
-			calls = append(calls, call{"POST", path, "{}", adminToken, "", 200})
+			calls = append(calls, call{method: "POST", path: path, body: "{}", token: adminToken, want: 200})
 		}
 	}
+
 	for _, c := range calls {
 		var headers []string
 		if name, value, ok := strings.Cut(c.header, "="); ok {
@@ -113,36 +124,52 @@ func TestAPI(t *testing.T) {
 		}
 		s.token = c.token
 		status, body := s.request(c.method, c.path, c.body, headers...)
-		if status != c.want || status >= 400 && strings.Count(body, "\n") != 1 {
-			t.Errorf("%s %s as %q with %q: %d, want %d: %.200q", c.method, c.path, c.token, c.header, status, c.want, body)
+		if status != c.want {
+			t.Errorf("%s %s as %q with %q: %d, want %d: %.200q",
+				c.method, c.path, c.token, c.header, status, c.want, body)
+		}
+		if status >= 400 && strings.Count(body, "\n") != 1 {
+			t.Errorf("%s %s: the error is not a single line: %.200q", c.method, c.path, body)
 		}
 	}
-	if n := s.metric(`webhook_requests_total{code="401"}`); n != 2 {
-		t.Errorf("%v requests to the webhook with 401 are counted, want 2", n)
-	}
-	for _, reason := range []string{"larger than 1048576 bytes", "invalid JSON", "must end with /api/v1/alerts", "invalid or missing bearer token"} {
-		if !strings.Contains(s.Log(), reason) {
-			t.Errorf("the log does not say %q", reason)
-		}
-	}
+
+	s.awaitMetric(`webhook_requests_total{code="401"}`, 2)
+	s.awaitLog("larger than 1048576 bytes")
+	s.awaitLog("invalid JSON")
+	s.awaitLog("must end with /api/v1/alerts")
+	s.awaitLog("invalid or missing bearer token")
 	if log := s.Log(); strings.Contains(log, webhookToken) || strings.Contains(log, adminToken) {
 		t.Error("the log contains a token")
 	}
 }
 
-// TestMetrics: every series that a policy can produce exists at 0 from the start, and alerts
-// that no policy matches start nothing.
+// TestMetrics checks that every series that a policy can produce starts at 0, and that alerts without a
+// matching policy start no run.
 func TestMetrics(t *testing.T) {
 	t.Parallel()
-	s := serve(t, writeConfig(t, dead, "name: reclaim, "+strings.Replace(defrag, `="EtcdFragmented"`, `=~"Etcd.+"`, 1)))
+	s := serve(t,
+		writeConfig(t, unreachableClusters, strings.Replace(defragPolicy, `="EtcdFragmented"`, `=~"Etcd.+"`, 1)))
 	_, body := s.request("GET", "/metrics", "")
+
 	want := []string{
-		`in_progress{action="defrag",cluster="lab"} 0`, `duration_seconds_count{action="defrag"} 0`, `budget_remaining{cluster="lab",policy="reclaim"} 100`,
-		`breaker_open{cluster="lab",policy="reclaim"} 0`, `alert_firing{cluster="lab",policy="reclaim"} 0`,
-		`reclaimed_bytes_total{cluster="lab"} 0`, `pruned_keys_total{cluster="other"} 0`, "paused 0", "leader 1",
-		`mode{mode="plan"} 1`, `mode{mode="approve"} 0`, `mode{mode="enforce"} 0`, "queue_length 0", "heartbeat_timestamp_seconds 0",
-		`webhook_alerts_total{matched="true",status="firing"} 0`, "webhook_truncated_alerts_total 0",
+		`in_progress{action="defrag",cluster="lab"} 0`,
+		`duration_seconds_count{action="defrag"} 0`,
+		`budget_remaining{cluster="lab",policy="reclaim"} 100`,
+		`breaker_open{cluster="lab",policy="reclaim"} 0`,
+		`alert_firing{cluster="lab",policy="reclaim"} 0`,
+		`reclaimed_bytes_total{cluster="lab"} 0`,
+		`pruned_keys_total{cluster="other"} 0`,
+		"paused 0",
+		"leader 1",
+		`mode{mode="plan"} 1`,
+		`mode{mode="approve"} 0`,
+		`mode{mode="enforce"} 0`,
+		"queue_length 0",
+		"heartbeat_timestamp_seconds 0",
+		`webhook_alerts_total{matched="true",status="firing"} 0`,
+		"webhook_truncated_alerts_total 0",
 	}
+
 	for _, outcome := range remediate.Outcomes {
 		want = append(want,
 			fmt.Sprintf(`runs_total{action="defrag",cluster="lab",outcome=%q,policy="reclaim"} 0`, outcome),
@@ -154,81 +181,89 @@ func TestMetrics(t *testing.T) {
 	for _, code := range []int{200, 400, 401, 403, 404, 405, 413, 415, 503} {
 		want = append(want, fmt.Sprintf(`webhook_requests_total{code="%d"} 0`, code))
 	}
+
 	for _, line := range want {
 		if !strings.Contains(body, "\netcdops_remediation_"+line+"\n") {
-			t.Errorf("no etcdops_remediation_%s", line)
+			t.Errorf("etcdops_remediation_%s is missing", line)
 		}
 	}
 	if !strings.Contains(body, "\netcd_remediator_build_info{") {
-		t.Error("no etcd_remediator_build_info")
+		t.Error("etcd_remediator_build_info is missing")
 	}
+
 	problems, err := promlint.New(strings.NewReader(body)).Lint()
 	if err != nil || len(problems) > 0 {
 		t.Errorf("promlint: %v, %v", problems, err)
 	}
 
+	sent := time.Now()
 	s.fire("EtcdRemediationHeartbeat")
-	for _, cluster := range []string{"", "unknown", "other"} { // two clusters exist, and the policy allows one
-		s.post("/api/v1/alerts", strings.Replace(message("firing", "EtcdFragmented", cluster), `"version"`, `"truncatedAlerts":1,"version"`, 1))
+	for _, cluster := range []string{"", "unknown", "other"} { // the policy does not cover the cluster named other
+		truncated := strings.Replace(notification("firing", "EtcdFragmented", cluster), "{", `{"truncatedAlerts":1,`, 1)
+		s.post("/api/v1/alerts", truncated)
 	}
-	for series, want := range map[string]float64{
-		"webhook_truncated_alerts_total": 3, `webhook_alerts_total{matched="false",status="firing"}`: 2,
-		`webhook_alerts_total{matched="unknown_cluster",status="firing"}`: 2, `alert_firing{cluster="lab",policy="reclaim"}`: 0,
-	} {
-		if got := s.metric(series); got != want {
-			t.Errorf("%s is %v, want %v", series, got, want)
-		}
+
+	s.awaitMetric("webhook_truncated_alerts_total", 3)
+	s.awaitMetric(`webhook_alerts_total{matched="false",status="firing"}`, 2)
+	s.awaitMetric(`webhook_alerts_total{matched="unknown_cluster",status="firing"}`, 2)
+	s.awaitMetric(`alert_firing{cluster="lab",policy="reclaim"}`, 0)
+	if at := s.metric("heartbeat_timestamp_seconds"); at < float64(sent.Unix()) {
+		t.Errorf("the last heartbeat is at %v, want %d or later", at, sent.Unix())
 	}
-	if at := s.metric("heartbeat_timestamp_seconds"); at < float64(time.Now().Add(-time.Minute).Unix()) || len(s.runs()) > 0 {
-		t.Errorf("last heartbeat at %v, runs %+v", at, s.runs())
+	if runs := s.runs(); len(runs) > 0 {
+		t.Errorf("unexpected runs: %+v", runs)
 	}
 }
 
-// TestReload: an invalid file leaves the old configuration in force.
+// TestReload checks that an invalid file leaves the previous configuration in effect, and that a valid
+// file is applied over HTTP and on SIGHUP.
 func TestReload(t *testing.T) {
 	t.Parallel()
-	file := writeConfig(t, dead, "name: reclaim, "+defrag)
+	file := writeConfig(t, unreachableClusters, defragPolicy)
 	s := serve(t, file)
 	matched := func(alert string) bool {
 		before := s.metric(`webhook_alerts_total{matched="true",status="resolved"}`)
-		s.post("/api/v1/alerts", message("resolved", alert, "lab"))
+		s.post("/api/v1/alerts", notification("resolved", alert, "lab"))
 		return s.metric(`webhook_alerts_total{matched="true",status="resolved"}`) > before
 	}
+
 	edit(t, file, `"EtcdFragmented"`, `"EtcdQuotaLow"`)
 	edit(t, file, "action: defrag", "action: defragment")
-	if status, body := s.request("POST", "/-/reload", "{}"); status != 500 || !strings.Contains(body, file+":") || !matched("EtcdFragmented") {
-		t.Errorf("an invalid file: %d %s", status, body)
+	status, body := s.request("POST", "/-/reload", "{}")
+	if status != 500 || !matched("EtcdFragmented") {
+		t.Errorf("an invalid file was applied: %d %s", status, body)
 	}
+	expectContains(t, body, file+":")
+
 	edit(t, file, "action: defragment", "action: defrag")
 	edit(t, file, "  policies:", "  max_concurrent_clusters: 2\n  policies:")
-	if _, body := s.request("POST", "/-/reload", "{}"); !strings.Contains(body, "a restart is needed for remediation.max_concurrent_clusters") || matched("EtcdFragmented") || !matched("EtcdQuotaLow") {
-		t.Errorf("a valid file: %s", body)
+	_, body = s.request("POST", "/-/reload", "{}")
+	if matched("EtcdFragmented") || !matched("EtcdQuotaLow") {
+		t.Errorf("a valid file was not applied: %s", body)
 	}
+	expectContains(t, body, "a restart is needed for remediation.max_concurrent_clusters")
+
 	edit(t, file, `"EtcdQuotaLow"`, `"EtcdKeysFlood"`)
 	must(t, s.Signal(syscall.SIGHUP))
-	await(t, "SIGHUP reloads", func() error {
-		if !matched("EtcdKeysFlood") {
-			return errors.New("no match")
-		}
-		return nil
-	})
+	awaitTrue(t, "SIGHUP reloads the file", func() bool { return matched("EtcdKeysFlood") })
 }
 
-// TestApprove by command and by HTTP. An approval counts once, and the run skips what is no longer needed.
+// TestApprove approves runs with the command and over HTTP. A run can only be approved once, and it skips
+// steps that are no longer needed.
 func TestApprove(t *testing.T) {
 	t.Parallel()
-	c := start(t, lab.Options{Members: 1, TLS: lab.Plain}, "name: reclaim, "+defrag)
+	c := start(t, lab.Options{Members: 1, TLS: lab.Plain}, defragPolicy)
 	file := "--config.file=" + withTokens(t, c.file)
-	if status, _, stderr := command(t, "approve", "20260102T030405Z-00000000", file); status != 2 || !strings.Contains(stderr, "serve is not running") {
-		t.Errorf("without a server: exit %d: %s", status, stderr)
-	}
+	expectCommand(t, 2, "serve is not running", "approve", "20260102T030405Z-00000000", file)
+
 	s := serve(t, c.file, "--mode=approve")
 	s.token = adminToken
+
 	waiting := func() (id string) {
 		c.fragment()
 		s.fire("EtcdFragmented")
-		id = s.ends(remediate.AwaitingApproval).ID
-		s.fire("EtcdFragmented") // as a second Alertmanager does
+		id = s.retryUntil(remediate.AwaitingApproval).ID
+		s.fire("EtcdFragmented") // as a second Alertmanager replica would
 		return id
 	}
 	approve := func(id string) int {
@@ -236,105 +271,102 @@ func TestApprove(t *testing.T) {
 		return status
 	}
 
-	id, before := waiting(), c.sizes()
-	if status, stdout, stderr := command(t, "approve", id, file); status != 0 || !strings.Contains(stdout, "\nsucceeded: ") || c.sizes()[0] > before[0]/2 {
-		t.Errorf("approve: exit %d\n%s%s", status, stdout, stderr)
+	id := waiting()
+	before := c.sizes()[0]
+	expectCommand(t, 0, "\nsucceeded: ", "approve", id, file)
+	if after := c.sizes()[0]; after > before/2 {
+		t.Errorf("the database only shrank from %d to %d bytes", before, after)
 	}
-	if status, _, stderr := command(t, "approve", id, file); status != 2 || !strings.Contains(stderr, "not waiting") {
-		t.Errorf("approved twice: exit %d: %s", status, stderr)
-	}
+	expectCommand(t, 2, "not waiting", "approve", id, file)
 
 	id = waiting()
-	_, err := c.client().Defragment(t.Context(), c.Endpoints()[0]) // somebody was faster
+	_, err := c.client().Defragment(t.Context(), c.Endpoints()[0]) // someone else does the work first
 	must(t, err)
-	if status := approve(id); status != 200 || s.ends(remediate.NothingToDo).ID != id {
+	if status := approve(id); status != 200 || s.retryUntil(remediate.NothingToDo).ID != id {
 		t.Errorf("approve: %d", status)
 	}
 	if status := approve(id); status != 409 {
 		t.Errorf("approved twice: %d", status)
 	}
-	if runs := slices.DeleteFunc(s.runs(), func(r remediate.Run) bool { return r.Outcome == remediate.Refused }); len(runs) != 2 {
+
+	runs := slices.DeleteFunc(s.runs(), func(r remediate.Run) bool { return r.Outcome == remediate.Refused })
+	if len(runs) != 2 {
 		t.Errorf("want one run for each time that the alert fires: %+v", runs)
 	}
+
 	_, body := s.request("GET", "/api/v1/runs/"+id, "")
 	var run map[string]any
 	must(t, json.Unmarshal([]byte(body), &run))
 	trigger, _ := run["trigger"].(map[string]any)
-	if trigger["kind"] != "alert" || trigger["alert"] != "EtcdFragmented" || !strings.Contains(fmt.Sprint(trigger["by"]), "admin token") {
+	byAlert := trigger["kind"] == "alert" && trigger["alert"] == "EtcdFragmented"
+	if !byAlert || !strings.Contains(fmt.Sprint(trigger["by"]), "admin token") {
 		t.Errorf("trigger %v", trigger)
 	}
 }
 
-// TestCommands: exit statuses and output. Commands use the server that has the same state, and
-// only one process can have it.
+// TestCommands checks the exit status and the output of commands, with and without a running server.
+// Only one process at a time can use a state directory.
 func TestCommands(t *testing.T) {
 	t.Parallel()
-	c := start(t, lab.Options{TLS: lab.Plain}, "name: reclaim, "+strings.Replace(defrag, "settle: 0s", "settle: 10m", 1),
-		backup, "name: alarm, action: disarm, "+quick)
+	c := start(t, lab.Options{TLS: lab.Plain}, strings.Replace(defragPolicy, "settle: 0s", "settle: 10m", 1),
+		snapshotPolicy, "name: alarm, action: disarm, "+noLimits)
 	edit(t, c.file, "name: local, path: ", "name: local, path: /dev/null")
 	c.fragment()
 	file := "--config.file=" + c.file
+
 	for _, serving := range []bool{false, true} {
 		if serving {
 			serve(t, c.file)
 			await(t, "the cluster is stable", func() error { return c.plan("defrag") })
 		}
-		for _, test := range []struct {
-			args   string
-			status int
-			want   string
-		}{
-			{"plan defrag", 0, "planned: "},
-			{"run disarm --yes", 0, "nothing_to_do: "},
-			{"run snapshot --yes", 3, "cannot write a snapshot to /dev/null"},
-			{"run prune_events --yes", 2, "deleting events requires --prune-events"},
-			{"plan defrag --policy=none", 2, `unknown policy "none"`},
-			{"run defrag --yes --cluster=elsewhere", 2, `unknown cluster "elsewhere"`},
-		} {
-			status, stdout, stderr := command(t, append(strings.Fields(test.args), file)...)
-			if status != test.status || !strings.Contains(stdout+stderr, test.want) {
-				t.Errorf("%s, with a server %t: exit %d\n%s%s", test.args, serving, status, stdout, stderr)
-			}
-		}
-		c.interrupt(serving)
+
+		expectCommand(t, 0, "planned: ", "plan", "defrag", "--wait="+deadline.String(), file)
+		expectCommand(t, 0, "nothing_to_do: ", "run", "disarm", "--yes", file)
+		expectCommand(t, 3, "cannot write a snapshot to /dev/null", "run", "snapshot", "--yes", file)
+		expectCommand(t, 2, "deleting events requires --prune-events", "run", "prune_events", "--yes", file)
+		expectCommand(t, 2, `unknown policy "none"`, "plan", "defrag", "--policy=none", file)
+		expectCommand(t, 2, `unknown cluster "elsewhere"`, "run", "defrag", "--yes", "--cluster=elsewhere", file)
+		c.expectInterruption(serving)
 	}
-	if status, _, stderr := command(t, "serve", file, "--web.listen-address=127.0.0.1:0"); status != 1 || !strings.Contains(stderr, "in use by another process") {
-		t.Errorf("a second server: exit %d: %s", status, stderr)
-	}
+
+	expectCommand(t, 1, "in use by another process", "serve", file, "--web.listen-address=127.0.0.1:0")
 }
 
-// interrupt interrupts `run defrag` after one member.
-func (c *cluster) interrupt(serving bool) {
+// expectInterruption starts a manual defragmentation, interrupts it during or after the first member, and
+// checks that it finishes only that member.
+func (c *cluster) expectInterruption(serving bool) {
 	c.t.Helper()
-	before, stdout := c.sizes(), &bytes.Buffer{}
-	first := exec.CommandContext(c.t.Context(), *program, "run", "defrag", "--yes", "--output=json", "--config.file="+c.file)
-	first.Stdout = stdout
+	file := "--config.file=" + c.file
+	before := c.countLogged(logDefragStarted, c.Members()...)
+
+	var stdout bytes.Buffer
+	first := exec.CommandContext(c.t.Context(), *program, "run", "defrag", "--yes", "--output=json", file)
+	first.Stdout = &stdout
 	must(c.t, first.Start())
-	await(c.t, "a member is done", func() error {
-		if slices.Equal(c.sizes(), before) {
-			return errors.New("no database is smaller")
-		}
-		return nil
+	awaitTrue(c.t, "a member is being defragmented", func() bool {
+		return c.countLogged(logDefragStarted, c.Members()...) > before
 	})
-	if !serving { // otherwise the server would let the second run wait
-		if status, _, stderr := command(c.t, "run", "defrag", "--yes", "--config.file="+c.file); status != 3 || !strings.Contains(stderr, "in use by another process") {
-			c.t.Errorf("a second run: exit %d: %s", status, stderr)
-		}
+
+	if !serving { // a server would queue the second run instead
+		expectCommand(c.t, 3, "in use by another process", "run", "defrag", "--yes", file)
 	}
+
 	must(c.t, first.Process.Signal(os.Interrupt))
 	_ = first.Wait()
+
 	var run remediate.Run
 	must(c.t, json.Unmarshal(stdout.Bytes(), &run))
-	if status := first.ProcessState.ExitCode(); status != 1 || run.Outcome != remediate.Interrupted || len(done(run)) != 1 {
-		c.t.Errorf("interrupted, with a server %t: exit %d: %+v", serving, status, run)
+	status := first.ProcessState.ExitCode()
+	if status != 1 || run.Outcome != remediate.Interrupted || len(defragmentedMembers(run)) != 1 {
+		c.t.Errorf("interrupted run (server running: %t): exit %d: %+v", serving, status, run)
 	}
 }
 
-// TestRejectionsAreRateLimited: requests without a token are all counted, but cannot flood the log.
+// TestRejectionsAreRateLimited checks that requests without a token are all counted but cannot flood the log.
 func TestRejectionsAreRateLimited(t *testing.T) {
 	t.Parallel()
 	const requests = 500
-	s := serve(t, withTokens(t, writeConfig(t, dead, "name: reclaim, "+defrag)))
+	s := serve(t, withTokens(t, writeConfig(t, unreachableClusters, defragPolicy)))
 
 	for range requests {
 		s.request("POST", "/api/v1/alerts", "{}")
@@ -342,30 +374,32 @@ func TestRejectionsAreRateLimited(t *testing.T) {
 	}
 
 	s.awaitMetric(`webhook_requests_total{code="401"}`, requests)
-	mentions(t, s.Log(), "request rejected")
+	s.awaitLog("request rejected")
 	if lines := strings.Count(s.Log(), "\n"); lines > requests/5 {
 		t.Errorf("%d requests caused %d log lines", 2*requests, lines)
 	}
 }
 
-// TestRunsOverTCP: not even the administrator's token starts a real run in plan mode, or overrides a
+// TestRunsOverTCP checks that even the admin token cannot start a real run in plan mode or override a
 // policy in any mode.
 func TestRunsOverTCP(t *testing.T) {
 	t.Parallel()
-	c := fragmented(t)
+	c := startFragmented(t)
 	withTokens(t, c.file)
 	defer c.expectNoChange()()
 
 	s := serve(t, c.file, "--mode=approve")
 	s.token = adminToken
 	expect := func(want int, fields string) {
-		if status, body := s.request("POST", "/api/v1/runs", `{"action":"defrag","cluster":"lab",`+fields+"}"); status != want {
+		status, body := s.request("POST", "/api/v1/runs", `{"action":"defrag","cluster":"lab",`+fields+"}")
+		if status != want {
 			t.Errorf("%s: %d, want %d: %s", fields, status, want, body)
 		}
 	}
+
 	expect(403, `"overrides":{"PruneEvents":true}`)
 	expect(403, `"confirmed":{"phases":[]}`)
-	waiting := s.handles("EtcdFragmented")
+	waiting := s.fireAndAwait("EtcdFragmented")
 	must(t, s.Kill())
 
 	s = serve(t, c.file, "--mode=plan")
@@ -373,5 +407,5 @@ func TestRunsOverTCP(t *testing.T) {
 	expect(403, `"plan":false`)
 	expect(200, `"plan":true`)
 	_, body := s.request("POST", "/api/v1/runs/"+waiting.ID+"/approve", "{}")
-	mentions(t, body, "plan mode")
+	expectContains(t, body, "plan mode")
 }

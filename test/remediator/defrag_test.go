@@ -14,85 +14,95 @@ import (
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-// TestDefrag: nothing runs right after a change of the leader. Then an alert defragments the
-// followers first and the leader last, and leaves the learner alone.
+// TestDefrag checks that nothing runs right after a leader change. Once the cluster is stable, an alert
+// defragments the followers first and the leader last, and skips the learner.
 func TestDefrag(t *testing.T) {
 	t.Parallel()
 	c := start(t, lab.Options{})
 	learner, err := c.AddLearner(t.Context())
 	must(t, err)
-	c.configure(nil, "name: reclaim, "+strings.NewReplacer("stable_for: 1ms", "stable_for: 3s", "settle: 0s", "settle: 0s, move_leader: true").Replace(defrag))
+	changes := strings.NewReplacer("stable_for: 1ms", "stable_for: 3s", "settle: 0s", "settle: 0s, move_leader: true")
+	c.configure(nil, changes.Replace(defragPolicy))
 	c.fragment()
 
 	id, _, err := c.AddUnstarted(t.Context())
 	must(t, err)
-	c.refuses("members", fmt.Sprintf("member %x was added but has never started", id), "defrag")
+	c.expectRefusal("members", fmt.Sprintf("member %x was added but has never started", id), "defrag")
 	_, err = c.client().MemberRemove(t.Context(), id)
 	must(t, err)
 
-	follower := c.Member((c.leader() + 1) % 3)
-	s := serve(t, c.file, "--mode=enforce", open)
+	newLeader := c.follower()
+	s := c.enforce()
 	stable := func() error { return c.plan("defrag") }
 	await(t, "the cluster is stable", stable)
-	await(t, "the leadership moves", func() error { // the client sends each request to another member
-		_, err := c.client().MoveLeader(t.Context(), follower.ID())
+
+	await(t, "leadership is transferred", func() error { // the client tries the members in turn
+		_, err := c.client().MoveLeader(t.Context(), newLeader.ID())
 		return err
 	})
-	await(t, "the server notices it", isTrue(func() bool { return strings.Contains(s.Log(), "the leader changed from") }))
-	c.refuses("stable", "the leader changed from", "defrag", "--stable-for=1h")
+	s.awaitLog("the leader changed from")
+	c.expectRefusal("stable", "the leader changed from", "defrag", "--stable-for=1h")
 	await(t, "the cluster is stable again", stable)
 
 	before := c.sizes()
 	s.fire("EtcdFragmented")
-	run := s.ends(remediate.Succeeded)
-	if members := done(run); len(members) != 3 || members[2] != follower.Name() || slices.Contains(members, learner.Name()) || run.Steps[2].Action != remediate.StepMoveLeader {
-		t.Errorf("defragmented %v; %s was the leader", members, follower.Name())
+	run := s.retryUntil(remediate.Succeeded)
+
+	members := defragmentedMembers(run)
+	if len(members) != 3 || members[2] != newLeader.Name() || slices.Contains(members, learner.Name()) {
+		t.Fatalf("defragmented %v, want the three voters with %s last", members, newLeader.Name())
 	}
+	if got := run.Steps[2].Action; got != remediate.StepMoveLeader {
+		t.Errorf("the step before the leader's defragmentation is %s, want %s", got, remediate.StepMoveLeader)
+	}
+
 	for i, size := range c.sizes() {
-		if smaller := size < before[i]/2; smaller != (i < 3) {
-			t.Errorf("m%d has %d bytes, before %d", i, size, before[i])
+		isVoter := i < 3
+		if shrunk := size < before[i]/2; shrunk != isVoter {
+			t.Errorf("m%d went from %d to %d bytes", i, before[i], size)
 		}
 	}
 }
 
-// leader returns the index of the leader.
-func (c *cluster) leader() int {
-	c.t.Helper()
-	i, err := c.Leader(c.t.Context())
-	must(c.t, err)
-	return i
-}
-
-// TestMixedVersions: nothing is defragmented during an upgrade.
+// TestMixedVersions checks that nothing is defragmented during an upgrade.
 func TestMixedVersions(t *testing.T) {
 	t.Parallel()
-	c := start(t, lab.Options{Members: 2, TLS: lab.Plain, Member: map[int]lab.MemberOptions{1: {Version: "3.5.35"}}}, "name: reclaim, "+defrag)
+	members := map[int]lab.MemberOptions{1: {Version: "3.5.35"}}
+	c := start(t, lab.Options{Members: 2, TLS: lab.Plain, Member: members}, defragPolicy)
 	c.fragment()
-	c.refuses("version", "finish the upgrade", "defrag")
+	c.expectRefusal("version", "finish the upgrade", "defrag")
 }
 
-// TestFullDisk: two of three members have enough free space. The disk of the third one, which is the last to
-// be defragmented, is full. The run is refused before it begins.
+// TestFullDisk checks that a run is refused before its first step if the disk of any member is full,
+// even if that member would be defragmented last.
 func TestFullDisk(t *testing.T) {
 	t.Parallel()
-	c := start(t, lab.Options{TLS: lab.Plain}, "name: reclaim, require_queries: ['node_filesystem_avail_bytes > 3e9'], "+
-		strings.Replace(defrag, "accept_unknown_disk: true", "accept_unknown_disk: false", 1))
-	full := c.leader() // it is the last one
-	edit(t, c.file, "  policies:", "  prometheus: {url: '"+prometheus(t, c.Member((full+1)%3).Name(), c.Member((full+2)%3).Name())+"'}\n  policies:")
+	policy := strings.Replace(defragPolicy, "accept_unknown_disk: true", "accept_unknown_disk: false", 1) +
+		", require_queries: ['node_filesystem_avail_bytes > 3e9']"
+	c := start(t, lab.Options{TLS: lab.Plain}, policy)
 	c.fragment()
-	c.refuses("disk", "returns no series for "+c.Member(full).Name(), "defrag")
 
-	edit(t, c.file, "    backups:", fmt.Sprintf("    data_dirs: {%q: /proc}\n    backups:", c.Member(full).ClientURL())) // a file system without free space
-	c.refuses("disk", c.Member(full).Name()+" has 0 B free in /proc", "defrag")
+	leader := c.leader()
+	last := c.Member(leader)
+	url := startFakePrometheus(t, c.Member((leader+1)%3).Name(), c.Member((leader+2)%3).Name())
+	c.set("prometheus: {url: '" + url + "'}")
+	c.expectRefusal("disk", "returns no series for "+last.Name(), "defrag")
+
+	// /proc is a file system without free space.
+	edit(t, c.file, "    backups:", fmt.Sprintf("    data_dirs: {%q: /proc}\n    backups:", last.ClientURL()))
+	c.expectRefusal("disk", last.Name()+" has 0 B free in /proc", "defrag")
+
 }
 
-// prometheus answers each query with the free space of some members.
-func prometheus(t *testing.T, members ...string) (url string) {
+// startFakePrometheus starts a fake Prometheus that answers every query with the free disk space of the members.
+func startFakePrometheus(t *testing.T, members ...string) (url string) {
 	t.Helper()
 	var series []string
 	for _, name := range members {
-		series = append(series, `{"metric":{"__name__":"node_filesystem_avail_bytes","instance":"`+name+`:9100"},"value":[1,"1e12"]}`)
+		labels := `{"__name__":"node_filesystem_avail_bytes","instance":"` + name + `:9100"}`
+		series = append(series, `{"metric":`+labels+`,"value":[1,"1e12"]}`)
 	}
+
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprintf(w, `{"status":"success","data":{"resultType":"vector","result":[%s]}}`, strings.Join(series, ","))
 	}))
@@ -100,24 +110,25 @@ func prometheus(t *testing.T, members ...string) (url string) {
 	return server.URL
 }
 
-// TestOneURL: all members share a URL, as behind a load balancer. Each one is defragmented once.
+// TestOneURL checks that each member is defragmented once if all of them are behind one load balancer.
 func TestOneURL(t *testing.T) {
 	t.Parallel()
 	c := start(t, lab.Options{TLS: lab.Plain})
 	c.fragment()
 	url, _ := balance(t, c.Endpoints()...)
-	c.file = writeConfig(t, "clusters:\n  - {name: lab, discover: true, endpoints: ['"+url+"']}\n", "name: reclaim, "+defrag)
-	if members := done(c.succeeds("defrag")); len(members) != 3 {
+	c.file = writeConfig(t, "clusters:\n  - {name: lab, discover: true, endpoints: ['"+url+"']}\n", defragPolicy)
+
+	if members := defragmentedMembers(c.expectSuccess("defrag")); len(members) != 3 {
 		t.Errorf("defragmented %v", members)
 	}
 	for _, m := range c.Members() {
-		if n := c.logged(defragmentation, m); n != 1 {
+		if n := c.countLogged(logDefragStarted, m); n != 1 {
 			t.Errorf("%s was defragmented %d times", m.Name(), n)
 		}
 	}
 }
 
-// TestSockets: the lock and all steps work over unix sockets.
+// TestSockets checks that all steps work over Unix sockets.
 func TestSockets(t *testing.T) {
 	t.Parallel()
 	c := start(t, lab.Options{Socket: true})
@@ -127,37 +138,40 @@ func TestSockets(t *testing.T) {
 	for _, m := range c.Members() {
 		sockets = append(sockets, m.SocketURL())
 	}
+
 	tls := fmt.Sprintf("{ca_file: %q, cert_file: %q, key_file: %q}", c.CAFile(), c.ClientCert(), c.ClientKey())
-	c.file = writeConfig(t, "clusters:\n  - {name: lab, tls: "+tls+", endpoints: ['"+strings.Join(sockets, "', '")+"']}\n", "name: reclaim, "+defrag)
-	if members := done(c.succeeds("defrag")); len(members) != 3 {
+	endpoints := "['" + strings.Join(sockets, "', '") + "']"
+	c.file = writeConfig(t, "clusters:\n  - {name: lab, tls: "+tls+", endpoints: "+endpoints+"}\n", defragPolicy)
+
+	if members := defragmentedMembers(c.expectSuccess("defrag")); len(members) != 3 {
 		t.Errorf("defragmented %v", members)
 	}
 }
 
-// TestDefragThresholds: a member that would free too little is left alone.
+// TestDefragThresholds checks that a member is skipped unless it meets both thresholds.
 func TestDefragThresholds(t *testing.T) {
 	t.Parallel()
-	c := fragmented(t, "1MiB", "1GiB, min_fragmentation: 1")
+	c := startFragmented(t, "1MiB", "1GiB, min_fragmentation: 1")
 
 	for _, lowered := range []string{"--min-reclaimable=1MiB", "--min-fragmentation=0.5"} {
 		if _, run := c.run("run", "defrag", "--yes", lowered); run.Outcome != remediate.NothingToDo {
 			t.Errorf("with only %s: %s: %s", lowered, run.Outcome, run.Reason)
 		}
 	}
-	c.succeeds("defrag", "--min-reclaimable=1MiB", "--min-fragmentation=0.5")
+	c.expectSuccess("defrag", "--min-reclaimable=1MiB", "--min-fragmentation=0.5")
 }
 
-// TestDefragStopsAtFailure: after a follower has failed, the leader is left alone.
+// TestDefragStopsAtFailure checks that the leader is not defragmented after a follower has failed.
 func TestDefragStopsAtFailure(t *testing.T) {
 	t.Parallel()
-	c := start(t, lab.Options{Members: 2, TLS: lab.Plain}, "name: reclaim, "+defrag)
+	c := start(t, lab.Options{Members: 2, TLS: lab.Plain}, defragPolicy)
 	c.fragment()
 
 	follower := c.Member(1 - c.leader())
-	proxy := startSlow(t, follower, "/Defragment")
+	proxy := startStallingProxy(t, follower, "/Defragment")
 	proxy.reject.Store(true)
 	edit(t, c.file, follower.ClientURL(), proxy.url)
 
 	defer c.expectNoChange()()
-	c.fails("defrag")
+	c.expectFailure("defrag")
 }

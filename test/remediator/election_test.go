@@ -4,7 +4,6 @@ package remediator
 
 import (
 	"context"
-	"errors"
 	"io"
 	"log/slog"
 	"net"
@@ -25,26 +24,31 @@ const (
 	electionTTL    = 10 * time.Second
 )
 
-// candidate takes part in the leader election, as a replica of the remediator.
+// candidate takes part in the leader election like a replica of the remediator.
 type candidate struct {
 	*mutate.Election
-	stop func() // as SIGTERM: it resigns
-	kill func() // as SIGKILL: its connections end, and it can neither renew nor resign
+	stop func() // like SIGTERM: the candidate resigns
+	kill func() // like SIGKILL: its connections close, so it can neither renew its lease nor resign
 }
 
+// campaign starts a candidate with the given name.
 func (c *cluster) campaign(name string) *candidate {
 	c.t.Helper()
 	var urls []string
 	var kills []func()
 	for _, endpoint := range c.Endpoints() {
 		url, kill := balance(c.t, endpoint)
-		urls, kills = append(urls, url), append(kills, kill)
+		urls = append(urls, url)
+		kills = append(kills, kill)
 	}
-	connections, err := etcd.NewCluster(config.Cluster{Name: "lab", Endpoints: urls, ProbeKey: "health"}, slog.New(slog.DiscardHandler))
+
+	logger := slog.New(slog.DiscardHandler)
+	connections, err := etcd.NewCluster(config.Cluster{Name: "lab", Endpoints: urls, ProbeKey: "health"}, logger)
 	must(c.t, err)
 	c.t.Cleanup(connections.Close)
-	e, err := mutate.New(connections).Elect(electionPrefix, name, electionTTL, slog.New(slog.DiscardHandler))
+	e, err := mutate.New(connections).Elect(electionPrefix, name, electionTTL, logger)
 	must(c.t, err)
+
 	ctx, cancel := context.WithCancel(c.t.Context())
 	done := make(chan struct{})
 	go func() {
@@ -56,36 +60,46 @@ func (c *cluster) campaign(name string) *candidate {
 		<-done
 	}
 	c.t.Cleanup(stop)
-	return &candidate{e, stop, func() {
-		for _, kill := range kills {
-			kill()
+
+	kill := func() {
+		for _, closeConnections := range kills {
+			closeConnections()
 		}
-	}}
+	}
+	return &candidate{Election: e, stop: stop, kill: kill}
 }
 
-// balance passes each connection to the next of the endpoints, until stop is called.
+// balance starts a TCP load balancer that forwards connections to the endpoints in turn, until stop is called.
 func balance(t *testing.T, endpoints ...string) (url string, stop func()) {
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
 	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", "127.0.0.1:0")
 	must(t, err)
 	context.AfterFunc(ctx, func() { _ = listener.Close() })
+
 	pass := func(to, from net.Conn) {
 		_, _ = io.Copy(to, from)
 		_ = to.Close()
 	}
+
 	go func() {
 		for i := 0; ; i++ {
 			near, err := listener.Accept()
 			if err != nil {
 				return
 			}
-			far, err := (&net.Dialer{}).DialContext(ctx, "tcp", strings.TrimPrefix(endpoints[i%len(endpoints)], "http://"))
+
+			address := strings.TrimPrefix(endpoints[i%len(endpoints)], "http://")
+			far, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
 			if err != nil {
 				_ = near.Close()
 				continue
 			}
-			context.AfterFunc(ctx, func() { _, _ = near.Close(), far.Close() })
+
+			context.AfterFunc(ctx, func() {
+				_ = near.Close()
+				_ = far.Close()
+			})
 			go pass(near, far)
 			go pass(far, near)
 		}
@@ -93,11 +107,12 @@ func balance(t *testing.T, endpoints ...string) (url string, stop func()) {
 	return "http://" + listener.Addr().String(), stop
 }
 
-// oneLeader checks all the time that no two candidates are leaders.
-func oneLeader(t *testing.T, all ...*candidate) {
+// expectOneLeader keeps checking, until the test ends, that at most one candidate is the leader.
+func expectOneLeader(t *testing.T, all ...*candidate) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
+
 	go func() {
 		defer close(done)
 		for ; ctx.Err() == nil; time.Sleep(time.Millisecond) {
@@ -113,54 +128,56 @@ func oneLeader(t *testing.T, all ...*candidate) {
 			}
 		}
 	}()
+
 	t.Cleanup(func() {
 		cancel()
 		<-done
 	})
 }
 
-// isTrue is for await.
-func isTrue(f func() bool) func() error {
-	return func() error {
-		if !f() {
-			return errors.New("not yet")
-		}
-		return nil
-	}
-}
-
+// TestElection checks that there is never more than one leader and that a new one is elected when etcd's
+// leader fails, when the elected candidate dies or resigns, and when the keys are deleted.
 func TestElection(t *testing.T) {
 	t.Parallel()
 	cluster := start(t, lab.Options{TLS: lab.Plain})
 	a := cluster.campaign("a")
-	await(t, "a is the leader", isTrue(a.Holds))
-	b, c := cluster.campaign("b"), cluster.campaign("c")
-	await(t, "b and c take part", isTrue(func() bool { return len(cluster.keys(electionPrefix)) == 3 }))
-	oneLeader(t, a, b, c)
+	awaitTrue(t, "a is the leader", a.Holds)
+
+	b := cluster.campaign("b")
+	c := cluster.campaign("c")
+	awaitTrue(t, "b and c take part", func() bool { return len(cluster.keys(electionPrefix)) == 3 })
+	expectOneLeader(t, a, b, c)
 
 	member := cluster.Member(cluster.leader())
 	must(t, member.Kill(), cluster.WaitReady(t.Context()), member.Restart(t.Context()))
-	await(t, "a is the leader, perhaps again", isTrue(a.Holds))
+	awaitTrue(t, "a is still or again the leader", a.Holds)
 
 	a.kill()
-	await(t, "b or c is the leader", isTrue(func() bool { return b.Holds() || c.Holds() }))
+	awaitTrue(t, "b or c is the leader", func() bool { return b.Holds() || c.Holds() })
+	leader := b
+	standby := c
 	if c.Holds() {
-		b, c = c, b
+		leader = c
+		standby = b
 	}
-	b.stop()
+
+	leader.stop()
+
 	if left := cluster.keys(electionPrefix); len(left) != 1 {
 		t.Errorf("candidates after the leader has resigned: %v", left)
 	}
-	await(t, "the last one is the leader", isTrue(c.Holds))
+	awaitTrue(t, "the last candidate is the leader", standby.Holds)
 
 	_, err := cluster.client().Delete(t.Context(), electionPrefix, clientv3.WithPrefix())
 	must(t, err)
-	await(t, "it takes part again", isTrue(func() bool { return len(cluster.keys(electionPrefix)) == 1 && c.Holds() }))
+	awaitTrue(t, "the last candidate campaigns again", func() bool {
+		return len(cluster.keys(electionPrefix)) == 1 && standby.Holds()
+	})
 
-	c.stop()
+	standby.stop()
 	left, err := cluster.client().Get(t.Context(), "", clientv3.WithFromKey(), clientv3.WithKeysOnly())
 	must(t, err)
 	for _, kv := range left.Kvs {
-		t.Errorf("%s is left", kv.Key)
+		t.Errorf("key %s was not deleted", kv.Key)
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"testing"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -22,10 +21,10 @@ import (
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-// reports are custom resources, which the remediator must never delete.
-const reports = "/registry/example.com/reports/"
+// reportsPrefix is the prefix of custom resources, which the remediator must never delete.
+const reportsPrefix = "/registry/example.com/reports/"
 
-// fill writes one transaction after the other until all members that answer report NOSPACE.
+// fill commits transactions until the database is full, and waits for the members to be ready.
 func (c *cluster) fill(transaction func(i int) []clientv3.Op) {
 	c.t.Helper()
 	for i := 0; ; i++ {
@@ -38,13 +37,13 @@ func (c *cluster) fill(transaction func(i int) []clientv3.Op) {
 	must(c.t, c.WaitReady(c.t.Context()))
 }
 
-// fillSolid fills the database so that a defragmentation alone cannot end the alarm. The free pages
-// that fill leaves depend on timing, and can be more than a tenth of the database.
+// fillSolid fills the database so that defragmentation alone cannot clear the alarm. The number of free
+// pages that fill leaves depends on timing, and can exceed a tenth of the database.
 func (c *cluster) fillSolid(transaction func(i int) []clientv3.Op) {
 	c.t.Helper()
 	next := 0
 	for {
-		first := next // the transaction that was rejected
+		first := next // repeat the transaction that was rejected
 		c.fill(func(i int) []clientv3.Op {
 			next = first + i
 			return transaction(next)
@@ -61,7 +60,7 @@ func (c *cluster) fillSolid(transaction func(i int) []clientv3.Op) {
 	}
 }
 
-// overwrite is a transaction that adds only history.
+// overwrite returns a transaction that only adds history.
 func overwrite(int) []clientv3.Op {
 	return []clientv3.Op{clientv3.OpPut("/registry/leases/default/a", strings.Repeat("x", 100<<10))}
 }
@@ -77,12 +76,12 @@ func (c *cluster) fillWithReports() {
 	c.t.Helper()
 	value := fmt.Sprintf(`{"apiVersion":"example.com/v1","kind":"Report","spec":%q}`, strings.Repeat("x", 50<<10))
 	c.fillSolid(func(i int) []clientv3.Op {
-		return []clientv3.Op{clientv3.OpPut(fmt.Sprintf("%sci/report-%d", reports, i), value)}
+		return []clientv3.Op{clientv3.OpPut(fmt.Sprintf("%sci/report-%d", reportsPrefix, i), value)}
 	})
 }
 
-// fillWithEvents fills the database with new events below a root such as /registry/. Their names
-// are numbers, in the order of the writes.
+// fillWithEvents fills the database with new events under a root such as /registry/. The events are
+// numbered in the order in which they are written.
 func (c *cluster) fillWithEvents(root string, namespaces int) {
 	c.t.Helper()
 	c.fillSolid(func(i int) (ops []clientv3.Op) {
@@ -108,10 +107,15 @@ func (c *cluster) fillWithPods(podBytes, eventBytes int) {
 	})
 }
 
-// newEvent returns the request that creates an event with a reason of some length.
+// newEvent returns an operation that creates an event whose reason has the given size.
 func (c *cluster) newEvent(root, namespace string, number, bytes int) clientv3.Op {
 	c.t.Helper()
-	e := kubernetes.Event{Namespace: namespace, Name: strconv.Itoa(number), Reason: strings.Repeat("x", bytes), Changed: time.Now()}
+	e := kubernetes.Event{
+		Namespace: namespace,
+		Name:      strconv.Itoa(number),
+		Reason:    strings.Repeat("x", bytes),
+		Changed:   time.Now(),
+	}
 	value, err := kubernetestest.Event(e)
 	must(c.t, err)
 
@@ -129,11 +133,11 @@ func (c *cluster) raise(alarm pb.AlarmType) {
 // awaitRecovery waits until the alarm is gone, and checks that a write is accepted.
 func (c *cluster) awaitRecovery() {
 	c.t.Helper()
-	await(c.t, "the alarm is disarmed", isTrue(func() bool { return len(c.status().Errors) == 0 }))
+	awaitTrue(c.t, "the alarm is disarmed", func() bool { return len(c.status().Errors) == 0 })
 	c.put("recovered", "yes")
 }
 
-// count returns the number of keys with a prefix.
+// count returns the number of keys under a prefix.
 func (c *cluster) count(prefix string) int64 {
 	c.t.Helper()
 	got, err := c.client().Get(c.t.Context(), prefix, clientv3.WithPrefix(), clientv3.WithCountOnly())
@@ -144,19 +148,19 @@ func (c *cluster) count(prefix string) int64 {
 func (c *cluster) expectCount(prefix string, want int64) {
 	c.t.Helper()
 	if got := c.count(prefix); got != want {
-		c.t.Errorf("%d keys are below %s, want %d", got, prefix, want)
+		c.t.Errorf("%d keys under %s, want %d", got, prefix, want)
 	}
 }
 
-// expectPrunedToTarget checks that events were deleted down to about 80 % of the quota.
+// expectPrunedToTarget checks that events were deleted down to about 80% of the quota.
 func (c *cluster) expectPrunedToTarget() {
 	c.t.Helper()
 	if percent := 100 * c.status().DbSizeInUse / quota; percent < 70 || percent > 85 {
-		c.t.Errorf("%d %% of the quota is in use, want about 80 %%", percent)
+		c.t.Errorf("%d%% of the quota is in use, want about 80%%", percent)
 	}
 }
 
-// restartWithQuota restarts the first member with another quota in bytes.
+// restartWithQuota restarts the first member with a different quota.
 func (c *cluster) restartWithQuota(bytes int64) {
 	c.t.Helper()
 	c.Member(0).AddArgs(fmt.Sprint("--quota-backend-bytes=", bytes))
@@ -175,8 +179,8 @@ func (c *cluster) dial(m *lab.Member) *grpc.ClientConn {
 	return conn
 }
 
-// stallDefrag makes the next defragmentation of a member last until release is called: etcd cannot
-// close the old database while a snapshot is reading it. The database must have a megabyte or more.
+// stallDefrag makes a member's next defragmentation last until release is called. It relies on etcd being
+// unable to close the old database while a snapshot is reading it. The database must be at least 1 MiB.
 func (c *cluster) stallDefrag(m *lab.Member) (release func()) {
 	c.t.Helper()
 	ctx, release := context.WithCancel(c.t.Context())
@@ -191,15 +195,5 @@ func (c *cluster) stallDefrag(m *lab.Member) (release func()) {
 // awaitDefrag waits until a member has begun to copy its database.
 func (c *cluster) awaitDefrag(m *lab.Member) {
 	c.t.Helper()
-	await(c.t, m.Name()+" is being defragmented", isTrue(func() bool { return c.logged("defragmenting", m) > 0 }))
-}
-
-// throughout checks that a condition stays true for longer than one of the program's timers.
-func throughout(t *testing.T, d time.Duration, what string, condition func() bool) {
-	t.Helper()
-	for start := time.Now(); time.Since(start) < d; time.Sleep(250 * time.Millisecond) {
-		if !condition() {
-			t.Fatalf("no longer true after %s: %s", time.Since(start), what)
-		}
-	}
+	awaitTrue(c.t, m.Name()+" is being defragmented", func() bool { return c.countLogged("defragmenting", m) > 0 })
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-// tenants is a configuration whose clusters are all in cluster files.
+// tenants is a configuration whose clusters are all defined in cluster files.
 type tenants struct {
 	t    *testing.T
 	file string
@@ -28,37 +28,43 @@ func newTenants(t *testing.T, policies ...string) tenants {
 	for i := range policies {
 		policies[i] = strings.Replace(policies[i], "[lab]", "[tenant-*]", 1)
 	}
-	return tenants{t, writeConfig(t, "cluster_files: ['*.cluster']\n", policies...)}
+	return tenants{t: t, file: writeConfig(t, "cluster_files: ['*.cluster']\n", policies...)}
 }
 
 func (f tenants) path(name string) string {
 	return filepath.Join(filepath.Dir(f.file), name+".cluster")
 }
 
-// write replaces the file of a cluster at once. fields are further lines of YAML.
+// write atomically replaces a cluster's file. The fields are additional lines of YAML.
 func (f tenants) write(name, endpoint string, fields ...string) {
 	f.t.Helper()
 	text := fmt.Sprintf("name: %s\nendpoints: [%q]\n%s\n", name, endpoint, strings.Join(fields, "\n"))
 	must(f.t, os.WriteFile(f.path(name)+".new", []byte(text), 0o600), os.Rename(f.path(name)+".new", f.path(name)))
 }
 
-func valid(cluster string) string { return fmt.Sprintf("cluster_config_valid{cluster=%q}", cluster) }
-
-// awaitMetrics waits until /metrics has a text, or does not have it.
-func (s *server) awaitMetrics(text string, want bool) {
-	s.t.Helper()
-	await(s.t, fmt.Sprintf("/metrics has %s: %t", text, want), isTrue(func() bool {
-		_, body := s.request("GET", "/metrics", "")
-		return strings.Contains(body, text) == want
-	}))
+// configValidSeries returns the series that shows whether the configuration of a cluster is valid.
+func configValidSeries(cluster string) string {
+	return fmt.Sprintf("cluster_config_valid{cluster=%q}", cluster)
 }
 
-// awaitRun waits for a run on a cluster with an outcome.
+// awaitMetrics waits until /metrics contains a text or, if want is false, no longer contains it.
+func (s *server) awaitMetrics(text string, want bool) {
+	s.t.Helper()
+	awaitTrue(s.t, fmt.Sprintf("/metrics contains %s: %t", text, want), func() bool {
+		_, body := s.request("GET", "/metrics", "")
+		return strings.Contains(body, text) == want
+	})
+}
+
+// awaitRun waits for a run on the given cluster with the given outcome. It ignores refusals that may be
+// due to a busy machine.
 func (s *server) awaitRun(cluster string, outcome remediate.Outcome) (run remediate.Run) {
 	s.t.Helper()
 	await(s.t, fmt.Sprintf("a run on %s ends as %s", cluster, outcome), func() error {
 		runs := s.runs()
-		i := slices.IndexFunc(runs, func(r remediate.Run) bool { return r.Cluster == cluster && r.Outcome == outcome })
+		i := slices.IndexFunc(runs, func(r remediate.Run) bool {
+			return r.Cluster == cluster && r.Outcome == outcome && !refusedByLoad(r)
+		})
 		if i < 0 {
 			return fmt.Errorf("the runs are %+v", runs)
 		}
@@ -68,55 +74,59 @@ func (s *server) awaitRun(cluster string, outcome remediate.Outcome) (run remedi
 	return run
 }
 
-// TestBrokenClusters: each fails alone and by name, and is used as soon as it is fixed.
+// TestBrokenClusters checks that an invalid cluster is reported by name, does not affect the others, and
+// is used as soon as it is fixed.
 func TestBrokenClusters(t *testing.T) {
 	t.Parallel()
-	c := single(t)
+	c := startSingle(t)
 	url := c.Member(0).ClientURL()
 	store := "backups: [{name: local, path: " + t.TempDir() + "}]"
 	ca := filepath.Join(t.TempDir(), "ca.crt")
 
-	f := newTenants(t, "name: reclaim, "+defrag, backup)
+	f := newTenants(t, defragPolicy, snapshotPolicy)
 	f.write("tenant-good", url, store)
 	f.write("tenant-typo", url, store, "discovr: true")
 	f.write("tenant-no-ca", "https://127.0.0.1:1", store, "tls: {ca_file: "+ca+"}")
 	f.write("tenant-no-store", url)
 	f.write("uncovered", url)
-	reasons := map[string]string{"tenant-typo": "discovr", "tenant-no-ca": "ca_file", "tenant-no-store": "has no backup store"}
+	reasons := map[string]string{
+		"tenant-typo":     "discovr",
+		"tenant-no-ca":    "ca_file",
+		"tenant-no-store": "has no backup store",
+	}
 
 	status, _, stderr := command(t, "check-config", "--config.file="+f.file)
 	if status != 2 {
 		t.Errorf("check-config: exit %d, want 2", status)
 	}
+
 	for name, reason := range reasons {
-		mentions(t, stderr, name, reason)
-		if status, _, stderr := command(t, "plan", "defrag", "--config.file="+f.file, "--cluster="+name); status != 2 || !strings.Contains(stderr, reason) {
-			t.Errorf("plan for %s: exit %d: %s", name, status, stderr)
-		}
-	}
-	if status, _, stderr := command(t, "run", "snapshot", "--yes", "--config.file="+f.file, "--cluster=tenant-good"); status != 0 {
-		t.Errorf("run for the good cluster: exit %d: %s", status, stderr)
+		expectContains(t, stderr, name, reason)
+		expectCommand(t, 2, reason, "plan", "defrag", "--config.file="+f.file, "--cluster="+name)
 	}
 
+	expectCommand(t, 0, "succeeded: ", "run", "snapshot", "--yes", "--config.file="+f.file, "--cluster=tenant-good")
+
 	s := serve(t, f.file)
-	s.awaitMetric(valid("tenant-good"), 1)
-	s.awaitMetric(valid("uncovered"), 1)
+	s.awaitMetric(configValidSeries("tenant-good"), 1)
+	s.awaitMetric(configValidSeries("uncovered"), 1)
 	s.awaitMetrics(`cluster="uncovered",policy=`, false)
+
 	for name, reason := range reasons {
-		s.awaitMetric(valid(name), 0)
+		s.awaitMetric(configValidSeries(name), 0)
 		_, page := s.request("GET", "/?cluster="+name, "")
-		mentions(t, page, "is not remediated", reason)
+		expectContains(t, page, "is not remediated", reason)
 	}
 
 	page := s.awaitPage("OK: <b>2</b>")
 	if strings.Index(page, "?cluster=tenant-typo") > strings.Index(page, "?cluster=tenant-good") {
-		t.Errorf("a broken cluster is below a good one:\n%s", page)
+		t.Errorf("a broken cluster is listed below a good one:\n%s", page)
 	}
 	if status, _ := s.request("GET", "/?cluster=none", ""); status != http.StatusNotFound {
 		t.Errorf("the page of an unknown cluster has status %d", status)
 	}
 
-	// A reload that is rejected does not come into force with the next change of a cluster file.
+	// A rejected reload must not take effect with the next change to a cluster file.
 	edit(t, f.file, "  policies:", "  bearer_token_file: missing\n  policies:")
 	if status, body := s.request("POST", "/-/reload", "{}"); status != http.StatusInternalServerError {
 		t.Errorf("reload: %d %s", status, body)
@@ -126,12 +136,14 @@ func TestBrokenClusters(t *testing.T) {
 	must(t, err, os.WriteFile(ca, certificate, 0o600))
 	f.write("tenant-no-store", url, store)
 	f.write("tenant-good", url, "not YAML")
-	s.awaitMetric(valid("tenant-no-ca"), 1)
-	s.awaitMetric(valid("tenant-no-store"), 1)
-	s.awaitMetric(valid("tenant-good"), 0)
 
-	for _, name := range []string{"tenant-no-store", "tenant-good"} { // with its last valid settings
-		s.post("/api/v1/alerts", message("firing", "EtcdFragmented", name))
+	s.awaitMetric(configValidSeries("tenant-no-ca"), 1)
+	s.awaitMetric(configValidSeries("tenant-no-store"), 1)
+	s.awaitMetric(configValidSeries("tenant-good"), 0)
+
+	// tenant-good keeps running with its last valid settings.
+	for _, name := range []string{"tenant-no-store", "tenant-good"} {
+		s.post("/api/v1/alerts", notification("firing", "EtcdFragmented", name))
 		s.awaitRun(name, remediate.NothingToDo)
 	}
 	if n := strings.Count(s.Log(), `msg="invalid cluster configuration" cluster=tenant-typo`); n != 1 {
@@ -139,70 +151,74 @@ func TestBrokenClusters(t *testing.T) {
 	}
 }
 
-// TestClustersComeAndGo: a run goes on while other clusters change, and ends after its step when its
-// own cluster is removed. The cluster returns with its cooldown, and without its alerts.
+// TestClustersComeAndGo checks that a run continues while other clusters change, and stops after its
+// current step when its own cluster is removed. A cluster that returns keeps its cooldown but not its alerts.
 func TestClustersComeAndGo(t *testing.T) {
 	t.Parallel()
-	c := single(t)
-	proxy := startSlow(t, c.Member(0), "Defragment")
+	c := startSingle(t)
+	proxy := startStallingProxy(t, c.Member(0), "Defragment")
 	c.fragment()
 
-	f := newTenants(t, "name: reclaim, "+strings.Replace(defrag, "cooldown: 0s", "cooldown: 1h", 1))
-	s := serve(t, f.file, "--mode=enforce", open)
+	f := newTenants(t, strings.Replace(defragPolicy, "cooldown: 0s", "cooldown: 1h", 1))
+	s := serve(t, f.file, "--mode=enforce", allowUnauthenticated)
 	s.awaitPage("None of the files in cluster_files defines a cluster")
 
 	f.write("tenant-a", proxy.url)
 	s.awaitPage(noProblems)
-	s.post("/api/v1/alerts", `{"version":"4","alerts":[{"status":"firing","labels":{"alertname":"EtcdFragmented"}}]}`)
-	s.awaitMetric(`webhook_alerts_total{matched="unknown_cluster",status="firing"}`, 1) // it may be of a cluster that is not there yet
 
-	s.post("/api/v1/alerts", message("firing", "EtcdFragmented", "tenant-a"))
-	proxy.answered(t)
+	// An alert without a cluster label may be meant for a cluster that has not been added yet.
+	s.post("/api/v1/alerts",
+		`{"version":"4","alerts":[{"status":"firing","labels":{"alertname":"EtcdFragmented"}}]}`)
+	s.awaitMetric(`webhook_alerts_total{matched="unknown_cluster",status="firing"}`, 1)
+
+	s.post("/api/v1/alerts", notification("firing", "EtcdFragmented", "tenant-a"))
+	proxy.awaitResponse(t)
 	f.write("tenant-a", proxy.url, "labels: {team: shop}")
 	f.write("tenant-b", "http://127.0.0.1:1")
-	s.awaitMetrics(valid("tenant-b"), true)
+	s.awaitMetrics(configValidSeries("tenant-b"), true)
 	proxy.release <- struct{}{}
 	s.awaitRun("tenant-a", remediate.Succeeded)
 
-	// The same etcd under another name has a cooldown of its own.
+	// The same etcd cluster under another name has its own cooldown.
 	c.fragment()
 	f.write("tenant-b", proxy.url)
-	await(t, "tenant-b has no problems", isTrue(func() bool {
+	awaitTrue(t, "tenant-b has no problems", func() bool {
 		_, page := s.request("GET", "/?cluster=tenant-b", "")
 		return strings.Contains(page, noProblems)
-	}))
-	s.post("/api/v1/alerts", message("firing", "EtcdFragmented", "tenant-b"))
-	proxy.answered(t)
+	})
+	s.post("/api/v1/alerts", notification("firing", "EtcdFragmented", "tenant-b"))
+	proxy.awaitResponse(t)
 
 	must(t, os.Remove(f.path("tenant-a")), os.Remove(f.path("tenant-b")))
 	s.awaitMetrics("cluster_config_valid{", false)
 	proxy.release <- struct{}{}
-	if run := s.awaitRun("tenant-b", remediate.Interrupted); len(done(run)) != 1 || !strings.Contains(run.Reason, "was removed") {
-		t.Errorf("the run on the removed cluster has finished %v: %s", done(run), run.Reason)
+	run := s.awaitRun("tenant-b", remediate.Interrupted)
+	if len(defragmentedMembers(run)) != 1 || !strings.Contains(run.Reason, "was removed") {
+		t.Errorf("the run on the removed cluster defragmented %v: %s", defragmentedMembers(run), run.Reason)
 	}
 	s.awaitMetrics(`cluster="tenant-`, false)
-	s.post("/api/v1/alerts", message("firing", "EtcdFragmented", "tenant-b"))
+	s.post("/api/v1/alerts", notification("firing", "EtcdFragmented", "tenant-b"))
 	s.awaitMetric(`webhook_alerts_total{matched="unknown_cluster",status="firing"}`, 1)
 
 	c.fragment()
 	f.write("tenant-a", proxy.url)
 	s.awaitPage(noProblems)
 	s.awaitMetric(`alert_firing{cluster="tenant-a",policy="reclaim"}`, 0)
-	s.post("/api/v1/alerts", message("firing", "EtcdFragmented", "tenant-a"))
+	s.post("/api/v1/alerts", notification("firing", "EtcdFragmented", "tenant-a"))
 	checkRefusal(t, s.awaitRun("tenant-a", remediate.Refused), "cooldown", "")
 }
 
-// TestOtherEndpoints: an approval and the ages of revisions outlast changes of other clusters, but
-// not new endpoints, even if the cluster ID is the same.
+// TestOtherEndpoints checks that approvals and revision samples survive changes to other clusters, but
+// not a change of the cluster's own endpoints, even if its cluster ID stays the same.
 func TestOtherEndpoints(t *testing.T) {
 	t.Parallel()
-	c := single(t)
+	c := startSingle(t)
 	c.fragment()
 	url := c.Member(0).ClientURL()
 	other, _ := balance(t, url)
-	time.Sleep(4 * time.Second) // samples are only trusted if the member was started seconds before them
+	c.awaitTrustedUptime()
 
-	f := newTenants(t, "name: reclaim, "+defrag)
+	f := newTenants(t, defragPolicy)
 	f.write("tenant-kept", url)
 	f.write("tenant-moved", url)
 	s := serve(t, f.file, "--mode=approve")
@@ -211,7 +227,7 @@ func TestOtherEndpoints(t *testing.T) {
 
 	approve := map[string]string{}
 	for _, name := range []string{"tenant-kept", "tenant-moved"} {
-		s.post("/api/v1/alerts", message("firing", "EtcdFragmented", name))
+		s.post("/api/v1/alerts", notification("firing", "EtcdFragmented", name))
 		approve[name] = "/api/v1/runs/" + s.awaitRun(name, remediate.AwaitingApproval).ID + "/approve"
 	}
 
@@ -223,7 +239,8 @@ func TestOtherEndpoints(t *testing.T) {
 	}
 	s.awaitPage("OK: <b>2</b>")
 
-	// The refusal to keep an hour ends an hour and a second after the first sample.
+	// The keep guard refuses --keep=1h until an hour and a second after the first sample, which reveals
+	// the age of that sample.
 	c.file = f.file
 	recorded := func(cluster string) time.Duration {
 		_, run := c.run("plan", "compact", "--cluster="+cluster, "--wait=0s", "--stable-for=0s", "--keep=1h")
@@ -231,42 +248,44 @@ func TestOtherEndpoints(t *testing.T) {
 		i := slices.IndexFunc(run.Guards, func(v remediate.Verdict) bool { return v.Guard == "keep" })
 		return time.Hour + time.Second - run.Guards[i].Ends
 	}
-	if least, got := time.Since(observed), recorded("tenant-kept"); got < least {
-		t.Errorf("the unchanged cluster has samples of %s, want %s", got, least)
+
+	minAge := time.Since(observed)
+	if age := recorded("tenant-kept"); age < minAge {
+		t.Errorf("the first sample of the unchanged cluster is %s old, want at least %s", age, minAge)
 	}
-	if got, most := recorded("tenant-moved"), time.Since(moved); got > most {
-		t.Errorf("the moved cluster has samples of %s, and was moved %s ago", got, most)
+	if age := recorded("tenant-moved"); age > time.Since(moved) {
+		t.Errorf("the first sample of the moved cluster is %s old, but it moved %s ago", age, time.Since(moved))
 	}
 
 	s.post(approve["tenant-kept"], "{}")
 	s.awaitRun("tenant-kept", remediate.Succeeded)
 }
 
-// TestTwoNames: alerts for two names of one cluster defragment it once.
+// TestTwoNames checks that a cluster that is configured under two names is defragmented only once.
 func TestTwoNames(t *testing.T) {
 	t.Parallel()
-	c := single(t)
+	c := startSingle(t)
 	c.fragment()
 
-	f := newTenants(t, "name: reclaim, "+defrag)
+	f := newTenants(t, defragPolicy)
 	edit(t, f.file, "enabled: false", "enabled: true")
 	f.write("tenant-a", c.Member(0).ClientURL())
 	f.write("tenant-b", c.Member(0).ClientURL())
-	s := serve(t, f.file, "--mode=enforce", open)
+	s := serve(t, f.file, "--mode=enforce", allowUnauthenticated)
 	s.awaitMetric("leader", 1)
 	s.awaitPage("OK: <b>2</b>")
 
-	s.post("/api/v1/alerts", message("firing", "EtcdFragmented", "tenant-a"))
-	s.post("/api/v1/alerts", message("firing", "EtcdFragmented", "tenant-b"))
-	await(t, "a run has succeeded, and both names had one", isTrue(func() bool {
+	s.post("/api/v1/alerts", notification("firing", "EtcdFragmented", "tenant-a"))
+	s.post("/api/v1/alerts", notification("firing", "EtcdFragmented", "tenant-b"))
+	awaitTrue(t, "both names have had a run, and one has succeeded", func() bool {
 		outcomes := map[string]remediate.Outcome{}
 		for _, run := range slices.Backward(s.runs()) {
 			outcomes[run.Cluster] = run.Outcome
 		}
 		both := []remediate.Outcome{outcomes["tenant-a"], outcomes["tenant-b"]}
 		return slices.Contains(both, remediate.Succeeded) && !slices.Contains(both, "")
-	}))
-	if n := c.logged(defragmentation, c.Members()...); n != 1 {
-		t.Errorf("%d defragmentations", n)
+	})
+	if n := c.countLogged(logDefragStarted, c.Members()...); n != 1 {
+		t.Errorf("%d defragmentations, want 1", n)
 	}
 }

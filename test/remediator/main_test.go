@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package remediator runs etcd_remediator as users do, with flags and files, against real etcd
-// members. For each safety rule it checks that the program refuses, and for each action what it
-// changes. Tests in remediate/ cover the details.
+// Package remediator runs etcd_remediator the way users do, with flags and files, against real etcd
+// members. It checks that each safety rule causes a refusal and what each action changes. The unit
+// tests in remediate/ cover the details.
 package remediator
 
 import (
@@ -15,6 +15,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -26,9 +27,9 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-var program = flag.String("program", "../../bin/etcd_remediator", "the program to test")
+var program = flag.String("program", "../../bin/etcd_remediator", "path of the binary to test")
 
-// TestMain raises the default of -parallel: these tests mostly wait for the program's timers.
+// TestMain raises the default of -parallel, because these tests mostly wait for the remediator's timers.
 func TestMain(m *testing.M) {
 	if err := flag.Set("test.parallel", "8"); err != nil {
 		panic(err)
@@ -36,27 +37,47 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
+// Policies, written as the contents of YAML flow mappings.
 const (
-	// quick are fields of a policy that does not wait. What a test is about replaces them.
-	quick = "clusters: [lab], stable_for: 1ms, cooldown: 0s, max_runs_per_day: 100, allow_small_cluster: true, accept_unknown_disk: true"
-	// defrag are the fields of a policy that defragments small databases.
-	defrag = `action: defrag, matchers: ['alertname="EtcdFragmented"'], defrag: {min_reclaimable: 1MiB, settle: 0s}, ` + quick
+	// noLimits holds the policy fields that turn off waits and limits. A test replaces the one that it checks.
+	noLimits = "clusters: [lab], stable_for: 1ms, cooldown: 0s, max_runs_per_day: 100, " +
+		"allow_small_cluster: true, accept_unknown_disk: true"
 
-	// backup is a policy that takes snapshots.
-	backup = "name: backup, action: snapshot, snapshot: {store: local, keep: 2}, " + quick
+	// defragPolicy defragments even small databases.
+	defragPolicy = `name: reclaim, action: defrag, matchers: ['alertname="EtcdFragmented"'], ` +
+		"defrag: {min_reclaimable: 1MiB, settle: 0s}, " + noLimits
 
-	// flood is a policy that deletes old events.
-	flood = `name: flood, action: prune_events, matchers: ['alertname="EtcdKeysFlood"'], require_snapshot: off, prune_events: {}, ` + quick
+	// snapshotPolicy takes snapshots.
+	snapshotPolicy = "name: backup, action: snapshot, snapshot: {store: local, keep: 2}, " + noLimits
 
-	// full is the policy for NOSPACE, with every timer at its default. pruning may also delete events.
-	full    = `name: full, action: recover_space, matchers: ['alertname="EtcdAlarmNoSpace"'], clusters: [lab], accept_unknown_disk: true`
-	pruning = full + ", require_snapshot: off, prune_events: {}"
+	// rescuePolicy takes a snapshot when the cluster has lost its quorum.
+	rescuePolicy = `name: rescue, action: snapshot, matchers: ['alertname="EtcdQuorumLost"'], clusters: [lab]`
 
-	events = "/registry/events/"
-	quota  = 16 << 20 // bytes, in tests that fill the database
+	// prunePolicy deletes old events.
+	prunePolicy = `name: flood, action: prune_events, matchers: ['alertname="EtcdKeysFlood"'], ` +
+		"require_snapshot: off, prune_events: {}, " + noLimits
+
+	// recoverPolicy recovers from NOSPACE, with every timer at its default.
+	recoverPolicy = `name: full, action: recover_space, matchers: ['alertname="EtcdAlarmNoSpace"'], ` +
+		"clusters: [lab], accept_unknown_disk: true"
+
+	// recoverAndPrunePolicy is like recoverPolicy, but may also delete events.
+	recoverAndPrunePolicy = recoverPolicy + ", require_snapshot: off, prune_events: {}"
 )
 
-// dataDirs are removed from configurations: otherwise the free space of this machine decides.
+const (
+	eventsPrefix = "/registry/events/"
+	quota        = 16 << 20 // bytes, for tests that fill the database
+
+	// deadline limits every wait and every command. It is only reached when a test is failing.
+	deadline = 4 * time.Minute
+
+	// attemptTimeout limits a request that is retried. The client sends the retry to another member.
+	attemptTimeout = 5 * time.Second
+)
+
+// dataDirs matches the data_dirs setting. Tests remove it, so that they do not depend on the free disk
+// space of this machine.
 var dataDirs = regexp.MustCompile(`    data_dirs:\n(      .*\n)*`)
 
 func must(t testing.TB, errs ...error) {
@@ -66,34 +87,79 @@ func must(t testing.TB, errs ...error) {
 	}
 }
 
+// await calls try until it returns nil.
 func await(t testing.TB, what string, try func() error) {
 	t.Helper()
-	must(t, stack.Await(t.Context(), 2*time.Minute, what, try))
+	must(t, stack.Await(t.Context(), deadline, what, try))
 }
 
-// cluster is an etcd cluster and a configuration for the remediator.
+// awaitTrue waits until condition returns true.
+func awaitTrue(t testing.TB, what string, condition func() bool) {
+	t.Helper()
+	await(t, what, func() error {
+		if !condition() {
+			return errors.New("the condition is still false")
+		}
+		return nil
+	})
+}
+
+// throughout checks that a condition stays true for at least d, which should exceed the timer that could
+// make it false. Use it only to show that something does not happen: a slow machine must not fail it.
+func throughout(t *testing.T, d time.Duration, what string, condition func() bool) {
+	t.Helper()
+	for start := time.Now(); time.Since(start) < d; time.Sleep(250 * time.Millisecond) {
+		if !condition() {
+			t.Fatalf("no longer true after %s: %s", time.Since(start), what)
+		}
+	}
+}
+
+// cluster is a running etcd cluster and a remediator configuration for it.
 type cluster struct {
 	*lab.Lab
-	t    *testing.T
-	file string // the configuration
+	t       *testing.T
+	file    string    // path of the configuration file
+	started time.Time // when the members first became ready
 }
 
-// start starts a cluster. The policies are lines of YAML.
+// start starts a cluster and writes a configuration with the given policies.
 func start(t *testing.T, o lab.Options, policies ...string) *cluster {
 	t.Helper()
 	o.Version = cmp.Or(o.Version, "3.6.16")
+
 	l, err := lab.Start(t.Context(), o)
 	must(t, err)
 	t.Cleanup(func() { must(t, l.Close()) })
-	c := &cluster{Lab: l, t: t}
+
+	c := &cluster{Lab: l, t: t, started: time.Now()}
 	c.configure(nil, policies...)
 	return c
 }
 
-// single starts one member with a small quota.
-func single(t *testing.T, policies ...string) *cluster {
+// startSingle starts a single-member cluster with a small quota.
+func startSingle(t *testing.T, policies ...string) *cluster {
 	t.Helper()
 	return start(t, lab.Options{Members: 1, TLS: lab.Plain, QuotaBytes: quota}, policies...)
+}
+
+// startFragmented starts a single-member cluster that needs a defragmentation. The replacements are pairs of
+// old and new text to apply to defragPolicy.
+func startFragmented(t *testing.T, replacements ...string) *cluster {
+	t.Helper()
+	policy := strings.NewReplacer(replacements...).Replace(defragPolicy)
+	c := start(t, lab.Options{Members: 1, TLS: lab.Plain}, policy)
+	c.fragment()
+	return c
+}
+
+// startFlooded starts a cluster with 20 old events and a policy that deletes them.
+func startFlooded(t *testing.T, o lab.Options) *cluster {
+	t.Helper()
+	o.TLS = lab.Plain
+	c := start(t, o, prunePolicy)
+	c.writeOldEvents(20, "BackOff")
+	return c
 }
 
 // set adds a field to the remediation section of the configuration.
@@ -102,41 +168,44 @@ func (c *cluster) set(field string) {
 	edit(c.t, c.file, "  policies:", "  "+field+"\n  policies:")
 }
 
-// replica starts a server with its own state that takes part in the election. Later commands use it.
+// replica starts a server that has its own state and takes part in the election. Subsequent commands
+// use its configuration.
 func (c *cluster) replica(mode string, policies ...string) *server {
 	c.t.Helper()
 
 	c.configure(nil, policies...)
 	edit(c.t, c.file, "enabled: false", "enabled: true")
-	return serve(c.t, c.file, "--mode="+mode, open)
+	return serve(c.t, c.file, "--mode="+mode, allowUnauthenticated)
 }
 
-// mentions checks that a text contains all parts.
-func mentions(t *testing.T, text string, parts ...string) {
+// expectContains checks that a text contains all parts.
+func expectContains(t *testing.T, text string, parts ...string) {
 	t.Helper()
 	for _, part := range parts {
 		if !strings.Contains(text, part) {
-			t.Errorf("no %q in:\n%s", part, text)
+			t.Errorf("%q is missing from:\n%s", part, text)
 		}
 	}
 }
 
-// configure writes a configuration with a new state directory and a store for snapshots.
+// configure writes a new configuration, with its own state directory and snapshot store.
 func (c *cluster) configure(user *lab.User, policies ...string) {
 	c.t.Helper()
 	base, err := c.WriteConfig(user)
 	must(c.t, err)
 	text, err := os.ReadFile(base)
 	must(c.t, err)
+
 	clusters := dataDirs.ReplaceAllString(string(text), "")
 	c.file = writeConfig(c.t, clusters+"    backups: [{name: local, path: {dir}}]\n", policies...)
 }
 
-// writeConfig writes a configuration. {dir} is its directory.
+// writeConfig writes a configuration to a new directory, whose path replaces {dir} in the text.
 func writeConfig(t *testing.T, clusters string, policies ...string) (file string) {
 	t.Helper()
 	dir := t.TempDir()
-	// Few tests need an election, which takes some seconds and holds a lease.
+
+	// Most tests do not need the election, which takes a few seconds and holds a lease.
 	text := clusters + "remediation:\n  state_dir: {dir}/state\n  election: {enabled: false}\n  policies:\n"
 	if len(policies) == 0 {
 		text += "    []\n"
@@ -144,18 +213,20 @@ func writeConfig(t *testing.T, clusters string, policies ...string) (file string
 	for _, p := range policies {
 		text += "    - {" + p + "}\n"
 	}
+
 	file = filepath.Join(dir, "etcdops.yml")
 	must(t, os.WriteFile(file, []byte(strings.ReplaceAll(text, "{dir}", dir)), 0o600))
 	return file
 }
 
-// edit replaces a text in a configuration.
+// edit replaces the first occurrence of a string in a file.
 func edit(t *testing.T, file, from, to string) {
 	t.Helper()
 	text, err := os.ReadFile(file)
 	must(t, err)
+
 	if !strings.Contains(string(text), from) {
-		t.Fatalf("no %q in\n%s", from, text)
+		t.Fatalf("%q is missing from:\n%s", from, text)
 	}
 	must(t, os.WriteFile(file, []byte(strings.Replace(string(text), from, to, 1)), 0o600))
 }
@@ -173,16 +244,47 @@ func (c *cluster) put(key, value string) {
 	must(c.t, err)
 }
 
-// keys returns the keys with a prefix.
+// status returns the status of the first member.
+func (c *cluster) status() *clientv3.StatusResponse {
+	c.t.Helper()
+	s, err := c.client().Status(c.t.Context(), c.Endpoints()[0])
+	must(c.t, err)
+	return s
+}
+
+// leader returns the index of the leader, and waits for one if necessary.
+func (c *cluster) leader() int {
+	c.t.Helper()
+	i, err := c.Leader(c.t.Context())
+	must(c.t, err)
+	return i
+}
+
+// follower returns a member of a three-member cluster that is not the leader.
+func (c *cluster) follower() *lab.Member {
+	c.t.Helper()
+	return c.Member((c.leader() + 1) % 3)
+}
+
+// awaitTrustedUptime waits until the members are old enough for revision samples to be trusted. The
+// remediator only knows a member's start time to within 2 seconds and its clock to within 1 second, so
+// it discards samples that may predate the start.
+func (c *cluster) awaitTrustedUptime() {
+	c.t.Helper()
+	awaitTrue(c.t, "the members are old enough", func() bool { return time.Since(c.started) > 8*time.Second })
+}
+
+// keys returns the keys under a prefix and their values.
 func (c *cluster) keys(prefix string) map[string]string {
 	c.t.Helper()
 	var got *clientv3.GetResponse
 	await(c.t, "list keys", func() (err error) {
-		ctx, cancel := context.WithTimeout(c.t.Context(), 3*time.Second) // the next request goes to another member
+		ctx, cancel := context.WithTimeout(c.t.Context(), attemptTimeout)
 		defer cancel()
 		got, err = c.client().Get(ctx, prefix, clientv3.WithPrefix())
 		return err
 	})
+
 	all := map[string]string{}
 	for _, kv := range got.Kvs {
 		all[string(kv.Key)] = string(kv.Value)
@@ -190,18 +292,20 @@ func (c *cluster) keys(prefix string) map[string]string {
 	return all
 }
 
-// fragment leaves 8 MiB without data in each database.
+// fragment leaves 8 MiB of unused space in each database.
 func (c *cluster) fragment() {
 	c.t.Helper()
 	for i := range 32 {
 		c.put(fmt.Sprintf("fill/%d", i), strings.Repeat("x", 256<<10))
 	}
+
 	deleted, err := c.client().Delete(c.t.Context(), "fill/", clientv3.WithPrefix())
 	must(c.t, err)
 	_, err = c.client().Compact(c.t.Context(), deleted.Header.Revision, clientv3.WithCompactPhysical())
 	must(c.t, err)
+
 	await(c.t, "all members have freed the space", func() error {
-		c.put("after", "1") // a member updates its size in use with the next write
+		c.put("after", "1") // a member only updates its size in use on the next write
 		for _, url := range c.Endpoints() {
 			if s, err := c.client().Status(c.t.Context(), url); err != nil || s.DbSizeInUse > s.DbSize/4 {
 				return fmt.Errorf("%s: %+v, %w", url, s, err)
@@ -211,32 +315,38 @@ func (c *cluster) fragment() {
 	})
 }
 
-// sizes returns the database sizes of all members that answer.
+// sizes returns the database size of each member, in bytes.
 func (c *cluster) sizes() (all []int64) {
 	c.t.Helper()
 	for _, url := range c.Endpoints() {
-		ctx, cancel := context.WithTimeout(c.t.Context(), 10*time.Second)
-		s, err := c.client().Status(ctx, url)
-		cancel()
-		if err != nil {
-			s = &clientv3.StatusResponse{}
-		}
+		s, err := c.client().Status(c.t.Context(), url)
+		must(c.t, err)
 		all = append(all, s.DbSize)
 	}
 	return all
 }
 
-// command runs the program to its end.
+// command runs etcd_remediator and waits for it to exit.
 func command(t testing.TB, args ...string) (status int, stdout, stderr string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), deadline)
 	defer cancel()
+
 	status, stdout, stderr, err := stack.RunProgram(ctx, *program, args...)
 	must(t, err)
 	return status, stdout, stderr
 }
 
-// run runs a command that prints a run.
+// expectCommand runs etcd_remediator and checks its exit status and a part of its output.
+func expectCommand(t testing.TB, wantStatus int, want string, args ...string) {
+	t.Helper()
+	status, stdout, stderr := command(t, args...)
+	if status != wantStatus || !strings.Contains(stdout+stderr, want) {
+		t.Errorf("%q: exit %d, want %d and %q:\n%s%s", args, status, wantStatus, want, stdout, stderr)
+	}
+}
+
+// run runs a plan or run command with the cluster's configuration, and returns the run that it prints.
 func (c *cluster) run(args ...string) (status int, run remediate.Run) {
 	c.t.Helper()
 	status, stdout, stderr := command(c.t, append(args, "--config.file="+c.file, "--output=json")...)
@@ -255,8 +365,8 @@ func (c *cluster) plan(args ...string) error {
 	return nil
 }
 
-// succeeds runs an action.
-func (c *cluster) succeeds(args ...string) remediate.Run {
+// expectSuccess runs an action manually and checks that it succeeds.
+func (c *cluster) expectSuccess(args ...string) remediate.Run {
 	c.t.Helper()
 	status, run := c.run(append([]string{"run", "--yes"}, args...)...)
 	if status != 0 || run.Outcome != remediate.Succeeded {
@@ -265,44 +375,83 @@ func (c *cluster) succeeds(args ...string) remediate.Run {
 	return run
 }
 
-// The beginnings of the two failures by which TestMutants recognizes a missing guard.
+// expectFailure runs an action manually and checks that it fails.
+func (c *cluster) expectFailure(args ...string) remediate.Run {
+	c.t.Helper()
+	status, run := c.run(append([]string{"run", "--yes"}, args...)...)
+	if status != 1 || run.Outcome != remediate.Failed {
+		c.t.Fatalf("run %s: exit %d, %s: %s", args, status, run.Outcome, run.Reason)
+	}
+	return run
+}
+
+// Prefixes of the two failure messages by which TestMutants recognizes that a guard is missing.
 const (
 	forbiddenChange = "forbidden change: "
 	missingRefusal  = "missing refusal: "
 )
 
-// refuses checks that a guard refuses an action with that reason, and that nothing changed.
-func (c *cluster) refuses(guard, reason string, args ...string) {
+// expectRefusal runs an action manually. It checks that the given guard refuses it with the given reason,
+// and that nothing changes.
+func (c *cluster) expectRefusal(guard, reason string, args ...string) {
 	c.t.Helper()
 	defer c.expectNoChange()()
 
 	if guard != "stable" { // most faults also make a cluster unstable
 		args = append(args, "--stable-for=0s")
 	}
-	status, run := c.run(append([]string{"run", "--yes", "--wait=2s"}, args...)...)
+
+	var status int
+	var run remediate.Run
+	await(c.t, "a verdict from guard "+guard, func() error {
+		status, run = c.run(append([]string{"run", "--yes", "--wait=2s"}, args...)...)
+		if refusingGuard(run) != guard && refusedByLoad(run) {
+			return errors.New(run.Reason)
+		}
+		return nil
+	})
+
 	checkRefusal(c.t, run, guard, reason)
 	if status != 3 {
 		c.t.Errorf("run %s: exit %d, want 3", args, status)
 	}
 }
 
+// refusingGuard returns the name of the guard that refused a run, or "" if the run was not refused.
+func refusingGuard(run remediate.Run) string {
+	if run.Outcome != remediate.Refused {
+		return ""
+	}
+	guard, _, _ := strings.Cut(run.Reason, ": ")
+	return guard
+}
+
+// refusedByLoad reports whether a run was refused before its first step by a guard that can also refuse
+// on a healthy cluster, for example when a member responds late on a busy machine.
+func refusedByLoad(run remediate.Run) bool {
+	guards := []string{"health", "lag", "stable", "defragmenting", "clock"}
+	return len(run.Steps) == 0 && slices.Contains(guards, refusingGuard(run))
+}
+
+// checkRefusal checks that the given guard refused a run with the given reason before its first step.
 func checkRefusal(t *testing.T, run remediate.Run, guard, reason string) {
 	t.Helper()
 
 	asExpected := strings.HasPrefix(run.Reason, guard+": ") && strings.Contains(run.Reason, reason)
 	if run.Outcome != remediate.Refused || !asExpected || len(run.Steps) > 0 {
-		t.Fatalf("%s%s %s (%s), want refused by %s: %s", missingRefusal, run.Action, run.Outcome, run.Reason, guard, reason)
+		t.Fatalf("%s%s %s (%s), want refused by %s: %s",
+			missingRefusal, run.Action, run.Outcome, run.Reason, guard, reason)
 	}
 }
 
-// expectNoChange returns a function that fails the test if anything was done to the cluster in
-// between. It asks etcd, not the remediator.
+// expectNoChange returns a function that fails the test if the cluster has changed since this call.
+// It relies on etcd's data and logs, not on what the remediator reports.
 func (c *cluster) expectNoChange() (check func()) {
 	c.t.Helper()
 	measure := func() map[string]int {
 		return map[string]int{
-			"defragmentations": c.logged(defragmentation, c.Members()...),
-			"compactions":      c.logged(compaction, c.Members()...),
+			"defragmentations": c.countLogged(logDefragStarted, c.Members()...),
+			"compactions":      c.countLogged(logCompactionFinished, c.Members()...),
 			"alarms":           c.alarms(),
 			"keys":             len(c.keys("/registry/")),
 			"snapshot files":   len(c.snapshots()),
@@ -320,14 +469,14 @@ func (c *cluster) expectNoChange() (check func()) {
 	}
 }
 
-// Messages in the log of etcd.
+// Messages in etcd's log.
 const (
-	defragmentation = "starting defragment"
-	compaction      = "finished scheduled compaction"
+	logDefragStarted      = "starting defragment"
+	logCompactionFinished = "finished scheduled compaction"
 )
 
-// logged returns how often members have logged a message.
-func (c *cluster) logged(message string, members ...*lab.Member) (count int) {
+// countLogged returns the number of times that the members have logged a message.
+func (c *cluster) countLogged(message string, members ...*lab.Member) (count int) {
 	c.t.Helper()
 	for _, m := range members {
 		log, err := os.ReadFile(m.LogFile())
@@ -342,7 +491,7 @@ func (c *cluster) alarms() int {
 	c.t.Helper()
 	var got *clientv3.AlarmResponse
 	await(c.t, "list alarms", func() (err error) {
-		ctx, cancel := context.WithTimeout(c.t.Context(), 3*time.Second) // see keys
+		ctx, cancel := context.WithTimeout(c.t.Context(), attemptTimeout)
 		defer cancel()
 		got, err = c.client().AlarmList(ctx)
 		return err
@@ -356,14 +505,4 @@ func (c *cluster) snapshots() []string {
 	files, err := filepath.Glob(filepath.Join(filepath.Dir(c.file), "*.db"))
 	must(c.t, err)
 	return files
-}
-
-// fails runs an action that must end as failed.
-func (c *cluster) fails(args ...string) remediate.Run {
-	c.t.Helper()
-	status, run := c.run(append([]string{"run", "--yes"}, args...)...)
-	if status != 1 || run.Outcome != remediate.Failed {
-		c.t.Fatalf("run %s: exit %d, %s: %s", args, status, run.Outcome, run.Reason)
-	}
-	return run
 }

@@ -18,8 +18,8 @@ import (
 	"github.com/etcdops/etcdops/remediate/guard"
 )
 
-// TestMutants builds the program without each guard in turn, and expects that the guard's test in
-// TestGuards fails. An overlay removes the guard, so the released program has no switch for that.
+// TestMutants builds the remediator without each guard in turn, and checks that the guard's subtest in
+// TestGuards then fails. A build overlay removes the guard, so the released binary needs no such switch.
 func TestMutants(t *testing.T) {
 	table, err := filepath.Abs("../../remediate/guard/guard.go")
 	must(t, err)
@@ -55,8 +55,8 @@ func TestMutants(t *testing.T) {
 	must(t, out.Flush())
 }
 
-// catch returns how the test of a guard fails on its mutant. Other failures, such as a member that
-// does not start, do not count.
+// catch returns the message with which a guard's test fails on its mutant. Unrelated failures, such as a
+// member that does not start, do not count.
 func catch(t *testing.T, mutant, name string) string {
 	t.Helper()
 	output, err := runTests(t, mutant, "^TestGuards$/^"+name+"$")
@@ -73,7 +73,7 @@ func catch(t *testing.T, mutant, name string) string {
 	return ""
 }
 
-// buildWith builds the program as if one file had another source, and returns its path.
+// buildWith builds the remediator with the source of one file replaced, and returns the path of the binary.
 func buildWith(t *testing.T, file string, source []byte) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -85,16 +85,18 @@ func buildWith(t *testing.T, file string, source []byte) string {
 	must(t, err, os.WriteFile(overlay, text, 0o600), os.WriteFile(replacement, source, 0o600))
 
 	// These are the settings of make build, so that its cache is used.
-	build := exec.CommandContext(t.Context(), "go", "-C", "../..", "build", "-trimpath", "-tags=disable_grpc_modules", "-ldflags=-s -w",
+	build := exec.CommandContext(t.Context(), "go", "-C", "../..", "build",
+		"-trimpath", "-tags=disable_grpc_modules", "-ldflags=-s -w",
 		"-overlay="+overlay, "-o", binary, "./cmd/etcd_remediator")
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	exits(t, 0, build)
+	expectExit(t, 0, build)
 	return binary
 }
 
-// runTests runs tests of this package on another program.
+// runTests runs the matching tests of this package against another binary.
 func runTests(t *testing.T, binary, pattern string) (string, error) {
 	t.Helper()
-	output, err := exec.CommandContext(t.Context(), os.Args[0], "-program="+binary, "-test.run="+pattern, "-test.timeout=10m").CombinedOutput()
+	cmd := exec.CommandContext(t.Context(), os.Args[0], "-program="+binary, "-test.run="+pattern, "-test.timeout=10m")
+	output, err := cmd.CombinedOutput()
 	return string(output), err
 }

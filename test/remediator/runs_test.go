@@ -16,29 +16,35 @@ import (
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-// TestInterrupted holds up the defragmentation of one member. Meanwhile no other member and no
-// other cluster is defragmented. SIGTERM waits for the member, a second one or SIGKILL does
-// not, and the next process does not defragment it again.
+// TestInterrupted stalls the defragmentation of one member. Meanwhile, no other member or cluster may be
+// defragmented. After a SIGTERM the server waits for the member, but not after a second SIGTERM or a
+// SIGKILL. The next process must not defragment the member again.
 func TestInterrupted(t *testing.T) {
 	t.Parallel()
-	c, other := start(t, lab.Options{TLS: lab.Plain}), start(t, lab.Options{Members: 1, TLS: lab.Plain})
+	c := start(t, lab.Options{TLS: lab.Plain})
+	other := start(t, lab.Options{Members: 1, TLS: lab.Plain})
 	c.fragment()
 	other.fragment()
-	follower := c.Member((c.leader() + 1) % 3)
-	p := startSlow(t, follower, "/Defragment")
-	endpoints := strings.Replace(strings.Join(c.Endpoints(), ", "), follower.ClientURL(), p.url, 1)
-	c.file = writeConfig(t, fmt.Sprintf("clusters:\n  - {name: lab, endpoints: [%s]}\n  - {name: other, endpoints: [%s]}\n", endpoints, other.Endpoints()[0]),
-		"name: reclaim, "+strings.Replace(defrag, "[lab]", "[lab, other]", 1))
 
-	s := serve(t, c.file, "--mode=enforce", open)
+	follower := c.follower()
+	p := startStallingProxy(t, follower, "/Defragment")
+	endpoints := strings.Replace(strings.Join(c.Endpoints(), ", "), follower.ClientURL(), p.url, 1)
+	clusters := fmt.Sprintf("clusters:\n  - {name: lab, endpoints: [%s]}\n  - {name: other, endpoints: [%s]}\n",
+		endpoints, other.Endpoints()[0])
+	c.file = writeConfig(t, clusters, strings.Replace(defragPolicy, "[lab]", "[lab, other]", 1))
+
+	s := c.enforce()
 	for _, name := range []string{"lab", "other"} {
 		await(t, name+" is stable", func() error { return c.plan("defrag", "--cluster="+name) })
 	}
+
 	s.fire("EtcdFragmented")
-	p.answered(t)
-	s.post("/api/v1/alerts", message("firing", "EtcdFragmented", "other"))
+	p.awaitResponse(t)
+	s.post("/api/v1/alerts", notification("firing", "EtcdFragmented", "other"))
 	s.awaitMetric("queue_length", 1)
-	throughout(t, 3*time.Second, "the other cluster waits", func() bool { return other.logged(defragmentation, other.Member(0)) == 0 })
+	throughout(t, 3*time.Second, "the other cluster waits", func() bool {
+		return other.countLogged(logDefragStarted, other.Member(0)) == 0
+	})
 
 	held := slices.DeleteFunc(s.runs(), func(r remediate.Run) bool { return r.Cluster != "lab" })[0]
 	if last := held.Steps[len(held.Steps)-1]; last.URL != p.url || !last.FinishedAt.IsZero() {
@@ -46,24 +52,28 @@ func TestInterrupted(t *testing.T) {
 	}
 	must(t, s.Kill())
 
-	s = serve(t, c.file, "--mode=enforce", open)
+	s = c.enforce()
 	await(t, "both clusters are done", func() error {
 		finished := 0
 		for _, run := range s.runs() {
 			if run.Outcome == remediate.Succeeded {
 				finished++
 			}
-			if run.ID == held.ID && (!run.Interrupted || run.Steps[len(run.Steps)-1].Error != "interrupted") {
-				t.Fatalf("after kill -9: %+v", run)
+			if run.ID != held.ID {
+				continue
+			}
+			if !run.Interrupted || run.Steps[len(run.Steps)-1].Error != "interrupted" {
+				t.Fatalf("the run that was killed is not recorded as interrupted: %+v", run)
 			}
 		}
+
 		if finished < 2 {
 			s.post("/-/resume", "{}")
 			return fmt.Errorf("%+v", s.runs())
 		}
 		return nil
 	})
-	if len(p.answers) > 0 {
+	if len(p.responses) > 0 {
 		t.Error("a member was defragmented twice")
 	}
 
@@ -71,44 +81,45 @@ func TestInterrupted(t *testing.T) {
 		c.fragment()
 		await(t, "the cluster is stable", func() error { return c.plan("defrag", "--cluster=lab") })
 		s.fire("EtcdFragmented")
-		p.answered(t)
+		p.awaitResponse(t)
+
 		must(t, s.Signal(syscall.SIGTERM))
-		select {
-		case <-s.Done():
-			t.Errorf("it did not wait for the member:\n%s", s.Log())
-		case <-time.After(time.Second):
-		}
+		s.awaitLog("shutting down after the current step")
+		throughout(t, time.Second, "the server waits for the member", func() bool { return !s.Ended() })
+
 		if signals == 1 {
 			p.release <- struct{}{}
 		} else {
 			must(t, s.Signal(syscall.SIGTERM))
 		}
-		<-s.Done()
+		awaitTrue(t, "the server has exited", s.Ended)
 		if status := s.ProcessState.ExitCode(); status != signals-1 {
 			t.Errorf("exit status %d after %d signals", status, signals)
 		}
-		s = serve(t, c.file, "--mode=enforce", open)
+
+		s = c.enforce()
 		runs := s.runs()
 		i := slices.IndexFunc(runs, func(r remediate.Run) bool { return r.Interrupted })
 		if last := runs[i].Steps[len(runs[i].Steps)-1]; last.URL != p.url || last.Done() != (signals == 1) {
 			t.Errorf("after %d signals: %+v", signals, runs[i])
 		}
-		s.ends(remediate.Succeeded, remediate.NothingToDo) // the member may have been the last one
+		s.retryUntil(remediate.Succeeded, remediate.NothingToDo) // the member may have been the last one
 	}
 }
 
-// TestReplicas: the replica that acts is suspended during a step for longer than its leases. The
-// other one takes over, and the first does not continue while the other one holds the lock.
+// TestReplicas suspends the acting replica during a step until its leases have expired. The other replica
+// must take over, and the first must not continue while the other holds the lock.
 func TestReplicas(t *testing.T) {
 	t.Parallel()
 	c := start(t, lab.Options{TLS: lab.Plain})
 	c.fragment()
 
-	a := c.replica("enforce", "name: reclaim, "+defrag)
+	a := c.replica("enforce", defragPolicy)
 	a.awaitMetric("leader", 1)
+	await(t, "the cluster is stable", func() error { return c.plan("defrag") })
 	_, planned := c.run("plan", "defrag")
 	first := c.Member(slices.Index(c.Endpoints(), planned.Steps[0].URL))
-	b := c.replica("enforce", "name: reclaim, "+strings.Replace(defrag, "settle: 0s", "settle: 10m", 1))
+	b := c.replica("enforce", strings.Replace(defragPolicy, "settle: 0s", "settle: 10m", 1))
 
 	release := c.stallDefrag(first)
 	a.fire("EtcdFragmented")
@@ -118,94 +129,96 @@ func TestReplicas(t *testing.T) {
 
 	b.awaitMetric("leader", 1)
 	b.fire("EtcdFragmented")
-	b.until("b has defragmented a member", func(r remediate.Run) bool { return len(done(r)) == 1 })
+	b.awaitNewestRun("b has defragmented a member", func(r remediate.Run) bool {
+		return len(defragmentedMembers(r)) == 1
+	})
 
 	check := c.expectNoChange()
 	must(t, a.Signal(syscall.SIGCONT))
-	await(t, "a waits for the lock", isTrue(func() bool { return strings.Contains(a.Log(), "another process has a run in progress") }))
+	a.awaitLog("another process has a run in progress")
 	check()
 }
 
-// TestManualRunsShareLock: a manual run waits for a run in progress, also next to a server in plan
-// mode, which does not campaign. It does not wait for an idle leader.
+// TestManualRunsShareLock checks that a manual run waits for a run in progress but not for an idle leader.
+// This also holds for manual runs through a server in plan mode, which does not campaign.
 func TestManualRunsShareLock(t *testing.T) {
 	t.Parallel()
 	c := start(t, lab.Options{Members: 2, TLS: lab.Plain})
 	c.fragment()
-	c.replica("enforce", "name: reclaim, "+defrag).awaitMetric("leader", 1)
+	c.replica("enforce", defragPolicy).awaitMetric("leader", 1)
 
-	s := c.replica("plan", "name: reclaim, "+defrag)
+	s := c.replica("plan", defragPolicy)
 	first := exec.CommandContext(t.Context(), *program, "run", "defrag", "--yes", "--settle=10m", "--config.file="+c.file)
 	must(t, first.Start())
-	s.until("a member is done", func(r remediate.Run) bool { return len(done(r)) == 1 })
+	s.awaitNewestRun("a member is done", func(r remediate.Run) bool { return len(defragmentedMembers(r)) == 1 })
 
-	c.replica("plan", "name: reclaim, "+defrag)
-	c.refuses("election", "another process has a run in progress", "defrag")
+	c.replica("plan", defragPolicy)
+	c.expectRefusal("election", "another process has a run in progress", "defrag")
 	c.expectCount(electionPrefix+"election/", 1)
 
 	must(t, first.Process.Signal(os.Interrupt))
 	_ = first.Wait()
-	c.succeeds("defrag")
-	if count := c.logged(defragmentation, c.Members()...); count != 2 {
-		t.Errorf("%d defragmentations of two members", count)
+	c.expectSuccess("defrag")
+	if count := c.countLogged(logDefragStarted, c.Members()...); count != 2 {
+		t.Errorf("%d defragmentations, want 2", count)
 	}
 }
 
-// TestLongDefragKeepsLease: etcd's leader, which renews all leases and is the only configured
-// endpoint, is defragmented for longer than a lease lasts.
+// TestLongDefragKeepsLease checks that the remediator stays the leader while etcd's leader is defragmented
+// for longer than the lease's TTL. That member renews all leases and is the only configured endpoint.
 func TestLongDefragKeepsLease(t *testing.T) {
 	t.Parallel()
-	c := start(t, lab.Options{TLS: lab.Plain, QuotaBytes: quota}, full)
+	c := start(t, lab.Options{TLS: lab.Plain, QuotaBytes: quota}, recoverPolicy)
 	member := c.Member(c.leader())
 	edit(t, c.file, strings.Join(c.Endpoints(), ", ")+"]", member.ClientURL()+"]\n    discover: true")
 	edit(t, c.file, "enabled: false", "enabled: true")
-	s := serve(t, c.file, "--mode=enforce", open)
+	s := c.enforce()
 	s.awaitMetric("leader", 1)
 
 	c.fillWithHistory()
 	release := c.stallDefrag(member)
 	s.fire("EtcdAlarmNoSpace")
 	c.awaitDefrag(member)
-	throughout(t, 25*time.Second, "it is the leader", func() bool { return s.metric("leader") == 1 })
+	throughout(t, 25*time.Second, "the remediator is the leader", func() bool { return s.metric("leader") == 1 })
 
 	release()
-	s.reaches(remediate.Succeeded)
+	s.awaitOutcome(remediate.Succeeded)
 	c.awaitRecovery()
 }
 
-// TestTwoActors: two replicas that start under NOSPACE cannot hold an election. Together they delete
-// no more events than one would.
+// TestTwoActors starts two replicas under NOSPACE, when they cannot hold an election. Together they must
+// not delete more events than one would.
 func TestTwoActors(t *testing.T) {
 	t.Parallel()
-	c := single(t)
+	c := startSingle(t)
 	c.fillWithEvents("/registry/", 10)
 
-	replicas := []*server{c.replica("enforce", pruning), c.replica("enforce", pruning)}
+	replicas := []*server{c.replica("enforce", recoverAndPrunePolicy), c.replica("enforce", recoverAndPrunePolicy)}
 	for _, s := range replicas {
 		s.fire("EtcdAlarmNoSpace")
 	}
 	c.awaitRecovery()
 	for _, s := range replicas {
-		s.ends(remediate.Succeeded, remediate.NothingToDo)
+		s.retryUntil(remediate.Succeeded, remediate.NothingToDo)
 	}
 
 	must(t, c.RecoverSpace(t.Context())) // so that late deletes show in the size
 	c.expectPrunedToTarget()
 }
 
-// TestIdleLeader: a standby ends the outage if the leader does nothing about it.
+// TestIdleLeader checks that a standby replica ends an outage if the leader does nothing.
 func TestIdleLeader(t *testing.T) {
 	t.Parallel()
-	c := single(t)
-	c.replica("enforce", full).awaitMetric("leader", 1)
-	standby := c.replica("enforce", full)
+	c := startSingle(t)
+	c.replica("enforce", recoverPolicy).awaitMetric("leader", 1)
+	standby := c.replica("enforce", recoverPolicy)
 
 	c.fillWithHistory()
 	standby.fire("EtcdAlarmNoSpace")
-	run := standby.reaches(remediate.Succeeded)
+	run := standby.awaitOutcome(remediate.Succeeded)
 	c.awaitRecovery()
 
 	if waited := run.Steps[0].StartedAt.Sub(run.AcceptedAt); waited < 15*time.Second {
-		t.Errorf("the standby gave the leader %s, want 15s", waited)
+		t.Errorf("the standby waited %s for the leader, want at least 15s", waited)
 	}
 }

@@ -3,6 +3,7 @@
 package remediator
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -26,26 +27,28 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-const open = "--web.allow-unauthenticated"
+const allowUnauthenticated = "--web.allow-unauthenticated"
 
-// server is a process of `etcd_remediator serve`.
+// server is a running etcd_remediator serve process.
 type server struct {
 	*stack.Program
 	t     *testing.T
-	token string // bearer token; empty: none
+	token string // bearer token for requests; empty for none
 }
 
 // serve starts a server on a free port.
 func serve(t *testing.T, config string, args ...string) *server {
 	t.Helper()
-	p, err := stack.StartProgram(t.Context(), *program, append([]string{"serve", "--config.file=" + config, "--web.listen-address=127.0.0.1:0"}, args...)...)
+	args = append([]string{"serve", "--config.file=" + config, "--web.listen-address=127.0.0.1:0"}, args...)
+	p, err := stack.StartProgram(t.Context(), *program, args...)
 	must(t, err)
+
 	t.Cleanup(func() {
-		// A server that does not stop prints its goroutines, which counts as a failure.
-		dump := time.AfterFunc(time.Minute, func() { _ = p.Signal(syscall.SIGQUIT) })
+		// Make a server that does not stop dump its goroutines, which fails the test.
+		dump := time.AfterFunc(deadline, func() { _ = p.Signal(syscall.SIGQUIT) })
 		defer dump.Stop()
 
-		must(t, p.Process.Stop(2*time.Minute))
+		must(t, p.Process.Stop(deadline+time.Minute))
 		if text := p.Log(); t.Failed() || stack.Failures.MatchString(text) {
 			t.Errorf("the log:\n%.60000s", text)
 		}
@@ -53,11 +56,19 @@ func serve(t *testing.T, config string, args ...string) *server {
 	return &server{Program: p, t: t}
 }
 
-// request returns the status and the body. Headers are names and values in turn.
+// enforce starts a server in enforce mode with the cluster's configuration.
+func (c *cluster) enforce() *server {
+	c.t.Helper()
+	return serve(c.t, c.file, "--mode=enforce", allowUnauthenticated)
+}
+
+// request sends a request and returns the status code and the body. The headers are pairs of names
+// and values.
 func (s *server) request(method, path, body string, headers ...string) (int, string) {
 	s.t.Helper()
 	request, err := http.NewRequestWithContext(s.t.Context(), method, s.URL+path, strings.NewReader(body))
 	must(s.t, err)
+
 	if s.token != "" {
 		request.Header.Set("Authorization", "Bearer "+s.token)
 	}
@@ -65,6 +76,7 @@ func (s *server) request(method, path, body string, headers ...string) (int, str
 	for i := 0; i < len(headers); i += 2 {
 		request.Header.Set(headers[i], headers[i+1])
 	}
+
 	response, err := http.DefaultClient.Do(request)
 	must(s.t, err)
 	defer response.Body.Close()
@@ -81,14 +93,16 @@ func (s *server) post(path, body string) {
 	}
 }
 
-// message is a notification of Alertmanager with one alert.
-func message(status, alert, cluster string) string {
-	return fmt.Sprintf(`{"version":"4","status":%q,"alerts":[{"status":%[1]q,"labels":{"alertname":%q,"cluster":%q}}]}`, status, alert, cluster)
+// notification returns an Alertmanager notification with one alert.
+func notification(status, alert, cluster string) string {
+	labels := fmt.Sprintf(`{"alertname":%q,"cluster":%q}`, alert, cluster)
+	return fmt.Sprintf(`{"version":"4","status":%q,"alerts":[{"status":%[1]q,"labels":%[2]s}]}`, status, labels)
 }
 
+// fire sends a firing alert for the cluster named lab.
 func (s *server) fire(alert string) {
 	s.t.Helper()
-	s.post("/api/v1/alerts", message("firing", alert, "lab"))
+	s.post("/api/v1/alerts", notification("firing", alert, "lab"))
 }
 
 // runs returns all runs, newest first.
@@ -99,8 +113,8 @@ func (s *server) runs() (all []remediate.Run) {
 	return all
 }
 
-// until waits until the newest run is as wanted.
-func (s *server) until(what string, wanted func(remediate.Run) bool) (run remediate.Run) {
+// awaitNewestRun waits until the newest run satisfies a condition, and returns that run.
+func (s *server) awaitNewestRun(what string, wanted func(remediate.Run) bool) (run remediate.Run) {
 	s.t.Helper()
 	await(s.t, what, func() error {
 		if all := s.runs(); len(all) > 0 {
@@ -114,35 +128,69 @@ func (s *server) until(what string, wanted func(remediate.Run) bool) (run remedi
 	return run
 }
 
-// reaches waits until the newest run has an outcome, without helping the server.
-func (s *server) reaches(outcome remediate.Outcome) remediate.Run {
+// awaitOutcome waits until the newest run has the given outcome. It does not trigger any retries.
+func (s *server) awaitOutcome(outcome remediate.Outcome) remediate.Run {
 	s.t.Helper()
-	return s.until("a run ends as "+string(outcome), func(r remediate.Run) bool { return r.Outcome == outcome })
+	return s.awaitNewestRun("a run ends as "+string(outcome), func(r remediate.Run) bool { return r.Outcome == outcome })
 }
 
-// handles sends an alert and returns the next run when it has an outcome. It skips the attempts of
-// a server that has not observed the cluster yet.
-func (s *server) handles(alert string) remediate.Run {
+// fireAndAwait sends an alert and returns the next run to finish. It skips attempts that are refused
+// because the server has just started or the machine is busy.
+func (s *server) fireAndAwait(alert string) remediate.Run {
 	s.t.Helper()
 	sent := time.Now()
 
 	s.fire(alert)
-	return s.until("a run for "+alert, func(r remediate.Run) bool {
-		tooEarly := strings.HasPrefix(r.Reason, "stable: ") || strings.HasPrefix(r.Reason, "keep: ")
-		return r.FinishedAt.After(sent) && !tooEarly
+	return s.awaitNewestRun("a run for "+alert, func(r remediate.Run) bool {
+		temporary := refusedByLoad(r) || refusingGuard(r) == "stable" || refusingGuard(r) == "keep"
+		return r.FinishedAt.After(sent) && !temporary
 	})
 }
 
 // awaitMetric waits until a series has a value.
 func (s *server) awaitMetric(series string, want float64) {
 	s.t.Helper()
-	await(s.t, fmt.Sprint(series, " is ", want), isTrue(func() bool { return s.metric(series) == want }))
+	awaitTrue(s.t, fmt.Sprint(series, " is ", want), func() bool { return s.metric(series) == want })
+}
+
+// awaitLog waits until the log contains a text.
+func (s *server) awaitLog(text string) {
+	s.t.Helper()
+	awaitTrue(s.t, "the log contains "+text, func() bool { return strings.Contains(s.Log(), text) })
+}
+
+// attemptCount matches the row of a pending alert on the status page and captures its number of attempts.
+var attemptCount = regexp.MustCompile(`</bdi></td><td>\w+</td><td>[^<]+ UTC</td><td>(\d+)</td>`)
+
+// untilNextAttempt checks that a condition stays true until the server has made another attempt to
+// handle its only pending alert.
+func (s *server) untilNextAttempt(what string, condition func() bool) {
+	s.t.Helper()
+	attempts := func() int {
+		match := attemptCount.FindStringSubmatch(s.awaitPage("Pending alerts"))
+		if match == nil {
+			s.t.Fatal("the status page does not show the number of attempts")
+		}
+		count, err := strconv.Atoi(match[1])
+		must(s.t, err)
+		return count
+	}
+
+	// An attempt is counted shortly after its run has finished.
+	before := max(attempts(), 1)
+	awaitTrue(s.t, "another attempt", func() bool {
+		attempted := attempts() > before
+		if !condition() {
+			s.t.Fatalf("no longer true: %s", what)
+		}
+		return attempted
+	})
 }
 
 // awaitPage waits until the status page contains a text, and returns the page.
 func (s *server) awaitPage(text string) (page string) {
 	s.t.Helper()
-	await(s.t, "the page says "+text, func() error {
+	await(s.t, "the page contains "+text, func() error {
 		if _, page = s.request("GET", "/", ""); !strings.Contains(page, text) {
 			return errors.New(page)
 		}
@@ -151,11 +199,12 @@ func (s *server) awaitPage(text string) (page string) {
 	return page
 }
 
-// ends waits until the newest run has one of the outcomes. Meanwhile it retries what was refused.
-func (s *server) ends(outcomes ...remediate.Outcome) remediate.Run {
+// retryUntil waits until the newest run has one of the given outcomes. After any other outcome, it makes the
+// server retry without its usual delay.
+func (s *server) retryUntil(outcomes ...remediate.Outcome) remediate.Run {
 	s.t.Helper()
 	retried := time.Now()
-	return s.until(fmt.Sprintf("a run ends: %v", outcomes), func(r remediate.Run) bool {
+	return s.awaitNewestRun(fmt.Sprintf("a run ends: %v", outcomes), func(r remediate.Run) bool {
 		ended := slices.Contains(outcomes, r.Outcome)
 		if !ended && r.Outcome != "" && time.Since(retried) > 2*time.Second {
 			s.post("/-/resume", "{}")
@@ -173,18 +222,19 @@ func (s *server) metric(series string) float64 {
 	if found == nil {
 		s.t.Fatalf("no series %s", series)
 	}
+
 	value, err := strconv.ParseFloat(found[1], 64)
 	must(s.t, err)
 	return value
 }
 
-// has says whether a run has a step of that kind.
-func has(r remediate.Run, kind string) bool {
+// hasStep reports whether a run has a step of the given kind.
+func hasStep(r remediate.Run, kind string) bool {
 	return slices.ContainsFunc(r.Steps, func(s *remediate.Step) bool { return s.Action == kind })
 }
 
-// done returns the members that a run has defragmented.
-func done(r remediate.Run) (members []string) {
+// defragmentedMembers returns the members that a run has defragmented.
+func defragmentedMembers(r remediate.Run) (members []string) {
 	for _, s := range r.Steps {
 		if s.Action == remediate.StepDefrag && s.Done() {
 			members = append(members, s.Member)
@@ -193,63 +243,76 @@ func done(r remediate.Run) (members []string) {
 	return members
 }
 
-// slow is a proxy in front of a member that holds the answers to one gRPC method.
-type slow struct {
-	url     string
-	method  atomic.Value
-	reject  atomic.Bool   // fail the method without asking the member
-	answers chan struct{} // receives when the member has answered
-	release chan struct{} // each value lets one answer pass
+// stallingProxy is a proxy in front of a member that holds back the responses to one gRPC method.
+type stallingProxy struct {
+	url       string
+	reject    atomic.Bool   // fail the method without forwarding it
+	responses chan struct{} // receives a value each time the member has responded
+	release   chan struct{} // each value lets one response through
 }
 
-func startSlow(t *testing.T, m *lab.Member, method string) *slow {
+// startStallingProxy starts a proxy for the gRPC method whose full name ends with method.
+func startStallingProxy(t *testing.T, m *lab.Member, method string) *stallingProxy {
 	t.Helper()
 	target, err := url.Parse(m.ClientURL())
 	must(t, err)
-	p := &slow{answers: make(chan struct{}, 9), release: make(chan struct{}, 9)}
-	p.method.Store(method)
-	var grpc http.Protocols
-	grpc.SetUnencryptedHTTP2(true)
-	proxies := map[int]*httputil.ReverseProxy{1: httputil.NewSingleHostReverseProxy(target), 2: httputil.NewSingleHostReverseProxy(target)}
-	proxies[2].Transport, proxies[2].FlushInterval = &http.Transport{Protocols: &grpc}, -1
-	proxies[2].ModifyResponse = func(r *http.Response) error {
-		if strings.HasSuffix(r.Request.URL.Path, p.method.Load().(string)) {
-			select {
-			case p.answers <- struct{}{}:
-			default: // nobody counts them
-			}
-			select {
-			case <-p.release:
-			case <-r.Request.Context().Done():
-			}
+	p := &stallingProxy{responses: make(chan struct{}, 9), release: make(chan struct{}, 9)}
+
+	httpProxy := httputil.NewSingleHostReverseProxy(target)
+	httpProxy.ErrorLog = log.New(io.Discard, "", 0)
+
+	var h2c http.Protocols
+	h2c.SetUnencryptedHTTP2(true)
+	grpcProxy := httputil.NewSingleHostReverseProxy(target)
+	grpcProxy.ErrorLog = httpProxy.ErrorLog
+	grpcProxy.Transport = &http.Transport{Protocols: &h2c}
+	grpcProxy.FlushInterval = -1
+	grpcProxy.ModifyResponse = func(r *http.Response) error {
+		if strings.HasSuffix(r.Request.URL.Path, method) {
+			p.hold(r.Request.Context())
 		}
 		return nil
 	}
-	for _, proxy := range proxies {
-		proxy.ErrorLog = log.New(io.Discard, "", 0)
-	}
+
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if p.reject.Load() && strings.HasSuffix(r.URL.Path, p.method.Load().(string)) {
+		switch {
+		case p.reject.Load() && strings.HasSuffix(r.URL.Path, method):
 			http.Error(w, "rejected by the test", http.StatusBadRequest)
-			return
+		case r.ProtoMajor == 2:
+			grpcProxy.ServeHTTP(w, r)
+		default:
+			httpProxy.ServeHTTP(w, r)
 		}
-		proxies[r.ProtoMajor].ServeHTTP(w, r)
 	}))
 	server.Config.Protocols = new(http.Protocols)
 	server.Config.Protocols.SetHTTP1(true)
 	server.Config.Protocols.SetUnencryptedHTTP2(true)
 	server.Start()
 	t.Cleanup(server.Close)
+
 	p.url = server.URL
 	return p
 }
 
-// answered waits until the member has answered.
-func (p *slow) answered(t *testing.T) {
+// hold announces a response and blocks until it is released or ctx is canceled.
+func (p *stallingProxy) hold(ctx context.Context) {
+	select {
+	case p.responses <- struct{}{}:
+	default: // the test is not counting responses
+	}
+
+	select {
+	case <-p.release:
+	case <-ctx.Done():
+	}
+}
+
+// awaitResponse waits until the proxy is holding a response from the member.
+func (p *stallingProxy) awaitResponse(t *testing.T) {
 	t.Helper()
 	select {
-	case <-p.answers:
-	case <-time.After(2 * time.Minute):
-		t.Fatal("the member has not answered")
+	case <-p.responses:
+	case <-time.After(deadline):
+		t.Fatal("the member did not respond")
 	}
 }

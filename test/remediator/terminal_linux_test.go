@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// answering gives a command a terminal on which one line has been typed.
-func answering(t *testing.T, line string, cmd *exec.Cmd) *exec.Cmd {
+// withTerminalInput connects the standard input of a command to a terminal on which one line has been typed.
+func withTerminalInput(t *testing.T, line string, cmd *exec.Cmd) *exec.Cmd {
 	t.Helper()
 	keyboard, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
 	must(t, err)
@@ -30,11 +30,12 @@ func answering(t *testing.T, line string, cmd *exec.Cmd) *exec.Cmd {
 	return cmd
 }
 
-// TestConfirmation: one question covers the plan and its risks. A dry run and the answer no write no
-// key. No run changes users or roles, which would invalidate the tokens of other clients.
+// TestConfirmation checks that a single question covers the plan and its risks, and that neither a dry run
+// nor a declined run writes a key. No run may change users or roles, which would invalidate the tokens of
+// other clients.
 func TestConfirmation(t *testing.T) {
 	t.Parallel()
-	c := single(t)
+	c := startSingle(t)
 	must(t, c.EnableAuth(t.Context(), "sesame"))
 	env := []string{"ETCDCTL_ENDPOINTS=" + c.Endpoints()[0], "ETCDCTL_USER=root:sesame"}
 	authBefore, err := c.client().AuthStatus(t.Context())
@@ -44,9 +45,10 @@ func TestConfirmation(t *testing.T) {
 		defer c.expectNoChange()()
 		before := c.status().Header.Revision
 
-		exits(t, 0, withoutFile(t, env, append([]string{"plan", "--accept-unknown-disk"}, args...)...))
-		output := exits(t, 2, answering(t, "n", withoutFile(t, env, append([]string{"run"}, args...)...)))
-		mentions(t, output, "defragment m0", "No snapshot will be taken", "the free disk space is unknown? [y/N]", "nothing was changed")
+		expectExit(t, 0, withoutFile(t, env, append([]string{"plan", "--accept-unknown-disk"}, args...)...))
+		output := expectExit(t, 2, withTerminalInput(t, "n", withoutFile(t, env, append([]string{"run"}, args...)...)))
+		expectContains(t, output, "defragment m0", "No snapshot will be taken",
+			"the free disk space is unknown? [y/N]", "nothing was changed")
 		if now := c.status().Header.Revision; now != before {
 			t.Errorf("%q: the revision went from %d to %d", args, before, now)
 		}
@@ -56,12 +58,12 @@ func TestConfirmation(t *testing.T) {
 	c.fillWithHistory()
 	decline("recover_space")
 
-	exits(t, 0, answering(t, "y", withoutFile(t, env, "run", "recover_space")))
+	expectExit(t, 0, withTerminalInput(t, "y", withoutFile(t, env, "run", "recover_space")))
 	c.awaitRecovery()
 
 	authNow, err := c.client().AuthStatus(t.Context())
 	must(t, err)
 	if authNow.AuthRevision != authBefore.AuthRevision {
-		t.Errorf("the revision of users and roles went from %d to %d", authBefore.AuthRevision, authNow.AuthRevision)
+		t.Errorf("the auth revision went from %d to %d", authBefore.AuthRevision, authNow.AuthRevision)
 	}
 }

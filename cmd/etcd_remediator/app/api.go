@@ -272,7 +272,8 @@ func (a *app) receiveAlerts(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBodyBytes))
 	if _, tooLarge := errors.AsType[*http.MaxBytesError](err); tooLarge {
 		a.reject(w, r, http.StatusRequestEntityTooLarge,
-			fmt.Sprintf("the request is larger than %d bytes: set max_alerts in Alertmanager's webhook_configs", maxBodyBytes))
+			fmt.Sprintf("the request is larger than %d bytes: set max_alerts in Alertmanager's webhook_configs",
+				maxBodyBytes))
 		return
 	}
 	message, parseErr := webhook.Parse(body)

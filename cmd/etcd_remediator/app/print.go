@@ -62,7 +62,8 @@ func printSteps(w io.Writer, run *remediate.Run) {
 		if !s.FinishedAt.IsZero() {
 			text = stepResult(s) + "; " + text
 		}
-		fmt.Fprintf(table, "  %d.\t%s\t%s\t%s\n", i+1, s.Action, display.Printable(cmp.Or(s.Member, "-")), display.Printable(text))
+		member := display.Printable(cmp.Or(s.Member, "-"))
+		fmt.Fprintf(table, "  %d.\t%s\t%s\t%s\n", i+1, s.Action, member, display.Printable(text))
 	}
 	_ = table.Flush()
 }
