@@ -26,22 +26,36 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-const help = `Restores the newest valid snapshot of a backup store into a temporary directory, starts an etcd member on it, compares revision and keys, and removes everything again. With --kube-apiserver it also starts an API server and reads every object. Writes the result file that etcd_exporter reads.
+const help = `Tests that an etcd backup can be restored. The drill restores the newest valid snapshot of a backup ` +
+	`store into a temporary directory, starts an etcd member on it, checks its revision and key count, and ` +
+	`cleans up. With --kube-apiserver, it also starts an API server and reads every object. ` +
+	`The result is written to a file for etcd_exporter.
 
-The drill connects to no cluster. Only kube-apiserver opens a port, on a loopback address. Exit status: 0 if it succeeded, 1 if it failed (the result file has the reason), 2 if it could not run (usage, configuration, disk space, backup store unavailable, signal). With exit status 2 the result file is unchanged.`
+The drill does not connect to any cluster. Only kube-apiserver opens a port, on a loopback address.
 
-// Commands.
+Exit status: 0 the drill succeeded, 1 the drill failed (the result file has the reason), 2 the drill could not ` +
+	`run or was interrupted (the result file is unchanged).`
+
+// Command names.
 const (
 	drillCommand = "drill"
 	getCommand   = "get"
 	copyCommand  = "copy"
 )
 
-var kms = regexp.MustCompile(`\bkms"?\s*:`) //nolint:gochecknoglobals // a constant
+// kmsProvider matches a KMS provider in an EncryptionConfiguration, written in YAML or JSON.
+var kmsProvider = regexp.MustCompile(`\bkms"?\s*:`) //nolint:gochecknoglobals // never modified
 
-// flags are the command line.
+// flags holds the parsed command line.
 type flags struct {
-	app        *kingpin.Application
+	app    *kingpin.Application
+	stderr io.Writer
+
+	command     string
+	printedInfo bool // the help or the version was printed
+	logLevel    string
+	logFormat   string
+
 	configFile string
 	cluster    string
 	store      string
@@ -49,87 +63,125 @@ type flags struct {
 	directory  string
 	resultFile string
 	timeout    time.Duration
-	apiServer  member.APIServer
-	encryption string // configuration file
-	allowKMS   bool
-	get        member.Name
-	command    string
-	copyTo     string
-	level      string
-	format     string
-	done       bool // --help or --version has been printed
-	stderr     io.Writer
+
+	apiServer      member.APIServer
+	encryptionFile string
+	allowKMS       bool
+
+	get    member.ObjectRef // arguments of the get command
+	copyTo string           // argument of the copy command
 }
 
-// plan is the result of the flags and the configuration.
-type plan struct {
+// settings combines the flags and the configuration file.
+type settings struct {
 	options    drill.Options
-	resultFile string
+	resultFile string // empty if no result is to be written
 }
 
 func newFlags(stdout, stderr io.Writer) *flags {
 	f := &flags{app: kingpin.New("etcd_restore_drill", help), stderr: stderr}
 	f.app.UsageWriter(stdout).ErrorWriter(stderr)
-	f.app.Terminate(func(int) { f.done = true })
+	f.app.Terminate(func(int) { f.printedInfo = true })
 	f.app.Version(version.Print("etcd_restore_drill"))
 	f.app.HelpFlag.Short('h')
-	f.app.Flag("config.file", "Configuration file of etcd_exporter, which has the backup store. (default: none)").PlaceHolder("FILE").StringVar(&f.configFile)
-	f.app.Flag("cluster", "Name of the cluster in --config.file. (default: the only one)").PlaceHolder("NAME").StringVar(&f.cluster)
-	f.app.Flag("store", "Name of the cluster's backup store. (default: the only one)").PlaceHolder("NAME").StringVar(&f.store)
-	f.app.Flag("snapshot", "Restore this snapshot file, plain or compressed, instead of one from --config.file. (default: none)").PlaceHolder("FILE").SetValue(absolute(&f.snapshot))
-	f.app.Flag("directory", "Directory for temporary data. Needs free space for three times the snapshot and 256 MiB. Only this user can read the data, and it is removed at the end.").
-		PlaceHolder("DIR").StringVar(&f.directory)
-	f.app.Flag("result-file", "File for the result. (default: the store's drill_result_file)").PlaceHolder("FILE").StringVar(&f.resultFile)
-	f.app.Flag("timeout", "Time limit. A drill that is still restoring by then has failed.").Default("30m").SetValue(cli.Duration("--timeout", &f.timeout))
-	f.app.Flag("kube-apiserver", "Also start this kube-apiserver, of the cluster's version, on the restored data, and read every object. (default: none)").PlaceHolder("FILE").SetValue(absolute(&f.apiServer.Program))
-	f.app.Flag("kube-apiserver-flag", "Additional flag of kube-apiserver, such as --feature-gates=NAME=true. (repeatable)").PlaceHolder("FLAG").StringsVar(&f.apiServer.Flags)
-	f.app.Flag("encryption-provider-config", "The API server's configuration of encryption at rest. (default: none)").PlaceHolder("FILE").SetValue(absolute(&f.encryption))
-	f.app.Flag("allow-kms", "Allow KMS providers in that file. The drill then asks the real key service.").BoolVar(&f.allowKMS)
-	f.app.Flag("ignore-resource", "Resource with keys that no API server knows any more, such as podsecuritypolicy. (repeatable)").PlaceHolder("NAME").StringsVar(&f.apiServer.Ignore)
-	f.app.Flag("log.level", "Only log messages with this severity or above: debug, info, warn, error.").Default("info").SetValue(cli.Word("--log.level", &f.level, "debug", "info", "warn", "error"))
-	f.app.Flag("log.format", "Output format of log messages: logfmt or json.").Default("logfmt").SetValue(cli.Word("--log.format", &f.format, "logfmt", "json"))
 
-	f.app.Command(drillCommand, "Run a restore drill.").Default()
-	get := f.app.Command(getCommand, "Print one object of the snapshot as YAML. Needs --kube-apiserver.")
-	get.Arg("kind", "Kind or resource, such as configmap or deployments.apps.").Required().StringVar(&f.get.Kind)
+	f.drillFlags()
+	f.apiServerFlags()
+	f.app.Flag("log.level", "Only log messages with the given severity or above: debug, info, warn or error.").
+		Default("info").SetValue(cli.Word("--log.level", &f.logLevel, "debug", "info", "warn", "error"))
+	f.app.Flag("log.format", "Output format of log messages: logfmt or json.").
+		Default("logfmt").SetValue(cli.Word("--log.format", &f.logFormat, "logfmt", "json"))
+
+	f.app.Command(drillCommand, "Run a restore drill. This is the default command.").Default()
+
+	get := f.app.Command(getCommand, "Print a Kubernetes object from the snapshot as YAML. Requires --kube-apiserver.")
+	get.Arg("kind", "Kind or resource name, such as configmap or deployments.apps.").Required().StringVar(&f.get.Kind)
 	get.Arg("name", "Name of the object.").Required().StringVar(&f.get.Name)
-	get.Flag("namespace", "Its namespace.").Short('n').Default("default").StringVar(&f.get.Namespace)
-	get.Flag("show-secrets", "Also print Secrets.").BoolVar(&f.get.ShowSecrets)
-	f.app.Command(copyCommand, "Copy this program, for images without a shell.").Arg("file", "The new file.").Required().StringVar(&f.copyTo)
+	get.Flag("namespace", "Namespace of the object.").Short('n').Default("default").StringVar(&f.get.Namespace)
+	get.Flag("show-secrets", "Allow printing a Secret.").BoolVar(&f.get.ShowSecrets)
+
+	f.app.Command(copyCommand, "Copy this binary to a file, for use in container images that have no shell.").
+		Arg("file", "Destination path.").Required().StringVar(&f.copyTo)
 	return f
 }
 
-// parse reads the command line and the configuration.
-func (f *flags) parse(args []string) (plan, error) {
-	var err error
-	if f.command, err = f.app.Parse(args); err != nil && !f.done {
-		return plan{}, fmt.Errorf("%w; see etcd_restore_drill --help", err)
-	}
-	if f.done || f.command == copyCommand {
-		return plan{}, nil
-	}
-	if err := f.check(); err != nil {
-		return plan{}, fmt.Errorf("%w; see etcd_restore_drill --help", err)
-	}
-	log := cli.NewLogger(f.stderr, f.level, f.format)
-	backup, err := f.backup()
-	if err != nil {
-		return plan{}, err
-	}
-	if f.resultFile == "" {
-		f.resultFile = backup.DrillResultFile
-	}
-	if err := writable(f.resultFile); err != nil {
-		return plan{}, err
-	}
-	return f.plan(backup, log)
+// drillFlags declares the flags that select what to restore, and where.
+func (f *flags) drillFlags() {
+	f.app.Flag("config.file", "Path to the etcd_exporter configuration file that defines the backup store.").
+		PlaceHolder("FILE").StringVar(&f.configFile)
+	f.app.Flag("cluster", "Name of the cluster in --config.file. Only needed if there are several.").
+		PlaceHolder("NAME").StringVar(&f.cluster)
+	f.app.Flag("store", "Name of the backup store in --config.file. Only needed if there are several.").
+		PlaceHolder("NAME").StringVar(&f.store)
+	f.app.Flag("snapshot", "Path to a snapshot file to restore, instead of using --config.file. It may be compressed.").
+		PlaceHolder("FILE").SetValue(absolutePath(&f.snapshot))
+	f.app.Flag("directory",
+		"Directory for temporary data (required). It needs free space of three times the snapshot size plus 256 MiB. "+
+			"The data is only readable by the current user and is removed afterward.").
+		PlaceHolder("DIR").StringVar(&f.directory)
+	f.app.Flag("result-file", "File to write the result to. (default: the store's drill_result_file)").
+		PlaceHolder("FILE").StringVar(&f.resultFile)
+	f.app.Flag("timeout", "Time limit for the drill. A restore that takes longer counts as failed.").
+		Default("30m").SetValue(cli.Duration("--timeout", &f.timeout))
 }
 
+// apiServerFlags declares the flags for reading the restored data through kube-apiserver.
+func (f *flags) apiServerFlags() {
+	f.app.Flag("kube-apiserver",
+		"Path to a kube-apiserver binary of the same version as the cluster. "+
+			"If set, the drill starts it on the restored data and reads every object.").
+		PlaceHolder("FILE").SetValue(absolutePath(&f.apiServer.Program))
+	f.app.Flag("kube-apiserver-flag",
+		"Extra flag to pass to kube-apiserver, such as --feature-gates=NAME=true. Can be repeated.").
+		PlaceHolder("FLAG").StringsVar(&f.apiServer.Flags)
+	f.app.Flag("encryption-provider-config",
+		"Path to the cluster's EncryptionConfiguration file, if it uses encryption at rest.").
+		PlaceHolder("FILE").SetValue(absolutePath(&f.encryptionFile))
+	f.app.Flag("allow-kms",
+		"Allow KMS providers in --encryption-provider-config. The drill then sends requests to the real KMS.").
+		BoolVar(&f.allowKMS)
+	f.app.Flag("ignore-resource",
+		"Resource to skip because it still has keys but is no longer served, such as podsecuritypolicy. Can be repeated.").
+		PlaceHolder("NAME").StringsVar(&f.apiServer.Ignore)
+}
+
+// parse parses the command line and loads the configuration.
+func (f *flags) parse(args []string) (settings, error) {
+	var err error
+	f.command, err = f.app.Parse(args)
+	if err != nil && !f.printedInfo {
+		return settings{}, fmt.Errorf("%w; see etcd_restore_drill --help", err)
+	}
+	if f.printedInfo || f.command == copyCommand {
+		return settings{}, nil
+	}
+	if err := f.check(); err != nil {
+		return settings{}, fmt.Errorf("%w; see etcd_restore_drill --help", err)
+	}
+
+	store, err := f.selectStore()
+	if err != nil {
+		return settings{}, err
+	}
+
+	if f.resultFile == "" {
+		f.resultFile = store.DrillResultFile
+	}
+	if err := checkWritable(f.resultFile); err != nil {
+		return settings{}, err
+	}
+	return f.newSettings(store, cli.NewLogger(f.stderr, f.logLevel, f.logFormat))
+}
+
+// check validates the combination of flags.
 func (f *flags) check() error {
+	usesConfig := f.configFile != "" || f.cluster != "" || f.store != ""
+	needsAPIServer := f.command == getCommand || f.encryptionFile != "" || len(f.apiServer.Flags) > 0
+
 	switch {
 	case f.snapshot == "" && f.configFile == "":
 		return errors.New("--config.file or --snapshot is required")
-	case f.snapshot != "" && f.configFile+f.cluster+f.store != "":
+	case f.snapshot != "" && usesConfig:
 		return errors.New("--snapshot cannot be used together with --config.file, --cluster or --store")
 	case f.timeout <= 0:
 		return errors.New("--timeout must be positive")
@@ -137,70 +189,91 @@ func (f *flags) check() error {
 		return errors.New("--directory is required")
 	case f.apiServer.Program != "":
 		return f.checkAPIServer()
-	case f.command == getCommand || f.encryption != "" || len(f.apiServer.Flags) > 0:
+	case needsAPIServer:
 		return errors.New("--kube-apiserver is required")
 	}
 	return nil
 }
 
-// checkAPIServer returns an error if the drill could not start kube-apiserver.
+// checkAPIServer returns an error if the drill would not be able to start kube-apiserver. It also adds
+// the encryption configuration to the flags for kube-apiserver.
 func (f *flags) checkAPIServer() error {
-	if err := exec.Command(f.apiServer.Program, "--version").Run(); err != nil { //nolint:gosec,noctx // chosen by the user, and returns at once
+	cmd := exec.Command(f.apiServer.Program, "--version") //nolint:gosec,noctx // chosen by the user; exits immediately
+	if err := cmd.Run(); err != nil {
 		return fmt.Errorf("--kube-apiserver: %s --version: %w", f.apiServer.Program, err)
 	}
-	if f.encryption == "" {
+	if f.encryptionFile == "" {
 		return nil
 	}
-	text, err := os.ReadFile(f.encryption)
+
+	text, err := os.ReadFile(f.encryptionFile)
 	if err != nil {
 		return fmt.Errorf("--encryption-provider-config: %w", err)
 	}
-	if kms.Match(text) && !f.allowKMS {
-		return fmt.Errorf("%s has a KMS provider, which the drill would ask for keys: add --allow-kms if it may", f.encryption)
+	if kmsProvider.Match(text) && !f.allowKMS {
+		return fmt.Errorf("%s contains a KMS provider: add --allow-kms to let the drill send requests to it",
+			f.encryptionFile)
 	}
-	f.apiServer.Flags = append(f.apiServer.Flags, "--encryption-provider-config="+f.encryption)
+
+	f.apiServer.Flags = append(f.apiServer.Flags, "--encryption-provider-config="+f.encryptionFile)
 	return nil
 }
 
-func (f *flags) plan(b config.Backup, log *slog.Logger) (plan, error) {
-	b.Verify, b.ScratchDirectory = true, f.directory
+// newSettings opens the backup store and assembles the settings for the drill.
+func (f *flags) newSettings(b config.Backup, log *slog.Logger) (settings, error) {
+	b.Verify = true
+	b.ScratchDirectory = f.directory
 	store, err := backup.New(b, log)
 	if err != nil {
-		return plan{}, fmt.Errorf("backup store %s: %w", b.Name, err)
+		return settings{}, fmt.Errorf("backup store %s: %w", b.Name, err)
 	}
 	store.Complete = f.snapshot != ""
-	p := plan{resultFile: f.resultFile, options: drill.Options{
-		Store: store, Name: b.Name,
-		Directory: f.directory, Timeout: f.timeout, Log: log,
-	}}
+
+	s := settings{
+		resultFile: f.resultFile,
+		options: drill.Options{
+			Store:     store,
+			Name:      b.Name,
+			Directory: f.directory,
+			Timeout:   f.timeout,
+			Log:       log,
+		},
+	}
+
 	if f.apiServer.Program != "" {
-		p.options.APIServer = &f.apiServer
+		s.options.APIServer = &f.apiServer
 	}
 	if f.command == getCommand {
-		f.apiServer.Get, p.resultFile = &f.get, ""
+		f.apiServer.Get = &f.get
+		s.resultFile = ""
 	}
-	return p, nil
+	return s, nil
 }
 
-// writable fails early if the result could not be written at the end.
-func writable(name string) error {
+// checkWritable returns an error if the result file could not be written, so that the drill fails early.
+func checkWritable(name string) error {
+	if name == "" {
+		return nil
+	}
+
 	directory := filepath.Dir(name)
-	if err := unix.Access(directory, unix.W_OK|unix.X_OK); err != nil && name != "" {
+	if err := unix.Access(directory, unix.W_OK|unix.X_OK); err != nil {
 		return fmt.Errorf("cannot write result file %s: directory %s: %w", name, directory, err)
 	}
 	return nil
 }
 
-// absolute is a file name for the drill, which has another working directory.
-func absolute(into *string) cli.Value {
+// absolutePath returns a flag value that stores an absolute path, because the child process runs in
+// a different working directory.
+func absolutePath(into *string) cli.Value {
 	return func(text string) (err error) {
 		*into, err = filepath.Abs(text)
 		return err
 	}
 }
 
-// backup returns the store that the flags select.
-func (f *flags) backup() (config.Backup, error) {
+// selectStore returns the configuration of the backup store that the flags select.
+func (f *flags) selectStore() (config.Backup, error) {
 	if f.snapshot != "" {
 		path, err := filepath.EvalSymlinks(f.snapshot)
 		if err != nil {
@@ -211,29 +284,37 @@ func (f *flags) backup() (config.Backup, error) {
 		}
 		return config.Backup{Path: path}, nil
 	}
-	validated, err := config.NewLoader(f.configFile).Load()
+
+	cfg, err := config.NewLoader(f.configFile).Load()
 	if err != nil {
 		return config.Backup{}, err
 	}
 
-	// In a fleet, a bad file of another cluster does not matter.
-	validated.Failed = slices.DeleteFunc(validated.Failed, func(failed config.Failure) bool { return f.cluster != "" && failed.Name != f.cluster })
-	if err := validated.Err(); err != nil {
+	// Ignore errors in the files of other clusters.
+	cfg.Failed = slices.DeleteFunc(cfg.Failed, func(failed config.Failure) bool {
+		return !selects(f.cluster, failed.Name)
+	})
+	if err := cfg.Err(); err != nil {
 		return config.Backup{}, err
 	}
 
 	var selected []config.Backup
 	var names []string
-	for _, cluster := range validated.Clusters {
+	for _, cluster := range cfg.Clusters {
 		for _, store := range cluster.Backups {
 			names = append(names, cluster.Name+"/"+store.Name)
-			if (f.cluster == "" || f.cluster == cluster.Name) && (f.store == "" || f.store == store.Name) {
+			if selects(f.cluster, cluster.Name) && selects(f.store, store.Name) {
 				selected = append(selected, store)
 			}
 		}
 	}
+
 	if len(selected) != 1 {
-		return config.Backup{}, fmt.Errorf("--cluster and --store select %d backup stores, select one of: %s", len(selected), strings.Join(names, ", "))
+		return config.Backup{}, fmt.Errorf("%d backup stores match: use --cluster and --store to select one of: %s",
+			len(selected), strings.Join(names, ", "))
 	}
 	return selected[0], nil
 }
+
+// selects reports whether the value of a flag selects a name. An empty value selects every name.
+func selects(flagValue, name string) bool { return flagValue == "" || flagValue == name }

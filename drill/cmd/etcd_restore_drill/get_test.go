@@ -12,7 +12,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 
@@ -25,60 +24,120 @@ const (
 	apps = "/apis/apps/v1/namespaces/default/"
 	jobs = "/apis/batch/v1/namespaces/default/"
 
-	containers  = `"containers": [{"name": "c", "image": "i"}]`
-	jobSpec     = `{"template": {"spec": {"restartPolicy": "Never", ` + containers + `}}}`
-	workload    = `"spec": {"selector": {"matchLabels": {"app": "a"}}, "template": {"metadata": {"labels": {"app": "a"}}, "spec": {` + containers + `}}}`
+	containers = `"containers": [{"name": "c", "image": "i"}]`
+	jobSpec    = `{"template": {"spec": {"restartPolicy": "Never", ` + containers + `}}}`
+	workload   = `"spec": {"selector": {"matchLabels": {"app": "a"}},
+		"template": {"metadata": {"labels": {"app": "a"}}, "spec": {` + containers + `}}}`
 	priorities  = "/apis/scheduling.k8s.io/v1/priorityclasses"
 	definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 )
 
-// lostObject is created, saved in a snapshot, deleted, and created from the output of get.
+// lostObject is an object that is created, saved in a snapshot, deleted, and recreated from the output
+// of the get command.
 type lostObject struct {
-	collection, name string
-	metadata, fields string // JSON without the outer braces
-	stays, goes      string // in the object that is created again
+	collection string
+	name       string
+	metadata   string // JSON without the outer braces
+	fields     string // JSON without the outer braces
+	want       string // text that the recreated object must contain
+	wantNot    string // text that it must not contain
 }
 
 func (o lostObject) path() string { return o.collection + "/" + o.name }
 
 func lostObjects() []lostObject {
 	return []lostObject{
-		{collection: core + "configmaps", name: "terminating", metadata: `"finalizers": ["example.com/keep"]`, fields: `"data": {"a": "b"}`, stays: `"finalizers":["example.com/keep"]`, goes: "deletionTimestamp"},
-		{collection: "/api/v1/namespaces", name: "shop", fields: `"spec": {}`, stays: `"phase":"Active"`},
+		{
+			collection: core + "configmaps",
+			name:       "terminating",
+			metadata:   `"finalizers": ["example.com/keep"]`,
+			fields:     `"data": {"a": "b"}`,
+			want:       `"finalizers":["example.com/keep"]`,
+			wantNot:    "deletionTimestamp",
+		},
+		{collection: "/api/v1/namespaces", name: "shop", fields: `"spec": {}`, want: `"phase":"Active"`},
 		{collection: jobs + "jobs", name: "migrate", fields: `"spec": ` + jobSpec},
-		{collection: jobs + "cronjobs", name: "nightly", fields: `"spec": {"schedule": "@daily", "jobTemplate": {"spec": ` + jobSpec + `}}`},
+		{
+			collection: jobs + "cronjobs",
+			name:       "nightly",
+			fields:     `"spec": {"schedule": "@daily", "jobTemplate": {"spec": ` + jobSpec + `}}`,
+		},
 		{collection: apps + "deployments", name: "web", fields: workload},
 		{collection: apps + "statefulsets", name: "db", fields: workload},
 		{collection: apps + "daemonsets", name: "agent", fields: workload},
-		{collection: core + "pods", name: "debugged", fields: `"spec": {"priorityClassName": "high", ` + containers + `}`, stays: `"priority":2`, goes: `"nodeName"`},
-		{collection: core + "pods", name: "pinned", fields: `"spec": {"nodeName": "worker", ` + containers + `}`, stays: `"nodeName":"worker"`},
-		{collection: core + "services", name: "chosen", fields: `"spec": {"type": "NodePort", "clusterIP": "10.43.0.10", "ports": [{"port": 53, "nodePort": 30053}]}`, stays: `"nodePort":30053}],"clusterIP":"10.43.0.10"`},
-		{collection: core + "services", name: "allocated", fields: `"spec": {"type": "LoadBalancer", "externalTrafficPolicy": "Local", "ports": [{"port": 80}]}`},
-		{collection: core + "services", name: "headless", fields: `"spec": {"clusterIP": "None"}`, stays: `"clusterIP":"None"`},
 		{
-			collection: "/api/v1/persistentvolumes", name: "disk", stays: `"claimRef":{"namespace":"default","name":"data"}`,
-			fields: `"spec": {"capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"], "hostPath": {"path": "/data"}, "claimRef": {"namespace": "default", "name": "data", "uid": "old"}}`,
+			collection: core + "pods",
+			name:       "debugged",
+			fields:     `"spec": {"priorityClassName": "high", ` + containers + `}`,
+			want:       `"priority":2`,
+			wantNot:    `"nodeName"`,
 		},
 		{
-			collection: core + "persistentvolumeclaims", name: "data", metadata: `"annotations": {"pv.kubernetes.io/bind-completed": "yes"}`, stays: `"volumeName":"disk"`, goes: "bind-completed",
-			fields: `"spec": {"volumeName": "disk", "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}`,
+			collection: core + "pods",
+			name:       "pinned",
+			fields:     `"spec": {"nodeName": "worker", ` + containers + `}`,
+			want:       `"nodeName":"worker"`,
+		},
+		{
+			collection: core + "services",
+			name:       "chosen",
+			fields:     `"spec": {"type": "NodePort", "clusterIP": "10.43.0.10", "ports": [{"port": 53, "nodePort": 30053}]}`,
+			want:       `"nodePort":30053}],"clusterIP":"10.43.0.10"`,
+		},
+		{
+			collection: core + "services",
+			name:       "allocated",
+			fields:     `"spec": {"type": "LoadBalancer", "externalTrafficPolicy": "Local", "ports": [{"port": 80}]}`,
+		},
+		{
+			collection: core + "services",
+			name:       "headless",
+			fields:     `"spec": {"clusterIP": "None"}`,
+			want:       `"clusterIP":"None"`,
+		},
+		{
+			collection: "/api/v1/persistentvolumes",
+			name:       "disk",
+			want:       `"claimRef":{"namespace":"default","name":"data"}`,
+			fields: `"spec": {"capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"],
+				"hostPath": {"path": "/data"}, "claimRef": {"namespace": "default", "name": "data", "uid": "old"}}`,
+		},
+		{
+			collection: core + "persistentvolumeclaims",
+			name:       "data",
+			metadata:   `"annotations": {"pv.kubernetes.io/bind-completed": "yes"}`,
+			want:       `"volumeName":"disk"`,
+			wantNot:    "bind-completed",
+			fields: `"spec": {"volumeName": "disk", "accessModes": ["ReadWriteOnce"],
+				"resources": {"requests": {"storage": "1Gi"}}}`,
 		},
 		{collection: core + "serviceaccounts", name: "ci", fields: `"secrets": [{"name": "ci"}]`},
 		{
-			collection: core + "secrets", name: "ci", metadata: `"annotations": {"kubernetes.io/service-account.name": "ci", "kubernetes.io/service-account.uid": "old"}`,
-			fields: `"type": "kubernetes.io/service-account-token", "stringData": {"token": "old"}`, goes: "service-account.uid",
+			collection: core + "secrets",
+			name:       "ci",
+			metadata:   `"annotations": {"kubernetes.io/service-account.name": "ci", "kubernetes.io/service-account.uid": "old"}`,
+			fields:     `"type": "kubernetes.io/service-account-token", "stringData": {"token": "old"}`,
+			wantNot:    "service-account.uid",
 		},
 		{
-			collection: definitions, name: "widgets.example.com",
-			fields: `"spec": {"group": "example.com", "scope": "Namespaced", "names": {"plural": "widgets", "kind": "Widget"},
-				"versions": [{"name": "v1", "served": true, "storage": true, "schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": true}}}]}`,
+			collection: definitions,
+			name:       "widgets.example.com",
+			fields: `"spec": {"group": "example.com", "scope": "Namespaced",
+				"names": {"plural": "widgets", "kind": "Widget"},
+				"versions": [{"name": "v1", "served": true, "storage": true,
+				"schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": true}}}]}`,
 		},
-		{collection: "/apis/example.com/v1/namespaces/default/widgets", name: "a", fields: `"apiVersion": "example.com/v1", "kind": "Widget", "status": {"size": 3}`, stays: `"status":{"size":3}`},
+		{
+			collection: "/apis/example.com/v1/namespaces/default/widgets",
+			name:       "a",
+			fields:     `"apiVersion": "example.com/v1", "kind": "Widget", "status": {"size": 3}`,
+			want:       `"status":{"size":3}`,
+		},
 	}
 }
 
-// TestKubernetesGet: get prints objects of a snapshot that contains both alarms, and the API
-// server accepts them after they were deleted and the cluster has moved on.
+// TestKubernetesGet prints objects from a snapshot that contains both alarms, and checks that the API
+// server accepts them after they have been deleted and the cluster has changed.
 func TestKubernetesGet(t *testing.T) {
 	c := newCluster(t)
 	encryption := c.encryption("one")
@@ -89,22 +148,23 @@ func TestKubernetesGet(t *testing.T) {
 		c.loseObjects()
 
 		for _, o := range lostObjects() {
-			_, process, printed, log := c.drill(snapshot, encryption, "get", path.Base(o.collection), o.name, "--show-secrets")
-			if !process.Success() || !strings.Contains(log, "alarm=NOSPACE") || !strings.Contains(log, "alarm=CORRUPT") {
-				t.Fatalf("%s: %v\n%s", o.path(), process, log)
+			out := c.drill(snapshot, encryption, "get", path.Base(o.collection), o.name, "--show-secrets")
+			warned := strings.Contains(out.stderr, "alarm=NOSPACE") && strings.Contains(out.stderr, "alarm=CORRUPT")
+			if !out.process.Success() || !warned {
+				t.Fatalf("%s: %v\n%s", o.path(), out.process, out.stderr)
 			}
 
 			c.await(o.collection)
-			created, err := c.send(http.MethodPost, o.collection, "application/yaml", printed)
-			hasTooMuch := o.goes != "" && strings.Contains(created, o.goes)
-			if err != nil || !strings.Contains(created, o.stays) || hasTooMuch {
-				t.Errorf("%s: %v, want %q and not %q in %s\n%s", o.path(), err, o.stays, o.goes, created, printed)
+			created, err := c.send(http.MethodPost, o.collection, "application/yaml", out.stdout)
+			hasUnwanted := o.wantNot != "" && strings.Contains(created, o.wantNot)
+			if err != nil || !strings.Contains(created, o.want) || hasUnwanted {
+				t.Errorf("%s: %v, want %q and not %q in %s\n%s", o.path(), err, o.want, o.wantNot, created, out.stdout)
 			}
 		}
 	})
 }
 
-// createLostObjects also does to the objects what the scheduler and users do later.
+// createLostObjects creates the objects, and then changes some as the scheduler or a user would.
 func (c *cluster) createLostObjects() {
 	c.Helper()
 	c.create(priorities, `{"metadata": {"name": "high"}, "value": 1}`)
@@ -117,7 +177,8 @@ func (c *cluster) createLostObjects() {
 	}
 
 	c.create(core+"pods/debugged/binding", `{"metadata": {"name": "debugged"}, "target": {"name": "worker"}}`)
-	c.patch(core+"pods/debugged/ephemeralcontainers", `{"spec": {"ephemeralContainers": [{"name": "debug", "image": "i"}]}}`)
+	c.patch(core+"pods/debugged/ephemeralcontainers",
+		`{"spec": {"ephemeralContainers": [{"name": "debug", "image": "i"}]}}`)
 	drilltest.Must(c, c.request(http.MethodDelete, core+"configmaps/terminating?propagationPolicy=Foreground", ""))
 	drilltest.Must(c, c.request(http.MethodDelete, "/api/v1/namespaces/shop", ""))
 }
@@ -127,7 +188,8 @@ func (c *cluster) snapshotWithAlarms() string {
 	client, err := c.Client()
 	drilltest.Must(c, err)
 
-	drilltest.Must(c, drilltest.Raise(c.Context(), client, etcdserverpb.AlarmType_NOSPACE, etcdserverpb.AlarmType_CORRUPT))
+	drilltest.Must(c,
+		drilltest.RaiseAlarms(c.Context(), client, etcdserverpb.AlarmType_NOSPACE, etcdserverpb.AlarmType_CORRUPT))
 	snapshot := c.snapshot("alarms")
 	drilltest.Must(c, c.Disarm(c.Context()))
 	return snapshot
@@ -141,7 +203,9 @@ func (c *cluster) loseObjects() {
 	text, err := c.send(http.MethodGet, core+"services/allocated", "", "")
 	drilltest.Must(c, err, json.Unmarshal([]byte(text), &service))
 
-	drilltest.Must(c, c.request(http.MethodPut, "/api/v1/namespaces/shop/finalize", `{"metadata": {"name": "shop"}, "spec": {"finalizers": []}}`))
+	drilltest.Must(c,
+		c.request(http.MethodPut, "/api/v1/namespaces/shop/finalize", `{"metadata": {"name": "shop"},
+			"spec": {"finalizers": []}}`))
 	for _, o := range slices.Backward(lostObjects()) {
 		c.purge(o.path())
 	}
@@ -151,10 +215,10 @@ func (c *cluster) loseObjects() {
 	c.create(priorities, `{"metadata": {"name": "high"}, "value": 2}`)
 }
 
-// purge deletes an object, although no controller removes its finalizers.
+// purge deletes an object and removes its finalizers, since no controller is running.
 func (c *cluster) purge(object string) {
 	c.Helper()
-	drilltest.Must(c, stack.Await(c.Context(), time.Minute, "the deletion of "+object, func() error {
+	drilltest.Must(c, stack.Await(c.Context(), deadline, "the deletion of "+object, func() error {
 		_ = c.request(http.MethodDelete, object+"?gracePeriodSeconds=0", "")
 		_, err := c.send(http.MethodPatch, object, "application/merge-patch+json", `{"metadata": {"finalizers": null}}`)
 		if err != nil && strings.Contains(err.Error(), `"NotFound"`) {

@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"os"
 	"os/exec"
@@ -31,8 +32,8 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-// isolated runs a command in a network namespace, and counts the packets that leave it. It has a
-// default route, so every attempt to reach another host counts.
+// isolated is a shell script that runs a command in a network namespace and counts the packets that leave
+// it. The namespace has a default route, so every attempt to reach another host is counted.
 const isolated = `ip link set lo up && ip link add out type veth peer name sink &&
 ip link set out arp off addrgenmode none up && ip link set sink addrgenmode none up &&
 ip addr add 10.0.0.2/8 dev out && ip route add default dev out || exit 99
@@ -44,7 +45,9 @@ exit $status`
 type cluster struct {
 	testing.TB
 	*lab.Lab
-	program, dir, address string
+	program string
+	dir     string
+	address string
 }
 
 func newCluster(t testing.TB) *cluster {
@@ -52,17 +55,27 @@ func newCluster(t testing.TB) *cluster {
 	l, err := lab.Start(t.Context(), lab.Options{Members: 1, TLS: lab.Plain})
 	drilltest.Must(t, err)
 	t.Cleanup(func() { drilltest.Must(t, l.Close()) })
+
 	program, err := stack.Tool(filepath.Join("..", "..", ".."), "kube-apiserver")
 	drilltest.Must(t, err)
 	return &cluster{TB: t, Lab: l, program: program, dir: t.TempDir()}
 }
 
-// encryption writes a configuration that uses the first key and accepts the others.
+// encryption writes an EncryptionConfiguration that encrypts with the first key and accepts the others.
 func (c *cluster) encryption(keys ...string) string {
-	text := "apiVersion: apiserver.config.k8s.io/v1\nkind: EncryptionConfiguration\nresources:\n- resources: [secrets]\n  providers:\n  - aesgcm:\n      keys:\n"
+	text := `apiVersion: apiserver.config.k8s.io/v1
+kind: EncryptionConfiguration
+resources:
+- resources: [secrets]
+  providers:
+  - aesgcm:
+      keys:
+`
 	for _, key := range keys {
-		text += fmt.Sprintf("      - {name: %s, secret: %s}\n", key, base64.StdEncoding.EncodeToString([]byte(fmt.Sprintf("%032s", key))))
+		secret := base64.StdEncoding.EncodeToString(fmt.Appendf(nil, "%032s", key))
+		text += fmt.Sprintf("      - {name: %s, secret: %s}\n", key, secret)
 	}
+
 	name := filepath.Join(c.dir, strings.Join(keys, "-")+".yaml")
 	drilltest.Must(c, os.WriteFile(name, []byte(text), 0o600))
 	return name
@@ -72,19 +85,33 @@ func (c *cluster) encryption(keys ...string) string {
 func (c *cluster) serve(encryption string, write func()) {
 	c.Helper()
 	_, key, err := cert.GenerateSelfSignedCertKey("127.0.0.1", nil, nil)
-	keyFile, tokens := filepath.Join(c.dir, "sa.key"), filepath.Join(c.dir, "tokens.csv")
-	drilltest.Must(c, err, os.WriteFile(keyFile, key, 0o600), os.WriteFile(tokens, []byte("token,admin,admin,system:masters\n"), 0o600))
+	keyFile := filepath.Join(c.dir, "sa.key")
+	tokens := filepath.Join(c.dir, "tokens.csv")
+	drilltest.Must(c, err, os.WriteFile(keyFile, key, 0o600),
+		os.WriteFile(tokens, []byte("token,admin,admin,system:masters\n"), 0o600))
+
 	address, release, err := lab.FreeAddress()
 	drilltest.Must(c, err)
 	defer release()
 	c.address = address
-	cmd := exec.CommandContext(context.WithoutCancel(c.Context()), c.program, "--etcd-servers="+c.Endpoints()[0],
-		"--bind-address=127.0.0.1", "--secure-port="+strings.TrimPrefix(address, "127.0.0.1:"), "--advertise-address=192.0.2.1", "--cert-dir="+c.dir, "--token-auth-file="+tokens,
-		"--service-account-issuer=https://kubernetes.default.svc", "--service-account-key-file="+keyFile, "--service-account-signing-key-file="+keyFile,
-		"--disable-admission-plugins=ServiceAccount,ValidatingAdmissionWebhook", "--service-cluster-ip-range=10.43.0.0/16", "--encryption-provider-config="+encryption)
+
+	cmd := exec.CommandContext(context.WithoutCancel(c.Context()), c.program,
+		"--etcd-servers="+c.Endpoints()[0],
+		"--bind-address=127.0.0.1",
+		"--secure-port="+strings.TrimPrefix(address, "127.0.0.1:"),
+		"--advertise-address=192.0.2.1",
+		"--cert-dir="+c.dir,
+		"--token-auth-file="+tokens,
+		"--service-account-issuer=https://kubernetes.default.svc",
+		"--service-account-key-file="+keyFile,
+		"--service-account-signing-key-file="+keyFile,
+		"--disable-admission-plugins=ServiceAccount,ValidatingAdmissionWebhook",
+		"--service-cluster-ip-range=10.43.0.0/16",
+		"--encryption-provider-config="+encryption)
 	process, err := child.Start(cmd)
 	drilltest.Must(c, err)
 	defer func() { _ = process.Stop(20 * time.Second) }()
+
 	c.await("/readyz")
 	write()
 }
@@ -94,7 +121,7 @@ func (c *cluster) request(method, path, body string) error {
 	return err
 }
 
-// send returns the answer of the API server.
+// send sends a request to the API server and returns the response body.
 func (c *cluster) send(method, path, contentType, body string) (string, error) {
 	request, err := http.NewRequestWithContext(c.Context(), method, "https://"+c.address+path, strings.NewReader(body))
 	if err != nil {
@@ -102,12 +129,17 @@ func (c *cluster) send(method, path, contentType, body string) (string, error) {
 	}
 	request.Header.Set("Authorization", "Bearer token")
 	request.Header.Set("Content-Type", contentType)
-	client := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}}
+
+	client := http.Client{Transport: &http.Transport{
+		TLSClientConfig:   &tls.Config{InsecureSkipVerify: true},
+		DisableKeepAlives: true,
+	}}
 	response, err := client.Do(request)
 	if err != nil {
 		return "", err
 	}
 	defer response.Body.Close()
+
 	text, err := io.ReadAll(response.Body)
 	if err != nil || response.StatusCode >= 300 {
 		return "", fmt.Errorf("%s: %s: %w", path, text, err)
@@ -115,9 +147,12 @@ func (c *cluster) send(method, path, contentType, body string) (string, error) {
 	return string(text), nil
 }
 
+// await waits until a GET request for path succeeds.
 func (c *cluster) await(path string) {
 	c.Helper()
-	drilltest.Must(c, stack.Await(c.Context(), 3*time.Minute, path, func() error { return c.request(http.MethodGet, path, "") }))
+	drilltest.Must(c, stack.Await(c.Context(), deadline, path, func() error {
+		return c.request(http.MethodGet, path, "")
+	}))
 }
 
 func (c *cluster) create(path, format string, args ...any) {
@@ -125,6 +160,7 @@ func (c *cluster) create(path, format string, args ...any) {
 	drilltest.Must(c, c.request(http.MethodPost, path, fmt.Sprintf(format, args...)))
 }
 
+// snapshot applies ops directly to etcd, and then saves a snapshot and returns its path.
 func (c *cluster) snapshot(name string, ops ...clientv3.Op) string {
 	c.Helper()
 	client, err := c.Client()
@@ -133,19 +169,36 @@ func (c *cluster) snapshot(name string, ops ...clientv3.Op) string {
 		_, err := client.Do(c.Context(), op)
 		drilltest.Must(c, err)
 	}
+
 	file := filepath.Join(c.dir, name+".db")
 	drilltest.Must(c, c.Snapshot(c.Context(), file))
 	return file
 }
 
-// drill runs the program in a network namespace.
-func (c *cluster) drill(snapshot, encryption string, args ...string) (result backup.Drill, process *os.ProcessState, stdout, stderr string) {
+// drillOutput is everything that a drill process produces.
+type drillOutput struct {
+	result  backup.Drill // zero if no result file was written
+	process *os.ProcessState
+	stdout  string
+	stderr  string
+}
+
+// drill runs etcd_restore_drill in a network namespace, and checks that it sends no packets to other hosts.
+func (c *cluster) drill(snapshot, encryption string, args ...string) drillOutput {
 	c.Helper()
-	var out, log bytes.Buffer
 	name := filepath.Join(c.TempDir(), "result.json")
-	args = append(args, "--snapshot="+snapshot, "--directory="+c.TempDir(), "--result-file="+name, "--kube-apiserver="+c.program, "--encryption-provider-config="+encryption)
-	cmd := exec.CommandContext(c.Context(), "unshare", append([]string{"-rn", "sh", "-c", isolated, "sh", os.Args[0]}, args...)...)
-	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), asProgram+"=1"), &out, &log
+	args = append(args,
+		"--snapshot="+snapshot,
+		"--directory="+c.TempDir(),
+		"--result-file="+name,
+		"--kube-apiserver="+c.program,
+		"--encryption-provider-config="+encryption)
+
+	var out, log bytes.Buffer
+	cmd := isolatedCommand(c.Context(), os.Args[0], args...)
+	cmd.Env = append(os.Environ(), asProgram+"=1")
+	cmd.Stdout = &out
+	cmd.Stderr = &log
 	err := cmd.Run()
 	if _, exited := errors.AsType[*exec.ExitError](err); err != nil && !exited {
 		c.Fatal(err)
@@ -153,88 +206,162 @@ func (c *cluster) drill(snapshot, encryption string, args ...string) (result bac
 	if !strings.Contains(log.String(), "packets out: 0\n") {
 		c.Errorf("the drill tried to reach another host:\n%s", &log)
 	}
-	result, err = backup.ReadDrill(name)
+
+	result, err := backup.ReadDrill(name)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		c.Error(err)
 	}
-	return result, cmd.ProcessState, out.String(), log.String()
+	return drillOutput{result: result, process: cmd.ProcessState, stdout: out.String(), stderr: log.String()}
 }
 
-// TestKubernetes runs drills on snapshots of a real API server. It has everything that calls
-// out: an aggregated API server, webhooks, and objects that need a conversion webhook.
+// isolatedCommand returns a command that runs a program through the isolated script.
+func isolatedCommand(ctx context.Context, program string, args ...string) *exec.Cmd {
+	return exec.CommandContext(ctx, "unshare", append([]string{"-rn", "sh", "-c", isolated, "sh", program}, args...)...)
+}
+
+// TestKubernetes runs drills on snapshots of a real API server. The data includes everything that makes an
+// API server call other hosts: an aggregated API, admission webhooks and conversion webhooks.
 func TestKubernetes(t *testing.T) {
-	if out, err := exec.CommandContext(t.Context(), "unshare", "-rn", "sh", "-c", isolated, "sh", "bash", "-c", "echo >/dev/udp/10.1.2.3/9").CombinedOutput(); err != nil || !strings.Contains(string(out), "packets out: 1\n") {
+	out, err := isolatedCommand(t.Context(), "bash", "-c", "echo >/dev/udp/10.1.2.3/9").CombinedOutput()
+	if err != nil || !strings.Contains(string(out), "packets out: 1\n") {
 		t.Fatalf("a packet that leaves the network namespace is not counted: %v\n%s", err, out)
 	}
-	c := newCluster(t)
-	const crd = `{"metadata": {"name": "%[1]s.example.com"}, "spec": {"group": "example.com", "scope": "Namespaced", "names": {"plural": "%[1]s", "kind": "%[2]s"}, "conversion": %[3]s,
-		"versions": [{"name": "v1", "served": true, "storage": true, "schema": %[4]s}, {"name": "v2", "served": true, "storage": false, "schema": %[4]s}]}}`
+
+	const crd = `{"metadata": {"name": "%[1]s.example.com"},
+		"spec": {"group": "example.com", "scope": "Namespaced", "names": {"plural": "%[1]s", "kind": "%[2]s"},
+		"conversion": %[3]s,
+		"versions": [{"name": "v1", "served": true, "storage": true, "schema": %[4]s},
+		{"name": "v2", "served": true, "storage": false, "schema": %[4]s}]}}`
+
 	const anything = `{"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": true}}`
-	const webhook = `{"metadata": {"name": "policy"}, "webhooks": [{"name": "policy.example.com", "sideEffects": "None", "admissionReviewVersions": ["v1"], "clientConfig": {"url": "https://10.1.2.3/"},
+	const webhook = `{"metadata": {"name": "policy"}, "webhooks": [{"name": "policy.example.com",
+		"sideEffects": "None", "admissionReviewVersions": ["v1"], "clientConfig": {"url": "https://10.1.2.3/"},
 		"rules": [{"apiGroups": ["*"], "apiVersions": ["*"], "resources": ["*"], "operations": ["*"]}]}]}`
-	const crds, widgets = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", "/apis/example.com/v1/namespaces/default/"
-	one, two, both := c.encryption("one"), c.encryption("two"), c.encryption("two", "one")
+	const crds = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+	const widgets = "/apis/example.com/v1/namespaces/default/"
+
+	c := newCluster(t)
+	one := c.encryption("one")
+	two := c.encryption("two")
+	both := c.encryption("two", "one")
 	c.serve(one, func() {
 		for i := range 600 { // more than one page
-			c.create("/api/v1/namespaces/default/configmaps", `{"metadata": {"name": "settings-%d"}, "data": {"a": "b"}}`, i)
+			c.create("/api/v1/namespaces/default/configmaps",
+				`{"metadata": {"name": "settings-%d"}, "data": {"a": "b"}}`, i)
 		}
-		c.create("/api/v1/namespaces/default/secrets", `{"metadata": {"name": "old"}, "stringData": {"password": "hunter2"}}`)
+		c.create("/api/v1/namespaces/default/secrets",
+			`{"metadata": {"name": "old"}, "stringData": {"password": "hunter2"}}`)
+
 		c.create(crds, crd, "widgets", "Widget", `{"strategy": "None"}`, anything)
-		c.create(crds, crd, "services", "Service", `{"strategy": "None"}`, anything) // without objects, named like a core resource
-		c.create(crds, crd, "gadgets", "Gadget", `{"strategy": "Webhook", "webhook": {"conversionReviewVersions": ["v1"], "clientConfig": {"url": "https://10.1.2.3/"}}}`, anything)
+		c.create(crds, crd, "services", "Service", `{"strategy": "None"}`, anything) // has the name of a core resource
+		c.create(crds, crd, "gadgets", "Gadget",
+			`{"strategy": "Webhook", "webhook": {"conversionReviewVersions": ["v1"],
+				"clientConfig": {"url": "https://10.1.2.3/"}}}`, anything)
 		c.await(widgets + "widgets")
 		c.await(widgets + "gadgets")
-		c.create(widgets+"widgets", `{"apiVersion": "example.com/v1", "kind": "Widget", "metadata": {"name": "a"}, "size": 12345678901}`)
+		c.create(widgets+"widgets",
+			`{"apiVersion": "example.com/v1", "kind": "Widget", "metadata": {"name": "a"}, "size": 12345678901}`)
 		c.create(widgets+"gadgets", `{"apiVersion": "example.com/v1", "kind": "Gadget", "metadata": {"name": "a"}}`)
-		c.create("/apis/apiregistration.k8s.io/v1/apiservices", `{"metadata": {"name": "v1beta1.metrics.k8s.io"}, "spec": {"group": "metrics.k8s.io", "version": "v1beta1",
-			"service": {"namespace": "default", "name": "kubernetes"}, "groupPriorityMinimum": 100, "versionPriority": 100, "insecureSkipTLSVerify": true}}`)
+
+		c.create("/apis/apiregistration.k8s.io/v1/apiservices", `{"metadata": {"name": "v1beta1.metrics.k8s.io"},
+			"spec": {"group": "metrics.k8s.io", "version": "v1beta1",
+			"service": {"namespace": "default", "name": "kubernetes"}, "groupPriorityMinimum": 100,
+			"versionPriority": 100, "insecureSkipTLSVerify": true}}`)
 		c.create("/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations", webhook)
 	})
+
 	good := c.snapshot("good")
 	c.serve(both, func() {
 		c.create("/api/v1/namespaces/default/secrets", `{"metadata": {"name": "new"}}`)
 	})
 	rotated := c.snapshot("rotated")
+
 	newer := c.snapshot("newer",
-		clientv3.OpPut("/registry/deployments/default/web", `{"apiVersion": "apps/v3", "kind": "Deployment", "metadata": {"namespace": "default", "name": "web"}}`),
-		clientv3.OpPut("/registry/gizmos/default/web", `{"apiVersion": "apps/v3", "kind": "Gizmo", "metadata": {"namespace": "default", "name": "web"}}`))
+		clientv3.OpPut("/registry/deployments/default/web",
+			`{"apiVersion": "apps/v3", "kind": "Deployment", "metadata": {"namespace": "default", "name": "web"}}`),
+		clientv3.OpPut("/registry/gizmos/default/web",
+			`{"apiVersion": "apps/v3", "kind": "Gizmo", "metadata": {"namespace": "default", "name": "web"}}`))
 	broken := c.snapshot("broken",
-		clientv3.OpDelete("/registry/deployments/default/web"), clientv3.OpDelete("/registry/gizmos/default/web"),
-		clientv3.OpDelete("/registry/apiextensions.k8s.io/customresourcedefinitions/widgets.example.com"), clientv3.OpPut("/registry/pods/default/web", "k8s"))
+		clientv3.OpDelete("/registry/deployments/default/web"),
+		clientv3.OpDelete("/registry/gizmos/default/web"),
+		clientv3.OpDelete("/registry/apiextensions.k8s.io/customresourcedefinitions/widgets.example.com"),
+		clientv3.OpPut("/registry/pods/default/web", "k8s"))
+
 	complete, err := os.ReadFile(good)
 	truncated := filepath.Join(c.dir, "truncated.db")
 	drilltest.Must(t, err, os.WriteFile(truncated, complete[:len(complete)/2], 0o600))
 
 	for _, test := range []struct {
-		name, snapshot, encryption, reason string
-		failures                           map[string]int64
+		name       string
+		snapshot   string
+		encryption string
+		reason     string // empty if the drill must succeed
+		failures   map[string]int64
 	}{
 		{name: "good", snapshot: good, encryption: one},
 		{name: "both keys", snapshot: rotated, encryption: both},
-		{name: "wrong key", snapshot: good, encryption: two, reason: "1 secrets (encryption_key)", failures: map[string]int64{"encryption_key": 1}},
-		{name: "half-rotated key", snapshot: rotated, encryption: two, reason: "1 secrets (encryption_key)", failures: map[string]int64{"encryption_key": 1}},
-		{name: "newer Kubernetes", snapshot: newer, encryption: both, reason: "1 deployments (unknown_api), 1 gizmos (unknown_api)", failures: map[string]int64{"unknown_api": 2}},
-		{name: "no definition", snapshot: broken, encryption: both, reason: "1 example.com/widgets (no_definition), 1 pods (undecodable)", failures: map[string]int64{"no_definition": 1, "undecodable": 1}},
+		{
+			name:       "wrong key",
+			snapshot:   good,
+			encryption: two,
+			reason:     "1 secrets (encryption_key)",
+			failures:   map[string]int64{"encryption_key": 1},
+		},
+		{
+			name:       "half-rotated key",
+			snapshot:   rotated,
+			encryption: two,
+			reason:     "1 secrets (encryption_key)",
+			failures:   map[string]int64{"encryption_key": 1},
+		},
+		{
+			name:       "newer Kubernetes",
+			snapshot:   newer,
+			encryption: both,
+			reason:     "1 deployments (unknown_api), 1 gizmos (unknown_api)",
+			failures:   map[string]int64{"unknown_api": 2},
+		},
+		{
+			name:       "no definition",
+			snapshot:   broken,
+			encryption: both,
+			reason:     "1 example.com/widgets (no_definition), 1 pods (undecodable)",
+			failures:   map[string]int64{"no_definition": 1, "undecodable": 1},
+		},
 		{name: "truncated", snapshot: truncated, encryption: one, reason: "truncated"},
 	} {
-		result, process, _, log := c.drill(test.snapshot, test.encryption)
+		out := c.drill(test.snapshot, test.encryption)
+		result := out.result
 		t.Logf("%s: %+v", test.name, result)
+
 		ok := test.reason == ""
-		if process.Success() != ok || result.Success != ok || !strings.Contains(result.Reason, test.reason) || fmt.Sprint(result.Failures) != fmt.Sprint(test.failures) {
-			t.Errorf("%s: %v, %+v, want %q and %v\n%s", test.name, process, result, test.reason, test.failures, log)
+		if out.process.Success() != ok || result.Success != ok {
+			t.Errorf("%s: %v, %+v, want success %t\n%s", test.name, out.process, result, ok, out.stderr)
 		}
-		if ok && (result.Objects < 600 || result.Resources < 10 || result.Recovery["start kube-apiserver"] <= 0) {
-			t.Errorf("%s: %+v", test.name, result)
+		if !strings.Contains(result.Reason, test.reason) || !maps.Equal(result.Failures, test.failures) {
+			t.Errorf("%s: got %+v, want %q and %v\n%s", test.name, result, test.reason, test.failures, out.stderr)
 		}
-		if ok && !strings.Contains(log, `msg="resource not checked" resource=example.com/gadgets reason=conversion_webhook objects=1`) {
-			t.Errorf("%s: the log does not have the resource that needs a webhook:\n%s", test.name, log)
+		if strings.Contains(out.stderr, "hunter2") {
+			t.Errorf("%s: the log contains a secret", test.name)
 		}
-		if strings.Contains(log, "hunter2") {
-			t.Errorf("%s: a secret in the log", test.name)
+		if !ok {
+			continue
+		}
+
+		if result.Objects < 600 || result.Resources < 10 || result.Recovery["start kube-apiserver"] <= 0 {
+			t.Errorf("%s: the result is incomplete: %+v", test.name, result)
+		}
+		const skipped = `msg="resource not checked" resource=example.com/gadgets reason=conversion_webhook objects=1`
+		if !strings.Contains(out.stderr, skipped) {
+			t.Errorf("%s: the log does not mention the resource that needs a webhook:\n%s", test.name, out.stderr)
 		}
 	}
 
-	for _, test := range []struct{ args, want, fails string }{
+	for _, test := range []struct {
+		args  string
+		want  string // in stdout
+		fails string // in stderr; empty if the command must succeed
+	}{
 		{args: "get cm settings-7", want: "data:\n  a: b\n"},
 		{args: "get Widget a -n default", want: "size: 12345678901\n"},
 		{args: "get validatingwebhookconfigurations policy", want: "name: policy.example.com\n"},
@@ -242,24 +369,30 @@ func TestKubernetes(t *testing.T) {
 		{args: "get secret old --show-secrets", want: "password: aHVudGVyMg==\n"},
 		{args: "get secret old", fails: "--show-secrets"},
 		{args: "get secret none --show-secrets", fails: "secrets none: not found"},
-		{args: "get nonsense x", fails: "does not know the kind nonsense"},
+		{args: "get nonsense x", fails: "unknown kind or resource nonsense"},
 	} {
-		result, process, stdout, log := c.drill(good, one, strings.Fields(test.args)...)
-		if process.Success() != (test.fails == "") || !strings.Contains(stdout, test.want) || !strings.Contains(log, test.fails) || !result.Time.IsZero() {
-			t.Errorf("%s: %v, result file %+v, want %q %q:\n%s%s", test.args, process, result, test.want, test.fails, stdout, log)
+		out := c.drill(good, one, strings.Fields(test.args)...)
+		hasOutput := strings.Contains(out.stdout, test.want) && strings.Contains(out.stderr, test.fails)
+		if out.process.Success() != (test.fails == "") || !hasOutput {
+			t.Errorf("%s: %v, want %q %q:\n%s%s", test.args, out.process, test.want, test.fails, out.stdout, out.stderr)
+		}
+		if !out.result.Time.IsZero() {
+			t.Errorf("%s: a result file was written: %+v", test.args, out.result)
 		}
 	}
 }
 
-// BenchmarkKubernetes measures a drill with many objects: copies of a ConfigMap of 1 kB.
+// BenchmarkKubernetes measures a drill with many copies of a 1 kB ConfigMap.
 func BenchmarkKubernetes(b *testing.B) {
 	for _, objects := range []int{10_000, 100_000} {
 		b.Run(fmt.Sprint("objects=", objects), func(b *testing.B) {
 			c := newCluster(b)
 			encryption := c.encryption("one")
 			c.serve(encryption, func() {
-				c.create("/api/v1/namespaces/default/configmaps", `{"metadata": {"name": "settings-000000"}, "data": {"a": "%01000d"}}`, 0)
+				c.create("/api/v1/namespaces/default/configmaps",
+					`{"metadata": {"name": "settings-000000"}, "data": {"a": "%01000d"}}`, 0)
 			})
+
 			client, err := c.Client()
 			drilltest.Must(b, err)
 			first, err := client.Get(b.Context(), "/registry/configmaps/default/settings-000000")
@@ -268,20 +401,23 @@ func BenchmarkKubernetes(b *testing.B) {
 				var ops []clientv3.Op
 				for j := i; j < min(i+100, objects); j++ {
 					name := fmt.Sprintf("settings-%06d", j)
-					ops = append(ops, clientv3.OpPut("/registry/configmaps/default/"+name, strings.ReplaceAll(string(first.Kvs[0].Value), "settings-000000", name)))
+					value := strings.ReplaceAll(string(first.Kvs[0].Value), "settings-000000", name)
+					ops = append(ops, clientv3.OpPut("/registry/configmaps/default/"+name, value))
 				}
 				_, err := client.Txn(b.Context()).Then(ops...).Commit()
 				drilltest.Must(b, err)
 			}
+
 			snapshot := c.snapshot("large")
 			for b.Loop() {
-				result, process, _, log := c.drill(snapshot, encryption)
-				if !result.Success || result.Objects < int64(objects) {
-					b.Fatalf("%+v\n%s", result, log)
+				out := c.drill(snapshot, encryption)
+				if !out.result.Success || out.result.Objects < int64(objects) {
+					b.Fatalf("%+v\n%s", out.result, out.stderr)
 				}
-				b.ReportMetric(result.Recovery["start kube-apiserver"], "s/api-server-ready")
-				b.ReportMetric(process.UserTime().Seconds()+process.SystemTime().Seconds(), "cpu-s/op")
-				b.ReportMetric(float64(process.SysUsage().(*syscall.Rusage).Maxrss)/1024, "MB/largest-process")
+
+				b.ReportMetric(out.result.Recovery["start kube-apiserver"], "s/api-server-ready")
+				b.ReportMetric(out.process.UserTime().Seconds()+out.process.SystemTime().Seconds(), "cpu-s/op")
+				b.ReportMetric(float64(out.process.SysUsage().(*syscall.Rusage).Maxrss)/1024, "MB/largest-process")
 			}
 		})
 	}

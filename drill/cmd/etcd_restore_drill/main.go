@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Command etcd_restore_drill restores the newest valid snapshot of a backup store into a
-// temporary directory, starts an etcd member on it, compares the contents with the
-// snapshot, and removes everything again. It writes the result file that etcd_exporter
-// reads.
+// Command etcd_restore_drill tests that an etcd backup can be restored. It restores the newest valid
+// snapshot of a backup store into a temporary directory, starts an etcd member on it, and compares
+// the member's contents with the snapshot. It writes the result to a file for etcd_exporter.
 package main
 
 import (
@@ -22,45 +21,59 @@ import (
 // Exit statuses.
 const (
 	exitSuccess = 0
-	exitFailed  = 1 // the drill failed: the result file says why
-	exitNotRun  = 2 // the drill could not run: the result file is unchanged
+	exitFailed  = 1 // the drill failed, and the result file has the reason
+	exitNotRun  = 2 // the drill could not run, and the result file is unchanged
 )
 
 func main() {
-	if member.Child(context.Background()) {
+	if member.RunIfChild(context.Background()) {
 		return
 	}
-	// Keep handling signals until the end: a second one must not prevent the cleanup.
+
+	// Keep handling signals until the end, so that a second signal cannot prevent the cleanup.
 	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	exit := run(ctx, os.Args[1:], os.Stdout, os.Stderr)
 	cancel()
 	os.Exit(exit)
 }
 
+// run executes a command line and returns its exit status.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	f := newFlags(stdout, stderr)
-	plan, err := f.parse(args)
-	if f.done {
+	s, err := f.parse(args)
+	if f.printedInfo {
 		return exitSuccess
 	}
 	if err != nil {
 		fmt.Fprintf(stderr, "etcd_restore_drill: %v\n", err)
 		return exitNotRun
 	}
+
 	if f.command == copyCommand {
-		program, err := os.ReadFile("/proc/self/exe")
-		if err == nil {
-			err = os.WriteFile(f.copyTo, program, 0o755) //nolint:gosec // others may run it
-		}
-		if err != nil {
+		if err := copyExecutable(f.copyTo); err != nil {
 			fmt.Fprintln(stderr, "etcd_restore_drill:", err)
 			return exitNotRun
 		}
 		return exitSuccess
 	}
-	log := plan.options.Log
-	plan.options.Output = stdout
-	result, err := drill.Run(ctx, plan.options)
+
+	s.options.Output = stdout
+	return runDrill(ctx, s)
+}
+
+// copyExecutable copies the running binary to path.
+func copyExecutable(path string) error {
+	binary, err := os.ReadFile("/proc/self/exe")
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(path, binary, 0o755) //nolint:gosec // other users may run it
+}
+
+// runDrill runs the drill, records its result and returns the exit status.
+func runDrill(ctx context.Context, s settings) int {
+	log := s.options.Log
+	result, err := drill.Run(ctx, s.options)
 	switch {
 	case err != nil && ctx.Err() != nil:
 		log.Error("drill interrupted, the result file is unchanged")
@@ -69,17 +82,23 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		log.Error("drill could not run, the result file is unchanged", "err", err)
 		return exitNotRun
 	}
-	if plan.resultFile != "" {
-		if err := backup.WriteDrill(plan.resultFile, result); err != nil {
-			log.Error("writing the result failed", "success", result.Success, "reason", result.Reason, "err", err)
+
+	if s.resultFile != "" {
+		if err := backup.WriteDrill(s.resultFile, result); err != nil {
+			log.Error("cannot write the result file", "success", result.Success, "reason", result.Reason, "err", err)
 			return exitNotRun
 		}
 	}
-	about := []any{"file", result.Snapshot, "revision", result.Revision, "keys", result.Keys, "seconds", fmt.Sprintf("%.1f", result.Seconds)}
+
+	log = log.With(
+		"file", result.Snapshot,
+		"revision", result.Revision,
+		"keys", result.Keys,
+		"seconds", fmt.Sprintf("%.1f", result.Seconds))
 	if !result.Success {
-		log.Error("drill failed", append(about, "reason", result.Reason)...)
+		log.Error("drill failed", "reason", result.Reason)
 		return exitFailed
 	}
-	log.Info("drill succeeded", about...)
+	log.Info("drill succeeded")
 	return exitSuccess
 }

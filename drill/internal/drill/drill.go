@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package drill checks that the newest valid snapshot of a store can be restored: it
-// copies the snapshot, starts a member on it and, if wanted, a kube-apiserver, and compares
-// revision, keys and objects.
+// Package drill checks that the newest valid snapshot of a backup store can be restored. It copies the
+// snapshot, starts an etcd member and optionally a kube-apiserver on it, and checks the revision,
+// the keys and the Kubernetes objects.
 package drill
 
 import (
@@ -26,41 +26,58 @@ import (
 	"github.com/etcdops/etcdops/internal/backup"
 )
 
-// Options select what to restore, and where.
+// Options selects what to restore, and where.
 type Options struct {
-	Store     *backup.Store
-	Name      string // of the store
-	Directory string // where the working directory is made
-	Timeout   time.Duration
-	Log       *slog.Logger
-	APIServer *member.APIServer // or nil
-	Output    io.Writer         // for the object that APIServer.Get names
+	// Store holds the snapshots, and Name is its name in the result.
+	Store *backup.Store
+	Name  string
+	// Directory is the parent of the temporary working directory.
+	Directory string
+	// Timeout limits the whole drill.
+	Timeout time.Duration
+	// APIServer configures the kube-apiserver to start. If it is nil, none is started.
+	APIServer *member.APIServer
+	// Output receives the object that APIServer.Get selects.
+	Output io.Writer
+	Log    *slog.Logger
 }
 
-// drill is one drill. Tests replace its functions.
+// restoreFunc is the type of member.Run.
+type restoreFunc func(
+	ctx context.Context, dir string, lock *os.File, r member.Request, onStage func(member.Stage),
+) (member.Result, error)
+
+// drill holds the state of one drill.
 type drill struct {
 	Options
-	work    *workdir.Dir
-	free    func() (int64, error)
-	restore func(ctx context.Context, dir string, lock *os.File, r member.Request, began func(member.Stage)) (member.Found, error)
-	result  backup.Drill
+	work   *workdir.Dir
+	result backup.Drill
 
-	stage member.Stage
-	since time.Time
+	stage      member.Stage
+	stageStart time.Time
+
+	// Tests replace these functions.
+	free    func() (int64, error)
+	restore restoreFunc
 }
 
-// begin ends the current stage of the recovery.
+// begin records the duration of the current stage and starts the next one.
 func (d *drill) begin(s member.Stage) {
 	now := time.Now()
-	if d.stage != "" && d.stage != member.StageRead && d.stage != member.StageObjects { // a recovery does not need these
-		d.result.Recovery[string(d.stage)] = now.Sub(d.since).Seconds()
+
+	// A real recovery does not read all keys and objects, so those stages do not count as recovery time.
+	onlyChecks := d.stage == member.StageRead || d.stage == member.StageObjects
+	if d.stage != "" && !onlyChecks {
+		d.result.Recovery[string(d.stage)] = now.Sub(d.stageStart).Seconds()
 	}
-	d.stage, d.since = s, now
-	d.Log.Debug("drill continues", "stage", s)
+
+	d.stage = s
+	d.stageStart = now
+	d.Log.Debug("starting stage", "stage", s)
 }
 
-// Run runs one drill. An error means that the drill could not run: then there is no
-// result, and nothing is known about the snapshot. The data is removed in any case.
+// Run runs a drill and removes its temporary data. A snapshot that cannot be restored is reported in
+// the result. An error means that the drill could not run, so nothing is known about the snapshot.
 func Run(ctx context.Context, o Options) (backup.Drill, error) {
 	return run(ctx, &drill{Options: o, restore: member.Run})
 }
@@ -70,48 +87,61 @@ func run(ctx context.Context, d *drill) (_ backup.Drill, err error) {
 	d.result = backup.Drill{Store: d.Name, Recovery: map[string]float64{}, Failures: map[string]int64{}}
 	ctx, cancel := context.WithTimeoutCause(ctx, d.Timeout, member.ErrTimeout)
 	defer cancel()
+
 	if d.work, err = workdir.New(d.Directory, d.Log); err != nil {
 		return backup.Drill{}, err
 	}
 	defer func() {
 		if err := d.work.Remove(); err != nil {
-			d.Log.Error("removing the working directory failed", "err", err)
+			d.Log.Error("cannot remove the working directory", "err", err)
 		}
 	}()
 	if d.free == nil {
 		d.free = d.work.Free
 	}
+
 	err = d.run(ctx)
-	d.result.Success, d.result.Time, d.result.Seconds = err == nil, time.Now(), time.Since(began).Seconds()
-	if f, ok := errors.AsType[*member.FailedError](err); ok {
-		d.result.Reason, d.result.Recovery = f.Error(), nil
+	d.result.Success = err == nil
+	d.result.Time = time.Now()
+	d.result.Seconds = time.Since(began).Seconds()
+
+	if failed, ok := errors.AsType[*member.FailedError](err); ok {
+		d.result.Reason = failed.Error()
+		d.result.Recovery = nil
 	} else if err != nil {
 		return backup.Drill{}, cmp.Or(context.Cause(ctx), err)
 	}
 	return d.result, nil
 }
 
-// run fills the result with what is known about the snapshot, also if it returns an error.
+// run performs the drill. It records what it learns about the snapshot in d.result, even if it fails.
 func (d *drill) run(ctx context.Context) error {
 	file, err := d.choose(ctx)
 	if err != nil {
 		return err
 	}
 	v := file.Verdict
-	if err := d.prepare(v); err != nil {
+	if err := d.checkPrerequisites(v); err != nil {
 		return err
 	}
+
 	d.Log.Info("restoring", "file", file.Name, "size", v.Size, "revision", v.Contents.Revision, "keys", v.Contents.Keys)
 	if err := d.copySnapshot(ctx, file); err != nil {
 		return err
 	}
-	found, err := d.restore(ctx, d.work.Path, d.work.Lock, member.Request{Snapshot: copyName, Size: v.Size, APIServer: d.APIServer}, d.begin)
+
+	request := member.Request{Snapshot: copyName, Size: v.Size, APIServer: d.APIServer}
+	found, err := d.restore(ctx, d.work.Path, d.work.Lock, request, d.begin)
 	if err != nil {
 		return err
 	}
-	d.warnOfAlarms(found.Alarms)
-	d.result.Revision, d.result.Keys = found.Revision, found.Keys
-	d.result.Resources, d.result.Objects = found.Resources, found.Objects
+
+	d.warnAboutAlarms(found.Alarms)
+	d.result.Revision = found.Revision
+	d.result.Keys = found.Keys
+	d.result.Resources = found.Resources
+	d.result.Objects = found.Objects
+
 	if found.Object != "" {
 		_, err := io.WriteString(d.Output, found.Object)
 		return err
@@ -119,40 +149,45 @@ func (d *drill) run(ctx context.Context) error {
 	return d.compare(v.Contents, found)
 }
 
-// warnOfAlarms logs the alarms of the snapshot. They do not fail the drill, because an operator
-// can disarm them as the drill did.
-func (d *drill) warnOfAlarms(alarms []string) {
+// warnAboutAlarms logs the alarms in the snapshot. They do not fail the drill, because an operator can
+// disarm them just as the drill did.
+func (d *drill) warnAboutAlarms(alarms []string) {
 	for _, alarm := range alarms {
-		d.Log.Warn("the snapshot contains an alarm: after a restore, etcd refuses requests until you run etcdctl alarm disarm", "alarm", alarm)
+		d.Log.Warn("the snapshot contains an alarm: after a restore, etcd refuses requests "+
+			"until you run etcdctl alarm disarm", "alarm", alarm)
 	}
 
 	if slices.Contains(alarms, "CORRUPT") {
-		d.Log.Warn("the members had different data when the snapshot was taken, and the drill cannot tell whether this member had the correct data")
+		d.Log.Warn("the members had different data when the snapshot was taken, " +
+			"and the drill cannot tell whether this member had the correct data")
 	}
 }
 
-// choose returns the newest valid snapshot, verified.
+// choose verifies the store's snapshots and returns the newest valid one.
 func (d *drill) choose(ctx context.Context) (*backup.File, error) {
 	if err := d.Store.Refresh(ctx); err != nil {
 		return nil, err
 	}
+
 	d.Store.Verify(ctx)
 	if ctx.Err() != nil {
 		return nil, fmt.Errorf("verify the snapshots: %w", context.Cause(ctx))
 	}
+
 	report := d.Store.Report()
 	if report.Valid == nil {
 		return nil, d.noneValid(report)
 	}
 	if report.Valid.Name != report.Newest.Name {
-		d.Log.Warn("the newest snapshot is not valid or cannot be read, using an older one", "newest", report.Newest.Name, "used", report.Valid.Name)
+		d.Log.Warn("the newest snapshot is not valid or cannot be read, using an older one",
+			"newest", report.Newest.Name, "used", report.Valid.Name)
 	}
 	d.result.Snapshot = report.Valid.Name
 	return report.Valid, nil
 }
 
-// noneValid returns the reason why there is nothing to restore. The drill has failed only
-// if the snapshots are the reason, not if they could not be verified.
+// noneValid returns an error that explains why there is nothing to restore. It is a FailedError only if
+// the snapshots are missing or invalid, not if they could not be verified.
 func (d *drill) noneValid(r backup.Report) error {
 	for _, p := range r.Problems {
 		if p.Reason == backup.ReasonUnreadable {
@@ -175,49 +210,56 @@ func (d *drill) noneValid(r backup.Report) error {
 	case r.Newest == nil:
 		return errors.New("every snapshot in the store is still being written")
 	}
+
 	d.result.Snapshot = r.Newest.Name
 	if v := r.Newest.Verdict; v != nil {
 		return member.Failed("no valid snapshot in the store: %w", v.Problem)
 	}
-	return fmt.Errorf("cannot verify %s: it changed meanwhile", r.Newest.Name)
+	return fmt.Errorf("cannot verify %s: it changed during the verification", r.Newest.Name)
 }
 
+// A drill needs free space for this many copies of the snapshot, plus walBytes.
 const (
-	copies  = 3         // of the snapshot: the copy, the restored database, and its growth
-	walRoom = 256 << 20 // bytes for the WAL: two segments of 64 MB, doubled
+	copies   = 3         // the download, the restored database, and room for it to grow
+	walBytes = 256 << 20 // twice the size of two 64 MB WAL segments
 )
 
-// prepare returns an error if this program cannot restore a valid snapshot.
-func (d *drill) prepare(v *backup.Verdict) error {
+// checkPrerequisites returns an error if this binary or this host cannot restore a valid snapshot.
+func (d *drill) checkPrerequisites(v *backup.Verdict) error {
 	if err := restorable(v.Contents.StorageVersion); err != nil {
 		return err
 	}
+
 	free, err := d.free()
 	if err != nil {
 		return err
 	}
-	if needed := copies*v.Size + walRoom; free < needed {
-		return fmt.Errorf("not enough disk space: %d MiB are free in %s, %d MiB are required (%d times the snapshot and %d MiB)",
-			free>>20, d.Directory, (needed+1<<20-1)>>20, copies, walRoom>>20)
+	if needed := copies*v.Size + walBytes; free < needed {
+		return fmt.Errorf("not enough disk space: %d MiB are free in %s, but %d MiB are required "+
+			"(%d times the snapshot size plus %d MiB)",
+			free>>20, d.Directory, (needed+1<<20-1)>>20, copies, walBytes>>20)
 	}
 	return nil
 }
 
-// restorable returns an error for snapshots of an etcd that is newer than the one in this
-// program: they may be valid and still not start here. Snapshots have a storage version
-// since 3.6. Those of 3.4 and 3.5 have none and are known to start.
+// restorable returns an error if a snapshot's storage version is newer than the embedded etcd. Such a
+// snapshot may be valid and still fail to start here. Snapshots from before etcd 3.6 have no storage
+// version, and those from 3.4 and 3.5 are known to start.
 func restorable(storage string) error {
-	theirs, err := semver.NewVersion(cmp.Or(storage, "3.5.0"))
-	if ours := semver.Must(semver.NewVersion(version.Version)); err != nil || ours.LessThan(*theirs) {
-		return fmt.Errorf("unsupported storage version %s: this program contains etcd %s, use a newer etcd_restore_drill", storage, ours)
+	embedded := semver.Must(semver.NewVersion(version.Version))
+	required, err := semver.NewVersion(cmp.Or(storage, "3.5.0"))
+	if err != nil || embedded.LessThan(*required) {
+		return fmt.Errorf("unsupported storage version %s: this binary embeds etcd %s, use a newer etcd_restore_drill",
+			storage, embedded)
 	}
 	return nil
 }
 
-const copyName = "snapshot.db" // in the working directory
+// copyName is the name of the snapshot's copy in the working directory.
+const copyName = "snapshot.db"
 
-// copySnapshot unpacks the snapshot into the working directory and checks that it is the
-// one that was verified.
+// copySnapshot downloads and decompresses the snapshot into the working directory, and checks that it
+// has not changed since it was verified.
 func (d *drill) copySnapshot(ctx context.Context, f *backup.File) error {
 	d.begin("download")
 	content, err := d.Store.Open(ctx, *f)
@@ -225,6 +267,7 @@ func (d *drill) copySnapshot(ctx context.Context, f *backup.File) error {
 		return fmt.Errorf("copy %s: %w", f.Name, err)
 	}
 	defer content.Close()
+
 	path := filepath.Join(d.work.Path, copyName)
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
@@ -234,6 +277,7 @@ func (d *drill) copySnapshot(ctx context.Context, f *backup.File) error {
 	if err = errors.Join(err, file.Close()); err != nil {
 		return fmt.Errorf("copy %s: %w", f.Name, err)
 	}
+
 	d.begin("verify")
 	copied, err := backup.VerifyFile(ctx, path, "", nil)
 	if err == nil && copied.SHA256 != f.Verdict.SHA256 {
@@ -245,28 +289,32 @@ func (d *drill) copySnapshot(ctx context.Context, f *backup.File) error {
 	return nil
 }
 
-// compare returns an error if the restored member differs from the snapshot, or if
-// kube-apiserver does not return every object.
-func (d *drill) compare(c *backup.Contents, f member.Found) error {
+// compare returns a FailedError if the restored member differs from the snapshot, or if
+// kube-apiserver did not return every object.
+func (d *drill) compare(want *backup.Contents, f member.Result) error {
 	switch {
-	case f.Revision != c.StartRevision:
-		return member.Failed("the restored member has revision %d, the snapshot has %d", f.Revision, c.StartRevision)
-	case f.Keys != c.Keys:
-		return member.Failed("the restored member has %d keys, the snapshot has %d", f.Keys, c.Keys)
+	case f.Revision != want.StartRevision:
+		return member.Failed("the restored member has revision %d, but the snapshot has %d",
+			f.Revision, want.StartRevision)
+	case f.Keys != want.Keys:
+		return member.Failed("the restored member has %d keys, but the snapshot has %d", f.Keys, want.Keys)
 	}
+
 	var lost []string
-	for _, p := range f.Problems {
+	for _, p := range f.Unreadable {
 		log := d.Log.With("resource", p.Resource, "reason", p.Reason, "objects", p.Objects, "example", p.Example)
 		if p.Reason == member.ReasonWebhook {
 			log.Warn("resource not checked")
 			continue
 		}
-		log.Error("kube-apiserver does not return objects")
+
+		log.Error("kube-apiserver did not return some objects")
 		d.result.Failures[p.Reason] += p.Objects
 		lost = append(lost, fmt.Sprintf("%d %s (%s)", p.Objects, p.Resource, p.Reason))
 	}
+
 	if len(lost) > 0 {
-		return member.Failed("kube-apiserver does not return all objects: %s", strings.Join(lost, ", "))
+		return member.Failed("kube-apiserver did not return all objects: %s", strings.Join(lost, ", "))
 	}
 	return nil
 }

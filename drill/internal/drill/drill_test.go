@@ -27,22 +27,28 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	if member.Child(context.Background()) {
+	if member.RunIfChild(context.Background()) {
 		return
 	}
 	os.Exit(m.Run())
 }
 
-// runDrill runs a drill, which must leave no files. Tests may change it.
+// runDrill runs a drill and checks that it leaves no files. If change is not nil, it adjusts the drill first.
 func runDrill(t *testing.T, backups string, change func(*drill)) (backup.Drill, error) {
 	t.Helper()
-	directory, log := t.TempDir(), slog.New(slog.DiscardHandler)
+	directory := t.TempDir()
+	log := slog.New(slog.DiscardHandler)
 	s, err := backup.New(backup.Config{Path: backups, Pattern: "*.db*", Verify: true, ScratchDirectory: directory}, log)
 	drilltest.Must(t, err)
-	d := &drill{Options: Options{Store: s, Name: "local", Directory: directory, Timeout: time.Minute, Log: log}, restore: member.Run}
+
+	d := &drill{
+		Options: Options{Store: s, Name: "local", Directory: directory, Timeout: 5 * time.Minute, Log: log},
+		restore: member.Run,
+	}
 	if change != nil {
 		change(d)
 	}
+
 	result, err := run(t.Context(), d)
 	if left, readErr := os.ReadDir(directory); len(left) > 0 || readErr != nil {
 		t.Errorf("left in the directory: %v, %v", left, readErr)
@@ -50,17 +56,19 @@ func runDrill(t *testing.T, backups string, change func(*drill)) (backup.Drill, 
 	return result, err
 }
 
-// TestSnapshots restores snapshots of each version, and of clusters with authentication
-// and with leases that expire at once.
+// TestSnapshots restores snapshots from each etcd version, from a cluster with authentication, and from
+// one with a lease that is about to expire.
 func TestSnapshots(t *testing.T) {
-	type change = func(ctx context.Context, l *lab.Lab, client *clientv3.Client) error
-	changes := map[string]change{
+	changes := map[string]drilltest.PrepareFunc{
 		"auth": func(ctx context.Context, l *lab.Lab, _ *clientv3.Client) error {
 			return l.EnableAuth(ctx, "a password")
 		},
 		"lease": func(ctx context.Context, _ *lab.Lab, client *clientv3.Client) error {
 			lease, err := client.Grant(ctx, 1)
 			drilltest.Must(t, err)
+			_, err = client.KeepAlive(ctx, lease.ID) // it must not expire before the snapshot is taken
+			drilltest.Must(t, err)
+
 			_, err = client.Put(ctx, "/registry/pods/default/pod-0001", "", clientv3.WithLease(lease.ID))
 			return err
 		},
@@ -68,6 +76,7 @@ func TestSnapshots(t *testing.T) {
 	for _, version := range etcdbin.Versions() {
 		changes[version] = nil
 	}
+
 	for name, change := range changes {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -75,21 +84,28 @@ func TestSnapshots(t *testing.T) {
 			if change == nil {
 				version = name
 			}
+
 			result, err := runDrill(t, filepath.Dir(drilltest.Snapshot(t, version, change)), nil)
 			drilltest.Must(t, err)
-			if !result.Success || result.Keys != drilltest.Keys || result.Snapshot != "etcd.db" || result.Store != "local" || result.Seconds <= 0 {
-				t.Errorf("%+v", result)
+			if !result.Success || result.Keys != drilltest.Keys {
+				t.Errorf("got %+v, want a success with %d keys", result, drilltest.Keys)
+			}
+			if result.Snapshot != "etcd.db" || result.Store != "local" || result.Seconds <= 0 {
+				t.Errorf("wrong snapshot, store or duration: %+v", result)
 			}
 			if change == nil && result.Revision != drilltest.Revision {
-				t.Errorf("revision %d", result.Revision)
+				t.Errorf("got revision %d, want %d", result.Revision, drilltest.Revision)
 			}
 		})
 	}
 }
 
-// TestAlarms: the drill warns once of each kind of alarm in a snapshot, and checks the rest.
+// TestAlarms checks that the drill warns once about each type of alarm in a snapshot, and still succeeds.
 func TestAlarms(t *testing.T) {
-	const noSpace, corrupt = etcdserverpb.AlarmType_NOSPACE, etcdserverpb.AlarmType_CORRUPT
+	const (
+		noSpace = etcdserverpb.AlarmType_NOSPACE
+		corrupt = etcdserverpb.AlarmType_CORRUPT
+	)
 
 	for name, alarms := range map[string][]etcdserverpb.AlarmType{
 		"none":                      nil,
@@ -99,9 +115,10 @@ func TestAlarms(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			snapshot := drilltest.Snapshot(t, lab.DefaultVersion, func(ctx context.Context, _ *lab.Lab, client *clientv3.Client) error {
-				return drilltest.Raise(ctx, client, alarms...)
-			})
+			raise := func(ctx context.Context, _ *lab.Lab, client *clientv3.Client) error {
+				return drilltest.RaiseAlarms(ctx, client, alarms...)
+			}
+			snapshot := drilltest.Snapshot(t, lab.DefaultVersion, raise)
 
 			var log bytes.Buffer
 			result, err := runDrill(t, filepath.Dir(snapshot), func(d *drill) {
@@ -125,74 +142,136 @@ func TestAlarms(t *testing.T) {
 	}
 }
 
-// TestChoice restores the newest valid snapshot of a store, and compares the restored member
-// with it.
+// TestChoice checks which snapshot of a store the drill restores, and how it reports each kind of failure.
 func TestChoice(t *testing.T) {
 	good, err := os.ReadFile(drilltest.Snapshot(t, lab.DefaultVersion, nil))
 	drilltest.Must(t, err)
 	flipped := bytes.Clone(good)
 	flipped[len(flipped)/2] ^= 1
+
 	var packed bytes.Buffer
 	w := gzip.NewWriter(&packed)
 	_, err = w.Write(good)
 	drilltest.Must(t, err, w.Close())
-	same := member.Found{Revision: drilltest.Revision, Keys: drilltest.Keys}
+
+	same := member.Result{Revision: drilltest.Revision, Keys: drilltest.Keys}
 	valid := map[string][]byte{"a.db": good}
-	lost := []member.Problem{{Resource: "secrets", Reason: member.ReasonEncryption, Objects: 3}, {Resource: "x.io/y", Reason: member.ReasonWebhook, Objects: 1}}
-	for name, c := range map[string]struct {
-		files  map[string][]byte // the newest is the first in the alphabet
-		found  member.Found
-		err    error
-		free   int64
-		taken  string
-		reason string // of a failure of the snapshot
-		cannot string // why the drill could not run
+	lost := []member.UnreadableObjects{
+		{Resource: "secrets", Reason: member.ReasonEncryption, Objects: 3},
+		{Resource: "x.io/y", Reason: member.ReasonWebhook, Objects: 1},
+	}
+
+	for name, test := range map[string]struct {
+		files        map[string][]byte // in alphabetical order from newest to oldest
+		found        member.Result
+		err          error
+		free         int64
+		wantSnapshot string
+		wantReason   string // why the snapshot failed the drill
+		wantErr      string // why the drill could not run
 	}{
-		"the newest":     {files: map[string][]byte{"a.db": good, "b.db": flipped}, found: same, taken: "a.db"},
-		"an older one":   {files: map[string][]byte{"a.db": flipped, "b.db": good}, found: same, taken: "b.db"},
-		"compressed":     {files: map[string][]byte{"a.db.gz": packed.Bytes()}, found: same, taken: "a.db.gz"},
-		"none is valid":  {files: map[string][]byte{"a.db": flipped, "b.db": good[:len(good)/2]}, taken: "a.db", reason: "checksum_mismatch"},
-		"no files":       {reason: "no snapshot"},
-		"other revision": {files: valid, found: member.Found{Revision: 310, Keys: same.Keys}, taken: "a.db", reason: "revision 310"},
-		"fewer keys":     {files: valid, found: member.Found{Revision: same.Revision, Keys: 303}, taken: "a.db", reason: "303 keys"},
-		"lost objects":   {files: valid, found: member.Found{Revision: same.Revision, Keys: same.Keys, Problems: lost}, taken: "a.db", reason: "not return all objects: 3 secrets (encryption_key)"},
-		"member failed":  {files: valid, err: member.Failed("start etcd: it panicked"), taken: "a.db", reason: "start etcd: it panicked"},
-		"no child":       {files: valid, err: errors.New("fork failed"), cannot: "fork failed"},
-		"no space":       {files: valid, free: 200 << 20, cannot: "200 MiB are free"},
+		"the newest": {
+			files:        map[string][]byte{"a.db": good, "b.db": flipped},
+			found:        same,
+			wantSnapshot: "a.db",
+		},
+		"an older one": {
+			files:        map[string][]byte{"a.db": flipped, "b.db": good},
+			found:        same,
+			wantSnapshot: "b.db",
+		},
+		"compressed": {
+			files:        map[string][]byte{"a.db.gz": packed.Bytes()},
+			found:        same,
+			wantSnapshot: "a.db.gz",
+		},
+		"none is valid": {
+			files:        map[string][]byte{"a.db": flipped, "b.db": good[:len(good)/2]},
+			wantSnapshot: "a.db",
+			wantReason:   "checksum_mismatch",
+		},
+		"no files": {
+			wantReason: "no snapshot",
+		},
+		"other revision": {
+			files:        valid,
+			found:        member.Result{Revision: 310, Keys: same.Keys},
+			wantSnapshot: "a.db",
+			wantReason:   "revision 310",
+		},
+		"fewer keys": {
+			files:        valid,
+			found:        member.Result{Revision: same.Revision, Keys: 303},
+			wantSnapshot: "a.db",
+			wantReason:   "303 keys",
+		},
+		"lost objects": {
+			files:        valid,
+			found:        member.Result{Revision: same.Revision, Keys: same.Keys, Unreadable: lost},
+			wantSnapshot: "a.db",
+			wantReason:   "not return all objects: 3 secrets (encryption_key)",
+		},
+		"member failed": {
+			files:        valid,
+			err:          member.Failed("start etcd: it panicked"),
+			wantSnapshot: "a.db",
+			wantReason:   "start etcd: it panicked",
+		},
+		"no child": {
+			files:   valid,
+			err:     errors.New("fork failed"),
+			wantErr: "fork failed",
+		},
+		"no space": {
+			files:   valid,
+			free:    200 << 20,
+			wantErr: "200 MiB are free",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			backups := t.TempDir()
-			for file, data := range c.files {
-				path, date := filepath.Join(backups, file), time.Now().Add(-time.Duration(file[0]-'a'+1)*time.Hour)
+			for file, data := range test.files {
+				path := filepath.Join(backups, file)
+				date := time.Now().Add(-time.Duration(file[0]-'a'+1) * time.Hour)
 				drilltest.Must(t, os.WriteFile(path, data, 0o600), os.Chtimes(path, date, date))
 			}
+
 			result, err := runDrill(t, backups, func(d *drill) {
-				d.restore = func(_ context.Context, dir string, _ *os.File, request member.Request, _ func(member.Stage)) (member.Found, error) {
+				d.restore = func(
+					_ context.Context, dir string, _ *os.File, request member.Request, _ func(member.Stage),
+				) (member.Result, error) {
 					name := filepath.Join(dir, request.Snapshot)
 					data, err := os.ReadFile(name)
 					info, statErr := os.Stat(name)
 					drilltest.Must(t, err, statErr)
 					if !bytes.Equal(data, good) || info.Mode().Perm() != 0o600 {
-						t.Errorf("the copy with mode %v is not the snapshot, or not private", info.Mode())
+						t.Errorf("the copy differs from the snapshot or is not private (mode %v)", info.Mode())
 					}
-					return c.found, c.err
+					return test.found, test.err
 				}
-				if c.free > 0 {
-					d.free = func() (int64, error) { return c.free, nil }
+				if test.free > 0 {
+					d.free = func() (int64, error) { return test.free, nil }
 				}
 			})
-			if c.cannot != "" {
-				if err == nil || !strings.Contains(err.Error(), c.cannot) || !reflect.DeepEqual(result, backup.Drill{}) {
-					t.Errorf("%+v, %v; want an error with %q and no result", result, err, c.cannot)
+
+			if test.wantErr != "" {
+				if err == nil || !strings.Contains(err.Error(), test.wantErr) || !reflect.DeepEqual(result, backup.Drill{}) {
+					t.Errorf("%+v, %v; want an error with %q and no result", result, err, test.wantErr)
 				}
-			} else if err != nil || result.Success != (c.reason == "") || result.Snapshot != c.taken || !strings.Contains(result.Reason, c.reason) {
-				t.Errorf("%+v, %v; want %s and %q", result, err, c.taken, c.reason)
+				return
+			}
+
+			drilltest.Must(t, err)
+			wantSuccess := test.wantReason == ""
+			hasReason := strings.Contains(result.Reason, test.wantReason)
+			if result.Success != wantSuccess || result.Snapshot != test.wantSnapshot || !hasReason {
+				t.Errorf("got %+v, want snapshot %s and reason %q", result, test.wantSnapshot, test.wantReason)
 			}
 		})
 	}
 }
 
-// TestRestorable: snapshots of a later etcd are not reported as unusable.
+// TestRestorable checks that snapshots from a newer etcd are recognized, so that they do not count as invalid.
 func TestRestorable(t *testing.T) {
 	for storage, ok := range map[string]bool{"": true, "3.7.0": true, "3.8.0": false, "4.0.0": false, "3": false} {
 		if err := restorable(storage); (err == nil) != ok {

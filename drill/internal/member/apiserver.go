@@ -23,21 +23,25 @@ import (
 	"github.com/etcdops/etcdops/internal/kubernetes"
 )
 
-// APIServer selects a kube-apiserver and what to ask it for.
+// APIServer describes the kube-apiserver to start on the restored data.
 type APIServer struct {
+	// Program is the absolute path of the binary.
 	Program string
-	Flags   []string // additional ones
-	Ignore  []string // resources whose keys it need not know
-	Get     *Name    // only read this object
+	// Flags are passed in addition to those that the drill sets.
+	Flags []string
+	// Ignore lists the resources to skip, by the names that they have in etcd keys.
+	Ignore []string
+	// Get selects a single object to read. If it is nil, all objects are read.
+	Get *ObjectRef
 }
 
 const (
 	readyTimeout = 2 * time.Minute
 	pollInterval = 100 * time.Millisecond
-	memoryLimit  = "GOMEMLIMIT=2GiB" // above it, garbage collection takes more time
+	memoryLimit  = "GOMEMLIMIT=2GiB" // a soft limit, above which the garbage collector runs more often
 
-	// egress makes every connection fail that kube-apiserver opens to webhooks, aggregated API
-	// servers and nodes.
+	// egress is a configuration that makes all of kube-apiserver's connections to webhooks,
+	// aggregated API servers and nodes fail.
 	egress = `apiVersion: apiserver.k8s.io/v1beta1
 kind: EgressSelectorConfiguration
 egressSelections:
@@ -46,24 +50,30 @@ egressSelections:
 `
 )
 
-// errKilled says nothing about the snapshot.
-var errKilled = errors.New("kube-apiserver was killed, possibly because of a lack of memory") //nolint:gochecknoglobals // a constant
+// errKilled is a failure of the system rather than of the snapshot.
+//
+//nolint:gochecknoglobals // sentinel
+var errKilled = errors.New("kube-apiserver was killed, possibly because it ran out of memory")
 
-var failedChecks = regexp.MustCompile(`\[-\].*`) //nolint:gochecknoglobals // a constant
+// failedChecks matches the failed checks in a response from /readyz.
+var failedChecks = regexp.MustCompile(`\[-\].*`) //nolint:gochecknoglobals // never modified
 
-// askAPIServer starts a kube-apiserver on the member and reads the objects.
-func (m *member) askAPIServer(ctx context.Context, o APIServer) error {
+// checkObjects starts a kube-apiserver on the member and reads the objects through it.
+func (m *member) checkObjects(ctx context.Context, o APIServer) error {
 	if len(m.resources) == 0 {
-		return errors.New("the snapshot has no keys below " + kubernetes.DefaultRoot)
+		return errors.New("the snapshot has no keys under " + kubernetes.DefaultRoot)
 	}
 	m.begin(StageAPIServer)
-	// The restored revision, which is read later, still has these objects.
+
+	// These objects would make kube-apiserver call other services. They are still checked, because
+	// all reads use the restored revision.
 	for _, resource := range []string{kubernetes.APIServices, kubernetes.ValidatingWebhooks, kubernetes.MutatingWebhooks} {
 		prefix := kubernetes.ResourcePrefix(kubernetes.DefaultRoot, resource)
 		if _, err := m.client.Delete(ctx, prefix, clientv3.WithPrefix()); err != nil {
 			return fmt.Errorf("remove %s: %w", resource, err)
 		}
 	}
+
 	config, flags, err := configure(ctx)
 	if err != nil {
 		return err
@@ -72,52 +82,112 @@ func (m *member) askAPIServer(ctx context.Context, o APIServer) error {
 	if err != nil {
 		return err
 	}
-	ctx, stop := start(ctx, o.Program, append(flags, o.Flags...))
+
+	ctx, stop := startAPIServer(ctx, o.Program, append(flags, o.Flags...))
 	defer stop()
-	// Informers wait until every object can be read.
-	notReady := ready(ctx, client, "/readyz?exclude=informer-sync")
+
+	// The informers only sync if every object can be read, so do not wait for them yet.
+	readyErr := awaitReady(ctx, client, "/readyz?exclude=informer-sync")
+
 	m.begin(StageObjects)
 	err = m.readObjects(ctx, config, client, o)
-	if err == nil && o.Get == nil && len(m.found.Problems) == 0 { // problems would explain why it is not ready
-		if err = notReady; err == nil {
-			err = ready(ctx, client, "/readyz")
+
+	// Unreadable objects explain a failure better than the readiness checks do.
+	allRead := err == nil && o.Get == nil && len(m.result.Unreadable) == 0
+	if allRead {
+		err = readyErr
+		if err == nil {
+			err = awaitReady(ctx, client, "/readyz")
 		}
 	}
 	return cmp.Or(context.Cause(ctx), err)
 }
 
-// configure writes the files of kube-apiserver and returns its flags and the client's
-// configuration.
+// configure writes the files that kube-apiserver needs to the current directory. It returns the
+// client configuration and the flags for kube-apiserver.
 func configure(ctx context.Context) (*rest.Config, []string, error) {
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
+	certificate, key, err := cert.GenerateSelfSignedCertKeyWithOptions(cert.SelfSignedCertKeyOptions{
+		Host:   "127.0.0.1",
+		MaxAge: 24 * time.Hour,
+	})
 	if err != nil {
 		return nil, nil, err
 	}
-	address := listener.Addr().(*net.TCPAddr)
+
 	token := rand.Text()
-	certificate, key, err := cert.GenerateSelfSignedCertKeyWithOptions(cert.SelfSignedCertKeyOptions{Host: "127.0.0.1", MaxAge: 24 * time.Hour})
-	err = errors.Join(err, listener.Close())
-	for name, text := range map[string]string{"tls.crt": string(certificate), "tls.key": string(key), "egress.yaml": egress, "tokens.csv": token + ",drill,drill\n"} {
-		err = errors.Join(err, os.WriteFile(name, []byte(text), 0o600))
+	files := map[string]string{
+		"tls.crt":     string(certificate),
+		"tls.key":     string(key),
+		"egress.yaml": egress,
+		"tokens.csv":  token + ",drill,drill\n",
 	}
-	config := &rest.Config{Host: "https://" + address.String(), BearerToken: token, QPS: -1, TLSClientConfig: rest.TLSClientConfig{CAData: certificate}}
-	return config, []string{
-		"--etcd-servers=unix://" + socket, "--etcd-compaction-interval=0",
-		"--bind-address=127.0.0.1", fmt.Sprintf("--secure-port=%d", address.Port), "--advertise-address=192.0.2.1", // nothing uses this address
-		"--tls-cert-file=tls.crt", "--tls-private-key-file=tls.key", "--token-auth-file=tokens.csv", "--authorization-mode=AlwaysAllow",
-		"--service-account-issuer=drill", "--service-account-key-file=tls.key", "--service-account-signing-key-file=tls.key",
-		"--egress-selector-config-file=egress.yaml", "--disable-admission-plugins=MutatingAdmissionWebhook,ValidatingAdmissionWebhook",
-		"--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.96.0.0/16",
-		"--watch-cache=false", "--enable-priority-and-fairness=false", "--runtime-config=api/all=true",
-	}, err
+	for name, text := range files {
+		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+			return nil, nil, err
+		}
+	}
+
+	address, err := freeAddress(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	config := &rest.Config{
+		Host:            "https://" + address.String(),
+		BearerToken:     token,
+		QPS:             -1, // no client-side rate limit
+		TLSClientConfig: rest.TLSClientConfig{CAData: certificate},
+	}
+	return config, apiServerFlags(address.Port), nil
 }
 
-// start starts kube-apiserver. When it exits, the context ends with the reason.
-func start(ctx context.Context, program string, flags []string) (_ context.Context, stop func()) {
+// freeAddress returns a loopback address whose port is not in use.
+func freeAddress(ctx context.Context) (*net.TCPAddr, error) {
+	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
+	if err != nil {
+		return nil, err
+	}
+	return listener.Addr().(*net.TCPAddr), listener.Close()
+}
+
+// apiServerFlags returns the flags for an isolated kube-apiserver that uses the files from configure.
+func apiServerFlags(port int) []string {
+	return []string{
+		"--etcd-servers=unix://" + socket,
+		"--etcd-compaction-interval=0",
+
+		"--bind-address=127.0.0.1",
+		fmt.Sprintf("--secure-port=%d", port),
+		"--advertise-address=192.0.2.1", // required, but not used
+		"--tls-cert-file=tls.crt",
+		"--tls-private-key-file=tls.key",
+
+		"--token-auth-file=tokens.csv",
+		"--authorization-mode=AlwaysAllow",
+		"--service-account-issuer=drill",
+		"--service-account-key-file=tls.key",
+		"--service-account-signing-key-file=tls.key",
+
+		"--egress-selector-config-file=egress.yaml",
+		"--disable-admission-plugins=MutatingAdmissionWebhook,ValidatingAdmissionWebhook",
+		"--endpoint-reconciler-type=none",
+		"--service-cluster-ip-range=10.96.0.0/16",
+
+		"--watch-cache=false",
+		"--enable-priority-and-fairness=false",
+		"--runtime-config=api/all=true",
+	}
+}
+
+// startAPIServer starts kube-apiserver. When it exits, the returned context is canceled with the
+// reason as its cause. The stop function kills it and waits for it to exit.
+func startAPIServer(ctx context.Context, program string, flags []string) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	cmd := exec.CommandContext(ctx, program, flags...) //nolint:gosec // chosen by the user
 	var log tail
-	cmd.Env, cmd.Stderr = []string{memoryLimit}, &log
+	cmd.Env = []string{memoryLimit}
+	cmd.Stderr = &log
+
 	exited := make(chan struct{})
 	go func() {
 		defer close(exited)
@@ -127,20 +197,23 @@ func start(ctx context.Context, program string, flags []string) (_ context.Conte
 		}
 		cancel(fmt.Errorf("kube-apiserver exited: %w: %s", err, exitReason(log.String())))
 	}()
+
 	return ctx, func() {
 		cancel(nil)
 		<-exited
 	}
 }
 
-// ready waits until the path answers 200.
-func ready(ctx context.Context, client *discovery.DiscoveryClient, path string) error {
+// awaitReady polls a readiness endpoint until it succeeds or readyTimeout has passed.
+func awaitReady(ctx context.Context, client *discovery.DiscoveryClient, path string) error {
 	var text []byte
-	err := wait.PollUntilContextTimeout(ctx, pollInterval, readyTimeout, true, func(ctx context.Context) (bool, error) {
+	isReady := func(ctx context.Context) (bool, error) {
 		var err error
 		text, err = client.RESTClient().Get().RequestURI(path).DoRaw(ctx)
 		return err == nil, nil
-	})
+	}
+
+	err := wait.PollUntilContextTimeout(ctx, pollInterval, readyTimeout, true, isReady)
 	if err != nil {
 		return fmt.Errorf("kube-apiserver is not ready after %v: %s", readyTimeout, failedChecks.FindAll(text, -1))
 	}

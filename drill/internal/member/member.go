@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package member restores a snapshot, starts an etcd member on it and, if wanted, a
-// kube-apiserver, in a child process of the same program: etcd exits on many errors, and
-// the parent must survive to report the error and to remove the data.
+// Package member restores a snapshot and starts an etcd member, and optionally a kube-apiserver, on it.
+// It does so in a child process of the same binary, because etcd exits on many errors and the parent
+// must survive to report the error and remove the data.
 package member
 
 import (
@@ -30,38 +30,50 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 )
 
-// childName is argv[0] of the child. It cannot be confused with arguments of a user, and ps
-// shows it.
+// childName is the child's argv[0]. It cannot be confused with a user's arguments, and it shows up in ps.
 const childName = "etcdops-restored-member"
 
-// Request is the argument of the child.
+// Request tells the child what to do. It is passed as a JSON command-line argument.
 type Request struct {
-	Snapshot  string     // a file in the working directory, not compressed
-	Size      int64      // in bytes
-	APIServer *APIServer // or nil
+	// Snapshot is the name of an uncompressed snapshot file in the working directory.
+	Snapshot string
+	// Size is the size of that file in bytes.
+	Size int64
+	// APIServer configures the kube-apiserver to start. If it is nil, none is started.
+	APIServer *APIServer
 }
 
-// Found is what the restored member contains. The child writes it at the beginning of each
-// stage and at the end, as JSON.
-type Found struct {
-	Stage    Stage
-	Revision int64    // after the restore
-	Keys     int64    // that exist at Revision and could be read
-	Alarms   []string // in the snapshot, each kind once; they are disarmed in the restored data
+// Result describes what the child has found in the restored member so far. The child writes it to
+// stdout as JSON at the start of each stage and at the end.
+type Result struct {
+	// Stage is the current stage, or the stage that failed.
+	Stage Stage
+	// Revision is the member's revision right after the restore.
+	Revision int64
+	// Keys is the number of keys that were read at Revision.
+	Keys int64
+	// Alarms lists the types of the alarms in the snapshot. The child disarms them in the restored data.
+	Alarms []string
 
-	Resources int       // that kube-apiserver listed
-	Objects   int64     // that it returned
-	Problems  []Problem // with the others
-	Object    string    // APIServer.Get as YAML
+	// Resources is the number of resources that kube-apiserver listed successfully.
+	Resources int
+	// Objects is the number of objects that kube-apiserver returned.
+	Objects int64
+	// Unreadable describes the objects that kube-apiserver did not return.
+	Unreadable []UnreadableObjects
+	// Object is the object that APIServer.Get selects, as YAML.
+	Object string
 
-	Failure string // why the stage failed
-	System  bool   // the failure says nothing about the snapshot
+	// Failure is the reason why Stage failed, or empty.
+	Failure string
+	// SystemFailure is true if the failure was caused by the host, such as a full disk, not by the snapshot.
+	SystemFailure bool
 }
 
-// Stage is a part of the work.
+// Stage is a step of the child's work. Its value appears in logs and in the result file.
 type Stage string
 
-// The stages in order.
+// The stages, in the order in which they run.
 const (
 	StageRestore   Stage = "restore"
 	StageStart     Stage = "start etcd"
@@ -71,142 +83,165 @@ const (
 	StageEnd       Stage = "end"
 )
 
-// Child does the work if this process is a child that Run started. Programs that use Run,
-// including tests, must call Child first, before they parse flags.
-func Child(ctx context.Context) (child bool) {
+// RunIfChild does the child's work and returns true if this process was started by Run. Binaries that
+// use Run, including tests, must call it before parsing their flags, and exit if it returns true.
+func RunIfChild(ctx context.Context) (child bool) {
 	if len(os.Args) != 2 || os.Args[0] != childName {
 		return false
 	}
-	go func() { // the parent closes it when it exits
+
+	// Stdin is closed when the parent exits. Then kill the process group, which includes kube-apiserver.
+	go func() {
 		_, _ = io.Copy(io.Discard, os.Stdin)
-		_ = syscall.Kill(0, syscall.SIGKILL) // the process group: this process and kube-apiserver
+		_ = syscall.Kill(0, syscall.SIGKILL)
 	}()
+
 	var r Request
 	if err := json.Unmarshal([]byte(os.Args[1]), &r); err != nil {
 		fmt.Fprintln(os.Stderr, "fatal error: read the request:", err)
 		return true
 	}
+
 	m := &member{resources: map[string]int64{}, custom: map[string]bool{}}
 	if err := m.work(ctx, r); err != nil {
-		m.found.Failure = oneLine(err.Error())
-		m.found.System = errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || errors.Is(err, errKilled)
+		m.result.Failure = oneLine(err.Error())
+		m.result.SystemFailure = errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || errors.Is(err, errKilled)
 	}
 	m.begin(StageEnd)
 	return true
 }
 
-// begin tells the parent what has been found and what is next.
+// begin reports the results so far and the next stage to the parent.
 func (m *member) begin(s Stage) {
-	if m.found.Failure == "" {
-		m.found.Stage = s
+	if m.result.Failure == "" {
+		m.result.Stage = s
 	}
-	_ = json.NewEncoder(os.Stdout).Encode(m.found) // it fails if the parent is gone
+	_ = json.NewEncoder(os.Stdout).Encode(m.result) // only fails if the parent is gone
 }
 
+// All paths are relative to the working directory.
 const (
-	name    = "drill"
-	dataDir = "restored" // in the working directory, like all files here
-	socket  = "client.sock"
-
-	leastQuota = 8 << 30 // bytes; the quota must not be exceeded
-	page       = 100     // keys read at once: up to 1.5 MB each by etcd's default, 150 MB in all
+	memberName = "drill"
+	dataDir    = "restored"
+	socket     = "client.sock"
 )
 
-// member is the restored member.
+const (
+	// minQuota is in bytes. The restored member must never run out of space.
+	minQuota = 8 << 30
+
+	// keysPerPage limits a read to 150 MB, given etcd's default request limit of 1.5 MB per value.
+	keysPerPage = 100
+)
+
+// member is the restored etcd member, as seen from the child process.
 type member struct {
 	client    *clientv3.Client
 	kv        mvcc.KV
-	found     Found
-	resources map[string]int64 // keys of the API server by resource
-	custom    map[string]bool  // resources with a CustomResourceDefinition
+	result    Result
+	resources map[string]int64 // number of keys for each Kubernetes resource
+	custom    map[string]bool  // resources that have a CustomResourceDefinition
 }
 
-// work runs in the child, in a working directory that nothing else uses.
+// work runs all stages. It expects to have the current directory to itself.
 func (m *member) work(ctx context.Context, r Request) error {
 	log := quietLogger(os.Stderr)
+
 	m.begin(StageRestore)
 	if err := restore(log, r); err != nil {
 		return err
 	}
+
 	m.begin(StageStart)
 	etcd, err := startEtcd(log, r)
 	if err != nil {
 		return err
 	}
 	defer etcd.Close()
+
 	m.client, err = clientv3.New(clientv3.Config{
-		Context: ctx, Endpoints: []string{"unix:" + socket}, Logger: zap.NewNop(),
+		Context:     ctx,
+		Endpoints:   []string{"unix:" + socket},
+		Logger:      zap.NewNop(),
 		DialOptions: []grpc.DialOption{grpc.WithTransportCredentials(insecure.NewCredentials())},
 	})
 	if err != nil {
 		return err
 	}
 	defer m.client.Close()
-	// Only the member itself can write, when leases expire, and not before two seconds after
-	// it became leader. So this is the restored revision.
+
+	// The only writes so far could come from expiring leases, and no lease expires within two seconds
+	// of the member becoming the leader. So this is still the restored revision.
 	m.kv = etcd.Server.KV()
-	m.found.Revision = m.kv.Rev()
+	m.result.Revision = m.kv.Rev()
 	if err := m.disarm(ctx); err != nil {
 		return err
 	}
+
 	m.begin(StageRead)
 	err = m.read(ctx, []byte{0}, []byte{}, func(kv *mvccpb.KeyValue) {
-		m.found.Keys++
+		m.result.Keys++
 		m.index(kv.Key)
 	})
 	if err != nil || r.APIServer == nil {
 		return err
 	}
-	return m.askAPIServer(ctx, *r.APIServer)
+	return m.checkObjects(ctx, *r.APIServer)
 }
 
-// disarm disarms the alarms that the snapshot has brought along, like `etcdctl alarm disarm`.
-// Until then etcd refuses writes, and with CORRUPT also reads.
+// disarm disarms the alarms that were restored from the snapshot, like `etcdctl alarm disarm`. Until
+// then, etcd refuses writes and, in the case of CORRUPT, reads as well.
 func (m *member) disarm(ctx context.Context) error {
-	disarmed, err := m.client.AlarmDisarm(ctx, &clientv3.AlarmMember{}) // all of them
+	disarmed, err := m.client.AlarmDisarm(ctx, &clientv3.AlarmMember{}) // the zero value selects all alarms
 	if err != nil {
 		return fmt.Errorf("disarm the alarms of the snapshot: %w", err)
 	}
 
 	for _, a := range disarmed.Alarms {
-		m.found.Alarms = append(m.found.Alarms, a.Alarm.String())
+		m.result.Alarms = append(m.result.Alarms, a.Alarm.String())
 	}
-	slices.Sort(m.found.Alarms)
-	m.found.Alarms = slices.Compact(m.found.Alarms)
+	slices.Sort(m.result.Alarms)
+	m.result.Alarms = slices.Compact(m.result.Alarms)
 	return nil
 }
 
-// read reads the keys of a range and their values, one page at a time. It does not use the
-// client API, which would count all following keys for each page.
+// read calls each for every key in a range, at the restored revision. It reads pages directly from the
+// store, because the client API would count all remaining keys for every page.
 func (m *member) read(ctx context.Context, next, end []byte, each func(*mvccpb.KeyValue)) error {
 	for {
-		result, err := m.kv.Range(ctx, next, end, mvcc.RangeOptions{Limit: page, Rev: m.found.Revision})
+		page, err := m.kv.Range(ctx, next, end, mvcc.RangeOptions{Limit: keysPerPage, Rev: m.result.Revision})
 		if err != nil {
 			return fmt.Errorf("read keys from %q: %w", next, err)
 		}
-		for _, kv := range result.KVs {
+		for _, kv := range page.KVs {
 			each(kv)
 		}
-		if len(result.KVs) < page {
+
+		if len(page.KVs) < keysPerPage {
 			return nil
 		}
-		next = append(slices.Clone(result.KVs[page-1].Key), 0)
+		next = append(slices.Clone(page.KVs[keysPerPage-1].Key), 0)
 	}
 }
 
-// restore creates a data directory like `etcdutl snapshot restore`, including the check of
-// the sha256, and removes the copy of the snapshot to free its space.
+// restore creates a data directory the way `etcdutl snapshot restore` does, including the SHA-256 check.
+// It then removes the copy of the snapshot to free its space.
 func restore(log *zap.Logger, r Request) error {
 	peer := "unix://peer.sock" // required, but nothing listens on it
 	err := snapshot.NewV3(log).Restore(snapshot.RestoreConfig{
-		SnapshotPath: r.Snapshot, Name: name, OutputDataDir: dataDir,
-		PeerURLs: []string{peer}, InitialCluster: name + "=" + peer, InitialClusterToken: name,
+		SnapshotPath:        r.Snapshot,
+		Name:                memberName,
+		OutputDataDir:       dataDir,
+		PeerURLs:            []string{peer},
+		InitialCluster:      memberName + "=" + peer,
+		InitialClusterToken: memberName,
 	})
 	if err != nil {
 		return fmt.Errorf("restore: %w", err)
 	}
+
 	if err := os.Remove(r.Snapshot); err != nil {
-		return fmt.Errorf("remove the copy: %w", err)
+		return fmt.Errorf("remove the copy of the snapshot: %w", err)
 	}
 	return disableAuth(log)
 }
@@ -215,6 +250,7 @@ func restore(log *zap.Logger, r Request) error {
 // password. Only the owner of the working directory can connect to the socket.
 func disableAuth(log *zap.Logger) error {
 	be := backend.NewDefaultBackend(log, filepath.Join(dataDir, "member", "snap", "db"))
+
 	tx := schema.NewAuthBackend(log, be).BatchTx()
 	tx.Lock()
 	if tx.UnsafeReadAuthEnabled() {
@@ -222,28 +258,37 @@ func disableAuth(log *zap.Logger) error {
 	}
 	tx.Unlock()
 	be.ForceCommit()
+
 	if err := be.Close(); err != nil {
 		return fmt.Errorf("disable authentication in the restored data: %w", err)
 	}
 	return nil
 }
 
-// startEtcd starts a cluster with one member. It opens no port, only a socket for the client.
+// startEtcd starts a single-member cluster. It listens only on a Unix socket, not on any port.
 func startEtcd(log *zap.Logger, r Request) (*embed.Etcd, error) {
+	client := url.URL{Scheme: "unix", Host: socket}
+	peer := url.URL{Scheme: "unix", Host: "peer.sock"}
+
 	c := embed.NewConfig()
-	c.Name, c.Dir = name, dataDir
-	client, peer := url.URL{Scheme: "unix", Host: socket}, url.URL{Scheme: "unix", Host: "peer.sock"}
-	c.ListenPeerUrls, c.AdvertisePeerUrls = nil, []url.URL{peer}
-	c.ListenClientUrls, c.AdvertiseClientUrls = []url.URL{client}, []url.URL{client}
-	c.InitialCluster, c.InitialClusterToken = name+"="+peer.String(), name
+	c.Name = memberName
+	c.Dir = dataDir
+	c.ListenPeerUrls = nil
+	c.AdvertisePeerUrls = []url.URL{peer}
+	c.ListenClientUrls = []url.URL{client}
+	c.AdvertiseClientUrls = []url.URL{client}
+	c.InitialCluster = memberName + "=" + peer.String()
+	c.InitialClusterToken = memberName
 	c.EnableGRPCGateway = false
-	c.QuotaBackendBytes = max(leastQuota, 4*r.Size)
+	c.QuotaBackendBytes = max(minQuota, 4*r.Size)
 	c.UnsafeNoFsync = true // the data is removed at the end
 	c.ZapLoggerBuilder = embed.NewZapLoggerBuilder(log)
+
 	etcd, err := embed.StartEtcd(c)
 	if err != nil {
 		return nil, fmt.Errorf("start the member: %w", err)
 	}
+
 	select {
 	case <-etcd.Server.ReadyNotify():
 		return etcd, nil
@@ -254,8 +299,9 @@ func startEtcd(log *zap.Logger, r Request) (*embed.Etcd, error) {
 	return nil, fmt.Errorf("start the member: %w", err)
 }
 
-// quietLogger writes warnings and errors as JSON for the parent.
+// quietLogger returns a logger that writes warnings and errors as JSON, for the parent to parse.
 func quietLogger(w io.Writer) *zap.Logger {
-	core := zapcore.NewCore(zapcore.NewJSONEncoder(zap.NewProductionEncoderConfig()), zapcore.Lock(zapcore.AddSync(w)), zap.WarnLevel)
+	encoder := zapcore.NewJSONEncoder(zap.NewProductionEncoderConfig())
+	core := zapcore.NewCore(encoder, zapcore.Lock(zapcore.AddSync(w)), zap.WarnLevel)
 	return zap.New(core, zap.ErrorOutput(zapcore.AddSync(io.Discard)))
 }

@@ -30,49 +30,63 @@ import (
 	"github.com/etcdops/etcdops/internal/kubernetes"
 )
 
-// Problem is why kube-apiserver does not return objects.
-type Problem struct {
-	Resource string // as in the keys
-	Reason   string
-	Objects  int64
-	Example  string // a name and its error
+// UnreadableObjects describes the objects of one resource that kube-apiserver did not return for one reason.
+type UnreadableObjects struct {
+	// Resource is the name of the resource as it appears in etcd keys.
+	Resource string
+	// Reason is one of the Reason constants.
+	Reason string
+	// Objects is the number of affected objects.
+	Objects int64
+	// Example is one of the errors, if there is any.
+	Example string
 }
 
-// Reasons of problems.
+// Reasons why kube-apiserver does not return an object.
 const (
-	ReasonEncryption   = "encryption_key"     // the configuration does not have the key
-	ReasonNoDefinition = "no_definition"      // a custom resource without CustomResourceDefinition
-	ReasonUnknownAPI   = "unknown_api"        // a resource or version that kube-apiserver does not know
+	ReasonEncryption   = "encryption_key"     // the encryption configuration lacks the key
+	ReasonNoDefinition = "no_definition"      // a custom resource has no CustomResourceDefinition
+	ReasonUnknownAPI   = "unknown_api"        // kube-apiserver does not serve the resource or version
 	ReasonUndecodable  = "undecodable"        // any other error
-	ReasonMissing      = "missing"            // kube-apiserver does not list them
-	ReasonWebhook      = "conversion_webhook" // not checked, because the drill calls no webhooks
+	ReasonMissing      = "missing"            // the object has a key but is not listed
+	ReasonWebhook      = "conversion_webhook" // not checked, because the drill does not call webhooks
 )
 
 const (
-	pageSize      = 500              // objects in an answer
-	customTimeout = 30 * time.Second // until kube-apiserver serves all custom resources
+	objectsPerPage   = 500
+	discoveryTimeout = 30 * time.Second // for kube-apiserver to start serving all custom resources
 )
 
-// Name selects an object like `kubectl get`.
-type Name struct {
-	Kind        string
-	Namespace   string
-	Name        string
+// ObjectRef selects an object in the same way as the arguments of `kubectl get`.
+type ObjectRef struct {
+	// Kind is a kind, or the plural, singular or short name of a resource.
+	Kind string
+	// Namespace is ignored for cluster-scoped resources.
+	Namespace string
+	Name      string
+	// ShowSecrets must be true to select a Secret.
 	ShowSecrets bool
 }
 
-// resource is one that kube-apiserver serves.
+// resource is a resource that kube-apiserver serves.
 type resource struct {
 	metav1.APIResource
 	id     schema.GroupVersionResource
-	stored string // its name in keys
+	stored string // its name in etcd keys
 }
 
-// index counts a key.
+// isNamed reports whether `kubectl get` would accept kind as a name for the resource.
+func (r resource) isNamed(kind string) bool {
+	names := []string{r.Name, r.SingularName, strings.ToLower(r.Kind), r.Name + "." + r.id.Group}
+	return slices.Contains(append(names, r.ShortNames...), strings.ToLower(kind))
+}
+
+// index counts a key toward its resource, and notes the resource that it defines, if any.
 func (m *member) index(key []byte) {
 	if !bytes.HasPrefix(key, []byte(kubernetes.DefaultRoot)) {
 		return
 	}
+
 	k := kubernetes.ParseKey(string(key))
 	m.resources[k.Resource]++
 	if name, ok := k.DefinedResource(); ok {
@@ -80,52 +94,67 @@ func (m *member) index(key []byte) {
 	}
 }
 
-// stored returns the name of a resource in keys.
+// stored returns the name that a resource has in etcd keys.
 func (m *member) stored(r schema.GroupVersionResource) string {
 	return kubernetes.StoredName(r.Group, r.Resource, m.custom[r.Group+"/"+r.Resource])
 }
 
-// discover returns the served resources by their name in keys. Custom resources are served
-// soon after kube-apiserver is ready.
-func (m *member) discover(ctx context.Context, client *discovery.DiscoveryClient) (served map[string]resource, err error) {
-	_ = wait.PollUntilContextTimeout(ctx, pollInterval, customTimeout, true, func(ctx context.Context) (bool, error) {
-		var groups []*metav1.APIResourceList
-		groups, err = client.ServerPreferredResourcesWithContext(ctx)
-		served = map[string]resource{}
-		for _, group := range groups {
-			version, _ := schema.ParseGroupVersion(group.GroupVersion)
-			for _, r := range group.APIResources {
-				id := version.WithResource(r.Name)
-				name := m.stored(id)
-				if _, known := served[name]; !known && slices.Contains(r.Verbs, "list") {
-					served[name] = resource{r, id, name}
-				}
-			}
-		}
+// discover returns the served resources by the names that they have in etcd keys. It waits up to
+// discoveryTimeout for the custom resources, which are served shortly after kube-apiserver is ready.
+func (m *member) discover(ctx context.Context, client *discovery.DiscoveryClient) (map[string]resource, error) {
+	var served map[string]resource
+	var err error
+	isComplete := func(ctx context.Context) (bool, error) {
+		served, err = m.listResources(ctx, client)
 		for name := range m.custom {
 			if _, ok := served[name]; !ok {
 				return false, nil
 			}
 		}
 		return err == nil, nil
-	})
+	}
+
+	// A timeout is not an error here, because the caller reports each resource that is not served.
+	_ = wait.PollUntilContextTimeout(ctx, pollInterval, discoveryTimeout, true, isComplete)
 	return served, err
 }
 
-// readObjects reads every object through kube-apiserver.
+// listResources returns the resources that can currently be listed. The result may be partial if there
+// is an error.
+func (m *member) listResources(ctx context.Context, client *discovery.DiscoveryClient) (map[string]resource, error) {
+	groups, err := client.ServerPreferredResourcesWithContext(ctx)
+
+	served := map[string]resource{}
+	for _, group := range groups {
+		version, _ := schema.ParseGroupVersion(group.GroupVersion)
+		for _, r := range group.APIResources {
+			id := version.WithResource(r.Name)
+			name := m.stored(id)
+			if _, known := served[name]; !known && slices.Contains(r.Verbs, "list") {
+				served[name] = resource{APIResource: r, id: id, stored: name}
+			}
+		}
+	}
+	return served, err
+}
+
+// readObjects reads every object through kube-apiserver, or only the one that o.Get selects.
 func (m *member) readObjects(ctx context.Context, config *rest.Config, d *discovery.DiscoveryClient, o APIServer) error {
 	served, err := m.discover(ctx, d)
 	if err != nil {
 		return fmt.Errorf("list the served resources: %w", err)
 	}
+
 	if o.Get != nil {
-		m.found.Object, err = m.print(ctx, config, served, *o.Get)
+		m.result.Object, err = m.getYAML(ctx, config, served, *o.Get)
 		return err
 	}
+
 	client, err := metadata.NewForConfig(config)
 	if err != nil {
 		return err
 	}
+
 	ignore := slices.Concat(o.Ignore, kubernetes.InternalResources())
 	for _, name := range slices.Sorted(maps.Keys(m.resources)) {
 		r, ok := served[name]
@@ -136,84 +165,103 @@ func (m *member) readObjects(ctx context.Context, config *rest.Config, d *discov
 				return fmt.Errorf("list %s: %w", name, err)
 			}
 		case strings.Contains(name, "."):
-			m.problem(name, ReasonNoDefinition, m.resources[name], "")
+			m.addUnreadable(name, ReasonNoDefinition, m.resources[name], "")
 		default:
-			m.problem(name, ReasonUnknownAPI, m.resources[name], "")
+			m.addUnreadable(name, ReasonUnknownAPI, m.resources[name], "")
 		}
 	}
 	return nil
 }
 
-func (m *member) problem(name, reason string, objects int64, example string) {
-	m.found.Problems = append(m.found.Problems, Problem{name, reason, objects, oneLine(example)})
+func (m *member) addUnreadable(resource, reason string, objects int64, example string) {
+	m.result.Unreadable = append(m.result.Unreadable, UnreadableObjects{
+		Resource: resource,
+		Reason:   reason,
+		Objects:  objects,
+		Example:  oneLine(example),
+	})
 }
 
-// options select the restored revision, whatever kube-apiserver has written since.
-func (m *member) options(name string) metav1.ListOptions {
-	o := metav1.ListOptions{Limit: pageSize, ResourceVersion: strconv.FormatInt(m.found.Revision, 10), ResourceVersionMatch: metav1.ResourceVersionMatchExact}
+// listOptions selects the restored revision, regardless of what kube-apiserver has written since. If
+// name is not empty, it selects only the object with that name.
+func (m *member) listOptions(name string) metav1.ListOptions {
+	o := metav1.ListOptions{
+		Limit:                objectsPerPage,
+		ResourceVersion:      strconv.FormatInt(m.result.Revision, 10),
+		ResourceVersionMatch: metav1.ResourceVersionMatchExact,
+	}
 	if name != "" {
 		o.FieldSelector = "metadata.name=" + name
 	}
 	return o
 }
 
-// list reads the objects of a resource in pages, and compares their number with the keys.
-// kube-apiserver decrypts and decodes them, and returns their metadata.
+// list reads the objects of a resource in pages and compares their number with the number of keys. Only
+// metadata is transferred, but kube-apiserver still has to decrypt and decode each object.
 func (m *member) list(ctx context.Context, client metadata.Getter, r resource) error {
 	var count int64
-	for options := m.options(""); ; {
+	options := m.listOptions("")
+	for {
 		page, err := client.List(ctx, options)
 		_, refused := errors.AsType[*apierrors.StatusError](err)
 		switch {
 		case refused && strings.Contains(err.Error(), "conversion webhook"):
-			m.problem(r.stored, ReasonWebhook, m.resources[r.stored], err.Error())
+			m.addUnreadable(r.stored, ReasonWebhook, m.resources[r.stored], err.Error())
 			return nil
 		case refused:
 			return m.readEach(ctx, client, r, err)
 		case err != nil:
 			return err
 		}
+
 		count += int64(len(page.Items))
 		if page.Continue == "" {
 			break
 		}
-		options = metav1.ListOptions{Limit: pageSize, Continue: page.Continue}
+		options = metav1.ListOptions{Limit: objectsPerPage, Continue: page.Continue}
 	}
-	m.found.Resources++
-	m.found.Objects += count
+
+	m.result.Resources++
+	m.result.Objects += count
 	if missing := m.resources[r.stored] - count; missing != 0 {
-		m.problem(r.stored, ReasonMissing, missing, "")
+		m.addUnreadable(r.stored, ReasonMissing, missing, "")
 	}
 	return nil
 }
 
-// readEach reads the objects of a resource one by one, because a list fails if one of them
-// cannot be read.
+// readEach reads the objects of a resource one by one, because a single unreadable object fails the
+// whole list. If all of them can be read, it returns listErr.
 func (m *member) readEach(ctx context.Context, client metadata.Getter, r resource, listErr error) error {
-	problems := map[string]*Problem{}
+	byReason := map[string]*UnreadableObjects{}
 	prefix := kubernetes.ResourcePrefix(kubernetes.DefaultRoot, r.stored)
-	err := m.read(ctx, []byte(prefix), []byte(clientv3.GetPrefixRangeEnd(prefix)), func(kv *mvccpb.KeyValue) {
+	end := clientv3.GetPrefixRangeEnd(prefix)
+
+	err := m.read(ctx, []byte(prefix), []byte(end), func(kv *mvccpb.KeyValue) {
 		key := kubernetes.ParseKey(string(kv.Key))
-		_, err := client.Namespace(key.Namespace).List(ctx, m.options(key.Name))
+		_, err := client.Namespace(key.Namespace).List(ctx, m.listOptions(key.Name))
 		if err == nil {
-			m.found.Objects++
+			m.result.Objects++
 			return
 		}
+
 		reason := reasonOf(kv.Value, err.Error())
-		if problems[reason] == nil {
-			problems[reason] = &Problem{r.stored, reason, 0, oneLine(path.Join(key.Namespace, key.Name) + ": " + err.Error())}
+		if byReason[reason] == nil {
+			example := path.Join(key.Namespace, key.Name) + ": " + err.Error()
+			byReason[reason] = &UnreadableObjects{Resource: r.stored, Reason: reason, Example: oneLine(example)}
 		}
-		problems[reason].Objects++
+		byReason[reason].Objects++
 	})
-	for _, reason := range slices.Sorted(maps.Keys(problems)) {
-		m.found.Problems = append(m.found.Problems, *problems[reason])
+
+	for _, reason := range slices.Sorted(maps.Keys(byReason)) {
+		m.result.Unreadable = append(m.result.Unreadable, *byReason[reason])
 	}
-	if len(problems) == 0 {
+	if len(byReason) == 0 {
 		err = errors.Join(err, listErr)
 	}
 	return err
 }
 
+// reasonOf classifies the error that kube-apiserver returned for a stored value.
 func reasonOf(value []byte, err string) string {
 	switch {
 	case strings.Contains(err, "is registered for version"), strings.Contains(err, "invalid group/version"):
@@ -224,33 +272,47 @@ func reasonOf(value []byte, err string) string {
 	return ReasonUndecodable
 }
 
-// print returns an object as YAML, for `kubectl create`.
-func (m *member) print(ctx context.Context, config *rest.Config, served map[string]resource, n Name) (string, error) {
+// getYAML returns an object as YAML that `kubectl create` accepts.
+func (m *member) getYAML(
+	ctx context.Context, config *rest.Config, served map[string]resource, ref ObjectRef,
+) (string, error) {
+	r, ok := findResource(served, ref.Kind)
+	if !ok {
+		return "", fmt.Errorf("unknown kind or resource %s", ref.Kind)
+	}
+	if r.stored == kubernetes.Secrets && !ref.ShowSecrets {
+		return "", errors.New("use --show-secrets to print a Secret")
+	}
+	if !r.Namespaced {
+		ref.Namespace = ""
+	}
+
 	client, err := dynamic.NewForConfig(config)
 	if err != nil {
 		return "", err
 	}
-	for _, r := range slices.SortedFunc(maps.Values(served), func(a, b resource) int { return cmp.Compare(len(a.id.Group), len(b.id.Group)) }) {
-		if !slices.Contains(append(r.ShortNames, r.Name, r.SingularName, strings.ToLower(r.Kind), r.Name+"."+r.id.Group), strings.ToLower(n.Kind)) {
-			continue
-		}
-		if r.stored == kubernetes.Secrets && !n.ShowSecrets {
-			return "", errors.New("use --show-secrets to print a Secret")
-		}
-		if !r.Namespaced {
-			n.Namespace = ""
-		}
-		list, err := client.Resource(r.id).Namespace(n.Namespace).List(ctx, m.options(n.Name))
-		if err == nil && len(list.Items) == 0 {
-			err = errors.New("not found")
-		}
-		if err != nil {
-			return "", fmt.Errorf("%s %s: %w", r.Name, n.Name, err)
-		}
-		object := list.Items[0]
-		removeGenerated(&object)
-		text, err := yaml.Marshal(object.Object)
-		return string(text), err
+	list, err := client.Resource(r.id).Namespace(ref.Namespace).List(ctx, m.listOptions(ref.Name))
+	if err != nil {
+		return "", fmt.Errorf("%s %s: %w", r.Name, ref.Name, err)
 	}
-	return "", fmt.Errorf("kube-apiserver does not know the kind %s", n.Kind)
+	if len(list.Items) == 0 {
+		return "", fmt.Errorf("%s %s: not found", r.Name, ref.Name)
+	}
+
+	object := list.Items[0]
+	removeGenerated(&object)
+	text, err := yaml.Marshal(object.Object)
+	return string(text), err
+}
+
+// findResource returns the resource that kind names. If several match, it prefers the shortest API group,
+// so that a core resource wins over a custom resource with the same name.
+func findResource(served map[string]resource, kind string) (resource, bool) {
+	byGroupLength := func(a, b resource) int { return cmp.Compare(len(a.id.Group), len(b.id.Group)) }
+	for _, r := range slices.SortedFunc(maps.Values(served), byGroupLength) {
+		if r.isNamed(kind) {
+			return r, true
+		}
+	}
+	return resource{}, false
 }

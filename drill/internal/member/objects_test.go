@@ -8,15 +8,21 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// TestStored: keys are counted for the resource that kube-apiserver serves them as.
+// TestStored checks that each key is counted toward the resource as which kube-apiserver serves it.
 func TestStored(t *testing.T) {
 	m := &member{resources: map[string]int64{}, custom: map[string]bool{}}
 	for _, key := range []string{
-		"/registry/apiextensions.k8s.io/customresourcedefinitions/services.example.com", "/registry/example.com/services/shop/a", "/registry/example.com/services/shop/b",
-		"/registry/services/specs/default/kubernetes", "/registry/minions/worker", "/registry/deployments/shop/web", "compact_rev_key",
+		"/registry/apiextensions.k8s.io/customresourcedefinitions/services.example.com",
+		"/registry/example.com/services/shop/a",
+		"/registry/example.com/services/shop/b",
+		"/registry/services/specs/default/kubernetes",
+		"/registry/minions/worker",
+		"/registry/deployments/shop/web",
+		"compact_rev_key",
 	} {
 		m.index([]byte(key))
 	}
+
 	for r, want := range map[schema.GroupVersionResource]int64{
 		{Group: "example.com", Version: "v1", Resource: "services"}:                           2,
 		{Group: "apiextensions.k8s.io", Version: "v1", Resource: "customresourcedefinitions"}: 1,
@@ -29,18 +35,39 @@ func TestStored(t *testing.T) {
 			t.Errorf("%v: %d keys, want %d", r, got, want)
 		}
 	}
+
 	if len(m.resources) != 5 {
-		t.Errorf("resources %v", m.resources)
+		t.Errorf("got resources %v, want 5", m.resources)
 	}
 }
 
-// TestReasons uses errors of kube-apiserver 1.36.
+// TestReasons classifies errors that were returned by kube-apiserver 1.36.
 func TestReasons(t *testing.T) {
-	for _, test := range []struct{ value, err, want string }{
-		{"k8s:enc:aescbc:v1:a:x", `unable to transform key "/registry/secrets/default/s": no matching key was found for the provided AES transformer`, ReasonEncryption},
-		{"k8s:enc:aescbc:v1:a:x", `no kind "Secret" is registered for version "v9" in scheme "pkg/runtime/scheme.go:111"`, ReasonUnknownAPI},
-		{`{"apiVersion": "apps/v3"}`, `no kind "Deployment" is registered for version "apps/v3" in scheme "pkg/runtime/scheme.go:111"`, ReasonUnknownAPI},
-		{"k8s", "illegal base64 data at input byte 0", ReasonUndecodable},
+	for _, test := range []struct {
+		value string
+		err   string
+		want  string
+	}{
+		{
+			value: "k8s:enc:aescbc:v1:a:x",
+			err:   `unable to transform key "/registry/secrets/default/s": no matching key was found for the provided AES transformer`,
+			want:  ReasonEncryption,
+		},
+		{
+			value: "k8s:enc:aescbc:v1:a:x",
+			err:   `no kind "Secret" is registered for version "v9" in scheme "pkg/runtime/scheme.go:111"`,
+			want:  ReasonUnknownAPI,
+		},
+		{
+			value: `{"apiVersion": "apps/v3"}`,
+			err:   `no kind "Deployment" is registered for version "apps/v3" in scheme "pkg/runtime/scheme.go:111"`,
+			want:  ReasonUnknownAPI,
+		},
+		{
+			value: "k8s",
+			err:   "illegal base64 data at input byte 0",
+			want:  ReasonUndecodable,
+		},
 	} {
 		if got := reasonOf([]byte(test.value), test.err); got != test.want {
 			t.Errorf("%s: %s, want %s", test.err, got, test.want)

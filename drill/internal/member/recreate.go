@@ -11,9 +11,9 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// removeGenerated removes what Kubernetes generated for the old object, and what would make it
-// refuse or remove a new one. The status stays: an API server ignores it, except where it is
-// data, as in some custom resources.
+// removeGenerated removes the fields that Kubernetes generated for the original object, and those that
+// would cause a recreated object to be rejected or deleted. It keeps the status, which the API server
+// ignores unless it is regular data, as in some custom resources.
 func removeGenerated(object *unstructured.Unstructured) {
 	switch object.GroupVersionKind().GroupKind().String() {
 	case "Job.batch":
@@ -23,23 +23,26 @@ func removeGenerated(object *unstructured.Unstructured) {
 	case "Pod":
 		removePodPlacement(object)
 	case "PersistentVolume":
-		// The volume stays reserved for the name of its claim. With the UID of a deleted claim,
-		// Kubernetes would release the volume, and possibly delete its data.
+		// Keep the volume reserved for its claim by name only. If it had the UID of a deleted claim,
+		// Kubernetes would release the volume and possibly delete its data.
 		remove(object, "spec", "claimRef", "uid")
 		remove(object, "spec", "claimRef", "resourceVersion")
 	case "PersistentVolumeClaim":
-		// With these annotations, a claim is lost if its volume does not refer to it yet.
+		// With these annotations, the claim would be marked as Lost until its volume refers to it.
 		remove(object, "metadata", "annotations", "pv.kubernetes.io/bind-completed")
 		remove(object, "metadata", "annotations", "pv.kubernetes.io/bound-by-controller")
 	case "Secret":
 		removeServiceAccountToken(object)
 	}
 
-	for _, field := range []string{"uid", "resourceVersion", "generation", "creationTimestamp", "deletionTimestamp", "deletionGracePeriodSeconds", "managedFields"} {
+	for _, field := range []string{
+		"uid", "resourceVersion", "generation", "managedFields",
+		"creationTimestamp", "deletionTimestamp", "deletionGracePeriodSeconds",
+	} {
 		remove(object, "metadata", field)
 	}
 
-	// An API server adds these finalizers during a deletion. They would decide how the next one works.
+	// The API server adds these finalizers during a deletion. If kept, they would affect the next one.
 	finalizers := slices.DeleteFunc(object.GetFinalizers(), func(name string) bool {
 		return name == metav1.FinalizerDeleteDependents || name == metav1.FinalizerOrphanDependents
 	})
@@ -49,21 +52,23 @@ func removeGenerated(object *unstructured.Unstructured) {
 	}
 }
 
-// removeJobSelector removes the selector and the labels that contain the UID and the name of a Job.
+// removeJobSelector removes a Job's generated selector and the labels that contain its UID and name.
 func removeJobSelector(job *unstructured.Unstructured) {
 	if manual, _, _ := unstructured.NestedBool(job.Object, "spec", "manualSelector"); manual {
 		return
 	}
 
 	remove(job, "spec", "selector")
-	for _, label := range []string{"controller-uid", "job-name", "batch.kubernetes.io/controller-uid", "batch.kubernetes.io/job-name"} {
-		remove(job, "metadata", "labels", label)
-		remove(job, "spec", "template", "metadata", "labels", label)
+	for _, prefix := range []string{"", "batch.kubernetes.io/"} {
+		for _, label := range []string{prefix + "controller-uid", prefix + "job-name"} {
+			remove(job, "metadata", "labels", label)
+			remove(job, "spec", "template", "metadata", "labels", label)
+		}
 	}
 }
 
 // removeServiceAddresses removes the addresses and ports that the API server allocated, because
-// another Service may have them by now.
+// they may have been given to another Service since.
 func removeServiceAddresses(service *unstructured.Unstructured) {
 	address, _, _ := unstructured.NestedString(service.Object, "spec", "clusterIP")
 	keepAddress := address == "None" || setByClient(service, "f:clusterIP") || setByClient(service, "f:clusterIPs")
@@ -87,7 +92,7 @@ func removeServiceAddresses(service *unstructured.Unstructured) {
 	}
 }
 
-// removePodPlacement removes what the scheduler, admission and `kubectl debug` added to a pod.
+// removePodPlacement removes what the scheduler, admission controllers and `kubectl debug` added to a pod.
 func removePodPlacement(pod *unstructured.Unstructured) {
 	if !setByClient(pod, "f:nodeName") {
 		remove(pod, "spec", "nodeName")
@@ -99,8 +104,8 @@ func removePodPlacement(pod *unstructured.Unstructured) {
 	}
 }
 
-// removeServiceAccountToken makes Kubernetes issue the token again. It deletes a Secret that has
-// the UID of a former ServiceAccount.
+// removeServiceAccountToken makes Kubernetes issue a new token. Kubernetes would delete a Secret that
+// still has the UID of a former ServiceAccount.
 func removeServiceAccountToken(secret *unstructured.Unstructured) {
 	if secret.Object["type"] != "kubernetes.io/service-account-token" {
 		return
@@ -110,8 +115,8 @@ func removeServiceAccountToken(secret *unstructured.Unstructured) {
 	remove(secret, "data", "token")
 }
 
-// setByClient returns whether a client chose a field below spec. The path is in the notation of
-// managedFields, which do not list what the API server allocates.
+// setByClient reports whether a client set a field under spec. The path uses the notation of
+// managedFields, which does not list the values that the API server allocates.
 func setByClient(object *unstructured.Unstructured, path ...string) bool {
 	path = append([]string{"f:spec"}, path...)
 

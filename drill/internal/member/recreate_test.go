@@ -10,20 +10,28 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// TestRemoveGenerated checks what is removed and what stays. TestKubernetesGet sends such
-// objects to a real API server.
+// TestRemoveGenerated checks which fields are removed and which are kept. TestKubernetesGet sends
+// such objects to a real API server.
 func TestRemoveGenerated(t *testing.T) {
-	for name, test := range map[string]struct{ kind, stored, want string }{
+	for name, test := range map[string]struct {
+		kind   string
+		stored string
+		want   string
+	}{
 		"object that is being deleted": {
 			kind: "apiVersion: v1, kind: ConfigMap",
-			stored: `metadata: {name: a, uid: u, resourceVersion: "7", generation: 2, creationTimestamp: t, deletionTimestamp: t, deletionGracePeriodSeconds: 0,
-				finalizers: [foregroundDeletion, example.com/keep, orphan], managedFields: [{manager: m}], ownerReferences: [{name: o}]}`,
+			stored: `metadata: {name: a, uid: u, resourceVersion: "7", generation: 2, creationTimestamp: t,
+				deletionTimestamp: t, deletionGracePeriodSeconds: 0,
+				finalizers: [foregroundDeletion, example.com/keep, orphan], managedFields: [{manager: m}],
+				ownerReferences: [{name: o}]}`,
 			want: `metadata: {name: a, finalizers: [example.com/keep], ownerReferences: [{name: o}]}`,
 		},
 		"Job": {
 			kind: "apiVersion: batch/v1, kind: Job",
-			stored: `metadata: {labels: {app: a, controller-uid: u, job-name: a}}, spec: {selector: {matchLabels: {batch.kubernetes.io/controller-uid: u}},
-				template: {metadata: {labels: {app: a, controller-uid: u, batch.kubernetes.io/controller-uid: u, batch.kubernetes.io/job-name: a}}}}`,
+			stored: `metadata: {labels: {app: a, controller-uid: u, job-name: a}},
+				spec: {selector: {matchLabels: {batch.kubernetes.io/controller-uid: u}},
+				template: {metadata: {labels: {app: a, controller-uid: u, batch.kubernetes.io/controller-uid: u,
+				batch.kubernetes.io/job-name: a}}}}`,
 			want: `metadata: {labels: {app: a}}, spec: {template: {metadata: {labels: {app: a}}}}`,
 		},
 		"Job with a manual selector": {
@@ -37,15 +45,19 @@ func TestRemoveGenerated(t *testing.T) {
 			want:   `spec: {selector: a}, status: {done: true}`,
 		},
 		"Service with allocated addresses": {
-			kind:   "apiVersion: v1, kind: Service",
-			stored: `spec: {clusterIP: 10.96.0.7, clusterIPs: [10.96.0.7], healthCheckNodePort: 30002, ports: [{port: 80, protocol: TCP, nodePort: 30001}]}`,
-			want:   `spec: {ports: [{port: 80, protocol: TCP}]}`,
+			kind: "apiVersion: v1, kind: Service",
+			stored: `spec: {clusterIP: 10.96.0.7, clusterIPs: [10.96.0.7], healthCheckNodePort: 30002,
+				ports: [{port: 80, protocol: TCP, nodePort: 30001}]}`,
+			want: `spec: {ports: [{port: 80, protocol: TCP}]}`,
 		},
 		"Service with chosen addresses": {
 			kind: "apiVersion: v1, kind: Service",
-			stored: `metadata: {managedFields: [{fieldsV1: {"f:spec": {"f:clusterIP": {}, "f:ports": {'k:{"port":53,"protocol":"UDP"}': {"f:nodePort": {}}}}}}]},
-				spec: {clusterIP: 10.96.0.10, clusterIPs: [10.96.0.10], ports: [{port: 53, protocol: UDP, nodePort: 30053}, {port: 53, protocol: TCP, nodePort: 30001}]}`,
-			want: `metadata: {}, spec: {clusterIP: 10.96.0.10, clusterIPs: [10.96.0.10], ports: [{port: 53, protocol: UDP, nodePort: 30053}, {port: 53, protocol: TCP}]}`,
+			stored: `metadata: {managedFields: [{fieldsV1: {"f:spec": {"f:clusterIP": {},
+				"f:ports": {'k:{"port":53,"protocol":"UDP"}': {"f:nodePort": {}}}}}}]},
+				spec: {clusterIP: 10.96.0.10, clusterIPs: [10.96.0.10],
+				ports: [{port: 53, protocol: UDP, nodePort: 30053}, {port: 53, protocol: TCP, nodePort: 30001}]}`,
+			want: `metadata: {}, spec: {clusterIP: 10.96.0.10, clusterIPs: [10.96.0.10],
+				ports: [{port: 53, protocol: UDP, nodePort: 30053}, {port: 53, protocol: TCP}]}`,
 		},
 		"headless Service": {
 			kind:   "apiVersion: v1, kind: Service",
@@ -53,9 +65,10 @@ func TestRemoveGenerated(t *testing.T) {
 			want:   `spec: {clusterIP: None, clusterIPs: [None]}`,
 		},
 		"scheduled Pod": {
-			kind:   "apiVersion: v1, kind: Pod",
-			stored: `spec: {nodeName: a, priorityClassName: high, priority: 9, preemptionPolicy: Never, overhead: {cpu: 1}, ephemeralContainers: [{name: debug}]}`,
-			want:   `spec: {priorityClassName: high}`,
+			kind: "apiVersion: v1, kind: Pod",
+			stored: `spec: {nodeName: a, priorityClassName: high, priority: 9, preemptionPolicy: Never,
+				overhead: {cpu: 1}, ephemeralContainers: [{name: debug}]}`,
+			want: `spec: {priorityClassName: high}`,
 		},
 		"Pod with a chosen node": {
 			kind:   "apiVersion: v1, kind: Pod",
@@ -68,14 +81,16 @@ func TestRemoveGenerated(t *testing.T) {
 			want:   `spec: {claimRef: {namespace: shop, name: a}}`,
 		},
 		"PersistentVolumeClaim": {
-			kind:   "apiVersion: v1, kind: PersistentVolumeClaim",
-			stored: `metadata: {annotations: {a: b, pv.kubernetes.io/bind-completed: "yes", pv.kubernetes.io/bound-by-controller: "yes"}}, spec: {volumeName: a}`,
-			want:   `metadata: {annotations: {a: b}}, spec: {volumeName: a}`,
+			kind: "apiVersion: v1, kind: PersistentVolumeClaim",
+			stored: `metadata: {annotations: {a: b, pv.kubernetes.io/bind-completed: "yes",
+				pv.kubernetes.io/bound-by-controller: "yes"}}, spec: {volumeName: a}`,
+			want: `metadata: {annotations: {a: b}}, spec: {volumeName: a}`,
 		},
 		"token of a ServiceAccount": {
-			kind:   "apiVersion: v1, kind: Secret, type: kubernetes.io/service-account-token",
-			stored: `metadata: {annotations: {kubernetes.io/service-account.name: a, kubernetes.io/service-account.uid: u}}, data: {token: dA==, namespace: bg==}`,
-			want:   `metadata: {annotations: {kubernetes.io/service-account.name: a}}, data: {namespace: bg==}`,
+			kind: "apiVersion: v1, kind: Secret, type: kubernetes.io/service-account-token",
+			stored: `metadata: {annotations: {kubernetes.io/service-account.name: a,
+				kubernetes.io/service-account.uid: u}}, data: {token: dA==, namespace: bg==}`,
+			want: `metadata: {annotations: {kubernetes.io/service-account.name: a}}, data: {namespace: bg==}`,
 		},
 		"other Secret": {
 			kind:   "apiVersion: v1, kind: Secret, type: Opaque",

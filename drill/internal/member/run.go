@@ -19,107 +19,127 @@ import (
 )
 
 const (
-	tailBytes = 32 << 10 // kept of the end of its stderr
-	textBytes = 300      // of a reason
-	killDelay = 5 * time.Second
+	tailBytes      = 32 << 10 // how much of the end of a process's stderr is kept
+	maxReasonBytes = 300
+	killDelay      = 5 * time.Second
 )
 
 // FailedError means that the snapshot cannot be restored. Any other error means that the
 // drill could not run, and says nothing about the snapshot.
 type FailedError struct{ error }
 
-// Failed returns a FailedError.
+// Failed returns a FailedError with a message that is formatted as by fmt.Errorf.
 func Failed(format string, args ...any) error { return &FailedError{fmt.Errorf(format, args...)} }
 
-// ErrTimeout is the cause of a context that ended because of --timeout. Then the drill has
-// failed. If the context ends for another reason, it has not.
-var ErrTimeout = errors.New("exceeded --timeout") //nolint:gochecknoglobals // a constant
+// ErrTimeout is the cause of a context that was canceled because of --timeout. A timeout counts as a
+// failed drill, whereas any other cancellation means that the drill could not run.
+var ErrTimeout = errors.New("exceeded --timeout") //nolint:gochecknoglobals // sentinel
 
-//nolint:gochecknoglobals // constants
+//nolint:gochecknoglobals // never modified
 var (
-	panicLine   = regexp.MustCompile(`^(panic:|fatal error:|unexpected fault|Error:)`)
-	systemError = regexp.MustCompile(`no space left on device|out of memory|cannot allocate memory`) // says nothing about the snapshot
+	// panicLine matches the first line that a crashing process prints.
+	panicLine = regexp.MustCompile(`^(panic:|fatal error:|unexpected fault|Error:)`)
+	// systemError matches errors that are caused by the host rather than by the snapshot.
+	systemError = regexp.MustCompile(`no space left on device|out of memory|cannot allocate memory`)
 )
 
-// Run restores the snapshot in a child process with the working directory dir. The child
-// keeps lock open until it exits. Run calls began for each stage, and returns after the
-// child has exited.
-func Run(ctx context.Context, dir string, lock *os.File, r Request, began func(Stage)) (Found, error) {
+// Run restores a snapshot in a child process whose working directory is dir. The child keeps lock open
+// until it exits. Run calls onStage at the start of each stage, and returns after the child has exited.
+// It returns a FailedError if the snapshot cannot be restored.
+func Run(ctx context.Context, dir string, lock *os.File, r Request, onStage func(Stage)) (Result, error) {
 	program, err := os.Executable()
 	if err != nil {
-		return Found{}, err
+		return Result{}, err
 	}
 	request, err := json.Marshal(r)
 	if err != nil {
-		return Found{}, err
+		return Result{}, err
 	}
+
 	var stderr tail
-	cmd := exec.CommandContext(ctx, program) //nolint:gosec // this very program
-	cmd.Args, cmd.Dir, cmd.Stderr = []string{childName, string(request)}, dir, &stderr
-	cmd.Env = []string{"GOTRACEBACK=none"} // the environment may contain secrets
+	cmd := exec.CommandContext(ctx, program) //nolint:gosec // the current binary
+	cmd.Args = []string{childName, string(request)}
+	cmd.Dir = dir
+	cmd.Stderr = &stderr
+	cmd.Env = []string{"GOTRACEBACK=none"} // do not pass on the environment, which may contain secrets
 	cmd.ExtraFiles = []*os.File{lock}
-	// The child is the leader of a process group, which ends with it: etcd may end the child
-	// at any time, and kube-apiserver must not outlive it.
+
+	// Give the child its own process group and kill the whole group at the end, because etcd may make
+	// the child exit at any time and kube-apiserver must not outlive it.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.WaitDelay = killDelay
+
 	stdin, err := cmd.StdinPipe()
 	if err != nil {
-		return Found{}, err
+		return Result{}, err
 	}
 	defer stdin.Close()
 	stdout, err := cmd.StdoutPipe()
 	if err != nil {
-		return Found{}, err
+		return Result{}, err
 	}
 	if err := cmd.Start(); err != nil {
-		return Found{}, err
+		return Result{}, err
 	}
-	var found Found
-	for out := json.NewDecoder(stdout); out.Decode(&found) == nil; {
-		began(found.Stage)
+
+	var result Result
+	decoder := json.NewDecoder(stdout)
+	for decoder.Decode(&result) == nil {
+		onStage(result.Stage)
 	}
+
 	_ = cmd.Cancel()
 	err = cmd.Wait()
-	return found, found.failure(ctx, err, stderr.String())
+	return result, result.failure(ctx, err, stderr.String())
 }
 
-// failure returns a FailedError if the snapshot caused the error, and another error if the
-// system did.
-func (f Found) failure(ctx context.Context, exit error, stderr string) error {
-	reason := f.Failure
+// failure returns nil if the child has finished, a FailedError if the snapshot caused it to fail, and
+// another error if the host did.
+func (r Result) failure(ctx context.Context, exit error, stderr string) error {
+	reason := r.Failure
 	if reason == "" {
 		reason = fmt.Sprintf("etcd exited: %v: %s", exit, exitReason(stderr))
 	}
+
+	hostProblem := killed(exit) || systemError.MatchString(stderr)
 	switch {
-	case f.Stage == StageEnd:
+	case r.Stage == StageEnd:
 		return nil
-	case f.Stage != "" && errors.Is(context.Cause(ctx), ErrTimeout):
-		return Failed("%s: %w", f.Stage, ErrTimeout)
+	case r.Stage != "" && errors.Is(context.Cause(ctx), ErrTimeout):
+		return Failed("%s: %w", r.Stage, ErrTimeout)
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
-	case f.Stage == "":
-		return fmt.Errorf("the child did not start (does main call member.Child?): %s", reason)
-	case f.System, f.Failure == "" && (killed(exit) || systemError.MatchString(stderr)):
-		return fmt.Errorf("%s: %s", f.Stage, reason)
+	case r.Stage == "":
+		return fmt.Errorf("the child did not start (does main call member.RunIfChild?): %s", reason)
+	case r.SystemFailure, r.Failure == "" && hostProblem:
+		return fmt.Errorf("%s: %s", r.Stage, reason)
 	}
-	return Failed("%s: %s", f.Stage, reason)
+	return Failed("%s: %s", r.Stage, reason)
 }
 
-// killed reports whether a signal from outside ended a process: the kernel sends one for lack
-// of memory, and systemd to all processes of a service that it stops.
+// killed reports whether a process was ended by an external signal. The kernel sends SIGKILL when it runs
+// out of memory, and systemd sends SIGTERM to all processes of a service that it stops.
 func killed(exit error) bool {
-	return exit != nil && (exit.Error() == "signal: killed" || exit.Error() == "signal: terminated")
+	if exit == nil {
+		return false
+	}
+	return exit.Error() == "signal: killed" || exit.Error() == "signal: terminated"
 }
 
-// exitReason finds the reason in the log of etcd or kube-apiserver. It returns only the
-// message and the error, because other fields may contain keys.
+// exitReason extracts the reason for an exit from the log of etcd or kube-apiserver. It returns only the
+// message and the error, because other log fields may contain keys.
 func exitReason(stderr string) string {
 	var reason string
 	for line := range strings.Lines(stderr) {
 		line = strings.TrimSpace(line)
-		var entry struct{ Level, Msg, Error string }
+		var entry struct {
+			Level string
+			Msg   string
+			Error string
+		}
 		_, command, failed := strings.Cut(line, `"command failed" err=`)
+
 		switch {
 		case json.Unmarshal([]byte(line), &entry) == nil && entry.Level != "warn":
 			reason = strings.Trim(entry.Msg+": "+entry.Error, ": ")
@@ -132,7 +152,7 @@ func exitReason(stderr string) string {
 	return oneLine(cmp.Or(reason, "no reason logged"))
 }
 
-// oneLine returns one short line for a log or a result file.
+// oneLine reduces text to a single printable line of at most maxReasonBytes.
 func oneLine(text string) string {
 	text = strings.Map(func(r rune) rune {
 		if unicode.IsPrint(r) {
@@ -140,18 +160,19 @@ func oneLine(text string) string {
 		}
 		return ' '
 	}, strings.ToValidUTF8(text, "?"))
+
 	text = strings.Join(strings.Fields(text), " ")
-	return strings.ToValidUTF8(text[:min(len(text), textBytes)], "")
+	return strings.ToValidUTF8(text[:min(len(text), maxReasonBytes)], "")
 }
 
-// tail keeps the end of what is written to it. It does not embed its buffer: io.Copy would call the
-// buffer's ReadFrom, which has no limit.
+// tail is a writer that keeps only the end of its input. It must not embed its buffer, because io.Copy
+// would then call the buffer's ReadFrom method and bypass the limit.
 type tail struct{ buffer bytes.Buffer }
 
 // Write implements io.Writer.
 func (t *tail) Write(p []byte) (int, error) {
 	_, _ = t.buffer.Write(p)
-	if over := t.buffer.Len() - tailBytes; over > tailBytes { // not for each line
+	if over := t.buffer.Len() - tailBytes; over > tailBytes { // discard in large chunks, not on every write
 		t.buffer.Next(over)
 	}
 	return len(p), nil

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package workdir creates a private directory for the data of a drill, which is a copy of
-// all data of a cluster. The directory is removed at the end, or by the next drill if this
-// one was killed.
+// Package workdir manages the private directory in which a drill keeps its copy of a cluster's data.
+// A drill removes its own directory when it finishes. If it is killed, the next drill does so.
 package workdir
 
 import (
@@ -20,32 +19,37 @@ import (
 	"github.com/etcdops/etcdops/internal/disk"
 )
 
-const prefix = "etcd_restore_drill.tmp-" // nothing else has such a name
+// prefix starts the name of every working directory. It is specific enough not to match anything else.
+const prefix = "etcd_restore_drill.tmp-"
 
-// Dir is a directory that only this drill uses.
+// Dir is a working directory that belongs to a single drill.
 type Dir struct {
-	Path string   // 0700
-	Lock *os.File // the directory, locked while it is open, here or in a child
+	// Path is the absolute path of the directory, which has mode 0700.
+	Path string
+	// Lock is the open directory. It stays locked for as long as this process or a child keeps it open.
+	Lock *os.File
 }
 
-// New removes the directories of killed drills in parent and creates a new one.
+// New creates and locks a working directory in parent, after removing those left by killed drills.
 func New(parent string, log *slog.Logger) (*Dir, error) {
 	parent, err := filepath.Abs(parent)
 	if err != nil {
 		return nil, fmt.Errorf("directory %s: %w", parent, err)
 	}
 	cleanup(parent, log)
+
 	path, err := os.MkdirTemp(parent, prefix+"*")
 	if err != nil {
-		return nil, fmt.Errorf("make working directory: %w", err)
+		return nil, fmt.Errorf("create working directory: %w", err)
 	}
 	dir, err := lock(path, 0)
 	if err != nil {
 		return nil, errors.Join(err, os.Remove(path))
 	}
-	return &Dir{path, dir}, nil
+	return &Dir{Path: path, Lock: dir}, nil
 }
 
+// lock opens a directory without following symbolic links, and takes an exclusive flock on it.
 func lock(path string, flags int) (*os.File, error) {
 	dir, err := os.OpenFile(path, unix.O_DIRECTORY|unix.O_NOFOLLOW, 0)
 	if err != nil {
@@ -57,7 +61,7 @@ func lock(path string, flags int) (*os.File, error) {
 	return dir, nil
 }
 
-// Free returns the free space in bytes.
+// Free returns the free space on the directory's file system, in bytes.
 func (d *Dir) Free() (int64, error) {
 	space, err := disk.Stat(d.Path)
 	if err != nil {
@@ -66,43 +70,52 @@ func (d *Dir) Free() (int64, error) {
 	return int64(space.FreeBytes), nil
 }
 
-// Remove removes the directory and its contents.
+// Remove removes the directory and its contents, and releases the lock.
 func (d *Dir) Remove() error {
 	err := os.RemoveAll(d.Path)
 	if err != nil {
-		err = fmt.Errorf("remove it manually, it contains the data of a cluster: %w", err)
+		err = fmt.Errorf("%s contains cluster data and must be removed manually: %w", d.Path, err)
 	}
 	return errors.Join(err, d.Lock.Close())
 }
 
-// cleanup removes the directories of killed drills of this user. Errors are only logged:
+// cleanup removes the directories that this user's killed drills have left. It only logs errors, because
 // the free space is checked later.
 func cleanup(parent string, log *slog.Logger) {
 	entries, err := os.ReadDir(parent)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) { // the new directory cannot be created then, which is an error
-		log.Warn("listing the directories of killed drills failed", "err", err)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) { // New reports a missing parent
+		log.Warn("cannot list the directories of killed drills", "err", err)
 	}
+
 	for _, entry := range entries {
 		info, err := entry.Info()
-		if err != nil || !info.IsDir() || !strings.HasPrefix(entry.Name(), prefix) || !ours(info) {
+		if err != nil || !isOwnWorkDir(info) {
 			continue
 		}
+
 		path := filepath.Join(parent, entry.Name())
 		dir, err := lock(path, unix.LOCK_NB)
 		if err != nil { // a drill is using it
 			continue
 		}
-		if names, _ := dir.Readdirnames(1); len(names) > 0 { // an empty one may be new, and not locked yet
+
+		// An empty directory may belong to a drill that has not locked it yet.
+		if names, _ := dir.Readdirnames(1); len(names) > 0 {
 			log.Info("removing the directory of a killed drill", "name", path)
 			if err := os.RemoveAll(path); err != nil {
-				log.Warn("removing it failed, it may contain the data of a cluster", "err", err)
+				log.Warn("cannot remove the directory of a killed drill; it may contain cluster data", "err", err)
 			}
 		}
 		_ = dir.Close()
 	}
 }
 
-func ours(info fs.FileInfo) bool {
+// isOwnWorkDir reports whether a file is a working directory that belongs to the current user.
+func isOwnWorkDir(info fs.FileInfo) bool {
+	if !info.IsDir() || !strings.HasPrefix(info.Name(), prefix) {
+		return false
+	}
+
 	stat, ok := info.Sys().(*syscall.Stat_t)
 	return ok && int(stat.Uid) == os.Geteuid()
 }

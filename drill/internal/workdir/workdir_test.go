@@ -35,38 +35,50 @@ func newDir(t *testing.T, parent string) *Dir {
 	return d
 }
 
-// write puts the data of a cluster into the directory.
+// write puts fake cluster data into a directory.
 func write(t *testing.T, path string) {
 	t.Helper()
-	must(t, os.MkdirAll(filepath.Join(path, "member"), 0o700), os.WriteFile(filepath.Join(path, "member", "db"), []byte("secret"), 0o600))
+	must(t, os.MkdirAll(filepath.Join(path, "member"), 0o700),
+		os.WriteFile(filepath.Join(path, "member", "db"), []byte("secret"), 0o600))
 }
 
-// TestLeftovers: a drill removes the directory of a killed drill, and no directory in use.
+// TestLeftovers checks that a drill removes the directory of a killed drill, but not one that is in use.
 func TestLeftovers(t *testing.T) {
 	parent := t.TempDir()
-	used, killed := newDir(t, parent), newDir(t, parent)
+	used := newDir(t, parent)
+	killed := newDir(t, parent)
 	write(t, used.Path)
 	write(t, killed.Path)
 	must(t, killed.Lock.Close())
+
 	d := newDir(t, parent)
-	if all := names(t, parent); slices.Contains(all, filepath.Base(killed.Path)) || !slices.Contains(all, filepath.Base(used.Path)) || len(all) != 2 {
-		t.Errorf("%v are left, want %s and %s", all, used.Path, d.Path)
+	want := []string{filepath.Base(used.Path), filepath.Base(d.Path)}
+	slices.Sort(want)
+	if got := names(t, parent); !slices.Equal(got, want) {
+		t.Errorf("%v are left, want %v", got, want)
 	}
+
 	must(t, used.Remove(), d.Remove())
 	if all := names(t, parent); len(all) > 0 {
 		t.Errorf("%v are left", all)
 	}
 }
 
-// TestForeign: a drill removes only directories that a drill of this user has created.
+// TestForeign checks that a drill only removes directories that were created by the same user's drills.
 func TestForeign(t *testing.T) {
-	parent, outside := t.TempDir(), t.TempDir()
+	parent := t.TempDir()
+	outside := t.TempDir()
 	path := func(name string) string { return filepath.Join(parent, name) }
+
 	write(t, outside)
 	write(t, path("etcd"))
 	write(t, path("etcd_restore_drill-5"))
 	write(t, path(prefix+"7"))
-	must(t, os.WriteFile(path(prefix+"1"), nil, 0o600), os.Symlink(outside, path(prefix+"2")), os.Symlink(outside, path(prefix+"7/link")))
+	must(t,
+		os.WriteFile(path(prefix+"1"), nil, 0o600),
+		os.Symlink(outside, path(prefix+"2")),
+		os.Symlink(outside, path(prefix+"7/link")))
+
 	want := names(t, parent)
 	if os.Geteuid() == 0 {
 		write(t, path(prefix+"8"))
@@ -74,6 +86,7 @@ func TestForeign(t *testing.T) {
 		want = names(t, parent)
 	}
 	want = slices.DeleteFunc(want, func(name string) bool { return name == prefix+"7" })
+
 	must(t, newDir(t, parent).Remove())
 	if after := names(t, parent); !slices.Equal(after, want) || len(names(t, outside)) != 1 {
 		t.Errorf("%v are left, want %v", after, want)
