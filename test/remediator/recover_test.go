@@ -323,7 +323,9 @@ func TestCannotHelp(t *testing.T) {
 			s.fire("EtcdAlarmNoSpace")
 			expectContains(t, s.awaitOutcome(remediate.Failed).Reason, "% reports.example.com",
 				"kubectl get reports.example.com --namespace ci", "--quota-backend-bytes")
-			s.untilNextAttempt("the defragmentation is not repeated", func() bool {
+
+			// The server checks the cluster again every 15 seconds.
+			throughout(t, 18*time.Second, "the defragmentation is not repeated", func() bool {
 				return c.countLogged(logDefragStarted, c.Member(0)) == before+1
 			})
 			c.expectCount("/", keys)
