@@ -39,8 +39,8 @@ var (
 
 // handler serves the API, the status page and the metrics. A local handler serves the Unix socket in
 // the state directory, which only this process's user can open, and therefore requires no token.
-func (a *app) handler(local bool) http.Handler {
-	mux := a.routes(local)
+func (e *engine) handler(local bool) http.Handler {
+	mux := e.routes(local)
 
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("X-Content-Type-Options", "nosniff")
@@ -52,8 +52,8 @@ func (a *app) handler(local bool) http.Handler {
 		}
 
 		if _, pattern := mux.Handler(r); pattern == "" && r.Method == http.MethodPost {
-			a.metrics.webhookRequests.WithLabelValues("404").Inc()
-			a.reject(w, r, http.StatusNotFound,
+			e.metrics.webhookRequests.WithLabelValues("404").Inc()
+			e.reject(w, r, http.StatusNotFound,
 				"unknown path: the URL in Alertmanager's webhook_configs must end with /api/v1/alerts")
 			return
 		}
@@ -64,12 +64,12 @@ func (a *app) handler(local bool) http.Handler {
 }
 
 // routes maps each path to its handler and to the authorization that it requires.
-func (a *app) routes(local bool) *http.ServeMux {
+func (e *engine) routes(local bool) *http.ServeMux {
 	protect := func(admin bool, next http.HandlerFunc) http.Handler {
 		if local {
 			return next
 		}
-		return a.withAuthorization(admin, next)
+		return e.withAuthorization(admin, next)
 	}
 
 	mux := http.NewServeMux()
@@ -85,22 +85,22 @@ func (a *app) routes(local bool) *http.ServeMux {
 	}
 
 	mux.Handle("GET /metrics",
-		promhttp.HandlerFor(a.metrics.registry, promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError}))
+		promhttp.HandlerFor(e.metrics.registry, promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError}))
 	mux.Handle("GET /-/healthy", staticText("etcd_remediator is healthy"))
 	mux.Handle("GET /-/ready", staticText("etcd_remediator is ready"))
 	mux.Handle("/api/v1/alerts",
-		promhttp.InstrumentHandlerCounter(a.metrics.webhookRequests, protect(false, a.receiveAlerts)))
+		promhttp.InstrumentHandlerCounter(e.metrics.webhookRequests, protect(false, e.receiveAlerts)))
 
-	get("/{$}", a.page)
-	get("/api/v1/runs", a.listRuns)
-	get("/api/v1/runs/{id}", a.getRun)
+	get("/{$}", e.page)
+	get("/api/v1/runs", e.listRuns)
+	get("/api/v1/runs/{id}", e.getRun)
 
-	post("/api/v1/runs", func(r *http.Request) (any, error) { return a.startRun(r, local) })
-	post("/api/v1/runs/{id}/approve", a.approveRun)
-	post("/api/v1/runs/{id}/stop", a.stopRun)
-	post("/-/pause", a.pause)
-	post("/-/resume", a.resume)
-	post("/-/reload", func(*http.Request) (any, error) { return a.reload() })
+	post("/api/v1/runs", func(r *http.Request) (any, error) { return e.startRun(r, local) })
+	post("/api/v1/runs/{id}/approve", e.approveRun)
+	post("/api/v1/runs/{id}/stop", e.stopRun)
+	post("/-/pause", e.pause)
+	post("/-/resume", e.resume)
+	post("/-/reload", func(*http.Request) (any, error) { return e.reload() })
 	return mux
 }
 
@@ -109,8 +109,8 @@ func staticText(text string) http.HandlerFunc {
 }
 
 // startRun starts a manual run or a dry run.
-func (a *app) startRun(r *http.Request, local bool) (*remediate.Run, error) {
-	if !local && a.config.Load().Remediation.AdminTokenFile == "" {
+func (e *engine) startRun(r *http.Request, local bool) (*remediate.Run, error) {
+	if !local && e.config.Load().Remediation.AdminTokenFile == "" {
 		return nil, errNoAdminToken
 	}
 
@@ -120,7 +120,7 @@ func (a *app) startRun(r *http.Request, local bool) (*remediate.Run, error) {
 	}
 
 	if !local {
-		if a.Mode == config.ModePlan && !request.Plan {
+		if e.Mode == config.ModePlan && !request.Plan {
 			return nil, errPlanMode
 		}
 		if request.Overrides != nil || request.Confirmed != nil {
@@ -128,39 +128,39 @@ func (a *app) startRun(r *http.Request, local bool) (*remediate.Run, error) {
 		}
 	}
 
-	a.refresh() // the caller may have just edited the cluster's file
-	if err := configError(a.config.Load(), request.Cluster); err != nil && a.findCluster(request.Cluster) == nil {
+	e.refresh() // the caller may have just edited the cluster's file
+	if err := configError(e.config.Load(), request.Cluster); err != nil && e.findCluster(request.Cluster) == nil {
 		return nil, dispatch.UsageError(err.Error())
 	}
-	return a.dispatcher.Start(a.runCtx, request, a.caller(r)) // the run outlives the request
+	return e.dispatcher.Start(e.runCtx, request, e.caller(r)) // the run outlives the request
 }
 
-func (a *app) approveRun(r *http.Request) (any, error) {
-	a.refresh()
-	return a.dispatcher.Approve(a.runCtx, r.PathValue("id"), a.caller(r))
+func (e *engine) approveRun(r *http.Request) (any, error) {
+	e.refresh()
+	return e.dispatcher.Approve(e.runCtx, r.PathValue("id"), e.caller(r))
 }
 
-func (a *app) stopRun(r *http.Request) (any, error) {
-	if err := a.dispatcher.Stop(r.PathValue("id")); err != nil {
+func (e *engine) stopRun(r *http.Request) (any, error) {
+	if err := e.dispatcher.Stop(r.PathValue("id")); err != nil {
 		return nil, err
 	}
-	return a.findRun(r.PathValue("id"))
+	return e.findRun(r.PathValue("id"))
 }
 
-func (a *app) pause(r *http.Request) (any, error) {
-	return "paused: no run starts until POST /-/resume", a.state.Pause(a.caller(r))
+func (e *engine) pause(r *http.Request) (any, error) {
+	return "paused: no run starts until POST /-/resume", e.state.Pause(e.caller(r))
 }
 
-func (a *app) resume(r *http.Request) (any, error) {
-	err := a.state.Resume(a.caller(r))
-	a.dispatcher.Retry()
+func (e *engine) resume(r *http.Request) (any, error) {
+	err := e.state.Resume(e.caller(r))
+	e.dispatcher.Retry()
 	return "resumed", err
 }
 
 // reject responds with an error and logs the reason, because an operator who is investigating a
 // missing run may not have access to Alertmanager's logs.
-func (a *app) reject(w http.ResponseWriter, r *http.Request, status int, reason string) {
-	a.requestLog.next().Warn("request rejected",
+func (e *engine) reject(w http.ResponseWriter, r *http.Request, status int, reason string) {
+	e.requestLog.next().Warn("request rejected",
 		"method", display.Clean(r.Method, 20),
 		"path", display.Clean(r.URL.Path, 200),
 		"remote", r.RemoteAddr,
@@ -217,7 +217,7 @@ func statusOf(err error) int {
 }
 
 // listRuns responds with the most recent runs, optionally filtered by cluster.
-func (a *app) listRuns(w http.ResponseWriter, r *http.Request) {
+func (e *engine) listRuns(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
 	limit := defaultLimit
 	if query.Has("limit") {
@@ -230,7 +230,7 @@ func (a *app) listRuns(w http.ResponseWriter, r *http.Request) {
 	}
 
 	runs := []*remediate.Run{} // encodes as [] rather than null
-	for _, run := range a.state.Runs() {
+	for _, run := range e.state.Runs() {
 		selected := !query.Has("cluster") || run.Cluster == query.Get("cluster")
 		if selected && len(runs) < limit {
 			runs = append(runs, run)
@@ -239,75 +239,75 @@ func (a *app) listRuns(w http.ResponseWriter, r *http.Request) {
 	respond(w, runs, nil)
 }
 
-func (a *app) getRun(w http.ResponseWriter, r *http.Request) {
-	run, err := a.findRun(r.PathValue("id"))
+func (e *engine) getRun(w http.ResponseWriter, r *http.Request) {
+	run, err := e.findRun(r.PathValue("id"))
 	respond(w, run, err)
 }
 
 // findRun returns a copy of a stored run, with its current progress.
-func (a *app) findRun(id string) (*remediate.Run, error) {
-	stored := a.state.Run(id)
+func (e *engine) findRun(id string) (*remediate.Run, error) {
+	stored := e.state.Run(id)
 	if stored == nil {
 		return nil, dispatch.ErrUnknownRun
 	}
 
 	run := *stored
-	run.Progress = a.dispatcher.Progress(id)
+	run.Progress = e.dispatcher.Progress(id)
 	return &run, nil
 }
 
 // receiveAlerts handles Alertmanager's webhook. It responds with 200 only after the alerts have been
 // written to disk, because Alertmanager only retries after a 5xx response.
-func (a *app) receiveAlerts(w http.ResponseWriter, r *http.Request) {
+func (e *engine) receiveAlerts(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodPost {
 		w.Header().Set("Allow", http.MethodPost)
-		a.reject(w, r, http.StatusMethodNotAllowed, "the method must be POST")
+		e.reject(w, r, http.StatusMethodNotAllowed, "the method must be POST")
 		return
 	}
 	if !isJSON(r) {
-		a.reject(w, r, http.StatusUnsupportedMediaType, "Content-Type must be application/json, without compression")
+		e.reject(w, r, http.StatusUnsupportedMediaType, "Content-Type must be application/json, without compression")
 		return
 	}
 
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBodyBytes))
 	if _, tooLarge := errors.AsType[*http.MaxBytesError](err); tooLarge {
-		a.reject(w, r, http.StatusRequestEntityTooLarge,
+		e.reject(w, r, http.StatusRequestEntityTooLarge,
 			fmt.Sprintf("the request is larger than %d bytes: set max_alerts in Alertmanager's webhook_configs",
 				maxBodyBytes))
 		return
 	}
 	message, parseErr := webhook.Parse(body)
 	if err := cmp.Or(err, parseErr); err != nil {
-		a.reject(w, r, http.StatusBadRequest, err.Error())
+		e.reject(w, r, http.StatusBadRequest, err.Error())
 		return
 	}
 
-	matched, counts := a.matchAlerts(message)
+	matched, counts := e.matchAlerts(message)
 	if len(matched) > 0 {
-		if a.runCtx.Err() != nil {
+		if e.runCtx.Err() != nil {
 			respond(w, nil, dispatch.ErrStopping)
 			return
 		}
-		if err := a.state.Accept(matched); err != nil {
-			a.Logger.Error("cannot accept alerts", "err", err)
+		if err := e.state.Accept(matched); err != nil {
+			e.Logger.Error("cannot accept alerts", "err", err)
 			respond(w, nil, err)
 			return
 		}
-		a.dispatcher.Wake()
+		e.dispatcher.Wake()
 	}
 
 	if message.TruncatedAlerts > 0 {
-		a.requestLog.next().Warn("Alertmanager truncated the notification: raise max_alerts, or group by cluster",
+		e.requestLog.next().Warn("Alertmanager truncated the notification: raise max_alerts, or group by cluster",
 			"truncated", message.TruncatedAlerts)
 	}
-	a.metrics.notified(message, counts)
+	e.metrics.notified(message, counts)
 	fmt.Fprintf(w, "accepted %d alerts\n", len(message.Alerts))
 }
 
 // matchAlerts matches the alerts of a notification against the policies. It also counts the alerts by
 // the values of the status and matched labels of the webhook_alerts_total metric.
-func (a *app) matchAlerts(message webhook.Message) (all []state.Alert, counts map[[2]string]int) {
-	router := a.router.Load()
+func (e *engine) matchAlerts(message webhook.Message) (all []state.Alert, counts map[[2]string]int) {
+	router := e.router.Load()
 	counts = map[[2]string]int{}
 
 	for _, alert := range message.Alerts {
@@ -323,7 +323,7 @@ func (a *app) matchAlerts(message webhook.Message) (all []state.Alert, counts ma
 
 		// Log only the first ignored alert, since the others usually have the same problem.
 		if problem != "" && counts[labels] == 1 {
-			a.requestLog.next().Warn("alert ignored", "alert", alert.Name(), "status", alert.Status, "reason", problem)
+			e.requestLog.next().Warn("alert ignored", "alert", alert.Name(), "status", alert.Status, "reason", problem)
 		}
 	}
 	return all, counts

@@ -46,14 +46,14 @@ func hasToken(file, token string) (bool, error) {
 }
 
 // withAuthorization rejects the requests that authorize refuses, and passes the others to next.
-func (a *app) withAuthorization(admin bool, next http.HandlerFunc) http.HandlerFunc {
+func (e *engine) withAuthorization(admin bool, next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		if status, reason := a.authorize(r, admin); status != 0 {
+		if status, reason := e.authorize(r, admin); status != 0 {
 			w.Header()["WWW-Authenticate"] = []string{
 				`Bearer realm="etcd_remediator"`,
 				`Basic realm="any user name, with the token as the password"`,
 			}
-			a.reject(w, r, status, reason)
+			e.reject(w, r, status, reason)
 			return
 		}
 		next(w, r)
@@ -62,8 +62,8 @@ func (a *app) withAuthorization(admin bool, next http.HandlerFunc) http.HandlerF
 
 // authorize returns 0 if a request is allowed, and otherwise an HTTP status code and a reason. Admin
 // requests need the admin token and a content type that an HTML form cannot send.
-func (a *app) authorize(r *http.Request, admin bool) (status int, reason string) {
-	if status, reason := a.checkToken(r, admin); status != 0 {
+func (e *engine) authorize(r *http.Request, admin bool) (status int, reason string) {
+	if status, reason := e.checkToken(r, admin); status != 0 {
 		return status, reason
 	}
 
@@ -83,8 +83,8 @@ func (a *app) authorize(r *http.Request, admin bool) (status int, reason string)
 // checkToken returns 0 if a request has the token that it needs, and otherwise an HTTP status code and
 // a reason. If no admin token is configured, every authenticated caller is an admin. Client
 // certificates and basic_auth_users have already been checked by the exporter toolkit.
-func (a *app) checkToken(r *http.Request, admin bool) (status int, reason string) {
-	cfg := a.config.Load().Remediation
+func (e *engine) checkToken(r *http.Request, admin bool) (status int, reason string) {
+	cfg := e.config.Load().Remediation
 	token := requestToken(r)
 	isCaller, callerErr := hasToken(cfg.BearerTokenFile, token)
 	matchesAdmin, adminErr := hasToken(cfg.AdminTokenFile, token)
@@ -98,7 +98,7 @@ func (a *app) checkToken(r *http.Request, admin bool) (status int, reason string
 	case isAdmin, authenticated && !needsAdmin:
 		return 0, ""
 	case err != nil:
-		a.requestLog.next().Error("cannot check bearer tokens", "err", err)
+		e.requestLog.next().Error("cannot check bearer tokens", "err", err)
 		return http.StatusServiceUnavailable, "cannot check the bearer token, see the log" // Alertmanager retries
 	case isCaller:
 		return http.StatusForbidden, "this request requires the admin token"
@@ -118,14 +118,14 @@ func requestToken(r *http.Request) string {
 }
 
 // caller returns a one-line description of who sent a request, for logs and run records.
-func (a *app) caller(r *http.Request) string {
-	cfg := a.config.Load().Remediation
+func (e *engine) caller(r *http.Request) string {
+	cfg := e.config.Load().Remediation
 	user, _, _ := r.BasicAuth()
 	host, _, err := net.SplitHostPort(r.RemoteAddr)
 	remote := err == nil // requests over the Unix socket have no host
 
 	if remote {
-		authenticated, _ := requiresAuthentication(*a.Web.WebConfigFile, cfg)
+		authenticated, _ := requiresAuthentication(*e.Web.WebConfigFile, cfg)
 		if !authenticated || usesTokens(cfg) {
 			user = "" // the user name was not verified
 		}

@@ -62,8 +62,8 @@ const (
 
 // replaceClusters switches to the clusters in cfg and returns those that the caller must close.
 // Clusters whose settings have not changed are kept, along with their history.
-func (a *app) replaceClusters(cfg *config.Config) (removed []*cluster, err error) {
-	old := a.currentClusters()
+func (e *engine) replaceClusters(cfg *config.Config) (removed []*cluster, err error) {
+	old := e.currentClusters()
 	var next, created []*cluster
 
 	for _, wanted := range cfg.Clusters {
@@ -81,7 +81,7 @@ func (a *app) replaceClusters(cfg *config.Config) (removed []*cluster, err error
 			continue
 		}
 
-		c, err := a.newCluster(wanted, cfg.Remediation)
+		c, err := e.newCluster(wanted, cfg.Remediation)
 		if err != nil {
 			for _, unused := range created {
 				unused.close()
@@ -92,14 +92,14 @@ func (a *app) replaceClusters(cfg *config.Config) (removed []*cluster, err error
 		created = append(created, c)
 	}
 
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.clusters = next
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.clusters = next
 	return slices.DeleteFunc(old, func(c *cluster) bool { return slices.Contains(next, c) }), nil
 }
 
-func (a *app) newCluster(wanted config.Cluster, r *config.Remediation) (*cluster, error) {
-	log := a.Logger.With("cluster", wanted.Name)
+func (e *engine) newCluster(wanted config.Cluster, r *config.Remediation) (*cluster, error) {
+	log := e.Logger.With("cluster", wanted.Name)
 	client, err := etcd.NewCluster(wanted, log)
 	if err != nil {
 		return nil, fmt.Errorf("cluster %s: %w", wanted.Name, err)
@@ -133,7 +133,7 @@ func (a *app) newCluster(wanted config.Cluster, r *config.Remediation) (*cluster
 
 	c.history = history.New(history.Options{
 		Cluster: c.sampleKey(),
-		Store:   a.state,
+		Store:   e.state,
 		Log:     log,
 		Observe: func(ctx context.Context, extra etcd.Extra) *etcd.Observation {
 			ctx, cancel := context.WithTimeout(ctx, observeTimeout)
@@ -143,8 +143,8 @@ func (a *app) newCluster(wanted config.Cluster, r *config.Remediation) (*cluster
 	})
 	c.base.History = c.history
 
-	if r.Election.Enabled && a.serving() {
-		if c.election, err = mutate.New(client).Elect(r.Election.Prefix, a.replica, electionTTL, log); err != nil {
+	if r.Election.Enabled && e.serving() {
+		if c.election, err = mutate.New(client).Elect(r.Election.Prefix, e.replica, electionTTL, log); err != nil {
 			c.close()
 			return nil, fmt.Errorf("cluster %s: %w", wanted.Name, err)
 		}
@@ -165,29 +165,29 @@ func (c *cluster) sampleKey() string { return c.name + "@" + c.base.Address }
 
 // watch starts observing a cluster until it is closed. Clusters connect one at a time, which also
 // spreads their observations over time.
-func (a *app) watch(ctx context.Context, c *cluster) {
+func (e *engine) watch(ctx context.Context, c *cluster) {
 	ctx, c.stop = context.WithCancel(ctx)
 
 	c.workers.Go(func() {
-		a.inTurn(ctx, func() {
+		e.inTurn(ctx, func() {
 			c.workers.Go(func() { c.history.Run(ctx) })
 			c.awaitObservation(ctx)
-			if a.serving() {
-				a.preflight(ctx, c)
+			if e.serving() {
+				e.preflight(ctx, c)
 			}
 		})
 
 		if c.election != nil {
-			c.workers.Go(func() { a.campaign(ctx, c) })
+			c.workers.Go(func() { e.campaign(ctx, c) })
 		}
 
-		for a.serving() && ctx.Err() == nil {
+		for e.serving() && ctx.Err() == nil {
 			delay := preflightInterval*3/4 + rand.N(preflightInterval/2) // jitter keeps the clusters apart
 			select {
 			case <-time.After(delay):
-				a.preflight(ctx, c)
+				e.preflight(ctx, c)
 			case <-c.recheck:
-				a.inTurn(ctx, func() { a.preflight(ctx, c) })
+				e.inTurn(ctx, func() { e.preflight(ctx, c) })
 			case <-ctx.Done():
 			}
 		}
@@ -196,14 +196,14 @@ func (a *app) watch(ctx context.Context, c *cluster) {
 
 // inTurn calls f once the previous call has returned or has run for maxTurn. It does nothing if ctx
 // is canceled first.
-func (a *app) inTurn(ctx context.Context, f func()) {
+func (e *engine) inTurn(ctx context.Context, f func()) {
 	select {
-	case a.turn <- struct{}{}:
+	case e.turn <- struct{}{}:
 	case <-ctx.Done():
 		return
 	}
 
-	release := sync.OnceFunc(func() { <-a.turn })
+	release := sync.OnceFunc(func() { <-e.turn })
 	defer release()
 	timer := time.AfterFunc(maxTurn, release)
 	defer timer.Stop()
@@ -220,12 +220,12 @@ func (c *cluster) awaitObservation(ctx context.Context) {
 
 // campaign takes part in a cluster's election whenever this process can act on the cluster's alerts.
 // It must be called after the first observation, which discovers the endpoints.
-func (a *app) campaign(ctx context.Context, c *cluster) {
+func (e *engine) campaign(ctx context.Context, c *cluster) {
 	const interval = 250 * time.Millisecond
 
 	for timeutil.Sleep(ctx, interval) == nil {
 		// etcd does not grant leases while the NOSPACE alarm is active.
-		if !a.canAct(c) || c.history.Latest().NoSpace() {
+		if !e.canAct(c) || c.history.Latest().NoSpace() {
 			continue
 		}
 
@@ -234,10 +234,10 @@ func (a *app) campaign(ctx context.Context, c *cluster) {
 		running.Go(func() { c.election.Run(term) })
 
 		wasLeader := false
-		for a.canAct(c) && timeutil.Sleep(ctx, interval) == nil {
+		for e.canAct(c) && timeutil.Sleep(ctx, interval) == nil {
 			isLeader := c.election.Holds()
 			if isLeader && !wasLeader {
-				a.dispatcher.Retry() // take over the work that the previous leader did not finish
+				e.dispatcher.Retry() // take over the work that the previous leader did not finish
 			}
 			wasLeader = isLeader
 		}
@@ -248,8 +248,8 @@ func (a *app) campaign(ctx context.Context, c *cluster) {
 }
 
 // canAct reports whether an alert could make this process change a cluster.
-func (a *app) canAct(c *cluster) bool {
-	hasPolicy := slices.ContainsFunc(a.router.Load().Policies, func(p config.Policy) bool {
+func (e *engine) canAct(c *cluster) bool {
+	hasPolicy := slices.ContainsFunc(e.router.Load().Policies, func(p config.Policy) bool {
 		changesCluster := p.Mode != config.ModePlan && p.Action != config.ActionSnapshot
 		return changesCluster && len(p.Matchers) > 0 && slices.Contains(p.Clusters, c.name)
 	})
@@ -257,13 +257,13 @@ func (a *app) canAct(c *cluster) bool {
 		return false
 	}
 
-	ledger := a.state.Ledger()
+	ledger := e.state.Ledger()
 	return ledger.Fault == nil && ledger.Paused.IsZero()
 }
 
 // preflight records which guards would keep refusing the cluster's policies, and logs new refusals.
-func (a *app) preflight(ctx context.Context, c *cluster) {
-	refusals := a.dispatcher.Preflight(ctx, c.name)
+func (e *engine) preflight(ctx context.Context, c *cluster) {
+	refusals := e.dispatcher.Preflight(ctx, c.name)
 	if ctx.Err() != nil {
 		return
 	}
@@ -272,7 +272,7 @@ func (a *app) preflight(ctx context.Context, c *cluster) {
 	for _, r := range refusals {
 		same := func(old dispatch.Refusal) bool { return old.Policy == r.Policy && old.Guard == r.Guard }
 		if previous == nil || !slices.ContainsFunc(*previous, same) {
-			a.Logger.Warn("policy would be refused",
+			e.Logger.Warn("policy would be refused",
 				"cluster", r.Cluster, "policy", r.Policy, "guard", r.Guard, "reason", r.Reason)
 		}
 	}
@@ -295,21 +295,21 @@ func (c *cluster) close() {
 }
 
 // currentClusters returns a copy of the list of clusters in use.
-func (a *app) currentClusters() []*cluster {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return slices.Clone(a.clusters)
+func (e *engine) currentClusters() []*cluster {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return slices.Clone(e.clusters)
 }
 
 // leads reports whether this process is the elected leader, or does not need to be.
 func (c *cluster) leads() bool { return c.election == nil || c.election.Holds() }
 
 // findCluster returns the cluster with the given name, or nil if there is none, as after a reload.
-func (a *app) findCluster(name string) *cluster {
-	a.mu.Lock()
-	defer a.mu.Unlock()
+func (e *engine) findCluster(name string) *cluster {
+	e.mu.Lock()
+	defer e.mu.Unlock()
 
-	for _, c := range a.clusters {
+	for _, c := range e.clusters {
 		if c.name == name {
 			return c
 		}
@@ -318,31 +318,31 @@ func (a *app) findCluster(name string) *cluster {
 }
 
 // leader implements guard.Options.Leader.
-func (a *app) leader(ctx context.Context, run *remediate.RunContext) (name string, isSelf bool, err error) {
-	c := a.findCluster(run.Name)
+func (e *engine) leader(ctx context.Context, run *remediate.RunContext) (name string, isSelf bool, err error) {
+	c := e.findCluster(run.Name)
 	if c == nil {
 		return "", false, dispatch.ErrRemoved
 	}
 	if c.leads() {
-		return a.replica, true, nil
+		return e.replica, true, nil
 	}
 
 	m, ok := run.Seen.Reader()
 	if !ok {
 		return "", false, errors.New("no voting member responds to linearizable reads")
 	}
-	name, err = mutate.New(c.etcd).Leader(ctx, m.URL, a.config.Load().Remediation.Election.Prefix)
+	name, err = mutate.New(c.etcd).Leader(ctx, m.URL, e.config.Load().Remediation.Election.Prefix)
 	return name, false, err
 }
 
 // lock implements dispatch.Options.Lock.
-func (a *app) lock(ctx context.Context, name string) (dispatch.Lock, error) {
-	election := a.config.Load().Remediation.Election
+func (e *engine) lock(ctx context.Context, name string) (dispatch.Lock, error) {
+	election := e.config.Load().Remediation.Election
 	if !election.Enabled {
 		return nil, nil
 	}
 
-	c := a.findCluster(name)
+	c := e.findCluster(name)
 	if c == nil {
 		return nil, dispatch.ErrRemoved
 	}
@@ -375,11 +375,11 @@ func (a *app) lock(ctx context.Context, name string) (dispatch.Lock, error) {
 
 // awaitObservations waits briefly until every cluster has been observed once, so that a manual run is
 // not refused merely because the process has just started.
-func (a *app) awaitObservations(ctx context.Context) {
+func (e *engine) awaitObservations(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 
-	for _, c := range a.currentClusters() {
+	for _, c := range e.currentClusters() {
 		c.awaitObservation(ctx)
 	}
 }
@@ -391,8 +391,8 @@ func replicaName() string {
 }
 
 // guards returns all guards, configured according to r.
-func (a *app) guards(r *config.Remediation) ([]remediate.Guard, error) {
-	o := guard.Options{Windows: r.Windows, Leader: a.leader}
+func (e *engine) guards(r *config.Remediation) ([]remediate.Guard, error) {
+	o := guard.Options{Windows: r.Windows, Leader: e.leader}
 	if r.Prometheus.URL != "" {
 		var err error
 		if o.Query, err = newPrometheusQuery(r.Prometheus.URL); err != nil {

@@ -253,16 +253,16 @@ func (c Command) connect(ctx context.Context, cfg *config.Config) (api client, e
 
 	single := *cfg
 	single.Clusters = filter(cfg.Clusters, func(cluster config.Cluster) bool { return cluster.Name == c.Cluster })
-	a, end, err := startEngine(ctx, &single, c.Plan, c.Logger)
+	e, end, err := startEngine(ctx, &single, c.Plan, c.Logger)
 	if err != nil {
 		return api, nil, err
 	}
 
 	// A snapshot needs no history and may be urgent.
 	if c.Action != config.ActionSnapshot {
-		a.awaitObservations(ctx)
+		e.awaitObservations(ctx)
 	}
-	return client{inProcess{a.handler(true)}}, end, nil
+	return client{inProcess{e.handler(true)}}, end, nil
 }
 
 // dialServe returns a client for the serve process that listens on the socket in stateDir.
@@ -283,7 +283,7 @@ func dialServe(ctx context.Context, stateDir string) (api client, end func(), er
 }
 
 // startEngine starts an engine without HTTP servers. The caller must call end when it is done.
-func startEngine(ctx context.Context, cfg *config.Config, dryRun bool, log *slog.Logger) (a *app, end func(), err error) {
+func startEngine(ctx context.Context, cfg *config.Config, dryRun bool, log *slog.Logger) (e *engine, end func(), err error) {
 	var s *state.State
 	switch {
 	case cfg.Remediation.StateDir == "":
@@ -297,33 +297,33 @@ func startEngine(ctx context.Context, cfg *config.Config, dryRun bool, log *slog
 	}
 
 	engineCtx, stop := context.WithCancel(context.WithoutCancel(ctx))
-	a, err = newEngine(engineCtx, engineCtx, Options{Mode: config.ModeEnforce, Logger: log}, cfg, s)
+	e, err = newEngine(engineCtx, engineCtx, Options{Mode: config.ModeEnforce, Logger: log}, cfg, s)
 	end = func() {
-		a.close(stop)
+		e.close(stop)
 		_ = s.Close()
 	}
 	if err != nil {
 		end()
 		return nil, nil, err
 	}
-	return a, end, nil
+	return e, end, nil
 }
 
 // Preflight connects to the clusters and returns one line for each guard that would keep refusing a
 // policy. It changes nothing.
 func Preflight(ctx context.Context, cfg *config.Config, log *slog.Logger) (problems []string, err error) {
-	a, end, err := startEngine(ctx, cfg, true, log)
+	e, end, err := startEngine(ctx, cfg, true, log)
 	if err != nil {
 		return nil, err
 	}
 	defer end()
-	a.awaitObservations(ctx)
+	e.awaitObservations(ctx)
 
 	refusals := make([][]dispatch.Refusal, len(cfg.Clusters))
 	var checking sync.WaitGroup
 	for i, c := range cfg.Clusters {
 		checking.Go(func() {
-			a.inTurn(ctx, func() { refusals[i] = a.dispatcher.Preflight(ctx, c.Name) })
+			e.inTurn(ctx, func() { refusals[i] = e.dispatcher.Preflight(ctx, c.Name) })
 		})
 	}
 	checking.Wait()

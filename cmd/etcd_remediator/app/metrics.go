@@ -22,10 +22,10 @@ import (
 // waiting for a compaction.
 var durationBuckets = []float64{1, 3, 10, 30, 60, 120, 300, 600, 1200, 1800, 3600, 7200, 14400}
 
-// metrics holds the remediator's counters, and computes its gauges from the app's status on each
+// metrics holds the remediator's counters, and computes its gauges from the engine's status on each
 // scrape. Every series that a policy can produce is initialized to 0.
 type metrics struct {
-	app      *app
+	engine   *engine
 	registry *prometheus.Registry
 
 	runs            *prometheus.CounterVec
@@ -40,9 +40,9 @@ type metrics struct {
 	heartbeat atomic.Int64 // Unix time of the last heartbeat alert, or 0
 }
 
-func newMetrics(a *app) *metrics {
+func newMetrics(e *engine) *metrics {
 	m := &metrics{
-		app:             a,
+		engine:          e,
 		registry:        prometheus.NewRegistry(),
 		runs:            defs.Runs.NewCounterVec(),
 		refused:         defs.Refused.NewCounterVec(),
@@ -112,7 +112,7 @@ func (m *metrics) forget(cluster string) {
 // finished counts a run that has an outcome. A run that is awaiting approval is counted a second
 // time when it reaches its final outcome.
 func (m *metrics) finished(r *remediate.Run) {
-	if m.app.findCluster(r.Cluster) == nil { // do not recreate the series of a removed cluster
+	if m.engine.findCluster(r.Cluster) == nil { // do not recreate the series of a removed cluster
 		return
 	}
 
@@ -155,7 +155,7 @@ func (m *metrics) Describe(ch chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector for the gauges.
 func (m *metrics) Collect(ch chan<- prometheus.Metric) {
-	s := m.app.status()
+	s := m.engine.status()
 
 	ch <- defs.Paused.Sample(metric.Bool(!s.Paused.IsZero()))
 	ch <- defs.StateWritable.Sample(metric.Bool(s.Fault == nil))

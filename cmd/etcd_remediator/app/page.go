@@ -71,28 +71,28 @@ type alertStatus struct {
 	dispatch.Attempt
 }
 
-func (a *app) status() status {
+func (e *engine) status() status {
 	s := status{
-		Ledger:  a.state.Ledger(),
+		Ledger:  e.state.Ledger(),
 		Version: version.Version,
 		Now:     time.Now(),
-		Mode:    a.Mode,
-		Queued:  a.dispatcher.Queued(),
+		Mode:    e.Mode,
+		Queued:  e.dispatcher.Queued(),
 	}
-	if at := a.metrics.heartbeat.Load(); at != 0 {
+	if at := e.metrics.heartbeat.Load(); at != 0 {
 		s.Heartbeat = time.Unix(at, 0)
 	}
 
-	a.addClusters(&s)
-	a.addAlertsAndPolicies(&s)
+	e.addClusters(&s)
+	e.addAlertsAndPolicies(&s)
 	return s
 }
 
 // addClusters fills in s.Clusters and s.Leader.
-func (a *app) addClusters(s *status) {
-	cfg := a.config.Load()
+func (e *engine) addClusters(s *status) {
+	cfg := e.config.Load()
 	inUse := map[string]bool{}
-	for _, c := range a.currentClusters() {
+	for _, c := range e.currentClusters() {
 		inUse[c.name] = true
 		s.Leader = s.Leader || c.leads()
 		s.Clusters = append(s.Clusters, clusterStatus{
@@ -112,7 +112,7 @@ func (a *app) addClusters(s *status) {
 }
 
 // addAlertsAndPolicies fills in s.Alerts and s.Policies.
-func (a *app) addAlertsAndPolicies(s *status) {
+func (e *engine) addAlertsAndPolicies(s *status) {
 	type target struct {
 		policy  string
 		cluster string
@@ -120,21 +120,21 @@ func (a *app) addAlertsAndPolicies(s *status) {
 	firing := map[target]bool{}
 	blockedBy := map[target]string{}
 
-	for _, alert := range a.state.Alerts() {
+	for _, alert := range e.state.Alerts() {
 		key := target{policy: alert.Policy, cluster: alert.Cluster}
 		firing[key] = true
 		if alert.Handled {
 			continue
 		}
 
-		attempt := a.dispatcher.LastAttempt(alert)
+		attempt := e.dispatcher.LastAttempt(alert)
 		s.Alerts = append(s.Alerts, alertStatus{Alert: alert, Attempt: attempt})
 		if attempt.Run != nil && !strings.Contains(attempt.Run.Reason, guard.Standby) {
 			blockedBy[key] = attempt.Run.RefusedBy
 		}
 	}
 
-	for _, p := range a.router.Load().Policies {
+	for _, p := range e.router.Load().Policies {
 		for _, cluster := range p.Clusters {
 			key := target{policy: p.Name, cluster: cluster}
 			runsToday := len(s.RunTimes(cluster, p.Account(), s.Now.Add(-24*time.Hour)))
@@ -410,11 +410,11 @@ var pageTemplate = template.Must(template.New("status").Funcs(template.FuncMap{
 
 // page serves the status page of the cluster named in the query. Without a name, it serves the overview,
 // unless only one cluster is configured.
-func (a *app) page(w http.ResponseWriter, r *http.Request) {
-	s := a.status()
+func (e *engine) page(w http.ResponseWriter, r *http.Request) {
+	s := e.status()
 	name := r.URL.Query().Get("cluster")
 	if name == "" && len(s.Clusters) != 1 {
-		a.render(w, "overview", s.overview())
+		e.render(w, "overview", s.overview())
 		return
 	}
 
@@ -427,19 +427,19 @@ func (a *app) page(w http.ResponseWriter, r *http.Request) {
 	page := clusterPage{status: s.only(s.Clusters[i]), Name: name, HasOthers: len(s.Clusters) > 1}
 
 	// The last observation may be stale, so query etcd before reporting that there are no problems.
-	if c := a.findCluster(name); c != nil && len(page.Problems()) == 0 {
+	if c := e.findCluster(name); c != nil && len(page.Problems()) == 0 {
 		ctx, cancel := context.WithTimeout(r.Context(), observeTimeout)
 		defer cancel()
 		page.Clusters[0].Seen = c.etcd.Observe(ctx, etcd.FailFast)
 	}
 
-	a.render(w, "cluster", page)
+	e.render(w, "cluster", page)
 }
 
-func (a *app) render(w http.ResponseWriter, name string, data any) {
+func (e *engine) render(w http.ResponseWriter, name string, data any) {
 	var page bytes.Buffer
 	if err := pageTemplate.ExecuteTemplate(&page, name, data); err != nil {
-		a.Logger.Error("cannot render the status page", "err", err)
+		e.Logger.Error("cannot render the status page", "err", err)
 		http.Error(w, "cannot render the status page, see the log", http.StatusInternalServerError)
 		return
 	}

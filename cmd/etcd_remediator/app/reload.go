@@ -84,32 +84,32 @@ func configError(cfg *config.Config, cluster string) error {
 
 // reload loads and applies the configuration, and returns a message for the caller. If the new
 // configuration is invalid, the previous one stays in effect.
-func (a *app) reload() (text string, err error) {
-	a.reloadMu.Lock()
-	defer a.reloadMu.Unlock()
+func (e *engine) reload() (text string, err error) {
+	e.reloadMu.Lock()
+	defer e.reloadMu.Unlock()
 
 	// Use a copy of the loader. It may accept a file that is rejected here, and the next refresh must
 	// not apply that file.
-	loader := a.loader
-	cfg, err := loadServe(a.Options, &loader)
+	loader := e.loader
+	cfg, err := loadServe(e.Options, &loader)
 
 	var pending []string
 	if err == nil {
-		pending = a.keepUntilRestart(cfg.Remediation)
-		err = a.apply(cfg)
+		pending = e.keepUntilRestart(cfg.Remediation)
+		err = e.apply(cfg)
 	}
 	if err != nil {
-		a.Logger.Error("reload failed", "err", err)
+		e.Logger.Error("reload failed", "err", err)
 		return "", fmt.Errorf("%w: %w", errReload, err)
 	}
-	a.loader = loader
+	e.loader = loader
 
-	a.dispatcher.Retry()
-	for _, c := range a.currentClusters() {
+	e.dispatcher.Retry()
+	for _, c := range e.currentClusters() {
 		c.requestPreflight()
 	}
 
-	a.Logger.Info("configuration reloaded",
+	e.Logger.Info("configuration reloaded",
 		"clusters", len(cfg.Clusters),
 		"policies", len(cfg.Remediation.Policies),
 		"restart_needed_for", strings.Join(pending, ","))
@@ -125,30 +125,30 @@ func (a *app) reload() (text string, err error) {
 }
 
 // refresh applies changes to the files that match cluster_files.
-func (a *app) refresh() {
-	if !a.serving() {
+func (e *engine) refresh() {
+	if !e.serving() {
 		return
 	}
 
-	a.reloadMu.Lock()
-	defer a.reloadMu.Unlock()
+	e.reloadMu.Lock()
+	defer e.reloadMu.Unlock()
 
-	cfg, changed := a.loader.Refresh()
+	cfg, changed := e.loader.Refresh()
 	if !changed {
 		return
 	}
 
 	cfg = cfg.ForRemediator(checkStores)
-	a.keepUntilRestart(cfg.Remediation)
-	if err := a.apply(cfg); err != nil {
-		a.Logger.Error("cannot apply the cluster files", "err", err)
+	e.keepUntilRestart(cfg.Remediation)
+	if err := e.apply(cfg); err != nil {
+		e.Logger.Error("cannot apply the cluster files", "err", err)
 	}
 }
 
 // keepUntilRestart reverts the settings in next that only take effect after a restart, and returns the
 // names of those that had changed.
-func (a *app) keepUntilRestart(next *config.Remediation) (fields []string) {
-	current := a.config.Load().Remediation
+func (e *engine) keepUntilRestart(next *config.Remediation) (fields []string) {
+	current := e.config.Load().Remediation
 	if current.StateDir != next.StateDir {
 		fields = append(fields, "remediation.state_dir")
 	}
@@ -166,58 +166,58 @@ func (a *app) keepUntilRestart(next *config.Remediation) (fields []string) {
 }
 
 // apply puts a configuration into effect. Clusters whose settings have not changed are not affected.
-func (a *app) apply(cfg *config.Config) error {
-	policies := limitModes(cfg.Remediation.Policies, a.Mode)
-	guards, err := a.guards(cfg.Remediation)
+func (e *engine) apply(cfg *config.Config) error {
+	policies := limitModes(cfg.Remediation.Policies, e.Mode)
+	guards, err := e.guards(cfg.Remediation)
 	if err != nil {
 		return usageError{err}
 	}
-	removed, err := a.replaceClusters(cfg)
+	removed, err := e.replaceClusters(cfg)
 	if err != nil {
 		return err
 	}
 
 	d := dispatch.Config{Policies: policies, Guards: guards}
 	var sampleKeys []string
-	for _, c := range a.currentClusters() {
+	for _, c := range e.currentClusters() {
 		d.Clusters = append(d.Clusters, c.base)
 		sampleKeys = append(sampleKeys, c.sampleKey())
 	}
-	router := newRouter(cfg, policies, a.router.Load())
+	router := newRouter(cfg, policies, e.router.Load())
 
 	// The dispatcher drops alerts for unknown clusters, so it must be updated before the router.
-	a.metrics.expect(router.Clusters, policies, refusalNames())
-	old := a.config.Swap(cfg)
-	a.dispatcher.Configure(d)
-	a.router.Store(router)
+	e.metrics.expect(router.Clusters, policies, refusalNames())
+	old := e.config.Swap(cfg)
+	e.dispatcher.Configure(d)
+	e.router.Store(router)
 
-	if a.serving() { // a manual command only loads one of the clusters
-		a.logChanges(old, cfg)
-		if err := a.state.Retain(slices.Concat(router.Clusters, router.Invalid), sampleKeys); err != nil {
-			a.Logger.Error("cannot delete the state of removed clusters", "err", err)
+	if e.serving() { // a manual command only loads one of the clusters
+		e.logChanges(old, cfg)
+		if err := e.state.Retain(slices.Concat(router.Clusters, router.Invalid), sampleKeys); err != nil {
+			e.Logger.Error("cannot delete the state of removed clusters", "err", err)
 		}
 	}
 
-	for _, c := range a.currentClusters() {
+	for _, c := range e.currentClusters() {
 		if c.stop == nil {
-			a.watch(a.watchCtx, c)
+			e.watch(e.watchCtx, c)
 		}
 	}
 	for _, c := range removed {
-		a.dispatcher.WhenIdle(c.name, func() { a.retire(c) })
+		e.dispatcher.WhenIdle(c.name, func() { e.retire(c) })
 	}
 	return nil
 }
 
 // retire closes a cluster that was removed or replaced. Its last run must have finished.
-func (a *app) retire(c *cluster) {
+func (e *engine) retire(c *cluster) {
 	c.close()
 
-	a.reloadMu.Lock()
-	defer a.reloadMu.Unlock()
+	e.reloadMu.Lock()
+	defer e.reloadMu.Unlock()
 
-	if a.findCluster(c.name) == nil {
-		a.metrics.forget(c.name)
+	if e.findCluster(c.name) == nil {
+		e.metrics.forget(c.name)
 	}
 }
 
@@ -254,7 +254,7 @@ func newRouter(cfg *config.Config, policies []config.Policy, previous *webhook.R
 
 // logChanges logs the clusters that were added or removed and the problems that are new since old,
 // which is nil at startup.
-func (a *app) logChanges(old, cfg *config.Config) {
+func (e *engine) logChanges(old, cfg *config.Config) {
 	inUse := func(cfg *config.Config, name string) bool {
 		return slices.ContainsFunc(cfg.Clusters, func(c config.Cluster) bool { return c.Name == name })
 	}
@@ -264,13 +264,13 @@ func (a *app) logChanges(old, cfg *config.Config) {
 	}
 	for _, warning := range cfg.Warnings {
 		if !slices.Contains(old.Warnings, warning) {
-			a.Logger.Warn("configuration", "warning", warning)
+			e.Logger.Warn("configuration", "warning", warning)
 		}
 	}
 
 	for _, f := range cfg.Failed {
 		if before := configError(old, f.Name); before == nil || before.Error() != f.Err.Error() {
-			a.Logger.Error("invalid cluster configuration",
+			e.Logger.Error("invalid cluster configuration",
 				"cluster", f.Name, "using_last_valid", inUse(cfg, f.Name), "err", f.Err)
 		}
 	}
@@ -278,14 +278,14 @@ func (a *app) logChanges(old, cfg *config.Config) {
 	for _, c := range cfg.Clusters {
 		switch {
 		case !inUse(old, c.Name):
-			a.Logger.Info("cluster added", "cluster", c.Name)
+			e.Logger.Info("cluster added", "cluster", c.Name)
 		case configError(old, c.Name) != nil && configError(cfg, c.Name) == nil:
-			a.Logger.Info("cluster configuration is valid again", "cluster", c.Name)
+			e.Logger.Info("cluster configuration is valid again", "cluster", c.Name)
 		}
 	}
 	for _, c := range old.Clusters {
 		if !inUse(cfg, c.Name) && configError(cfg, c.Name) == nil {
-			a.Logger.Info("cluster removed", "cluster", c.Name)
+			e.Logger.Info("cluster removed", "cluster", c.Name)
 		}
 	}
 }

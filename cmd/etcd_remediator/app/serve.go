@@ -58,7 +58,7 @@ func IsUsage(err error) bool {
 }
 
 // engine connects the state, the dispatcher and the clusters. Both serve and the manual commands use it.
-type app struct {
+type engine struct {
 	Options
 
 	// runCtx is canceled on SIGTERM, which stops runs after their current step. watchCtx outlives it,
@@ -84,8 +84,8 @@ type app struct {
 
 // newEngine applies cfg and starts watching its clusters. The caller must close the engine even if
 // there is an error.
-func newEngine(watchCtx, runCtx context.Context, o Options, cfg *config.Config, s *state.State) (*app, error) {
-	a := &app{
+func newEngine(watchCtx, runCtx context.Context, o Options, cfg *config.Config, s *state.State) (*engine, error) {
+	e := &engine{
 		Options:    o,
 		runCtx:     runCtx,
 		watchCtx:   watchCtx,
@@ -95,20 +95,20 @@ func newEngine(watchCtx, runCtx context.Context, o Options, cfg *config.Config, 
 		turn:       make(chan struct{}, 1),
 	}
 
-	a.metrics = newMetrics(a)
-	a.dispatcher = dispatch.New(dispatch.Options{
+	e.metrics = newMetrics(e)
+	e.dispatcher = dispatch.New(dispatch.Options{
 		State:      s,
 		Action:     action.New,
-		Lock:       a.lock,
+		Lock:       e.lock,
 		Concurrent: cfg.Remediation.MaxConcurrentClusters,
-		Finished:   a.metrics.finished,
+		Finished:   e.metrics.finished,
 		Log:        o.Logger,
 	})
-	return a, a.apply(cfg)
+	return e, e.apply(cfg)
 }
 
 // serving reports whether the engine belongs to the serve command rather than to a manual command.
-func (a *app) serving() bool { return a.Web != nil }
+func (e *engine) serving() bool { return e.Web != nil }
 
 // refusalNames returns all possible values of the guard label, sorted.
 func refusalNames() []string {
@@ -118,10 +118,10 @@ func refusalNames() []string {
 }
 
 // close waits for the runs to finish and then disconnects from the clusters.
-func (a *app) close(stopWatching func()) {
-	a.dispatcher.Wait()
+func (e *engine) close(stopWatching func()) {
+	e.dispatcher.Wait()
 	stopWatching()
-	for _, c := range a.currentClusters() {
+	for _, c := range e.currentClusters() {
 		c.close()
 	}
 }
@@ -153,13 +153,13 @@ func Serve(ctx context.Context, o Options, reload <-chan os.Signal) error {
 	runCtx, stopRuns := context.WithCancel(ctx)
 	defer stopRuns()
 
-	a, err := newEngine(watchCtx, runCtx, o, cfg, s)
-	defer a.close(stopWatching)
+	e, err := newEngine(watchCtx, runCtx, o, cfg, s)
+	defer e.close(stopWatching)
 
 	if err != nil {
 		return err
 	}
-	a.loader = *loader
+	e.loader = *loader
 
 	if ledger := s.Ledger(); !ledger.Paused.IsZero() {
 		o.Logger.Warn("paused: no runs will start until the remediator is resumed",
@@ -168,7 +168,7 @@ func Serve(ctx context.Context, o Options, reload <-chan os.Signal) error {
 	if err := s.Fit(); err != nil {
 		o.Logger.Error("only dry runs are allowed", "err", err)
 	}
-	return a.serve(stopRuns, reload) //nolint:contextcheck // the engine holds the contexts
+	return e.serve(stopRuns, reload) //nolint:contextcheck // the engine holds the contexts
 }
 
 // limitModes returns a copy of policies in which no mode is more permissive than limit. A policy
@@ -184,14 +184,14 @@ func limitModes(policies []config.Policy, limit string) []config.Policy {
 }
 
 // serve runs the HTTP servers and the dispatcher until runCtx is canceled or a server fails.
-func (a *app) serve(stopRuns func(), reload <-chan os.Signal) error {
+func (e *engine) serve(stopRuns func(), reload <-chan os.Signal) error {
 	var group run.Group
 	addServer := func(server *http.Server, listen func() error) {
 		group.Add(listen, func(error) {
 			stopRuns()
-			a.dispatcher.Wait() // clients can follow runs until they have finished
+			e.dispatcher.Wait() // clients can follow runs until they have finished
 
-			ctx, cancel := context.WithTimeout(a.watchCtx, shutdownTimeout)
+			ctx, cancel := context.WithTimeout(e.watchCtx, shutdownTimeout)
 			defer cancel()
 
 			if err := server.Shutdown(ctx); err != nil {
@@ -200,24 +200,24 @@ func (a *app) serve(stopRuns func(), reload <-chan os.Signal) error {
 		})
 	}
 
-	server := a.newServer(false)
-	addServer(server, func() error { return toolkit.ListenAndServe(server, a.Web, a.Logger) })
+	server := e.newServer(false)
+	addServer(server, func() error { return toolkit.ListenAndServe(server, e.Web, e.Logger) })
 
-	if socket, err := a.listenSocket(); err != nil {
-		a.Logger.Warn("commands such as run, approve and pause cannot reach this process", "err", err)
+	if socket, err := e.listenSocket(); err != nil {
+		e.Logger.Warn("commands such as run, approve and pause cannot reach this process", "err", err)
 	} else {
-		local := a.newServer(true)
+		local := e.newServer(true)
 		addServer(local, func() error { return local.Serve(socket) })
 	}
 
 	group.Add(func() error {
-		a.dispatcher.Run(a.runCtx)
-		a.Logger.Info("stopped: all runs have ended")
+		e.dispatcher.Run(e.runCtx)
+		e.Logger.Info("stopped: all runs have ended")
 		return nil
 	}, func(error) { stopRuns() })
 
 	group.Add(func() error {
-		a.watchConfig(reload)
+		e.watchConfig(reload)
 		return nil
 	}, func(error) { stopRuns() })
 
@@ -228,28 +228,28 @@ func (a *app) serve(stopRuns func(), reload <-chan os.Signal) error {
 }
 
 // watchConfig polls the cluster files and handles reload signals until runCtx is canceled.
-func (a *app) watchConfig(reload <-chan os.Signal) {
+func (e *engine) watchConfig(reload <-chan os.Signal) {
 	ticker := time.NewTicker(config.RefreshInterval)
 	defer ticker.Stop()
 
 	for {
 		select {
 		case <-ticker.C:
-			a.refresh()
+			e.refresh()
 		case <-reload:
-			_, _ = a.reload() // logs its own errors
-		case <-a.runCtx.Done():
+			_, _ = e.reload() // logs its own errors
+		case <-e.runCtx.Done():
 			return
 		}
 	}
 }
 
-func (a *app) newServer(local bool) *http.Server {
+func (e *engine) newServer(local bool) *http.Server {
 	// Most of these errors are failed TLS handshakes, for example from port scanners.
-	errorLog := slog.NewLogLogger(a.Logger.Handler(), slog.LevelDebug)
+	errorLog := slog.NewLogLogger(e.Logger.Handler(), slog.LevelDebug)
 
 	return &http.Server{
-		Handler:           a.handler(local),
+		Handler:           e.handler(local),
 		ErrorLog:          errorLog,
 		ReadHeaderTimeout: 10 * time.Second,
 		ReadTimeout:       30 * time.Second,
@@ -259,8 +259,8 @@ func (a *app) newServer(local bool) *http.Server {
 }
 
 // listenSocket opens the Unix socket for local commands. Only this process's user and root can connect.
-func (a *app) listenSocket() (net.Listener, error) {
-	name := filepath.Join(a.config.Load().Remediation.StateDir, socketName)
+func (e *engine) listenSocket() (net.Listener, error) {
+	name := filepath.Join(e.config.Load().Remediation.StateDir, socketName)
 
 	// This process holds the lock on the state file, so an existing socket is left over from a crash.
 	if err := os.Remove(name); err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -272,7 +272,7 @@ func (a *app) listenSocket() (net.Listener, error) {
 	private := func(_, _ string, conn syscall.RawConn) error {
 		return conn.Control(func(fd uintptr) { _ = syscall.Fchmod(int(fd), 0o600) })
 	}
-	socket, err := (&net.ListenConfig{Control: private}).Listen(a.runCtx, "unix", name)
+	socket, err := (&net.ListenConfig{Control: private}).Listen(e.runCtx, "unix", name)
 	if err != nil {
 		return nil, err
 	}
