@@ -258,7 +258,8 @@ func TestAgree(t *testing.T) {
 			var series []input
 			for i, change := range test.exporters {
 				o := observe(change, test.fresh)
-				scraper := collector.NewScraper([]string{"status", "health", "members", "alarms"}, collector.Deps{Log: slog.New(slog.DiscardHandler)})
+				names := []string{"status", "health", "members", "alarms"}
+				scraper := collector.NewScraper(names, collector.Deps{Log: slog.New(slog.DiscardHandler)})
 				families, err := scraper.Collect(o, nil)
 				if err != nil {
 					t.Fatal(err)
@@ -350,7 +351,9 @@ func refusal(t *testing.T, o *etcd.Observation) string {
 		if !slices.Contains([]string{"members", "agreement", "health", "lag", "corrupt"}, g.Name) {
 			continue
 		}
-		if err := g.Check(t.Context(), &remediate.RunContext{Name: "prod", Seen: o, Now: time.Now}, &remediate.Step{}); err != nil {
+
+		run := &remediate.RunContext{Name: "prod", Seen: o, Now: time.Now}
+		if err := g.Check(t.Context(), run, &remediate.Step{}); err != nil {
 			return g.Name + ": " + err.Error()
 		}
 	}
@@ -406,14 +409,16 @@ func firing(t *testing.T, inputs []input) string {
 	}
 
 	// The test file expects every alert to fire, so promtool reports exactly those that do not.
+	const isFiring = `count(ALERTS{alertstate="firing",alertname=%q,reason=~"|member|collector|tls|auth|dns|not_etcd"}) > bool 0`
 	var tests []any
 	for _, name := range alerts {
 		tests = append(tests, map[string]any{
-			"expr":        fmt.Sprintf(`count(ALERTS{alertstate="firing",alertname=%q,reason=~"|member|collector|tls|auth|dns|not_etcd"}) > bool 0`, name),
+			"expr":        fmt.Sprintf(isFiring, name),
 			"eval_time":   "70m",
 			"exp_samples": []any{map[string]any{"labels": "{}", "value": 1}},
 		})
 	}
+
 	text, err := yaml.Marshal(map[string]any{
 		"rule_files":          files,
 		"evaluation_interval": "1m",

@@ -4,24 +4,24 @@ package deploy
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
-	"maps"
-	"os"
 	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
-	"time"
+
+	"go.yaml.in/yaml/v3"
 
 	"github.com/etcdops/etcdops/test/stack"
 )
 
 const kubernetesGuide = "install-kubernetes.md"
 
-// TestRoutes: every alert is sent to the receiver of its severity. The triggers are sent to
-// the remediator, too, and the heartbeat to the remediator only.
+// TestRoutes checks that every alert goes to the receiver for its severity. Triggers also go to
+// the remediator, and the heartbeat goes only to the remediator.
 func TestRoutes(t *testing.T) {
 	for _, r := range alerts(t, "alerts/*.yaml") {
 		want := r.Labels["severity"]
@@ -37,8 +37,8 @@ func TestRoutes(t *testing.T) {
 	}
 }
 
-// TestDocumentedRoutes adds the routes of the documentation to a configuration whose root receiver
-// is the pager. People must still receive every alert but the heartbeat.
+// TestDocumentedRoutes adds the documented routes to a configuration whose root receiver is a pager.
+// Operators must still receive every alert except the heartbeat.
 func TestDocumentedRoutes(t *testing.T) {
 	for _, page := range []string{"remediator.md", kubernetesGuide} {
 		t.Run(page, func(t *testing.T) {
@@ -51,8 +51,11 @@ func TestDocumentedRoutes(t *testing.T) {
 				}
 
 				// The chart routes only the alerts that its policies match.
-				hasNoPolicy := page == kubernetesGuide && (r.Alert == "EtcdBackupStale" || r.Alert == "EtcdCompactionStalled")
-				needed := isHeartbeat || r.isTrigger() && !hasNoPolicy
+				isUnusedByChart := r.Alert == "EtcdBackupStale" || r.Alert == "EtcdCompactionStalled"
+				if page == kubernetesGuide && isUnusedByChart {
+					continue
+				}
+				needed := isHeartbeat || r.isTrigger()
 				if needed && !strings.Contains(got, remediator) {
 					t.Errorf("%v is sent to %s, and not to the remediator", r.labels(), got)
 				}
@@ -61,8 +64,8 @@ func TestDocumentedRoutes(t *testing.T) {
 	}
 }
 
-// TestUnknownEtcd checks that triggers go to people only if no exporter knows their etcd. The
-// remediator would reject them, or look at another etcd with the same label `cluster`.
+// TestUnknownEtcd checks that triggers go only to operators if no exporter monitors their etcd. The
+// remediator would reject them, or would check a different etcd with the same `cluster` label.
 func TestUnknownEtcd(t *testing.T) {
 	files := map[string]string{
 		"alertmanager.yml": alertmanagerFile,
@@ -73,7 +76,11 @@ func TestUnknownEtcd(t *testing.T) {
 
 	for name, file := range files {
 		for _, r := range triggers {
-			for _, labels := range [][]string{{"source=apiserver"}, {"cluster=eks", "source=apiserver"}, {"cluster=prod", "etcd_job=cilium/etcd"}} {
+			for _, labels := range [][]string{
+				{"source=apiserver"},
+				{"cluster=eks", "source=apiserver"},
+				{"cluster=prod", "etcd_job=cilium/etcd"},
+			} {
 				got := receivers(t, file, r, labels...)
 				onlyPeople := got == "pager" || got == r.Labels["severity"]
 				if !onlyPeople {
@@ -84,22 +91,22 @@ func TestUnknownEtcd(t *testing.T) {
 	}
 }
 
-// documentedRoutes writes a configuration with the routes of a page, and returns its file name.
+// documentedRoutes writes a configuration with the routes from a documentation page, and returns its path.
 func documentedRoutes(t *testing.T, page string) string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(root, "docs", page))
-	must(t, err)
-	block := regexp.MustCompile("(?s)```yaml\n((?:receivers|route):\n.*?)```").FindSubmatch(text)
+	block := regexp.MustCompile("(?s)```yaml\n((?:receivers|route):\n.*?)```").FindStringSubmatch(readFile(t, root, "docs", page))
 	if block == nil {
 		t.Fatalf("%s has no routes", page)
 	}
-	config := strings.TrimPrefix(string(block[1]), "receivers:\n")
+
+	config := strings.TrimPrefix(block[1], "receivers:\n")
 	config = strings.Replace(config, "route:\n", "route:\n  receiver: pager\n", 1)
 
 	// prometheus-operator turns the chart's AlertmanagerConfig into a first route that continues.
 	if page == kubernetesGuide {
+		matcher := regexp.MustCompile(`{name: (\w+), matchType: "(.+)", value: "?([^"]*?)"?}`)
 		var matchers []string
-		for _, found := range regexp.MustCompile(`{name: (\w+), matchType: "(.+)", value: "?([^"]*?)"?}`).FindAllStringSubmatch(alertmanagerConfig(t), -1) {
+		for _, found := range matcher.FindAllStringSubmatch(alertmanagerConfig(t), -1) {
 			matchers = append(matchers, fmt.Sprintf("'%s%s%q'", found[1], found[2], found[3]))
 		}
 
@@ -108,7 +115,7 @@ func documentedRoutes(t *testing.T, page string) string {
 	}
 
 	file := filepath.Join(t.TempDir(), "alertmanager.yml")
-	must(t, os.WriteFile(file, []byte("receivers:\n  - name: pager\n"+config), 0o600))
+	writeFile(t, file, "receivers:\n  - name: pager\n"+config)
 	return file
 }
 
@@ -130,63 +137,101 @@ func receivers(t *testing.T, file string, r rule, labels ...string) string {
 	return strings.TrimSpace(command(t, tool(t, "amtool"), args...))
 }
 
-// startAlertmanager starts Alertmanager with a configuration.
+// startAlertmanager starts Alertmanager with one more inhibition rule than config has: the
+// SentinelSource alert inhibits the SentinelTarget alert.
 func startAlertmanager(t *testing.T, config string) (url string) {
 	t.Helper()
-	binary, dir := tool(t, "alertmanager"), t.TempDir()
+	var fields map[string]any
+	must(t, yaml.Unmarshal([]byte(config), &fields))
+	rules, _ := fields["inhibit_rules"].([]any)
+	fields["inhibit_rules"] = append(rules, map[string][]string{
+		"source_matchers": {"alertname = SentinelSource"},
+		"target_matchers": {"alertname = SentinelTarget"},
+	})
+	text, err := yaml.Marshal(fields)
+	must(t, err)
+
+	dir := t.TempDir()
 	file := filepath.Join(dir, "alertmanager.yml")
-	must(t, os.WriteFile(file, []byte(config), 0o600))
-	return start(t, binary, "--config.file="+file, "--storage.path="+dir, "--web.listen-address=127.0.0.1:0", "--cluster.listen-address=").URL
+	writeFile(t, file, string(text))
+	return start(t, tool(t, "alertmanager"),
+		"--config.file="+file,
+		"--storage.path="+dir,
+		"--web.listen-address=127.0.0.1:0",
+		"--cluster.listen-address=",
+	).URL
 }
 
-// inhibited sends alerts to Alertmanager and returns "subject alertname severity" of those that
-// it inhibits. The subject is the labels cluster, etcd_job and member, joined by slashes.
-func inhibited(t *testing.T, url string, sent ...map[string]string) map[string]bool {
+// apiAlert is an alert in Alertmanager's API.
+type apiAlert struct {
+	Labels map[string]string `json:"labels"`
+}
+
+func postAlerts(t *testing.T, url string, labelSets ...map[string]string) {
 	t.Helper()
-	type alert struct {
-		Labels map[string]string `json:"labels"`
-	}
-	var all []alert
-	for _, labels := range sent {
-		all = append(all, alert{labels})
+	var all []apiAlert
+	for _, labels := range labelSets {
+		all = append(all, apiAlert{Labels: labels})
 	}
 	body, err := json.Marshal(all)
 	must(t, err)
+
 	_, err = request(t, "POST", url+"/api/v2/alerts", string(body))
 	must(t, err)
-	found, stable := map[string]bool{}, 0
-	must(t, stack.Await(t.Context(), 30*time.Second, "Alertmanager has processed all alerts", func() error {
-		text, err := request(t, "GET", url+"/api/v2/alerts?inhibited=true&active=false", "")
-		if err != nil {
-			return err
-		}
-		var got []alert
-		must(t, json.Unmarshal(text, &got))
-		before := found
-		found = map[string]bool{}
-		for _, a := range got {
-			subject := path.Join(a.Labels["cluster"], a.Labels["etcd_job"], a.Labels["member"])
-			found[subject+" "+a.Labels["alertname"]+" "+a.Labels["severity"]] = true
-		}
-		if stable++; len(found) == 0 || !maps.Equal(found, before) {
-			stable = 0
-		}
-		if stable < 10 {
-			return fmt.Errorf("%d alerts are inhibited", len(found))
-		}
-		return nil
-	}))
+}
+
+// listInhibited returns the inhibited alerts in the form "SUBJECT ALERTNAME SEVERITY". The subject
+// consists of the cluster, etcd_job and member labels, joined by slashes.
+func listInhibited(t *testing.T, url string) map[string]bool {
+	t.Helper()
+	text, err := request(t, "GET", url+"/api/v2/alerts?inhibited=true&active=false", "")
+	must(t, err)
+	var all []apiAlert
+	must(t, json.Unmarshal(text, &all))
+
+	found := map[string]bool{}
+	for _, a := range all {
+		subject := path.Join(a.Labels["cluster"], a.Labels["etcd_job"], a.Labels["member"])
+		found[subject+" "+a.Labels["alertname"]+" "+a.Labels["severity"]] = true
+	}
 	return found
 }
 
-// TestInhibition sends all alerts of one cluster, and some of another one, to Alertmanager.
-// It must inhibit neither triggers nor critical alerts, and only within a cluster.
+// inhibited sends alerts to a new Alertmanager and returns those that it inhibits, as listInhibited does.
+func inhibited(t *testing.T, config string, sent ...map[string]string) map[string]bool {
+	t.Helper()
+	url := startAlertmanager(t, config)
+	postAlerts(t, url, sent...)
+
+	// The inhibitor processes alerts in order. Once the sentinel takes effect, so have all earlier alerts.
+	const sentinel = " SentinelTarget none"
+	postAlerts(t, url,
+		map[string]string{"alertname": "SentinelSource", "severity": "none"},
+		map[string]string{"alertname": "SentinelTarget", "severity": "none"},
+	)
+	await(t, "Alertmanager has processed all alerts", func() error {
+		if !listInhibited(t, url)[sentinel] {
+			return errors.New("the sentinel is not inhibited")
+		}
+		return nil
+	})
+
+	found := listInhibited(t, url)
+	delete(found, sentinel)
+	return found
+}
+
+// TestInhibition sends Alertmanager all alerts for one cluster and a few for others. It must never
+// inhibit triggers or critical alerts, and must only inhibit alerts within a cluster.
 func TestInhibition(t *testing.T) {
-	text, err := os.ReadFile(alertmanagerFile)
-	must(t, err)
 	token := filepath.Join(t.TempDir(), "token")
-	must(t, os.WriteFile(token, []byte("token\n"), 0o600))
-	url := startAlertmanager(t, strings.NewReplacer("/etc/alertmanager/etcd_remediator.token", token, "127.0.0.1:10380", "127.0.0.1:1", "127.0.0.1:9099", "127.0.0.1:1").Replace(string(text)))
+	writeFile(t, token, "token\n")
+	config := strings.NewReplacer(
+		"/etc/alertmanager/etcd_remediator.token", token,
+		"127.0.0.1:10380", "127.0.0.1:1",
+		"127.0.0.1:9099", "127.0.0.1:1",
+	).Replace(readFile(t, alertmanagerFile))
+
 	sent := []map[string]string{
 		{"alertname": "EtcdErrorBudgetBurn", "severity": "warning", "cluster": "other"},
 		{"alertname": "EtcdErrorBudgetBurn", "severity": "warning", "cluster": "prod", "etcd_job": "other"},
@@ -197,16 +242,19 @@ func TestInhibition(t *testing.T) {
 		labels["cluster"] = "prod"
 		sent = append(sent, labels)
 	}
-	got := inhibited(t, url, sent...)
-	for what := range got {
-		words := strings.Fields(what)
-		if words[0] != "prod" || words[2] == "critical" || words[1] == heartbeat || slices.Contains(stack.Triggers, words[1]) {
-			t.Errorf("%s is inhibited", what)
+
+	got := inhibited(t, config, sent...)
+	for alert := range got {
+		subject, rest, _ := strings.Cut(alert, " ")
+		name, severity, _ := strings.Cut(rest, " ")
+		isEssential := severity == "critical" || name == heartbeat || slices.Contains(stack.Triggers, name)
+		if subject != "prod" || isEssential {
+			t.Errorf("%s is inhibited", alert)
 		}
 	}
 	for _, name := range []string{"EtcdLeaderChanges", "EtcdRequestsSlow"} {
 		if !got["prod "+name+" warning"] {
-			t.Errorf("%s is not inhibited, only %v", name, got)
+			t.Errorf("%s is not inhibited; the inhibited alerts are %v", name, got)
 		}
 	}
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package deploy tests the files of deploy/ for hosts: configurations, units, packages and
-// compose.yml.
+// Package deploy tests the files in deploy/ that are used outside Kubernetes: configuration files,
+// systemd units, packages and compose.yml.
 package deploy
 
 import (
@@ -16,9 +16,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/etcdops/etcdops/test/need"
 	"github.com/etcdops/etcdops/test/stack"
 )
 
@@ -39,32 +41,56 @@ func must(t testing.TB, errs ...error) {
 	}
 }
 
-// tool finds a tool that `make tools` builds. Only CI requires it.
+// await calls try until it succeeds. The timeout is generous because the machine may be busy.
+func await(t testing.TB, what string, try func() error) {
+	t.Helper()
+	must(t, stack.Await(t.Context(), 3*time.Minute, what, try))
+}
+
+// readFile returns the contents of the file at the joined path.
+func readFile(t testing.TB, path ...string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(path...))
+	must(t, err)
+	return string(text)
+}
+
+func writeFile(t testing.TB, file, text string) {
+	t.Helper()
+	must(t, os.WriteFile(file, []byte(text), 0o600))
+}
+
+// copyFromRoot copies a top-level directory of the repository into dir.
+func copyFromRoot(t testing.TB, dir, name string) {
+	t.Helper()
+	must(t, os.CopyFS(filepath.Join(dir, name), os.DirFS(filepath.Join(root, name))))
+}
+
+// tool returns the path of a tool that `make tools` builds.
 func tool(t testing.TB, name string) string {
 	t.Helper()
 	file, err := stack.Tool(root, name)
-	if errors.As(err, new(*stack.NoToolError)) && os.Getenv("CI") == "" {
-		t.Skip(err)
+	if errors.As(err, new(*stack.NoToolError)) {
+		need.Tool(t, err)
 	}
 	must(t, err)
 	return file
 }
 
-// host finds a program of the operating system, or skips the test.
-func host(t testing.TB, name string) string {
+// hostTool returns the path of a tool that comes with the operating system.
+func hostTool(t testing.TB, name string) string {
 	t.Helper()
 	file, err := exec.LookPath(name)
-	if err != nil {
-		t.Skip(err)
-	}
+	need.Tool(t, err)
 	return file
 }
 
-// program finds one of our programs.
+// program returns the path of an etcdops binary in bin/.
 func program(t testing.TB, name string) string {
 	t.Helper()
 	file, err := filepath.Abs(filepath.Join(root, "bin", name))
 	must(t, err)
+
 	if _, err := os.Stat(file); err != nil {
 		t.Fatalf("%v: run make build", err)
 	}
@@ -87,21 +113,20 @@ type rule struct {
 	Labels map[string]string `yaml:"labels"`
 }
 
-// labels are the labels that do not depend on the expression.
+// labels returns the labels that do not depend on the expression.
 func (r rule) labels() map[string]string {
 	labels := map[string]string{"alertname": r.Alert}
 	maps.Copy(labels, r.Labels)
 	return labels
 }
 
-// alerts returns the alerting rules of Prometheus files, or of PrometheusRule objects.
+// alerts returns the alerting rules in the rule files or PrometheusRule objects that match a pattern.
 func alerts(t testing.TB, pattern string) (rules []rule) {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(root, pattern))
 	must(t, err)
+
 	for _, file := range files {
-		text, err := os.ReadFile(file)
-		must(t, err)
 		type groups struct {
 			Groups []struct{ Rules []rule }
 		}
@@ -109,42 +134,47 @@ func alerts(t testing.TB, pattern string) (rules []rule) {
 			groups `yaml:",inline"`
 			Spec   groups
 		}
-		must(t, yaml.Unmarshal(text, &content))
+		must(t, yaml.Unmarshal([]byte(readFile(t, file)), &content))
+
 		for _, group := range append(content.Groups, content.Spec.Groups...) {
 			rules = append(rules, slices.DeleteFunc(group.Rules, func(r rule) bool { return r.Alert == "" })...)
 		}
 	}
+
 	if len(rules) == 0 {
-		t.Fatal("no alerts")
+		t.Fatalf("no alerts in %s", pattern)
 	}
 	return rules
 }
 
-// start starts a program until the end of the test.
+// start starts a server and stops it when the test finishes.
 func start(t *testing.T, args ...string) *stack.Program {
 	t.Helper()
 	p, err := stack.StartProgram(t.Context(), args[0], args[1:]...)
 	must(t, err)
+
 	t.Cleanup(func() {
 		must(t, p.Stop())
 		if t.Failed() {
-			t.Logf("the log of %s:\n%s", p.Name, p.Log())
+			t.Logf("%s log:\n%s", p.Name, p.Log())
 		}
 	})
 	return p
 }
 
-// request sends a request that must succeed, and returns the answer.
+// request sends a request and returns the response body. Any status other than 200 is an error.
 func request(t *testing.T, method, url, body string) ([]byte, error) {
 	t.Helper()
 	request, err := http.NewRequestWithContext(t.Context(), method, url, strings.NewReader(body))
 	must(t, err)
 	request.Header.Set("Content-Type", "application/json")
+
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {
 		return nil, err
 	}
 	defer response.Body.Close()
+
 	text, err := io.ReadAll(response.Body)
 	if err == nil && response.StatusCode != http.StatusOK {
 		err = fmt.Errorf("%s: %s", response.Status, text)
@@ -152,14 +182,15 @@ func request(t *testing.T, method, url, body string) ([]byte, error) {
 	return text, err
 }
 
-// TestPrometheus checks the configuration together with the alerts.
+// TestPrometheus lints deploy/prometheus.yml together with the alerting rules.
 func TestPrometheus(t *testing.T) {
-	promtool, dir := tool(t, "promtool"), t.TempDir()
-	text, err := os.ReadFile(filepath.Join(root, "deploy", "prometheus.yml"))
-	must(t, err)
+	dir := t.TempDir()
 	file := filepath.Join(dir, "prometheus.yml")
-	must(t, os.WriteFile(file, text, 0o600), os.CopyFS(filepath.Join(dir, "alerts"), os.DirFS(filepath.Join(root, "alerts"))))
-	if output := command(t, promtool, "check", "config", "--lint=all", "--lint-fatal", file); !strings.Contains(output, "rules found") {
+	writeFile(t, file, readFile(t, root, "deploy", "prometheus.yml"))
+	copyFromRoot(t, dir, "alerts")
+
+	output := command(t, tool(t, "promtool"), "check", "config", "--lint=all", "--lint-fatal", file)
+	if !strings.Contains(output, "rules found") {
 		t.Errorf("no rules are loaded:\n%s", output)
 	}
 }

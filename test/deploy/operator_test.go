@@ -3,8 +3,6 @@
 package deploy
 
 import (
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -13,7 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// The inhibition rules that kube-prometheus-stack has by default.
+// defaultInhibition holds the default inhibition rules of kube-prometheus-stack.
 const defaultInhibition = `
 - {source_matchers: ['severity = critical'], target_matchers: ['severity =~ warning|info'], equal: [namespace, alertname]}
 - {source_matchers: ['severity = warning'], target_matchers: ['severity = info'], equal: [namespace, alertname]}
@@ -21,11 +19,10 @@ const defaultInhibition = `
 - {target_matchers: ['alertname = InfoInhibitor']}
 `
 
-// TestKubePrometheusStack runs Alertmanager with its default inhibition rules, and with those of
-// deploy/helm. The heartbeat arrives with both. Only ours keep clusters apart.
+// TestKubePrometheusStack runs Alertmanager with that chart's default inhibition rules and with the
+// rules from deploy/helm. Neither mutes the heartbeat, but only ours keep clusters apart.
 func TestKubePrometheusStack(t *testing.T) {
-	text, err := os.ReadFile(filepath.Join(root, "deploy", "helm", "kube-prometheus-stack-values.yaml"))
-	must(t, err)
+	text := readFile(t, root, "deploy", "helm", "kube-prometheus-stack-values.yaml")
 	var values struct {
 		Alertmanager struct {
 			Config struct {
@@ -33,15 +30,20 @@ func TestKubePrometheusStack(t *testing.T) {
 			} `yaml:"config"`
 		} `yaml:"alertmanager"`
 	}
-	must(t, yaml.Unmarshal(text, &values))
+	must(t, yaml.Unmarshal([]byte(text), &values))
 	ours, err := yaml.Marshal(values.Alertmanager.Config.Rules)
 	must(t, err)
-	for name, tc := range map[string]struct {
-		rules string
-		other bool // a warning of another cluster is muted
-	}{"defaults": {defaultInhibition, true}, "deploy/helm": {string(ours), false}} {
-		t.Run(name, func(t *testing.T) {
-			url := startAlertmanager(t, "route: {receiver: none}\nreceivers: [{name: none}]\ninhibit_rules:\n"+tc.rules)
+
+	for _, test := range []struct {
+		name        string
+		rules       string
+		mutesOthers bool // a critical alert mutes the warnings of other clusters, jobs and members
+	}{
+		{name: "defaults", rules: defaultInhibition, mutesOthers: true},
+		{name: "deploy/helm", rules: string(ours), mutesOthers: false},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			config := "route: {receiver: none}\nreceivers: [{name: none}]\ninhibit_rules:\n" + test.rules
 			var posted []map[string]string
 			for _, labels := range []map[string]string{
 				{"alertname": "InfoInhibitor", "severity": "none"},
@@ -56,13 +58,14 @@ func TestKubePrometheusStack(t *testing.T) {
 				labels["namespace"] = "etcdops"
 				posted = append(posted, labels)
 			}
-			held := inhibited(t, url, posted...)
-			if !held[" CPUThrottlingHigh info"] || held["a "+heartbeat+" none"] || held["a EtcdMemberDown warning"] {
-				t.Errorf("muted: %v", held)
+
+			muted := inhibited(t, config, posted...)
+			if !muted[" CPUThrottlingHigh info"] || muted["a "+heartbeat+" none"] || muted["a EtcdMemberDown warning"] {
+				t.Errorf("the wrong alerts are muted: %v", muted)
 			}
 			for _, subject := range []string{"b", "a/job", "a/member"} {
-				if held[subject+" EtcdQuotaLow warning"] != tc.other {
-					t.Errorf("%s: muted: %v", subject, held)
+				if got := muted[subject+" EtcdQuotaLow warning"]; got != test.mutesOthers {
+					t.Errorf("the warning for %s is muted: %t, want %t", subject, got, test.mutesOthers)
 				}
 			}
 		})
@@ -72,8 +75,8 @@ func TestKubePrometheusStack(t *testing.T) {
 // operatorMatcher finds the alert names in the route of an AlertmanagerConfig.
 var operatorMatcher = regexp.MustCompile(`name: alertname, matchType: "=~", value: "(\S+)"}`)
 
-// TestAlertmanagerConfig checks that the route of the chart's object matches alerts
-// for prometheus-operator. The operator adds a matcher for the namespace of the object.
+// TestAlertmanagerConfig checks that the route in the chart's AlertmanagerConfig matches the alerts
+// for prometheus-operator. The operator adds a matcher for the object's namespace.
 func TestAlertmanagerConfig(t *testing.T) {
 	object := alertmanagerConfig(t)
 	namespace := regexp.MustCompile(`namespace: (\S+)`).FindStringSubmatch(object)
@@ -81,21 +84,24 @@ func TestAlertmanagerConfig(t *testing.T) {
 	if namespace == nil || names == nil {
 		t.Fatal("the manifests have no AlertmanagerConfig with a namespace and a matcher")
 	}
-	rules := slices.Concat(alerts(t, "deploy/prometheus-operator/rules.yaml"), alerts(t, "deploy/prometheus-operator/remediation/rules.yaml"))
+
+	rules := slices.Concat(
+		alerts(t, "deploy/prometheus-operator/rules.yaml"),
+		alerts(t, "deploy/prometheus-operator/remediation/rules.yaml"),
+	)
 	for name := range strings.SplitSeq(names[1], "|") {
-		if !slices.ContainsFunc(rules, func(r rule) bool { return r.Alert == name && r.Labels["namespace"] == namespace[1] }) {
-			t.Errorf("prometheus-operator has no alert %s with the namespace %s", name, namespace[1])
+		matches := func(r rule) bool { return r.Alert == name && r.Labels["namespace"] == namespace[1] }
+		if !slices.ContainsFunc(rules, matches) {
+			t.Errorf("the rules for prometheus-operator have no %s alert in namespace %s", name, namespace[1])
 		}
 	}
 }
 
-// alertmanagerConfig returns the text of that object in the plain manifests.
+// alertmanagerConfig returns the text of the AlertmanagerConfig object in the plain manifests.
 func alertmanagerConfig(t *testing.T) string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(root, "deploy", "kubernetes", "remediator.yaml"))
-	must(t, err)
-
-	_, rest, _ := strings.Cut(string(text), "kind: AlertmanagerConfig\n")
+	text := readFile(t, root, "deploy", "kubernetes", "remediator.yaml")
+	_, rest, _ := strings.Cut(text, "kind: AlertmanagerConfig\n")
 	object, _, _ := strings.Cut(rest, "---\n")
 	return object
 }

@@ -203,6 +203,7 @@ func TestBackupStores(t *testing.T) {
           config: {bucket: snapshots, endpoint: '%s', insecure: true, access_key: %s, secret_key: %s}`,
 			name, dir, server.Listener.Addr(), accessKey, secretKey)
 	}
+
 	config := fmt.Sprintf(`clusters:
   - name: lab
     endpoints: [%s]

@@ -261,6 +261,7 @@ func restoreAndStart(ctx context.Context, version, file string) error {
 		"--log-level=error",
 	)
 	cmd.Stderr = &log
+
 	member, err := child.Start(cmd)
 	if err != nil {
 		return err

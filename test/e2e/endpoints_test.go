@@ -158,7 +158,9 @@ func TestDiscover(t *testing.T) {
 	check(t, e.logged(t.Context(), len(hostile), "is not used"), e.hides(t, "hunter2"))
 
 	// allow_cidrs restricts discovered endpoints, but not configured ones.
-	config := writeConfig(t, fmt.Sprintf("clusters:\n  - {name: a, endpoints: [%s], discover: true, allow_cidrs: [192.0.2.0/24]}\n", urls[0]))
+	config := writeConfig(t, fmt.Sprintf(`clusters:
+  - {name: a, endpoints: [%s], discover: true, allow_cidrs: [192.0.2.0/24]}
+`, urls[0]))
 	check(t, startExporter(t, "--config.file="+config).scrape(t, "/metrics").endpoints(urls[0]))
 
 	// Once a member is on another host, a loopback address in the member list may refer to that host.
@@ -306,6 +308,7 @@ func TestHostileEndpoints(t *testing.T) {
 
 	urls := []string{good, website.URL, endless.URL, silent, lying}
 	e := startExporter(t, "--etcd.endpoints="+strings.Join(urls, ","), "--etcd.discover", defaultScrapeTimeout)
+
 	for range 3 {
 		await(t, "every endpoint is classified", func() error {
 			s := e.quickScrape(t)

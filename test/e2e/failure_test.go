@@ -322,11 +322,11 @@ func TestHash(t *testing.T) {
 	await(t, "the hashes are compared", func() error {
 		must(t, e.scrape(t, "/probe?cluster=restarted").has("cluster_hash_consistent none"))
 
-		errs := []error{
+		err := errors.Join(
 			e.scrape(t, "/probe?cluster=healthy").has("cluster_hash_consistent 1", "cluster_hash_revision 20"),
 			e.scrape(t, "/probe?cluster=damaged").has("cluster_hash_consistent 0"),
-		}
-		if err := errors.Join(errs...); err != nil {
+		)
+		if err != nil {
 			return err
 		}
 

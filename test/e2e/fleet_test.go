@@ -80,6 +80,7 @@ func TestClusterFiles(t *testing.T) {
 		e.get(t, "/?cluster=b").has(http.StatusOK, "cert_file", "not monitored"),
 		e.reload(t).has(http.StatusOK, "cluster b has an invalid configuration"),
 	)
+
 	if teams := e.discovered(t, "team"); !slices.Equal(teams, []string{"red", "blue", ""}) {
 		t.Errorf("/sd has the teams %q", teams)
 	}

@@ -169,6 +169,7 @@ func TestDisks(t *testing.T) {
 	data := fmt.Sprint("endpoint_disk_size_bytes ", diskSize(t, dir))
 	wal := fmt.Sprint("endpoint_wal_disk_size_bytes ", diskSize(t, otherDisk))
 	const noWAL = "endpoint_wal_disk_free_bytes none"
+
 	for cluster, want := range map[string]struct {
 		wal     string
 		success int
@@ -182,7 +183,8 @@ func TestDisks(t *testing.T) {
 		"wrong":     {wal: noWAL, success: 0},
 	} {
 		success := fmt.Sprint(`exporter_collector_success{collector="status"} `, want.success)
-		e.awaitSeries(t, "the disks of "+cluster+" are reported", "/probe?cluster="+cluster, "endpoint_up 1", data, want.wal, success)
+		e.awaitSeries(t, "the disks of "+cluster+" are reported", "/probe?cluster="+cluster,
+			"endpoint_up 1", data, want.wal, success)
 	}
 
 	await(t, "the free inodes match the file system", func() error {

@@ -117,7 +117,8 @@ func TestLoad(t *testing.T) {
 	l := startLab(t, lab.Options{Members: 1, TLS: lab.Plain})
 	member := l.Member(0)
 	configText := func(probeKey int) string {
-		return fmt.Sprintf("clusters: [{name: lab, endpoints: ['%s'], keyspaces: [], probe_key: key%d}]", member.ClientURL(), probeKey)
+		return fmt.Sprintf("clusters: [{name: lab, endpoints: ['%s'], keyspaces: [], probe_key: key%d}]",
+			member.ClientURL(), probeKey)
 	}
 	config := writeConfig(t, configText(0))
 	e := startExporter(t, "--config.file="+config, "--web.enable-pprof")

@@ -64,7 +64,8 @@ func TestUnmatchedKeys(t *testing.T) {
 				return
 			}
 
-			e.awaitSeries(t, "the unmatched keys are counted", "/metrics", fmt.Sprintf(`keyspace_keys{prefix=""} %d`, test.unmatched))
+			e.awaitSeries(t, "the unmatched keys are counted", "/metrics",
+				fmt.Sprintf(`keyspace_keys{prefix=""} %d`, test.unmatched))
 			check(t, e.logged(t.Context(), 1, "match none", "keyspaces"), e.hides(t, "PRIVATE"))
 		})
 	}

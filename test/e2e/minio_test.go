@@ -162,8 +162,9 @@ func TestMinIO(t *testing.T) {
 
 	config := fmt.Sprintf("clusters:\n  - name: lab\n    endpoints: [%s]\n    backups:\n", l.Endpoints()[0])
 	addStore := func(name, bucket, prefix, password, more string) {
-		config += fmt.Sprintf("      - {name: %s, objstore: {type: S3, prefix: %s, config: {bucket: %s, endpoint: '%s', insecure: true, access_key: %s, secret_key: %s}}%s}\n",
-			name, prefix, bucket, client.EndpointURL().Host, minioUser, password, more)
+		s3 := fmt.Sprintf("{bucket: %s, endpoint: '%s', insecure: true, access_key: %s, secret_key: %s}",
+			bucket, client.EndpointURL().Host, minioUser, password)
+		config += fmt.Sprintf("      - {name: %s, objstore: {type: S3, prefix: %s, config: %s}%s}\n", name, prefix, s3, more)
 	}
 
 	addStore("missing", "missing", "kops", minioPassword, "")
@@ -252,8 +253,8 @@ func upload(t *testing.T, client *minio.Client, l layout, newest time.Time) int 
 	uploads.SetLimit(8)
 	for name, content := range objects {
 		uploads.Go(func() error {
-			size := int64(len(content))
-			_, err := client.PutObject(t.Context(), "etcd", l.tool+"/"+name, bytes.NewReader(content), size, minio.PutObjectOptions{})
+			reader := bytes.NewReader(content)
+			_, err := client.PutObject(t.Context(), "etcd", l.tool+"/"+name, reader, reader.Size(), minio.PutObjectOptions{})
 			return err
 		})
 	}

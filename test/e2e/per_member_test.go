@@ -39,6 +39,7 @@ func TestExporterPerMember(t *testing.T) {
     keyspaces: [{prefix: /registry/, interval: 1s}]
     backups: [{name: local, path: %q, drill_result_file: missing.json}]
 `, m.ClientURL(), l.CAFile(), l.ClientCert(), l.ClientKey(), t.TempDir()))
+
 		config = "--config.file=" + dir + "/etcdops.yml"
 		exporters = append(exporters, startExporter(t, config, "--collector.hash", "--collector.writers"))
 	}

@@ -70,7 +70,7 @@ func (l *Lab) newMember(ctx context.Context) (*Member, error) {
 		return nil, err
 	}
 
-	urls := make([]string, 4)
+	urls := make([]string, 4) // for clients, peers, HTTP and the relay
 	for n := range urls {
 		port := l.options.BasePort + 10*i + n
 		if l.options.BasePort == 0 {
@@ -80,6 +80,7 @@ func (l *Lab) newMember(ctx context.Context) (*Member, error) {
 		}
 		urls[n] = l.url(port)
 	}
+
 	m.clientURL = urls[0]
 	m.httpURL = urls[0]
 	m.peerURL = urls[1]

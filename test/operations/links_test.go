@@ -13,37 +13,61 @@ import (
 	"testing"
 )
 
-// TestLinks: the files and headings that documents of this repository link to exist.
+var (
+	markdownCode    = regexp.MustCompile("(?ms)^ *```.*?^ *```|`[^`\n]*`")
+	relativeLink    = regexp.MustCompile(`\]\(([^)\s:]+)\)`)
+	markdownHeading = regexp.MustCompile(`(?m)^#+ +(.+?) *$`)
+	notInAnchor     = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
+)
+
+// TestLinks checks that every relative link in a Markdown file points to an existing file and heading.
 func TestLinks(t *testing.T) {
 	cmd := exec.CommandContext(t.Context(), "git", "ls-files", "*.md")
 	cmd.Dir = root
 	files, err := cmd.Output()
 	must(t, err)
-	code := regexp.MustCompile("(?ms)^ *```.*?^ *```|`[^`\n]*`")
+
 	for file := range strings.FieldsSeq(string(files)) {
 		text, err := os.ReadFile(filepath.Join(root, file))
 		if err != nil {
 			continue // deleted, but not committed yet
 		}
-		for _, link := range regexp.MustCompile(`\]\(([^)\s:]+)\)`).FindAllStringSubmatch(code.ReplaceAllString(string(text), ""), -1) {
-			name, anchor, _ := strings.Cut(link[1], "#")
-			target := filepath.Join(root, file)
-			if name != "" {
-				target = filepath.Join(filepath.Dir(target), name)
-			}
-			content, err := os.ReadFile(target)
-			if _, missing := os.Stat(target); missing != nil {
-				t.Errorf("%s: broken link %s", file, link[1])
-			} else if err == nil && anchor != "" && !hasHeading(string(content), anchor) {
-				t.Errorf("%s: %s has no such heading", file, link[1])
-			}
+
+		prose := markdownCode.ReplaceAllString(string(text), "")
+		for _, match := range relativeLink.FindAllStringSubmatch(prose, -1) {
+			checkLink(t, file, match[1])
 		}
 	}
 }
 
+func checkLink(t *testing.T, file, link string) {
+	t.Helper()
+	name, anchor, _ := strings.Cut(link, "#")
+	target := filepath.Join(root, file)
+	if name != "" {
+		target = filepath.Join(filepath.Dir(target), name)
+	}
+
+	info, err := os.Stat(target)
+	if err != nil {
+		t.Errorf("%s: broken link %s", file, link)
+		return
+	}
+	if anchor == "" || info.IsDir() {
+		return
+	}
+
+	content, err := os.ReadFile(target)
+	must(t, err)
+	if !hasHeading(string(content), anchor) {
+		t.Errorf("%s: the heading in %s does not exist", file, link)
+	}
+}
+
+// hasHeading reports whether text has a heading for which GitHub generates that anchor.
 func hasHeading(text, anchor string) bool {
-	for _, heading := range regexp.MustCompile(`(?m)^#+ +(.+?) *$`).FindAllStringSubmatch(text, -1) {
-		name := regexp.MustCompile(`[^\p{L}\p{N}_ -]`).ReplaceAllString(strings.ToLower(heading[1]), "")
+	for _, heading := range markdownHeading.FindAllStringSubmatch(text, -1) {
+		name := notInAnchor.ReplaceAllString(strings.ToLower(heading[1]), "")
 		if strings.ReplaceAll(name, " ", "-") == anchor {
 			return true
 		}

@@ -35,11 +35,11 @@ const (
 	outageVersion = "3.6.16"
 	writers       = 16
 	writtenPrefix = "/written/"
-	backupAge     = 3 * time.Second // when the quorum is lost
+	backupAge     = 3 * time.Second // age of the backup when the quorum is lost
 	patience      = time.Minute
 )
 
-// The ways to recover, in the order of the table.
+// The recovery methods, in the order of the table.
 const (
 	memberReturns   = "start one of the killed members again"
 	rescueSnapshot  = "snapshot of the running survivor"
@@ -56,11 +56,11 @@ const (
 type outage struct {
 	leaderSurvived bool
 	rate           float64        // acknowledged writes per second
-	lost           map[string]int // acknowledged writes that are missing, by the way to recover
+	lost           map[string]int // number of acknowledged writes that are missing, by recovery method
 }
 
-// TestLostWrites measures the table of docs/operations/quorum-loss.md: it kills two of three
-// members during writes, recovers in each way, and counts the missing acknowledged writes.
+// TestLostWrites produces the table in docs/operations/quorum-loss.md. It kills two of three members
+// during writes, recovers with each method, and counts the acknowledged writes that are missing.
 func TestLostWrites(t *testing.T) {
 	var results []outage
 	for run := range *outages {
@@ -70,10 +70,10 @@ func TestLostWrites(t *testing.T) {
 			results = append(results, result)
 
 			if lost := result.lost[memberReturns]; lost > 0 {
-				t.Errorf("%d writes are lost although a majority has its data", lost)
+				t.Errorf("%d writes were lost although a majority kept its data", lost)
 			}
 			if result.lost[lastBackup] == 0 {
-				t.Error("no write is missing in the old backup: the count is wrong")
+				t.Error("the old backup is not missing any writes, so the count must be wrong")
 			}
 		})
 	}
@@ -98,7 +98,7 @@ func measureOutage(t *testing.T, leaderSurvives bool) outage {
 	defer stopWriters()
 
 	backup := saveSnapshot(t, l.Member(0), filepath.Join(dir, "backup.db"))
-	time.Sleep(backupAge) // the load that is measured
+	time.Sleep(backupAge) // the writes during this time are part of the measurement
 
 	survivor, killed := chooseSurvivor(t, l, leaderSurvives)
 	must(t, syscall.Kill(killed[0].PID(), syscall.SIGKILL), syscall.Kill(killed[1].PID(), syscall.SIGKILL))
@@ -108,7 +108,7 @@ func measureOutage(t *testing.T, leaderSurvives bool) outage {
 	awaitNoLeader(t, client, survivor)
 	acknowledged := stopWriters()
 
-	// The files of a paused process are those that SIGKILL would leave.
+	// The files of a paused process are the same as SIGKILL would leave behind.
 	must(t, survivor.Pause())
 	killedLater := copyData(t, survivor)
 	must(t, survivor.Resume())
@@ -145,8 +145,8 @@ func measureOutage(t *testing.T, leaderSurvives bool) outage {
 	return outage{leaderSurvived: leaderSurvives, rate: float64(len(acknowledged)) / writing.Seconds(), lost: lost}
 }
 
-// startWriters writes new keys as fast as etcd answers. The function that it returns stops
-// the writers and returns the keys that etcd has acknowledged.
+// startWriters writes new keys as fast as etcd accepts them. The returned function stops the
+// writers and returns the keys that etcd has acknowledged.
 func startWriters(ctx context.Context, client *clientv3.Client) func() []string {
 	ctx, cancel := context.WithCancel(ctx)
 	logs := make([][]string, writers)
@@ -170,7 +170,7 @@ func startWriters(ctx context.Context, client *clientv3.Client) func() []string 
 	}
 }
 
-// chooseSurvivor divides the members. If the leader does not survive, it is the first of the others.
+// chooseSurvivor picks the member that survives. If that is not the leader, the leader is first in others.
 func chooseSurvivor(t *testing.T, l *lab.Lab, leaderSurvives bool) (survivor *lab.Member, others []*lab.Member) {
 	t.Helper()
 	i, err := l.Leader(t.Context())
@@ -185,7 +185,7 @@ func chooseSurvivor(t *testing.T, l *lab.Lab, leaderSurvives bool) (survivor *la
 
 func awaitNoLeader(t *testing.T, client *clientv3.Client, m *lab.Member) {
 	t.Helper()
-	must(t, stack.Await(t.Context(), patience, "the loss of the leader", func() error {
+	must(t, stack.Await(t.Context(), patience, "the survivor has no leader", func() error {
 		status, err := client.Status(t.Context(), m.ClientURL())
 		if err == nil && status.Leader != 0 {
 			return fmt.Errorf("the leader is %x", status.Leader)
@@ -221,7 +221,7 @@ func copyData(t *testing.T, m *lab.Member) string {
 	return dir
 }
 
-// recovered is what a cluster has after a recovery.
+// recovered describes the data in a cluster after a recovery.
 type recovered struct {
 	revision int64
 	lost     int
@@ -240,7 +240,7 @@ func restoreFile(t *testing.T, acknowledged []string, file string, flags ...stri
 	return startMember(t, acknowledged, dataDir)
 }
 
-// startMember starts a cluster of one member, reads it, and kills it.
+// startMember starts a single-member cluster, reads its keys, and kills it.
 func startMember(t *testing.T, acknowledged []string, dataDir string, flags ...string) recovered {
 	t.Helper()
 	address, release, err := lab.FreeAddress()
@@ -249,8 +249,12 @@ func startMember(t *testing.T, acknowledged []string, dataDir string, flags ...s
 
 	url := "http://" + address
 	args := []string{
-		"--data-dir=" + dataDir, "--listen-client-urls=" + url, "--advertise-client-urls=" + url,
-		"--listen-peer-urls=http://127.0.0.1:0", "--heartbeat-interval=10", "--election-timeout=100",
+		"--data-dir=" + dataDir,
+		"--listen-client-urls=" + url,
+		"--advertise-client-urls=" + url,
+		"--listen-peer-urls=http://127.0.0.1:0",
+		"--heartbeat-interval=10",
+		"--election-timeout=100",
 	}
 	process, err := child.Start(etcdCommand(t, etcdbin.Etcd, append(args, flags...)...))
 	must(t, err)
@@ -263,7 +267,7 @@ func readMember(t *testing.T, url string, acknowledged []string) recovered {
 	t.Helper()
 
 	var response *clientv3.GetResponse
-	must(t, stack.Await(t.Context(), patience, "a linearizable read", func() error {
+	must(t, stack.Await(t.Context(), patience, "a linearizable read succeeds", func() error {
 		client, err := clientv3.New(clientv3.Config{Endpoints: []string{url}, Logger: zap.NewNop()})
 		if err != nil {
 			return err
@@ -301,7 +305,17 @@ func printOutages(results []outage) {
 		outageVersion, len(results), writers, slices.Min(rates), slices.Max(rates), median(rates))
 	table.WriteString("| way | runs with a loss, the leader survived | runs with a loss, a follower survived | lost writes, median | maximum |\n|---|---|---|---|---|\n")
 
-	ways := []string{memberReturns, rescueSnapshot, stoppedSurvivor, killedSurvivor, killedMember, highestRevision, forcedSurvivor, forcedMember, lastBackup}
+	ways := []string{
+		memberReturns,
+		rescueSnapshot,
+		stoppedSurvivor,
+		killedSurvivor,
+		killedMember,
+		highestRevision,
+		forcedSurvivor,
+		forcedMember,
+		lastBackup,
+	}
 	for _, way := range ways {
 		var lost []float64
 		runs := map[bool]int{}
@@ -313,7 +327,8 @@ func printOutages(results []outage) {
 				losses[result.leaderSurvived]++
 			}
 		}
-		fmt.Fprintf(&table, "| %s | %d of %d | %d of %d | %g | %g |\n", way, losses[true], runs[true], losses[false], runs[false], median(lost), slices.Max(lost))
+		fmt.Fprintf(&table, "| %s | %d of %d | %d of %d | %g | %g |\n",
+			way, losses[true], runs[true], losses[false], runs[false], median(lost), slices.Max(lost))
 	}
 	fmt.Fprint(os.Stdout, table.String())
 }

@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// prelude is what docs/runbooks/README.md has a reader define. The members of the lab have no TLS.
+// prelude defines what docs/runbooks/README.md tells the reader to define. The lab's members do not use TLS.
 const prelude = `<!-- lab
 export ETCDCTL_ENDPOINTS=http://10.0.0.1:2379,http://10.0.0.2:2379,http://10.0.0.3:2379
 mkdir -p /var/lib/etcd
@@ -19,11 +19,12 @@ exporter() { etcd_exporter "$@"; }
 -->
 `
 
-// TestRunbooks runs the commands of runbooks while the alert's fault is there: the runbooks of
-// critical alerts begin with a hidden block that causes it.
+// TestRunbooks runs a runbook's commands while the alert's fault is present. Each runbook for a
+// critical alert begins with a hidden block that causes the fault.
 func TestRunbooks(t *testing.T) {
 	files, err := filepath.Glob(filepath.Join(root, "docs", "runbooks", "*.md"))
 	must(t, err)
+
 	tested := 0
 	for _, file := range files {
 		text, err := os.ReadFile(file)
@@ -31,12 +32,14 @@ func TestRunbooks(t *testing.T) {
 		if !strings.Contains(string(text), "<!-- lab\n") {
 			continue
 		}
+
 		tested++
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".md"), func(t *testing.T) {
 			t.Parallel()
 			runPage(t, prelude+strings.ReplaceAll(string(text), "https://10.0.0.", "http://10.0.0."))
 		})
 	}
+
 	if tested < 8 {
 		t.Errorf("only %d runbooks are tested", tested)
 	}

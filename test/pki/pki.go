@@ -99,6 +99,7 @@ func (ca *CA) issue(spec Spec, usages ...x509.ExtKeyUsage) (*x509.Certificate, *
 	if spec.NotAfter.IsZero() {
 		template.NotAfter = time.Now().AddDate(10, 0, 0)
 	}
+
 	for _, host := range spec.Hosts {
 		if ip := net.ParseIP(host); ip != nil {
 			template.IPAddresses = append(template.IPAddresses, ip)
