@@ -137,11 +137,6 @@ func start(ctx context.Context, options Options) (_ *Lab, err error) {
 		clients: map[string]*clientv3.Client{},
 		token:   fmt.Sprintf("lab-%d-%d", os.Getpid(), time.Now().UnixNano()),
 	}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, l.Close(), os.RemoveAll(l.path("members")))
-		}
-	}()
 
 	if options.Dir == "" {
 		l.dir, err = os.MkdirTemp("", "etcd-lab-")
@@ -155,6 +150,12 @@ func start(ctx context.Context, options Options) (_ *Lab, err error) {
 	if _, err := os.Stat(l.path("members")); err == nil {
 		return nil, fmt.Errorf("%s contains the data of an earlier lab", l.dir)
 	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, l.Close(), os.RemoveAll(l.path("members")))
+		}
+	}()
+
 	if err := errors.Join(os.MkdirAll(l.path("members"), 0o700), os.MkdirAll(l.path("logs"), 0o700)); err != nil {
 		return nil, err
 	}

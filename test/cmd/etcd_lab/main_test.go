@@ -27,4 +27,11 @@ func TestCommand(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(dir, "logs", "m0.log")); err != nil {
 		t.Errorf("--dir was removed: %v", err)
 	}
+
+	if _, err := run(t.Context(), f); err == nil {
+		t.Error("a second lab started in the same directory")
+	}
+	if _, err := os.Stat(filepath.Join(dir, "members", "m0")); err != nil {
+		t.Errorf("the data of the first lab was removed: %v", err)
+	}
 }
