@@ -190,13 +190,16 @@ func testFollowerHangs(t *testing.T, f followerFailure) *exporter {
 	for range 20 {
 		discovering.get(t, "/metrics", timeoutHeader, "0.5")
 	}
-	last := discovering.quickScrape(t)
-	for _, name := range []string{"go_goroutines", "process_open_fds"} {
-		before := first.value(t, name)
-		if after := last.value(t, name); after > before+25 {
-			t.Errorf("%s rose from %v to %v", name, before, after)
+	await(t, "abandoned connections are closed", func() error {
+		last := discovering.quickScrape(t)
+		for _, name := range []string{"go_goroutines", "process_open_fds"} {
+			before := first.value(t, name)
+			if after := last.value(t, name); after > before+25 {
+				return fmt.Errorf("%s rose from %v to %v", name, before, after)
+			}
 		}
-	}
+		return nil
+	})
 
 	must(t, f.follower.Resume(), f.lab.WaitReady(t.Context()))
 	check(t, e.upAgain(t, url))

@@ -210,7 +210,7 @@ func (l *Lab) Close() error {
 	}
 	l.ports.release()
 
-	if l.options.Dir == "" && l.dir != "" {
+	if l.options.Dir == "" {
 		failed = errors.Join(failed, os.RemoveAll(l.dir))
 	}
 	return failed
