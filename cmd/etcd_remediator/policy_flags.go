@@ -22,13 +22,7 @@ func policyFlags(c *kingpin.CmdClause, o *config.Overrides) {
 	fraction := optional(c, "FRACTION", parseFraction)
 	size := optional(c, "SIZE", config.ParseSize)
 	prefix := optional(c, "PREFIX", config.ParseEventsPrefix)
-	toggle := func(into **bool, name, help string) {
-		value := new(bool)
-		c.Flag(name, help).Action(func(*kingpin.ParseContext) error {
-			*into = value
-			return nil
-		}).BoolVar(value)
-	}
+	toggle := optionalBool(c)
 
 	// Pruning.
 	toggle(&o.PruneEvents, "prune-events",
@@ -64,13 +58,15 @@ func policyFlags(c *kingpin.CmdClause, o *config.Overrides) {
 	duration(&o.MaxPause, "max-pause",
 		"Longest acceptable time for a member to be unresponsive while it is defragmented. (default: 30s)")
 
-	// Limits and accepted risks.
+	// Limits.
 	duration(&o.StableFor, "stable-for",
 		"How long the cluster must have been stable before the run starts. (default: 10s, or 0s under NOSPACE)")
 	duration(&o.MaxDuration, "max-duration",
 		"Maximum duration of the run, excluding time spent waiting. (default: 1h)")
 	count(&o.MaxRunsPerDay, "max-runs-per-day",
 		"Maximum number of maintenance runs in any 24 hours. (default: 4)")
+
+	// Accepted risks.
 	toggle(&o.AllowSmallCluster, "allow-small-cluster",
 		"Allow maintenance on a cluster with fewer than three voting members, "+
 			"which makes it temporarily unavailable. (default: off)")
@@ -99,6 +95,17 @@ func optional[T any](c *kingpin.CmdClause, placeholder string, parse func(string
 			*into = &value
 			return nil
 		}))
+	}
+}
+
+// optionalBool returns a declareFunc for boolean flags of c.
+func optionalBool(c *kingpin.CmdClause) declareFunc[bool] {
+	return func(into **bool, name, help string) {
+		value := new(bool)
+		c.Flag(name, help).Action(func(*kingpin.ParseContext) error {
+			*into = value
+			return nil
+		}).BoolVar(value)
 	}
 }
 

@@ -283,10 +283,10 @@ func TestApprove(t *testing.T) {
 	_, err := c.client().Defragment(t.Context(), c.Endpoints()[0]) // someone else does the work first
 	must(t, err)
 	if status := approve(id); status != 200 || s.retryUntil(remediate.NothingToDo).ID != id {
-		t.Errorf("approve: %d", status)
+		t.Errorf("approval over HTTP: status %d, want 200 and a run with nothing to do", status)
 	}
 	if status := approve(id); status != 409 {
-		t.Errorf("approved twice: %d", status)
+		t.Errorf("second approval: status %d, want 409", status)
 	}
 
 	runs := slices.DeleteFunc(s.runs(), func(r remediate.Run) bool { return r.Outcome == remediate.Refused })
@@ -300,7 +300,7 @@ func TestApprove(t *testing.T) {
 	trigger, _ := run["trigger"].(map[string]any)
 	byAlert := trigger["kind"] == "alert" && trigger["alert"] == "EtcdFragmented"
 	if !byAlert || !strings.Contains(fmt.Sprint(trigger["by"]), "admin token") {
-		t.Errorf("trigger %v", trigger)
+		t.Errorf("the trigger is %v, want the alert and its approver", trigger)
 	}
 }
 

@@ -119,7 +119,7 @@ func TestOneURL(t *testing.T) {
 	c.file = writeConfig(t, "clusters:\n  - {name: lab, discover: true, endpoints: ['"+url+"']}\n", defragPolicy)
 
 	if members := defragmentedMembers(c.expectSuccess("defrag")); len(members) != 3 {
-		t.Errorf("defragmented %v", members)
+		t.Errorf("defragmented %v, want three members", members)
 	}
 	for _, m := range c.Members() {
 		if n := c.countLogged(logDefragStarted, m); n != 1 {
@@ -144,7 +144,7 @@ func TestSockets(t *testing.T) {
 	c.file = writeConfig(t, "clusters:\n  - {name: lab, tls: "+tls+", endpoints: "+endpoints+"}\n", defragPolicy)
 
 	if members := defragmentedMembers(c.expectSuccess("defrag")); len(members) != 3 {
-		t.Errorf("defragmented %v", members)
+		t.Errorf("defragmented %v, want three members", members)
 	}
 }
 

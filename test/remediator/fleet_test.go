@@ -129,7 +129,7 @@ func TestBrokenClusters(t *testing.T) {
 	// A rejected reload must not take effect with the next change to a cluster file.
 	edit(t, f.file, "  policies:", "  bearer_token_file: missing\n  policies:")
 	if status, body := s.request("POST", "/-/reload", "{}"); status != http.StatusInternalServerError {
-		t.Errorf("reload: %d %s", status, body)
+		t.Errorf("reload: status %d, want 500: %s", status, body)
 	}
 
 	certificate, err := os.ReadFile(start(t, lab.Options{Members: 1}).CAFile())

@@ -77,34 +77,42 @@ func TestInterrupted(t *testing.T) {
 		t.Error("a member was defragmented twice")
 	}
 
-	for _, signals := range []int{1, 2} {
-		c.fragment()
-		await(t, "the cluster is stable", func() error { return c.plan("defrag", "--cluster=lab") })
-		s.fire("EtcdFragmented")
-		p.awaitResponse(t)
+	s = c.terminateDuringStep(s, p, 1)
+	c.terminateDuringStep(s, p, 2)
+}
 
+// terminateDuringStep sends the server one or two SIGTERMs while the proxy is stalling a defragmentation.
+// It checks that only the second signal abandons the step, and returns the server that replaces it.
+func (c *cluster) terminateDuringStep(s *server, p *stallingProxy, signals int) *server {
+	t := c.t
+	t.Helper()
+	c.fragment()
+	await(t, "the cluster is stable", func() error { return c.plan("defrag", "--cluster=lab") })
+	s.fire("EtcdFragmented")
+	p.awaitResponse(t)
+
+	must(t, s.Signal(syscall.SIGTERM))
+	s.awaitLog("shutting down after the current step")
+	throughout(t, time.Second, "the server waits for the member", func() bool { return !s.Ended() })
+
+	if signals == 1 {
+		p.release <- struct{}{}
+	} else {
 		must(t, s.Signal(syscall.SIGTERM))
-		s.awaitLog("shutting down after the current step")
-		throughout(t, time.Second, "the server waits for the member", func() bool { return !s.Ended() })
-
-		if signals == 1 {
-			p.release <- struct{}{}
-		} else {
-			must(t, s.Signal(syscall.SIGTERM))
-		}
-		awaitTrue(t, "the server has exited", s.Ended)
-		if status := s.ProcessState.ExitCode(); status != signals-1 {
-			t.Errorf("exit status %d after %d signals", status, signals)
-		}
-
-		s = c.enforce()
-		runs := s.runs()
-		i := slices.IndexFunc(runs, func(r remediate.Run) bool { return r.Interrupted })
-		if last := runs[i].Steps[len(runs[i].Steps)-1]; last.URL != p.url || last.Done() != (signals == 1) {
-			t.Errorf("after %d signals: %+v", signals, runs[i])
-		}
-		s.retryUntil(remediate.Succeeded, remediate.NothingToDo) // the member may have been the last one
 	}
+	awaitTrue(t, "the server has exited", s.Ended)
+	if status := s.ProcessState.ExitCode(); status != signals-1 {
+		t.Errorf("exit status %d after %d signals", status, signals)
+	}
+
+	s = c.enforce()
+	runs := s.runs()
+	i := slices.IndexFunc(runs, func(r remediate.Run) bool { return r.Interrupted })
+	if last := runs[i].Steps[len(runs[i].Steps)-1]; last.URL != p.url || last.Done() != (signals == 1) {
+		t.Errorf("after %d signals: %+v", signals, runs[i])
+	}
+	s.retryUntil(remediate.Succeeded, remediate.NothingToDo) // the member may have been the last one
+	return s
 }
 
 // TestReplicas suspends the acting replica during a step until its leases have expired. The other replica

@@ -220,7 +220,7 @@ func (s *server) metric(series string) float64 {
 	_, body := s.request("GET", "/metrics", "")
 	found := regexp.MustCompile(`(?m)^etcdops_remediation_` + regexp.QuoteMeta(series) + ` (\S+)$`).FindStringSubmatch(body)
 	if found == nil {
-		s.t.Fatalf("no series %s", series)
+		s.t.Fatalf("series %s is missing", series)
 	}
 
 	value, err := strconv.ParseFloat(found[1], 64)

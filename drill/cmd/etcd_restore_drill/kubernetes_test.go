@@ -219,14 +219,10 @@ func isolatedCommand(ctx context.Context, program string, args ...string) *exec.
 	return exec.CommandContext(ctx, "unshare", append([]string{"-rn", "sh", "-c", isolated, "sh", program}, args...)...)
 }
 
-// TestKubernetes runs drills on snapshots of a real API server. The data includes everything that makes an
-// API server call other hosts: an aggregated API, admission webhooks and conversion webhooks.
-func TestKubernetes(t *testing.T) {
-	out, err := isolatedCommand(t.Context(), "bash", "-c", "echo >/dev/udp/10.1.2.3/9").CombinedOutput()
-	if err != nil || !strings.Contains(string(out), "packets out: 1\n") {
-		t.Fatalf("a packet that leaves the network namespace is not counted: %v\n%s", err, out)
-	}
-
+// createObjects creates ordinary objects and everything that makes an API server call other hosts: an
+// aggregated API, an admission webhook and a conversion webhook.
+func (c *cluster) createObjects() {
+	c.Helper()
 	const crd = `{"metadata": {"name": "%[1]s.example.com"},
 		"spec": {"group": "example.com", "scope": "Namespaced", "names": {"plural": "%[1]s", "kind": "%[2]s"},
 		"conversion": %[3]s,
@@ -237,39 +233,47 @@ func TestKubernetes(t *testing.T) {
 	const webhook = `{"metadata": {"name": "policy"}, "webhooks": [{"name": "policy.example.com",
 		"sideEffects": "None", "admissionReviewVersions": ["v1"], "clientConfig": {"url": "https://10.1.2.3/"},
 		"rules": [{"apiGroups": ["*"], "apiVersions": ["*"], "resources": ["*"], "operations": ["*"]}]}]}`
+
 	const crds = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 	const widgets = "/apis/example.com/v1/namespaces/default/"
+
+	for i := range 600 { // more than one page
+		c.create("/api/v1/namespaces/default/configmaps",
+			`{"metadata": {"name": "settings-%d"}, "data": {"a": "b"}}`, i)
+	}
+	c.create("/api/v1/namespaces/default/secrets",
+		`{"metadata": {"name": "old"}, "stringData": {"password": "hunter2"}}`)
+
+	c.create(crds, crd, "widgets", "Widget", `{"strategy": "None"}`, anything)
+	c.create(crds, crd, "services", "Service", `{"strategy": "None"}`, anything) // has the name of a core resource
+	c.create(crds, crd, "gadgets", "Gadget",
+		`{"strategy": "Webhook", "webhook": {"conversionReviewVersions": ["v1"],
+				"clientConfig": {"url": "https://10.1.2.3/"}}}`, anything)
+	c.await(widgets + "widgets")
+	c.await(widgets + "gadgets")
+	c.create(widgets+"widgets",
+		`{"apiVersion": "example.com/v1", "kind": "Widget", "metadata": {"name": "a"}, "size": 12345678901}`)
+	c.create(widgets+"gadgets", `{"apiVersion": "example.com/v1", "kind": "Gadget", "metadata": {"name": "a"}}`)
+
+	c.create("/apis/apiregistration.k8s.io/v1/apiservices", `{"metadata": {"name": "v1beta1.metrics.k8s.io"},
+			"spec": {"group": "metrics.k8s.io", "version": "v1beta1",
+			"service": {"namespace": "default", "name": "kubernetes"}, "groupPriorityMinimum": 100,
+			"versionPriority": 100, "insecureSkipTLSVerify": true}}`)
+	c.create("/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations", webhook)
+}
+
+// TestKubernetes runs drills on valid and damaged snapshots of a real API server, and then runs get commands.
+func TestKubernetes(t *testing.T) {
+	out, err := isolatedCommand(t.Context(), "bash", "-c", "echo >/dev/udp/10.1.2.3/9").CombinedOutput()
+	if err != nil || !strings.Contains(string(out), "packets out: 1\n") {
+		t.Fatalf("a packet that leaves the network namespace is not counted: %v\n%s", err, out)
+	}
 
 	c := newCluster(t)
 	one := c.encryption("one")
 	two := c.encryption("two")
 	both := c.encryption("two", "one")
-	c.serve(one, func() {
-		for i := range 600 { // more than one page
-			c.create("/api/v1/namespaces/default/configmaps",
-				`{"metadata": {"name": "settings-%d"}, "data": {"a": "b"}}`, i)
-		}
-		c.create("/api/v1/namespaces/default/secrets",
-			`{"metadata": {"name": "old"}, "stringData": {"password": "hunter2"}}`)
-
-		c.create(crds, crd, "widgets", "Widget", `{"strategy": "None"}`, anything)
-		c.create(crds, crd, "services", "Service", `{"strategy": "None"}`, anything) // has the name of a core resource
-		c.create(crds, crd, "gadgets", "Gadget",
-			`{"strategy": "Webhook", "webhook": {"conversionReviewVersions": ["v1"],
-				"clientConfig": {"url": "https://10.1.2.3/"}}}`, anything)
-		c.await(widgets + "widgets")
-		c.await(widgets + "gadgets")
-		c.create(widgets+"widgets",
-			`{"apiVersion": "example.com/v1", "kind": "Widget", "metadata": {"name": "a"}, "size": 12345678901}`)
-		c.create(widgets+"gadgets", `{"apiVersion": "example.com/v1", "kind": "Gadget", "metadata": {"name": "a"}}`)
-
-		c.create("/apis/apiregistration.k8s.io/v1/apiservices", `{"metadata": {"name": "v1beta1.metrics.k8s.io"},
-			"spec": {"group": "metrics.k8s.io", "version": "v1beta1",
-			"service": {"namespace": "default", "name": "kubernetes"}, "groupPriorityMinimum": 100,
-			"versionPriority": 100, "insecureSkipTLSVerify": true}}`)
-		c.create("/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations", webhook)
-	})
-
+	c.serve(one, c.createObjects)
 	good := c.snapshot("good")
 	c.serve(both, func() {
 		c.create("/api/v1/namespaces/default/secrets", `{"metadata": {"name": "new"}}`)

@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// TestStored checks that each key is counted toward the resource as which kube-apiserver serves it.
+// TestStored checks that each key counts toward the resource that kube-apiserver serves it under.
 func TestStored(t *testing.T) {
 	m := &member{resources: map[string]int64{}, custom: map[string]bool{}}
 	for _, key := range []string{
