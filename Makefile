@@ -208,6 +208,10 @@ mutants: etcd-binaries ## Remove each guard of the remediator in turn, and name 
 corpus: etcd-binaries ## Damage DAMAGED snapshots of each etcd version from SEED, and restore and start all that are called valid (3 minutes).
 	$(GO) test ./test/e2e -count=1 -timeout=2h -v -run TestCorpus -damaged=$(DAMAGED) -seed=$(SEED)
 
+.PHONY: timing
+timing: etcd-binaries ## Check how long scrapes take while members are failing (needs an idle machine).
+	$(GO) test $(SLOW) -count=1 -timeout=20m -v -run TestTiming ./test/e2e
+
 .PHONY: object-stores
 object-stores: etcd-binaries ## Test the layouts of common backup tools on MinIO (needs minio in PATH).
 	$(GO) test ./test/e2e $(SLOW) -count=1 -timeout=20m -v -run TestMinIO

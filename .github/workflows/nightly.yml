@@ -28,6 +28,7 @@ jobs:
           - reproducible
           - setups
           - soak
+          - timing
           - vulncheck
     # Some of these tests trace processes and create network namespaces.
     container:
