@@ -64,7 +64,7 @@ func cluster() *etcd.Observation {
 // pass advances both clocks.
 func (s *scene) pass(d time.Duration) {
 	s.now.wall = s.now.wall.Add(d)
-	s.now.uptime = s.now.uptime + d
+	s.now.uptime += d
 }
 
 // observe advances the clocks and then observes the cluster.
@@ -91,7 +91,7 @@ func (s *scene) all(change func(*etcd.Status)) {
 func (s *scene) lead(id uint64) {
 	s.all(func(st *etcd.Status) {
 		st.Leader = id
-		st.RaftTerm = st.RaftTerm + 1
+		st.RaftTerm++
 	})
 }
 
@@ -105,8 +105,8 @@ func (s *scene) revive(id uint64) { s.seen.Members[id-1].StatusErr = nil }
 func (s *scene) write(n int64) {
 	s.all(func(st *etcd.Status) {
 		st.Revision += n
-		st.RaftIndex = st.RaftIndex + uint64(n)
-		st.RaftAppliedIndex = st.RaftAppliedIndex + uint64(n)
+		st.RaftIndex += uint64(n)
+		st.RaftAppliedIndex += uint64(n)
 	})
 }
 

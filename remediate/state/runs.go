@@ -57,10 +57,10 @@ func (s *State) PutRun(run *remediate.Run) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	others := slices.DeleteFunc(slices.Clone(s.runs), func(r *remediate.Run) bool {
+	s.runs = slices.DeleteFunc(slices.Clone(s.runs), func(r *remediate.Run) bool {
 		return r.ID == run.ID || slices.Contains(surplus, r.ID)
 	})
-	s.runs = append(others, stored)
+	s.runs = append(s.runs, stored)
 	slices.SortFunc(s.runs, newestFirst)
 	return nil
 }

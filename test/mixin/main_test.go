@@ -5,6 +5,7 @@
 package mixin
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -91,7 +92,7 @@ func newQueryChecker(t *testing.T, m mixin) queryChecker {
 
 	checker := queryChecker{prometheusURL: prometheus.URL, metrics: knownMetrics(t, m)}
 	must(t, stack.Await(t.Context(), time.Minute, "Prometheus is ready", func() error {
-		_, err := checker.parse("up")
+		_, err := checker.parse(t.Context(), "up")
 		return err
 	}))
 	return checker
@@ -128,8 +129,14 @@ func knownMetrics(t *testing.T, m mixin) map[string]bool {
 }
 
 // parse returns the syntax tree of a query, as decoded JSON.
-func (c queryChecker) parse(query string) (any, error) {
-	response, err := http.PostForm(c.prometheusURL+"/api/v1/parse_query", url.Values{"query": {query}})
+func (c queryChecker) parse(ctx context.Context, query string) (any, error) {
+	address := c.prometheusURL + "/api/v1/parse_query?query=" + url.QueryEscape(query)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
+	if err != nil {
+		return nil, err
+	}
+
+	response, err := http.DefaultClient.Do(request)
 	if err != nil {
 		return nil, err
 	}
@@ -151,7 +158,7 @@ func (c queryChecker) check(t *testing.T, query string) {
 	t.Helper()
 	grafanaVariables := strings.NewReplacer("$__rate_interval", "1m", "$__interval", "1m", "$__range", "1h")
 
-	tree, err := c.parse(grafanaVariables.Replace(query))
+	tree, err := c.parse(t.Context(), grafanaVariables.Replace(query))
 	if err != nil {
 		t.Errorf("%v in\n%s", err, query)
 		return

@@ -160,7 +160,7 @@ func TestConfig(t *testing.T) {
 
 	queries := newQueryChecker(t, m)
 	for _, r := range m.rules() {
-		if _, err := queries.parse(r.Expr); err != nil {
+		if _, err := queries.parse(t.Context(), r.Expr); err != nil {
 			t.Errorf("%s%s: %v\n%s", r.Alert, r.Record, err, r.Expr)
 		}
 		if r.Alert == "" {
