@@ -203,7 +203,7 @@ func newBackupUpdate(d Deps) Update {
 		var errs []error
 		for _, store := range d.Backups {
 			store.Observe(o)
-			report := store.Report()
+			report := store.Status()
 			errs = append(errs, addStore(out, store.Config, report))
 			addUsage(out, store.Config.Name, report, d.Keyspaces)
 		}
@@ -244,7 +244,7 @@ func observeStartTimes(ctx context.Context, store *backup.Store, cluster *etcd.C
 
 // addStore adds the metrics of one store. It returns an error if the store or the result of its
 // restore drill could not be read.
-func addStore(out *Output, store backup.Config, r backup.Report) error {
+func addStore(out *Output, store backup.Config, r backup.StoreStatus) error {
 	out.Add(backupInterval, store.Interval.Seconds(), store.Name)
 	if r.Checked.IsZero() {
 		return nil
@@ -288,29 +288,29 @@ func addNewestFile(out *Output, store string, f *backup.File) {
 		out.Add(backupSizeBytes, float64(f.Size), store)
 	}
 
-	verdict := f.Verdict
-	if verdict == nil { // the file has not been read yet
+	verification := f.Verification
+	if verification == nil { // the file has not been read yet
 		return
 	}
 
 	if f.Valid() || f.Invalid() {
 		out.AddBool(backupVerified, f.Valid(), store)
-		out.Add(backupVerifiedTimestamp, unixSeconds(verdict.At), store)
+		out.Add(backupVerifiedTimestamp, unixSeconds(verification.At), store)
 	}
 	out.AddCondition(backupMatchesCluster, f.Comparison.SameCluster, store, "identity")
 	out.AddCondition(backupMatchesCluster, f.Comparison.Current, store, "age")
 
-	if verdict.Size > 0 {
-		out.Add(backupUncompressedSizeBytes, float64(verdict.Size), store)
+	if verification.Size > 0 {
+		out.Add(backupUncompressedSizeBytes, float64(verification.Size), store)
 	}
-	if contents := verdict.Contents; contents != nil {
+	if contents := verification.Contents; contents != nil {
 		out.Add(backupRevision, float64(contents.Revision), store)
 		out.Add(backupKeys, float64(contents.Keys), store)
 		out.Add(backupLeases, float64(contents.Leases().Entries), store)
 	}
 }
 
-func addDrill(out *Output, store string, drill backup.Drill) {
+func addDrill(out *Output, store string, drill backup.DrillResult) {
 	out.AddBool(drillSuccess, drill.Success, store)
 	out.Add(drillTimestamp, unixSeconds(drill.Time), store)
 	out.Add(drillResources, float64(drill.Resources), store)
@@ -325,7 +325,7 @@ func addDrill(out *Output, store string, drill backup.Drill) {
 }
 
 // addUsage adds the size of each key group in the newest valid snapshot.
-func addUsage(out *Output, store string, r backup.Report, keyspaces []config.Keyspace) {
+func addUsage(out *Output, store string, r backup.StoreStatus, keyspaces []config.Keyspace) {
 	if r.Usage == nil {
 		return
 	}

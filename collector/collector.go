@@ -33,7 +33,7 @@ type Spec struct {
 	Metrics []*metric.Definition
 
 	// Needs lists the optional parts of an observation that the collector reads.
-	Needs etcd.Extra
+	Needs etcd.ObserveOption
 
 	// Expensive collectors run on only one exporter per cluster; see Duty. Their New function must
 	// not start a job, because it is also called on the other exporters.

@@ -462,7 +462,7 @@ func TestBackup(t *testing.T) {
 		})
 
 		// A drill finishes, and the directory disappears.
-		must(t, backup.WriteDrill(drillFile, backup.Drill{
+		must(t, backup.WriteDrillResult(drillFile, backup.DrillResult{
 			Success:  true,
 			Time:     time.Unix(900_000_000, 0),
 			Objects:  7,

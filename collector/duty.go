@@ -28,9 +28,9 @@ func dutyOf(o *etcd.Observation, local string) Duty {
 			continue
 		}
 
-		servesLocal := func(e etcd.Answers) bool { return e.URL == local && e.Up() && e.Status.MemberID == m.ID }
+		servesLocal := func(e etcd.EndpointState) bool { return e.URL == local && e.Up() && e.Status.MemberID == m.ID }
 		isLocal := m.URL == local || slices.ContainsFunc(o.Endpoints, servesLocal)
-		return Duty{Member: m.Label(), IsOurs: isLocal}
+		return Duty{Member: m.DisplayName(), IsOurs: isLocal}
 	}
 	return Duty{}
 }

@@ -21,9 +21,9 @@ const (
 )
 
 // backgroundEndpoints returns the endpoints that background jobs can read from, in order of preference.
-// Unlike Observation.Reader, it does not require a quorum, because these jobs use serializable reads.
-func backgroundEndpoints(o *etcd.Observation) []etcd.Answers {
-	var endpoints []etcd.Answers
+// Unlike Observation.MemberForReads, it does not require a quorum, because these jobs use serializable reads.
+func backgroundEndpoints(o *etcd.Observation) []etcd.EndpointState {
+	var endpoints []etcd.EndpointState
 	for _, e := range o.Endpoints {
 		inCluster := o.ClusterID == 0 || e.Status.ClusterID == o.ClusterID
 		if e.Up() && inCluster {
@@ -31,7 +31,7 @@ func backgroundEndpoints(o *etcd.Observation) []etcd.Answers {
 		}
 	}
 
-	rank := func(e etcd.Answers) int {
+	rank := func(e etcd.EndpointState) int {
 		switch {
 		case o.Revision()-e.Status.Revision > maxRevisionLag:
 			return rankLagging
@@ -43,6 +43,6 @@ func backgroundEndpoints(o *etcd.Observation) []etcd.Answers {
 			return rankFollower
 		}
 	}
-	slices.SortStableFunc(endpoints, func(a, b etcd.Answers) int { return rank(a) - rank(b) })
+	slices.SortStableFunc(endpoints, func(a, b etcd.EndpointState) int { return rank(a) - rank(b) })
 	return endpoints
 }

@@ -147,7 +147,7 @@ func (h *hashChecker) fetchHashes(ctx context.Context, o *etcd.Observation, revi
 		// ErrCompacted is expected after another compaction, and before etcd 3.5.5, which cannot hash the
 		// compacted revision. A member that does not respond is reported by endpoint_up.
 		etcdErr, ok := errors.AsType[*etcd.Error](err)
-		wasRejected := ok && etcdErr.Answered
+		wasRejected := ok && etcdErr.FromServer
 		if wasRejected && !errors.Is(err, etcd.ErrCompacted) {
 			errs = append(errs, fmt.Errorf("%s: %w", e.URL, err))
 		}

@@ -208,7 +208,7 @@ func (s *Scraper) sharedScrape(ctx context.Context, only []string, timeout time.
 
 // scrape observes the cluster and runs the collectors. ctx must have a deadline.
 func (s *Scraper) scrape(ctx context.Context, only []string) samples {
-	var needs etcd.Extra
+	var needs etcd.ObserveOption
 	for _, c := range s.enabled {
 		if isSelected(c.Name, only) {
 			needs |= c.Needs

@@ -371,7 +371,7 @@ func (r *Runner) settle(ctx context.Context, next *Step) error {
 			return nil
 		}
 
-		c.Progress("waiting %s for the cluster to settle", display.Whole(left))
+		c.Progress("waiting %s for the cluster to settle", display.Duration(left))
 		if err := r.sleep(ctx, min(left, time.Second)); err != nil {
 			return err
 		}

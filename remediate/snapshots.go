@@ -49,7 +49,7 @@ func (c *RunContext) NoSnapshot(ctx context.Context) (reason string) {
 	reason = "the cluster has no backups"
 	for _, b := range c.Backups {
 		b.Observe(c.Seen)
-		if r := b.Report(); c.Now().Sub(r.Checked) < maxListingAge && c.unusable(r) == "" {
+		if r := b.Status(); c.Now().Sub(r.Checked) < maxListingAge && c.unusable(r) == "" {
 			return ""
 		}
 
@@ -59,7 +59,7 @@ func (c *RunContext) NoSnapshot(ctx context.Context) (reason string) {
 		}
 
 		b.Verify(ctx)
-		if reason = c.unusable(b.Report()); reason == "" {
+		if reason = c.unusable(b.Status()); reason == "" {
 			return ""
 		}
 		reason = b.Config.Name + ": " + reason
@@ -69,7 +69,7 @@ func (c *RunContext) NoSnapshot(ctx context.Context) (reason string) {
 
 // unusable explains why the newest verified snapshot in a store is too old or belongs to another cluster.
 // It also compares revisions, because a copy of an old snapshot has a recent file time.
-func (c *RunContext) unusable(r backup.Report) string {
+func (c *RunContext) unusable(r backup.StoreStatus) string {
 	limit := c.Policy.RequireSnapshot
 	now := c.Now()
 
@@ -86,7 +86,7 @@ func (c *RunContext) unusable(r backup.Report) string {
 		return fmt.Sprintf("%s is %s old", r.Valid.Name, now.Sub(r.Valid.Comparison.DataTime).Round(time.Second))
 	}
 
-	revision := r.Valid.Verdict.Contents.StartRevision // the newest record may have been compacted
+	revision := r.Valid.Verification.Contents.StartRevision // the newest record may have been compacted
 	if head := c.Seen.Revision(); revision > head {
 		return fmt.Sprintf("%s has revision %d, but the cluster is at %d, so it is from another cluster or from before a restore",
 			r.Valid.Name, revision, head)

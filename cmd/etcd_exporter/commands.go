@@ -85,7 +85,7 @@ func (f *flags) addCommands() {
 
 func addOutputFlag(command *kingpin.CmdClause, output *string) {
 	command.Flag("output", "Output format: text or json.").
-		Default("text").SetValue(cli.Word("--output", output, "text", "json"))
+		Default("text").SetValue(cli.Enum("--output", output, "text", "json"))
 }
 
 // target returns the cluster for the status, top and report commands. Unlike serve, they have no

@@ -113,9 +113,9 @@ func (f *flags) globalFlags() {
 	f.app.Flag("log.level",
 		"Only log messages with the given severity or above: debug, info, warn or error. "+
 			"(default: info for serve, warn for other commands)").
-		PlaceHolder("LEVEL").SetValue(cli.Word("--log.level", &f.logLevel, "debug", "info", "warn", "error"))
+		PlaceHolder("LEVEL").SetValue(cli.Enum("--log.level", &f.logLevel, "debug", "info", "warn", "error"))
 	f.app.Flag("log.format", "Output format of log messages: logfmt or json.").
-		Default("logfmt").SetValue(cli.Word("--log.format", &f.logFormat, "logfmt", "json"))
+		Default("logfmt").SetValue(cli.Enum("--log.format", &f.logFormat, "logfmt", "json"))
 }
 
 func (f *flags) serveFlags() {
@@ -123,7 +123,7 @@ func (f *flags) serveFlags() {
 	c.Flag("mode",
 		"Most permissive mode that any policy may use: plan (dry runs only), "+
 			"approve (each run waits up to 30m for approval) or enforce (runs start automatically).").
-		Default("plan").SetValue(cli.Word("--mode", &f.options.Mode, "plan", "approve", "enforce"))
+		Default("plan").SetValue(cli.Enum("--mode", &f.options.Mode, "plan", "approve", "enforce"))
 	c.Flag("web.allow-unauthenticated",
 		"Allow serving without authentication. Anyone who can reach the port can then trigger a run. (default: off)").
 		BoolVar(&f.options.AllowUnauthenticated)
@@ -133,7 +133,7 @@ func (f *flags) serveFlags() {
 // manualFlags declares the argument and the flags of the plan or run command.
 func (f *flags) manualFlags(c *kingpin.CmdClause) {
 	c.Arg("ACTION", "One of defrag, compact, prune_events, disarm, snapshot or recover_space.").
-		Required().SetValue(cli.Word("ACTION", &f.request.Action, config.Actions...))
+		Required().SetValue(cli.Enum("ACTION", &f.request.Action, config.Actions...))
 	c.Flag("cluster", "Name of the cluster. Required if more than one is configured.").
 		PlaceHolder("NAME").StringVar(&f.request.Cluster)
 	c.Flag("policy",
@@ -142,7 +142,7 @@ func (f *flags) manualFlags(c *kingpin.CmdClause) {
 			"(default: the first policy for this action and cluster, if any)").
 		PlaceHolder("NAME").StringVar(&f.request.Policy)
 	c.Flag("output", "Output format: text or json.").
-		Default("text").SetValue(cli.Word("--output", &f.output, "text", "json"))
+		Default("text").SetValue(cli.Enum("--output", &f.output, "text", "json"))
 	c.Flag("ignore-cooldown", "Ignore the policy's cooldown. The override is recorded with the run. (default: off)").
 		BoolVar(&f.request.IgnoreCooldown)
 

@@ -31,8 +31,8 @@ type Config = config.Backup
 // concurrent use.
 type Store struct {
 	Config Config
-	// Complete makes the store treat every file as fully written, however recently it changed.
-	Complete bool
+	// AssumeComplete makes the store treat every file as fully written, however recently it changed.
+	AssumeComplete bool
 	// Limit restricts how many files Verify reads concurrently. Stores can share one limit. Nil
 	// means unlimited.
 	Limit *limit.Limit
@@ -54,7 +54,7 @@ type Store struct {
 
 	mu      sync.Mutex
 	history history
-	report  Report                // excludes the per-file results
+	report  StoreStatus           // excludes the per-file results
 	files   []File                // newest first
 	states  map[string]*fileState // by File.key
 	usage   *usage.Usage          // space usage of the most recently read valid snapshot, or nil
@@ -115,13 +115,13 @@ func (s *Store) String() string {
 
 // File is one file or object in a store.
 type File struct {
-	Name       string
-	Size       int64      // stored size in bytes, or -1 if unknown
-	Time       time.Time  // parsed from the name if time_from_name is set, otherwise Modified
-	Modified   time.Time  // modification time according to the store
-	Problem    *Problem   // why the file cannot be a snapshot, or nil
-	Verdict    *Verdict   // nil if the file has not been verified
-	Comparison Comparison // how the snapshot compares with the cluster, if its contents are known
+	Name         string
+	Size         int64         // stored size in bytes, or -1 if unknown
+	Time         time.Time     // parsed from the name if time_from_name is set, otherwise Modified
+	Modified     time.Time     // modification time according to the store
+	Problem      *Problem      // why the file cannot be a snapshot, or nil
+	Verification *Verification // nil if the file has not been verified
+	Comparison   Comparison    // how the snapshot compares with the cluster, if its contents are known
 
 	root    string // directory that a local file must stay within, or empty
 	path    string // path of a local file relative to root, with symlinks resolved

@@ -170,12 +170,12 @@ func (f *fixture) write(name string, content []byte, age time.Duration) {
 
 // refresh lists and verifies the store. It returns the report, the names of the newest and the valid
 // file, and the space-separated problem reasons.
-func (f *fixture) refresh() (r Report, newest, valid, problems string) {
+func (f *fixture) refresh() (r StoreStatus, newest, valid, problems string) {
 	f.Helper()
 	check(f.T, f.store.Refresh(f.Context()))
 	f.store.Verify(f.Context())
 
-	r = f.store.Report()
+	r = f.store.Status()
 	if r.Newest != nil {
 		newest = r.Newest.Name
 	}
@@ -189,7 +189,7 @@ func (f *fixture) refresh() (r Report, newest, valid, problems string) {
 }
 
 // want refreshes the store and stops the test unless the results are as given.
-func (f *fixture) want(newest, valid, problems string) Report {
+func (f *fixture) want(newest, valid, problems string) StoreStatus {
 	f.Helper()
 
 	r, gotNewest, gotValid, gotProblems := f.refresh()
@@ -217,7 +217,7 @@ func TestContents(t *testing.T) {
 		f.write("a.db", content, time.Hour)
 
 		r := f.want("a.db", "a.db", "")
-		v := r.Newest.Verdict
+		v := r.Newest.Verification
 		if v == nil || v.Contents == nil {
 			t.Fatalf("%s: unexpected verification result %+v", name, v)
 		}
@@ -560,7 +560,7 @@ func TestPlaces(t *testing.T) {
 
 	for _, cfg := range []Config{{Path: "/missing"}, {Path: "/missing/*.db", Glob: true}} {
 		f := newFixture(t, cfg)
-		if err := f.store.Refresh(t.Context()); !errors.Is(err, fs.ErrNotExist) || f.store.Report().Err == nil {
+		if err := f.store.Refresh(t.Context()); !errors.Is(err, fs.ErrNotExist) || f.store.Status().Err == nil {
 			t.Errorf("%+v: got %v, want a missing directory", cfg, err)
 		}
 	}
@@ -624,8 +624,8 @@ func TestPassingFailure(t *testing.T) {
 	check(t, f.store.Refresh(t.Context()), os.Rename(f.path("a.db"), f.path("b")))
 	f.store.Verify(t.Context())
 
-	r := f.store.Report()
-	if r.Newest.Verdict != nil || len(r.Problems) != 1 || r.Problems[0].Reason != ReasonUnreadable {
+	r := f.store.Status()
+	if r.Newest.Verification != nil || len(r.Problems) != 1 || r.Problems[0].Reason != ReasonUnreadable {
 		t.Errorf("got newest %+v, problems %v", r.Newest, r.Problems)
 	}
 
@@ -790,8 +790,8 @@ func TestFaultyDownloads(t *testing.T) {
 
 					_ = s.Refresh(t.Context()) // the error is checked in the report
 					s.Verify(t.Context())
-					r := s.Report()
-					isVerified := r.Newest != nil && r.Newest.Verdict != nil
+					r := s.Status()
+					isVerified := r.Newest != nil && r.Newest.Verification != nil
 					isDown := r.Err != nil
 					wantDown := fault == "hangs"
 					if isVerified || !r.Partial() || r.Unverified != nil || isDown != wantDown {
@@ -802,7 +802,7 @@ func TestFaultyDownloads(t *testing.T) {
 					objects.get = nil
 					check(t, s.Refresh(t.Context()))
 					s.Verify(t.Context())
-					if r := s.Report(); r.Valid == nil || r.Files != 1 || r.Partial() {
+					if r := s.Status(); r.Valid == nil || r.Files != 1 || r.Partial() {
 						t.Errorf("unexpected report after the retry: %+v", r)
 					}
 				})
@@ -927,18 +927,18 @@ func TestErrorsHideSecrets(t *testing.T) {
 
 func TestDrill(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "drill.json")
-	if _, err := ReadDrill(name); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := ReadDrillResult(name); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("got %v before the first drill, want fs.ErrNotExist", err)
 	}
 
-	want := Drill{Success: true, Time: time.Unix(1_800_000_000, 0).UTC(), Keys: 3}
-	check(t, WriteDrill(name, want))
-	if got, err := ReadDrill(name); err != nil || !reflect.DeepEqual(got, want) {
+	want := DrillResult{Success: true, Time: time.Unix(1_800_000_000, 0).UTC(), Keys: 3}
+	check(t, WriteDrillResult(name, want))
+	if got, err := ReadDrillResult(name); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v; want %+v", got, err, want)
 	}
 
-	check(t, WriteDrill(name, Drill{}))
-	if _, err := ReadDrill(name); err == nil {
+	check(t, WriteDrillResult(name, DrillResult{}))
+	if _, err := ReadDrillResult(name); err == nil {
 		t.Error("a result without a time was accepted")
 	}
 }

@@ -167,7 +167,7 @@ func (h *history) compare(f File, interval time.Duration) Comparison {
 	}
 
 	// The snapshot's data became outdated somewhere between samples[next-1] and samples[next].
-	revision := f.Verdict.Contents.StartRevision
+	revision := f.Verification.Contents.StartRevision
 	next := slices.IndexFunc(h.samples, func(s sample) bool { return s.revision > revision })
 	if next < 0 {
 		next = len(h.samples)
@@ -204,7 +204,7 @@ func contradiction(format string, args ...any) etcd.Condition {
 // cluster ID, so it compares members and revisions. A restore changes all member IDs unless it
 // reuses the cluster token, but names or peer URLs usually stay the same.
 func (h *history) sameCluster(f File) etcd.Condition {
-	contents := f.Verdict.Contents
+	contents := f.Verification.Contents
 	if len(contents.Members) == 0 {
 		return etcd.Condition{Reason: "the snapshot lists no members"}
 	}
@@ -215,7 +215,7 @@ func (h *history) sameCluster(f File) etcd.Condition {
 	}
 	sharesID := overlap(contents.Members, current, sameID) || hasFounders(contents, h.last.ClusterID)
 	resembles := overlap(contents.Members, slices.Concat(current, h.former), similar)
-	isAhead := contents.StartRevision > h.last.Revision() && h.last.At.After(f.Verdict.At)
+	isAhead := contents.StartRevision > h.last.Revision() && h.last.At.After(f.Verification.At)
 
 	mayBeRestored := !h.hasRunSince(f.Time)
 	mayBePredecessor := resembles && mayBeRestored
@@ -308,7 +308,7 @@ func describe(members []etcd.Member) string {
 	for _, m := range members {
 		all = append(all, fmt.Sprintf("%s (%s)", cmp.Or(m.Name, etcd.FormatID(m.ID)), strings.Join(m.PeerURLs, " ")))
 	}
-	return display.Clean(strings.Join(all, ", "), 200)
+	return display.Sanitize(strings.Join(all, ", "), 200)
 }
 
 // problems returns the warnings for a valid snapshot, and any contradictions with the cluster.
@@ -317,15 +317,15 @@ func (h *history) problems(f File) []Problem {
 		return []Problem{*problem(ReasonOtherCluster, "%s", same.Reason)}
 	}
 	if h.last == nil {
-		return f.Verdict.Warnings(0)
+		return f.Verification.Warnings(0)
 	}
 
-	problems := f.Verdict.Warnings(h.last.LowestQuota())
+	problems := f.Verification.Warnings(h.last.LowestQuota())
 	if current := f.Comparison.Current; current.Status == etcd.False {
 		problems = append(problems, *problem(ReasonOutdated, "%s", current.Reason))
 	}
 
-	needed, err := semver.NewVersion(f.Verdict.Contents.ClusterVersion)
+	needed, err := semver.NewVersion(f.Verification.Contents.ClusterVersion)
 	isTooOld := func(m etcd.MemberState) bool {
 		running, err := semver.NewVersion(m.Status.Version)
 		return err == nil && running.Major == needed.Major && running.Minor < needed.Minor

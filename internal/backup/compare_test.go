@@ -31,7 +31,7 @@ type sighting struct {
 }
 
 func (f *fixture) observe(s sighting) {
-	answers := etcd.Answers{Endpoint: etcd.Endpoint{URL: "https://client"}, Status: etcd.Status{Revision: s.revision}}
+	answers := etcd.EndpointState{Endpoint: etcd.Endpoint{URL: "https://client"}, Status: etcd.Status{Revision: s.revision}}
 	at := f.now.Add(-s.ago)
 	if s.running > 0 {
 		answers.Process.Started = at.Add(-s.running)
@@ -40,7 +40,7 @@ func (f *fixture) observe(s sighting) {
 	f.store.Observe(&etcd.Observation{
 		At:        at,
 		ClusterID: s.member.ID,
-		Members:   []etcd.MemberState{{Member: s.member, Answers: answers}},
+		Members:   []etcd.MemberState{{Member: s.member, EndpointState: answers}},
 	})
 }
 
@@ -153,7 +153,7 @@ func TestComparison(t *testing.T) {
 				f.observe(s)
 			}
 
-			r := f.store.Report()
+			r := f.store.Status()
 			got := r.Newest.Comparison
 			if got.SameCluster.Status != test.same || got.Current.Status != test.current {
 				t.Errorf("got %+v, want SameCluster %v and Current %v", got, test.same, test.current)

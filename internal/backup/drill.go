@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// Drill is the result of a restore drill, which etcd_restore_drill writes to a file.
-type Drill struct {
+// DrillResult is the result of a restore drill, which etcd_restore_drill writes to a file.
+type DrillResult struct {
 	Success  bool      `json:"success"`
 	Time     time.Time `json:"time"`            // when the drill finished
 	Store    string    `json:"store,omitempty"` // store that the snapshot came from
@@ -32,25 +32,25 @@ type Drill struct {
 	Failures map[string]int64 `json:"failures,omitempty"`
 }
 
-// ReadDrill reads a drill result file. The error wraps fs.ErrNotExist if no drill has run yet.
-func ReadDrill(name string) (Drill, error) {
+// ReadDrillResult reads a drill result file. The error wraps fs.ErrNotExist if no drill has run yet.
+func ReadDrillResult(name string) (DrillResult, error) {
 	text, err := os.ReadFile(name)
 	if err != nil {
-		return Drill{}, err
+		return DrillResult{}, err
 	}
 
-	var d Drill
+	var d DrillResult
 	if err = json.Unmarshal(text, &d); err == nil && d.Time.IsZero() {
 		err = errors.New("the time is missing")
 	}
 	if err != nil {
-		return Drill{}, fmt.Errorf("%s: %w", name, err)
+		return DrillResult{}, fmt.Errorf("%s: %w", name, err)
 	}
 	return d, nil
 }
 
-// WriteDrill atomically replaces a drill result file.
-func WriteDrill(name string, d Drill) error {
+// WriteDrillResult atomically replaces a drill result file.
+func WriteDrillResult(name string, d DrillResult) error {
 	text, err := json.MarshalIndent(d, "", "  ")
 	if err != nil {
 		return err

@@ -24,9 +24,9 @@ const sectorSize = 512
 // --quota-backend-bytes is not set.
 const DefaultQuota = 2 << 30
 
-// Verdict is the result of verifying a snapshot. The snapshot is invalid if Problem is set, of unknown
+// Verification is the result of verifying a snapshot. The snapshot is invalid if Problem is set, of unknown
 // validity if Skipped is set, and valid otherwise.
-type Verdict struct {
+type Verification struct {
 	At          time.Time // when the verification finished
 	Problem     *Problem  // why the snapshot is invalid, or nil
 	Skipped     *Problem  // why it could not be fully verified, or nil
@@ -37,16 +37,16 @@ type Verdict struct {
 }
 
 // Valid reports whether the snapshot was fully verified and no problem was found. v may be nil.
-func (v *Verdict) Valid() bool { return v != nil && v.Problem == nil && v.Skipped == nil }
+func (v *Verification) Valid() bool { return v != nil && v.Problem == nil && v.Skipped == nil }
 
 // hasRightChecksum reports whether the file contains exactly what the member sent.
-func (v *Verdict) hasRightChecksum() bool {
+func (v *Verification) hasRightChecksum() bool {
 	return v != nil && v.Problem == nil && v.SHA256 != [32]byte{}
 }
 
 // Warnings returns the conditions that would keep a restored cluster from working until an operator
 // intervenes. quota is the quota of the restored members in bytes, or 0 if it is unknown.
-func (v *Verdict) Warnings(quota int64) []Problem {
+func (v *Verification) Warnings(quota int64) []Problem {
 	if v == nil || v.Contents == nil {
 		return nil
 	}
@@ -75,15 +75,15 @@ func (v *Verdict) Warnings(quota int64) []Problem {
 // VerifyFile verifies a local file, following symlinks. A compressed file is unpacked in the scratch
 // directory, which defaults to $TMPDIR or /var/tmp. If progress is not nil, it is called repeatedly
 // with the number of bytes read so far. An error means that the file could not be read.
-func VerifyFile(ctx context.Context, path, scratch string, progress func(read int64)) (Verdict, error) {
+func VerifyFile(ctx context.Context, path, scratch string, progress func(read int64)) (Verification, error) {
 	info, err := os.Stat(path)
 	if err != nil {
-		return Verdict{}, err
+		return Verification{}, err
 	}
 
 	f := newFile(path, "", path, info)
 	if !info.Mode().IsRegular() {
-		return Verdict{Problem: f.Problem}, nil
+		return Verification{Problem: f.Problem}, nil
 	}
 
 	s := &Store{Config: Config{ScratchDirectory: scratch}, verifying: make(chan struct{}, 1)}
@@ -92,9 +92,9 @@ func VerifyFile(ctx context.Context, path, scratch string, progress func(read in
 
 // verifyFile verifies a listed file. It returns an error if the store fails or the file changes while
 // it is being read.
-func (s *Store) verifyFile(ctx context.Context, f File, progress func(read int64)) (Verdict, error) {
-	return await(ctx, s.verifying, func() (Verdict, error) {
-		var v Verdict
+func (s *Store) verifyFile(ctx context.Context, f File, progress func(read int64)) (Verification, error) {
+	return await(ctx, s.verifying, func() (Verification, error) {
+		var v Verification
 		err := s.verify(ctx, f, &v, progress)
 		v.At = time.Now()
 
@@ -134,7 +134,7 @@ func (s *Store) checkUnchanged(ctx context.Context, f File) error {
 
 // verify fills in v and returns the first problem that it finds. It does not parse a database whose
 // checksum is wrong.
-func (s *Store) verify(ctx context.Context, f File, v *Verdict, progress func(read int64)) error {
+func (s *Store) verify(ctx context.Context, f File, v *Verification, progress func(read int64)) error {
 	r, err := s.open(ctx, f, progress)
 	if err != nil {
 		return err
@@ -185,7 +185,7 @@ func (p pageReader) ReadAt(buffer []byte, offset int64) (int, error) {
 
 // checksum reads the whole snapshot, and checks its size and the SHA-256 checksum that follows the
 // database.
-func (v *Verdict) checksum(r io.Reader) error {
+func (v *Verification) checksum(r io.Reader) error {
 	hash := sha256.New()
 	buffer := make([]byte, 1<<20)
 	var header meta

@@ -33,8 +33,8 @@ func Duration(flag string, into *time.Duration) Value {
 	}
 }
 
-// Word returns a Value that accepts only the given words and stores the choice in into.
-func Word(flag string, into *string, words ...string) Value {
+// Enum returns a Value that accepts only the given words and stores the choice in into.
+func Enum(flag string, into *string, words ...string) Value {
 	return func(text string) error {
 		if !slices.Contains(words, text) {
 			return fmt.Errorf("invalid %s %.40q: use %s", flag, text, strings.Join(words, ", "))

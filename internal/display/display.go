@@ -14,10 +14,10 @@ import (
 // maxMarks is the maximum number of combining marks per letter. More would overlap the adjacent lines.
 const maxMarks = 3
 
-// Clean makes untrusted text safe to display and truncates it to maxLength characters. It replaces
+// Sanitize makes untrusted text safe to display and truncates it to maxLength characters. It replaces
 // invisible and bidirectional control characters with U+FFFD, so that different names look
 // different. It does not escape HTML.
-func Clean(text string, maxLength int) string {
+func Sanitize(text string, maxLength int) string {
 	var (
 		out      strings.Builder
 		length   int  // characters written so far
@@ -55,14 +55,14 @@ func Clean(text string, maxLength int) string {
 }
 
 // Printable turns a name or an error message from an untrusted source into a single line of at most
-// 1000 characters. See Clean.
-func Printable(text string) string { return Clean(text, 1000) }
+// 1000 characters. See Sanitize.
+func Printable(text string) string { return Sanitize(text, 1000) }
 
 // Size formats a number of bytes in binary units, such as "1.5 GiB". Negative numbers are shown as 0 B.
 func Size[N int | int64 | float64](bytes N) string { return humanize.IBytes(uint64(max(bytes, 0))) }
 
-// Whole formats a duration rounded to seconds, such as "1m30s".
-func Whole(d time.Duration) string { return d.Round(time.Second).String() }
+// Duration formats a duration rounded to seconds, such as "1m30s".
+func Duration(d time.Duration) string { return d.Round(time.Second).String() }
 
-// Stamp formats a time in UTC, such as "2026-01-02 15:04:05 UTC".
-func Stamp(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 UTC") }
+// Time formats a time in UTC, such as "2026-01-02 15:04:05 UTC".
+func Time(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 UTC") }

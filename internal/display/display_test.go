@@ -27,7 +27,7 @@ func TestClean(t *testing.T) {
 	}
 
 	for _, tc := range tests {
-		if got := Clean(tc.text, 10); got != tc.want {
+		if got := Sanitize(tc.text, 10); got != tc.want {
 			t.Errorf("Clean(%q) = %q, want %q", tc.text, got, tc.want)
 		}
 	}
@@ -37,7 +37,7 @@ func FuzzClean(f *testing.F) {
 	f.Add("etcd\u202e-1\x00")
 
 	f.Fuzz(func(t *testing.T, text string) {
-		got := Clean(text, 20)
+		got := Sanitize(text, 20)
 
 		hasInvisible := strings.ContainsFunc(got, func(r rune) bool { return !unicode.IsGraphic(r) })
 		if hasInvisible || utf8.RuneCountInString(got) > 21 {

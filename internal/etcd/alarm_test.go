@@ -37,7 +37,7 @@ func TestParseAlarm(t *testing.T) {
 }
 
 func TestStatusAlarms(t *testing.T) {
-	o := &Observation{Endpoints: []Answers{{Endpoint: Endpoint{URL: "a"}}, {Endpoint: Endpoint{URL: "b"}}}}
+	o := &Observation{Endpoints: []EndpointState{{Endpoint: Endpoint{URL: "a"}}, {Endpoint: Endpoint{URL: "b"}}}}
 	o.Endpoints[0].Status.Errors = []string{"memberID:2 alarm:NOSPACE ", "etcdserver: no leader"}
 	o.Endpoints[1].Status.Errors = []string{"memberID:2 alarm:NOSPACE ", "memberID:1 alarm:CORRUPT "}
 

@@ -44,7 +44,7 @@ func TestClientAnswers(t *testing.T) {
 
 		err := client.Read(t.Context(), false, 1)
 		e, ok := errors.AsType[*Error](err)
-		if !errors.Is(err, want) || !ok || !e.Answered || e.Method != "Range" {
+		if !errors.Is(err, want) || !ok || !e.FromServer || e.Method != "Range" {
 			t.Errorf("Read = %#v, want %v", err, want)
 		}
 	}
@@ -242,7 +242,7 @@ func TestDefragmentingNeedsEvidence(t *testing.T) {
 
 	for name, test := range map[string]struct {
 		metrics string
-		extra   Extra
+		extra   ObserveOption
 		want    Reason
 		waits   bool
 	}{
@@ -380,7 +380,7 @@ func TestUnknownCodes(t *testing.T) {
 		}
 	}
 
-	if got := c.rpcErrors(); got[Call{Method: "Status", Code: "Unknown"}] != 3 {
+	if got := c.rpcErrors(); got[RPCErrorKey{Method: "Status", Code: "Unknown"}] != 3 {
 		t.Errorf("errors = %v", got)
 	}
 }

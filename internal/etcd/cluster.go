@@ -30,11 +30,11 @@ type Cluster struct {
 	refused    map[string]bool    // advertised URLs whose rejection has been logged
 	closed     bool
 
-	list       *MemberList       // the most recent member list; nil until one has been received
-	served     map[string]uint64 // by endpoint: the member that responded last
-	down       map[string]Reason // by endpoint: the failure that was logged last
-	stalled    map[string]bool   // by endpoint: whether it was stalled in the last observation
-	failed     map[Call]uint64   // number of failed requests since startup
+	list       *MemberList            // the most recent member list; nil until one has been received
+	served     map[string]uint64      // by endpoint: the member that responded last
+	down       map[string]Reason      // by endpoint: the failure that was logged last
+	stalled    map[string]bool        // by endpoint: whether it was stalled in the last observation
+	failed     map[RPCErrorKey]uint64 // number of failed requests since startup
 	peers      map[string]*cached[chain]
 	compaction compaction
 }
@@ -51,7 +51,7 @@ func NewCluster(cfg config.Cluster, log *slog.Logger) (*Cluster, error) {
 		served:  map[string]uint64{},
 		down:    map[string]Reason{},
 		stalled: map[string]bool{},
-		failed:  map[Call]uint64{},
+		failed:  map[RPCErrorKey]uint64{},
 		peers:   map[string]*cached[chain]{},
 	}
 
@@ -77,8 +77,8 @@ func (c *Cluster) Endpoints() []Endpoint {
 	return all
 }
 
-// Call identifies a class of failed requests by method and status code.
-type Call struct {
+// RPCErrorKey identifies a class of failed requests by method and status code.
+type RPCErrorKey struct {
 	Method string // Status, MemberList, Range, ...
 	Code   string // gRPC code
 }
@@ -92,7 +92,7 @@ func (c *Cluster) count(err error) {
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.failed[Call{Method: e.Method, Code: e.Code}]++
+	c.failed[RPCErrorKey{Method: e.Method, Code: e.Code}]++
 }
 
 // isExpected reports whether the request was canceled or failed in a way that is normal for a healthy
@@ -110,7 +110,7 @@ func (e *Error) isExpected() bool {
 	}
 }
 
-func (c *Cluster) rpcErrors() map[Call]uint64 {
+func (c *Cluster) rpcErrors() map[RPCErrorKey]uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return maps.Clone(c.failed)

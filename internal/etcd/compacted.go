@@ -20,14 +20,14 @@ type compaction struct {
 // findCompaction queries the endpoint with the highest revision for the compacted revision. If that
 // fails, it tries one more endpoint.
 func (c *Cluster) findCompaction(ctx context.Context, o *Observation) (revision int64, err error) {
-	var candidates []*Answers
+	var candidates []*EndpointState
 	for i := range o.Endpoints {
 		if e := &o.Endpoints[i]; e.Up() && e.Status.ClusterID == o.ClusterID {
 			candidates = append(candidates, e)
 		}
 	}
 
-	slices.SortStableFunc(candidates, func(a, b *Answers) int {
+	slices.SortStableFunc(candidates, func(a, b *EndpointState) int {
 		return cmp.Compare(b.Status.Revision, a.Status.Revision)
 	})
 

@@ -53,17 +53,17 @@ func isTokenError(err error) bool {
 
 // Error describes a failed request to one endpoint.
 type Error struct {
-	Method   string // Status, MemberList, Range, Authenticate, ...
-	Code     string // gRPC code; Unavailable if there was no connection
-	Answered bool   // the error came from the member, which is therefore running
-	Err      error
+	Method     string // Status, MemberList, Range, Authenticate, ...
+	Code       string // gRPC code; Unavailable if there was no connection
+	FromServer bool   // the error came from the member, which is therefore running
+	Err        error
 }
 
 func (e *Error) Error() string { return e.Method + ": " + e.Err.Error() }
 func (e *Error) Unwrap() error { return e.Err }
 
 // isLost reports whether the connection could not be established or was lost during the request.
-func (e *Error) isLost() bool { return e.Code == codes.Unavailable.String() && !e.Answered }
+func (e *Error) isLost() bool { return e.Code == codes.Unavailable.String() && !e.FromServer }
 
 // wrap converts a request or connection error to an *Error. It returns nil for nil.
 func wrap(method string, err error) error {
@@ -77,10 +77,10 @@ func wrap(method string, err error) error {
 	}
 
 	e := &Error{
-		Method:   method,
-		Code:     codes.Unavailable.String(),
-		Answered: isFromServer(err),
-		Err:      rpctypes.Error(err),
+		Method:     method,
+		Code:       codes.Unavailable.String(),
+		FromServer: isFromServer(err),
+		Err:        rpctypes.Error(err),
 	}
 
 	known, isKnown := errors.AsType[rpctypes.EtcdError](e.Err)
@@ -172,14 +172,14 @@ func IsLoginTimeout(err error) bool {
 		return false
 	}
 
-	timedOutOnServer := e.Answered && IsTransient(err)
+	timedOutOnServer := e.FromServer && IsTransient(err)
 	return isTimeout(err) || timedOutOnServer
 }
 
 // IsTooLarge reports whether a response exceeded the client's size limit.
 func IsTooLarge(err error) bool {
 	e, ok := errors.AsType[*Error](err)
-	return ok && !e.Answered && e.Code == codes.ResourceExhausted.String()
+	return ok && !e.FromServer && e.Code == codes.ResourceExhausted.String()
 }
 
 // Reason explains why an endpoint is down. It is the reason label of etcdops_endpoint_failure.

@@ -74,7 +74,7 @@ func (c *Client) firstLogin(ctx context.Context, conn *connection) error {
 
 	err := c.authenticate(ctx, conn, nil)
 	if failed, ok := errors.AsType[*Error](err); ok {
-		cannotConnect := !failed.Answered && !isTimeout(err)
+		cannotConnect := !failed.FromServer && !isTimeout(err)
 		if Classify(err) == ReasonAuth || cannotConnect {
 			return err
 		}

@@ -19,9 +19,9 @@ import (
 // metrics, the status page and the remediator's safety checks all read the same fields and interpret
 // them through the same methods.
 type Observation struct {
-	At        time.Time     // when the first request was sent
-	Took      time.Duration // time until the last response
-	Endpoints []Answers     // configured endpoints first
+	At        time.Time       // when the first request was sent
+	Took      time.Duration   // time until the last response
+	Endpoints []EndpointState // configured endpoints first
 
 	// Starved is true if requests timed out while this process spent most of its time waiting for a CPU.
 	// The members may well be healthy.
@@ -42,12 +42,12 @@ type Observation struct {
 	CompactRevision int64
 	CompactErr      error
 
-	PeerCertificates []PeerCertificate // only set with the Certificates option
-	RPCErrors        map[Call]uint64   // number of failed requests to the cluster since startup
+	PeerCertificates []PeerCertificate      // only set with the Certificates option
+	RPCErrors        map[RPCErrorKey]uint64 // number of failed requests to the cluster since startup
 }
 
-// Answers holds the responses of one endpoint. Each request has its own error field.
-type Answers struct {
+// EndpointState holds the responses of one endpoint. Each request has its own error field.
+type EndpointState struct {
 	Endpoint
 	Status    Status
 	StatusErr error
@@ -89,7 +89,7 @@ type Process struct {
 // endpoints. URL is empty if no endpoint is known for the member.
 type MemberState struct {
 	Member
-	Answers
+	EndpointState
 }
 
 // PeerCertificate is the certificate chain that a member presents at a peer URL.
@@ -125,17 +125,17 @@ type Condition struct {
 }
 
 // Up reports whether the endpoint responded to Maintenance.Status.
-func (a *Answers) Up() bool { return a.URL != "" && a.StatusErr == nil }
+func (a *EndpointState) Up() bool { return a.URL != "" && a.StatusErr == nil }
 
 // CannotConnect reports whether the request failed because of a problem between the client and the
 // endpoint, such as TLS or DNS. In that case, the member's state is unknown.
-func (a *Answers) CannotConnect() bool {
+func (a *EndpointState) CannotConnect() bool {
 	return slices.Contains([]Reason{ReasonTLS, ReasonAuth, ReasonDNS, ReasonNotEtcd}, a.Failure)
 }
 
 // QuotaUsed returns the database size as a fraction of the quota. etcd raises the NOSPACE alarm when it
 // reaches 1. ok is false if the endpoint is down or the quota is unknown.
-func (a *Answers) QuotaUsed() (share float64, ok bool) {
+func (a *EndpointState) QuotaUsed() (share float64, ok bool) {
 	if !a.Up() || a.Quota <= 0 {
 		return 0, false
 	}
@@ -143,10 +143,10 @@ func (a *Answers) QuotaUsed() (share float64, ok bool) {
 }
 
 // Reclaimable returns the number of bytes that a defragmentation would free.
-func (a *Answers) Reclaimable() int64 { return max(a.Status.DBSize-a.Status.DBInUse, 0) }
+func (a *EndpointState) Reclaimable() int64 { return max(a.Status.DBSize-a.Status.DBInUse, 0) }
 
 // Fragmentation returns the reclaimable fraction of the database, from 0 to 1.
-func (a *Answers) Fragmentation() float64 {
+func (a *EndpointState) Fragmentation() float64 {
 	if a.Status.DBSize <= 0 {
 		return 0
 	}
@@ -156,15 +156,15 @@ func (a *Answers) Fragmentation() float64 {
 // Defragmenting reports whether a defragmentation may be in progress, in which case changes must wait.
 // Without the Processes option, a stalled member is assumed to be defragmenting. For a definite result,
 // use Failure or Process.DefragInflight.
-func (a *Answers) Defragmenting() bool {
+func (a *EndpointState) Defragmenting() bool {
 	if a.Process.Started.IsZero() {
 		return a.Failure == ReasonDefragmenting || a.Stalled
 	}
 	return a.Process.DefragInflight
 }
 
-// Label returns the member's name, or its ID if it has no name.
-func (m *MemberState) Label() string { return cmp.Or(m.Name, FormatID(m.ID)) }
+// DisplayName returns the member's name, or its ID if it has no name.
+func (m *MemberState) DisplayName() string { return cmp.Or(m.Name, FormatID(m.ID)) }
 
 // Healthy checks whether the member is serving requests. A voter must complete a linearizable read,
 // whereas a learner only has to respond to Status.
@@ -187,7 +187,7 @@ func (m *MemberState) Healthy() Condition {
 
 // AnyUp reports whether at least one endpoint responded to Maintenance.Status.
 func (o *Observation) AnyUp() bool {
-	return slices.ContainsFunc(o.Endpoints, func(e Answers) bool { return e.Up() })
+	return slices.ContainsFunc(o.Endpoints, func(e EndpointState) bool { return e.Up() })
 }
 
 // Voters returns the voting members, including those that have never started.
@@ -205,7 +205,7 @@ func (o *Observation) VoterHealth() []Condition {
 	for _, m := range o.Voters() {
 		c := m.Healthy()
 		if c.Status != True {
-			c.Reason = m.Label() + ": " + c.Reason
+			c.Reason = m.DisplayName() + ": " + c.Reason
 		}
 		all = append(all, c)
 	}
@@ -226,7 +226,7 @@ func (o *Observation) VoterHealth() []Condition {
 // HasQuorum checks whether the cluster has a quorum. One successful linearizable read proves that it
 // does. The result is False only if the voters that may still be healthy are too few for a quorum.
 func (o *Observation) HasQuorum() Condition {
-	if slices.ContainsFunc(o.Endpoints, func(e Answers) bool { return e.Up() && e.ReadErr == nil }) {
+	if slices.ContainsFunc(o.Endpoints, func(e EndpointState) bool { return e.Up() && e.ReadErr == nil }) {
 		return Condition{Status: True}
 	}
 
@@ -252,8 +252,8 @@ func (o *Observation) HasQuorum() Condition {
 
 // HasLeader checks whether any reachable voter reports a leader.
 func (o *Observation) HasLeader() Condition {
-	reportsLeader := func(e Answers) bool { return e.Up() && !e.Status.Learner && e.Status.Leader != 0 }
-	isObservable := func(e Answers) bool { return !e.CannotConnect() }
+	reportsLeader := func(e EndpointState) bool { return e.Up() && !e.Status.Learner && e.Status.Leader != 0 }
+	isObservable := func(e EndpointState) bool { return !e.CannotConnect() }
 
 	switch {
 	case slices.ContainsFunc(o.Endpoints, reportsLeader):
@@ -437,19 +437,19 @@ func (o *Observation) majorityList() *MemberList {
 }
 
 // newMemberState combines a member with the responses from its endpoint. e is nil if it has no endpoint.
-func newMemberState(m Member, e *Answers) MemberState {
+func newMemberState(m Member, e *EndpointState) MemberState {
 	if e == nil {
 		err := errNoEndpoint
 		if !m.Started() {
 			err = errNeverStarted
 		}
 		return MemberState{
-			Member:  m,
-			Answers: Answers{StatusErr: err, ListErr: err, ReadErr: err, SerializableErr: err, ProcessErr: err},
+			Member:        m,
+			EndpointState: EndpointState{StatusErr: err, ListErr: err, ReadErr: err, SerializableErr: err, ProcessErr: err},
 		}
 	}
 
-	state := MemberState{Member: m, Answers: *e}
+	state := MemberState{Member: m, EndpointState: *e}
 	if m.Learner && errors.Is(e.ReadErr, ErrLearner) { // learners reject linearizable reads by design
 		state.ReadErr = nil
 	}
@@ -560,9 +560,9 @@ func (o *Observation) NoSpace() bool {
 	return false
 }
 
-// Reader chooses a member for expensive reads. It returns the healthy follower with the fastest
+// MemberForReads chooses a member for expensive reads. It returns the healthy follower with the fastest
 // linearizable read, or the leader if no follower is healthy. The result is false if no voter is healthy.
-func (o *Observation) Reader() (MemberState, bool) {
+func (o *Observation) MemberForReads() (MemberState, bool) {
 	all := slices.DeleteFunc(o.Voters(), func(m MemberState) bool { return !m.Up() || m.ReadErr != nil })
 	if len(all) == 0 {
 		return MemberState{}, false

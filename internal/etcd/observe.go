@@ -13,13 +13,13 @@ import (
 	"time"
 )
 
-// Extra is a set of options for Observe. Most of them request data that only some callers need.
-type Extra uint8
+// ObserveOption is a set of options for Observe. Most of them request data that only some callers need.
+type ObserveOption uint8
 
 const (
 	// Certificates reads the certificates at the client and peer URLs. It performs at most one
 	// handshake per URL every 10 minutes.
-	Certificates Extra = 1 << iota
+	Certificates ObserveOption = 1 << iota
 	// Compaction determines the compacted revision.
 	Compaction
 	// Processes reads each member's /metrics and clock, and refreshes the quota.
@@ -34,7 +34,7 @@ const failFastTimeout = 400 * time.Millisecond
 
 // Observe queries all endpoints concurrently. It returns no later than the deadline of ctx, with the
 // responses that have arrived by then. A hanging endpoint does not affect the results for the others.
-func (c *Cluster) Observe(ctx context.Context, extra Extra) *Observation {
+func (c *Cluster) Observe(ctx context.Context, extra ObserveOption) *Observation {
 	c.reloadSecrets()
 
 	c.mu.Lock()
@@ -51,14 +51,14 @@ func (c *Cluster) Observe(ctx context.Context, extra Extra) *Observation {
 
 // observe takes one observation in two rounds. The first sends the independent requests to all endpoints,
 // and the second sends those that depend on the results of the first.
-func (c *Cluster) observe(ctx context.Context, extra Extra) *Observation {
+func (c *Cluster) observe(ctx context.Context, extra ObserveOption) *Observation {
 	o := &Observation{At: time.Now()}
 	starved := watchScheduling()
 
 	var clients []*Client
 	for _, e := range c.Endpoints() {
 		if client := c.Client(e.URL); client != nil {
-			o.Endpoints = append(o.Endpoints, Answers{Endpoint: e})
+			o.Endpoints = append(o.Endpoints, EndpointState{Endpoint: e})
 			clients = append(clients, client)
 		}
 	}
@@ -146,8 +146,8 @@ func (c *Cluster) join(o *Observation) {
 // endpointObserver sends the requests of one observation to one endpoint.
 type endpointObserver struct {
 	client   *Client
-	result   *Answers
-	extra    Extra
+	result   *EndpointState
+	extra    ObserveOption
 	failFast bool // the endpoint was down, and the caller does not want to wait for it
 
 	// isDefragmenting reads /metrics on the first call, and returns the same result on later calls.
@@ -257,8 +257,8 @@ func (c *Client) probe(ctx context.Context, linearizable bool) (time.Duration, e
 
 // endpointOf chooses the endpoint that represents a member, or returns nil if there is none. It prefers
 // an endpoint that is up, then one that passed the linearizable read, then a configured one.
-func endpointOf(m Member, endpoints []Answers, served map[string]uint64) *Answers {
-	rank := func(e *Answers) (n int) {
+func endpointOf(m Member, endpoints []EndpointState, served map[string]uint64) *EndpointState {
+	rank := func(e *EndpointState) (n int) {
 		if e.Up() {
 			n += 4
 		}
@@ -271,7 +271,7 @@ func endpointOf(m Member, endpoints []Answers, served map[string]uint64) *Answer
 		return n
 	}
 
-	var best *Answers
+	var best *EndpointState
 	for i := range endpoints {
 		e := &endpoints[i]
 		if !servesMember(e, m, served) {
@@ -287,7 +287,7 @@ func endpointOf(m Member, endpoints []Answers, served map[string]uint64) *Answer
 // servesMember reports whether endpoint e belongs to member m. An endpoint that is down is attributed to
 // the member that last responded there or, failing that, to any member that advertises it. Its error
 // then explains why the member is not responding.
-func servesMember(e *Answers, m Member, served map[string]uint64) bool {
+func servesMember(e *EndpointState, m Member, served map[string]uint64) bool {
 	if e.Up() {
 		return e.Status.MemberID == m.ID
 	}

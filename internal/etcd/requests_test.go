@@ -53,7 +53,7 @@ func TestRangeThatHangs(t *testing.T) {
 	if _, err := c.Client(url).Range(t.Context(), RangeRequest{}); err != nil {
 		t.Error(err)
 	}
-	if n := c.rpcErrors()[Call{Method: "Range", Code: "DeadlineExceeded"}]; n != 1 {
+	if n := c.rpcErrors()[RPCErrorKey{Method: "Range", Code: "DeadlineExceeded"}]; n != 1 {
 		t.Errorf("errors counted: %v", c.rpcErrors())
 	}
 }

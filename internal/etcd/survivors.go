@@ -25,7 +25,7 @@ func (o *Observation) Survivors() []MemberState {
 	for _, e := range own {
 		id := e.Status.MemberID
 		if !slices.ContainsFunc(survivors, func(m MemberState) bool { return m.ID == id }) {
-			survivors = append(survivors, MemberState{Member: listedMember(own, e), Answers: e})
+			survivors = append(survivors, MemberState{Member: listedMember(own, e), EndpointState: e})
 		}
 	}
 
@@ -43,7 +43,7 @@ func (o *Observation) Survivors() []MemberState {
 
 // showsQuorum reports whether an endpoint's responses are evidence of a quorum. Without a quorum, a
 // linearizable read times out. With one, it can still fail after an election or under the CORRUPT alarm.
-func showsQuorum(e Answers) bool {
+func showsQuorum(e EndpointState) bool {
 	wasElected := errors.Is(e.ReadErr, rpctypes.ErrLeaderChanged)
 	knowsLeader := e.Status.Leader != 0 && !e.Status.Learner // a learner never notices that its leader is gone
 	wasRejected := !isTimeout(e.ReadErr) && !IsTransient(e.ReadErr)
@@ -57,14 +57,14 @@ func showsQuorum(e Answers) bool {
 // If the endpoints report different cluster IDs, a simple majority is unreliable, because most members
 // may be down. The cluster that accounts for the most configured endpoints wins. Ties go to the cluster
 // with more responding endpoints, and then to one without a quorum.
-func (o *Observation) ownEndpoints() []Answers {
-	var own []Answers
+func (o *Observation) ownEndpoints() []EndpointState {
+	var own []EndpointState
 	for _, e := range o.Endpoints {
 		if !e.Up() {
 			continue
 		}
 
-		group := slices.DeleteFunc(slices.Clone(o.Endpoints), func(other Answers) bool {
+		group := slices.DeleteFunc(slices.Clone(o.Endpoints), func(other EndpointState) bool {
 			return !other.Up() || other.Status.ClusterID != e.Status.ClusterID
 		})
 		order := cmp.Or(
@@ -80,7 +80,7 @@ func (o *Observation) ownEndpoints() []Answers {
 }
 
 // configuredEndpointsOf counts the configured endpoints that appear in group or in its member lists.
-func (o *Observation) configuredEndpointsOf(group []Answers) (count int) {
+func (o *Observation) configuredEndpointsOf(group []EndpointState) (count int) {
 	var urls []string
 	for _, e := range group {
 		urls = append(urls, e.URL)
@@ -99,7 +99,7 @@ func (o *Observation) configuredEndpointsOf(group []Answers) (count int) {
 
 // listedMember returns the member that serves endpoint e. The name is empty if no endpoint in the group
 // returned a member list, which learners refuse to do.
-func listedMember(group []Answers, e Answers) Member {
+func listedMember(group []EndpointState, e EndpointState) Member {
 	for _, other := range group {
 		for _, m := range cmp.Or(other.List, &MemberList{}).Members {
 			if m.ID == e.Status.MemberID {
@@ -111,7 +111,7 @@ func listedMember(group []Answers, e Answers) Member {
 }
 
 // isCorrupt reports whether the member has a CORRUPT alarm for itself in its Status.
-func (a *Answers) isCorrupt() bool {
+func (a *EndpointState) isCorrupt() bool {
 	return slices.ContainsFunc(a.Status.Errors, func(text string) bool {
 		alarm, _ := parseAlarm(text)
 		return alarm == Alarm{MemberID: a.Status.MemberID, Type: AlarmCorrupt}

@@ -16,38 +16,38 @@ import (
 func TestSurvivors(t *testing.T) {
 	// Each case starts with three members that serve every request except a linearizable read.
 	for name, test := range map[string]struct {
-		change func(e []etcd.Answers)
+		change func(e []etcd.EndpointState)
 		want   []int // indexes of endpoints
 	}{
 		"one read succeeds": {
-			change: func(e []etcd.Answers) { e[2].ReadErr = nil },
+			change: func(e []etcd.EndpointState) { e[2].ReadErr = nil },
 		},
 		"a leader was elected": {
-			change: func(e []etcd.Answers) { e[2].ReadErr = rpctypes.ErrLeaderChanged },
+			change: func(e []etcd.EndpointState) { e[2].ReadErr = rpctypes.ErrLeaderChanged },
 		},
 		"CORRUPT with a leader": {
-			change: func(e []etcd.Answers) { e[2].ReadErr = rpctypes.ErrCorrupt },
+			change: func(e []etcd.EndpointState) { e[2].ReadErr = rpctypes.ErrCorrupt },
 		},
 		"highest revision first": {
-			change: func(e []etcd.Answers) {
+			change: func(e []etcd.EndpointState) {
 				e[1].Status.Revision += 2
 				e[2].Status.Revision++
 			},
 			want: []int{1, 2, 0},
 		},
 		"then the applied index": {
-			change: func(e []etcd.Answers) { e[2].Status.RaftAppliedIndex++ },
+			change: func(e []etcd.EndpointState) { e[2].Status.RaftAppliedIndex++ },
 			want:   []int{2, 0, 1},
 		},
 		"a learner after a voter": {
-			change: func(e []etcd.Answers) {
+			change: func(e []etcd.EndpointState) {
 				e[0].Status.Learner = true
 				e[0].ReadErr = etcd.ErrLearner
 			},
 			want: []int{1, 2, 0},
 		},
 		"a dead member has become a cluster of its own": {
-			change: func(e []etcd.Answers) {
+			change: func(e []etcd.EndpointState) {
 				e[0].Status.ClusterID++
 				e[0].Status.Revision += 100
 				e[0].List = &etcd.MemberList{Members: e[0].List.Members[:1]}
@@ -57,7 +57,7 @@ func TestSurvivors(t *testing.T) {
 			want: []int{2},
 		},
 		"the others were restored": {
-			change: func(e []etcd.Answers) {
+			change: func(e []etcd.EndpointState) {
 				for i := 1; i < 3; i++ {
 					e[i].Status.ClusterID++
 					e[i].ReadErr = nil
@@ -75,7 +75,7 @@ func TestSurvivors(t *testing.T) {
 
 			var got []int
 			for _, m := range o.Survivors() {
-				got = append(got, slices.IndexFunc(o.Endpoints, func(e etcd.Answers) bool { return e.URL == m.URL }))
+				got = append(got, slices.IndexFunc(o.Endpoints, func(e etcd.EndpointState) bool { return e.URL == m.URL }))
 			}
 			if !slices.Equal(got, test.want) {
 				t.Errorf("survivors %v, want %v", got, test.want)

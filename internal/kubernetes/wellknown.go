@@ -2,9 +2,9 @@
 
 package kubernetes
 
-// WellKnown reports whether a name is a default prefix, or the name under which kube-apiserver
+// IsWellKnown reports whether a name is a default prefix, or the name under which kube-apiserver
 // stores a common built-in resource. Such names are the same in every cluster, so they are safe to publish.
-func WellKnown(name string) bool {
+func IsWellKnown(name string) bool {
 	switch name {
 	case "/registry/", "/registry/events/", "/kubernetes.io/", "/kubernetes.io/events/",
 		"apiextensions.k8s.io", "apiextensions.k8s.io/customresourcedefinitions",

@@ -248,18 +248,18 @@ func (u *Usage) Change() string {
 	pairs := u.Tables(len(u.directories))[2].Rows
 	pairs = slices.DeleteFunc(pairs, func(r Row) bool { return r.Bytes == 0 || (r.Bytes > 0) != (total > 0) })
 	if len(pairs) == 0 {
-		return Signed(total)
+		return FormatSizeChange(total)
 	}
 
 	var sum int64
 	for _, r := range pairs {
 		sum += r.Bytes
 	}
-	return fmt.Sprintf("%s, %d %% of it %s", Signed(total), 100*pairs[0].Bytes/sum, pairs[0].Name)
+	return fmt.Sprintf("%s, %d %% of it %s", FormatSizeChange(total), 100*pairs[0].Bytes/sum, pairs[0].Name)
 }
 
-// Signed formats a size difference with its sign, such as "+1.2 GiB".
-func Signed(bytes int64) string {
+// FormatSizeChange formats a size difference with its sign, such as "+1.2 GiB".
+func FormatSizeChange(bytes int64) string {
 	if bytes < 0 {
 		return "-" + display.Size(-bytes)
 	}

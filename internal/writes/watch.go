@@ -58,7 +58,7 @@ type Watcher struct {
 
 // member is an endpoint that can be watched.
 type member struct {
-	etcd.Answers
+	etcd.EndpointState
 	client client
 }
 
@@ -84,7 +84,7 @@ func observeMembers(ctx context.Context, cluster *etcd.Cluster) []member {
 	var members []member
 	for _, e := range cluster.Observe(ctx, 0).Endpoints {
 		if client := cluster.Client(e.URL); client != nil {
-			members = append(members, member{Answers: e, client: client})
+			members = append(members, member{EndpointState: e, client: client})
 		}
 	}
 	return members

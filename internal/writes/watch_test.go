@@ -81,8 +81,8 @@ func (c fakeCluster) listMembers(ctx context.Context) []member {
 	var members []member
 	for _, m := range []*fakeMember{c.leader, c.follower, c.other} {
 		status, err := m.Status(ctx)
-		answers := etcd.Answers{Endpoint: etcd.Endpoint{URL: m.url}, Status: status, StatusErr: err}
-		members = append(members, member{Answers: answers, client: m})
+		answers := etcd.EndpointState{Endpoint: etcd.Endpoint{URL: m.url}, Status: status, StatusErr: err}
+		members = append(members, member{EndpointState: answers, client: m})
 	}
 	return members
 }
@@ -307,7 +307,7 @@ func TestRates(t *testing.T) {
 			}
 		}
 		listMembers := func(context.Context) []member {
-			members := []member{{Answers: etcd.Answers{Status: m.status}, client: m}}
+			members := []member{{EndpointState: etcd.EndpointState{Status: m.status}, client: m}}
 			time.Sleep(statusTimeout) // another member hangs
 			m.status.Revision += 3
 			return members

@@ -124,7 +124,7 @@ func refuse(name string, after time.Duration, format string, args ...any) error 
 
 // reader returns the member to use for requests that any voter can serve.
 func reader(c *remediate.RunContext) (etcd.MemberState, error) {
-	m, ok := c.Seen.Reader()
+	m, ok := c.Seen.MemberForReads()
 	if !ok {
 		return m, refuse(remediate.RefusedPlan, retrySoon, "no voter can serve a linearizable read")
 	}
@@ -136,7 +136,7 @@ func describeSizes(o *etcd.Observation) string {
 	var sizes []string
 	for _, m := range o.Reachable() {
 		sizes = append(sizes, fmt.Sprintf("%s has %s (%s in use)",
-			m.Label(), display.Size(m.Status.DBSize), display.Size(m.Status.DBInUse)))
+			m.DisplayName(), display.Size(m.Status.DBSize), display.Size(m.Status.DBInUse)))
 	}
 	slices.Sort(sizes)
 

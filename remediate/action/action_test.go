@@ -82,7 +82,7 @@ func newFake() *fake {
 func (f *fake) add(id uint64) *etcd.MemberState {
 	f.members = append(f.members, etcd.MemberState{
 		Member: etcd.Member{ID: id, Name: fmt.Sprintf("m%d", id)},
-		Answers: etcd.Answers{
+		EndpointState: etcd.EndpointState{
 			Endpoint: etcd.Endpoint{URL: fmt.Sprintf("http://m%d", id)},
 			ReadTook: time.Duration(id),
 			Status:   etcd.Status{MemberID: id, DBSize: 100 * mib, DBInUse: 100 * mib},
@@ -195,7 +195,7 @@ func (f *fake) Observe(context.Context) *etcd.Observation {
 		f.edit(o)
 	}
 	for _, m := range o.Members {
-		o.Endpoints = append(o.Endpoints, m.Answers)
+		o.Endpoints = append(o.Endpoints, m.EndpointState)
 	}
 	return o
 }

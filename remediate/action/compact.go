@@ -76,7 +76,7 @@ func revisionBefore(c *remediate.RunContext, age time.Duration) (int64, error) {
 		}
 		return 0, refuse(refusedKeep, max(age-recorded, 0)+time.Second,
 			"revisions have been recorded for %s, but %s are needed to determine their age; wait or lower --keep (for events: --older-than)",
-			display.Whole(recorded), age)
+			display.Duration(recorded), age)
 	}
 
 	if head := c.Seen.Revision(); revision > head {
@@ -137,7 +137,7 @@ func isStillOld(c *remediate.RunContext, phase remediate.Phase, revision int64) 
 // history, because the cluster has already been compacted to that revision.
 func finishCompactionStep(m etcd.MemberState, compacted int64) *remediate.Step {
 	s := remediate.MemberStep(remediate.StepWait, m, "wait until %s has finished the compaction to revision %d",
-		m.Label(), compacted)
+		m.DisplayName(), compacted)
 	s.BeforeBytes = 0
 	s.Revision = compacted
 	return s
@@ -168,10 +168,10 @@ func awaitCompaction(ctx context.Context, c *remediate.RunContext, s *remediate.
 		now, _ := c.Seen.Member(m.ID)
 		restarted := now.Process.Started.Sub(m.Process.Started) > time.Second
 		if !now.Up() || restarted {
-			return fmt.Errorf("%s stopped responding during the compaction: %w", m.Label(), err)
+			return fmt.Errorf("%s stopped responding during the compaction: %w", m.DisplayName(), err)
 		}
 
-		c.Progress("%s is still compacting after %s", m.Label(), display.Whole(c.Now().Sub(s.StartedAt)))
+		c.Progress("%s is still compacting after %s", m.DisplayName(), display.Duration(c.Now().Sub(s.StartedAt)))
 		if err := c.StillAllowed(ctx, s); err != nil {
 			return err
 		}

@@ -26,7 +26,7 @@ func planDefrag(c *remediate.RunContext) *remediate.Plan {
 	var skipped []string
 	for _, m := range c.Seen.Voters() {
 		if reason := belowThreshold(m, c.Policy.Defrag); reason != "" {
-			skipped = append(skipped, m.Label()+": "+reason)
+			skipped = append(skipped, m.DisplayName()+": "+reason)
 		} else {
 			members = append(members, m)
 		}
@@ -71,7 +71,7 @@ func defragPhase(c *remediate.RunContext, members []etcd.MemberState) remediate.
 	var names []string
 	for _, m := range leaderLast(members) {
 		phase.Members = append(phase.Members, etcd.FormatID(m.ID))
-		names = append(names, m.Label())
+		names = append(names, m.DisplayName())
 	}
 
 	phase.Description = "defragment " + english.WordSeries(names, "and")
@@ -200,18 +200,18 @@ func moveLeaderStep(c *remediate.RunContext, phase remediate.Phase, leader etcd.
 	})
 	if tried {
 		return nil, refuse(remediate.RefusedPlan, 0, "%s became the leader again after it had transferred leadership",
-			leader.Label())
+			leader.DisplayName())
 	}
 
-	target, ok := c.Seen.Reader()
+	target, ok := c.Seen.MemberForReads()
 	if !ok || target.ID == leader.ID {
 		return nil, refuse(remediate.RefusedPlan, retrySoon,
 			"no other voter is healthy, so %s cannot transfer leadership",
-			leader.Label())
+			leader.DisplayName())
 	}
 
 	s := remediate.MemberStep(remediate.StepMoveLeader, leader, "transfer leadership to %s before %s is defragmented",
-		target.Label(), leader.Label())
+		target.DisplayName(), leader.DisplayName())
 	s.BeforeBytes = 0
 	s.Detail = target.ID
 	return s, nil
@@ -251,11 +251,11 @@ func defragment(ctx context.Context, c *remediate.RunContext, s *remediate.Step)
 	switch err := c.Live.Defragment(request, m.URL, m.ID); {
 	case err != nil && request.Err() != nil:
 		return fmt.Errorf("%s has not finished its defragmentation within %s and may still be working on it: %w",
-			m.Label(), timeout, err)
+			m.DisplayName(), timeout, err)
 	case err != nil:
 		c.Run.StepRejected = !etcd.IsTransient(err)
 		// etcd closes the temporary file before removing it, and has lost the file name by then.
-		return fmt.Errorf("%w; %s may have left a member/snap/db.tmp.* file in its data directory", err, m.Label())
+		return fmt.Errorf("%w; %s may have left a member/snap/db.tmp.* file in its data directory", err, m.DisplayName())
 	}
 
 	// Another client may have queued a second defragmentation of the same member.
@@ -266,7 +266,7 @@ func defragment(ctx context.Context, c *remediate.RunContext, s *remediate.Step)
 	})
 	if !healthy {
 		return fmt.Errorf("%s is unhealthy %s after its defragmentation: %s",
-			s.Member, display.Whole(recoveryTime), m.Healthy().Reason)
+			s.Member, display.Duration(recoveryTime), m.Healthy().Reason)
 	}
 
 	s.AfterBytes = m.Status.DBSize

@@ -221,7 +221,7 @@ func describeLowestQuota(o *etcd.Observation) string {
 	var lowest []string
 	for _, m := range o.Reachable() {
 		if m.Quota == o.LowestQuota() {
-			lowest = append(lowest, m.Label())
+			lowest = append(lowest, m.DisplayName())
 		}
 	}
 

@@ -112,7 +112,7 @@ func planRescue(ctx context.Context, c *remediate.RunContext) *remediate.Plan {
 
 	var revisions []string
 	for _, m := range survivors {
-		revisions = append(revisions, fmt.Sprintf("%s has revision %d", m.Label(), m.Status.Revision))
+		revisions = append(revisions, fmt.Sprintf("%s has revision %d", m.DisplayName(), m.Status.Revision))
 	}
 	plan := &remediate.Plan{
 		Summary:  "no member can serve a linearizable read, so the quorum is lost: " + strings.Join(revisions, ", "),
@@ -149,13 +149,13 @@ func rescueSteps(ctx context.Context, c *remediate.RunContext) ([]*remediate.Ste
 	m := survivors[0]
 	if len(failed) > 0 {
 		if file := findRescued(ctx, c, m); file != "" {
-			return nil, fmt.Errorf("%s; the data of %s is already in %s", failed[0].Error, m.Label(), file)
+			return nil, fmt.Errorf("%s; the data of %s is already in %s", failed[0].Error, m.DisplayName(), file)
 		}
 	}
 
 	file := newRescueFile(c, m)
 	s := remediate.MemberStep(remediate.StepSnapshot, m, "write %s of %s to %s",
-		display.Size(m.Status.DBSize), m.Label(), file.path)
+		display.Size(m.Status.DBSize), m.DisplayName(), file.path)
 	s.Detail = rescueSource{member: m, file: file}
 	return []*remediate.Step{s}, nil
 }
@@ -186,7 +186,7 @@ func rescue(ctx context.Context, c *remediate.RunContext, s *remediate.Step, sou
 		return fmt.Errorf("cannot log in at %s: %s", m.URL, remediate.LoginNeedsQuorum)
 	}
 	if err != nil {
-		return fmt.Errorf("snapshot of %s: %w", m.Label(), err)
+		return fmt.Errorf("snapshot of %s: %w", m.DisplayName(), err)
 	}
 
 	if err := renameDurably(partial.Name(), name); err != nil {

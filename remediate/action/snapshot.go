@@ -88,14 +88,14 @@ func snapshotSteps(ctx context.Context, c *remediate.RunContext) ([]*remediate.S
 	}
 
 	s := remediate.MemberStep(remediate.StepSnapshot, m, "write %s of %s to %s",
-		display.Size(m.Status.DBSize), m.Label(), file)
+		display.Size(m.Status.DBSize), m.DisplayName(), file)
 	s.Detail = file
 	return []*remediate.Step{s}, nil
 }
 
 // snapshotSource returns a healthy voter if there is one, and otherwise the voter with the newest data.
 func snapshotSource(o *etcd.Observation) etcd.MemberState {
-	m, healthy := o.Reader()
+	m, healthy := o.MemberForReads()
 	if healthy {
 		return m
 	}
@@ -124,7 +124,7 @@ func snapshot(ctx context.Context, c *remediate.RunContext, s *remediate.Step) e
 
 	contents, err := writeSnapshot(ctx, c, s, m, partial)
 	if err != nil {
-		return fmt.Errorf("snapshot of %s: %w", m.Label(), err)
+		return fmt.Errorf("snapshot of %s: %w", m.DisplayName(), err)
 	}
 	if _, err := os.Lstat(name); err == nil {
 		return fmt.Errorf("%s already exists", name)
@@ -213,19 +213,19 @@ func download(
 
 // verifySnapshot checks that a file is a valid snapshot that contains the member's observed revision.
 func verifySnapshot(ctx context.Context, name string, m etcd.MemberState) (*backup.Contents, error) {
-	verdict, err := backup.VerifyFile(ctx, name, "", nil)
+	verification, err := backup.VerifyFile(ctx, name, "", nil)
 	switch {
 	case err != nil:
 		return nil, err
-	case verdict.Problem != nil:
-		return nil, fmt.Errorf("verification failed: %w", verdict.Problem)
-	case verdict.Contents == nil:
-		return nil, fmt.Errorf("verification failed: %w", verdict.Skipped)
-	case verdict.Contents.StartRevision < m.Status.Revision:
+	case verification.Problem != nil:
+		return nil, fmt.Errorf("verification failed: %w", verification.Problem)
+	case verification.Contents == nil:
+		return nil, fmt.Errorf("verification failed: %w", verification.Skipped)
+	case verification.Contents.StartRevision < m.Status.Revision:
 		return nil, fmt.Errorf("the snapshot ends at revision %d, but the member was already at %d",
-			verdict.Contents.StartRevision, m.Status.Revision)
+			verification.Contents.StartRevision, m.Status.Revision)
 	}
-	return verdict.Contents, nil
+	return verification.Contents, nil
 }
 
 type writerFunc func([]byte) (int, error)

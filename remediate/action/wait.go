@@ -82,9 +82,9 @@ func wait(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s
 		}
 
 		if phase.Keep > 0 {
-			c.Progress("waited %s of up to about %s (compact.keep)", display.Whole(waited), phase.Keep)
+			c.Progress("waited %s of up to about %s (compact.keep)", display.Duration(waited), phase.Keep)
 		} else if hasSlowWatchers(c.Seen) {
-			c.Progress("waited %s of up to %s for slow watchers", display.Whole(waited), slowWatcherTime)
+			c.Progress("waited %s of up to %s for slow watchers", display.Duration(waited), slowWatcherTime)
 		}
 
 		if err := cmp.Or(timeutil.Sleep(ctx, time.Second), c.StillAllowed(ctx, s)); err != nil {

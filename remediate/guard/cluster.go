@@ -42,9 +42,9 @@ func members(_ context.Context, c *remediate.RunContext, _ *remediate.Step) erro
 				etcd.FormatID(m.ID))
 		case m.URL == "":
 			return remediate.Refuse("no endpoint reaches member %s; add its client URL to the cluster's endpoints",
-				m.Label())
+				m.DisplayName())
 		case m.Learner && !m.Up():
-			return remediate.Refuse("learner %s is not responding: %v; start or remove it", m.Label(), m.StatusErr)
+			return remediate.Refuse("learner %s is not responding: %v; start or remove it", m.DisplayName(), m.StatusErr)
 		}
 	}
 	return nil
@@ -71,10 +71,10 @@ func health(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error
 			continue // the defragmenting guard reports this
 		}
 		if health := m.Healthy(); health.Status != etcd.True {
-			return remediate.Refuse("voter %s is unhealthy: %s; repair or replace it first", m.Label(), health.Reason)
+			return remediate.Refuse("voter %s is unhealthy: %s; repair or replace it first", m.DisplayName(), health.Reason)
 		}
 		if m.Status.Leader == 0 {
-			return remediate.Refuse("voter %s has no leader", m.Label())
+			return remediate.Refuse("voter %s has no leader", m.DisplayName())
 		}
 	}
 
@@ -92,7 +92,7 @@ func quorum(c *remediate.RunContext) error {
 	var down []string
 	for _, m := range voters {
 		if !m.Up() && !m.Defragmenting() {
-			down = append(down, fmt.Sprintf("%s (%s)", m.Label(), cmp.Or(string(m.Failure), "no endpoint")))
+			down = append(down, fmt.Sprintf("%s (%s)", m.DisplayName(), cmp.Or(string(m.Failure), "no endpoint")))
 		}
 	}
 
@@ -118,7 +118,7 @@ func lag(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	if !c.Outage {
 		for _, m := range c.Seen.Reachable() {
 			if entries := behind(c.Seen, m); entries > maxLag {
-				return remediate.RefuseFor(soon, "%s is %d raft entries behind (limit %d)", m.Label(), entries, maxLag)
+				return remediate.RefuseFor(soon, "%s is %d raft entries behind (limit %d)", m.DisplayName(), entries, maxLag)
 			}
 		}
 		return nil
@@ -128,7 +128,7 @@ func lag(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	if ok && !s.Tentative && isCatchingUp(c.Seen, m) {
 		return remediate.RefuseFor(soon,
 			"%s has not caught up with the leader; if it is cut off, stop it so that it is skipped",
-			m.Label())
+			m.DisplayName())
 	}
 	return nil
 }
@@ -163,7 +163,7 @@ func corrupt(_ context.Context, c *remediate.RunContext, _ *remediate.Step) erro
 			name = etcd.FormatID(a.MemberID)
 		}
 		if m, ok := c.Seen.Member(a.MemberID); ok {
-			name = m.Label()
+			name = m.DisplayName()
 		}
 		return remediate.Refuse("the CORRUPT alarm is raised for %s; find out which members have the correct data",
 			name)
@@ -188,7 +188,7 @@ func version(_ context.Context, c *remediate.RunContext, s *remediate.Step) erro
 	for _, m := range reachable {
 		if first := reachable[0]; m.Status.Version != first.Status.Version {
 			return refuseMaintenance(c, "%s runs etcd %s and %s runs %s; finish the upgrade",
-				first.Label(), first.Status.Version, m.Label(), m.Status.Version)
+				first.DisplayName(), first.Status.Version, m.DisplayName(), m.Status.Version)
 		}
 	}
 	return nil
@@ -228,7 +228,7 @@ func checkKnownIssues(c *remediate.RunContext, s *remediate.Step, m etcd.MemberS
 			issues = append(issues, text)
 			numbers = append(numbers, issue.Number)
 		case !s.Tentative && isCatchingUp(c.Seen, m):
-			whileCatchingUp = remediate.RefuseFor(soon, "etcd %s has %s, and %s is catching up", v, text, m.Label())
+			whileCatchingUp = remediate.RefuseFor(soon, "etcd %s has %s, and %s is catching up", v, text, m.DisplayName())
 		}
 	}
 
@@ -270,7 +270,7 @@ func stable(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error
 		// The member's clock is at least SkewMin ahead of the local one.
 		if age := now.Add(m.Process.SkewMin).Sub(m.Process.Started); age < required {
 			return remediate.RefuseFor(required-age, "%s was started %s ago, but stable_for (--stable-for) is %s",
-				m.Label(), round(age), required)
+				m.DisplayName(), round(age), required)
 		}
 	}
 	return nil
@@ -301,11 +301,11 @@ func defragmenting(_ context.Context, c *remediate.RunContext, _ *remediate.Step
 		}
 
 		if m.Process.DefragInflight || m.Failure == etcd.ReasonDefragmenting {
-			return remediate.RefuseFor(soon, "%s is being defragmented", m.Label())
+			return remediate.RefuseFor(soon, "%s is being defragmented", m.DisplayName())
 		}
 		return remediate.RefuseFor(soon,
 			"%s is not reporting its status, and its /metrics cannot be read to rule out a defragmentation",
-			m.Label())
+			m.DisplayName())
 	}
 	return nil
 }
@@ -315,7 +315,7 @@ func clock(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error 
 	for _, m := range c.Seen.Reachable() {
 		if m.Process.SkewMin > maxSkew || m.Process.SkewMax < -maxSkew {
 			return refuseMaintenance(c, "the clock of %s differs from the local clock by more than %s; check time synchronization on both hosts",
-				m.Label(), maxSkew)
+				m.DisplayName(), maxSkew)
 		}
 	}
 	return nil

@@ -62,12 +62,12 @@ func (o Options) disk(ctx context.Context, c *remediate.RunContext, s *remediate
 func checkDataDir(c *remediate.RunContext, m etcd.MemberState, dir string, copySize float64) error {
 	free, volume, err := diskSpace(dir)
 	if err != nil {
-		return unknownDisk(c, fmt.Sprintf("%s (%v)", m.Label(), err))
+		return unknownDisk(c, fmt.Sprintf("%s (%v)", m.DisplayName(), err))
 	}
 
 	if need := copySize + reserve(volume); free < need {
 		return remediate.Refuse("%s has %s free in %s, but a defragmentation needs at least %s; free some space or enlarge the disk",
-			m.Label(), display.Size(free), dir, display.Size(need))
+			m.DisplayName(), display.Size(free), dir, display.Size(need))
 	}
 	return nil
 }
@@ -77,7 +77,7 @@ func votersWithoutDataDir(c *remediate.RunContext) string {
 	var names []string
 	for _, voter := range c.Seen.Voters() {
 		if voter.Up() && c.DataDirs[voter.URL] == "" {
-			names = append(names, voter.Label())
+			names = append(names, voter.DisplayName())
 		}
 	}
 
@@ -143,10 +143,10 @@ func (o Options) queryDisk(
 			continue
 		case series["mountpoint"] != "" && !strings.Contains(query, "mountpoint"):
 			return remediate.Refuse("query %s does not select the mountpoint of the data directory of %s",
-				query, m.Label())
+				query, m.DisplayName())
 		case freeBytes.MatchString(string(series[model.MetricNameLabel])) && float64(sample.Value) < need:
 			return remediate.Refuse("%s has %s free according to query %s, but a defragmentation needs %s",
-				m.Label(), display.Size(float64(sample.Value)), query, display.Size(need))
+				m.DisplayName(), display.Size(float64(sample.Value)), query, display.Size(need))
 		case sample.Value > 0:
 			found = true
 		}
@@ -154,7 +154,7 @@ func (o Options) queryDisk(
 
 	if !found {
 		return remediate.Refuse("query %s returns no series for %s: its disk is too full, or no label identifies the member",
-			query, m.Label())
+			query, m.DisplayName())
 	}
 	return nil
 }

@@ -126,7 +126,7 @@ func checkMemberList(o *etcd.Observation) error {
 }
 
 // unreachable explains why the cluster cannot be reached, using one endpoint as an example.
-func unreachable(e etcd.Answers) error {
+func unreachable(e etcd.EndpointState) error {
 	switch e.Failure {
 	case etcd.ReasonTLS:
 		return fmt.Errorf("cannot connect to %s: %w; check the URL and the certificates (tls, or --etcd.ca-file, --etcd.cert-file and --etcd.key-file)",
@@ -145,9 +145,9 @@ func checkProcesses(o *etcd.Observation) error {
 		switch {
 		case m.ProcessErr != nil:
 			return fmt.Errorf("the start time and clock of %s are unknown (set metrics_urls if it serves /metrics at another URL): %w",
-				m.Label(), m.ProcessErr)
+				m.DisplayName(), m.ProcessErr)
 		case m.Process.Started.IsZero() || m.Process.SkewMax <= m.Process.SkewMin:
-			return fmt.Errorf("the start time and clock of %s are unknown", m.Label())
+			return fmt.Errorf("the start time and clock of %s are unknown", m.DisplayName())
 		}
 	}
 	return nil
@@ -168,9 +168,9 @@ func target(c *remediate.RunContext, s *remediate.Step) (etcd.MemberState, error
 	case !ok:
 		return m, fmt.Errorf("member %s is not in the member list", s.MemberID)
 	case !m.Up():
-		return m, fmt.Errorf("the status of %s is unknown: %w", m.Label(), m.StatusErr)
+		return m, fmt.Errorf("the status of %s is unknown: %w", m.DisplayName(), m.StatusErr)
 	case m.Status.DBInUse <= 0:
-		return m, fmt.Errorf("the database size of %s is unknown", m.Label())
+		return m, fmt.Errorf("the database size of %s is unknown", m.DisplayName())
 	}
 	return m, nil
 }

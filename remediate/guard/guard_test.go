@@ -119,11 +119,11 @@ func newScene() *scene {
 }
 
 // m returns the responses of member n's endpoint.
-func (s *scene) m(n int) *etcd.Answers { return &s.Seen.Endpoints[n-1] }
+func (s *scene) m(n int) *etcd.EndpointState { return &s.Seen.Endpoints[n-1] }
 
 func (s *scene) fail(n int) { etcdtest.Fail(s.m(n), etcd.ReasonRefused) }
 
-func (s *scene) each(f func(e *etcd.Answers)) {
+func (s *scene) each(f func(e *etcd.EndpointState)) {
 	for i := range s.Seen.Endpoints {
 		f(&s.Seen.Endpoints[i])
 	}
@@ -218,7 +218,7 @@ func TestIncomplete(t *testing.T) {
 	}{
 		"no observation": {change: func(s *scene) { s.Seen = &etcd.Observation{} }, want: clusterGuards},
 		"no member list": {
-			change: func(s *scene) { s.each(func(e *etcd.Answers) { e.List = nil }) },
+			change: func(s *scene) { s.each(func(e *etcd.EndpointState) { e.List = nil }) },
 			want:   clusterGuards,
 		},
 		"no voters": {
@@ -262,7 +262,7 @@ func TestIncomplete(t *testing.T) {
 			want:   []string{"corrupt"},
 		},
 		"no version": {
-			change: func(s *scene) { s.each(func(e *etcd.Answers) { e.Status.Version = "" }) },
+			change: func(s *scene) { s.each(func(e *etcd.EndpointState) { e.Status.Version = "" }) },
 			want:   []string{"version"},
 		},
 		"queries, no URL": {
@@ -443,7 +443,7 @@ func TestLimits(t *testing.T) {
 func TestCluster(t *testing.T) {
 	version := func(v string, more ...func(*scene)) func(*scene) {
 		return func(s *scene) {
-			s.each(func(e *etcd.Answers) { e.Status.Version = v })
+			s.each(func(e *etcd.EndpointState) { e.Status.Version = v })
 			for _, f := range more {
 				f(s)
 			}
@@ -513,7 +513,7 @@ func TestCluster(t *testing.T) {
 		{
 			guard:  "health",
 			name:   "leader is a learner",
-			change: func(s *scene) { s.each(func(e *etcd.Answers) { e.Status.Leader = 4 }) },
+			change: func(s *scene) { s.each(func(e *etcd.EndpointState) { e.Status.Leader = 4 }) },
 			want:   "disagree on the leader",
 		},
 		{

@@ -33,7 +33,7 @@ func voters(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error
 
 // permission refuses if the etcd user lacks the root role, so that a run does not fail halfway.
 func permission(ctx context.Context, c *remediate.RunContext, _ *remediate.Step) error {
-	m, ok := c.Seen.Reader()
+	m, ok := c.Seen.MemberForReads()
 	if !ok || len(c.Run.Steps) > 0 || c.NeedsRescue() {
 		return nil
 	}
@@ -88,7 +88,7 @@ func quota(_ context.Context, c *remediate.RunContext, s *remediate.Step) error 
 	}
 	if used := float64(m.Status.DBInUse); m.Quota > 0 && used > remediate.DisarmBelow*float64(m.Quota) {
 		return remediate.Refuse("%s uses %s of its quota of %s, and defragmenting will not change that; delete keys or raise the quota",
-			m.Label(), display.Size(used), display.Size(float64(m.Quota)))
+			m.DisplayName(), display.Size(used), display.Size(float64(m.Quota)))
 	}
 	return nil
 }
@@ -110,7 +110,7 @@ func checkDisarm(c *remediate.RunContext, s *remediate.Step) (warning error) {
 
 	for _, m := range c.Seen.Reachable() {
 		if m.Status.DBSize <= 0 {
-			return fmt.Errorf("the database size of %s is unknown", m.Label())
+			return fmt.Errorf("the database size of %s is unknown", m.DisplayName())
 		}
 
 		used := float64(m.Status.DBSize) / float64(limit)
@@ -119,7 +119,7 @@ func checkDisarm(c *remediate.RunContext, s *remediate.Step) (warning error) {
 		}
 
 		problem := fmt.Sprintf("the database of %s is %s, which is not below %g%% of the quota of %s",
-			m.Label(), display.Size(m.Status.DBSize), 100*remediate.DisarmBelow, display.Size(limit))
+			m.DisplayName(), display.Size(m.Status.DBSize), 100*remediate.DisarmBelow, display.Size(limit))
 		remedy := "free space with etcd_remediator run recover_space"
 		if m.Learner {
 			remedy = "etcd does not defragment learners, so stop it or run etcdctl member remove " + etcd.FormatID(m.ID)
@@ -184,7 +184,7 @@ func maxPause(_ context.Context, c *remediate.RunContext, s *remediate.Step) err
 	}
 
 	estimate := fmt.Sprintf("%s would not respond for about %.0f s (%s at %s/s, %s), and max_pause is %s",
-		m.Label(), seconds, display.Size(m.Status.DBInUse), display.Size(rate), source, c.Policy.Defrag.MaxPause)
+		m.DisplayName(), seconds, display.Size(m.Status.DBInUse), display.Size(rate), source, c.Policy.Defrag.MaxPause)
 	mayBeKilled := seconds > livenessPause.Seconds()
 	quorumNeedsIt := len(c.Seen.HealthyVoters()) <= etcd.QuorumSize(len(c.Seen.Voters()))
 
@@ -203,7 +203,7 @@ func maxPause(_ context.Context, c *remediate.RunContext, s *remediate.Step) err
 // values refuses a plan if the first page of events is encrypted at rest. This is only an early check:
 // the step that deletes events examines each value.
 func values(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
-	m, ok := c.Seen.Reader()
+	m, ok := c.Seen.MemberForReads()
 	if !s.Tentative || !ok {
 		return nil
 	}

@@ -28,7 +28,7 @@ func (a *activity) add(o *etcd.Observation) {
 	if isBusy(a.latest, o) {
 		a.busy = o.At
 	}
-	if m, ok := o.Reader(); ok && m.Status.RaftTerm != a.term {
+	if m, ok := o.MemberForReads(); ok && m.Status.RaftTerm != a.term {
 		a.term = m.Status.RaftTerm
 		a.termSince = o.At
 	}

@@ -30,7 +30,7 @@ type Options struct {
 	Cluster string
 	// Observe observes the cluster once and returns within a few seconds. After a gap it is called
 	// with etcd.Processes, because the members' start times show whether the cluster was restored.
-	Observe func(ctx context.Context, extra etcd.Extra) *etcd.Observation
+	Observe func(ctx context.Context, extra etcd.ObserveOption) *etcd.Observation
 	// Every is the interval between observations. The default is 5 seconds.
 	Every time.Duration
 	// Store keeps the revision samples across restarts. It is optional.

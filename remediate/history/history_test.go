@@ -42,7 +42,7 @@ func cluster() *etcd.Observation {
 		label := string(rune('a' + id - 1))
 		o.Members = append(o.Members, etcd.MemberState{
 			Member: etcd.Member{ID: id, Name: label, ClientURLs: []string{"https://" + label + ":2379"}},
-			Answers: etcd.Answers{
+			EndpointState: etcd.EndpointState{
 				Endpoint: etcd.Endpoint{URL: "https://" + label + ":2379"},
 				Status: etcd.Status{
 					ClusterID:        77,
@@ -137,7 +137,7 @@ func TestRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
 		calls := []time.Duration{}
-		observe := func(ctx context.Context, extra etcd.Extra) *etcd.Observation {
+		observe := func(ctx context.Context, extra etcd.ObserveOption) *etcd.Observation {
 			if ctx.Err() != nil {
 				return nil
 			}

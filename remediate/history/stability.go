@@ -52,7 +52,7 @@ func newView(o *etcd.Observation) view {
 	responding := 0
 	for _, m := range o.Members {
 		list.Members = append(list.Members, m.Member)
-		v.names[m.ID] = m.Label()
+		v.names[m.ID] = m.DisplayName()
 		if m.Up() {
 			v.versions[m.ID] = m.Status.Version
 		}

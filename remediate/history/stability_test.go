@@ -59,7 +59,7 @@ func TestUnstable(t *testing.T) {
 		"no observation": {problem: func(s *scene) { s.seen = nil }, want: "the cluster was not observed"},
 		"unknown member": {
 			problem: func(s *scene) {
-				s.seen.Endpoints = []etcd.Answers{{
+				s.seen.Endpoints = []etcd.EndpointState{{
 					Endpoint: etcd.Endpoint{URL: "https://x:2379"},
 					List:     &etcd.MemberList{},
 					Status:   etcd.Status{MemberID: 9},

@@ -80,7 +80,7 @@ type State struct {
 }
 
 // Open opens the state file in dir, creating it if necessary. The only error is ErrInUse. If the file
-// is damaged or not writable, Open succeeds, but only dry runs are allowed, and Fit returns the reason.
+// is damaged or not writable, Open succeeds, but only dry runs are allowed, and Err returns the reason.
 func Open(dir string, log *slog.Logger) (*State, error) {
 	s := &State{dir: dir, log: log, now: time.Now, samples: map[string][]history.Sample{}}
 
@@ -265,8 +265,8 @@ func (s *State) Close() error {
 	return s.db.Close()
 }
 
-// Fit returns the reason why only dry runs are allowed, or nil if the state is usable.
-func (s *State) Fit() error {
+// Err returns the reason why only dry runs are allowed, or nil if the state is usable.
+func (s *State) Err() error {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 
@@ -397,7 +397,7 @@ func (s *State) setMeta(change func(*meta)) error {
 
 // Ledger implements remediate.State.
 func (s *State) Ledger() remediate.Ledger {
-	fault := s.Fit()
+	fault := s.Err()
 
 	s.mu.RLock()
 	defer s.mu.RUnlock()

@@ -248,13 +248,13 @@ func TestDamage(t *testing.T) {
 			}
 
 			// A dry run may need none of the pages that a truncated file has lost.
-			if err := Read(s.dir, discard).Fit(); err == nil && name != "truncated" {
+			if err := Read(s.dir, discard).Err(); err == nil && name != "truncated" {
 				t.Error("Read did not detect the damage")
 			}
 
 			for range 2 {
 				s = open(t, s.dir)
-				if err := s.Fit(); err == nil || !strings.Contains(err.Error(), "damaged") {
+				if err := s.Err(); err == nil || !strings.Contains(err.Error(), "damaged") {
 					t.Fatalf("got %v, want an error about the damage", err)
 				}
 				if err := s.Accept([]Alert{{Policy: "p", Cluster: "prod", Fingerprint: "1"}}); err != nil {
@@ -266,7 +266,7 @@ func TestDamage(t *testing.T) {
 			if err := os.Remove(s.path(damagedName)); err != nil {
 				t.Fatal(err)
 			}
-			if err := open(t, s.dir).Fit(); err != nil {
+			if err := open(t, s.dir).Err(); err != nil {
 				t.Error(err)
 			}
 		})
@@ -281,7 +281,7 @@ func TestUnwritable(t *testing.T) {
 	}
 
 	s := open(t, filepath.Join(dir, "state"))
-	if s.Fit() == nil || s.Accept([]Alert{{Policy: "p"}}) == nil || s.Pause("ann") == nil {
+	if s.Err() == nil || s.Accept([]Alert{{Policy: "p"}}) == nil || s.Pause("ann") == nil {
 		t.Error("a write succeeded without a state file")
 	}
 
@@ -304,7 +304,7 @@ func TestSharedDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if err := open(t, dir).Fit(); err == nil || !strings.Contains(err.Error(), "chmod 700") {
+	if err := open(t, dir).Err(); err == nil || !strings.Contains(err.Error(), "chmod 700") {
 		t.Errorf("got %v, want an error about the permissions", err)
 	}
 }
@@ -312,7 +312,7 @@ func TestSharedDirectory(t *testing.T) {
 // TestRead checks that Read creates no file and does not keep the state locked.
 func TestRead(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "state")
-	if err := Read(dir, discard).Fit(); err != nil {
+	if err := Read(dir, discard).Err(); err != nil {
 		t.Errorf("without a state: %v", err)
 	}
 	if _, err := os.Stat(dir); !errors.Is(err, os.ErrNotExist) {
@@ -321,7 +321,7 @@ func TestRead(t *testing.T) {
 
 	s := open(t, dir)
 	r := run(t, s, time.Now(), remediate.Succeeded, 50)
-	if err := Read(dir, discard).Fit(); !errors.Is(err, ErrInUse) {
+	if err := Read(dir, discard).Err(); !errors.Is(err, ErrInUse) {
 		t.Errorf("Read of an open state: got %v, want ErrInUse", err)
 	}
 	if _, err := Open(dir, discard); !errors.Is(err, ErrInUse) {
@@ -330,8 +330,8 @@ func TestRead(t *testing.T) {
 
 	_ = s.Close()
 	seen := Read(dir, discard)
-	if seen.Run(r.ID) == nil || seen.Fit() != nil {
-		t.Errorf("Read found the run: %t; error: %v", seen.Run(r.ID) != nil, seen.Fit())
+	if seen.Run(r.ID) == nil || seen.Err() != nil {
+		t.Errorf("Read found the run: %t; error: %v", seen.Run(r.ID) != nil, seen.Err())
 	}
 	reopen(t, s)
 }

@@ -77,7 +77,7 @@ func both(first, second change) change {
 // configured keeps only the endpoints with these indexes.
 func configured(endpoints ...int) change {
 	return func(o *etcd.Observation) {
-		var kept []etcd.Answers
+		var kept []etcd.EndpointState
 		for _, i := range endpoints {
 			kept = append(kept, o.Endpoints[i])
 		}
@@ -321,7 +321,7 @@ func checkQuorum(t *testing.T, want scenario, o *etcd.Observation, families []*d
 func checkStatusPage(t *testing.T, want scenario, scraper *collector.Scraper) {
 	t.Helper()
 	var names []string
-	for _, p := range app.Problems(scraper.Last(), time.Now()) {
+	for _, p := range app.Diagnose(scraper.Last(), time.Now()) {
 		if slices.Contains(alerts, p.Alert) {
 			names = append(names, p.Alert)
 		}

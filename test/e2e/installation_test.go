@@ -106,7 +106,7 @@ func TestInstallationOnNodes(t *testing.T) {
 		check(t, e.get(t, "/metrics", timeoutHeader, "10", "Authorization", basicAuth).has(http.StatusOK))
 	}
 	must(t, l.Snapshot(t.Context(), filepath.Join(node, "backups", "a.db")))
-	must(t, backup.WriteDrill(filepath.Join(node, "drill.json"), backup.Drill{Time: time.Now(), Success: true}))
+	must(t, backup.WriteDrillResult(filepath.Join(node, "drill.json"), backup.DrillResult{Time: time.Now(), Success: true}))
 	awaitInstallation(t, flags, 0,
 		"ok exporter",
 		"ok scrapes",
@@ -133,7 +133,7 @@ func TestInstallationOnNodes(t *testing.T) {
 
 	// The damaged backup has the size of a complete snapshot: one page and a checksum.
 	write(t, filepath.Join(node, "backups", "b.db"), strings.Repeat("x", 4096+32))
-	must(t, backup.WriteDrill(filepath.Join(node, "drill.json"), backup.Drill{Time: time.Now()}), members[2].Kill())
+	must(t, backup.WriteDrillResult(filepath.Join(node, "drill.json"), backup.DrillResult{Time: time.Now()}), members[2].Kill())
 	exporters[0].stop(t)
 	awaitInstallation(t, flags, 1,
 		"FAILED exporter .*connection refused",

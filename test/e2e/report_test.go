@@ -110,8 +110,8 @@ func TestReportKeyNames(t *testing.T) {
 
 	dir := t.TempDir()
 	must(t, l.Snapshot(t.Context(), filepath.Join(dir, "monday.db")))
-	drill := backup.Drill{Time: time.Now(), Reason: "cannot read /registry/secrets/a/PRIVATE"}
-	must(t, backup.WriteDrill(filepath.Join(dir, "drill.json"), drill))
+	drill := backup.DrillResult{Time: time.Now(), Reason: "cannot read /registry/secrets/a/PRIVATE"}
+	must(t, backup.WriteDrillResult(filepath.Join(dir, "drill.json"), drill))
 
 	// Without authentication, the exporter may read all keys.
 	report := runExporter(t, "report", "--etcd.endpoints="+l.Endpoints()[0], longScrapeTimeout)

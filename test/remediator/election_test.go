@@ -46,7 +46,7 @@ func (c *cluster) campaign(name string) *candidate {
 	connections, err := etcd.NewCluster(config.Cluster{Name: "lab", Endpoints: urls, ProbeKey: "health"}, logger)
 	must(c.t, err)
 	c.t.Cleanup(connections.Close)
-	e, err := mutate.New(connections).Elect(electionPrefix, name, electionTTL, logger)
+	e, err := mutate.New(connections).NewElection(electionPrefix, name, electionTTL, logger)
 	must(c.t, err)
 
 	ctx, cancel := context.WithCancel(c.t.Context())

@@ -75,7 +75,7 @@ func TestKill(t *testing.T) {
 		if err != nil {
 			t.Fatalf("round %d: %v", round, err)
 		}
-		if err := s.Fit(); err != nil {
+		if err := s.Err(); err != nil {
 			t.Fatalf("round %d: %v", round, err)
 		}
 
@@ -163,23 +163,23 @@ func TestFullDisk(t *testing.T) {
 			t.Fatal("the disk did not fill up")
 		}
 	}
-	if stored == 0 || s.Fit() == nil || len(s.Alerts()) != stored {
-		t.Errorf("found %d of %d stored alerts; state error: %v", len(s.Alerts()), stored, s.Fit())
+	if stored == 0 || s.Err() == nil || len(s.Alerts()) != stored {
+		t.Errorf("found %d of %d stored alerts; state error: %v", len(s.Alerts()), stored, s.Err())
 	}
 
 	// Restart while the disk is full.
 	_ = s.Close()
 	s = open()
 	if len(s.Alerts()) != stored {
-		t.Errorf("found %d of %d alerts after a restart; state error: %v", len(s.Alerts()), stored, s.Fit())
+		t.Errorf("found %d of %d alerts after a restart; state error: %v", len(s.Alerts()), stored, s.Err())
 	}
 
 	// Free some space.
 	if err := os.Remove(filepath.Join(dir, "other")); err != nil {
 		t.Fatal(err)
 	}
-	if err := accept("again"); err != nil || s.Fit() != nil || len(s.Alerts()) != stored+1 {
-		t.Errorf("with space again: %v, %v, %d alerts", err, s.Fit(), len(s.Alerts()))
+	if err := accept("again"); err != nil || s.Err() != nil || len(s.Alerts()) != stored+1 {
+		t.Errorf("with space again: %v, %v, %d alerts", err, s.Err(), len(s.Alerts()))
 	}
 	_ = s.Close()
 }

@@ -50,7 +50,7 @@ type sizes struct {
 
 // storeResult is the result of checking a backup store.
 type storeResult struct {
-	backup.Report
+	backup.StoreStatus
 	config backup.Config
 	done   bool // whether the store was listed and verified in time
 }
@@ -179,7 +179,7 @@ func collectAll(ctx context.Context, scraper *collector.Scraper, o *etcd.Observa
 
 // lacksClocks reports whether the clock skew of any reachable endpoint is still being measured.
 func lacksClocks(r *collector.Results) bool {
-	return r.Failing["clock"] == nil && slices.ContainsFunc(r.Endpoints, func(e etcd.Answers) bool {
+	return r.Failing["clock"] == nil && slices.ContainsFunc(r.Endpoints, func(e etcd.EndpointState) bool {
 		_, known := r.Clocks[e.URL]
 		return e.Up() && !known
 	})
@@ -239,13 +239,13 @@ func checkStore(ctx context.Context, store *backup.Store, o *etcd.Observation) s
 			store.Verify(ctx)
 		}
 	})
-	return storeResult{Report: store.Report(), config: store.Config, done: done}
+	return storeResult{StoreStatus: store.Status(), config: store.Config, done: done}
 }
 
 // estimate estimates what takes up space in the database. If the database is nearly full, it uses the
 // same thorough method as etcd_remediator.
 func (in *inspection) estimate(ctx context.Context, cluster *etcd.Cluster, o *etcd.Observation) *sizes {
-	reader, ok := o.Reader()
+	reader, ok := o.MemberForReads()
 	if reachable := o.Reachable(); !ok && len(reachable) > 0 { // the estimate does not need a quorum
 		reader = reachable[0]
 	}
@@ -255,7 +255,7 @@ func (in *inspection) estimate(ctx context.Context, cluster *etcd.Cluster, o *et
 	}
 
 	effort := keyspace.Quick
-	if o.NoSpace() || quotaLevel(&reader.Answers) > OK {
+	if o.NoSpace() || quotaLevel(&reader.EndpointState) > OK {
 		effort = keyspace.Thorough
 	}
 
@@ -300,7 +300,7 @@ func (in *inspection) problems(now time.Time) []Diagnosis {
 		return all
 	}
 
-	for _, p := range Problems(in.Results, now) {
+	for _, p := range Diagnose(in.Results, now) {
 		if in.isMisleading(p) {
 			continue
 		}
@@ -354,7 +354,7 @@ func (in *inspection) memberGaps() []string {
 	}
 	for _, m := range in.Members {
 		if health := m.Healthy(); health.Status == etcd.Unknown && !m.CannotConnect() {
-			gaps = append(gaps, m.Label()+": "+health.Reason)
+			gaps = append(gaps, m.DisplayName()+": "+health.Reason)
 		}
 	}
 
@@ -376,8 +376,8 @@ func (in *inspection) memberGaps() []string {
 }
 
 // strayEndpoints returns the endpoints that are not known to belong to a member in the member list.
-func (in *inspection) strayEndpoints() []etcd.Answers {
-	return slices.DeleteFunc(slices.Clone(in.Endpoints), func(e etcd.Answers) bool {
+func (in *inspection) strayEndpoints() []etcd.EndpointState {
+	return slices.DeleteFunc(slices.Clone(in.Endpoints), func(e etcd.EndpointState) bool {
 		if e.Up() {
 			_, listed := in.Member(e.Status.MemberID)
 			return listed
@@ -411,7 +411,7 @@ func (in *inspection) backupGaps() []string {
 			gaps = append(gaps, fmt.Sprintf("%s: %v", s.config.Name, in.late))
 		case s.Err != nil: // already reported
 		case isUndecided || s.Partial():
-			gaps = append(gaps, describeProblems(s.config, s.Report))
+			gaps = append(gaps, describeProblems(s.config, s.StoreStatus))
 		}
 	}
 	return gaps

@@ -45,9 +45,9 @@ type clusterView struct {
 	Level    Level
 	Problems []Diagnosis
 	Facts    []fact
-	Voters   string        // healthy voters, such as "2 of 3"; empty if no members are known
-	Largest  *etcd.Answers // the endpoint with the largest database, or nil
-	Age      string        // time since the last scrape
+	Voters   string              // healthy voters, such as "2 of 3"; empty if no members are known
+	Largest  *etcd.EndpointState // the endpoint with the largest database, or nil
+	Age      string              // time since the last scrape
 }
 
 // fact is an entry in the summary of a cluster.
@@ -100,8 +100,8 @@ func (p page) write(w io.Writer, clusters []scrapedCluster) error {
 
 func templateFuncs(now time.Time) template.FuncMap {
 	return template.FuncMap{
-		"clean":        func(s string) string { return display.Clean(s, 200) },
-		"detail":       func(s string) string { return display.Clean(s, 500) },
+		"clean":        func(s string) string { return display.Sanitize(s, 200) },
+		"detail":       func(s string) string { return display.Sanitize(s, 500) },
 		"plural":       english.Plural,
 		"bytes":        display.Size[int64],
 		"comma":        humanize.Comma,
@@ -119,9 +119,9 @@ func templateFuncs(now time.Time) template.FuncMap {
 func viewOf(c scrapedCluster, now time.Time) clusterView {
 	v := clusterView{scrapedCluster: c, State: "not scraped yet", Level: Unknown}
 	if c.Last != nil {
-		v.Problems = Problems(c.Last, now)
+		v.Problems = Diagnose(c.Last, now)
 		v.Largest = largestDatabase(c.Last.Endpoints)
-		v.Age = display.Whole(now.Sub(c.Last.At))
+		v.Age = display.Duration(now.Sub(c.Last.At))
 		v.describeQuorum()
 		v.describeVoters()
 		v.describeData()
@@ -153,8 +153,8 @@ func configProblem(c scrapedCluster) Diagnosis {
 }
 
 // largestDatabase returns the endpoint with the largest database, or nil if all are down.
-func largestDatabase(endpoints []etcd.Answers) *etcd.Answers {
-	var largest *etcd.Answers
+func largestDatabase(endpoints []etcd.EndpointState) *etcd.EndpointState {
+	var largest *etcd.EndpointState
 	for i, e := range endpoints {
 		if !e.Up() {
 			continue
@@ -167,7 +167,7 @@ func largestDatabase(endpoints []etcd.Answers) *etcd.Answers {
 }
 
 func (v *clusterView) addFact(name, format string, args ...any) {
-	v.Facts = append(v.Facts, fact{Name: name, Value: display.Clean(fmt.Sprintf(format, args...), 200)})
+	v.Facts = append(v.Facts, fact{Name: name, Value: display.Sanitize(fmt.Sprintf(format, args...), 200)})
 }
 
 // describeQuorum adds the quorum, and sets the state that the cluster has if no problem is found.
@@ -224,7 +224,7 @@ func (v *clusterView) describeVoters() {
 // describeData adds the leader, the revisions, the exporter that counts keys, and the alarms.
 func (v *clusterView) describeData() {
 	if leader, ok := v.Last.Leader(); ok {
-		v.addFact("Leader", "%s", leader.Label())
+		v.addFact("Leader", "%s", leader.DisplayName())
 	}
 	if revision := v.Last.Revision(); revision > 0 {
 		v.addFact("Revision", "%s", humanize.Comma(revision))

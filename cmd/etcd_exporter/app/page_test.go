@@ -158,7 +158,7 @@ func TestProblems(t *testing.T) {
 		r.Join(&last, nil)
 
 		var got []string
-		for _, p := range Problems(r, now) {
+		for _, p := range Diagnose(r, now) {
 			got = append(got, fmt.Sprint(p.Level, " ", p.Alert))
 		}
 		if strings.Join(got, ", ") != test.want {
@@ -256,7 +256,7 @@ func TestSlowReads(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		problems := fmt.Sprint(Problems(scraper.Last(), o.At))
+		problems := fmt.Sprint(Diagnose(scraper.Last(), o.At))
 		if strings.Contains(problems, "EtcdRequestsSlow") != scrape.want {
 			t.Errorf("scrape %+v: got problems %s", scrape, problems)
 		}

@@ -94,8 +94,8 @@ const (
 	recoverSpaceCommand = "etcd_remediator run recover_space"
 )
 
-// Problems returns the problems of a cluster, most severe first.
-func Problems(r *collector.Results, now time.Time) []Diagnosis {
+// Diagnose returns the problems of a cluster, most severe first.
+func Diagnose(r *collector.Results, now time.Time) []Diagnosis {
 	var found diagnoses
 	found.checkQuorum(r)
 	found.checkAgreement(r)
@@ -107,7 +107,7 @@ func Problems(r *collector.Results, now time.Time) []Diagnosis {
 	}
 	found.checkCertificates(r, now)
 	for _, store := range r.Backups {
-		found.checkStore(store.Config, store.Report(), r.Duty != nil, now)
+		found.checkStore(store.Config, store.Status(), r.Duty != nil, now)
 	}
 	found.checkCollectors(r)
 
@@ -139,7 +139,7 @@ func (ds *diagnoses) sort() {
 func (ds *diagnoses) checkQuorum(r *collector.Results) {
 	quorum := r.HasQuorum()
 	leader := r.HasLeader()
-	survivor := slices.IndexFunc(r.Endpoints, func(e etcd.Answers) bool {
+	survivor := slices.IndexFunc(r.Endpoints, func(e etcd.EndpointState) bool {
 		return e.Stalled && etcd.IsLoginTimeout(e.StatusErr)
 	})
 	seesAllMembers := len(r.Members) == len(r.Endpoints)
@@ -200,15 +200,15 @@ func (ds *diagnoses) checkMembers(r *collector.Results) {
 		case !m.Started():
 			ds.add(Warning, "EtcdMemberNotJoined", "A member was added but has never started", "%s", etcd.FormatID(m.ID))
 		case m.Learner:
-			ds.add(Warning, "EtcdMemberNotJoined", "A learner has not been promoted", "%s", m.Label())
+			ds.add(Warning, "EtcdMemberNotJoined", "A learner has not been promoted", "%s", m.DisplayName())
 		case health.Status == etcd.False:
-			ds.add(Warning, "EtcdMemberDown", "A member is down or unhealthy", "%s: %s", m.Label(), health.Reason)
+			ds.add(Warning, "EtcdMemberDown", "A member is down or unhealthy", "%s: %s", m.DisplayName(), health.Reason)
 		}
 	}
 }
 
 // checkEndpoint checks an endpoint's connection, quota, disks, read latency and clock.
-func (ds *diagnoses) checkEndpoint(r *collector.Results, e *etcd.Answers) {
+func (ds *diagnoses) checkEndpoint(r *collector.Results, e *etcd.EndpointState) {
 	switch {
 	case e.CannotConnect():
 		ds.add(Warning, "EtcdMonitoringDegraded", cannotConnect, "%s: %v", e.URL, e.StatusErr)
@@ -237,7 +237,7 @@ func (ds *diagnoses) checkEndpoint(r *collector.Results, e *etcd.Answers) {
 
 // checkDisks checks a member's disks. If the member is down, the size of its data is unknown, so only
 // the reserve is required.
-func (ds *diagnoses) checkDisks(e *etcd.Answers, disks []collector.Disk) {
+func (ds *diagnoses) checkDisks(e *etcd.EndpointState, disks []collector.Disk) {
 	for _, disk := range disks {
 		need := min(max(diskReserveShare*disk.Size, minDiskReserve), maxDiskReserve)
 		if !disk.WAL && e.Up() {
@@ -268,7 +268,7 @@ func (ds *diagnoses) checkCertificates(r *collector.Results, now time.Time) {
 
 // checkStore checks a store's backups and restore drills. With one exporter per member, they may be on
 // another member's host, so only the alerts can detect that they are missing everywhere.
-func (ds *diagnoses) checkStore(store backup.Config, r backup.Report, perMember bool, now time.Time) {
+func (ds *diagnoses) checkStore(store backup.Config, r backup.StoreStatus, perMember bool, now time.Time) {
 	if r.Checked.IsZero() {
 		return
 	}
@@ -285,7 +285,7 @@ func (ds *diagnoses) checkStore(store backup.Config, r backup.Report, perMember 
 	}
 }
 
-func (ds *diagnoses) checkBackupAge(store backup.Config, r backup.Report, now time.Time) {
+func (ds *diagnoses) checkBackupAge(store backup.Config, r backup.StoreStatus, now time.Time) {
 	var last time.Time
 	if r.Unverified != nil {
 		last = r.Unverified.Time
@@ -317,16 +317,16 @@ func (ds *diagnoses) checkNewestBackup(store backup.Config, f *backup.File) {
 		return
 	}
 
-	if f.Verdict.Valid() {
+	if f.Verification.Valid() {
 		ds.add(Warning, "EtcdBackupInvalid", "The newest backup is from another cluster",
 			"%s: %s: %s", store.Name, f.Name, f.Comparison.SameCluster.Reason)
 	} else {
 		ds.add(Warning, "EtcdBackupInvalid", "The newest backup cannot be restored",
-			"%s: %s: %v", store.Name, f.Name, f.Verdict.Problem)
+			"%s: %s: %v", store.Name, f.Name, f.Verification.Problem)
 	}
 }
 
-func (ds *diagnoses) checkDrill(store backup.Config, r backup.Report, now time.Time) {
+func (ds *diagnoses) checkDrill(store backup.Config, r backup.StoreStatus, now time.Time) {
 	const stale = "There is no recent restore drill"
 
 	switch {
@@ -411,7 +411,7 @@ func (d Diagnosis) withNextStep() Diagnosis {
 }
 
 // quotaLevel rates a member's database size against its quota. It returns OK if the quota is unknown.
-func quotaLevel(e *etcd.Answers) Level {
+func quotaLevel(e *etcd.EndpointState) Level {
 	switch used, known := e.QuotaUsed(); {
 	case !known || used < quotaWarning:
 		return OK
@@ -441,7 +441,7 @@ func certificateLevel(c collector.Certificate, now time.Time) Level {
 }
 
 // describeProblems returns the name of a store followed by its problems.
-func describeProblems(store backup.Config, r backup.Report) string {
+func describeProblems(store backup.Config, r backup.StoreStatus) string {
 	parts := []string{store.Name}
 	for _, p := range r.Problems {
 		parts = append(parts, p.Error())

@@ -169,7 +169,7 @@ func publicKeyFacts(private keyFacts) keyFacts {
 // position does not make it safe: applications put tokens and addresses anywhere in a key, and some
 // of them also use /registry/.
 func publicName(name string) string {
-	if kubernetes.WellKnown(name) {
+	if kubernetes.IsWellKnown(name) {
 		return name
 	}
 	return redacted

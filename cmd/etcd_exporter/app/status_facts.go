@@ -243,7 +243,7 @@ func (in *inspection) memberFacts(m etcd.MemberState) memberFacts {
 	}
 }
 
-func (in *inspection) endpointFacts(e etcd.Answers) endpointFacts {
+func (in *inspection) endpointFacts(e etcd.EndpointState) endpointFacts {
 	f := endpointFacts{
 		URL:        e.URL,
 		Discovered: e.Discovered,
@@ -355,7 +355,7 @@ func (in *inspection) newestFileFacts(s storeResult) *fileFacts {
 	if file.Size >= 0 {
 		f.SizeBytes = new(file.Size)
 	}
-	if v := file.Verdict; v != nil && v.Contents != nil {
+	if v := file.Verification; v != nil && v.Contents != nil {
 		f.Revision = new(v.Contents.Revision)
 		f.Keys = new(v.Contents.Keys)
 	}

@@ -33,7 +33,7 @@ type screen struct{ strings.Builder }
 // paragraph writes a prefix followed by wrapped text. Continuation lines are indented to match the prefix.
 func (s *screen) paragraph(prefix, text string) {
 	line := prefix
-	for i, word := range strings.Split(display.Clean(text, maxTextLength), " ") {
+	for i, word := range strings.Split(display.Sanitize(text, maxTextLength), " ") {
 		switch {
 		case i == 0:
 			line += word
@@ -59,7 +59,7 @@ func (s *screen) table(rows [][]string) {
 	w := tabwriter.NewWriter(s, 0, 0, 2, ' ', 0)
 	for _, row := range rows {
 		for i := range row {
-			row[i] = display.Clean(row[i], maxCellLength)
+			row[i] = display.Sanitize(row[i], maxCellLength)
 		}
 		fmt.Fprintln(w, strings.Join(row, "\t"))
 	}

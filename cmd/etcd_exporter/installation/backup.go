@@ -95,7 +95,7 @@ func (r *report) checkStoreFiles(p *process, store string) (isBroken, isReading 
 // checkBackupAge checks the age of the newest valid backup, which is on the node of p.
 func (r *report) checkBackupAge(p *process, store string, age time.Duration, isReading bool) {
 	interval := time.Duration(p.first("etcdops_backup_interval_seconds", "store", store).value) * time.Second
-	text := "the newest valid file in store " + store + " is " + display.Whole(age) + " old"
+	text := "the newest valid file in store " + store + " is " + display.Duration(age) + " old"
 
 	switch {
 	case age <= overdue*interval:
@@ -103,7 +103,7 @@ func (r *report) checkBackupAge(p *process, store string, age time.Duration, isR
 	case isReading:
 		r.add(pending, "backups", text+", and another file has not been verified yet", "", p.name())
 	default:
-		r.add(failed, "backups", text+", but a backup is due every "+display.Whole(interval),
+		r.add(failed, "backups", text+", but a backup is due every "+display.Duration(interval),
 			"fix the backup job, or correct backups.interval", p.name())
 	}
 }
@@ -127,9 +127,9 @@ func (r *report) checkDrill(exporters []*process, store string) {
 		r.add(unknown, "restore drill", "no result for store "+store+" yet",
 			"start the drill now with the command that helm get notes prints")
 	case p.first("etcdops_backup_restore_drill_success", "store", store).value == 1:
-		r.add(ok, "restore drill", "restored a backup from store "+store+" "+display.Whole(p.age(at))+" ago", "", p.name())
+		r.add(ok, "restore drill", "restored a backup from store "+store+" "+display.Duration(p.age(at))+" ago", "", p.name())
 	default:
-		r.add(failed, "restore drill", "failed for store "+store+" "+display.Whole(p.age(at))+" ago",
+		r.add(failed, "restore drill", "failed for store "+store+" "+display.Duration(p.age(at))+" ago",
 			"check the log of the drill's Job", p.name())
 	}
 }

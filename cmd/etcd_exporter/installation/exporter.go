@@ -90,7 +90,7 @@ func (r *report) checkScrapes(p *process) {
 	case last == 0:
 		r.add(failed, "scrapes", "Prometheus has not scraped the exporter since it started", advice, p.name())
 	case p.age(last) > lateScrape:
-		r.add(failed, "scrapes", "Prometheus last scraped the exporter "+display.Whole(p.age(last))+" ago",
+		r.add(failed, "scrapes", "Prometheus last scraped the exporter "+display.Duration(p.age(last))+" ago",
 			"check the Targets page in Prometheus", p.name())
 	default:
 		r.add(ok, "scrapes", "Prometheus is scraping the exporter", "", p.name())
@@ -269,7 +269,7 @@ func (r *report) checkCertificates(exporters []*process) {
 			if notAfter.Before(p.now) {
 				expired = true
 				text := fmt.Sprintf("the %s certificate %s expired at %s",
-					s.labels["role"], s.labels["subject"], display.Stamp(notAfter))
+					s.labels["role"], s.labels["subject"], display.Time(notAfter))
 				r.add(failed, "certificates", text, "renew it as described in the EtcdCertificateExpiring runbook", p.name())
 			}
 			if next.IsZero() || notAfter.Before(next) {
@@ -281,7 +281,7 @@ func (r *report) checkCertificates(exporters []*process) {
 	switch {
 	case expired: // already reported
 	case !next.IsZero():
-		r.add(ok, "certificates", "the next certificate expires at "+display.Stamp(next), "")
+		r.add(ok, "certificates", "the next certificate expires at "+display.Time(next), "")
 	case usesTLS:
 		r.add(notWatched, "certificates", "no exporter reports any certificates", "enable the tls collector")
 	default:

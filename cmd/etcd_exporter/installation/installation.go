@@ -123,9 +123,9 @@ func (r *report) print(w io.Writer) error {
 
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, f := range *r {
-		text := display.Clean(f.text, maxLength)
+		text := display.Sanitize(f.text, maxLength)
 		if len(f.where) > 0 {
-			text += " (" + display.Clean(strings.Join(slices.Compact(f.where), ", "), maxLength) + ")"
+			text += " (" + display.Sanitize(strings.Join(slices.Compact(f.where), ", "), maxLength) + ")"
 		}
 		fmt.Fprintf(table, "%s\t%s\t%s\n", f.outcome, f.subject, text)
 		if f.advice != "" {

@@ -109,7 +109,7 @@ func (r *report) checkHeartbeat(p *process) {
 	case last > 0 && p.age(last) <= lateHeartbeat:
 		r.add(ok, "heartbeat", "alerts are arriving from Prometheus through Alertmanager", "", p.name())
 	case last > 0:
-		r.add(failed, "heartbeat", "the last one arrived "+display.Whole(p.age(last))+" ago", advice, p.name())
+		r.add(failed, "heartbeat", "the last one arrived "+display.Duration(p.age(last))+" ago", advice, p.name())
 	case requests("200") == 0 && requests("401")+requests("403") > 0:
 		r.add(failed, "heartbeat", "all notifications were rejected because of invalid credentials",
 			"give Alertmanager the token from the bearer key of the remediator's Secret", p.name())

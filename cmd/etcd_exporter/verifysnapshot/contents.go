@@ -66,11 +66,11 @@ func writeDifference(out io.Writer, older, newer Result) error {
 	for _, name := range changedBuckets(newer.Buckets, older.Buckets) {
 		before := older.Buckets[name]
 		after := newer.Buckets[name]
-		fmt.Fprintf(out, "In addition, %s for %s: from %s to %s\n", usage.Signed(after.Bytes-before.Bytes),
+		fmt.Fprintf(out, "In addition, %s for %s: from %s to %s\n", usage.FormatSizeChange(after.Bytes-before.Bytes),
 			describeEntries(name), humanize.Comma(before.Entries), humanize.Comma(after.Entries))
 	}
 
-	return writeTables(out, change, usage.Signed)
+	return writeTables(out, change, usage.FormatSizeChange)
 }
 
 // writeTables prints the largest rows of each table. formatSize formats a number of bytes.
@@ -114,4 +114,4 @@ func describeEntries(bucket string) string {
 }
 
 // clean makes a name from a snapshot safe to print.
-func clean(text string) string { return display.Clean(text, 200) }
+func clean(text string) string { return display.Sanitize(text, 200) }

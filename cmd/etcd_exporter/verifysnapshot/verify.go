@@ -65,7 +65,7 @@ type Warning struct {
 
 // verdict returns the text for the VERDICT column.
 func (r Result) verdict() string {
-	details := r.Reason + ": " + display.Clean(r.Problem, 300)
+	details := r.Reason + ": " + display.Sanitize(r.Problem, 300)
 
 	switch {
 	case r.Valid:
@@ -126,7 +126,7 @@ func writeResults(out io.Writer, results []Result) error {
 
 		size := display.Size(max(r.SnapshotBytes, r.SizeBytes))
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%.12s\t%s\n",
-			display.Clean(r.File, 300), size, revision, keys, cmp.Or(r.SHA256, "-"), r.verdict())
+			display.Sanitize(r.File, 300), size, revision, keys, cmp.Or(r.SHA256, "-"), r.verdict())
 	}
 	if err := w.Flush(); err != nil {
 		return err
@@ -134,7 +134,7 @@ func writeResults(out io.Writer, results []Result) error {
 
 	for _, r := range results {
 		for _, warning := range r.Warnings {
-			fmt.Fprintf(out, "Warning: %s: %s\n", display.Clean(r.File, 300), warning.Problem)
+			fmt.Fprintf(out, "Warning: %s: %s\n", display.Sanitize(r.File, 300), warning.Problem)
 		}
 	}
 	return nil
@@ -152,7 +152,7 @@ func verify(ctx context.Context, name string, terminal io.Writer) Result {
 		if terminal != nil && time.Since(shown) > 100*time.Millisecond {
 			shown = time.Now()
 			percent := 100 * read / max(size, read, 1)
-			fmt.Fprintf(terminal, eraseLine+"%3d%% %s", percent, display.Clean(filepath.Base(name), 60))
+			fmt.Fprintf(terminal, eraseLine+"%3d%% %s", percent, display.Sanitize(filepath.Base(name), 60))
 		}
 	})
 	if terminal != nil {

@@ -161,8 +161,8 @@ func (e *engine) resume(r *http.Request) (any, error) {
 // missing run may not have access to Alertmanager's logs.
 func (e *engine) reject(w http.ResponseWriter, r *http.Request, status int, reason string) {
 	e.requestLog.next().Warn("request rejected",
-		"method", display.Clean(r.Method, 20),
-		"path", display.Clean(r.URL.Path, 200),
+		"method", display.Sanitize(r.Method, 20),
+		"path", display.Sanitize(r.URL.Path, 200),
 		"remote", r.RemoteAddr,
 		"status", status,
 		"reason", reason)

@@ -144,7 +144,7 @@ func (e *engine) caller(r *http.Request) string {
 	if remote {
 		name += " from " + host
 	}
-	return display.Clean(name, 200)
+	return display.Sanitize(name, 200)
 }
 
 // checkServe returns an error if serve would have nothing to do, or if unauthenticated callers could

@@ -135,7 +135,7 @@ func (e *engine) newCluster(wanted config.Cluster, r *config.Remediation) (*clus
 		Cluster: c.sampleKey(),
 		Store:   e.state,
 		Log:     log,
-		Observe: func(ctx context.Context, extra etcd.Extra) *etcd.Observation {
+		Observe: func(ctx context.Context, extra etcd.ObserveOption) *etcd.Observation {
 			ctx, cancel := context.WithTimeout(ctx, observeTimeout)
 			defer cancel()
 			return client.Observe(ctx, extra)
@@ -144,7 +144,7 @@ func (e *engine) newCluster(wanted config.Cluster, r *config.Remediation) (*clus
 	c.base.History = c.history
 
 	if r.Election.Enabled && e.serving() {
-		if c.election, err = mutate.New(client).Elect(r.Election.Prefix, e.replica, electionTTL, log); err != nil {
+		if c.election, err = mutate.New(client).NewElection(r.Election.Prefix, e.replica, electionTTL, log); err != nil {
 			c.close()
 			return nil, fmt.Errorf("cluster %s: %w", wanted.Name, err)
 		}
@@ -327,7 +327,7 @@ func (e *engine) leader(ctx context.Context, run *remediate.RunContext) (name st
 		return e.replica, true, nil
 	}
 
-	m, ok := run.Seen.Reader()
+	m, ok := run.Seen.MemberForReads()
 	if !ok {
 		return "", false, errors.New("no voting member responds to linearizable reads")
 	}

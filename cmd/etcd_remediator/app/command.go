@@ -399,7 +399,7 @@ func (p *progressPrinter) update(run *remediate.Run) {
 		fmt.Fprint(p.out, p.eraseLine())
 	case run.Progress == "" || p.quiet:
 	case p.terminal:
-		fmt.Fprint(p.out, p.eraseLine(), display.Clean(run.Progress, 78))
+		fmt.Fprint(p.out, p.eraseLine(), display.Sanitize(run.Progress, 78))
 	case time.Since(p.lastProgress) > progressInterval:
 		fmt.Fprintln(p.out, display.Printable(run.Progress))
 		p.lastProgress = time.Now()

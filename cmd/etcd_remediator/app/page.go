@@ -204,7 +204,7 @@ func (c clusterStatus) problems() (all []string) {
 
 	for _, m := range c.Seen.Voters() {
 		if !m.Up() && !m.Defragmenting() && !c.isUnreachable() {
-			all = append(all, "Member "+m.Label()+" of cluster "+c.Name+" is not responding")
+			all = append(all, "Member "+m.DisplayName()+" of cluster "+c.Name+" is not responding")
 		}
 	}
 
@@ -236,10 +236,10 @@ func (s status) OwnProblems() (all []string) {
 		all = append(all, "Only dry runs are allowed: "+s.Fault.Error())
 	}
 	if !s.Paused.IsZero() {
-		all = append(all, "Paused by "+s.PausedBy+" since "+display.Stamp(s.Paused))
+		all = append(all, "Paused by "+s.PausedBy+" since "+display.Time(s.Paused))
 	}
 	if !s.Heartbeat.IsZero() && s.Now.Sub(s.Heartbeat) > lateHeartbeat {
-		silence := display.Whole(s.Now.Sub(s.Heartbeat))
+		silence := display.Duration(s.Now.Sub(s.Heartbeat))
 		all = append(all, "No heartbeat from Alertmanager for "+silence+": alerts may not be arriving")
 	}
 	return all
@@ -279,7 +279,7 @@ func (s status) runProblems() (all []string) {
 		switch {
 		case r.Outcome == remediate.AwaitingApproval:
 			all = append(all,
-				"Run "+r.ID+" is awaiting approval until "+display.Stamp(r.ExpiresAt)+": etcd_remediator approve "+r.ID)
+				"Run "+r.ID+" is awaiting approval until "+display.Time(r.ExpiresAt)+": etcd_remediator approve "+r.ID)
 		case failed && !superseded[key]:
 			all = append(all, "The last "+r.Action+" on cluster "+r.Cluster+" "+string(r.Outcome)+": "+r.Reason)
 		}
@@ -362,7 +362,7 @@ func (s status) overview() overview {
 		r := row{status: s.only(c), Cluster: c}
 		problems := r.clusterProblems()
 		if len(problems) > 0 {
-			r.Problem = display.Clean(problems[0], 200)
+			r.Problem = display.Sanitize(problems[0], 200)
 			r.Others = len(problems) - 1
 		}
 
@@ -399,12 +399,12 @@ var pageHTML string
 var pageTemplate = template.Must(template.New("status").Funcs(template.FuncMap{
 	"size":  display.Size[int64],
 	"count": func(n int, word string) string { return english.Plural(n, word, "") },
-	"ago":   func(t time.Time) string { return display.Whole(time.Since(t)) + " ago" },
+	"ago":   func(t time.Time) string { return display.Duration(time.Since(t)) + " ago" },
 	"time": func(t time.Time) string {
 		if t.IsZero() {
 			return "–"
 		}
-		return display.Stamp(t)
+		return display.Time(t)
 	},
 }).Parse(pageHTML))
 

@@ -165,7 +165,7 @@ func Serve(ctx context.Context, o Options, reload <-chan os.Signal) error {
 		o.Logger.Warn("paused: no runs will start until the remediator is resumed",
 			"since", ledger.Paused, "by", ledger.PausedBy)
 	}
-	if err := s.Fit(); err != nil {
+	if err := s.Err(); err != nil {
 		o.Logger.Error("only dry runs are allowed", "err", err)
 	}
 	return e.serve(stopRuns, reload) //nolint:contextcheck // the engine holds the contexts

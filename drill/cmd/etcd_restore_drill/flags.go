@@ -88,9 +88,9 @@ func newFlags(stdout, stderr io.Writer) *flags {
 	f.drillFlags()
 	f.apiServerFlags()
 	f.app.Flag("log.level", "Only log messages with the given severity or above: debug, info, warn or error.").
-		Default("info").SetValue(cli.Word("--log.level", &f.logLevel, "debug", "info", "warn", "error"))
+		Default("info").SetValue(cli.Enum("--log.level", &f.logLevel, "debug", "info", "warn", "error"))
 	f.app.Flag("log.format", "Output format of log messages: logfmt or json.").
-		Default("logfmt").SetValue(cli.Word("--log.format", &f.logFormat, "logfmt", "json"))
+		Default("logfmt").SetValue(cli.Enum("--log.format", &f.logFormat, "logfmt", "json"))
 
 	f.app.Command(drillCommand, "Run a restore drill. This is the default command.").Default()
 
@@ -227,7 +227,7 @@ func (f *flags) newSettings(b config.Backup, log *slog.Logger) (settings, error)
 	if err != nil {
 		return settings{}, fmt.Errorf("backup store %s: %w", b.Name, err)
 	}
-	store.Complete = f.snapshot != ""
+	store.AssumeComplete = f.snapshot != ""
 
 	s := settings{
 		resultFile: f.resultFile,

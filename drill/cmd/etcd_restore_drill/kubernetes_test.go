@@ -177,7 +177,7 @@ func (c *cluster) snapshot(name string, ops ...clientv3.Op) string {
 
 // drillOutput is everything that a drill process produces.
 type drillOutput struct {
-	result  backup.Drill // zero if no result file was written
+	result  backup.DrillResult // zero if no result file was written
 	process *os.ProcessState
 	stdout  string
 	stderr  string
@@ -207,7 +207,7 @@ func (c *cluster) drill(snapshot, encryption string, args ...string) drillOutput
 		c.Errorf("the drill tried to reach another host:\n%s", &log)
 	}
 
-	result, err := backup.ReadDrill(name)
+	result, err := backup.ReadDrillResult(name)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		c.Error(err)
 	}

@@ -84,7 +84,7 @@ func runDrill(ctx context.Context, s settings) int {
 	}
 
 	if s.resultFile != "" {
-		if err := backup.WriteDrill(s.resultFile, result); err != nil {
+		if err := backup.WriteDrillResult(s.resultFile, result); err != nil {
 			log.Error("cannot write the result file", "success", result.Success, "reason", result.Reason, "err", err)
 			return exitNotRun
 		}

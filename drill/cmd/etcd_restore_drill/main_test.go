@@ -76,14 +76,14 @@ func (s site) leftovers(t *testing.T) int {
 }
 
 // run runs a drill, checks its exit status and returns the contents of the result file.
-func (s site) run(t *testing.T, want int) backup.Drill {
+func (s site) run(t *testing.T, want int) backup.DrillResult {
 	t.Helper()
 	var log bytes.Buffer
 	if status := run(t.Context(), s.args(), &log, &log); status != want {
 		t.Fatalf("exit status %d, want %d:\n%s", status, want, &log)
 	}
 
-	result, err := backup.ReadDrill(s.path("state/local.json"))
+	result, err := backup.ReadDrillResult(s.path("state/local.json"))
 	drilltest.Must(t, err)
 	return result
 }
@@ -120,7 +120,7 @@ func TestDrill(t *testing.T) {
 	write(good)
 	expectUnchanged := func() {
 		t.Helper()
-		if after, err := backup.ReadDrill(s.path("state/local.json")); err != nil || !reflect.DeepEqual(after, failed) {
+		if after, err := backup.ReadDrillResult(s.path("state/local.json")); err != nil || !reflect.DeepEqual(after, failed) {
 			t.Errorf("the result file has changed: %+v, %v", after, err)
 		}
 	}
@@ -180,7 +180,7 @@ func TestFile(t *testing.T) {
 		t.Fatalf("exit status %d:\n%s", status, &log)
 	}
 
-	result, err := backup.ReadDrill(s.path("r.json"))
+	result, err := backup.ReadDrillResult(s.path("r.json"))
 	drilltest.Must(t, err)
 	if !result.Success || result.Snapshot != filepath.Base(name) {
 		t.Errorf("got %+v, want a success for %s", result, filepath.Base(name))

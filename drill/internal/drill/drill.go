@@ -51,7 +51,7 @@ type restoreFunc func(
 type drill struct {
 	Options
 	work   *workdir.Dir
-	result backup.Drill
+	result backup.DrillResult
 
 	stage      member.Stage
 	stageStart time.Time
@@ -78,18 +78,18 @@ func (d *drill) begin(s member.Stage) {
 
 // Run runs a drill and removes its temporary data. A snapshot that cannot be restored is reported in
 // the result. An error means that the drill could not run, so nothing is known about the snapshot.
-func Run(ctx context.Context, o Options) (backup.Drill, error) {
+func Run(ctx context.Context, o Options) (backup.DrillResult, error) {
 	return run(ctx, &drill{Options: o, restore: member.Run})
 }
 
-func run(ctx context.Context, d *drill) (_ backup.Drill, err error) {
+func run(ctx context.Context, d *drill) (_ backup.DrillResult, err error) {
 	began := time.Now()
-	d.result = backup.Drill{Store: d.Name, Recovery: map[string]float64{}, Failures: map[string]int64{}}
+	d.result = backup.DrillResult{Store: d.Name, Recovery: map[string]float64{}, Failures: map[string]int64{}}
 	ctx, cancel := context.WithTimeoutCause(ctx, d.Timeout, member.ErrTimeout)
 	defer cancel()
 
 	if d.work, err = workdir.New(d.Directory, d.Log); err != nil {
-		return backup.Drill{}, err
+		return backup.DrillResult{}, err
 	}
 	defer func() {
 		if err := d.work.Remove(); err != nil {
@@ -109,7 +109,7 @@ func run(ctx context.Context, d *drill) (_ backup.Drill, err error) {
 		d.result.Reason = failed.Error()
 		d.result.Recovery = nil
 	} else if err != nil {
-		return backup.Drill{}, cmp.Or(context.Cause(ctx), err)
+		return backup.DrillResult{}, cmp.Or(context.Cause(ctx), err)
 	}
 	return d.result, nil
 }
@@ -120,7 +120,7 @@ func (d *drill) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	v := file.Verdict
+	v := file.Verification
 	if err := d.checkPrerequisites(v); err != nil {
 		return err
 	}
@@ -174,7 +174,7 @@ func (d *drill) choose(ctx context.Context) (*backup.File, error) {
 		return nil, fmt.Errorf("verify the snapshots: %w", context.Cause(ctx))
 	}
 
-	report := d.Store.Report()
+	report := d.Store.Status()
 	if report.Valid == nil {
 		return nil, d.noneValid(report)
 	}
@@ -188,15 +188,15 @@ func (d *drill) choose(ctx context.Context) (*backup.File, error) {
 
 // noneValid returns an error that explains why there is nothing to restore. It is a FailedError only if
 // the snapshots are missing or invalid, not if they could not be verified.
-func (d *drill) noneValid(r backup.Report) error {
+func (d *drill) noneValid(r backup.StoreStatus) error {
 	for _, p := range r.Problems {
 		if p.Reason == backup.ReasonUnreadable {
 			return fmt.Errorf("cannot verify all snapshots in the store: %w", &p)
 		}
 	}
 	for _, f := range []*backup.File{r.Newest, r.Unverified} {
-		if f != nil && f.Verdict != nil && f.Verdict.Skipped != nil {
-			return fmt.Errorf("cannot verify %s: %w", f.Name, f.Verdict.Skipped)
+		if f != nil && f.Verification != nil && f.Verification.Skipped != nil {
+			return fmt.Errorf("cannot verify %s: %w", f.Name, f.Verification.Skipped)
 		}
 	}
 
@@ -212,7 +212,7 @@ func (d *drill) noneValid(r backup.Report) error {
 	}
 
 	d.result.Snapshot = r.Newest.Name
-	if v := r.Newest.Verdict; v != nil {
+	if v := r.Newest.Verification; v != nil {
 		return member.Failed("no valid snapshot in the store: %w", v.Problem)
 	}
 	return fmt.Errorf("cannot verify %s: it changed during the verification", r.Newest.Name)
@@ -225,7 +225,7 @@ const (
 )
 
 // checkPrerequisites returns an error if this binary or this host cannot restore a valid snapshot.
-func (d *drill) checkPrerequisites(v *backup.Verdict) error {
+func (d *drill) checkPrerequisites(v *backup.Verification) error {
 	if err := restorable(v.Contents.StorageVersion); err != nil {
 		return err
 	}
@@ -273,14 +273,14 @@ func (d *drill) copySnapshot(ctx context.Context, f *backup.File) error {
 	if err != nil {
 		return fmt.Errorf("copy %s: %w", f.Name, err)
 	}
-	_, err = io.Copy(file, io.LimitReader(content, f.Verdict.Size+1)) // the free space was checked for this size
+	_, err = io.Copy(file, io.LimitReader(content, f.Verification.Size+1)) // the free space was checked for this size
 	if err = errors.Join(err, file.Close()); err != nil {
 		return fmt.Errorf("copy %s: %w", f.Name, err)
 	}
 
 	d.begin("verify")
 	copied, err := backup.VerifyFile(ctx, path, "", nil)
-	if err == nil && copied.SHA256 != f.Verdict.SHA256 {
+	if err == nil && copied.SHA256 != f.Verification.SHA256 {
 		err = errors.New("the file has changed")
 	}
 	if err != nil {

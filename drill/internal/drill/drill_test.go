@@ -34,7 +34,7 @@ func TestMain(m *testing.M) {
 }
 
 // runDrill runs a drill and checks that it leaves no files. If change is not nil, it adjusts the drill first.
-func runDrill(t *testing.T, backups string, change func(*drill)) (backup.Drill, error) {
+func runDrill(t *testing.T, backups string, change func(*drill)) (backup.DrillResult, error) {
 	t.Helper()
 	directory := t.TempDir()
 	log := slog.New(slog.DiscardHandler)
@@ -255,7 +255,7 @@ func TestChoice(t *testing.T) {
 			})
 
 			if test.wantErr != "" {
-				if err == nil || !strings.Contains(err.Error(), test.wantErr) || !reflect.DeepEqual(result, backup.Drill{}) {
+				if err == nil || !strings.Contains(err.Error(), test.wantErr) || !reflect.DeepEqual(result, backup.DrillResult{}) {
 					t.Errorf("%+v, %v; want an error with %q and no result", result, err, test.wantErr)
 				}
 				return

@@ -26,7 +26,7 @@ func Cluster(voters int) *etcd.Observation {
 
 	o := &etcd.Observation{}
 	for _, m := range list.Members {
-		o.Endpoints = append(o.Endpoints, etcd.Answers{
+		o.Endpoints = append(o.Endpoints, etcd.EndpointState{
 			Endpoint: etcd.Endpoint{URL: m.ClientURLs[0]},
 			List:     list,
 			Quota:    8000,
@@ -49,9 +49,9 @@ func Cluster(voters int) *etcd.Observation {
 }
 
 // Fail marks all requests to an endpoint as failed for the given reason.
-func Fail(e *etcd.Answers, reason etcd.Reason) {
+func Fail(e *etcd.EndpointState, reason etcd.Reason) {
 	err := errors.New("request failed")
-	*e = etcd.Answers{
+	*e = etcd.EndpointState{
 		Endpoint:        e.Endpoint,
 		Failure:         reason,
 		StatusErr:       err,

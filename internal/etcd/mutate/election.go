@@ -38,9 +38,9 @@ type Election struct {
 	leading bool // the state that was logged last; only used by Run
 }
 
-// Elect prepares an election below prefix. Call Run to take part in it. ttl is truncated to whole seconds
+// NewElection prepares an election below prefix. Call Run to take part in it. ttl is truncated to whole seconds
 // and must be at least two seconds.
-func (m *Client) Elect(prefix, name string, ttl time.Duration, log *slog.Logger) (*Election, error) {
+func (m *Client) NewElection(prefix, name string, ttl time.Duration, log *slog.Logger) (*Election, error) {
 	if len(prefix) < 2 || !strings.HasSuffix(prefix, "/") || strings.HasPrefix(prefix, kubernetes.DefaultRoot) {
 		return nil, fmt.Errorf("election: invalid prefix %q: must be outside /registry/ and end with a slash", prefix)
 	}

@@ -25,7 +25,7 @@ func nowhere(t *testing.T) *Client {
 
 func TestElectRejectsPrefix(t *testing.T) {
 	for _, prefix := range []string{"", "/", "/etcdops", "/registry/", "/registry/events/"} {
-		if _, err := nowhere(t).Elect(prefix, "a", 15*time.Second, slog.Default()); err == nil {
+		if _, err := nowhere(t).NewElection(prefix, "a", 15*time.Second, slog.Default()); err == nil {
 			t.Errorf("prefix %q was accepted", prefix)
 		}
 	}
@@ -34,7 +34,7 @@ func TestElectRejectsPrefix(t *testing.T) {
 // A leader that cannot renew its lease steps down two thirds of the TTL after it sent the last renewal.
 func TestHoldsEndsBeforeTheLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		e, err := nowhere(t).Elect("/etcdops/", "a", 15*time.Second, slog.New(slog.DiscardHandler))
+		e, err := nowhere(t).NewElection("/etcdops/", "a", 15*time.Second, slog.New(slog.DiscardHandler))
 		if err != nil || e.Holds() {
 			t.Fatalf("before the election: %v", err)
 		}

@@ -40,8 +40,8 @@ const (
 	keptDirectories = 2000
 )
 
-// Report holds the results of listing and verifying a store.
-type Report struct {
+// StoreStatus holds the results of listing and verifying a store.
+type StoreStatus struct {
 	Checked  time.Time // time of the last listing, or zero if there has been none
 	Err      error     // why the store is down; if set, the other fields may be stale
 	Files    int       // number of files that may be snapshots
@@ -57,31 +57,31 @@ type Report struct {
 	Usage  *usage.Usage // space usage of the most recently read valid snapshot, or nil
 	Change *usage.Usage // difference from the previous snapshot, or nil
 
-	Drill    Drill // last restore drill; its Time is zero if there has been none
-	DrillErr error // why the drill result could not be read
+	Drill    DrillResult // last restore drill; its Time is zero if there has been none
+	DrillErr error       // why the drill result could not be read
 }
 
 // Partial reports whether the store may contain backups that could not be read.
-func (r Report) Partial() bool {
+func (r StoreStatus) Partial() bool {
 	return r.Err != nil || slices.ContainsFunc(r.Problems, func(p Problem) bool { return p.hidesFiles() })
 }
 
 // Invalid reports whether the file is known to be unusable for restoring its cluster.
 func (f File) Invalid() bool {
-	failedVerification := f.Verdict != nil && f.Verdict.Problem != nil
+	failedVerification := f.Verification != nil && f.Verification.Problem != nil
 	return failedVerification || f.Comparison.SameCluster.Status == etcd.False
 }
 
 // Valid reports whether the file passed verification and is not known to be from another cluster.
-func (f File) Valid() bool { return f.Verdict.Valid() && !f.Invalid() }
+func (f File) Valid() bool { return f.Verification.Valid() && !f.Invalid() }
 
 // fileState is what a store remembers about one version of a file.
 type fileState struct {
-	since        time.Time  // when it was first listed; for the initial listing, its modification time
-	verification *Verdict   // nil until the file has been read
-	growing      bool       // the file was invalid, but a writer may not have finished yet
-	comparison   Comparison // latest comparison with the cluster
-	logged       []string   // reasons of the problems that have been logged
+	since        time.Time     // when it was first listed; for the initial listing, its modification time
+	verification *Verification // nil until the file has been read
+	growing      bool          // the file was invalid, but a writer may not have finished yet
+	comparison   Comparison    // latest comparison with the cluster
+	logged       []string      // reasons of the problems that have been logged
 
 	err   error         // why the last read failed
 	pause time.Duration // current pause between reads
@@ -101,7 +101,7 @@ func (s *Store) Refresh(ctx context.Context) error {
 	defer s.mu.Unlock()
 
 	now := s.now()
-	s.report = Report{Checked: now, Err: err, Drill: drill, DrillErr: drillErr}
+	s.report = StoreStatus{Checked: now, Err: err, Drill: drill, DrillErr: drillErr}
 	if err != nil {
 		return err
 	}
@@ -142,21 +142,21 @@ func (s *Store) setFiles(files []File, now time.Time) {
 }
 
 // readDrill reads the drill result file. A missing file is not an error.
-func (s *Store) readDrill(ctx context.Context) (Drill, error) {
+func (s *Store) readDrill(ctx context.Context) (DrillResult, error) {
 	name := s.Config.DrillResultFile
 	if name == "" {
-		return Drill{}, nil
+		return DrillResult{}, nil
 	}
 
 	ctx, cancel := context.WithTimeoutCause(ctx, stallTimeout, fmt.Errorf("%s: %w", name, errStalled))
 	defer cancel()
-	drill, err := await(ctx, s.readingDrill, func() (Drill, error) { return ReadDrill(name) })
+	drill, err := await(ctx, s.readingDrill, func() (DrillResult, error) { return ReadDrillResult(name) })
 
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return Drill{}, nil
+		return DrillResult{}, nil
 	case drill.Time.Sub(s.now()) > maxAhead:
-		return Drill{}, fmt.Errorf("%s: the drill's timestamp is in the future: check the clocks", name)
+		return DrillResult{}, fmt.Errorf("%s: the drill's timestamp is in the future: check the clocks", name)
 	}
 	return drill, err
 }
@@ -245,14 +245,14 @@ func (s *Store) next() (File, bool) {
 		}
 
 		f = s.withResults(f)
-		if f.Verdict.Valid() {
+		if f.Verification.Valid() {
 			for _, p := range s.history.problems(f) {
 				s.logOnce(f, known, p)
 			}
 		}
 
 		// Whatever prevents this file from being verified would affect the older files too.
-		isOnlyChecksummed := f.Verdict.hasRightChecksum() && f.Verdict.Skipped != nil
+		isOnlyChecksummed := f.Verification.hasRightChecksum() && f.Verification.Skipped != nil
 		if f.Valid() || isOnlyChecksummed || errors.Is(known.err, errStalled) {
 			break
 		}
@@ -280,7 +280,7 @@ func (s *Store) isDue(known *fileState) bool {
 }
 
 // record stores and logs the outcome of verifying a file, and schedules the next attempt.
-func (s *Store) record(f File, v Verdict, err error) {
+func (s *Store) record(f File, v Verification, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -329,7 +329,7 @@ func (s *Store) record(f File, v Verdict, err error) {
 // keepUsage makes f the source of the reported space usage, and computes the change since the
 // previous snapshot.
 func (s *Store) keepUsage(f File) {
-	newest := f.Verdict.Contents.Usage
+	newest := f.Verification.Contents.Usage
 	newest.Shrink(keptDirectories)
 
 	s.change = nil
@@ -356,7 +356,7 @@ func (s *Store) complete(f File, known *fileState) bool {
 // unchangedFor returns how long a file has not changed. Objects appear atomically, so they always
 // count as settled.
 func (s *Store) unchangedFor(known *fileState) time.Duration {
-	if s.Complete || s.bucket != nil {
+	if s.AssumeComplete || s.bucket != nil {
 		return settleTime
 	}
 	return s.now().Sub(known.since)
@@ -365,18 +365,18 @@ func (s *Store) unchangedFor(known *fileState) time.Duration {
 // withResults returns f with the results of its verification and its comparison with the cluster.
 func (s *Store) withResults(f File) File {
 	known := s.states[f.key()]
-	f.Verdict = known.verification
+	f.Verification = known.verification
 	f.Comparison = Comparison{DataTime: f.Time}
 
-	if f.Verdict.Valid() {
+	if f.Verification.Valid() {
 		known.comparison = s.history.compare(f, s.Config.Interval).keeping(known.comparison)
 		f.Comparison = known.comparison
 	}
 	return f
 }
 
-// Report returns the results of the latest calls to Refresh, Verify and Observe. It does no I/O.
-func (s *Store) Report() Report {
+// Status returns the results of the latest calls to Refresh, Verify and Observe. It does no I/O.
+func (s *Store) Status() StoreStatus {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -402,10 +402,10 @@ func (s *Store) Report() Report {
 			r.Err = fmt.Errorf("read %s: %w", f.Name, known.err)
 		}
 
-		isBeingRead := r.Newest == &f && f.Verdict == nil && known.err == nil && s.usage == nil
+		isBeingRead := r.Newest == &f && f.Verification == nil && known.err == nil && s.usage == nil
 		isAssumedValid := !s.Config.Verify || isBeingRead
 		isTrusted := isAssumedValid && f.Size != 0
-		isOnlyChecksummed := f.Verdict.hasRightChecksum() && !f.Invalid()
+		isOnlyChecksummed := f.Verification.hasRightChecksum() && !f.Invalid()
 
 		switch {
 		case f.Valid():
@@ -424,7 +424,7 @@ func (s *Store) Report() Report {
 }
 
 // addProblems adds problems, keeping only the first one for each reason.
-func (r *Report) addProblems(problems ...Problem) {
+func (r *StoreStatus) addProblems(problems ...Problem) {
 	for _, p := range problems {
 		if !slices.ContainsFunc(r.Problems, func(known Problem) bool { return known.Reason == p.Reason }) {
 			r.Problems = append(r.Problems, p)
@@ -434,7 +434,7 @@ func (r *Report) addProblems(problems ...Problem) {
 
 // problems returns the problems of a completely written file.
 func (s *Store) problems(f File, known *fileState) []Problem {
-	switch v := f.Verdict; {
+	switch v := f.Verification; {
 	case known.err != nil:
 		return []Problem{{Reason: ReasonUnreadable, Err: known.err}}
 	case v == nil:
