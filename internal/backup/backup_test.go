@@ -265,7 +265,7 @@ func TestChange(t *testing.T) {
 	if r.Usage.Total().Keys != 2 || r.Change.Total().Keys != 1 {
 		t.Errorf("got usage %+v and change %+v, want 2 keys and 1 new key", r.Usage.Total(), r.Change.Total())
 	}
-	if !strings.Contains(f.log.String(), `change="+44 B, 100 % of it events in ci"`) {
+	if !strings.Contains(f.log.String(), `change="+44 B, 100% of it events in ci"`) {
 		t.Errorf("the change was not logged: %s", f.log.String())
 	}
 }

@@ -72,7 +72,7 @@ func (u Usage) String() string {
 	if u.Share == 0 {
 		return "no keys"
 	}
-	return fmt.Sprintf("about %.0f %% %s", 100*u.Share, u.Name())
+	return fmt.Sprintf("about %.0f%% %s", 100*u.Share, u.Name())
 }
 
 // Name returns a phrase such as "reports.example.com, mostly in namespace ci".

@@ -112,7 +112,7 @@ func TestLargest(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			text := regexp.MustCompile(`^about \d\d % ` + regexp.QuoteMeta(test.text) + `$`)
+			text := regexp.MustCompile(`^about \d\d% ` + regexp.QuoteMeta(test.text) + `$`)
 			if !text.MatchString(got.String()) || got.Prefix != test.prefix || math.Abs(got.Share-share) > 0.03 {
 				t.Errorf("got %q with prefix %q, want a share of %.2f for %q with prefix %q",
 					got, got.Prefix, share, test.text, test.prefix)

@@ -255,7 +255,7 @@ func (u *Usage) Change() string {
 	for _, r := range pairs {
 		sum += r.Bytes
 	}
-	return fmt.Sprintf("%s, %d %% of it %s", FormatSizeChange(total), 100*pairs[0].Bytes/sum, pairs[0].Name)
+	return fmt.Sprintf("%s, %d%% of it %s", FormatSizeChange(total), 100*pairs[0].Bytes/sum, pairs[0].Name)
 }
 
 // FormatSizeChange formats a size difference with its sign, such as "+1.2 GiB".

@@ -61,8 +61,8 @@ func TestChange(t *testing.T) {
 	small.Add([]byte("/registry/secrets/shop/a"), nil, 600_000, 1, true)
 
 	for want, change := range map[string]*usage.Usage{
-		"+1.3 MiB, 100 % of it reports.kyverno.io/ephemeralreports in ci": large.Since(small),
-		"-1.3 MiB, 100 % of it reports.kyverno.io/ephemeralreports in ci": small.Since(large),
+		"+1.3 MiB, 100% of it reports.kyverno.io/ephemeralreports in ci": large.Since(small),
+		"-1.3 MiB, 100% of it reports.kyverno.io/ephemeralreports in ci": small.Since(large),
 		"+0 B": small.Since(small),
 	} {
 		if got := change.Change(); got != want {

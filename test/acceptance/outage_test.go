@@ -121,9 +121,9 @@ func expectFewDeletions(t *testing.T, c *cluster, events *flood) {
 	c.check(err)
 
 	share := float64(kept*payloadBytes) / quotaBytes
-	c.record("%d of %d events were kept, whose messages fill %.0f %% of the quota", kept, events.written, 100*share)
+	c.record("%d of %d events were kept, whose messages fill %.0f%% of the quota", kept, events.written, 100*share)
 	if share < minKeptShare {
-		t.Errorf("too many events were deleted: want %.0f %% of the quota to stay", 100*minKeptShare)
+		t.Errorf("too many events were deleted: want %.0f%% of the quota to stay", 100*minKeptShare)
 	}
 }
 

@@ -215,7 +215,7 @@ func (o *outage) recoverByAlert() {
 		status, err := o.client.Status(o.b.Context(), o.endpoints[0])
 		must(o.b, err)
 		if percent := 100 * status.DbSize / o.quota; percent < 77 || percent > 82 {
-			o.b.Errorf("events were deleted down to %d %% of the quota, want 80 %%", percent)
+			o.b.Errorf("events were deleted down to %d%% of the quota, want 80%%", percent)
 		}
 	}
 }

@@ -147,7 +147,7 @@ func TestSnapshots(t *testing.T) {
 			}
 
 			comparison := runExporter(t, "verify-snapshot", "--contents", file, compacted)
-			check(t, comparison.has(0, "From a.db to compacted.db: -", "99 % of it events\n"))
+			check(t, comparison.has(0, "From a.db to compacted.db: -", "99% of it events\n"))
 		})
 	}
 }

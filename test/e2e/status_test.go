@@ -155,7 +155,7 @@ func TestStatusLargeObjects(t *testing.T) {
 		put(fmt.Sprintf("/registry/example.com/reports/ci/\x1b[2J\u202e%d", i))
 	}
 	text := runStatus(t, flags, exitHealthy,
-		`estimate.*\n +7\d % reports.example.com, mostly in namespace ci: 6.0 MiB in 6 keys`,
+		`estimate.*\n +7\d% reports.example.com, mostly in namespace ci: 6.0 MiB in 6 keys`,
 		`1.0 MiB /registry/example.com/reports/ci/\\x1b`,
 	)
 	check(t, containsNone(text, "\x1b", "\u202e", "old revisions"))
@@ -189,7 +189,7 @@ func TestStatusScatteredObjects(t *testing.T) {
 
 	awaitBytesInUse(t, l, 21<<20)
 	runStatus(t, flagsFor(l, l.Endpoints()...), exitHealthy,
-		`all values.*\n +\d\d % configmaps: 20 MiB in 5,000 keys`,
+		`all values.*\n +\d\d% configmaps: 20 MiB in 5,000 keys`,
 		`1.0 MiB /registry/configmaps/team-`,
 	)
 }
@@ -202,7 +202,7 @@ func TestStatusNoSpace(t *testing.T) {
 	must(t, err, l.FillToNoSpace(t.Context()))
 	flags := flagsFor(l, l.Endpoints()...)
 
-	text := runStatus(t, flags, exitCritical, "Alarms +NOSPACE on", "100 % keys below /lab/fill/", "EtcdAlarmNoSpace.md")
+	text := runStatus(t, flags, exitCritical, "Alarms +NOSPACE on", "100% keys below /lab/fill/", "EtcdAlarmNoSpace.md")
 	command := regexp.MustCompile(`Run: +(etcd_remediator run recover_space.*)`).FindStringSubmatch(text)
 	if command == nil {
 		t.Fatal("status suggests no command")

@@ -93,7 +93,7 @@ func TestAPIServerWriters(t *testing.T) {
 		for i, row := range rows {
 			share, want := 100*float64(row.Writes)/float64(r.Total.Writes), 100*float64(counts[row.Name])/float64(total)
 			if math.Abs(share-want) > 5 || row.Touches[0] != "configmaps in shop" || i == 0 && want < 100*float64(most)/float64(total)-5 {
-				t.Errorf("round %d: %+v has %.1f %% of the writes, want %.1f %%", round, row, share, want)
+				t.Errorf("round %d: %+v has %.1f%% of the writes, want %.1f%%", round, row, share, want)
 			}
 		}
 	}

@@ -198,7 +198,7 @@ func endpointRow(member, state string, e endpointFacts) []string {
 
 	quota := "unknown"
 	if s.DBQuotaBytes > 0 {
-		quota = fmt.Sprintf("%d %% of %s", 100*s.DBSizeBytes/s.DBQuotaBytes, display.Size(s.DBQuotaBytes))
+		quota = fmt.Sprintf("%d%% of %s", 100*s.DBSizeBytes/s.DBQuotaBytes, display.Size(s.DBQuotaBytes))
 	}
 	return append(row, s.Version, display.Size(s.DBSizeBytes), display.Size(s.DBInUseBytes), quota)
 }
@@ -310,7 +310,7 @@ func (s status) sizeTexts() []string {
 	texts = append(texts, fmt.Sprintf("about %s in %s (an estimate from %s):", display.Size(*e.Bytes), keys, source))
 
 	for _, g := range e.Groups[:min(len(e.Groups), shownItems)] {
-		texts = append(texts, fmt.Sprintf("%.0f %% %s: %s in %s",
+		texts = append(texts, fmt.Sprintf("%.0f%% %s: %s in %s",
 			100*g.Share, g.name, display.Size(g.Bytes), keysText(g.Keys)))
 	}
 	return texts

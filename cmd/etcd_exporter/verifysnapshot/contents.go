@@ -40,7 +40,7 @@ func writeSnapshot(out io.Writer, r Result) error {
 	keys := r.contents.Usage
 	total := keys.Total()
 	oldPercent := 100 * total.OldBytes / max(total.Bytes, 1)
-	fmt.Fprintf(out, "\n%s keys take up %s of %s, %d %% of it for old revisions\n",
+	fmt.Fprintf(out, "\n%s keys take up %s of %s, %d%% of it for old revisions\n",
 		humanize.Comma(total.Keys), display.Size(total.Bytes), display.Size(r.SnapshotBytes), oldPercent)
 
 	for _, name := range changedBuckets(r.Buckets, nil) {

@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"context"
 	_ "embed" // the template
+	"fmt"
 	"html/template"
 	"net/http"
 	"slices"
@@ -281,7 +282,7 @@ func (s status) runProblems() (all []string) {
 			all = append(all,
 				"Run "+r.ID+" is awaiting approval until "+display.Time(r.ExpiresAt)+": etcd_remediator approve "+r.ID)
 		case failed && !superseded[key]:
-			all = append(all, "The last "+r.Action+" on cluster "+r.Cluster+" "+string(r.Outcome)+": "+r.Reason)
+			all = append(all, fmt.Sprintf("The last %s on cluster %s did not succeed (%s): %s", r.Action, r.Cluster, r.Outcome, r.Reason))
 		}
 
 		if r.Outcome != "" {
