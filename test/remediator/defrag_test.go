@@ -91,7 +91,6 @@ func TestFullDisk(t *testing.T) {
 	// /proc is a file system without free space.
 	edit(t, c.file, "    backups:", fmt.Sprintf("    data_dirs: {%q: /proc}\n    backups:", last.ClientURL()))
 	c.expectRefusal("disk", last.Name()+" has 0 B free in /proc", "defrag")
-
 }
 
 // startFakePrometheus starts a fake Prometheus that answers every query with the free disk space of the members.

@@ -162,7 +162,6 @@ func TestPrint(t *testing.T) {
 	}
 	if want := "3.0 GiB -> 512 MiB in 1m30s; because"; !strings.Contains(text, want) {
 		t.Errorf("the output does not contain %q: %q", want, text)
-
 	}
 }
 
