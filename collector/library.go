@@ -82,10 +82,7 @@ func New(ctx context.Context, opts Options) (prometheus.Collector, error) {
 		log.Warn("questionable option", "warning", warning)
 	}
 
-	cluster, err := etcd.NewCluster(cfg.Clusters[0], log)
-	if err != nil {
-		return nil, err
-	}
+	cluster := etcd.NewCluster(cfg.Clusters[0], log)
 	jobs := NewJobs(ctx)
 	context.AfterFunc(ctx, func() {
 		jobs.Stop()

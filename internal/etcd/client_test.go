@@ -397,7 +397,7 @@ func TestCloseLeavesNothingBehind(t *testing.T) {
 
 	var closing sync.WaitGroup
 	for range 5 {
-		c := must(NewCluster(cfg, slog.New(slog.DiscardHandler)))(t)
+		c := NewCluster(cfg, slog.New(slog.DiscardHandler))
 		for range 2 {
 			_, _ = scrape(t, c, 50*time.Millisecond)
 		}

@@ -41,7 +41,7 @@ type Cluster struct {
 
 // NewCluster returns a cluster with the configured endpoints. It does not connect yet. Invalid
 // certificates or passwords are logged, and requests fail until they are replaced.
-func NewCluster(cfg config.Cluster, log *slog.Logger) (*Cluster, error) {
+func NewCluster(cfg config.Cluster, log *slog.Logger) *Cluster {
 	c := &Cluster{
 		cfg:     cfg,
 		log:     log,
@@ -59,7 +59,7 @@ func NewCluster(cfg config.Cluster, log *slog.Logger) (*Cluster, error) {
 	for _, endpoint := range cfg.Endpoints {
 		c.clients[endpoint] = c.newClient(endpoint, nil)
 	}
-	return c, nil
+	return c
 }
 
 // Endpoints returns the configured endpoints, followed by the discovered ones.

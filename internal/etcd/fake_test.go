@@ -240,7 +240,7 @@ func clusterAt(t *testing.T, cfg config.Cluster, endpoints ...string) *Cluster {
 func loggingCluster(t *testing.T, log io.Writer, cfg config.Cluster, endpoints ...string) *Cluster {
 	t.Helper()
 	cfg.Endpoints = endpoints
-	c := must(NewCluster(cfg, slog.New(slog.NewTextHandler(log, nil))))(t)
+	c := NewCluster(cfg, slog.New(slog.NewTextHandler(log, nil)))
 	t.Cleanup(c.Close)
 	return c
 }

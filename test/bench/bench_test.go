@@ -174,10 +174,9 @@ func BenchmarkKeyspace(b *testing.B) {
 					must(b, e.Stop())
 				}
 			})
-			cluster, err := etcd.NewCluster(config.Cluster{
+			cluster := etcd.NewCluster(config.Cluster{
 				Name: "bench", Endpoints: []string{member.ClientURL()}, ProbeKey: "health", TLS: config.TLS{CAFile: l.CAFile(), CertFile: l.ClientCert(), KeyFile: l.ClientKey()},
 			}, slog.New(slog.DiscardHandler))
-			must(b, err)
 			defer cluster.Close()
 			counter := keyspace.New(prefix, 500)
 			scan := func() {

@@ -53,8 +53,7 @@ func TestLargest(t *testing.T) {
 	env := map[string]string{"ETCDCTL_ENDPOINTS": l.Endpoints()[0], "ETCDCTL_USER": "root:secret"}
 	found, _, err := config.Find(config.Default[config.Cluster](), func(name string) string { return env[name] })
 	check(err)
-	cluster, err := etcd.NewCluster(found.Clusters[0], slog.New(slog.DiscardHandler))
-	check(err)
+	cluster := etcd.NewCluster(found.Clusters[0], slog.New(slog.DiscardHandler))
 	t.Cleanup(cluster.Close)
 
 	begun := time.Now()

@@ -41,10 +41,7 @@ func TestScan(t *testing.T) {
 		t.Fatal(err)
 	}
 	cfg := config.Cluster{Name: "lab", Endpoints: l.Endpoints(), ProbeKey: "health"}
-	cluster, err := etcd.NewCluster(cfg, slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
+	cluster := etcd.NewCluster(cfg, slog.New(slog.DiscardHandler))
 	t.Cleanup(cluster.Close)
 
 	put := func(key string) {

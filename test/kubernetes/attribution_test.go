@@ -203,12 +203,11 @@ func TestAPIServerAttribution(t *testing.T) {
 		return err
 	}))
 
-	cluster, err := etcd.NewCluster(config.Cluster{
+	cluster := etcd.NewCluster(config.Cluster{
 		Name:      "lab",
 		Endpoints: w.lab.Endpoints(),
 		TLS:       config.TLS{CAFile: w.lab.CAFile(), CertFile: w.lab.ClientCert(), KeyFile: w.lab.ClientKey()},
 	}, slog.New(slog.DiscardHandler))
-	must(t, err)
 	t.Cleanup(cluster.Close)
 	member := cluster.Client(w.lab.Endpoints()[0])
 

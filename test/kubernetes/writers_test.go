@@ -64,10 +64,9 @@ func TestAPIServerWriters(t *testing.T) {
 			}
 		})
 	}
-	cluster, err := etcd.NewCluster(config.Cluster{
+	cluster := etcd.NewCluster(config.Cluster{
 		Name: "lab", Endpoints: w.lab.Endpoints(), TLS: config.TLS{CAFile: w.lab.CAFile(), CertFile: w.lab.ClientCert(), KeyFile: w.lab.ClientKey()},
 	}, slog.New(slog.DiscardHandler))
-	must(t, err)
 	t.Cleanup(cluster.Close)
 	for round := range 20 {
 		counts := map[string]int64{}

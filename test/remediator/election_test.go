@@ -43,8 +43,7 @@ func (c *cluster) campaign(name string) *candidate {
 	}
 
 	logger := slog.New(slog.DiscardHandler)
-	connections, err := etcd.NewCluster(config.Cluster{Name: "lab", Endpoints: urls, ProbeKey: "health"}, logger)
-	must(c.t, err)
+	connections := etcd.NewCluster(config.Cluster{Name: "lab", Endpoints: urls, ProbeKey: "health"}, logger)
 	c.t.Cleanup(connections.Close)
 	e, err := mutate.New(connections).NewElection(electionPrefix, name, electionTTL, logger)
 	must(c.t, err)

@@ -164,10 +164,7 @@ func (c *clusters) open(ctx context.Context, cfg config.Cluster) (*monitor, erro
 	if err != nil {
 		return nil, err
 	}
-	client, err := etcd.NewCluster(cfg, log)
-	if err != nil {
-		return nil, err
-	}
+	client := etcd.NewCluster(cfg, log)
 
 	deps := collector.Deps{
 		Jobs:             collector.NewJobs(ctx),

@@ -67,10 +67,7 @@ func inspect(ctx context.Context, o Options, cfg config.Cluster, timeout time.Du
 		stores = nil
 	}
 
-	cluster, err := etcd.NewCluster(cfg, log)
-	if err != nil {
-		return nil, err
-	}
+	cluster := etcd.NewCluster(cfg, log)
 	defer cluster.Close()
 
 	// Cancel instead of setting a deadline. A rate limiter fails early if it would miss a deadline, which

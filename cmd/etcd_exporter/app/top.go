@@ -23,10 +23,7 @@ func Top(ctx context.Context, target Target, options top.Options, stdout, stderr
 	cfg := found[0]
 	fmt.Fprintf(stderr, "Using cluster %s at %s (from %s)\n", cfg.Name, strings.Join(cfg.Endpoints, ", "), source)
 
-	cluster, err := etcd.NewCluster(cfg, slog.New(slog.DiscardHandler)) // top prints errors itself
-	if err != nil {
-		return err
-	}
+	cluster := etcd.NewCluster(cfg, slog.New(slog.DiscardHandler)) // top prints errors itself
 	defer cluster.Close()
 
 	return top.Run(ctx, cluster, options, stdout)

@@ -100,10 +100,7 @@ func (e *engine) replaceClusters(cfg *config.Config) (removed []*cluster, err er
 
 func (e *engine) newCluster(wanted config.Cluster, r *config.Remediation) (*cluster, error) {
 	log := e.Logger.With("cluster", wanted.Name)
-	client, err := etcd.NewCluster(wanted, log)
-	if err != nil {
-		return nil, fmt.Errorf("cluster %s: %w", wanted.Name, err)
-	}
+	client := etcd.NewCluster(wanted, log)
 
 	stores, err := backup.Open(wanted, log)
 	if err != nil {

@@ -96,10 +96,7 @@ func startStore(t *testing.T) (*store, *Client, string) {
 	t.Cleanup(server.Stop)
 
 	url := "http://" + listener.Addr().String()
-	c, err := etcd.NewCluster(config.Cluster{Name: "fake", Endpoints: []string{url}}, slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
+	c := etcd.NewCluster(config.Cluster{Name: "fake", Endpoints: []string{url}}, slog.New(slog.DiscardHandler))
 	t.Cleanup(c.Close)
 	return s, New(c), url
 }

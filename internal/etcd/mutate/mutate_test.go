@@ -15,10 +15,7 @@ import (
 // nowhere returns a client for a cluster without endpoints.
 func nowhere(t *testing.T) *Client {
 	t.Helper()
-	c, err := etcd.NewCluster(config.Cluster{Name: "none"}, slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
+	c := etcd.NewCluster(config.Cluster{Name: "none"}, slog.New(slog.DiscardHandler))
 	t.Cleanup(c.Close)
 	return New(c)
 }
