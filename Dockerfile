@@ -1,5 +1,5 @@
-# One target for each program, which runs as user 65532. `make release` builds the same images
-# without Docker.
+# There is one target for each binary, and all of them run as user 65532. `make release` builds the
+# same images without Docker.
 #   docker build --target etcd_exporter -t etcd_exporter .
 FROM golang:1.26 AS source
 WORKDIR /src

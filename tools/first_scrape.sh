@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Measures the time from git clone to the first scrape with all three members up.
-#   first_scrape.sh          with the Go caches of this host
+#   first_scrape.sh          with this host's Go caches
 #   first_scrape.sh --cold   with empty Go caches
-# REPOSITORY is the repository to clone. Default: this one.
+# Set REPOSITORY to clone a different repository than this one.
 set -euo pipefail
 repository=${REPOSITORY:-$(cd "$(dirname "$0")/.." && pwd)}
 work=$(mktemp -d)
@@ -22,7 +22,7 @@ seconds() { printf '%d.%d s' $((($2 - $1) / 1000000000)) $((($2 - $1) / 10000000
 begin=$(now)
 git clone -q "$repository" "$work/etcdops"
 cloned=$(now)
-# Use a new process group, to stop all processes at the end.
+# Use a new process group so that all processes can be stopped at the end.
 setsid make -C "$work/etcdops" run LISTEN=127.0.0.1:0 >"$work/log" 2>&1 &
 pid=$!
 address=

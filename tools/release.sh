@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Adds the other files of a release to the programs in DIR/linux_ARCH: packages, bills of
-# materials, container images, the Helm chart, release notes and checksums.
+# Builds the remaining release artifacts from the binaries in DIR/linux_ARCH: packages, SBOMs,
+# container images, the Helm chart, release notes and checksums.
 #   release.sh DIR
-# NFPM and CYCLONEDX_GOMOD are the tools, VERSION is the version of the programs, and
-# SOURCE_DATE_EPOCH the modification time of all files.
+# NFPM and CYCLONEDX_GOMOD are the paths of those tools, VERSION is the release version, and
+# SOURCE_DATE_EPOCH is the modification time of all files.
 set -euo pipefail
 umask 022
 export LC_ALL=C
@@ -12,7 +12,7 @@ out=$(realpath "$1")
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-# A version for the chart, also without a tag; and one that dpkg and rpm sort:
+# The chart needs a semantic version even without a tag. dpkg and rpm need one that sorts correctly:
 # 1.2.0 < 1.2.0+5.gabc < 1.2.1~rc.1 < 1.2.1.
 semver=$VERSION
 [[ $VERSION =~ ^[0-9]+\.[0-9]+ ]] || semver=0.0.0-git$(TZ=UTC0 date -d "@$SOURCE_DATE_EPOCH" +%Y%m%d%H%M%S)-$VERSION
@@ -49,7 +49,7 @@ tar -C "$work" --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --n
 	--exclude-from="$root/deploy/helm/etcdops/.helmignore" -c etcdops |
 	gzip -n >"$out/etcdops-$semver.tgz"
 
-# The newest section of the changelog.
+# The release notes are the newest section of the changelog.
 awk '/^## / {n++; next} n == 1' "$root/CHANGELOG.md" >"$out/release-notes.md"
 
 (cd "$out" && find * -type f | sort | xargs sha256sum) >"$work/SHA256SUMS"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Builds the release of the last commit twice and compares them:
+# Builds a release from the last commit twice and compares the results:
 #   reproducible.sh [ARCH...]
-# The second build has another directory, branch, umask, time zone and locale, and an empty
+# The second build uses a different directory, branch, umask, time zone and locale, and an empty
 # build cache.
 set -euo pipefail
 cd "$(dirname "$0")/.."

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Passes every panel, with the data of a Prometheus, through each major version of @grafana/data:
-// node check.mjs PROMETHEUS_URL CLUSTER...
+// Runs every panel through each major version of @grafana/data, using data from a live Prometheus:
+//   node check.mjs PROMETHEUS_URL CLUSTER...
 // The overview must list exactly these clusters, in this order.
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
@@ -13,7 +13,7 @@ import { frames, withVariables } from './src/query.js';
 const libraries = ['grafana-data-10', 'grafana-data-11', 'grafana-data-12', '@grafana/data'];
 const [prometheus, ...clusters] = process.argv.slice(2);
 
-/** Checks the names of color modes, units, matchers and reducers, also in panels without data. */
+/** Checks the names of color modes, units, matchers and reducers, even in panels without data. */
 function checkNames(grafana, panel) {
   const { defaults, overrides } = panel.fieldConfig;
   const configs = [defaults, ...overrides.map((o) => Object.fromEntries(o.properties.map((p) => [p.id, p.value])))];
@@ -57,7 +57,7 @@ function checkTable(grafana, panel, data) {
   }
 }
 
-/** Only "healthy" may be green, and it is not what a missing value shows. */
+/** Only "healthy" may be green, and a missing value must never appear as healthy. */
 function checkStates(field) {
   const healthy = field.display(0);
   assert.equal(healthy.text, 'healthy');
@@ -85,7 +85,7 @@ async function checkPanel(grafana, panel, all) {
   const filled = all.filter((frame) => frame.length > 0);
   if (filled.length === 0) return;
 
-  // It must not matter whether the data source passes on empty results.
+  // The panel must work whether or not the data source returns empty results.
   const theme = grafana.createTheme();
   for (const data of [all, filled]) checks[panel.type](grafana, panel, await styled(grafana, panel, data, theme), theme);
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Draws every dashboard: node look.mjs PROMETHEUS_URL DIRECTORY [SECONDS]
-// NAME.png is the first screen, NAME.txt the text on it, and NAME-all.png has all rows.
+// Renders every dashboard: node look.mjs PROMETHEUS_URL DIRECTORY [SECONDS]
+// NAME.png is the first screen, NAME.txt is its text, and NAME-all.png shows all rows.
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { launch } from 'puppeteer-core';

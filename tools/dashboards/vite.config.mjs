@@ -7,6 +7,6 @@ export default defineConfig({
   publicDir: '../../dashboards',
   build: { outDir: 'dist', target: 'esnext', chunkSizeWarningLimit: 16384 },
   define: { 'process.env': {} },
-  // Grafana's components still ask for the bridge between two versions of the router.
+  // Grafana's components still import the compatibility layer between two router versions.
   resolve: { alias: { 'react-router-dom-v5-compat': 'react-router-dom' } },
 });

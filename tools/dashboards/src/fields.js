@@ -5,13 +5,13 @@ import { firstValueFrom, of } from 'rxjs';
 const standard = ['unit', 'decimals', 'min', 'max', 'thresholds', 'mappings', 'color', 'noValue', 'links'];
 const custom = ['width', 'minWidth', 'align', 'cellOptions', 'drawStyle', 'lineWidth', 'fillOpacity', 'showPoints', 'stacking', 'thresholdsStyle', 'axisSoftMax'];
 
-// Grafana's application registers these options; the library has none.
+// The Grafana application registers these options. The library does not include them.
 function option(path) {
   const isCustom = custom.includes(path);
   return { id: isCustom ? `custom.${path}` : path, path, name: path, isCustom, process: (value) => structuredClone(value), shouldApply: () => true };
 }
 
-/** The frames as the panel receives them. `grafana` is the library. */
+/** Returns the frames as the panel receives them. `grafana` is the @grafana/data module. */
 export async function styled(grafana, panel, frames, theme) {
   let data = structuredClone(frames);
   for (const { id, options } of panel.transformations ?? []) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// One dashboard with all rows open, by Grafana's components: ?dashboard=UID&from=&to=&cluster=.
+// Renders one dashboard with Grafana's components and all rows expanded: ?dashboard=UID&from=&to=&cluster=.
 import * as grafana from '@grafana/data';
 import { BigValue, GlobalStyles, PanelChrome, Table, TimeSeries } from '@grafana/ui';
 import { createRoot } from 'react-dom/client';
@@ -11,7 +11,7 @@ import { frames, withVariables } from './query.js';
 const asked = new URLSearchParams(location.search);
 const theme = grafana.createTheme({ colors: { mode: asked.get('theme') ?? 'dark' } });
 
-// Grafana's grid, and the room for its bars above the panels, in pixels.
+// The dimensions of Grafana's grid and of the toolbars above the panels, in pixels.
 const gap = 8;
 const cell = 30;
 const header = 128;
@@ -44,7 +44,7 @@ function Band({ field }) {
   });
 }
 
-// @grafana/ui has no state timeline. Only the words and colors of this one are Grafana's.
+// @grafana/ui has no state timeline. This substitute only takes its text and colors from Grafana.
 function Timeline({ panel, height }) {
   return (
     <div style={{ height, display: 'grid', gridTemplateColumns: 'auto 1fr', gap: '3px 8px', fontSize: 12 }}>

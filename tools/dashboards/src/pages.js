@@ -7,13 +7,13 @@ async function read(name) {
   return JSON.parse(await readFile(new URL(`../../../dashboards/etcdops-${name}.json`, import.meta.url)));
 }
 
-/** The last seconds of a Prometheus. */
+/** Returns a view of the most recent data in Prometheus. */
 export function recent(prometheus, seconds) {
   const to = Math.floor(Date.now() / 1000);
   return { prometheus, from: to - seconds, to, variables: {} };
 }
 
-/** Every dashboard, and the details once for each cluster, as { name, dashboard, variables }. */
+/** Lists every dashboard, and the details dashboard once per cluster, as { name, dashboard, variables }. */
 export async function pages(view) {
   const details = await read('details');
   const clusters = await choices(details.templating.list.find((v) => v.name === 'cluster'), view);

@@ -2,7 +2,7 @@
 // Stands in for Grafana's Prometheus data source. A view is { prometheus, from, to, variables },
 // with times in Unix seconds.
 
-/** What Grafana assumes for a query without a minimum step, in seconds. */
+/** The scrape interval in seconds that Grafana assumes for a query without a minimum step. */
 const defaultScrapeInterval = 15;
 
 function seconds(duration) {
@@ -31,7 +31,7 @@ export async function choices(variable, view) {
   return lines.flatMap((line) => line.match(regex)?.[1] ?? []).sort();
 }
 
-/** The view with a value for each variable that has none: "All", or the first choice. */
+/** Returns the view with each unset variable set to "All" or to its first option. */
 export async function withVariables(dashboard, view) {
   const result = { ...view, variables: { ...view.variables } };
   for (const variable of dashboard.templating.list.filter((v) => v.type === 'query')) {
@@ -82,7 +82,7 @@ async function instant(panel, target, view) {
   return [{ refId: target.refId, length: found.length, fields }];
 }
 
-/** The data frames of a panel. An instant query without a result gives an empty one. */
+/** Returns a panel's data frames. An instant query with no result produces an empty frame. */
 export async function frames(panel, view) {
   const all = panel.targets.map((target) => (target.instant ? instant : range)(panel, target, view));
   return (await Promise.all(all)).flat();
