@@ -1,7 +1,9 @@
-# Alertmanager between Prometheus, etcd_remediator and people. Replace 127.0.0.1 by your
-# addresses, and the receivers `critical` and `warning` by your pager and chat.
+# Example Alertmanager configuration that routes alerts to etcd_remediator and to operators.
+# Replace 127.0.0.1 with your addresses, and point the `critical` and `warning` receivers at your
+# pager and chat.
 #
-# Without a remediator, remove the lines between `begin` and `end`. docs/alerting.md has the command.
+# If you do not run the remediator, remove the lines between the `begin` and `end` markers.
+# See docs/alerting.md for a command that does this.
 route:
   receiver: warning
   group_by: [cluster, etcd_job, alertname]
@@ -10,22 +12,22 @@ route:
   repeat_interval: 4h
   routes:
     # remediator: begin
-    # Always fires, so that the remediator notices if alerts do not arrive.
+    # This alert always fires, so the remediator can detect when alerts stop arriving.
     - matchers: [alertname="EtcdRemediationHeartbeat"]
       receiver: etcd_remediator
       group_by: [cluster]
       group_wait: 10s
       group_interval: 1m
-      repeat_interval: 10m # triggerRepeatSeconds in mixin/config.libsonnet
-    # The alerts that policies of the remediator match. People receive them through the routes
-    # by severity below: after a match, the root receiver no longer applies. An alert from the API
-    # server, or with `etcd_job`, is about an etcd that the remediator does not know.
+      repeat_interval: 10m # must match triggerRepeatSeconds in mixin/config.libsonnet
+    # These alerts trigger remediation policies. Once an alert matches a route, it no longer goes to
+    # the root receiver, so operators get it through the severity routes below. Alerts that come from
+    # the API server or have an `etcd_job` label refer to an etcd that the remediator does not manage.
     - matchers:
         - alertname=~"EtcdAlarmNoSpace|EtcdBackupStale|EtcdCompactionStalled|EtcdFragmented|EtcdKeysFlood"
         - source!="apiserver"
         - etcd_job=""
       receiver: etcd_remediator
-      group_by: [cluster, alertname] # NOSPACE does not wait for the group_interval of another alert
+      group_by: [cluster, alertname] # keeps NOSPACE from waiting for another alert's group_interval
       group_wait: 10s
       group_interval: 1m
       repeat_interval: 10m
@@ -37,7 +39,7 @@ route:
       group_interval: 1m
       repeat_interval: 10m
       continue: true
-    # The rescue snapshot must be taken before somebody restarts the surviving member.
+    # The rescue snapshot must be taken before anyone restarts the surviving member.
     - matchers: [alertname="EtcdQuorumLost", source!="apiserver", etcd_job=""]
       receiver: etcd_remediator
       group_by: [cluster]
@@ -58,7 +60,7 @@ receivers:
   # remediator: begin
   - name: etcd_remediator
     webhook_configs:
-      - url: http://127.0.0.1:10380/api/v1/alerts # with several replicas: one entry for each
+      - url: http://127.0.0.1:10380/api/v1/alerts # add one entry for each replica
         send_resolved: true
         max_alerts: 100
         http_config:
@@ -73,16 +75,15 @@ receivers:
     webhook_configs:
       - url: http://127.0.0.1:9099/warning
 
-# An inhibited alert does not reach the remediator either, so no rule may match an alert that a
-# policy needs.
+# Inhibited alerts do not reach the remediator either, so never inhibit an alert that a policy needs.
 inhibit_rules:
-  # A critical alert replaces the warning of the same name.
+  # A critical alert mutes the warning with the same name.
   - source_matchers: [severity="critical"]
     target_matchers:
       - severity="warning"
       - alertname=~"EtcdCertificateExpiring|EtcdErrorBudgetBurn|EtcdQuotaLow"
     equal: [cluster, etcd_job, alertname, member, url, role, subject]
-  # Consequences of a lost quorum.
+  # Quorum loss mutes the warnings that it causes.
   - source_matchers: [alertname="EtcdQuorumLost"]
     target_matchers:
       - severity="warning"

@@ -1,8 +1,8 @@
-# Prometheus with three exporters that share the same configuration files:
+# Example Prometheus configuration for three exporter shards that use the same configuration files:
 #
 #   etcd_exporter --config.file=etcdops.yml --shard=0/3    # on exporter-0; 1/3 and 2/3 on the others
 #
-# Take `alerting` and the other jobs from prometheus.yml. docs/exporter.md explains shards.
+# Copy `alerting` and the other jobs from prometheus.yml. See docs/exporter.md for details on sharding.
 global:
   scrape_interval: 30s
   scrape_timeout: 10s
@@ -12,13 +12,13 @@ rule_files:
   - alerts/*.yaml
 
 scrape_configs:
-  # The exporters themselves. By their lists of clusters, the alerts tell a removed cluster from a
-  # dead exporter.
+  # The exporters' own metrics, including their cluster lists. The alerts use these lists to
+  # distinguish a removed cluster from an exporter that is down.
   - job_name: etcd_exporter
     static_configs:
       - targets: ['exporter-0:10379', 'exporter-1:10379', 'exporter-2:10379']
 
-  # Each shard lists only its own clusters, so each needs its own address: no load balancer.
+  # Each shard lists only its own clusters, so query each one directly, not through a load balancer.
   - job_name: etcd_cluster
     http_sd_configs:
       - {url: 'http://exporter-0:10379/sd', refresh_interval: 1m}
@@ -30,7 +30,7 @@ scrape_configs:
       - {url: 'http://exporter-0:10379/sd/native', refresh_interval: 1m}
       - {url: 'http://exporter-1:10379/sd/native', refresh_interval: 1m}
       - {url: 'http://exporter-2:10379/sd/native', refresh_interval: 1m}
-    # The series that alerts and dashboards need: a copy of the list in deploy/prometheus.yml.
+    # Keep only the series that the alerts and dashboards use. This must match deploy/prometheus.yml.
     metric_relabel_configs:
       - source_labels: [__name__]
         action: keep
@@ -43,16 +43,16 @@ scrape_configs:
           |grpc_server_(started_total|handled_total|handling_seconds_bucket)\
           |process_(cpu_seconds_total|resident_memory_bytes|open_fds|max_fds|start_time_seconds)\
           |go_gc_gomemlimit_bytes|go_memstats_heap_inuse_bytes"
-      # Requests of administrators.
+      # Drop administrative requests.
       - source_labels: [grpc_method]
         action: drop
         regex: Auth[A-Z].*|User.*|Role.*|Member.*|Hash.*|Alarm|Defragment|Downgrade|MoveLeader|Snapshot
-      # Errors that the client caused. Streams keep all codes: open ones are started minus handled.
+      # Drop client errors. Streams keep all codes, because open streams are started minus handled.
       - source_labels: [grpc_type, grpc_code]
         action: drop
         regex: "unary;(Aborted|AlreadyExists|Canceled|FailedPrecondition|InvalidArgument\
           |NotFound|OutOfRange|PermissionDenied|Unauthenticated|Unimplemented)"
-      # Of the histograms by method (--metrics=extensive), only those of reads, writes and logins.
+      # Keep the per-method histograms (--metrics=extensive) only for reads, writes and logins.
       - source_labels: [grpc_method, le]
         action: keep
         regex: ;.*|.*;|(Range|Put|DeleteRange|Txn|Lease(Grant|Revoke|TimeToLive)|Authenticate);.+

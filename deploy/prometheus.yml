@@ -1,6 +1,6 @@
-# Prometheus with etcd_exporter, etcd_remediator and Alertmanager on one host. Replace 127.0.0.1
-# by your addresses, and copy alerts/ to the directory of this file. docs/alerting.md has the
-# changes for setups without the remediator or the exporter.
+# Example Prometheus configuration for etcd_exporter, etcd_remediator and Alertmanager on one host.
+# Replace 127.0.0.1 with your addresses, and copy alerts/ next to this file. See docs/alerting.md
+# for setups without the remediator or the exporter.
 global:
   scrape_interval: 30s
   scrape_timeout: 10s
@@ -15,9 +15,10 @@ alerting:
         - targets: ['127.0.0.1:9093']
 
 scrape_configs:
-  # The exporter itself, with its list of clusters: by it, the alerts tell a removed cluster from a
-  # dead exporter. Its /metrics also has the metrics of a single cluster; the job etcd_cluster adds
-  # the label `cluster` to them.
+  # The exporter's own metrics, including its cluster list. The alerts use this list to distinguish
+  # a removed cluster from an exporter that is down. With a single cluster, /metrics also contains
+  # that cluster's metrics. They are dropped here, because the etcd_cluster job scrapes them with a
+  # `cluster` label.
   - job_name: etcd_exporter
     static_configs:
       - targets: ['127.0.0.1:10379']
@@ -26,19 +27,19 @@ scrape_configs:
         regex: etcdops_exporter_(config|cluster_config|shard)_.+|etcd_exporter_.+|(go|process|promhttp)_.+
         action: keep
 
-  # Every cluster of the exporter. A new one needs no change here.
+  # All clusters that the exporter monitors. New clusters are discovered automatically.
   - job_name: etcd_cluster
     http_sd_configs:
       - url: http://127.0.0.1:10379/sd
         refresh_interval: 1m
 
-  # etcd's own metrics of every endpoint, through the exporter: Prometheus needs no client
-  # certificate for etcd.
+  # etcd's own metrics for every endpoint. The exporter proxies them, so Prometheus does not need
+  # an etcd client certificate.
   - job_name: etcd
     http_sd_configs:
       - url: http://127.0.0.1:10379/sd/native
         refresh_interval: 1m
-    # The series that alerts, dashboards and runbooks need. docs/benchmarks.md has their number.
+    # Keep only the series that alerts, dashboards and runbooks use. See docs/benchmarks.md for counts.
     metric_relabel_configs:
       - source_labels: [__name__]
         action: keep
@@ -51,16 +52,16 @@ scrape_configs:
           |grpc_server_(started_total|handled_total|handling_seconds_bucket)\
           |process_(cpu_seconds_total|resident_memory_bytes|open_fds|max_fds|start_time_seconds)\
           |go_gc_gomemlimit_bytes|go_memstats_heap_inuse_bytes"
-      # Requests of administrators.
+      # Drop administrative requests.
       - source_labels: [grpc_method]
         action: drop
         regex: Auth[A-Z].*|User.*|Role.*|Member.*|Hash.*|Alarm|Defragment|Downgrade|MoveLeader|Snapshot
-      # Errors that the client caused. Streams keep all codes: open ones are started minus handled.
+      # Drop client errors. Streams keep all codes, because open streams are started minus handled.
       - source_labels: [grpc_type, grpc_code]
         action: drop
         regex: "unary;(Aborted|AlreadyExists|Canceled|FailedPrecondition|InvalidArgument\
           |NotFound|OutOfRange|PermissionDenied|Unauthenticated|Unimplemented)"
-      # Of the histograms by method (--metrics=extensive), only those of reads, writes and logins.
+      # Keep the per-method histograms (--metrics=extensive) only for reads, writes and logins.
       - source_labels: [grpc_method, le]
         action: keep
         regex: ;.*|.*;|(Range|Put|DeleteRange|Txn|Lease(Grant|Revoke|TimeToLive)|Authenticate);.+

@@ -1,6 +1,6 @@
-# Both programs with Prometheus and Alertmanager on one host. All use the host network and
-# listen on 127.0.0.1 only, so deploy/prometheus.yml and deploy/alertmanager.yml need no
-# changes. See docs/install-hosts.md.
+# Runs the exporter, the remediator, Prometheus and Alertmanager on one host. All of them use the
+# host network and listen only on 127.0.0.1, so deploy/prometheus.yml and deploy/alertmanager.yml
+# work unchanged. See docs/install-hosts.md.
 name: etcdops
 
 x-service: &service
@@ -18,19 +18,19 @@ services:
     command: [--config.file=/etc/etcdops/etcdops.yml, '--web.listen-address=127.0.0.1:10379']
     volumes:
       - ./etcdops:/etc/etcdops:ro
-      # To monitor backups. Also set group_add to the id of the group etcd-backup.
+      # To monitor backups, uncomment this line and set group_add to the etcd-backup group's ID.
       # - /var/backups/etcd:/var/backups/etcd:ro
 
-  # In dry-run mode. Read docs/security.md before you add --mode=enforce.
+  # Runs in dry-run mode. Read docs/security.md before you add --mode=enforce.
   etcd_remediator:
     <<: *service
     image: ghcr.io/etcdops/etcd_remediator:0.1.0
     build: {context: ../.., target: etcd_remediator}
     command: [serve, --config.file=/etc/etcdops/etcdops.yml, '--web.listen-address=127.0.0.1:10380']
-    stop_grace_period: 5m # the current step, such as a defragmentation, is finished first
+    stop_grace_period: 5m # allows the current step, such as a defragmentation, to finish
     volumes:
       - ./etcdops:/etc/etcdops:ro
-      # Docker would create a missing directory, owned by root.
+      # Without create_host_path: false, Docker would create a missing directory as root.
       - {type: bind, source: ./state, target: /var/lib/etcd_remediator, bind: {create_host_path: false}}
 
   prometheus:
@@ -52,7 +52,7 @@ services:
       - {type: bind, source: ./etcdops/bearer.token, target: /etc/alertmanager/etcd_remediator.token, read_only: true, bind: {create_host_path: false}}
       - alertmanager:/alertmanager
 
-  # For a host without etcd: docker compose --profile etcd up
+  # To try this on a host without etcd, run: docker compose --profile etcd up
   etcd:
     <<: *service
     profiles: [etcd]

@@ -1,18 +1,19 @@
-# For kube-prometheus-stack together with etcdops.
+# Values for kube-prometheus-stack when it is used with etcdops:
 #   helm upgrade kube-prometheus-stack ... -f deploy/helm/kube-prometheus-stack-values.yaml
 
-# Its own etcd rules are off, so that nobody is paged twice.
+# Disable the built-in etcd rules to avoid duplicate alerts.
 defaultRules:
   rules:
     etcd: false
 
-# Its scrape job for etcd can stay: our alerts and dashboards use it. If its targets are down, as
-# with kubeadm's defaults, turn it off. That also removes its etcd dashboard.
+# You can keep the built-in etcd scrape job, because the etcdops alerts and dashboards use it. If its
+# targets are down, as they are with kubeadm's defaults, disable it. Doing so also removes the
+# built-in etcd dashboard.
 # kubeEtcd:
 #   enabled: false
 
-# Its default inhibition rules with `cluster`, `etcd_job` and `member` added. Without them, a
-# critical alert mutes the warning of the same name of every other cluster and member.
+# These are the default inhibition rules, with `cluster`, `etcd_job` and `member` added. Without
+# these labels, a critical alert would mute the matching warning for all other clusters and members.
 alertmanager:
   config:
     inhibit_rules:

@@ -1,5 +1,5 @@
-# Generated from deploy/helm/etcdops by make generate: do not edit it in this repository.
-# It needs prometheus-operator, the Secret etcdops-exporter, and the rules of deploy/prometheus-operator.
+# Generated from deploy/helm/etcdops by make generate. Do not edit it in this repository.
+# Requires prometheus-operator, the etcdops-exporter Secret, and the rules in deploy/prometheus-operator.
 # See docs/install-kubernetes.md.
 ---
 apiVersion: v1
@@ -21,7 +21,7 @@ spec:
   ports:
     - {name: https, port: 10379, targetPort: https}
 ---
-# No pod can be scheduled while etcd is down, so every control plane node already has one.
+# Pods cannot be scheduled while etcd is down, so an exporter runs on every control plane node.
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -34,7 +34,7 @@ metadata:
     app.kubernetes.io/version: "0.1.0"
 spec:
   updateStrategy:
-    rollingUpdate: {maxUnavailable: 2} # with 1, a node that is off would stop every upgrade
+    rollingUpdate: {maxUnavailable: 2} # with 1, a single node that is down would block upgrades
   selector:
     matchLabels:
       app.kubernetes.io/name: etcd-exporter
@@ -66,8 +66,8 @@ spec:
       priorityClassName: "system-cluster-critical"
       hostNetwork: true
       dnsPolicy: ClusterFirstWithHostNet
-      # Only root can read kubeadm's files and private backups. Without capabilities, it cannot read
-      # private files of other users.
+      # Only root can read kubeadm's files and private backups. All capabilities are dropped, so the
+      # container cannot read private files that belong to other users.
       securityContext:
         runAsUser: 0
         runAsGroup: 0
@@ -82,7 +82,7 @@ spec:
             - --web.listen-address=:10379
           ports:
             - {name: https, containerPort: 10379}
-          # The kubelet has no password, and every path would answer 401. The alerts detect other failures.
+          # HTTP probes would get a 401 because the kubelet has no password. The alerts detect other failures.
           livenessProbe:
             tcpSocket: {port: https}
             periodSeconds: 20

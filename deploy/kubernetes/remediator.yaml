@@ -1,5 +1,5 @@
-# Generated from deploy/helm/etcdops by make generate: do not edit it in this repository.
-# It needs prometheus-operator, the Secret etcdops-remediator, and the rules of deploy/prometheus-operator.
+# Generated from deploy/helm/etcdops by make generate. Do not edit it in this repository.
+# Requires prometheus-operator, the etcdops-remediator Secret, and the rules in deploy/prometheus-operator.
 # See docs/install-kubernetes.md.
 ---
 apiVersion: v1
@@ -21,7 +21,7 @@ spec:
   ports:
     - {name: https, port: 10380, targetPort: https}
 ---
-# Alertmanager notifies all pods. They elect one that acts, and each keeps its state on its node.
+# Alertmanager notifies all pods. They elect a leader to act, and each pod keeps its state on its node.
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -34,7 +34,7 @@ metadata:
     app.kubernetes.io/version: "0.1.0"
 spec:
   updateStrategy:
-    rollingUpdate: {maxUnavailable: 2} # with 1, a node that is off would stop every upgrade
+    rollingUpdate: {maxUnavailable: 2} # with 1, a single node that is down would block upgrades
   selector:
     matchLabels:
       app.kubernetes.io/name: etcd-remediator
@@ -119,9 +119,9 @@ spec:
       priorityClassName: "system-cluster-critical"
       hostNetwork: true
       dnsPolicy: ClusterFirstWithHostNet
-      terminationGracePeriodSeconds: 300 # the current step, such as a defragmentation, is finished first
-      # Only root can read kubeadm's files and private backups. Without capabilities, it cannot read
-      # private files of other users.
+      terminationGracePeriodSeconds: 300 # allows the current step, such as a defragmentation, to finish
+      # Only root can read kubeadm's files and private backups. All capabilities are dropped, so the
+      # container cannot read private files that belong to other users.
       securityContext:
         runAsUser: 0
         runAsGroup: 0
@@ -213,9 +213,9 @@ spec:
             type: Directory
           name: etcd-data
 ---
-# The operator puts this route first, with `continue: true`, and limits it to alerts with this
-# namespace as label. The webhooks use the addresses of the nodes: while etcd is down, neither DNS
-# nor the endpoints of a Service can change.
+# The operator puts this route first, sets `continue: true`, and restricts it to alerts whose
+# `namespace` label matches this namespace. The webhooks use node addresses, because DNS records and
+# Service endpoints cannot be updated while etcd is down.
 apiVersion: monitoring.coreos.com/v1alpha1
 kind: AlertmanagerConfig
 metadata:
@@ -239,7 +239,7 @@ spec:
         matchers:
           - {name: cluster, matchType: "=~", value: "prod"}
         groupBy: [cluster, alertname]
-        groupWait: 0s # a rescue snapshot must not wait
+        groupWait: 0s # do not delay rescue snapshots
         groupInterval: 10s
         repeatInterval: 10m
   receivers:

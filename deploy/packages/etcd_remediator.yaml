@@ -1,4 +1,4 @@
-# See etcd_exporter.yaml.
+# nfpm configuration. See etcd_exporter.yaml for details.
 name: etcd-remediator
 arch: ${ARCH}
 platform: linux
@@ -10,10 +10,10 @@ maintainer: etcdops <https://github.com/etcdops/etcdops/issues>
 homepage: https://github.com/etcdops/etcdops
 license: Apache-2.0
 description: |
-  Automated maintenance of etcd
+  Automated etcd maintenance
   Defragments, compacts, deletes old Kubernetes events, takes snapshots
-  and recovers from NOSPACE, by hand or for alerts from Alertmanager. It
-  runs in dry-run mode by default.
+  and recovers from NOSPACE, either on request or in response to alerts
+  from Alertmanager. It runs in dry-run mode by default.
 recommends: [ca-certificates]
 rpm: {buildhost: localhost}
 scripts: {postinstall: postinstall.sh, preremove: preremove.sh, postremove: postremove.sh}
@@ -21,7 +21,7 @@ contents:
   - {src: etcd_remediator, dst: /usr/bin/etcd_remediator, file_info: {mode: 0755}}
   - {src: root/deploy/systemd/etcd_remediator.service, dst: /usr/lib/systemd/system/etcd_remediator.service, file_info: {mode: 0644}}
   - {dst: /etc/etcdops, type: dir, file_info: {mode: 0755}}
-  # For certificates and keys. The service sees copies of them there.
+  # Holds certificates and keys. systemd gives the service its own copies at the same path.
   - {dst: /etc/etcdops/etcd_remediator, type: dir, file_info: {mode: 0700}}
   - {src: root/deploy/systemd/etcd_remediator.yml, dst: /etc/etcdops/etcd_remediator.yml, type: config|noreplace, file_info: {mode: 0644}}
   - {src: root/deploy/systemd/etcd_remediator.env, dst: /etc/etcdops/etcd_remediator.env, type: config|noreplace, file_info: {mode: 0644}}

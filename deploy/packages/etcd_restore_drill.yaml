@@ -1,4 +1,4 @@
-# See etcd_exporter.yaml.
+# nfpm configuration. See etcd_exporter.yaml for details.
 name: etcd-restore-drill
 arch: ${ARCH}
 platform: linux
@@ -10,10 +10,10 @@ maintainer: etcdops <https://github.com/etcdops/etcdops/issues>
 homepage: https://github.com/etcdops/etcdops
 license: Apache-2.0
 description: |
-  Restore drill of etcd backups
-  Restores the newest valid snapshot of a store into a temporary
-  directory, starts etcd with it, checks that it is complete, and
-  removes it again. It connects to no cluster.
+  Restore drill for etcd backups
+  Restores the newest valid snapshot in a backup store to a temporary
+  directory, starts etcd from it, checks that the data is complete and
+  then cleans up. It never connects to a running cluster.
 recommends: [ca-certificates]
 rpm: {buildhost: localhost}
 scripts: {postinstall: postinstall.sh, preremove: preremove.sh, postremove: postremove.sh}

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Restarts the service only if it is running. After the first installation, users start it
+# Restarts the service only if it is running. After the first installation, you have to start it
 # with systemctl enable --now.
 set -e
 if [ -e "$DPKG_ROOT/usr/lib/sysusers.d/@program@.conf" ] && command -v systemd-sysusers >/dev/null; then

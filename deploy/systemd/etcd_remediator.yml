@@ -1,27 +1,28 @@
-# Configuration of etcd_remediator: see docs/configuration.md. After a change, run
+# Configuration for etcd_remediator. See docs/configuration.md. After a change, run
 #   etcd_remediator check-config --config.file=/etc/etcdops/etcd_remediator.yml
 #   systemctl reload etcd_remediator
 clusters:
-  - name: default                          # label `cluster` of the alerts
+  - name: default                          # must match the `cluster` label of the alerts
     endpoints: [http://127.0.0.1:2379]
     discover: true
-    # With TLS: change the endpoint to https, and copy these files (owner root, mode 0600):
+    # To use TLS, change the endpoint to https and install these files (owner root, mode 0600):
     # tls: {ca_file: etcd_remediator/ca.crt, cert_file: etcd_remediator/client.crt, key_file: etcd_remediator/client.key}
-    # If etcd's authentication is enabled:
+    # If etcd authentication is enabled:
     # auth: {username: etcdops, password_file: etcd_remediator/password}
 remediation:
   state_dir: /var/lib/etcd_remediator
-  # Tokens of Alertmanager and of administrators (head -c 24 /dev/urandom | base64). Required for
-  # --mode=enforce, and to listen on other addresses than loopback.
+  # API tokens for Alertmanager and for administrators. With --mode=enforce or a non-loopback listen
+  # address, you need the bearer token or authentication in --web.config.file.
+  # To generate a token, run head -c 24 /dev/urandom | base64.
   # bearer_token_file: etcd_remediator/bearer.token
   # admin_token_file: etcd_remediator/admin.token
   policies:
     - name: reclaim
-      mode: plan                           # dry run; also limited by the flag --mode
+      mode: plan                           # dry run; the --mode flag also limits this setting
       matchers: ['alertname="EtcdFragmented"']
       clusters: [default]
       action: defrag
-      accept_unknown_disk: true            # or set data_dirs or require_queries: see docs/remediator.md
+      accept_unknown_disk: true            # or set data_dirs or require_queries (see docs/remediator.md)
     - name: full
       mode: plan
       matchers: ['alertname="EtcdAlarmNoSpace"']
@@ -29,9 +30,9 @@ remediation:
       action: recover_space
       require_snapshot: "off"
       accept_unknown_disk: true
-      # Events of any age are deleted, but only if nothing else helps. Remove this line to keep them.
+      # Deletes events of any age, but only as a last resort. Remove this line to keep all events.
       prune_events: {}
-    # Frees space before the database is full. Deletes old events only if nothing else helps.
+    # Frees space before the database is full. Deletes old events only as a last resort.
     - name: prevent
       mode: plan
       matchers: ['alertname="EtcdQuotaLow"', 'severity="critical"']
@@ -43,9 +44,9 @@ remediation:
       require_snapshot: "off"
       accept_unknown_disk: true
       prune_events: {older_than: 30m}
-    # Saves the data of a surviving member in rescue/ below state_dir. It only reads from etcd.
+    # Saves a surviving member's data to rescue/ in state_dir. This only reads from etcd.
     - name: rescue
-      mode: enforce                        # a dry run until the flag --mode is enforce, too
+      mode: enforce                        # still a dry run unless you also pass --mode=enforce
       matchers: ['alertname="EtcdQuorumLost"']
       clusters: [default]
       action: snapshot

@@ -1,4 +1,4 @@
-# The backups that etcd_restore_drill.service restores every week. The group etcd-backup must be
+# The backups that etcd_restore_drill.service restores every week. The etcd-backup group must be
 # able to read them. See docs/install-hosts.md.
 clusters:
   - name: default

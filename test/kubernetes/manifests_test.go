@@ -295,7 +295,7 @@ func TestInvalidValues(t *testing.T) {
 		"drill.enabled=true,backups.directory=/b":                   "drill.node is empty",
 		"drill.enabled=true,backups.directory=/b,drill.node=cp":     `there is no node "cp"`,
 		"fleet.clusters.shop.discover=true":                         "fleet.enabled=true",
-		"fleet.enabled=true,fleet.clusters.prod.discover=true":      "has the name of this cluster",
+		"fleet.enabled=true,fleet.clusters.prod.discover=true":      "has the same name as this cluster",
 	} {
 		if _, err := kubeadm(t, true).tryHelm(set); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("--set %s: %v, want %q", set, err, want)

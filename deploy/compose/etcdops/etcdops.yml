@@ -1,5 +1,5 @@
-# Configuration of both programs. Keys and tokens in this directory must be readable by the
-# group 65532, which the programs use in the images.
+# Configuration for the exporter and the remediator. Keys and tokens in this directory must be
+# readable by group 65532, which the containers run as.
 clusters:
   - name: default
     endpoints: [http://127.0.0.1:2379]
@@ -12,11 +12,11 @@ remediation:
   bearer_token_file: bearer.token
   policies:
     - name: reclaim
-      mode: plan                           # dry run; also limited by the flag --mode
+      mode: plan                           # dry run; the --mode flag also limits this setting
       matchers: ['alertname="EtcdFragmented"']
       clusters: [default]
       action: defrag
-      accept_unknown_disk: true            # or set data_dirs or require_queries: see docs/remediator.md
+      accept_unknown_disk: true            # or set data_dirs or require_queries (see docs/remediator.md)
     - name: full
       mode: plan
       matchers: ['alertname="EtcdAlarmNoSpace"']
@@ -24,9 +24,9 @@ remediation:
       action: recover_space
       require_snapshot: "off"
       accept_unknown_disk: true
-      # Events of any age are deleted, but only if nothing else helps. Remove this line to keep them.
+      # Deletes events of any age, but only as a last resort. Remove this line to keep all events.
       prune_events: {}
-    # Frees space before the database is full. Deletes old events only if nothing else helps.
+    # Frees space before the database is full. Deletes old events only as a last resort.
     - name: prevent
       mode: plan
       matchers: ['alertname="EtcdQuotaLow"', 'severity="critical"']
@@ -38,9 +38,9 @@ remediation:
       require_snapshot: "off"
       accept_unknown_disk: true
       prune_events: {older_than: 30m}
-    # Saves the data of a surviving member in rescue/ below state_dir. It only reads from etcd.
+    # Saves a surviving member's data to rescue/ in state_dir. This only reads from etcd.
     - name: rescue
-      mode: enforce                        # a dry run until the flag --mode is enforce, too
+      mode: enforce                        # still a dry run unless you also pass --mode=enforce
       matchers: ['alertname="EtcdQuorumLost"']
       clusters: [default]
       action: snapshot

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: etcdops
-description: A Prometheus exporter for etcd on every control plane node, its alerts and dashboards, and as options the remediator and restore drills.
+description: A Prometheus exporter for etcd that runs on every control plane node, with alerts, dashboards, and optional remediation and restore drills.
 type: application
 version: 0.1.0
 appVersion: 0.1.0

@@ -1,105 +1,105 @@
-# make generate copies the comments to README.md.
+# `make generate` copies these comments to README.md.
 
-# For umbrella charts: use `condition: etcdops.enabled` for the dependency.
+# For umbrella charts: set `condition: etcdops.enabled` on the dependency.
 enabled: true
-# For umbrella charts: `imageRegistry` replaces the registry of our images, and
-# `imagePullSecrets` are added to those below.
+# For umbrella charts: `imageRegistry` overrides the registry of the etcdops images, and
+# `imagePullSecrets` are added to the chart's own `imagePullSecrets`.
 global: {}
 
-# The etcd of this Kubernetes cluster. Each pod reads its address from kubeadm's manifest on its
-# node. You can add the fields of `clusters[]` in docs/configuration.md, such as `labels`,
-# `keyspaces`, or `backups` in an object store.
+# The etcd cluster behind this Kubernetes cluster. Each pod reads the etcd address from the kubeadm
+# manifest on its node. Accepts the fields of `clusters[]` in docs/configuration.md, such as
+# `labels`, `keyspaces`, or `backups` for an object store.
 cluster:
-  # The label `cluster` of its metrics and alerts.
+  # Value of the `cluster` label on metrics and alerts.
   name: prod
 
 # Directories on the nodes, as in kubeadm's ClusterConfiguration.
 kubeadm:
-  # `certificatesDir`. The pods mount only the certificates that they need, and one key.
+  # kubeadm's `certificatesDir`. The pods mount only the certificates they need and one client key.
   certificatesDir: /etc/kubernetes/pki
-  # `etcd.local.dataDir`. The pods mount it read-only, to measure the free disk space.
+  # kubeadm's `etcd.local.dataDir`. The pods mount it read-only to measure free disk space.
   dataDir: /var/lib/etcd
 
-# The backup store `local`. You can add the fields of `clusters[].backups[]` in
+# Settings for the `local` backup store. Accepts the fields of `clusters[].backups[]` in
 # docs/configuration.md, such as `time_from_name`.
 backups:
-  # Directory with snapshots on any of the nodes. It may be readable only for root. If empty, no
-  # directory is watched.
+  # Directory that contains snapshots on one or more of the nodes. It can be restricted to root. If
+  # empty, no directory is monitored.
   directory: ""
-  # Pattern of the file names.
+  # Glob pattern that matches the snapshot file names.
   pattern: "*.db"
-  # Expected time between two snapshots.
+  # Expected interval between snapshots.
   interval: 24h
 
-# Nodes of the exporter, the remediator and the drill. Default: kubeadm's control plane nodes.
+# Node selector for the exporter, the remediator and the drill. Defaults to the control plane nodes.
 nodeSelector:
   kubernetes.io/os: linux
   node-role.kubernetes.io/control-plane: ""
-# Their tolerations.
+# Tolerations for the exporter, the remediator and the drill.
 tolerations:
   - {key: node-role.kubernetes.io/control-plane, operator: Exists, effect: NoSchedule}
-# The InternalIP of each of these nodes, at which Alertmanager notifies the remediators. If empty,
-# Helm reads them from the cluster, which `helm template` and Argo CD cannot do.
+# InternalIP of each selected node. Alertmanager sends alerts to the remediators at these addresses.
+# If empty, Helm looks them up in the cluster, which does not work with `helm template` or Argo CD.
 nodeAddresses: []
-# PriorityClass of the exporter and the remediator, so that they are not evicted from a full node.
+# PriorityClass that protects the exporter and the remediator from node-pressure eviction.
 priorityClassName: system-cluster-critical
-# Secrets to pull the images, such as `{name: registry}`.
+# Image pull secrets, such as `{name: registry}`.
 imagePullSecrets: []
-# Annotations of the workloads and their pods.
+# Annotations to add to the DaemonSets, the Deployments and their pods, and to the drill pods.
 annotations: {}
-# Existing Secrets that the configuration refers to, such as the settings of an object store. All
-# programs mount them at `/etc/etcdops/secrets/NAME`.
+# Names of existing Secrets that the configuration refers to, such as object store settings. Each
+# Secret is mounted at `/etc/etcdops/secrets/NAME`.
 secrets: []
-# More volumes of all programs.
+# Additional volumes for the exporter, remediator, drill and fleet pods.
 volumes: []
-# Where to mount `volumes`.
+# Additional volume mounts for the same pods.
 volumeMounts: []
 
 # A DaemonSet that monitors `cluster`.
 exporter:
-  # Install it. Without it, the alerts use the metrics that Prometheus already has.
+  # Install the exporter. If disabled, the alerts use the metrics that Prometheus already collects.
   enabled: true
-  # Use no certificate, and only forward etcd's own metrics from http://127.0.0.1:2381.
+  # Run without a client certificate and only forward etcd's own metrics from http://127.0.0.1:2381.
   metricsOnly: false
-  # Image. Default of `tag`: the chart's appVersion. With `digest`, such as `sha256:...`, the tag
-  # is not used.
+  # Container image. `tag` defaults to the chart's appVersion. A `digest`, such as `sha256:...`,
+  # takes precedence over the tag.
   image: {registry: ghcr.io, repository: etcdops/etcd_exporter, tag: "", digest: "", pullPolicy: IfNotPresent}
-  # Port on the node.
+  # Port to listen on, in the host network.
   port: 10379
-  # A Secret with web.yml, tls.crt, tls.key, ca.crt, username and password, for TLS and basic
-  # authentication. If empty, the chart creates one and keeps it across upgrades.
+  # Existing Secret for TLS and basic authentication, with the keys web.yml, tls.crt, tls.key,
+  # ca.crt, username and password. If empty, the chart creates a Secret and keeps it across upgrades.
   existingSecret: ""
-  # A Secret with tls.crt and tls.key: a separate client certificate for etcd. Default: kubeadm's
-  # healthcheck-client certificate. See docs/security.md.
+  # Existing Secret with a dedicated etcd client certificate (tls.crt and tls.key). If empty,
+  # kubeadm's healthcheck-client certificate is used. See docs/security.md.
   certificateSecret: ""
-  # Additional flags, also for the fleet.
+  # Additional command-line flags. They also apply to the fleet exporters.
   args: []
-  # The exporter uses 50 to 110 MB, and more while it verifies backups.
+  # Resource requests and limits. The exporter uses up to about 110 MB, or more to verify backups.
   resources:
     requests: {cpu: 50m, memory: 64Mi}
     limits: {memory: 512Mi}
 
 # A DaemonSet that runs maintenance on etcd when an alert fires.
 remediator:
-  # Install it.
+  # Install the remediator.
   enabled: false
-  # Limit of every policy's mode: `plan` (dry run), `approve` or `enforce`.
+  # Highest mode in which any policy can run: `plan` (dry run), `approve` or `enforce`.
   mode: plan
-  # Image, as for the exporter.
+  # Container image. See `exporter.image`.
   image: {registry: ghcr.io, repository: etcdops/etcd_remediator, tag: "", digest: "", pullPolicy: IfNotPresent}
-  # Port on the node.
+  # Port to listen on, in the host network.
   port: 10380
-  # A Secret with tls.crt, tls.key, ca.crt, and the tokens bearer and admin. If empty, the chart
-  # creates one and keeps it across upgrades.
+  # Existing Secret for TLS and the API tokens, with the keys tls.crt, tls.key, ca.crt, bearer and
+  # admin. If empty, the chart creates a Secret and keeps it across upgrades.
   existingSecret: ""
-  # A separate client certificate for etcd, as for the exporter.
+  # Existing Secret with a dedicated etcd client certificate. See `exporter.certificateSecret`.
   certificateSecret: ""
-  # Directory on each node for the state and for rescue snapshots. It stays after an uninstallation.
+  # Directory on each node for state and rescue snapshots. Uninstalling the chart does not delete it.
   stateDirectory: /var/lib/etcd_remediator
-  # Policies by name, with the fields of `remediation.policies[]` in docs/configuration.md. `null`
-  # removes one. With `backups.directory` there is also the policy `backup`, for manual snapshots.
-  # A remediator knows the free disk space only of its own node; to check that of the others, use
-  # `require_queries` instead of `accept_unknown_disk`.
+  # Policies by name, with the fields of `remediation.policies[]` in docs/configuration.md. Set a
+  # policy to `null` to remove it. If `backups.directory` is set, the chart adds a `backup` policy
+  # for manual snapshots. A remediator can only measure free disk space on its own node. To check
+  # the other nodes too, use `require_queries` instead of `accept_unknown_disk`.
   policies:
     reclaim:
       matchers: ['alertname="EtcdFragmented"']
@@ -110,8 +110,8 @@ remediator:
       action: recover_space
       require_snapshot: "off"
       accept_unknown_disk: true
-      prune_events: {} # events of any age, but only if nothing else helps
-    # Frees space before the database is full. Deletes old events only if nothing else helps.
+      prune_events: {} # deletes events of any age, but only as a last resort
+    # Frees space before the database is full. Deletes old events only as a last resort.
     prevent:
       matchers: ['alertname="EtcdQuotaLow"', 'severity="critical"']
       action: recover_space
@@ -126,99 +126,100 @@ remediator:
       action: prune_events
       require_snapshot: "off"
       prune_events: {older_than: 30m}
-    # Saves the data of a surviving member in rescue/ below stateDirectory. It only reads from etcd.
+    # Saves a surviving member's data to rescue/ in stateDirectory. This only reads from etcd.
     rescue:
       matchers: ['alertname="EtcdQuorumLost"']
       action: snapshot
-  # More fields of `remediation`, such as windows, prometheus and election.
+  # Additional `remediation` fields, such as `windows`, `prometheus` and `election`.
   extra: {}
-  # The remediator uses 60 to 90 MB.
+  # Resource requests and limits. The remediator uses up to about 90 MB.
   resources:
     requests: {cpu: 50m, memory: 64Mi}
     limits: {memory: 512Mi}
 
 # A CronJob that restores the newest backup and reads every object. See docs/restore-drill.md.
 drill:
-  # Install it.
+  # Install the restore drill.
   enabled: false
-  # The node that has the backups. Required for the store `local`.
+  # Name of the node that holds the backups. Required for the `local` store.
   node: ""
-  # The file on the node that kube-apiserver gets as `--encryption-provider-config`, if any.
+  # Path on the node of kube-apiserver's `--encryption-provider-config` file, if it uses one.
   encryptionConfig: ""
-  # The backup store: `local`, or one of `cluster.backups`.
+  # Backup store to restore from: `local`, or the name of a store in `cluster.backups`.
   store: local
-  # When it runs. If that is not weekly, also set the store's `drill_interval`.
+  # Cron schedule. If the drill does not run weekly, also set the store's `drill_interval`.
   schedule: "0 4 * * 0"
-  # Image, as for the exporter.
+  # Container image. See `exporter.image`.
   image: {registry: ghcr.io, repository: etcdops/etcd_restore_drill, tag: "", digest: "", pullPolicy: IfNotPresent}
-  # Image of kube-apiserver. Default: the one that the cluster runs at the time of `helm upgrade`.
+  # kube-apiserver image. Defaults to the image that the cluster is running when Helm renders the chart.
   apiServerImage: ""
-  # Additional flags.
+  # Additional command-line flags.
   args: []
-  # Limit of the temporary data: three times the snapshot and 256 MiB.
+  # Size limit for temporary data. Allow three times the snapshot size plus 256 MiB.
   workSize: 8Gi
-  # A snapshot of 1 GB needs about 1 GB of memory.
+  # Resource requests and limits. Restoring a 1 GB snapshot takes about 1 GB of memory.
   resources:
     requests: {cpu: 100m, memory: 512Mi}
     limits: {memory: 4Gi}
 
-# Deployments that monitor other etcd clusters over the network, on any node.
+# Deployments that monitor other etcd clusters over the network. They can run on any node.
 fleet:
-  # Install them.
+  # Install the fleet exporters.
   enabled: false
-  # Number of exporters that share the clusters.
+  # Number of exporters to distribute the clusters across.
   shards: 1
-  # Clusters by name, with the fields of `clusters[]` in docs/configuration.md. Each becomes a
-  # cluster file, so that a change restarts nothing.
+  # Clusters by name, with the fields of `clusters[]` in docs/configuration.md. Each cluster gets
+  # its own cluster file, so changes take effect without restarting any pods.
   clusters: {}
-  # Existing ConfigMaps with more cluster files, whose keys end with `.yml`.
+  # Existing ConfigMaps with additional cluster files. Their keys must end in `.yml`.
   configMaps: []
-  # A Secret with the certificates and passwords of all clusters, mounted at
-  # `/etc/etcdops/credentials`. It may be created or changed later.
+  # Secret with the certificates and passwords for all clusters, mounted at
+  # `/etc/etcdops/credentials`. You can create or change it after installing the chart.
   credentialsSecret: etcdops-fleet-credentials
   # Let the remediator act on these clusters too.
   remediate: false
-  # Nodes. They need the exporter's image.
+  # Node selector for the fleet exporters. The exporter image must be available on these nodes.
   nodeSelector: {}
-  # Tolerations.
+  # Tolerations for the fleet exporters.
   tolerations: []
-  # For each shard. A cluster needs about 1 MB.
+  # Resource requests and limits per shard. Allow about 1 MB of memory per cluster.
   resources:
     requests: {cpu: 100m, memory: 128Mi}
     limits: {memory: 1Gi}
 
 # Alerts and their recording rules.
 alerts:
-  # Install them.
+  # Install the alerting and recording rules.
   enabled: true
-  # Thresholds that differ from those in files/thresholds.yaml, such as `{quotaWarningUsed: 0.6}`.
-  # mixin/config.libsonnet explains them.
+  # Overrides for the thresholds in files/thresholds.yaml, such as `{quotaWarningUsed: 0.6}`.
+  # The thresholds are documented in mixin/config.libsonnet.
   thresholds: {}
-  # Names of alerts to leave out.
+  # Names of alerts to disable.
   disabled: []
-  # More labels for every alert.
+  # Additional labels to add to every alert.
   labels: {}
-  # Names of a cluster's `labels` that its alerts get too, such as `[team]`.
+  # Names of cluster `labels` to copy to that cluster's alerts, such as `[team]`.
   routingLabels: []
 
-# ConfigMaps for Grafana's sidecar.
+# Dashboard ConfigMaps for the Grafana sidecar.
 dashboards:
-  # Create them.
+  # Create the ConfigMaps.
   enabled: true
-  # Labels that the sidecar looks for.
+  # Labels that the sidecar uses to find dashboards.
   labels: {grafana_dashboard: "1"}
 
-# Your Prometheus.
+# Settings for your Prometheus server.
 prometheus:
-  # Time between two scrapes.
+  # Scrape interval.
   scrapeInterval: 30s
-  # Its URL in the cluster. With it, `helm test` also checks that the rules are loaded.
+  # In-cluster URL of Prometheus. If set, `helm test` also checks that the rules are loaded.
   url: ""
 
-# Objects for prometheus-operator. Without them, the chart prints the configuration to add.
+# Resources for prometheus-operator. If disabled, the chart prints the configuration to add manually.
 operator:
-  # `true`, `false`, or `auto`: if the cluster has the operator's resource definitions.
+  # `true`, `false`, or `auto` to create the resources if the operator's CRDs are installed.
   enabled: auto
-  # Labels by which your Prometheus and Alertmanager objects select ours. Default: those that they
-  # ask for, or `release: kube-prometheus-stack` unless Helm finds exactly one Prometheus.
+  # Labels that your Prometheus and Alertmanager use to select the chart's resources. If empty, the
+  # chart uses `release: kube-prometheus-stack`. If Helm finds exactly one Prometheus or
+  # Alertmanager, the labels in its selectors are added and take precedence.
   labels: {}

@@ -25,8 +25,8 @@ import (
 const settings = "operator.enabled=true,exporter.existingSecret=etcdops-exporter," +
 	"remediator.enabled=true,remediator.existingSecret=etcdops-remediator,nodeAddresses={10.0.0.1,10.0.0.2,10.0.0.3}"
 
-const header = `# Generated from deploy/helm/etcdops by make generate: do not edit it in this repository.
-# It needs prometheus-operator, the Secret etcdops-%s, and the rules of deploy/prometheus-operator.
+const header = `# Generated from deploy/helm/etcdops by make generate. Do not edit it in this repository.
+# Requires prometheus-operator, the etcdops-%s Secret, and the rules in deploy/prometheus-operator.
 # See docs/install-kubernetes.md.
 `
 

@@ -1,4 +1,4 @@
-# Only other clusters, on two shards
+# Monitor only other clusters, with two shards
 exporter:
   enabled: false
 fleet:

@@ -1,4 +1,4 @@
-# Backups on the nodes, a weekly drill, and a remediator that acts
+# Backups on the nodes, a weekly restore drill, and the remediator in enforce mode
 backups:
   directory: /var/backups/etcd
 drill:
@@ -12,4 +12,4 @@ remediator:
 alerts:
   thresholds: {quotaWarningUsed: 0.6}
   disabled: [EtcdClockSkew]
-nodeAddresses: [10.0.0.1, 10.0.0.2, 10.0.0.3] # helm install finds them itself
+nodeAddresses: [10.0.0.1, 10.0.0.2, 10.0.0.3] # optional with helm install, which looks them up

@@ -1,4 +1,4 @@
-# For Argo CD and helm template, which cannot read from the cluster; with a private registry
+# Argo CD or `helm template`, which cannot query the cluster, with a private registry
 global:
   imageRegistry: registry.example.org
   imagePullSecrets: [{name: registry}]

@@ -1,4 +1,4 @@
-# Backups in an object store, and a separate client certificate
+# Backups in an object store, and a dedicated client certificate
 cluster:
   backups:
     - name: offsite

@@ -1,9 +1,9 @@
-{{/* YAML for a configuration file. `--set` makes a string of 0.5, so the quotes are removed again. */}}
+{{/* Renders a configuration file. `--set` turns 0.5 into a string, so this unquotes fractional settings. */}}
 {{- define "etcdops.yaml" -}}
 {{ regexReplaceAll `(?m)(min_quota_used|min_quota_share|min_fragmentation): "([0-9.]+)"$` (toYaml .) "${1}: ${2}" }}
 {{- end }}
 
-{{/* The backup stores of the cluster, as a YAML list. */}}
+{{/* The cluster's backup stores, as a YAML list. */}}
 {{- define "etcdops.stores" -}}
 {{- $stores := deepCopy (.Values.cluster.backups | default list) -}}
 {{- with .Values.backups.directory -}}
@@ -19,7 +19,7 @@
 {{ toYaml $stores }}
 {{- end }}
 
-{{/* The item of `clusters` for the etcd on the nodes. The arguments are the root context and the program's values. */}}
+{{/* The `clusters` entry for the etcd on the nodes. The arguments are the root context and the component's values. */}}
 {{- define "etcdops.cluster" -}}
 {{- $ := index . 0 -}}
 {{- $cluster := dict "kubeadm_manifest" "/etc/kubernetes/manifests/etcd.yaml" "discover" true "exporter_per_member" true -}}
@@ -36,7 +36,7 @@
 
 {{/* `remediation.policies`, as a YAML list. */}}
 {{- define "etcdops.policies" -}}
-{{- $byName := deepCopy (required "remediator.policies is empty: keep at least one, or set remediator.enabled=false" .Values.remediator.policies) -}}
+{{- $byName := deepCopy (required "remediator.policies is empty: keep at least one policy or set remediator.enabled=false" .Values.remediator.policies) -}}
 {{- if and .Values.exporter.enabled .Values.backups.directory -}}
   {{- $backup := dict "matchers" list "action" "snapshot" "snapshot" (dict "store" "local") "clusters" (list .Values.cluster.name) -}}
   {{- $_ := set $byName "backup" (mergeOverwrite $backup ($byName.backup | default dict)) -}}
@@ -46,18 +46,20 @@
 {{- $policies := list -}}
 {{- range $name, $fields := $byName -}}
   {{- if $fields -}}
-    {{- $_ := required (printf "remediator.policies.%s has no action: set one, or correct the name of the policy" $name) $fields.action -}}
+    {{- $_ := required (printf "remediator.policies.%s has no action: set an action or check the spelling of the policy name" $name) $fields.action -}}
     {{- $policies = append $policies (mergeOverwrite (dict "name" $name "clusters" $clusters) $fields) -}}
   {{- end -}}
 {{- end -}}
 {{ toYaml $policies }}
 {{- end }}
 
+{{/* The configuration file for the exporter DaemonSet. */}}
 {{- define "etcdops.exporterConfig" -}}
 {{- $cluster := include "etcdops.cluster" (list . .Values.exporter) | fromYaml -}}
 {{ include "etcdops.yaml" (dict "clusters" (list $cluster)) }}
 {{- end }}
 
+{{/* The configuration file for the remediator. */}}
 {{- define "etcdops.remediatorConfig" -}}
 {{- $remediation := deepCopy .Values.remediator.extra -}}
 {{- $_ := set $remediation "state_dir" .Values.remediator.stateDirectory -}}

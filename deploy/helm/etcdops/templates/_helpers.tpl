@@ -1,4 +1,4 @@
-{{/* The start of all names. In a release of an umbrella chart it contains the name of this chart too. */}}
+{{/* The prefix for all resource names: the release name, plus "-etcdops" unless it already contains "etcdops". */}}
 {{- define "etcdops.name" -}}
 {{ contains "etcdops" .Release.Name | ternary .Release.Name (printf "%s-etcdops" .Release.Name) | trunc 40 | trimSuffix "-" }}
 {{- end }}
@@ -11,7 +11,7 @@
 {{ include "etcdops.name" $ }}-{{ index . 1 }}.{{ $.Release.Namespace }}.svc
 {{- end }}
 
-{{/* The name of the Secret of the exporter or the remediator. */}}
+{{/* The name of the exporter's or the remediator's Secret. */}}
 {{- define "etcdops.secret" -}}
 {{- $ := index . 0 -}}
 {{- $component := index . 1 -}}
@@ -32,7 +32,7 @@ app.kubernetes.io/managed-by: {{ $.Release.Service }}
 helm.sh/chart: {{ $.Chart.Name }}-{{ $.Chart.Version | replace "+" "_" }}
 {{- end }}
 
-{{/* Metadata of an object. A third argument ends its name instead of the component. More labels may follow. */}}
+{{/* Resource metadata. An optional third argument replaces the component as the name suffix. Callers can append labels. */}}
 {{- define "etcdops.metadata" -}}
 {{- $ := index . 0 -}}
 name: {{ include "etcdops.name" $ }}-{{ last . }}
@@ -41,7 +41,7 @@ labels:
   {{- include "etcdops.labels" . | nindent 2 }}
 {{- end }}
 
-{{/* The image of the exporter, the remediator or the drill, as fields of a container. */}}
+{{/* The container image fields for the exporter, the remediator or the drill. */}}
 {{- define "etcdops.image" -}}
 {{- $ := index . 0 -}}
 {{- $image := (get $.Values (index . 1)).image -}}
@@ -52,7 +52,7 @@ imagePullPolicy: {{ $image.pullPolicy }}
 
 {{/* The following templates take the root context. */}}
 
-{{/* The addresses of the nodes, separated by spaces. Empty if they are unknown. */}}
+{{/* The node addresses, separated by spaces. Empty if they are unknown. */}}
 {{- define "etcdops.nodeAddresses" -}}
 {{- $addresses := .Values.nodeAddresses -}}
 {{- if not $addresses -}}
@@ -62,7 +62,7 @@ imagePullPolicy: {{ $image.pullPolicy }}
       {{- $selected = and $selected (hasKey $node.metadata.labels $label) (eq (get $node.metadata.labels $label) $value) -}}
     {{- end -}}
 
-    {{- /* Pods on the host network get the first one. */ -}}
+    {{- /* Pods on the host network use the node's first InternalIP. */ -}}
     {{- $internal := list -}}
     {{- range $node.status.addresses -}}
       {{- if eq .type "InternalIP" }}{{ $internal = append $internal .address }}{{ end -}}
@@ -82,14 +82,14 @@ imagePullPolicy: {{ $image.pullPolicy }}
 {{- end }}
 {{- end }}
 
-{{/* Not empty if the objects of prometheus-operator are created. */}}
+{{/* Returns "true" if the chart creates prometheus-operator resources, and nothing otherwise. */}}
 {{- define "etcdops.operator" -}}
 {{- $setting := toString .Values.operator.enabled -}}
 {{- $detected := .Capabilities.APIVersions.Has "monitoring.coreos.com/v1" -}}
 {{- if or (eq $setting "true") (and (eq $setting "auto") $detected) }}true{{ end -}}
 {{- end }}
 
-{{/* The labels by which the operator's Prometheus and Alertmanager select our objects. */}}
+{{/* The labels that the operator's Prometheus and Alertmanager use to select the chart's resources. */}}
 {{- define "etcdops.operatorLabels" -}}
 {{- $labels := deepCopy .Values.operator.labels -}}
 {{- if not $labels -}}

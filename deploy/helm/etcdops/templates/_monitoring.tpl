@@ -1,7 +1,7 @@
 {{/*
-The scrape jobs, as a YAML list. operator.yaml turns them into objects, and "etcdops.scrapeConfigs"
-into Prometheus's own format. A job has the pods of the DaemonSet `component` as its targets, or
-the shards of the fleet, or what they list at the path `discovery`.
+The scrape jobs, as a YAML list. operator.yaml converts them to operator resources, and
+"etcdops.prometheusConfig" converts them to plain Prometheus configuration. A job scrapes the pods of
+its `component`. If `discovery` is set, it scrapes the targets that the shards list at that path.
 */}}
 {{- define "etcdops.jobs" -}}
 {{- $name := .Values.cluster.name -}}
@@ -19,7 +19,7 @@ the shards of the fleet, or what they list at the path `discovery`.
   component: exporter
   path: /metrics
   labels: {{ merge (dict "job" "etcd_exporter") $labels | toJson }}
-# `via` tells the rules that a failed scrape may be the fault of the exporter, not of the member.
+# `via` indicates to the rules that a failed scrape may be caused by the exporter, not the member.
 - name: etcd
   component: exporter
   path: /native
@@ -46,7 +46,7 @@ the shards of the fleet, or what they list at the path `discovery`.
 {{- end }}
 {{- end }}
 
-{{/* etcd's own series that alerts and dashboards need: a copy of the list in deploy/prometheus.yml. */}}
+{{/* Keeps only the etcd series that the alerts and dashboards use. This must match deploy/prometheus.yml. */}}
 {{- define "etcdops.etcdSeries" -}}
 - source_labels: [__name__]
   action: keep
@@ -71,7 +71,7 @@ the shards of the fleet, or what they list at the path `discovery`.
   regex: ;.*|.*;|(Range|Put|DeleteRange|Txn|Lease(Grant|Revoke|TimeToLive)|Authenticate);.+
 {{- end }}
 
-{{/* A regular expression for the names of the alerts that policies match, and of the heartbeat. */}}
+{{/* A regular expression that matches the heartbeat alert and the alerts that trigger policies. */}}
 {{- define "etcdops.triggers" -}}
 {{- $names := list "EtcdRemediationHeartbeat" -}}
 {{- range include "etcdops.policies" . | fromYamlArray -}}
@@ -87,17 +87,17 @@ the shards of the fleet, or what they list at the path `discovery`.
 {{ $names | uniq | sortAlpha | join "|" }}
 {{- end }}
 
-{{/* A regular expression for the clusters that the remediator knows. */}}
+{{/* A regular expression that matches the clusters that the remediator manages. */}}
 {{- define "etcdops.remediatedClusters" -}}
 {{ .Values.fleet.remediate | ternary ".+" (regexQuoteMeta .Values.cluster.name) }}
 {{- end }}
 
-{{/* The route that keeps our alerts on their way to people. It belongs after all others. */}}
+{{/* The route that still delivers etcd alerts to the root receiver. It must be the last route. */}}
 {{- define "etcdops.lastRoute" -}}
 - matchers: [alertname=~"Etcd.+", severity!="none"]
 {{- end }}
 
-{{/* How Prometheus connects to a program. The arguments are the root context and the component. */}}
+{{/* TLS and authentication settings for connecting to a component. The arguments are the root context and the component. */}}
 {{- define "etcdops.clientConfig" -}}
 {{- if eq (index . 1) "remediator" -}}
 tls_config: {ca_file: etcdops/remediator-ca.crt, server_name: {{ include "etcdops.host" . }}}
@@ -107,7 +107,7 @@ basic_auth: {username: prometheus, password_file: etcdops/exporter-password}
 {{- end -}}
 {{- end }}
 
-{{/* What to add to prometheus.yml without the operator. */}}
+{{/* The configuration to add to prometheus.yml when the operator is not used. */}}
 {{- define "etcdops.prometheusConfig" -}}
 {{- if .Values.alerts.enabled -}}
 rule_files:
@@ -160,7 +160,7 @@ scrape_configs:
 {{- end }}
 {{- end }}
 
-{{/* What to add to alertmanager.yml without the operator. */}}
+{{/* The configuration to add to alertmanager.yml when the operator is not used. */}}
 {{- define "etcdops.alertmanagerConfig" -}}
 route:
   routes:
@@ -171,13 +171,13 @@ route:
         - matchers: [{{ printf "cluster=~%q" (include "etcdops.remediatedClusters" .) | squote }}]
           receiver: etcdops_remediator
           group_by: [cluster, alertname]
-          group_wait: 0s # a rescue snapshot must not wait
+          group_wait: 0s # do not delay rescue snapshots
           group_interval: 10s
           repeat_interval: 10m
     - matchers: [alertname="EtcdRemediationHeartbeat"]
       receiver: etcdops_discard
-    # Your own routes go here. Without the last one, alerts that have matched the first would no
-    # longer reach the root receiver.
+    # Your own routes go here. Keep the following route last. Without it, alerts that matched the
+    # first route would not reach the root receiver.
     {{- include "etcdops.lastRoute" . | nindent 4 }}
 receivers:
   - name: etcdops_discard

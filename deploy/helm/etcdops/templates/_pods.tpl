@@ -1,4 +1,4 @@
-{{/* Fields of every pod. */}}
+{{/* Pod spec fields that all pods share. */}}
 {{- define "etcdops.pod" -}}
 automountServiceAccountToken: false
 enableServiceLinks: false
@@ -8,7 +8,7 @@ imagePullSecrets:
 {{- end }}
 {{- end }}
 
-{{/* Fields of a pod on the control plane nodes. */}}
+{{/* Scheduling fields for pods that run on the control plane nodes. */}}
 {{- define "etcdops.controlPlane" -}}
 nodeSelector:
   {{- toYaml .Values.nodeSelector | nindent 2 }}
@@ -16,16 +16,17 @@ tolerations:
   {{- toYaml .Values.tolerations | nindent 2 }}
 {{- end }}
 
-{{/* For pods that read files of the node. */}}
+{{/* The security context for pods that read files on the node. */}}
 {{- define "etcdops.asRoot" -}}
-# Only root can read kubeadm's files and private backups. Without capabilities, it cannot read
-# private files of other users.
+# Only root can read kubeadm's files and private backups. All capabilities are dropped, so the
+# container cannot read private files that belong to other users.
 securityContext:
   runAsUser: 0
   runAsGroup: 0
   seccompProfile: {type: RuntimeDefault}
 {{- end }}
 
+{{/* The security context for all other pods. */}}
 {{- define "etcdops.asUser" -}}
 securityContext:
   runAsNonRoot: true
@@ -35,7 +36,7 @@ securityContext:
   seccompProfile: {type: RuntimeDefault}
 {{- end }}
 
-{{/* A field of every container. */}}
+{{/* The security context for all containers. */}}
 {{- define "etcdops.restricted" -}}
 securityContext:
   allowPrivilegeEscalation: false
@@ -44,8 +45,8 @@ securityContext:
 {{- end }}
 
 {{/*
-Each pod has one list of its files, as YAML. An item has the fields of a volume, `mountPath`, and
-`writable: true` unless it is read-only. These two templates take that list.
+Each pod describes its files in a single YAML list. An entry consists of the volume fields,
+`mountPath`, and optionally `writable: true`. The next two templates take that list.
 */}}
 {{- define "etcdops.volumes" -}}
 {{- range fromYamlArray . }}
@@ -60,8 +61,8 @@ Each pod has one list of its files, as YAML. An item has the fields of a volume,
 {{- end }}
 
 {{/*
-The configuration of a DaemonSet is an annotation of its pods. A ConfigMap would also change in the
-pods that still run, so that a mistake would break all of them, not just the first new ones.
+A DaemonSet's configuration is stored in pod annotations. A ConfigMap would also be updated in the
+running pods, so a mistake would break all of them instead of only the first ones to be replaced.
 The argument is a list of file names.
 */}}
 {{- define "etcdops.configFiles" }}
@@ -74,7 +75,7 @@ The argument is a list of file names.
       {{- end }}
 {{- end }}
 
-{{/* What `kubeadm_manifest` reads. The arguments are the root context and the program's values. */}}
+{{/* The files that `kubeadm_manifest` needs. The arguments are the root context and the component's values. */}}
 {{- define "etcdops.kubeadmFiles" -}}
 {{- $kubeadm := (index . 0).Values.kubeadm -}}
 {{- $program := index . 1 -}}
@@ -92,14 +93,14 @@ The argument is a list of file names.
 - {name: etcd-data, mountPath: {{ $kubeadm.dataDir }}, hostPath: {path: {{ $kubeadm.dataDir }}, type: Directory}}
 {{- end }}
 
-{{/* The Secrets of the value `secrets`. */}}
+{{/* The Secrets that are listed in the `secrets` value. */}}
 {{- define "etcdops.secretFiles" -}}
 {{- range $i, $name := .Values.secrets }}
 - {name: secret-{{ $i }}, mountPath: /etc/etcdops/secrets/{{ $name }}, secret: {secretName: {{ $name }}, defaultMode: 0440}}
 {{- end }}
 {{- end }}
 
-{{/* The cluster files of the fleet and their credentials. The kubelet updates both in running pods. */}}
+{{/* The fleet's cluster files and credentials. The kubelet updates both in running pods. */}}
 {{- define "etcdops.fleetFiles" }}
 - name: clusters
   mountPath: /etc/etcdops/clusters
@@ -112,7 +113,7 @@ The argument is a list of file names.
 - {name: credentials, mountPath: /etc/etcdops/credentials, secret: {secretName: {{ .Values.fleet.credentialsSecret }}, optional: true, defaultMode: 0440}}
 {{- end }}
 
-{{/* The certificate and the password hash of the exporter. */}}
+{{/* The exporter's server certificate and password hash. */}}
 {{- define "etcdops.exporterWebFiles" }}
 - name: web
   mountPath: /etc/etcdops/web
@@ -122,7 +123,7 @@ The argument is a list of file names.
     items: [{key: web.yml, path: web.yml}, {key: tls.crt, path: tls.crt}, {key: tls.key, path: tls.key}]
 {{- end }}
 
-{{/* The end of the exporter's container, from its last arguments on. */}}
+{{/* The part of the exporter container that the DaemonSet and the fleet share. It continues the args list. */}}
 {{- define "etcdops.exporterContainer" }}
   - --web.config.file=/etc/etcdops/web/web.yml
   - --web.listen-address=:{{ .Values.exporter.port }}
@@ -131,7 +132,7 @@ The argument is a list of file names.
   {{- end }}
 ports:
   - {name: https, containerPort: {{ .Values.exporter.port }}}
-# The kubelet has no password, and every path would answer 401. The alerts detect other failures.
+# HTTP probes would get a 401 because the kubelet has no password. The alerts detect other failures.
 livenessProbe:
   tcpSocket: {port: https}
   periodSeconds: 20
@@ -140,7 +141,7 @@ readinessProbe:
 {{ include "etcdops.restricted" . }}
 {{- end }}
 
-{{/* A headless Service with the addresses of all pods of a DaemonSet. The arguments are the root context and the component. */}}
+{{/* A headless Service for a DaemonSet's pods. The arguments are the root context and the component. */}}
 {{- define "etcdops.service" -}}
 apiVersion: v1
 kind: Service

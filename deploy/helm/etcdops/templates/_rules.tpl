@@ -1,6 +1,6 @@
 {{/*
-The rule groups as a YAML list, with the values below `alerts` applied. The argument is the root
-context. make generate renders files/rules.yaml and files/thresholds.yaml from mixin/.
+The rule groups as a YAML list, with the `alerts` values applied. The argument is the root context.
+`make generate` renders files/rules.yaml and files/thresholds.yaml from mixin/.
 */}}
 {{- define "etcdops.ruleGroups" -}}
 {{- $alerts := .Values.alerts | default dict }}
@@ -11,7 +11,7 @@ context. make generate renders files/rules.yaml and files/thresholds.yaml from m
     {{- fail (printf "alerts.%s must be a list: use --set 'alerts.%s={%v}'" $name $name $value) }}
   {{- end }}
 {{- end }}
-{{- /* --set 'alerts.disabled={}' gives one empty string. */}}
+{{- /* --set 'alerts.disabled={}' produces a list with one empty string. */}}
 {{- $disabled = compact $disabled }}
 {{- $routingLabels = compact $routingLabels }}
 
@@ -54,7 +54,7 @@ context. make generate renders files/rules.yaml and files/thresholds.yaml from m
       {{- $rules = append $rules $rule }}
     {{- end }}
   {{- end }}
-  {{- /* Without a remediator, its alerts would fire forever. */}}
+  {{- /* Without a remediator, the remediation alerts would fire forever. */}}
   {{- if and $rules (or $.Values.remediator.enabled (ne $group.name "etcdops-remediation")) }}
     {{- $groups = append $groups (set $group "rules" $rules) }}
   {{- end }}
@@ -98,16 +98,16 @@ context. make generate renders files/rules.yaml and files/thresholds.yaml from m
     {{- if not (regexMatch "^[0-9]*[.]?[0-9]+([eE][-+]?[0-9]{1,2})?$" $value) }}
       {{- fail (printf "alerts.thresholds.%s is %q: expected a number without a sign or unit, such as %s" $name $value (toJson $default)) }}
     {{- end }}
-    {{- /* The other defaults below 1 are seconds. */}}
+    {{- /* A default below 1 is a ratio, except for the latency thresholds (*Slow), which are in seconds. */}}
     {{- $isShare := and (gt $default 0.0) (lt $default 1.0) (not (hasSuffix "Slow" $name)) }}
     {{- if and $isShare (gt (float64 $value) 1.0) }}
-      {{- fail (printf "alerts.thresholds.%s is %q: expected a share between 0 and 1, such as %s" $name $value (toJson $default)) }}
+      {{- fail (printf "alerts.thresholds.%s is %q: expected a ratio between 0 and 1, such as %s" $name $value (toJson $default)) }}
     {{- end }}
     {{- $_ := set $all $name (float64 $value | toJson) }}
   {{- end }}
 {{- end }}
 
-{{- /* As in mixin/config.libsonnet. */}}
+{{- /* floodKeysSteady defaults to five times floodKeys, as in mixin/config.libsonnet. */}}
 {{- if not (hasKey $given "floodKeysSteady") }}
   {{- $_ := set $all "floodKeysSteady" (mulf 5 $all.floodKeys | toJson) }}
 {{- end }}
@@ -115,12 +115,12 @@ context. make generate renders files/rules.yaml and files/thresholds.yaml from m
 {{- toYaml $all }}
 {{- end }}
 
-{{/* Fails if a label cannot be added to alerts. The arguments are the name of the value and of the label. */}}
+{{/* Fails if a label cannot be added to alerts. The arguments are the value's path and the label name. */}}
 {{- define "etcdops.checkAlertLabel" -}}
 {{- if not (regexMatch "^[a-zA-Z][a-zA-Z0-9_]*$" (last .)) }}
-  {{- fail (printf "%s: %q is not a label name; use letters, digits and underscores, and begin with a letter" (first .) (last .)) }}
+  {{- fail (printf "%s: %q is not a valid label name; use letters, digits and underscores, and begin with a letter" (first .) (last .)) }}
 {{- end }}
 {{- if has (last .) (list "alertname" "namespace" "reason" "severity") }}
-  {{- fail (printf "%s: the rules set the label %s, and routes depend on it; choose another name" (first .) (last .)) }}
+  {{- fail (printf "%s: the %s label is set by the rules and used for routing; choose another name" (first .) (last .)) }}
 {{- end }}
 {{- end }}

@@ -38,7 +38,7 @@ data:
   etcdops.yml: |
     clusters:
       - name: {{ .Values.cluster.name | quote }}
-        endpoints: [https://127.0.0.1:2379] # required, but the drill connects to no cluster
+        endpoints: [https://127.0.0.1:2379] # required, although the drill never connects to the cluster
         backups:
           {{- toYaml (list $store) | nindent 10 }}
 ---
@@ -52,7 +52,7 @@ spec:
   startingDeadlineSeconds: 3600
   jobTemplate:
     spec:
-      backoffLimit: 0 # a failed drill is a result, which the exporter reports
+      backoffLimit: 0 # do not retry: the exporter reports a failed drill
       activeDeadlineSeconds: 2400
       ttlSecondsAfterFinished: 604800
       template:
@@ -77,7 +77,7 @@ spec:
           terminationGracePeriodSeconds: 60
           {{- include "etcdops.asRoot" . | nindent 10 }}
           initContainers:
-            - name: copy # the drill into a volume, because the image of kube-apiserver does not have it
+            - name: copy # copies the drill binary to a volume for the kube-apiserver container
               {{- include "etcdops.image" $component | nindent 14 }}
               args: [copy, /program/etcd_restore_drill]
               {{- include "etcdops.restricted" . | nindent 14 }}

@@ -18,7 +18,7 @@
 {{- $component := list . "exporter" }}
 {{- $metricsOnly := .Values.exporter.metricsOnly }}
 {{- $files := include "etcdops.exporterFiles" . }}
-# No pod can be scheduled while etcd is down, so every control plane node already has one.
+# Pods cannot be scheduled while etcd is down, so an exporter runs on every control plane node.
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -29,7 +29,7 @@ metadata:
   {{- end }}
 spec:
   updateStrategy:
-    rollingUpdate: {maxUnavailable: 2} # with 1, a node that is off would stop every upgrade
+    rollingUpdate: {maxUnavailable: 2} # with 1, a single node that is down would block upgrades
   selector:
     matchLabels:
       {{- include "etcdops.selector" $component | nindent 6 }}

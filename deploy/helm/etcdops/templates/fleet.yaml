@@ -17,7 +17,7 @@ data:
   etcdops.yml: |
     cluster_files: [/etc/etcdops/clusters/*.yml]
 ---
-# The programs follow these files without a restart.
+# Changes to these files take effect without a restart.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -1,5 +1,5 @@
 {{- if and .Values.enabled (not (include "etcdops.operator" .)) }}
-# What to add to a Prometheus and an Alertmanager that no operator configures.
+# The configuration to add to Prometheus and Alertmanager when prometheus-operator is not used.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -1,4 +1,4 @@
-{{/* How the operator's Prometheus connects to a program. The arguments are the root context and the component. */}}
+{{/* TLS and authentication settings in the operator's format. The arguments are the root context and the component. */}}
 {{- define "etcdops.operatorClient" -}}
 {{- $program := eq (index . 1) "remediator" | ternary "remediator" "exporter" -}}
 {{- $secret := include "etcdops.secret" (list (index . 0) $program) -}}
@@ -13,7 +13,7 @@ basicAuth:
 {{- end }}
 {{- end }}
 
-{{/* The labels and series of a job. */}}
+{{/* The target and metric relabeling rules for a job. */}}
 {{- define "etcdops.relabelings" -}}
 relabelings:
   - {action: labeldrop, regex: namespace|pod|container|endpoint}
@@ -90,9 +90,9 @@ spec:
 
 {{- if .Values.remediator.enabled }}
 ---
-# The operator puts this route first, with `continue: true`, and limits it to alerts with this
-# namespace as label. The webhooks use the addresses of the nodes: while etcd is down, neither DNS
-# nor the endpoints of a Service can change.
+# The operator puts this route first, sets `continue: true`, and restricts it to alerts whose
+# `namespace` label matches this namespace. The webhooks use node addresses, because DNS records and
+# Service endpoints cannot be updated while etcd is down.
 apiVersion: monitoring.coreos.com/v1alpha1
 kind: AlertmanagerConfig
 metadata:
@@ -110,7 +110,7 @@ spec:
         matchers:
           - {name: cluster, matchType: "=~", value: {{ include "etcdops.remediatedClusters" . | quote }}}
         groupBy: [cluster, alertname]
-        groupWait: 0s # a rescue snapshot must not wait
+        groupWait: 0s # do not delay rescue snapshots
         groupInterval: 10s
         repeatInterval: 10m
   receivers:

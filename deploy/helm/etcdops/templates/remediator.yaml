@@ -19,7 +19,7 @@
 {{- if and .Values.enabled .Values.remediator.enabled }}
 {{- $component := list . "remediator" }}
 {{- $files := include "etcdops.remediatorFiles" . }}
-# Alertmanager notifies all pods. They elect one that acts, and each keeps its state on its node.
+# Alertmanager notifies all pods. They elect a leader to act, and each pod keeps its state on its node.
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -30,7 +30,7 @@ metadata:
   {{- end }}
 spec:
   updateStrategy:
-    rollingUpdate: {maxUnavailable: 2} # with 1, a node that is off would stop every upgrade
+    rollingUpdate: {maxUnavailable: 2} # with 1, a single node that is down would block upgrades
   selector:
     matchLabels:
       {{- include "etcdops.selector" $component | nindent 6 }}
@@ -52,7 +52,7 @@ spec:
       priorityClassName: {{ .Values.priorityClassName | quote }}
       hostNetwork: true
       dnsPolicy: ClusterFirstWithHostNet
-      terminationGracePeriodSeconds: 300 # the current step, such as a defragmentation, is finished first
+      terminationGracePeriodSeconds: 300 # allows the current step, such as a defragmentation, to finish
       {{- include "etcdops.asRoot" . | nindent 6 }}
       containers:
         - name: etcd-remediator

@@ -1,7 +1,7 @@
 {{/*
-ca.crt, tls.crt and tls.key for a Service, and for the other Services of the namespace, which the
-shards of a fleet need. The key of the CA is discarded. The arguments are the root context and the
-component.
+Generates ca.crt, tls.crt and tls.key for a Service. The certificate is also valid for the other
+Services in the namespace, because each fleet shard has its own Service. The CA key is discarded.
+The arguments are the root context and the component.
 */}}
 {{- define "etcdops.newCertificate" -}}
 {{- $host := include "etcdops.host" . -}}
@@ -18,7 +18,7 @@ tls.key: {{ b64enc $certificate.Key }}
 {{- if and $.Values.enabled $isNeeded (not (get $.Values $component).existingSecret) }}
 {{- $current := lookup "v1" "Secret" $.Release.Namespace (include "etcdops.secret" (list $ $component)) }}
 ---
-# An upgrade keeps the content. To replace it, delete the Secret and upgrade.
+# Upgrades preserve this Secret. To rotate the credentials, delete the Secret and upgrade the release.
 apiVersion: v1
 kind: Secret
 metadata:

@@ -6,7 +6,7 @@ metadata:
   {{- include "etcdops.metadata" (list . "test") | nindent 2 }}
   annotations:
     helm.sh/hook: test
-    {{- /* An uninstallation leaves this pod behind. But older versions delete it before `--logs` reads it. */}}
+    {{- /* helm uninstall does not remove this pod. Before 4.2, Helm would delete it before `--logs` could read it. */}}
     {{- if semverCompare ">=4.2.0-0" .Capabilities.HelmVersion.Version }}
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- end }}
