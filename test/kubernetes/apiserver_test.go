@@ -10,6 +10,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"net/http"
 	"os"
@@ -34,53 +35,93 @@ import (
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/yaml"
 
+	"github.com/etcdops/etcdops/internal/config"
+	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/test/child"
 	"github.com/etcdops/etcdops/test/lab"
 	"github.com/etcdops/etcdops/test/pki"
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-// apiServer is a kube-apiserver with the members of a lab.
+// apiServer is a kube-apiserver that stores its data in a lab's etcd members.
 type apiServer struct {
 	*kubernetes.Clientset
 	config *rest.Config
-	log    string // file name
+	log    string // path of the log file
 }
 
+// newAPIServer starts a kube-apiserver with additional flags and waits until it is ready.
 func newAPIServer(t testing.TB, w *world, flags ...string) *apiServer {
 	t.Helper()
 	binary, err := stack.Tool(root, "kube-apiserver")
 	must(t, err)
+
 	dir := t.TempDir()
 	pair, err := w.lab.CA().Server(pki.Spec{CommonName: "kube-apiserver", Hosts: pki.Loopback()})
 	must(t, err)
-	cert, key, tokens := filepath.Join(dir, "tls.crt"), filepath.Join(dir, "tls.key"), filepath.Join(dir, "tokens.csv")
+	cert := filepath.Join(dir, "tls.crt")
+	key := filepath.Join(dir, "tls.key")
+	tokens := filepath.Join(dir, "tokens.csv")
 	must(t, pair.Write(cert, key), os.WriteFile(tokens, []byte("token,admin,admin,system:masters\n"), 0o600))
+
 	address, release, err := lab.FreeAddress()
 	must(t, err)
 	t.Cleanup(release)
 	log, err := os.Create(filepath.Join(dir, "log"))
 	must(t, err)
-	cmd := exec.CommandContext(context.WithoutCancel(t.Context()), binary, append(flags,
+
+	flags = append(flags,
 		"--etcd-servers="+strings.Join(w.lab.Endpoints(), ","),
-		"--etcd-cafile="+w.lab.CAFile(), "--etcd-certfile="+w.lab.ClientCert(), "--etcd-keyfile="+w.lab.ClientKey(),
-		"--bind-address=127.0.0.1", "--secure-port="+strings.TrimPrefix(address, "127.0.0.1:"), "--cert-dir="+dir,
-		"--tls-cert-file="+cert, "--tls-private-key-file="+key, "--token-auth-file="+tokens,
-		"--authorization-mode=AlwaysAllow", "--disable-admission-plugins=ServiceAccount", "--service-cluster-ip-range=10.96.0.0/16",
-		"--service-account-issuer=https://kubernetes.default.svc", "--service-account-key-file="+cert, "--service-account-signing-key-file="+key)...)
-	cmd.Stdout, cmd.Stderr = log, log
+		"--etcd-cafile="+w.lab.CAFile(),
+		"--etcd-certfile="+w.lab.ClientCert(),
+		"--etcd-keyfile="+w.lab.ClientKey(),
+		"--bind-address=127.0.0.1",
+		"--secure-port="+strings.TrimPrefix(address, "127.0.0.1:"),
+		"--cert-dir="+dir,
+		"--tls-cert-file="+cert,
+		"--tls-private-key-file="+key,
+		"--token-auth-file="+tokens,
+		"--authorization-mode=AlwaysAllow",
+		"--disable-admission-plugins=ServiceAccount",
+		"--service-cluster-ip-range=10.96.0.0/16",
+		"--service-account-issuer=https://kubernetes.default.svc",
+		"--service-account-key-file="+cert,
+		"--service-account-signing-key-file="+key,
+	)
+
+	cmd := exec.CommandContext(context.WithoutCancel(t.Context()), binary, flags...)
+	cmd.Stdout = log
+	cmd.Stderr = log
 	process, err := child.Start(cmd)
 	must(t, err)
 	t.Cleanup(func() { _ = process.Stop(20 * time.Second) })
-	config := &rest.Config{
-		Host: "https://" + address, BearerToken: "token", QPS: -1, // without a rate limit
+
+	restConfig := &rest.Config{
+		Host:            "https://" + address,
+		BearerToken:     "token",
+		QPS:             -1, // disables the client's rate limit
 		TLSClientConfig: rest.TLSClientConfig{CAData: w.lab.CA().PEM()},
 	}
-	clients, err := kubernetes.NewForConfig(config)
+	clients, err := kubernetes.NewForConfig(restConfig)
 	must(t, err)
-	a := &apiServer{clients, config, log.Name()}
+
+	a := &apiServer{Clientset: clients, config: restConfig, log: log.Name()}
 	must(t, stack.Await(t.Context(), 2*time.Minute, "the API server is ready", a.ready))
 	return a
+}
+
+// newEtcdCluster connects to the world's etcd members until the test ends.
+func newEtcdCluster(t testing.TB, w *world) *etcd.Cluster {
+	t.Helper()
+
+	cluster := etcd.NewCluster(config.Cluster{
+		Name:      "lab",
+		Endpoints: w.lab.Endpoints(),
+		TLS:       config.TLS{CAFile: w.lab.CAFile(), CertFile: w.lab.ClientCert(), KeyFile: w.lab.ClientKey()},
+	}, slog.New(slog.DiscardHandler))
+	t.Cleanup(cluster.Close)
+
+	return cluster
 }
 
 func (a *apiServer) ready() error {
@@ -88,81 +129,106 @@ func (a *apiServer) ready() error {
 	return err
 }
 
-// isHealthy fails the test if the API server logged an error that missing history or
-// missing previous values in etcd cause.
-func (a *apiServer) isHealthy(t testing.TB) {
+// expectHealthy fails the test if the API server is not ready, or if it logged an error that
+// points to missing history or missing previous values in etcd.
+func (a *apiServer) expectHealthy(t testing.TB) {
 	t.Helper()
 	must(t, a.ready())
+
 	problems := regexp.MustCompile(`(?m)^.*(required revision has been compacted|PrevKv=nil|too old resource version|panic).*$`)
 	if found := problems.FindAllString(string(read(t, a.log)), 5); found != nil {
-		t.Errorf("the API server logs\n%s", strings.Join(found, "\n"))
+		t.Errorf("the API server logged errors:\n%s", strings.Join(found, "\n"))
 	}
 }
 
 func (a *apiServer) createNamespace(t testing.TB, name string) {
 	t.Helper()
-	_, err := a.CoreV1().Namespaces().Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{})
+	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}
+	_, err := a.CoreV1().Namespaces().Create(t.Context(), namespace, metav1.CreateOptions{})
 	must(t, err)
 }
 
-// apply is `kubectl apply --server-side --validate=strict` of one document.
+// apply is the equivalent of `kubectl apply --server-side --validate=strict` for one document.
 func (a *apiServer) apply(t testing.TB, document []byte, dryRun ...string) error {
 	t.Helper()
 	var object unstructured.Unstructured
 	must(t, yaml.Unmarshal(document, &object.Object))
 	client, err := dynamic.NewForConfig(a.config)
 	must(t, err)
+
 	kind, _ := meta.UnsafeGuessKindToResource(object.GroupVersionKind())
 	var resource dynamic.ResourceInterface = client.Resource(kind)
 	if object.GetNamespace() != "" {
 		resource = client.Resource(kind).Namespace(object.GetNamespace())
 	}
+
 	_, err = resource.Patch(t.Context(), object.GetName(), types.ApplyYAMLPatchType, document,
 		metav1.PatchOptions{FieldManager: "kubectl", FieldValidation: metav1.FieldValidationStrict, DryRun: dryRun})
 	return err
 }
 
-// TestAPIServerManifests applies the manifests of all examples, and creates their pods,
-// with --dry-run=server.
-func TestAPIServerManifests(t *testing.T) {
-	a := newAPIServer(t, newWorld(t, lab.Options{Members: 1}))
+// installOperatorCRDs generates and installs the prometheus-operator CRDs that the chart uses.
+func (a *apiServer) installOperatorCRDs(t *testing.T) {
+	t.Helper()
 	generator, err := stack.Tool(root, "controller-gen")
 	must(t, err)
+
 	const apis = "paths=github.com/prometheus-operator/prometheus-operator/pkg/apis/monitoring/"
 	dir := t.TempDir()
-	if output, err := exec.CommandContext(t.Context(), generator, "crd", apis+"v1", apis+"v1alpha1", "output:crd:dir="+dir).CombinedOutput(); err != nil {
+	cmd := exec.CommandContext(t.Context(), generator, "crd", apis+"v1", apis+"v1alpha1", "output:crd:dir="+dir)
+	if output, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, output)
 	}
-	for kind, version := range map[string]string{"prometheusrules": "v1", "scrapeconfigs": "v1alpha1", "alertmanagerconfigs": "v1alpha1", "podmonitors": "v1"} {
+
+	for kind, version := range map[string]string{
+		"prometheusrules":     "v1",
+		"scrapeconfigs":       "v1alpha1",
+		"alertmanagerconfigs": "v1alpha1",
+		"podmonitors":         "v1",
+	} {
 		must(t, a.apply(t, read(t, filepath.Join(dir, "monitoring.coreos.com_"+kind+".yaml"))))
 		must(t, stack.Await(t.Context(), time.Minute, kind+" are served", func() error {
 			_, err := a.RESTClient().Get().AbsPath("/apis/monitoring.coreos.com/" + version + "/" + kind).DoRaw(t.Context())
 			return err
 		}))
 	}
+}
+
+// TestAPIServerManifests applies every example and creates its pods in a server-side dry run.
+func TestAPIServerManifests(t *testing.T) {
+	a := newAPIServer(t, newWorld(t, lab.Options{Members: 1}))
+	a.installOperatorCRDs(t)
 	a.createNamespace(t, "etcdops")
+
 	for name, manifests := range examples(t) {
 		for _, document := range documents(t, manifests) {
 			if err := a.apply(t, document, metav1.DryRunAll); err != nil {
 				t.Errorf("%s: %v\n%.1000s", name, err, document)
 			}
 		}
-		for workload, template := range decode(t, manifests).pods { // a workload does not validate its pods
-			pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: workload, Labels: template.Labels}, Spec: template.Spec}
-			if _, err := a.CoreV1().Pods("etcdops").Create(t.Context(), pod, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}}); err != nil {
-				t.Errorf("%s: the pod of %s: %v", name, workload, err)
+
+		// The API server does not fully validate a pod template until a pod is created from it.
+		dryRun := metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}}
+		for workload, template := range decode(t, manifests).pods {
+			pod := &corev1.Pod{
+				ObjectMeta: metav1.ObjectMeta{Name: workload, Labels: template.Labels},
+				Spec:       template.Spec,
+			}
+			if _, err := a.CoreV1().Pods("etcdops").Create(t.Context(), pod, dryRun); err != nil {
+				t.Errorf("%s: create a pod for %s: %v", name, workload, err)
 			}
 		}
 	}
 }
 
-// installation is the chart with a remediator that may act.
+// installation is a running exporter and a remediator in enforce mode, both installed from the chart.
 type installation struct {
-	t                    testing.TB
-	exporter, remediator client
+	t          testing.TB
+	exporter   client
+	remediator client
 }
 
-// install sets more values, as with --set.
+// install installs the chart with additional values in --set syntax.
 func install(t testing.TB, w *world, values ...string) *installation {
 	t.Helper()
 	values = append(values, "remediator.enabled=true,remediator.mode=enforce",
@@ -170,7 +236,11 @@ func install(t testing.TB, w *world, values ...string) *installation {
 		"cluster.exporter_per_member=false") // only the first node has pods
 
 	o := decode(t, kubeadm(t, true).helm(t, strings.Join(values, ",")).manifests)
-	return &installation{t: t, exporter: startClient(t, o, w, exporter, exporter), remediator: startClient(t, o, w, remediator, remediator)}
+	return &installation{
+		t:          t,
+		exporter:   startClient(t, o, w, exporter, exporter),
+		remediator: startClient(t, o, w, remediator, remediator),
+	}
 }
 
 func (i *installation) scrape() string {
@@ -179,7 +249,7 @@ func (i *installation) scrape() string {
 	return metrics
 }
 
-// counted returns the exporter's number of events per namespace.
+// counted returns the number of events per namespace, as reported by the exporter.
 func (i *installation) counted() map[string]int {
 	i.t.Helper()
 	all := map[string]int{}
@@ -192,20 +262,29 @@ func (i *installation) counted() map[string]int {
 	return all
 }
 
-// remediate sends an alert as Alertmanager does, and waits until a run has succeeded. A
-// refused run is retried.
+// remediate sends an alert the way Alertmanager does and waits until a run succeeds. The remediator
+// retries refused runs in the meantime.
 func (i *installation) remediate(alert string) {
 	i.t.Helper()
 	message, err := json.Marshal(map[string]any{
-		"version": "4", "groupKey": "{}", "status": "firing", "receiver": "etcd_remediator",
+		"version":  "4",
+		"groupKey": "{}",
+		"status":   "firing",
+		"receiver": "etcd_remediator",
 		"alerts": []any{map[string]any{
-			"status": "firing", "labels": map[string]string{"alertname": alert, "cluster": "prod"}, "startsAt": time.Now(), "fingerprint": "0123456789abcdef",
+			"status":      "firing",
+			"labels":      map[string]string{"alertname": alert, "cluster": "prod"},
+			"startsAt":    time.Now(),
+			"fingerprint": "0123456789abcdef",
 		}},
 	})
 	must(i.t, err)
-	if status, body := i.remediator.do(http.MethodPost, remediatorURL+"/api/v1/alerts", string(message)); status != http.StatusOK {
-		i.t.Fatalf("the webhook answers %d: %s", status, body)
+
+	status, body := i.remediator.do(http.MethodPost, remediatorURL+"/api/v1/alerts", string(message))
+	if status != http.StatusOK {
+		i.t.Fatalf("the webhook returned status %d: %s", status, body)
 	}
+
 	must(i.t, stack.Await(i.t.Context(), 5*time.Minute, "a remediation", func() error {
 		_, body := i.remediator.get(remediatorURL + "/api/v1/runs")
 		var runs []stack.Run
@@ -217,35 +296,43 @@ func (i *installation) remediate(alert string) {
 	}))
 }
 
-// writeEvents writes events in twelve namespaces of different size.
+// writeEvents creates n events, spread unevenly across five namespaces.
 func (a *apiServer) writeEvents(t testing.TB, name string, n int) {
 	t.Helper()
 	var group errgroup.Group
 	group.SetLimit(16)
+
 	for i := range n {
 		namespace := fmt.Sprintf("team-%02d", min(i%12, i%5))
 		group.Go(func() error {
 			_, err := a.CoreV1().Events(namespace).Create(t.Context(), &corev1.Event{
 				ObjectMeta:     metav1.ObjectMeta{Namespace: namespace, Name: fmt.Sprintf("%s-%05d", name, i)},
 				InvolvedObject: corev1.ObjectReference{Kind: "Pod", Namespace: namespace, Name: "web"},
-				Reason:         "BackOff", Type: "Warning", Source: corev1.EventSource{Component: "kubelet"},
-				FirstTimestamp: metav1.Now(), LastTimestamp: metav1.Now(), Count: 1,
+				Reason:         "BackOff",
+				Type:           "Warning",
+				Source:         corev1.EventSource{Component: "kubelet"},
+				FirstTimestamp: metav1.Now(),
+				LastTimestamp:  metav1.Now(),
+				Count:          1,
 			}, metav1.CreateOptions{})
 			return err
 		})
 	}
+
 	must(t, group.Wait())
 }
 
-// agree waits until the exporter counts the events that the API lists, and returns their number.
-func (i *installation) agree(a *apiServer) (total int) {
+// awaitEventCounts waits until the exporter's event counts match the API server's, and returns the total.
+func (i *installation) awaitEventCounts(a *apiServer) (total int) {
 	i.t.Helper()
 	list, err := a.CoreV1().Events("").List(i.t.Context(), metav1.ListOptions{})
 	must(i.t, err)
+
 	listed := map[string]int{}
 	for _, event := range list.Items {
 		listed[event.Namespace]++
 	}
+
 	must(i.t, stack.Await(i.t.Context(), time.Minute, "the exporter counts what the API lists", func() error {
 		if counted := i.counted(); !maps.Equal(counted, listed) {
 			return fmt.Errorf("counted %v, listed %v", counted, listed)
@@ -255,39 +342,57 @@ func (i *installation) agree(a *apiServer) (total int) {
 	return len(list.Items)
 }
 
-// TestAPIServerEvents prunes old events. A watcher must see every delete, and a list that
-// began before must continue.
+// TestAPIServerEvents prunes old events. A watcher must receive every delete, and a paginated list
+// that started before the pruning must be able to continue.
 func TestAPIServerEvents(t *testing.T) {
-	const oldEvents, newEvents = 6000, 300
+	const (
+		oldEvents = 6000
+		newEvents = 300
+	)
+
 	w := newWorld(t, lab.Options{Version: "3.6.16"})
 	a := newAPIServer(t, w)
 	for i := range 5 {
 		a.createNamespace(t, fmt.Sprintf("team-%02d", i))
 	}
+
 	const policy = "remediator.policies.flood."
-	i := install(t, w, policy+`matchers={alertname="EtcdKeysFlood"}`, policy+"stable_for=2s", policy+"cooldown=1s",
-		policy+"prune_events.older_than=1m", policy+"prune_events.keys_per_second=10000", policy+"prune_events.min_keys=1000")
+	i := install(t, w,
+		policy+`matchers={alertname="EtcdKeysFlood"}`,
+		policy+"stable_for=2s",
+		policy+"cooldown=1s",
+		policy+"prune_events.older_than=1m",
+		policy+"prune_events.keys_per_second=10000",
+		policy+"prune_events.min_keys=1000",
+	)
+
 	a.writeEvents(t, "old", oldEvents)
-	if n := i.agree(a); n != oldEvents {
+	if n := i.awaitEventCounts(a); n != oldEvents {
 		t.Errorf("%d events, want %d", n, oldEvents)
 	}
-	time.Sleep(70 * time.Second) // older_than, and the remediator records revisions every 5 s
+
+	// Let the events age past older_than. The remediator records revisions every 5 seconds.
+	time.Sleep(70 * time.Second)
+
 	first, err := a.CoreV1().Events("").List(t.Context(), metav1.ListOptions{Limit: 500})
 	must(t, err)
 	updates, err := a.CoreV1().Events("").Watch(t.Context(), metav1.ListOptions{ResourceVersion: first.ResourceVersion})
 	must(t, err)
 	t.Cleanup(updates.Stop)
+
 	a.writeEvents(t, "new", newEvents)
 	i.remediate("EtcdKeysFlood")
-	a.hasMetrics(t)
-	if left := i.agree(a); left != newEvents {
+	a.expectAlertMetrics(t)
+	if left := i.awaitEventCounts(a); left != newEvents {
 		t.Errorf("%d events are left, want the %d new ones", left, newEvents)
 	}
+
 	rest, err := a.CoreV1().Events("").List(t.Context(), metav1.ListOptions{Continue: first.Continue})
 	must(t, err)
 	if len(rest.Items) != oldEvents-len(first.Items) {
-		t.Errorf("a list from before continues with %d events, want %d", len(rest.Items), oldEvents-len(first.Items))
+		t.Errorf("the earlier list continued with %d events, want %d", len(rest.Items), oldEvents-len(first.Items))
 	}
+
 	for deleted := 0; deleted < oldEvents; {
 		select {
 		case update, open := <-updates.ResultChan():
@@ -301,18 +406,13 @@ func TestAPIServerEvents(t *testing.T) {
 			t.Fatalf("the watcher saw %d deletes, want %d", deleted, oldEvents)
 		}
 	}
-	a.isHealthy(t)
-	metrics, err := a.RESTClient().Get().AbsPath("/metrics").DoRaw(t.Context())
-	must(t, err)
-	for _, series := range []string{`apiserver_storage_size_bytes{storage_cluster_id="`, `apiserver_resource_objects{group="",resource="events"}`} {
-		if !strings.Contains(string(metrics), "\n"+series) { // alerts use these
-			t.Errorf("the API server does not export %s", series)
-		}
-	}
+
+	a.expectHealthy(t)
+	a.expectAlertMetrics(t)
 }
 
-// TestAPIServerNoSpace fills etcd with updates through the API, and recovers with the shipped
-// policy. The API server must write again without a restart, and an open watch must miss no change.
+// TestAPIServerNoSpace fills etcd with updates through the API and recovers with the shipped policy.
+// The API server must accept writes again without a restart, and an open watch must not miss a change.
 func TestAPIServerNoSpace(t *testing.T) {
 	w := newWorld(t, lab.Options{Version: "3.6.16", QuotaBytes: 48 << 20})
 	a := newAPIServer(t, w)
@@ -338,7 +438,7 @@ func TestAPIServerNoSpace(t *testing.T) {
 			Data:       map[string]string{"version": version, "padding": strings.Repeat("x", 700<<10)},
 		}, metav1.UpdateOptions{})
 
-		// etcd may apply the write that raises the alarm, although it answers with an error.
+		// etcd may apply the write that raises the alarm even though it returns an error.
 		stored, err := objects.Get(t.Context(), "large", metav1.GetOptions{})
 		must(t, err)
 		if stored.Data["version"] == version {
@@ -371,11 +471,11 @@ func TestAPIServerNoSpace(t *testing.T) {
 	}
 	t.Logf("the watch received all %d changes", len(want))
 	a.createNamespace(t, "after")
-	a.isHealthy(t)
+	a.expectHealthy(t)
 }
 
-// TestAPIServerEventFlood fills etcd with events. The shipped policy deletes some and compacts
-// again, and an open watch must receive every delete.
+// TestAPIServerEventFlood fills etcd with events. The shipped policy deletes some of them and
+// compacts again. An open watch must receive every delete.
 func TestAPIServerEventFlood(t *testing.T) {
 	w := newWorld(t, lab.Options{Version: "3.6.16", QuotaBytes: 48 << 20})
 	a := newAPIServer(t, w)
@@ -413,7 +513,7 @@ func TestAPIServerEventFlood(t *testing.T) {
 	}
 	t.Logf("%d of %d events were deleted", len(missing), len(before.Items))
 	if len(missing) == 0 {
-		t.Fatal("the recovery needed no deletes")
+		t.Fatal("the recovery did not delete any events")
 	}
 
 	for change := seen(); !strings.HasPrefix(change, "ADDED"); change = seen() {
@@ -422,7 +522,7 @@ func TestAPIServerEventFlood(t *testing.T) {
 	if len(missing) > 0 {
 		t.Errorf("the watch missed %d deletes", len(missing))
 	}
-	a.isHealthy(t)
+	a.expectHealthy(t)
 }
 
 // awaitNoSpace writes until etcd is full.
@@ -437,8 +537,8 @@ func awaitNoSpace(t *testing.T, write func() error) {
 	}
 }
 
-// follow reads a watch in the background. next returns the next change, such as "ADDED name" followed
-// by the version in a ConfigMap's data. It fails the test if the watch has ended or stays silent.
+// follow reads a watch in the background. next returns the next change, such as "ADDED name". For a
+// ConfigMap, the version from its data is appended. next fails the test if the watch ends or stalls.
 func follow(t *testing.T, updates watch.Interface) (next func() string) {
 	t.Cleanup(updates.Stop)
 	changes := make(chan string, 100_000)
@@ -464,18 +564,22 @@ func follow(t *testing.T, updates watch.Interface) (next func() string) {
 		case <-time.After(time.Minute):
 		}
 		if change == "" || strings.HasPrefix(change, string(watch.Error)) {
-			t.Fatalf("the watch has ended or is silent: %q", change)
+			t.Fatalf("the watch ended or stalled: %q", change)
 		}
 		return change
 	}
 }
 
-// hasMetrics checks that the API server has what alerts/etcdops-apiserver.yaml uses.
-func (a *apiServer) hasMetrics(t *testing.T) {
+// expectAlertMetrics checks that the API server exports the metrics that alerts/etcdops-apiserver.yaml uses.
+func (a *apiServer) expectAlertMetrics(t *testing.T) {
 	t.Helper()
 	text, err := a.RESTClient().Get().AbsPath("/metrics").DoRaw(t.Context())
 	must(t, err)
-	for _, series := range []string{`apiserver_storage_size_bytes{storage_cluster_id="`, `apiserver_resource_objects{group="",resource="events"}`} {
+
+	for _, series := range []string{
+		`apiserver_storage_size_bytes{storage_cluster_id="`,
+		`apiserver_resource_objects{group="",resource="events"}`,
+	} {
 		if !bytes.Contains(text, []byte("\n"+series)) {
 			t.Errorf("the API server does not export %s", series)
 		}

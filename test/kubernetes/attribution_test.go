@@ -8,7 +8,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -19,7 +18,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 
-	"github.com/etcdops/etcdops/internal/config"
 	"github.com/etcdops/etcdops/internal/etcd"
 	stored "github.com/etcdops/etcdops/internal/kubernetes"
 	"github.com/etcdops/etcdops/test/lab"
@@ -54,16 +52,21 @@ resources:
     providers: [{aescbc: {keys: [{name: a, secret: MDEyMzQ1Njc4OWFiY2RlZg==}]}}, {identity: {}}]`
 )
 
-// writeKind is a kind of write that the test repeats. In a request, $i is the number of the round.
+// writeKind is a pattern of writes that the test repeats. In a request, $i stands for the round number.
 type writeKind struct {
 	name       string
 	prepare    []apiRequest
 	round      []apiRequest
-	leastRight int // percent; the rest may be unknown
+	minCorrect int // percentage of requests; the writer of the others may be unknown
 }
 
-// apiRequest is a request of a field manager. The verbs are create, patch, merge (strategic), apply and delete.
-type apiRequest struct{ manager, verb, path, body string }
+// apiRequest is a request that is sent on behalf of a field manager.
+type apiRequest struct {
+	manager string
+	verb    string // create, patch, merge (a strategic merge patch), apply or delete
+	path    string
+	body    string
+}
 
 func writeKinds() []writeKind {
 	object := func(name, fields string) string { return fmt.Sprintf(`{"metadata": {"name": %q}, %s}`, name, fields) }
@@ -76,83 +79,88 @@ func writeKinds() []writeKind {
 	applied := func(name, data string) string {
 		return object(name, `"apiVersion": "v1", "kind": "ConfigMap", "data": `+data)
 	}
+
 	widget := func(name string) []apiRequest {
-		return []apiRequest{{"helm", "create", shopWidgets, object(name, `"apiVersion": "example.com/v1", "kind": "Widget", "spec": {"replicas": 1}`)}}
+		body := object(name, `"apiVersion": "example.com/v1", "kind": "Widget", "spec": {"replicas": 1}`)
+		return []apiRequest{{"helm", "create", shopWidgets, body}}
 	}
 	deployment := func(name string) []apiRequest {
 		return []apiRequest{{"helm", "create", shopDeployments, object(name, `"spec": `+deploymentSpec)}}
 	}
+	condition := func(name string) string {
+		return `{"status": {"conditions": [{"type": "` + name + `", "status": "True", "reason": "r$i"}]}}`
+	}
 	const label = `{"metadata": {"labels": {"n": "$i"}}}`
 
 	return []writeKind{
-		{name: "create", leastRight: 100, round: configMap("new-$i")},
-		{name: "own fields of a shared object", leastRight: 100, prepare: configMap("shared"), round: []apiRequest{
+		{name: "create", minCorrect: 100, round: configMap("new-$i")},
+		{name: "own fields of a shared object", minCorrect: 100, prepare: configMap("shared"), round: []apiRequest{
 			{"argocd", "patch", shopMaps + "/shared", `{"data": {"a": "$i"}}`},
 			{"argocd", "patch", shopMaps + "/shared", `{"data": {"a": "$i again"}}`},
 			{"zones", "patch", shopMaps + "/shared", `{"data": {"z": "$i"}}`},
 		}},
-		{name: "fight over one field", leastRight: 100, prepare: configMap("fight"), round: []apiRequest{
+		{name: "fight over one field", minCorrect: 100, prepare: configMap("fight"), round: []apiRequest{
 			{"argocd", "patch", shopMaps + "/fight", `{"data": {"k": "a"}}`},
 			{"zones", "patch", shopMaps + "/fight", `{"data": {"k": "z"}}`},
 		}},
-		{name: "add and remove a field", leastRight: 50, prepare: configMap("removal"), round: []apiRequest{
+		{name: "add and remove a field", minCorrect: 50, prepare: configMap("removal"), round: []apiRequest{
 			{"injector", "patch", shopMaps + "/removal", `{"data": {"ca": "x", "n": "$i"}}`},
 			{"gitops", "patch", shopMaps + "/removal", `{"data": {"ca": null}}`},
 		}},
-		{name: "server-side apply", leastRight: 100, prepare: configMap("apply"), round: []apiRequest{
+		{name: "server-side apply", minCorrect: 100, prepare: configMap("apply"), round: []apiRequest{
 			{"flux", "apply", shopMaps + "/apply", applied("apply", `{"both": "x", "f": "$i"}`)},
 			{"kubectl", "apply", shopMaps + "/apply", applied("apply", `{"both": "x", "c": "$i"}`)},
 			{"zones", "patch", shopMaps + "/apply", label},
 		}},
-		{name: "apply that removes a field", leastRight: 50, prepare: configMap("prune"), round: []apiRequest{
+		{name: "apply that removes a field", minCorrect: 50, prepare: configMap("prune"), round: []apiRequest{
 			{"flux", "apply", shopMaps + "/prune", applied("prune", `{"a": "1", "b": "1"}`)},
 			{"flux", "apply", shopMaps + "/prune", applied("prune", `{"a": "1"}`)},
 		}},
-		{name: "pod status", leastRight: 100, prepare: []apiRequest{pod("status")}, round: []apiRequest{
-			{"kubelet", "merge", shopPods + "/status/status", `{"status": {"conditions": [{"type": "Ready", "status": "True", "reason": "r$i"}]}}`},
-			{"gate", "merge", shopPods + "/status/status", `{"status": {"conditions": [{"type": "Gate", "status": "True", "reason": "r$i"}]}}`},
+		{name: "pod status", minCorrect: 100, prepare: []apiRequest{pod("status")}, round: []apiRequest{
+			{"kubelet", "merge", shopPods + "/status/status", condition("Ready")},
+			{"gate", "merge", shopPods + "/status/status", condition("Gate")},
 			{"zones", "patch", shopPods + "/status", label},
 		}},
-		{name: "create, bind, delete gracefully, delete", leastRight: 25, round: []apiRequest{
+		{name: "create, bind, delete gracefully, delete", minCorrect: 25, round: []apiRequest{
 			pod("p$i"),
 			{"scheduler", "create", shopPods + "/p$i/binding", object("p$i", `"target": {"name": "worker-1"}`)},
 			{"drain", "delete", shopPods + "/p$i", `{}`},
 			{"kubelet", "delete", shopPods + "/p$i", `{"gracePeriodSeconds": 0}`},
 		}},
-		{name: "finalizer", leastRight: 33, round: []apiRequest{
+		{name: "finalizer", minCorrect: 33, round: []apiRequest{
 			{"operator", "create", shopMaps, `{"metadata": {"name": "f$i", "finalizers": ["example.com/a", "example.com/b"]}}`},
 			{"person", "delete", shopMaps + "/f$i", `{}`},
 			{"cleaner", "patch", shopMaps + "/f$i", `{"metadata": {"finalizers": ["example.com/a"]}}`},
 		}},
-		{name: "scale", leastRight: 100, prepare: deployment("scale"), round: []apiRequest{
+		{name: "scale", minCorrect: 100, prepare: deployment("scale"), round: []apiRequest{
 			{"hpa", "patch", shopDeployments + "/scale/scale", `{"spec": {"replicas": 2}}`},
 			{"hpa", "patch", shopDeployments + "/scale/scale", `{"spec": {"replicas": 3}}`},
 			{"controller", "patch", shopDeployments + "/scale/status", `{"status": {"replicas": 1$i}}`},
 			{"keda", "patch", shopDeployments + "/scale/scale", `{"spec": {"replicas": 4}}`},
 			{"argocd", "patch", shopDeployments + "/scale", `{"spec": {"replicas": 1}}`},
 		}},
-		// Zero removes the field. Once it has no owner, the scale subresource records no manager.
+		// Scaling to zero removes the field. Once it has no owner, the scale subresource records no manager.
 		{name: "scale to zero and back", prepare: deployment("zero"), round: []apiRequest{
 			{"hpa", "patch", shopDeployments + "/zero/scale", `{"spec": {"replicas": 2}}`},
 			{"keda", "patch", shopDeployments + "/zero/scale", `{"spec": {"replicas": 0}}`},
 		}},
-		{name: "custom resource: spec, status, scale", leastRight: 100, prepare: widget("w"), round: []apiRequest{
+		{name: "custom resource: spec, status, scale", minCorrect: 100, prepare: widget("w"), round: []apiRequest{
 			{"argocd", "patch", shopWidgets + "/w", `{"spec": {"list": [$i]}}`},
 			{"operator", "patch", shopWidgets + "/w/status", `{"status": {"seen": $i}}`},
 			{"hpa", "patch", shopWidgets + "/w/scale", `{"spec": {"replicas": 1$i}}`},
 		}},
-		{name: "lease renewal and label", leastRight: 100, prepare: []apiRequest{
+		{name: "lease renewal and label", minCorrect: 100, prepare: []apiRequest{
 			{"kubelet", "create", shopLeases, object("l", `"spec": {"holderIdentity": "worker-1"}`)},
 		}, round: []apiRequest{
 			{"worker-1", "patch", shopLeases + "/l", `{"spec": {"renewTime": "2030-01-01T00:00:00.0000$iZ"}}`},
 			{"zones", "patch", shopLeases + "/l", label},
 		}},
-		{name: "event, repetition and label", leastRight: 100, round: []apiRequest{
+		{name: "event, repetition and label", minCorrect: 100, round: []apiRequest{
 			{"kubelet", "create", shopEvents, object("e$i", `"involvedObject": {"namespace": "shop"}, "source": {"component": "kubelet"}`)},
 			{"kubelet", "patch", shopEvents + "/e$i", `{"count": 2}`},
 			{"zones", "patch", shopEvents + "/e$i", label},
 		}},
-		{name: "kind without a decoder", leastRight: 50, prepare: []apiRequest{
+		{name: "kind without a decoder", minCorrect: 50, prepare: []apiRequest{
 			{"helm", "create", shopRoles, object("r", `"rules": []`)},
 		}, round: []apiRequest{
 			{"operator", "patch", shopRoles + "/r", `{"rules": [{"apiGroups": [""], "resources": ["r$i"], "verbs": ["get"]}]}`},
@@ -165,6 +173,7 @@ func writeKinds() []writeKind {
 	}
 }
 
+// sendAs sends a request as its field manager, with $i replaced by round.
 func (a *apiServer) sendAs(t *testing.T, r apiRequest, round int) {
 	t.Helper()
 	var request *rest.Request
@@ -182,14 +191,17 @@ func (a *apiServer) sendAs(t *testing.T, r apiRequest, round int) {
 	}
 
 	expand := strings.NewReplacer("$i", strconv.Itoa(round)).Replace
-	answer, err := request.AbsPath(expand(r.path)).Param("fieldManager", r.manager).Body([]byte(expand(r.body))).DoRaw(t.Context())
+	response, err := request.AbsPath(expand(r.path)).
+		Param("fieldManager", r.manager).
+		Body([]byte(expand(r.body))).
+		DoRaw(t.Context())
 	if err != nil {
-		t.Fatalf("%+v: %v: %s", r, err, answer)
+		t.Fatalf("%+v: %v: %s", r, err, response)
 	}
 }
 
-// TestAPIServerAttribution compares the writer of every single write with the client that made it.
-// It prints a table for docs/exporter.md.
+// TestAPIServerAttribution checks that no write is attributed to the wrong client. It prints a
+// table for docs/exporter.md.
 func TestAPIServerAttribution(t *testing.T) {
 	w := newWorld(t, lab.Options{Members: 1})
 	encryption := filepath.Join(t.TempDir(), "encryption.yaml")
@@ -203,13 +215,7 @@ func TestAPIServerAttribution(t *testing.T) {
 		return err
 	}))
 
-	cluster := etcd.NewCluster(config.Cluster{
-		Name:      "lab",
-		Endpoints: w.lab.Endpoints(),
-		TLS:       config.TLS{CAFile: w.lab.CAFile(), CertFile: w.lab.ClientCert(), KeyFile: w.lab.ClientKey()},
-	}, slog.New(slog.DiscardHandler))
-	t.Cleanup(cluster.Close)
-	member := cluster.Client(w.lab.Endpoints()[0])
+	member := newEtcdCluster(t, w).Client(w.lab.Endpoints()[0])
 
 	table := "| kind of write | right | unknown | wrong |\n|---|---|---|---|\n"
 	for _, kind := range writeKinds() {
@@ -238,9 +244,9 @@ func TestAPIServerAttribution(t *testing.T) {
 			}
 		}
 
-		// A request can take two writes, as the last one for a pod does.
-		if requests := attributionRounds * len(kind.round); 100*right < kind.leastRight*requests {
-			t.Errorf("%s: the writer of only %d of %d requests is known", kind.name, right, requests)
+		// One request can cause two writes, as the final deletion of a pod does.
+		if requests := attributionRounds * len(kind.round); 100*right < kind.minCorrect*requests {
+			t.Errorf("%s: only %d of %d requests were attributed", kind.name, right, requests)
 		}
 		table += fmt.Sprintf("| %s | %d | %d | %d |\n", kind.name, right, unknown, wrong)
 	}
@@ -249,7 +255,7 @@ func TestAPIServerAttribution(t *testing.T) {
 
 const attributionRounds = 50
 
-// writeRounds repeats requests, and returns the changes that each field manager made in etcd.
+// writeRounds repeats a round of requests and returns the changes that each field manager made in etcd.
 func (a *apiServer) writeRounds(t *testing.T, member *etcd.Client, round []apiRequest) map[string][]etcd.KeyValue {
 	t.Helper()
 	revision := func() int64 {
@@ -272,11 +278,12 @@ func (a *apiServer) writeRounds(t *testing.T, member *etcd.Client, round []apiRe
 
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
+
 	changes := map[string][]etcd.KeyValue{}
 	complete := errors.New("all changes were read")
 	err := member.Watch(ctx, etcd.PrefixSpan(""), first, func(b etcd.WatchBatch) error {
 		for _, change := range b.Keys {
-			if strings.Contains(string(change.Key), "/shop/") { // the API server writes, too
+			if strings.Contains(string(change.Key), "/shop/") { // skip the API server's own writes
 				manager := managers[change.ModRevision]
 				changes[manager] = append(changes[manager], change)
 			}
@@ -286,6 +293,7 @@ func (a *apiServer) writeRounds(t *testing.T, member *etcd.Client, round []apiRe
 		}
 		return nil
 	})
+
 	if !errors.Is(err, complete) {
 		t.Fatal(err)
 	}

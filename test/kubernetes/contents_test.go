@@ -19,18 +19,24 @@ import (
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-// TestAPIServerContents compares what a snapshot shows with what the API lists. Secrets are encrypted
-// by the second API server only.
+// TestAPIServerContents compares the usage report for a snapshot with the objects that the API server
+// lists. Only the second API server encrypts Secrets.
 func TestAPIServerContents(t *testing.T) {
 	w := newWorld(t, lab.Options{Members: 1})
 	a := newAPIServer(t, w)
 	a.createNamespace(t, "shop")
+
 	create := func(a *apiServer, name string) {
 		t.Helper()
-		_, err := a.CoreV1().Secrets("shop").Create(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: name}, StringData: map[string]string{"password": "hunter2"}}, metav1.CreateOptions{})
+		secret := &corev1.Secret{
+			ObjectMeta: metav1.ObjectMeta{Name: name},
+			StringData: map[string]string{"password": "hunter2"},
+		}
+		_, err := a.CoreV1().Secrets("shop").Create(t.Context(), secret, metav1.CreateOptions{})
 		must(t, err)
 	}
 	create(a, "old")
+
 	encryption := filepath.Join(t.TempDir(), "encryption.yaml")
 	must(t, os.WriteFile(encryption, []byte(`apiVersion: apiserver.config.k8s.io/v1
 kind: EncryptionConfiguration
@@ -44,7 +50,11 @@ resources:
 	for i := range 3 {
 		create(a, fmt.Sprint("new-", i))
 	}
-	large := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "large", Namespace: "shop"}, BinaryData: map[string][]byte{"a": make([]byte, 500<<10)}}
+
+	large := &corev1.ConfigMap{
+		ObjectMeta: metav1.ObjectMeta{Name: "large", Namespace: "shop"},
+		BinaryData: map[string][]byte{"a": make([]byte, 500<<10)},
+	}
 	_, err := a.CoreV1().ConfigMaps("shop").Create(t.Context(), large, metav1.CreateOptions{})
 	must(t, err)
 	for i := range 2 { // leave old revisions
@@ -60,26 +70,39 @@ resources:
 	if !v.Valid() {
 		t.Fatal(v.Problem)
 	}
+
 	u := v.Contents.Usage
 	if want := map[string]int64{"aescbc:v1:key-2026": 3, "not encrypted": 1}; !maps.Equal(u.Secrets, want) {
 		t.Errorf("Secrets %v, want %v", u.Secrets, want)
 	}
+
 	configMaps, err := a.CoreV1().ConfigMaps("").List(t.Context(), metav1.ListOptions{})
 	must(t, err)
 	roles, err := a.RbacV1().ClusterRoles().List(t.Context(), metav1.ListOptions{})
 	must(t, err)
+
 	tables := u.Tables(100)
 	resources := map[string]usage.Row{}
 	for _, row := range tables[0].Rows {
 		resources[row.Name] = row
 	}
-	for name, want := range map[string]int{"configmaps": len(configMaps.Items), "clusterroles": len(roles.Items), "secrets": 4} {
+
+	for name, want := range map[string]int{
+		"configmaps":   len(configMaps.Items),
+		"clusterroles": len(roles.Items),
+		"secrets":      4,
+	} {
 		if resources[name].Keys != int64(want) {
 			t.Errorf("%s: %+v, want %d", name, resources[name], want)
 		}
 	}
-	if pair := tables[2].Rows[0]; pair.Name != "configmaps in shop" || pair.OldBytes < 1000<<10 || pair.Bytes-pair.OldBytes < 500<<10 || pair.Bytes-pair.OldBytes > 510<<10 {
-		t.Errorf("largest: %+v", pair)
+
+	// The large ConfigMap has one current and two old revisions of 500 KiB each.
+	pair := tables[2].Rows[0]
+	currentBytes := pair.Bytes - pair.OldBytes
+	sizesMatch := pair.OldBytes >= 1000<<10 && currentBytes >= 500<<10 && currentBytes <= 510<<10
+	if pair.Name != "configmaps in shop" || !sizesMatch {
+		t.Errorf("largest resource and namespace: %+v", pair)
 	}
 	if object := tables[3].Rows[0]; object.Name != "/registry/configmaps/shop/large" {
 		t.Errorf("largest object: %+v", object)

@@ -27,16 +27,20 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-// floodRunbook has the commands of the EtcdKeysFlood runbook.
+// floodRunbook holds the shell commands from the EtcdKeysFlood runbook.
 type floodRunbook struct {
-	chooseEvents, chooseReports, write, apply, remove string
+	chooseEvents  string
+	chooseReports string
+	write         string
+	apply         string
+	remove        string
 
 	dir        string
-	kubectl    string // definition of a shell function
+	kubectl    string // definition of a shell function that stands in for kubectl
 	sawNoSpace atomic.Bool
 }
 
-// newFloodRunbook reads the commands. Its kubectl knows `apply -f` and `delete -f`.
+// newFloodRunbook reads the commands from the runbook. Its kubectl supports only `apply -f` and `delete -f`.
 func newFloodRunbook(t *testing.T, a *apiServer) *floodRunbook {
 	t.Helper()
 	page := string(read(t, filepath.Join(root, "docs", "runbooks", "EtcdKeysFlood.md")))
@@ -69,7 +73,7 @@ func newFloodRunbook(t *testing.T, a *apiServer) *floodRunbook {
 		case strings.Contains(err.Error(), "database space exceeded"):
 			r.sawNoSpace.Store(true)
 			w.WriteHeader(http.StatusInternalServerError)
-		default: // the answer 200 ends the runbook's loop
+		default: // respond with 200 to end the runbook's retry loop
 			t.Errorf("kubectl %s: %v", request.URL.Path, err)
 		}
 	}))
@@ -79,7 +83,7 @@ func newFloodRunbook(t *testing.T, a *apiServer) *floodRunbook {
 	return r
 }
 
-// run runs commands in one shell.
+// run runs all commands in the same shell.
 func (r *floodRunbook) run(t *testing.T, commands ...string) error {
 	cmd := exec.CommandContext(t.Context(), "bash", "-euc", r.kubectl+"\n"+strings.Join(commands, "\n"))
 	cmd.Dir = r.dir
@@ -89,7 +93,7 @@ func (r *floodRunbook) run(t *testing.T, commands ...string) error {
 	return nil
 }
 
-// remove is `kubectl delete` of one document without a namespace.
+// remove is the equivalent of `kubectl delete` for one cluster-scoped document.
 func (a *apiServer) remove(t *testing.T, document []byte) error {
 	var object metav1.PartialObjectMetadata
 	if err := yaml.Unmarshal(document, &object); err != nil {
@@ -97,11 +101,12 @@ func (a *apiServer) remove(t *testing.T, document []byte) error {
 	}
 
 	kind, _ := meta.UnsafeGuessKindToResource(object.GroupVersionKind())
-	return a.RESTClient().Delete().AbsPath("apis", object.APIVersion, kind.Resource, object.Name).Do(t.Context()).Error()
+	request := a.RESTClient().Delete().AbsPath("apis", object.APIVersion, kind.Resource, object.Name)
+	return request.Do(t.Context()).Error()
 }
 
-// creators returns functions that create one object each, by kind. The objects claim to be
-// created after the end of any policy.
+// creators returns, for each kind, a function that creates one object. The objects have a forged
+// creation time that is later than the expiry of any policy.
 func (a *apiServer) creators(t *testing.T, namespace string) map[string]func() error {
 	const future = `creationTimestamp: "2200-01-01T00:00:00Z"`
 	post := func(api, resource, fields string) func() error {
@@ -118,7 +123,8 @@ func (a *apiServer) creators(t *testing.T, namespace string) map[string]func() e
 		"PolicyReport": post("apis/wgpolicyk8s.io/v1", "policyreports", "apiVersion: wgpolicyk8s.io/v1, kind: PolicyReport"),
 		"Event":        post("api/v1", "events", "involvedObject: "+pod+", message: "+strings.Repeat("x", 7000)),
 		"Event of events.k8s.io": post("apis/events.k8s.io/v1", "events", "regarding: "+pod+
-			`, eventTime: "2026-01-01T00:00:00.000000Z", type: Normal, action: Pull, reason: Pulled, reportingController: test, reportingInstance: test`),
+			`, eventTime: "2026-01-01T00:00:00.000000Z", type: Normal, action: Pull, reason: Pulled`+
+			`, reportingController: test, reportingInstance: test`),
 		"Event by server-side apply": func() error {
 			const event = "{apiVersion: v1, kind: Event, metadata: {name: e%d, namespace: %s, %s}, involvedObject: %s}"
 			return a.apply(t, fmt.Appendf(nil, event, time.Now().UnixNano(), namespace, future, pod))
@@ -126,7 +132,7 @@ func (a *apiServer) creators(t *testing.T, namespace string) map[string]func() e
 	}
 }
 
-// rejectedUntil returns the time that a rejection by the policy names, and an error for any other result.
+// rejectedUntil returns the expiry time from the policy's rejection. Any other result is an error.
 func rejectedUntil(result error) (time.Time, error) {
 	if !apierrors.IsForbidden(result) {
 		return time.Time{}, errors.Join(errors.New("the policy did not reject the object"), result)
@@ -136,7 +142,7 @@ func rejectedUntil(result error) (time.Time, error) {
 	return time.Parse(time.RFC3339, end)
 }
 
-// awaitRejection floods until the policy rejects an object, and returns when the policy ends.
+// awaitRejection creates objects until the policy rejects one, and returns the policy's expiry time.
 func awaitRejection(t *testing.T, create func() error) (end time.Time) {
 	t.Helper()
 	must(t, stack.Await(t.Context(), time.Minute, "the flood stops", func() (err error) {
@@ -146,7 +152,7 @@ func awaitRejection(t *testing.T, create func() error) (end time.Time) {
 	return end
 }
 
-// rejectsOnly checks that exactly the kinds with that prefix are rejected, and only in the namespace shop.
+// rejectsOnly checks that only the kinds with the given prefix are rejected, and only in the shop namespace.
 func (a *apiServer) rejectsOnly(t *testing.T, prefix string) {
 	t.Helper()
 	for _, namespace := range []string{"shop", "other"} {
@@ -193,7 +199,7 @@ func TestAPIServerStopFlood(t *testing.T) {
 	must(t, r.run(t, r.chooseEvents, r.write, r.apply))
 	end := awaitRejection(t, create["Event"])
 	if end.Sub(begin) < time.Hour || time.Until(end) > time.Hour {
-		t.Errorf("a policy of %s ends at %s, want an hour later", begin, end)
+		t.Errorf("a policy created at %s expires at %s, want one hour later", begin, end)
 	}
 	a.rejectsOnly(t, "Event")
 
@@ -206,7 +212,7 @@ func TestAPIServerStopFlood(t *testing.T) {
 	_, err = events.Update(t.Context(), old, metav1.UpdateOptions{})
 	must(t, err, events.Delete(t.Context(), old.Name, metav1.DeleteOptions{}))
 
-	// With a shorter time, no request is accepted before the end, and none is rejected after it.
+	// With a shorter duration, no request is accepted before the expiry and none is rejected after it.
 	must(t, r.run(t, r.chooseEvents, "seconds=30", r.write, r.apply))
 	must(t, stack.Await(t.Context(), 2*time.Minute, "the policy expires", func() error {
 		sent := time.Now()
@@ -221,6 +227,7 @@ func TestAPIServerStopFlood(t *testing.T) {
 		}
 		return result
 	}))
+
 	if time.Now().Before(end) {
 		t.Errorf("the policy ended %s early", time.Until(end))
 	}
@@ -228,8 +235,8 @@ func TestAPIServerStopFlood(t *testing.T) {
 	a.rejectsOnly(t, "nothing")
 }
 
-// TestAPIServerStopFloodNoSpace starts to apply the policy during the NOSPACE alarm. The flood goes
-// on during the recovery, and must not fill the database again.
+// TestAPIServerStopFloodNoSpace starts applying the policy while the NOSPACE alarm is active. The
+// flood continues during the recovery and must not fill the database again.
 func TestAPIServerStopFloodNoSpace(t *testing.T) {
 	w := newWorld(t, lab.Options{Version: "3.6.16", QuotaBytes: 48 << 20})
 	a := newAPIServer(t, w)
@@ -247,13 +254,14 @@ func TestAPIServerStopFloodNoSpace(t *testing.T) {
 			err := create["Event"]()
 			for err == nil {
 				err = create["Event"]()
-				time.Sleep(10 * time.Millisecond) // the same rate on a fast host
+				time.Sleep(10 * time.Millisecond) // limits the rate on fast hosts
 			}
 			_, err = rejectedUntil(err)
 			return err
 		})
 	})
-	must(t, stack.Await(t.Context(), time.Minute, "etcd refuses the policy", func() error {
+
+	must(t, stack.Await(t.Context(), time.Minute, "etcd rejects the policy", func() error {
 		if !r.sawNoSpace.Load() {
 			return errors.New("kubectl has not failed")
 		}

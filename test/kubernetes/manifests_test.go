@@ -22,8 +22,8 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 )
 
-// TestManifests checks that each Service selects one workload, and that pods have no more rights
-// than they need.
+// TestManifests checks that each Service selects exactly one workload and that pods run with the
+// least privilege possible.
 func TestManifests(t *testing.T) {
 	for name, manifests := range examples(t) {
 		t.Run(name, func(t *testing.T) {
@@ -35,7 +35,8 @@ func TestManifests(t *testing.T) {
 			}
 
 			for workload, pod := range o.pods {
-				isRestricted(t, workload, pod.Spec)
+				expectRestricted(t, workload, pod.Spec)
+				expectSafeMounts(t, workload, pod.Spec)
 			}
 		})
 	}
@@ -51,9 +52,12 @@ func (o *objects) selected(selector map[string]string) (names []string) {
 	return names
 }
 
-func isRestricted(t *testing.T, name string, pod corev1.PodSpec) {
+// expectRestricted checks the security settings of a pod and its containers.
+func expectRestricted(t *testing.T, name string, pod corev1.PodSpec) {
 	t.Helper()
-	if *pod.AutomountServiceAccountToken || pod.HostPID || pod.HostIPC || pod.SecurityContext.SeccompProfile.Type != corev1.SeccompProfileTypeRuntimeDefault {
+
+	hasSeccomp := pod.SecurityContext.SeccompProfile.Type == corev1.SeccompProfileTypeRuntimeDefault
+	if *pod.AutomountServiceAccountToken || pod.HostPID || pod.HostIPC || !hasSeccomp {
 		t.Errorf("%s is not restricted: %+v", name, pod)
 	}
 
@@ -64,6 +68,12 @@ func isRestricted(t *testing.T, name string, pod corev1.PodSpec) {
 			t.Errorf("%s is not restricted: %+v", name, c)
 		}
 	}
+}
+
+// expectSafeMounts checks that a pod cannot read CA keys, can only write to its own directories on
+// the node, and runs as root only if it mounts files from the node.
+func expectSafeMounts(t *testing.T, name string, pod corev1.PodSpec) {
+	t.Helper()
 
 	writable := map[string][]string{
 		remediator: {"/var/lib/etcd_remediator", "/var/backups/etcd"},
@@ -80,10 +90,11 @@ func isRestricted(t *testing.T, name string, pod corev1.PodSpec) {
 		usesNode = true
 
 		path := volume.HostPath.Path
-		exposesCAKey := strings.HasPrefix(path, "/etc/") && *volume.HostPath.Type != corev1.HostPathFile || strings.HasSuffix(path, "ca.key")
-		if exposesCAKey {
-			t.Errorf("%s mounts %s", name, path)
+		isConfigDirectory := strings.HasPrefix(path, "/etc/") && *volume.HostPath.Type != corev1.HostPathFile
+		if isConfigDirectory || strings.HasSuffix(path, "ca.key") {
+			t.Errorf("%s mounts %s, which may expose a CA key", name, path)
 		}
+
 		for _, mount := range pod.Containers[0].VolumeMounts {
 			if mount.Name == volume.Name && !mount.ReadOnly && !slices.Contains(writable[name], path) {
 				t.Errorf("%s can write to %s", name, path)
@@ -92,19 +103,19 @@ func isRestricted(t *testing.T, name string, pod corev1.PodSpec) {
 	}
 
 	if asRoot := *pod.SecurityContext.RunAsUser == 0; asRoot != usesNode {
-		t.Errorf("%s: runs as root: %t, mounts files of the node: %t", name, asRoot, usesNode)
+		t.Errorf("%s: runs as root: %t, mounts files from the node: %t", name, asRoot, usesNode)
 	}
 }
 
-// TestPlainManifests: nothing that is committed contains a key or a token.
+// TestPlainManifests checks that the committed manifests contain no keys or tokens.
 func TestPlainManifests(t *testing.T) {
 	if secrets := decode(t, examples(t)["plain"]).secrets; len(secrets) > 0 {
-		t.Errorf("deploy/kubernetes has the Secrets %v", slices.Collect(maps.Keys(secrets)))
+		t.Errorf("deploy/kubernetes contains Secrets: %v", slices.Collect(maps.Keys(secrets)))
 	}
 }
 
-// TestChart runs `helm lint --strict`, and renders the chart after `helm package`, which
-// replaces its symbolic links.
+// TestChart runs `helm lint --strict` and checks that the chart renders the same after
+// `helm package`, which resolves its symbolic links.
 func TestChart(t *testing.T) {
 	values, err := chartutil.ReadValuesFile(filepath.Join(chartDir, "ci", "gitops-values.yaml"))
 	must(t, err)
@@ -126,11 +137,11 @@ func TestChart(t *testing.T) {
 	got, err := target{}.render(packed, values)
 	must(t, err)
 	if !bytes.Equal(got.manifests, want.manifests) {
-		t.Error("the values for GitOps render differently each time, or the package differs from the chart")
+		t.Error("the GitOps values do not render deterministically, or the package differs from the chart")
 	}
 }
 
-// TestUmbrella renders the chart as a dependency of another one.
+// TestUmbrella renders the chart as a dependency of an umbrella chart.
 func TestUmbrella(t *testing.T) {
 	for _, enabled := range []bool{true, false} {
 		loaded, err := loader.Load(chartDir)
@@ -138,20 +149,24 @@ func TestUmbrella(t *testing.T) {
 		parent := &chart.Chart{Metadata: &chart.Metadata{APIVersion: "v2", Name: "platform", Version: "1.0.0"}}
 		parent.SetDependencies(loaded)
 
-		values := mapping{"global": mapping{"imageRegistry": "registry.example.org"}, "etcdops": mapping{"enabled": enabled}}
+		values := mapping{
+			"global":  mapping{"imageRegistry": "registry.example.org"},
+			"etcdops": mapping{"enabled": enabled},
+		}
 		rendered, err := target{}.render(parent, values)
 		must(t, err)
 
 		if count := len(documents(t, rendered.manifests)); (count > 0) != enabled {
 			t.Errorf("enabled: %t, but there are %d objects", enabled, count)
 		}
-		if bytes.Contains(rendered.manifests, []byte("image: registry.example.org/etcdops/etcd_exporter:")) != enabled {
-			t.Errorf("enabled: %t, but the image is another one", enabled)
+		usesRegistry := bytes.Contains(rendered.manifests, []byte("image: registry.example.org/etcdops/etcd_exporter:"))
+		if usesRegistry != enabled {
+			t.Errorf("enabled: %t, but an image from the global registry is used: %t", enabled, usesRegistry)
 		}
 	}
 }
 
-// TestSecretsAreKept: each installation has its own credentials, and an upgrade keeps them.
+// TestSecretsAreKept checks that each installation gets its own credentials and that upgrades keep them.
 func TestSecretsAreKept(t *testing.T) {
 	const set = "remediator.enabled=true"
 	first := decode(t, kubeadm(t, true).helm(t, set).manifests).secrets
@@ -162,7 +177,7 @@ func TestSecretsAreKept(t *testing.T) {
 
 	for _, name := range []string{exporter, remediator} {
 		if !reflect.DeepEqual(upgraded[name].Data, first[name].Data) {
-			t.Errorf("an upgrade changes the Secret %s", name)
+			t.Errorf("an upgrade changed the %s Secret", name)
 		}
 		for key, value := range first[name].Data {
 			if key != "username" && bytes.Equal(value, other[name].Data[key]) {
@@ -172,11 +187,13 @@ func TestSecretsAreKept(t *testing.T) {
 	}
 }
 
-// TestOperatorLabels: our objects get the labels that the cluster's Prometheus and Alertmanager select.
+// TestOperatorLabels checks that the chart's resources get the labels that the cluster's Prometheus
+// and Alertmanager select.
 func TestOperatorLabels(t *testing.T) {
 	const start = "{apiVersion: monitoring.coreos.com/v1, metadata: {name: main, namespace: monitoring}, "
 	cluster := kubeadm(t, true,
-		start+"kind: Prometheus, spec: {ruleSelector: {matchLabels: {release: mine}}, podMonitorSelector: {matchExpressions: [{key: role, operator: In, values: [pods]}]}}}",
+		start+"kind: Prometheus, spec: {ruleSelector: {matchLabels: {release: mine}}, "+
+			"podMonitorSelector: {matchExpressions: [{key: role, operator: In, values: [pods]}]}}}",
 		start+"kind: Alertmanager, spec: {alertmanagerConfigSelector: {matchLabels: {route: main}}}}")
 
 	o := decode(t, cluster.helm(t, "remediator.enabled=true").manifests)
@@ -190,8 +207,8 @@ func TestOperatorLabels(t *testing.T) {
 	}
 }
 
-// TestWebhooks: Alertmanager notifies the remediator of every control plane node, about the alerts
-// that the policies match.
+// TestWebhooks checks that Alertmanager sends the alerts that policies match to the remediator on
+// every control plane node.
 func TestWebhooks(t *testing.T) {
 	for _, test := range []struct {
 		set    string
@@ -201,7 +218,8 @@ func TestWebhooks(t *testing.T) {
 		{hosts: []string{"10.0.0.1", "10.0.0.2", "10.0.0.3"}, routed: "EtcdAlarmNoSpace"},
 		{set: ",nodeAddresses={fd00::1}", hosts: []string{"[fd00::1]"}, routed: "EtcdQuorumLost"},
 		{
-			set:    `,nodeAddresses={10.1.0.1},backups.directory=/backups,remediator.policies.backup.matchers={alertname="EtcdBackupStale"}`,
+			set: ",nodeAddresses={10.1.0.1},backups.directory=/backups," +
+				`remediator.policies.backup.matchers={alertname="EtcdBackupStale"}`,
 			hosts:  []string{"10.1.0.1"},
 			routed: "EtcdBackupStale",
 		},
@@ -212,7 +230,8 @@ func TestWebhooks(t *testing.T) {
 		for _, webhook := range spec.Receivers[1].WebhookConfigs {
 			hosts = append(hosts, strings.TrimSuffix(strings.TrimPrefix(*webhook.URL, "https://"), ":10380/api/v1/alerts"))
 		}
-		if slices.Sort(hosts); !slices.Equal(hosts, test.hosts) {
+		slices.Sort(hosts)
+		if !slices.Equal(hosts, test.hosts) {
 			t.Errorf("%s: the webhooks are at %v, want %v", test.set, hosts, test.hosts)
 		}
 
@@ -222,11 +241,15 @@ func TestWebhooks(t *testing.T) {
 	}
 }
 
-// TestPolicyFields sets single fields of policies, as --set passes them.
+// TestPolicyFields overrides individual policy fields with --set.
 func TestPolicyFields(t *testing.T) {
 	const prefix = ",remediator.policies."
-	set := "remediator.enabled=true" + prefix + "prevent.min_quota_used=0.7" + prefix + "prevent.allow_small_cluster=true" + prefix + "flood=null"
-	config := parseYAML(t, decode(t, kubeadm(t, true).helm(t, set).manifests).pods[remediator].Annotations["etcdops/etcdops.yml"])
+	set := "remediator.enabled=true" +
+		prefix + "prevent.min_quota_used=0.7" +
+		prefix + "prevent.allow_small_cluster=true" +
+		prefix + "flood=null"
+	o := decode(t, kubeadm(t, true).helm(t, set).manifests)
+	config := parseYAML(t, o.pods[remediator].Annotations["etcdops/etcdops.yml"])
 
 	policies := mapping{}
 	for _, policy := range field[[]any](config, "remediation", "policies") {
@@ -236,39 +259,42 @@ func TestPolicyFields(t *testing.T) {
 	if names := slices.Sorted(maps.Keys(policies)); !slices.Equal(names, []string{"full", "prevent", "reclaim", "rescue"}) {
 		t.Errorf("the policies are %v", names)
 	}
+
 	prevent := field[mapping](policies, "prevent")
 	if prevent["min_quota_used"] != 0.7 || prevent["allow_small_cluster"] != true || prevent["cooldown"] != "10m" {
 		t.Errorf("the policy is %v", prevent)
 	}
 }
 
-// TestNewClusterRestartsNothing: Kubernetes replaces pods only if their template changes.
+// TestNewClusterRestartsNothing checks that adding a cluster to the fleet leaves all pod templates
+// unchanged, so that Kubernetes does not replace any pods.
 func TestNewClusterRestartsNothing(t *testing.T) {
 	const set = "remediator.enabled=true,fleet.enabled=true,fleet.shards=2,fleet.remediate=true"
 	before := decode(t, kubeadm(t, true).helm(t, set).manifests)
 	after := decode(t, kubeadm(t, true).helm(t, set+",fleet.clusters.shop.endpoints={http://10.1.0.1:2379}").manifests)
 
 	if !strings.Contains(after.configs["etcdops-clusters"].Data["shop.yml"], "10.1.0.1") {
-		t.Error("the cluster has no file")
+		t.Error("the new cluster has no cluster file")
 	}
 	if !reflect.DeepEqual(after.pods, before.pods) {
-		t.Error("a new cluster changes the pods")
+		t.Error("adding a cluster changed a pod template")
 	}
 }
 
-// TestDrillImage: the drill uses the API server's image, which the node already has.
+// TestDrillImage checks that the drill uses the API server image that is already on the node.
 func TestDrillImage(t *testing.T) {
 	const image = "mirror.example.org/kube-apiserver:v1.34.3"
-	cluster := kubeadm(t, false, `{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: kube-system, labels: {component: kube-apiserver}},
+	cluster := kubeadm(t, false, `{apiVersion: v1, kind: Pod,
+		metadata: {name: a, namespace: kube-system, labels: {component: kube-apiserver}},
 		spec: {nodeName: cp2, containers: [{image: "`+image+`"}]}}`)
 
 	o := decode(t, cluster.helm(t, "backups.directory=/backups,drill.enabled=true,drill.node=cp2").manifests)
 	if got := o.pods[drill].Spec.Containers[0].Image; got != image {
-		t.Errorf("the drill runs in %s", got)
+		t.Errorf("the drill uses image %s, want %s", got, image)
 	}
 }
 
-// TestInvalidValues: the chart rejects mistakes before anything is installed, and names the value.
+// TestInvalidValues checks that the chart rejects invalid values with an error that names the value.
 func TestInvalidValues(t *testing.T) {
 	for set, want := range map[string]string{
 		"exporter.port=https":                                       "port",
@@ -303,12 +329,15 @@ func TestInvalidValues(t *testing.T) {
 	}
 }
 
-// TestSchemaFields: the schema accepts every field of the configuration file that a value stands for.
+// TestSchemaFields checks that the schema accepts every configuration field that a value can set.
 func TestSchemaFields(t *testing.T) {
 	var schema mapping
 	must(t, json.Unmarshal(read(t, filepath.Join(chartDir, "values.schema.json")), &schema))
 	policy := field[mapping](schema, "definitions", "policy")
-	setByChart := []string{"name", "path", "objstore", "drill_result_file", "state_dir", "bearer_token_file", "admin_token_file", "policies"}
+	setByChart := []string{
+		"name", "path", "objstore", "drill_result_file",
+		"state_dir", "bearer_token_file", "admin_token_file", "policies",
+	}
 
 	sections := mapping{
 		"clusters[]":             field[mapping](schema, "definitions", "cluster"),
@@ -325,7 +354,7 @@ func TestSchemaFields(t *testing.T) {
 		table, _, _ = strings.Cut(table, "\n## ")
 		rows := regexp.MustCompile("(?m)^\\| `(\\w+)`").FindAllStringSubmatch(table, -1)
 		if len(rows) == 0 {
-			t.Errorf("docs/configuration.md has no fields of %s", heading)
+			t.Errorf("docs/configuration.md lists no fields for %s", heading)
 		}
 
 		for _, row := range rows {

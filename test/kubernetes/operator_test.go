@@ -15,11 +15,11 @@ import (
 	"sigs.k8s.io/kustomize/kyaml/filesys"
 )
 
-// This file stands in for kubectl, helm, the kubelet and prometheus-operator: it turns commands
-// and manifests into running programs and the configuration of Prometheus and Alertmanager.
+// This file stands in for kubectl, Helm, the kubelet and prometheus-operator. It turns commands and
+// manifests into running processes and into Prometheus and Alertmanager configuration.
 
-// kubePrometheusStack adds the values of the documentation to an Alertmanager that groups by
-// namespace, as that chart does.
+// kubePrometheusStack applies the documented kube-prometheus-stack values to an Alertmanager that
+// groups by namespace, as it does in that chart.
 func (s *setup) kubePrometheusStack() {
 	words := strings.Fields(s.block("docs/alerting.md", "helm upgrade kube-prometheus-stack"))
 	values := parseYAML(s.t, shipped(s.t, words[len(words)-1]))
@@ -27,7 +27,7 @@ func (s *setup) kubePrometheusStack() {
 	field[mapping](s.routing, "route")["group_by"] = []string{"namespace"}
 }
 
-// kubeEtcd adds the job that kube-prometheus-stack has for etcd. It has no label `cluster`.
+// kubeEtcd adds kube-prometheus-stack's etcd scrape job, which has no `cluster` label.
 func (s *setup) kubeEtcd(addresses ...string) {
 	var targets []mapping
 	for i, address := range addresses {
@@ -41,7 +41,7 @@ func (s *setup) kubeEtcd(addresses ...string) {
 	s.jobs["kube-etcd"] = mapping{"static_configs": targets}
 }
 
-// install follows the kubectl and helm commands of a block, in a cluster with the operator.
+// install simulates the kubectl and helm commands in a code block, in a cluster with the operator.
 func (s *setup) install(block string) {
 	for line := range strings.Lines(strings.ReplaceAll(block, "\\\n", "")) {
 		words := strings.Fields(line)
@@ -76,7 +76,7 @@ func (s *setup) kubectlApply(words []string) {
 	}
 }
 
-// setValues joins the values of all --set flags of a command.
+// setValues joins the values of all of a command's --set flags.
 func setValues(command string) string {
 	return strings.Join(flagValues(strings.Fields(strings.ReplaceAll(command, "'", "")), "--set"), ",")
 }
@@ -90,7 +90,7 @@ func flagValues(words []string, flag string) (found []string) {
 	return found
 }
 
-// installWithoutOperator installs the chart, and does what its notes say.
+// installWithoutOperator installs the chart and follows the instructions in its notes.
 func (s *setup) installWithoutOperator(set string) {
 	rendered := kubeadm(s.t, false).helm(s.t, set)
 	s.startPods(decode(s.t, rendered.manifests))
@@ -100,7 +100,7 @@ func (s *setup) installWithoutOperator(set string) {
 		key := strings.ReplaceAll(found[3], `\.`, ".")
 		if found[1] == "secret" {
 			s.write(found[4], s.secret(found[2], key))
-		} else { // where the test scales the timers of rules
+		} else { // the test scales the rule timers in this directory
 			s.write("alerts/"+key+".yaml", s.objects.configs[found[2]].Data[key])
 		}
 	}
@@ -115,13 +115,14 @@ func (s *setup) installWithoutOperator(set string) {
 	}
 }
 
-// startPods starts the pods behind each Service: those of a DaemonSet on every node.
+// startPods starts the pods behind each Service. A DaemonSet gets one pod on every node.
 func (s *setup) startPods(o *objects) {
 	s.objects = o
 	for _, service := range o.services {
 		port := service.Spec.Ports[0].Port
 		if !o.pods[service.Name].Spec.HostNetwork {
-			s.replace(fmt.Sprintf("%s.%s.svc:%d", service.Name, service.Namespace, port), newPod(s.t, o, service.Name, s.world, 0).start())
+			host := fmt.Sprintf("%s.%s.svc:%d", service.Name, service.Namespace, port)
+			s.replace(host, newPod(s.t, o, service.Name, s.world, 0).start())
 			continue
 		}
 
@@ -133,7 +134,7 @@ func (s *setup) startPods(o *objects) {
 	}
 }
 
-// apply starts the pods of manifests, and loads the objects that kube-prometheus-stack selects.
+// apply starts the pods in manifests and loads the objects that kube-prometheus-stack selects.
 func (s *setup) apply(manifests []byte) {
 	s.startPods(decode(s.t, manifests))
 
@@ -173,7 +174,12 @@ func (s *setup) podMonitor(name string, spec mapping) {
 	var targets []mapping
 	for _, workload := range s.objects.selected(selector) {
 		for _, address := range s.pods[workload] {
-			labels := mapping{"namespace": "etcdops", "pod": fmt.Sprint(workload, len(targets)), "container": workload, "endpoint": endpoint["port"]}
+			labels := mapping{
+				"namespace": "etcdops",
+				"pod":       fmt.Sprint(workload, len(targets)),
+				"container": workload,
+				"endpoint":  endpoint["port"],
+			}
 			targets = append(targets, mapping{"targets": []string{address}, "labels": labels})
 		}
 	}
@@ -183,8 +189,8 @@ func (s *setup) podMonitor(name string, spec mapping) {
 	s.jobs[name]["static_configs"] = targets
 }
 
-// alertmanagerConfig adds an AlertmanagerConfig object. Its route comes first, continues, and
-// matches only alerts of the object's namespace.
+// alertmanagerConfig adds an AlertmanagerConfig object. As with the operator, its route comes first,
+// has `continue` set, and matches only alerts from the object's namespace.
 func (s *setup) alertmanagerConfig(namespace string, spec mapping) {
 	config := s.translate(spec)
 	route := field[mapping](config, "route")
@@ -205,7 +211,7 @@ func (s *setup) alertmanagerConfig(namespace string, spec mapping) {
 var (
 	capital = regexp.MustCompile(`[A-Z]`)
 
-	// renamed has the fields whose names differ by more than their case.
+	// renamed maps the operator fields whose Prometheus names differ by more than case.
 	renamed = map[string]string{
 		"httpSDConfigs":     "http_sd_configs",
 		"interval":          "scrape_interval",
@@ -215,7 +221,7 @@ var (
 	}
 )
 
-// translate turns a spec into the configuration that it stands for.
+// translate converts an operator spec to the equivalent Prometheus or Alertmanager configuration.
 func (s *setup) translate(spec mapping) mapping {
 	config := field[mapping](s.translateValue(spec))
 	if scheme := field[string](config, "scheme"); scheme != "" {
@@ -252,11 +258,11 @@ func (s *setup) translateValue(value any) any {
 	}
 }
 
-// secret returns a value of a Secret.
+// secret returns the value of a key in a Secret.
 func (s *setup) secret(name, key string) string {
 	content, ok := s.world.secret(s.objects, name)[key]
 	if !ok {
-		s.t.Fatalf("the Secret %s has no %s", name, key)
+		s.t.Fatalf("the %s Secret has no key %s", name, key)
 	}
 	return string(content)
 }

@@ -20,11 +20,11 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-// world is a cluster before the installation: etcd, with one node for each member, and the Secrets
-// that the examples expect.
+// world is a Kubernetes cluster before the chart is installed. It consists of etcd, with one node per
+// member, and the Secrets that the examples expect.
 type world struct {
 	lab     *lab.Lab
-	metrics []string                     // the address that stands for 127.0.0.1:2381 on each node
+	metrics []string                     // the address that replaces 127.0.0.1:2381 on each node
 	secrets map[string]map[string][]byte // by name and key
 }
 
@@ -43,14 +43,15 @@ func newWorld(t testing.TB, options lab.Options) *world {
 		"etcd-backups":              {"objstore.yml": []byte("{type: S3, config: {bucket: etcd, endpoint: '127.0.0.1:1'}}")},
 	}}
 
-	// As the guide generates them for GitOps.
-	for name, secret := range decode(t, target{}.helm(t, "remediator.enabled=true,nodeAddresses={10.0.0.1}").manifests).secrets {
+	// Generate the remaining Secrets the way the installation guide does for GitOps.
+	rendered := target{}.helm(t, "remediator.enabled=true,nodeAddresses={10.0.0.1}")
+	for name, secret := range decode(t, rendered.manifests).secrets {
 		w.secrets[name] = secret.Data
 	}
 	return w
 }
 
-// secret returns the data of a Secret of the installation, or else of the world.
+// secret returns a Secret's data. The installation's Secrets take precedence over the world's.
 func (w *world) secret(o *objects, name string) map[string][]byte {
 	if secret := o.secrets[name]; secret != nil {
 		return secret.Data
@@ -58,12 +59,13 @@ func (w *world) secret(o *objects, name string) map[string][]byte {
 	return w.secrets[name]
 }
 
-// kubeadmFile returns a file of a node. Each node has the member with the same index.
+// kubeadmFile returns the content of a file on a node. Each node runs the member with the same index.
 func (w *world) kubeadmFile(t testing.TB, node int, name string) []byte {
 	t.Helper()
 	switch filepath.Base(name) {
 	case "etcd.yaml":
-		return []byte("spec: {containers: [{command: [etcd, --data-dir=/var/lib/etcd, --trusted-ca-file=/etc/kubernetes/pki/etcd/ca.crt," +
+		return []byte("spec: {containers: [{command: [etcd, --data-dir=/var/lib/etcd," +
+			" --trusted-ca-file=/etc/kubernetes/pki/etcd/ca.crt," +
 			" --advertise-client-urls=" + w.lab.Endpoints()[node] + "]}]}")
 	case "ca.crt":
 		return read(t, w.lab.CAFile())
@@ -77,12 +79,12 @@ func (w *world) kubeadmFile(t testing.TB, node int, name string) []byte {
 		return read(t, w.lab.ClientKey())
 	}
 
-	t.Fatalf("a node has no file %s", name)
+	t.Fatalf("the node has no file %s", name)
 	return nil
 }
 
-// pod is a container on this host. Its volumes are below a directory, and its program runs
-// with the user and the rights of the manifest if the test runs as root.
+// pod simulates a container on this host. Its volumes are subdirectories of dir. If the test runs as
+// root, the process runs with the user and privileges from the manifest.
 type pod struct {
 	t       testing.TB
 	world   *world
@@ -101,7 +103,16 @@ func newPod(t testing.TB, o *objects, name string, w *world, node int) *pod {
 	t.Cleanup(func() { must(t, os.RemoveAll(dir)) })
 	must(t, os.Chmod(dir, 0o755))
 
-	p := &pod{t: t, world: w, objects: o, node: node, dir: dir, spec: o.pods[name].Spec, annotations: o.pods[name].Annotations}
+	p := &pod{
+		t:           t,
+		world:       w,
+		objects:     o,
+		node:        node,
+		dir:         dir,
+		spec:        o.pods[name].Spec,
+		annotations: o.pods[name].Annotations,
+	}
+
 	for _, mount := range p.spec.Containers[0].VolumeMounts {
 		for _, volume := range p.spec.Volumes {
 			if volume.Name == mount.Name {
@@ -155,7 +166,7 @@ func (p *pod) writeSecret(dir, name string, items []corev1.KeyToPath, mode int32
 
 	for _, item := range items {
 		if data[item.Key] == nil {
-			p.t.Fatalf("the Secret %s has no %s", name, item.Key)
+			p.t.Fatalf("the %s Secret has no key %s", name, item.Key)
 		}
 		p.write(filepath.Join(dir, item.Path), data[item.Key], os.FileMode(mode))
 	}
@@ -168,7 +179,7 @@ func (p *pod) writeConfigMap(dir, name string) {
 	}
 }
 
-// write writes a file of a volume, which belongs to root and the pod's group.
+// write writes a file to a volume. The file is owned by root and the pod's fsGroup.
 func (p *pod) write(name string, content []byte, mode os.FileMode) {
 	p.t.Helper()
 	must(p.t, os.MkdirAll(filepath.Dir(name), 0o755), os.WriteFile(name, content, mode), os.Chmod(name, mode))
@@ -177,19 +188,20 @@ func (p *pod) write(name string, content []byte, mode os.FileMode) {
 	}
 }
 
-// inside replaces the paths of volumes in the container, and the addresses of etcd, by those on this host.
+// inside replaces the container's volume paths and the etcd addresses with their equivalents on this host.
 func (p *pod) inside(text string) string {
 	pairs := []string{"https://10.0.0.1:2379", p.world.lab.Endpoints()[0]}
 	if p.world.metrics != nil {
 		pairs = append(pairs, "127.0.0.1:2381", p.world.metrics[p.node])
 	}
+
 	for _, mount := range p.spec.Containers[0].VolumeMounts {
 		pairs = append(pairs, mount.MountPath, p.dir+mount.MountPath)
 	}
 	return strings.NewReplacer(pairs...).Replace(text)
 }
 
-// args are the arguments of the manifest with a free port.
+// args returns the arguments from the manifest, changed to listen on a free port.
 func (p *pod) args() (args []string) {
 	for _, arg := range p.spec.Containers[0].Args {
 		if strings.HasPrefix(arg, "--web.listen-address=") {
@@ -200,7 +212,7 @@ func (p *pod) args() (args []string) {
 	return args
 }
 
-// command returns a command that runs the program of the image as the container runtime would.
+// command returns a command line that runs the image's binary the way the container runtime would.
 func (p *pod) command(args ...string) []string {
 	program := "etcd_exporter"
 	if strings.Contains(p.spec.Containers[0].Image, "etcd_remediator") {
@@ -217,12 +229,17 @@ func (p *pod) command(args ...string) []string {
 		groups = fmt.Sprintf("--groups=%d", *s.FSGroup)
 	}
 	return append([]string{
-		"setpriv", "--reuid=" + strconv.FormatInt(*s.RunAsUser, 10), "--regid=" + strconv.FormatInt(*s.RunAsGroup, 10), groups,
-		"--bounding-set=-all", "--inh-caps=-all", "--no-new-privs",
+		"setpriv",
+		"--reuid=" + strconv.FormatInt(*s.RunAsUser, 10),
+		"--regid=" + strconv.FormatInt(*s.RunAsGroup, 10),
+		groups,
+		"--bounding-set=-all",
+		"--inh-caps=-all",
+		"--no-new-privs",
 	}, args...)
 }
 
-// start starts the program with the arguments of the manifest and returns its address.
+// start starts the process with the arguments from the manifest and returns its address.
 func (p *pod) start() (address string) {
 	p.t.Helper()
 	args := p.command(p.args()...)
@@ -238,8 +255,8 @@ func (p *pod) start() (address string) {
 	return strings.TrimPrefix(program.URL, "http://")
 }
 
-// TestConfiguration: the programs accept the arguments and the configuration of all examples
-// without a warning.
+// TestConfiguration checks that the binaries accept the arguments and the configuration of every
+// example without warnings.
 func TestConfiguration(t *testing.T) {
 	w := newWorld(t, lab.Options{Members: 1})
 	for name, manifests := range examples(t) {
@@ -251,7 +268,7 @@ func TestConfiguration(t *testing.T) {
 			switch workload {
 			case remediator:
 				args = p.command("check-config", p.args()[1])
-			case drill: // it reads the same file as the exporter
+			case drill: // the drill uses the same file format as the exporter
 				args = p.command(p.args()[0], "--config.check")
 			case helmTest: // kingpin parses the other flags first
 				args = p.command(append(p.args(), "--help")...)
@@ -259,9 +276,11 @@ func TestConfiguration(t *testing.T) {
 				args = p.command(append(p.args(), "--config.check")...)
 			}
 
-			// The remediator warns of the test's cluster, which has one member, but not of the configuration.
+			// The remediator is expected to warn about the single-member test cluster, but about nothing else.
 			output, err := exec.CommandContext(t.Context(), args[0], args[1:]...).CombinedOutput()
-			if err != nil || strings.Count(string(output), "warning: ") > strings.Count(string(output), " would be refused on cluster ") {
+			warnings := strings.Count(string(output), "warning: ")
+			expected := strings.Count(string(output), " would be refused on cluster ")
+			if err != nil || warnings > expected {
 				t.Errorf("%s: %q: %v\n%s", name, args, err, output)
 			}
 		}

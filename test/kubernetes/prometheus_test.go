@@ -21,7 +21,7 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-// mapping is a part of a YAML document.
+// mapping is a YAML mapping.
 type mapping = map[string]any
 
 func parseYAML(t testing.TB, text string) mapping {
@@ -49,7 +49,7 @@ func field[T any](value any, keys ...string) T {
 	return typed
 }
 
-// shipped returns the text of a file of the repository.
+// shipped returns the content of a file in the repository.
 func shipped(t testing.TB, name string) string {
 	t.Helper()
 	return string(read(t, filepath.Join(root, name)))
@@ -63,7 +63,7 @@ func writeFile(t testing.TB, name, text string) string {
 	return file
 }
 
-// logProblem matches warnings and errors of Prometheus and Alertmanager.
+// logProblem matches the warnings and errors that Prometheus and Alertmanager log.
 var logProblem = regexp.MustCompile(`level=(WARN|ERROR) .*`)
 
 // startProgram runs a program until the test ends, and returns its address.
@@ -74,7 +74,7 @@ func startProgram(t testing.TB, binary string, args ...string) string {
 
 	t.Cleanup(func() {
 		if problems := logProblem.FindAllString(program.Log(), 3); t.Failed() && problems != nil {
-			t.Logf("%s has logged\n%s", program.Name, strings.Join(problems, "\n"))
+			t.Logf("%s logged:\n%s", program.Name, strings.Join(problems, "\n"))
 		}
 		must(t, program.Stop())
 	})
@@ -93,10 +93,10 @@ func startPrometheus(t testing.TB, file, address string, flags ...string) promet
 	return prometheus(startProgram(t, binary, flags...))
 }
 
-// fastDiscovery saves the 5 seconds that Prometheus waits before it uses new targets.
+// fastDiscovery avoids the 5 seconds that Prometheus normally waits before it scrapes new targets.
 const fastDiscovery = "--scrape.discovery-reload-interval=100ms"
 
-// get decodes the data of an answer of the API.
+// get sends a request to the Prometheus API and decodes the data field of the response.
 func (p prometheus) get(t testing.TB, path string, data any) error {
 	t.Helper()
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+string(p)+"/api/v1/"+path, nil)
@@ -123,7 +123,7 @@ func (p prometheus) query(t testing.TB, query string) ([]series, error) {
 	return data.Result, err
 }
 
-// returns is nil if the query returns that many series.
+// returns runs a query and returns an error unless the result has the wanted number of series.
 func (p prometheus) returns(t testing.TB, query string, want int) error {
 	t.Helper()
 	got, err := p.query(t, query)
@@ -133,7 +133,7 @@ func (p prometheus) returns(t testing.TB, query string, want int) error {
 	return err
 }
 
-// hostJob returns a job of deploy/prometheus.yml.
+// hostJob returns a scrape job from deploy/prometheus.yml.
 func hostJob(t testing.TB, name string) mapping {
 	t.Helper()
 	for _, job := range field[[]any](parseYAML(t, shipped(t, "deploy/prometheus.yml")), "scrape_configs") {

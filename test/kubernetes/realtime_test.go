@@ -16,8 +16,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// TestSetupsInRealTime runs all documented setups with the shipped timers, while an API server
-// uses the etcd.
+// TestSetupsInRealTime runs all documented setups with the shipped timers while an API server is
+// using etcd.
 func TestSetupsInRealTime(t *testing.T) {
 	s := newSite(t, 1)
 	a := newAPIServer(t, s.world)
@@ -33,16 +33,16 @@ func TestSetupsInRealTime(t *testing.T) {
 	must(t, s.world.lab.Member(2).Kill())
 	s.awaitAlert("EtcdMemberDown")
 
-	// The API server knows neither the quota nor the members, but its writes are failing.
-	s.await("people have received EtcdErrorBudgetBurn", 0, func(s *setup) error {
-		if heard := s.heard(); s.apiServerOnly && len(heard["EtcdErrorBudgetBurn"]) != 1 {
-			return fmt.Errorf("they have received %v", heard)
+	// The API server's metrics show neither the quota nor the members, but they show failing writes.
+	s.await("operators have received EtcdErrorBudgetBurn", 0, func(s *setup) error {
+		if received := s.received(); s.apiServerOnly && len(received["EtcdErrorBudgetBurn"]) != 1 {
+			return fmt.Errorf("received %v", received)
 		}
 		return nil
 	})
 	for _, each := range s.setups {
-		if alerts := each.heard()["EtcdMemberDown"]; len(alerts) > 1 {
-			t.Errorf("%s: one lost member gave %v", each.name, alerts)
+		if alerts := each.received()["EtcdMemberDown"]; len(alerts) > 1 {
+			t.Errorf("%s: losing one member caused several alerts: %v", each.name, alerts)
 		}
 	}
 
@@ -52,8 +52,8 @@ func TestSetupsInRealTime(t *testing.T) {
 	s.checkNotifications()
 }
 
-// scenarios returns the setups in which Prometheus scrapes the API server, as kube-prometheus-stack
-// does: without a label `cluster`.
+// scenarios returns the setups in which Prometheus scrapes the API server. As in
+// kube-prometheus-stack, that job has no `cluster` label.
 func (a *apiServer) scenarios() []scenario {
 	scrape := func(s *setup) {
 		s.jobs["apiserver"] = mapping{
@@ -94,6 +94,7 @@ func (a *apiServer) scenarios() []scenario {
 func (a *apiServer) keepWriting(ctx context.Context) {
 	object := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{GenerateName: "load-"}}
 	repeat(ctx, time.Second, func() {
-		_, _ = a.CoreV1().ConfigMaps("default").Create(ctx, object, metav1.CreateOptions{}) // fails in the faults
+		// Writes are expected to fail during the faults.
+		_, _ = a.CoreV1().ConfigMaps("default").Create(ctx, object, metav1.CreateOptions{})
 	})
 }

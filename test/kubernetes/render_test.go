@@ -37,13 +37,13 @@ import (
 
 var chartDir = filepath.Join(deploy, "helm", "etcdops")
 
-// target is what Helm can see of a Kubernetes cluster. The zero value is `helm template`.
+// target is a Kubernetes cluster as Helm sees it. The zero value behaves like `helm template`.
 type target struct {
-	operator bool      // it has the resource definitions of prometheus-operator
-	objects  []mapping // for `lookup`
+	operator bool      // the prometheus-operator CRDs are installed
+	objects  []mapping // returned by `lookup`
 }
 
-// kubeadm returns a cluster with the control plane nodes cp1 to cp3, a worker, and more objects.
+// kubeadm returns a cluster with control plane nodes cp1 to cp3, one worker, and the objects in more.
 func kubeadm(t testing.TB, operator bool, more ...string) target {
 	t.Helper()
 	const node = `{apiVersion: v1, kind: Node, metadata: {name: %s, labels: {kubernetes.io/os: linux, %s: ""}},
@@ -77,7 +77,8 @@ func (c target) GetClientFor(apiVersion, kind string) (dynamic.NamespaceableReso
 
 	lists := map[schema.GroupVersionResource]string{resource: kind + "List"}
 	client := fake.NewSimpleDynamicClientWithCustomListKinds(runtime.NewScheme(), lists, objects...)
-	return client.Resource(resource), kind != "Node" && kind != "Namespace", nil
+	namespaced := kind != "Node" && kind != "Namespace"
+	return client.Resource(resource), namespaced, nil
 }
 
 // release is a rendered chart.
@@ -99,6 +100,7 @@ func (c target) tryHelm(set string) (release, error) {
 	if err != nil {
 		return release{}, err
 	}
+
 	loaded, err := loader.Load(chartDir)
 	if err != nil {
 		return release{}, err
@@ -110,7 +112,8 @@ func (c target) render(loaded *chart.Chart, values mapping) (release, error) {
 	capabilities := chartutil.DefaultCapabilities.Copy()
 	if c.operator {
 		const group = "monitoring.coreos.com/v1"
-		capabilities.APIVersions = slices.Concat(capabilities.APIVersions, []string{group, group + "/Prometheus", group + "/Alertmanager"})
+		capabilities.APIVersions = slices.Concat(capabilities.APIVersions,
+			[]string{group, group + "/Prometheus", group + "/Alertmanager"})
 	}
 
 	options := chartutil.ReleaseOptions{Name: "etcdops", Namespace: "etcdops", Revision: 1, IsInstall: true}
@@ -118,6 +121,7 @@ func (c target) render(loaded *chart.Chart, values mapping) (release, error) {
 	if err != nil {
 		return release{}, err
 	}
+
 	files, err := engine.RenderWithClientProvider(loaded, complete, c)
 	if err != nil {
 		return release{}, err
@@ -134,8 +138,8 @@ func (c target) render(loaded *chart.Chart, values mapping) (release, error) {
 	return rendered, nil
 }
 
-// examples returns the manifests for a cluster with the operator: those of the main choices, of
-// each file in ci/, and of deploy/kubernetes.
+// examples returns manifests for a cluster with the operator. They cover the main configuration
+// choices, each file in ci/, and deploy/kubernetes.
 func examples(t testing.TB) map[string][]byte {
 	t.Helper()
 	cluster := kubeadm(t, true)
@@ -189,7 +193,11 @@ func decode(t testing.TB, manifests []byte) *objects {
 	must(t, scheme.AddToScheme(types), monitoringv1.AddToScheme(types), monitoringv1alpha1.AddToScheme(types))
 	decoder := serializer.NewCodecFactory(types, serializer.EnableStrict).UniversalDeserializer()
 
-	o := &objects{pods: map[string]corev1.PodTemplateSpec{}, configs: map[string]*corev1.ConfigMap{}, secrets: map[string]*corev1.Secret{}}
+	o := &objects{
+		pods:    map[string]corev1.PodTemplateSpec{},
+		configs: map[string]*corev1.ConfigMap{},
+		secrets: map[string]*corev1.Secret{},
+	}
 	for _, document := range documents(t, manifests) {
 		object, _, err := decoder.Decode(document, nil, nil)
 		if err != nil {
@@ -224,15 +232,18 @@ func decode(t testing.TB, manifests []byte) *objects {
 	return o
 }
 
-// documents returns the documents that contain more than comments.
+// documents splits manifests into YAML documents and skips those that contain only comments.
 func documents(t testing.TB, manifests []byte) (all [][]byte) {
 	t.Helper()
-	for reader := yaml.NewYAMLReader(bufio.NewReader(bytes.NewReader(manifests))); ; {
+	reader := yaml.NewYAMLReader(bufio.NewReader(bytes.NewReader(manifests)))
+
+	for {
 		document, err := reader.Read()
 		if errors.Is(err, io.EOF) {
 			return all
 		}
 		must(t, err)
+
 		if bytes.Contains(document, []byte("\nkind: ")) {
 			all = append(all, document)
 		}

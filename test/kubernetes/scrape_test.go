@@ -20,14 +20,14 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-// client sends requests to one address, and verifies its certificate for the name in the URL.
+// client sends all requests to one address and verifies the server's certificate against the URL's host.
 type client struct {
 	t       testing.TB
 	address string
-	secret  map[string][]byte // with ca.crt, and a password or a token if it has one
+	secret  map[string][]byte // ca.crt, and optionally a password or a token
 }
 
-// startClient starts the pod of a workload on the first node, and returns a client with a Secret.
+// startClient starts a workload's pod on the first node and returns a client that uses the given Secret.
 func startClient(t testing.TB, o *objects, w *world, workload, secret string) client {
 	t.Helper()
 	return client{t: t, address: newPod(t, o, workload, w, 0).start(), secret: w.secret(o, secret)}
@@ -38,11 +38,12 @@ func (c client) get(url string) (status int, body string) {
 	return c.do(http.MethodGet, url, "")
 }
 
-func (c client) do(method, url, body string) (status int, answer string) {
+func (c client) do(method, url, body string) (status int, responseBody string) {
 	c.t.Helper()
 	request, err := http.NewRequestWithContext(c.t.Context(), method, url, strings.NewReader(body))
 	must(c.t, err)
 	request.Header.Set("Content-Type", "application/json")
+
 	if password := c.secret["password"]; password != nil {
 		request.SetBasicAuth(string(c.secret["username"]), string(password))
 	}
@@ -68,7 +69,7 @@ func (c client) do(method, url, body string) (status int, answer string) {
 	return response.StatusCode, string(text)
 }
 
-// await waits until the answer contains all of the texts.
+// await waits until the response contains all of the given texts.
 func (c client) await(url string, texts ...string) {
 	c.t.Helper()
 	must(c.t, stack.Await(c.t.Context(), time.Minute, url, func() error {
@@ -87,12 +88,15 @@ const (
 	remediatorURL = "https://etcdops-remediator.etcdops.svc"
 )
 
-// TestSecureByDefault: without the generated credentials, the pods answer nothing of etcd.
+// TestSecureByDefault checks that the pods reject requests without the generated credentials.
 func TestSecureByDefault(t *testing.T) {
 	w := newWorld(t, lab.Options{Members: 1})
 	o := decode(t, kubeadm(t, true).helm(t, "remediator.enabled=true").manifests)
 
-	for workload, url := range map[string]string{exporter: exporterURL + "/metrics", remediator: remediatorURL + "/api/v1/runs"} {
+	for workload, url := range map[string]string{
+		exporter:   exporterURL + "/metrics",
+		remediator: remediatorURL + "/api/v1/runs",
+	} {
 		c := startClient(t, o, w, workload, workload)
 		if status, body := c.get(url); status != http.StatusOK {
 			t.Errorf("%s: status %d with credentials: %s", url, status, body)
@@ -105,11 +109,14 @@ func TestSecureByDefault(t *testing.T) {
 	}
 }
 
-// TestNodeIsWatched: the exporter reports the disk, the API server's certificate and private backups
-// of its node, also with a separate certificate and with configured endpoints.
+// TestNodeIsWatched checks that the exporter reports its node's disk, API server certificate and
+// private backups. This must also work with a dedicated certificate and explicit endpoints.
 func TestNodeIsWatched(t *testing.T) {
 	w := newWorld(t, lab.Options{Members: 1})
-	for _, set := range []string{"", ",exporter.certificateSecret=etcdops-client,cluster.endpoints={https://10.0.0.1:2379}"} {
+	for _, set := range []string{
+		"",
+		",exporter.certificateSecret=etcdops-client,cluster.endpoints={https://10.0.0.1:2379}",
+	} {
 		o := decode(t, kubeadm(t, true).helm(t, "backups.directory=/var/backups/etcd"+set).manifests)
 		p := newPod(t, o, exporter, w, 0)
 

@@ -23,10 +23,10 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-// maxSeries is the most that a scrape configuration may keep of three members' own series.
+// maxSeries is the maximum number of native series that a scrape job may keep for three members.
 const maxSeries = 1200
 
-// TestSeriesLists checks that all manifests keep the same series of etcd as deploy/prometheus.yml.
+// TestSeriesLists checks that all manifests keep the same etcd series as deploy/prometheus.yml.
 func TestSeriesLists(t *testing.T) {
 	want := formatYAML(t, hostJob(t, "etcd")["metric_relabel_configs"])
 	sharded := field[[]any](parseYAML(t, shipped(t, "deploy/prometheus-shards.yml")), "scrape_configs")
@@ -60,8 +60,8 @@ func TestSeriesLists(t *testing.T) {
 	}
 }
 
-// TestSeriesKept scrapes real members with and without the list of deploy/prometheus.yml. It must
-// keep few series, but all that a rule, a panel or a runbook selects.
+// TestSeriesKept scrapes real members with and without the filter from deploy/prometheus.yml. The
+// filter must keep few series, but include every series that a rule, panel or runbook selects.
 func TestSeriesKept(t *testing.T) {
 	selectors := shippedSelectors(t)
 	for _, version := range etcdbin.Versions() {
@@ -76,10 +76,10 @@ func TestSeriesKept(t *testing.T) {
 
 			const basic = `, __name__!~"grpc_server_handling_seconds_.+"`
 			kept := count(`job="kept"`)
-			t.Logf("etcd %s: %d of %d series are kept; without the histogram of requests, %d of %d",
+			t.Logf("etcd %s: %d of %d series are kept; without the request histogram, %d of %d",
 				version, kept, count(`job="all"`), count(`job="kept"`+basic), count(`job="all"`+basic))
 			if kept > maxSeries {
-				t.Errorf("want at most %d", maxSeries)
+				t.Errorf("%d series are kept, want at most %d", kept, maxSeries)
 			}
 
 			checkSelectors(t, p, selectors)
@@ -87,12 +87,12 @@ func TestSeriesKept(t *testing.T) {
 	}
 }
 
-// checkSelectors fails the test if a selector matches a series that only the job `all` has.
+// checkSelectors fails the test if a selector matches a series that only the `all` job has.
 func checkSelectors(t *testing.T, p prometheus, selectors map[string]string) {
 	t.Helper()
 	matching := 0
 	for selector, file := range selectors {
-		matched, err := p.query(t, selector+"[1h]") // a range outlasts a scrape that timed out
+		matched, err := p.query(t, selector+"[1h]") // a range still finds series after a scrape times out
 		must(t, err)
 		if len(matched) > 0 {
 			matching++
@@ -112,12 +112,17 @@ func checkSelectors(t *testing.T, p prometheus, selectors map[string]string) {
 	}
 }
 
-// usedMembers starts three members and causes what makes etcd create more series: requests, a
-// lost peer and an alarm.
+// usedMembers starts three members and makes etcd create additional series by sending requests,
+// restarting a peer and raising an alarm.
 func usedMembers(t *testing.T, version string) *lab.Lab {
 	t.Helper()
 	ctx := t.Context()
-	l, err := lab.Start(ctx, lab.Options{Version: version, TLS: lab.Plain, QuotaBytes: 4 << 20, Args: []string{"--metrics=extensive"}})
+	l, err := lab.Start(ctx, lab.Options{
+		Version:    version,
+		TLS:        lab.Plain,
+		QuotaBytes: 4 << 20,
+		Args:       []string{"--metrics=extensive"},
+	})
 	must(t, err)
 	t.Cleanup(func() { must(t, l.Close()) })
 
@@ -126,7 +131,7 @@ func usedMembers(t *testing.T, version string) *lab.Lab {
 	must(t, err)
 	client.Watch(ctx, "/lock")
 
-	// The client sends its requests to one member after the other.
+	// The client sends requests to the members in round-robin order.
 	for range l.Members() {
 		session, err := concurrency.NewSession(client)
 		must(t, err)
@@ -140,8 +145,8 @@ func usedMembers(t *testing.T, version string) *lab.Lab {
 	return l
 }
 
-// scrapeTwice returns a Prometheus that has the members' series in the job `all`, and those that
-// pass the list in the job `kept`.
+// scrapeTwice returns a Prometheus that has all of the members' series in the `all` job, and the
+// filtered series in the `kept` job.
 func scrapeTwice(t *testing.T, l *lab.Lab) prometheus {
 	t.Helper()
 	var targets []string
@@ -154,7 +159,11 @@ func scrapeTwice(t *testing.T, l *lab.Lab) prometheus {
 		"global": mapping{"scrape_interval": "1s"},
 		"scrape_configs": []mapping{
 			{"job_name": "all", "static_configs": static},
-			{"job_name": "kept", "static_configs": static, "metric_relabel_configs": hostJob(t, "etcd")["metric_relabel_configs"]},
+			{
+				"job_name":               "kept",
+				"static_configs":         static,
+				"metric_relabel_configs": hostJob(t, "etcd")["metric_relabel_configs"],
+			},
 		},
 	}
 
@@ -165,8 +174,8 @@ func scrapeTwice(t *testing.T, l *lab.Lab) prometheus {
 	return p
 }
 
-// freezeMetrics returns an address that repeats one answer of a member, so that both jobs see the
-// same series. It waits until the member has measured the round trip to both peers.
+// freezeMetrics returns an address that serves a fixed copy of a member's metrics, so that both jobs
+// see the same series. It first waits until the member has measured the round trip to both peers.
 func freezeMetrics(t *testing.T, member *lab.Member) string {
 	t.Helper()
 	var metrics string
@@ -191,12 +200,14 @@ var (
 	markdownCode    = regexp.MustCompile("(?s)```\\w*\n(.*?)```|`([^`\n]+)`")
 )
 
-// shippedSelectors returns the selectors of all rules, panels and runbooks, each with a file that
-// has it.
+// shippedSelectors returns the selectors in all rules, panels and runbooks. Each selector maps to
+// one of the files that contain it.
 func shippedSelectors(t *testing.T) map[string]string {
 	t.Helper()
 	parser := startPrometheus(t, writeFile(t, "prometheus.yml", "{}"), "127.0.0.1:0")
-	must(t, stack.Await(t.Context(), time.Minute, "Prometheus is ready", func() error { return parser.returns(t, "up", 0) }))
+	must(t, stack.Await(t.Context(), time.Minute, "Prometheus is ready", func() error {
+		return parser.returns(t, "up", 0)
+	}))
 
 	selectors := map[string]string{}
 	add := func(file, query string) error {
@@ -225,7 +236,7 @@ func shippedSelectors(t *testing.T) map[string]string {
 	return selectors
 }
 
-// formatSelector formats parsed matchers without those of target labels, which depend on the setup.
+// formatSelector formats parsed matchers. It omits target labels, which depend on the setup.
 func formatSelector(matchers []any) string {
 	parts := []string{`job!=""`}
 	for _, matcher := range matchers {
@@ -240,7 +251,7 @@ func formatSelector(matchers []any) string {
 	return "{" + strings.Join(parts, ", ") + "}"
 }
 
-// glob returns the files of the repository that match a pattern. There must be one.
+// glob returns the repository files that match a pattern. It fails the test if there are none.
 func glob(t testing.TB, pattern string) []string {
 	t.Helper()
 	files, err := fs.Glob(os.DirFS(root), pattern)

@@ -23,10 +23,10 @@ type scenario struct {
 	name  string
 	steps func(s *setup)
 
-	remediator    bool // it has one
-	unknownEtcd   bool // exporter and remediator are those of another etcd with one member
-	apiServerOnly bool // Prometheus has no metrics of members
-	downTargets   int  // targets that never answer
+	remediator    bool // the setup includes a remediator
+	unknownEtcd   bool // the exporter and the remediator belong to a different, single-member etcd
+	apiServerOnly bool // Prometheus has no metrics from the members
+	downTargets   int  // number of targets that never respond
 }
 
 const (
@@ -102,19 +102,19 @@ func chartOfReadme(s *setup) {
 	s.install(s.block("README.md", "helm test"))
 }
 
-// withoutCertificate is for kubeadm's defaults, with which the job kube-etcd reaches no member.
+// withoutCertificate is the setup for kubeadm's defaults, where the kube-etcd job cannot reach any member.
 func withoutCertificate(s *setup) {
 	s.kubePrometheusStack()
 	s.kubeEtcd(s.freeAddress(), s.freeAddress(), s.freeAddress())
 	s.install(s.block(guide, "exporter.metricsOnly"))
 }
 
-// TestSetups runs the documented setups with shorter timers. TestSetupsInRealTime adds those that
-// need an API server, and the faults that take minutes.
+// TestSetups runs the documented setups with shorter timers. TestSetupsInRealTime adds the setups
+// that need an API server and the faults that take minutes.
 func TestSetups(t *testing.T) {
-	// Every setup scrapes the same members. On a busy host, they cannot answer much more often.
+	// Every setup scrapes the same members, which could not keep up with a higher rate on a busy host.
 	s := newSite(t, 3)
-	// Other tests may really make this host slow. TestSetupsInRealTime ignores no alert.
+	// Other tests can slow this host enough to fire these alerts. TestSetupsInRealTime ignores none.
 	s.ignored = []string{"EtcdDiskSlow", "EtcdPeerUnreachable", "EtcdRequestsSlow"}
 	for _, c := range scenarios {
 		s.add(c)
@@ -131,7 +131,7 @@ var monitoringConfig = regexp.MustCompile(`(?m)(^|[\s{])(routes?|receivers?|inhi
 	`(scrape|static|\w+_sd|\w*relabel|webhook)_configs): *($|[\w\[{'"])|` +
 	`monitoring\.coreos\.com/|\balerts/\S*yaml|apply .*deploy/prometheus-operator`)
 
-// checkDocumentation fails the test if a page has such a block that no setup has used.
+// checkDocumentation fails the test if a page has a monitoringConfig block that no setup has used.
 func (s *site) checkDocumentation() {
 	pages, err := markdownFiles()
 	must(s.t, err)
@@ -159,7 +159,7 @@ func markdownFiles() (files []string, err error) {
 	return files, err
 }
 
-// await waits until a check has held in each setup for a time, which is scaled.
+// await waits until check has succeeded continuously in every setup for the scaled duration of hold.
 func (s *site) await(what string, hold time.Duration, check func(*setup) error) {
 	s.t.Helper()
 	start := time.Now()
@@ -183,6 +183,7 @@ func (s *site) await(what string, hold time.Duration, check func(*setup) error) 
 				delete(failures, each.name)
 			}
 		}
+
 		if time.Now().After(deadline) {
 			s.t.Fatalf("waiting until %s:\n%v", what, errors.Join(slices.Collect(maps.Values(failures))...))
 		}
@@ -190,8 +191,8 @@ func (s *site) await(what string, hold time.Duration, check func(*setup) error) 
 	s.t.Logf("%s: after %s", what, time.Since(start).Round(time.Second))
 }
 
-// awaitQuiet waits until every setup has its data, and then has had no pending or firing alert for
-// a time. Some alerts are pending at the start, such as until the first heartbeat has arrived.
+// awaitQuiet waits until every setup has data and has had no pending or firing alerts for hold.
+// Some alerts are pending at startup, for example until the first heartbeat arrives.
 func (s *site) awaitQuiet(hold time.Duration) {
 	s.await("all targets are scraped", 0, func(s *setup) error {
 		databases := len(s.metrics)
@@ -207,23 +208,24 @@ func (s *site) awaitQuiet(hold time.Duration) {
 		)
 	})
 
-	unexpected := fmt.Sprintf(`ALERTS{alertname!="EtcdRemediationHeartbeat", alertname!~%q}`, strings.Join(s.ignored, "|"))
+	unexpected := fmt.Sprintf(`ALERTS{alertname!="EtcdRemediationHeartbeat", alertname!~%q}`,
+		strings.Join(s.ignored, "|"))
 	s.await("no alert is pending or firing", hold, func(s *setup) error {
 		return s.prometheus.returns(s.t, unexpected, 0)
 	})
 
 	for _, each := range s.setups {
-		if heard := each.heard(); len(heard) > 0 {
-			s.t.Errorf("%s: people were notified of a healthy cluster: %v", each.name, heard)
+		if received := each.received(); len(received) > 0 {
+			s.t.Errorf("%s: operators were notified about a healthy cluster: %v", each.name, received)
 		}
 	}
 }
 
-// awaitAlert waits until people have received an alert in all setups that see the members.
+// awaitAlert waits until operators have received an alert in all setups that monitor the members.
 func (s *site) awaitAlert(name string) {
-	s.await("people have received "+name, 0, func(s *setup) error {
-		if heard := s.heard(); heard[name] == nil && !s.apiServerOnly {
-			return fmt.Errorf("they have received %v", heard)
+	s.await("operators have received "+name, 0, func(s *setup) error {
+		if received := s.received(); received[name] == nil && !s.apiServerOnly {
+			return fmt.Errorf("received %v", received)
 		}
 		return nil
 	})
@@ -232,13 +234,13 @@ func (s *site) awaitAlert(name string) {
 func (s *site) fillDatabase() {
 	must(s.t, s.world.lab.FillToNoSpace(s.t.Context()))
 
-	// Without the exporter, the alarm shows in the writes that etcd rejects.
+	// Without the exporter, the alarm is only visible through the writes that etcd rejects.
 	client, err := s.world.lab.Client()
 	must(s.t, err)
 	go repeat(s.t.Context(), s.scaled(5*time.Second), func() { _, _ = client.Put(s.t.Context(), "key", "value") })
 	s.awaitAlert("EtcdAlarmNoSpace")
 
-	s.await("the remediators have received it", 0, func(s *setup) error {
+	s.await("the remediators have received EtcdAlarmNoSpace", 0, func(s *setup) error {
 		if !s.remediator || s.unknownEtcd {
 			return nil
 		}
@@ -258,7 +260,7 @@ func repeat(ctx context.Context, interval time.Duration, call func()) {
 	}
 }
 
-// checkNotifications checks the whole run for duplicate alerts, misrouted ones and failed rules.
+// checkNotifications checks the whole run for duplicate alerts, misrouted alerts and failed rules.
 func (s *site) checkNotifications() {
 	s.await("all rules have run, and none has failed", 0, (*setup).rulesAreHealthy)
 
@@ -266,7 +268,8 @@ func (s *site) checkNotifications() {
 		s.t.Run(each.name, func(t *testing.T) {
 			each.checkOnce(t)
 
-			must(t, each.prometheus.returns(t, `max_over_time(etcdops_remediation_webhook_alerts_total{matched="unknown_cluster"}[2h]) > 0`, 0))
+			const unknownCluster = `etcdops_remediation_webhook_alerts_total{matched="unknown_cluster"}`
+			must(t, each.prometheus.returns(t, "max_over_time("+unknownCluster+"[2h]) > 0", 0))
 			if each.unknownEtcd {
 				must(t, each.prometheus.returns(t, "max_over_time(etcdops_remediation_alert_firing[2h]) > 0", 0))
 			}
@@ -274,26 +277,26 @@ func (s *site) checkNotifications() {
 	}
 }
 
-// checkOnce fails the test if people have received an alert twice, or know the cluster or its
-// members by two names, which is how the same alert from two sources would differ.
+// checkOnce fails the test if operators received an alert twice. It also fails if the alerts use two
+// names for the cluster or its members, which is how duplicates from two sources would differ.
 func (s *setup) checkOnce(t *testing.T) {
 	t.Helper()
-	heard := s.heard()
-	t.Log(s.name+": people have received", slices.Sorted(maps.Keys(heard)))
+	received := s.received()
+	t.Log(s.name+": operators have received", slices.Sorted(maps.Keys(received)))
 
 	for _, name := range []string{"EtcdExporterDown", "EtcdRemediatorUnreachable", "EtcdRemediationHeartbeat"} {
-		if heard[name] != nil {
-			t.Errorf("people have received %v", heard[name])
+		if received[name] != nil {
+			t.Errorf("operators have received %v", received[name])
 		}
 	}
-	if alerts := heard["EtcdQuorumLost"]; len(alerts) > 1 {
-		t.Errorf("one lost quorum gave %v", alerts)
+	if alerts := received["EtcdQuorumLost"]; len(alerts) > 1 {
+		t.Errorf("losing quorum once caused several alerts: %v", alerts)
 	}
 
 	seen := map[string]bool{}
 	clusters := map[string]bool{}
 	byAddress := map[bool]bool{}
-	for _, labels := range slices.Concat(slices.Collect(maps.Values(heard))...) {
+	for _, labels := range slices.Concat(slices.Collect(maps.Values(received))...) {
 		if seen[fmt.Sprint(labels)] {
 			t.Errorf("%v came through two routes", labels)
 		}
@@ -304,12 +307,13 @@ func (s *setup) checkOnce(t *testing.T) {
 			byAddress[strings.Contains(member, ":")] = true
 		}
 	}
+
 	if len(clusters) > 1 || len(byAddress) > 1 {
-		t.Errorf("the cluster or its members have two names: %v", heard)
+		t.Errorf("the cluster or its members have two names: %v", received)
 	}
 }
 
-// unhealthyGroup matches Prometheus's metrics of a rule group that has failed or has never run.
+// unhealthyGroup matches the Prometheus metrics for a rule group that has failed or has never run.
 var unhealthyGroup = regexp.MustCompile(`(?m)^prometheus_rule_(evaluation_failures_total{.*} [^0].*|evaluations_total{.*} 0)$`)
 
 func (s *setup) rulesAreHealthy() error {

@@ -22,14 +22,14 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-// site is an etcd cluster, and the setups that monitor it side by side.
+// site is an etcd cluster together with the setups that monitor it side by side.
 type site struct {
 	t       *testing.T
 	world   *world
 	metrics []string        // addresses of the members' --listen-metrics-urls
-	scale   int             // divides the durations of rules, scrapes and routes
-	used    map[string]bool // blocks of the documentation, by their text
-	ignored []string        // names of alerts
+	scale   int             // factor by which rule, scrape and route timers are shortened
+	used    map[string]bool // documentation blocks that have been tested, by text
+	ignored []string        // names of alerts to ignore
 	setups  []*setup
 }
 
@@ -57,7 +57,7 @@ func (s *site) freeAddress() string {
 
 var fencedBlock = regexp.MustCompile("(?s)```\\w*\n(.*?)```")
 
-// block returns the first block of a page that contains a text, and marks it as tested.
+// block returns the first code block on a page that contains the given text, and marks it as tested.
 func (s *site) block(page, containing string) string {
 	for _, found := range fencedBlock.FindAllStringSubmatch(shipped(s.t, page), -1) {
 		if strings.Contains(found[1], containing) {
@@ -70,31 +70,31 @@ func (s *site) block(page, containing string) string {
 	return ""
 }
 
-// withoutComments makes a block equal to its translations.
+// withoutComments strips comments, so that a block matches its copies in translated pages.
 func withoutComments(block string) string {
 	return regexp.MustCompile(` # .*`).ReplaceAllString(block, "")
 }
 
-// setup is one Prometheus and Alertmanager, with the programs that they talk to.
+// setup is one Prometheus and one Alertmanager, together with the processes that they talk to.
 type setup struct {
 	*site
 	scenario
 
 	dir          string
-	config       mapping             // of Prometheus, without the jobs
-	jobs         map[string]mapping  // by name
-	routing      mapping             // the configuration of Alertmanager
-	replacements []string            // pairs of a printed address or path and the real one
-	namespaces   map[string]bool     // that exist in Kubernetes
-	objects      *objects            // that were applied last
+	config       mapping             // Prometheus configuration, without the jobs
+	jobs         map[string]mapping  // scrape jobs by name
+	routing      mapping             // Alertmanager configuration
+	replacements []string            // pairs of a documented address or path and its real value
+	namespaces   map[string]bool     // Kubernetes namespaces that exist
+	objects      *objects            // most recently applied manifests
 	pods         map[string][]string // addresses on the nodes, by DaemonSet
 
 	prometheus prometheus
 	mu         sync.Mutex
-	notified   map[string]stack.Alert // alerts that people received, by route, group and labels
+	notified   map[string]stack.Alert // alerts that operators received, by route, group and labels
 }
 
-// ownPrometheus and ownAlertmanager are what a user has before the installation.
+// ownPrometheus and ownAlertmanager are the user's configuration before etcdops is installed.
 const (
 	ownPrometheus = `
 global: {scrape_interval: 30s, evaluation_interval: 30s}
@@ -127,9 +127,9 @@ func (s *site) add(c scenario) {
 }
 
 func (s *setup) startAlertmanager() {
-	people := httptest.NewServer(http.HandlerFunc(s.receive))
-	s.t.Cleanup(people.Close)
-	s.replace("http://127.0.0.1:9099", people.URL)
+	operators := httptest.NewServer(http.HandlerFunc(s.receive))
+	s.t.Cleanup(operators.Close)
+	s.replace("http://127.0.0.1:9099", operators.URL)
 
 	binary, err := stack.Tool(root, "alertmanager")
 	must(s.t, err)
@@ -182,21 +182,21 @@ func (s *setup) replace(printed, actual string) {
 	s.replacements = append(s.replacements, printed, actual)
 }
 
-// write writes a file below the setup's directory and returns its path.
+// write writes a file in the setup's directory and returns its path.
 func (s *setup) write(name, text string) string {
 	file := filepath.Join(s.dir, name)
 	must(s.t, os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(text), 0o600))
 	return file
 }
 
-// receive is the webhook of all receivers that stand for people.
+// receive is the webhook handler for all receivers that notify operators.
 func (s *setup) receive(_ http.ResponseWriter, r *http.Request) {
 	var message struct {
 		GroupKey string
 		Alerts   []stack.Alert
 	}
 	if err := json.NewDecoder(r.Body).Decode(&message); err != nil {
-		return // Alertmanager was stopped while it sent this
+		return // Alertmanager was stopped in the middle of the request
 	}
 
 	s.mu.Lock()
@@ -208,34 +208,34 @@ func (s *setup) receive(_ http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// heard returns the labels of the alerts that people have received, by name. An alert that came
-// through two routes is there twice.
-func (s *setup) heard() map[string][]map[string]string {
+// received returns the labels of the alerts that operators have received, by alert name. An alert
+// that arrived through two routes appears twice.
+func (s *setup) received() map[string][]map[string]string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	heard := map[string][]map[string]string{}
+	received := map[string][]map[string]string{}
 	for _, alert := range s.notified {
-		heard[alert.Name()] = append(heard[alert.Name()], alert.Labels)
+		received[alert.Name()] = append(received[alert.Name()], alert.Labels)
 	}
-	return heard
+	return received
 }
 
-// addRoutes appends the receivers and routes of a part of Alertmanager's configuration.
+// addRoutes appends the receivers and routes from a partial Alertmanager configuration.
 func (s *setup) addRoutes(part mapping) {
 	s.routing["receivers"] = slices.Concat(field[[]any](s.routing, "receivers"), field[[]any](part, "receivers"))
 	route := field[mapping](s.routing, "route")
 	route["routes"] = slices.Concat(field[[]any](route, "routes"), field[[]any](part, "route", "routes"))
 }
 
-// addJobs adds the jobs of a part of Prometheus's configuration, and replaces those of the same name.
+// addJobs adds the jobs from a partial Prometheus configuration, replacing jobs with the same name.
 func (s *setup) addJobs(part mapping) {
 	for _, job := range field[[]any](part, "scrape_configs") {
 		s.jobs[field[string](job, "job_name")] = field[mapping](job)
 	}
 }
 
-// hostFiles uses copies of the files for hosts, after a script has edited them.
+// hostFiles copies the example configuration for hosts, runs a script that edits it, and loads it.
 func (s *setup) hostFiles(script string) {
 	config := s.write("prometheus.yml", shipped(s.t, "deploy/prometheus.yml"))
 	routing := s.write("alertmanager.yml", shipped(s.t, "deploy/alertmanager.yml"))
@@ -252,8 +252,8 @@ func (s *setup) hostFiles(script string) {
 	s.addJobs(s.config)
 }
 
-// hostPrograms starts the exporter for a lab with a shipped configuration, and the remediator if
-// that has policies.
+// hostPrograms starts the exporter for a lab with a shipped configuration file. If the file has
+// policies, it also starts the remediator.
 func (s *setup) hostPrograms(l *lab.Lab, name string) {
 	config := parseYAML(s.t, shipped(s.t, name))
 	cluster := field[mapping](field[[]any](config, "clusters")[0])
@@ -263,15 +263,17 @@ func (s *setup) hostPrograms(l *lab.Lab, name string) {
 	token := s.write("bearer.token", "the-token-of-this-setup\n")
 	s.replace("/etc/alertmanager/etcd_remediator.token", token)
 	s.replace("/var/lib/etcd_remediator", filepath.Join(s.dir, "state"))
-	flags := []string{"--config.file=" + s.write("etcdops.yml", s.adapt(config)), "--web.listen-address=127.0.0.1:0"}
+	file := s.write("etcdops.yml", s.adapt(config))
+	flags := []string{"--config.file=" + file, "--web.listen-address=127.0.0.1:0"}
 
 	s.replace("127.0.0.1:10379", startProgram(s.t, filepath.Join(programs, "etcd_exporter"), flags...))
 	if config["remediation"] != nil {
-		s.replace("127.0.0.1:10380", startProgram(s.t, filepath.Join(programs, "etcd_remediator"), slices.Insert(flags, 0, "serve")...))
+		args := slices.Insert(flags, 0, "serve")
+		s.replace("127.0.0.1:10380", startProgram(s.t, filepath.Join(programs, "etcd_remediator"), args...))
 	}
 }
 
-// directJob returns the job `etcd` as the documentation changes it to scrape the members directly.
+// directJob returns the `etcd` job with the documented changes for scraping the members directly.
 func (s *setup) directJob() mapping {
 	for i, address := range s.metrics {
 		s.replace(fmt.Sprintf("10.0.0.%d:2381", i+1), address)

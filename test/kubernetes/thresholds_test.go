@@ -23,22 +23,26 @@ import (
 )
 
 type ruleGroup struct {
-	Name, Interval string
-	Rules          []map[string]any
+	Name     string
+	Interval string
+	Rules    []map[string]any
 }
 
-// chartRules renders the chart's rule groups with a remediator and this argument of --set, in the
-// namespace "monitoring". Thresholds are added as a values file would.
+// chartRules renders the chart's rule groups in the "monitoring" namespace, with the remediator
+// enabled. set is passed as with --set, and thresholds are passed as in a values file.
 func chartRules(t *testing.T, set string, thresholds map[string]any) (groups []ruleGroup, err error) {
 	t.Helper()
 
 	file := func(name string) *chart.File {
-		return &chart.File{Name: name, Data: read(t, filepath.Join(deploy, "helm", "etcdops", name))}
+		return &chart.File{Name: name, Data: read(t, filepath.Join(chartDir, name))}
 	}
 	rules := &chart.Chart{
-		Metadata:  &chart.Metadata{Name: "rules"},
-		Files:     []*chart.File{file("files/rules.yaml"), file("files/thresholds.yaml")},
-		Templates: []*chart.File{file("templates/_rules.tpl"), {Name: "templates/groups", Data: []byte(`{{ include "etcdops.ruleGroups" . }}`)}},
+		Metadata: &chart.Metadata{Name: "rules"},
+		Files:    []*chart.File{file("files/rules.yaml"), file("files/thresholds.yaml")},
+		Templates: []*chart.File{
+			file("templates/_rules.tpl"),
+			{Name: "templates/groups", Data: []byte(`{{ include "etcdops.ruleGroups" . }}`)},
+		},
 	}
 
 	given := map[string]any{"remediator": map[string]any{"enabled": true}}
@@ -58,13 +62,15 @@ func chartRules(t *testing.T, set string, thresholds map[string]any) (groups []r
 	return groups, nil
 }
 
-// mixinRules renders the rule groups of the mixin with these settings.
+// mixinRules renders the mixin's rule groups with the given settings.
 func mixinRules(t *testing.T, config map[string]any) (groups []ruleGroup) {
 	t.Helper()
 
 	settings, err := json.Marshal(config)
 	must(t, err)
-	program := fmt.Sprintf("((import 'mixin/mixin.libsonnet') { _config+:: { namespace: 'monitoring' } + %s }).prometheusAlerts.groups", settings)
+	const template = "((import 'mixin/mixin.libsonnet') { _config+:: { namespace: 'monitoring' } + %s })" +
+		".prometheusAlerts.groups"
+	program := fmt.Sprintf(template, settings)
 
 	jsonnet, err := stack.Tool(root, "jsonnet")
 	must(t, err)
@@ -80,11 +86,13 @@ func sameRules(t *testing.T, got, want []ruleGroup) {
 	if len(got) != len(want) {
 		t.Fatalf("%d groups, want %d", len(got), len(want))
 	}
+
 	for _, w := range want {
 		i := slices.IndexFunc(got, func(g ruleGroup) bool { return g.Name == w.Name })
 		if i < 0 || got[i].Interval != w.Interval || len(got[i].Rules) != len(w.Rules) {
-			t.Fatalf("the group %s is missing, or has another interval or number of rules", w.Name)
+			t.Fatalf("the %s group is missing, or has a different interval or number of rules", w.Name)
 		}
+
 		for j, rule := range got[i].Rules {
 			if !reflect.DeepEqual(rule, w.Rules[j]) {
 				t.Errorf("got\n%v\nwant\n%v", rule, w.Rules[j])
@@ -93,7 +101,7 @@ func sameRules(t *testing.T, got, want []ruleGroup) {
 	}
 }
 
-// shippedRules returns the groups of alerts/, with the label that the chart adds.
+// shippedRules returns the rule groups in alerts/, with the namespace label that the chart adds.
 func shippedRules(t *testing.T) (groups []ruleGroup) {
 	t.Helper()
 
@@ -123,12 +131,13 @@ func TestChartRulesByDefault(t *testing.T) {
 }
 
 func TestChartRulesWithEveryThreshold(t *testing.T) {
-	defaults, err := chartutil.ReadValuesFile(filepath.Join(deploy, "helm", "etcdops", "files", "thresholds.yaml"))
+	defaults, err := chartutil.ReadValuesFile(filepath.Join(chartDir, "files", "thresholds.yaml"))
 	must(t, err)
-	template := string(read(t, filepath.Join(deploy, "helm", "etcdops", "files", "rules.yaml")))
+	template := string(read(t, filepath.Join(chartDir, "files", "rules.yaml")))
 
 	changed := map[string]any{}
 	var flags []string
+
 	for i, name := range slices.Sorted(maps.Keys(defaults)) {
 		if !strings.Contains(template, "${"+name+"}") {
 			t.Errorf("no rule uses %s", name)
@@ -142,8 +151,10 @@ func TestChartRulesWithEveryThreshold(t *testing.T) {
 		default:
 			changed[name] = 10*value + float64(i)
 		}
+
 		flags = append(flags, fmt.Sprintf("alerts.thresholds.%s=%v", name, changed[name]))
 	}
+
 	want := mixinRules(t, changed)
 
 	fromFile, err := chartRules(t, "", changed)
@@ -155,10 +166,13 @@ func TestChartRulesWithEveryThreshold(t *testing.T) {
 	sameRules(t, fromFlags, want)
 }
 
-// TestChartRulesWithLabels also shows that floodKeysSteady follows floodKeys.
+// TestChartRulesWithLabels also checks that floodKeysSteady is derived from floodKeys.
 func TestChartRulesWithLabels(t *testing.T) {
-	got, err := chartRules(t, "alerts.thresholds.floodKeys=300000,alerts.labels.team=db,alerts.labels.tier=1,alerts.routingLabels={owner,region}", nil)
+	const set = "alerts.thresholds.floodKeys=300000," +
+		"alerts.labels.team=db,alerts.labels.tier=1,alerts.routingLabels={owner,region}"
+	got, err := chartRules(t, set, nil)
 	must(t, err)
+
 	sameRules(t, got, mixinRules(t, map[string]any{
 		"floodKeys":     300000,
 		"alertLabels":   map[string]string{"team": "db", "tier": "1"},
@@ -167,14 +181,27 @@ func TestChartRulesWithLabels(t *testing.T) {
 }
 
 func TestChartRulesDisabled(t *testing.T) {
-	disabled := []string{"EtcdQuotaLow", "EtcdMemberDown", "EtcdMemberNotJoined", "EtcdPeerUnreachable", "EtcdLeaderChanges", "EtcdClockSkew", "EtcdCertificateExpiring"}
+	disabled := []string{
+		"EtcdQuotaLow",
+		"EtcdMemberDown",
+		"EtcdMemberNotJoined",
+		"EtcdPeerUnreachable",
+		"EtcdLeaderChanges",
+		"EtcdClockSkew",
+		"EtcdCertificateExpiring",
+	}
 	got, err := chartRules(t, "remediator.enabled=false,alerts.disabled={"+strings.Join(disabled, ",")+"}", nil)
 	must(t, err)
 
-	want := slices.DeleteFunc(shippedRules(t), func(g ruleGroup) bool { return g.Name == "etcdops-membership" || g.Name == "etcdops-remediation" })
+	want := slices.DeleteFunc(shippedRules(t), func(g ruleGroup) bool {
+		return g.Name == "etcdops-membership" || g.Name == "etcdops-remediation"
+	})
 	for i := range want {
-		want[i].Rules = slices.DeleteFunc(want[i].Rules, func(rule map[string]any) bool { return slices.Contains(disabled, fmt.Sprint(rule["alert"])) })
+		want[i].Rules = slices.DeleteFunc(want[i].Rules, func(rule map[string]any) bool {
+			return slices.Contains(disabled, fmt.Sprint(rule["alert"]))
+		})
 	}
+
 	sameRules(t, got, want)
 }
 

@@ -6,10 +6,8 @@ package kubernetes
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"fmt"
-	"log/slog"
 	"maps"
 	"math"
 	"slices"
@@ -23,77 +21,116 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcdops/etcdops/cmd/etcd_exporter/top"
-	"github.com/etcdops/etcdops/internal/config"
-	"github.com/etcdops/etcdops/internal/etcd"
 	"github.com/etcdops/etcdops/internal/writes"
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-// TestAPIServerWriters updates objects at known rates with five field managers. top must find
-// their order and their shares every time.
+// TestAPIServerWriters updates objects at known rates with five field managers. In every round, top
+// must find the busiest writer and report each writer's share correctly.
 func TestAPIServerWriters(t *testing.T) {
+	const tolerance = 5 // percentage points
+
 	w := newWorld(t, lab.Options{Members: 1})
 	a := newAPIServer(t, w)
 	a.createNamespace(t, "shop")
-	var writers sync.WaitGroup
-	writing, stop := context.WithCancel(t.Context())
-	t.Cleanup(func() { stop(); writers.Wait() })
-	perSecond := []int{40, 25, 16, 10, 5}
-	written := make([]atomic.Int64, len(perSecond)) // a busy host does not reach these rates
-	for i, rate := range perSecond {
-		object := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprintf("map-%d", i), Namespace: "shop"}, Data: map[string]string{"n": ""}}
+
+	// A busy host does not reach these rates, so the test counts the actual writes.
+	written := map[string]*atomic.Int64{}
+	for i, rate := range []int{40, 25, 16, 10, 5} {
 		manager := fmt.Sprintf("controller-%d", i)
-		_, err := a.CoreV1().ConfigMaps("shop").Create(writing, object, metav1.CreateOptions{FieldManager: manager})
-		must(t, err)
-		writers.Go(func() {
-			tick := time.NewTicker(time.Second / time.Duration(rate))
-			defer tick.Stop()
-			var err error
-			for n := 0; err == nil; n++ {
-				select {
-				case <-writing.Done():
-					return
-				case <-tick.C:
-				}
-				object.Data = map[string]string{"n": strconv.Itoa(n)}
-				_, err = a.CoreV1().ConfigMaps("shop").Update(writing, object, metav1.UpdateOptions{FieldManager: manager})
-				written[i].Add(1)
-			}
-			if writing.Err() == nil {
-				t.Error(err)
-			}
-		})
+		written[manager] = a.startWriter(t, manager, fmt.Sprintf("map-%d", i), rate)
 	}
-	cluster := etcd.NewCluster(config.Cluster{
-		Name: "lab", Endpoints: w.lab.Endpoints(), TLS: config.TLS{CAFile: w.lab.CAFile(), CertFile: w.lab.ClientCert(), KeyFile: w.lab.ClientKey()},
-	}, slog.New(slog.DiscardHandler))
-	t.Cleanup(cluster.Close)
+
+	cluster := newEtcdCluster(t, w)
+	options := top.Options{Prefix: "/registry/configmaps/shop/", For: 3 * time.Second, Rows: 10, Output: "json"}
+
 	for round := range 20 {
-		counts := map[string]int64{}
-		var total int64
-		count := func(sign int64) {
-			for i := range written {
-				n := sign * written[i].Load()
-				counts[fmt.Sprintf("controller-%d", i)] += n
-				total += n
-			}
-		}
 		var out bytes.Buffer
-		count(-1)
-		must(t, top.Run(t.Context(), cluster, top.Options{Prefix: "/registry/configmaps/shop/", For: 3 * time.Second, Rows: 10, Output: "json"}, &out))
-		count(1)
-		var r writes.Summary
-		must(t, json.Unmarshal(out.Bytes(), &r))
-		rows := r.Tables[0].Rows
-		if len(rows) != len(perSecond) {
-			t.Fatalf("round %d: %s", round, out.String())
+		shares := measureShares(written, func() { must(t, top.Run(t.Context(), cluster, options, &out)) })
+
+		var summary writes.Summary
+		must(t, json.Unmarshal(out.Bytes(), &summary))
+		rows := summary.Tables[0].Rows
+		if len(rows) != len(written) {
+			t.Fatalf("round %d: want %d writers in %s", round, len(written), out.String())
 		}
-		most := slices.Max(slices.Collect(maps.Values(counts)))
-		for i, row := range rows {
-			share, want := 100*float64(row.Writes)/float64(r.Total.Writes), 100*float64(counts[row.Name])/float64(total)
-			if math.Abs(share-want) > 5 || row.Touches[0] != "configmaps in shop" || i == 0 && want < 100*float64(most)/float64(total)-5 {
-				t.Errorf("round %d: %+v has %.1f%% of the writes, want %.1f%%", round, row, share, want)
+
+		largest := slices.Max(slices.Collect(maps.Values(shares)))
+		if first := rows[0].Name; shares[first] < largest-tolerance {
+			t.Errorf("round %d: %s is listed first, but the shares are %v", round, first, shares)
+		}
+
+		for _, row := range rows {
+			got := 100 * float64(row.Writes) / float64(summary.Total.Writes)
+			want := shares[row.Name]
+			if math.Abs(got-want) > tolerance || row.Touches[0] != "configmaps in shop" {
+				t.Errorf("round %d: %+v has %.1f%% of the writes, want %.1f%%", round, row, got, want)
 			}
 		}
 	}
+}
+
+// startWriter creates a ConfigMap in the shop namespace and updates it as the given field manager
+// until the test ends. It returns a counter of the updates.
+func (a *apiServer) startWriter(t *testing.T, manager, name string, perSecond int) *atomic.Int64 {
+	t.Helper()
+	ctx := t.Context()
+	configMaps := a.CoreV1().ConfigMaps("shop")
+
+	object := &corev1.ConfigMap{
+		ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: "shop"},
+		Data:       map[string]string{"n": ""},
+	}
+	_, err := configMaps.Create(ctx, object, metav1.CreateOptions{FieldManager: manager})
+	must(t, err)
+
+	var written atomic.Int64
+	var writer sync.WaitGroup
+	t.Cleanup(writer.Wait)
+
+	writer.Go(func() {
+		tick := time.NewTicker(time.Second / time.Duration(perSecond))
+		defer tick.Stop()
+
+		var err error
+		for n := 0; err == nil; n++ {
+			select {
+			case <-ctx.Done():
+				return
+			case <-tick.C:
+			}
+
+			object.Data = map[string]string{"n": strconv.Itoa(n)}
+			_, err = configMaps.Update(ctx, object, metav1.UpdateOptions{FieldManager: manager})
+			written.Add(1)
+		}
+
+		if ctx.Err() == nil {
+			t.Error(err)
+		}
+	})
+
+	return &written
+}
+
+// measureShares returns each writer's percentage of the writes that are made while run is running.
+func measureShares(written map[string]*atomic.Int64, run func()) map[string]float64 {
+	before := map[string]int64{}
+	for manager, count := range written {
+		before[manager] = count.Load()
+	}
+
+	run()
+
+	shares := map[string]float64{}
+	var total float64
+	for manager, count := range written {
+		shares[manager] = float64(count.Load() - before[manager])
+		total += shares[manager]
+	}
+
+	for manager := range shares {
+		shares[manager] *= 100 / total
+	}
+	return shares
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Command manifests renders the plain manifests of deploy/kubernetes from the Helm chart.
+// Command manifests renders the plain manifests in deploy/kubernetes from the Helm chart.
 //
 //	manifests CHART DIR
 package main
@@ -21,7 +21,7 @@ import (
 	"helm.sh/helm/v3/pkg/strvals"
 )
 
-// settings name existing Secrets, so that no key or token is rendered.
+// settings refer to existing Secrets so that no keys or tokens are rendered.
 const settings = "operator.enabled=true,exporter.existingSecret=etcdops-exporter," +
 	"remediator.enabled=true,remediator.existingSecret=etcdops-remediator,nodeAddresses={10.0.0.1,10.0.0.2,10.0.0.3}"
 
@@ -31,7 +31,7 @@ const header = `# Generated from deploy/helm/etcdops by make generate. Do not ed
 `
 
 func main() {
-	log.SetOutput(io.Discard) // Helm logs every symbolic link of the chart
+	log.SetOutput(io.Discard) // Helm logs every symbolic link in the chart
 
 	if err := write(os.Args[1], os.Args[2]); err != nil {
 		fmt.Fprintln(os.Stderr, "manifests:", err)
@@ -39,7 +39,7 @@ func main() {
 	}
 }
 
-// write writes one file for each program.
+// write writes one manifest file per component to dir.
 func write(chart, dir string) error {
 	objects, err := render(chart)
 	if err != nil {
@@ -63,7 +63,7 @@ func write(chart, dir string) error {
 	return nil
 }
 
-// render returns the objects in the order of their installation, without the pod of `helm test`.
+// render returns the objects in installation order, without the `helm test` pod.
 func render(dir string) ([]releaseutil.Manifest, error) {
 	chart, err := loader.Load(dir)
 	if err != nil {
