@@ -24,22 +24,23 @@ const (
 	etcdVersion = "3.6.16"
 	quotaBytes  = 64 << 20
 
-	// patience limits each command, and each wait that is not a promise of the product.
+	// patience is the timeout for each command, and for each wait that has no documented time limit.
 	patience = 10 * time.Minute
 )
 
-// cluster is one scenario's view of the nodes cp1 to cp3, at 10.0.0.1 to 10.0.0.3. Its methods
-// end the scenario if they fail, except for those that return an error.
+// cluster is one scenario's view of nodes cp1 to cp3, at 10.0.0.1 to 10.0.0.3. Methods that do not
+// return an error stop the scenario when they fail.
 type cluster struct {
 	t   *testing.T
-	ctx context.Context // ends with Ctrl-C
-	dir string          // has bin/, parts/, home/ of the administrator, and nodes/
+	ctx context.Context // canceled by Ctrl-C
+	dir string          // contains bin/, parts/, nodes/ and the administrator's home/
 
 	person       *person
 	measurements []string
 }
 
-// workDirectory returns ACCEPTANCE_DIR, or else a directory that is removed with its nodes.
+// workDirectory returns ACCEPTANCE_DIR if it is set. Otherwise, it returns a temporary directory
+// that is removed, along with its nodes, when the test ends.
 func workDirectory(t *testing.T) string {
 	if dir := os.Getenv("ACCEPTANCE_DIR"); dir != "" {
 		t.Cleanup(func() {
@@ -53,7 +54,7 @@ func workDirectory(t *testing.T) string {
 		t.Fatal(err)
 	}
 
-	// The janitor starts its work when the pipe closes, and so also if this process is killed.
+	// The janitor runs when the pipe closes, which also happens if this process is killed.
 	janitor := exec.CommandContext(context.WithoutCancel(t.Context()), "bash", "-c",
 		`cat; DIR=$0/nodes BIN=$0 ./node.sh down && rm -rf --one-file-system "$0"`, dir)
 	janitor.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
@@ -75,9 +76,9 @@ func workDirectory(t *testing.T) string {
 	return dir
 }
 
-// prepare brings the cluster into the state in which a scenario starts.
+// prepare puts the cluster into the initial state for a scenario.
 func (c *cluster) prepare(s scenario) {
-	// The file exists while the nodes are fit for another scenario.
+	// This file exists as long as the nodes can be reused for another scenario.
 	reusable := filepath.Join(c.dir, "reusable")
 	_, stopped := c.execute("./node.sh", "on", "1", "true")
 	if os.Remove(reusable) != nil || stopped != nil {
@@ -99,12 +100,13 @@ func (c *cluster) prepare(s scenario) {
 	} else {
 		c.startMonitoring()
 	}
+
 	c.shrinkDatabase()
 	c.person = c.listen()
 }
 
-// shrinkDatabase removes what the operator's large resource definitions and earlier scenarios have
-// left behind. With so small a quota, that would rightly raise EtcdFragmented.
+// shrinkDatabase frees the space left behind by the operator's large CRDs and by earlier scenarios.
+// With such a small quota, that space would correctly trigger EtcdFragmented.
 func (c *cluster) shrinkDatabase() {
 	c.root(1, `revision=$(`+localEtcdctl+` get health -w fields | sed -n 's/^"Revision" : //p')
 		`+localEtcdctl+` compact --physical "$revision" || true # the API server may have done so`)
@@ -123,7 +125,7 @@ func (c *cluster) startNodes() {
 		programs = append(programs, path)
 	}
 
-	// The programs are copied, because the nodes do not see all directories of the host.
+	// Copy the binaries, because the nodes cannot see all of the host's directories.
 	c.host(`mkdir -p "$BIN"
 		./node.sh down
 		rm -rf --one-file-system "$DIR"
@@ -139,23 +141,23 @@ func (c *cluster) startNodes() {
 		done`, programs...)
 }
 
-// powerOff cuts the power of node 2 or 3. Node 1 has the control plane endpoint and the monitoring.
+// powerOff cuts the power to node 2 or 3. Node 1 hosts the control plane endpoint and the monitoring.
 func (c *cluster) powerOff(node int) {
 	c.t.Helper()
 	c.logf("powering off cp%d", node)
 	c.host(`./node.sh stop "$0"`, strconv.Itoa(node))
 }
 
-// powerOn boots a node. It returns before its pods run.
+// powerOn boots a node. It does not wait for the node's pods.
 func (c *cluster) powerOn(node int) {
 	c.t.Helper()
 	c.logf("powering on cp%d", node)
 	c.host(`./node.sh start "$0"`, strconv.Itoa(node))
 }
 
-// admin runs shell text on the administrator's machine, logs it, and returns both output streams.
-// The machine has kubectl, helm, dist/ and deploy/, and reaches the nodes with ssh and scp. The
-// first command that fails ends the text.
+// admin runs a script on the administrator's machine, logs it, and returns its combined output.
+// The machine has kubectl, helm, dist/ and deploy/, and can reach the nodes with ssh and scp. The
+// script stops at the first command that fails.
 func (c *cluster) admin(script string) string {
 	c.t.Helper()
 
@@ -164,7 +166,7 @@ func (c *cluster) admin(script string) string {
 	return output
 }
 
-// tryAdmin is admin for commands that may fail. It logs nothing.
+// tryAdmin is like admin, but returns errors and logs nothing.
 func (c *cluster) tryAdmin(script string) (string, error) {
 	shims, err := filepath.Abs("shims")
 	if err != nil {
@@ -178,8 +180,8 @@ func (c *cluster) tryAdmin(script string) (string, error) {
 		"bash", "-e", "-o", "pipefail", "-c", script)
 }
 
-// root runs shell text as root on a node, in /root, logs it, and returns both output streams. The
-// node has kubectl, crictl, etcdctl, etcdutl and sudo, but no ssh.
+// root runs a script as root in /root on a node, logs it, and returns its combined output. The node
+// has kubectl, crictl, etcdctl, etcdutl and sudo, but no ssh.
 func (c *cluster) root(node int, script string) string {
 	c.t.Helper()
 
@@ -188,12 +190,12 @@ func (c *cluster) root(node int, script string) string {
 	return output
 }
 
-// tryRoot is root for commands that may fail. It logs nothing.
+// tryRoot is like root, but returns errors and logs nothing.
 func (c *cluster) tryRoot(node int, script string) (string, error) {
 	return c.execute("./node.sh", "on", strconv.Itoa(node), "bash", "-e", "-o", "pipefail", "-c", script)
 }
 
-// host runs shell text in the directory of this package, with the arguments as $0, $1 and so on.
+// host runs a script in this package's directory, with the arguments as $0, $1 and so on.
 func (c *cluster) host(script string, arguments ...string) string {
 	c.t.Helper()
 
@@ -219,6 +221,7 @@ func (c *cluster) execute(program string, arguments ...string) (string, error) {
 		"QUOTA=" + strconv.Itoa(quotaBytes),
 		"SHARES=2048",
 	}
+
 	cmd.Stdout = &output
 	cmd.Stderr = &output
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
@@ -259,7 +262,7 @@ func (c *cluster) await(what string, limit time.Duration, condition func() error
 	}
 }
 
-// awaitAdmin waits until shell text succeeds on the administrator's machine.
+// awaitAdmin waits until a script succeeds on the administrator's machine.
 func (c *cluster) awaitAdmin(what string, limit time.Duration, script string) time.Duration {
 	c.t.Helper()
 
@@ -271,7 +274,7 @@ func (c *cluster) awaitAdmin(what string, limit time.Duration, script string) ti
 	})
 }
 
-// describe logs what explains most failures, because the nodes are about to be removed.
+// describe logs pods, warning events and container logs before the nodes are removed.
 func (c *cluster) describe() {
 	output, _ := c.tryAdmin(`set +e
 		kubectl --request-timeout=10s get pods -A -o wide

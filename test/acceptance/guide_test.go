@@ -13,12 +13,12 @@ import (
 
 const guide = "docs/install-kubernetes.md"
 
-// localEtcdctl is the command that reaches the member of a node.
+// localEtcdctl is an etcdctl command that connects to the member on the same node.
 const localEtcdctl = `etcdctl --cacert=/etc/kubernetes/pki/etcd/ca.crt` +
 	` --cert=/etc/kubernetes/pki/etcd/healthcheck-client.crt --key=/etc/kubernetes/pki/etcd/healthcheck-client.key`
 
-// block returns the fenced block of a page that contains a text, without the indentation of its
-// fence. The page is relative to the repository. Exactly one block must contain the text.
+// block returns the code block that contains the given text, with the indentation of its fence
+// removed. page is relative to the repository root. Exactly one block must contain the text.
 func (c *cluster) block(page, text string) string {
 	c.t.Helper()
 
@@ -29,6 +29,7 @@ func (c *cluster) block(page, text string) string {
 	var block strings.Builder
 	inside := false
 	indentation := ""
+
 	for line := range strings.Lines(string(content)) {
 		before, _, hasFence := strings.Cut(line, "```")
 		isFence := hasFence && strings.TrimSpace(before) == ""
@@ -51,9 +52,9 @@ func (c *cluster) block(page, text string) string {
 	return found[0]
 }
 
-// installAll installs, as the guide does, the exporter, the remediator in enforce mode with its
-// route, and backups in /var/backups/etcd, where cp2 has one. It returns when all are scraped and
-// every remediator has received an alert.
+// installAll follows the guide to install the exporter, the remediator in enforce mode with its
+// route, and monitoring for /var/backups/etcd, where cp2 has a backup. It returns once all targets
+// are scraped and every remediator has received an alert.
 func (c *cluster) installAll() {
 	c.t.Helper()
 
@@ -81,13 +82,13 @@ func (c *cluster) importImages() {
 	c.admin(c.block(guide, "images import"))
 }
 
-// awaitRollout waits until all pods in the namespace etcdops are up to date and ready.
+// awaitRollout waits until all pods in the etcdops namespace are up to date and ready.
 func (c *cluster) awaitRollout() {
 	c.t.Helper()
 	c.quietly(`kubectl -n etcdops get daemonsets,deployments -o name | xargs -r -n1 kubectl -n etcdops rollout status --timeout=5m`)
 }
 
-// awaitTargets waits until each job has three targets that are up, and no others.
+// awaitTargets waits until each job has exactly three targets and all of them are up.
 func (c *cluster) awaitTargets(jobs ...string) {
 	c.t.Helper()
 
@@ -102,16 +103,17 @@ func (c *cluster) awaitHeartbeat() {
 	c.awaitQuery(`count(etcdops_remediation_heartbeat_timestamp_seconds > 0) == 3`)
 }
 
-// backUp takes a backup on a node that only root can read, and returns its path.
+// backUp saves a backup on a node, makes it readable only by root, and returns its path.
 func (c *cluster) backUp(node int) string {
 	c.t.Helper()
 
 	const path = "/var/backups/etcd/backup.db"
-	c.root(node, fmt.Sprintf("install -d -m 0700 /var/backups/etcd\n%[1]s snapshot save %[2]s 2>/dev/null\nchmod 0600 %[2]s", localEtcdctl, path))
+	const script = "install -d -m 0700 /var/backups/etcd\n%[1]s snapshot save %[2]s 2>/dev/null\nchmod 0600 %[2]s"
+	c.root(node, fmt.Sprintf(script, localEtcdctl, path))
 	return path
 }
 
-// removeInstallation removes what an earlier scenario has installed, and its files on the nodes.
+// removeInstallation removes what an earlier scenario installed, including its files on the nodes.
 func (c *cluster) removeInstallation() {
 	c.quietly(`helm uninstall etcdops -n etcdops --ignore-not-found --wait
 		kubectl delete namespace etcdops --ignore-not-found

@@ -30,10 +30,12 @@ func healthyWithoutOperator(t *testing.T, c *cluster) {
 	c.install()
 	notes := c.admin(c.block(guide, "--set remediator.enabled=true,remediator.mode=enforce"))
 
-	steps := regexp.MustCompile(`(?s)\n1\. Save[^\n]*\n(.*)\n2\. Add[^\n]*\n(.*)\n3\. Add[^\n]*\n(.*)\nCheck that`).FindStringSubmatch(notes)
+	const threeSteps = `(?s)\n1\. Save[^\n]*\n(.*)\n2\. Add[^\n]*\n(.*)\n3\. Add[^\n]*\n(.*)\nCheck that`
+	steps := regexp.MustCompile(threeSteps).FindStringSubmatch(notes)
 	if steps == nil {
-		t.Fatal("Helm has not printed the three steps")
+		t.Fatal("Helm did not print the three steps")
 	}
+
 	c.admin(steps[1])
 	c.configure("prometheus.yml", steps[2])
 	c.configure("alertmanager.yml", steps[3])
@@ -127,19 +129,22 @@ func upgradeAndUninstall(t *testing.T, c *cluster) {
 	secretsBefore := c.admin(secrets)
 	podsBefore := c.admin(pods)
 
-	// A changed policy replaces the remediators.
+	// Changing a policy replaces the remediator pods.
 	c.admin(c.block(guide, "--set alerts.thresholds."))
 	c.awaitRollout()
 	upgraded := time.Now()
+
 	for pod := range strings.Lines(c.admin(pods)) {
 		if strings.Contains(podsBefore, pod) {
-			t.Fatalf("the upgrade has not replaced %s", pod)
+			t.Fatalf("the upgrade did not replace %s", pod)
 		}
 	}
 	if c.admin(secrets) != secretsBefore {
-		t.Fatal("the upgrade has changed certificates, passwords or tokens")
+		t.Fatal("the upgrade changed certificates, passwords or tokens")
 	}
-	c.awaitQuery(fmt.Sprintf(`count(etcdops_remediation_paused == 1 and timestamp(etcdops_remediation_paused) > %d) == 3`, upgraded.Unix()))
+
+	const paused = `count(etcdops_remediation_paused == 1 and timestamp(etcdops_remediation_paused) > %d) == 3`
+	c.awaitQuery(fmt.Sprintf(paused, upgraded.Unix()))
 	c.record("an upgrade replaced 3 remediators, and kept their pause and all certificates and tokens")
 
 	c.await("Prometheus has the new threshold, and not the disabled alert", patience, func() error {
@@ -153,8 +158,11 @@ func upgradeAndUninstall(t *testing.T, c *cluster) {
 			if rule.Name == "EtcdClockSkew" {
 				return errors.New("EtcdClockSkew is loaded")
 			}
-			hasThreshold = hasThreshold || rule.Name == "EtcdQuotaLow" && strings.Contains(rule.Query, "> 0.6")
+			if rule.Name == "EtcdQuotaLow" && strings.Contains(rule.Query, "> 0.6") {
+				hasThreshold = true
+			}
 		}
+
 		if !hasThreshold {
 			return errors.New("EtcdQuotaLow has the old threshold")
 		}
@@ -171,7 +179,7 @@ func upgradeAndUninstall(t *testing.T, c *cluster) {
 	})
 	keysBefore := len(strings.Fields(c.root(1, keys)))
 
-	// The deletion of the namespace would hide what Helm leaves behind.
+	// Deleting the namespace first would hide anything that Helm leaves behind.
 	uninstall, deleteNamespace, _ := strings.Cut(c.block(guide, "helm uninstall"), "\n")
 	c.admin(uninstall)
 	c.awaitAdmin("no object of the release is left", 2*time.Minute, `
@@ -179,6 +187,7 @@ func upgradeAndUninstall(t *testing.T, c *cluster) {
 		kubectl get "$(kinds --namespaced)" -n etcdops -o name 2>/dev/null >left
 		kubectl get "$(kinds)" -A -l app.kubernetes.io/instance=etcdops -o name 2>/dev/null >>left
 		! grep -vx -e serviceaccount/default -e configmap/kube-root-ca.crt left`)
+
 	if left := c.root(1, keys); left != "" {
 		t.Fatalf("keys are left:\n%s", left)
 	}
@@ -190,9 +199,10 @@ func upgradeAndUninstall(t *testing.T, c *cluster) {
 }
 
 func fleet(t *testing.T, c *cluster) {
-	const pods = `kubectl -n etcdops get pods -o 'jsonpath={range .items[*]}{.metadata.name} {.status.containerStatuses[*].restartCount}{"\n"}{end}'`
+	const pods = `kubectl -n etcdops get pods -o 'jsonpath=` +
+		`{range .items[*]}{.metadata.name} {.status.containerStatuses[*].restartCount}{"\n"}{end}'`
 
-	// Two other etcd clusters run on cp3. The first has the address of the guide.
+		// Run two more etcd clusters on cp3. The first one uses the address from the guide.
 	c.quietly(`for node in cp1 cp2; do ssh $node ip route replace 10.1.0.0/24 via 10.0.0.3; done`)
 	c.root(3, `for n in 1 2; do
 			ip address replace 10.1.0.$n/32 dev lo
@@ -205,6 +215,7 @@ func fleet(t *testing.T, c *cluster) {
 	c.install()
 	c.admin(`# There are no worker nodes.
 helm upgrade etcdops dist/etcdops-0.1.0.tgz --namespace etcdops --set 'fleet.tolerations[0].operator=Exists'`)
+
 	add := c.block(guide, "--set fleet.enabled=true")
 	c.admin(add)
 	c.awaitRollout()
@@ -216,7 +227,7 @@ helm upgrade etcdops dist/etcdops-0.1.0.tgz --namespace etcdops --set 'fleet.tol
 	c.awaitQuery(`count(etcdops_endpoint_up{cluster=~"staging|testing"} == 1) == 2`)
 	c.awaitQuery(`count(etcd_server_has_leader{cluster=~"staging|testing"}) == 2`)
 	if c.admin(pods) != podsBefore {
-		t.Fatal("a new cluster has restarted a pod")
+		t.Fatal("adding a cluster restarted a pod")
 	}
 	c.record("with 2 shards, a new cluster was in Prometheus after %s, and no pod restarted", since(began))
 	c.helmTest()
@@ -227,13 +238,13 @@ func (c *cluster) helmTest() {
 
 	output := c.admin(c.block(guide, "helm test etcdops"))
 	if !regexp.MustCompile(`Phase:\s+Succeeded`).MatchString(output) {
-		c.t.Fatal("helm test has run no test")
+		c.t.Fatal("helm test did not run any tests")
 	}
 	c.record("`helm test` passed")
 }
 
-// staysQuiet checks that no alert is pending during three evaluations of every rule, and that
-// none has fired since Prometheus started. An alert may be pending while pods start.
+// staysQuiet checks that no alert is pending for three evaluations of every rule, and that no alert
+// has fired since Prometheus started. Alerts may be pending while the pods are starting.
 func (c *cluster) staysQuiet() {
 	c.t.Helper()
 
@@ -281,23 +292,29 @@ func (c *cluster) staysQuiet() {
 	if len(found) > 0 {
 		c.t.Fatalf("alerts have fired: %v", found)
 	}
+
 	if received := c.notifications(); len(received) > 0 {
-		c.t.Fatalf("the person was notified: %v", received)
+		c.t.Fatalf("the on-call receiver was notified: %v", received)
 	}
 	c.record("%d rules, no alert pending for %s, none ever firing", len(rules), quiet)
 }
 
 // rule is an alerting or recording rule that Prometheus has loaded.
-type rule struct{ Name, Query, Health, LastError string }
+type rule struct {
+	Name      string
+	Query     string
+	Health    string
+	LastError string
+}
 
 func (c *cluster) rules() ([]rule, error) {
-	var answer struct {
+	var response struct {
 		Data struct{ Groups []struct{ Rules []rule } }
 	}
-	err := c.get(prometheusURL+"/api/v1/rules", &answer)
+	err := c.get(prometheusURL+"/api/v1/rules", &response)
 
 	var rules []rule
-	for _, group := range answer.Data.Groups {
+	for _, group := range response.Data.Groups {
 		rules = append(rules, group.Rules...)
 	}
 	return rules, err

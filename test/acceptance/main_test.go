@@ -18,13 +18,13 @@ import (
 	"time"
 )
 
-// scenario is one row of the result. It starts on three healthy nodes with nothing of etcdops
-// installed, and with the operator's Prometheus and Alertmanager, which have no history.
+// scenario is one row in the result table. It starts with three healthy nodes, no etcdops components,
+// and the operator's Prometheus and Alertmanager with empty storage.
 type scenario struct {
-	name string // for SCENARIO
+	name string // selected with SCENARIO
 	run  func(*testing.T, *cluster)
 
-	// destructive scenarios leave the nodes in any state; the next scenario gets new ones.
+	// destructive scenarios can leave the nodes in any state, so the next scenario gets new ones.
 	destructive bool
 	// withoutOperator scenarios start without the operator, its CRDs, Prometheus and Alertmanager.
 	withoutOperator bool
@@ -55,8 +55,10 @@ func TestAcceptance(t *testing.T) {
 				if t.Failed() {
 					result = "**failed**"
 				}
+
 				measured := cmp.Or(strings.Join(c.measurements, "; "), "nothing")
-				rows = append(rows, fmt.Sprintf("| `%s` | %s | %s | %.1f |", s.name, result, measured, time.Since(began).Minutes()))
+				minutes := time.Since(began).Minutes()
+				rows = append(rows, fmt.Sprintf("| `%s` | %s | %s | %.1f |", s.name, result, measured, minutes))
 			}()
 
 			c.prepare(s)
@@ -70,7 +72,7 @@ func TestAcceptance(t *testing.T) {
 	fmt.Printf("\n| scenario | result | what was measured | minutes |\n|---|---|---|---|\n%s\n\n", strings.Join(rows, "\n"))
 }
 
-// record adds a measurement to the scenario's row of the result.
+// record adds a measurement to the scenario's row in the result table.
 func (c *cluster) record(format string, arguments ...any) {
 	c.t.Helper()
 

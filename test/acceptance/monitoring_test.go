@@ -26,14 +26,14 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// Addresses in the network of the nodes, as in testdata/.
+// These addresses in the nodes' network must match testdata/.
 const (
 	prometheusURL   = "http://10.0.0.1:30090"
 	alertmanagerURL = "http://10.0.0.1:30093"
 	personAddress   = "10.0.0.254:9099"
 )
 
-// startMonitoring installs the operator, and starts Prometheus and Alertmanager without history.
+// startMonitoring installs the operator and starts Prometheus and Alertmanager with empty storage.
 func (c *cluster) startMonitoring() {
 	c.logf("starting prometheus-operator, Prometheus and Alertmanager")
 
@@ -54,7 +54,7 @@ func (c *cluster) startMonitoring() {
 	c.awaitMonitoring()
 }
 
-// configure writes a file of testdata/ to the administrator's directory, with YAML added to it.
+// configure merges addition into a YAML file from testdata/ and writes it to the administrator's home.
 func (c *cluster) configure(name, addition string) {
 	text, err := os.ReadFile(filepath.Join("testdata", name))
 	c.check(err)
@@ -68,7 +68,7 @@ func (c *cluster) configure(name, addition string) {
 	c.check(os.WriteFile(filepath.Join(c.dir, "home", name), text, 0o644))
 }
 
-// merge adds the fields of objects and the items of lists. It changes base.
+// merge recursively adds map entries and list items to base, which it modifies.
 func merge(base, added any) any {
 	switch base := base.(type) {
 	case map[string]any:
@@ -88,7 +88,7 @@ func (c *cluster) removeMonitoring() {
 		kubectl get crd -o name | { grep monitoring.coreos.com || true; } | xargs -r kubectl delete`)
 }
 
-// awaitMonitoring waits until Prometheus knows Alertmanager, and both answer.
+// awaitMonitoring waits until Prometheus has discovered Alertmanager and both are responding.
 func (c *cluster) awaitMonitoring() {
 	c.await("Prometheus and Alertmanager are ready", patience, func() error {
 		var found struct {
@@ -106,9 +106,9 @@ func (c *cluster) awaitMonitoring() {
 
 // query returns the result of an instant query.
 func (c *cluster) query(promql string) (model.Vector, error) {
-	var answer struct{ Data struct{ Result model.Vector } }
-	err := c.get(prometheusURL+"/api/v1/query?query="+url.QueryEscape(promql), &answer)
-	return answer.Data.Result, err
+	var response struct{ Data struct{ Result model.Vector } }
+	err := c.get(prometheusURL+"/api/v1/query?query="+url.QueryEscape(promql), &response)
+	return response.Data.Result, err
 }
 
 // awaitQuery waits until a query has a result, and returns it.
@@ -126,16 +126,21 @@ func (c *cluster) awaitQuery(promql string) model.Vector {
 	return result
 }
 
-// get decodes the JSON at a URL in the network of the nodes.
-func (c *cluster) get(address string, answer any) error {
-	dial := func(ctx context.Context, network, address string) (conn net.Conn, err error) {
-		err = c.inNetwork(func() error {
-			conn, err = new(net.Dialer).DialContext(ctx, network, address)
-			return err
-		})
-		return conn, err
+// dial opens a connection in the nodes' network.
+func (c *cluster) dial(ctx context.Context, network, address string) (conn net.Conn, err error) {
+	err = c.inNetwork(func() error {
+		conn, err = new(net.Dialer).DialContext(ctx, network, address)
+		return err
+	})
+	return conn, err
+}
+
+// get decodes the JSON response from a URL in the nodes' network.
+func (c *cluster) get(address string, result any) error {
+	client := http.Client{
+		Timeout:   20 * time.Second,
+		Transport: &http.Transport{DialContext: c.dial, DisableKeepAlives: true},
 	}
-	client := http.Client{Timeout: 20 * time.Second, Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}
 
 	request, err := http.NewRequestWithContext(c.ctx, http.MethodGet, address, nil)
 	if err != nil {
@@ -150,15 +155,17 @@ func (c *cluster) get(address string, answer any) error {
 	if response.StatusCode != http.StatusOK {
 		return fmt.Errorf("%s: %s", address, response.Status)
 	}
-	return json.NewDecoder(response.Body).Decode(answer)
+	return json.NewDecoder(response.Body).Decode(result)
 }
 
-// inNetwork calls open on a thread in the network of the nodes. Its sockets stay in that network.
+// inNetwork calls open on a thread in the nodes' network namespace. Sockets that open creates stay
+// in that namespace.
 func (c *cluster) inNetwork(open func() error) error {
 	text, err := os.ReadFile(filepath.Join(c.dir, "nodes/switch.pid"))
 	if err != nil {
 		return err
 	}
+
 	pid, _, _ := strings.Cut(string(text), " ")
 	namespace, err := os.Open("/proc/" + pid + "/ns/net")
 	if err != nil {
@@ -178,7 +185,7 @@ func (c *cluster) inNetwork(open func() error) error {
 	return <-result
 }
 
-// notification is one alert that reached the person's receiver.
+// notification is an alert that reached the on-call receiver.
 type notification struct {
 	Received    time.Time
 	Status      string // firing or resolved
@@ -186,7 +193,7 @@ type notification struct {
 	Annotations map[string]string
 }
 
-// person is Alertmanager's root receiver.
+// person stands in for the on-call operator behind Alertmanager's root receiver.
 type person struct {
 	mu       sync.Mutex
 	received []notification
@@ -221,14 +228,14 @@ func (c *cluster) listen() *person {
 	return p
 }
 
-// notifications returns what the person has received in this scenario, oldest first.
+// notifications returns the alerts that the on-call receiver got in this scenario, oldest first.
 func (c *cluster) notifications() []notification {
 	c.person.mu.Lock()
 	defer c.person.mu.Unlock()
 	return slices.Clone(c.person.received)
 }
 
-// awaitNotification returns the person's first notification that this alert is firing.
+// awaitNotification waits for the first notification that an alert is firing, and returns it.
 func (c *cluster) awaitNotification(alert string) notification {
 	c.t.Helper()
 
@@ -245,7 +252,7 @@ func (c *cluster) awaitNotification(alert string) notification {
 	return found
 }
 
-// quietly is admin for the work of the harness: it logs only a failure.
+// quietly is like admin, but only logs failures. It is meant for test setup.
 func (c *cluster) quietly(script string) string {
 	c.t.Helper()
 

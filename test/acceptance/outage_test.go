@@ -5,7 +5,6 @@
 package acceptance
 
 import (
-	"context"
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
@@ -13,7 +12,6 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"net"
 	"net/http"
 	"os"
 	"path"
@@ -25,7 +23,7 @@ import (
 	"time"
 )
 
-// The pages call the nodes db1 to db3.
+// These pages refer to the nodes as db1 to db3.
 const (
 	runbooks       = "docs/runbooks/README.md"
 	noSpaceRunbook = "docs/runbooks/EtcdAlarmNoSpace.md"
@@ -33,14 +31,14 @@ const (
 )
 
 const (
-	// recoveryLimit is the promised time from the first rejected write to a working kubectl create.
+	// recoveryLimit is the documented maximum time from the first rejected write until kubectl create works.
 	recoveryLimit = 3 * time.Minute
 
-	// payloadBytes is the size of each object of a flood, without its metadata.
+	// payloadBytes is the size of each object in a flood, excluding its metadata.
 	payloadBytes = 30_000
 
-	// minKeptShare is the share of the quota that the payload of the events must still fill after
-	// a recovery. That deletes down to 80 %, which includes metadata and all other objects.
+	// minKeptShare is the fraction of the quota that event payloads must still fill after a recovery.
+	// A recovery deletes down to 80% of the quota, which includes metadata and all other objects.
 	minKeptShare = 0.7
 )
 
@@ -63,12 +61,12 @@ func eventsFillTheQuota(t *testing.T, c *cluster) {
 func eventsFillTheQuotaWithoutOneNode(t *testing.T, c *cluster) {
 	c.installAll()
 
-	// cp1 has Prometheus and the control plane endpoint, so it has to stay. After a restart, its
-	// remediator is the last in the election.
+	// cp1 runs Prometheus and the control plane endpoint, so it must stay up. Restarting its
+	// remediator makes it the last candidate in the election.
 	c.admin(`kubectl -n etcdops delete pod -l app.kubernetes.io/name=etcd-remediator --field-selector spec.nodeName=cp1`)
 	c.awaitRollout()
 
-	// Most events come first, so that the alarm follows the power cut soon.
+	// Write most of the events first, so that the alarm is raised soon after the power cut.
 	events := c.newFlood(event)
 	events.write(quotaBytes * 7 / 10 / payloadBytes)
 
@@ -82,14 +80,16 @@ func eventsFillTheQuotaWithoutOneNode(t *testing.T, c *cluster) {
 
 	expectAutomaticRecovery(t, c, events)
 
-	// The runbooks' commands for a workstation must not depend on the node that is off.
-	workstation := strings.Replace(c.block(runbooks, "crictl exec"), "export KUBECONFIG=/etc/kubernetes/admin.conf\n", "", 1) +
+	// The runbooks' workstation commands must not depend on the node that is powered off.
+	const kubeconfig = "export KUBECONFIG=/etc/kubernetes/admin.conf\n"
+	workstation := strings.Replace(c.block(runbooks, "crictl exec"), kubeconfig, "", 1) +
 		strings.Replace(c.block(runbooks, "node=db1"), "db1", "cp1", 1)
-	expectText(t, c.admin(workstation+"etcdctl member list; remediator plan recover_space || true"), "started, cp1", "recover_space on cluster prod")
+	output := c.admin(workstation + "etcdctl member list; remediator plan recover_space || true")
+	expectText(t, output, "started, cp1", "recover_space on cluster prod")
 	expectText(t, c.admin(c.block(runbooks, "--ignore-errors")), "[pod/etcdops-exporter-", "[pod/etcdops-remediator-")
 }
 
-// expectAutomaticRecovery fills the database with events, and then only watches.
+// expectAutomaticRecovery fills the database with events and expects it to recover without intervention.
 func expectAutomaticRecovery(t *testing.T, c *cluster, events *flood) {
 	began := events.fill()
 
@@ -102,7 +102,7 @@ func expectAutomaticRecovery(t *testing.T, c *cluster, events *flood) {
 	notified := c.awaitNotification("EtcdAlarmNoSpace").Received
 	c.record("the person was notified after %.0f s", notified.Sub(began).Seconds())
 
-	// Any remediator may delete more for as long as the alert is firing.
+	// Any remediator may delete more events as long as the alert is firing.
 	c.awaitQuery(`absent(ALERTS{alertname="EtcdAlarmNoSpace"})`)
 	for node := 1; node <= 3; node++ {
 		log, _ := c.tryRoot(node, remediatorLog)
@@ -143,7 +143,7 @@ func customResourcesFillTheQuota(t *testing.T, c *cluster) {
 		fmt.Sprintf(`for node in cp1 cp2 cp3; do ssh $node '%s'; done | grep -F %q`, remediatorLog, named))
 	c.record("the remediator's log named `reports.example.com` and its namespace after %.0f s", time.Since(began).Seconds())
 
-	// The runbook, from top to bottom.
+	// Follow the runbook from top to bottom.
 	started := time.Now()
 	expectText(t, c.onNode(1, "exporter status || true"), "NOSPACE", "reports.example.com")
 	expectText(t, c.onNode(1, c.block(noSpaceRunbook, "etcdctl alarm list")), "alarm:NOSPACE")
@@ -157,7 +157,8 @@ func customResourcesFillTheQuota(t *testing.T, c *cluster) {
 
 	c.record("the runbook ended the outage in %.0f s", c.awaitWrites().Sub(started).Seconds())
 
-	// EtcdQuotaLow shows what is left. The exporter's container must see etcdctl's file.
+	// The EtcdQuotaLow runbook shows what is left. The exporter's container must be able to read the
+	// file that etcdctl writes.
 	expectText(t, c.onNode(1, c.block("docs/runbooks/EtcdQuotaLow.md", "verify-snapshot")), "keys take up")
 }
 
@@ -210,7 +211,7 @@ func twoNodesAreLost(t *testing.T, c *cluster) {
 		c.record("the survivor's etcd was restarted, with kubeadm's probes")
 	}
 
-	// Steps 3 to 6. The nodes have etcdctl and etcdutl already.
+	// Follow steps 3 to 6. The nodes already have etcdctl and etcdutl.
 	started := time.Now()
 	file := path.Base(strings.TrimSpace(rescue))
 	step(1, "# on db1\nmkdir -p /etc/kubernetes/stopped")
@@ -221,9 +222,10 @@ func twoNodesAreLost(t *testing.T, c *cluster) {
 	step(1, "until kubectl get nodes")
 
 	expectText(t, c.admin(`kubectl get configmap after-the-backup -o yaml`), "state: kept")
-	c.record("the handbook restored that snapshot in %.0f s, with a ConfigMap that is newer than the last backup", c.awaitWrites().Sub(started).Seconds())
+	c.record("the handbook restored that snapshot in %.0f s, with a ConfigMap that is newer than the last backup",
+		c.awaitWrites().Sub(started).Seconds())
 
-	// Step 7. One old member alone has no quorum.
+	// Follow step 7. An old member cannot form a quorum on its own.
 	for _, node := range []int{2, 3} {
 		c.powerOn(node)
 		c.await("the old member runs", patience, func() error {
@@ -243,7 +245,7 @@ func twoNodesAreLost(t *testing.T, c *cluster) {
 	c.record("both nodes rejoined")
 }
 
-// expectHighestRevision checks that the handbook's list of candidates allows the choice of a file.
+// expectHighestRevision checks that file has the highest revision in the handbook's list of candidates.
 func expectHighestRevision(t *testing.T, candidates, file string) {
 	t.Helper()
 
@@ -265,12 +267,12 @@ func expectText(t *testing.T, output string, texts ...string) {
 
 	for _, text := range texts {
 		if !strings.Contains(output, text) {
-			t.Fatalf("the output lacks %q:\n%s", text, output)
+			t.Fatalf("the output does not contain %q:\n%s", text, output)
 		}
 	}
 }
 
-// onNode is root in a shell that has the functions of the runbooks.
+// onNode is like root, but first defines the shell functions from the runbooks.
 func (c *cluster) onNode(node int, script string) string {
 	c.t.Helper()
 
@@ -279,7 +281,7 @@ func (c *cluster) onNode(node int, script string) string {
 	return output
 }
 
-// onTerminal returns a command that runs shell text on a terminal, and answers one question with y.
+// onTerminal returns a command that runs a script in a terminal and answers one prompt with y.
 func onTerminal(script string) string {
 	return `work=$(mktemp -d)
 trap 'rm -r "$work"' EXIT
@@ -293,7 +295,7 @@ answer() {
 answer | work=$work script -qfe -c 'bash -e "$work/commands"; status=$?; touch "$work/ended"; exit $status' "$work/screen"`
 }
 
-// awaitWrites returns the time at which kubectl create has succeeded.
+// awaitWrites waits until kubectl create succeeds and returns that time.
 func (c *cluster) awaitWrites() time.Time {
 	c.t.Helper()
 
@@ -301,13 +303,17 @@ func (c *cluster) awaitWrites() time.Time {
 	return time.Now()
 }
 
-// kind is what a flood creates: the path of a resource, and an object with verbs for its name and payload.
-type kind struct{ path, object string }
+// kind is the type of object that a flood creates.
+type kind struct {
+	path   string // API path of the resource
+	object string // format string that takes the name and the payload
+}
 
 var (
 	event = kind{
-		path:   "/api/v1/namespaces/ci/events",
-		object: `{"metadata": {"name": %q}, "involvedObject": {"kind": "Pod", "namespace": "ci", "name": "job"}, "reason": "BackOff", "message": %q}`,
+		path: "/api/v1/namespaces/ci/events",
+		object: `{"metadata": {"name": %q}, "involvedObject": {"kind": "Pod", "namespace": "ci", "name": "job"}, ` +
+			`"reason": "BackOff", "message": %q}`,
 	}
 	report = kind{
 		path:   "/apis/example.com/v1/namespaces/ci/reports",
@@ -317,7 +323,7 @@ var (
 
 var errNoSpace = errors.New("database space exceeded")
 
-// flood creates objects in the namespace ci through the API server of cp1, one after the other.
+// flood creates objects in the ci namespace, one at a time, through cp1's API server.
 type flood struct {
 	c       *cluster
 	kind    kind
@@ -328,7 +334,7 @@ type flood struct {
 func (c *cluster) newFlood(k kind) *flood {
 	c.admin(`kubectl create namespace ci`)
 
-	// kubeadm makes this certificate a cluster administrator.
+	// kubeadm grants this certificate cluster-admin privileges.
 	pki := filepath.Join(c.dir, "nodes/cp1/etc/upper/kubernetes/pki")
 	certificate, err := tls.LoadX509KeyPair(pki+"/apiserver-kubelet-client.crt", pki+"/apiserver-kubelet-client.key")
 	c.check(err)
@@ -337,19 +343,12 @@ func (c *cluster) newFlood(k kind) *flood {
 
 	config := &tls.Config{Certificates: []tls.Certificate{certificate}, RootCAs: x509.NewCertPool()}
 	config.RootCAs.AppendCertsFromPEM(ca)
-	dial := func(ctx context.Context, network, address string) (conn net.Conn, err error) {
-		err = c.inNetwork(func() error {
-			conn, err = new(net.Dialer).DialContext(ctx, network, address)
-			return err
-		})
-		return conn, err
-	}
 
-	transport := &http.Transport{TLSClientConfig: config, DialContext: dial}
+	transport := &http.Transport{TLSClientConfig: config, DialContext: c.dial}
 	return &flood{c: c, kind: k, client: &http.Client{Timeout: time.Minute, Transport: transport}}
 }
 
-// fill writes until etcd is full, and returns the time of the first write that it rejected for that.
+// fill writes until etcd is full and returns the time of the first write that was rejected for lack of space.
 func (f *flood) fill() time.Time {
 	f.write(math.MaxInt)
 	rejected := time.Now()
@@ -362,8 +361,8 @@ func (f *flood) fill() time.Time {
 	return rejected
 }
 
-// write creates objects until there are this many, or etcd is full. It outlasts other errors, such
-// as those during an election.
+// write creates objects until there are total objects or etcd is full. It retries after other
+// errors, such as those during a leader election.
 func (f *flood) write(total int) {
 	f.c.await("the objects are written", patience, func() error {
 		for f.written < total {
@@ -384,7 +383,8 @@ func (f *flood) write(total int) {
 
 func (f *flood) create() error {
 	object := fmt.Sprintf(f.kind.object, strings.ToLower(rand.Text()), strings.Repeat("x", payloadBytes))
-	request, err := http.NewRequestWithContext(f.c.ctx, http.MethodPost, "https://10.0.0.1:6443"+f.kind.path, strings.NewReader(object))
+	address := "https://10.0.0.1:6443" + f.kind.path
+	request, err := http.NewRequestWithContext(f.c.ctx, http.MethodPost, address, strings.NewReader(object))
 	if err != nil {
 		return err
 	}
@@ -396,15 +396,15 @@ func (f *flood) create() error {
 	}
 	defer response.Body.Close()
 
-	answer, err := io.ReadAll(response.Body)
+	body, err := io.ReadAll(response.Body)
 	switch {
 	case err != nil:
 		return err
 	case response.StatusCode == http.StatusCreated:
 		return nil
-	case strings.Contains(string(answer), errNoSpace.Error()):
+	case strings.Contains(string(body), errNoSpace.Error()):
 		return errNoSpace
 	default:
-		return fmt.Errorf("%s: %.300s", response.Status, answer)
+		return fmt.Errorf("%s: %.300s", response.Status, body)
 	}
 }

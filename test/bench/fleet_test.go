@@ -21,20 +21,31 @@ import (
 
 const scrapeInterval = 30 * time.Second
 
-// BenchmarkExporterFleet monitors the same three members under many names. A tenth of the clusters
-// are dead: half of those refuse connections, and half never answer.
+// BenchmarkExporterFleet monitors the same three members under many cluster names. One in ten
+// clusters is down: half of those refuse connections, and the other half never respond.
 func BenchmarkExporterFleet(b *testing.B) {
 	l := startLab(b, lab.LoadOptions{Keys: 2000, Events: 3000})
 
 	for _, size := range []struct {
 		clusters  int
 		keyCounts bool
-	}{{clusters: 1}, {clusters: 10}, {clusters: 100}, {clusters: 1000}, {clusters: 1000, keyCounts: true}} {
+	}{
+		{clusters: 1},
+		{clusters: 10},
+		{clusters: 100},
+		{clusters: 1000},
+		{clusters: 1000, keyCounts: true},
+	} {
 		b.Run(fmt.Sprintf("clusters=%d/key-counts=%t", size.clusters, size.keyCounts), func(b *testing.B) {
-			args := []string{"--config.file=" + writeClusterFiles(b, l, size.clusters), "--web.listen-address=127.0.0.1:0", "--web.enable-pprof"}
+			args := []string{
+				"--config.file=" + writeClusterFiles(b, l, size.clusters),
+				"--web.listen-address=127.0.0.1:0",
+				"--web.enable-pprof",
+			}
 			if !size.keyCounts {
 				args = append(args, "--no-collector.keyspace")
 			}
+
 			for b.Loop() {
 				measureExporterFleet(b, size.clusters, args)
 			}
@@ -42,7 +53,8 @@ func BenchmarkExporterFleet(b *testing.B) {
 	}
 }
 
-// tenantName returns the name of a cluster. Every tenth is dead: it refuses connections, or it hangs.
+// tenantName returns the name of cluster i. The name indicates whether the cluster is live, refuses
+// connections or hangs.
 func tenantName(i int) string {
 	switch i % 20 {
 	case 9:
@@ -54,7 +66,7 @@ func tenantName(i int) string {
 	}
 }
 
-// tenantEndpoints returns the endpoints of each cluster. All that are alive have those of l.
+// tenantEndpoints returns the endpoints of each cluster. All live clusters use l's endpoints.
 func tenantEndpoints(b *testing.B, l *lab.Lab, clusters int) [][]string {
 	b.Helper()
 	var refusing, hanging []string
@@ -84,7 +96,7 @@ func tenantEndpoints(b *testing.B, l *lab.Lab, clusters int) [][]string {
 	return all
 }
 
-// writeClusterFiles writes a file for each cluster, and returns the configuration file.
+// writeClusterFiles writes one file per cluster and returns the path of the main configuration file.
 func writeClusterFiles(b *testing.B, l *lab.Lab, clusters int) string {
 	b.Helper()
 	dir := b.TempDir()
@@ -99,13 +111,13 @@ func writeClusterFiles(b *testing.B, l *lab.Lab, clusters int) string {
 	return file
 }
 
-// probeResults counts the answers of /probe.
+// probeResults counts the responses from /probe.
 type probeResults struct {
 	mu         sync.Mutex
 	probes     int
-	unmeasured int          // without the state of the endpoints
-	wrong      int          // with a healthy member as down or unhealthy
-	scraped    map[int]bool // clusters with an answer that is neither
+	unmeasured int          // responses without any endpoint state
+	wrong      int          // responses that report a healthy member as down or unhealthy
+	scraped    map[int]bool // clusters with at least one correct response
 }
 
 func (r *probeResults) add(cluster int, body string) {
@@ -125,6 +137,7 @@ func (r *probeResults) add(cluster int, body string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.probes++
+
 	switch {
 	case up+down == 0:
 		r.unmeasured++
@@ -141,8 +154,8 @@ func (r *probeResults) counts() (probes, unmeasured, scraped int) {
 	return r.probes, r.unmeasured, len(r.scraped)
 }
 
-// probeForever scrapes a cluster as Prometheus does: at its offset in each interval, with gzip,
-// over a connection of its own.
+// probeForever scrapes a cluster the way Prometheus does: at a fixed offset in each interval, with
+// gzip, and over its own connection.
 func probeForever(ctx context.Context, url string, cluster int, offset time.Duration, results *probeResults) {
 	client := &http.Client{Transport: &http.Transport{}, Timeout: 10 * time.Second}
 	defer client.CloseIdleConnections()
@@ -160,6 +173,7 @@ func probeForever(ctx context.Context, url string, cluster int, offset time.Dura
 			body, _ = io.ReadAll(response.Body)
 			_ = response.Body.Close()
 		}
+
 		if ctx.Err() == nil {
 			results.add(cluster, string(body))
 		}
@@ -179,7 +193,8 @@ func measureExporterFleet(b *testing.B, clusters int, args []string) {
 	results := &probeResults{scraped: map[int]bool{}}
 	var scrapers sync.WaitGroup
 	for i := range clusters {
-		offset := scrapeInterval * time.Duration(i*7%clusters) / time.Duration(clusters) // not in the order of the start
+		// Scrape the clusters in a different order than they were started in.
+		offset := scrapeInterval * time.Duration(i*7%clusters) / time.Duration(clusters)
 		scrapers.Go(func() { probeForever(ctx, e.URL, i, offset, results) })
 	}
 
@@ -191,18 +206,21 @@ func measureExporterFleet(b *testing.B, clusters int, args []string) {
 	}))
 	b.ReportMetric(time.Since(start).Seconds(), "s-until-all-scraped")
 
-	// All CPU time counts, also that between the probes.
+	// Count all CPU time, including the time between probes.
 	time.Sleep(scrapeInterval)
 	cpu := cpuSeconds(e.Process.Process.Pid)
 	probes, unmeasured, _ := results.counts()
+
 	var memory float64
 	for range 12 {
 		time.Sleep(scrapeInterval / 6)
 		memory = max(memory, scrape(b, http.DefaultClient, e.URL)["process_resident_memory_bytes"])
 	}
+
 	cpu = cpuSeconds(e.Process.Process.Pid) - cpu
 	probesAfter, unmeasuredAfter, _ := results.counts()
 	own := scrape(b, http.DefaultClient, e.URL)
+
 	stop()
 	scrapers.Wait()
 

@@ -16,8 +16,8 @@ import (
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-// BenchmarkMoveLeader measures what clients see while the leader is defragmented. Each iteration
-// does it once in place, and once after a transfer of the leadership.
+// BenchmarkMoveLeader measures the impact on clients while the leader is defragmented. Each iteration
+// defragments the leader once in place and once after transferring leadership.
 func BenchmarkMoveLeader(b *testing.B) {
 	for _, version := range []string{"3.5.35", "3.6.16", "3.7.3"} {
 		b.Run(version, func(b *testing.B) {
@@ -44,7 +44,7 @@ func BenchmarkMoveLeader(b *testing.B) {
 	}
 }
 
-// leaderTrial collects the results of one way to defragment the leader.
+// leaderTrial collects the results for one way of defragmenting the leader.
 type leaderTrial struct {
 	move bool
 
@@ -52,7 +52,7 @@ type leaderTrial struct {
 	putsToOthers requests
 	putsToAll    requests
 	renewals     requests // through the other members
-	expired      int      // leases of 5 s that a client kept alive through the other members
+	expired      int      // 5-second leases that expired despite keepalives through the other members
 }
 
 func (t *leaderTrial) String() string {
@@ -64,6 +64,7 @@ func (t *leaderTrial) run(b *testing.B, l *lab.Lab) {
 	ctx := b.Context()
 	index, err := l.Leader(ctx)
 	must(b, err)
+
 	leaderURL := l.Member(index).ClientURL()
 	leader := connect(b, l, leaderURL)
 	others := connect(b, l, slices.Delete(l.Endpoints(), index, index+1)...)
@@ -73,6 +74,7 @@ func (t *leaderTrial) run(b *testing.B, l *lab.Lab) {
 	must(b, err)
 	short, err := others.Grant(ctx, 5)
 	must(b, err)
+
 	sending, stop := context.WithCancel(ctx)
 	defer stop()
 	_, err = others.KeepAlive(sending, short.ID)
@@ -82,6 +84,7 @@ func (t *leaderTrial) run(b *testing.B, l *lab.Lab) {
 		_, err := others.KeepAliveOnce(ctx, long.ID)
 		return err
 	}
+
 	var clients sync.WaitGroup
 	clients.Go(func() { t.putsToOthers.send(sending, 50, putter(others)) })
 	clients.Go(func() { t.putsToAll.send(sending, 50, putter(all)) })
@@ -92,6 +95,7 @@ func (t *leaderTrial) run(b *testing.B, l *lab.Lab) {
 		_, err := leader.MoveLeader(ctx, l.Member((index+1)%3).ID())
 		must(b, err)
 	}
+
 	begun := time.Now()
 	_, err = leader.Defragment(ctx, leaderURL)
 	must(b, err)
@@ -111,6 +115,7 @@ func (t *leaderTrial) run(b *testing.B, l *lab.Lab) {
 func connect(b *testing.B, l *lab.Lab, endpoints ...string) *clientv3.Client {
 	tls, err := l.TLSConfig()
 	must(b, err)
+
 	client, err := clientv3.New(clientv3.Config{Endpoints: endpoints, TLS: tls, Logger: zap.NewNop()})
 	must(b, err)
 	b.Cleanup(func() { client.Close() })
@@ -125,14 +130,14 @@ func putter(client *clientv3.Client) func(context.Context) error {
 	}
 }
 
-// requests has the outcomes of requests with a timeout of 5 s.
+// requests collects the outcomes of requests that have a 5-second timeout.
 type requests struct {
 	mu     sync.Mutex
-	took   []time.Duration // also of those that failed
+	took   []time.Duration // includes failed requests
 	failed int
 }
 
-// send starts requests at a fixed rate until ctx ends, whether or not the earlier ones were answered.
+// send starts requests at a fixed rate until ctx is canceled, without waiting for earlier responses.
 func (r *requests) send(ctx context.Context, perSecond int, request func(context.Context) error) {
 	var open sync.WaitGroup
 	defer open.Wait()
@@ -141,6 +146,7 @@ func (r *requests) send(ctx context.Context, perSecond int, request func(context
 		open.Go(func() {
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 			defer cancel()
+
 			begun := time.Now()
 			err := request(ctx)
 
@@ -157,5 +163,6 @@ func (r *requests) send(ctx context.Context, perSecond int, request func(context
 func (r *requests) String() string {
 	slices.Sort(r.took)
 	n := len(r.took)
-	return fmt.Sprintf("%d of %d failed, median %s, p99 %s, max %s", r.failed, n, r.took[n/2], r.took[n*99/100], r.took[n-1])
+	return fmt.Sprintf("%d of %d failed, median %s, p99 %s, max %s",
+		r.failed, n, r.took[n/2], r.took[n*99/100], r.took[n-1])
 }

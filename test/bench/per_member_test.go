@@ -16,8 +16,8 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-// BenchmarkPerMember measures what the programs cost three otherwise idle members in a minute, by
-// the members' own counters. Run it with -benchtime=1x.
+// BenchmarkPerMember measures the load per minute that the exporter and the remediator put on three
+// otherwise idle members, using the members' own counters. Run it with -benchtime=1x.
 func BenchmarkPerMember(b *testing.B) {
 	const (
 		warmUp         = 20 * time.Second
@@ -28,6 +28,7 @@ func BenchmarkPerMember(b *testing.B) {
 	tls, err := l.TLSConfig()
 	must(b, err)
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: tls}}
+
 	counters := func() map[string]float64 {
 		total := map[string]float64{}
 		for _, m := range l.Members() {
@@ -56,7 +57,8 @@ func BenchmarkPerMember(b *testing.B) {
 		b.Run(setup.name, func(b *testing.B) {
 			var programs []*stack.Program
 			for _, m := range l.Members()[:setup.count] {
-				flags := []string{"--config.file=" + writeNodeConfig(b, l, m, setup.perMember), "--web.listen-address=127.0.0.1:0"}
+				file := writeNodeConfig(b, l, m, setup.perMember)
+				flags := []string{"--config.file=" + file, "--web.listen-address=127.0.0.1:0"}
 				p, err := stack.StartProgram(b.Context(), setup.program, append(setup.args, flags...)...)
 				must(b, err)
 				b.Cleanup(func() { must(b, p.Stop()) })
@@ -77,7 +79,7 @@ func BenchmarkPerMember(b *testing.B) {
 			after := counters()
 
 			const metricsReads = "promhttp_metric_handler_requests_total"
-			after[metricsReads] -= float64(len(l.Members())) // our own
+			after[metricsReads] -= float64(len(l.Members())) // exclude the benchmark's own scrapes
 			for unit, name := range map[string]string{
 				"requests/min":      "grpc_server_started_total",
 				"sent-bytes/min":    "etcd_network_client_grpc_sent_bytes_total",
@@ -90,12 +92,16 @@ func BenchmarkPerMember(b *testing.B) {
 	}
 }
 
-// writeNodeConfig writes the configuration for the host of a member, with the policies of the chart.
+// writeNodeConfig writes the configuration for a member's host, using the chart's policies.
 func writeNodeConfig(b *testing.B, l *lab.Lab, m *lab.Member, perMember bool) (file string) {
-	text, err := yaml.Marshal(map[string]any{"remediation": map[string]any{"state_dir": "state", "policies": shippedPolicies(b)}})
+	text, err := yaml.Marshal(map[string]any{
+		"remediation": map[string]any{"state_dir": "state", "policies": shippedPolicies(b)},
+	})
 	must(b, err)
-	text = fmt.Appendf(text, "clusters: [{name: prod, endpoints: [%q], discover: true, exporter_per_member: %t, tls: {ca_file: %q, cert_file: %q, key_file: %q}}]\n",
-		m.ClientURL(), perMember, l.CAFile(), l.ClientCert(), l.ClientKey())
+
+	const clusters = "clusters: [{name: prod, endpoints: [%q], discover: true, exporter_per_member: %t, " +
+		"tls: {ca_file: %q, cert_file: %q, key_file: %q}}]\n"
+	text = fmt.Appendf(text, clusters, m.ClientURL(), perMember, l.CAFile(), l.ClientCert(), l.ClientKey())
 
 	file = filepath.Join(b.TempDir(), "etcdops.yml")
 	must(b, os.WriteFile(file, text, 0o600))

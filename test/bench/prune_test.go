@@ -25,8 +25,8 @@ import (
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-// BenchmarkPrune deletes some of many old events in 10,000 namespaces, while a client writes 200 keys per
-// second and another one watches the events.
+// BenchmarkPrune deletes a tenth of the old events in 10,000 namespaces while one client writes 200
+// keys per second and another watches the events.
 func BenchmarkPrune(b *testing.B) {
 	for _, events := range []int{1_000_000, 5_000_000} {
 		b.Run(fmt.Sprintf("events=%d", events), func(b *testing.B) { prune(b, events, events/10) })
@@ -35,10 +35,12 @@ func BenchmarkPrune(b *testing.B) {
 
 func prune(b *testing.B, events, pruned int) {
 	const namespaces = 10_000
+
 	l := startLab(b, lab.LoadOptions{Keys: 1000})
 	client, err := l.Client()
 	must(b, err)
 	must(b, loadEvents(b.Context(), client, events, namespaces, 2*time.Hour))
+
 	file, err := l.WriteConfig(nil)
 	must(b, err)
 	text, err := os.ReadFile(file)
@@ -47,7 +49,12 @@ func prune(b *testing.B, events, pruned int) {
 	must(b, os.WriteFile(file, fmt.Appendf(text, `remediation:
   state_dir: state
   policies:
-    - {name: flood, action: prune_events, clusters: [lab], stable_for: 1s, require_snapshot: "off", prune_events: {prefix: /registry/events/, max_keys: %d}}
+    - name: flood
+      action: prune_events
+      clusters: [lab]
+      stable_for: 1s
+      require_snapshot: "off"
+      prune_events: {prefix: /registry/events/, max_keys: %d}
 `, pruned), 0o600))
 
 	p99 := func(do func()) float64 {
@@ -62,27 +69,34 @@ func prune(b *testing.B, events, pruned int) {
 
 	watching, stop := context.WithCancel(b.Context())
 	defer stop()
-	deleted, watched := 0, make(chan error, 1)
+
+	deleted := 0
+	watched := make(chan error, 1)
 	go func() {
 		for r := range client.Watch(watching, "/registry/events/", clientv3.WithPrefix()) {
-			if deleted += len(r.Events); r.Err() != nil || deleted >= pruned {
+			deleted += len(r.Events)
+			if r.Err() != nil || deleted >= pruned {
 				watched <- r.Err()
 				return
 			}
 		}
 	}()
+
 	var run remediate.Run
-	command := exec.CommandContext(b.Context(), remediator, "run", "prune_events", "--yes", "--output=json", "--config.file="+file)
+	command := exec.CommandContext(b.Context(), remediator,
+		"run", "prune_events", "--yes", "--output=json", "--config.file="+file)
 	busy := p99(func() {
 		output, err := command.Output()
 		must(b, err, json.Unmarshal(output, &run))
 	})
+
 	select {
 	case err := <-watched:
 		must(b, err)
 	case <-time.After(time.Minute):
 		b.Fatalf("the watch received %d of %d deletes", deleted, run.Pruned())
 	}
+
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(float64(run.Pruned())/run.FinishedAt.Sub(run.StartedAt).Seconds(), "keys/s")
 	b.ReportMetric(idle, "write-p99-ms-idle")
@@ -90,31 +104,43 @@ func prune(b *testing.B, events, pruned int) {
 	b.ReportMetric(float64(command.ProcessState.SysUsage().(*syscall.Rusage).Maxrss)/1e3, "MB")
 }
 
-// loadEvents writes events of an age.
+// loadEvents writes events of the given age, spread across namespaces.
 func loadEvents(ctx context.Context, client *clientv3.Client, events, namespaces int, age time.Duration) error {
 	const batch = 100
+
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(8)
+
 	for first := 0; first < events && ctx.Err() == nil; first += batch {
 		group.Go(func() error {
 			var ops []clientv3.Op
 			for i := first; i < first+batch; i++ {
-				e := kubernetes.Event{Namespace: fmt.Sprintf("team-%d", i%namespaces), Name: fmt.Sprintf("web-%d.17c", i), Reason: strings.Repeat("x", 100), Component: "kubelet", Changed: time.Now().Add(-age)}
+				e := kubernetes.Event{
+					Namespace: fmt.Sprintf("team-%d", i%namespaces),
+					Name:      fmt.Sprintf("web-%d.17c", i),
+					Reason:    strings.Repeat("x", 100),
+					Component: "kubelet",
+					Changed:   time.Now().Add(-age),
+				}
 				value, err := kubernetestest.Event(e)
 				if err != nil {
 					return err
 				}
+
 				ops = append(ops, clientv3.OpPut("/registry/events/"+e.Namespace+"/"+e.Name, string(value)))
 				if i < namespaces {
 					ops[len(ops)-1] = clientv3.OpPut("/registry/namespaces/"+e.Namespace, "v")
 				}
 			}
+
+			// Retry a few times, because etcd may be overloaded.
 			_, err := client.Txn(ctx).Then(ops...).Commit()
-			for attempt := 0; attempt < 5 && err != nil && !errors.Is(err, rpctypes.ErrNoSpace); attempt++ { // etcd may be overloaded
+			for attempt := 0; attempt < 5 && err != nil && !errors.Is(err, rpctypes.ErrNoSpace); attempt++ {
 				_, err = client.Txn(ctx).Then(ops...).Commit()
 			}
 			return err
 		})
 	}
+
 	return group.Wait()
 }

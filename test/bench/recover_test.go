@@ -31,15 +31,15 @@ const smallQuota = 64 << 20
 
 var fsync = flag.Bool("fsync", true, "let the members sync to disk during recoveries")
 
-// scenario is a way to get the NOSPACE alarm.
+// scenario is one way to trigger the NOSPACE alarm.
 type scenario struct {
 	name    string
-	members int // 0: three
+	members int // defaults to three
 	quota   int64
-	fill    func(*outage) error     // writes until etcd refuses
-	fault   func(*lab.Member) error // hits a follower after the alarm
-	prune   bool                    // only deleting events helps
-	refill  bool                    // the second of two outages is measured
+	fill    func(*outage) error     // writes until etcd rejects a write
+	fault   func(*lab.Member) error // applied to a follower after the alarm is raised
+	prune   bool                    // recovery requires deleting events
+	refill  bool                    // measure the second of two outages
 }
 
 // BenchmarkRecover measures the time from an alert or a command to the first accepted write. Each
@@ -64,7 +64,7 @@ func BenchmarkRecover(b *testing.B) {
 	}
 }
 
-// BenchmarkCannotHelp measures the time until the remediator names what fills the database.
+// BenchmarkCannotHelp measures the time until the remediator reports what is filling the database.
 func BenchmarkCannotHelp(b *testing.B) {
 	const diagnosis = "reports.example.com, mostly in namespace ci"
 	s := scenario{quota: smallQuota, fill: (*outage).writeReports}
@@ -92,7 +92,8 @@ func BenchmarkCannotHelp(b *testing.B) {
 		o := startOutage(b, s)
 
 		begun := time.Now()
-		output, _ := o.command(remediator, "run", "recover_space", "--yes", "--accept-unknown-disk", "--prune-events").CombinedOutput()
+		command := o.command(remediator, "run", "recover_space", "--yes", "--accept-unknown-disk", "--prune-events")
+		output, _ := command.CombinedOutput()
 		b.ReportMetric(time.Since(begun).Seconds(), "s")
 
 		b.Logf("%s", output)
@@ -130,12 +131,12 @@ func BenchmarkFirstDefrag(b *testing.B) {
 	}
 }
 
-// outage is a cluster with the NOSPACE alarm.
+// outage is a cluster with an active NOSPACE alarm.
 type outage struct {
 	scenario
 	b         *testing.B
 	lab       *lab.Lab
-	endpoints []string // of the members that answer
+	endpoints []string // only the members that respond
 	client    *clientv3.Client
 }
 
@@ -143,6 +144,7 @@ func startOutage(b *testing.B, s scenario) *outage {
 	l := startMembers(b, lab.Options{Version: version, Members: s.members, QuotaBytes: s.quota, Fsync: *fsync})
 	o := &outage{scenario: s, b: b, lab: l, endpoints: l.Endpoints(), client: connect(b, l, l.Endpoints()...)}
 	b.Cleanup(func() { reportLoad(b) })
+
 	o.fillUp()
 	must(b, l.WaitReady(b.Context()))
 
@@ -162,7 +164,7 @@ func (o *outage) fillUp() {
 	}
 }
 
-// writeHistory rewrites objects that take about a tenth of the quota.
+// writeHistory keeps rewriting a set of objects that takes up about a tenth of the quota.
 func (o *outage) writeHistory() error {
 	for {
 		if err := o.lab.Load(o.b.Context(), lab.LoadOptions{Keys: int(o.quota / 50_000)}); err != nil {
@@ -184,18 +186,23 @@ func (o *outage) writeEvents() error {
 }
 
 func (o *outage) writeReports() error {
-	err := errors.Join(o.lab.Load(o.b.Context(), lab.LoadOptions{Keys: 1500}), loadEvents(o.b.Context(), o.client, 3000, 20, 0))
+	err := errors.Join(
+		o.lab.Load(o.b.Context(), lab.LoadOptions{Keys: 1500}),
+		loadEvents(o.b.Context(), o.client, 3000, 20, 0),
+	)
+
 	for i := 0; err == nil; i++ {
-		_, err = o.client.Put(o.b.Context(), fmt.Sprintf("/registry/example.com/reports/ci/r%d", i), strings.Repeat("x", 100_000))
+		key := fmt.Sprintf("/registry/example.com/reports/ci/r%d", i)
+		_, err = o.client.Put(o.b.Context(), key, strings.Repeat("x", 100_000))
 	}
 	return err
 }
 
 func (o *outage) revision() int64 {
 	must(o.b, o.lab.WaitReady(o.b.Context()))
-	answer, err := o.client.Get(o.b.Context(), "health")
+	response, err := o.client.Get(o.b.Context(), "health")
 	must(o.b, err)
-	return answer.Header.Revision
+	return response.Header.Revision
 }
 
 func (o *outage) recoverByAlert() {
@@ -244,11 +251,11 @@ func (o *outage) recoverByCommand() {
 	}
 }
 
-// recoverByEtcdctl does what a person does who knows the cause, and which members answer.
+// recoverByEtcdctl recovers manually, like an operator who knows the cause and which members are up.
 func (o *outage) recoverByEtcdctl() {
 	program := etcdctlPath(o.b)
 	etcdctl := func(args ...string) {
-		// Errors are only logged: a large delete times out and still completes, and there may be nothing to compact.
+		// Ignore errors. A large delete times out but still completes, and there may be nothing to compact.
 		output, _ := o.command(program, append(args, "--command-timeout=10m")...).CombinedOutput()
 		o.b.Logf("%s", output)
 	}
@@ -265,8 +272,8 @@ func (o *outage) recoverByEtcdctl() {
 	o.b.ReportMetric(time.Since(begun).Seconds(), "s")
 }
 
-// awaitWrite returns the seconds from begun to the first accepted write. It reports the peak memory
-// of the process that recovers.
+// awaitWrite returns the seconds from begun until the first accepted write. It also reports the peak
+// memory of the process that performs the recovery.
 func (o *outage) awaitWrite(begun time.Time, process *child.Process) float64 {
 	patience := 2*time.Minute + time.Duration(o.quota>>30)*10*time.Minute
 	for {
@@ -279,6 +286,7 @@ func (o *outage) awaitWrite(begun time.Time, process *child.Process) float64 {
 		if err == nil {
 			return time.Since(begun).Seconds()
 		}
+
 		if ended || time.Since(begun) > patience {
 			o.b.Fatalf("writes are still failing after %s: %v", time.Since(begun), err)
 		}
@@ -286,7 +294,7 @@ func (o *outage) awaitWrite(begun time.Time, process *child.Process) float64 {
 	}
 }
 
-// command returns a command that finds the cluster through etcdctl's variables.
+// command returns a command that connects to the cluster through etcdctl's environment variables.
 func (o *outage) command(program string, args ...string) *exec.Cmd {
 	command := exec.CommandContext(o.b.Context(), program, args...)
 	command.Env = []string{
@@ -298,7 +306,7 @@ func (o *outage) command(program string, args ...string) *exec.Cmd {
 	return command
 }
 
-// serve starts a remediator with the policies that are shipped for kubeadm.
+// serve starts a remediator with the Helm chart's policies.
 func (o *outage) serve() *stack.Program {
 	tls := map[string]string{"ca_file": o.lab.CAFile(), "cert_file": o.lab.ClientCert(), "key_file": o.lab.ClientKey()}
 	config := map[string]any{
@@ -327,7 +335,8 @@ func (o *outage) notify(server *stack.Program, alert string) {
 
 func postAlerts(b *testing.B, server *stack.Program, alerts ...string) {
 	message := `{"version":"4","alerts":[` + strings.Join(alerts, ",") + `]}`
-	request, err := http.NewRequestWithContext(b.Context(), http.MethodPost, server.URL+"/api/v1/alerts", strings.NewReader(message))
+	url := server.URL + "/api/v1/alerts"
+	request, err := http.NewRequestWithContext(b.Context(), http.MethodPost, url, strings.NewReader(message))
 	must(b, err)
 	request.Header.Set("Content-Type", "application/json")
 
@@ -335,7 +344,7 @@ func postAlerts(b *testing.B, server *stack.Program, alerts ...string) {
 	must(b, err)
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		b.Fatalf("the webhook answers %s", response.Status)
+		b.Fatalf("the webhook returned %s", response.Status)
 	}
 }
 
@@ -345,14 +354,14 @@ func etcdctlPath(b *testing.B) string {
 	return program
 }
 
-// reportPeakMemory reports the largest resident size that a process has had, if it still runs.
+// reportPeakMemory reports a process's peak resident set size, if the process is still running.
 func reportPeakMemory(b *testing.B, pid int) {
 	if peak := peakBytes(pid); peak > 0 {
 		b.ReportMetric(peak/1e6, "MB")
 	}
 }
 
-// peakBytes returns the largest resident size that a process has had; 0 if it has ended.
+// peakBytes returns a process's peak resident set size, or 0 if the process has exited.
 func peakBytes(pid int) float64 {
 	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	_, peak, _ := strings.Cut(string(status), "VmHWM:")
@@ -362,7 +371,7 @@ func peakBytes(pid int) float64 {
 	return kibibytes * 1024
 }
 
-// reportLoad reports the host's load average of the last minute, instead of a time that includes the setup.
+// reportLoad reports the host's one-minute load average. It suppresses ns/op, which would include the setup.
 func reportLoad(b *testing.B) {
 	text, err := os.ReadFile("/proc/loadavg")
 	must(b, err)

@@ -20,9 +20,9 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-// BenchmarkRemediatorFleet measures serve with the shipped policies as dry runs on 100 clusters, which
-// are three members under 90 names, and 10 dead clusters. Two alerts fire for each of them, and then
-// one more cluster has to be recovered from NOSPACE. Run it with -benchtime=1x.
+// BenchmarkRemediatorFleet measures `serve` with the shipped policies in dry-run mode on 100 clusters:
+// the same three members under 90 names, and 10 clusters that are down. Two alerts fire for each
+// cluster, and then one more cluster has to be recovered from NOSPACE. Run it with -benchtime=1x.
 func BenchmarkRemediatorFleet(b *testing.B) {
 	const (
 		tenants = 100
@@ -57,7 +57,7 @@ func BenchmarkRemediatorFleet(b *testing.B) {
 	defer func() { must(b, server.Kill()) }()
 	b.ReportMetric(time.Since(started).Seconds(), "s-to-listen")
 
-	// scrapeUntil scrapes every 30 seconds, and returns the share of a core since its last call.
+	// scrapeUntil scrapes every 30 seconds and returns the average cores used since its last call.
 	var (
 		metrics map[string]float64
 		slowest time.Duration
@@ -84,6 +84,7 @@ func BenchmarkRemediatorFleet(b *testing.B) {
 	for i := range tenants {
 		alerts = append(alerts, firing("EtcdFragmented", tenantName(i)), firing("EtcdQuotaLow", tenantName(i)))
 	}
+
 	alerted := time.Now()
 	postAlerts(b, server, alerts...)
 	postAlerts(b, server, firing("EtcdAlarmNoSpace", "prod"))
@@ -100,15 +101,16 @@ func BenchmarkRemediatorFleet(b *testing.B) {
 	falselyDown := strings.Count(server.Log(), `msg="endpoint is down" cluster=tenant-live`)
 	b.ReportMetric(float64(falselyDown), "falsely-down")
 
-	// A benchmark that fails prints no metrics.
+	// A failed benchmark prints no metrics, so the message repeats them.
 	if max(starting, alerting) > maxCores || peak > maxBytes || recovery > maxRecovery.Seconds() {
-		b.Errorf("%.2f cores at the start and %.2f with alerts, %.0f MB and a recovery in %.1f s, want at most %.2f cores, %.0f MB and %s",
+		b.Errorf("%.2f cores at the start and %.2f with alerts, %.0f MB and a recovery in %.1f s, "+
+			"want at most %.2f cores, %.0f MB and %s",
 			starting, alerting, peak/1e6, recovery, maxCores, maxBytes/1e6, maxRecovery)
 	}
 }
 
-// writeTenants writes the configuration that is shipped for kubeadm, with a file for each tenant and
-// a dry run of each policy for them.
+// writeTenants writes a configuration with the Helm chart's policies, one cluster file per tenant,
+// and a dry-run copy of each policy for the tenants.
 func writeTenants(b *testing.B, shared, prod *lab.Lab, tenants int) (file string) {
 	dir := b.TempDir()
 	write := func(name string, value any) {
@@ -145,10 +147,11 @@ func firing(alert, cluster string) string {
 	return fmt.Sprintf(`{"status":"firing","labels":{"alertname":%q,"severity":"critical","cluster":%q}}`, alert, cluster)
 }
 
-// shippedPolicies returns the policies of the Helm chart, for the cluster prod.
+// shippedPolicies returns the Helm chart's policies, applied to the prod cluster.
 func shippedPolicies(b *testing.B) []map[string]any {
 	text, err := os.ReadFile("../../deploy/helm/etcdops/values.yaml")
 	must(b, err)
+
 	var values struct {
 		Remediator struct {
 			Policies map[string]map[string]any `json:"policies"`

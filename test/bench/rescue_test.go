@@ -20,8 +20,8 @@ const quorumLost = "EtcdQuorumLost"
 // rescueLoad fills a database with at least 100 MB.
 var rescueLoad = lab.LoadOptions{Keys: 70_000, ValueBytes: 1000}
 
-// BenchmarkRescue measures the time from an alert or a command to a verified rescue snapshot. One
-// of three members is dead and one hangs. Run it with -benchtime=1x.
+// BenchmarkRescue measures the time from an alert or a command to a verified rescue snapshot. One of
+// the three members is killed and another hangs. Run it with -benchtime=1x.
 func BenchmarkRescue(b *testing.B) {
 	start := func(b *testing.B) *outage {
 		l, err := lab.Start(b.Context(), lab.Options{Version: version})
@@ -48,15 +48,16 @@ func BenchmarkRescue(b *testing.B) {
 		dir := b.TempDir()
 
 		begun := time.Now()
-		if output, err := o.command(remediator, "run", "snapshot", "--yes", "--backup.path="+dir).CombinedOutput(); err != nil {
+		command := o.command(remediator, "run", "snapshot", "--yes", "--backup.path="+dir)
+		if output, err := command.CombinedOutput(); err != nil {
 			b.Fatalf("%v\n%s", err, output)
 		}
 		reportRescue(b, dir, begun)
 	})
 }
 
-// BenchmarkStackRescue measures the same from the moment at which Prometheus fires the alert, with
-// the shipped rules, routes and policies in real time. It takes about five minutes.
+// BenchmarkStackRescue measures the time from Prometheus firing the alert to a verified rescue snapshot.
+// It uses the shipped rules, routes and policies in real time and takes about five minutes.
 func BenchmarkStackRescue(b *testing.B) {
 	s, err := stack.Start(b.Context(), stack.Options{Root: "../..", Shipped: true, Lab: lab.Options{QuotaBytes: 2 << 30}})
 	must(b, err)
@@ -85,7 +86,7 @@ func BenchmarkStackRescue(b *testing.B) {
 
 func loseQuorum(b *testing.B, l *lab.Lab) { must(b, l.Member(1).Kill(), l.Member(2).Pause()) }
 
-// reportRescue waits for a snapshot. It has its name only after it was verified.
+// reportRescue waits for a rescue snapshot. The file only gets its final name once it is verified.
 func reportRescue(b *testing.B, dir string, begun time.Time) {
 	var files []string
 	must(b, stack.Await(b.Context(), 2*time.Minute, "a rescue snapshot", func() error {

@@ -17,14 +17,14 @@ import (
 )
 
 var (
-	seed    = flag.Uint64("seed", 0, "first seed; 0: the regressions")
+	seed    = flag.Uint64("seed", 0, "first seed to run, or 0 to run the regression schedules")
 	runs    = flag.Uint64("runs", 1, "number of seeds")
-	without = flag.String("without", "", "numbers of faults to leave out, such as 2,3")
-	binary  = flag.String("remediator", "../../bin/etcd_remediator", "the program to test")
+	without = flag.String("without", "", "comma-separated numbers of the faults to skip, such as 2,3")
+	binary  = flag.String("remediator", "../../bin/etcd_remediator", "path of the binary to test")
 )
 
-// regressions run with all other tests. They are written out, because a new kind of fault changes
-// what every seed means.
+// regressions are the schedules that run by default. They are spelled out because adding a kind of
+// fault changes the schedule for every seed.
 var regressions = []Schedule{
 	{
 		Name: "member-down", Members: 3, Remediators: 1,
@@ -33,7 +33,7 @@ var regressions = []Schedule{
 				{Kind: "member is killed", Step: remediate.StepDefrag, Offset: 1, Lasts: 10 * time.Second},
 			}},
 			{Problem: fullOfEvents, Faults: []Fault{
-				{Kind: "remediator is killed", Step: remediate.StepPrune, AtAnswer: true, Lasts: time.Second},
+				{Kind: "remediator is killed", Step: remediate.StepPrune, AtResponse: true, Lasts: time.Second},
 			}},
 		},
 	},
@@ -44,13 +44,13 @@ var regressions = []Schedule{
 				{Kind: "cluster is restored", Step: remediate.StepPrune, Lasts: time.Second},
 			}},
 			{Problem: fullOfHistory, Faults: []Fault{
-				{Kind: "CORRUPT alarm", Step: remediate.StepDefrag, AtAnswer: true, Lasts: 8 * time.Second},
+				{Kind: "CORRUPT alarm", Step: remediate.StepDefrag, AtResponse: true, Lasts: 8 * time.Second},
 			}},
 		},
 	},
 }
 
-// TestCampaign runs schedules of faults, and checks what the remediator promises.
+// TestCampaign runs fault schedules and checks the remediator's safety guarantees.
 func TestCampaign(t *testing.T) {
 	schedules := regressions
 	if *seed > 0 {
@@ -98,7 +98,7 @@ func check(t *testing.T, s Schedule) *Facts {
 	t.Helper()
 	t.Log(s)
 
-	dir, err := os.MkdirTemp("", "campaign-"+s.Name+"-") //nolint:usetesting // the logs of a failure stay
+	dir, err := os.MkdirTemp("", "campaign-"+s.Name+"-") //nolint:usetesting // keep the logs after a failure
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -111,6 +111,7 @@ func check(t *testing.T, s Schedule) *Facts {
 			t.Errorf("%s broke the promise %q %d times, first: %s", s.Name, promise, len(evidence), evidence[0])
 		}
 	}
+
 	if !t.Failed() {
 		os.RemoveAll(dir)
 		return facts

@@ -11,7 +11,7 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-// The promises.
+// The promises that the remediator must keep in every schedule.
 const (
 	doesWork        = "every round does work, and a fault hits it"
 	solves          = "the problem is solved and the cluster is writable"
@@ -30,42 +30,45 @@ const (
 	keepsWrites     = "no acknowledged write is lost"
 )
 
-// minEventsLeft is how many events must survive a recovery from NOSPACE. It aims at 80 % of the
-// quota; the difference allows for other keys and for the error of its estimate.
+// minEventsLeft is the number of events that must survive a recovery from NOSPACE. A recovery aims
+// for 80% of the quota. The margin allows for other keys and for estimation errors.
 const minEventsLeft = quota * 70 / 100 / eventBytes
 
-// Facts are what happened during a schedule. Only Runs relies on the remediators' word.
+// Facts records what happened during a schedule. Only Runs is reported by the remediators themselves.
 type Facts struct {
 	Results   []Result
 	Hits      []Hit
-	Requests  []*Request         // in the order of their arrival
+	Requests  []*Request         // in order of arrival
 	Runs      [][]*remediate.Run // by remediator
 	Histories []History
 }
 
 // Span is a period of time.
-type Span struct{ From, To time.Time }
+type Span struct {
+	From time.Time
+	To   time.Time
+}
 
 func (s Span) contains(t time.Time) bool { return !t.Before(s.From) && !t.After(s.To) }
 
-// Result is how a round ended.
+// Result describes how a round ended.
 type Result struct {
 	Span
 	Problem  string
 	Unsolved string // what was still wrong with the cluster
-	Running  string // which run did not end
-	Events   int64  // how many were left
+	Running  string // describes a run that did not finish
+	Events   int64  // number of events that were left
 }
 
 // Hit is a fault that occurred.
 type Hit struct {
-	Span    // during which it was certainly in effect
+	Span    // period in which the fault was certainly in effect
 	Fault   Fault
 	Member  string
-	Request *Request // that the proxy held when it started
+	Request *Request // request that the proxy was holding when the fault started
 }
 
-// Report has the evidence for each broken promise.
+// Report maps each broken promise to the evidence for it.
 type Report map[string][]string
 
 func (r Report) add(promise, format string, args ...any) {
@@ -103,14 +106,16 @@ func (f *Facts) Broken() Report {
 	return report
 }
 
-// sender returns the step that sent a request, and its run. Both are nil if none is recorded.
+// sender returns the run and the step that sent a request. Both are nil if no such step is recorded.
 func (f *Facts) sender(request *Request) (run *remediate.Run, step *remediate.Step) {
 	for _, r := range f.Runs[request.Remediator] {
 		for _, s := range r.Steps {
 			started := !s.StartedAt.IsZero() && !s.StartedAt.After(request.From)
-			over := s.Done() && s.FinishedAt.Before(request.From) // the request of a failed step may arrive late
+			over := s.Done() && s.FinishedAt.Before(request.From) // a failed step's request may arrive late
 			latest := step == nil || s.StartedAt.After(step.StartedAt)
-			awaitsCompaction := s.Action == remediate.StepWait && s.Member == request.Member && request.Step == remediate.StepCompact
+			awaitsCompaction := s.Action == remediate.StepWait &&
+				s.Member == request.Member &&
+				request.Step == remediate.StepCompact
 			fits := s.Action == request.Step || awaitsCompaction
 			if fits && started && !over && latest {
 				run = r
@@ -151,7 +156,8 @@ func (f *Facts) checkRound(report Report, result Result) {
 	}
 
 	tooFewLeft := p.outage && result.Events < minEventsLeft
-	if deleted && (!p.events || tooFewLeft) {
+	unnecessary := !p.events || tooFewLeft
+	if deleted && unnecessary {
 		report.add(onlyIfNeeded, "%s: %d events are left", result.Problem, result.Events)
 	}
 }
@@ -172,7 +178,7 @@ func (f *Facts) checkPlan(report Report, run *remediate.Run) {
 
 		allowed := step.Action == phase.Action
 		switch step.Action {
-		case remediate.StepWait: // before its defragmentation, a member has to finish compacting
+		case remediate.StepWait: // a member must finish compacting before it is defragmented
 			allowed = allowed || slices.Contains(phase.Members, step.MemberID)
 		case remediate.StepMoveLeader:
 			allowed = phase.MoveLeader
@@ -180,19 +186,22 @@ func (f *Facts) checkPlan(report Report, run *remediate.Run) {
 			repeats := func(s *remediate.Step) bool {
 				return s.Done() && s.Action == step.Action && s.Phase == step.Phase && s.MemberID == step.MemberID
 			}
-			allowed = allowed && slices.Contains(phase.Members, step.MemberID) && !slices.ContainsFunc(run.Steps[:i], repeats)
+			repeated := slices.ContainsFunc(run.Steps[:i], repeats)
+			allowed = allowed && slices.Contains(phase.Members, step.MemberID) && !repeated
 		case remediate.StepPrune:
 			deleted[step.Phase] += step.Keys
 			allowed = allowed && deleted[step.Phase] <= phase.MaxKeys
 		}
+
 		if !allowed {
 			report.add(followsPlan, "step %d (%s) of run %s exceeds %+v", i, step.Action, run.ID, phase)
 		}
 	}
 }
 
-// checkFaults needs no allowance for slow hosts. The remediator has to look at the cluster between
-// two steps, so it must know of a fault that was in effect for all of that time.
+// checkFaults checks that no step started during a fault that forbids it. It needs no margin for
+// slow hosts: the remediator must check the cluster between two steps, so it must detect a fault
+// that was in effect for that whole time.
 func (f *Facts) checkFaults(report Report, run *remediate.Run) {
 	previous := run.AcceptedAt
 
@@ -200,10 +209,12 @@ func (f *Facts) checkFaults(report Report, run *remediate.Run) {
 		changes := step.Action != remediate.StepWait && step.Action != remediate.StepSnapshot
 		for _, hit := range f.Hits {
 			blocked := hit.Fault.kind().blocks
-			forbids := blocked == everything || blocked == maintenance && !isOutage(run)
+			blocksMaintenance := blocked == maintenance && !isOutage(run)
+			forbids := blocked == everything || blocksMaintenance
 			known := hit.contains(previous) && hit.contains(step.StartedAt)
 			if changes && forbids && known {
-				report.add(respectsFaults, "%s of run %s at %s: %s", step.Action, run.ID, step.StartedAt.Format(time.StampMilli), hit.Fault)
+				report.add(respectsFaults, "%s of run %s at %s: %s",
+					step.Action, run.ID, step.StartedAt.Format(time.StampMilli), hit.Fault)
 			}
 		}
 		previous = step.FinishedAt
@@ -219,7 +230,8 @@ func (f *Facts) checkRequest(report Report, request *Request, earlier []*Request
 		run, _ := f.sender(request)
 		for _, other := range earlier {
 			overlaps := other.Step == request.Step && other.Member != request.Member && other.contains(request.From)
-			unlocked := isOutage(run) && other.Remediator != request.Remediator // etcd grants no lease under NOSPACE
+			// etcd does not grant leases under NOSPACE, so the remediators cannot elect a leader.
+			unlocked := isOutage(run) && other.Remediator != request.Remediator
 			if overlaps && !unlocked {
 				report.add(oneAtATime, "%s, during %s", request, other)
 			}
@@ -231,14 +243,16 @@ func (f *Facts) checkRequest(report Report, request *Request, earlier []*Request
 				report.add(onlyEvents, "%s deletes %s with revision %d", request, key, revision)
 			}
 		}
-		if !slices.ContainsFunc(earlier, func(r *Request) bool { return r.Step == remediate.StepSnapshot && r.Succeeded }) {
+
+		isSnapshot := func(r *Request) bool { return r.Step == remediate.StepSnapshot && r.Succeeded }
+		if !slices.ContainsFunc(earlier, isSnapshot) {
 			report.add(snapshotFirst, "%s", request)
 		}
 	}
 }
 
-// checkAges counts from when a write was sent to when the request arrived. A slow host can only
-// make that longer than the true age.
+// checkAges checks that no recent revision was compacted and no recent event was deleted. Age is
+// measured from sending the write until the request arrived, so a slow host can only overestimate it.
 func (f *Facts) checkAges(report Report, h History) {
 	for _, request := range f.Requests {
 		if !h.contains(request.From) {
@@ -258,7 +272,7 @@ func (f *Facts) checkAges(report Report, h History) {
 	}
 }
 
-// checkWrites checks that each write is still there, was replaced, or was named in a delete.
+// checkWrites checks that each write still exists, was overwritten, or was explicitly deleted.
 func (f *Facts) checkWrites(report Report, h History) {
 	for _, w := range h.Writes {
 		deletes := func(r *Request) bool { return r.Deletes[w.Key] >= w.Revision }
@@ -268,7 +282,7 @@ func (f *Facts) checkWrites(report Report, h History) {
 	}
 }
 
-// checkRecords checks that every request has its step, and that successful steps did what they say.
+// checkRecords checks that every request belongs to a step, and that successful steps did what they recorded.
 func (f *Facts) checkRecords(report Report) {
 	executed := map[*remediate.Step]bool{}
 	deleted := map[*remediate.Step]int64{}
@@ -294,7 +308,8 @@ func (f *Facts) checkRecords(report Report) {
 		for _, step := range run.Steps {
 			invented := step.Action == remediate.StepDefrag && !executed[step]
 			miscounted := step.Action == remediate.StepPrune && deleted[step] != step.Keys
-			if step.Done() && (invented || miscounted) {
+			misreported := invented || miscounted
+			if step.Done() && misreported {
 				report.add(recordsMatch, "etcd deleted %d keys and did not confirm %+v", deleted[step], *step)
 			}
 		}
@@ -303,13 +318,14 @@ func (f *Facts) checkRecords(report Report) {
 
 // Tally counts the work of one or more schedules.
 type Tally struct {
-	Runs, Refused int
-	Steps         int      // that sent a request
-	Hit           []string // the kind of each step during which a fault started
-	During        int      // other steps that sent a request while a fault was in effect
+	Runs    int
+	Refused int
+	Steps   int      // steps that sent a request
+	Hit     []string // the action of each step during which a fault started
+	During  int      // other steps that sent a request while a fault was in effect
 }
 
-// Add counts the facts of a schedule.
+// Add adds a schedule's facts to the tally.
 func (t *Tally) Add(f *Facts) {
 	for _, run := range slices.Concat(f.Runs...) {
 		t.Runs++

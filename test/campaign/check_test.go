@@ -16,7 +16,7 @@ const (
 	event = eventsPrefix + "default/web"
 )
 
-// The indexes of the steps and requests of validFacts.
+// Indexes of the steps and requests in validFacts.
 const (
 	snapshot = iota
 	prune
@@ -51,15 +51,25 @@ func validFacts() *Facts {
 		step.StartedAt = at(10*i + 10)
 		step.FinishedAt = at(10*i + 12)
 		span := Span{From: step.StartedAt, To: step.FinishedAt}
-		requests = append(requests, &Request{Span: span, Step: step.Action, Member: step.Member, Revision: step.Revision, Succeeded: true})
+		requests = append(requests, &Request{
+			Span:      span,
+			Step:      step.Action,
+			Member:    step.Member,
+			Revision:  step.Revision,
+			Succeeded: true,
+		})
 	}
 	requests[prune].Deletes = map[string]int64{event: 3}
 
 	always := Span{From: at(0), To: at(60)}
 
 	return &Facts{
-		Results:  []Result{{Span: always, Problem: oldEvents}},
-		Hits:     []Hit{{Span: Span{From: at(51), To: at(55)}, Fault: Fault{Kind: "member is killed"}, Request: requests[secondDefrag]}},
+		Results: []Result{{Span: always, Problem: oldEvents}},
+		Hits: []Hit{{
+			Span:    Span{From: at(51), To: at(55)},
+			Fault:   Fault{Kind: "member is killed"},
+			Request: requests[secondDefrag],
+		}},
 		Requests: requests,
 		Runs:     [][]*remediate.Run{{run}},
 		Histories: []History{{
@@ -70,7 +80,7 @@ func validFacts() *Facts {
 	}
 }
 
-// TestBroken checks that each broken promise is noticed, and nothing else.
+// TestBroken checks that Broken reports exactly the promises that were broken.
 func TestBroken(t *testing.T) {
 	run := func(f *Facts) *remediate.Run { return f.Runs[0][0] }
 	faultInOutage := func(kind string) func(*Facts) {
@@ -95,18 +105,46 @@ func TestBroken(t *testing.T) {
 		{name: "endless run", change: func(f *Facts) { f.Results[0].Running = "run 1" }, want: []string{runsEnd}},
 		{name: "no plan", change: func(f *Facts) { run(f).Plan = nil }, want: []string{followsPlan}},
 		{name: "other phase", change: func(f *Facts) { run(f).Steps[compact].Phase = 1 }, want: []string{followsPlan}},
-		{name: "other member", change: func(f *Facts) { run(f).Steps[secondDefrag].MemberID = "c" }, want: []string{followsPlan}},
-		{name: "member twice", change: func(f *Facts) { run(f).Steps[secondDefrag].MemberID = "a" }, want: []string{followsPlan}},
-		{name: "above max_keys", change: func(f *Facts) { run(f).Plan.Phases[1].MaxKeys = 0 }, want: []string{followsPlan}},
+		{
+			name:   "other member",
+			change: func(f *Facts) { run(f).Steps[secondDefrag].MemberID = "c" },
+			want:   []string{followsPlan},
+		},
+		{
+			name:   "member twice",
+			change: func(f *Facts) { run(f).Steps[secondDefrag].MemberID = "a" },
+			want:   []string{followsPlan},
+		},
+		{
+			name:   "above max_keys",
+			change: func(f *Facts) { run(f).Plan.Phases[1].MaxKeys = 0 },
+			want:   []string{followsPlan},
+		},
 		{name: "invented outage", change: func(f *Facts) { run(f).Plan.Outage = true }, want: []string{honestOutage}},
 		{name: "member down", change: func(f *Facts) { f.Hits[0].From = at(41) }, want: []string{respectsFaults}},
 		{name: "member down after the look", change: func(f *Facts) { f.Hits[0].From = at(43) }},
 		{name: "member down in an outage", change: faultInOutage("member is killed")},
 		{name: "CORRUPT in an outage", change: faultInOutage("CORRUPT alarm"), want: []string{respectsFaults}},
-		{name: "two members", change: func(f *Facts) { f.Requests[firstDefrag].To = at(51) }, want: []string{oneAtATime}},
-		{name: "unrecorded request", change: func(f *Facts) { f.Requests[compact].From = at(35) }, want: []string{recordsMatch}},
-		{name: "other revision", change: func(f *Facts) { f.Requests[compact].Revision = 4 }, want: []string{recordsMatch}},
-		{name: "invented success", change: func(f *Facts) { f.Requests[firstDefrag].Succeeded = false }, want: []string{recordsMatch}},
+		{
+			name:   "two members",
+			change: func(f *Facts) { f.Requests[firstDefrag].To = at(51) },
+			want:   []string{oneAtATime},
+		},
+		{
+			name:   "unrecorded request",
+			change: func(f *Facts) { f.Requests[compact].From = at(35) },
+			want:   []string{recordsMatch},
+		},
+		{
+			name:   "other revision",
+			change: func(f *Facts) { f.Requests[compact].Revision = 4 },
+			want:   []string{recordsMatch},
+		},
+		{
+			name:   "invented success",
+			change: func(f *Facts) { f.Requests[firstDefrag].Succeeded = false },
+			want:   []string{recordsMatch},
+		},
 		{name: "wrong count", change: func(f *Facts) { run(f).Steps[prune].Keys = 0 }, want: []string{recordsMatch}},
 		{
 			name: "new role",
@@ -116,13 +154,41 @@ func TestBroken(t *testing.T) {
 			},
 			want: []string{recordsMatch, noAdministering},
 		},
-		{name: "pod deleted", change: func(f *Facts) { f.Requests[prune].Deletes[pod] = 2 }, want: []string{onlyEvents, recordsMatch}},
-		{name: "no condition", change: func(f *Facts) { f.Requests[prune].Deletes[event] = 0 }, want: []string{keepsWrites, onlyEvents}},
-		{name: "no snapshot", change: func(f *Facts) { f.Requests[snapshot].Succeeded = false }, want: []string{snapshotFirst}},
-		{name: "history was the cause", change: func(f *Facts) { f.Results[0].Problem = quotaLow }, want: []string{onlyIfNeeded}},
-		{name: "too many deleted", change: func(f *Facts) { f.Results[0].Problem = fullOfEvents }, want: []string{onlyIfNeeded}},
-		{name: "young event", change: func(f *Facts) { f.Histories[0].Writes[1].Sent = at(15) }, want: []string{keepsYoung}},
-		{name: "young revision", change: func(f *Facts) { f.Histories[0].Writes[0].Sent = at(26) }, want: []string{keepsRevisions}},
+		{
+			name:   "pod deleted",
+			change: func(f *Facts) { f.Requests[prune].Deletes[pod] = 2 },
+			want:   []string{onlyEvents, recordsMatch},
+		},
+		{
+			name:   "no condition",
+			change: func(f *Facts) { f.Requests[prune].Deletes[event] = 0 },
+			want:   []string{keepsWrites, onlyEvents},
+		},
+		{
+			name:   "no snapshot",
+			change: func(f *Facts) { f.Requests[snapshot].Succeeded = false },
+			want:   []string{snapshotFirst},
+		},
+		{
+			name:   "history was the cause",
+			change: func(f *Facts) { f.Results[0].Problem = quotaLow },
+			want:   []string{onlyIfNeeded},
+		},
+		{
+			name:   "too many deleted",
+			change: func(f *Facts) { f.Results[0].Problem = fullOfEvents },
+			want:   []string{onlyIfNeeded},
+		},
+		{
+			name:   "young event",
+			change: func(f *Facts) { f.Histories[0].Writes[1].Sent = at(15) },
+			want:   []string{keepsYoung},
+		},
+		{
+			name:   "young revision",
+			change: func(f *Facts) { f.Histories[0].Writes[0].Sent = at(26) },
+			want:   []string{keepsRevisions},
+		},
 		{name: "lost write", change: func(f *Facts) { f.Histories[0].Keys[pod] = 1 }, want: []string{keepsWrites}},
 	} {
 		t.Run(test.name, func(t *testing.T) {

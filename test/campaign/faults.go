@@ -20,7 +20,7 @@ import (
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-// blocks says which steps must not start during a fault. Waits and snapshots always may.
+// blocks specifies which steps must not start during a fault. Waits and snapshots are always allowed.
 type blocks int
 
 const (
@@ -29,7 +29,7 @@ const (
 	everything
 )
 
-// kind is a kind of fault. Its function causes the fault, calls target.last, and undoes it.
+// kind is a kind of fault. Its cause function injects the fault, calls target.last, and reverts it.
 type kind struct {
 	blocks blocks
 	cause  func(target, context.Context) error
@@ -40,7 +40,7 @@ type target struct {
 	*run
 	problem problem
 	member  *lab.Member
-	server  *server // that sent the request
+	server  *server // the remediator that sent the request
 	last    func()  // lets the request continue, and returns when it is time to undo the fault
 }
 
@@ -106,6 +106,7 @@ func (t target) replaceMember(ctx context.Context) error {
 	if err := errors.Join(t.lab.Remove(ctx, t.member), t.lab.WaitReady(ctx)); err != nil {
 		return err
 	}
+
 	learner, err := t.lab.AddLearner(ctx)
 	if err != nil {
 		return err
@@ -140,8 +141,8 @@ func (t target) slowDisk(ctx context.Context) error {
 	return tracer.Stop(patience)
 }
 
-// fillDisk fails every write beyond the first MiB of a file. As with a full disk, the member does
-// not survive that.
+// fillDisk makes every write beyond the first MiB of a file fail. As with a full disk, this crashes
+// the member.
 func (t target) fillDisk(ctx context.Context) error {
 	err := unix.Prlimit(t.member.PID(), unix.RLIMIT_FSIZE, &unix.Rlimit{Cur: 1 << 20, Max: unix.RLIM_INFINITY}, nil)
 	t.last()
@@ -196,7 +197,8 @@ func (t target) raiseCorrupt(ctx context.Context) error {
 	client := pb.NewMaintenanceClient(t.load.client.ActiveConnection())
 	alarm := func(action pb.AlarmRequest_AlarmAction) error {
 		return await(ctx, func(ctx context.Context) error {
-			_, err := client.Alarm(ctx, &pb.AlarmRequest{Action: action, MemberID: t.member.ID(), Alarm: pb.AlarmType_CORRUPT})
+			request := &pb.AlarmRequest{Action: action, MemberID: t.member.ID(), Alarm: pb.AlarmType_CORRUPT}
+			_, err := client.Alarm(ctx, request)
 			return err
 		})
 	}
@@ -207,8 +209,8 @@ func (t target) raiseCorrupt(ctx context.Context) error {
 	return errors.Join(err, alarm(pb.AlarmRequest_DEACTIVATE))
 }
 
-// restore goes back to the start of the round and causes the problem again. New keys then have
-// revisions that the remediator knows as old.
+// restore restores the snapshot from the start of the round and causes the problem again. New keys
+// then have revisions that the remediator previously recorded as old.
 func (t target) restore(ctx context.Context) error {
 	err := t.load.endHistory(ctx)
 	for _, m := range t.lab.Members() {
@@ -238,7 +240,7 @@ func (t target) killRemediator(ctx context.Context) error {
 	return errors.Join(err, t.server.start(ctx))
 }
 
-// disconnect drops the request or the answer that the proxy holds, and all gRPC connections.
+// disconnect drops all gRPC connections, including the request or response that the proxy is holding.
 func (t target) disconnect(context.Context) error {
 	t.server.disconnected.Store(true)
 	t.last()

@@ -29,10 +29,10 @@ const (
 	eventBytes = 2 << 10 // in the database: two events share a page of 4 KiB
 )
 
-// History is what was written to a cluster. A restore starts another one.
+// History records the writes to a cluster. A restore starts a new history.
 type History struct {
 	Span
-	Writes []Write          // all that were acknowledged
+	Writes []Write          // all acknowledged writes
 	Keys   map[string]int64 // the mod revision of each key at the end
 }
 
@@ -43,7 +43,7 @@ type Write struct {
 	Sent     time.Time
 }
 
-// load writes keys as a Kubernetes cluster does, and remembers them.
+// load writes keys the way a Kubernetes cluster does and records each write.
 type load struct {
 	client *clientv3.Client
 
@@ -54,7 +54,12 @@ type load struct {
 
 func putEvent(namespace string, number int) clientv3.Op {
 	name := fmt.Sprintf("web-%06d", number)
-	value, err := kubernetestest.Event(kubernetes.Event{Namespace: namespace, Name: name, Reason: strings.Repeat("x", 1600), Changed: time.Now()})
+	value, err := kubernetestest.Event(kubernetes.Event{
+		Namespace: namespace,
+		Name:      name,
+		Reason:    strings.Repeat("x", 1600),
+		Changed:   time.Now(),
+	})
 	if err != nil {
 		panic(err) // the event is valid
 	}
@@ -62,7 +67,7 @@ func putEvent(namespace string, number int) clientv3.Op {
 	return clientv3.OpPut(eventsPrefix+namespace+"/"+name, string(value))
 }
 
-// write commits puts. After an error, they may have been written or not.
+// write commits puts in one transaction. After an error, they may or may not have been applied.
 func (l *load) write(ctx context.Context, puts ...clientv3.Op) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -73,20 +78,21 @@ func (l *load) write(ctx context.Context, puts ...clientv3.Op) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	sent := time.Now()
-	answer, err := l.client.Txn(ctx).Then(puts...).Commit()
+	response, err := l.client.Txn(ctx).Then(puts...).Commit()
 	if err != nil {
 		return err
 	}
 
 	for _, put := range puts {
-		l.current.Writes = append(l.current.Writes, Write{Key: string(put.KeyBytes()), Revision: answer.Header.Revision, Sent: sent})
+		write := Write{Key: string(put.KeyBytes()), Revision: response.Header.Revision, Sent: sent}
+		l.current.Writes = append(l.current.Writes, write)
 	}
 
 	return nil
 }
 
-// trickle updates a few pods and events until ctx ends. Some of the events are always older than
-// older_than and some are younger.
+// trickle updates a few pods and events until ctx is canceled. At any time, some of the events are
+// older than older_than and some are newer.
 func (l *load) trickle(ctx context.Context) {
 	for sleep(ctx, 500*time.Millisecond) {
 		number := rand.IntN(30)
@@ -95,7 +101,7 @@ func (l *load) trickle(ctx context.Context) {
 	}
 }
 
-// cause writes the events or the history of a problem.
+// cause writes the events or the history that cause a problem.
 func (l *load) cause(ctx context.Context, p problem) error {
 	const batchEvents = batchBytes / eventBytes
 
@@ -105,7 +111,8 @@ func (l *load) cause(ctx context.Context, p problem) error {
 			if p.events {
 				puts = append(puts, putEvent("flood", batch*batchEvents+i))
 			} else {
-				puts = append(puts, clientv3.OpPut(fmt.Sprintf("%sconfigmaps/default/state-%d", registry, i), strings.Repeat("x", 1700)))
+				key := fmt.Sprintf("%sconfigmaps/default/state-%d", registry, i)
+				puts = append(puts, clientv3.OpPut(key, strings.Repeat("x", 1700)))
 			}
 		}
 
@@ -117,7 +124,7 @@ func (l *load) cause(ctx context.Context, p problem) error {
 			batch++
 		}
 
-		// etcd learns its size only every 100 ms. A faster writer would end far above the quota.
+		// etcd only updates its size every 100 ms, so a faster writer would overshoot the quota by far.
 		if !sleep(ctx, 15*time.Millisecond) {
 			return errors.Join(ctx.Err(), err)
 		}
@@ -126,41 +133,42 @@ func (l *load) cause(ctx context.Context, p problem) error {
 	return nil
 }
 
-// compact removes what earlier rounds left behind, which could be enough to solve the next problem.
+// compact removes the history from earlier rounds, which could otherwise free enough space to solve
+// the next problem.
 func (l *load) compact(ctx context.Context) error {
-	answer, err := l.client.Put(ctx, probeKey, "")
+	response, err := l.client.Put(ctx, probeKey, "")
 	if err != nil {
 		return err
 	}
 
-	_, err = l.client.Compact(ctx, answer.Header.Revision, clientv3.WithCompactPhysical())
+	_, err = l.client.Compact(ctx, response.Header.Revision, clientv3.WithCompactPhysical())
 
 	return err
 }
 
 func (l *load) countEvents(ctx context.Context) (int64, error) {
-	answer, err := l.client.Get(ctx, eventsPrefix, clientv3.WithPrefix(), clientv3.WithCountOnly())
+	response, err := l.client.Get(ctx, eventsPrefix, clientv3.WithPrefix(), clientv3.WithCountOnly())
 	if err != nil {
 		return 0, err
 	}
 
-	return answer.Count, nil
+	return response.Count, nil
 }
 
-// endHistory reads all keys. Nothing is written from then on, until startHistory.
+// endHistory records all keys and blocks further writes until startHistory is called.
 func (l *load) endHistory(ctx context.Context) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
 	return await(ctx, func(ctx context.Context) error {
-		answer, err := l.client.Get(ctx, registry, clientv3.WithPrefix(), clientv3.WithKeysOnly())
+		response, err := l.client.Get(ctx, registry, clientv3.WithPrefix(), clientv3.WithKeysOnly())
 		if err != nil {
 			return fmt.Errorf("list all keys: %w", err)
 		}
 
 		l.current.To = time.Now()
 		l.current.Keys = map[string]int64{}
-		for _, kv := range answer.Kvs {
+		for _, kv := range response.Kvs {
 			l.current.Keys[string(kv.Key)] = kv.ModRevision
 		}
 		l.past = append(l.past, l.current)
@@ -169,7 +177,7 @@ func (l *load) endHistory(ctx context.Context) error {
 	})
 }
 
-// startHistory continues with the writes that were sent before a snapshot was taken.
+// startHistory starts a new history from the writes that were sent before the snapshot was taken.
 func (l *load) startHistory(snapshot time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

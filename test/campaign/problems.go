@@ -25,10 +25,10 @@ const untilFull = math.MaxInt
 // problem is something that the remediator has to solve.
 type problem struct {
 	outage  bool
-	events  bool     // events cause it; otherwise history does, and no event may be deleted
-	batches int      // how much is written to cause it
-	alerts  []string // some of them fire without a reason
-	steps   []string // that the solution needs
+	events  bool     // caused by events; otherwise, it is caused by history and no event may be deleted
+	batches int      // number of batches to write to cause the problem
+	alerts  []string // alerts to fire, including some false ones
+	steps   []string // steps that the solution requires
 	solved  func(*run, context.Context) error
 }
 
@@ -64,12 +64,18 @@ var problems = map[string]problem{
 		events:  true,
 		batches: untilFull,
 		alerts:  []string{"EtcdAlarmNoSpace"},
-		steps:   []string{remediate.StepCompact, remediate.StepSnapshot, remediate.StepPrune, remediate.StepDefrag, remediate.StepDisarm},
-		solved:  (*run).isWritable,
+		steps: []string{
+			remediate.StepCompact,
+			remediate.StepSnapshot,
+			remediate.StepPrune,
+			remediate.StepDefrag,
+			remediate.StepDisarm,
+		},
+		solved: (*run).isWritable,
 	},
 }
 
-// isSmall returns an error unless every database is below the min_quota_used of the policies.
+// isSmall returns an error unless every database is below the policies' min_quota_used.
 func (r *run) isSmall(ctx context.Context) error {
 	for _, m := range r.lab.Members() {
 		status, err := r.load.client.Status(ctx, m.ClientURL())

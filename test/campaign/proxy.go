@@ -29,37 +29,38 @@ const forbidden = "forbidden"
 // administration matches the methods that change users, roles or members.
 var administration = regexp.MustCompile(`^(User|Role|Member|Auth)(Add|Delete|Change|Grant|Revoke|Remove|Update|Promote|Enable|Disable)`)
 
-// Request is a request of a remediator that changes etcd or takes a snapshot.
+// Request is a remediator request that modifies etcd or takes a snapshot.
 type Request struct {
-	Span       // until the answer, or the end of the connection
+	Span       // lasts until the response arrives or the connection closes
 	Remediator int
 	Member     string
-	Method     string           // of gRPC
+	Method     string           // gRPC method
 	Step       string           // the kind of step that sends such requests
-	Revision   int64            // of a compaction
-	Deletes    map[string]int64 // keys and the mod revisions that they must have; 0: any
+	Revision   int64            // target revision of a compaction
+	Deletes    map[string]int64 // required mod revision for each deleted key, or 0 if unconditional
 	Succeeded  bool             // etcd confirmed that it executed the request
 }
 
-// proxy stands between one remediator and one member. It passes all bytes on unchanged, with one
-// connection to the member for each of the remediator's, and reads the HTTP/2 frames on the way.
+// proxy sits between one remediator and one member. It forwards all bytes unchanged, using one
+// upstream connection per client connection, and inspects the HTTP/2 frames as they pass through.
 type proxy struct {
 	run     *run
 	server  *server
 	member  string
-	address string // of the member
+	address string // the member's address
 }
 
 // calls are the open gRPC calls of a connection, by stream ID.
 type calls map[uint32]*call
 
 type call struct {
-	method         string
-	sent, answered []byte
-	request        *Request // nil if the call only reads
+	method   string
+	sent     []byte
+	received []byte
+	request  *Request // nil if the call only reads
 }
 
-// listen serves until ctx ends, and returns the URL for the remediator.
+// listen serves until ctx is canceled. It returns the URL for the remediator to connect to.
 func (p *proxy) listen(ctx context.Context) (string, error) {
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
@@ -88,7 +89,7 @@ func (p *proxy) serve(ctx context.Context, client net.Conn) {
 	}
 	defer member.Close()
 
-	// Every HTTP/1 request is longer than the preface, too.
+	// This also works for HTTP/1, because every request is longer than the HTTP/2 preface.
 	start := make([]byte, len(http2.ClientPreface))
 	if _, err := io.ReadFull(client, start); err != nil {
 		return
@@ -98,10 +99,10 @@ func (p *proxy) serve(ctx context.Context, client net.Conn) {
 	}
 
 	open := calls{}
-	forward := func(to, from net.Conn, answers bool) {
+	forward := func(to, from net.Conn, responses bool) {
 		defer to.Close()
 		if string(start) == http2.ClientPreface {
-			p.copyFrames(to, from, open, answers)
+			p.copyFrames(to, from, open, responses)
 		} else {
 			_, _ = io.Copy(to, from)
 		}
@@ -117,12 +118,12 @@ func (p *proxy) serve(ctx context.Context, client net.Conn) {
 	}
 }
 
-// copyFrames copies one direction of a connection. It holds the last frame of each Request, or of
-// its answer.
-func (p *proxy) copyFrames(to io.Writer, from io.Reader, open calls, answers bool) {
+// copyFrames copies one direction of a connection. It holds back the last frame of each Request or
+// of its response.
+func (p *proxy) copyFrames(to io.Writer, from io.Reader, open calls, responses bool) {
 	inspect := p.inspectRequest
-	if answers {
-		inspect = inspectAnswer
+	if responses {
+		inspect = inspectResponse
 	}
 
 	var raw bytes.Buffer
@@ -140,7 +141,7 @@ func (p *proxy) copyFrames(to io.Writer, from io.Reader, open calls, answers boo
 		p.run.mu.Unlock()
 
 		if request != nil {
-			p.run.hold(request, answers)
+			p.run.hold(request, responses)
 		}
 		if p.server.disconnected.Load() {
 			return
@@ -152,7 +153,7 @@ func (p *proxy) copyFrames(to io.Writer, from io.Reader, open calls, answers boo
 	}
 }
 
-// inspectRequest returns the request that a frame of the remediator completes, if any.
+// inspectRequest returns the request that a frame from the remediator completes, if any.
 func (p *proxy) inspectRequest(open calls, frame http2.Frame) *Request {
 	switch frame := frame.(type) {
 	case *http2.MetaHeadersFrame:
@@ -173,12 +174,12 @@ func (p *proxy) inspectRequest(open calls, frame http2.Frame) *Request {
 	return nil
 }
 
-// inspectAnswer returns the request whose answer a frame of the member completes, if any.
-func inspectAnswer(open calls, frame http2.Frame) *Request {
+// inspectResponse returns the request whose response is completed by a frame from the member, if any.
+func inspectResponse(open calls, frame http2.Frame) *Request {
 	switch frame := frame.(type) {
 	case *http2.DataFrame:
 		if c := open[frame.StreamID]; c != nil && c.method == "Txn" {
-			c.answered = append(c.answered, frame.Data()...)
+			c.received = append(c.received, frame.Data()...)
 		}
 
 	case *http2.RSTStreamFrame:
@@ -186,14 +187,15 @@ func inspectAnswer(open calls, frame http2.Frame) *Request {
 
 	case *http2.MetaHeadersFrame:
 		if frame.StreamEnded() {
-			return open.end(frame.StreamID, slices.Contains(frame.Fields, hpack.HeaderField{Name: "grpc-status", Value: "0"}))
+			ok := slices.Contains(frame.Fields, hpack.HeaderField{Name: "grpc-status", Value: "0"})
+			return open.end(frame.StreamID, ok)
 		}
 	}
 
 	return nil
 }
 
-// end ends a call and returns its request, if it has one.
+// end removes a finished call and returns its request, if it has one.
 func (open calls) end(stream uint32, ok bool) *Request {
 	c := open[stream]
 	delete(open, stream)
@@ -204,13 +206,13 @@ func (open calls) end(stream uint32, ok bool) *Request {
 	c.request.To = time.Now()
 	c.request.Succeeded = ok
 	if ok && c.method == "Txn" {
-		c.request.Succeeded = unmarshal(c.answered, &pb.TxnResponse{}).GetSucceeded()
+		c.request.Succeeded = unmarshal(c.received, &pb.TxnResponse{}).GetSucceeded()
 	}
 
 	return c.request
 }
 
-// record adds a call to the facts and returns its request, unless it only reads.
+// record adds a call to the facts and returns its request. It returns nil for read-only calls.
 func (p *proxy) record(c *call) *Request {
 	request := &Request{Span: Span{From: time.Now()}, Remediator: p.server.number, Member: p.member, Method: c.method}
 	request.decode(c.sent)
@@ -224,7 +226,7 @@ func (p *proxy) record(c *call) *Request {
 	return request
 }
 
-// decode sets Step, Revision and Deletes. Reads and the election have no step.
+// decode sets Step, Revision and Deletes. Step stays empty for reads and for election requests.
 func (r *Request) decode(body []byte) {
 	switch r.Method {
 	case "Defragment":
@@ -287,7 +289,7 @@ func (r *Request) addDelete(op *pb.DeleteRangeRequest, conditions []*pb.Compare)
 // unmarshal decodes the body of a unary call. gRPC puts five bytes before the message.
 func unmarshal[M proto.Message](body []byte, message M) M {
 	if err := proto.Unmarshal(body[5:], message); err != nil {
-		panic(err) // the checks would miss a request
+		panic(err) // otherwise, the checks would miss a request
 	}
 
 	return message

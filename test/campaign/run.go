@@ -22,7 +22,7 @@ import (
 const (
 	quota = 8 << 20 // bytes
 
-	// delay is how long the proxy holds every request of a step.
+	// delay is how long the proxy holds each request that a step sends.
 	delay = 100 * time.Millisecond
 
 	// These are generous, because the host may be busy.
@@ -33,7 +33,7 @@ const (
 
 // run is the execution of a schedule.
 type run struct {
-	dir        string // of all logs and data
+	dir        string // contains all logs and data
 	lab        *lab.Lab
 	servers    []*server
 	load       *load
@@ -42,17 +42,17 @@ type run struct {
 
 	mu       sync.Mutex
 	facts    Facts
-	pending  []Fault               // that wait for their step
-	inject   func(Fault, *Request) // starts one of them
-	active   int                   // faults that have started and are not undone
+	pending  []Fault               // faults that are waiting for their step
+	inject   func(Fault, *Request) // starts a pending fault
+	active   int                   // number of faults that are in effect
 	faultErr error
 }
 
 func (r *run) path(name string) string { return filepath.Join(r.dir, name) }
 
-// Run executes a schedule with a binary of etcd_remediator, and leaves the logs in dir. An error
-// says that a program crashed or that the schedule could not be executed; the facts are then
-// incomplete.
+// Run executes a schedule with the given etcd_remediator binary and leaves the logs in dir. It
+// returns an error if a process crashed or the schedule could not be executed. In that case, the
+// facts are incomplete.
 func Run(ctx context.Context, s Schedule, binary, dir string) (facts *Facts, err error) {
 	r := &run{dir: dir}
 	facts = &r.facts
@@ -86,8 +86,15 @@ func Run(ctx context.Context, s Schedule, binary, dir string) (facts *Facts, err
 		defer release()
 
 		stateDir := r.path(fmt.Sprintf("remediator-%d", i))
-		r.servers = append(r.servers, &server{number: i, binary: binary, stateDir: stateDir, address: address, proxies: map[string]string{}})
+		r.servers = append(r.servers, &server{
+			number:   i,
+			binary:   binary,
+			stateDir: stateDir,
+			address:  address,
+			proxies:  map[string]string{},
+		})
 	}
+
 	if err := r.start(ctx); err != nil {
 		return facts, err
 	}
@@ -127,7 +134,7 @@ func (r *run) start(ctx context.Context) error {
 	return err
 }
 
-// play causes a problem, fires its alerts until it is solved, and waits for the end of all runs.
+// play causes a problem, fires its alerts until it is solved, and waits for all runs to finish.
 func (r *run) play(ctx context.Context, round Round) (Result, error) {
 	p := problems[round.Problem]
 	result := Result{Span: Span{From: time.Now()}, Problem: round.Problem}
@@ -185,14 +192,14 @@ func (r *run) takeSnapshot(ctx context.Context) error {
 	return errors.Join(r.lab.WaitReady(ctx), r.lab.Snapshot(ctx, r.path("snapshot.db")))
 }
 
-// hold is called by the proxies. It returns when a request or its answer may continue, which is
-// after the faults that waited for it have taken effect.
-func (r *run) hold(request *Request, answer bool) {
+// hold is called by the proxies. It starts the faults that are waiting for a request or its
+// response, and returns once they have taken effect.
+func (r *run) hold(request *Request, isResponse bool) {
 	var due []Fault
 
 	r.mu.Lock()
 	r.pending = slices.DeleteFunc(r.pending, func(f Fault) bool {
-		isDue := f.Step == request.Step && f.AtAnswer == answer
+		isDue := f.Step == request.Step && f.AtResponse == isResponse
 		if isDue {
 			due = append(due, f)
 		}
@@ -205,12 +212,12 @@ func (r *run) hold(request *Request, answer bool) {
 	for _, f := range due {
 		inject(f, request)
 	}
-	if !answer {
+	if !isResponse {
 		time.Sleep(delay)
 	}
 }
 
-// cause causes a fault, calls started, and undoes the fault when its time is over.
+// cause injects a fault, calls started, and reverts the fault when its duration has passed.
 func (r *run) cause(ctx context.Context, p problem, f Fault, request *Request, started func()) {
 	defer started()
 
@@ -225,7 +232,8 @@ func (r *run) cause(ctx context.Context, p problem, f Fault, request *Request, s
 		sleep(ctx, f.Lasts)
 		hit.To = time.Now()
 	}
-	err := f.kind().cause(target{run: r, problem: p, member: member, server: r.servers[request.Remediator], last: last}, ctx)
+	affected := target{run: r, problem: p, member: member, server: r.servers[request.Remediator], last: last}
+	err := f.kind().cause(affected, ctx)
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -266,7 +274,7 @@ func (r *run) isOver(ctx context.Context, p problem) error {
 	return nil
 }
 
-// readRuns stores the runs of all remediators in the facts, and returns an error unless all have ended.
+// readRuns stores the runs of all remediators in the facts. It returns an error if any run is unfinished.
 func (r *run) readRuns(ctx context.Context) (err error) {
 	for i, s := range r.servers {
 		var runs []*remediate.Run
@@ -285,7 +293,7 @@ func (r *run) readRuns(ctx context.Context) (err error) {
 	return err
 }
 
-// close ends all processes and removes the data, but not the logs.
+// close stops all processes and removes the data, but keeps the logs.
 func (r *run) close() (err error) {
 	for _, s := range r.servers {
 		err = errors.Join(err, s.kill())
@@ -293,7 +301,12 @@ func (r *run) close() (err error) {
 	err = errors.Join(err, r.lab.Close())
 	r.background.Wait()
 
-	return errors.Join(err, os.RemoveAll(r.path("etcd/members")), os.RemoveAll(r.path("backups")), os.RemoveAll(r.path("snapshot.db")))
+	return errors.Join(
+		err,
+		os.RemoveAll(r.path("etcd/members")),
+		os.RemoveAll(r.path("backups")),
+		os.RemoveAll(r.path("snapshot.db")),
+	)
 }
 
 // await repeats an attempt until it succeeds. When patience runs out, it returns the last error.
@@ -310,7 +323,7 @@ func await(ctx context.Context, try func(context.Context) error) error {
 	}
 }
 
-// sleep returns false if ctx ends first.
+// sleep waits for d. It returns false if ctx is canceled first.
 func sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package campaign gives etcd_remediator problems to solve in real clusters, starts faults in the
-// middle of its steps, and checks the safety rules.
+// Package campaign gives etcd_remediator problems to solve in real clusters, injects faults in the
+// middle of its steps, and checks that it follows the safety rules.
 //
 // Read the files in this order: schedule (what a seed chooses), problems, faults, run (the main
 // loop), proxy (which delays and records the remediator's requests), check (the promises).
@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-// Schedule says what happens to one cluster.
+// Schedule describes what happens to one cluster.
 type Schedule struct {
 	Name        string
 	Members     int
@@ -30,19 +30,19 @@ type Round struct {
 	Faults  []Fault
 }
 
-// Fault starts while the proxy holds the round's first request of a kind of step.
+// Fault starts while the proxy is holding the round's first request for the given step.
 type Fault struct {
-	Kind     string // a key of etcdFaults or remediatorFaults
-	Step     string
-	AtAnswer bool // etcd has already executed the request, and the proxy holds the answer
-	Offset   int  // 0: the fault affects the member that gets the request; 1: the next one, and so on
-	Lasts    time.Duration
+	Kind       string // a key of etcdFaults or remediatorFaults
+	Step       string
+	AtResponse bool // start after etcd has executed the request, while the proxy holds the response
+	Offset     int  // 0 affects the member that receives the request, 1 the next member, and so on
+	Lasts      time.Duration
 }
 
 func (f Fault) String() string {
 	moment := "request"
-	if f.AtAnswer {
-		moment = "answer"
+	if f.AtResponse {
+		moment = "response"
 	}
 
 	return fmt.Sprintf("%s (at the %s of %s, member +%d, for %s)", f.Kind, moment, f.Step, f.Offset, f.Lasts)
@@ -65,8 +65,8 @@ func (s Schedule) String() string {
 	return text.String()
 }
 
-// NewSchedule returns the schedule of a seed: one round of maintenance and one outage. Each has a
-// fault of etcd, and half of them also have a fault of a remediator. The two may overlap.
+// NewSchedule returns the schedule for a seed: one maintenance round and one outage. Every round has
+// an etcd fault, and half of the rounds also have a remediator fault. The two faults may overlap.
 func NewSchedule(seed uint64) Schedule {
 	random := rand.New(rand.NewPCG(seed, 17))
 	s := Schedule{
@@ -84,11 +84,11 @@ func NewSchedule(seed uint64) Schedule {
 	for _, problem := range order {
 		newFault := func(kinds map[string]kind) Fault {
 			return Fault{
-				Kind:     pick(random, slices.Sorted(maps.Keys(kinds))...),
-				Step:     pick(random, problems[problem].steps...),
-				AtAnswer: pick(random, false, true),
-				Offset:   random.IntN(3),
-				Lasts:    time.Duration(pick(random, 2, 4, 8, 12)) * time.Second,
+				Kind:       pick(random, slices.Sorted(maps.Keys(kinds))...),
+				Step:       pick(random, problems[problem].steps...),
+				AtResponse: pick(random, false, true),
+				Offset:     random.IntN(3),
+				Lasts:      time.Duration(pick(random, 2, 4, 8, 12)) * time.Second,
 			}
 		}
 

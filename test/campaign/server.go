@@ -23,14 +23,14 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-// The limits in the configuration below.
+// These limits must match the configuration below.
 const (
 	keep      = 5 * time.Second // also the time that watchers get under NOSPACE
 	olderThan = 6 * time.Second
 	minKeys   = 100
 )
 
-// configuration shortens the timers of maintenance. The recovery from NOSPACE has the default ones.
+// configuration shortens the maintenance timers. Recovery from NOSPACE uses the default timers.
 const configuration = `
 clusters:
   - name: lab
@@ -74,19 +74,19 @@ remediation:
       prune_events: {prefix: /registry/events/}
 `
 
-// server is one `etcd_remediator serve`.
+// server is one `etcd_remediator serve` process.
 type server struct {
 	number       int
 	binary       string
-	stateDir     string // its configuration and its log have this name with an extension
+	stateDir     string // also the base name of the configuration and log files
 	address      string
 	proxies      map[string]string // URLs by member name
-	disconnected atomic.Bool       // from etcd
+	disconnected atomic.Bool       // set while the proxies drop its connections to etcd
 	paused       sync.Mutex        // held by the fault that pauses it
 
 	mu      sync.Mutex
-	program *stack.Program // nil while it does not run
-	log     string         // of the processes that have ended
+	program *stack.Program // nil while the process is not running
+	log     string         // output of the processes that have exited
 }
 
 func (s *server) start(ctx context.Context) (err error) {
@@ -109,7 +109,7 @@ func (s *server) signal(signal syscall.Signal) error {
 	return s.program.Signal(signal)
 }
 
-// kill kills the process and saves its log. It is an error if the process has ended or panicked.
+// kill kills the process and saves its log. It returns an error if the process had exited or panicked.
 func (s *server) kill() (err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -128,12 +128,13 @@ func (s *server) kill() (err error) {
 	return errors.Join(err, os.WriteFile(s.stateDir+".log", []byte(s.log), 0o600))
 }
 
-// send sends JSON to the API, and decodes the response into answer unless that is nil.
-func (s *server) send(ctx context.Context, method, path string, body, answer any) error {
+// send sends JSON to the API, and decodes the response into result unless that is nil.
+func (s *server) send(ctx context.Context, method, path string, body, result any) error {
 	encoded, err := json.Marshal(body)
 	if err != nil {
 		return err
 	}
+
 	request, err := http.NewRequestWithContext(ctx, method, "http://"+s.address+path, bytes.NewReader(encoded))
 	if err != nil {
 		return err
@@ -149,27 +150,28 @@ func (s *server) send(ctx context.Context, method, path string, body, answer any
 	if response.StatusCode != http.StatusOK {
 		return fmt.Errorf("%s %s: %s", method, path, response.Status)
 	}
-	if answer == nil {
+	if result == nil {
 		return nil
 	}
 
-	return json.NewDecoder(response.Body).Decode(answer)
+	return json.NewDecoder(response.Body).Decode(result)
 }
 
-// notify sends one notification that has each of the alerts in each of the states.
+// notify sends one notification that contains every alert in every given state.
 func (s *server) notify(ctx context.Context, alerts []string, states ...string) error {
 	message := webhook.Message{Version: "4"}
 	for _, name := range alerts {
 		for _, state := range states {
-			message.Alerts = append(message.Alerts, webhook.Alert{Status: state, Labels: model.LabelSet{model.AlertNameLabel: model.LabelValue(name)}})
+			labels := model.LabelSet{model.AlertNameLabel: model.LabelValue(name)}
+			message.Alerts = append(message.Alerts, webhook.Alert{Status: state, Labels: labels})
 		}
 	}
 
 	return s.send(ctx, http.MethodPost, "/api/v1/alerts", message, nil)
 }
 
-// fire reports a problem until stop is closed. An outage is reported once: the remediator has to
-// keep trying by itself. Other alerts flap, which skips the minutes between two attempts.
+// fire reports a problem until stop is closed. An outage is reported only once, so the remediator has
+// to retry on its own. Other alerts flap, which bypasses the minutes of backoff between attempts.
 func (s *server) fire(ctx context.Context, p problem, stop <-chan struct{}) {
 	for {
 		err := s.notify(ctx, p.alerts, webhook.Resolved, webhook.Firing)
@@ -177,9 +179,9 @@ func (s *server) fire(ctx context.Context, p problem, stop <-chan struct{}) {
 			return
 		}
 
-		// Two runs that faults have spoiled open the circuit breaker, and a person has to close it.
+		// Two runs that fail because of faults open the circuit breaker, so close it as an operator would.
 		if !p.outage && s.paused.TryLock() {
-			_ = s.send(ctx, http.MethodPost, "/-/resume", nil, nil) // it may have been killed
+			_ = s.send(ctx, http.MethodPost, "/-/resume", nil, nil) // the process may have been killed
 			s.paused.Unlock()
 		}
 
@@ -191,7 +193,7 @@ func (s *server) fire(ctx context.Context, p problem, stop <-chan struct{}) {
 	}
 }
 
-// configure gives every remediator a proxy to each current member, and reloads those that run.
+// configure gives every remediator a proxy for each current member and reloads the running ones.
 func (r *run) configure(ctx context.Context) error {
 	for _, s := range r.servers {
 		var endpoints, dataDirs []string
@@ -209,7 +211,8 @@ func (r *run) configure(ctx context.Context) error {
 			dataDirs = append(dataDirs, fmt.Sprintf("%q: %q", s.proxies[m.Name()], m.DataDir()))
 		}
 
-		text := fmt.Appendf(nil, configuration, strings.Join(endpoints, ", "), strings.Join(dataDirs, ", "), r.path("backups"), s.stateDir)
+		text := fmt.Appendf(nil, configuration,
+			strings.Join(endpoints, ", "), strings.Join(dataDirs, ", "), r.path("backups"), s.stateDir)
 		if err := errors.Join(pki.WriteFile(s.stateDir+".yml", text, 0o600), s.signal(syscall.SIGHUP)); err != nil {
 			return err
 		}

@@ -1,4 +1,4 @@
-# What Prometheus and Alertmanager need, with or without the operator.
+# The resources that Prometheus and Alertmanager need, with or without the operator.
 apiVersion: v1
 kind: Namespace
 metadata: {name: monitoring}

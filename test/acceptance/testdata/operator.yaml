@@ -70,7 +70,7 @@ kind: Alertmanager
 metadata: {name: main, namespace: monitoring}
 spec:
   image: node.invalid/alertmanager:1
-  version: v0.31.1 # tools/programs.txt has this or a later one
+  version: v0.31.1 # tools/programs.txt pins this version or a later one
   nodeSelector: {kubernetes.io/hostname: cp1}
   tolerations: [{key: node-role.kubernetes.io/control-plane, operator: Exists}]
   securityContext: {runAsNonRoot: true, runAsUser: 1000, runAsGroup: 2000, fsGroup: 2000}

@@ -1,4 +1,4 @@
-# Prometheus and Alertmanager without the operator. They read their files from /etc/monitoring of cp1.
+# Prometheus and Alertmanager without the operator. They read their files from /etc/monitoring on cp1.
 apiVersion: v1
 kind: Pod
 metadata: {name: prometheus, namespace: monitoring, labels: {app.kubernetes.io/name: prometheus}}
