@@ -12,8 +12,8 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// checks reports whether the guard applies to a step.
-func (g Guard) checks(c *RunContext, s *Step) bool {
+// appliesTo reports whether the guard applies to a step.
+func (g Guard) appliesTo(c *RunContext, s *Step) bool {
 	if g.MaintenanceOnly && c.Outage {
 		return false
 	}
@@ -57,7 +57,7 @@ func Check(ctx context.Context, c *RunContext, guards []Guard, steps ...*Step) [
 	for i, g := range guards {
 		verdicts[i] = Verdict{Guard: g.Name, Verdict: VerdictAllow}
 		for _, s := range steps {
-			if !g.checks(c, s) || verdicts[i].Lasting() {
+			if !g.appliesTo(c, s) || verdicts[i].Lasting() {
 				continue
 			}
 			if v := g.verdict(ctx, c, s); v.worseThan(verdicts[i]) {

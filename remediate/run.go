@@ -30,8 +30,8 @@ var Outcomes = []Outcome{Succeeded, Failed, Refused, Planned, NothingToDo, Inter
 
 // The kinds of triggers.
 const (
-	TriggerAlert = "alert"
-	TriggerHand  = "hand"
+	TriggerAlert  = "alert"
+	TriggerManual = "hand"
 )
 
 // Trigger describes what started a run.
@@ -152,7 +152,7 @@ func (r *Run) Outage() bool { return r.Plan != nil && r.Plan.Outage }
 func (r *Run) Rescues() bool { return r.Outage() && r.Action == config.ActionSnapshot }
 
 // Manual reports whether an operator started the run.
-func (r *Run) Manual() bool { return r.Trigger.Kind == TriggerHand }
+func (r *Run) Manual() bool { return r.Trigger.Kind == TriggerManual }
 
 // Last returns the last successful step of a kind, or nil if there is none.
 func (r *Run) Last(kind string) *Step {

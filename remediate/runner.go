@@ -545,7 +545,7 @@ func (r *Runner) finish(ctx context.Context, outcome Outcome, err error) error {
 		outcome = Interrupted
 	case refused:
 		outcome = Refused
-		run.refuse(refusal)
+		run.recordRefusal(refusal)
 	case err != nil:
 		outcome = Failed
 	case len(run.Steps) == 0, outcome == Succeeded && !run.Applied():
@@ -584,8 +584,8 @@ func (r *Runner) storeOutcome(ctx context.Context) error {
 	}
 }
 
-// refuse records a refusal. An action's refusal is listed with the verdicts of the guards.
-func (r *Run) refuse(b *Blocked) {
+// recordRefusal records a refusal. An action's refusal is listed with the verdicts of the guards.
+func (r *Run) recordRefusal(b *Blocked) {
 	r.RefusedBy = b.Guard
 	r.RetryAfter = b.After
 

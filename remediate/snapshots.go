@@ -17,8 +17,8 @@ const (
 	maxListingAge = 30 * time.Second
 )
 
-// SnapshotTime is the layout of the UTC timestamp in snapshot file names.
-const SnapshotTime = "20060102T150405Z"
+// SnapshotTimeLayout is the layout of the UTC timestamp in snapshot file names.
+const SnapshotTimeLayout = "20060102T150405Z"
 
 // SnapshotStore returns the directory store that the policy writes snapshots to, or nil if there is none.
 func (c *RunContext) SnapshotStore() *backup.Store {
@@ -37,19 +37,19 @@ func (c *RunContext) SnapshotStore() *backup.Store {
 
 // SnapshotName returns the file name for a snapshot that is taken now.
 func (c *RunContext) SnapshotName() string {
-	return c.Name + "-" + c.Now().UTC().Format(SnapshotTime) + ".db"
+	return c.Name + "-" + c.Now().UTC().Format(SnapshotTimeLayout) + ".db"
 }
 
-// NoSnapshot explains why no verified snapshot is younger than Policy.RequireSnapshot. It returns an
+// WhyNoSnapshot explains why no verified snapshot is younger than Policy.RequireSnapshot. It returns an
 // empty string if there is such a snapshot.
-func (c *RunContext) NoSnapshot(ctx context.Context) (reason string) {
+func (c *RunContext) WhyNoSnapshot(ctx context.Context) (reason string) {
 	ctx, cancel := context.WithTimeout(ctx, verifyTimeout)
 	defer cancel()
 
 	reason = "the cluster has no backups"
 	for _, b := range c.Backups {
 		b.Observe(c.Seen)
-		if r := b.Status(); c.Now().Sub(r.Checked) < maxListingAge && c.unusable(r) == "" {
+		if r := b.Status(); c.Now().Sub(r.Checked) < maxListingAge && c.whyUnusable(r) == "" {
 			return ""
 		}
 
@@ -59,7 +59,7 @@ func (c *RunContext) NoSnapshot(ctx context.Context) (reason string) {
 		}
 
 		b.Verify(ctx)
-		if reason = c.unusable(b.Status()); reason == "" {
+		if reason = c.whyUnusable(b.Status()); reason == "" {
 			return ""
 		}
 		reason = b.Config.Name + ": " + reason
@@ -67,9 +67,9 @@ func (c *RunContext) NoSnapshot(ctx context.Context) (reason string) {
 	return reason
 }
 
-// unusable explains why the newest verified snapshot in a store is too old or belongs to another cluster.
+// whyUnusable explains why the newest verified snapshot in a store is too old or belongs to another cluster.
 // It also compares revisions, because a copy of an old snapshot has a recent file time.
-func (c *RunContext) unusable(r backup.StoreStatus) string {
+func (c *RunContext) whyUnusable(r backup.StoreStatus) string {
 	limit := c.Policy.RequireSnapshot
 	now := c.Now()
 

@@ -29,8 +29,8 @@ const (
 	refusedValues    = "values"     // the events are encrypted at rest
 )
 
-// retrySoon is the retry delay for refusals that are expected to clear quickly, such as a missing leader.
-const retrySoon = 5 * time.Second
+// shortRetryDelay is the retry delay for refusals that are expected to clear quickly, such as a missing leader.
+const shortRetryDelay = 5 * time.Second
 
 // Refusals returns the names under which actions refuse, so that their metrics can be initialized.
 func Refusals() []string {
@@ -122,11 +122,11 @@ func refuse(name string, after time.Duration, format string, args ...any) error 
 	return &remediate.Blocked{Guard: name, Reason: fmt.Sprintf(format, args...), After: after}
 }
 
-// reader returns the member to use for requests that any voter can serve.
-func reader(c *remediate.RunContext) (etcd.MemberState, error) {
+// memberForReads returns the member to use for requests that any voter can serve.
+func memberForReads(c *remediate.RunContext) (etcd.MemberState, error) {
 	m, ok := c.Seen.MemberForReads()
 	if !ok {
-		return m, refuse(remediate.RefusedPlan, retrySoon, "no voter can serve a linearizable read")
+		return m, refuse(remediate.RefusedPlan, shortRetryDelay, "no voter can serve a linearizable read")
 	}
 	return m, nil
 }

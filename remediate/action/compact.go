@@ -80,7 +80,7 @@ func revisionBefore(c *remediate.RunContext, age time.Duration) (int64, error) {
 	}
 
 	if head := c.Seen.Revision(); revision > head {
-		return 0, refuse(refusedKeep, retrySoon, "the revision went back from %d to %d: the cluster was restored",
+		return 0, refuse(refusedKeep, shortRetryDelay, "the revision went back from %d to %d: the cluster was restored",
 			revision, head)
 	}
 	return revision, nil
@@ -88,7 +88,7 @@ func revisionBefore(c *remediate.RunContext, age time.Duration) (int64, error) {
 
 // compactedRevision returns the member that it queried, and the lowest revision that can still be read.
 func compactedRevision(ctx context.Context, c *remediate.RunContext) (etcd.MemberState, int64, error) {
-	m, err := reader(c)
+	m, err := memberForReads(c)
 	if err != nil {
 		return m, 0, err
 	}

@@ -18,14 +18,14 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-// fragmented is the reclaimable fraction of a database at which remediate.IfFragmented becomes true.
-const fragmented = 0.05
+// fragmentedThreshold is the reclaimable fraction of a database at which remediate.IfFragmented becomes true.
+const fragmentedThreshold = 0.05
 
 func planDefrag(c *remediate.RunContext) *remediate.Plan {
 	var members []etcd.MemberState
 	var skipped []string
 	for _, m := range c.Seen.Voters() {
-		if reason := belowThreshold(m, c.Policy.Defrag); reason != "" {
+		if reason := defragSkipReason(m, c.Policy.Defrag); reason != "" {
 			skipped = append(skipped, m.DisplayName()+": "+reason)
 		} else {
 			members = append(members, m)
@@ -39,23 +39,23 @@ func planDefrag(c *remediate.RunContext) *remediate.Plan {
 	return plan
 }
 
-// belowThreshold explains why a member does not need to be defragmented. It returns an empty string if the
+// defragSkipReason explains why a member does not need to be defragmented. It returns an empty string if the
 // member needs it, or is down so that its size is unknown.
-func belowThreshold(m etcd.MemberState, limits config.Defrag) string {
+func defragSkipReason(m etcd.MemberState, limits config.Defrag) string {
 	switch {
 	case !m.Up():
 		return ""
 	case m.Reclaimable() == 0 || m.Reclaimable() < int64(limits.MinReclaimable):
 		return fmt.Sprintf("%s, less than min_reclaimable %s (--min-reclaimable)",
-			reclaimable(m), limits.MinReclaimable)
+			describeReclaimable(m), limits.MinReclaimable)
 	case m.Fragmentation() < limits.MinFragmentation:
 		return fmt.Sprintf("%s, less than min_fragmentation %g (--min-fragmentation)",
-			reclaimable(m), limits.MinFragmentation)
+			describeReclaimable(m), limits.MinFragmentation)
 	}
 	return ""
 }
 
-func reclaimable(m etcd.MemberState) string {
+func describeReclaimable(m etcd.MemberState) string {
 	if !m.Up() {
 		return "the size of its database is unknown"
 	}
@@ -110,7 +110,7 @@ func (a *action) defragSteps(
 
 	// Once one member has shown that events must be deleted, the others wait until that is done.
 	if c.Outage && phase.If == remediate.IfFull && stillFullSize(c, compacted) > 0 {
-		if helps, err := a.pruner.helps(ctx, c); err != nil || helps {
+		if helps, err := a.pruner.canHelp(ctx, c); err != nil || helps {
 			return nil, err
 		}
 	}
@@ -134,7 +134,7 @@ func (a *action) defragSteps(
 			}
 		}
 
-		s := remediate.MemberStep(remediate.StepDefrag, m, "%s", reclaimable(m))
+		s := remediate.MemberStep(remediate.StepDefrag, m, "%s", describeReclaimable(m))
 		s.Estimate = m.Reclaimable()
 		s.Revision = compacted
 		steps = append(steps, s)
@@ -148,10 +148,10 @@ func needsDefrag(c *remediate.RunContext, phase remediate.Phase, m etcd.MemberSt
 	case !slices.Contains(phase.Members, etcd.FormatID(m.ID)), c.Run.Did(phase, remediate.StepDefrag, m.ID):
 		return false
 	case phase.If == remediate.Always:
-		return belowThreshold(m, c.Policy.Defrag) == ""
+		return defragSkipReason(m, c.Policy.Defrag) == ""
 	case !m.Up(), !isFull(c, m.Status.DBSize):
 		return false
-	case phase.If == remediate.IfFragmented && m.Fragmentation() < fragmented:
+	case phase.If == remediate.IfFragmented && m.Fragmentation() < fragmentedThreshold:
 		return false
 	case !c.Outage:
 		return true
@@ -205,7 +205,7 @@ func moveLeaderStep(c *remediate.RunContext, phase remediate.Phase, leader etcd.
 
 	target, ok := c.Seen.MemberForReads()
 	if !ok || target.ID == leader.ID {
-		return nil, refuse(remediate.RefusedPlan, retrySoon,
+		return nil, refuse(remediate.RefusedPlan, shortRetryDelay,
 			"no other voter is healthy, so %s cannot transfer leadership",
 			leader.DisplayName())
 	}
@@ -272,7 +272,7 @@ func defragment(ctx context.Context, c *remediate.RunContext, s *remediate.Step)
 	s.AfterBytes = m.Status.DBSize
 	noEffect := s.BeforeBytes-s.AfterBytes < s.Estimate/10 && m.Reclaimable() >= s.Estimate/2
 	if noEffect && c.Policy.Action == config.ActionDefrag {
-		return fmt.Errorf("the defragmentation of %s had no effect: still %s", s.Member, reclaimable(m))
+		return fmt.Errorf("the defragmentation of %s had no effect: still %s", s.Member, describeReclaimable(m))
 	}
 	return nil
 }

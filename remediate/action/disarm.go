@@ -33,7 +33,7 @@ func disarmPhase() remediate.Phase {
 // disarmSteps returns a step that disarms all NOSPACE alarms, including those of members that are down or
 // have been removed. It leaves other alarms alone.
 func disarmSteps(c *remediate.RunContext) ([]*remediate.Step, error) {
-	m, err := reader(c)
+	m, err := memberForReads(c)
 	if err != nil {
 		return nil, err
 	}

@@ -133,7 +133,7 @@ func TestDisarmWithOneKnownQuota(t *testing.T) {
 		f.members[2].Quota = 0
 
 		c := f.cluster(policy(config.ActionDisarm))
-		c.Run.Trigger.Kind = remediate.TriggerHand
+		c.Run.Trigger.Kind = remediate.TriggerManual
 		wantOutcome(t, execute(t.Context(), t, c), remediate.Refused, "90% of the quota of 100 MiB")
 	})
 }

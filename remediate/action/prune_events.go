@@ -22,18 +22,18 @@ import (
 )
 
 const (
-	// pruneTo is the fraction of the quota down to which a recovery deletes events.
-	pruneTo = 0.8
+	// pruneTargetRatio is the fraction of the quota down to which a recovery deletes events.
+	pruneTargetRatio = 0.8
 
-	// stepKeys is the number of keys per step. The guards check the cluster between steps.
-	stepKeys = 20_000
+	// maxKeysPerStep is the number of keys per step. The guards check the cluster between steps.
+	maxKeysPerStep = 20_000
 	// These are the numbers of keys per transaction. Other writers wait for a transaction, and etcd
 	// allows 128 operations by default (--max-txn-ops).
 	pacedTxnKeys   = 25
 	unpacedTxnKeys = 100
 
-	// batchAge is how long a batch may be used after it was read. Restoring a cluster takes longer.
-	batchAge = 10 * time.Second
+	// maxBatchAge is how long a batch may be used after it was read. Restoring a cluster takes longer.
+	maxBatchAge = 10 * time.Second
 )
 
 // pruner deletes Kubernetes events for one run. A key is deleted only if events.Filter allows it and
@@ -46,7 +46,7 @@ type pruner struct {
 	startRevision int64 // the newest revision when the run began
 
 	cannotHelp bool               // deleting events cannot end the alarm
-	limit      *remediate.Blocked // names the setting that is responsible for cannotHelp, if any
+	refusal    *remediate.Blocked // names the setting that is responsible for cannotHelp, if any
 }
 
 // position records how far the selected events have been read.
@@ -62,10 +62,10 @@ type batch struct {
 	end    position
 	readAt time.Time
 
-	classes  map[events.Class]int // number of examined keys in each class
-	causes   map[string]int       // number of events with the same reason, reporter and namespace
-	notEvent string               // an example of a key that is not an event
-	undated  bool                 // an event has no readable time, and its revision is not known to be old
+	classes         map[events.Class]int // number of examined keys in each class
+	causes          map[string]int       // number of events with the same reason, reporter and namespace
+	notEventExample string               // an example of a key that is not an event
+	hasUndated      bool                 // an event has no readable time, and its revision is not known to be old
 }
 
 func (p *pruner) plan(ctx context.Context, c *remediate.RunContext) (*remediate.Plan, error) {
@@ -87,7 +87,7 @@ func (p *pruner) plan(ctx context.Context, c *remediate.RunContext) (*remediate.
 // prunePhase finds and counts the events, and returns the phase that deletes them. If they are not a
 // problem, whyNot explains that instead.
 func prunePhase(ctx context.Context, c *remediate.RunContext) (phase remediate.Phase, whyNot string, err error) {
-	m, err := reader(c)
+	m, err := memberForReads(c)
 	if err != nil {
 		return phase, "", err
 	}
@@ -122,7 +122,7 @@ func prunePhase(ctx context.Context, c *remediate.RunContext) (phase remediate.P
 
 	phase.Description = fmt.Sprintf("delete at most %d events %s below %s", phase.MaxKeys, describeAge(phase), prefix)
 	if c.Outage {
-		phase.Description += fmt.Sprintf(", oldest first, down to %g%% of the quota", 100*pruneTo)
+		phase.Description += fmt.Sprintf(", oldest first, down to %g%% of the quota", 100*pruneTargetRatio)
 	}
 	return phase, "", nil
 }
@@ -170,8 +170,8 @@ func newFilter(c *remediate.RunContext, phase remediate.Phase) (events.Filter, e
 	return filter, nil
 }
 
-// helps evaluates remediate.IfEventsHelp for a cluster with a full database.
-func (p *pruner) helps(ctx context.Context, c *remediate.RunContext) (bool, error) {
+// canHelp evaluates remediate.IfEventsHelp for a cluster with a full database.
+func (p *pruner) canHelp(ctx context.Context, c *remediate.RunContext) (bool, error) {
 	phase, planned := plannedPruning(c)
 	if !planned {
 		return false, nil
@@ -218,7 +218,7 @@ func (p *pruner) selectOldest(ctx context.Context, c *remediate.RunContext, phas
 	api := c.Keys(m.URL)
 	survey := events.NewSurvey(size)
 	err = addKeys(ctx, c, api, phase, survey, events.NewCursor(phase.Prefix, compacted))
-	if err != nil || isFull(c, size-survey.AtMost) {
+	if err != nil || isFull(c, size-survey.MaxFreedBytes) {
 		return err
 	}
 	if err := addKeys(ctx, c, api, phase, survey, events.OtherKeys(phase.Prefix, compacted)...); err != nil {
@@ -227,7 +227,7 @@ func (p *pruner) selectOldest(ctx context.Context, c *remediate.RunContext, phas
 
 	keysLeft := int64(c.Policy.PruneEvents.MaxKeys) - prunedDuringAlarm(c)
 	keysLeft = min(max(keysLeft, 0), phase.MaxKeys)
-	target := int64(pruneTo * float64(quota))
+	target := int64(pruneTargetRatio * float64(quota))
 	selection, sizeAfter := survey.Oldest(target, keysLeft)
 
 	// The sizes are estimates, so allow for an error of 5% of the freed space.
@@ -245,32 +245,32 @@ func (p *pruner) selectOldest(ctx context.Context, c *remediate.RunContext, phas
 		}
 
 	case endsAlarm(survey.SizeWithout(events.Deletable)):
-		p.setLimit(refusedMaxKeys,
+		p.setRefusal(refusedMaxKeys,
 			"max_keys prolongs the outage: it allows %d more events during this alarm, which is not enough. "+
 				"Raise it, or add a higher --max-keys to `etcd_remediator run recover_space`",
 			keysLeft)
 
 	case endsAlarm(survey.SizeWithout(events.Deletable, events.TooYoung)):
-		p.setLimit(refusedOlderThan,
+		p.setRefusal(refusedOlderThan,
 			"older_than prolongs the outage: too few events are known to be older than %s. "+
 				"To delete younger ones, add --older-than=0s to `etcd_remediator run recover_space`",
 			phase.OlderThan)
 
 	case endsAlarm(survey.SizeWithout(events.Deletable, events.TooYoung, events.Encrypted)):
-		p.setLimit(refusedValues, "The events are encrypted at rest; %s", events.EncryptedHelp)
+		p.setRefusal(refusedValues, "The events are encrypted at rest; %s", events.EncryptedHelp)
 
 	case endsAlarm(survey.SizeWithout(events.Deletable, events.TooYoung, events.NotEvent)):
-		p.setLimit(refusedValues,
+		p.setRefusal(refusedValues,
 			"About %s below %s are never deleted: they are too large to decode, or not the event that their key names. "+
 				"Inspect them with `etcdctl get --limit=3 --prefix %s`",
-			display.Size(size-survey.SizeWithout(events.NotEvent)), phase.Prefix, shellWord(phase.Prefix))
+			display.Size(size-survey.SizeWithout(events.NotEvent)), phase.Prefix, shellQuote(phase.Prefix))
 	}
 	return nil
 }
 
-// setLimit records why the events that could end the alarm may not be deleted.
-func (p *pruner) setLimit(name, format string, args ...any) {
-	p.limit = &remediate.Blocked{Guard: name, Reason: fmt.Sprintf(format, args...)}
+// setRefusal records why the events that could end the alarm may not be deleted.
+func (p *pruner) setRefusal(name, format string, args ...any) {
+	p.refusal = &remediate.Blocked{Guard: name, Reason: fmt.Sprintf(format, args...)}
 }
 
 // prunedDuringAlarm returns how many events this run and earlier ones have deleted.
@@ -353,7 +353,7 @@ func refuseIfCompacted(err error) error {
 
 // steps returns a step for the next batch of events.
 func (p *pruner) steps(ctx context.Context, c *remediate.RunContext, phase remediate.Phase) ([]*remediate.Step, error) {
-	m, err := reader(c)
+	m, err := memberForReads(c)
 	if err != nil {
 		return nil, err
 	}
@@ -365,7 +365,7 @@ func (p *pruner) steps(ctx context.Context, c *remediate.RunContext, phase remed
 			keysLeft:  phase.MaxKeys,
 		}
 	}
-	if p.batch == nil || c.Now().Sub(p.batch.readAt) > batchAge {
+	if p.batch == nil || c.Now().Sub(p.batch.readAt) > maxBatchAge {
 		if p.batch, err = readBatch(ctx, c, c.Keys(m.URL), phase, *p.position); err != nil {
 			return nil, refuseIfCompacted(err)
 		}
@@ -389,7 +389,7 @@ func (b *batch) explainEmpty(c *remediate.RunContext, phase remediate.Phase) err
 		return nil
 	}
 
-	if _, err := revisionBefore(c, phase.OlderThan); err != nil && b.undated {
+	if _, err := revisionBefore(c, phase.OlderThan); err != nil && b.hasUndated {
 		return err
 	}
 	if encrypted := b.classes[events.Encrypted]; encrypted > 0 {
@@ -416,8 +416,8 @@ func (b *batch) step(m etcd.MemberState, phase remediate.Phase) *remediate.Step 
 	if !b.end.cursor.Done() && b.end.keysLeft > 0 {
 		s.Reason += "; more may follow"
 	}
-	if b.notEvent != "" {
-		s.Warning = fmt.Sprintf("kept keys that are not events: %d, such as %s", b.classes[events.NotEvent], b.notEvent)
+	if b.notEventExample != "" {
+		s.Warning = fmt.Sprintf("kept keys that are not events: %d, such as %s", b.classes[events.NotEvent], b.notEventExample)
 	}
 	return s
 }
@@ -436,7 +436,7 @@ func readBatch(
 	}
 
 	b := &batch{end: from, classes: map[events.Class]int{}, causes: map[string]int{}}
-	for !b.end.cursor.Done() && b.end.keysLeft > 0 && len(b.keys) < stepKeys {
+	for !b.end.cursor.Done() && b.end.keysLeft > 0 && len(b.keys) < maxKeysPerStep {
 		start := time.Now()
 		keys, err := b.end.cursor.Next(ctx, api)
 		if err != nil {
@@ -467,10 +467,10 @@ func (b *batch) add(kv etcd.KeyValue, filter events.Filter) {
 	b.classes[class]++
 
 	if class == events.NotEvent {
-		b.notEvent = cmp.Or(b.notEvent, string(kv.Key))
+		b.notEventExample = cmp.Or(b.notEventExample, string(kv.Key))
 	}
 	if class == events.TooYoung && event.Changed.IsZero() {
-		b.undated = true
+		b.hasUndated = true
 	}
 	if class != events.Deletable {
 		return

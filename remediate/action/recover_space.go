@@ -123,16 +123,16 @@ func (a *action) isNeeded(ctx context.Context, c *remediate.RunContext, conditio
 	case condition == remediate.Always:
 		return true, nil
 	case !c.Outage && len(c.Seen.Reachable()) < len(c.Seen.Members):
-		return false, refuse(remediate.RefusedPlan, retrySoon, "not all members are reporting their database size")
+		return false, refuse(remediate.RefusedPlan, shortRetryDelay, "not all members are reporting their database size")
 	case isAnyDefragmenting(c):
-		return false, refuse(remediate.RefusedPlan, retrySoon,
+		return false, refuse(remediate.RefusedPlan, shortRetryDelay,
 			"a member is being defragmented, so the size of its database is unknown")
 	case !isAnyFull(c):
 		return false, nil
 	case condition == remediate.IfPruned:
 		return c.Run.Last(remediate.StepPrune) != nil, nil
 	case condition == remediate.IfEventsHelp:
-		return a.pruner.helps(ctx, c)
+		return a.pruner.canHelp(ctx, c)
 	default:
 		return true, nil
 	}
@@ -201,14 +201,14 @@ func (a *action) explainIfStillFull(ctx context.Context, c *remediate.RunContext
 	problem := fmt.Sprintf("after compaction and defragmentation the database still takes up %d%% of the quota of %s: %s",
 		100*size/quota, describeLowestQuota(c.Seen), contents)
 
-	if limit := a.pruner.limit; limit != nil {
+	if limit := a.pruner.refusal; limit != nil {
 		return refuse(limit.Guard, 0, "%s. %s", problem, limit.Reason)
 	}
 	if c.Run.Pruned() == 0 && compacted >= c.Seen.Revision() {
 		c.Run.StalledAt = remediate.Fingerprint(c.Seen)
 	}
 
-	message := fmt.Sprintf("%s. %s %s", problem, describePruning(c, usage), nextCommand(c, usage))
+	message := fmt.Sprintf("%s. %s %s", problem, describePruning(c, usage), describeNextStep(c, usage))
 	reachesQuota := func(m etcd.MemberState) bool { return m.Status.DBSize >= quota }
 	if !slices.ContainsFunc(c.Seen.Reachable(), reachesQuota) {
 		message += ". To allow writes until the remaining space is used up, run `etcd_remediator run disarm` for this cluster"
@@ -249,25 +249,25 @@ func describePruning(c *remediate.RunContext, usage keyspace.Usage) string {
 	}
 }
 
-// nextCommand advises the operator how to shrink a database that is full of live keys.
-func nextCommand(c *remediate.RunContext, usage keyspace.Usage) string {
+// describeNextStep advises the operator how to shrink a database that is full of live keys.
+func describeNextStep(c *remediate.RunContext, usage keyspace.Usage) string {
 	phase, _ := plannedPruning(c)
 	if usage.Resource == "events" && usage.Prefix != phase.Prefix {
 		command := "etcd_remediator run recover_space --prune-events"
 		if c.Policy.PruneEvents != nil || usage.Prefix != config.Default[config.PruneEvents]().Prefix {
-			command += " --events-prefix=" + shellWord(usage.Prefix)
+			command += " --events-prefix=" + shellQuote(usage.Prefix)
 		}
 		return fmt.Sprintf("To delete the oldest events, run `%s`, with any other flags as before", command)
 	}
 
-	list := fmt.Sprintf("etcdctl get --keys-only --limit=20 --prefix %s", shellWord(usage.Prefix))
+	list := fmt.Sprintf("etcdctl get --keys-only --limit=20 --prefix %s", shellQuote(usage.Prefix))
 	remove := "etcdctl del"
 	if usage.Resource != "" {
 		scope := "--all-namespaces"
 		if usage.Namespace != "" {
-			scope = "--namespace " + shellWord(usage.Namespace)
+			scope = "--namespace " + shellQuote(usage.Namespace)
 		}
-		list = "kubectl get " + shellWord(usage.Resource) + " " + scope
+		list = "kubectl get " + shellQuote(usage.Resource) + " " + scope
 		remove = "kubectl delete"
 	}
 
@@ -291,8 +291,8 @@ func plannedPruning(c *remediate.RunContext) (remediate.Phase, bool) {
 
 var plainWord = regexp.MustCompile(`^[\w/][\w./-]*$`)
 
-// shellWord quotes text if necessary, so that it is safe in a command that an operator pastes into a shell.
-func shellWord(text string) string {
+// shellQuote quotes text if necessary, so that it is safe in a command that an operator pastes into a shell.
+func shellQuote(text string) string {
 	if plainWord.MatchString(text) {
 		return text
 	}

@@ -24,10 +24,10 @@ import (
 )
 
 const (
-	// newestRescues is how many rescue snapshots are kept in addition to the first ones of an outage.
-	newestRescues = 3
-	// rescueStallTime is how long a survivor may send nothing before the next survivor is tried.
-	rescueStallTime = 15 * time.Second
+	// rescuesToKeep is how many rescue snapshots are kept in addition to the first ones of an outage.
+	rescuesToKeep = 3
+	// rescueStallTimeout is how long a survivor may send nothing before the next survivor is tried.
+	rescueStallTimeout = 15 * time.Second
 )
 
 // rescueFile is a rescue snapshot. Its name contains everything that is needed to find duplicates and to
@@ -50,7 +50,7 @@ func newRescueFile(c *remediate.RunContext, m etcd.MemberState) rescueFile {
 	}
 
 	name := fmt.Sprintf("%s-rescue-%s-%s-rev%d-index%d.db",
-		c.Name, f.time.Format(remediate.SnapshotTime), f.clusterID, f.revision, f.index)
+		c.Name, f.time.Format(remediate.SnapshotTimeLayout), f.clusterID, f.revision, f.index)
 	f.path = filepath.Join(c.RescueDirectory(), name)
 	return f
 }
@@ -67,7 +67,7 @@ func rescueFiles(c *remediate.RunContext, dir string) []rescueFile {
 			continue
 		}
 
-		taken, timeErr := time.Parse(remediate.SnapshotTime, parts[1])
+		taken, timeErr := time.Parse(remediate.SnapshotTimeLayout, parts[1])
 		revision, revisionErr := strconv.ParseInt(parts[3], 10, 64)
 		index, indexErr := strconv.ParseUint(parts[4], 10, 64)
 		if errors.Join(timeErr, revisionErr, indexErr) != nil {
@@ -127,7 +127,7 @@ func planRescue(ctx context.Context, c *remediate.RunContext) *remediate.Plan {
 	plan.Add(remediate.Phase{
 		Action: remediate.StepSnapshot,
 		Description: fmt.Sprintf("write a rescue snapshot of the member with the newest data and verify it, "+
-			"then delete rescue snapshots other than the newest %d and the first of the outage", newestRescues),
+			"then delete rescue snapshots other than the newest %d and the first of the outage", rescuesToKeep),
 	})
 	return plan
 }
@@ -181,7 +181,7 @@ func rescue(ctx context.Context, c *remediate.RunContext, s *remediate.Step, sou
 		_ = partial.Close()
 	}()
 
-	contents, err := download(ctx, c, s, m, partial, rescueStallTime)
+	contents, err := download(ctx, c, s, m, partial, rescueStallTimeout)
 	if etcd.IsLoginTimeout(err) {
 		return fmt.Errorf("cannot log in at %s: %s", m.URL, remediate.LoginNeedsQuorum)
 	}
@@ -272,7 +272,7 @@ func deleteOldRescues(c *remediate.RunContext, s *remediate.Step, written rescue
 	firstOfDay := firstSince(written.time.Add(-24 * time.Hour))
 
 	for i, f := range older {
-		isRecent := len(older)-i < newestRescues
+		isRecent := len(older)-i < rescuesToKeep
 		if isRecent || i == firstOfAlert || i == firstOfDay {
 			continue
 		}

@@ -76,7 +76,7 @@ func TestRescueRetention(t *testing.T) {
 			kept:    []int{4, 7, 8},
 		},
 		"a manual run keeps other clusters": {
-			trigger: remediate.Trigger{Kind: remediate.TriggerHand},
+			trigger: remediate.Trigger{Kind: remediate.TriggerManual},
 			kept:    []int{0, 1, 4, 7, 8},
 		},
 	} {

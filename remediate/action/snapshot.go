@@ -59,14 +59,14 @@ func snapshotSteps(ctx context.Context, c *remediate.RunContext) ([]*remediate.S
 	}
 
 	beforePruning := c.Policy.Action != config.ActionSnapshot
-	if beforePruning && c.NoSnapshot(ctx) == "" {
+	if beforePruning && c.WhyNoSnapshot(ctx) == "" {
 		return nil, nil
 	}
 
 	// A snapshot that is taken without a quorum must not take part in the rotation.
 	switch lostQuorum := len(c.Seen.Survivors()) > 0; {
 	case lostQuorum && beforePruning:
-		return nil, refuse(remediate.RefusedPlan, retrySoon, "no voter can serve a linearizable read")
+		return nil, refuse(remediate.RefusedPlan, shortRetryDelay, "no voter can serve a linearizable read")
 	case lostQuorum:
 		return nil, refuse(remediate.RefusedPlan, 0,
 			"the cluster has lost its quorum since the plan was made; plan again for a rescue snapshot")

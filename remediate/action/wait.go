@@ -17,14 +17,14 @@ import (
 
 // Before a compaction to the newest revision, watchers are given this much time to receive that revision.
 const (
-	watcherTime     = 5 * time.Second
-	slowWatcherTime = 30 * time.Second
+	watcherGracePeriod     = 5 * time.Second
+	slowWatcherGracePeriod = 30 * time.Second
 )
 
 func waitPhase(keep time.Duration) remediate.Phase {
 	phase := remediate.Phase{Action: remediate.StepWait, Keep: keep}
 	phase.Description = fmt.Sprintf("give watchers %s to catch up (up to %s while etcd reports slow ones)",
-		watcherTime, slowWatcherTime)
+		watcherGracePeriod, slowWatcherGracePeriod)
 	if keep > 0 {
 		phase.Description = fmt.Sprintf("wait until the newest revision is %s old (compact.keep)", keep)
 	}
@@ -72,11 +72,11 @@ func wait(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s
 		case mayCompact(c, phase, s.Revision, waited):
 			if phase.Keep == 0 && hasSlowWatchers(c.Seen) {
 				s.Warning = fmt.Sprintf("etcd still reported slow watchers after %s; they may have to list their keys again",
-					slowWatcherTime)
+					slowWatcherGracePeriod)
 			}
 			return nil
 		case waited > limit:
-			return refuse(refusedKeep, retrySoon,
+			return refuse(refusedKeep, shortRetryDelay,
 				"the age of revision %d is unknown: members were restarted or restored during the wait",
 				s.Revision)
 		}
@@ -84,7 +84,7 @@ func wait(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s
 		if phase.Keep > 0 {
 			c.Progress("waited %s of up to about %s (compact.keep)", display.Duration(waited), phase.Keep)
 		} else if hasSlowWatchers(c.Seen) {
-			c.Progress("waited %s of up to %s for slow watchers", display.Duration(waited), slowWatcherTime)
+			c.Progress("waited %s of up to %s for slow watchers", display.Duration(waited), slowWatcherGracePeriod)
 		}
 
 		if err := cmp.Or(timeutil.Sleep(ctx, time.Second), c.StillAllowed(ctx, s)); err != nil {
@@ -102,9 +102,9 @@ func mayCompact(c *remediate.RunContext, phase remediate.Phase, revision int64, 
 	}
 
 	if hasSlowWatchers(c.Seen) {
-		return waited >= slowWatcherTime
+		return waited >= slowWatcherGracePeriod
 	}
-	return waited >= watcherTime
+	return waited >= watcherGracePeriod
 }
 
 func hasSlowWatchers(o *etcd.Observation) bool {

@@ -26,13 +26,13 @@ const (
 	// After a refusal of unknown duration, the retry delay doubles from minRetryDelay to maxRetryDelay.
 	minRetryDelay = time.Minute
 	maxRetryDelay = 10 * time.Minute
-	// outageRetry is the delay between two attempts to end NOSPACE or to take a rescue snapshot.
-	outageRetry = 15 * time.Second
+	// outageRetryDelay is the delay between two attempts to end NOSPACE or to take a rescue snapshot.
+	outageRetryDelay = 15 * time.Second
 
 	// Each run reads its cluster, so runs for many clusters are started gradually, maxStarting at a
 	// time. A run no longer counts as starting after startTime.
-	maxStarting = 4
-	startTime   = 2 * time.Second
+	maxStarting   = 4
+	startupPeriod = 2 * time.Second
 
 	noSpaceAlert = "EtcdAlarmNoSpace"
 )
@@ -70,13 +70,13 @@ type Dispatcher struct {
 	runs      sync.WaitGroup
 	approving sync.Mutex // one approval at a time
 
-	mu        sync.Mutex
-	config    Config
-	turns     map[string]*turn    // by cluster: the run that may change it
-	running   map[string]*running // by run ID
-	attempts  map[alertKey]Attempt
-	newestRun time.Time // creation time of the newest run
-	stopped   bool
+	mu             sync.Mutex
+	config         Config
+	turns          map[string]*turn    // by cluster: the run that may change it
+	running        map[string]*running // by run ID
+	attempts       map[alertKey]Attempt
+	lastRunCreated time.Time // creation time of the newest run
+	stopped        bool
 }
 
 // target is a policy on a cluster.
@@ -164,7 +164,7 @@ func (d *Dispatcher) Configure(c Config) {
 	}
 }
 
-func (d *Dispatcher) current() Config {
+func (d *Dispatcher) currentConfig() Config {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.config
@@ -198,7 +198,7 @@ func (d *Dispatcher) Run(ctx context.Context) {
 
 	for ctx.Err() == nil {
 		d.State.CorrectTimes()
-		d.expire()
+		d.expireApprovals()
 		d.startDue(ctx)
 
 		select {
@@ -228,7 +228,7 @@ type dueAlert struct {
 // startDue starts a run for every urgent alert that is due, and for the few routine alerts that have
 // waited longest.
 func (d *Dispatcher) startDue(ctx context.Context) {
-	configuration := d.current()
+	configuration := d.currentConfig()
 	// A run settles its alert before it finishes, so the runs must be read before the alerts.
 	busy := d.busyAlerts()
 
@@ -245,7 +245,7 @@ func (d *Dispatcher) startDue(ctx context.Context) {
 				d.reopenIfNeeded(a, policy, cluster.History.Latest())
 			}
 		case err != nil:
-			d.handled(a, "the configuration no longer allows this run: "+err.Error())
+			d.markHandled(a, "the configuration no longer allows this run: "+err.Error())
 		case !attempt.isDue(policy, cluster.History.Latest()):
 			continue
 		case isUrgent(a, policy, cluster.History.Latest()):
@@ -256,7 +256,7 @@ func (d *Dispatcher) startDue(ctx context.Context) {
 	}
 
 	slices.SortStableFunc(routine, func(a, b dueAlert) int { return a.since.Compare(b.since) })
-	room := max(maxStarting-d.starting(), 0)
+	room := max(maxStarting-d.countStarting(), 0)
 
 	for _, a := range slices.Concat(urgent, routine[:min(len(routine), room)]) {
 		d.startAlert(ctx, a)
@@ -294,13 +294,13 @@ func isUrgent(a state.Alert, policy config.Policy, latest *etcd.Observation) boo
 	}
 }
 
-// starting returns the number of runs in progress that were started less than startTime ago.
-func (d *Dispatcher) starting() (count int) {
+// countStarting returns the number of runs in progress that were started less than startTime ago.
+func (d *Dispatcher) countStarting() (count int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
 	for _, r := range d.running {
-		if time.Since(r.since) < startTime {
+		if time.Since(r.since) < startupPeriod {
 			count++
 		}
 	}
@@ -389,26 +389,26 @@ func (a Attempt) isDue(policy config.Policy, latest *etcd.Observation) bool {
 	}
 }
 
-func (d *Dispatcher) pending(policy, cluster string) (state.Alert, bool) {
+func (d *Dispatcher) pendingAlert(policy, cluster string) (state.Alert, bool) {
 	a, firing := d.State.Alert(policy, cluster)
 	return a, firing && !a.Handled
 }
 
 // settle marks the alert of a finished run as handled, or schedules another attempt.
 func (d *Dispatcher) settle(run *remediate.Run) {
-	a, pending := d.pending(run.Policy, run.Cluster)
+	a, pending := d.pendingAlert(run.Policy, run.Cluster)
 	if !pending || run.Trigger.Kind != remediate.TriggerAlert || run.Outcome == remediate.AwaitingApproval {
 		return
 	}
 
 	switch run.Outcome {
 	case remediate.Succeeded, remediate.NothingToDo, remediate.Planned, remediate.Expired:
-		d.handled(a, "")
+		d.markHandled(a, "")
 		return
 	case remediate.Failed:
 		// Failed maintenance is not repeated until Alertmanager sends the alert again.
 		if run.Applied() && !run.Outage() {
-			d.handled(a, "")
+			d.markHandled(a, "")
 			return
 		}
 	}
@@ -432,20 +432,20 @@ func retryDelay(run *remediate.Run, earlierAttempts int) time.Duration {
 
 	switch {
 	case run.Rescues() && run.Applied(): // each attempt may read the whole database
-		return min(outageRetry<<min(earlierAttempts, 10), time.Minute)
+		return min(outageRetryDelay<<min(earlierAttempts, 10), time.Minute)
 	case run.Outage() && run.StepRejected:
 		return backoff
 	case run.Outage() && run.RetryAfter > 0:
-		return min(run.RetryAfter, outageRetry)
+		return min(run.RetryAfter, outageRetryDelay)
 	case run.Outage() && lastStepFailed:
-		return outageRetry
+		return outageRetryDelay
 	case run.Outage():
 		// Expiring leases keep changing a database that stays full. If it is large, it must not be
 		// defragmented or read continuously.
 		worked := run.FinishedAt.Sub(run.StartedAt) - run.Waited
-		return min(max(outageRetry, 2*worked), 2*time.Minute)
+		return min(max(outageRetryDelay, 2*worked), 2*time.Minute)
 	case unreachable:
-		return outageRetry
+		return outageRetryDelay
 	case run.RetryAfter > 0:
 		return max(run.RetryAfter, backoff/10)
 	default:
@@ -461,18 +461,18 @@ func (d *Dispatcher) LastAttempt(a state.Alert) Attempt {
 	return d.attempts[keyOf(a)]
 }
 
-// handled marks an alert as handled. If why is not empty, it logs that the alert was dropped.
-func (d *Dispatcher) handled(a state.Alert, why string) {
+// markHandled marks an alert as handled. If why is not empty, it logs that the alert was dropped.
+func (d *Dispatcher) markHandled(a state.Alert, why string) {
 	if why != "" {
 		d.Log.Warn("alert dropped", "alert", a.Name, "policy", a.Policy, "cluster", a.Cluster, "reason", why)
 	}
-	if err := d.State.Handle(a); err != nil {
+	if err := d.State.MarkHandled(a); err != nil {
 		d.Log.Error("cannot mark alert as handled", "policy", a.Policy, "cluster", a.Cluster, "err", err)
 	}
 }
 
-// expire finishes the runs that were not approved in time, or whose plan no longer applies.
-func (d *Dispatcher) expire() {
+// expireApprovals finishes the runs that were not approved in time, or whose plan no longer applies.
+func (d *Dispatcher) expireApprovals() {
 	d.approving.Lock()
 	defer d.approving.Unlock()
 
@@ -498,7 +498,7 @@ func (d *Dispatcher) whyExpired(r *remediate.Run) string {
 		return "not approved in time"
 	}
 
-	configuration := d.current()
+	configuration := d.currentConfig()
 	cluster, exists := configuration.cluster(r.Cluster)
 	if !exists {
 		return ErrRemoved.Error()

@@ -397,7 +397,7 @@ func TestStop(t *testing.T) {
 		if !errors.Is(err, ErrStopping) {
 			t.Errorf("Start after the shutdown: got %v, want ErrStopping", err)
 		}
-		if _, pending := w.pending("p", "b"); !pending {
+		if _, pending := w.pendingAlert("p", "b"); !pending {
 			t.Error("the queued run's alert is no longer pending")
 		}
 	})

@@ -46,7 +46,7 @@ type UsageError string
 
 func (e UsageError) Error() string { return string(e) }
 
-func usage(format string, args ...any) error { return UsageError(fmt.Sprintf(format, args...)) }
+func usageErrorf(format string, args ...any) error { return UsageError(fmt.Sprintf(format, args...)) }
 
 // cluster looks up a cluster by name.
 func (c Config) cluster(name string) (cluster remediate.RunContext, exists bool) {
@@ -62,7 +62,7 @@ func (c Config) cluster(name string) (cluster remediate.RunContext, exists bool)
 func (c Config) choose(q Request) (p config.Policy, cluster remediate.RunContext, err error) {
 	cluster, exists := c.cluster(q.Cluster)
 	if !exists {
-		return p, cluster, usage("unknown cluster %q", q.Cluster)
+		return p, cluster, usageErrorf("unknown cluster %q", q.Cluster)
 	}
 
 	for _, p := range c.Policies {
@@ -77,17 +77,17 @@ func (c Config) choose(q Request) (p config.Policy, cluster remediate.RunContext
 			p.Clusters = []string{q.Cluster} // plans and approvals stay valid when other clusters change
 			return p, cluster, nil
 		case named && !sameAction:
-			return p, cluster, usage("policy %s is for %s, not for %s", p.Name, p.Action, q.Action)
+			return p, cluster, usageErrorf("policy %s is for %s, not for %s", p.Name, p.Action, q.Action)
 		case named:
-			return p, cluster, usage("policy %s does not allow cluster %s", p.Name, q.Cluster)
+			return p, cluster, usageErrorf("policy %s does not allow cluster %s", p.Name, q.Cluster)
 		}
 	}
 
 	if q.Policy != "" {
-		return p, cluster, usage("unknown policy %q", q.Policy)
+		return p, cluster, usageErrorf("unknown policy %q", q.Policy)
 	}
 	if !slices.Contains(config.Actions, q.Action) {
-		return p, cluster, usage("unknown action %q", q.Action)
+		return p, cluster, usageErrorf("unknown action %q", q.Action)
 	}
 	return config.DefaultPolicy(q.Action), cluster, nil
 }
@@ -100,15 +100,15 @@ func (q Request) manualPolicy(p config.Policy) config.Policy {
 // Start starts a manual run in the background and returns it. A dry run is complete when Start returns.
 // ctx must last as long as the run, so it cannot be the context of an HTTP request. by names the operator.
 func (d *Dispatcher) Start(ctx context.Context, q Request, by string) (*remediate.Run, error) {
-	p, _, err := d.current().choose(q)
+	p, _, err := d.currentConfig().choose(q)
 	if err != nil {
 		return nil, err
 	}
 	if p.Action == config.ActionPruneEvents && q.manualPolicy(p).PruneEvents == nil {
-		return nil, usage("deleting events requires --prune-events or a policy that allows cluster %s", q.Cluster)
+		return nil, usageErrorf("deleting events requires --prune-events or a policy that allows cluster %s", q.Cluster)
 	}
 
-	run := d.newRun(q.Cluster, p, remediate.Trigger{Kind: remediate.TriggerHand, By: by})
+	run := d.newRun(q.Cluster, p, remediate.Trigger{Kind: remediate.TriggerManual, By: by})
 	run.IgnoreCooldown = q.IgnoreCooldown
 	if q.Plan {
 		run.Mode = config.ModePlan
@@ -134,7 +134,7 @@ func (r Refusal) String() string {
 // Preflight observes a cluster and returns the lasting refusals of its policies. Guards that refuse
 // for the same reason count once.
 func (d *Dispatcher) Preflight(ctx context.Context, name string) (refusals []Refusal) {
-	configuration := d.current()
+	configuration := d.currentConfig()
 
 	var seen *etcd.Observation
 	for _, p := range configuration.Policies {
@@ -181,12 +181,12 @@ func (d *Dispatcher) Approve(ctx context.Context, id, by string) (*remediate.Run
 	}
 
 	q := Request{Action: waiting.Action, Cluster: waiting.Cluster, Policy: waiting.Policy}
-	p, _, err := d.current().choose(q)
+	p, _, err := d.currentConfig().choose(q)
 	if err != nil {
 		return nil, err
 	}
 	if p.Mode == config.ModePlan {
-		return nil, usage("policy %s is now in plan mode", p.Name)
+		return nil, usageErrorf("policy %s is now in plan mode", p.Name)
 	}
 
 	run := d.newRun(q.Cluster, p, waiting.Trigger)
@@ -206,10 +206,10 @@ func (d *Dispatcher) newRun(cluster string, p config.Policy, t remediate.Trigger
 	defer d.mu.Unlock()
 
 	now := time.Now()
-	if !now.After(d.newestRun) { // the clock may be coarse
-		now = d.newestRun.Add(time.Nanosecond)
+	if !now.After(d.lastRunCreated) { // the clock may be coarse
+		now = d.lastRunCreated.Add(time.Nanosecond)
 	}
-	d.newestRun = now
+	d.lastRunCreated = now
 
 	return &remediate.Run{
 		ID:         fmt.Sprintf("%s-%08x", now.UTC().Format("20060102T150405Z"), now.Nanosecond()),
@@ -287,7 +287,7 @@ func (d *Dispatcher) execute(ctx context.Context, run *remediate.Run, q Request)
 // tryExecute executes a run with the current configuration. It returns an error if the run did not
 // start or its outcome cannot be stored.
 func (d *Dispatcher) tryExecute(ctx context.Context, run *remediate.Run, q Request) error {
-	c := d.current()
+	c := d.currentConfig()
 	p, cluster, err := c.choose(q)
 	if err != nil {
 		return err
@@ -311,7 +311,7 @@ func (d *Dispatcher) tryExecute(ctx context.Context, run *remediate.Run, q Reque
 		MaxWait: time.Duration(q.WaitSeconds) * time.Second,
 	}
 	if q.Plan {
-		runner.State = unstored{d.State}
+		runner.State = dryRunState{d.State}
 		return runner.DryRun(ctx)
 	}
 
@@ -329,11 +329,11 @@ func (d *Dispatcher) tryExecute(ctx context.Context, run *remediate.Run, q Reque
 	return nil
 }
 
-// unstored is the state for manual dry runs, which are not recorded.
-type unstored struct{ *state.State }
+// dryRunState is the state for manual dry runs, which are not recorded.
+type dryRunState struct{ *state.State }
 
 // PutRun implements remediate.State.
-func (unstored) PutRun(*remediate.Run) error { return nil }
+func (dryRunState) PutRun(*remediate.Run) error { return nil }
 
 func (d *Dispatcher) setProgress(id, text string) {
 	d.mu.Lock()

@@ -14,8 +14,8 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-// queueTime is how long a queued run waits before it observes its cluster again.
-const queueTime = 5 * time.Second
+// queueTimeout is how long a queued run waits before it observes its cluster again.
+const queueTimeout = 5 * time.Second
 
 var errPreempted = errors.New("a recovery from NOSPACE needs the cluster")
 
@@ -60,7 +60,7 @@ func (t *turn) Take(ctx context.Context, c *remediate.RunContext, s *remediate.S
 		}
 
 		c.Progress("waiting for another run in this process")
-		if timeutil.Sleep(ctx, 100*time.Millisecond) != nil || time.Since(start) > queueTime {
+		if timeutil.Sleep(ctx, 100*time.Millisecond) != nil || time.Since(start) > queueTimeout {
 			return false, remediate.ErrQueued
 		}
 	}
@@ -75,8 +75,8 @@ func (t *turn) Take(ctx context.Context, c *remediate.RunContext, s *remediate.S
 
 // checkStillWanted refuses if the configuration or the alert has changed while the run was waiting.
 func (t *turn) checkStillWanted(planned config.Policy) error {
-	policy, _, err := t.d.current().choose(t.request)
-	_, pending := t.d.pending(t.run.Policy, t.run.Cluster)
+	policy, _, err := t.d.currentConfig().choose(t.request)
+	_, pending := t.d.pendingAlert(t.run.Policy, t.run.Cluster)
 	approved := t.run.Trigger.By != ""
 	requiresApproval := policy.Mode == config.ModeApprove && !approved
 
@@ -132,7 +132,7 @@ func (t *turn) Err() error {
 		return &remediate.Blocked{
 			Guard:  "election",
 			Reason: "the lock's lease could not be renewed",
-			After:  queueTime,
+			After:  queueTimeout,
 		}
 	}
 	return nil

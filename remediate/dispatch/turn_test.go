@@ -16,7 +16,7 @@ import (
 
 // editPolicy reloads the configuration with a change.
 func (w *world) editPolicy(edit func(*config.Policy)) {
-	c := w.current()
+	c := w.currentConfig()
 	c.Policies = slices.Clone(c.Policies)
 	edit(&c.Policies[0])
 	w.Configure(c)
@@ -196,7 +196,7 @@ func TestManyAlerts(t *testing.T) {
 	const routine = 40
 	inWorld(t, config.ModeEnforce, routine, func(w *world) {
 		w.took = time.Hour
-		c := w.current()
+		c := w.currentConfig()
 		c.Policies = []config.Policy{{
 			Name:     "recover",
 			Mode:     config.ModeEnforce,

@@ -11,9 +11,9 @@ import (
 	"github.com/etcdops/etcdops/internal/kubernetes"
 )
 
-// writeTime is how much earlier than its write an event's timestamp may be. Timestamps are in whole
+// maxWriteDelay is how much earlier than its write an event's timestamp may be. Timestamps are in whole
 // seconds, and after an etcd outage, client-go retries the write for two minutes.
-const writeTime = 2*time.Minute + 10*time.Second
+const maxWriteDelay = 2*time.Minute + 10*time.Second
 
 // EncryptedHelp tells the operator how to delete Encrypted values.
 const EncryptedHelp = "to delete them below /registry/events/ anyway, set accept_opaque_values: true or use --accept-opaque-values"
@@ -73,5 +73,5 @@ func (f Filter) isOld(revision int64, changed time.Time) bool {
 	if f.Cutoff.IsZero() || revision <= f.OldRevision {
 		return true
 	}
-	return revision <= f.FirstRevision && !changed.IsZero() && changed.Add(writeTime).Before(f.Cutoff)
+	return revision <= f.FirstRevision && !changed.IsZero() && changed.Add(maxWriteDelay).Before(f.Cutoff)
 }

@@ -66,11 +66,11 @@ type Cursor struct {
 	prefix   string
 	revision int64
 
-	next   []byte   // the first key that has not been read; nil at the end
-	ends   [][]byte // where the events of each namespace end, followed by the end of the prefix
-	limit  int      // keys per page
-	more   int      // additional namespaces per request
-	shared int      // length of the prefix that the keys in a span share
+	next            []byte   // the first key that has not been read; nil at the end
+	ends            [][]byte // where the events of each namespace end, followed by the end of the prefix
+	limit           int      // keys per page
+	extraNamespaces int      // additional namespaces per request
+	sharedPrefixLen int      // length of the prefix that the keys in a span share
 }
 
 // NewCursor returns a cursor that reads at the given revision, or at the newest one if that is 0.
@@ -129,11 +129,11 @@ func (c *Cursor) Bytes(ctx context.Context, api keyspace.API) (total int64, err 
 func (c *Cursor) readSpan(ctx context.Context, api keyspace.API) ([]etcd.KeyValue, error) {
 	last := len(c.ends) - 1
 	end := sort.Search(last, func(i int) bool { return bytes.Compare(c.ends[i], c.next) > 0 })
-	end = min(end+c.more, last)
+	end = min(end+c.extraNamespaces, last)
 
 	span := etcd.Span{From: c.next, To: c.ends[end]}
-	sharedEnd := etcd.PrefixSpan(string(c.next[:min(c.shared, len(c.next))])).To
-	narrowed := c.shared > 0 && bytes.Compare(sharedEnd, span.To) < 0
+	sharedEnd := etcd.PrefixSpan(string(c.next[:min(c.sharedPrefixLen, len(c.next))])).To
+	narrowed := c.sharedPrefixLen > 0 && bytes.Compare(sharedEnd, span.To) < 0
 	if narrowed {
 		span.To = sharedEnd
 	}
@@ -147,23 +147,23 @@ func (c *Cursor) readSpan(ctx context.Context, api keyspace.API) ([]etcd.KeyValu
 	switch {
 	case len(page.Keys) == c.limit:
 		c.next = append(bytes.Clone(page.Keys[c.limit-1].Key), 0)
-		c.more = 0
+		c.extraNamespaces = 0
 		if page.Count > maxWalk {
-			c.shared = len(c.next)
+			c.sharedPrefixLen = len(c.next)
 		}
 	case narrowed:
 		c.next = span.To
-		c.shared--
+		c.sharedPrefixLen--
 	case end == last:
 		c.next = nil
 	default:
 		c.next = span.To
-		c.shared = 0
-		c.more = 2*c.more + 1
+		c.sharedPrefixLen = 0
+		c.extraNamespaces = 2*c.extraNamespaces + 1
 	}
 
 	if time.Since(start) > slowWalk { // etcd also walks deleted keys until they are compacted
-		c.more = 0
+		c.extraNamespaces = 0
 	}
 	return page.Keys, nil
 }

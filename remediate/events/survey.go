@@ -15,11 +15,11 @@ import (
 // a page, but with at least two, and allocates whole pages for it. bbolt uses the host's page size, which
 // etcd does not report.
 const (
-	usualPage    = 4 << 10
-	largePage    = 64 << 10 // on some ARM hosts
-	nodeRecords  = 2
-	nodeHeader   = 16
-	recordHeader = 16 + 17 // bbolt's element header, and the revision that serves as its key
+	defaultPageSize = 4 << 10
+	largePageSize   = 64 << 10 // on some ARM hosts
+	nodeRecords     = 2
+	nodeHeader      = 16
+	recordHeader    = 16 + 17 // bbolt's element header, and the revision that serves as its key
 )
 
 // A survey of more than maxRecords keys only keeps a sample: evenly spaced runs of runRevisions revisions.
@@ -41,17 +41,17 @@ type record struct {
 type Survey struct {
 	// Keys is the number of keys that have been added.
 	Keys int64
-	// AtMost is an upper bound on the bytes that deleting all events can free. It only depends on the
+	// MaxFreedBytes is an upper bound on the bytes that deleting all events can free. It only depends on the
 	// keys below the events prefix.
-	AtMost int64
+	MaxFreedBytes int64
 
-	size    int64    // measured size of the database with all keys
-	records []record // the sample
-	step    int64    // the sample contains one in this many runs of revisions
+	size           int64    // measured size of the database with all keys
+	records        []record // the sample
+	sampleInterval int64    // the sample contains one in this many runs of revisions
 }
 
 // NewSurvey returns an empty survey. size is the size of the defragmented database in bytes.
-func NewSurvey(size int64) *Survey { return &Survey{size: size, step: 1} }
+func NewSurvey(size int64) *Survey { return &Survey{size: size, sampleInterval: 1} }
 
 // Add adds a key to the survey.
 func (s *Survey) Add(kv etcd.KeyValue, class Class) {
@@ -59,7 +59,7 @@ func (s *Survey) Add(kv etcd.KeyValue, class Class) {
 
 	s.Keys++
 	if class != Other {
-		s.AtMost += int64(r.bytes) + usualPage
+		s.MaxFreedBytes += int64(r.bytes) + defaultPageSize
 	}
 	if s.skips(r) {
 		return
@@ -67,7 +67,7 @@ func (s *Survey) Add(kv etcd.KeyValue, class Class) {
 
 	s.records = append(s.records, r)
 	if len(s.records) > maxRecords {
-		s.step *= 2
+		s.sampleInterval *= 2
 		s.records = slices.DeleteFunc(s.records, s.skips)
 	}
 }
@@ -75,7 +75,7 @@ func (s *Survey) Add(kv etcd.KeyValue, class Class) {
 // skips reports whether a record is left out of the sample.
 func (s *Survey) skips(r record) bool {
 	run := 1 + r.revision/runRevisions // numbered from 1, because run 0 would never be skipped
-	return run%s.step != 0
+	return run%s.sampleInterval != 0
 }
 
 // SizeWithout estimates the size of the database in bytes without the keys of the given classes.
@@ -106,7 +106,7 @@ func (s *Survey) Oldest(size, maxKeys int64) (selection Selection, sizeAfter int
 			selection = Selection{revision: r.revision}
 		}
 		selection.keys++
-		keys += s.step
+		keys += s.sampleInterval
 	}
 	return All(), sizeWithoutFirst(len(s.records))
 }
@@ -118,17 +118,17 @@ func (s *Survey) estimator() func(deleted func(int, record) bool) int64 {
 
 	// The order within a transaction is unknown, so only the size without any event can be computed.
 	if s.hasMixedTransactions() {
-		largest := s.pack(usualPage, none)
-		smallest := s.pack(usualPage, func(_ int, r record) bool { return r.class != Other })
+		largest := s.pack(defaultPageSize, none)
+		smallest := s.pack(defaultPageSize, func(_ int, r record) bool { return r.class != Other })
 		return func(deleted func(int, record) bool) int64 {
-			share := float64(largest-s.pack(usualPage, deleted)) / float64(max(largest-smallest, 1))
+			share := float64(largest-s.pack(defaultPageSize, deleted)) / float64(max(largest-smallest, 1))
 			return s.size - int64(share*float64(s.size-smallest))
 		}
 	}
 
-	page := int64(usualPage)
-	if s.size%largePage == 0 && s.pack(page, none) > s.size+s.size/20 {
-		page = largePage
+	page := int64(defaultPageSize)
+	if s.size%largePageSize == 0 && s.pack(page, none) > s.size+s.size/20 {
+		page = largePageSize
 	}
 
 	overhead := max(s.size-s.pack(page, none), 0) // branch pages, leases, users and members
@@ -166,7 +166,7 @@ func (s *Survey) pack(page int64, deleted func(int, record) bool) int64 {
 		node += int64(r.bytes)
 		count++
 	}
-	return (total + nodeSize(page, node)) * s.step
+	return (total + nodeSize(page, node)) * s.sampleInterval
 }
 
 // nodeSize returns the size of the pages for a node whose records take up the given number of bytes.
@@ -180,8 +180,8 @@ func nodeSize(page, records int64) int64 {
 func totalSize(keys []etcd.KeyValue) (total int64) {
 	for _, kv := range keys {
 		size := int64(kv.Size) + recordHeader
-		perNode := max((usualPage*9/10-nodeHeader)/size, nodeRecords)
-		total += nodeSize(usualPage, perNode*size) / perNode
+		perNode := max((defaultPageSize*9/10-nodeHeader)/size, nodeRecords)
+		total += nodeSize(defaultPageSize, perNode*size) / perNode
 	}
 	return total
 }

@@ -82,18 +82,18 @@ func TestSurvey(t *testing.T) {
 	}{
 		"only events": {
 			keys:  20_000,
-			page:  usualPage,
+			page:  defaultPageSize,
 			key:   func(int) etcd.KeyValue { return event(700) },
 			helps: true,
 		},
-		"events in empty space":      {keys: 8000, page: usualPage, key: alternate(2200, 600)},
-		"events that cost a page":    {keys: 4000, page: usualPage, key: alternate(3900, 200), helps: true},
-		"a flood after such events":  {keys: 8000, page: usualPage, key: flood, helps: true},
-		"random sizes":               {keys: 8000, page: usualPage, key: random, helps: true},
-		"large pages":                {keys: 20_000, page: largePage, key: alternate(2200, 800), helps: true},
-		"empty space, in batches":    {keys: 8000, page: usualPage, perTxn: 20, key: alternate(2200, 600)},
-		"whole pages, in batches":    {keys: 4000, page: usualPage, perTxn: 10, key: alternate(3900, 200), helps: true},
-		"more keys than it can keep": {keys: maxRecords + 10_000, page: usualPage, key: alternate(10, 40), helps: true},
+		"events in empty space":      {keys: 8000, page: defaultPageSize, key: alternate(2200, 600)},
+		"events that cost a page":    {keys: 4000, page: defaultPageSize, key: alternate(3900, 200), helps: true},
+		"a flood after such events":  {keys: 8000, page: defaultPageSize, key: flood, helps: true},
+		"random sizes":               {keys: 8000, page: defaultPageSize, key: random, helps: true},
+		"large pages":                {keys: 20_000, page: largePageSize, key: alternate(2200, 800), helps: true},
+		"empty space, in batches":    {keys: 8000, page: defaultPageSize, perTxn: 20, key: alternate(2200, 600)},
+		"whole pages, in batches":    {keys: 4000, page: defaultPageSize, perTxn: 10, key: alternate(3900, 200), helps: true},
+		"more keys than it can keep": {keys: maxRecords + 10_000, page: defaultPageSize, key: alternate(10, 40), helps: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -134,7 +134,7 @@ func TestSurvey(t *testing.T) {
 
 // TestOldest selects from 100 events that take up two pages each. Every ten of them share a revision.
 func TestOldest(t *testing.T) {
-	const size = 2 * usualPage
+	const size = 2 * defaultPageSize
 
 	for name, test := range map[string]struct {
 		needed  int64

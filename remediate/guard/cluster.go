@@ -20,17 +20,17 @@ import (
 const (
 	// maxLag is how many raft entries a member may be behind during maintenance.
 	maxLag = 1000
-	// catchingUp is how many raft entries a member must be behind to count as catching up. Even members
+	// catchUpThreshold is how many raft entries a member must be behind to count as catching up. Even members
 	// that are queried at almost the same time differ by a few entries.
-	catchingUp = 100
+	catchUpThreshold = 100
 	// maxSkew limits the difference between a member's clock and the local one. Ages depend on both.
 	maxSkew = 5 * time.Second
-	// soon is the retry delay for refusals that are expected to clear quickly.
-	soon = 5 * time.Second
+	// shortRetryDelay is the retry delay for refusals that are expected to clear quickly.
+	shortRetryDelay = 5 * time.Second
 )
 
-// members refuses maintenance if a member has never started or has no endpoint, or if a learner is down.
-func members(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
+// checkMembers refuses maintenance if a member has never started or has no endpoint, or if a learner is down.
+func checkMembers(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	if c.Outage {
 		return nil
 	}
@@ -50,8 +50,8 @@ func members(_ context.Context, c *remediate.RunContext, _ *remediate.Step) erro
 	return nil
 }
 
-// agreement refuses if the reachable members report different cluster IDs or member lists.
-func agreement(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
+// checkAgreement refuses if the reachable members report different cluster IDs or member lists.
+func checkAgreement(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	if all := c.Seen.Disagreements(); len(all) > 0 {
 		return remediate.Refuse("the endpoints disagree: %s; check that all endpoints belong to the same cluster",
 			all[0])
@@ -59,11 +59,11 @@ func agreement(_ context.Context, c *remediate.RunContext, _ *remediate.Step) er
 	return nil
 }
 
-// health refuses maintenance unless every voter serves a linearizable read and all agree on the
+// checkHealth refuses maintenance unless every voter serves a linearizable read and all agree on the
 // leader. A recovery from NOSPACE needs only a quorum.
-func health(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
+func checkHealth(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	if c.Outage {
-		return quorum(c)
+		return checkQuorum(c)
 	}
 
 	for _, m := range c.Seen.Voters() {
@@ -84,8 +84,8 @@ func health(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error
 	return nil
 }
 
-// quorum refuses unless a majority of the voters is healthy. It warns about voters that are down.
-func quorum(c *remediate.RunContext) error {
+// checkQuorum refuses unless a majority of the voters is healthy. It warns about voters that are down.
+func checkQuorum(c *remediate.RunContext) error {
 	voters := c.Seen.Voters()
 	needed := etcd.QuorumSize(len(voters))
 
@@ -101,7 +101,7 @@ func quorum(c *remediate.RunContext) error {
 		return remediate.Refuse("a quorum of %d voters is needed, but these cannot be reached: %s; start them or add their endpoints",
 			needed, strings.Join(down, ", "))
 	case healthy < needed:
-		return remediate.RefuseFor(soon,
+		return remediate.RefuseFor(shortRetryDelay,
 			"%d of %d voters can serve a linearizable read, but a quorum of %d with a leader is needed",
 			healthy, len(voters), needed)
 	case len(down) > 0:
@@ -111,14 +111,14 @@ func quorum(c *remediate.RunContext) error {
 	return nil
 }
 
-// lag refuses maintenance while any member, including a learner, is far behind. Taking another member
+// checkLag refuses maintenance while any member, including a learner, is far behind. Taking another member
 // out of service could then cause more than a brief loss of quorum. A recovery from NOSPACE only waits
 // for the member that the step is for.
-func lag(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
+func checkLag(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	if !c.Outage {
 		for _, m := range c.Seen.Reachable() {
-			if entries := behind(c.Seen, m); entries > maxLag {
-				return remediate.RefuseFor(soon, "%s is %d raft entries behind (limit %d)", m.DisplayName(), entries, maxLag)
+			if entries := entriesBehind(c.Seen, m); entries > maxLag {
+				return remediate.RefuseFor(shortRetryDelay, "%s is %d raft entries behind (limit %d)", m.DisplayName(), entries, maxLag)
 			}
 		}
 		return nil
@@ -126,15 +126,15 @@ func lag(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
 
 	m, ok := remediate.Target(c.Seen, s)
 	if ok && !s.Tentative && isCatchingUp(c.Seen, m) {
-		return remediate.RefuseFor(soon,
+		return remediate.RefuseFor(shortRetryDelay,
 			"%s has not caught up with the leader; if it is cut off, stop it so that it is skipped",
 			m.DisplayName())
 	}
 	return nil
 }
 
-// behind returns how many raft entries a reachable member has yet to apply.
-func behind(o *etcd.Observation, m etcd.MemberState) uint64 {
+// entriesBehind returns how many raft entries a reachable member has yet to apply.
+func entriesBehind(o *etcd.Observation, m etcd.MemberState) uint64 {
 	head := m.Status.RaftAppliedIndex
 	for _, other := range o.Members {
 		head = max(head, other.Status.RaftIndex)
@@ -143,12 +143,12 @@ func behind(o *etcd.Observation, m etcd.MemberState) uint64 {
 }
 
 func isCatchingUp(o *etcd.Observation, m etcd.MemberState) bool {
-	return m.Healthy().Status != etcd.True || behind(o, m) > catchingUp
+	return m.Healthy().Status != etcd.True || entriesBehind(o, m) > catchUpThreshold
 }
 
-// corrupt refuses while the CORRUPT alarm or an unknown alarm is raised. With CORRUPT, the members have
+// checkCorruption refuses while the CORRUPT alarm or an unknown alarm is raised. With CORRUPT, the members have
 // different data, and any change may spread or hide the damage.
-func corrupt(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
+func checkCorruption(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	for _, a := range c.Seen.Alarms {
 		if a.Type == etcd.AlarmNoSpace {
 			continue
@@ -175,9 +175,9 @@ func corrupt(_ context.Context, c *remediate.RunContext, _ *remediate.Step) erro
 	return nil
 }
 
-// version refuses if a known etcd issue makes the step dangerous. It also refuses maintenance during an
+// checkVersion refuses if a known etcd issue makes the step dangerous. It also refuses maintenance during an
 // upgrade.
-func version(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
+func checkVersion(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	reachable := c.Seen.Reachable()
 	for _, m := range reachable {
 		if err := checkKnownIssues(c, s, m); err != nil {
@@ -228,7 +228,7 @@ func checkKnownIssues(c *remediate.RunContext, s *remediate.Step, m etcd.MemberS
 			issues = append(issues, text)
 			numbers = append(numbers, issue.Number)
 		case !s.Tentative && isCatchingUp(c.Seen, m):
-			whileCatchingUp = remediate.RefuseFor(soon, "etcd %s has %s, and %s is catching up", v, text, m.DisplayName())
+			whileCatchingUp = remediate.RefuseFor(shortRetryDelay, "etcd %s has %s, and %s is catching up", v, text, m.DisplayName())
 		}
 	}
 
@@ -241,16 +241,16 @@ func checkKnownIssues(c *remediate.RunContext, s *remediate.Step, m etcd.MemberS
 	return whileCatchingUp
 }
 
-// stable refuses until this process has observed the same leader, term, members and versions for
+// checkStability refuses until this process has observed the same leader, term, members and versions for
 // stable_for, and every member has been running for at least that long.
-func stable(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
+func checkStability(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	now := c.Now()
 	required := c.Policy.StableFor
 	if required == 0 {
 		return nil
 	}
 	if c.Outage {
-		return stableLeader(c)
+		return checkStableLeader(c)
 	}
 
 	since, last := c.History.Stable()
@@ -276,9 +276,9 @@ func stable(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error
 	return nil
 }
 
-// stableLeader implements stable_for under NOSPACE, where members may be down. It only applies if the
+// checkStableLeader implements stable_for under NOSPACE, where members may be down. It only applies if the
 // user has set stable_for explicitly, and only delays the first step.
-func stableLeader(c *remediate.RunContext) error {
+func checkStableLeader(c *remediate.RunContext) error {
 	if !c.Policy.Explicit.StableFor || len(c.Run.Steps) > 0 {
 		return nil
 	}
@@ -293,25 +293,25 @@ func stableLeader(c *remediate.RunContext) error {
 	return nil
 }
 
-// defragmenting refuses while any member is being defragmented, no matter by whom.
-func defragmenting(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
+// checkNotDefragmenting refuses while any member is being defragmented, no matter by whom.
+func checkNotDefragmenting(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	for _, m := range c.Seen.Members {
 		if !m.Defragmenting() {
 			continue
 		}
 
 		if m.Process.DefragInflight || m.Failure == etcd.ReasonDefragmenting {
-			return remediate.RefuseFor(soon, "%s is being defragmented", m.DisplayName())
+			return remediate.RefuseFor(shortRetryDelay, "%s is being defragmented", m.DisplayName())
 		}
-		return remediate.RefuseFor(soon,
+		return remediate.RefuseFor(shortRetryDelay,
 			"%s is not reporting its status, and its /metrics cannot be read to rule out a defragmentation",
 			m.DisplayName())
 	}
 	return nil
 }
 
-// clock refuses maintenance if a member's clock differs from the local one by more than maxSkew.
-func clock(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
+// checkClockSkew refuses maintenance if a member's clock differs from the local one by more than maxSkew.
+func checkClockSkew(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	for _, m := range c.Seen.Reachable() {
 		if m.Process.SkewMin > maxSkew || m.Process.SkewMax < -maxSkew {
 			return refuseMaintenance(c, "the clock of %s differs from the local clock by more than %s; check time synchronization on both hosts",

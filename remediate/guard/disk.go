@@ -19,17 +19,17 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-// UnknownDisk is the suffix of the refusal that accept_unknown_disk overrides.
-const UnknownDisk = "set data_dirs, query it in require_queries, " +
+// UnknownDiskHint is the suffix of the refusal that accept_unknown_disk overrides.
+const UnknownDiskHint = "set data_dirs, query it in require_queries, " +
 	"or accept the risk with accept_unknown_disk: true or --accept-unknown-disk"
 
-// disk refuses to defragment a member whose disk has no room for a copy of the data in use, because a
+// checkDiskSpace refuses to defragment a member whose disk has no room for a copy of the data in use, because a
 // full disk stops the member.
-func (o Options) disk(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
+func (o Options) checkDiskSpace(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	if s.MemberID == "" {
 		return nil
 	}
-	m, err := target(c, s)
+	m, err := targetMember(c, s)
 	if err != nil {
 		return err
 	}
@@ -47,11 +47,11 @@ func (o Options) disk(ctx context.Context, c *remediate.RunContext, s *remediate
 		return !spaceQuery.MatchString(q) || inodeQuery.MatchString(q)
 	})
 	if len(queries) == 0 || c.Policy.AcceptUnknownDisk {
-		return unknownDisk(c, votersWithoutDataDir(c))
+		return unknownDiskVerdict(c, votersWithoutDataDir(c))
 	}
 
 	for _, query := range queries {
-		if err := o.queryDisk(ctx, c, m, query, copySize); err != nil {
+		if err := o.checkDiskQuery(ctx, c, m, query, copySize); err != nil {
 			return err
 		}
 	}
@@ -62,10 +62,10 @@ func (o Options) disk(ctx context.Context, c *remediate.RunContext, s *remediate
 func checkDataDir(c *remediate.RunContext, m etcd.MemberState, dir string, copySize float64) error {
 	free, volume, err := diskSpace(dir)
 	if err != nil {
-		return unknownDisk(c, fmt.Sprintf("%s (%v)", m.DisplayName(), err))
+		return unknownDiskVerdict(c, fmt.Sprintf("%s (%v)", m.DisplayName(), err))
 	}
 
-	if need := copySize + reserve(volume); free < need {
+	if need := copySize + walReserve(volume); free < need {
 		return remediate.Refuse("%s has %s free in %s, but a defragmentation needs at least %s; free some space or enlarge the disk",
 			m.DisplayName(), display.Size(free), dir, display.Size(need))
 	}
@@ -85,14 +85,14 @@ func votersWithoutDataDir(c *remediate.RunContext) string {
 	return english.WordSeries(names, "and")
 }
 
-// unknownDisk returns the verdict for members whose free disk space is unknown.
-func unknownDisk(c *remediate.RunContext, members string) error {
+// unknownDiskVerdict returns the verdict for members whose free disk space is unknown.
+func unknownDiskVerdict(c *remediate.RunContext, members string) error {
 	switch {
 	case !c.Policy.AcceptUnknownDisk && c.Run.Manual():
 		return remediate.Refuse("the free disk space of %s is unknown; confirm the run at a terminal, %s",
-			members, UnknownDisk)
+			members, UnknownDiskHint)
 	case !c.Policy.AcceptUnknownDisk:
-		return remediate.Refuse("the free disk space of %s is unknown; %s", members, UnknownDisk)
+		return remediate.Refuse("the free disk space of %s is unknown; %s", members, UnknownDiskHint)
 	case c.Run.Manual():
 		return remediate.Warn("the free disk space of %s is unknown, and a defragmentation needs 1.2 times the data in use",
 			members)
@@ -101,8 +101,8 @@ func unknownDisk(c *remediate.RunContext, members string) error {
 	}
 }
 
-// reserve returns the bytes that must stay free for the write-ahead log on a volume of the given size.
-func reserve(volume float64) float64 { return min(volume/10, 1<<30) }
+// walReserve returns the bytes that must stay free for the write-ahead log on a volume of the given size.
+func walReserve(volume float64) float64 { return min(volume/10, 1<<30) }
 
 // diskSpace returns the free and total bytes of the file system that contains dir.
 func diskSpace(dir string) (free, total float64, err error) {
@@ -120,8 +120,8 @@ var (
 	freeBytes  = regexp.MustCompile(`(free|avail)\w*_bytes$`)
 )
 
-// queryDisk refuses unless the query returns a series for the member's file system, with enough free space.
-func (o Options) queryDisk(
+// checkDiskQuery refuses unless the query returns a series for the member's file system, with enough free space.
+func (o Options) checkDiskQuery(
 	ctx context.Context,
 	c *remediate.RunContext,
 	m etcd.MemberState,
@@ -136,7 +136,7 @@ func (o Options) queryDisk(
 	found := false
 	for _, sample := range result {
 		// The volume is at least as large as its free space and the database.
-		need := copySize + reserve(float64(sample.Value)+float64(m.Status.DBSize))
+		need := copySize + walReserve(float64(sample.Value)+float64(m.Status.DBSize))
 
 		switch series := sample.Metric; {
 		case !describesMember(series, c, m):
@@ -173,7 +173,7 @@ func describesMember(series model.Metric, c *remediate.RunContext, m etcd.Member
 
 	found := false
 	for _, label := range memberLabels {
-		id := identify(string(series[label]), c.Seen.Members)
+		id := matchMember(string(series[label]), c.Seen.Members)
 		if id != 0 && id != m.ID {
 			return false
 		}
@@ -182,9 +182,9 @@ func describesMember(series model.Metric, c *remediate.RunContext, m etcd.Member
 	return found
 }
 
-// identify returns the ID of the member whose name, ID or host matches a label value. It returns 0 unless
+// matchMember returns the ID of the member whose name, ID or host matches a label value. It returns 0 unless
 // exactly one member matches.
-func identify(value string, members []etcd.MemberState) (id uint64) {
+func matchMember(value string, members []etcd.MemberState) (id uint64) {
 	if value == "" {
 		return 0
 	}

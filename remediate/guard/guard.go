@@ -46,35 +46,35 @@ func All(o Options) []remediate.Guard {
 	// TestMutants removes these entries one by one, so each must stay on a single line.
 	return []remediate.Guard{
 		// May this process act now?
-		{Name: "paused", Steps: all, Check: paused, DuringStep: true},
-		{Name: "state", Steps: all, Check: state},
-		{Name: "election", Steps: changes, Check: o.election},
-		{Name: "window", Steps: all, Check: o.window, MaintenanceOnly: true},
-		{Name: "breaker", Steps: all, Check: breaker, MaintenanceOnly: true},
-		{Name: "cooldown", Steps: all, Check: cooldown, MaintenanceOnly: true},
-		{Name: "budget", Steps: all, Check: budget, MaintenanceOnly: true},
+		{Name: "paused", Steps: all, Check: checkPaused, DuringStep: true},
+		{Name: "state", Steps: all, Check: checkState},
+		{Name: "election", Steps: changes, Check: o.checkElection},
+		{Name: "window", Steps: all, Check: o.checkWindow, MaintenanceOnly: true},
+		{Name: "breaker", Steps: all, Check: checkBreaker, MaintenanceOnly: true},
+		{Name: "cooldown", Steps: all, Check: checkCooldown, MaintenanceOnly: true},
+		{Name: "budget", Steps: all, Check: checkBudget, MaintenanceOnly: true},
 
 		// Is the cluster healthy and stable?
-		{Name: "members", Steps: changes, Check: requires(memberList, members)},
-		{Name: "corrupt", Steps: changes, Check: requires(memberList, corrupt)},
-		{Name: "agreement", Steps: changes, Check: requires(memberList, agreement)},
-		{Name: "health", Steps: changes, Check: requires(memberList, health)},
-		{Name: "lag", Steps: changes, Check: requires(memberList, lag)},
-		{Name: "version", Steps: changes, Check: requires(memberList, version)},
-		{Name: "voters", Steps: interrupts, Check: requires(memberList, voters), MaintenanceOnly: true},
-		{Name: "stable", Steps: changes, Check: requires(process, stable)},
-		{Name: "defragmenting", Steps: changes, Check: requires(process, defragmenting)},
-		{Name: "clock", Steps: changes, Check: requires(process, clock)},
+		{Name: "members", Steps: changes, Check: requires(memberList, checkMembers)},
+		{Name: "corrupt", Steps: changes, Check: requires(memberList, checkCorruption)},
+		{Name: "agreement", Steps: changes, Check: requires(memberList, checkAgreement)},
+		{Name: "health", Steps: changes, Check: requires(memberList, checkHealth)},
+		{Name: "lag", Steps: changes, Check: requires(memberList, checkLag)},
+		{Name: "version", Steps: changes, Check: requires(memberList, checkVersion)},
+		{Name: "voters", Steps: interrupts, Check: requires(memberList, checkVoterCount), MaintenanceOnly: true},
+		{Name: "stable", Steps: changes, Check: requires(processInfo, checkStability)},
+		{Name: "defragmenting", Steps: changes, Check: requires(processInfo, checkNotDefragmenting)},
+		{Name: "clock", Steps: changes, Check: requires(processInfo, checkClockSkew)},
 
 		// Is this step safe and worth it?
-		{Name: "permission", Steps: []string{remediate.StepDefrag, remediate.StepSnapshot}, Check: permission},
-		{Name: "disk", Steps: defrag, Check: o.disk},
-		{Name: "queries", Steps: all, Check: o.queries},
-		{Name: "quota", Steps: []string{remediate.StepDefrag, remediate.StepDisarm}, Check: requires(memberList, quota)},
-		{Name: "max_pause", Steps: defrag, Check: maxPause},
-		{Name: "values", Steps: prune, Check: values},
-		{Name: "snapshot", Steps: prune, Check: snapshot},
-		{Name: "store", Steps: []string{remediate.StepSnapshot}, Check: store},
+		{Name: "permission", Steps: []string{remediate.StepDefrag, remediate.StepSnapshot}, Check: checkPermission},
+		{Name: "disk", Steps: defrag, Check: o.checkDiskSpace},
+		{Name: "queries", Steps: all, Check: o.checkQueries},
+		{Name: "quota", Steps: []string{remediate.StepDefrag, remediate.StepDisarm}, Check: requires(memberList, checkQuota)},
+		{Name: "max_pause", Steps: defrag, Check: checkMaxPause},
+		{Name: "values", Steps: prune, Check: checkEncryption},
+		{Name: "snapshot", Steps: prune, Check: checkRecentSnapshot},
+		{Name: "store", Steps: []string{remediate.StepSnapshot}, Check: checkSnapshotStore},
 	}
 }
 
@@ -93,8 +93,8 @@ type check = func(context.Context, *remediate.RunContext, *remediate.Step) error
 type part int
 
 const (
-	memberList part = iota
-	process         // start time and clock of every reachable member, from its /metrics
+	memberList  part = iota
+	processInfo      // start time and clock of every reachable member, from its /metrics
 )
 
 // requires wraps a check so that it fails if the observation lacks a part. A recovery from NOSPACE does
@@ -104,7 +104,7 @@ func requires(p part, f check) check {
 		if err := checkMemberList(c.Seen); err != nil {
 			return err
 		}
-		if p == process && !c.Outage {
+		if p == processInfo && !c.Outage {
 			if err := checkProcesses(c.Seen); err != nil {
 				return err
 			}
@@ -116,7 +116,7 @@ func requires(p part, f check) check {
 func checkMemberList(o *etcd.Observation) error {
 	switch {
 	case len(o.Endpoints) > 0 && !o.AnyUp():
-		return unreachable(o.Endpoints[0])
+		return unreachableError(o.Endpoints[0])
 	case o.ListErr != nil:
 		return fmt.Errorf("the member list is unknown: %w", o.ListErr)
 	case len(o.Voters()) == 0:
@@ -125,8 +125,8 @@ func checkMemberList(o *etcd.Observation) error {
 	return nil
 }
 
-// unreachable explains why the cluster cannot be reached, using one endpoint as an example.
-func unreachable(e etcd.EndpointState) error {
+// unreachableError explains why the cluster cannot be reached, using one endpoint as an example.
+func unreachableError(e etcd.EndpointState) error {
 	switch e.Failure {
 	case etcd.ReasonTLS:
 		return fmt.Errorf("cannot connect to %s: %w; check the URL and the certificates (tls, or --etcd.ca-file, --etcd.cert-file and --etcd.key-file)",
@@ -161,8 +161,8 @@ func refuseMaintenance(c *remediate.RunContext, format string, args ...any) erro
 	return remediate.Refuse(format, args...)
 }
 
-// target returns the member that a step is for, or an error if its database size is unknown.
-func target(c *remediate.RunContext, s *remediate.Step) (etcd.MemberState, error) {
+// targetMember returns the member that a step is for, or an error if its database size is unknown.
+func targetMember(c *remediate.RunContext, s *remediate.Step) (etcd.MemberState, error) {
 	m, ok := remediate.Target(c.Seen, s)
 	switch {
 	case !ok:

@@ -310,7 +310,7 @@ func TestLimits(t *testing.T) {
 	windows := func(w ...timeinterval.TimeInterval) func(*scene) { return func(s *scene) { s.options.Windows = w } }
 
 	manual := func(s *scene) {
-		s.Run.Trigger.Kind = remediate.TriggerHand
+		s.Run.Trigger.Kind = remediate.TriggerManual
 		s.Run.IgnoreCooldown = true
 	}
 	const hour = time.Hour
@@ -349,14 +349,14 @@ func TestLimits(t *testing.T) {
 			name:   "another leader",
 			change: func(s *scene) { s.elect("r2") },
 			want:   "alerts are handled by r2",
-			after:  soon,
+			after:  shortRetryDelay,
 		},
 		{
 			guard:  "election",
 			name:   "no leader",
 			change: func(s *scene) { s.elect("") },
 			want:   "no replica has been elected",
-			after:  soon,
+			after:  shortRetryDelay,
 		},
 
 		{guard: "window", name: "open", change: windows(at(1, 2), at(12, 13))},
@@ -530,13 +530,13 @@ func TestCluster(t *testing.T) {
 		},
 
 		{guard: "lag", name: "at the limit", change: behind(1000)},
-		{guard: "lag", name: "above the limit", change: behind(1001), want: "m2 is 1001 raft entries behind", after: soon},
+		{guard: "lag", name: "above the limit", change: behind(1001), want: "m2 is 1001 raft entries behind", after: shortRetryDelay},
 		{
 			guard:  "lag",
 			name:   "a learner",
 			change: func(s *scene) { s.m(4).Status.RaftAppliedIndex = 1 },
 			want:   "m4 is 8999 raft entries behind",
-			after:  soon,
+			after:  shortRetryDelay,
 		},
 
 		{
@@ -596,7 +596,7 @@ func TestCluster(t *testing.T) {
 			name:   "catching up",
 			change: version("3.6.4", behind(101)),
 			want:   "issue 20650",
-			after:  soon,
+			after:  shortRetryDelay,
 		},
 		{guard: "version", name: "caught up", change: version("3.6.4", behind(100))},
 
@@ -651,14 +651,14 @@ func TestCluster(t *testing.T) {
 			name:   "in flight",
 			change: func(s *scene) { s.m(4).Process.DefragInflight = true },
 			want:   "m4 is being defragmented",
-			after:  soon,
+			after:  shortRetryDelay,
 		},
 		{
 			guard:  "defragmenting",
 			name:   "no status",
 			change: func(s *scene) { etcdtest.Fail(s.m(3), etcd.ReasonDefragmenting) },
 			want:   "m3 is being defragmented",
-			after:  soon,
+			after:  shortRetryDelay,
 		},
 		{
 			guard: "defragmenting",
@@ -668,7 +668,7 @@ func TestCluster(t *testing.T) {
 				s.m(3).Stalled = true
 			},
 			want:  "to rule out a defragmentation",
-			after: soon,
+			after: shortRetryDelay,
 		},
 
 		{guard: "clock", name: "within the uncertainty", change: skew(5*time.Second, 6*time.Second)},

@@ -20,8 +20,8 @@ const (
 	takeoverTime = 15 * time.Second
 )
 
-// paused refuses while an operator has paused the remediator.
-func paused(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
+// checkPaused refuses while an operator has paused the remediator.
+func checkPaused(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	if l := c.Ledger; !l.Paused.IsZero() {
 		return remediate.Refuse("paused by %s since %s; to continue, run etcd_remediator resume (POST /-/resume)",
 			cmp.Or(l.PausedBy, "an unknown user"), l.Paused.UTC().Format(time.RFC3339))
@@ -29,18 +29,18 @@ func paused(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error
 	return nil
 }
 
-// state refuses if runs cannot be stored, because every change must be recorded.
-func state(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
+// checkState refuses if runs cannot be stored, because every change must be recorded.
+func checkState(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	if c.Ledger.Fault != nil {
 		return remediate.Refuse("state cannot be read or written: %v", c.Ledger.Fault)
 	}
 	return nil
 }
 
-// election allows only the elected replica to start runs for alerts. From its first step on, a run is
+// checkElection allows only the elected replica to start runs for alerts. From its first step on, a run is
 // protected by its lock instead. Under NOSPACE etcd grants no leases, so a replica also acts if there is
 // no leader, or if the leader is inactive.
-func (o Options) election(ctx context.Context, c *remediate.RunContext, _ *remediate.Step) error {
+func (o Options) checkElection(ctx context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	byOperator := c.Run.Manual() || c.Run.Trigger.By != ""
 	if o.Leader == nil || byOperator || c.Run.Mode == config.ModePlan || len(c.Run.Steps) > 0 {
 		return nil
@@ -49,11 +49,11 @@ func (o Options) election(ctx context.Context, c *remediate.RunContext, _ *remed
 	leader, isSelf, err := o.Leader(ctx, c)
 	switch {
 	case err != nil:
-		return remediate.RefuseFor(soon, "the elected replica is unknown: %v", err)
+		return remediate.RefuseFor(shortRetryDelay, "the elected replica is unknown: %v", err)
 	case isSelf, leader == "" && c.Seen.NoSpace():
 		return nil
 	case leader == "":
-		return remediate.RefuseFor(soon,
+		return remediate.RefuseFor(shortRetryDelay,
 			"no replica has been elected; if this persists, check the log and make sure that the etcd user can write below election.prefix")
 	}
 
@@ -63,14 +63,14 @@ func (o Options) election(ctx context.Context, c *remediate.RunContext, _ *remed
 		return remediate.Warn("acting without a lock: the elected replica %s has changed nothing for %s",
 			leader, takeoverTime)
 	}
-	return remediate.RefuseFor(soon, "%s %s", Standby, leader)
+	return remediate.RefuseFor(shortRetryDelay, "%s %s", StandbyReason, leader)
 }
 
-// Standby is the prefix of the refusal with which a replica leaves an alert to the leader.
-const Standby = "this process is not the leader; alerts are handled by"
+// StandbyReason is the prefix of the refusal with which a replica leaves an alert to the leader.
+const StandbyReason = "this process is not the leader; alerts are handled by"
 
-// window refuses runs for alerts outside the configured time windows. Manual runs are always allowed.
-func (o Options) window(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
+// checkWindow refuses runs for alerts outside the configured time windows. Manual runs are always allowed.
+func (o Options) checkWindow(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	now := c.Now()
 	if len(o.Windows) == 0 || c.Run.Manual() || o.inWindow(now) {
 		return nil
@@ -92,8 +92,8 @@ func (o Options) inWindow(t time.Time) bool {
 	return slices.ContainsFunc(o.Windows, func(w timeinterval.TimeInterval) bool { return w.ContainsTime(t.UTC()) })
 }
 
-// breaker refuses after consecutive runs that had almost no effect.
-func breaker(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
+// checkBreaker refuses after consecutive runs that had almost no effect.
+func checkBreaker(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	if why := c.Ledger.Breaker(c.Name, c.Policy.Account()); why != "" {
 		return remediate.Refuse("the circuit breaker is open: %s; find the cause, then run etcd_remediator resume (POST /-/resume)",
 			why)
@@ -101,8 +101,8 @@ func breaker(_ context.Context, c *remediate.RunContext, _ *remediate.Step) erro
 	return nil
 }
 
-// cooldown refuses until the policy's cooldown has passed since the last run that changed something.
-func cooldown(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
+// checkCooldown refuses until the policy's cooldown has passed since the last run that changed something.
+func checkCooldown(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	runs := c.Ledger.RunTimes(c.Name, c.Policy.Account(), time.Time{})
 	if len(runs) == 0 || ignoresCooldown(c.Run) {
 		return nil
@@ -121,9 +121,9 @@ func ignoresCooldown(r *remediate.Run) bool {
 	return r.IgnoreCooldown && r.Manual()
 }
 
-// budget refuses if a policy has reached max_runs_per_day in the last 24 hours. If earlier runs are
+// checkBudget refuses if a policy has reached max_runs_per_day in the last 24 hours. If earlier runs are
 // unknown, for example after a takeover, only one run is allowed until the first cooldown has passed.
-func budget(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
+func checkBudget(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	limit := c.Policy.MaxRunsPerDay
 	if limit <= 0 {
 		return remediate.Refuse("max_runs_per_day is %d", limit)

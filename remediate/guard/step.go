@@ -21,9 +21,9 @@ import (
 	"github.com/etcdops/etcdops/remediate/events"
 )
 
-// voters refuses to interrupt a member or move leadership if there are fewer than three voters, because
+// checkVoterCount refuses to interrupt a member or move leadership if there are fewer than three voters, because
 // the cluster would be unavailable in the meantime.
-func voters(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
+func checkVoterCount(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	if n := len(c.Seen.Voters()); n < 3 && !c.Policy.AllowSmallCluster {
 		return remediate.Refuse("the cluster has %s and would be unavailable during this step; to accept that, set allow_small_cluster: true or use --allow-small-cluster",
 			english.Plural(n, "voter", ""))
@@ -31,8 +31,8 @@ func voters(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error
 	return nil
 }
 
-// permission refuses if the etcd user lacks the root role, so that a run does not fail halfway.
-func permission(ctx context.Context, c *remediate.RunContext, _ *remediate.Step) error {
+// checkPermission refuses if the etcd user lacks the root role, so that a run does not fail halfway.
+func checkPermission(ctx context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	m, ok := c.Seen.MemberForReads()
 	if !ok || len(c.Run.Steps) > 0 || c.NeedsRescue() {
 		return nil
@@ -44,8 +44,8 @@ func permission(ctx context.Context, c *remediate.RunContext, _ *remediate.Step)
 	return nil
 }
 
-// queries refuses unless each of the policy's PromQL expressions returns at least one series.
-func (o Options) queries(ctx context.Context, c *remediate.RunContext, _ *remediate.Step) error {
+// checkQueries refuses unless each of the policy's PromQL expressions returns at least one series.
+func (o Options) checkQueries(ctx context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	for _, q := range c.Policy.RequireQueries {
 		result, err := o.evaluate(ctx, q)
 		if err != nil {
@@ -73,8 +73,8 @@ func (o Options) evaluate(ctx context.Context, query string) (model.Vector, erro
 	return result, nil
 }
 
-// quota refuses steps after which the database would soon be full again.
-func quota(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
+// checkQuota refuses steps after which the database would soon be full again.
+func checkQuota(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	if s.Action == remediate.StepDisarm {
 		return checkDisarm(c, s)
 	}
@@ -82,7 +82,7 @@ func quota(_ context.Context, c *remediate.RunContext, s *remediate.Step) error 
 		return nil
 	}
 
-	m, err := target(c, s)
+	m, err := targetMember(c, s)
 	if err != nil {
 		return err
 	}
@@ -167,12 +167,12 @@ func defragRate(run *remediate.Run) (rate float64, source string) {
 	return rate, source
 }
 
-// maxPause refuses to defragment a member that would be unresponsive for longer than max_pause.
-func maxPause(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
+// checkMaxPause refuses to defragment a member that would be unresponsive for longer than max_pause.
+func checkMaxPause(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	if s.Tentative {
 		return nil
 	}
-	m, err := target(c, s)
+	m, err := targetMember(c, s)
 	if err != nil {
 		return err
 	}
@@ -200,9 +200,9 @@ func maxPause(_ context.Context, c *remediate.RunContext, s *remediate.Step) err
 	}
 }
 
-// values refuses a plan if the first page of events is encrypted at rest. This is only an early check:
+// checkEncryption refuses a plan if the first page of events is encrypted at rest. This is only an early check:
 // the step that deletes events examines each value.
-func values(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
+func checkEncryption(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	m, ok := c.Seen.MemberForReads()
 	if !s.Tentative || !ok {
 		return nil
@@ -228,8 +228,8 @@ func values(ctx context.Context, c *remediate.RunContext, s *remediate.Step) err
 	return remediate.Refuse("the values below %s are encrypted at rest; %s", prefix, events.EncryptedHelp)
 }
 
-// snapshot refuses to delete keys without a recent verified snapshot.
-func snapshot(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
+// checkRecentSnapshot refuses to delete keys without a recent verified snapshot.
+func checkRecentSnapshot(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	maxAge := c.Policy.RequireSnapshot
 	willTakeOne := s.Tentative && c.SnapshotStore() != nil
 	if maxAge == 0 || willTakeOne || c.Run.Last(remediate.StepSnapshot) != nil {
@@ -242,15 +242,15 @@ func snapshot(ctx context.Context, c *remediate.RunContext, s *remediate.Step) e
 			maxAge)
 	}
 
-	if why := c.NoSnapshot(ctx); why != "" {
+	if why := c.WhyNoSnapshot(ctx); why != "" {
 		return remediate.Refuse("no verified snapshot is younger than %s (require_snapshot): %s; take one, configure a directory for it (backups, --backup.path), or use --require-snapshot=off",
 			maxAge, why)
 	}
 	return nil
 }
 
-// store refuses to write a snapshot that its store would ignore, or that would fill the disk.
-func store(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
+// checkSnapshotStore refuses to write a snapshot that its store would ignore, or that would fill the disk.
+func checkSnapshotStore(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	if c.Rescues() && c.RescueDirectory() != "" {
 		return checkRescueDirectory(c, s)
 	}
@@ -299,7 +299,7 @@ func checkRescueDirectory(c *remediate.RunContext, s *remediate.Step) error {
 	}
 
 	free, volume, err := diskSpace(existing)
-	if need := 2*float64(size) + min(reserve(volume), walRoom); err == nil && free < need {
+	if need := 2*float64(size) + min(walReserve(volume), walRoom); err == nil && free < need {
 		return remediate.Refuse("%s has %s free, but a rescue snapshot of %s needs %s so that it does not fill the disk; free some space or use `etcd_remediator run snapshot --backup.path=DIR`",
 			dir, display.Size(free), display.Size(size), display.Size(need))
 	}

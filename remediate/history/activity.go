@@ -14,19 +14,19 @@ const busyRevisions = 20
 
 // activity is the part of the history that a recovery from NOSPACE needs.
 type activity struct {
-	latest    *etcd.Observation
-	writable  time.Time // last observation without the NOSPACE alarm
-	busy      time.Time // last observation for which isBusy was true
-	term      uint64    // current raft term
-	termSince time.Time // first observation of that term
+	latest       *etcd.Observation
+	lastWritable time.Time // last observation without the NOSPACE alarm
+	lastBusy     time.Time // last observation for which isBusy was true
+	term         uint64    // current raft term
+	termSince    time.Time // first observation of that term
 }
 
 func (a *activity) add(o *etcd.Observation) {
 	if o.AlarmsErr == nil && !o.NoSpace() {
-		a.writable = o.At
+		a.lastWritable = o.At
 	}
 	if isBusy(a.latest, o) {
-		a.busy = o.At
+		a.lastBusy = o.At
 	}
 	if m, ok := o.MemberForReads(); ok && m.Status.RaftTerm != a.term {
 		a.term = m.Status.RaftTerm
@@ -63,10 +63,10 @@ func (h *History) currentActivity() activity {
 func (h *History) Latest() *etcd.Observation { return h.currentActivity().latest }
 
 // LastWritable implements remediate.History.
-func (h *History) LastWritable() time.Time { return h.currentActivity().writable }
+func (h *History) LastWritable() time.Time { return h.currentActivity().lastWritable }
 
 // LastActivity implements remediate.History.
-func (h *History) LastActivity() time.Time { return h.currentActivity().busy }
+func (h *History) LastActivity() time.Time { return h.currentActivity().lastBusy }
 
 // TermSince implements remediate.History.
 func (h *History) TermSince() time.Time { return h.currentActivity().termSince }

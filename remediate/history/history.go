@@ -31,8 +31,8 @@ type Options struct {
 	// Observe observes the cluster once and returns within a few seconds. After a gap it is called
 	// with etcd.Processes, because the members' start times show whether the cluster was restored.
 	Observe func(ctx context.Context, extra etcd.ObserveOption) *etcd.Observation
-	// Every is the interval between observations. The default is 5 seconds.
-	Every time.Duration
+	// Interval is the interval between observations. The default is 5 seconds.
+	Interval time.Duration
 	// Store keeps the revision samples across restarts. It is optional.
 	Store SampleStore
 	// Log is optional.
@@ -54,7 +54,7 @@ var _ remediate.History = (*History)(nil)
 
 // New returns an empty history. The cluster does not count as stable until Run has observed it.
 func New(o Options) *History {
-	o.Every = cmp.Or(o.Every, defaultInterval)
+	o.Interval = cmp.Or(o.Interval, defaultInterval)
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 
 	start := time.Now()
@@ -69,7 +69,7 @@ func New(o Options) *History {
 
 // Run observes the cluster until ctx is canceled.
 func (h *History) Run(ctx context.Context) {
-	tick := time.NewTicker(h.options.Every)
+	tick := time.NewTicker(h.options.Interval)
 	defer tick.Stop()
 
 	for {
@@ -153,7 +153,7 @@ func (h *History) ExpectLeader(member uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
-	h.stability.expected = member
+	h.stability.expectedLeader = member
 	h.stability.expectedAt = now
 }
 

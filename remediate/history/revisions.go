@@ -53,26 +53,26 @@ type revisions struct {
 	store   SampleStore
 
 	// samples is sorted by time and by revision. Its elements are never modified.
-	samples []Sample
-	stored  clocks  // when the samples were last stored
-	start   *clocks // reference for detecting a jump of the wall clock
+	samples    []Sample
+	lastStored clocks  // when the samples were last stored
+	start      *clocks // reference for detecting a jump of the wall clock
 
 	// These fields describe the last observation that had a revision.
-	seen   *clocks // nil until there is such an observation
-	last   Sample
-	leader uint64 // reset to 0 by an observation without a revision
+	lastSeen *clocks // nil until there is such an observation
+	last     Sample
+	leader   uint64 // reset to 0 by an observation without a revision
 }
 
 // hasRevision reports whether a quorum of voters has responded and agrees on the cluster.
 func (v *view) hasRevision() bool {
-	return v.problem == "" && v.quorum && v.leader != 0 && v.clusterID != 0 && v.lowest > 0
+	return v.problem == "" && v.quorum && v.leader != 0 && v.clusterID != 0 && v.minRevision > 0
 }
 
 // afterGap reports whether the cluster may have been restored since the last observation, because
 // it was not observed continuously or has held an election. Ruling that out requires the start times
 // of the members.
 func (r *revisions) afterGap(v *view, now clocks) bool {
-	unobserved := r.seen == nil || now.since(*r.seen) > minRestoreTime
+	unobserved := r.lastSeen == nil || now.since(*r.lastSeen) > minRestoreTime
 	elected := v.leader != r.leader || v.term != r.last.Term
 	return unobserved || elected
 }
@@ -82,7 +82,7 @@ func (r *revisions) add(v *view, now clocks) (dropped string) {
 	drop := func(reason string) {
 		dropped = reason
 		r.samples = nil
-		r.put(now)
+		r.persist(now)
 	}
 
 	if r.start == nil {
@@ -100,11 +100,11 @@ func (r *revisions) add(v *view, now clocks) (dropped string) {
 
 	gap := r.afterGap(v, now)
 	var reason string
-	if r.seen == nil && r.store != nil {
+	if r.lastSeen == nil && r.store != nil {
 		reason = r.load(now)
 	}
 	if reason == "" && len(r.samples) > 0 {
-		reason = r.restored(v, gap)
+		reason = r.restoreEvidence(v, gap)
 	}
 	if reason != "" {
 		drop(reason)
@@ -116,41 +116,41 @@ func (r *revisions) add(v *view, now clocks) (dropped string) {
 
 // sample remembers the observation, and adds a sample if the revision has grown.
 func (r *revisions) sample(v *view, now clocks) {
-	r.seen = &now
+	r.lastSeen = &now
 	r.leader = v.leader
-	r.last = Sample{At: now.wall.Round(0), ClusterID: v.clusterID, Revision: v.lowest, Term: v.term, Index: v.applied}
+	r.last = Sample{At: now.wall.Round(0), ClusterID: v.clusterID, Revision: v.minRevision, Term: v.term, Index: v.applied}
 
 	first := len(r.samples) == 0
-	if !first && v.lowest <= r.samples[len(r.samples)-1].Revision {
+	if !first && v.minRevision <= r.samples[len(r.samples)-1].Revision {
 		return
 	}
 
 	r.samples = thin(append(r.samples, r.last), now.wall)
-	if first || now.since(r.stored) >= storeInterval {
-		r.put(now)
+	if first || now.since(r.lastStored) >= storeInterval {
+		r.persist(now)
 	}
 }
 
-func (r *revisions) put(now clocks) {
+func (r *revisions) persist(now clocks) {
 	if r.store != nil {
 		r.store.PutSamples(r.cluster, r.samples)
 	}
-	r.stored = now
+	r.lastStored = now
 }
 
-// restored returns the evidence that the cluster may have been restored since the last observation, or
+// restoreEvidence returns the evidence that the cluster may have been restored since the last observation, or
 // an empty string. A restored cluster may keep its IDs and have a higher revision, but its raft log
 // starts over, and every member runs in a new process.
-func (r *revisions) restored(v *view, gap bool) string {
+func (r *revisions) restoreEvidence(v *view, gap bool) string {
 	last := r.last
-	revisions := v.lowest - last.Revision
+	revisions := v.minRevision - last.Revision
 	entries := int64(v.index) - int64(last.Index)
 
 	switch {
 	case v.clusterID != last.ClusterID:
 		return "the cluster ID changed"
-	case v.highest < last.Revision:
-		return fmt.Sprintf("the cluster was restored: its revision went back from %d to %d", last.Revision, v.highest)
+	case v.maxRevision < last.Revision:
+		return fmt.Sprintf("the cluster was restored: its revision went back from %d to %d", last.Revision, v.maxRevision)
 	case v.term < last.Term:
 		return fmt.Sprintf("the cluster was restored: its raft term went back from %d to %d", last.Term, v.term)
 	case entries < 0:
@@ -224,7 +224,7 @@ func thin(all []Sample, now time.Time) []Sample {
 // valid reports whether the samples can be used. They cannot if the last observation is too old or the
 // wall clock has jumped.
 func (r *revisions) valid(now clocks) bool {
-	return r.seen != nil && now.since(*r.seen) <= maxGap && now.jump(*r.start).Abs() <= maxJump
+	return r.lastSeen != nil && now.since(*r.lastSeen) <= maxGap && now.jump(*r.start).Abs() <= maxJump
 }
 
 func (r *revisions) at(t time.Time, now clocks) (revision int64, ok bool) {

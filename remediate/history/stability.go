@@ -28,13 +28,13 @@ type view struct {
 	quorum    bool              // a majority of the voters responds
 
 	// The remaining fields summarize the voters that respond.
-	leader  uint64    // 0 if they disagree
-	term    uint64    // 0 if they disagree
-	lowest  int64     // lowest revision
-	highest int64     // highest revision
-	index   uint64    // highest raft index
-	applied uint64    // lowest applied raft index
-	started time.Time // earliest process start according to the local clock; zero if unknown
+	leader      uint64    // 0 if they disagree
+	term        uint64    // 0 if they disagree
+	minRevision int64     // lowest revision
+	maxRevision int64     // highest revision
+	index       uint64    // highest raft index
+	applied     uint64    // lowest applied raft index
+	started     time.Time // earliest process start according to the local clock; zero if unknown
 }
 
 func newView(o *etcd.Observation) view {
@@ -84,7 +84,7 @@ func (v *view) addVoter(m etcd.MemberState, first bool) {
 	if first {
 		v.leader = s.Leader
 		v.term = s.RaftTerm
-		v.lowest = s.Revision
+		v.minRevision = s.Revision
 		v.applied = s.RaftAppliedIndex
 	}
 	if s.Leader != v.leader || s.RaftTerm != v.term {
@@ -92,8 +92,8 @@ func (v *view) addVoter(m etcd.MemberState, first bool) {
 		v.term = 0
 	}
 
-	v.lowest = min(v.lowest, s.Revision)
-	v.highest = max(v.highest, s.Revision)
+	v.minRevision = min(v.minRevision, s.Revision)
+	v.maxRevision = max(v.maxRevision, s.Revision)
 	v.index = max(v.index, s.RaftIndex)
 	v.applied = min(v.applied, s.RaftAppliedIndex)
 
@@ -107,47 +107,47 @@ func (v *view) addVoter(m etcd.MemberState, first bool) {
 
 // stability tracks how long the cluster has been unchanged.
 type stability struct {
-	last  *view   // last successful observation
-	seen  clocks  // when that was made
-	since *clocks // nil if the cluster is not stable
-	event string  // last change
-	at    clocks  // when that happened
+	last        *view   // last successful observation
+	lastSeen    clocks  // when that was made
+	stableSince *clocks // nil if the cluster is not stable
+	event       string  // last change
+	eventAt     clocks  // when that happened
 
-	expected   uint64 // the leader that this process has requested
-	expectedAt clocks
-	maintained map[uint64]*clocks // by member ID: when its maintenance finished; nil while in progress
+	expectedLeader uint64 // the leader that this process has requested
+	expectedAt     clocks
+	maintained     map[uint64]*clocks // by member ID: when its maintenance finished; nil while in progress
 }
 
 // add compares an observation with the previous one, and describes the change if it is a new one.
 func (s *stability) add(v view, now clocks) (change string) {
 	if now.since(s.expectedAt) > leaderMoveTime {
-		s.expected = 0
+		s.expectedLeader = 0
 	}
-	if gap := now.since(s.seen); s.since != nil && gap > maxGap {
-		change = s.end(fmt.Sprintf("the cluster was not observed for %s", gap.Round(time.Second)), now)
+	if gap := now.since(s.lastSeen); s.stableSince != nil && gap > maxGap {
+		change = s.markUnstable(fmt.Sprintf("the cluster was not observed for %s", gap.Round(time.Second)), now)
 	}
 
 	i := slices.IndexFunc(v.silent, func(id uint64) bool { return !s.mayBeSilent(id, now) })
 	switch {
 	case v.problem != "":
-		return s.end(v.problem, now)
+		return s.markUnstable(v.problem, now)
 	case i >= 0:
-		return s.end(v.names[v.silent[i]]+" did not respond", now)
-	case v.highest == 0 && len(v.silent) > 0 && s.last != nil: // the only voter is being defragmented
-		s.seen = now
+		return s.markUnstable(v.names[v.silent[i]]+" did not respond", now)
+	case v.maxRevision == 0 && len(v.silent) > 0 && s.last != nil: // the only voter is being defragmented
+		s.lastSeen = now
 		return change
-	case v.leader == 0 && s.expected != 0:
+	case v.leader == 0 && s.expectedLeader != 0:
 		return change
 	case v.leader == 0:
-		return s.end("the voters had no common leader", now)
+		return s.markUnstable("the voters had no common leader", now)
 	}
 
 	difference := s.change(&v)
 	switch {
 	case s.last == nil:
 		s.restart("first observation", now)
-	case s.since == nil:
-		s.since = &now
+	case s.stableSince == nil:
+		s.stableSince = &now
 	case difference != "":
 		change = difference
 		s.restart(difference, now)
@@ -161,7 +161,7 @@ func (s *stability) add(v view, now clocks) (change string) {
 func (s *stability) remember(v *view, now clocks) {
 	if s.last != nil {
 		if v.leader != s.last.leader || v.term != s.last.term {
-			s.expected = 0
+			s.expectedLeader = 0
 		}
 
 		// A member in maintenance does not report its version.
@@ -173,25 +173,25 @@ func (s *stability) remember(v *view, now clocks) {
 	}
 
 	s.last = v
-	s.seen = now
+	s.lastSeen = now
 }
 
 // restart begins a new stable period after an event.
 func (s *stability) restart(event string, now clocks) {
-	s.since = &now
+	s.stableSince = &now
 	s.event = event
-	s.at = now
+	s.eventAt = now
 }
 
-// end marks the cluster as unstable. It returns the event, unless that is a repetition.
-func (s *stability) end(event string, now clocks) (change string) {
-	if s.since != nil || s.event != event {
+// markUnstable marks the cluster as unstable. It returns the event, unless that is a repetition.
+func (s *stability) markUnstable(event string, now clocks) (change string) {
+	if s.stableSince != nil || s.event != event {
 		change = event
 	}
 
-	s.since = nil
+	s.stableSince = nil
 	s.event = event
-	s.at = now
+	s.eventAt = now
 	return change
 }
 
@@ -224,13 +224,13 @@ func (s *stability) change(v *view) string {
 
 	sameLeadership := v.leader == was.leader && v.term == was.term
 	switch {
-	case v.highest == 0 || sameLeadership:
+	case v.maxRevision == 0 || sameLeadership:
 		return ""
 	case v.leader == 0:
 		return "the voters have no common leader"
 	case v.leader == was.leader:
 		return fmt.Sprintf("%s was reelected in term %d", v.names[v.leader], v.term)
-	case v.leader == s.expected && v.term > was.term:
+	case v.leader == s.expectedLeader && v.term > was.term:
 		return ""
 	default:
 		return fmt.Sprintf("the leader changed from %s to %s", v.names[was.leader], v.names[v.leader])
@@ -238,16 +238,16 @@ func (s *stability) change(v *view) string {
 }
 
 func (s *stability) stable(now clocks) (since time.Time, last string) {
-	switch gap := now.since(s.seen); {
+	switch gap := now.since(s.lastSeen); {
 	case s.event == "":
 		return time.Time{}, "the cluster has not been observed yet"
-	case s.since != nil && gap > maxGap:
+	case s.stableSince != nil && gap > maxGap:
 		return time.Time{}, fmt.Sprintf("the last successful observation was %s ago", gap.Round(time.Second))
 	}
 
-	last = fmt.Sprintf("%s (%s ago)", s.event, max(now.since(s.at), 0).Round(time.Second))
-	if s.since == nil {
+	last = fmt.Sprintf("%s (%s ago)", s.event, max(now.since(s.eventAt), 0).Round(time.Second))
+	if s.stableSince == nil {
 		return time.Time{}, last
 	}
-	return s.since.wall, last
+	return s.stableSince.wall, last
 }

@@ -112,8 +112,8 @@ func (a *Alert) merge(n Alert, now time.Time) {
 	}
 }
 
-// Handle marks an alert as handled. The next notification makes it pending again.
-func (s *State) Handle(a Alert) error {
+// MarkHandled marks an alert as handled. The next notification makes it pending again.
+func (s *State) MarkHandled(a Alert) error {
 	return s.updateAlert(a, func(known *Alert) { known.Handled = true })
 }
 

@@ -38,7 +38,7 @@ func (s *State) PutRun(run *remediate.Run) error {
 	if err != nil {
 		return err
 	}
-	surplus := s.surplus(stored)
+	surplus := s.runsToEvict(stored)
 
 	if s.db != nil {
 		err := s.write(func(tx *bbolt.Tx) error {
@@ -81,10 +81,10 @@ func cloneRun(run *remediate.Run) (*remediate.Run, error) {
 
 func newestFirst(a, b *remediate.Run) int { return strings.Compare(b.ID, a.ID) }
 
-// surplus returns the IDs of the runs to delete when a finished run is stored. Only the oldest runs of
+// runsToEvict returns the IDs of the runs to delete when a finished run is stored. Only the oldest runs of
 // the same kind are deleted, so that a repeatedly refused alert does not push other runs out of the
 // history. Runs that changed something in the last 24 hours are kept, because the budget counts them.
-func (s *State) surplus(run *remediate.Run) (ids []string) {
+func (s *State) runsToEvict(run *remediate.Run) (ids []string) {
 	if !run.Ended() {
 		return nil
 	}
@@ -184,7 +184,7 @@ func (s *State) CorrectTimes() {
 	s.mu.RUnlock()
 
 	if inFuture && s.db != nil {
-		_ = s.setMeta(func(m *meta) {
+		_ = s.updateMeta(func(m *meta) {
 			m.Since = earlier(m.Since, now)
 			m.Resumed = earlier(m.Resumed, now)
 		})

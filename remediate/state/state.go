@@ -71,12 +71,12 @@ type State struct {
 
 	inMemory bool // runs may change a cluster without being stored
 
-	mu      sync.RWMutex
-	meta    meta
-	runs    []*remediate.Run            // newest first; never modified, only replaced
-	fault   error                       // why nothing can be stored until a restart
-	failed  error                       // result of the last write
-	samples map[string][]history.Sample // by cluster
+	mu           sync.RWMutex
+	meta         meta
+	runs         []*remediate.Run            // newest first; never modified, only replaced
+	openErr      error                       // why nothing can be stored until a restart
+	lastWriteErr error                       // result of the last write
+	samples      map[string][]history.Sample // by cluster
 }
 
 // Open opens the state file in dir, creating it if necessary. The only error is ErrInUse. If the file
@@ -95,7 +95,7 @@ func Open(dir string, log *slog.Logger) (*State, error) {
 		return nil, fmt.Errorf("%s: %w", s.path(fileName), err)
 	}
 	if err != nil {
-		s.fault = fmt.Errorf("cannot store state: %w; fix the problem and restart", err)
+		s.openErr = fmt.Errorf("cannot store state: %w; fix the problem and restart", err)
 		s.meta.Since = s.now()
 		return s, nil
 	}
@@ -125,7 +125,7 @@ func Read(dir string, log *slog.Logger) *State {
 		_ = db.Close()
 	}
 	if err != nil {
-		s.fault = fmt.Errorf("%s: %w", s.path(fileName), err)
+		s.openErr = fmt.Errorf("%s: %w", s.path(fileName), err)
 	}
 
 	s.CorrectTimes()
@@ -270,14 +270,14 @@ func (s *State) Err() error {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 
-	if s.fault != nil || s.inMemory {
-		return s.fault
+	if s.openErr != nil || s.inMemory {
+		return s.openErr
 	}
 	if _, err := os.Stat(s.path(damagedName)); err == nil {
 		return fmt.Errorf("the state file was damaged, and earlier runs are unknown; remove %s to start over",
 			s.path(damagedName))
 	}
-	return s.failed
+	return s.lastWriteErr
 }
 
 // write calls f in a write transaction, possibly more than once. Concurrent calls share a commit, so
@@ -294,13 +294,13 @@ func (s *State) write(f func(tx *bbolt.Tx) error) error {
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.failed = err
+	s.lastWriteErr = err
 	return err
 }
 
 // readOnlyError explains why a state without an open file cannot be written.
 func (s *State) readOnlyError() error {
-	return cmp.Or(s.fault, errors.New("the state was opened read-only"))
+	return cmp.Or(s.openErr, errors.New("the state was opened read-only"))
 }
 
 // put stores a value as JSON, preceded by a checksum of the key and the value. bbolt has no checksums
@@ -358,7 +358,7 @@ func each[T any](tx *bbolt.Tx, bucket []byte, f func(key string, value *T)) erro
 // Pause prevents runs from starting until Resume is called, even across restarts. by names the caller.
 func (s *State) Pause(by string) error {
 	s.log.Warn("paused", "by", by)
-	return s.setMeta(func(m *meta) {
+	return s.updateMeta(func(m *meta) {
 		if m.Paused.IsZero() {
 			m.Paused = s.now()
 			m.PausedBy = by
@@ -369,14 +369,14 @@ func (s *State) Pause(by string) error {
 // Resume ends the pause and closes all circuit breakers. by names the caller.
 func (s *State) Resume(by string) error {
 	s.log.Warn("resumed", "by", by)
-	return s.setMeta(func(m *meta) {
+	return s.updateMeta(func(m *meta) {
 		m.Paused = time.Time{}
 		m.PausedBy = ""
 		m.Resumed = s.now()
 	})
 }
 
-func (s *State) setMeta(change func(*meta)) error {
+func (s *State) updateMeta(change func(*meta)) error {
 	var updated meta
 	err := s.write(func(tx *bbolt.Tx) error {
 		if err := get(tx, metaBucket, metaKey, &updated); err != nil {

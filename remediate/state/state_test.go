@@ -163,7 +163,7 @@ func TestAlerts(t *testing.T) {
 		t.Fatalf("want one pending alert with one firing fingerprint, got %+v", all)
 	}
 
-	if err := s.Handle(all[0]); err != nil || !s.Alerts()[0].Handled {
+	if err := s.MarkHandled(all[0]); err != nil || !s.Alerts()[0].Handled {
 		t.Errorf("after Handle: error %v, alerts %+v", err, s.Alerts())
 	}
 

@@ -200,7 +200,7 @@ func (c Command) confirm(ctx context.Context, api client) (*remediate.Run, dispa
 
 	question := "Run this plan on cluster " + display.Printable(c.Cluster)
 	unknownDisk := slices.ContainsFunc(run.Guards, func(v remediate.Verdict) bool {
-		return strings.HasSuffix(v.Reason, guard.UnknownDisk)
+		return strings.HasSuffix(v.Reason, guard.UnknownDiskHint)
 	})
 	if unknownDisk && request.Overrides.AcceptUnknownDisk == nil {
 		question += ", although the free disk space is unknown"

@@ -130,7 +130,7 @@ func (e *engine) addAlertsAndPolicies(s *status) {
 
 		attempt := e.dispatcher.LastAttempt(alert)
 		s.Alerts = append(s.Alerts, alertStatus{Alert: alert, Attempt: attempt})
-		if attempt.Run != nil && !strings.Contains(attempt.Run.Reason, guard.Standby) {
+		if attempt.Run != nil && !strings.Contains(attempt.Run.Reason, guard.StandbyReason) {
 			blockedBy[key] = attempt.Run.RefusedBy
 		}
 	}
