@@ -115,7 +115,8 @@ func Preflight(ctx context.Context, c RunContext, guards []Guard) []Verdict {
 		steps = append(steps, &Step{Action: kind, Tentative: true})
 	}
 
-	// The current sizes apply, unless a compaction is about to change them.
+	// Also check each member's current size. Under NOSPACE these steps are tentative, because a
+	// compaction will change the sizes first.
 	if slices.Contains(kinds, StepDefrag) {
 		for _, m := range c.Seen.HealthyVoters() {
 			steps = append(steps, &Step{Action: StepDefrag, MemberID: etcd.FormatID(m.ID), Tentative: noSpace})

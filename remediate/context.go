@@ -18,12 +18,12 @@ import (
 // RunContext is the mutable context of one run: its cluster, its policy and the newest observation.
 type RunContext struct {
 	Name     string
-	Address  string            // a hash of the endpoints: it changes if the name is given to another etcd
+	Address  string            // hash of the endpoints; changes if the name is reused for another cluster
 	DataDirs map[string]string // data directories on this host, by client URL
 	Backups  []*backup.Store
 	Live     Live
 	History  History
-	// DefaultRescueDirectory receives rescue snapshots if no store can. It is optional.
+	// DefaultRescueDirectory receives rescue snapshots if no backup store is writable. It is optional.
 	DefaultRescueDirectory string
 
 	Policy config.Policy
@@ -100,7 +100,7 @@ type Live interface {
 	// Range reads keys from the member at url.
 	Range(ctx context.Context, url string, q etcd.RangeRequest) (etcd.RangeResponse, error)
 
-	// MayDefragment returns etcd.ErrPermissionDenied if the etcd user may not send the requests below.
+	// MayDefragment returns etcd.ErrPermissionDenied if the etcd user lacks the root role.
 	MayDefragment(ctx context.Context, url string) error
 	// Defragment defragments a member, which blocks it. The member continues even if ctx is canceled.
 	Defragment(ctx context.Context, url string, member uint64) error

@@ -14,7 +14,7 @@ import (
 // alarm is disarmed. Otherwise the next writes would raise it again.
 const DisarmBelow = 0.9
 
-// Plan is the most that a run may do. The same value is printed, approved and stored.
+// Plan describes everything that a run is allowed to do. The same value is printed, approved and stored.
 type Plan struct {
 	// Outage is set if the rules for NOSPACE or a rescue apply instead of those for maintenance.
 	Outage bool `json:"outage"`

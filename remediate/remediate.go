@@ -21,7 +21,7 @@ import (
 
 // Action plans and applies the changes of one run.
 type Action interface {
-	// Plan returns the most that a run of c.Policy may do, given c.Seen. It changes nothing.
+	// Plan returns everything that a run of c.Policy is allowed to do, given c.Seen. It changes nothing.
 	Plan(ctx context.Context, c *RunContext) (*Plan, error)
 	// Steps returns the next steps of a phase, given c.Seen, or none if the phase is complete or not
 	// needed. It changes nothing.
@@ -53,7 +53,7 @@ func (w Warning) Error() string { return string(w) }
 func Warn(format string, args ...any) error { return Warning(fmt.Sprintf(format, args...)) }
 
 // Blocked is a refusal by a guard or an action.
-type Blocked struct { //nolint:errname // it is a refusal first
+type Blocked struct { //nolint:errname // it is a refusal rather than a failure
 	Guard  string // set by the runner if a Guard refuses
 	Reason string // what is wrong, where, and what to do
 	// After is the time until the refusal may clear on its own. It is 0 if that is unknown or an

@@ -116,8 +116,8 @@ func (r *Runner) Execute(ctx context.Context) error {
 		return r.finish(ctx, Failed, err)
 	}
 
-	// An empty plan only means that there is nothing to do if the guards trust the cluster. Snapshots
-	// are exempt, because they are allowed on any cluster.
+	// An unhealthy cluster can also produce an empty plan, so check the guards before reporting that there
+	// is nothing to do. Snapshots are exempt, because they are allowed on any cluster.
 	phases := r.Context.Run.Plan.Phases
 	if len(phases) == 0 && r.Context.Policy.Action != config.ActionSnapshot {
 		r.Context.Outage = r.Context.Policy.EndsOutage()
@@ -205,7 +205,7 @@ func (r *Runner) checkPlan(ctx context.Context) (steps []*Step, err error) {
 		c.Run.Guards = Preflight(ctx, *c, r.Guards)
 		c.Run.Reason = plan.Summary
 		if refusal := worstRefusal(c.Run.Guards); isLasting(refusal) {
-			c.Run.Reason += "; when it is needed, it would be refused: " + refusal.Error()
+			c.Run.Reason += "; if the action were needed, it would be refused: " + refusal.Error()
 		}
 		return nil, nil
 	}
@@ -271,7 +271,7 @@ func (r *Runner) executePhase(ctx context.Context, phase Phase) error {
 			return nil // this run has cleared the alarm
 		}
 		if err == nil && r.Context.Rescues() {
-			return nil // without a quorum, another observation takes seconds
+			return nil // skip the next observation, which takes seconds without a quorum
 		}
 		if err != nil {
 			retries++
@@ -289,7 +289,7 @@ func mayContinue(c *RunContext, s *Step, err error) bool {
 	switch {
 	case !c.Outage, s.Action == StepDefrag:
 		return false
-	case s.Action == StepMoveLeader: // the leader can be defragmented without it
+	case s.Action == StepMoveLeader: // the leader can also be defragmented without a transfer
 		return true
 	case c.Rescues(): // the next survivor may succeed
 		return true
@@ -425,7 +425,7 @@ func (r *Runner) executeStep(ctx context.Context, phase Phase, s *Step) error {
 // untilAllowed calls try. For as long as the run is queued or may wait for a refusal to clear, it observes
 // the cluster again and repeats the call.
 func (r *Runner) untilAllowed(ctx context.Context, try func() error) error {
-	var logged string // the last guard that was logged
+	var lastLoggedGuard string
 
 	for ; ; r.observe(ctx) {
 		err := try()
@@ -441,9 +441,9 @@ func (r *Runner) untilAllowed(ctx context.Context, try func() error) error {
 			return err
 		}
 
-		if b.Guard != logged {
+		if b.Guard != lastLoggedGuard {
 			r.Log.Info("waiting for a guard", "guard", b.Guard, "reason", b.Reason)
-			logged = b.Guard
+			lastLoggedGuard = b.Guard
 		}
 		r.Context.Progress("waiting: %s", b)
 		r.Turn.Release()
@@ -506,7 +506,7 @@ func (r *Runner) checkDuration() error {
 	c := r.Context
 	worked := c.Now().Sub(r.began) - c.Run.Waited
 	if limit := c.Policy.MaxDuration; limit > 0 && worked > limit {
-		return fmt.Errorf("the run is taking longer than max_duration (%s); raise it or use --max-duration", limit)
+		return fmt.Errorf("the run is taking longer than max_duration (%s); raise the limit or use --max-duration", limit)
 	}
 	return nil
 }
@@ -575,10 +575,10 @@ func (r *Runner) storeOutcome(ctx context.Context) error {
 			return nil
 		}
 		if ctx.Err() != nil || c.Now().Sub(run.FinishedAt) > storeTimeout {
-			return fmt.Errorf("store the end of the run: %w", err)
+			return fmt.Errorf("store the outcome of the run: %w", err)
 		}
 
-		r.Log.Error("cannot store the end of the run, retrying", "err", err)
+		r.Log.Error("cannot store the outcome of the run, retrying", "err", err)
 		c.Progress("the run has finished, but cannot be stored: %v", err)
 		_ = timeutil.Sleep(ctx, 5*time.Second)
 	}
@@ -650,7 +650,8 @@ func snapshotResult(run *Run) string {
 	case slices.ContainsFunc(run.Steps, func(s *Step) bool { return s.File != "" }): // only the rotation failed
 		return ""
 	case run.Rescues() && run.Outcome == Planned:
-		return "; no file was written, because this is a dry run; take the rescue snapshot now with `etcd_remediator run snapshot`"
+		return "; no file was written because this is a dry run. " +
+			"To take the rescue snapshot now, run `etcd_remediator run snapshot`"
 	default:
 		return "; no file was written"
 	}

@@ -86,7 +86,8 @@ func (c *RunContext) whyUnusable(r backup.StoreStatus) string {
 		return fmt.Sprintf("%s is %s old", r.Valid.Name, now.Sub(r.Valid.Comparison.DataTime).Round(time.Second))
 	}
 
-	revision := r.Valid.Verification.Contents.StartRevision // the newest record may have been compacted
+	// Use the revision at which a restored cluster would start. The newest record may have been compacted.
+	revision := r.Valid.Verification.Contents.StartRevision
 	if head := c.Seen.Revision(); revision > head {
 		return fmt.Sprintf("%s has revision %d, but the cluster is at %d, so it is from another cluster or from before a restore",
 			r.Valid.Name, revision, head)

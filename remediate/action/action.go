@@ -117,7 +117,7 @@ func (a *action) Apply(ctx context.Context, c *remediate.RunContext, phase remed
 	return fmt.Errorf("unknown step %q", s.Action)
 }
 
-// refuse returns a refusal that may clear after the given time. An after of 0 means a lasting refusal.
+// refuse returns a refusal that may clear after the given time. If after is 0, the refusal is lasting.
 func refuse(name string, after time.Duration, format string, args ...any) error {
 	return &remediate.Blocked{Guard: name, Reason: fmt.Sprintf(format, args...), After: after}
 }

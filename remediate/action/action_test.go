@@ -49,14 +49,14 @@ type fake struct {
 	writable   time.Time
 	snapshots  []*remediate.Step
 	content    []byte // the snapshot that members send
-	hangs      string // URL of a member that never sends its snapshot
+	hangingURL string // URL of a member that never sends its snapshot
 
-	calls []string                // requests that change something
-	fail  map[string]error        // errors to return, by the first word of a call
-	on    func(call string)       // called before each call
-	edit  func(*etcd.Observation) // modifies each observation
-	stale bool                    // a compaction changes the reported size only at the next write
-	walks []etcd.Span             // spans of the requests that read values
+	calls      []string                // requests that change something
+	fail       map[string]error        // errors to return, by the first word of a call
+	beforeCall func(call string)       // called before each call
+	edit       func(*etcd.Observation) // modifies each observation
+	staleSizes bool                    // a compaction changes the reported size only at the next write
+	walks      []etcd.Span             // spans of the requests that read values
 }
 
 type sample struct {
@@ -71,15 +71,15 @@ func newFake() *fake {
 		fail:     map[string]error{},
 		garbage:  map[int64]int64{},
 		keys:     map[string]etcd.KeyValue{},
+		deleted:  map[int64][]etcd.KeyValue{},
 	}
-	f.deleted = map[int64][]etcd.KeyValue{}
 	for id := range uint64(3) {
-		f.add(id + 1)
+		f.addMember(id + 1)
 	}
 	return f
 }
 
-func (f *fake) add(id uint64) *etcd.MemberState {
+func (f *fake) addMember(id uint64) *etcd.MemberState {
 	f.members = append(f.members, etcd.MemberState{
 		Member: etcd.Member{ID: id, Name: fmt.Sprintf("m%d", id)},
 		EndpointState: etcd.EndpointState{
@@ -93,8 +93,8 @@ func (f *fake) add(id uint64) *etcd.MemberState {
 	return &f.members[len(f.members)-1]
 }
 
-// small gives all members a quota of 16 MiB and an empty database.
-func (f *fake) small() *fake {
+// withSmallQuota gives all members a quota of 16 MiB and an empty database.
+func (f *fake) withSmallQuota() *fake {
 	for i := range f.members {
 		f.members[i].Quota = 16 * mib
 		f.members[i].Status.DBSize = 4096
@@ -103,14 +103,14 @@ func (f *fake) small() *fake {
 	return f
 }
 
-func (f *fake) at(url string) *etcd.MemberState {
+func (f *fake) memberAt(url string) *etcd.MemberState {
 	return &f.members[slices.IndexFunc(f.members, func(m etcd.MemberState) bool { return m.URL == url })]
 }
 
 func (f *fake) call(format string, args ...any) error {
 	call := fmt.Sprintf(format, args...)
-	if f.on != nil {
-		f.on(call)
+	if f.beforeCall != nil {
+		f.beforeCall(call)
 	}
 
 	f.mu.Lock()
@@ -131,11 +131,11 @@ func (f *fake) put(key string, value []byte) {
 		f.garbage[f.revision] += keyBytes
 	}
 	f.keys[key] = etcd.KeyValue{Key: []byte(key), Value: value, ModRevision: f.revision, Size: keyBytes - 64}
-	f.measure()
+	f.updateSizes()
 }
 
-// measure updates the sizes after a write.
-func (f *fake) measure() {
+// updateSizes updates the sizes after a write.
+func (f *fake) updateSizes() {
 	used := int64(len(f.keys)) * keyBytes
 	for _, n := range f.garbage {
 		used += n
@@ -148,7 +148,7 @@ func (f *fake) measure() {
 	}
 }
 
-func (f *fake) event(namespace, name string, changed time.Time) {
+func (f *fake) putEvent(namespace, name string, changed time.Time) {
 	value, err := kubernetestest.Event(kubernetes.Event{
 		Namespace: namespace,
 		Name:      name,
@@ -162,16 +162,16 @@ func (f *fake) event(namespace, name string, changed time.Time) {
 	f.put(prefix+namespace+"/"+name, value)
 }
 
-// flood writes old events.
+// flood writes n events and advances the clock by an hour, so that they are old.
 func (f *fake) flood(n int) {
 	for i := range n {
-		f.event(fmt.Sprintf("ns-%d", i%3), fmt.Sprintf("web.%06d", i), time.Now())
+		f.putEvent(fmt.Sprintf("ns-%d", i%3), fmt.Sprintf("web.%06d", i), time.Now())
 	}
 	time.Sleep(time.Hour)
 }
 
-// raise raises the NOSPACE alarm for all members.
-func (f *fake) raise() {
+// raiseNoSpace raises the NOSPACE alarm for all members.
+func (f *fake) raiseNoSpace() {
 	for _, m := range f.members {
 		f.alarms = append(f.alarms, etcd.Alarm{MemberID: m.ID, Type: etcd.AlarmNoSpace})
 	}
@@ -186,8 +186,8 @@ func (f *fake) Observe(context.Context) *etcd.Observation {
 		o.Members[i].Status.Leader = f.leader
 		o.Members[i].Status.Revision = f.revision
 		for _, a := range f.alarms {
-			o.Members[i].Status.Errors = append(o.Members[i].Status.Errors, fmt.Sprintf("memberID:%d alarm:%s ",
-				a.MemberID, a.Type))
+			alarm := fmt.Sprintf("memberID:%d alarm:%s ", a.MemberID, a.Type)
+			o.Members[i].Status.Errors = append(o.Members[i].Status.Errors, alarm)
 		}
 	}
 
@@ -212,9 +212,9 @@ func (f *fake) Defragment(ctx context.Context, url string, _ uint64) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if len(f.keys) > 0 {
-		f.measure()
+		f.updateSizes()
 	}
-	f.at(url).Status.DBSize = f.at(url).Status.DBInUse
+	f.memberAt(url).Status.DBSize = f.memberAt(url).Status.DBInUse
 	return ctx.Err()
 }
 
@@ -233,7 +233,7 @@ func (f *fake) Compact(_ context.Context, url string, _ uint64, revision int64) 
 
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.stale { // report the sizes from before this compaction
+	if f.staleSizes { // report the sizes from before this compaction
 		defer maps.DeleteFunc(f.garbage, func(at, _ int64) bool { return at <= revision })
 	} else {
 		maps.DeleteFunc(f.garbage, func(at, _ int64) bool { return at <= revision })
@@ -241,7 +241,7 @@ func (f *fake) Compact(_ context.Context, url string, _ uint64, revision int64) 
 
 	f.compacted = revision
 	if len(f.keys) > 0 {
-		f.measure()
+		f.updateSizes()
 	}
 	return nil
 }
@@ -262,7 +262,7 @@ func (f *fake) Snapshot(ctx context.Context, url string, _ uint64, w io.Writer) 
 	if err := f.call("snapshot %s", url); err != nil {
 		return err
 	}
-	if url == f.hangs {
+	if url == f.hangingURL {
 		<-ctx.Done()
 		return ctx.Err()
 	}
@@ -292,7 +292,7 @@ func (f *fake) Delete(_ context.Context, _ string, keys []etcd.KeyValue) ([]bool
 		}
 	}
 
-	f.measure()
+	f.updateSizes()
 	return deleted, f.revision, nil
 }
 
@@ -384,7 +384,7 @@ func (f *fake) PutRun(run *remediate.Run) error {
 	return nil
 }
 
-func (f *fake) cluster(p config.Policy) *remediate.RunContext {
+func (f *fake) runContext(p config.Policy) *remediate.RunContext {
 	return &remediate.RunContext{
 		Name:     "prod",
 		Policy:   p,
@@ -425,12 +425,12 @@ func execute(ctx context.Context, t *testing.T, c *remediate.RunContext) *remedi
 
 func (f *fake) run(t *testing.T, p config.Policy) *remediate.Run {
 	t.Helper()
-	return execute(t.Context(), t, f.cluster(p))
+	return execute(t.Context(), t, f.runContext(p))
 }
 
 func (f *fake) plan(t *testing.T, p config.Policy) *remediate.Run {
 	t.Helper()
-	c := f.cluster(p)
+	c := f.runContext(p)
 	c.Run.Mode = config.ModePlan
 	run := execute(t.Context(), t, c)
 	if len(f.calls) > 0 {

@@ -32,8 +32,9 @@ func compactPhase(keep time.Duration) remediate.Phase {
 }
 
 func compactSteps(ctx context.Context, c *remediate.RunContext, phase remediate.Phase) ([]*remediate.Step, error) {
+	// Under NOSPACE, it is not an error if no revision is old enough yet. A later phase waits for that.
 	revision, err := compactionLimit(c, phase)
-	if err != nil && !c.Outage { // under NOSPACE, a separate phase waits for revisions to age
+	if err != nil && !c.Outage {
 		return nil, err
 	}
 
@@ -122,8 +123,9 @@ func (a *action) compact(ctx context.Context, c *remediate.RunContext, phase rem
 	return nil
 }
 
-// isStillOld reports whether a compaction may continue. After a restore, the same revision number refers
-// to new data. During a long step the history gets ahead of c.Seen, which does not indicate a restore.
+// isStillOld reports whether a revision is still old enough to be compacted. That changes if the cluster
+// is restored, because the same revision number then refers to new data. Unlike revisionBefore, it
+// accepts a history that is ahead of c.Seen, which is normal during a long step.
 func isStillOld(c *remediate.RunContext, phase remediate.Phase, revision int64) bool {
 	if c.Outage && phase.Keep == 0 {
 		return revision <= c.Seen.Revision()
@@ -165,9 +167,9 @@ func awaitCompaction(ctx context.Context, c *remediate.RunContext, s *remediate.
 		}
 
 		c.Observe(ctx)
-		now, _ := c.Seen.Member(m.ID)
-		restarted := now.Process.Started.Sub(m.Process.Started) > time.Second
-		if !now.Up() || restarted {
+		current, _ := c.Seen.Member(m.ID)
+		restarted := current.Process.Started.Sub(m.Process.Started) > time.Second
+		if !current.Up() || restarted {
 			return fmt.Errorf("%s stopped responding during the compaction: %w", m.DisplayName(), err)
 		}
 

@@ -37,8 +37,8 @@ func TestCompact(t *testing.T) {
 
 				run := f.run(t, policy(config.ActionCompact))
 				if test.want == 0 {
-					wantOutcome(t, run, remediate.NothingToDo, fmt.Sprintf("all revisions after %d are kept",
-						test.compacted))
+					wantOutcome(t, run, remediate.NothingToDo,
+						fmt.Sprintf("all revisions after %d are kept", test.compacted))
 					wantCalls(t, f)
 					return
 				}
@@ -92,7 +92,7 @@ func TestCompactWaits(t *testing.T) {
 			time.Sleep(time.Hour)
 
 			start := time.Now()
-			f.on = func(string) {
+			f.beforeCall = func(string) {
 				clear(f.fail)
 				if time.Since(start) < takes {
 					time.Sleep(10 * time.Second)
@@ -119,7 +119,7 @@ func TestCompactOutlastsKeep(t *testing.T) {
 
 		p := policy(config.ActionCompact)
 		p.Compact.Keep = time.Second
-		f.on = func(string) {
+		f.beforeCall = func(string) {
 			if len(f.samples) == 1 {
 				f.revision += 100
 				f.samples = append(f.samples, sample{at: time.Now(), revision: f.revision})
@@ -136,7 +136,7 @@ func TestCompactRestored(t *testing.T) {
 		f := newFake()
 		f.samples = []sample{{at: time.Now(), revision: 900}}
 		time.Sleep(time.Hour)
-		f.on = func(string) { f.samples = nil }
+		f.beforeCall = func(string) { f.samples = nil }
 
 		wantOutcome(t, f.run(t, policy(config.ActionCompact)), remediate.Failed, "the age of revision 900 is unknown")
 		wantCalls(t, f, "compact http://m1 900")

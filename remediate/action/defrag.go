@@ -108,7 +108,8 @@ func (a *action) defragSteps(
 		}
 	}
 
-	// Once one member has shown that events must be deleted, the others wait until that is done.
+	// If one member is still full after its defragmentation and deleting events helps, defragment the
+	// other members only after the events have been deleted.
 	if c.Outage && phase.If == remediate.IfFull && stillFullSize(c, compacted) > 0 {
 		if helps, err := a.pruner.canHelp(ctx, c); err != nil || helps {
 			return nil, err
@@ -120,7 +121,8 @@ func (a *action) defragSteps(
 			continue
 		}
 
-		// Another client may have started the compaction, or the member may have been down during ours.
+		// Make sure that the member has finished compacting. Another client may have started the
+		// compaction, or the member may have been down while this run compacted.
 		if compacted > 1 && a.compacted[m.ID] != compacted {
 			steps = append(steps, finishCompactionStep(m, compacted))
 		}
@@ -160,8 +162,9 @@ func needsDefrag(c *remediate.RunContext, phase remediate.Phase, m etcd.MemberSt
 	return !isPointless(c, m, compacted) && lastDefrag(c, m, compacted) == nil
 }
 
-// isPointless reports whether defragmenting m would free no useful space, judging by a member that stayed full.
-// A manual run may disarm the alarm just below the quota, so in that case every page counts.
+// isPointless reports whether defragmenting m would free no useful space. It compares m with a member
+// that was still full after its own defragmentation. A manual run may disarm the alarm just below the
+// quota, so for such a run even a small gain is useful.
 func isPointless(c *remediate.RunContext, m etcd.MemberState, compacted int64) bool {
 	quota := c.Seen.LowestQuota()
 	smallest := stillFullSize(c, compacted)
@@ -228,8 +231,8 @@ func moveLeader(ctx context.Context, c *remediate.RunContext, s *remediate.Step)
 	}
 
 	moved := observeUntil(ctx, c, 10*time.Second, func() bool {
-		now, ok := c.Seen.Leader()
-		return ok && now.ID != leader.ID
+		current, ok := c.Seen.Leader()
+		return ok && current.ID != leader.ID
 	})
 	if !moved {
 		return fmt.Errorf("%s did not transfer leadership to %s within 10s", s.Member, etcd.FormatID(target))
@@ -238,12 +241,13 @@ func moveLeader(ctx context.Context, c *remediate.RunContext, s *remediate.Step)
 }
 
 // defragment defragments a member and waits until it is healthy again. It ignores the cancellation of ctx,
-// because the member would continue with nothing waiting for it.
+// because canceling the request does not stop the defragmentation.
 func defragment(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	m, _ := remediate.Target(c.Seen, s)
 	defer c.History.Maintain(m.ID)()
 
-	// 2 GB took 13 seconds on an ordinary disk, and 100 MB took more than a minute on a very busy one.
+	// Allow 3 minutes plus 30 seconds per GB. In tests, 2 GB took 13 seconds on an ordinary disk, but
+	// 100 MB took more than a minute on a very busy one.
 	timeout := 3*time.Minute + time.Duration(m.Status.DBSize)*30*time.Nanosecond
 	request, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
 	defer cancel()
@@ -254,11 +258,12 @@ func defragment(ctx context.Context, c *remediate.RunContext, s *remediate.Step)
 			m.DisplayName(), timeout, err)
 	case err != nil:
 		c.Run.StepRejected = !etcd.IsTransient(err)
-		// etcd closes the temporary file before removing it, and has lost the file name by then.
+		// etcd fails to remove its temporary file after an error. It closes the database first, which
+		// clears the path that it then tries to remove.
 		return fmt.Errorf("%w; %s may have left a member/snap/db.tmp.* file in its data directory", err, m.DisplayName())
 	}
 
-	// Another client may have queued a second defragmentation of the same member.
+	// Wait long enough for a second defragmentation of the member, which another client may have queued.
 	recoveryTime := 30*time.Second + c.Now().Sub(s.StartedAt)
 	healthy := observeUntil(ctx, c, recoveryTime, func() bool {
 		m, _ = remediate.Target(c.Seen, s)

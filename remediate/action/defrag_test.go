@@ -171,8 +171,8 @@ func TestDefragLeader(t *testing.T) {
 func TestDefragOfNewLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := fragmented()
-		f.on = func(string) {
-			f.on = nil
+		f.beforeCall = func(string) {
+			f.beforeCall = nil
 			f.leader = 3
 		}
 
@@ -199,7 +199,7 @@ func TestDefragErrors(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			f := fragmented()
 			f.fail["defragment"] = test.err
-			f.on = func(string) {
+			f.beforeCall = func(string) {
 				if strings.Contains(want, "within") {
 					time.Sleep(5 * time.Minute)
 				}
@@ -216,9 +216,9 @@ func TestDefragInterrupted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := fragmented()
 		ctx, stop := context.WithCancel(t.Context())
-		f.on = func(string) { stop() }
+		f.beforeCall = func(string) { stop() }
 
-		run := execute(ctx, t, f.cluster(policy(config.ActionDefrag)))
+		run := execute(ctx, t, f.runContext(policy(config.ActionDefrag)))
 		wantOutcome(t, run, remediate.Interrupted, "")
 		wantCalls(t, f, "defragment http://m2")
 		if !run.Steps[0].Done() || run.Steps[0].AfterBytes != 400*mib {
@@ -266,7 +266,7 @@ func TestDefragVerify(t *testing.T) {
 				f.members[2].Status.DBInUse = 200 * mib
 
 				var done time.Time
-				f.on = func(string) { done = time.Now() }
+				f.beforeCall = func(string) { done = time.Now() }
 				f.edit = func(o *etcd.Observation) {
 					if !done.IsZero() {
 						test.edit(&o.Members[2], time.Since(done))

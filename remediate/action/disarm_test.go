@@ -51,7 +51,7 @@ func TestDisarmRefuses(t *testing.T) {
 		},
 		"a learner": {
 			edit: func(f *fake) {
-				m := f.add(4)
+				m := f.addMember(4)
 				m.Learner = true
 				m.Status.DBSize = 950 * mib
 			},
@@ -127,12 +127,12 @@ func fullLater() func(*etcd.Observation) {
 func TestDisarmWithOneKnownQuota(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake()
-		f.raise()
+		f.raiseNoSpace()
 		f.members[0].Quota = 100 * mib
 		f.members[1].Quota = 0
 		f.members[2].Quota = 0
 
-		c := f.cluster(policy(config.ActionDisarm))
+		c := f.runContext(policy(config.ActionDisarm))
 		c.Run.Trigger.Kind = remediate.TriggerManual
 		wantOutcome(t, execute(t.Context(), t, c), remediate.Refused, "90% of the quota of 100 MiB")
 	})

@@ -21,7 +21,7 @@ const surplus = 189
 // failSecondDelete makes the second delete transaction fail after a delay.
 func (f *fake) failSecondDelete(after time.Duration, err error) {
 	deletes := 0
-	f.on = func(call string) {
+	f.beforeCall = func(call string) {
 		clear(f.fail)
 		if !strings.HasPrefix(call, "delete") {
 			return
@@ -47,7 +47,7 @@ func TestRecoverOldestFirst(t *testing.T) {
 		wantRecovered(t, f, f.run(t, p))
 
 		stays := []string{"/registry/pods/shop/web"}
-		for i := surplus; i < fill; i++ {
+		for i := surplus; i < keysToFill; i++ {
 			stays = append(stays, fmt.Sprintf("%sns-%d/web.%06d", prefix, i%3, i))
 		}
 		wantKeys(t, f, stays...)
@@ -82,12 +82,12 @@ func TestMaxKeysPerAlarm(t *testing.T) {
 // repeated until keys are deleted.
 func TestRecoverInVain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake().small()
-		for i := range fill {
+		f := newFake().withSmallQuota()
+		for i := range keysToFill {
 			f.put(fmt.Sprint("/registry/secrets/shop/", i), nil)
 		}
 		f.flood(20)
-		f.raise()
+		f.raiseNoSpace()
 		p := policy(config.ActionRecoverSpace)
 		wantOutcome(t, f.run(t, p), remediate.Failed, "none were deleted")
 
@@ -103,7 +103,7 @@ func TestRecoverInVain(t *testing.T) {
 		f.revision++
 		wantSteps(t, f.run(t, p), "wait compact defrag")
 
-		for i := range fill / 2 {
+		for i := range keysToFill / 2 {
 			delete(f.keys, fmt.Sprint("/registry/secrets/shop/", i))
 		}
 		f.revision++
@@ -130,14 +130,14 @@ func TestEarlierDeletesAreReported(t *testing.T) {
 // TestAdvice checks the advice when events are not the largest resource and one member has a lower quota.
 func TestAdvice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake().small()
-		for i := range fill * 2 / 3 {
+		f := newFake().withSmallQuota()
+		for i := range keysToFill * 2 / 3 {
 			f.put(fmt.Sprint("/registry/pods/shop/", i), make([]byte, 1000))
 		}
-		f.flood(fill / 3)
+		f.flood(keysToFill / 3)
 		f.members[0].Quota *= 2
 		f.members[2].Quota *= 2
-		f.raise()
+		f.raiseNoSpace()
 
 		run := f.run(t, withoutPrune())
 		for _, want := range []string{"the quota of 16 MiB on m2", "% pods", "--prune-events"} {
@@ -150,15 +150,15 @@ func TestAdvice(t *testing.T) {
 // with the lowest quota misses an observation, so the cluster briefly seems to need no compaction.
 func TestNoPruningWithoutCompaction(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake().small()
-		f.flood(fill / 2)
+		f := newFake().withSmallQuota()
+		f.flood(keysToFill / 2)
 		f.compacted = f.revision
-		for range fill / 2 {
+		for range keysToFill / 2 {
 			f.put("/registry/leases/a", nil)
 		}
 		f.members[0].Quota *= 2
 		f.members[1].Quota *= 2
-		f.raise()
+		f.raiseNoSpace()
 
 		start := time.Now()
 		missed := false
@@ -230,13 +230,13 @@ func TestWaitEndsWithTheAlarm(t *testing.T) {
 
 func TestRecoverNamesForeignValues(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake().small()
-		for i := range fill {
+		f := newFake().withSmallQuota()
+		for i := range keysToFill {
 			f.put(fmt.Sprintf("%sdefault/%d", prefix, i), []byte("not an event"))
 		}
-		f.raise()
+		f.raiseNoSpace()
 
 		wantOutcome(t, f.run(t, policy(config.ActionRecoverSpace)), remediate.Refused,
-			"not the event that their key names")
+			"not events that match their keys")
 	})
 }

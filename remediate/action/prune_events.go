@@ -25,14 +25,15 @@ const (
 	// pruneTargetRatio is the fraction of the quota down to which a recovery deletes events.
 	pruneTargetRatio = 0.8
 
-	// maxKeysPerStep is the number of keys per step. The guards check the cluster between steps.
+	// maxKeysPerStep limits the keys that one step deletes. The guards check the cluster between steps.
 	maxKeysPerStep = 20_000
-	// These are the numbers of keys per transaction. Other writers wait for a transaction, and etcd
+	// These limit the number of keys per transaction. A transaction blocks other writers, and etcd
 	// allows 128 operations by default (--max-txn-ops).
 	pacedTxnKeys   = 25
 	unpacedTxnKeys = 100
 
-	// maxBatchAge is how long a batch may be used after it was read. Restoring a cluster takes longer.
+	// maxBatchAge is how long a batch may be used after it was read. It is too short for the cluster
+	// to be restored in the meantime.
 	maxBatchAge = 10 * time.Second
 )
 
@@ -70,13 +71,19 @@ type batch struct {
 
 func (p *pruner) plan(ctx context.Context, c *remediate.RunContext) (*remediate.Plan, error) {
 	phase, whyNot, err := prunePhase(ctx, c)
-	if err != nil || whyNot != "" {
-		return &remediate.Plan{Summary: whyNot}, err
+	if err != nil {
+		return nil, err
+	}
+	if whyNot != "" {
+		return &remediate.Plan{Summary: whyNot}, nil
 	}
 
 	steps, err := p.steps(ctx, c, phase)
-	if err != nil || len(steps) == 0 {
-		return &remediate.Plan{Summary: c.Run.Reason}, err
+	if err != nil {
+		return nil, err
+	}
+	if len(steps) == 0 {
+		return &remediate.Plan{Summary: c.Run.Reason}, nil
 	}
 
 	plan := &remediate.Plan{Summary: describeSizes(c.Seen)}
@@ -84,8 +91,8 @@ func (p *pruner) plan(ctx context.Context, c *remediate.RunContext) (*remediate.
 	return plan, nil
 }
 
-// prunePhase finds and counts the events, and returns the phase that deletes them. If they are not a
-// problem, whyNot explains that instead.
+// prunePhase finds and counts the events, and returns the phase that deletes them. If there are too few
+// events to be worth deleting, it returns the reason in whyNot instead.
 func prunePhase(ctx context.Context, c *remediate.RunContext) (phase remediate.Phase, whyNot string, err error) {
 	m, err := memberForReads(c)
 	if err != nil {
@@ -99,8 +106,11 @@ func prunePhase(ctx context.Context, c *remediate.RunContext) (phase remediate.P
 		return phase, "", err
 	}
 	count, err := countEvents(ctx, c, api, prefix)
-	if err != nil || count == 0 {
-		return phase, "there are no keys below " + prefix, err
+	if err != nil {
+		return phase, "", err
+	}
+	if count == 0 {
+		return phase, "there are no keys below " + prefix, nil
 	}
 
 	// An alert is only a hint, so confirm that the events are numerous or large enough to be a problem.
@@ -108,10 +118,14 @@ func prunePhase(ctx context.Context, c *remediate.RunContext) (phase remediate.P
 	if !c.Outage && !requested && count < int64(policy.MinKeys) {
 		cursor := events.NewCursor(prefix, 0)
 		bytes, err := cursor.Bytes(ctx, api)
+		if err != nil {
+			return phase, "", err
+		}
+
 		quota := c.Seen.LowestQuota()
-		if err != nil || quota == 0 || float64(bytes) < policy.MinQuotaShare*float64(quota) {
+		if quota == 0 || float64(bytes) < policy.MinQuotaShare*float64(quota) {
 			return phase, fmt.Sprintf("the %d keys below %s (about %s) reach neither min_keys (%d) nor min_quota_share (%g)",
-				count, prefix, display.Size(bytes), policy.MinKeys, policy.MinQuotaShare), err
+				count, prefix, display.Size(bytes), policy.MinKeys, policy.MinQuotaShare), nil
 		}
 	}
 
@@ -158,6 +172,7 @@ func newFilter(c *remediate.RunContext, phase remediate.Phase) (events.Filter, e
 		return filter, nil
 	}
 
+	// If no revision is known to be old enough yet, events can still be dated by their timestamps.
 	old, err := revisionBefore(c, phase.OlderThan)
 	_, first, sampled := c.History.FirstSample()
 	if !sampled || first > c.Seen.Revision() {
@@ -207,7 +222,8 @@ func (p *pruner) selectOldest(ctx context.Context, c *remediate.RunContext, phas
 		return nil
 	}
 
-	// The run may have skipped its compaction because the cluster did not look full at that moment.
+	// Never delete events before a compaction has been tried. The run may have skipped it because the
+	// cluster did not look full at that moment.
 	if compacted < p.startRevision {
 		return refuse(remediate.RefusedPlan, 0,
 			"revision %d was not compacted, so deleting events may be unnecessary; the recovery has to start again",
@@ -247,7 +263,7 @@ func (p *pruner) selectOldest(ctx context.Context, c *remediate.RunContext, phas
 	case endsAlarm(survey.SizeWithout(events.Deletable)):
 		p.setRefusal(refusedMaxKeys,
 			"max_keys prolongs the outage: it allows %d more events during this alarm, which is not enough. "+
-				"Raise it, or add a higher --max-keys to `etcd_remediator run recover_space`",
+				"Raise max_keys, or run `etcd_remediator run recover_space` with a higher --max-keys",
 			keysLeft)
 
 	case endsAlarm(survey.SizeWithout(events.Deletable, events.TooYoung)):
@@ -261,7 +277,8 @@ func (p *pruner) selectOldest(ctx context.Context, c *remediate.RunContext, phas
 
 	case endsAlarm(survey.SizeWithout(events.Deletable, events.TooYoung, events.NotEvent)):
 		p.setRefusal(refusedValues,
-			"About %s below %s are never deleted: they are too large to decode, or not the event that their key names. "+
+			"About %s of values below %s are never deleted because they are too large to decode "+
+				"or are not events that match their keys. "+
 				"Inspect them with `etcdctl get --limit=3 --prefix %s`",
 			display.Size(size-survey.SizeWithout(events.NotEvent)), phase.Prefix, shellQuote(phase.Prefix))
 	}
@@ -370,7 +387,8 @@ func (p *pruner) steps(ctx context.Context, c *remediate.RunContext, phase remed
 			return nil, refuseIfCompacted(err)
 		}
 
-		// A recovery reads at an old revision, which still contains the keys that a failed step has deleted.
+		// Skip the keys that a failed step has already deleted. A recovery reads at an old revision,
+		// which still contains them.
 		p.batch.keys = slices.DeleteFunc(p.batch.keys, func(kv etcd.KeyValue) bool {
 			return string(kv.Key) <= p.lastKey
 		})

@@ -55,13 +55,13 @@ func TestPrune(t *testing.T) {
 			f.put(key, values[i%len(values)])
 		}
 
-		f.event("ns-2", "web", time.Time{})
+		f.putEvent("ns-2", "web", time.Time{})
 		f.put(stays[6], f.keys[prefix+"ns-2/web"].Value) // an event with another name
 		delete(f.keys, prefix+"ns-2/web")
 
 		f.flood(1500)
 		// The timestamp in this event does not count, because its revision is new.
-		f.event("ns-0", "new", time.Now().Add(-2*time.Hour))
+		f.putEvent("ns-0", "new", time.Now().Add(-2*time.Hour))
 		stays = append(stays, prefix+"ns-0/new")
 
 		run := f.plan(t, policy(config.ActionPruneEvents))
@@ -96,15 +96,15 @@ func TestPrune(t *testing.T) {
 func TestPruneAfterStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake()
-		f.event("shop", "old", time.Now().Add(-time.Hour))
-		f.event("shop", "recent", time.Now().Add(-time.Minute))
+		f.putEvent("shop", "old", time.Now().Add(-time.Hour))
+		f.putEvent("shop", "recent", time.Now().Add(-time.Minute))
 		// Kubernetes stores whole seconds.
-		f.event("shop", "truncated", time.Now().Add(-29*time.Minute+800*time.Millisecond))
-		f.event("shop", "timeless", time.Time{})
+		f.putEvent("shop", "truncated", time.Now().Add(-29*time.Minute+800*time.Millisecond))
+		f.putEvent("shop", "timeless", time.Time{})
 
 		f.samples = f.samples[3:]
 		time.Sleep(time.Minute + 700*time.Millisecond)
-		f.event("shop", "later", time.Now().Add(-time.Hour))
+		f.putEvent("shop", "later", time.Now().Add(-time.Hour))
 
 		wantOutcome(t, f.run(t, policy(config.ActionPruneEvents)), remediate.Succeeded, "")
 		wantKeys(t, f, prefix+"shop/later", prefix+"shop/recent", prefix+"shop/timeless", prefix+"shop/truncated")
@@ -116,10 +116,10 @@ func TestPruneConcurrentWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFake()
 		f.flood(300)
-		f.on = func(string) {
-			f.on = nil
-			f.event("ns-0", "web.000003", time.Now())
-			f.event("ns-2", "web.000299", time.Now())
+		f.beforeCall = func(string) {
+			f.beforeCall = nil
+			f.putEvent("ns-0", "web.000003", time.Now())
+			f.putEvent("ns-2", "web.000299", time.Now())
 		}
 
 		run := f.run(t, policy(config.ActionPruneEvents))
@@ -213,13 +213,13 @@ func TestPruneInterrupted(t *testing.T) {
 		f := newFake()
 		f.flood(1000)
 		ctx, stop := context.WithCancel(t.Context())
-		f.on = func(string) {
+		f.beforeCall = func(string) {
 			if len(f.calls) == 2 {
 				stop()
 			}
 		}
 
-		run := execute(ctx, t, f.cluster(policy(config.ActionPruneEvents)))
+		run := execute(ctx, t, f.runContext(policy(config.ActionPruneEvents)))
 		wantOutcome(t, run, remediate.Interrupted, "")
 		if run.Pruned() != 75 || len(f.keys) != 925 || run.Steps[0].Revision != f.revision {
 			t.Errorf("pruned %d, left %d, %+v", run.Pruned(), len(f.keys), run.Steps[0])
@@ -239,8 +239,8 @@ func TestPrunePages(t *testing.T) {
 			f.keys[key+"x"] = etcd.KeyValue{Key: []byte(key + "x"), Value: value, ModRevision: 1}
 		}
 		for i := range 2 { // ns-2 was deleted
-			f.keys[fmt.Sprintf("/registry/namespaces/ns-%d",
-				i)] = etcd.KeyValue{Key: fmt.Appendf(nil, "/registry/namespaces/ns-%d", i)}
+			key := fmt.Sprintf("/registry/namespaces/ns-%d", i)
+			f.keys[key] = etcd.KeyValue{Key: []byte(key)}
 		}
 
 		keys := slices.Sorted(maps.Keys(f.keys))

@@ -36,7 +36,8 @@ func planRecovery(ctx context.Context, c *remediate.RunContext) (*remediate.Plan
 		return plan, nil
 	}
 
-	// A policy that keeps history makes the run wait, so the run first frees whatever it can immediately.
+	// If the policy keeps history, the run has to wait for recent revisions to age. Before waiting, free
+	// the space that older revisions take up.
 	var keep time.Duration
 	if c.Policy.Explicit.Keep {
 		keep = c.Policy.Compact.Keep
@@ -190,7 +191,7 @@ func (a *action) explainIfStillFull(ctx context.Context, c *remediate.RunContext
 	}
 	size := stillFullSize(c, compacted)
 	if size == 0 {
-		return nil // the quota guard names the member
+		return nil // the quota guard refuses to disarm, and reports which member is full
 	}
 
 	usage, err := keyspace.Largest(ctx, c.Keys(m.URL), size)
@@ -240,7 +241,7 @@ func describePruning(c *remediate.RunContext, usage keyspace.Usage) string {
 	case pruned > 0:
 		return fmt.Sprintf("Deleting %d events during this alarm was not enough.", pruned)
 	case planned:
-		return fmt.Sprintf("Deleting the events below %s cannot end the alarm (an estimate), so none were deleted.",
+		return fmt.Sprintf("Deleting the events below %s is not expected to end the alarm, so none were deleted.",
 			phase.Prefix)
 	case c.Policy.PruneEvents == nil && mayHaveEvents:
 		return "Nothing was deleted. `etcd_remediator run recover_space --prune-events` deletes the oldest events if that can end the alarm."
@@ -271,12 +272,12 @@ func describeNextStep(c *remediate.RunContext, usage keyspace.Usage) string {
 		remove = "kubectl delete"
 	}
 
-	then := "The recovery then continues automatically"
+	afterward := "The recovery then continues automatically"
 	if c.Run.Manual() {
-		then = "Then run `etcd_remediator run recover_space` again, with any other flags as before"
+		afterward = "Then run `etcd_remediator run recover_space` again, with any other flags as before"
 	}
 	return fmt.Sprintf("Next, run `%s` and remove what is not needed with `%s`, or raise --quota-backend-bytes on every member. %s",
-		list, remove, then)
+		list, remove, afterward)
 }
 
 // plannedPruning returns the phase of the plan that deletes events, if there is one.

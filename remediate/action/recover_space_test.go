@@ -13,25 +13,25 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-const fill = 15 * mib / keyBytes // number of keys that fill a small cluster
+const keysToFill = 15 * mib / keyBytes // number of keys that fill a small cluster
 
 // fullOfHistory returns a cluster that is full of old revisions of one key.
 func fullOfHistory() *fake {
-	f := newFake().small()
-	for range fill {
+	f := newFake().withSmallQuota()
+	for range keysToFill {
 		f.put("/registry/leases/a", nil)
 	}
-	f.raise()
+	f.raiseNoSpace()
 	time.Sleep(time.Hour)
 	return f
 }
 
 // fullOfEvents returns a cluster that is full of events.
 func fullOfEvents() *fake {
-	f := newFake().small()
+	f := newFake().withSmallQuota()
 	f.put("/registry/pods/shop/web", nil)
-	f.flood(fill)
-	f.raise()
+	f.flood(keysToFill)
+	f.raiseNoSpace()
 	return f
 }
 
@@ -61,7 +61,7 @@ func TestRecover(t *testing.T) {
 		"enough space": {
 			cluster: func() *fake {
 				f := newFake()
-				f.raise()
+				f.raiseNoSpace()
 				return f
 			},
 			want: "disarm",
@@ -70,7 +70,7 @@ func TestRecover(t *testing.T) {
 		"late sizes": {
 			cluster: func() *fake {
 				f := fullOfHistory()
-				f.stale = true
+				f.staleSizes = true
 				return f
 			},
 			want: "wait compact defrag move_leader defrag disarm",
@@ -89,25 +89,25 @@ func TestRecover(t *testing.T) {
 		},
 		"free space": {
 			cluster: func() *fake {
-				f := newFake().small()
+				f := newFake().withSmallQuota()
 				for i := range f.members {
 					f.members[i].Status.DBSize = 15 * mib
 					f.members[i].Status.DBInUse = 2 * mib
 				}
-				f.raise()
+				f.raiseNoSpace()
 				return f
 			},
 			want: "wait compact defrag move_leader defrag disarm",
 		},
 		"new history": {
 			cluster: func() *fake {
-				f := newFake().small()
+				f := newFake().withSmallQuota()
 				f.put("/registry/leases/a", nil)
 				time.Sleep(time.Hour)
-				for range fill {
+				for range keysToFill {
 					f.put("/registry/leases/a", nil)
 				}
-				f.raise()
+				f.raiseNoSpace()
 				return f
 			},
 			want: "wait compact defrag move_leader defrag disarm",
@@ -162,7 +162,7 @@ func TestPlanCountsPhases(t *testing.T) {
 // TestPreventionWithoutHistory checks that a first run only waits for keep if it needs a compaction.
 func TestPreventionWithoutHistory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake().small()
+		f := newFake().withSmallQuota()
 		for i := range f.members {
 			f.members[i].Status.DBSize = 15 * mib
 			f.members[i].Status.DBInUse = 15 * mib

@@ -134,7 +134,8 @@ func planRescue(ctx context.Context, c *remediate.RunContext) *remediate.Plan {
 
 // rescueSteps chooses the survivor with the newest data that has not failed in this run.
 func rescueSteps(ctx context.Context, c *remediate.RunContext) ([]*remediate.Step, error) {
-	failed := c.Run.Steps // a step that succeeds ends the run
+	// A successful step ends the run, so all earlier steps have failed.
+	failed := c.Run.Steps
 	survivors := slices.DeleteFunc(c.Seen.Survivors(), func(m etcd.MemberState) bool {
 		return slices.ContainsFunc(failed, func(s *remediate.Step) bool { return s.MemberID == etcd.FormatID(m.ID) })
 	})
@@ -212,7 +213,7 @@ func rescue(ctx context.Context, c *remediate.RunContext, s *remediate.Step, sou
 	return nil
 }
 
-// createPartial creates a file that stores ignore, and removes those that a crash has left behind.
+// createPartial creates a temporary file that backup stores ignore, and removes any that a crash left behind.
 // Several processes may write to the directory at the same time, so each locks its own file.
 func createPartial(dir, prefix string) (*os.File, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {

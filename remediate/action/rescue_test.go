@@ -18,13 +18,13 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-// rescued is the file that a rescue of withoutQuorum writes.
-const rescued = "prod-rescue-20261123T120000Z-0-rev84-index0.db"
+// rescueName is the file that a rescue of withoutQuorum writes.
+const rescueName = "prod-rescue-20261123T120000Z-0-rev84-index0.db"
 
-// withoutQuorum is like store, but no member can serve a linearizable read.
+// withoutQuorum is like withStore, but no member can serve a linearizable read.
 func withoutQuorum(t *testing.T) (f *fake, c *remediate.RunContext, dir string) {
 	t.Helper()
-	f, c = store(t)
+	f, c = withStore(t)
 	f.leader = 0
 	for i := range f.members {
 		f.members[i].ReadErr = context.DeadlineExceeded
@@ -43,7 +43,7 @@ func touch(t *testing.T, dir string, names ...string) {
 	}
 }
 
-// wantRescues checks the rescue files. It also expects the files that store created, which must be kept.
+// wantRescues checks the rescue files. It also expects the files that withStore created, which must be kept.
 func wantRescues(t *testing.T, c *remediate.RunContext, want ...string) {
 	t.Helper()
 	wantFiles(t, c, append([]string{"other.db", "prod-20261121T120000Z.db", "prod-20261122T120000Z.db"}, want...)...)
@@ -85,13 +85,13 @@ func TestRescueRetention(t *testing.T) {
 			touch(t, dir, append(files, renamed)...)
 			c.Run.Trigger = test.trigger
 
-			wantOutcome(t, execute(t.Context(), t, c), remediate.Succeeded, rescued)
+			wantOutcome(t, execute(t.Context(), t, c), remediate.Succeeded, rescueName)
 
 			var want []string
 			for _, i := range test.kept {
 				want = append(want, files[i])
 			}
-			wantRescues(t, c, append(want, rescued, renamed)...)
+			wantRescues(t, c, append(want, rescueName, renamed)...)
 		})
 	}
 }
@@ -134,13 +134,13 @@ func TestRescueWritesDataOnce(t *testing.T) {
 func TestRescueTriesNextSurvivor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, c, _ := withoutQuorum(t)
-		f.hangs = "http://m1"
+		f.hangingURL = "http://m1"
 		f.members[0].List = &etcd.MemberList{Members: []etcd.Member{f.members[0].Member}}
 
 		wantOutcome(t, execute(t.Context(), t, c), remediate.Succeeded,
 			"another member may have newer data: snapshot of m1: the member has sent nothing for 15s")
 		wantCalls(t, f, "snapshot http://m1", "snapshot http://m2")
-		wantRescues(t, c, rescued)
+		wantRescues(t, c, rescueName)
 	})
 }
 
@@ -196,12 +196,12 @@ func TestRescuePartialFiles(t *testing.T) {
 	}
 
 	wantOutcome(t, execute(t.Context(), t, c), remediate.Succeeded, "")
-	wantFiles(t, c, inUse, "other.db", "prod-20261121T120000Z.db", "prod-20261122T120000Z.db", rescued)
+	wantFiles(t, c, inUse, "other.db", "prod-20261121T120000Z.db", "prod-20261122T120000Z.db", rescueName)
 }
 
 // TestQuorumLostAfterPlan checks that a regular snapshot is refused if the quorum is lost after planning.
 func TestQuorumLostAfterPlan(t *testing.T) {
-	f, c := store(t)
+	f, c := withStore(t)
 	c.Run.Mode = config.ModePlan
 	plan := execute(t.Context(), t, c).Plan
 

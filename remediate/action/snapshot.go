@@ -63,7 +63,7 @@ func snapshotSteps(ctx context.Context, c *remediate.RunContext) ([]*remediate.S
 		return nil, nil
 	}
 
-	// A snapshot that is taken without a quorum must not take part in the rotation.
+	// Without a quorum, the data may be out of date, so the snapshot must not replace an older one.
 	switch lostQuorum := len(c.Seen.Survivors()) > 0; {
 	case lostQuorum && beforePruning:
 		return nil, refuse(remediate.RefusedPlan, shortRetryDelay, "no voter can serve a linearizable read")
@@ -118,7 +118,7 @@ func snapshot(ctx context.Context, c *remediate.RunContext, s *remediate.Step) e
 	m, _ := remediate.Target(c.Seen, s)
 	name := s.Detail.(string)
 
-	// Stores ignore this file. After a crash, the next snapshot replaces it.
+	// Backup stores ignore this file. After a crash, the next snapshot replaces it.
 	partial := filepath.Join(filepath.Dir(name), ".partial-"+c.Name)
 	defer func() { _ = os.Remove(partial) }()
 
@@ -262,7 +262,8 @@ func deleteOldSnapshots(c *remediate.RunContext, s *remediate.Step) error {
 	}
 
 	if last := lastBeforeDataLoss(older, s); last != nil {
-		s.Warning = fmt.Sprintf("kept all older snapshots, since the cluster was restored or lost data after %s; check that file, then move or delete it",
+		s.Warning = fmt.Sprintf("kept all older snapshots because the cluster was restored or lost data after %s was taken; "+
+			"check that file, then move or delete it",
 			last.File)
 		return nil
 	}

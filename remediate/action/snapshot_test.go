@@ -18,7 +18,7 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-const noon = "prod-20261123T120000Z.db"
+const newSnapshotName = "prod-20261123T120000Z.db"
 
 // etcdSnapshot returns a snapshot of etcd 3.7.3 with 51 keys, taken at revision 84.
 func etcdSnapshot(t *testing.T) []byte {
@@ -39,9 +39,9 @@ func etcdSnapshot(t *testing.T) []byte {
 	return content
 }
 
-// store returns a fake with a snapshot directory. The directory contains two snapshots from earlier runs and
+// withStore returns a fake with a snapshot directory. The directory contains two snapshots from earlier runs and
 // one unrelated file.
-func store(t *testing.T) (*fake, *remediate.RunContext) {
+func withStore(t *testing.T) (*fake, *remediate.RunContext) {
 	t.Helper()
 	f := newFake()
 	dir := t.TempDir()
@@ -66,7 +66,7 @@ func store(t *testing.T) (*fake, *remediate.RunContext) {
 
 	p := policy(config.ActionSnapshot)
 	p.Snapshot = &config.Snapshot{Store: "local", Keep: 2}
-	c := f.cluster(p)
+	c := f.runContext(p)
 	c.Backups = []*backup.Store{
 		{Config: backup.Config{Name: "offsite", Pattern: "*.db"}},
 		{Config: backup.Config{Name: "local", Path: dir, Pattern: "*.db"}},
@@ -92,7 +92,7 @@ func wantFiles(t *testing.T, c *remediate.RunContext, want ...string) {
 }
 
 func TestSnapshot(t *testing.T) {
-	f, c := store(t)
+	f, c := withStore(t)
 	dir := c.Backups[1].Config.Path
 	if err := os.WriteFile(filepath.Join(dir, ".partial-prod"), []byte("after a crash"), 0o600); err != nil {
 		t.Fatal(err)
@@ -101,10 +101,10 @@ func TestSnapshot(t *testing.T) {
 	run := execute(t.Context(), t, c)
 	wantOutcome(t, run, remediate.Succeeded, "")
 	wantCalls(t, f, "snapshot http://m2") // a follower
-	wantFiles(t, c, "other.db", "prod-20261122T120000Z.db", noon)
+	wantFiles(t, c, "other.db", "prod-20261122T120000Z.db", newSnapshotName)
 
 	s := run.Steps[0]
-	if s.File != filepath.Join(dir, noon) || s.AfterBytes != int64(len(f.content)) {
+	if s.File != filepath.Join(dir, newSnapshotName) || s.AfterBytes != int64(len(f.content)) {
 		t.Errorf("the step does not describe the file: %+v", s)
 	}
 	if s.Revision != 84 || s.Keys != 51 || len(s.Removed) != 1 {
@@ -154,21 +154,21 @@ func TestSnapshotErrors(t *testing.T) {
 			edit:    func(f *fake, _ *remediate.RunContext) { f.members[1].Status.DBSize = 1 << 60 },
 			outcome: remediate.Refused,
 		},
-		noon + " already exists": {
+		newSnapshotName + " already exists": {
 			edit: func(_ *fake, c *remediate.RunContext) {
 				dir := c.Backups[1].Config.Path
-				_ = os.Rename(filepath.Join(dir, "other.db"), filepath.Join(dir, noon))
+				_ = os.Rename(filepath.Join(dir, "other.db"), filepath.Join(dir, newSnapshotName))
 			},
 			outcome: remediate.Refused,
 		},
 	} {
 		t.Run(want, func(t *testing.T) {
-			f, c := store(t)
+			f, c := withStore(t)
 			test.edit(f, c)
 
 			wantOutcome(t, execute(t.Context(), t, c), test.outcome, want)
-			if want == noon+" already exists" {
-				wantFiles(t, c, "prod-20261121T120000Z.db", "prod-20261122T120000Z.db", noon)
+			if want == newSnapshotName+" already exists" {
+				wantFiles(t, c, "prod-20261121T120000Z.db", "prod-20261122T120000Z.db", newSnapshotName)
 				return
 			}
 			wantFiles(t, c, "other.db", "prod-20261121T120000Z.db", "prod-20261122T120000Z.db")
@@ -190,10 +190,10 @@ func TestSnapshotAfterDataLoss(t *testing.T) {
 		"fewer keys":   func(older []*remediate.Step) { older[0].Keys = 104 },
 	} {
 		t.Run(name, func(t *testing.T) {
-			f, c := store(t)
+			f, c := withStore(t)
 			edit(f.snapshots)
 			wantOutcome(t, execute(t.Context(), t, c), remediate.Succeeded, "kept all older snapshots")
-			wantFiles(t, c, "other.db", "prod-20261121T120000Z.db", "prod-20261122T120000Z.db", noon)
+			wantFiles(t, c, "other.db", "prod-20261121T120000Z.db", "prod-20261122T120000Z.db", newSnapshotName)
 		})
 	}
 }

@@ -44,7 +44,8 @@ func waitSteps(ctx context.Context, c *remediate.RunContext, phase remediate.Pha
 	case phase.Keep == 0:
 		s.Reason = fmt.Sprintf("give watchers time to receive revision %d", newest)
 	case c.Outage:
-		s.Reason = fmt.Sprintf("compact.keep prolongs the outage until revision %d is %s old; to end it now, use run recover_space --keep=0s",
+		s.Reason = fmt.Sprintf("compact.keep prolongs the outage until revision %d is %s old; "+
+			"to skip the wait, run `etcd_remediator run recover_space --keep=0s`",
 			newest, phase.Keep)
 	default:
 		s.Reason = fmt.Sprintf("revision %d may be compacted when it is %s old (compact.keep)", newest, phase.Keep)
@@ -54,7 +55,8 @@ func waitSteps(ctx context.Context, c *remediate.RunContext, phase remediate.Pha
 
 // wait observes the cluster until the step's revision may be compacted, or the compaction is no longer needed.
 func wait(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s *remediate.Step) error {
-	// Revisions look up to 2% younger than they are, and are only sampled every few seconds.
+	// Allow extra time, because the history underestimates the age of revisions by up to 2% and only
+	// samples them every few seconds.
 	limit := phase.Keep + phase.Keep/20 + time.Minute
 	waitedBefore := c.Run.Waited
 
@@ -82,7 +84,7 @@ func wait(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s
 		}
 
 		if phase.Keep > 0 {
-			c.Progress("waited %s of up to about %s (compact.keep)", display.Duration(waited), phase.Keep)
+			c.Progress("waited %s of about %s (compact.keep)", display.Duration(waited), phase.Keep)
 		} else if hasSlowWatchers(c.Seen) {
 			c.Progress("waited %s of up to %s for slow watchers", display.Duration(waited), slowWatcherGracePeriod)
 		}

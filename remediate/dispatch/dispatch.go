@@ -29,8 +29,8 @@ const (
 	// outageRetryDelay is the delay between two attempts to end NOSPACE or to take a rescue snapshot.
 	outageRetryDelay = 15 * time.Second
 
-	// Each run reads its cluster, so runs for many clusters are started gradually, maxStarting at a
-	// time. A run no longer counts as starting after startTime.
+	// Each run queries its cluster, so runs for many clusters are started gradually, maxStarting at a
+	// time. A run no longer counts as starting after startupPeriod.
 	maxStarting   = 4
 	startupPeriod = 2 * time.Second
 
@@ -72,8 +72,8 @@ type Dispatcher struct {
 
 	mu             sync.Mutex
 	config         Config
-	turns          map[string]*turn    // by cluster: the run that may change it
-	running        map[string]*running // by run ID
+	turns          map[string]*turn      // by cluster: the run that may change it
+	running        map[string]*activeRun // by run ID
 	attempts       map[alertKey]Attempt
 	lastRunCreated time.Time // creation time of the newest run
 	stopped        bool
@@ -102,8 +102,8 @@ type Attempt struct {
 	Next  time.Time      // time of the next attempt; zero means now
 }
 
-// running is a run in progress.
-type running struct {
+// activeRun is a run in progress.
+type activeRun struct {
 	cluster     string
 	alertPolicy string // empty for a manual run
 	since       time.Time
@@ -118,7 +118,7 @@ func New(o Options) *Dispatcher {
 		Options:  o,
 		wake:     make(chan struct{}, 1),
 		turns:    map[string]*turn{},
-		running:  map[string]*running{},
+		running:  map[string]*activeRun{},
 		attempts: map[alertKey]Attempt{},
 	}
 }
@@ -134,30 +134,30 @@ func (d *Dispatcher) Configure(c Config) {
 	old := d.config
 	d.config = c
 
-	whyGone := func(name string) error {
-		was, existed := old.cluster(name)
-		is, exists := c.cluster(name)
+	stopCause := func(name string) error {
+		before, existed := old.cluster(name)
+		after, exists := c.cluster(name)
 		switch {
 		case !exists:
 			return ErrRemoved
-		case existed && is.Live != was.Live:
+		case existed && after.Live != before.Live:
 			return errChanged
 		default:
 			return nil
 		}
 	}
 	for _, r := range d.running {
-		if cause := whyGone(r.cluster); cause != nil {
+		if cause := stopCause(r.cluster); cause != nil {
 			r.stop(cause)
 		}
 	}
 
-	maps.DeleteFunc(d.attempts, func(key alertKey, _ Attempt) bool { return whyGone(key.cluster) != nil })
+	maps.DeleteFunc(d.attempts, func(key alertKey, _ Attempt) bool { return stopCause(key.cluster) != nil })
 	for key, attempt := range d.attempts {
 		request := Request{Cluster: key.cluster, Policy: key.policy}
-		was, _, _ := old.choose(request)
-		is, _, _ := c.choose(request)
-		if !reflect.DeepEqual(is, was) {
+		before, _, _ := old.choose(request)
+		after, _, _ := c.choose(request)
+		if !reflect.DeepEqual(after, before) {
 			attempt.Next = time.Time{}
 			d.attempts[key] = attempt
 		}
@@ -294,7 +294,7 @@ func isUrgent(a state.Alert, policy config.Policy, latest *etcd.Observation) boo
 	}
 }
 
-// countStarting returns the number of runs in progress that were started less than startTime ago.
+// countStarting returns the number of runs in progress that were started less than startupPeriod ago.
 func (d *Dispatcher) countStarting() (count int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -440,8 +440,8 @@ func retryDelay(run *remediate.Run, earlierAttempts int) time.Duration {
 	case run.Outage() && lastStepFailed:
 		return outageRetryDelay
 	case run.Outage():
-		// Expiring leases keep changing a database that stays full. If it is large, it must not be
-		// defragmented or read continuously.
+		// Expiring leases keep changing a full database, and each change triggers another attempt. Scale
+		// the delay with the work done, so that a large database is not defragmented or read continuously.
 		worked := run.FinishedAt.Sub(run.StartedAt) - run.Waited
 		return min(max(outageRetryDelay, 2*worked), 2*time.Minute)
 	case unreachable:

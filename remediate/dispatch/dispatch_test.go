@@ -32,13 +32,13 @@ type world struct {
 	cancel context.CancelFunc
 
 	// These fields control the fakes.
-	took     time.Duration // duration of each step
-	refuse   atomic.Pointer[remediate.Blocked]
-	stepErr  error
-	noSpace  atomic.Bool
-	noQuorum atomic.Bool
-	stalls   bool // runs report that another attempt is useless
-	writes   atomic.Int64
+	stepDuration time.Duration
+	refuse       atomic.Pointer[remediate.Blocked]
+	stepErr      error
+	noSpace      atomic.Bool
+	noQuorum     atomic.Bool
+	stalls       bool // runs report that another attempt is useless
+	writes       atomic.Int64
 
 	// These fields record what has happened.
 	active    atomic.Int64 // steps in progress
@@ -72,10 +72,10 @@ func (w *world) check(context.Context, *remediate.RunContext, *remediate.Step) e
 	return nil
 }
 
-// once is an action with a single step. If the policy keeps history, it waits first.
-type once struct{ *world }
+// fakeAction has a single step. If the policy keeps history, it waits first.
+type fakeAction struct{ *world }
 
-func (once) Plan(_ context.Context, c *remediate.RunContext) (*remediate.Plan, error) {
+func (fakeAction) Plan(_ context.Context, c *remediate.RunContext) (*remediate.Plan, error) {
 	plan := &remediate.Plan{Revision: c.Seen.Revision()}
 	if c.Policy.Explicit.Keep {
 		plan.Add(remediate.Phase{Action: remediate.StepWait, Keep: c.Policy.Compact.Keep})
@@ -84,14 +84,14 @@ func (once) Plan(_ context.Context, c *remediate.RunContext) (*remediate.Plan, e
 	return plan, nil
 }
 
-func (once) Steps(_ context.Context, c *remediate.RunContext, phase remediate.Phase) ([]*remediate.Step, error) {
+func (fakeAction) Steps(_ context.Context, c *remediate.RunContext, phase remediate.Phase) ([]*remediate.Step, error) {
 	if c.Run.Did(phase, phase.Action, 0) {
 		return nil, nil
 	}
 	return []*remediate.Step{{Action: phase.Action, URL: "http://" + c.Name}}, nil
 }
 
-func (o once) Apply(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, _ *remediate.Step) error {
+func (o fakeAction) Apply(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, _ *remediate.Step) error {
 	if phase.Action == remediate.StepWait {
 		return timeutil.Sleep(ctx, phase.Keep)
 	}
@@ -101,7 +101,7 @@ func (o once) Apply(ctx context.Context, c *remediate.RunContext, phase remediat
 
 	o.mu.Lock()
 	o.maxActive.Store(max(o.maxActive.Load(), o.active.Add(1)))
-	took := o.took
+	took := o.stepDuration
 	o.mu.Unlock()
 
 	defer o.active.Add(-1)
@@ -129,7 +129,7 @@ func inWorld(t *testing.T, mode string, concurrent int, f func(w *world)) {
 			State:      s,
 			Concurrent: concurrent,
 			Log:        slog.New(slog.DiscardHandler),
-			Action:     func() remediate.Action { return once{w} },
+			Action:     func() remediate.Action { return fakeAction{w} },
 			Lock:       func(context.Context, string) (Lock, error) { return nil, nil },
 			Finished: func(r *remediate.Run) {
 				w.mu.Lock()
@@ -184,7 +184,7 @@ func (w *world) outcomes() []remediate.Outcome {
 	return slices.Clone(w.finished)
 }
 
-func (w *world) waiting() (all []*remediate.Run) {
+func (w *world) awaitingApproval() (all []*remediate.Run) {
 	return slices.DeleteFunc(w.State.Runs(), func(r *remediate.Run) bool {
 		return r.Outcome != remediate.AwaitingApproval
 	})
@@ -199,7 +199,7 @@ func advance(d time.Duration) {
 // TestDuplicates checks that repeated notifications of an alert start only one run.
 func TestDuplicates(t *testing.T) {
 	inWorld(t, config.ModeEnforce, 1, func(w *world) {
-		w.took = time.Minute
+		w.stepDuration = time.Minute
 		for i := range 10 {
 			w.notify(t, "a", fmt.Sprint(i%2), false)
 			advance(time.Second)
@@ -306,7 +306,7 @@ func TestFailureEndsIt(t *testing.T) {
 func TestOneAtATime(t *testing.T) {
 	for _, concurrent := range []int{1, 2} {
 		inWorld(t, config.ModeEnforce, concurrent, func(w *world) {
-			w.took = time.Minute
+			w.stepDuration = time.Minute
 			w.notify(t, "a", "1", false)
 			w.notify(t, "b", "2", false)
 			advance(time.Second)
@@ -339,7 +339,7 @@ func TestApproval(t *testing.T) {
 		accept := func() *remediate.Run {
 			w.notify(t, "a", "1", false)
 			advance(5 * time.Minute)
-			waiting := w.waiting()
+			waiting := w.awaitingApproval()
 			if len(waiting) != 1 {
 				t.Fatalf("%d runs are awaiting approval, want 1", len(waiting))
 			}
@@ -382,7 +382,7 @@ func TestApproval(t *testing.T) {
 // queued run's alert pending.
 func TestStop(t *testing.T) {
 	inWorld(t, config.ModeEnforce, 1, func(w *world) {
-		w.took = time.Minute
+		w.stepDuration = time.Minute
 		w.notify(t, "a", "1", false)
 		advance(time.Second)
 		w.notify(t, "b", "2", false)
@@ -417,7 +417,7 @@ func TestReload(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, config.ModeEnforce, 1, func(w *world) {
-				w.took = time.Minute
+				w.stepDuration = time.Minute
 				w.notify(t, "a", "1", false)
 				advance(5 * time.Second)
 				w.notify(t, "b", "2", false)
@@ -438,7 +438,7 @@ func TestReload(t *testing.T) {
 func TestApprovedRunWaits(t *testing.T) {
 	for _, allowed := range []bool{true, false} {
 		inWorld(t, config.ModeApprove, 1, func(w *world) {
-			w.took = time.Hour
+			w.stepDuration = time.Hour
 			w.notify(t, "a", "1", false)
 			advance(29 * time.Minute)
 
@@ -447,7 +447,7 @@ func TestApprovedRunWaits(t *testing.T) {
 			}
 			advance(time.Second)
 
-			id := w.waiting()[0].ID
+			id := w.awaitingApproval()[0].ID
 			if _, err := w.Approve(w.ctx, id, "ann"); err != nil {
 				t.Fatal(err)
 			}

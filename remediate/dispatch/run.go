@@ -229,7 +229,7 @@ func (d *Dispatcher) newRun(cluster string, p config.Policy, t remediate.Trigger
 // start stores a run and executes it in the background. It returns a copy of the run as it was accepted.
 func (d *Dispatcher) start(ctx context.Context, run *remediate.Run, q Request) (*remediate.Run, error) {
 	ctx, stop := context.WithCancelCause(ctx)
-	entry := &running{cluster: run.Cluster, since: time.Now(), stop: stop, ended: make(chan struct{})}
+	entry := &activeRun{cluster: run.Cluster, since: time.Now(), stop: stop, ended: make(chan struct{})}
 	if !run.Manual() {
 		entry.alertPolicy = run.Policy
 	}

@@ -40,7 +40,7 @@ type turn struct {
 }
 
 func (t *turn) Take(ctx context.Context, c *remediate.RunContext, s *remediate.Step) (isNew bool, err error) {
-	// A rescue only reads, and the survivor may be restarted while it waits for other runs.
+	// A rescue does not wait for other runs. It only reads, and the survivor could be restarted at any time.
 	if c.Rescues() {
 		return false, t.checkStillWanted(c.Policy)
 	}
@@ -65,7 +65,7 @@ func (t *turn) Take(ctx context.Context, c *remediate.RunContext, s *remediate.S
 		}
 	}
 
-	// Under NOSPACE etcd grants no lease, and a snapshot only reads.
+	// The lock needs a lease, which etcd does not grant under NOSPACE. A snapshot only reads, so it needs no lock.
 	if t.lock != nil || c.Outage || s.Action == remediate.StepSnapshot {
 		return isNew, nil
 	}

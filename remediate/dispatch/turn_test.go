@@ -32,8 +32,8 @@ func (w *world) startManually(t *testing.T, q Request) {
 	advance(time.Second)
 }
 
-// fill raises NOSPACE, and sends an alert for a policy that recovers from it.
-func (w *world) fill(t *testing.T, cluster string) {
+// raiseNoSpace raises NOSPACE, and sends an alert for a policy that recovers from it.
+func (w *world) raiseNoSpace(t *testing.T, cluster string) {
 	t.Helper()
 	w.editPolicy(func(p *config.Policy) { p.Action = config.ActionRecoverSpace })
 	w.noSpace.Store(true)
@@ -55,7 +55,7 @@ func TestApprovalEndsWithPolicy(t *testing.T) {
 		advance(time.Minute)
 		w.editPolicy(func(p *config.Policy) { p.AcceptUnknownDisk = true })
 
-		if _, err := w.Approve(w.ctx, w.waiting()[0].ID, "ann"); err != nil {
+		if _, err := w.Approve(w.ctx, w.awaitingApproval()[0].ID, "ann"); err != nil {
 			t.Error(err)
 		}
 		w.wantAfter(t, 2*time.Minute, remediate.AwaitingApproval, remediate.Refused, remediate.AwaitingApproval)
@@ -66,7 +66,7 @@ func TestApprovalEndsWithPolicy(t *testing.T) {
 // gets a new run with the new limits.
 func TestQueuedRunEndsWithPolicy(t *testing.T) {
 	inWorld(t, config.ModeEnforce, 1, func(w *world) {
-		w.took = time.Minute
+		w.stepDuration = time.Minute
 		w.startManually(t, Request{Action: config.ActionCompact, Cluster: "b"})
 		w.notify(t, "a", "1", false)
 		advance(time.Second)
@@ -79,10 +79,10 @@ func TestQueuedRunEndsWithPolicy(t *testing.T) {
 // TestPreemption checks that a recovery stops the maintenance of its cluster after the current step.
 func TestPreemption(t *testing.T) {
 	inWorld(t, config.ModeEnforce, 1, func(w *world) {
-		w.took = time.Minute
+		w.stepDuration = time.Minute
 		w.startManually(t, Request{Action: config.ActionDefrag, Cluster: "a"})
 
-		w.fill(t, "a")
+		w.raiseNoSpace(t, "a")
 		w.wantAfter(t, 3*time.Minute, remediate.Interrupted, remediate.Succeeded)
 		if n := w.maxActive.Load(); n != 1 {
 			t.Errorf("got %d concurrent steps, want 1", n)
@@ -92,10 +92,10 @@ func TestPreemption(t *testing.T) {
 
 func TestRecoveryIgnoresOtherClusters(t *testing.T) {
 	inWorld(t, config.ModeEnforce, 1, func(w *world) {
-		w.took = time.Minute
+		w.stepDuration = time.Minute
 		w.startManually(t, Request{Action: config.ActionDefrag, Cluster: "b"})
 
-		w.fill(t, "a")
+		w.raiseNoSpace(t, "a")
 		w.wantAfter(t, 70*time.Second, remediate.Succeeded, remediate.Succeeded)
 	})
 }
@@ -103,11 +103,11 @@ func TestRecoveryIgnoresOtherClusters(t *testing.T) {
 // TestRescueWaitsForNobody checks that a rescue does not wait for its turn, and is only repeated for new data.
 func TestRescueWaitsForNobody(t *testing.T) {
 	inWorld(t, config.ModeEnforce, 1, func(w *world) {
-		w.took = time.Hour
+		w.stepDuration = time.Hour
 		w.startManually(t, Request{Action: config.ActionDefrag, Cluster: "a"})
 
 		w.mu.Lock()
-		w.took = 0
+		w.stepDuration = 0
 		w.mu.Unlock()
 		w.editPolicy(func(p *config.Policy) { p.Action = config.ActionSnapshot })
 		w.noQuorum.Store(true)
@@ -144,7 +144,7 @@ func TestWaitingBlocksNobody(t *testing.T) {
 // TestReopen checks that while the alert is firing, a new alarm starts a run without another notification.
 func TestReopen(t *testing.T) {
 	inWorld(t, config.ModeEnforce, 1, func(w *world) {
-		w.fill(t, "a")
+		w.raiseNoSpace(t, "a")
 		w.wantAfter(t, time.Minute, remediate.Succeeded)
 
 		w.noSpace.Store(true)
@@ -160,7 +160,7 @@ func TestRecoveryIsRetried(t *testing.T) {
 	inWorld(t, config.ModeEnforce, 1, func(w *world) {
 		w.stepErr = errors.New("timeout")
 
-		w.fill(t, "a")
+		w.raiseNoSpace(t, "a")
 		w.wantAfter(t, 40*time.Second, remediate.Failed, remediate.Failed, remediate.Failed)
 	})
 }
@@ -169,9 +169,9 @@ func TestRecoveryIsRetried(t *testing.T) {
 func TestLongRecoveryIsRetried(t *testing.T) {
 	inWorld(t, config.ModeEnforce, 1, func(w *world) {
 		w.stepErr = errors.New("timeout")
-		w.took = time.Minute
+		w.stepDuration = time.Minute
 
-		w.fill(t, "a")
+		w.raiseNoSpace(t, "a")
 		w.wantAfter(t, 145*time.Second, remediate.Failed, remediate.Failed)
 	})
 }
@@ -182,7 +182,7 @@ func TestStalled(t *testing.T) {
 		w.stepErr = errors.New("still full")
 		w.stalls = true
 
-		w.fill(t, "a")
+		w.raiseNoSpace(t, "a")
 		w.wantAfter(t, 10*time.Minute, remediate.Failed)
 
 		w.writes.Add(1)
@@ -195,7 +195,7 @@ func TestStalled(t *testing.T) {
 func TestManyAlerts(t *testing.T) {
 	const routine = 40
 	inWorld(t, config.ModeEnforce, routine, func(w *world) {
-		w.took = time.Hour
+		w.stepDuration = time.Hour
 		c := w.currentConfig()
 		c.Policies = []config.Policy{{
 			Name:     "recover",
@@ -240,7 +240,7 @@ func TestManyAlerts(t *testing.T) {
 // retry delay after a refusal.
 func TestOtherClustersChange(t *testing.T) {
 	inWorld(t, config.ModeEnforce, 1, func(w *world) {
-		w.took = time.Minute
+		w.stepDuration = time.Minute
 		w.startManually(t, Request{Action: config.ActionCompact, Cluster: "b"})
 		w.notify(t, "a", "1", false)
 		advance(time.Second)

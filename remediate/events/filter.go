@@ -11,7 +11,7 @@ import (
 	"github.com/etcdops/etcdops/internal/kubernetes"
 )
 
-// maxWriteDelay is how much earlier than its write an event's timestamp may be. Timestamps are in whole
+// maxWriteDelay is the longest time between an event's timestamp and its write. Timestamps are in whole
 // seconds, and after an etcd outage, client-go retries the write for two minutes.
 const maxWriteDelay = 2*time.Minute + 10*time.Second
 
@@ -24,7 +24,7 @@ type Class uint8
 // The classes of keys.
 const (
 	Other     Class = iota // not below the events prefix
-	NotEvent               // not the event that the key names
+	NotEvent               // the value is not an event, or does not match its key
 	Encrypted              // encrypted at rest
 	TooYoung               // too young, or of unknown age
 	Deletable

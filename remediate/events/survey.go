@@ -47,7 +47,7 @@ type Survey struct {
 
 	size           int64    // measured size of the database with all keys
 	records        []record // the sample
-	sampleInterval int64    // the sample contains one in this many runs of revisions
+	sampleInterval int64    // one in this many runs of revisions is sampled
 }
 
 // NewSurvey returns an empty survey. size is the size of the defragmented database in bytes.
@@ -116,7 +116,8 @@ func (s *Survey) estimator() func(deleted func(int, record) bool) int64 {
 	slices.SortStableFunc(s.records, func(a, b record) int { return cmp.Compare(a.revision, b.revision) })
 	none := func(int, record) bool { return false }
 
-	// The order within a transaction is unknown, so only the size without any event can be computed.
+	// The order within a transaction is unknown, so only the size without any events can be computed.
+	// Other sizes are interpolated.
 	if s.hasMixedTransactions() {
 		largest := s.pack(defaultPageSize, none)
 		smallest := s.pack(defaultPageSize, func(_ int, r record) bool { return r.class != Other })

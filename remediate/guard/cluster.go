@@ -23,7 +23,8 @@ const (
 	// catchUpThreshold is how many raft entries a member must be behind to count as catching up. Even members
 	// that are queried at almost the same time differ by a few entries.
 	catchUpThreshold = 100
-	// maxSkew limits the difference between a member's clock and the local one. Ages depend on both.
+	// maxSkew limits the difference between a member's clock and the local one. A member's uptime, for
+	// example, is computed from both clocks.
 	maxSkew = 5 * time.Second
 	// shortRetryDelay is the retry delay for refusals that are expected to clear quickly.
 	shortRetryDelay = 5 * time.Second
@@ -98,7 +99,7 @@ func checkQuorum(c *remediate.RunContext) error {
 
 	switch healthy := len(c.Seen.HealthyVoters()); {
 	case len(voters)-len(down) < needed:
-		return remediate.Refuse("a quorum of %d voters is needed, but these cannot be reached: %s; start them or add their endpoints",
+		return remediate.Refuse("a quorum of %d voters is needed, but the following voters are unreachable: %s; start them or add their endpoints",
 			needed, strings.Join(down, ", "))
 	case healthy < needed:
 		return remediate.RefuseFor(shortRetryDelay,
@@ -118,7 +119,8 @@ func checkLag(_ context.Context, c *remediate.RunContext, s *remediate.Step) err
 	if !c.Outage {
 		for _, m := range c.Seen.Reachable() {
 			if entries := entriesBehind(c.Seen, m); entries > maxLag {
-				return remediate.RefuseFor(shortRetryDelay, "%s is %d raft entries behind (limit %d)", m.DisplayName(), entries, maxLag)
+				return remediate.RefuseFor(shortRetryDelay, "%s is %d raft entries behind (limit %d)",
+					m.DisplayName(), entries, maxLag)
 			}
 		}
 		return nil
@@ -127,7 +129,7 @@ func checkLag(_ context.Context, c *remediate.RunContext, s *remediate.Step) err
 	m, ok := remediate.Target(c.Seen, s)
 	if ok && !s.Tentative && isCatchingUp(c.Seen, m) {
 		return remediate.RefuseFor(shortRetryDelay,
-			"%s has not caught up with the leader; if it is cut off, stop it so that it is skipped",
+			"%s has not caught up with the leader; if the member is partitioned, stop it so that the recovery skips it",
 			m.DisplayName())
 	}
 	return nil
@@ -228,7 +230,8 @@ func checkKnownIssues(c *remediate.RunContext, s *remediate.Step, m etcd.MemberS
 			issues = append(issues, text)
 			numbers = append(numbers, issue.Number)
 		case !s.Tentative && isCatchingUp(c.Seen, m):
-			whileCatchingUp = remediate.RefuseFor(shortRetryDelay, "etcd %s has %s, and %s is catching up", v, text, m.DisplayName())
+			whileCatchingUp = remediate.RefuseFor(shortRetryDelay, "etcd %s has %s, and %s is catching up",
+				v, text, m.DisplayName())
 		}
 	}
 
@@ -287,7 +290,7 @@ func checkStableLeader(c *remediate.RunContext) error {
 	age := now.Sub(cmp.Or(c.History.TermSince(), now))
 	if required := c.Policy.StableFor; age < required {
 		return remediate.RefuseFor(required-age,
-			"stable_for (--stable-for) prolongs the outage: the same leader has been observed for %s of %s",
+			"stable_for (--stable-for) prolongs the outage: the current leader has been observed for only %s of the required %s",
 			round(age), required)
 	}
 	return nil

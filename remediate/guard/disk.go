@@ -20,11 +20,11 @@ import (
 )
 
 // UnknownDiskHint is the suffix of the refusal that accept_unknown_disk overrides.
-const UnknownDiskHint = "set data_dirs, query it in require_queries, " +
+const UnknownDiskHint = "set data_dirs, add a disk space query to require_queries, " +
 	"or accept the risk with accept_unknown_disk: true or --accept-unknown-disk"
 
-// checkDiskSpace refuses to defragment a member whose disk has no room for a copy of the data in use, because a
-// full disk stops the member.
+// checkDiskSpace refuses to defragment a member whose disk has no room for a copy of the data in use,
+// because a full disk stops the member.
 func (o Options) checkDiskSpace(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	if s.MemberID == "" {
 		return nil
@@ -142,7 +142,7 @@ func (o Options) checkDiskQuery(
 		case !describesMember(series, c, m):
 			continue
 		case series["mountpoint"] != "" && !strings.Contains(query, "mountpoint"):
-			return remediate.Refuse("query %s does not select the mountpoint of the data directory of %s",
+			return remediate.Refuse("query %s does not select the mountpoint of %s's data directory",
 				query, m.DisplayName())
 		case freeBytes.MatchString(string(series[model.MetricNameLabel])) && float64(sample.Value) < need:
 			return remediate.Refuse("%s has %s free according to query %s, but a defragmentation needs %s",
@@ -153,7 +153,7 @@ func (o Options) checkDiskQuery(
 	}
 
 	if !found {
-		return remediate.Refuse("query %s returns no series for %s: its disk is too full, or no label identifies the member",
+		return remediate.Refuse("query %s returns no series for %s; either its disk is too full, or no label identifies the member",
 			query, m.DisplayName())
 	}
 	return nil

@@ -66,7 +66,7 @@ func All(o Options) []remediate.Guard {
 		{Name: "defragmenting", Steps: changes, Check: requires(processInfo, checkNotDefragmenting)},
 		{Name: "clock", Steps: changes, Check: requires(processInfo, checkClockSkew)},
 
-		// Is this step safe and worth it?
+		// Is this step safe and useful?
 		{Name: "permission", Steps: []string{remediate.StepDefrag, remediate.StepSnapshot}, Check: checkPermission},
 		{Name: "disk", Steps: defrag, Check: o.checkDiskSpace},
 		{Name: "queries", Steps: all, Check: o.checkQueries},
@@ -135,7 +135,8 @@ func unreachableError(e etcd.EndpointState) error {
 		return fmt.Errorf("cannot log in at %s: %w; check the user and the password (auth, or --etcd.username and --etcd.password-file)",
 			e.URL, e.StatusErr)
 	default:
-		return fmt.Errorf("no endpoint is responding: %s: %w; if that member is down, specify another endpoint (endpoints, --etcd.endpoints) or use another control plane node",
+		return fmt.Errorf("no endpoint is responding (%s: %w); if that member is down, "+
+			"specify another one with endpoints or --etcd.endpoints, or use another control plane node",
 			e.URL, e.StatusErr)
 	}
 }

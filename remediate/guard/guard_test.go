@@ -41,8 +41,8 @@ type scene struct {
 	revision    int64
 }
 
-// ran adds runs that changed the cluster and finished the given times ago, newest first.
-func (s *scene) ran(action string, outcome remediate.Outcome, ago ...time.Duration) {
+// addRuns adds runs that changed the cluster and finished the given times ago, newest first.
+func (s *scene) addRuns(action string, outcome remediate.Outcome, ago ...time.Duration) {
 	for _, d := range ago {
 		at := noon.Add(-d)
 		s.Ledger.Runs = append(s.Ledger.Runs, &remediate.Run{
@@ -118,10 +118,10 @@ func newScene() *scene {
 	return s
 }
 
-// m returns the responses of member n's endpoint.
-func (s *scene) m(n int) *etcd.EndpointState { return &s.Seen.Endpoints[n-1] }
+// endpoint returns the responses of member n's endpoint.
+func (s *scene) endpoint(n int) *etcd.EndpointState { return &s.Seen.Endpoints[n-1] }
 
-func (s *scene) fail(n int) { etcdtest.Fail(s.m(n), etcd.ReasonRefused) }
+func (s *scene) fail(n int) { etcdtest.Fail(s.endpoint(n), etcd.ReasonRefused) }
 
 func (s *scene) each(f func(e *etcd.EndpointState)) {
 	for i := range s.Seen.Endpoints {
@@ -222,23 +222,23 @@ func TestIncomplete(t *testing.T) {
 			want:   clusterGuards,
 		},
 		"no voters": {
-			change: func(s *scene) { s.m(1).List.Members = s.m(1).List.Members[3:] },
+			change: func(s *scene) { s.endpoint(1).List.Members = s.endpoint(1).List.Members[3:] },
 			want:   clusterGuards,
 		},
 		"a dead voter":   {change: func(s *scene) { s.fail(3) }, want: []string{"health"}},
 		"a dead learner": {change: func(s *scene) { s.fail(4) }, want: []string{"members"}},
 		"no metrics": {
-			change: func(s *scene) { s.m(3).ProcessErr = errors.New("404") },
+			change: func(s *scene) { s.endpoint(3).ProcessErr = errors.New("404") },
 			want:   []string{"stable", "defragmenting", "clock"},
 		},
 		"no start time": {
-			change: func(s *scene) { s.m(3).Process.Started = time.Time{} },
+			change: func(s *scene) { s.endpoint(3).Process.Started = time.Time{} },
 			want:   []string{"stable", "defragmenting", "clock"},
 		},
 		"no Date header": {
 			change: func(s *scene) {
-				s.m(3).Process.SkewMin = 0
-				s.m(3).Process.SkewMax = 0
+				s.endpoint(3).Process.SkewMin = 0
+				s.endpoint(3).Process.SkewMax = 0
 			},
 			want: []string{"stable", "defragmenting", "clock"},
 		},
@@ -250,7 +250,7 @@ func TestIncomplete(t *testing.T) {
 			want: []string{"health", "disk", "quota", "max_pause"},
 		},
 		"size of target": {
-			change: func(s *scene) { s.m(2).Status.DBInUse = 0 },
+			change: func(s *scene) { s.endpoint(2).Status.DBInUse = 0 },
 			want:   []string{"disk", "quota", "max_pause"},
 		},
 		"unknown target": {
@@ -269,7 +269,7 @@ func TestIncomplete(t *testing.T) {
 			change: func(s *scene) { s.Policy.RequireQueries = []string{"up"} },
 			want:   []string{"queries"},
 		},
-		"failing queries": {change: func(s *scene) { s.query("up", errors.New("timeout")) }, want: []string{"queries"}},
+		"failing queries": {change: func(s *scene) { s.requireQuery("up", errors.New("timeout")) }, want: []string{"queries"}},
 	} {
 		var got []string
 		for _, guard := range Names() {
@@ -286,8 +286,8 @@ func TestIncomplete(t *testing.T) {
 	}
 }
 
-// query makes the policy require a query, and sets the result that Prometheus returns.
-func (s *scene) query(query string, err error, result ...*model.Sample) {
+// requireQuery makes the policy require a query, and sets the result that Prometheus returns.
+func (s *scene) requireQuery(query string, err error, result ...*model.Sample) {
 	s.Policy.RequireQueries = []string{query}
 	s.options.Query = func(context.Context, string) (model.Vector, error) { return result, err }
 }
@@ -315,11 +315,11 @@ func TestLimits(t *testing.T) {
 	}
 	const hour = time.Hour
 	ran := func(ago ...time.Duration) func(*scene) {
-		return func(s *scene) { s.ran(config.ActionDefrag, remediate.Succeeded, ago...) }
+		return func(s *scene) { s.addRuns(config.ActionDefrag, remediate.Succeeded, ago...) }
 	}
 	recovered := func(ago ...time.Duration) func(*scene) {
 		return func(s *scene) {
-			s.ran(config.ActionRecoverSpace, remediate.Failed, ago...)
+			s.addRuns(config.ActionRecoverSpace, remediate.Failed, ago...)
 			for _, run := range s.Ledger.Runs {
 				run.Plan = &remediate.Plan{Outage: true}
 			}
@@ -455,12 +455,12 @@ func TestCluster(t *testing.T) {
 	}
 	compact := func(s *scene) { s.step.Action = remediate.StepCompact }
 	behind := func(entries uint64) func(*scene) {
-		return func(s *scene) { s.m(2).Status.RaftAppliedIndex -= entries }
+		return func(s *scene) { s.endpoint(2).Status.RaftAppliedIndex -= entries }
 	}
 
 	small := func(kind string) func(*scene) {
 		return func(s *scene) {
-			s.m(1).List.Members = s.m(1).List.Members[:2]
+			s.endpoint(1).List.Members = s.endpoint(1).List.Members[:2]
 			s.step.Action = kind
 		}
 	}
@@ -472,8 +472,8 @@ func TestCluster(t *testing.T) {
 
 	skew := func(low, high time.Duration) func(*scene) {
 		return func(s *scene) {
-			s.m(4).Process.SkewMin = low
-			s.m(4).Process.SkewMax = high
+			s.endpoint(4).Process.SkewMin = low
+			s.endpoint(4).Process.SkewMax = high
 		}
 	}
 
@@ -481,7 +481,7 @@ func TestCluster(t *testing.T) {
 		{
 			guard:  "members",
 			name:   "never started",
-			change: func(s *scene) { s.m(1).List.Members[2].Name = "" },
+			change: func(s *scene) { s.endpoint(1).List.Members[2].Name = "" },
 			want:   "member 3 was added but has never started",
 		},
 		{
@@ -494,20 +494,20 @@ func TestCluster(t *testing.T) {
 		{
 			guard:  "health",
 			name:   "no read",
-			change: func(s *scene) { s.m(3).ReadErr = errors.New("timeout") },
+			change: func(s *scene) { s.endpoint(3).ReadErr = errors.New("timeout") },
 			want:   "voter m3 is unhealthy: linearizable read failed: timeout",
 		},
 		{guard: "health", name: "dead learner", change: func(s *scene) { s.fail(4) }},
 		{
 			guard:  "health",
 			name:   "no leader",
-			change: func(s *scene) { s.m(3).Status.Leader = 0 },
+			change: func(s *scene) { s.endpoint(3).Status.Leader = 0 },
 			want:   "voter m3 has no leader",
 		},
 		{
 			guard:  "health",
 			name:   "two leaders",
-			change: func(s *scene) { s.m(3).Status.Leader = 3 },
+			change: func(s *scene) { s.endpoint(3).Status.Leader = 3 },
 			want:   "disagree on the leader",
 		},
 		{
@@ -519,13 +519,13 @@ func TestCluster(t *testing.T) {
 		{
 			guard:  "agreement",
 			name:   "two clusters",
-			change: func(s *scene) { s.m(3).Status.ClusterID = 9 },
+			change: func(s *scene) { s.endpoint(3).Status.ClusterID = 9 },
 			want:   "report a different cluster id",
 		},
 		{
 			guard:  "agreement",
 			name:   "two member lists",
-			change: func(s *scene) { s.m(3).List = &etcd.MemberList{ClusterID: 0xc} },
+			change: func(s *scene) { s.endpoint(3).List = &etcd.MemberList{ClusterID: 0xc} },
 			want:   "report a different membership",
 		},
 
@@ -534,7 +534,7 @@ func TestCluster(t *testing.T) {
 		{
 			guard:  "lag",
 			name:   "a learner",
-			change: func(s *scene) { s.m(4).Status.RaftAppliedIndex = 1 },
+			change: func(s *scene) { s.endpoint(4).Status.RaftAppliedIndex = 1 },
 			want:   "m4 is 8999 raft entries behind",
 			after:  shortRetryDelay,
 		},
@@ -543,7 +543,7 @@ func TestCluster(t *testing.T) {
 			guard: "health",
 			name:  "a snapshot needs one member",
 			change: func(s *scene) {
-				s.m(2).StatusErr = errors.New("refused")
+				s.endpoint(2).StatusErr = errors.New("refused")
 				s.step = &remediate.Step{Action: remediate.StepSnapshot}
 			},
 		},
@@ -574,7 +574,7 @@ func TestCluster(t *testing.T) {
 		{
 			guard:  "version",
 			name:   "mixed",
-			change: func(s *scene) { s.m(4).Status.Version = "3.7.0" },
+			change: func(s *scene) { s.endpoint(4).Status.Version = "3.7.0" },
 			want:   "m1 runs etcd 3.6.16 and m4 runs 3.7.0",
 		},
 		{guard: "version", name: "old", change: version("3.3.27"), want: "not supported"},
@@ -641,7 +641,7 @@ func TestCluster(t *testing.T) {
 		{
 			guard:  "stable",
 			name:   "restarted member",
-			change: func(s *scene) { s.m(4).Process.Started = noon.Add(-5 * time.Minute) },
+			change: func(s *scene) { s.endpoint(4).Process.Started = noon.Add(-5 * time.Minute) },
 			want:   "m4 was started 4m59s ago",
 			after:  5*time.Minute + time.Second,
 		},
@@ -649,14 +649,14 @@ func TestCluster(t *testing.T) {
 		{
 			guard:  "defragmenting",
 			name:   "in flight",
-			change: func(s *scene) { s.m(4).Process.DefragInflight = true },
+			change: func(s *scene) { s.endpoint(4).Process.DefragInflight = true },
 			want:   "m4 is being defragmented",
 			after:  shortRetryDelay,
 		},
 		{
 			guard:  "defragmenting",
 			name:   "no status",
-			change: func(s *scene) { etcdtest.Fail(s.m(3), etcd.ReasonDefragmenting) },
+			change: func(s *scene) { etcdtest.Fail(s.endpoint(3), etcd.ReasonDefragmenting) },
 			want:   "m3 is being defragmented",
 			after:  shortRetryDelay,
 		},
@@ -664,8 +664,8 @@ func TestCluster(t *testing.T) {
 			guard: "defragmenting",
 			name:  "no evidence",
 			change: func(s *scene) {
-				etcdtest.Fail(s.m(3), etcd.ReasonTimeout)
-				s.m(3).Stalled = true
+				etcdtest.Fail(s.endpoint(3), etcd.ReasonTimeout)
+				s.endpoint(3).Stalled = true
 			},
 			want:  "to rule out a defragmentation",
 			after: shortRetryDelay,

@@ -126,17 +126,18 @@ func ignoresCooldown(r *remediate.Run) bool {
 func checkBudget(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	limit := c.Policy.MaxRunsPerDay
 	if limit <= 0 {
-		return remediate.Refuse("max_runs_per_day is %d", limit)
+		return remediate.Refuse("no runs are allowed because max_runs_per_day is %d", limit)
 	}
 
 	now := c.Now()
 	runs := c.Ledger.RunTimes(c.Name, c.Policy.Account(), now.Add(-day))
 
-	incomplete := now.Sub(c.Ledger.Since) < day
-	if incomplete && len(runs) > 0 && !ignoresCooldown(c.Run) {
+	earlierRunsUnknown := now.Sub(c.Ledger.Since) < day
+	if earlierRunsUnknown && len(runs) > 0 && !ignoresCooldown(c.Run) {
 		if left := c.Ledger.Since.Add(c.Policy.Cooldown).Sub(now); left > 0 {
 			return remediate.RefuseFor(left,
-				"earlier runs are unknown, so only one run is allowed until the first cooldown of %s has passed (--ignore-cooldown)",
+				"earlier runs are unknown, so only one run is allowed until the first cooldown of %s has passed; "+
+					"to act sooner, start a manual run with --ignore-cooldown",
 				c.Policy.Cooldown)
 		}
 	}

@@ -42,19 +42,19 @@ func TestOutage(t *testing.T) {
 			guard:  "voters",
 			name:   "two",
 			want:   remediate.VerdictAllow,
-			change: func(s *scene) { s.m(1).List.Members = s.m(1).List.Members[:2] },
+			change: func(s *scene) { s.endpoint(1).List.Members = s.endpoint(1).List.Members[:2] },
 		},
 		{
 			guard:  "lag",
 			name:   "another member",
 			want:   remediate.VerdictAllow,
-			change: func(s *scene) { s.m(3).Status.RaftAppliedIndex = 1 },
+			change: func(s *scene) { s.endpoint(3).Status.RaftAppliedIndex = 1 },
 		},
 		{
 			guard:  "lag",
 			name:   "the member of the step",
 			want:   remediate.VerdictRefuse,
-			change: func(s *scene) { s.m(2).Status.RaftAppliedIndex = 1 },
+			change: func(s *scene) { s.endpoint(2).Status.RaftAppliedIndex = 1 },
 		},
 		{
 			guard:  "stable",
@@ -76,35 +76,35 @@ func TestOutage(t *testing.T) {
 			name:  "skew",
 			want:  warning,
 			change: func(s *scene) {
-				s.m(3).Process.SkewMin = time.Minute
-				s.m(3).Process.SkewMax = time.Hour
+				s.endpoint(3).Process.SkewMin = time.Minute
+				s.endpoint(3).Process.SkewMax = time.Hour
 			},
 		},
 		{
 			guard:  "clock",
 			name:   "no metrics",
 			want:   remediate.VerdictAllow,
-			change: func(s *scene) { s.m(3).Process = etcd.Process{} },
+			change: func(s *scene) { s.endpoint(3).Process = etcd.Process{} },
 		},
-		{guard: "version", name: "mixed", want: warning, change: func(s *scene) { s.m(3).Status.Version = "3.7.3" }},
+		{guard: "version", name: "mixed", want: warning, change: func(s *scene) { s.endpoint(3).Status.Version = "3.7.3" }},
 		{
 			guard:  "version",
 			name:   "known issue",
 			want:   remediate.VerdictRefuse,
-			change: func(s *scene) { s.m(2).Status.Version = "3.5.5" },
+			change: func(s *scene) { s.endpoint(2).Status.Version = "3.5.5" },
 		},
 		{
 			guard:  "max_pause",
 			name:   "long",
 			want:   warning,
-			change: func(s *scene) { s.m(2).Status.DBInUse = 7_800_000_000 },
+			change: func(s *scene) { s.endpoint(2).Status.DBInUse = 7_800_000_000 },
 		},
 		{
 			guard: "max_pause",
 			name:  "the quorum needs the member",
 			want:  remediate.VerdictRefuse,
 			change: func(s *scene) {
-				s.m(2).Status.DBInUse = 7_800_000_000
+				s.endpoint(2).Status.DBInUse = 7_800_000_000
 				s.fail(3)
 			},
 		},
@@ -112,7 +112,7 @@ func TestOutage(t *testing.T) {
 			guard:  "cooldown",
 			name:   "not over",
 			want:   remediate.VerdictAllow,
-			change: func(s *scene) { s.ran(config.ActionRecoverSpace, remediate.Succeeded, time.Minute) },
+			change: func(s *scene) { s.addRuns(config.ActionRecoverSpace, remediate.Succeeded, time.Minute) },
 		},
 		{
 			guard:  "budget",
@@ -155,13 +155,13 @@ func TestOutage(t *testing.T) {
 			guard:  "agreement",
 			name:   "two clusters",
 			want:   remediate.VerdictRefuse,
-			change: func(s *scene) { s.m(3).Status.ClusterID = 9 },
+			change: func(s *scene) { s.endpoint(3).Status.ClusterID = 9 },
 		},
 		{
 			guard:  "defragmenting",
 			name:   "in flight",
 			want:   remediate.VerdictRefuse,
-			change: func(s *scene) { s.m(3).Process.DefragInflight = true },
+			change: func(s *scene) { s.endpoint(3).Process.DefragInflight = true },
 		},
 		{
 			guard:  "disk",
@@ -178,7 +178,7 @@ func TestOutage(t *testing.T) {
 			}
 
 			s.Outage = true
-			s.m(2).Status.Errors = []string{"memberID:2 alarm:NOSPACE "}
+			s.endpoint(2).Status.Errors = []string{"memberID:2 alarm:NOSPACE "}
 			got := s.verdict(t.Context(), test.guard)
 			if got.Verdict == remediate.VerdictAllow && got.Reason != "" {
 				got.Verdict = warning

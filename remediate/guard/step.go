@@ -25,7 +25,9 @@ import (
 // the cluster would be unavailable in the meantime.
 func checkVoterCount(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	if n := len(c.Seen.Voters()); n < 3 && !c.Policy.AllowSmallCluster {
-		return remediate.Refuse("the cluster has %s and would be unavailable during this step; to accept that, set allow_small_cluster: true or use --allow-small-cluster",
+		return remediate.Refuse(
+			"the cluster has %s and would be unavailable during this step; "+
+				"to allow the downtime, set allow_small_cluster: true or use --allow-small-cluster",
 			english.Plural(n, "voter", ""))
 	}
 	return nil
@@ -52,7 +54,7 @@ func (o Options) checkQueries(ctx context.Context, c *remediate.RunContext, _ *r
 			return err
 		}
 		if len(result) == 0 {
-			return remediate.Refuse("query %s returns nothing (require_queries, --ignore-queries)", q)
+			return remediate.Refuse("query %s returns nothing; fix the cause, change require_queries, or use --ignore-queries", q)
 		}
 	}
 	return nil
@@ -60,7 +62,7 @@ func (o Options) checkQueries(ctx context.Context, c *remediate.RunContext, _ *r
 
 func (o Options) evaluate(ctx context.Context, query string) (model.Vector, error) {
 	if o.Query == nil {
-		return nil, errors.New("require_queries needs remediation.prometheus.url")
+		return nil, errors.New("require_queries needs remediation.prometheus.url to be set")
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
@@ -118,7 +120,7 @@ func checkDisarm(c *remediate.RunContext, s *remediate.Step) (warning error) {
 			continue
 		}
 
-		problem := fmt.Sprintf("the database of %s is %s, which is not below %g%% of the quota of %s",
+		problem := fmt.Sprintf("the database of %s is %s, which is at least %g%% of the quota of %s",
 			m.DisplayName(), display.Size(m.Status.DBSize), 100*remediate.DisarmBelow, display.Size(limit))
 		remedy := "free space with etcd_remediator run recover_space"
 		if m.Learner {
@@ -143,9 +145,9 @@ const (
 	minMeasuredSize = 16 << 20
 )
 
-// defragRate returns the rate of the run's slowest defragmentation in bytes per second, and describes
-// where that number comes from.
-func defragRate(run *remediate.Run) (rate float64, source string) {
+// slowestDefragRate returns the rate of the run's slowest defragmentation in bytes per second, and the
+// member on which it was measured. The rate is 0 if the run has not measured one yet.
+func slowestDefragRate(run *remediate.Run) (rate float64, member string) {
 	for _, s := range run.Steps {
 		if s.Action != remediate.StepDefrag || !s.Done() {
 			continue
@@ -157,14 +159,10 @@ func defragRate(run *remediate.Run) (rate float64, source string) {
 
 		if measured := float64(s.AfterBytes) / seconds; rate == 0 || measured < rate {
 			rate = measured
-			source = "measured on " + s.Member
+			member = s.Member
 		}
 	}
-
-	if rate == 0 {
-		return assumedDefragRate, "an assumption"
-	}
-	return rate, source
+	return rate, member
 }
 
 // checkMaxPause refuses to defragment a member that would be unresponsive for longer than max_pause.
@@ -177,23 +175,32 @@ func checkMaxPause(_ context.Context, c *remediate.RunContext, s *remediate.Step
 		return err
 	}
 
-	rate, source := defragRate(c.Run)
+	rate, measuredOn := slowestDefragRate(c.Run)
+	speed := fmt.Sprintf("%s/s, as measured on %s", display.Size(rate), measuredOn)
+	if rate == 0 {
+		rate = assumedDefragRate
+		speed = fmt.Sprintf("an assumed %s/s", display.Size(rate))
+	}
+
 	seconds := float64(m.Status.DBInUse) / rate
 	if seconds <= c.Policy.Defrag.MaxPause.Seconds() {
 		return nil
 	}
 
-	estimate := fmt.Sprintf("%s would not respond for about %.0f s (%s at %s/s, %s), and max_pause is %s",
-		m.DisplayName(), seconds, display.Size(m.Status.DBInUse), display.Size(rate), source, c.Policy.Defrag.MaxPause)
+	estimate := fmt.Sprintf("defragmenting %s would block it for about %.0fs (%s at %s), and max_pause is %s",
+		m.DisplayName(), seconds, display.Size(m.Status.DBInUse), speed, c.Policy.Defrag.MaxPause)
 	mayBeKilled := seconds > livenessPause.Seconds()
-	quorumNeedsIt := len(c.Seen.HealthyVoters()) <= etcd.QuorumSize(len(c.Seen.Voters()))
+	neededForQuorum := len(c.Seen.HealthyVoters()) <= etcd.QuorumSize(len(c.Seen.Voters()))
 
 	switch {
 	case !c.Outage:
-		return remediate.Refuse("%s; raise it or use --max-pause to accept that, but note that a Kubernetes API server that uses this member loses its leases after 10s, and kubeadm's liveness probe kills etcd after 80s",
+		return remediate.Refuse("%s. A Kubernetes API server that uses this member loses its leases after 10s, "+
+			"and kubeadm's liveness probe kills etcd after 80s. "+
+			"To allow a longer pause, raise max_pause or use --max-pause",
 			estimate)
-	case mayBeKilled && quorumNeedsIt:
-		return remediate.Refuse("%s; a liveness probe may kill the member, and the quorum needs it; raise max_pause or use --max-pause to accept that",
+	case mayBeKilled && neededForQuorum:
+		return remediate.Refuse("%s. A liveness probe may kill the member, and the cluster would then lose its quorum. "+
+			"To allow a longer pause, raise max_pause or use --max-pause",
 			estimate)
 	default:
 		return remediate.Warn("%s", estimate)
@@ -236,14 +243,16 @@ func checkRecentSnapshot(ctx context.Context, c *remediate.RunContext, s *remedi
 		return nil
 	}
 
-	// Verification can take minutes, and the recovery may finish without deleting anything.
+	// Do not delay a recovery by verifying snapshots in advance. That can take minutes, and the recovery
+	// may finish without deleting anything.
 	if s.Tentative && c.Outage && c.Seen.NoSpace() {
-		return remediate.Warn("require_snapshot needs a verified snapshot that is younger than %s, and there is no directory to write one",
+		return remediate.Warn("require_snapshot needs a verified snapshot that is younger than %s, but no snapshot directory is configured",
 			maxAge)
 	}
 
 	if why := c.WhyNoSnapshot(ctx); why != "" {
-		return remediate.Refuse("no verified snapshot is younger than %s (require_snapshot): %s; take one, configure a directory for it (backups, --backup.path), or use --require-snapshot=off",
+		return remediate.Refuse("no verified snapshot is younger than %s (require_snapshot): %s. "+
+			"Take a snapshot, configure a snapshot directory with backups or --backup.path, or use --require-snapshot=off",
 			maxAge, why)
 	}
 	return nil
@@ -272,11 +281,14 @@ func checkSnapshotStore(_ context.Context, c *remediate.RunContext, s *remediate
 	}
 
 	free, _, err := diskSpace(dir)
-	if need := 2 * float64(s.BeforeBytes); err == nil && free < need {
+	if err != nil {
+		return err
+	}
+	if need := 2 * float64(s.BeforeBytes); free < need {
 		return remediate.Refuse("%s has %s free, but a snapshot of %s needs %s",
 			dir, display.Size(free), s.Member, display.Size(need))
 	}
-	return err
+	return nil
 }
 
 // walRoom is the space that a member needs for two more write-ahead log files, in bytes.
@@ -299,9 +311,13 @@ func checkRescueDirectory(c *remediate.RunContext, s *remediate.Step) error {
 	}
 
 	free, volume, err := diskSpace(existing)
-	if need := 2*float64(size) + min(walReserve(volume), walRoom); err == nil && free < need {
-		return remediate.Refuse("%s has %s free, but a rescue snapshot of %s needs %s so that it does not fill the disk; free some space or use `etcd_remediator run snapshot --backup.path=DIR`",
+	if err != nil {
+		return err
+	}
+	if need := 2*float64(size) + min(walReserve(volume), walRoom); free < need {
+		return remediate.Refuse("%s has %s free, but a rescue snapshot of %s needs %s to avoid filling the disk; "+
+			"free some space or run `etcd_remediator run snapshot --backup.path=DIR`",
 			dir, display.Size(free), display.Size(size), display.Size(need))
 	}
-	return err
+	return nil
 }

@@ -23,13 +23,13 @@ import (
 )
 
 func TestStep(t *testing.T) {
-	inUse := func(n int64) func(*scene) { return func(s *scene) { s.m(2).Status.DBInUse = n } }
+	inUse := func(n int64) func(*scene) { return func(s *scene) { s.endpoint(2).Status.DBInUse = n } }
 	nearQuota := func(s *scene) {
-		s.m(2).Status.DBInUse = 901 * mib
-		s.m(2).Quota = 1000 * mib
+		s.endpoint(2).Status.DBInUse = 901 * mib
+		s.endpoint(2).Quota = 1000 * mib
 	}
 
-	after := func(size int64, seconds ...int) func(*scene) {
+	afterDefrags := func(size int64, seconds ...int) func(*scene) {
 		return func(s *scene) {
 			for _, n := range seconds {
 				s.Run.Steps = append(s.Run.Steps, &remediate.Step{
@@ -70,11 +70,11 @@ func TestStep(t *testing.T) {
 			want: "free space of /nowhere",
 		},
 
-		{guard: "queries", name: "something", change: func(s *scene) { s.query("up", nil, &model.Sample{}) }},
+		{guard: "queries", name: "something", change: func(s *scene) { s.requireQuery("up", nil, &model.Sample{}) }},
 		{
 			guard:  "queries",
 			name:   "empty result",
-			change: func(s *scene) { s.query("up", nil) },
+			change: func(s *scene) { s.requireQuery("up", nil) },
 			want:   "query up returns nothing",
 		},
 
@@ -87,22 +87,22 @@ func TestStep(t *testing.T) {
 				s.Policy.Action = config.ActionRecoverSpace
 			},
 		},
-		{guard: "quota", name: "unknown", change: func(s *scene) { s.m(2).Quota = 0 }},
+		{guard: "quota", name: "unknown", change: func(s *scene) { s.endpoint(2).Quota = 0 }},
 
 		{guard: "max_pause", name: "short enough", change: inUse(3_000_000_000)},
 		{
 			guard:  "max_pause",
 			name:   "too long",
 			change: inUse(3_100_000_000),
-			want:   "m2 would not respond for about 31 s (2.9 GiB at 95 MiB/s, an assumption), and max_pause is 30s",
+			want:   "defragmenting m2 would block it for about 31s (2.9 GiB at an assumed 95 MiB/s), and max_pause is 30s",
 		},
 		{
 			guard:  "max_pause",
 			name:   "a slow disk",
-			change: after(gib, 2, 40, 2),
-			want:   "about 40 s (1.0 GiB at 26 MiB/s, measured on m3)",
+			change: afterDefrags(gib, 2, 40, 2),
+			want:   "about 40s (1.0 GiB at 26 MiB/s, as measured on m3)",
 		},
-		{guard: "max_pause", name: "a small database", change: after(mib, 10)},
+		{guard: "max_pause", name: "a small database", change: afterDefrags(mib, 10)},
 	})
 }
 
@@ -188,7 +188,7 @@ func TestDiskQuery(t *testing.T) {
 			name:  test.name,
 			change: func(s *scene) {
 				s.Policy.AcceptUnknownDisk = false
-				s.query(test.query, nil, &model.Sample{Metric: test.series, Value: model.SampleValue(test.value)})
+				s.requireQuery(test.query, nil, &model.Sample{Metric: test.series, Value: model.SampleValue(test.value)})
 			},
 			want: test.want,
 		}})
@@ -241,14 +241,14 @@ func newStore(t *testing.T, age time.Duration, damaged bool) *backup.Store {
 const snapshotMember = 0xae97826a0762107c
 
 func TestSnapshot(t *testing.T) {
-	with := func(more func(*scene), stores ...*backup.Store) func(*scene) {
+	pruning := func(more func(*scene), stores ...*backup.Store) func(*scene) {
 		return func(s *scene) {
 			s.step.Action = remediate.StepPrune
 			s.Policy.RequireSnapshot = 24 * time.Hour
 			s.Now = time.Now
 			s.Backups = stores
 			s.Seen.At = time.Now()
-			s.m(1).List.Members[3].ID = snapshotMember
+			s.endpoint(1).List.Members[3].ID = snapshotMember
 			more(s)
 		}
 	}
@@ -267,32 +267,32 @@ func TestSnapshot(t *testing.T) {
 	}
 
 	checkRows(t, []row{
-		{guard: "snapshot", name: "recent", change: with(noChange, old, recent)},
+		{guard: "snapshot", name: "recent", change: pruning(noChange, old, recent)},
 		{
 			guard:  "snapshot",
 			name:   "old",
-			change: with(noChange, old),
+			change: pruning(noChange, old),
 			want:   "no verified snapshot is younger than 24h0m0s (require_snapshot): local: a.db is 25h0m0s old",
 		},
 		{
 			guard:  "snapshot",
 			name:   "damaged",
-			change: with(noChange, newStore(t, time.Hour, true)),
+			change: pruning(noChange, newStore(t, time.Hour, true)),
 			want:   "local: no file is a verified snapshot: checksum",
 		},
-		{guard: "snapshot", name: "no store", change: with(noChange), want: "the cluster has no backups"},
+		{guard: "snapshot", name: "no store", change: pruning(noChange), want: "the cluster has no backups"},
 		{
 			guard:  "snapshot",
 			name:   "another step",
-			change: with(func(s *scene) { s.step.Action = remediate.StepCompact }),
+			change: pruning(func(s *scene) { s.step.Action = remediate.StepCompact }),
 		},
-		{guard: "snapshot", name: "not required", change: with(func(s *scene) { s.Policy.RequireSnapshot = 0 })},
+		{guard: "snapshot", name: "not required", change: pruning(func(s *scene) { s.Policy.RequireSnapshot = 0 })},
 		{
 			guard: "snapshot",
 			name:  "another cluster",
-			change: with(func(s *scene) {
+			change: pruning(func(s *scene) {
 				for n := range 4 {
-					s.m(n + 1).Status.Revision = 83
+					s.endpoint(n + 1).Status.Revision = 83
 				}
 			}, newStore(t, time.Hour, false)),
 			want: "a.db has revision 84, but the cluster is at 83",
@@ -300,21 +300,21 @@ func TestSnapshot(t *testing.T) {
 		{
 			guard:  "snapshot",
 			name:   "other members",
-			change: with(func(s *scene) { s.m(1).List.Members[3].ID = 4 }, newStore(t, time.Hour, false)),
+			change: pruning(func(s *scene) { s.endpoint(1).List.Members[3].ID = 4 }, newStore(t, time.Hour, false)),
 			want:   "other_cluster",
 		},
 		{
 			guard:  "snapshot",
 			name:   "a copy",
-			change: with(func(s *scene) { s.revision = 85 }, recent),
+			change: pruning(func(s *scene) { s.revision = 85 }, recent),
 			want:   "it is a copy of an older snapshot",
 		},
-		{guard: "snapshot", name: "no copy", change: with(func(s *scene) { s.revision = 84 }, recent)},
-		{guard: "snapshot", name: "taken by this run", change: with(taken)},
+		{guard: "snapshot", name: "no copy", change: pruning(func(s *scene) { s.revision = 84 }, recent)},
+		{guard: "snapshot", name: "taken by this run", change: pruning(taken)},
 		{
 			guard: "snapshot",
 			name:  "failed in this run",
-			change: with(func(s *scene) {
+			change: pruning(func(s *scene) {
 				taken(s)
 				s.Run.Steps[0].Error = "disk full"
 			}),
@@ -323,7 +323,7 @@ func TestSnapshot(t *testing.T) {
 		{
 			guard:  "snapshot",
 			name:   "planned by a dry run",
-			change: with(func(s *scene) { s.step.Tentative = true }, old),
+			change: pruning(func(s *scene) { s.step.Tentative = true }, old),
 		},
 	})
 }
@@ -337,7 +337,7 @@ func TestSnapshotList(t *testing.T) {
 	s.Policy.RequireSnapshot = 24 * time.Hour
 	s.Backups = []*backup.Store{store}
 	s.Seen.At = time.Now()
-	s.m(1).List.Members[3].ID = snapshotMember
+	s.endpoint(1).List.Members[3].ID = snapshotMember
 	s.Now = func() time.Time { return now }
 
 	stopped, cancel := context.WithCancel(t.Context())

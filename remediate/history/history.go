@@ -31,7 +31,7 @@ type Options struct {
 	// Observe observes the cluster once and returns within a few seconds. After a gap it is called
 	// with etcd.Processes, because the members' start times show whether the cluster was restored.
 	Observe func(ctx context.Context, extra etcd.ObserveOption) *etcd.Observation
-	// Interval is the interval between observations. The default is 5 seconds.
+	// Interval is the time between observations. The default is 5 seconds.
 	Interval time.Duration
 	// Store keeps the revision samples across restarts. It is optional.
 	Store SampleStore

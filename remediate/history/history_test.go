@@ -61,35 +61,35 @@ func cluster() *etcd.Observation {
 	return o
 }
 
-// pass advances both clocks.
-func (s *scene) pass(d time.Duration) {
+// advance advances both clocks.
+func (s *scene) advance(d time.Duration) {
 	s.now.wall = s.now.wall.Add(d)
 	s.now.uptime += d
 }
 
 // observe advances the clocks and then observes the cluster.
 func (s *scene) observe(after time.Duration) {
-	s.pass(after)
+	s.advance(after)
 	s.history.add(newView(s.seen), s.now)
 }
 
-// watch observes the cluster at the default interval for a duration.
-func (s *scene) watch(d time.Duration) {
+// observeFor observes the cluster at the default interval for a duration.
+func (s *scene) observeFor(d time.Duration) {
 	for ; d > 0; d -= defaultInterval {
 		s.observe(defaultInterval)
 	}
 }
 
-// all applies a change to the status of every member.
-func (s *scene) all(change func(*etcd.Status)) {
+// updateStatus applies a change to the status of every member.
+func (s *scene) updateStatus(change func(*etcd.Status)) {
 	for i := range s.seen.Members {
 		change(&s.seen.Members[i].Status)
 	}
 }
 
-// lead elects a leader in the next term.
-func (s *scene) lead(id uint64) {
-	s.all(func(st *etcd.Status) {
+// elect elects a leader in the next term.
+func (s *scene) elect(id uint64) {
+	s.updateStatus(func(st *etcd.Status) {
 		st.Leader = id
 		st.RaftTerm++
 	})
@@ -103,7 +103,7 @@ func (s *scene) revive(id uint64) { s.seen.Members[id-1].StatusErr = nil }
 
 // write adds revisions.
 func (s *scene) write(n int64) {
-	s.all(func(st *etcd.Status) {
+	s.updateStatus(func(st *etcd.Status) {
 		st.Revision += n
 		st.RaftIndex += uint64(n)
 		st.RaftAppliedIndex += uint64(n)

@@ -118,7 +118,13 @@ func (r *revisions) add(v *view, now clocks) (dropped string) {
 func (r *revisions) sample(v *view, now clocks) {
 	r.lastSeen = &now
 	r.leader = v.leader
-	r.last = Sample{At: now.wall.Round(0), ClusterID: v.clusterID, Revision: v.minRevision, Term: v.term, Index: v.applied}
+	r.last = Sample{
+		At:        now.wall.Round(0),
+		ClusterID: v.clusterID,
+		Revision:  v.minRevision,
+		Term:      v.term,
+		Index:     v.applied,
+	}
 
 	first := len(r.samples) == 0
 	if !first && v.minRevision <= r.samples[len(r.samples)-1].Revision {

@@ -66,7 +66,7 @@ func TestRevisionAt(t *testing.T) {
 	s.now.wall = s.now.wall.Add(-time.Hour)
 
 	// They are also unusable if the cluster has not been observed for a while.
-	s.pass(31 * time.Second)
+	s.advance(31 * time.Second)
 	s.wantAt(0, 0)
 	if _, _, ok := s.history.FirstSample(); ok {
 		t.Error("FirstSample succeeded without a recent observation")
@@ -129,13 +129,13 @@ func TestDropped(t *testing.T) {
 		"term goes back": {
 			change: func(s *scene) {
 				s.write(5)
-				s.all(func(st *etcd.Status) { st.RaftTerm = 4 })
+				s.updateStatus(func(st *etcd.Status) { st.RaftTerm = 4 })
 			},
 			want: "its raft term went back from 5 to 4",
 		},
 		"index goes back": {
 			change: func(s *scene) {
-				s.all(func(st *etcd.Status) {
+				s.updateStatus(func(st *etcd.Status) {
 					st.RaftIndex = 30
 					st.Revision += 5
 				})
@@ -143,15 +143,15 @@ func TestDropped(t *testing.T) {
 			want: "its raft index went back from 9120 to 30",
 		},
 		"--bump-revision": {
-			change: func(s *scene) { s.all(func(st *etcd.Status) { st.Revision += 1_000_000_000 }) },
+			change: func(s *scene) { s.updateStatus(func(st *etcd.Status) { st.Revision += 1_000_000_000 }) },
 			want:   "its revision grew by 1000000000, but its raft index by only 0",
 		},
 		"another cluster": {change: func(s *scene) { s.seen.ClusterID = 78 }, want: "the cluster ID changed"},
 		"many writes":     {change: func(s *scene) { s.write(1_400_000) }},
-		"election":        {change: func(s *scene) { s.lead(2) }},
+		"election":        {change: func(s *scene) { s.elect(2) }},
 		"election, restarted": {
 			change: func(s *scene) {
-				s.lead(2)
+				s.elect(2)
 				s.restart(s.now.wall)
 			},
 			want: "every voter was started after",
@@ -166,14 +166,14 @@ func TestDropped(t *testing.T) {
 		},
 		"gap, restarted": {
 			change: func(s *scene) {
-				s.pass(time.Minute)
+				s.advance(time.Minute)
 				s.restart(s.now.wall)
 			},
 			want: "every voter was started after",
 		},
 		"gap, no metrics": {
 			change: func(s *scene) {
-				s.pass(time.Minute)
+				s.advance(time.Minute)
 				s.restart(time.Time{})
 			},
 			want: "start times of its members are unknown",
@@ -307,7 +307,7 @@ func TestNeverTooYoung(t *testing.T) {
 		head := int64(1000)
 
 		for range 1000 {
-			s.pass(time.Duration(random.IntN(3000)) * time.Millisecond)
+			s.advance(time.Duration(random.IntN(3000)) * time.Millisecond)
 			for range random.IntN(50) {
 				head++
 				written[head] = s.now.wall

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// leaderMoveTime is how long a leadership transfer that this process requested is expected.
+	// leaderMoveTime is how long this process expects a new leader after requesting a transfer.
 	leaderMoveTime = time.Minute
 	// recoveryTime is how long a member may stay unresponsive after maintenance.
 	recoveryTime = 30 * time.Second
@@ -108,10 +108,10 @@ func (v *view) addVoter(m etcd.MemberState, first bool) {
 // stability tracks how long the cluster has been unchanged.
 type stability struct {
 	last        *view   // last successful observation
-	lastSeen    clocks  // when that was made
+	lastSeen    clocks  // time of the last successful observation
 	stableSince *clocks // nil if the cluster is not stable
 	event       string  // last change
-	eventAt     clocks  // when that happened
+	eventAt     clocks  // time of the last change
 
 	expectedLeader uint64 // the leader that this process has requested
 	expectedAt     clocks
@@ -164,7 +164,7 @@ func (s *stability) remember(v *view, now clocks) {
 			s.expectedLeader = 0
 		}
 
-		// A member in maintenance does not report its version.
+		// A member in maintenance does not report its version, so keep the last known one.
 		for id, version := range s.last.versions {
 			if v.versions[id] == "" {
 				v.versions[id] = version
@@ -183,7 +183,7 @@ func (s *stability) restart(event string, now clocks) {
 	s.eventAt = now
 }
 
-// markUnstable marks the cluster as unstable. It returns the event, unless that is a repetition.
+// markUnstable marks the cluster as unstable. It returns the event, unless it has already been reported.
 func (s *stability) markUnstable(event string, now clocks) (change string) {
 	if s.stableSince != nil || s.event != event {
 		change = event

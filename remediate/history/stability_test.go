@@ -16,21 +16,21 @@ import (
 func TestStable(t *testing.T) {
 	for want, change := range map[string]func(*scene){
 		"":                                 func(s *scene) { s.write(400) },
-		"the leader changed from a to b":   func(s *scene) { s.lead(2) },
-		"a was reelected in term 6":        func(s *scene) { s.lead(1) },
+		"the leader changed from a to b":   func(s *scene) { s.elect(2) },
+		"a was reelected in term 6":        func(s *scene) { s.elect(1) },
 		"b changed from version 3.6.16 to": func(s *scene) { s.seen.Members[1].Status.Version = "3.6.17" },
 		"the member list changed":          func(s *scene) { s.seen.Members[2].Name = "d" },
 		"the cluster ID changed":           func(s *scene) { s.seen.ClusterID = 78 },
 	} {
 		s := newScene(t)
-		s.watch(10 * time.Minute)
+		s.observeFor(10 * time.Minute)
 
 		change(s)
 		if got := s.history.Changed(s.seen); !strings.HasPrefix(got, want) || (got == "") != (want == "") {
 			t.Errorf("changed: %q, want %q", got, want)
 		}
 
-		s.watch(time.Minute)
+		s.observeFor(time.Minute)
 		if want == "" {
 			s.wantStable(11*time.Minute - defaultInterval)
 			continue
@@ -51,7 +51,7 @@ func TestUnstable(t *testing.T) {
 		want    string
 	}{
 		"silent voter":   {problem: func(s *scene) { s.silence(2) }, want: "b did not respond"},
-		"no leader":      {problem: func(s *scene) { s.all(func(st *etcd.Status) { st.Leader = 0 }) }, want: noLeader},
+		"no leader":      {problem: func(s *scene) { s.updateStatus(func(st *etcd.Status) { st.Leader = 0 }) }, want: noLeader},
 		"two leaders":    {problem: func(s *scene) { s.seen.Members[2].Status.Leader = 3 }, want: noLeader},
 		"two terms":      {problem: func(s *scene) { s.seen.Members[2].Status.RaftTerm = 6 }, want: noLeader},
 		"no member list": {problem: func(s *scene) { s.seen.ListErr = errors.New("no list") }, want: "no list"},
@@ -69,7 +69,7 @@ func TestUnstable(t *testing.T) {
 		},
 	} {
 		s := newScene(t)
-		s.watch(10 * time.Minute)
+		s.observeFor(10 * time.Minute)
 
 		test.problem(s)
 		s.observe(defaultInterval)
@@ -85,14 +85,14 @@ func TestUnstable(t *testing.T) {
 	s := newScene(t)
 	s.seen.Members[2].Learner = true
 	s.silence(3) // learners do not vote
-	s.watch(time.Minute)
+	s.observeFor(time.Minute)
 	s.wantStable(time.Minute - defaultInterval)
 }
 
 // TestGap checks that a cluster is unstable after a gap in the observations, whichever clock shows the gap.
 func TestGap(t *testing.T) {
 	for name, pass := range map[string]func(*scene){
-		"both clocks": func(s *scene) { s.pass(31 * time.Second) },
+		"both clocks": func(s *scene) { s.advance(31 * time.Second) },
 		"suspended":   func(s *scene) { s.now.wall = s.now.wall.Add(31 * time.Second) },
 		"set back": func(s *scene) {
 			s.now.uptime += 31 * time.Second
@@ -100,7 +100,7 @@ func TestGap(t *testing.T) {
 		},
 	} {
 		s := newScene(t)
-		s.watch(10 * time.Minute)
+		s.observeFor(10 * time.Minute)
 
 		pass(s)
 		if last := s.wantStable(-1); last != "the last successful observation was 31s ago" {
@@ -116,52 +116,52 @@ func TestGap(t *testing.T) {
 
 // TestExpectLeader checks that only the expected leader change keeps the cluster stable.
 func TestExpectLeader(t *testing.T) {
-	noLeader := func(s *scene) { s.all(func(st *etcd.Status) { st.Leader = 0 }) }
+	noLeader := func(s *scene) { s.updateStatus(func(st *etcd.Status) { st.Leader = 0 }) }
 	for name, test := range map[string]struct {
 		change func(*scene)
 		stable bool
 	}{
-		"expected": {change: func(s *scene) { s.lead(2) }, stable: true},
+		"expected": {change: func(s *scene) { s.elect(2) }, stable: true},
 		"after an election": {
 			change: func(s *scene) {
 				noLeader(s)
 				s.observe(defaultInterval)
-				s.lead(2)
+				s.elect(2)
 			},
 			stable: true,
 		},
 		"no change":      {change: func(*scene) {}, stable: true},
-		"another leader": {change: func(s *scene) { s.lead(3) }, stable: false},
+		"another leader": {change: func(s *scene) { s.elect(3) }, stable: false},
 		"one after another": {
 			change: func(s *scene) {
-				s.lead(3)
+				s.elect(3)
 				s.observe(defaultInterval)
-				s.lead(2)
+				s.elect(2)
 			},
 			stable: false,
 		},
 		"and back": {
 			change: func(s *scene) {
-				s.lead(2)
+				s.elect(2)
 				s.observe(defaultInterval)
-				s.lead(1)
+				s.elect(1)
 			},
 			stable: false,
 		},
-		"elected again": {change: func(s *scene) { s.lead(1) }, stable: false},
+		"elected again": {change: func(s *scene) { s.elect(1) }, stable: false},
 		"too late": {
 			change: func(s *scene) {
-				s.watch(65 * time.Second)
-				s.lead(2)
+				s.observeFor(65 * time.Second)
+				s.elect(2)
 			},
 			stable: false,
 		},
-		"same term": {change: func(s *scene) { s.all(func(st *etcd.Status) { st.Leader = 2 }) }, stable: false},
+		"same term": {change: func(s *scene) { s.updateStatus(func(st *etcd.Status) { st.Leader = 2 }) }, stable: false},
 		"a long election": {
 			change: func(s *scene) {
 				noLeader(s)
-				s.watch(40 * time.Second)
-				s.lead(2)
+				s.observeFor(40 * time.Second)
+				s.elect(2)
 			},
 			stable: false,
 		},
@@ -171,13 +171,13 @@ func TestExpectLeader(t *testing.T) {
 				s.silence(3)
 				s.observe(defaultInterval)
 				s.revive(3)
-				s.lead(2)
+				s.elect(2)
 			},
 			stable: false,
 		},
 	} {
 		s := newScene(t)
-		s.watch(10 * time.Minute)
+		s.observeFor(10 * time.Minute)
 
 		s.history.ExpectLeader(2)
 		test.change(s)
@@ -198,17 +198,17 @@ func TestMaintain(t *testing.T) {
 	for _, members := range []int{1, 3} {
 		s := newScene(t)
 		s.seen.Members = s.seen.Members[:members]
-		s.watch(10 * time.Minute)
+		s.observeFor(10 * time.Minute)
 
 		done := s.history.Maintain(1)
 		s.silence(1)
-		s.watch(2 * time.Minute)
+		s.observeFor(2 * time.Minute)
 
 		done()
-		s.watch(25 * time.Second)
+		s.observeFor(25 * time.Second)
 		s.wantStable(12*time.Minute + 20*time.Second)
 
-		s.watch(10 * time.Second)
+		s.observeFor(10 * time.Second)
 		if last := s.wantStable(-1); !strings.HasPrefix(last, "a did not respond") {
 			t.Errorf("unexpected last change: %s", last)
 		}
@@ -216,12 +216,12 @@ func TestMaintain(t *testing.T) {
 
 	for want, change := range map[string]func(*scene){
 		"b changed from version":    func(s *scene) { s.seen.Members[1].Status.Version = "3.6.17" },
-		"a was reelected":           func(s *scene) { s.lead(1) },
+		"a was reelected":           func(s *scene) { s.elect(1) },
 		"c did not respond":         func(s *scene) { s.silence(3) },
-		"the leader changed from a": func(s *scene) { s.lead(2) },
+		"the leader changed from a": func(s *scene) { s.elect(2) },
 	} {
 		s := newScene(t)
-		s.watch(10 * time.Minute)
+		s.observeFor(10 * time.Minute)
 
 		s.history.Maintain(2)
 		s.silence(2)

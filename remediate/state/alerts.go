@@ -76,7 +76,7 @@ func loadAlert(tx *bbolt.Tx, key []byte, now time.Time) (*Alert, error) {
 		}
 	}
 
-	// The notification that an alert was resolved may have been lost.
+	// Expire old entries, because the notification that resolved them may have been lost.
 	maps.DeleteFunc(alert.Firing, func(_ string, at time.Time) bool { return now.Sub(at) >= AlertAge })
 	return alert, nil
 }

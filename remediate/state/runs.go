@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// maxRuns is how many runs that changed something are kept per policy and cluster, and also how
-	// many runs that changed nothing are kept in total.
+	// maxRuns limits the stored runs. Runs that changed something are counted per policy and cluster.
+	// All other runs are counted together.
 	maxRuns = 500
 	// maxSnapshots replaces maxRuns for snapshot runs. Retention only deletes a snapshot file while
 	// its run is known.
@@ -38,11 +38,11 @@ func (s *State) PutRun(run *remediate.Run) error {
 	if err != nil {
 		return err
 	}
-	surplus := s.runsToEvict(stored)
+	evicted := s.runsToEvict(stored)
 
 	if s.db != nil {
 		err := s.write(func(tx *bbolt.Tx) error {
-			for _, id := range surplus {
+			for _, id := range evicted {
 				if err := tx.Bucket(runsBucket).Delete([]byte(id)); err != nil {
 					return err
 				}
@@ -58,7 +58,7 @@ func (s *State) PutRun(run *remediate.Run) error {
 	defer s.mu.Unlock()
 
 	s.runs = slices.DeleteFunc(slices.Clone(s.runs), func(r *remediate.Run) bool {
-		return r.ID == run.ID || slices.Contains(surplus, r.ID)
+		return r.ID == run.ID || slices.Contains(evicted, r.ID)
 	})
 	s.runs = append(s.runs, stored)
 	slices.SortFunc(s.runs, newestFirst)

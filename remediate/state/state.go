@@ -75,7 +75,7 @@ type State struct {
 	meta         meta
 	runs         []*remediate.Run            // newest first; never modified, only replaced
 	openErr      error                       // why nothing can be stored until a restart
-	lastWriteErr error                       // result of the last write
+	lastWriteErr error                       // nil if the last write succeeded
 	samples      map[string][]history.Sample // by cluster
 }
 

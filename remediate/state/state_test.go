@@ -44,9 +44,9 @@ func reopen(t *testing.T, s *State) *State {
 
 var sequence int
 
-// run stores a run. Unless reclaimed is noSteps, the run has one defragmentation that was expected to
+// putRun stores a run. Unless reclaimed is noSteps, the run has one defragmentation that was expected to
 // reclaim 100 bytes.
-func run(t *testing.T, s *State, at time.Time, outcome remediate.Outcome, reclaimed int64) *remediate.Run {
+func putRun(t *testing.T, s *State, at time.Time, outcome remediate.Outcome, reclaimed int64) *remediate.Run {
 	t.Helper()
 
 	sequence++
@@ -75,16 +75,16 @@ func run(t *testing.T, s *State, at time.Time, outcome remediate.Outcome, reclai
 	return r
 }
 
-// noSteps makes run store a run without steps.
+// noSteps makes putRun store a run without steps.
 const noSteps = -1
 
 // TestRefusalsKeepRuns checks that attempts that changed nothing do not push other runs out of the history.
 func TestRefusalsKeepRuns(t *testing.T) {
 	s := open(t, t.TempDir())
 	now := time.Now()
-	done := run(t, s, now.Add(-48*time.Hour), remediate.Succeeded, 50)
+	done := putRun(t, s, now.Add(-48*time.Hour), remediate.Succeeded, 50)
 	for range maxRuns + 10 {
-		run(t, s, now, remediate.Refused, noSteps)
+		putRun(t, s, now, remediate.Refused, noSteps)
 	}
 
 	s = reopen(t, s)
@@ -99,7 +99,7 @@ func TestInterrupted(t *testing.T) {
 	for _, action := range []string{remediate.StepDefrag, remediate.StepWait} {
 		s := open(t, t.TempDir())
 		at := time.Now().Add(-time.Hour)
-		r := run(t, s, at, "", 50)
+		r := putRun(t, s, at, "", 50)
 		r.Steps = append(r.Steps, &remediate.Step{Action: action, StartedAt: at})
 		if err := s.PutRun(r); err != nil {
 			t.Fatal(err)
@@ -123,7 +123,7 @@ func TestInterrupted(t *testing.T) {
 // clock has caught up.
 func TestSetBack(t *testing.T) {
 	s := open(t, t.TempDir())
-	run(t, s, time.Now().Add(365*24*time.Hour), remediate.Succeeded, 50)
+	putRun(t, s, time.Now().Add(365*24*time.Hour), remediate.Succeeded, 50)
 	before := time.Now()
 	s.CorrectTimes()
 	corrected := time.Now()
@@ -164,7 +164,7 @@ func TestAlerts(t *testing.T) {
 	}
 
 	if err := s.MarkHandled(all[0]); err != nil || !s.Alerts()[0].Handled {
-		t.Errorf("after Handle: error %v, alerts %+v", err, s.Alerts())
+		t.Errorf("after MarkHandled: error %v, alerts %+v", err, s.Alerts())
 	}
 
 	accept("2", false)
@@ -233,7 +233,7 @@ func TestDamage(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := open(t, t.TempDir())
-			r := run(t, s, time.Now(), remediate.Succeeded, 50)
+			r := putRun(t, s, time.Now(), remediate.Succeeded, 50)
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}
@@ -285,7 +285,7 @@ func TestUnwritable(t *testing.T) {
 		t.Error("a write succeeded without a state file")
 	}
 
-	r := run(t, s, time.Now(), remediate.Refused, noSteps)
+	r := putRun(t, s, time.Now(), remediate.Refused, noSteps)
 	if s.Run(r.ID) == nil {
 		t.Error("the attempt was not kept in memory")
 	}
@@ -320,7 +320,7 @@ func TestRead(t *testing.T) {
 	}
 
 	s := open(t, dir)
-	r := run(t, s, time.Now(), remediate.Succeeded, 50)
+	r := putRun(t, s, time.Now(), remediate.Succeeded, 50)
 	if err := Read(dir, discard).Err(); !errors.Is(err, ErrInUse) {
 		t.Errorf("Read of an open state: got %v, want ErrInUse", err)
 	}
