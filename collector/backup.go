@@ -203,21 +203,21 @@ func newBackupUpdate(d Deps) Update {
 		var errs []error
 		for _, store := range d.Backups {
 			store.Observe(o)
-			report := store.Status()
-			errs = append(errs, addStore(out, store.Config, report))
-			addUsage(out, store.Config.Name, report, d.Keyspaces)
+			status := store.Status()
+			errs = append(errs, addStore(out, store.Config, status))
+			addUsage(out, store.Config.Name, status, d.Keyspaces)
 		}
 		return errors.Join(errs...)
 	}
 }
 
-// watchStore starts the jobs that list the store and verify its snapshots. They are separate because
-// a rate-limited verification can take hours, and for the same reason they start before the first scrape.
+// watchStore starts the jobs that list the store and verify its snapshots. A rate-limited
+// verification can take hours, so it has its own job and does not wait for the first scrape.
 func watchStore(store *backup.Store, d Deps) {
 	store.Limit = d.Limits.Snapshots
 
 	list := func(ctx context.Context) time.Duration {
-		_ = store.Refresh(ctx) // the error is part of the store's report
+		_ = store.Refresh(ctx) // the error is part of the store's status
 		return store.Config.CheckInterval
 	}
 	verify := func(ctx context.Context) time.Duration {
@@ -233,8 +233,8 @@ func watchStore(store *backup.Store, d Deps) {
 	verifyJob.keepRunning()
 }
 
-// observeStartTimes passes the members' start times to the store. They are only available from the
-// members' own /metrics, which is too large to fetch in every scrape.
+// observeStartTimes passes the members' start times to the store. A start time is only available
+// from the member's /metrics page, which is too large to fetch on every scrape.
 func observeStartTimes(ctx context.Context, store *backup.Store, cluster *etcd.Cluster) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
@@ -244,38 +244,38 @@ func observeStartTimes(ctx context.Context, store *backup.Store, cluster *etcd.C
 
 // addStore adds the metrics of one store. It returns an error if the store or the result of its
 // restore drill could not be read.
-func addStore(out *Output, store backup.Config, r backup.StoreStatus) error {
+func addStore(out *Output, store backup.Config, status backup.StoreStatus) error {
 	out.Add(backupInterval, store.Interval.Seconds(), store.Name)
-	if r.Checked.IsZero() {
+	if status.Checked.IsZero() {
 		return nil
 	}
 
-	out.AddBool(backupStoreUp, r.Err == nil, store.Name)
-	if r.Files > 0 || !r.Partial() { // an unreadable store must not look empty
-		out.Add(backupFiles, float64(r.Files), store.Name)
+	out.AddBool(backupStoreUp, status.Err == nil, store.Name)
+	if status.Files > 0 || !status.Partial() { // an unreadable store must not look empty
+		out.Add(backupFiles, float64(status.Files), store.Name)
 	}
-	for _, problem := range r.Problems {
+	for _, problem := range status.Problems {
 		out.Add(backupProblem, 1, store.Name, problem.Reason)
 	}
 
-	if r.Newest != nil {
-		addNewestFile(out, store.Name, r.Newest)
+	if status.Newest != nil {
+		addNewestFile(out, store.Name, status.Newest)
 	}
-	if r.Valid != nil {
-		out.Add(backupValidTimestamp, unixSeconds(r.Valid.Comparison.DataTime), store.Name)
+	if status.Valid != nil {
+		out.Add(backupValidTimestamp, unixSeconds(status.Valid.Comparison.DataTime), store.Name)
 	}
-	if r.Unverified != nil {
-		out.Add(backupUnverifiedTimestamp, unixSeconds(r.Unverified.Time), store.Name)
+	if status.Unverified != nil {
+		out.Add(backupUnverifiedTimestamp, unixSeconds(status.Unverified.Time), store.Name)
 	}
 
 	if store.DrillResultFile != "" {
 		out.Add(drillInterval, store.DrillInterval.Seconds(), store.Name)
 	}
-	if !r.Drill.Time.IsZero() {
-		addDrill(out, store.Name, r.Drill)
+	if !status.Drill.Time.IsZero() {
+		addDrill(out, store.Name, status.Drill)
 	}
 
-	if err := errors.Join(r.Err, r.DrillErr); err != nil {
+	if err := errors.Join(status.Err, status.DrillErr); err != nil {
 		return fmt.Errorf("store %s: %w", store.Name, err)
 	}
 	return nil
@@ -325,8 +325,8 @@ func addDrill(out *Output, store string, drill backup.DrillResult) {
 }
 
 // addUsage adds the size of each key group in the newest valid snapshot.
-func addUsage(out *Output, store string, r backup.StoreStatus, keyspaces []config.Keyspace) {
-	if r.Usage == nil {
+func addUsage(out *Output, store string, status backup.StoreStatus, keyspaces []config.Keyspace) {
+	if status.Usage == nil {
 		return
 	}
 
@@ -335,7 +335,7 @@ func addUsage(out *Output, store string, r backup.StoreStatus, keyspaces []confi
 		if i < len(out.Keys) { // the keyspace collector may have found that the API server uses another prefix
 			prefix = out.Keys[i].Count().Prefix
 		}
-		groups, leaf, other := r.Usage.Groups(prefix, k.MaxGroups)
+		groups, leaf, other := status.Usage.Groups(prefix, k.MaxGroups)
 
 		prefixLabel := keyspace.Label([]byte(prefix))
 		out.Add(backupGroupBytes, float64(other), store, prefixLabel, otherGroup)

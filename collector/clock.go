@@ -37,14 +37,14 @@ func clockCollector() Spec {
 		Default: true,
 		Metrics: []*metric.Definition{endpointClockSkew, endpointClockSkewError},
 		New: func(d Deps) Update {
-			c := &clocks{deps: d, members: map[string]*memberClock{}}
+			c := &clockTracker{deps: d, members: map[string]*memberClock{}}
 			return c.update
 		},
 	}
 }
 
 const (
-	// clockTargetError is the error at which an estimate is precise enough.
+	// An estimate is precise enough once its maximum error is no larger than clockTargetError.
 	clockTargetError = 50 * time.Millisecond
 	// clockInterval is the minimum time between two samples once the estimate is precise enough.
 	clockInterval = 5 * time.Second
@@ -57,7 +57,7 @@ const (
 	clockMaxFailures = 3
 
 	clockRequestTimeout = 3 * time.Second
-	clockTurnTimeout    = time.Second            // how long a hanging request can delay other samples
+	clockTurnTimeout    = time.Second            // how long a hung request can delay the samples of other members
 	clockReadyTimeout   = 200 * time.Millisecond // how long a scrape waits for the first samples
 	clockIdleTimeout    = time.Minute            // how long sampling continues after the last scrape
 )
@@ -68,8 +68,8 @@ type ClockSkew struct {
 	MaxError time.Duration
 }
 
-// clocks estimates the clock skew of every endpoint in a cluster.
-type clocks struct {
+// clockTracker estimates the clock skew of every endpoint in a cluster.
+type clockTracker struct {
 	deps Deps
 
 	mu      sync.Mutex
@@ -84,12 +84,12 @@ type memberClock struct {
 	limit   *limit.Limit
 	ready   chan struct{} // closed after the second sample
 
-	mu        sync.Mutex
-	estimator clockskew.Estimator
-	samples   int
-	imprecise int   // consecutive samples that left the error above clockTargetError
-	failures  int   // consecutive failed samples
-	err       error // error of the latest sample
+	mu                  sync.Mutex
+	estimator           clockskew.Estimator
+	samples             int
+	impreciseSamples    int // consecutive samples that left the error above clockTargetError
+	consecutiveFailures int
+	err                 error // error of the latest sample
 }
 
 func newMemberClock(url string, d Deps) *memberClock {
@@ -98,7 +98,7 @@ func newMemberClock(url string, d Deps) *memberClock {
 	return m
 }
 
-func (c *clocks) update(o *etcd.Observation, out *Output) error {
+func (c *clockTracker) update(o *etcd.Observation, out *Output) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
@@ -125,7 +125,7 @@ func (c *clocks) update(o *etcd.Observation, out *Output) error {
 		case <-time.After(time.Until(deadline)):
 		}
 
-		if err := m.export(out); err != nil {
+		if err := m.addEstimate(out); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", url, err))
 		}
 	}
@@ -161,14 +161,14 @@ func (m *memberClock) sample(ctx context.Context) time.Duration {
 	}
 
 	if err != nil {
-		m.failures++
+		m.consecutiveFailures++
 		return clockInterval
 	}
-	m.failures = 0
+	m.consecutiveFailures = 0
 
 	if m.samples == 1 {
-		// A second sample shortly afterward compensates for the round-trip time of the first, so that
-		// the initial error is no more than half a second.
+		// The Date header has a resolution of one second, and the round-trip time adds to that error. A
+		// second sample shortly after the first reduces the initial error to half a second or less.
 		return max(2*reading.Received.Sub(reading.Sent), 5*time.Millisecond)
 	}
 	return m.nextDelay()
@@ -179,27 +179,27 @@ func (m *memberClock) sample(ctx context.Context) time.Duration {
 func (m *memberClock) nextDelay() time.Duration {
 	now := time.Now()
 	if _, maxError, _ := m.estimator.Estimate(now); maxError <= clockTargetError {
-		m.imprecise = 0
+		m.impreciseSamples = 0
 	} else {
-		m.imprecise++
+		m.impreciseSamples++
 	}
 
 	interval := clockInterval
-	if m.imprecise > 0 && m.imprecise <= clockMaxFastSamples {
+	if m.impreciseSamples > 0 && m.impreciseSamples <= clockMaxFastSamples {
 		interval = clockFastInterval
 	}
 	return time.Until(m.estimator.Next(now.Add(interval)))
 }
 
-// export adds the current estimate to out. It returns an error if failed samples have left no usable
+// addEstimate adds the current estimate to out. It returns an error if failed samples have left no usable
 // estimate.
-func (m *memberClock) export(out *Output) error {
+func (m *memberClock) addEstimate(out *Output) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
 	skew, maxError, ok := m.estimator.Estimate(time.Now())
 	failedWithoutEstimate := m.err != nil && !ok
-	if failedWithoutEstimate || m.failures >= clockMaxFailures {
+	if failedWithoutEstimate || m.consecutiveFailures >= clockMaxFailures {
 		return fmt.Errorf("read clock: %w", m.err)
 	}
 

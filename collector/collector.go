@@ -85,10 +85,10 @@ type Deps struct {
 
 // Limits restricts concurrent work across all clusters. A nil field means no limit.
 type Limits struct {
-	Connecting   *limit.Limit // first scrapes; see Scraper.Start
+	Connecting   *limit.Limit // limits the first scrapes; see Scraper.Start
 	ClockSamples *limit.Limit
 	KeyCounts    *limit.Limit
-	Snapshots    *limit.Limit // snapshot reads
+	Snapshots    *limit.Limit // limits snapshot verifications
 }
 
 func gauge(name, help string, labels ...string) *metric.Definition {

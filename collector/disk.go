@@ -43,8 +43,8 @@ func addDisks(out *Output, url, dataDir, walDir string) error {
 
 	wal, walErr := readDisk(walDir)
 	if walDir == "" && data != nil {
-		// The default location may be a mount point or a symbolic link. Errors are expected here,
-		// because etcd makes the data directory accessible only to its own user.
+		// The default WAL directory may be on another disk, as a mount point or a symbolic link. Errors are
+		// ignored, because etcd makes the data directory accessible only to its own user.
 		wal, _ = readDisk(filepath.Join(dataDir, "member", "wal"))
 	}
 
@@ -71,11 +71,10 @@ func readDisk(dir string) (*Disk, error) {
 	}
 
 	var file unix.Stat_t
-	var space disk.Space
-	err := unix.Stat(dir, &file)
-	if err == nil {
-		space, err = disk.Stat(dir)
+	if err := unix.Stat(dir, &file); err != nil {
+		return nil, fmt.Errorf("read free space of directory %s: %w", dir, err)
 	}
+	space, err := disk.Stat(dir)
 	if err != nil {
 		return nil, fmt.Errorf("read free space of directory %s: %w", dir, err)
 	}
@@ -85,6 +84,6 @@ func readDisk(dir string) (*Disk, error) {
 		Size:         float64(space.TotalBytes),
 		LimitsInodes: space.TotalInodes > 0,
 		FreeInodes:   float64(space.FreeInodes),
-		device:       fmt.Sprint(file.Dev), // its type depends on the platform
+		device:       fmt.Sprint(file.Dev), // the type of Dev depends on the platform
 	}, nil
 }

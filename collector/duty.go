@@ -16,10 +16,10 @@ type Duty struct {
 	IsOurs bool   // whether it is this exporter
 }
 
-// dutyOf selects the exporter of the responding voter with the lowest ID. Exporters that see the
-// same members make the same choice, which requires neither a write nor a quorum. local is the
+// assignDuty selects the exporter of the responding voter with the lowest ID. Exporters that see the
+// same members make the same choice, which requires neither a write nor a quorum. localURL is the
 // endpoint of this exporter's member.
-func dutyOf(o *etcd.Observation, local string) Duty {
+func assignDuty(o *etcd.Observation, localURL string) Duty {
 	for _, m := range o.Voters() {
 		// A member that is merely busy keeps the duty, because another exporter would have to count
 		// all keys from scratch.
@@ -28,8 +28,9 @@ func dutyOf(o *etcd.Observation, local string) Duty {
 			continue
 		}
 
-		servesLocal := func(e etcd.EndpointState) bool { return e.URL == local && e.Up() && e.Status.MemberID == m.ID }
-		isLocal := m.URL == local || slices.ContainsFunc(o.Endpoints, servesLocal)
+		isLocal := m.URL == localURL || slices.ContainsFunc(o.Endpoints, func(e etcd.EndpointState) bool {
+			return e.URL == localURL && e.Up() && e.Status.MemberID == m.ID
+		})
 		return Duty{Member: m.DisplayName(), IsOurs: isLocal}
 	}
 	return Duty{}

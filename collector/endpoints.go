@@ -12,7 +12,7 @@ import (
 // is normal, because members report their revisions at slightly different times.
 const maxRevisionLag = 1000
 
-// The order in which background jobs try endpoints.
+// Background jobs try endpoints in the order of these ranks.
 const (
 	rankFollower = iota
 	rankLearner

@@ -46,8 +46,8 @@ func hashCollector() Spec {
 }
 
 const (
-	// hashSettleTime is the minimum age of a compaction. Members compact at their own pace, and the
-	// hash at a revision keeps changing until they have finished.
+	// hashSettleTime is how long to wait after a compaction before comparing hashes. Members compact
+	// at their own pace, and the hash at a revision keeps changing until they have finished.
 	hashSettleTime = 30 * time.Second
 	// hashInterval is the time between two comparisons at the same revision. To compute a hash, a
 	// member may have to read its whole database, which delays writes.
@@ -71,9 +71,9 @@ type hashChecker struct {
 	cluster *etcd.Cluster
 
 	mu              sync.Mutex
-	latest          *etcd.Observation
+	lastObservation *etcd.Observation
 	compactRevision int64
-	due             time.Time // time of the next comparison
+	nextComparison  time.Time
 	result          *HashResult
 	err             error
 }
@@ -84,10 +84,10 @@ func (h *hashChecker) update(o *etcd.Observation, out *Output) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
-	h.latest = o
+	h.lastObservation = o
 	if o.CompactErr == nil && o.CompactRevision != h.compactRevision {
 		h.compactRevision = o.CompactRevision
-		h.due = o.At.Add(hashSettleTime)
+		h.nextComparison = o.At.Add(hashSettleTime)
 	}
 
 	if r := h.result; r != nil {
@@ -102,9 +102,9 @@ func (h *hashChecker) update(o *etcd.Observation, out *Output) error {
 // check compares the hashes if a comparison is due, and returns the delay until the next check.
 func (h *hashChecker) check(ctx context.Context) time.Duration {
 	h.mu.Lock()
-	o := h.latest
+	o := h.lastObservation
 	revision := h.compactRevision
-	isDue := revision != 0 && !time.Now().Before(h.due)
+	isDue := revision != 0 && !time.Now().Before(h.nextComparison)
 	h.mu.Unlock()
 	if !isDue {
 		return hashPollInterval
@@ -119,7 +119,7 @@ func (h *hashChecker) check(ctx context.Context) time.Duration {
 		return hashPollInterval
 	}
 
-	h.due = time.Now().Add(hashInterval)
+	h.nextComparison = time.Now().Add(hashInterval)
 	h.err = err
 	h.result = nil
 	if consistent, known := compareHashes(o.Voters(), hashes); known {
@@ -129,7 +129,9 @@ func (h *hashChecker) check(ctx context.Context) time.Duration {
 }
 
 // fetchHashes requests the hash at a revision from one voter at a time, and returns the hashes by member ID.
-func (h *hashChecker) fetchHashes(ctx context.Context, o *etcd.Observation, revision int64) (map[uint64]etcd.KVHash, error) {
+func (h *hashChecker) fetchHashes(
+	ctx context.Context, o *etcd.Observation, revision int64,
+) (map[uint64]etcd.KVHash, error) {
 	hashes := map[uint64]etcd.KVHash{}
 	var errs []error
 
@@ -144,8 +146,9 @@ func (h *hashChecker) fetchHashes(ctx context.Context, o *etcd.Observation, revi
 			hashes[hash.MemberID] = hash
 		}
 
-		// ErrCompacted is expected after another compaction, and before etcd 3.5.5, which cannot hash the
-		// compacted revision. A member that does not respond is reported by endpoint_up.
+		// ErrCompacted is expected if there has been another compaction. Versions before etcd 3.5.5 always return
+		// it, because they cannot hash the compacted revision. A member that does not respond is reported by
+		// endpoint_up.
 		etcdErr, ok := errors.AsType[*etcd.Error](err)
 		wasRejected := ok && etcdErr.FromServer
 		if wasRejected && !errors.Is(err, etcd.ErrCompacted) {
@@ -159,9 +162,14 @@ func (h *hashChecker) fetchHashes(ctx context.Context, o *etcd.Observation, revi
 // are comparable, and a member reports a different range after a restart. Two comparable hashes that
 // differ are conclusive even if other voters did not respond.
 func compareHashes(voters []etcd.MemberState, hashes map[uint64]etcd.KVHash) (consistent, known bool) {
-	byRange := map[[2]int64]uint32{}
+	type revisionRange struct {
+		from int64
+		to   int64
+	}
+
+	byRange := map[revisionRange]uint32{}
 	for _, h := range hashes {
-		revisions := [2]int64{h.CompactRevision, h.HashRevision}
+		revisions := revisionRange{from: h.CompactRevision, to: h.HashRevision}
 		if other, ok := byRange[revisions]; ok && other != h.Hash {
 			return false, true
 		}
@@ -173,5 +181,7 @@ func compareHashes(voters []etcd.MemberState, hashes map[uint64]etcd.KVHash) (co
 			return false, false
 		}
 	}
-	return true, len(voters) > 1 && len(byRange) == 1
+
+	allComparable := len(byRange) == 1
+	return true, len(voters) > 1 && allComparable
 }

@@ -34,7 +34,7 @@ func healthCollector() Spec {
 			"KV.Range request.",
 		Default: true,
 		Metrics: []*metric.Definition{endpointHealthy, endpointCheckDuration},
-		New:     func(Deps) Update { return new(health).update },
+		New:     func(Deps) Update { return new(healthTracker).update },
 	}
 }
 
@@ -47,14 +47,14 @@ type SlowReads struct {
 	Count int
 }
 
-// health tracks slow reads across scrapes, so that the status page can ignore a single outlier.
-type health struct {
+// healthTracker counts slow reads across scrapes, so that the status page can ignore a single outlier.
+type healthTracker struct {
 	mu   sync.Mutex
-	slow map[string]SlowReads // by endpoint; replaced instead of modified, because Results share it
+	slow map[string]SlowReads // by endpoint; never modified, because earlier Results still refer to it
 }
 
-// slowReads records the slow reads in o and returns the endpoints whose latest read was slow.
-func (h *health) slowReads(o *etcd.Observation) map[string]SlowReads {
+// recordSlowReads records the slow reads in o and returns the endpoints whose latest read was slow.
+func (h *healthTracker) recordSlowReads(o *etcd.Observation) map[string]SlowReads {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
@@ -76,8 +76,8 @@ func (h *health) slowReads(o *etcd.Observation) map[string]SlowReads {
 	return h.slow
 }
 
-func (h *health) update(o *etcd.Observation, out *Output) error {
-	out.SlowReads = h.slowReads(o)
+func (h *healthTracker) update(o *etcd.Observation, out *Output) error {
+	out.SlowReads = h.recordSlowReads(o)
 
 	learners := map[string]bool{} // from the member list, so it includes learners that are down
 	for _, m := range o.Members {

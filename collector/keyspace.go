@@ -73,7 +73,7 @@ const (
 	maxScanDelay = 15 * time.Minute
 	// idleScans is the number of intervals for which scans continue after the last scrape.
 	idleScans = 10
-	// scanTurnTimeout is how long a hanging request can delay other scans.
+	// scanTurnTimeout is how long a hung request can delay the scans of other prefixes.
 	scanTurnTimeout = 3 * time.Second
 )
 
@@ -111,46 +111,46 @@ func newKeyspaceUpdate(d Deps) Update {
 			set:      set,
 		}
 		k.job = job{jobs: d.Jobs, log: d.Log, run: k.scan, idleTimeout: idleScans * k.Interval}
-		set.all = append(set.all, k)
+		set.keyspaces = append(set.keyspaces, k)
 	}
 	return set.update
 }
 
 // keyspaceSet holds all prefixes of a cluster and the state that they share.
 type keyspaceSet struct {
-	all      []*Keyspace
-	finder   keyspace.Finder
-	warnOnce sync.Once
+	keyspaces []*Keyspace
+	finder    keyspace.Finder
+	warnOnce  sync.Once
 }
 
 func (s *keyspaceSet) update(o *etcd.Observation, out *Output) error {
 	var errs []error
-	for _, k := range s.all {
+	for _, k := range s.keyspaces {
 		errs = append(errs, k.update(o, out))
 	}
 	return errors.Join(errs...)
 }
 
-// unmatched returns the number of keys in etcd if every prefix is empty although etcd has keys.
+// unmatchedKeys returns the number of keys in etcd if every prefix is empty although etcd has keys.
 // Otherwise it returns 0.
-func (s *keyspaceSet) unmatched() int64 {
-	for _, k := range s.all {
+func (s *keyspaceSet) unmatchedKeys() int64 {
+	for _, k := range s.keyspaces {
 		if k.ownCount().Keys > 0 || k.keysElsewhere.Load() == 0 {
 			return 0
 		}
 	}
-	return s.all[0].keysElsewhere.Load()
+	return s.keyspaces[0].keysElsewhere.Load()
 }
 
 // warnIfUnmatched logs a warning the first time that none of the prefixes matches a key.
 func (s *keyspaceSet) warnIfUnmatched() {
-	keys := s.unmatched()
+	keys := s.unmatchedKeys()
 	if keys == 0 {
 		return
 	}
 
 	s.warnOnce.Do(func() {
-		s.all[0].log.Warn(
+		s.keyspaces[0].log.Warn(
 			"the configured prefixes match none of the keys: to count them by group, add your prefix to keyspaces in the configuration file",
 			"keys", keys,
 		)
@@ -171,9 +171,9 @@ type Keyspace struct {
 	// keysElsewhere is the number of keys outside the prefix. It is only counted if the prefix is empty.
 	keysElsewhere atomic.Int64
 
-	mu     sync.Mutex
-	latest *etcd.Observation
-	count  KeyCount
+	mu              sync.Mutex
+	lastObservation *etcd.Observation
+	count           KeyCount
 }
 
 // KeyCount is the result of scanning a prefix.
@@ -196,16 +196,16 @@ func (c KeyCount) Hint() string {
 		return ""
 	}
 
-	const format = "The configured prefixes match none of the %s keys. " +
-		"To count them by group, add your application's prefix to keyspaces in the configuration file."
-	return fmt.Sprintf(format, humanize.Comma(c.Unmatched))
+	return fmt.Sprintf("The configured prefixes match none of the %s keys. "+
+		"To count them by group, add your application's prefix to keyspaces in the configuration file.",
+		humanize.Comma(c.Unmatched))
 }
 
 // Count returns the result of the latest scan.
 func (k *Keyspace) Count() KeyCount {
 	c := k.ownCount()
-	if k.set != nil && k == k.set.all[0] {
-		c.Unmatched = k.set.unmatched()
+	if k.set != nil && k == k.set.keyspaces[0] {
+		c.Unmatched = k.set.unmatchedKeys()
 	}
 	return c
 }
@@ -222,7 +222,7 @@ func (k *Keyspace) ownCount() KeyCount {
 
 func (k *Keyspace) update(o *etcd.Observation, out *Output) error {
 	k.mu.Lock()
-	k.latest = o
+	k.lastObservation = o
 	k.mu.Unlock()
 	k.keepRunning()
 
@@ -264,14 +264,14 @@ func (k *Keyspace) scan(ctx context.Context) time.Duration {
 	defer turn.End()
 
 	k.mu.Lock()
-	latest := k.latest
+	o := k.lastObservation
 	k.mu.Unlock()
 
 	start := time.Now()
 	var requestTime time.Duration
 	var errs []error
 
-	for _, e := range backgroundEndpoints(latest) {
+	for _, e := range backgroundEndpoints(o) {
 		client := k.cluster.Client(e.URL)
 		if client == nil {
 			continue
@@ -293,8 +293,8 @@ func (k *Keyspace) scan(ctx context.Context) time.Duration {
 		}
 
 		if result.Keys == 0 {
-			if moved := k.lookElsewhere(ctx, api); moved {
-				return 0
+			if switched := k.handleEmptyPrefix(ctx, api); switched {
+				return 0 // scan the new prefix immediately
 			}
 			requestTime = time.Since(start) // include the search for another prefix
 		}
@@ -314,7 +314,7 @@ func (k *Keyspace) scan(ctx context.Context) time.Duration {
 	return k.nextDelay(requestTime)
 }
 
-// turnClient extends a scan's turn for as long as the member keeps responding.
+// turnClient lets a scan keep its slot in Limits.KeyCounts for as long as the member keeps responding.
 type turnClient struct {
 	client *etcd.Client
 	turn   *limit.Turn
@@ -328,38 +328,48 @@ func (c turnClient) Range(ctx context.Context, request etcd.RangeRequest) (etcd.
 	return c.client.Range(ctx, request)
 }
 
-// lookElsewhere determines why the prefix has no keys. If the prefix is under /registry/ and the API
-// server uses another root, as in OpenShift, it switches to that root and returns true. Otherwise it
-// counts the keys of other applications.
-func (k *Keyspace) lookElsewhere(ctx context.Context, api keyspace.API) (moved bool) {
-	var keysElsewhere int64
-	defer func() { k.keysElsewhere.Store(keysElsewhere) }()
+// handleEmptyPrefix is called when the prefix has no keys. If the prefix is under /registry/ but the
+// API server uses another root, as in OpenShift, it switches to that root and returns true. Otherwise
+// it records how many keys belong to other applications.
+func (k *Keyspace) handleEmptyPrefix(ctx context.Context, api keyspace.API) (switched bool) {
+	newPrefix, keysElsewhere, err := k.locateKeys(ctx, api)
+	if err != nil { // expected if the etcd user can only read the prefix
+		k.log.Debug("cannot look for keys outside the prefix", "prefix", k.Prefix, "err", err)
+	}
 
-	suffix, isDefault := strings.CutPrefix(k.Prefix, kubernetes.DefaultRoot)
-	hasKeys := func(other *Keyspace) bool { return other != k && other.ownCount().Keys > 0 }
-	if !isDefault && slices.ContainsFunc(k.set.all, hasKeys) {
+	k.keysElsewhere.Store(keysElsewhere)
+	if newPrefix == "" {
 		return false
+	}
+
+	k.switchPrefix(newPrefix)
+	return true
+}
+
+// locateKeys looks for keys outside an empty prefix. It returns either the equivalent prefix under the
+// API server's root, or the number of keys that belong to other applications.
+func (k *Keyspace) locateKeys(ctx context.Context, api keyspace.API) (newPrefix string, keysElsewhere int64, err error) {
+	suffix, usesDefaultRoot := strings.CutPrefix(k.Prefix, kubernetes.DefaultRoot)
+	hasKeys := func(other *Keyspace) bool { return other != k && other.ownCount().Keys > 0 }
+	if !usesDefaultRoot && slices.ContainsFunc(k.set.keyspaces, hasKeys) {
+		return "", 0, nil
 	}
 
 	root, keys, err := k.set.finder.Root(ctx, api)
 	switch {
 	case err != nil:
-		// This is expected if the user can only read the prefix.
-	case root == "":
-		keysElsewhere = keys
+		return "", 0, err
+	case root == "": // not a Kubernetes cluster
+		return "", keys, nil
 	case strings.HasPrefix(k.Prefix, root):
 		// The prefix is correct but empty. Events, for example, may be stored in another etcd cluster.
-	case isDefault:
-		k.switchPrefix(root + suffix)
-		return true
-	default:
-		keysElsewhere, err = k.set.finder.Keys(ctx, api)
+		return "", 0, nil
+	case usesDefaultRoot:
+		return root + suffix, 0, nil
 	}
 
-	if err != nil {
-		k.log.Debug("cannot look for keys outside the prefix", "prefix", k.Prefix, "err", err)
-	}
-	return false
+	keys, err = k.set.finder.Keys(ctx, api)
+	return "", keys, err
 }
 
 func (k *Keyspace) switchPrefix(prefix string) {
@@ -378,7 +388,8 @@ func (k *Keyspace) nextDelay(requestTime time.Duration) time.Duration {
 	load := min(requestTime, k.lastRequestTime)
 	k.lastRequestTime = requestTime
 
-	return max(k.Interval, min(scanDelayFactor*load, maxScanDelay))
+	backoff := min(scanDelayFactor*load, maxScanDelay)
+	return max(k.Interval, backoff)
 }
 
 func (k *Keyspace) recordResult(result keyspace.Result, start time.Time) {

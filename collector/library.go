@@ -79,7 +79,7 @@ func New(ctx context.Context, opts Options) (prometheus.Collector, error) {
 
 	log := cmp.Or(opts.Logger, slog.New(slog.DiscardHandler))
 	for _, warning := range cfg.Warnings {
-		log.Warn("questionable option", "warning", warning)
+		log.Warn("configuration warning", "warning", warning)
 	}
 
 	cluster := etcd.NewCluster(cfg.Clusters[0], log)
@@ -165,7 +165,7 @@ func (c *clusterCollector) Collect(ch chan<- prometheus.Metric) {
 
 	result, err := c.scraper.sharedScrape(c.ctx, nil, c.timeout)
 	if err != nil {
-		result = unmeasured()
+		result = failedScrapeSamples()
 	}
 	result.Collect(ch)
 }

@@ -129,7 +129,7 @@ func updateMembers(o *etcd.Observation, out *Output) error {
 	return errors.Join(errs...)
 }
 
-// addMembers adds the series of each member, and the numbers of members in unusual states.
+// addMembers adds the series of each member, and counts the learners and the unstarted and unmonitored members.
 func addMembers(o *etcd.Observation, out *Output) {
 	var learners, unstarted, unmonitored int
 	for _, m := range o.Members {

@@ -54,7 +54,7 @@ const (
 	maxScrapes = 10
 	// connectTurnTimeout is how long a cluster's first scrape can delay the next cluster's.
 	connectTurnTimeout = time.Second
-	// maxResponseReserve is the most time that a scrape sets aside for writing its response.
+	// maxResponseReserve is the maximum time that a scrape reserves for writing its response.
 	maxResponseReserve = 500 * time.Millisecond
 	// requestsCollector is the collector label for the etcd requests that all collectors share.
 	requestsCollector = "etcd"
@@ -85,7 +85,7 @@ type Scraper struct {
 type enabledCollector struct {
 	Spec
 	update  Update
-	standby *standby // if not nil, provides the function to call instead of update
+	standby *standby // replaces update if only one exporter per cluster runs the collector
 }
 
 // NewScraper returns a Scraper that runs the named collectors. Unknown names are ignored.
@@ -134,8 +134,8 @@ func (s *Scraper) Last() *Results { return s.last.Load() }
 // Start runs the first scrape, which opens the connections, starts the key counts and fills the
 // status page.
 //
-// If Limits.Connecting is set, Start first waits for its turn. It must then be called exactly once,
-// because other scrapes send no requests until that turn has come.
+// If Limits.Connecting is set, Start first waits for its turn. In that case, Start must be called
+// exactly once, because other scrapes send no requests until it has been given its turn.
 func (s *Scraper) Start(ctx context.Context, timeout time.Duration) {
 	turn, err := s.connecting.Wait(ctx, connectTurnTimeout)
 	if err != nil {
@@ -180,7 +180,7 @@ func (s *Scraper) Scrape(ctx context.Context, only []string, timeout time.Durati
 // even if the client that started it disconnects.
 func (s *Scraper) sharedScrape(ctx context.Context, only []string, timeout time.Duration) (samples, error) {
 	if len(s.enabled) == 0 {
-		// The endpoint may be a port that serves only metrics, which would appear to be down.
+		// Send no requests. The endpoint may be a metrics-only port, which would be reported as down.
 		return nil, nil
 	}
 
@@ -217,20 +217,21 @@ func (s *Scraper) scrape(ctx context.Context, only []string) samples {
 
 	deadline, _ := ctx.Deadline()
 	if !s.awaitStart(time.Until(deadline) / 4) {
-		return unmeasured()
+		return failedScrapeSamples()
 	}
 
 	// Requests time out shortly before the scrape does, which leaves time to write the response.
 	remaining := time.Until(deadline)
-	requestCtx, cancel := context.WithTimeout(ctx, remaining-min(remaining/5, maxResponseReserve))
+	reserve := min(remaining/5, maxResponseReserve)
+	requestCtx, cancel := context.WithTimeout(ctx, remaining-reserve)
 	defer cancel()
 	o := s.cluster.Observe(requestCtx, needs)
 
 	if o.Starved {
-		s.logFailure(requestsCollector, errStarved)
-		return unmeasured()
+		s.logStateChange(requestsCollector, errStarved)
+		return failedScrapeSamples()
 	}
-	s.logFailure(requestsCollector, nil)
+	s.logStateChange(requestsCollector, nil)
 
 	return s.runCollectors(o, only)
 }
@@ -239,8 +240,8 @@ func isSelected(name string, only []string) bool {
 	return len(only) == 0 || slices.Contains(only, name)
 }
 
-// unmeasured returns the result of a scrape that could not observe the cluster.
-func unmeasured() samples {
+// failedScrapeSamples returns the result of a scrape that could not observe the cluster.
+func failedScrapeSamples() samples {
 	return samples{collectorSuccess.Sample(0, requestsCollector)}
 }
 
@@ -253,7 +254,7 @@ func (s *Scraper) Collect(o *etcd.Observation, only []string) ([]*dto.MetricFami
 func (s *Scraper) runCollectors(o *etcd.Observation, only []string) samples {
 	out := newOutput(o)
 	if s.ownMember != "" {
-		out.Duty = new(dutyOf(o, s.ownMember))
+		out.Duty = new(assignDuty(o, s.ownMember))
 		s.logDuty(*out.Duty)
 	}
 
@@ -291,7 +292,7 @@ func (s *Scraper) runCollector(c enabledCollector, o *etcd.Observation, out *Out
 	if err != nil {
 		out.Failing[c.Name] = err
 	}
-	s.logFailure(c.Name, err)
+	s.logStateChange(c.Name, err)
 
 	out.AddBool(collectorSuccess, err == nil, c.Name)
 	out.Add(collectorDuration, time.Since(start).Seconds(), c.Name)
@@ -319,8 +320,8 @@ func (s *Scraper) logDuty(duty Duty) {
 	s.loggedDuty = duty
 }
 
-// logFailure logs when a collector starts failing and when it recovers.
-func (s *Scraper) logFailure(name string, err error) {
+// logStateChange logs when a collector starts failing and when it recovers.
+func (s *Scraper) logStateChange(name string, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 

@@ -60,8 +60,8 @@ type Certificate struct {
 func updateTLS(o *etcd.Observation, out *Output, d Deps) error {
 	var all []Certificate
 	for _, e := range o.Endpoints {
-		// Skip the cached certificate of an endpoint that is down, unless the certificate or the
-		// credentials may be the reason.
+		// Skip the cached certificate of an endpoint that is down, unless it is down because of a TLS or
+		// authentication error.
 		if e.Up() || e.Failure == etcd.ReasonTLS || e.Failure == etcd.ReasonAuth {
 			all = appendChain(all, "server", e.URL, e.Certificates)
 		}
@@ -70,8 +70,8 @@ func updateTLS(o *etcd.Observation, out *Output, d Deps) error {
 		all = appendChain(all, "peer", p.URL, p.Chain)
 	}
 
-	own, cas := d.Cluster.OwnCertificates()
-	all = appendChain(all, "client", "", own)
+	clientChain, cas := d.Cluster.OwnCertificates()
+	all = appendChain(all, "client", "", clientChain)
 	all = appendChain(all, RoleIssuer, "", cas)
 
 	var errs []error
@@ -84,8 +84,8 @@ func updateTLS(o *etcd.Observation, out *Output, d Deps) error {
 		all = appendFile(all, file, certs)
 	}
 
-	// During a rotation, the old and the new CA have the same labels. Add keeps the first sample, so
-	// sorting makes it keep the earlier expiry.
+	// During a rotation, the old and the new CA have the same labels. Output.Add keeps only the first
+	// sample of a series, so sort by expiry to export the certificate that expires first.
 	slices.SortStableFunc(all, func(a, b Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
 	for _, c := range all {
 		subject := c.Subject.String()

@@ -42,15 +42,15 @@ func writersCollector() Spec {
 		Expensive: true,
 		Metrics:   []*metric.Definition{keyspaceWritesPerSecond, keyspaceWritesTimestamp},
 		New: func(d Deps) Update {
-			w := &writers{cluster: d.Cluster}
+			w := &writeSampler{cluster: d.Cluster}
 			w.job = job{jobs: d.Jobs, log: d.Log, run: w.sample, idleTimeout: 2 * writersInterval}
 			return w.update
 		},
 	}
 }
 
-// writers periodically samples who is writing to a cluster.
-type writers struct {
+// writeSampler periodically measures which clients are writing to a cluster.
+type writeSampler struct {
 	job
 	cluster *etcd.Cluster
 
@@ -60,7 +60,7 @@ type writers struct {
 	err       error // error of the latest sample
 }
 
-func (w *writers) update(_ *etcd.Observation, out *Output) error {
+func (w *writeSampler) update(_ *etcd.Observation, out *Output) error {
 	w.keepRunning()
 
 	w.mu.Lock()
@@ -77,21 +77,29 @@ func (w *writers) update(_ *etcd.Observation, out *Output) error {
 	return w.err
 }
 
-// sample watches all keys for writersSampleTime, and returns the delay until the next sample.
-func (w *writers) sample(ctx context.Context) time.Duration {
-	watcher, err := writes.Watch(ctx, w.cluster, "", writersSampleTime)
-	if err == nil {
-		err = watcher.Wait()
-	}
+// sample updates the write rates and returns the delay until the next sample.
+func (w *writeSampler) sample(ctx context.Context) time.Duration {
+	rates, err := w.measureRates(ctx)
 
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
 	w.err = err
 	if err == nil {
-		rates := watcher.Rates()
 		w.rates = rates[:min(len(rates), maxWriters)]
 		w.sampledAt = time.Now()
 	}
 	return writersInterval - writersSampleTime
+}
+
+// measureRates watches all keys for writersSampleTime.
+func (w *writeSampler) measureRates(ctx context.Context) ([]writes.Rate, error) {
+	watcher, err := writes.Watch(ctx, w.cluster, "", writersSampleTime)
+	if err != nil {
+		return nil, err
+	}
+	if err := watcher.Wait(); err != nil {
+		return nil, err
+	}
+	return watcher.Rates(), nil
 }
