@@ -43,23 +43,23 @@ type Store struct {
 	bucket  *bucket        // nil for local files
 	zone    *time.Location // time zone of the timestamps in file names
 
-	// Each of these channels holds a value while the operation is running. See await.
-	listing      chan struct{}
-	verifying    chan struct{}
-	readingDrill chan struct{}
+	// Each slot is occupied while its operation is running. See runInSlot.
+	listSlot   chan struct{}
+	verifySlot chan struct{}
+	drillSlot  chan struct{}
 
 	// sniffed caches whether a file that does not match the pattern is a snapshot. Only the running
 	// listing may access it.
 	sniffed map[string]bool
 
-	mu      sync.Mutex
-	history history
-	report  StoreStatus           // excludes the per-file results
-	files   []File                // newest first
-	states  map[string]*fileState // by File.key
-	usage   *usage.Usage          // space usage of the most recently read valid snapshot, or nil
-	usageOf File                  // the snapshot that usage describes
-	change  *usage.Usage          // difference from the previous snapshot, or nil
+	mu          sync.Mutex
+	history     history
+	lastRefresh StoreStatus           // result of the latest Refresh, without the per-file results
+	files       []File                // newest first
+	states      map[string]*fileState // by File.key
+	usage       *usage.Usage          // space usage of the most recently read valid snapshot, or nil
+	usageFile   File                  // the snapshot that usage describes
+	change      *usage.Usage          // difference from the previous snapshot, or nil
 }
 
 // Open returns the backup stores of a cluster. It does not access them yet.
@@ -80,12 +80,12 @@ func Open(c config.Cluster, log *slog.Logger) ([]*Store, error) {
 // contain no secrets.
 func New(cfg Config, log *slog.Logger) (*Store, error) {
 	s := &Store{
-		Config:       cfg,
-		log:          log,
-		now:          time.Now,
-		listing:      make(chan struct{}, 1),
-		verifying:    make(chan struct{}, 1),
-		readingDrill: make(chan struct{}, 1),
+		Config:     cfg,
+		log:        log,
+		now:        time.Now,
+		listSlot:   make(chan struct{}, 1),
+		verifySlot: make(chan struct{}, 1),
+		drillSlot:  make(chan struct{}, 1),
 	}
 	if cfg.MaxBytesPerSecond > 0 {
 		burst := min(cfg.MaxBytesPerSecond, 64<<10)
@@ -161,7 +161,7 @@ const (
 	ReasonNameTime   = "no_time_in_name"
 	ReasonNoMatch    = "no_match"
 
-	// Found while reading the file, which is invalid.
+	// Found while reading the file. Each of these makes the snapshot invalid.
 	ReasonEmpty       = "empty"
 	ReasonNotSnapshot = "not_a_snapshot"
 	ReasonNoChecksum  = "no_checksum"
@@ -191,9 +191,9 @@ const (
 // errChanged means that a file has changed since it was listed.
 var errChanged = errors.New("the file changed while it was being read")
 
-// await runs f and waits until it returns or ctx is done. A call to an unavailable network file
-// system may never return. Such a call keeps holding slot, so at most one goroutine can get stuck.
-func await[T any](ctx context.Context, slot chan struct{}, f func() (T, error)) (T, error) {
+// runInSlot runs f and waits until it returns or ctx is done. A call to an unavailable network
+// file system may never return. It then keeps the slot occupied, so at most one goroutine can get stuck.
+func runInSlot[T any](ctx context.Context, slot chan struct{}, f func() (T, error)) (T, error) {
 	type result struct {
 		value T
 		err   error

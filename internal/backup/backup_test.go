@@ -49,18 +49,18 @@ func etcdSnapshot(t *testing.T) []byte {
 	t.Helper()
 
 	packed, err := os.Open("testdata/etcd-3.7.db.gz")
-	check(t, err)
+	must(t, err)
 	defer packed.Close()
 
 	r, err := gzip.NewReader(packed)
-	check(t, err)
+	must(t, err)
 	content, err := io.ReadAll(r)
-	check(t, err)
+	must(t, err)
 	return content
 }
 
-// check stops the test if any of the errors is not nil.
-func check(t *testing.T, errs ...error) {
+// must stops the test if any of the errors is not nil.
+func must(t *testing.T, errs ...error) {
 	t.Helper()
 	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
@@ -117,14 +117,14 @@ func tarred(content []byte) []byte {
 	return b.Bytes()
 }
 
-// resealed appends a correct checksum to a damaged database, as a member would.
-func resealed(database []byte) []byte {
+// withChecksum appends a correct checksum to a damaged database, as a member would.
+func withChecksum(database []byte) []byte {
 	sum := sha256.Sum256(database)
 	return slices.Concat(database, sum[:])
 }
 
-// flipped returns a copy of content with one bit flipped.
-func flipped(content []byte) []byte {
+// withFlippedBit returns a copy of content with one bit flipped.
+func withFlippedBit(content []byte) []byte {
 	content = bytes.Clone(content)
 	content[len(content)/2] ^= 1
 	return content
@@ -150,7 +150,7 @@ func newFixture(t *testing.T, cfg Config) *fixture {
 	}
 
 	store, err := New(cfg, slog.New(slog.NewTextHandler(&f.log, nil)))
-	check(t, err)
+	must(t, err)
 	store.now = func() time.Time { return f.now }
 	f.store = store
 	return f
@@ -163,16 +163,16 @@ func (f *fixture) write(name string, content []byte, age time.Duration) {
 	f.Helper()
 
 	modified := f.now.Add(-age)
-	check(f.T, os.MkdirAll(filepath.Dir(f.path(name)), 0o700))
-	check(f.T, os.WriteFile(f.path(name), content, 0o600))
-	check(f.T, os.Chtimes(f.path(name), modified, modified))
+	must(f.T, os.MkdirAll(filepath.Dir(f.path(name)), 0o700))
+	must(f.T, os.WriteFile(f.path(name), content, 0o600))
+	must(f.T, os.Chtimes(f.path(name), modified, modified))
 }
 
-// refresh lists and verifies the store. It returns the report, the names of the newest and the valid
+// refresh lists and verifies the store. It returns the status, the names of the newest and the valid
 // file, and the space-separated problem reasons.
 func (f *fixture) refresh() (r StoreStatus, newest, valid, problems string) {
 	f.Helper()
-	check(f.T, f.store.Refresh(f.Context()))
+	must(f.T, f.store.Refresh(f.Context()))
 	f.store.Verify(f.Context())
 
 	r = f.store.Status()
@@ -188,8 +188,8 @@ func (f *fixture) refresh() (r StoreStatus, newest, valid, problems string) {
 	return r, newest, valid, strings.TrimSpace(problems)
 }
 
-// want refreshes the store and stops the test unless the results are as given.
-func (f *fixture) want(newest, valid, problems string) StoreStatus {
+// refreshAndExpect refreshes the store and stops the test unless the results are as given.
+func (f *fixture) refreshAndExpect(newest, valid, problems string) StoreStatus {
 	f.Helper()
 
 	r, gotNewest, gotValid, gotProblems := f.refresh()
@@ -216,7 +216,7 @@ func TestContents(t *testing.T) {
 		f := newFixture(t, Config{ScratchDirectory: scratch})
 		f.write("a.db", content, time.Hour)
 
-		r := f.want("a.db", "a.db", "")
+		r := f.refreshAndExpect("a.db", "a.db", "")
 		v := r.Newest.Verification
 		if v == nil || v.Contents == nil {
 			t.Fatalf("%s: unexpected verification result %+v", name, v)
@@ -256,12 +256,12 @@ func TestChange(t *testing.T) {
 	event := record{revision: 3, key: "/registry/events/ci/a", version: 1}
 
 	f.write("monday.db", databaseOf(t, []record{pod}, 0, 0), time.Hour)
-	if r := f.want("monday.db", "monday.db", ""); r.Change != nil {
+	if r := f.refreshAndExpect("monday.db", "monday.db", ""); r.Change != nil {
 		t.Errorf("the first backup reports the change %+v", r.Change)
 	}
 
 	f.write("tuesday.db", databaseOf(t, []record{pod, event}, 0, 0), time.Minute)
-	r := f.want("tuesday.db", "tuesday.db", "")
+	r := f.refreshAndExpect("tuesday.db", "tuesday.db", "")
 	if r.Usage.Total().Keys != 2 || r.Change.Total().Keys != 1 {
 		t.Errorf("got usage %+v and change %+v, want 2 keys and 1 new key", r.Usage.Total(), r.Change.Total())
 	}
@@ -277,7 +277,7 @@ func TestPlainCopy(t *testing.T) {
 	database := good[:len(good)-sha256.Size]
 
 	for _, content := range [][]byte{database, gzipped(database)} {
-		check(t, os.WriteFile(path, content, 0o600))
+		must(t, os.WriteFile(path, content, 0o600))
 
 		v, err := VerifyFile(t.Context(), path, t.TempDir(), nil)
 		if err != nil || v.Valid() || v.Problem.Reason != ReasonNoChecksum || v.Contents == nil || v.Contents.Keys != 51 {
@@ -293,13 +293,13 @@ func TestWithoutScratch(t *testing.T) {
 	f := newFixture(t, Config{ScratchDirectory: directory})
 
 	f.write("a.db", gzipped(etcdSnapshot(t)), time.Hour)
-	if r := f.want("a.db", "", ReasonScratch); r.Unverified == nil || r.Newest.Invalid() {
-		t.Errorf("unexpected report %+v", r)
+	if r := f.refreshAndExpect("a.db", "", ReasonScratch); r.Unverified == nil || r.Newest.Invalid() {
+		t.Errorf("unexpected status %+v", r)
 	}
 
-	check(t, os.Mkdir(directory, 0o700))
-	f.now = f.now.Add(minRetryPause)
-	f.want("a.db", "a.db", "")
+	must(t, os.Mkdir(directory, 0o700))
+	f.now = f.now.Add(minBackoff)
+	f.refreshAndExpect("a.db", "a.db", "")
 
 	full := newScratch(directory)
 	defer full.Close()
@@ -318,8 +318,8 @@ func TestUnsupportedFormat(t *testing.T) {
 		f := newFixture(t, Config{})
 		f.write("a.db", []byte(content), time.Hour)
 
-		if r := f.want("a.db", "", ReasonFormat); r.Newest.Invalid() || r.Unverified != nil {
-			t.Errorf("unexpected report %+v", r)
+		if r := f.refreshAndExpect("a.db", "", ReasonFormat); r.Newest.Invalid() || r.Unverified != nil {
+			t.Errorf("unexpected status %+v", r)
 		}
 	}
 }
@@ -330,32 +330,32 @@ func TestInvalid(t *testing.T) {
 		content []byte
 		reason  string
 	}{
-		"empty":                  {content: nil, reason: ReasonEmpty},
-		"text":                   {content: bytes.Repeat([]byte("text"), 5000), reason: ReasonNotSnapshot},
-		"zeros":                  {content: gzipped(make([]byte, 1<<20)), reason: ReasonNotSnapshot},
-		"short":                  {content: good[:17], reason: ReasonNotSnapshot},
-		"only a header":          {content: good[:25], reason: ReasonTruncated},
-		"cut":                    {content: good[:len(good)/2+1], reason: ReasonTruncated},
-		"cut at a page":          {content: good[:8192], reason: ReasonTruncated},
-		"cut to a good size":     {content: good[:8192+32], reason: ReasonTruncated},
-		"cut in the sha256":      {content: good[:len(good)-1], reason: ReasonTruncated},
-		"without sha256":         {content: good[:len(good)-sha256.Size], reason: ReasonNoChecksum},
-		"flipped byte":           {content: flipped(good), reason: ReasonChecksum},
-		"flipped, in a zip":      {content: zipped(flipped(good)), reason: ReasonChecksum},
-		"cut before it was sent": {content: resealed(good[:len(good)-sha256.Size-4096]), reason: ReasonTruncated},
+		"empty":                         {content: nil, reason: ReasonEmpty},
+		"text":                          {content: bytes.Repeat([]byte("text"), 5000), reason: ReasonNotSnapshot},
+		"zeros":                         {content: gzipped(make([]byte, 1<<20)), reason: ReasonNotSnapshot},
+		"short":                         {content: good[:17], reason: ReasonNotSnapshot},
+		"only a header":                 {content: good[:25], reason: ReasonTruncated},
+		"truncated":                     {content: good[:len(good)/2+1], reason: ReasonTruncated},
+		"truncated at a page boundary":  {content: good[:8192], reason: ReasonTruncated},
+		"truncated to a plausible size": {content: good[:8192+32], reason: ReasonTruncated},
+		"truncated in the checksum":     {content: good[:len(good)-1], reason: ReasonTruncated},
+		"without sha256":                {content: good[:len(good)-sha256.Size], reason: ReasonNoChecksum},
+		"flipped byte":                  {content: withFlippedBit(good), reason: ReasonChecksum},
+		"flipped, in a zip":             {content: zipped(withFlippedBit(good)), reason: ReasonChecksum},
+		"truncated by the member":       {content: withChecksum(good[:len(good)-sha256.Size-4096]), reason: ReasonTruncated},
 		"first page zeroed": {
-			content: resealed(slices.Concat(make([]byte, 4096), good[4096:len(good)-sha256.Size])),
+			content: withChecksum(slices.Concat(make([]byte, 4096), good[4096:len(good)-sha256.Size])),
 			reason:  ReasonDamaged,
 		},
-		"odd size": {content: resealed(good[:len(good)-31]), reason: ReasonTruncated},
+		"odd size": {content: withChecksum(good[:len(good)-31]), reason: ReasonTruncated},
 		"damaged, in a zip": {
-			content: zipped(resealed(slices.Concat(good[:8192], make([]byte, len(good)-8192-32)))),
+			content: zipped(withChecksum(slices.Concat(good[:8192], make([]byte, len(good)-8192-32)))),
 			reason:  ReasonDamaged,
 		},
-		"cut gzip":     {content: gzipped(good)[:1000], reason: ReasonDecompress},
-		"cut zstd":     {content: zstandard(good)[:1000], reason: ReasonDecompress},
-		"cut zip":      {content: zipped(good)[:1000], reason: ReasonDecompress},
-		"damaged gzip": {content: flipped(gzipped(good)), reason: ReasonDecompress},
+		"truncated gzip": {content: gzipped(good)[:1000], reason: ReasonDecompress},
+		"truncated zstd": {content: zstandard(good)[:1000], reason: ReasonDecompress},
+		"truncated zip":  {content: zipped(good)[:1000], reason: ReasonDecompress},
+		"damaged gzip":   {content: withFlippedBit(gzipped(good)), reason: ReasonDecompress},
 	}
 
 	for name, c := range tests {
@@ -364,7 +364,7 @@ func TestInvalid(t *testing.T) {
 			f.write("old.db", good, 2*time.Hour)
 			f.write("new.db", c.content, time.Hour)
 
-			f.want("new.db", "old.db", c.reason)
+			f.refreshAndExpect("new.db", "old.db", c.reason)
 			if !strings.Contains(f.log.String(), `msg="snapshot verification failed" file=new.db reason=`+c.reason) {
 				t.Errorf("the failure was not logged: %s", f.log.String())
 			}
@@ -372,30 +372,30 @@ func TestInvalid(t *testing.T) {
 	}
 }
 
-// TestGrowing checks that the previous backup counts while a file is being written, and that the file
+// TestGrowing checks that the previous backup is reported while a file is being written, and that the file
 // is verified once it is complete.
 func TestGrowing(t *testing.T) {
 	f := newFixture(t, Config{})
 	good := etcdSnapshot(t)
 	f.write("old.db", good, time.Hour)
-	f.want("old.db", "old.db", "")
+	f.refreshAndExpect("old.db", "old.db", "")
 
 	reserved := make([]byte, len(good)) // as written by a tool that preallocates the space
 	copy(reserved, good[:9000])
 	for _, content := range [][]byte{nil, good[:1000], good[:4096], good[:8192+32], reserved} {
 		f.write("new.db", content, 0)
-		f.want("old.db", "old.db", "")
+		f.refreshAndExpect("old.db", "old.db", "")
 		f.now = f.now.Add(9 * time.Second)
-		f.want("old.db", "old.db", "")
+		f.refreshAndExpect("old.db", "old.db", "")
 	}
 
 	f.write("new.db", good, 0)
-	f.want("new.db", "new.db", "")
+	f.refreshAndExpect("new.db", "new.db", "")
 
 	f.write("newer.db", good[:4096], 0)
-	f.want("new.db", "new.db", "")
+	f.refreshAndExpect("new.db", "new.db", "")
 	f.now = f.now.Add(settleTime)
-	f.want("newer.db", "new.db", ReasonTruncated) // the copy never finished
+	f.refreshAndExpect("newer.db", "new.db", ReasonTruncated) // the copy never finished
 }
 
 // TestLeftovers checks that temporary files left by a killed process do not count as backups.
@@ -410,14 +410,14 @@ func TestLeftovers(t *testing.T) {
 			f.write(name, etcdSnapshot(t)[:4096], time.Hour)
 		}
 
-		r := f.want("", "", ReasonNoMatch)
+		r := f.refreshAndExpect("", "", ReasonNoMatch)
 		problems := fmt.Sprint(r.Problems)
 		if r.Files != 0 || !strings.Contains(problems, "7 files, but no complete snapshot that matches") {
 			t.Errorf("got %d files and problems %s", r.Files, problems)
 		}
 
 		f.write("a.db", etcdSnapshot(t), 2*time.Hour)
-		f.want("a.db", "a.db", "")
+		f.refreshAndExpect("a.db", "a.db", "")
 	}
 }
 
@@ -438,13 +438,13 @@ func TestOtherNames(t *testing.T) {
 		f.write("notes.txt", []byte("text"), time.Minute)
 		f.write("certificates.tar.gz", gzipped([]byte("pki")), time.Minute)
 		f.write(name, content, time.Hour)
-		if r := f.want(name, name, ""); r.Files != 1 {
+		if r := f.refreshAndExpect(name, name, ""); r.Files != 1 {
 			t.Errorf("%s: got %d files, want 1", name, r.Files)
 		}
 
 		f = newFixture(t, Config{Pattern: "prod-*.db"})
 		f.write(name, content, time.Hour)
-		r := f.want("", "", ReasonNoMatch)
+		r := f.refreshAndExpect("", "", ReasonNoMatch)
 		if !strings.Contains(fmt.Sprint(r.Problems), "1 file, but no complete snapshot that matches prod-*.db") {
 			t.Errorf("%s: unexpected problems %v", name, r.Problems)
 		}
@@ -458,7 +458,7 @@ func TestOddEntries(t *testing.T) {
 	f.write("good.db", good, time.Hour)
 	f.write("future.db", good, -time.Hour)
 
-	check(t,
+	must(t,
 		syscall.Mkfifo(f.path("fifo.db"), 0o600),
 		os.Mkdir(f.path("dir.db"), 0o700),
 		os.Mkdir(f.path("lost+found"), 0o700),
@@ -483,37 +483,37 @@ func TestLinks(t *testing.T) {
 	outside.write("a.db", etcdSnapshot(t), time.Hour)
 
 	f := newFixture(t, Config{})
-	check(t, os.Symlink(outside.path("a.db"), f.path("a.db")))
-	if r := f.want("", "", ReasonLink); !r.Partial() {
+	must(t, os.Symlink(outside.path("a.db"), f.path("a.db")))
+	if r := f.refreshAndExpect("", "", ReasonLink); !r.Partial() {
 		t.Error("the store is reported as empty")
 	}
 
 	f = newFixture(t, Config{Path: "/*/*.db", Glob: true})
-	check(t, os.Symlink(outside.dir, f.path("node1")))
-	f.want("", "", ReasonLink)
+	must(t, os.Symlink(outside.dir, f.path("node1")))
+	f.refreshAndExpect("", "", ReasonLink)
 
 	f = newFixture(t, Config{})
 	f.write("..data/a.db", etcdSnapshot(t), time.Hour)
-	check(t, os.Symlink("..data/a.db", f.path("a.db")))
-	f.want("a.db", "a.db", "")
+	must(t, os.Symlink("..data/a.db", f.path("a.db")))
+	f.refreshAndExpect("a.db", "a.db", "")
 
 	// The file is replaced with a symlink between the listing and the read.
 	f = newFixture(t, Config{})
 	f.write("a.db", etcdSnapshot(t), time.Hour)
-	check(t, f.store.Refresh(t.Context()))
-	check(t, os.Remove(f.path("a.db")), os.Symlink(outside.path("a.db"), f.path("a.db")))
+	must(t, f.store.Refresh(t.Context()))
+	must(t, os.Remove(f.path("a.db")), os.Symlink(outside.path("a.db"), f.path("a.db")))
 	if f.store.Verify(t.Context()) {
 		t.Error("a file outside of the store was read")
 	}
 
 	// The configured path itself may be a symlink.
 	f = newFixture(t, Config{Path: "/store"})
-	check(t, os.Symlink(outside.dir, f.path("store")))
-	f.want("a.db", "a.db", "")
+	must(t, os.Symlink(outside.dir, f.path("store")))
+	f.refreshAndExpect("a.db", "a.db", "")
 }
 
-// TestKinds checks that a backup whose name does not match *.db is found behind any number of other
-// files, and that a damaged backup in the same series is not overlooked.
+// TestKinds checks that a backup whose name does not match *.db is found even if many other
+// files are newer, and that a damaged backup in the same series is not overlooked.
 func TestKinds(t *testing.T) {
 	f := newFixture(t, Config{})
 	for i := range 3 * maxOlderSniffed {
@@ -524,7 +524,7 @@ func TestKinds(t *testing.T) {
 	f.write("etcd-snapshot-9", etcdSnapshot(t), 2*time.Hour)
 	f.write("etcd-snapshot-10", nil, time.Hour)
 
-	if r := f.want("etcd-snapshot-10", "etcd-snapshot-9", ReasonEmpty); r.Files != 3 {
+	if r := f.refreshAndExpect("etcd-snapshot-10", "etcd-snapshot-9", ReasonEmpty); r.Files != 3 {
 		t.Errorf("got %d files, want 3", r.Files)
 	}
 }
@@ -551,12 +551,12 @@ func TestPlaces(t *testing.T) {
 		f := newFixture(t, c.cfg)
 		f.write(c.file, good, time.Hour)
 
-		f.want(c.newest, c.newest, "")
+		f.refreshAndExpect(c.newest, c.newest, "")
 	}
 
 	f := newFixture(t, Config{Pattern: "./*.db"})
 	f.write("other/a.db", good, time.Hour)
-	f.want("", "", ReasonNoMatch)
+	f.refreshAndExpect("", "", ReasonNoMatch)
 
 	for _, cfg := range []Config{{Path: "/missing"}, {Path: "/missing/*.db", Glob: true}} {
 		f := newFixture(t, cfg)
@@ -592,7 +592,7 @@ func TestTimeFromName(t *testing.T) {
 	f.now = want.Add(time.Hour)
 	f.write("etcd.db", etcdSnapshot(t), 0)
 
-	r := f.want("etcd-20261123.db", "etcd-20261123.db", ReasonNameTime)
+	r := f.refreshAndExpect("etcd-20261123.db", "etcd-20261123.db", ReasonNameTime)
 	if midnight := want.Truncate(24 * time.Hour); !r.Newest.Time.Equal(midnight) {
 		t.Errorf("got time %v, want %v", r.Newest.Time, midnight)
 	}
@@ -608,10 +608,10 @@ func TestTimeZone(t *testing.T) {
 		r, _, _, _ := f.refresh()
 		isRecent := r.Valid != nil && f.now.Sub(r.Valid.Time) == 5*time.Minute
 		if valid && !isRecent {
-			t.Errorf("%s: unexpected report %+v", zone, r)
+			t.Errorf("%s: unexpected status %+v", zone, r)
 		}
 		if !valid && !strings.Contains(fmt.Sprint(r.Problems), "check time_zone") {
-			t.Errorf("%s: problems %v", zone, r.Problems)
+			t.Errorf("%s: got problems %v, want a hint to check time_zone", zone, r.Problems)
 		}
 	}
 }
@@ -621,7 +621,7 @@ func TestPassingFailure(t *testing.T) {
 	f := newFixture(t, Config{})
 	f.write("a.db", etcdSnapshot(t), time.Hour)
 
-	check(t, f.store.Refresh(t.Context()), os.Rename(f.path("a.db"), f.path("b")))
+	must(t, f.store.Refresh(t.Context()), os.Rename(f.path("a.db"), f.path("b")))
 	f.store.Verify(t.Context())
 
 	r := f.store.Status()
@@ -629,9 +629,9 @@ func TestPassingFailure(t *testing.T) {
 		t.Errorf("got newest %+v, problems %v", r.Newest, r.Problems)
 	}
 
-	check(t, os.Rename(f.path("b"), f.path("a.db")))
-	f.now = f.now.Add(minRetryPause)
-	f.want("a.db", "a.db", "")
+	must(t, os.Rename(f.path("b"), f.path("a.db")))
+	f.now = f.now.Add(minBackoff)
+	f.refreshAndExpect("a.db", "a.db", "")
 }
 
 // TestChangedWhileRead checks that there is no result for a file that changes after its checksum has
@@ -648,13 +648,13 @@ func TestChangedWhileRead(t *testing.T) {
 	for name, change := range changes {
 		path := filepath.Join(t.TempDir(), "a.db")
 		past := time.Now().Add(-time.Hour)
-		check(t, os.WriteFile(path, good, 0o600), os.Chtimes(path, past, past))
+		must(t, os.WriteFile(path, good, 0o600), os.Chtimes(path, past, past))
 
 		changed := false
 		v, err := VerifyFile(t.Context(), path, "", func(read int64) {
 			if read == int64(len(good)) && !changed {
 				changed = true
-				check(t, change(path))
+				must(t, change(path))
 			}
 		})
 
@@ -668,7 +668,7 @@ func TestChangedWhileRead(t *testing.T) {
 func TestMemory(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "a.db.gz")
 	padding := bytes.Repeat(gzipped(make([]byte, 1<<20)), 300)
-	check(t, os.WriteFile(path, slices.Concat(gzipped(etcdSnapshot(t)), padding), 0o600))
+	must(t, os.WriteFile(path, slices.Concat(gzipped(etcdSnapshot(t)), padding), 0o600))
 
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
@@ -706,7 +706,7 @@ func newObjectStore(t *testing.T, objects bucketReader, prefix string) *Store {
 		Config: []byte("{bucket: b, endpoint: s3.invalid, access_key: a, secret_key: s}"),
 	}
 	s, err := New(Config{Pattern: DefaultPattern, Verify: true, ObjStore: s3}, slog.New(slog.DiscardHandler))
-	check(t, err)
+	must(t, err)
 
 	s.bucket.reader = objects
 	return s
@@ -725,7 +725,7 @@ func TestLimit(t *testing.T) {
 		var stores sync.WaitGroup
 		for i := range began {
 			objects := &faultyBucket{InMemBucket: objstore.NewInMemBucket()}
-			check(t, objects.Upload(t.Context(), "a.db", bytes.NewReader(snapshot)))
+			must(t, objects.Upload(t.Context(), "a.db", bytes.NewReader(snapshot)))
 			objects.get = func(ctx context.Context, content io.Reader) (io.Reader, error) {
 				began[i] = time.Since(start)
 				if i == 0 {
@@ -737,11 +737,11 @@ func TestLimit(t *testing.T) {
 
 			s := newObjectStore(t, objects, "")
 			s.Limit = turns
-			check(t, s.Refresh(t.Context()))
+			must(t, s.Refresh(t.Context()))
 
 			stores.Go(func() {
 				if valid := s.Verify(t.Context()); valid != (i > 0) {
-					t.Errorf("store %d: valid is %t", i, valid)
+					t.Errorf("store %d: Verify returned %t, want %t", i, valid, !valid)
 				}
 			})
 			synctest.Wait()
@@ -749,7 +749,7 @@ func TestLimit(t *testing.T) {
 
 		stores.Wait()
 		if began[1] != maxReadStall || began[2].Round(time.Second) != maxReadStall+readTime {
-			t.Errorf("the reads began after %v", began)
+			t.Errorf("the reads began after %v, want 0s, %v and %v", began, maxReadStall, maxReadStall+readTime)
 		}
 	})
 }
@@ -769,7 +769,7 @@ func (r slowReader) Read(p []byte) (int, error) {
 func TestFaultyDownloads(t *testing.T) {
 	faults := map[string]func(context.Context, io.Reader) (io.Reader, error){
 		"denied": func(context.Context, io.Reader) (io.Reader, error) { return nil, errors.New("access denied") },
-		"breaks off": func(_ context.Context, content io.Reader) (io.Reader, error) {
+		"interrupted": func(_ context.Context, content io.Reader) (io.Reader, error) {
 			return io.MultiReader(io.LimitReader(content, 20_000), iotest.ErrReader(io.ErrUnexpectedEOF)), nil
 		},
 		"hangs": func(ctx context.Context, _ io.Reader) (io.Reader, error) {
@@ -783,27 +783,27 @@ func TestFaultyDownloads(t *testing.T) {
 			t.Run(fault+" "+name, func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					objects := &faultyBucket{InMemBucket: objstore.NewInMemBucket(), get: get}
-					check(t, objects.Upload(t.Context(), "prod/"+name, bytes.NewReader(etcdSnapshot(t))))
-					check(t, objects.Upload(t.Context(), "production/b.db", strings.NewReader("under another prefix")))
+					must(t, objects.Upload(t.Context(), "prod/"+name, bytes.NewReader(etcdSnapshot(t))))
+					must(t, objects.Upload(t.Context(), "production/b.db", strings.NewReader("under another prefix")))
 
 					s := newObjectStore(t, objects, "/prod/")
 
-					_ = s.Refresh(t.Context()) // the error is checked in the report
+					_ = s.Refresh(t.Context()) // the error is checked in the status
 					s.Verify(t.Context())
 					r := s.Status()
 					isVerified := r.Newest != nil && r.Newest.Verification != nil
 					isDown := r.Err != nil
 					wantDown := fault == "hangs"
 					if isVerified || !r.Partial() || r.Unverified != nil || isDown != wantDown {
-						t.Errorf("unexpected report %+v", r)
+						t.Errorf("unexpected status %+v", r)
 					}
 
-					time.Sleep(minRetryPause)
+					time.Sleep(minBackoff)
 					objects.get = nil
-					check(t, s.Refresh(t.Context()))
+					must(t, s.Refresh(t.Context()))
 					s.Verify(t.Context())
 					if r := s.Status(); r.Valid == nil || r.Files != 1 || r.Partial() {
-						t.Errorf("unexpected report after the retry: %+v", r)
+						t.Errorf("unexpected status after the retry: %+v", r)
 					}
 				})
 			})
@@ -848,7 +848,7 @@ func TestGCS(t *testing.T) {
 	defer server.Close()
 
 	private, err := rsa.GenerateKey(rand.Reader, 2048)
-	check(t, err)
+	must(t, err)
 	keyPEM := pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(private)})
 	account, err := json.Marshal(map[string]string{
 		"type":         "service_account",
@@ -856,16 +856,16 @@ func TestGCS(t *testing.T) {
 		"token_uri":    server.URL + "/token",
 		"private_key":  string(keyPEM),
 	})
-	check(t, err)
+	must(t, err)
 
 	settings, err := yaml.Marshal(map[string]string{"bucket": "etcd", "service_account": string(account)})
-	check(t, err)
+	must(t, err)
 	g, err := newGCS(settings)
-	check(t, err)
+	must(t, err)
 	g.options = append(g.options, option.WithEndpoint(server.URL+"/storage/v1/"))
 
 	b, err := newBucket(config.ObjStore{Type: "GCS", Prefix: "prod", Config: []byte("bucket: etcd")})
-	check(t, err)
+	must(t, err)
 	b.reader = g
 
 	files, err := b.list(t.Context(), func() {})
@@ -878,7 +878,7 @@ func TestGCS(t *testing.T) {
 	}
 
 	content, err := b.get(t.Context(), "a b.db")
-	check(t, err)
+	must(t, err)
 	defer content.Close()
 	if text, err := io.ReadAll(content); string(text) != "hello" || err != nil {
 		t.Errorf("got content %q, %v", text, err)
@@ -932,12 +932,12 @@ func TestDrill(t *testing.T) {
 	}
 
 	want := DrillResult{Success: true, Time: time.Unix(1_800_000_000, 0).UTC(), Keys: 3}
-	check(t, WriteDrillResult(name, want))
+	must(t, WriteDrillResult(name, want))
 	if got, err := ReadDrillResult(name); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v; want %+v", got, err, want)
 	}
 
-	check(t, WriteDrillResult(name, DrillResult{}))
+	must(t, WriteDrillResult(name, DrillResult{}))
 	if _, err := ReadDrillResult(name); err == nil {
 		t.Error("a result without a time was accepted")
 	}

@@ -56,7 +56,10 @@ func newBucket(o config.ObjStore) (*bucket, error) {
 		b.Prefix += "/"
 	}
 
-	return b, b.configure()
+	if err := b.configure(); err != nil {
+		return nil, err
+	}
+	return b, nil
 }
 
 func (b *bucket) String() string {
@@ -101,9 +104,10 @@ func (b *bucket) loadConfigFile() (provider string, settings []byte, err error) 
 		Config yaml.Node `yaml:"config"`
 		Prefix string    `yaml:"prefix"`
 	}
-	if err = decodeStrict(data, &file); err == nil {
-		settings, err = yaml.Marshal(&file.Config)
+	if err := decodeStrict(data, &file); err != nil {
+		return "", nil, fmt.Errorf("%s: %w", b.ConfigFile, redact(err))
 	}
+	settings, err = yaml.Marshal(&file.Config)
 	if err != nil {
 		return "", nil, fmt.Errorf("%s: %w", b.ConfigFile, redact(err))
 	}
@@ -151,8 +155,10 @@ func (b *bucket) open() (bucketReader, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
-	err := b.configure()
-	return b.reader, err
+	if err := b.configure(); err != nil {
+		return nil, err
+	}
+	return b.reader, nil
 }
 
 // list returns all objects below the prefix. It calls progress once per object.
@@ -227,14 +233,14 @@ func decodeStrict(data []byte, into any) error {
 	return d.Decode(into)
 }
 
-// secrets matches the parts of client library errors that may contain credentials: values quoted in
+// secretPattern matches the parts of client library errors that may contain credentials: values quoted in
 // YAML errors, the text after an unknown field name (from key:value without a space), and the query
 // strings of signed URLs.
-var secrets = regexp.MustCompile("`[^`]*`|(field [a-z_]*)[^\\s]*|\\?[^\\s\"]+")
+var secretPattern = regexp.MustCompile("`[^`]*`|(field [a-z_]*)[^\\s]*|\\?[^\\s\"]+")
 
 // redact returns a client library error as a single line without secrets.
 func redact(err error) error {
-	text := strings.Join(strings.Fields(secrets.ReplaceAllString(err.Error(), "$1")), " ")
+	text := strings.Join(strings.Fields(secretPattern.ReplaceAllString(err.Error(), "$1")), " ")
 	text = strings.ToValidUTF8(text[:min(len(text), maxErrorLength)], "")
 
 	for _, known := range []error{context.Canceled, context.DeadlineExceeded} {

@@ -24,11 +24,11 @@ const (
 
 	// maxFormerMembers limits how many removed members the history remembers.
 	maxFormerMembers = 100
-	// clockError is the tolerated clock difference between a store and this host.
-	clockError = 5 * time.Second
-	// usualDelay is how long saving and uploading a snapshot may take. If a file appears later than
-	// that, its DataTime is moved back.
-	usualDelay = time.Minute
+	// clockTolerance is the tolerated clock difference between a store and this host.
+	clockTolerance = 5 * time.Second
+	// maxUploadDelay is how long saving and uploading a snapshot may take. If a file is written
+	// more than this long after its data became outdated, DataTime is set to when the data became outdated.
+	maxUploadDelay = time.Minute
 )
 
 // Comparison describes how well a snapshot matches its cluster. A condition is False only if the
@@ -42,9 +42,9 @@ type Comparison struct {
 	DataTime time.Time
 }
 
-// keeping returns c merged with the findings of an earlier comparison whose evidence is gone.
-// Restoring the cluster does not turn a bad backup into a good one.
-func (c Comparison) keeping(earlier Comparison) Comparison {
+// withEarlierFindings returns c merged with the negative findings of an earlier comparison. Restoring
+// the cluster resets the history that they were based on, but does not turn a bad backup into a good one.
+func (c Comparison) withEarlierFindings(earlier Comparison) Comparison {
 	if c.SameCluster.Status == etcd.Unknown && earlier.SameCluster.Status == etcd.False {
 		c.SameCluster = earlier.SameCluster
 	}
@@ -60,12 +60,12 @@ func (c Comparison) keeping(earlier Comparison) Comparison {
 
 // history records what has been observed about the cluster that a store belongs to.
 type history struct {
-	last   *etcd.Observation // latest observation in which a member served a linearizable read
-	former []etcd.Member     // members that have left the cluster, oldest first
+	last          *etcd.Observation // latest observation in which a member served a linearizable read
+	formerMembers []etcd.Member     // members that have left the cluster, oldest first
 
 	// These fields are reset after a restore.
-	since   map[uint64]time.Time // earliest time at which each member was known to be running, by ID
-	samples []sample             // oldest first
+	runningSince map[uint64]time.Time // earliest time at which each member was known to be running, by ID
+	samples      []sample             // oldest first
 }
 
 // sample is the cluster revision at a point in time.
@@ -88,59 +88,59 @@ func (s *Store) Observe(o *etcd.Observation) {
 	s.history.add(o, historyIntervals*s.Config.Interval)
 }
 
-// add records an observation. Samples are retained for the duration keep.
-func (h *history) add(o *etcd.Observation, keep time.Duration) {
+// add records an observation. Samples older than retention may be dropped.
+func (h *history) add(o *etcd.Observation, retention time.Duration) {
 	last := cmp.Or(h.last, o)
 	if o.At.Before(last.At) { // a newer observation finished first
 		if o.ClusterID == last.ClusterID {
-			h.addStarts(o)
+			h.recordStartTimes(o)
 		}
 		return
 	}
 
 	for _, m := range last.Members {
 		if _, stays := o.Member(m.ID); !stays {
-			h.former = append(h.former, m.Member)
-			delete(h.since, m.ID)
+			h.formerMembers = append(h.formerMembers, m.Member)
+			delete(h.runningSince, m.ID)
 		}
 	}
-	h.former = h.former[max(0, len(h.former)-maxFormerMembers):]
+	h.formerMembers = h.formerMembers[max(0, len(h.formerMembers)-maxFormerMembers):]
 
 	// Round(0) strips the monotonic clock reading.
 	clockStep := o.At.Round(0).Sub(last.At.Round(0)) - o.At.Sub(last.At)
 	restored := o.ClusterID != last.ClusterID || o.Revision() < last.Revision()
-	if h.last == nil || restored || clockStep.Abs() > clockError {
-		h.since = map[uint64]time.Time{}
+	if h.last == nil || restored || clockStep.Abs() > clockTolerance {
+		h.runningSince = map[uint64]time.Time{}
 		h.samples = nil
 	}
 
 	h.last = o
-	h.addStarts(o)
-	h.addSample(sample{at: o.At.Add(o.Took), revision: o.Revision()}, keep)
+	h.recordStartTimes(o)
+	h.addSample(sample{at: o.At.Add(o.Took), revision: o.Revision()}, retention)
 }
 
-// addStarts records since when each healthy voter has been running.
-func (h *history) addStarts(o *etcd.Observation) {
+// recordStartTimes records the earliest time at which each healthy voter is known to have been running.
+func (h *history) recordStartTimes(o *etcd.Observation) {
 	for _, m := range o.HealthyVoters() {
 		if !m.Process.Started.IsZero() {
-			h.since[m.ID] = m.Process.Started.Add(-m.Process.SkewMin)
-		} else if h.since[m.ID].IsZero() {
-			h.since[m.ID] = o.At
+			h.runningSince[m.ID] = m.Process.Started.Add(-m.Process.SkewMin)
+		} else if h.runningSince[m.ID].IsZero() {
+			h.runningSince[m.ID] = o.At
 		}
 	}
 }
 
 // addSample appends a sample. If the history is full, it drops the oldest sample if that has expired,
-// or else the sample whose neighbors are closest together. Dropping samples can hide a
-// contradiction, but cannot cause one.
-func (h *history) addSample(s sample, keep time.Duration) {
+// or else the sample whose neighbors are closest together. With fewer samples, an outdated
+// snapshot may go unnoticed, but a current one is never reported as outdated.
+func (h *history) addSample(s sample, retention time.Duration) {
 	h.samples = append(h.samples, s)
 	if len(h.samples) <= maxSamples {
 		return
 	}
 
 	drop := 0
-	if s.at.Sub(h.samples[1].at) < keep {
+	if s.at.Sub(h.samples[1].at) < retention {
 		gap := func(i int) time.Duration { return h.samples[i+1].at.Sub(h.samples[i-1].at) }
 		drop = 1
 		for i := 2; i < len(h.samples)-1; i++ {
@@ -152,7 +152,7 @@ func (h *history) addSample(s sample, keep time.Duration) {
 	h.samples = slices.Delete(h.samples, drop, drop+1)
 }
 
-// compare compares a valid snapshot with the cluster. interval is the expected time between backups.
+// compare checks a valid snapshot against the history of the cluster. interval is the expected time between backups.
 func (h *history) compare(f File, interval time.Duration) Comparison {
 	unknown := etcd.Condition{Reason: "no member with a quorum has responded"}
 	c := Comparison{SameCluster: unknown, Current: unknown, DataTime: f.Time}
@@ -177,12 +177,12 @@ func (h *history) compare(f File, interval time.Duration) Comparison {
 	if next < len(h.samples) {
 		lag = f.Time.Sub(h.samples[next].at)
 	}
-	if lag > min(usualDelay, interval) {
+	if lag > min(maxUploadDelay, interval) {
 		c.DataTime = h.samples[next].at
 	}
 
 	switch {
-	case lag > max(interval, clockError):
+	case lag > max(interval, clockTolerance):
 		c.Current = contradiction("the snapshot has revision %d, but the cluster had already reached revision %d "+
 			"%s before the file was written: check whether the backup job copies an old file, "+
 			"or connects to a partitioned member or another cluster",
@@ -213,8 +213,8 @@ func (h *history) sameCluster(f File) etcd.Condition {
 	for _, m := range h.last.Members {
 		current = append(current, m.Member)
 	}
-	sharesID := overlap(contents.Members, current, sameID) || hasFounders(contents, h.last.ClusterID)
-	resembles := overlap(contents.Members, slices.Concat(current, h.former), similar)
+	sharesID := anyMatch(contents.Members, current, sameID) || containsInitialMembers(contents, h.last.ClusterID)
+	resembles := anyMatch(contents.Members, slices.Concat(current, h.formerMembers), mayBeSameMember)
 	isAhead := contents.StartRevision > h.last.Revision() && h.last.At.After(f.Verification.At)
 
 	mayBeRestored := !h.hasRunSince(f.Time)
@@ -224,7 +224,7 @@ func (h *history) sameCluster(f File) etcd.Condition {
 	case !sharesID && !mayBePredecessor:
 		return contradiction("none of the snapshot's members, %s, belongs to this cluster: "+
 			"check the backup job's endpoint, or take a new backup if the cluster was restored",
-			describe(contents.Members))
+			formatMembers(contents.Members))
 	case !sharesID:
 		return etcd.Condition{Reason: "the snapshot has different member IDs, so the cluster may have been restored since"}
 	case isAhead && !mayBeRestored:
@@ -239,8 +239,8 @@ func (h *history) sameCluster(f File) etcd.Condition {
 // hasRunSince reports whether any member has been running since before t, which rules out a restore
 // after t.
 func (h *history) hasRunSince(t time.Time) bool {
-	for _, since := range h.since {
-		if t.Sub(since) > clockError {
+	for _, since := range h.runningSince {
+		if t.Sub(since) > clockTolerance {
 			return true
 		}
 	}
@@ -249,18 +249,18 @@ func (h *history) hasRunSince(t time.Time) bool {
 
 func sameID(a, b etcd.Member) bool { return a.ID == b.ID }
 
-// similar reports whether two members have an ID, a name or a peer URL in common.
-func similar(a, b etcd.Member) bool {
+// mayBeSameMember reports whether two members have an ID, a name or a peer URL in common.
+func mayBeSameMember(a, b etcd.Member) bool {
 	sameName := a.Name != "" && a.Name == b.Name
 	sharesURL := slices.ContainsFunc(a.PeerURLs, func(url string) bool { return slices.Contains(b.PeerURLs, url) })
 	return sameID(a, b) || sameName || sharesURL
 }
 
-// hasFounders reports whether the initial members of a cluster are among the current and removed
+// containsInitialMembers reports whether the initial members of a cluster are among the current and removed
 // members in a snapshot. This identifies a cluster even after all of its members have been replaced,
 // because the cluster ID is the first 8 bytes of the SHA-1 of the initial members' sorted IDs (see
 // RaftCluster.genID in etcd).
-func hasFounders(c *Contents, clusterID uint64) bool {
+func containsInitialMembers(c *Contents, clusterID uint64) bool {
 	ids := slices.Clone(c.RemovedMembers)
 	for _, m := range c.Members {
 		ids = append(ids, m.ID)
@@ -268,24 +268,24 @@ func hasFounders(c *Contents, clusterID uint64) bool {
 	slices.Sort(ids)
 
 	// These limits keep the search below about 5,000 hashes.
-	maxFounders := 1
+	maxInitialMembers := 1
 	switch {
 	case len(ids) <= 15:
-		maxFounders = 5
+		maxInitialMembers = 5
 	case len(ids) <= 30:
-		maxFounders = 3
+		maxInitialMembers = 3
 	}
 
-	var search func(founders []byte, rest []uint64) bool
-	search = func(founders []byte, rest []uint64) bool {
+	var search func(initialIDs []byte, rest []uint64) bool
+	search = func(initialIDs []byte, rest []uint64) bool {
 		for i, id := range rest {
-			chosen := binary.BigEndian.AppendUint64(founders, id)
+			chosen := binary.BigEndian.AppendUint64(initialIDs, id)
 			sum := sha1.Sum(chosen) //nolint:gosec // must match etcd
 			if binary.BigEndian.Uint64(sum[:]) == clusterID {
 				return true
 			}
 
-			mayAddMore := len(chosen) < 8*maxFounders
+			mayAddMore := len(chosen) < 8*maxInitialMembers
 			if mayAddMore && search(chosen, rest[i+1:]) {
 				return true
 			}
@@ -295,15 +295,15 @@ func hasFounders(c *Contents, clusterID uint64) bool {
 	return search(nil, ids)
 }
 
-// overlap reports whether any member of the first list equals a member of the second.
-func overlap(these, those []etcd.Member, equal func(a, b etcd.Member) bool) bool {
-	return slices.ContainsFunc(these, func(a etcd.Member) bool {
-		return slices.ContainsFunc(those, func(b etcd.Member) bool { return equal(a, b) })
+// anyMatch reports whether any member of the first list matches a member of the second.
+func anyMatch(first, second []etcd.Member, equal func(a, b etcd.Member) bool) bool {
+	return slices.ContainsFunc(first, func(a etcd.Member) bool {
+		return slices.ContainsFunc(second, func(b etcd.Member) bool { return equal(a, b) })
 	})
 }
 
-// describe formats the names and peer URLs of members for an error message.
-func describe(members []etcd.Member) string {
+// formatMembers formats the names and peer URLs of members for an error message.
+func formatMembers(members []etcd.Member) string {
 	var all []string
 	for _, m := range members {
 		all = append(all, fmt.Sprintf("%s (%s)", cmp.Or(m.Name, etcd.FormatID(m.ID)), strings.Join(m.PeerURLs, " ")))

@@ -22,25 +22,25 @@ var (
 	unrelated = member(4, "x", "10.0.2.1:2380")
 )
 
-// sighting is an observation of a single-member cluster.
-type sighting struct {
+// observation describes the state of a single-member cluster at one point in time.
+type observation struct {
 	ago      time.Duration
 	member   etcd.Member
 	revision int64
-	running  time.Duration // uptime according to the member's /metrics, or 0 if unknown
+	uptime   time.Duration // according to the member's /metrics, or 0 if unknown
 }
 
-func (f *fixture) observe(s sighting) {
-	answers := etcd.EndpointState{Endpoint: etcd.Endpoint{URL: "https://client"}, Status: etcd.Status{Revision: s.revision}}
+func (f *fixture) observe(s observation) {
+	endpoint := etcd.EndpointState{Endpoint: etcd.Endpoint{URL: "https://client"}, Status: etcd.Status{Revision: s.revision}}
 	at := f.now.Add(-s.ago)
-	if s.running > 0 {
-		answers.Process.Started = at.Add(-s.running)
+	if s.uptime > 0 {
+		endpoint.Process.Started = at.Add(-s.uptime)
 	}
 
 	f.store.Observe(&etcd.Observation{
 		At:        at,
 		ClusterID: s.member.ID,
-		Members:   []etcd.MemberState{{Member: s.member, EndpointState: answers}},
+		Members:   []etcd.MemberState{{Member: s.member, EndpointState: endpoint}},
 	})
 }
 
@@ -51,95 +51,95 @@ func TestComparison(t *testing.T) {
 	const later = -time.Minute // after the verification
 
 	tests := map[string]struct {
-		sightings []sighting
-		same      etcd.ConditionStatus
-		current   etcd.ConditionStatus
-		dataAge   time.Duration // defaults to the age of the file
+		observations    []observation
+		wantSameCluster etcd.ConditionStatus
+		wantCurrent     etcd.ConditionStatus
+		wantDataAge     time.Duration // defaults to the age of the file
 	}{
 		"no observation": {},
 		"busy": {
-			sightings: []sighting{
+			observations: []observation{
 				{ago: 2 * hour, member: original, revision: 50},
 				{ago: later, member: original, revision: 200},
 			},
-			same:    etcd.True,
-			current: etcd.True,
+			wantSameCluster: etcd.True,
+			wantCurrent:     etcd.True,
 		},
 		"idle for days": {
-			sightings: []sighting{
+			observations: []observation{
 				{ago: 70 * hour, member: original, revision: 100},
 				{ago: later, member: original, revision: 100},
 			},
-			same:    etcd.True,
-			current: etcd.True,
+			wantSameCluster: etcd.True,
+			wantCurrent:     etcd.True,
 		},
 		"exporter started after the backup": {
-			sightings: []sighting{{ago: later, member: original, revision: 1e6}},
-			same:      etcd.True,
+			observations:    []observation{{ago: later, member: original, revision: 1e6}},
+			wantSameCluster: etcd.True,
 		},
 		"uploaded two hours late": {
-			sightings: []sighting{
+			observations: []observation{
 				{ago: 4 * hour, member: original, revision: 50},
 				{ago: 3 * hour, member: original, revision: 101},
 			},
-			same:    etcd.True,
-			current: etcd.True,
-			dataAge: 3 * hour,
+			wantSameCluster: etcd.True,
+			wantCurrent:     etcd.True,
+			wantDataAge:     3 * hour,
 		},
 		"copy of an old snapshot": {
-			sightings: []sighting{
+			observations: []observation{
 				{ago: 8 * hour, member: original, revision: 101},
 				{ago: later, member: original, revision: 200},
 			},
-			same:    etcd.True,
-			current: etcd.False,
-			dataAge: 8 * hour,
+			wantSameCluster: etcd.True,
+			wantCurrent:     etcd.False,
+			wantDataAge:     8 * hour,
 		},
 		"other cluster": {
-			sightings: []sighting{{ago: later, member: unrelated, revision: 200}},
-			same:      etcd.False,
+			observations:    []observation{{ago: later, member: unrelated, revision: 200}},
+			wantSameCluster: etcd.False,
 		},
 		"other cluster with the same names": {
-			sightings: []sighting{{ago: later, member: moved, revision: 200, running: 2 * hour}},
-			same:      etcd.False,
+			observations:    []observation{{ago: later, member: moved, revision: 200, uptime: 2 * hour}},
+			wantSameCluster: etcd.False,
 		},
 		"other cluster with the same IDs": {
-			sightings: []sighting{{ago: later, member: original, revision: 20, running: 2 * hour}},
-			same:      etcd.False,
+			observations:    []observation{{ago: later, member: original, revision: 20, uptime: 2 * hour}},
+			wantSameCluster: etcd.False,
 		},
 		"restored": {
-			sightings: []sighting{{ago: later, member: restored, revision: 1e9, running: time.Minute}},
+			observations: []observation{{ago: later, member: restored, revision: 1e9, uptime: time.Minute}},
 		},
 		"restored at another address": {
-			sightings: []sighting{{ago: later, member: moved, revision: 100, running: time.Minute}},
+			observations: []observation{{ago: later, member: moved, revision: 100, uptime: time.Minute}},
 		},
 		"restored with new names and addresses": {
-			sightings: []sighting{
+			observations: []observation{
 				{ago: 2 * hour, member: original, revision: 50},
 				{ago: later, member: unrelated, revision: 100},
 			},
 		},
 		"an older snapshot was restored with the same IDs": {
-			sightings: []sighting{
+			observations: []observation{
 				{ago: 2 * hour, member: original, revision: 50},
 				{ago: later, member: original, revision: 20},
 			},
 		},
 		"restored to a lower revision before the backup": {
-			sightings: []sighting{
+			observations: []observation{
 				{ago: 9 * hour, member: original, revision: 900},
 				{ago: 2 * hour, member: original, revision: 20},
 				{ago: later, member: original, revision: 200},
 			},
-			same:    etcd.True,
-			current: etcd.True,
+			wantSameCluster: etcd.True,
+			wantCurrent:     etcd.True,
 		},
 		"the job still saves the cluster from before a restore": {
-			sightings: []sighting{
+			observations: []observation{
 				{ago: 3 * hour, member: original, revision: 50},
 				{ago: 2 * hour, member: restored, revision: 1e9},
 			},
-			same: etcd.False,
+			wantSameCluster: etcd.False,
 		},
 	}
 
@@ -147,23 +147,23 @@ func TestComparison(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t, Config{Interval: 6 * hour})
 			f.write("a.db", databaseOf(t, []record{{revision: 100, key: "a", version: 1}}, 0, 0, original), hour)
-			f.want("a.db", "a.db", "")
+			f.refreshAndExpect("a.db", "a.db", "")
 
-			for _, s := range test.sightings {
+			for _, s := range test.observations {
 				f.observe(s)
 			}
 
 			r := f.store.Status()
 			got := r.Newest.Comparison
-			if got.SameCluster.Status != test.same || got.Current.Status != test.current {
-				t.Errorf("got %+v, want SameCluster %v and Current %v", got, test.same, test.current)
+			if got.SameCluster.Status != test.wantSameCluster || got.Current.Status != test.wantCurrent {
+				t.Errorf("got %+v, want SameCluster %v and Current %v", got, test.wantSameCluster, test.wantCurrent)
 			}
-			if age := f.now.Sub(got.DataTime).Round(time.Second); age != max(test.dataAge, hour) {
-				t.Errorf("the data is %s old", age)
+			if age := f.now.Sub(got.DataTime).Round(time.Second); age != max(test.wantDataAge, hour) {
+				t.Errorf("the data is %s old, want %s", age, max(test.wantDataAge, hour))
 			}
 
 			isValid := r.Valid != nil
-			if wantValid := test.same != etcd.False; isValid != wantValid {
+			if wantValid := test.wantSameCluster != etcd.False; isValid != wantValid {
 				t.Errorf("got valid %t, want %t", isValid, wantValid)
 			}
 		})
@@ -173,7 +173,7 @@ func TestComparison(t *testing.T) {
 // TestOtherClusterHidesNothing checks that newer snapshots from another cluster do not hide a valid one.
 func TestOtherClusterHidesNothing(t *testing.T) {
 	f := newFixture(t, Config{Interval: 6 * time.Hour})
-	f.observe(sighting{member: original, revision: 200})
+	f.observe(observation{member: original, revision: 200})
 
 	records := []record{{revision: 100, key: "a", version: 1}}
 	f.write("ours.db", databaseOf(t, records, 0, 0, original), 2*time.Hour)
@@ -182,7 +182,7 @@ func TestOtherClusterHidesNothing(t *testing.T) {
 		f.write(fmt.Sprintf("theirs-%02d.db", i), databaseOf(t, records, 0, 0, unrelated), time.Hour)
 	}
 
-	f.want("theirs-19.db", "ours.db", ReasonOtherCluster)
+	f.refreshAndExpect("theirs-19.db", "ours.db", ReasonOtherCluster)
 }
 
 // TestContentsOfOtherCluster covers a snapshot that is read before the cluster has been observed.
@@ -191,16 +191,16 @@ func TestContentsOfOtherCluster(t *testing.T) {
 	records := []record{{revision: 100, key: "a", version: 1}}
 
 	f.write("theirs.db", databaseOf(t, records, 0, 0, unrelated), time.Hour)
-	f.want("theirs.db", "theirs.db", "")
+	f.refreshAndExpect("theirs.db", "theirs.db", "")
 
-	f.observe(sighting{member: original, revision: 200})
-	if r := f.want("theirs.db", "", ReasonOtherCluster); r.Usage != nil {
+	f.observe(observation{member: original, revision: 200})
+	if r := f.refreshAndExpect("theirs.db", "", ReasonOtherCluster); r.Usage != nil {
 		t.Error("the contents of another cluster's snapshot are reported")
 	}
 
 	f.write("ours.db", databaseOf(t, records, 0, 0, original), time.Minute)
-	if r := f.want("ours.db", "ours.db", ""); r.Usage == nil || r.Change != nil {
-		t.Errorf("contents %v, change %v", r.Usage, r.Change)
+	if r := f.refreshAndExpect("ours.db", "ours.db", ""); r.Usage == nil || r.Change != nil {
+		t.Errorf("got usage %v and change %v, want usage without a change", r.Usage, r.Change)
 	}
 }
 
@@ -209,11 +209,11 @@ func TestContentsOfOtherCluster(t *testing.T) {
 func TestRestoreKeepsContradictions(t *testing.T) {
 	for reason, source := range map[string]etcd.Member{ReasonOtherCluster: moved, ReasonOutdated: original} {
 		f := newFixture(t, Config{Interval: time.Hour})
-		f.observe(sighting{ago: 5 * time.Hour, member: original, revision: 200})
+		f.observe(observation{ago: 5 * time.Hour, member: original, revision: 200})
 		f.write("a.db", databaseOf(t, []record{{revision: 100, key: "a", version: 1}}, 0, 0, source), time.Hour)
 		_, _, _, before := f.refresh()
 
-		f.observe(sighting{member: restored, revision: 1e9})
+		f.observe(observation{member: restored, revision: 1e9})
 		if _, _, _, after := f.refresh(); before != reason || after != reason {
 			t.Errorf("%q before the restore and %q after it, want %s", before, after, reason)
 		}
@@ -225,13 +225,13 @@ func TestLongHistory(t *testing.T) {
 	const day = 24 * time.Hour
 	f := newFixture(t, Config{Interval: day})
 	for ago := 14 * day; ago > 0; ago -= 2 * time.Minute {
-		f.observe(sighting{ago: ago, member: original, revision: 1e6 - int64(ago/time.Minute)})
+		f.observe(observation{ago: ago, member: original, revision: 1e6 - int64(ago/time.Minute)})
 	}
 
 	twoDaysAgo := 1e6 - uint64(2*day/time.Minute)
 	f.write("a.db", databaseOf(t, []record{{revision: twoDaysAgo, key: "a", version: 1}}, 0, 0, original), 0)
-	r := f.want("a.db", "a.db", ReasonOutdated)
+	r := f.refreshAndExpect("a.db", "a.db", ReasonOutdated)
 	if age := f.now.Sub(r.Valid.Comparison.DataTime); age > 2*day || age < 2*day-2*time.Hour {
-		t.Errorf("the data is %s old", age)
+		t.Errorf("the data is %s old, want between 46h and 48h", age)
 	}
 }

@@ -69,7 +69,7 @@ func readDatabase(file io.ReaderAt) (*Contents, error) {
 		return nil, err
 	}
 
-	headers, err := d.buckets()
+	headers, err := d.readBucketHeaders()
 	if err != nil {
 		return nil, fmt.Errorf("bucket list: %w", err)
 	}
@@ -87,8 +87,8 @@ func readDatabase(file io.ReaderAt) (*Contents, error) {
 		delete(headers, name)
 
 		var entries int64
-		usedBefore := d.used
-		err := d.bucket(header, func(key, value []byte) error {
+		usedBefore := d.usedPages
+		err := d.walkBucket(header, func(key, value []byte) error {
 			entries++
 			return visit(key, value)
 		})
@@ -96,7 +96,7 @@ func readDatabase(file io.ReaderAt) (*Contents, error) {
 			return fmt.Errorf("bucket %.40q: %w", name, err)
 		}
 
-		c.Buckets[name] = Bucket{Entries: entries, Bytes: int64((d.used - usedBefore) * d.pageSize)}
+		c.Buckets[name] = Bucket{Entries: entries, Bytes: int64((d.usedPages - usedBefore) * d.pageSize)}
 		return nil
 	}
 
@@ -106,7 +106,7 @@ func readDatabase(file io.ReaderAt) (*Contents, error) {
 			return nil, err
 		}
 	}
-	if err := s.check(); err != nil {
+	if err := s.checkConsistency(); err != nil {
 		return nil, err
 	}
 
@@ -133,6 +133,6 @@ func readDatabase(file io.ReaderAt) (*Contents, error) {
 	c.StartRevision = max(1, c.Revision, c.CompactRevision, s.scheduledRevision)
 	c.Keys = records.Usage.Total().Keys
 	c.Usage = records.Usage
-	c.FreeBytes = d.size() - int64((metaPages+d.used)*d.pageSize)
+	c.FreeBytes = d.size() - int64((metaPages+d.usedPages)*d.pageSize)
 	return c, nil
 }

@@ -47,9 +47,9 @@ type database struct {
 	meta
 	file io.ReaderAt
 
-	claimed []uint64         // bitmap of the pages that have been referenced
-	used    uint64           // number of pages in the trees read so far
-	buffers [maxDepth][]byte // one page buffer per tree level
+	claimed   []uint64         // bitmap of the pages that have been referenced
+	usedPages uint64           // number of pages in the trees read so far
+	buffers   [maxDepth][]byte // one page buffer per tree level
 }
 
 // meta is the content of a meta page.
@@ -209,9 +209,9 @@ func (d *database) read(id, length uint64, level int) (page, error) {
 	return p, nil
 }
 
-// node reads and checks a branch or leaf page. The result is valid until the next read at the same
+// readNode reads and checks a branch or leaf page. The result is valid until the next read at the same
 // level.
-func (d *database) node(id uint64, level int) (page, error) {
+func (d *database) readNode(id uint64, level int) (page, error) {
 	if level == maxDepth {
 		return nil, fmt.Errorf("the tree has more than %d levels", maxDepth)
 	}
@@ -236,7 +236,7 @@ func (d *database) node(id uint64, level int) (page, error) {
 		return nil, fmt.Errorf("page %d has %d bytes and %d overflow pages", id, length, overflow)
 	}
 
-	d.used += 1 + overflow
+	d.usedPages += 1 + overflow
 	if overflow == 0 {
 		return p, nil
 	}
@@ -253,9 +253,9 @@ func (d *database) node(id uint64, level int) (page, error) {
 // tree holds the state of a walk through a B+tree, from its last key to its first.
 type tree struct {
 	*database
-	visit func(key, value []byte) error // must not retain its arguments
-	flags uint64                        // flags that every leaf element must have
-	last  []byte                        // most recently visited key
+	visit   func(key, value []byte) error // must not retain its arguments
+	flags   uint64                        // flags that every leaf element must have
+	lastKey []byte                        // most recently visited key
 }
 
 // walk visits the keys below a page.
@@ -273,7 +273,7 @@ func (t *tree) walk(p page, level int) error {
 		if p.flags() == branchPage {
 			err = t.descend(e.child, key, level+1)
 		} else {
-			err = t.leaf(e.flags, key, p[e.value:e.end])
+			err = t.visitLeaf(e.flags, key, p[e.value:e.end])
 		}
 		if err != nil {
 			return err
@@ -282,10 +282,10 @@ func (t *tree) walk(p page, level int) error {
 	return nil
 }
 
-// descend visits the keys below a branch element whose key is first. That key must equal the child's
-// first key, because bbolt uses it to find the element when it rewrites the child.
-func (t *tree) descend(id uint64, first []byte, level int) error {
-	child, err := t.node(id, level)
+// descend visits the keys below a branch element. The element's key must equal the first key of the
+// child page, because bbolt uses it to find the element when it rewrites the child.
+func (t *tree) descend(id uint64, branchKey []byte, level int) error {
+	child, err := t.readNode(id, level)
 	if err != nil {
 		return err
 	}
@@ -293,28 +293,28 @@ func (t *tree) descend(id uint64, first []byte, level int) error {
 		return err
 	}
 
-	if !bytes.Equal(first, t.last) {
+	if !bytes.Equal(branchKey, t.lastKey) {
 		return fmt.Errorf("the first key of page %d differs from the key in its parent", id)
 	}
 	return nil
 }
 
-// leaf checks and visits a leaf element.
-func (t *tree) leaf(flags uint64, key, value []byte) error {
+// visitLeaf checks and visits a leaf element.
+func (t *tree) visitLeaf(flags uint64, key, value []byte) error {
 	if flags != t.flags {
 		return fmt.Errorf("an element has unexpected flags %#x", flags)
 	}
-	if t.last != nil && bytes.Compare(key, t.last) >= 0 {
+	if t.lastKey != nil && bytes.Compare(key, t.lastKey) >= 0 {
 		return errors.New("the keys are not in order")
 	}
 
-	t.last = append(t.last[:0], key...)
+	t.lastKey = append(t.lastKey[:0], key...)
 	return t.visit(key, value)
 }
 
-// buckets returns the header of each bucket, by name.
-func (d *database) buckets() (map[string][]byte, error) {
-	root, err := d.node(d.root, 0)
+// readBucketHeaders returns the header of each bucket, by name.
+func (d *database) readBucketHeaders() (map[string][]byte, error) {
+	root, err := d.readNode(d.root, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -327,16 +327,20 @@ func (d *database) buckets() (map[string][]byte, error) {
 		headers[string(name)] = bytes.Clone(header)
 		return nil
 	}}
-	return headers, t.walk(root, 0)
+
+	if err := t.walk(root, 0); err != nil {
+		return nil, err
+	}
+	return headers, nil
 }
 
-// bucket calls visit for each key in a bucket, in descending order. The header either holds the ID
+// walkBucket calls visit for each key in a bucket, in descending order. The header either holds the ID
 // of the root page or, for a small bucket, is followed by the page itself.
-func (d *database) bucket(header []byte, visit func(key, value []byte) error) error {
+func (d *database) walkBucket(header []byte, visit func(key, value []byte) error) error {
 	t := tree{database: d, visit: visit}
 
 	if len(header) == bucketHeaderSize {
-		root, err := d.node(binary.LittleEndian.Uint64(header), 0)
+		root, err := d.readNode(binary.LittleEndian.Uint64(header), 0)
 		if err != nil {
 			return err
 		}

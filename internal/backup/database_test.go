@@ -33,7 +33,7 @@ func TestEveryBit(t *testing.T) {
 
 	file := databaseOf(t, records, 0, 0)
 	want, err := readContents(bytes.NewReader(file))
-	check(t, err)
+	must(t, err)
 
 	invalid := 0
 	for start := 2 * os.Getpagesize(); start+sha256.Size < len(file); start += os.Getpagesize() {
@@ -80,18 +80,18 @@ func TestIntactTrees(t *testing.T) {
 		db := openBolt(t, &bolt.Options{NoSync: true, NoFreelistSync: seed%2 == 0})
 
 		for round := range 60 {
-			check(t, db.Update(func(tx *bolt.Tx) error {
+			must(t, db.Update(func(tx *bolt.Tx) error {
 				b, err := tx.CreateBucketIfNotExists([]byte("other"))
-				check(t, err)
+				must(t, err)
 				b.FillPercent = random.Float64()
 
 				first := random.IntN(3000)
 				for i := range random.IntN(1500) {
 					key := fmt.Appendf(nil, "%0100d", first+i)
 					if round%3 == 0 {
-						check(t, b.Put(key, make([]byte, 1<<random.IntN(14)/(1+i%7))))
+						must(t, b.Put(key, make([]byte, 1<<random.IntN(14)/(1+i%7))))
 					} else {
-						check(t, b.Delete(key))
+						must(t, b.Delete(key))
 					}
 				}
 				return nil
@@ -129,7 +129,7 @@ func TestEntries(t *testing.T) {
 				"cluster/downgrade":      `{"enabled": true, "target-version": "3.6.0"}`,
 			},
 		},
-		"future field of a lease": {
+		"unknown lease field": {
 			entries: entries{"lease/\x00\x00\x00\x00\x00\x00\x00\x07": "\x08\x07\x22\x01x"},
 		},
 
@@ -145,7 +145,7 @@ func TestEntries(t *testing.T) {
 			entries: entries{"cluster/clusterVersion": "3,6.0"},
 			problem: "clusterVersion is malformed",
 		},
-		"downgrade to nothing": {
+		"downgrade without a target": {
 			entries: entries{"cluster/downgrade": `{"enabled": true}`},
 			problem: "downgrade is malformed",
 		},
@@ -169,27 +169,27 @@ func TestEntries(t *testing.T) {
 			entries: entries{"alarm/\x0a\x00": ""},
 			problem: "an alarm",
 		},
-		"type of a TTL": {
+		"TTL with the wrong type": {
 			entries: entries{"lease/\x00\x00\x00\x00\x00\x00\x00\x07": "\x08\x07\x12\x00"},
 			problem: "a lease",
 		},
-		"type of a password": {
+		"password with the wrong type": {
 			entries: entries{"authUsers/a": "\x0a\x01a\x10\x01"},
 			problem: "a user",
 		},
-		"type of a permission": {
+		"permission with the wrong type": {
 			entries: entries{"authRoles/a": "\x0a\x01a\x12\x02\x10\x01"},
 			problem: "a role",
 		},
-		"nobody can log in": {
+		"authentication without a root user": {
 			entries: entries{"auth/authEnabled": "\x01"},
 			problem: "no root user",
 		},
-		"name of a record": {
+		"invalid record name": {
 			entries: entries{"key/12345678-12345678": ""},
 			problem: "not a revision",
 		},
-		"record of another time": {
+		"record with the wrong revision": {
 			entries: entries{"key/12345678_12345678": "\x0a\x01a\x18\x02"},
 			problem: "is malformed",
 		},
@@ -197,10 +197,10 @@ func TestEntries(t *testing.T) {
 
 	for name, test := range tests {
 		db := openBolt(t, nil)
-		check(t, db.Update(func(tx *bolt.Tx) error {
+		must(t, db.Update(func(tx *bolt.Tx) error {
 			for path, value := range test.entries {
 				bucket, key, _ := strings.Cut(path, "/")
-				check(t, tx.Bucket([]byte(bucket)).Put([]byte(key), []byte(value)))
+				must(t, tx.Bucket([]byte(bucket)).Put([]byte(key), []byte(value)))
 			}
 			return nil
 		}))
@@ -252,10 +252,10 @@ func TestCountDuringCompaction(t *testing.T) {
 		for _, finished := range []uint64{0, 3} {
 			c, err := contentsOf(t, all[removed:], finished, 6)
 			if err != nil || c.Keys != 2 || c.Revision != 9 {
-				t.Fatalf("without the first %d: %+v, %v", removed, c, err)
+				t.Fatalf("without the first %d records: got %+v, %v; want 2 keys at revision 9", removed, c, err)
 			}
 			if total := c.Usage.Total(); total.Bytes-total.OldBytes != 2*recordSize {
-				t.Errorf("without the first %d: %+v", removed, total)
+				t.Errorf("without the first %d records: got usage %+v, want the bytes of 2 live records", removed, total)
 			}
 		}
 	}
@@ -263,12 +263,12 @@ func TestCountDuringCompaction(t *testing.T) {
 	compacted := slices.Concat(all[2:3], all[4:])
 	c, err := contentsOf(t, compacted, 6, 6)
 	if err != nil || c.Keys != 2 || c.CompactRevision != 6 {
-		t.Errorf("after the compaction: %+v, %v", c, err)
+		t.Errorf("after the compaction: got %+v, %v; want 2 keys and compact revision 6", c, err)
 	}
 
 	c, err = contentsOf(t, nil, 6, 6)
 	if err != nil || c.Keys != 0 || c.Revision != 0 || c.StartRevision != 6 {
-		t.Errorf("everything was compacted: %+v, %v", c, err)
+		t.Errorf("with all records compacted: got %+v, %v; want no keys and start revision 6", c, err)
 	}
 }
 
@@ -281,13 +281,13 @@ func contentsOf(t *testing.T, records []record, finished, scheduled uint64) (*Co
 func openBolt(t *testing.T, options *bolt.Options) *bolt.DB {
 	t.Helper()
 	db, err := bolt.Open(filepath.Join(t.TempDir(), "db"), 0o600, cmp.Or(options, &bolt.Options{NoSync: true}))
-	check(t, err)
-	t.Cleanup(func() { check(t, db.Close()) })
+	must(t, err)
+	t.Cleanup(func() { must(t, db.Close()) })
 
-	check(t, db.Update(func(tx *bolt.Tx) error {
+	must(t, db.Update(func(tx *bolt.Tx) error {
 		for name := range strings.FieldsSeq("alarm auth authRoles authUsers cluster key lease members members_removed meta") {
 			_, err := tx.CreateBucket([]byte(name))
-			check(t, err)
+			must(t, err)
 		}
 		return nil
 	}))
@@ -298,7 +298,7 @@ func openBolt(t *testing.T, options *bolt.Options) *bolt.DB {
 func snapshotOf(t *testing.T, db *bolt.DB) []byte {
 	t.Helper()
 	var out bytes.Buffer
-	check(t, db.View(func(tx *bolt.Tx) error {
+	must(t, db.View(func(tx *bolt.Tx) error {
 		_, err := tx.WriteTo(&out)
 		return err
 	}))
@@ -317,16 +317,16 @@ func databaseOf(t *testing.T, records []record, finished, scheduled uint64, memb
 	}
 
 	db := openBolt(t, nil)
-	check(t, db.Update(func(tx *bolt.Tx) error {
+	must(t, db.Update(func(tx *bolt.Tx) error {
 		meta := tx.Bucket([]byte("meta"))
-		check(t, meta.Put([]byte("scheduledCompactRev"), name(scheduled)))
+		must(t, meta.Put([]byte("scheduledCompactRev"), name(scheduled)))
 		if finished > 0 {
-			check(t, meta.Put([]byte("finishedCompactRev"), name(finished)))
+			must(t, meta.Put([]byte("finishedCompactRev"), name(finished)))
 		}
 
 		for _, m := range members {
 			value, err := json.Marshal(map[string]any{"id": m.ID, "name": m.Name, "peerURLs": m.PeerURLs})
-			check(t, err, tx.Bucket([]byte("members")).Put(fmt.Appendf(nil, "%x", m.ID), value))
+			must(t, err, tx.Bucket([]byte("members")).Put(fmt.Appendf(nil, "%x", m.ID), value))
 		}
 
 		for _, r := range records {
@@ -338,7 +338,7 @@ func databaseOf(t *testing.T, records []record, finished, scheduled uint64, memb
 			if r.tombstone {
 				id = append(id, 't')
 			}
-			check(t, tx.Bucket([]byte("key")).Put(id, value))
+			must(t, tx.Bucket([]byte("key")).Put(id, value))
 		}
 		return nil
 	}))

@@ -50,20 +50,20 @@ func (s *Store) listLocal(progress func()) ([]File, error) {
 		case errors.Is(err, fs.ErrNotExist): // removed during the walk
 			return nil
 		case err != nil:
-			files = append(files, unreadable(name, err))
+			files = append(files, unreadableFile(name, err))
 			return nil
 		case len(files) >= maxFiles:
 			return errTooManyFiles
 		}
 
-		isFile, isDirectory := wanted(name, glob)
-		if entry.IsDir() && !isDirectory {
+		listAsFile, searchAsDirectory := classifyEntry(name, glob)
+		if entry.IsDir() && !searchAsDirectory {
 			return fs.SkipDir
 		}
 
 		isLink := entry.Type()&fs.ModeSymlink != 0
-		mayLinkToDirectory := isLink && isDirectory
-		isWanted := isFile || mayLinkToDirectory
+		mayLinkToDirectory := isLink && searchAsDirectory
+		isWanted := listAsFile || mayLinkToDirectory
 		if entry.IsDir() || !isWanted {
 			return nil
 		}
@@ -76,8 +76,9 @@ func (s *Store) listLocal(progress func()) ([]File, error) {
 	return files, err
 }
 
-// wanted reports whether the named entry belongs to the store if it is a file, and if it is a directory.
-func wanted(name string, glob []string) (file, directory bool) {
+// classifyEntry reports whether an entry with the given name would be listed as a file, and whether it
+// would be searched as a directory.
+func classifyEntry(name string, glob []string) (listAsFile, searchAsDirectory bool) {
 	if glob == nil {
 		return true, !isIgnoredDirectory(path.Base(name))
 	}
@@ -91,24 +92,28 @@ func wanted(name string, glob []string) (file, directory bool) {
 // a symlink to a directory within the store.
 func statLocal(root, name string, isLink bool) (f File, ok bool) {
 	target := name
-	var err error
 	if isLink {
-		target, err = resolve(root, name)
+		var err error
+		target, err = resolveSymlink(root, name)
+		if errors.Is(err, fs.ErrNotExist) {
+			return File{}, false
+		}
+		if err != nil {
+			return unreadableFile(name, err), true
+		}
 	}
-	if err == nil && !filepath.IsLocal(target) {
+
+	if !filepath.IsLocal(target) {
 		p := problem(ReasonLink, "%s links to a location outside the store and is not followed: set path to its target", name)
 		return File{Name: name, Size: -1, Problem: p}, true
 	}
 
-	var info fs.FileInfo
-	if err == nil {
-		info, err = os.Lstat(filepath.Join(root, target))
-	}
+	info, err := os.Lstat(filepath.Join(root, target))
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return File{}, false
 	case err != nil:
-		return unreadable(name, err), true
+		return unreadableFile(name, err), true
 	case info.IsDir():
 		return File{}, false
 	}
@@ -118,8 +123,8 @@ func statLocal(root, name string, isLink bool) (f File, ok bool) {
 	return f, true
 }
 
-// resolve returns the target of a symlink, relative to root.
-func resolve(root, name string) (string, error) {
+// resolveSymlink returns the target of a symlink, relative to root.
+func resolveSymlink(root, name string) (string, error) {
 	target, err := filepath.EvalSymlinks(filepath.Join(root, name))
 	if err != nil {
 		return "", err
@@ -142,7 +147,7 @@ func newFile(name, root, path string, info fs.FileInfo) File {
 	return f
 }
 
-func unreadable(name string, err error) File {
+func unreadableFile(name string, err error) File {
 	return File{Name: name, Size: -1, Problem: &Problem{Reason: ReasonUnreadable, Err: err}}
 }
 

@@ -40,11 +40,11 @@ func ReadDrillResult(name string) (DrillResult, error) {
 	}
 
 	var d DrillResult
-	if err = json.Unmarshal(text, &d); err == nil && d.Time.IsZero() {
-		err = errors.New("the time is missing")
-	}
-	if err != nil {
+	if err := json.Unmarshal(text, &d); err != nil {
 		return DrillResult{}, fmt.Errorf("%s: %w", name, err)
+	}
+	if d.Time.IsZero() {
+		return DrillResult{}, fmt.Errorf("%s: the time is missing", name)
 	}
 	return d, nil
 }
@@ -61,14 +61,13 @@ func WriteDrillResult(name string, d DrillResult) error {
 		return err
 	}
 
-	_, err = file.Write(append(text, '\n'))
+	_, writeErr := file.Write(append(text, '\n'))
 	// The file must be readable by the exporter, which runs as a different user.
-	err = errors.Join(err, file.Chmod(0o644), file.Sync(), file.Close())
-	if err == nil {
-		err = os.Rename(file.Name(), name)
+	if err := errors.Join(writeErr, file.Chmod(0o644), file.Sync(), file.Close()); err != nil {
+		return errors.Join(err, os.Remove(file.Name()))
 	}
 
-	if err != nil {
+	if err := os.Rename(file.Name(), name); err != nil {
 		return errors.Join(err, os.Remove(file.Name()))
 	}
 	return nil

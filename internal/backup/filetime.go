@@ -13,8 +13,8 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-// maxAhead is how far a file's timestamp may be ahead of the local clock.
-const maxAhead = 10 * time.Minute
+// maxFutureOffset is how far a file's timestamp may be ahead of the local clock.
+const maxFutureOffset = 10 * time.Minute
 
 // setTime sets the time at which the snapshot was taken, or a Problem if that time is missing or in
 // the future.
@@ -39,7 +39,7 @@ func (s *Store) setTime(f *File) {
 		hint = "check time_zone, which is " + s.zone.String()
 	}
 
-	if ahead := f.Time.Sub(s.now()); ahead > maxAhead {
+	if ahead := f.Time.Sub(s.now()); ahead > maxFutureOffset {
 		f.Problem = problem(ReasonFuture,
 			"the timestamp of %s is %s ahead of this host's clock: %s", f.Name, ahead.Round(time.Second), hint)
 	}

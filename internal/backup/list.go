@@ -21,20 +21,20 @@ const (
 	maxFiles = 200_000
 	// maxOlderSniffed is how many files older than the newest snapshot are opened per listing.
 	maxOlderSniffed = 100
-	// maxFailures is how many unreadable files of each series are tried per listing.
-	maxFailures = 10
+	// maxFailuresPerSeries is how many unreadable files of each series are tried per listing.
+	maxFailuresPerSeries = 10
 )
 
 var errTooManyFiles = fmt.Errorf("more than %d files: use a path or prefix that contains only backups", maxFiles)
 
 var (
-	// temporary matches incomplete files: etcdctl writes NAME.part, the remediator writes
+	// temporaryName matches incomplete files: etcdctl writes NAME.part, the remediator writes
 	// .partial-NAME, and rsync writes hidden files.
-	temporary = regexp.MustCompile(`(?i)^\.|^tmp[.\d]|\.(part|partial|tmp|temp)\d*(\.|$)|~$`)
-	// delta matches the incremental backups that etcd-druid writes between full snapshots.
-	delta = regexp.MustCompile(`^Incr-\d+-\d+-\d+`)
-	// opaque matches encrypted files and unsupported compression formats, which cannot be inspected.
-	opaque = regexp.MustCompile(`\.(aes|age|enc|gpg|pgp|lz4|xz)$`)
+	temporaryName = regexp.MustCompile(`(?i)^\.|^tmp[.\d]|\.(part|partial|tmp|temp)\d*(\.|$)|~$`)
+	// deltaName matches the incremental backups that etcd-druid writes between full snapshots.
+	deltaName = regexp.MustCompile(`^Incr-\d+-\d+-\d+`)
+	// opaqueName matches encrypted files and unsupported compression formats, which cannot be inspected.
+	opaqueName = regexp.MustCompile(`\.(aes|age|enc|gpg|pgp|lz4|xz)$`)
 
 	digits = regexp.MustCompile(`\d+`)
 )
@@ -49,11 +49,11 @@ func isIgnoredDirectory(name string) bool {
 // list returns the snapshots in the store, newest first. It includes entries that have a Problem.
 // An error means that the store cannot be read.
 func (s *Store) list(ctx context.Context) ([]File, error) {
-	ctx, stalled, cancel := withStallTimeout(ctx)
+	ctx, stallTimer, cancel := withStallTimeout(ctx)
 	defer cancel()
-	progress := func() { stalled.Reset(stallTimeout) }
+	progress := func() { stallTimer.Reset(stallTimeout) }
 
-	files, err := await(ctx, s.listing, func() ([]File, error) {
+	files, err := runInSlot(ctx, s.listSlot, func() ([]File, error) {
 		all, err := s.listAll(ctx, progress)
 		if err != nil {
 			return nil, err
@@ -90,8 +90,12 @@ func (s *Store) listAll(ctx context.Context, progress func()) ([]File, error) {
 // addSizes fetches the sizes of the newest objects, stopping at the first that is not empty. Object
 // store listings do not include sizes.
 func (s *Store) addSizes(ctx context.Context, files []File) {
+	if s.bucket == nil {
+		return
+	}
+
 	for i := range files {
-		if s.bucket == nil || files[i].Problem != nil {
+		if files[i].Problem != nil {
 			continue
 		}
 
@@ -106,7 +110,8 @@ func (s *Store) addSizes(ctx context.Context, files []File) {
 	}
 }
 
-// filter returns the files that may be snapshots, and the entries whose problem may hide one.
+// filter returns the files that may be snapshots, and the entries that may hide a snapshot, such as
+// unreadable directories.
 func (s *Store) filter(ctx context.Context, all []File, progress func()) ([]File, error) {
 	isSingleFile := len(all) == 1 && s.bucket == nil && all[0].root == "" && all[0].path != ""
 	if isSingleFile {
@@ -115,18 +120,18 @@ func (s *Store) filter(ctx context.Context, all []File, progress func()) ([]File
 
 	found := slices.DeleteFunc(slices.Clone(all), func(f File) bool {
 		name := path.Base(f.Name)
-		return temporary.MatchString(name) || delta.MatchString(name)
+		return temporaryName.MatchString(name) || deltaName.MatchString(name)
 	})
 
 	var isSnapshotSeries map[string]bool
 	if s.Config.Pattern == DefaultPattern && !s.Config.Glob {
 		var err error
-		if isSnapshotSeries, err = s.recognize(ctx, found, progress); err != nil {
+		if isSnapshotSeries, err = s.detectSnapshotSeries(ctx, found, progress); err != nil {
 			return nil, err
 		}
 	}
 	found = slices.DeleteFunc(found, func(f File) bool {
-		return !s.matches(f) && !isSnapshotSeries[series(f)] && !f.Problem.hidesFiles()
+		return !s.matchesByName(f) && !isSnapshotSeries[seriesKey(f)] && !f.Problem.hidesFiles()
 	})
 	found = withoutDuplicateLinks(found)
 
@@ -152,21 +157,21 @@ func (p *Problem) hidesFiles() bool {
 	return p.Reason == ReasonUnreadable || p.Reason == ReasonLink
 }
 
-// matches reports whether a file counts as a snapshot based on its name alone.
-func (s *Store) matches(f File) bool {
+// matchesByName reports whether a file counts as a snapshot based on its name alone.
+func (s *Store) matchesByName(f File) bool {
 	name := f.Name
 	if !strings.Contains(s.Config.Pattern, "/") {
 		name = path.Base(name)
 	}
 	matches, _ := path.Match(path.Clean(s.Config.Pattern), name) // the pattern has been validated
 
-	trusted := !s.Config.Verify && s.Config.Pattern == DefaultPattern && opaque.MatchString(name)
-	return matches || trusted || s.Config.Glob
+	isAssumedSnapshot := !s.Config.Verify && s.Config.Pattern == DefaultPattern && opaqueName.MatchString(name)
+	return matches || isAssumedSnapshot || s.Config.Glob
 }
 
-// series returns a key that is the same for files whose names differ only in their numbers. Such
+// seriesKey returns a key that is the same for files whose names differ only in their numbers. Such
 // files are usually written by the same job.
-func series(f File) string { return digits.ReplaceAllLiteralString(f.Name, "0") }
+func seriesKey(f File) string { return digits.ReplaceAllLiteralString(f.Name, "0") }
 
 // hasContent reports whether f is a regular file or an object.
 func (f File) hasContent() bool {
@@ -174,13 +179,13 @@ func (f File) hasContent() bool {
 	return f.version != "" && !isSpecial
 }
 
-// recognize finds the series of files that are snapshots although their names do not match the
-// pattern. If one file in a series starts like a snapshot, the whole series counts. This saves a
+// detectSnapshotSeries finds snapshots whose names do not match the pattern, and returns the result by
+// seriesKey. If one file in a series starts like a snapshot, the whole series counts. This saves a
 // request per old backup, and ensures that a damaged new backup is not overlooked.
 //
 // It opens every file that is newer than the newest snapshot, and one older file per series. It sets
 // the Problem of any newer file that cannot be read. An error means that the store is not responding.
-func (s *Store) recognize(ctx context.Context, files []File, progress func()) (map[string]bool, error) {
+func (s *Store) detectSnapshotSeries(ctx context.Context, files []File, progress func()) (map[string]bool, error) {
 	isSnapshotSeries := map[string]bool{}
 	failures := map[string]int{}
 	sniffed := map[string]bool{}
@@ -188,15 +193,15 @@ func (s *Store) recognize(ctx context.Context, files []File, progress func()) (m
 	budget := maxOlderSniffed
 
 	for i, f := range files {
-		name := series(f)
+		name := seriesKey(f)
 		isSnapshot, tried := isSnapshotSeries[name]
-		if s.matches(f) || isSnapshot {
+		if s.matchesByName(f) || isSnapshot {
 			hasNewerSnapshot = hasNewerSnapshot || f.Problem == nil
 			continue
 		}
 
 		isRuledOut := hasNewerSnapshot && tried
-		if !f.hasContent() || failures[name] == maxFailures || isRuledOut {
+		if !f.hasContent() || failures[name] == maxFailuresPerSeries || isRuledOut {
 			continue
 		}
 

@@ -40,13 +40,13 @@ type Reader struct {
 
 // source reads the raw bytes of a stored file at a limited rate until ctx is done.
 type source struct {
-	ctx      context.Context //nolint:containedctx // io.Reader takes no context
-	file     io.Reader
-	limiter  *rate.Limiter
-	stalled  *time.Timer
-	progress func(read int64)
-	read     int64
-	err      error // error from the store, as opposed to damaged content
+	ctx        context.Context //nolint:containedctx // io.Reader takes no context
+	file       io.Reader
+	limiter    *rate.Limiter
+	stallTimer *time.Timer
+	progress   func(read int64)
+	bytesRead  int64
+	err        error // error from the store, as opposed to damaged content
 }
 
 func (s *source) Read(p []byte) (int, error) {
@@ -59,13 +59,13 @@ func (s *source) Read(p []byte) (int, error) {
 	}
 
 	// Only time spent waiting for the store counts toward the stall timeout.
-	s.stalled.Reset(stallTimeout)
+	s.stallTimer.Reset(stallTimeout)
 	n, err := s.file.Read(p)
-	s.stalled.Stop()
+	s.stallTimer.Stop()
 
-	s.read += int64(n)
+	s.bytesRead += int64(n)
 	if s.progress != nil {
-		s.progress(s.read)
+		s.progress(s.bytesRead)
 	}
 	if s.limiter != nil && err == nil {
 		err = s.limiter.WaitN(s.ctx, n)
@@ -85,7 +85,7 @@ func (s *source) Read(p []byte) (int, error) {
 func (s *Store) Open(ctx context.Context, f File) (*Reader, error) { return s.open(ctx, f, nil) }
 
 func (s *Store) open(ctx context.Context, f File, progress func(read int64)) (*Reader, error) {
-	ctx, stalled, cancel := withStallTimeout(ctx)
+	ctx, stallTimer, cancel := withStallTimeout(ctx)
 	r := &Reader{remaining: maxSize, cleanups: []func(){cancel}}
 
 	var file io.ReadCloser
@@ -102,7 +102,7 @@ func (s *Store) open(ctx context.Context, f File, progress func(read int64)) (*R
 	}
 
 	r.cleanups = append(r.cleanups, func() { _ = file.Close() })
-	r.source = &source{ctx: ctx, file: file, limiter: s.limiter, stalled: stalled, progress: progress}
+	r.source = &source{ctx: ctx, file: file, limiter: s.limiter, stallTimer: stallTimer, progress: progress}
 	if err := r.unpack(); err != nil {
 		r.Close()
 		return nil, err
@@ -129,22 +129,22 @@ func (r *Reader) Read(p []byte) (int, error) {
 		return n, problem(ReasonTooLarge, "the snapshot is larger than %d GiB", maxSize>>30)
 	}
 
-	if r.failed(err) {
-		return n, r.failure(err)
+	if r.isReadFailure(err) {
+		return n, r.classifyError(err)
 	}
 	return n, err
 }
 
-// failed reports whether a read that returned err has failed, as opposed to reaching the end of the file.
-func (r *Reader) failed(err error) bool {
+// isReadFailure reports whether a read that returned err has failed, as opposed to reaching the end of the file.
+func (r *Reader) isReadFailure(err error) bool {
 	if r.source.err != nil {
 		return true
 	}
 	return err != nil && !errors.Is(err, io.EOF)
 }
 
-// failure returns the store's error if there was one, and otherwise converts err to a *Problem.
-func (r *Reader) failure(err error) error {
+// classifyError returns the store's error if there was one, and otherwise converts err to a *Problem.
+func (r *Reader) classifyError(err error) error {
 	_, isProblem := errors.AsType[*Problem](err)
 	switch {
 	case r.source.err != nil:

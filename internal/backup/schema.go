@@ -135,7 +135,7 @@ func (s *schema) addRemovedMember(key, _ []byte) error {
 
 func (s *schema) addAlarm(key, _ []byte) error {
 	var alarm etcdserverpb.AlarmMember
-	if !decodes(key, &alarm) {
+	if !tryUnmarshal(key, &alarm) {
 		return malformed("an alarm")
 	}
 
@@ -181,7 +181,7 @@ func (s *schema) addAuth(key, value []byte) error {
 
 func (s *schema) addUser(name, value []byte) error {
 	var user authpb.User
-	ok := decodes(value, &user) && hasRightTypes(user.GetOptions()) && bytes.Equal(user.GetName(), name)
+	ok := tryUnmarshal(value, &user) && hasValidWireTypes(user.GetOptions()) && bytes.Equal(user.GetName(), name)
 
 	if string(name) == "root" {
 		s.hasRoot = slices.Contains(user.GetRoles(), "root")
@@ -191,16 +191,16 @@ func (s *schema) addUser(name, value []byte) error {
 
 func checkRole(name, value []byte) error {
 	var role authpb.Role
-	ok := decodes(value, &role) && bytes.Equal(role.GetName(), name)
+	ok := tryUnmarshal(value, &role) && bytes.Equal(role.GetName(), name)
 
 	for _, permission := range role.GetKeyPermission() {
-		ok = ok && hasRightTypes(permission)
+		ok = ok && hasValidWireTypes(permission)
 	}
 	return malformedUnless(ok, "a role")
 }
 
-// check returns an error if the decoded entries contradict each other.
-func (s *schema) check() error {
+// checkConsistency returns an error if the decoded entries contradict each other.
+func (s *schema) checkConsistency() error {
 	if s.authEnabled && !s.hasRoot {
 		return errors.New("authentication is enabled, but there is no root user with the root role")
 	}
@@ -209,20 +209,20 @@ func (s *schema) check() error {
 	}
 
 	// etcd refuses to start if the storage or cluster version is newer than its own version.
-	format := "3.4.0"
+	impliedStorageVersion := "3.4.0"
 	if s.hasTerm {
-		format = "3.5.0"
+		impliedStorageVersion = "3.5.0"
 	}
-	storage := semver.New(cmp.Or(s.StorageVersion, format))
+	storage := semver.New(cmp.Or(s.StorageVersion, impliedStorageVersion))
 	cluster := semver.New(s.ClusterVersion)
 
 	// The storage version follows the cluster version immediately, except that the migration to 3.6
 	// may wait for a Raft snapshot. A new cluster has version 3.0 until all members have started.
 	awaitsMigration := storage.String() == "3.5.0" && s.ClusterVersion == "3.6.0"
-	mayBeLower := s.StorageVersion == "" || s.hasDowngrade || s.ClusterVersion == "3.0.0"
-	tooHigh := storage.LessThan(*cluster) && !awaitsMigration
-	tooLow := cluster.LessThan(*storage) && !mayBeLower
-	if tooHigh || tooLow {
+	clusterMayBeOlder := s.StorageVersion == "" || s.hasDowngrade || s.ClusterVersion == "3.0.0"
+	clusterTooNew := storage.LessThan(*cluster) && !awaitsMigration
+	clusterTooOld := cluster.LessThan(*storage) && !clusterMayBeOlder
+	if clusterTooNew || clusterTooOld {
 		return fmt.Errorf("the cluster version %s contradicts the storage version %s", cluster, storage)
 	}
 	return nil
@@ -243,7 +243,7 @@ func addRecord(records *usage.Records, name, value []byte) error {
 
 	// etcdutl snapshot restore --bump-revision writes an empty record.
 	var kv mvccpb.KeyValue
-	decoded := decodes(value, &kv)
+	decoded := tryUnmarshal(value, &kv)
 	revisionMatches := tombstone || kv.GetModRevision() == revision
 	complete := decoded && len(kv.GetKey()) > 0 && revisionMatches
 	if !complete && len(value) > 0 {
@@ -263,14 +263,14 @@ func parseRevision(data []byte) (revision int64, ok bool) {
 	return main, main >= 0 && sub >= 0
 }
 
-// decodes unmarshals a message and reports whether every etcd version would accept it.
-func decodes(data []byte, into proto.Message) bool {
-	return proto.Unmarshal(data, into) == nil && hasRightTypes(into)
+// tryUnmarshal unmarshals a message and reports whether every etcd version would accept it.
+func tryUnmarshal(data []byte, into proto.Message) bool {
+	return proto.Unmarshal(data, into) == nil && hasValidWireTypes(into)
 }
 
-// hasRightTypes reports whether all fields of a decoded message had the correct wire type. Our
+// hasValidWireTypes reports whether all fields of a decoded message had the correct wire type. Our
 // decoder keeps mistyped fields as unknown fields, whereas the decoder in etcd 3.6 and earlier fails.
-func hasRightTypes(message proto.Message) bool {
+func hasValidWireTypes(message proto.Message) bool {
 	m := message.ProtoReflect()
 	for unknown := m.GetUnknown(); len(unknown) > 0; {
 		number, kind, length := protowire.ConsumeField(unknown)

@@ -17,18 +17,18 @@ import (
 )
 
 const (
-	// settleTime is how long a file must remain unchanged to count as complete. settleTimeComplete
-	// applies instead if the file has the size of a complete snapshot. Even that is no proof, because
-	// some tools preallocate the space before they copy.
-	settleTime         = time.Minute
-	settleTimeComplete = 10 * time.Second
+	// settleTime is how long a file must remain unchanged to count as complete. shortSettleTime
+	// applies instead if the file has the size of a complete snapshot. The size alone is not enough,
+	// because some tools preallocate the space before they copy.
+	settleTime      = time.Minute
+	shortSettleTime = 10 * time.Second
 
-	// The pause after a failed read starts at minRetryPause and doubles up to maxRetryPause.
-	minRetryPause = 5 * time.Second
-	maxRetryPause = 5 * time.Minute
+	// The delay after a failed read starts at minBackoff and doubles up to maxBackoff.
+	minBackoff = 5 * time.Second
+	maxBackoff = 5 * time.Minute
 
-	// The search for a valid snapshot gives up after maxInvalid other files, or after
-	// maxRecentInvalid while the files are from the last two backup intervals.
+	// The search for a valid snapshot gives up after maxInvalid unusable files. For files from the last
+	// two backup intervals, the limit is maxRecentInvalid.
 	maxInvalid       = 10
 	maxRecentInvalid = 100
 
@@ -36,8 +36,8 @@ const (
 	// read resumes later, it waits for a new turn.
 	maxReadStall = 5 * time.Second
 
-	// keptDirectories limits the size of the usage breakdown that stays in memory between backups.
-	keptDirectories = 2000
+	// maxUsageDirectories limits the size of the usage breakdown that stays in memory between backups.
+	maxUsageDirectories = 2000
 )
 
 // StoreStatus holds the results of listing and verifying a store.
@@ -77,15 +77,15 @@ func (f File) Valid() bool { return f.Verification.Valid() && !f.Invalid() }
 
 // fileState is what a store remembers about one version of a file.
 type fileState struct {
-	since        time.Time     // when it was first listed; for the initial listing, its modification time
-	verification *Verification // nil until the file has been read
-	growing      bool          // the file was invalid, but a writer may not have finished yet
-	comparison   Comparison    // latest comparison with the cluster
-	logged       []string      // reasons of the problems that have been logged
+	unchangedSince time.Time     // when it was first listed; for the initial listing, its modification time
+	verification   *Verification // nil until the file has been read
+	mayBeGrowing   bool          // the file was invalid, but a writer may not have finished yet
+	comparison     Comparison    // latest comparison with the cluster
+	loggedReasons  []string      // reasons of the problems that have been logged
 
-	err   error         // why the last read failed
-	pause time.Duration // current pause between reads
-	retry time.Time     // earliest time for the next read
+	err     error         // why the last read failed
+	backoff time.Duration // current delay between attempts to read the file
+	retryAt time.Time     // earliest time for the next read
 }
 
 // Refresh lists the files in the store and reads the latest drill result. It returns an error if the
@@ -101,7 +101,7 @@ func (s *Store) Refresh(ctx context.Context) error {
 	defer s.mu.Unlock()
 
 	now := s.now()
-	s.report = StoreStatus{Checked: now, Err: err, Drill: drill, DrillErr: drillErr}
+	s.lastRefresh = StoreStatus{Checked: now, Err: err, Drill: drill, DrillErr: drillErr}
 	if err != nil {
 		return err
 	}
@@ -122,18 +122,18 @@ func (s *Store) setFiles(files []File, now time.Time) {
 	logged := map[string]bool{} // log each reason once, because a wrong setting affects every file
 
 	for _, f := range files {
-		known := s.states[f.key()]
-		if known == nil {
-			known = &fileState{since: now} // the file server's clock may be wrong
+		state := s.states[f.key()]
+		if state == nil {
+			state = &fileState{unchangedSince: now} // use the local clock, because the file server's clock may be wrong
 			if s.states == nil {
-				known.since = f.Modified
+				state.unchangedSince = f.Modified
 			}
 		}
-		states[f.key()] = known
+		states[f.key()] = state
 
 		if f.Problem != nil && !logged[f.Problem.Reason] {
 			logged[f.Problem.Reason] = true
-			s.logOnce(f, known, *f.Problem)
+			s.logOnce(f, state, *f.Problem)
 		}
 	}
 
@@ -150,21 +150,21 @@ func (s *Store) readDrill(ctx context.Context) (DrillResult, error) {
 
 	ctx, cancel := context.WithTimeoutCause(ctx, stallTimeout, fmt.Errorf("%s: %w", name, errStalled))
 	defer cancel()
-	drill, err := await(ctx, s.readingDrill, func() (DrillResult, error) { return ReadDrillResult(name) })
+	drill, err := runInSlot(ctx, s.drillSlot, func() (DrillResult, error) { return ReadDrillResult(name) })
 
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return DrillResult{}, nil
-	case drill.Time.Sub(s.now()) > maxAhead:
+	case drill.Time.Sub(s.now()) > maxFutureOffset:
 		return DrillResult{}, fmt.Errorf("%s: the drill's timestamp is in the future: check the clocks", name)
 	}
 	return drill, err
 }
 
 // logOnce logs a problem unless its reason has already been logged for this file.
-func (s *Store) logOnce(f File, known *fileState, p Problem) {
-	if !slices.Contains(known.logged, p.Reason) {
-		known.logged = append(known.logged, p.Reason)
+func (s *Store) logOnce(f File, state *fileState, p Problem) {
+	if !slices.Contains(state.loggedReasons, p.Reason) {
+		state.loggedReasons = append(state.loggedReasons, p.Reason)
 		s.log.Warn("backup problem", "file", f.Name, "reason", p.Reason, "err", p.Err)
 	}
 }
@@ -172,19 +172,22 @@ func (s *Store) logOnce(f File, known *fileState, p Problem) {
 // Verify reads complete files, newest first, until it reaches a valid snapshot. It reports whether it
 // found a new one. A file is read again only if the previous attempt could not verify it.
 func (s *Store) Verify(ctx context.Context) (found bool) {
-	for s.Config.Verify {
-		f, ok := s.next()
+	if !s.Config.Verify {
+		return false
+	}
+
+	for {
+		f, ok := s.nextToVerify()
 		if !ok {
-			break
+			return found
 		}
 
 		valid, err := s.verifyInTurn(ctx, f)
 		if err != nil {
-			break
+			return found
 		}
 		found = found || valid
 	}
-	return found
 }
 
 // verifyInTurn waits for a turn under s.Limit and then verifies a file. It returns an error only if
@@ -219,19 +222,19 @@ func (s *Store) verifyInTurn(ctx context.Context, f File) (valid bool, err error
 	if ctx.Err() != nil {
 		return false, ctx.Err()
 	}
-	s.record(f, v, err)
+	s.recordVerification(f, v, err)
 	return err == nil && v.Valid(), nil
 }
 
-// next returns the next file to verify, if any. It also logs the problems of already verified files.
-func (s *Store) next() (File, bool) {
+// nextToVerify returns the next file to verify, if any. It also logs the problems of already verified files.
+func (s *Store) nextToVerify() (File, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
 	skipped := 0
 	for _, f := range s.files {
-		known := s.states[f.key()]
-		if f.Problem != nil || !s.complete(f, known) {
+		state := s.states[f.key()]
+		if f.Problem != nil || !s.isComplete(f, state) {
 			continue
 		}
 
@@ -240,20 +243,20 @@ func (s *Store) next() (File, bool) {
 		if skipped >= maxInvalid && !isRecent {
 			break
 		}
-		if s.isDue(known) {
+		if s.checkDue(state) {
 			return f, true
 		}
 
-		f = s.withResults(f)
+		f = s.attachResults(f)
 		if f.Verification.Valid() {
 			for _, p := range s.history.problems(f) {
-				s.logOnce(f, known, p)
+				s.logOnce(f, state, p)
 			}
 		}
 
 		// Whatever prevents this file from being verified would affect the older files too.
-		isOnlyChecksummed := f.Verification.hasRightChecksum() && f.Verification.Skipped != nil
-		if f.Valid() || isOnlyChecksummed || errors.Is(known.err, errStalled) {
+		isOnlyChecksummed := f.Verification.hasValidChecksum() && f.Verification.Skipped != nil
+		if f.Valid() || isOnlyChecksummed || errors.Is(state.err, errStalled) {
 			break
 		}
 		skipped++
@@ -261,13 +264,14 @@ func (s *Store) next() (File, bool) {
 	return File{}, false
 }
 
-// isDue reports whether a file should be read now.
-func (s *Store) isDue(known *fileState) bool {
-	if s.now().Before(known.retry) {
+// checkDue reports whether a file should be read now. A file that was skipped for lack of scratch space
+// is due once there is enough room. To limit how often that is tested, checkDue postpones the next attempt.
+func (s *Store) checkDue(state *fileState) bool {
+	if s.now().Before(state.retryAt) {
 		return false
 	}
 
-	v := known.verification
+	v := state.verification
 	if v == nil {
 		return true
 	}
@@ -275,44 +279,44 @@ func (s *Store) isDue(known *fileState) bool {
 		return false
 	}
 
-	known.retry = s.now().Add(minRetryPause)
+	state.retryAt = s.now().Add(minBackoff)
 	return hasRoom(s.scratchDirectory(), v.Size)
 }
 
-// record stores and logs the outcome of verifying a file, and schedules the next attempt.
-func (s *Store) record(f File, v Verification, err error) {
+// recordVerification stores and logs the outcome of verifying a file, and schedules the next attempt.
+func (s *Store) recordVerification(f File, v Verification, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	known := s.states[f.key()]
-	if known == nil { // the file has changed or been removed
+	state := s.states[f.key()]
+	if state == nil { // the file has changed or been removed
 		return
 	}
 
-	mayBeGrowing := err == nil && v.Problem != nil && s.unchangedFor(known) < settleTimeComplete
+	mayBeGrowing := err == nil && v.Problem != nil && s.unchangedFor(state) < shortSettleTime
 	if mayBeGrowing || errors.Is(err, errChanged) {
-		known.growing = true
-		known.retry = s.now().Add(settleTimeComplete)
+		state.mayBeGrowing = true
+		state.retryAt = s.now().Add(shortSettleTime)
 		return
 	}
 
-	known.err = err
-	known.pause = min(max(2*known.pause, minRetryPause), maxRetryPause)
-	known.retry = s.now().Add(known.pause)
+	state.err = err
+	state.backoff = min(max(2*state.backoff, minBackoff), maxBackoff)
+	state.retryAt = s.now().Add(state.backoff)
 	if err != nil {
-		s.logOnce(f, known, Problem{Reason: ReasonUnreadable, Err: err})
+		s.logOnce(f, state, Problem{Reason: ReasonUnreadable, Err: err})
 		return
 	}
 
-	known.verification = &v
+	state.verification = &v
 	switch {
 	case v.Problem != nil:
 		s.log.Warn("snapshot verification failed", "file", f.Name, "reason", v.Problem.Reason, "err", v.Problem.Err)
 	case v.Skipped != nil:
-		s.logOnce(f, known, *v.Skipped)
+		s.logOnce(f, state, *v.Skipped)
 	default:
 		args := []any{"file", f.Name, "size", v.Size, "revision", v.Contents.Revision, "keys", v.Contents.Keys}
-		if f = s.withResults(f); f.Valid() {
+		if f = s.attachResults(f); f.Valid() {
 			s.keepUsage(f)
 		}
 		if s.change != nil && s.usage == v.Contents.Usage {
@@ -330,47 +334,48 @@ func (s *Store) record(f File, v Verification, err error) {
 // previous snapshot.
 func (s *Store) keepUsage(f File) {
 	newest := f.Verification.Contents.Usage
-	newest.Shrink(keptDirectories)
+	newest.Shrink(maxUsageDirectories)
 
 	s.change = nil
 	if s.hasUsage() {
 		s.change = newest.Since(s.usage)
 	}
 	s.usage = newest
-	s.usageOf = f
+	s.usageFile = f
 }
 
 // hasUsage reports whether s.usage is set and its snapshot has not turned out to be from another cluster.
 func (s *Store) hasUsage() bool {
-	return s.usage != nil && s.history.compare(s.usageOf, s.Config.Interval).SameCluster.Status != etcd.False
+	return s.usage != nil && s.history.compare(s.usageFile, s.Config.Interval).SameCluster.Status != etcd.False
 }
 
-// complete reports whether a file is no longer being written.
-func (s *Store) complete(f File, known *fileState) bool {
-	if completeSize(f.Size) {
-		return !known.growing || s.unchangedFor(known) >= settleTimeComplete
+// isComplete reports whether a file is no longer being written.
+func (s *Store) isComplete(f File, state *fileState) bool {
+	if isCompleteSize(f.Size) {
+		return !state.mayBeGrowing || s.unchangedFor(state) >= shortSettleTime
 	}
-	return s.unchangedFor(known) >= settleTime
+	return s.unchangedFor(state) >= settleTime
 }
 
-// unchangedFor returns how long a file has not changed. Objects appear atomically, so they always
+// unchangedFor returns how long a file has been unchanged. Objects appear atomically, so they always
 // count as settled.
-func (s *Store) unchangedFor(known *fileState) time.Duration {
+func (s *Store) unchangedFor(state *fileState) time.Duration {
 	if s.AssumeComplete || s.bucket != nil {
 		return settleTime
 	}
-	return s.now().Sub(known.since)
+	return s.now().Sub(state.unchangedSince)
 }
 
-// withResults returns f with the results of its verification and its comparison with the cluster.
-func (s *Store) withResults(f File) File {
-	known := s.states[f.key()]
-	f.Verification = known.verification
+// attachResults compares f with the cluster again, and returns f with that comparison and the result of
+// its verification.
+func (s *Store) attachResults(f File) File {
+	state := s.states[f.key()]
+	f.Verification = state.verification
 	f.Comparison = Comparison{DataTime: f.Time}
 
 	if f.Verification.Valid() {
-		known.comparison = s.history.compare(f, s.Config.Interval).keeping(known.comparison)
-		f.Comparison = known.comparison
+		state.comparison = s.history.compare(f, s.Config.Interval).withEarlierFindings(state.comparison)
+		f.Comparison = state.comparison
 	}
 	return f
 }
@@ -380,7 +385,7 @@ func (s *Store) Status() StoreStatus {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	r := s.report
+	r := s.lastRefresh
 	for _, f := range s.files {
 		if f.Problem != nil {
 			r.addProblems(*f.Problem)
@@ -388,30 +393,24 @@ func (s *Store) Status() StoreStatus {
 		}
 		r.Files++
 
-		known := s.states[f.key()]
-		if r.Valid != nil || !s.complete(f, known) {
+		state := s.states[f.key()]
+		if r.Valid != nil || !s.isComplete(f, state) {
 			continue
 		}
-		f = s.withResults(f)
+		f = s.attachResults(f)
 
 		if r.Newest == nil {
 			r.Newest = &f
-			r.addProblems(s.problems(f, known)...)
+			r.addProblems(s.problems(f, state)...)
 		}
-		if r.Err == nil && errors.Is(known.err, errStalled) {
-			r.Err = fmt.Errorf("read %s: %w", f.Name, known.err)
+		if r.Err == nil && errors.Is(state.err, errStalled) {
+			r.Err = fmt.Errorf("read %s: %w", f.Name, state.err)
 		}
 
-		isBeingRead := r.Newest == &f && f.Verification == nil && known.err == nil && s.usage == nil
-		isAssumedValid := !s.Config.Verify || isBeingRead
-		isTrusted := isAssumedValid && f.Size != 0
-		isOnlyChecksummed := f.Verification.hasRightChecksum() && !f.Invalid()
-
-		switch {
-		case f.Valid():
+		isNewest := r.Newest == &f
+		if f.Valid() {
 			r.Valid = &f
-		case r.Unverified != nil: // keep the newer file
-		case isTrusted || isOnlyChecksummed:
+		} else if r.Unverified == nil && s.countsAsUnverified(f, state, isNewest) {
 			r.Unverified = &f
 		}
 	}
@@ -423,20 +422,34 @@ func (s *Store) Status() StoreStatus {
 	return r
 }
 
+// countsAsUnverified reports whether a file that is not known to be valid still counts toward the
+// backup age. See StoreStatus.Unverified.
+func (s *Store) countsAsUnverified(f File, state *fileState, isNewest bool) bool {
+	if f.Verification.hasValidChecksum() && !f.Invalid() {
+		return true
+	}
+	if f.Size == 0 {
+		return false
+	}
+
+	awaitsFirstResult := isNewest && f.Verification == nil && state.err == nil && s.usage == nil
+	return !s.Config.Verify || awaitsFirstResult
+}
+
 // addProblems adds problems, keeping only the first one for each reason.
 func (r *StoreStatus) addProblems(problems ...Problem) {
 	for _, p := range problems {
-		if !slices.ContainsFunc(r.Problems, func(known Problem) bool { return known.Reason == p.Reason }) {
+		if !slices.ContainsFunc(r.Problems, func(other Problem) bool { return other.Reason == p.Reason }) {
 			r.Problems = append(r.Problems, p)
 		}
 	}
 }
 
 // problems returns the problems of a completely written file.
-func (s *Store) problems(f File, known *fileState) []Problem {
+func (s *Store) problems(f File, state *fileState) []Problem {
 	switch v := f.Verification; {
-	case known.err != nil:
-		return []Problem{{Reason: ReasonUnreadable, Err: known.err}}
+	case state.err != nil:
+		return []Problem{{Reason: ReasonUnreadable, Err: state.err}}
 	case v == nil:
 		return nil
 	case v.Problem != nil:

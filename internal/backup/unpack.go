@@ -20,8 +20,8 @@ import (
 const (
 	// maxZstdWindow is the largest supported window in bytes. The zstd command has the same default limit.
 	maxZstdWindow = 128 << 20
-	// maxOtherBytes is how many bytes of an archive are searched for a snapshot.
-	maxOtherBytes = 256 << 20
+	// maxArchiveSearchBytes is how many bytes of an archive are searched for a snapshot.
+	maxArchiveSearchBytes = 256 << 20
 
 	zipMagic = "PK\x03\x04"
 
@@ -60,14 +60,14 @@ func (r *Reader) unpack() error {
 	}
 
 	if err != nil {
-		return r.failure(err)
+		return r.classifyError(err)
 	}
 	r.content = bufio.NewReaderSize(content, readAhead)
 
 	// Peek reports a read error only once, so it must be handled here.
 	head, err := r.content.Peek(sectorSize)
-	if r.failed(err) {
-		return r.failure(err)
+	if r.isReadFailure(err) {
+		return r.classifyError(err)
 	}
 
 	isTar := len(head) == sectorSize && !hasMagic(head) && bytes.HasPrefix(head[257:], []byte("ustar"))
@@ -77,7 +77,7 @@ func (r *Reader) unpack() error {
 
 	r.Compression = strings.TrimSuffix("tar+"+r.Compression, "+")
 	if r.content, err = untar(r.content); err != nil {
-		return r.failure(err)
+		return r.classifyError(err)
 	}
 	return nil
 }
@@ -101,7 +101,7 @@ func untar(in io.Reader) (*bufio.Reader, error) {
 	archive := tar.NewReader(in)
 	entry := bufio.NewReaderSize(nil, readAhead)
 
-	for searched := int64(0); searched < maxOtherBytes; {
+	for searched := int64(0); searched < maxArchiveSearchBytes; {
 		header, err := archive.Next()
 		if errors.Is(err, io.EOF) {
 			break
@@ -115,7 +115,7 @@ func untar(in io.Reader) (*bufio.Reader, error) {
 			return entry, nil
 		}
 
-		searched += sectorSize + min(header.Size, maxOtherBytes)
+		searched += sectorSize + min(header.Size, maxArchiveSearchBytes)
 	}
 	return nil, errNotInArchive
 }
@@ -125,7 +125,7 @@ func untar(in io.Reader) (*bufio.Reader, error) {
 func unzip(in *bufio.Reader) (io.Reader, error) {
 	entry := bufio.NewReaderSize(nil, readAhead)
 
-	for searched := int64(0); searched < maxOtherBytes; {
+	for searched := int64(0); searched < maxArchiveSearchBytes; {
 		name, content, err := nextZipEntry(in)
 		if err != nil {
 			return nil, err
@@ -136,7 +136,7 @@ func unzip(in *bufio.Reader) (io.Reader, error) {
 			return entry, nil
 		}
 
-		skipped, err := io.Copy(io.Discard, io.LimitReader(entry, maxOtherBytes))
+		skipped, err := io.Copy(io.Discard, io.LimitReader(entry, maxArchiveSearchBytes))
 		if err != nil {
 			return nil, err
 		}

@@ -39,8 +39,8 @@ type Verification struct {
 // Valid reports whether the snapshot was fully verified and no problem was found. v may be nil.
 func (v *Verification) Valid() bool { return v != nil && v.Problem == nil && v.Skipped == nil }
 
-// hasRightChecksum reports whether the file contains exactly what the member sent.
-func (v *Verification) hasRightChecksum() bool {
+// hasValidChecksum reports whether the checksum matched and no other defect was found.
+func (v *Verification) hasValidChecksum() bool {
 	return v != nil && v.Problem == nil && v.SHA256 != [32]byte{}
 }
 
@@ -86,14 +86,14 @@ func VerifyFile(ctx context.Context, path, scratch string, progress func(read in
 		return Verification{Problem: f.Problem}, nil
 	}
 
-	s := &Store{Config: Config{ScratchDirectory: scratch}, verifying: make(chan struct{}, 1)}
+	s := &Store{Config: Config{ScratchDirectory: scratch}, verifySlot: make(chan struct{}, 1)}
 	return s.verifyFile(ctx, f, progress)
 }
 
 // verifyFile verifies a listed file. It returns an error if the store fails or the file changes while
 // it is being read.
 func (s *Store) verifyFile(ctx context.Context, f File, progress func(read int64)) (Verification, error) {
-	return await(ctx, s.verifying, func() (Verification, error) {
+	return runInSlot(ctx, s.verifySlot, func() (Verification, error) {
 		var v Verification
 		err := s.verify(ctx, f, &v, progress)
 		v.At = time.Now()
@@ -144,24 +144,25 @@ func (s *Store) verify(ctx context.Context, f File, v *Verification, progress fu
 
 	// Pages are read in random order, so anything but an uncompressed local file must be copied first.
 	var content io.Reader = r
-	copied := &scratch{}
+	scratchCopy := &scratch{}
 	file, isLocal := r.source.file.(*os.File)
 	if !isLocal || r.Compression != "" {
-		copied = newScratch(s.scratchDirectory())
-		defer copied.Close()
-		content = io.TeeReader(r, copied)
-		file = copied.file
+		scratchCopy = newScratch(s.scratchDirectory())
+		defer scratchCopy.Close()
+		content = io.TeeReader(r, scratchCopy)
+		file = scratchCopy.file
 	}
 
-	checksumErr := v.checksum(content)
+	// A copy of a member's database file has no checksum. It is invalid, but its contents are still reported.
+	checksumErr := v.verifyChecksum(content)
 	p, _ := errors.AsType[*Problem](checksumErr)
 	isDatabaseFile := p != nil && p.Reason == ReasonNoChecksum
 	if checksumErr != nil && !isDatabaseFile {
 		return checksumErr
 	}
 
-	if copied.err != nil {
-		noScratch := problem(ReasonScratch, "the sha256 is correct, but the file cannot be unpacked: %w", copied.err)
+	if scratchCopy.err != nil {
+		noScratch := problem(ReasonScratch, "the sha256 is correct, but the file cannot be unpacked: %w", scratchCopy.err)
 		return cmp.Or[error](checksumErr, noScratch)
 	}
 
@@ -178,50 +179,50 @@ type pageReader struct {
 
 func (p pageReader) ReadAt(buffer []byte, offset int64) (int, error) {
 	if p.source.progress != nil {
-		p.source.progress(p.source.read)
+		p.source.progress(p.source.bytesRead)
 	}
 	return p.file.ReadAt(buffer, offset)
 }
 
-// checksum reads the whole snapshot, and checks its size and the SHA-256 checksum that follows the
+// verifyChecksum reads the whole snapshot, and checks its size and the SHA-256 checksum that follows the
 // database.
-func (v *Verification) checksum(r io.Reader) error {
+func (v *Verification) verifyChecksum(r io.Reader) error {
 	hash := sha256.New()
 	buffer := make([]byte, 1<<20)
 	var header meta
-	kept := 0 // number of bytes at the start of buffer that may be the trailing checksum
+	tailSize := 0 // number of bytes at the start of buffer that may be the trailing checksum
 
-	for end := false; !end; {
-		n, err := fill(r, buffer[kept:])
-		end = errors.Is(err, io.EOF)
-		if err != nil && !end {
+	for atEOF := false; !atEOF; {
+		n, err := readFull(r, buffer[tailSize:])
+		atEOF = errors.Is(err, io.EOF)
+		if err != nil && !atEOF {
 			return err
 		}
 
 		if v.Size == 0 {
-			if header, err = parseStart(buffer[:n]); err != nil {
+			if header, err = parseFileHeader(buffer[:n]); err != nil {
 				return err
 			}
 		}
 
 		v.Size += int64(n)
-		kept += n
-		if body := kept - sha256.Size; body > 0 {
+		tailSize += n
+		if body := tailSize - sha256.Size; body > 0 {
 			hash.Write(buffer[:body])
-			kept = copy(buffer, buffer[body:kept])
+			tailSize = copy(buffer, buffer[body:tailSize])
 		}
 	}
-	hash.Sum(v.SHA256[:0])
+	copy(v.SHA256[:], hash.Sum(nil))
 
 	// Like etcdutl, use the file size to determine whether there is a checksum.
-	matches := bytes.Equal(v.SHA256[:], buffer[:kept])
+	matches := bytes.Equal(v.SHA256[:], buffer[:tailSize])
 	switch {
 	case v.Size < header.size():
 		return problem(ReasonTruncated, "the file has %d bytes, expected at least %d", v.Size, header.size())
 	case v.Size%sectorSize == 0 && !matches:
 		return problem(ReasonNoChecksum, "no sha256 at the end, so the file is either truncated or a copy of "+
 			"a member's database file: take snapshots with etcdctl snapshot save")
-	case !completeSize(v.Size):
+	case !isCompleteSize(v.Size):
 		return problem(ReasonTruncated, "a complete snapshot cannot have %d bytes", v.Size)
 	case !matches:
 		return problem(ReasonChecksum, "the sha256 is %x..., expected %x...", v.SHA256[:6], buffer[:6])
@@ -229,9 +230,9 @@ func (v *Verification) checksum(r io.Reader) error {
 	return nil
 }
 
-// parseStart checks that data is the start of a database and returns its first meta page, or the
+// parseFileHeader checks that data is the start of a database and returns its first meta page, or the
 // zero value if that page is damaged.
-func parseStart(data []byte) (meta, error) {
+func parseFileHeader(data []byte) (meta, error) {
 	if len(data) == 0 {
 		return meta{}, problem(ReasonEmpty, "the file is empty")
 	}
@@ -243,9 +244,9 @@ func parseStart(data []byte) (meta, error) {
 	return parseMeta(data), nil
 }
 
-// fill is like io.ReadFull, but returns io.EOF after a partial read. An interrupted download returns
+// readFull is like io.ReadFull, but returns io.EOF after a partial read. An interrupted download returns
 // io.ErrUnexpectedEOF, which must not be mistaken for the end of a short file.
-func fill(r io.Reader, buffer []byte) (n int, err error) {
+func readFull(r io.Reader, buffer []byte) (n int, err error) {
 	for n < len(buffer) && err == nil {
 		var read int
 		read, err = r.Read(buffer[n:])
@@ -254,5 +255,5 @@ func fill(r io.Reader, buffer []byte) (n int, err error) {
 	return n, err
 }
 
-// completeSize reports whether a complete, uncompressed snapshot can have the given size.
-func completeSize(size int64) bool { return size%sectorSize == sha256.Size }
+// isCompleteSize reports whether a complete, uncompressed snapshot can have the given size.
+func isCompleteSize(size int64) bool { return size%sectorSize == sha256.Size }
