@@ -6,7 +6,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
-	"fmt"
 	"net"
 	"net/netip"
 	"net/url"
@@ -129,16 +128,16 @@ func (c *Cluster) check(at location) {
 	c.checkEndpoints(at.field("endpoints"))
 	c.checkCredentials(at)
 
-	c.MetricsURLs = c.byMember(at.field("metrics_urls"), c.MetricsURLs)
+	c.MetricsURLs = c.normalizeMemberKeys(at.field("metrics_urls"), c.MetricsURLs)
 	for _, u := range c.MetricsURLs {
 		if _, err := parseURL(u); err != nil {
 			at.field("metrics_urls").errorf("%v", err)
 		}
 	}
-	c.DataDirs = c.byMember(at.field("data_dirs"), c.DataDirs)
-	c.WALDirs = c.byMember(at.field("wal_dirs"), c.WALDirs)
+	c.DataDirs = c.normalizeMemberKeys(at.field("data_dirs"), c.DataDirs)
+	c.WALDirs = c.normalizeMemberKeys(at.field("wal_dirs"), c.WALDirs)
 
-	prefixes := unique{}
+	prefixes := uniqueValues{}
 	for i, k := range c.Keyspaces {
 		prefix := at.field("keyspaces").item(i).field("prefix")
 		if k.Prefix == "" {
@@ -147,7 +146,7 @@ func (c *Cluster) check(at location) {
 		prefixes.add(prefix, k.Prefix)
 	}
 
-	names := unique{}
+	names := uniqueValues{}
 	for i := range c.Backups {
 		store := at.field("backups").item(i)
 		c.Backups[i].check(store)
@@ -162,18 +161,19 @@ func (c *Cluster) checkKubeadmEndpoint(at location) {
 		return
 	}
 
-	const fix = "add its advertised client URL to endpoints, or set discover: true"
 	switch {
 	case c.ExporterPerMember:
-		at.field("exporter_per_member").errorf("no endpoint matches the member in kubeadm_manifest: %s", fix)
+		at.field("exporter_per_member").errorf("no endpoint matches the member in kubeadm_manifest: " +
+			"add its advertised client URL to endpoints, or set discover: true")
 	case len(c.DataDirs) == 0:
-		at.field("kubeadm_manifest").warnf("no endpoint matches the member in the manifest, so the free disk space is unknown: %s", fix)
+		at.field("kubeadm_manifest").warnf("no endpoint matches the member in the manifest, so the free disk space " +
+			"is unknown: add its advertised client URL to endpoints, or set discover: true")
 	}
 }
 
 // checkEndpoints validates and normalizes the client URLs.
 func (c *Cluster) checkEndpoints(at location) {
-	urls := unique{}
+	urls := uniqueValues{}
 	for i, endpoint := range c.Endpoints {
 		u, err := c.clientURL(endpoint)
 		if err != nil {
@@ -204,16 +204,15 @@ func (c *Cluster) mayUseTLS() bool {
 	return slices.ContainsFunc(c.Endpoints, func(e string) bool { return !strings.HasPrefix(e, "http://") })
 }
 
-// byMember validates and normalizes the keys of a mapping that is keyed by client URL.
-func (c *Cluster) byMember(at location, in map[string]string) map[string]string {
+// normalizeMemberKeys validates and normalizes the keys of a mapping that is keyed by client URL.
+func (c *Cluster) normalizeMemberKeys(at location, in map[string]string) map[string]string {
 	out := map[string]string{}
 	for key, value := range in {
 		u, err := c.clientURL(key)
-		if err == nil && !c.Discover && !slices.Contains(c.Endpoints, u) {
-			err = fmt.Errorf("%s is not an endpoint of this cluster: add it to endpoints or set discover: true", u)
-		}
 		if err != nil {
 			at.errorf("%v", err)
+		} else if !c.Discover && !slices.Contains(c.Endpoints, u) {
+			at.errorf("%s is not an endpoint of this cluster: add it to endpoints or set discover: true", u)
 		}
 
 		out[u] = value
@@ -239,11 +238,10 @@ type TLS struct {
 func (t *TLS) check(at location) {
 	if t.CAFile != "" {
 		pem, err := readFile(t.CAFile)
-		if err == nil && !x509.NewCertPool().AppendCertsFromPEM(pem) {
-			err = errors.New("the file has no certificate in PEM format")
-		}
 		if err != nil {
 			at.field("ca_file").fileErrorf("%v", err)
+		} else if !x509.NewCertPool().AppendCertsFromPEM(pem) {
+			at.field("ca_file").fileErrorf("the file has no certificate in PEM format")
 		}
 	}
 
@@ -254,9 +252,9 @@ func (t *TLS) check(at location) {
 		at.field("key_file").errorf("a key requires a client certificate: set cert_file")
 	case t.CertFile != "":
 		if _, err := tls.LoadX509KeyPair(t.CertFile, t.KeyFile); err != nil {
-			at.field("cert_file").fileErrorf("cannot load the certificate and key: %v", withoutName(err))
+			at.field("cert_file").fileErrorf("cannot load the certificate and key: %v", withoutFileName(err))
 		}
-		at.field("key_file").checkPrivate(t.KeyFile)
+		at.field("key_file").warnIfWorldReadable(t.KeyFile)
 	}
 }
 
@@ -283,14 +281,14 @@ func (a *Auth) check(at location) {
 		} else if strings.TrimSpace(string(password)) == "" {
 			at.field("password_file").fileErrorf("the file is empty")
 		}
-		at.field("password_file").checkPrivate(a.PasswordFile)
+		at.field("password_file").warnIfWorldReadable(a.PasswordFile)
 	}
 }
 
-// checkPrivate adds a warning if a file that contains a secret is world-readable.
-func (p location) checkPrivate(file string) {
+// warnIfWorldReadable adds a warning if a file that contains a secret is world-readable.
+func (l location) warnIfWorldReadable(file string) {
 	if info, err := os.Stat(file); err == nil && info.Mode()&0o004 != 0 {
-		p.warnf("every user on this host can read the file: restrict it with chmod o-r")
+		l.warnf("every user on this host can read the file: restrict it with chmod o-r")
 	}
 }
 
@@ -384,6 +382,7 @@ func (b *Backup) check(at location) {
 		at.field("time_zone").errorf("a time zone only applies to timestamps in file names: set time_from_name")
 	}
 
+	// Formatting a time with a layout that has no time fields returns the layout unchanged.
 	isLayout := b.TimeFromName != "" && b.TimeFromName != UnixTime
 	if isLayout && time.Unix(0, 0).Format(b.TimeFromName) == b.TimeFromName {
 		at.field("time_from_name").errorf(

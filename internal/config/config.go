@@ -47,13 +47,15 @@ type Config struct {
 
 // Load reads a configuration file and its cluster files. Unlike Loader.Load, it returns an error even if only one
 // cluster is invalid. The error has one line per problem.
-func Load(file string) (*Config, error) { return strict(NewLoader(file).Load()) }
+func Load(file string) (*Config, error) { return requireAllClusters(NewLoader(file).Load()) }
 
 // Parse is like Load, but takes the content of the file.
-func Parse(file string, data []byte) (*Config, error) { return strict(NewLoader(file).parse(data)) }
+func Parse(file string, data []byte) (*Config, error) {
+	return requireAllClusters(NewLoader(file).parse(data))
+}
 
-// strict turns failed clusters into an error.
-func strict(c *Config, err error) (*Config, error) {
+// requireAllClusters turns failed clusters into an error.
+func requireAllClusters(c *Config, err error) (*Config, error) {
 	if err != nil {
 		return nil, err
 	}
@@ -97,30 +99,30 @@ func newDiagnostics(file string) *diagnostics {
 	return &diagnostics{file: file, lines: map[string]int{}}
 }
 
-// maxProblems limits the problems in an error, because later ones often result from earlier ones.
+// maxProblems limits how many problems are reported, because later ones often result from earlier ones.
 const maxProblems = 10
 
 type problem struct {
 	line     int
 	text     string
-	external bool // whether it is in a referenced file, and can be fixed without editing this one
+	external bool // whether the problem is in a referenced file, such as a certificate
 }
 
 // err returns the first maxProblems problems in line order, or nil if there are none.
-func (r *diagnostics) err() error {
-	slices.SortStableFunc(r.problems, func(a, b problem) int {
+func (d *diagnostics) err() error {
+	slices.SortStableFunc(d.problems, func(a, b problem) int {
 		return cmp.Or(a.line-b.line, strings.Compare(a.text, b.text))
 	})
 
 	var errs []error
-	for _, p := range r.problems[:min(len(r.problems), maxProblems)] {
+	for _, p := range d.problems[:min(len(d.problems), maxProblems)] {
 		errs = append(errs, errors.New(p.text))
 	}
 	return errors.Join(errs...)
 }
 
 // yamlError converts an error from the YAML library to the FILE:LINE format of the other errors.
-func (r *diagnostics) yamlError(err error) error {
+func (d *diagnostics) yamlError(err error) error {
 	text := strings.TrimPrefix(err.Error(), "yaml: ")
 	if all, ok := errors.AsType[*yaml.TypeError](err); ok {
 		text = all.Errors[0]
@@ -132,11 +134,11 @@ func (r *diagnostics) yamlError(err error) error {
 
 	var line int
 	if _, err := fmt.Sscanf(text, "line %d: ", &line); err != nil {
-		return fmt.Errorf("%s: %s", r.file, text)
+		return fmt.Errorf("%s: %s", d.file, text)
 	}
 
 	_, text, _ = strings.Cut(text, ": ")
-	return fmt.Errorf("%s:%d: invalid YAML: %s", r.file, line, text)
+	return fmt.Errorf("%s:%d: invalid YAML: %s", d.file, line, text)
 }
 
 // location identifies a field in the configuration. Its methods report problems with that field.
@@ -145,50 +147,50 @@ type location struct {
 	path string // such as clusters[0].tls.ca_file
 }
 
-func (p location) field(name string) location {
-	return location{diagnostics: p.diagnostics, path: strings.TrimPrefix(p.path+"."+name, ".")}
+func (l location) field(name string) location {
+	return location{diagnostics: l.diagnostics, path: strings.TrimPrefix(l.path+"."+name, ".")}
 }
 
-func (p location) item(i int) location {
-	return location{diagnostics: p.diagnostics, path: fmt.Sprintf("%s[%d]", p.path, i)}
+func (l location) item(i int) location {
+	return location{diagnostics: l.diagnostics, path: fmt.Sprintf("%s[%d]", l.path, i)}
 }
 
 // setLine records the line on which the field appears in the file.
-func (p location) setLine(line int) { p.lines[p.path] = line }
+func (l location) setLine(line int) { l.lines[l.path] = line }
 
 // isSet reports whether the field appears in the file.
-func (p location) isSet() bool { return p.lines[p.path] > 0 }
+func (l location) isSet() bool { return l.lines[l.path] > 0 }
 
-func (p location) errorf(format string, args ...any) {
-	line, text := p.message(format, args...)
-	p.problems = append(p.problems, problem{line: line, text: text})
+func (l location) errorf(format string, args ...any) {
+	line, text := l.message(format, args...)
+	l.problems = append(l.problems, problem{line: line, text: text})
 }
 
 // fileErrorf is like errorf, but for a problem in the file that the field refers to.
-func (p location) fileErrorf(format string, args ...any) {
-	line, text := p.message(format, args...)
-	p.problems = append(p.problems, problem{line: line, text: text, external: true})
+func (l location) fileErrorf(format string, args ...any) {
+	line, text := l.message(format, args...)
+	l.problems = append(l.problems, problem{line: line, text: text, external: true})
 }
 
-func (p location) warnf(format string, args ...any) {
-	_, text := p.message(format, args...)
-	p.warnings = append(p.warnings, text)
+func (l location) warnf(format string, args ...any) {
+	_, text := l.message(format, args...)
+	l.warnings = append(l.warnings, text)
 }
 
 // message prefixes a text with the flag that set the field, or otherwise with the file, line and path. For a field
 // that is not in the file, it uses the line of the nearest enclosing field.
-func (p location) message(format string, args ...any) (line int, text string) {
+func (l location) message(format string, args ...any) (line int, text string) {
 	text = fmt.Sprintf(format, args...)
-	for path := p.path; path != ""; path = parentPath(path) {
-		if flag := p.flags[path]; flag != "" {
+	for path := l.path; path != ""; path = parentPath(path) {
+		if flag := l.flags[path]; flag != "" {
 			return 0, flag + ": " + text
 		}
 		if line == 0 {
-			line = p.lines[path]
+			line = l.lines[path]
 		}
 	}
 
-	return line, fmt.Sprintf("%s:%d: %s: %s", p.file, max(line, 1), p.path, text)
+	return line, fmt.Sprintf("%s:%d: %s: %s", l.file, max(line, 1), l.path, text)
 }
 
 // parentPath removes the last field name or index from a path. It returns "" for a top-level field.
@@ -196,10 +198,10 @@ func parentPath(path string) string {
 	return path[:max(strings.LastIndexAny(path, ".["), 0)]
 }
 
-// unique reports values that are added more than once.
-type unique map[string]bool
+// uniqueValues reports values that are added more than once.
+type uniqueValues map[string]bool
 
-func (u unique) add(at location, value string) {
+func (u uniqueValues) add(at location, value string) {
 	if u[value] && value != "" {
 		at.errorf("duplicate value %q", value)
 	}
@@ -219,10 +221,10 @@ func checkName(at location, name string) {
 // instead of the name of its file.
 func readFile(name string) ([]byte, error) {
 	data, err := os.ReadFile(name)
-	return data, withoutName(err)
+	return data, withoutFileName(err)
 }
 
-func withoutName(err error) error {
+func withoutFileName(err error) error {
 	if pathError, ok := errors.AsType[*fs.PathError](err); ok {
 		return fmt.Errorf("cannot read the file: %w", pathError.Err)
 	}

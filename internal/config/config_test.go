@@ -526,8 +526,8 @@ func TestErrors(t *testing.T) {
 	}
 }
 
-// TestErrorOrder verifies that decoding errors are reported in line order, and without validation errors
-// that may only be their consequence.
+// TestErrorOrder verifies that decoding errors are reported in line order, and without the validation errors
+// that they may have caused.
 func TestErrorOrder(t *testing.T) {
 	_, err := Parse("etcdops.yml", []byte("b: 1\na: 2\n"+base+strings.Repeat("  - {}\n", 50)))
 

@@ -24,7 +24,7 @@ import (
 // are matched here. The library's errors name Go types, whereas these name the path of the field, such as
 // remediation.policies[0].cooldown. Unknown fields are errors, because a misspelled field could silently
 // remove a safety limit.
-func (p location) decode(n *yaml.Node, v reflect.Value) error {
+func (l location) decode(n *yaml.Node, v reflect.Value) error {
 	if n.Kind == yaml.AliasNode {
 		n = n.Alias
 	}
@@ -41,7 +41,7 @@ func (p location) decode(n *yaml.Node, v reflect.Value) error {
 	case *labels.Matchers:
 		*into, err = decodeMatchers(n)
 	case *Raw:
-		*into, err = marshal(n)
+		*into, err = marshalCanonical(n)
 	case *netip.Prefix:
 		if into.UnmarshalText([]byte(n.Value)) != nil {
 			err = fmt.Errorf("invalid network %.80q: use CIDR notation, such as 10.0.0.0/8", n.Value)
@@ -49,12 +49,12 @@ func (p location) decode(n *yaml.Node, v reflect.Value) error {
 	case interface{ UnmarshalYAML(func(any) error) error }:
 		err = decodeStrict(n, into)
 	default:
-		err = p.decodeByKind(n, v)
+		err = l.decodeByKind(n, v)
 	}
 	return err
 }
 
-// decodeDuration also accepts off, which means zero.
+// decodeDuration decodes a duration. It also accepts "off", which means zero.
 func decodeDuration(n *yaml.Node) (time.Duration, error) {
 	if text := strings.ToLower(n.Value); text == "off" || text == "false" { // Helm converts off to false
 		return 0, nil
@@ -71,15 +71,15 @@ func decodeMatchers(n *yaml.Node) (labels.Matchers, error) {
 }
 
 // decodeByKind decodes the types that have no special syntax.
-func (p location) decodeByKind(n *yaml.Node, v reflect.Value) error {
+func (l location) decodeByKind(n *yaml.Node, v reflect.Value) error {
 	switch v.Kind() {
 	case reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))
-		return p.decode(n, v.Elem())
+		return l.decode(n, v.Elem())
 	case reflect.Struct:
-		return p.decodeFields(n, v)
+		return l.decodeFields(n, v)
 	case reflect.Slice:
-		return p.decodeList(n, v)
+		return l.decodeList(n, v)
 	}
 
 	// The library would truncate a fraction to an integer.
@@ -99,42 +99,43 @@ var kindNames = map[reflect.Kind]string{
 	reflect.Map:     "a mapping of names to values",
 }
 
-func (p location) decodeList(n *yaml.Node, v reflect.Value) error {
+func (l location) decodeList(n *yaml.Node, v reflect.Value) error {
 	if n.Kind != yaml.SequenceNode {
 		return errors.New("expected a list: write [a, b], or one entry per line starting with -")
 	}
 
 	v.Set(reflect.MakeSlice(v.Type(), len(n.Content), len(n.Content)))
 	for i, entry := range n.Content {
-		at := p.item(i)
+		at := l.item(i)
 		at.setLine(entry.Line)
 
-		err := at.decode(entry, v.Index(i))
 		if isNull(entry) {
-			err = errors.New("empty entry: fill it in or remove it")
+			at.errorf("empty entry: fill it in or remove it")
+			continue
 		}
-		if err != nil {
+		if err := at.decode(entry, v.Index(i)); err != nil {
 			at.errorf("%v", err)
 		}
 	}
 	return nil
 }
 
-// decodeFields stores a mapping in a struct, after applying the struct's defaults. Problems with single
+// decodeFields stores a mapping in a struct, after applying the struct's defaults. Problems with individual
 // fields are recorded instead of returned, so that all of them can be reported at once.
-func (p location) decodeFields(n *yaml.Node, v reflect.Value) error {
+func (l location) decodeFields(n *yaml.Node, v reflect.Value) error {
 	nodes := map[string]yaml.Node{} // the library resolves merge keys (<<)
 	if n.Kind != yaml.MappingNode || n.Decode(&nodes) != nil {
 		return errors.New("expected a mapping of fields to values")
 	}
 
-	// Prefer the line of the key, because a value can start on the next line. Merged fields have no key here.
+	// Prefer the line of the key, because a value can start on the next line. Fields from a merge key
+	// do not appear in n.Content, so they keep the line of their value.
 	for name, node := range nodes {
-		p.field(name).setLine(node.Line)
+		l.field(name).setLine(node.Line)
 	}
 	for i := 0; i < len(n.Content); i += 2 {
 		key := n.Content[i]
-		p.field(key.Value).setLine(key.Line)
+		l.field(key.Value).setLine(key.Line)
 	}
 
 	setDefaults(v)
@@ -153,41 +154,41 @@ func (p location) decodeFields(n *yaml.Node, v reflect.Value) error {
 		}
 		delete(nodes, name)
 
-		at := p.field(name)
+		at := l.field(name)
 		if err := at.decode(&node, value); err != nil {
 			at.errorf("%v", err)
 			continue
 		}
 		at.checkValue(field, value)
 		if holdsPaths(field) {
-			resolvePaths(value, filepath.Dir(p.file))
+			resolvePaths(value, filepath.Dir(l.file))
 		}
 	}
 
 	for name := range nodes {
-		p.field(name).errorf("unknown field: valid fields are %s", strings.Join(known, ", "))
+		l.field(name).errorf("unknown field: valid fields are %s", strings.Join(known, ", "))
 	}
 	return nil
 }
 
 // checkValue applies the rules that hold for all fields. Numbers must not be negative, and a field with a
 // default must not be zero or empty unless it has a zero tag.
-func (p location) checkValue(field reflect.StructField, v reflect.Value) {
+func (l location) checkValue(field reflect.StructField, v reflect.Value) {
 	defaultValue, hasDefault := field.Tag.Lookup("default")
 	allowsZero := !hasDefault || v.Kind() == reflect.Bool || field.Tag.Get("zero") != ""
 
 	switch {
 	case v.CanInt() && v.Int() < 0, v.CanFloat() && v.Float() < 0:
-		p.errorf("must not be negative")
+		l.errorf("must not be negative")
 	case v.IsZero() && !allowsZero:
-		p.errorf("must not be zero or empty: omit the field to use the default of %s", defaultValue)
+		l.errorf("must not be zero or empty: omit the field to use the default of %s", defaultValue)
 	}
 }
 
 // holdsPaths reports whether the type tag of a field mentions files or directories.
 func holdsPaths(field reflect.StructField) bool {
 	docType := field.Tag.Get("type")
-	return strings.Contains(docType, "file") || strings.Contains(docType, "director")
+	return strings.Contains(docType, "file") || strings.Contains(docType, "director") // directory or directories
 }
 
 // resolvePaths resolves relative paths against dir. v is a string, a slice of strings, or a map with
@@ -251,8 +252,9 @@ func decodeDefault(text string, v reflect.Value) error {
 
 func isNull(n *yaml.Node) bool { return n.ShortTag() == "!!null" }
 
-// marshal encodes a node with aliases resolved and comments removed, so that equal settings produce equal text.
-func marshal(n *yaml.Node) ([]byte, error) {
+// marshalCanonical encodes a node with aliases resolved and comments removed, so that equal settings
+// produce equal text.
+func marshalCanonical(n *yaml.Node) ([]byte, error) {
 	var v any
 	if err := n.Decode(&v); err != nil {
 		return nil, err
@@ -262,7 +264,7 @@ func marshal(n *yaml.Node) ([]byte, error) {
 
 // decodeStrict decodes a type from another package with the YAML library, rejecting unknown fields.
 func decodeStrict(n *yaml.Node, into any) error {
-	text, err := marshal(n)
+	text, err := marshalCanonical(n)
 	if err != nil {
 		return err
 	}

@@ -71,28 +71,28 @@ func (l *Loader) Load() (*Config, error) {
 }
 
 func (l *Loader) parse(data []byte) (*Config, error) {
-	main, r, err := decodeConfig(l.file, data)
+	main, diag, err := decodeConfig(l.file, data)
 	if err != nil {
 		return nil, err
 	}
-	return l.load(main, r)
+	return l.load(main, diag)
 }
 
 // decodeConfig decodes a configuration file without validating it. Values that cannot be decoded are recorded in the
 // returned diagnostics.
 func decodeConfig(file string, data []byte) (*Config, *diagnostics, error) {
-	r := newDiagnostics(file)
+	diag := newDiagnostics(file)
 	root, err := parseYAML(data)
 	if err != nil {
-		return nil, nil, r.yamlError(err)
+		return nil, nil, diag.yamlError(err)
 	}
 
 	main := &Config{}
-	at := location{diagnostics: r}
+	at := location{diagnostics: diag}
 	if err := at.decode(root, reflect.ValueOf(main).Elem()); err != nil {
 		return nil, nil, fmt.Errorf("%s: %w", file, err)
 	}
-	return main, r, nil
+	return main, diag, nil
 }
 
 // StateDir returns the value of remediation.state_dir in a configuration file. It reads no other files and ignores
@@ -114,14 +114,14 @@ func StateDir(file string) (string, error) {
 	}
 }
 
-// load validates a decoded configuration and, if it is valid, makes it the current one. Decoding problems are
-// reported without validating, because they would cause misleading follow-up errors.
-func (l *Loader) load(main *Config, r *diagnostics) (*Config, error) {
-	if err := r.err(); err != nil {
+// load validates a decoded configuration and, if it is valid, makes it the current one. If there were decoding
+// problems, it skips the validation, which would report misleading follow-up errors.
+func (l *Loader) load(main *Config, diag *diagnostics) (*Config, error) {
+	if err := diag.err(); err != nil {
 		return nil, err
 	}
 
-	at := location{diagnostics: r}
+	at := location{diagnostics: diag}
 	next := &Loader{file: l.file, main: main, inline: main.checkClusters(at), current: l.current}
 	next.files = maps.Clone(l.files)
 	next.readFiles(true)
@@ -134,17 +134,17 @@ func (l *Loader) load(main *Config, r *diagnostics) (*Config, error) {
 		validated.Clusters = append(validated.Clusters, d.cluster)
 	}
 	main.Remediation.check(at.field("remediation"), validated)
-	if err := r.err(); err != nil {
+	if err := diag.err(); err != nil {
 		return nil, err
 	}
 
-	main.Warnings = r.warnings
+	main.Warnings = diag.warnings
 	*l = *next
-	return l.config(), nil
+	return l.resolve(), nil
 }
 
 // checkClusters validates the clusters in the main file. A problem in a referenced file, such as a missing
-// certificate, fails only the affected cluster, unless there is no other. Any other problem fails the whole
+// certificate, fails only the affected cluster, unless it is the only cluster. Any other problem fails the whole
 // configuration.
 func (c *Config) checkClusters(at location) []*definition {
 	if len(c.Clusters) == 0 && len(c.ClusterFiles) == 0 {
@@ -156,14 +156,14 @@ func (c *Config) checkClusters(at location) []*definition {
 		}
 	}
 
-	isOnly := len(c.Clusters) == 1 && len(c.ClusterFiles) == 0
+	isOnlyCluster := len(c.Clusters) == 1 && len(c.ClusterFiles) == 0
 	var all []*definition
-	names := unique{}
+	names := uniqueValues{}
 	for i, cluster := range c.Clusters {
 		d := &definition{at: at.field("clusters").item(i), decoded: &cluster}
 		problems := d.check()
 		inMainFile := slices.ContainsFunc(problems, func(p problem) bool { return !p.external })
-		if isOnly || inMainFile {
+		if isOnlyCluster || inMainFile {
 			at.problems = append(at.problems, problems...)
 		}
 
@@ -189,7 +189,7 @@ func (l *Loader) Refresh() (c *Config, changed bool) {
 	if !changed {
 		return nil, false
 	}
-	return l.config(), true
+	return l.resolve(), true
 }
 
 // definitions returns the clusters from the main file, followed by those from the cluster files.
@@ -201,8 +201,8 @@ func (l *Loader) definitions() []*definition {
 	return all
 }
 
-// config selects the settings to use for each cluster, and saves them as the last valid ones.
-func (l *Loader) config() *Config {
+// resolve selects the settings to use for each cluster, and saves them as the last valid ones.
+func (l *Loader) resolve() *Config {
 	var names []string
 	byName := map[string][]*definition{}
 	for _, d := range l.definitions() {
@@ -225,7 +225,7 @@ func (l *Loader) config() *Config {
 			preferred = previous.at.file
 		}
 
-		d, isAmbiguous, err := choose(byName[name], preferred)
+		d, isAmbiguous, err := chooseDefinition(byName[name], preferred)
 		if err != nil {
 			c.Failed = append(c.Failed, Failure{Name: name, Labels: d.cluster.Labels, Err: err})
 		}
@@ -250,10 +250,10 @@ func (l *Loader) config() *Config {
 	return &c
 }
 
-// choose selects one of the definitions that share a name, and returns the errors of all of them. The preferred file
-// wins, so that another file cannot take over a cluster. If several other files define the name, it is ambiguous and
-// none of them may be used.
-func choose(all []*definition, preferred string) (chosen *definition, isAmbiguous bool, err error) {
+// chooseDefinition selects one of the definitions that share a name, and returns the errors of all of them.
+// The preferred file wins, so that another file cannot take over a cluster. If several other files define
+// the name, it is ambiguous and none of them may be used.
+func chooseDefinition(all []*definition, preferred string) (chosen *definition, isAmbiguous bool, err error) {
 	candidates := slices.DeleteFunc(slices.Clone(all), func(d *definition) bool { return d.at.file != preferred })
 	if len(candidates) == 0 {
 		candidates = slices.DeleteFunc(slices.Clone(all), func(d *definition) bool { return d.nameIsGuessed })
@@ -267,8 +267,8 @@ func choose(all []*definition, preferred string) (chosen *definition, isAmbiguou
 	for _, d := range all {
 		errs = append(errs, d.err)
 		if d != chosen && !d.nameIsGuessed {
-			const format = "the name is already used in %s: rename or remove one of the two clusters"
-			_, text := d.at.field("name").message(format, chosen.at.file)
+			_, text := d.at.field("name").message(
+				"the name is already used in %s: rename or remove one of the two clusters", chosen.at.file)
 			errs = append(errs, errors.New(text))
 		}
 	}
@@ -285,7 +285,7 @@ type definition struct {
 	warnings []string
 
 	nameIsGuessed bool             // whether the name was derived from the name of an invalid file
-	checking      chan checkResult // delivers the result of a validation that is still running, or nil
+	pendingCheck  chan checkResult // delivers the result of a validation that is still running, or nil
 }
 
 // checkResult is the result of validating a cluster.
@@ -297,36 +297,18 @@ type checkResult struct {
 // check validates the cluster and reads its credentials. If they are on an unresponsive file system, it fails after
 // readTimeout, and later calls only check whether that attempt has finished.
 func (d *definition) check() []problem {
-	newPlace := func() location {
-		return location{diagnostics: &diagnostics{file: d.at.file, lines: d.at.lines, flags: d.at.flags}, path: d.at.path}
-	}
-
-	isStillRunning := d.checking != nil && len(d.checking) == 0
-	if isStillRunning {
+	if d.pendingCheck == nil {
+		d.pendingCheck = d.startCheck()
+	} else if len(d.pendingCheck) == 0 { // the previous attempt is still running
 		return nil
-	}
-
-	if d.checking == nil {
-		// Validation modifies these slices, and an earlier result may still be in use.
-		c := *d.decoded
-		c.Endpoints = slices.Clone(c.Endpoints)
-		c.Backups = slices.Clone(c.Backups)
-
-		at := newPlace()
-		done := make(chan checkResult, 1)
-		d.checking = done
-		go func() {
-			c.check(at)
-			done <- checkResult{cluster: c, diagnostics: at.diagnostics}
-		}()
 	}
 
 	var result checkResult
 	select {
-	case result = <-d.checking:
-		d.checking = nil
+	case result = <-d.pendingCheck:
+		d.pendingCheck = nil
 	case <-time.After(readTimeout):
-		at := newPlace()
+		at := d.newLocation()
 		at.fileErrorf("reading the certificates or the password took more than %s: check the file system", readTimeout)
 		result = checkResult{cluster: *d.decoded, diagnostics: at.diagnostics}
 		result.cluster.Labels = nil // not validated
@@ -336,6 +318,30 @@ func (d *definition) check() []problem {
 	d.err = result.diagnostics.err()
 	d.warnings = result.diagnostics.warnings
 	return result.diagnostics.problems
+}
+
+// startCheck validates a copy of the cluster in the background. The returned channel delivers the result.
+func (d *definition) startCheck() chan checkResult {
+	// Validation modifies these slices, and an earlier result may still be in use.
+	c := *d.decoded
+	c.Endpoints = slices.Clone(c.Endpoints)
+	c.Backups = slices.Clone(c.Backups)
+
+	at := d.newLocation()
+	done := make(chan checkResult, 1)
+	go func() {
+		c.check(at)
+		done <- checkResult{cluster: c, diagnostics: at.diagnostics}
+	}()
+	return done
+}
+
+// newLocation returns the location of the cluster, with an empty list of problems and warnings.
+func (d *definition) newLocation() location {
+	return location{
+		diagnostics: &diagnostics{file: d.at.file, lines: d.at.lines, flags: d.at.flags},
+		path:        d.at.path,
+	}
 }
 
 // clusterFile is a file that matches cluster_files.
@@ -364,12 +370,9 @@ func (l *Loader) readFiles(reparse bool) (changed bool) {
 		}
 
 		if err != nil {
-			err = fmt.Errorf("%s: %w", path, err)
-		} else {
-			f.clusters, err = parseClusters(path, data)
-		}
-		if err != nil {
-			f.clusters = failAll(path, old, err)
+			f.clusters = failedDefinitions(path, old, fmt.Errorf("%s: %w", path, err))
+		} else if f.clusters, err = parseClusters(path, data); err != nil {
+			f.clusters = failedDefinitions(path, old, err)
 		}
 		files[path] = f
 		changed = true
@@ -408,8 +411,8 @@ func (l *Loader) paths() []string {
 	})
 }
 
-// readClusterFile reads a path that paths returned. It returns fs.ErrNotExist for paths that should be ignored: a
-// removed file, a subdirectory or a pipe. A trailing slash marks an unreadable directory.
+// readClusterFile reads one of the results of Loader.paths, in which a trailing slash marks an unreadable
+// directory. It returns fs.ErrNotExist for anything that should be ignored: a removed file, a subdirectory or a pipe.
 func readClusterFile(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	_, linkErr := os.Lstat(path)
@@ -487,9 +490,9 @@ func clusterNodes(root *yaml.Node) ([]*yaml.Node, error) {
 // invalidInName matches the characters that validName does not allow.
 var invalidInName = regexp.MustCompile(`[^A-Za-z0-9._-]`)
 
-// failAll marks the clusters from the previous version of an invalid file as failed. If there were none, it returns
-// a placeholder named after the file, so that the error is reported like any other.
-func failAll(path string, old *clusterFile, err error) []*definition {
+// failedDefinitions marks the clusters from the previous version of an invalid file as failed. If there
+// were none, it returns a placeholder named after the file, so that the error is reported like any other.
+func failedDefinitions(path string, old *clusterFile, err error) []*definition {
 	at := location{diagnostics: &diagnostics{file: path}}
 	if old == nil || len(old.clusters) == 0 {
 		name := strings.TrimSuffix(filepath.Base(path), filepath.Ext(path))

@@ -49,7 +49,7 @@ func TestClustersComeAndGo(t *testing.T) {
 	loader := NewLoader(filepath.Join(dir, "etcdops.yml"))
 	c, err := loader.Load()
 	if err != nil || len(c.Warnings) != 1 {
-		t.Fatalf("without cluster files: %+v, %v", c, err)
+		t.Fatalf("got %+v, %v without cluster files; want one warning", c, err)
 	}
 
 	const password = "auth: {username: u, password_file: ../password}"
@@ -119,7 +119,7 @@ func TestClustersComeAndGo(t *testing.T) {
 			want:  "m:1 p:1 q:1",
 		},
 		{
-			name:    "a label of our metrics",
+			name:    "a label that the metrics use",
 			write:   map[string]string{"c/p.yml": clusterText("p", 2, "labels: {role: x}")},
 			want:    "m:1 p:1 failed:p",
 			wantErr: "the role label is used",
@@ -155,7 +155,7 @@ func TestClustersComeAndGo(t *testing.T) {
 
 		c, changed := loader.Refresh()
 		if changed != (step.want != "") {
-			t.Fatalf("%s: changed is %t", step.name, changed)
+			t.Fatalf("%s: Refresh reported changed = %t, want %t", step.name, changed, !changed)
 		}
 		if !changed {
 			continue
@@ -189,7 +189,7 @@ func TestUnreadableFiles(t *testing.T) {
 		c, changed = loader.Refresh()
 	}
 	if summary(c) != "a:1 b:1 failed:link" {
-		t.Errorf("after the file system has recovered: %s", summary(c))
+		t.Errorf("got %q after the file system recovered, want clusters a and b to be valid", summary(c))
 	}
 }
 
@@ -204,7 +204,7 @@ func TestMissingCredentialsFailOneCluster(t *testing.T) {
 	setSecond("auth: {username: u, password_file: password}")
 	loader := NewLoader(file)
 	if c, err := loader.Load(); err != nil || summary(c) != "a:1 failed:b" {
-		t.Fatalf("Loader.Load: %+v, %v", c, err)
+		t.Fatalf("Loader.Load returned %+v, %v; want only cluster b to fail", c, err)
 	}
 	if _, err := Load(file); !strings.Contains(fmt.Sprint(err), "(cluster b)") {
 		t.Errorf("Load: %v, want an error that names the cluster", err)
@@ -217,7 +217,7 @@ func TestMissingCredentialsFailOneCluster(t *testing.T) {
 
 	writeFiles(t, dir, map[string]string{"password": "secret"})
 	if c, changed := loader.Refresh(); !changed || summary(c) != "a:1 b:1" {
-		t.Errorf("after the password has arrived: %+v", c)
+		t.Errorf("got %+v after the password file was created, want both clusters to be valid", c)
 	}
 }
 
@@ -245,6 +245,6 @@ remediation:
 		t.Errorf("the remediator gets %s, and the policy covers %s", summary(c), covered)
 	}
 	if len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], `"later"`) {
-		t.Errorf("warnings: %q", c.Warnings)
+		t.Errorf("got warnings %q, want one about the missing cluster", c.Warnings)
 	}
 }

@@ -31,7 +31,7 @@ func findUnder(root string, flags Cluster, getenv func(string) string) (*Config,
 		return nil, "", err
 	}
 
-	if flags.KubeadmManifest == "" { // that flag sets the TLS files too
+	if flags.KubeadmManifest == "" { // otherwise the TLS files come from the manifest
 		if err := f.readTLS(); err != nil {
 			return nil, "", err
 		}
@@ -61,8 +61,8 @@ type finder struct {
 	origins map[string]string // the flag, variable or file that set each field, by path
 }
 
-// onlyCluster is the prefix of all field paths in finder.origins.
-const onlyCluster = "clusters[0]."
+// clusterFieldPrefix is the prefix of all field paths in finder.origins.
+const clusterFieldPrefix = "clusters[0]."
 
 // readUser reads ETCDCTL_USER, which is USER:PASSWORD unless ETCDCTL_PASSWORD is set.
 func (f *finder) readUser() error {
@@ -103,9 +103,9 @@ type tlsFile struct {
 func (f *finder) tlsFiles() []tlsFile {
 	t := &f.cluster.TLS
 	return []tlsFile{
-		{field: onlyCluster + "tls.ca_file", variable: "ETCDCTL_CACERT", name: &t.CAFile},
-		{field: onlyCluster + "tls.cert_file", variable: "ETCDCTL_CERT", name: &t.CertFile},
-		{field: onlyCluster + "tls.key_file", variable: "ETCDCTL_KEY", name: &t.KeyFile},
+		{field: clusterFieldPrefix + "tls.ca_file", variable: "ETCDCTL_CACERT", name: &t.CAFile},
+		{field: clusterFieldPrefix + "tls.cert_file", variable: "ETCDCTL_CERT", name: &t.CertFile},
+		{field: clusterFieldPrefix + "tls.key_file", variable: "ETCDCTL_KEY", name: &t.KeyFile},
 	}
 }
 
@@ -119,7 +119,7 @@ func (f *finder) readTLS() error {
 			return fmt.Errorf("%s: invalid value %.40q: use true or false", skipVerify, text)
 		}
 		f.cluster.TLS.InsecureSkipVerify = skip
-		f.origins[onlyCluster+"tls.insecure_skip_verify"] = skipVerify
+		f.origins[clusterFieldPrefix+"tls.insecure_skip_verify"] = skipVerify
 	}
 
 	for _, file := range f.tlsFiles() {
@@ -134,20 +134,26 @@ func (f *finder) readTLS() error {
 // findEndpoints sets the endpoints and returns where they came from, even if it also returns an error.
 func (f *finder) findEndpoints(root string) (source string, err error) {
 	c := &f.cluster
-	switch hasEndpoints := len(c.Endpoints) > 0; {
-	case c.KubeadmManifest != "":
-		if err := c.applyKubeadm(); err != nil || !hasEndpoints {
+	hasEndpointsFlag := len(c.Endpoints) > 0
+	hasManifestFlag := c.KubeadmManifest != ""
+
+	if hasManifestFlag {
+		if err := c.applyKubeadm(); err != nil {
 			return "--etcd.kubeadm-manifest", err
 		}
+	}
+
+	switch {
+	case hasEndpointsFlag:
 		return "--etcd.endpoints", nil
-	case hasEndpoints:
-		return "--etcd.endpoints", nil
+	case hasManifestFlag:
+		return "--etcd.kubeadm-manifest", nil
 	}
 
 	const variable = "ETCDCTL_ENDPOINTS"
 	if text := f.getenv(variable); text != "" {
 		c.Endpoints = AppendEndpoints(nil, text)
-		f.origins[onlyCluster+"endpoints"] = variable
+		f.origins[clusterFieldPrefix+"endpoints"] = variable
 		return variable, nil
 	}
 
@@ -202,11 +208,11 @@ func (f *finder) readHost(root string) (source string, err error) {
 
 		source = distribution.name + "'s " + file
 		for _, field := range []string{"endpoints", "kubeadm_manifest", "data_dirs", "wal_dirs", "metrics_urls"} {
-			f.origins[onlyCluster+field] = source
+			f.origins[clusterFieldPrefix+field] = source
 		}
-		for _, file := range f.tlsFiles() {
-			if *file.name == "" {
-				f.origins[file.field] = source
+		for _, setting := range f.tlsFiles() {
+			if *setting.name == "" {
+				f.origins[setting.field] = source
 			}
 		}
 		return source, distribution.apply(file)

@@ -22,8 +22,8 @@ type etcdFile struct {
 	} `yaml:"client-transport-security"`
 }
 
-// applyK3s sets the endpoint, and any TLS files that are not set, from the etcd configuration file that k3s and RKE2
-// generate.
+// applyK3s reads the etcd configuration file that k3s and RKE2 generate. It sets the endpoint and fills in the TLS
+// files that are not set.
 func (c *Cluster) applyK3s(name string) error {
 	data, err := readFile(name)
 	if err != nil {

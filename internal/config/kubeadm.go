@@ -88,16 +88,16 @@ func (p *pod) hostPath(flag string) string {
 
 // kubeadmCertificates lists the certificate files of etcd and of the API server on the same host. They are all
 // optional, because the host may not run an API server and a container can only see mounted files.
-func kubeadmCertificates(etcd *pod, manifests, endpoint string) []CertificateFile {
+func kubeadmCertificates(etcd *pod, manifestDir, endpoint string) []CertificateFile {
 	var paths []string
 	for _, flag := range []string{"trusted-ca-file", "cert-file", "client-cert-file"} {
 		paths = append(paths, etcd.hostPath(flag), etcd.hostPath("peer-"+flag))
 	}
 
 	pki := filepath.Join(filepath.Dir(etcd.hostPath("trusted-ca-file")), "..")
-	client := filepath.Join(pki, "apiserver-etcd-client.crt")
-	if apiserver, err := readPod(filepath.Join(manifests, "kube-apiserver.yaml")); err == nil {
-		client = cmp.Or(apiserver.hostPath("etcd-certfile"), client)
+	clientCert := filepath.Join(pki, "apiserver-etcd-client.crt")
+	if apiserver, err := readPod(filepath.Join(manifestDir, "kube-apiserver.yaml")); err == nil {
+		clientCert = cmp.Or(apiserver.hostPath("etcd-certfile"), clientCert)
 		paths = append(paths, apiserver.hostPath("etcd-cafile"))
 	}
 
@@ -106,7 +106,7 @@ func kubeadmCertificates(etcd *pod, manifests, endpoint string) []CertificateFil
 		host = strings.TrimSuffix(u.Host, ":"+u.Port())
 	}
 
-	files := []CertificateFile{{Path: client, Host: host, APIServer: true, Optional: true}}
+	files := []CertificateFile{{Path: clientCert, Host: host, APIServer: true, Optional: true}}
 	for _, path := range slices.Compact(slices.Sorted(slices.Values(paths))) {
 		if path != "" {
 			files = append(files, CertificateFile{Path: path, Host: host, Optional: true})
@@ -115,7 +115,7 @@ func kubeadmCertificates(etcd *pod, manifests, endpoint string) []CertificateFil
 	return files
 }
 
-// applyKubeadm fills in the fields that are not set from kubeadm's etcd manifest.
+// applyKubeadm reads kubeadm's etcd manifest and uses it to fill in the fields that are not set.
 func (c *Cluster) applyKubeadm() error {
 	p, err := readPod(c.KubeadmManifest)
 	if err != nil {
@@ -168,22 +168,22 @@ func (c *Cluster) applyKubeadm() error {
 // endpointOf returns the endpoint of the member in a manifest. This is a configured endpoint that the member
 // advertises or listens on, or otherwise the one that will be discovered. It returns "" if there is none.
 func (c *Cluster) endpointOf(etcd *pod) string {
-	var own []string
+	var memberURLs []string
 	urls := etcd.flag("advertise-client-urls") + "," + etcd.flag("listen-client-urls")
 	for raw := range strings.SplitSeq(urls, ",") {
 		if u, err := c.clientURL(raw); err == nil {
-			own = append(own, u)
+			memberURLs = append(memberURLs, u)
 		}
 	}
 
 	for _, endpoint := range c.Endpoints {
-		if u, err := c.clientURL(endpoint); err == nil && slices.Contains(own, u) {
+		if u, err := c.clientURL(endpoint); err == nil && slices.Contains(memberURLs, u) {
 			return u
 		}
 	}
 
-	if c.Discover && len(own) > 0 {
-		return own[0]
+	if c.Discover && len(memberURLs) > 0 {
+		return memberURLs[0]
 	}
 	return ""
 }

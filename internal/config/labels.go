@@ -31,9 +31,10 @@ func checkLabels(at location, labels map[string]string) map[string]string {
 			at.errorf("the value of %s is not valid UTF-8", name)
 		case slices.Contains(strings.Fields(usedLabels), name):
 			at.errorf("the %s label is used by metrics or alerts: choose another name, such as tenant_%s", name, name)
-		case valid == nil:
-			valid = map[string]string{name: value}
 		default:
+			if valid == nil {
+				valid = map[string]string{}
+			}
 			valid[name] = value
 		}
 	}

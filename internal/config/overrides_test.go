@@ -18,28 +18,28 @@ func TestForManualRun(t *testing.T) {
       prune_events: {max_keys: 7}
 `))
 	must(t, err)
-	written := c.Remediation.Policies[0]
+	configured := c.Remediation.Policies[0]
 	builtIn := DefaultPolicy(ActionRecoverSpace)
 
-	plain := written.ForManualRun(Overrides{})
-	flags := written.ForManualRun(Overrides{Keep: new(time.Duration(0)), OlderThan: new(time.Hour), MaxKeys: new(9)})
+	withoutFlags := configured.ForManualRun(Overrides{})
+	withFlags := configured.ForManualRun(Overrides{Keep: new(time.Duration(0)), OlderThan: new(time.Hour), MaxKeys: new(9)})
 	prunes := func(p Policy, o Overrides) bool { return p.ForManualRun(o).PruneEvents != nil }
 
 	tests := map[string]struct {
 		got  any
 		want any
 	}{
-		"a written default is explicit": {got: plain.Explicit, want: Explicit{StableFor: true, Keep: true}},
-		"a written value stays":         {got: plain.StableFor, want: 10 * time.Minute},
-		"manual settle":                 {got: plain.Defrag.Settle, want: 5 * time.Second},
-		"manual stable_for":             {got: builtIn.ForManualRun(Overrides{}).StableFor, want: 10 * time.Second},
-		"a flag of zero":                {got: flags.Compact.Keep, want: time.Duration(0)},
-		"a flag is explicit":            {got: flags.Explicit.OlderThan, want: true},
-		"a flag wins":                   {got: flags.PruneEvents.MaxKeys, want: 9},
-		"the policy is unchanged":       {got: written.PruneEvents.MaxKeys, want: 7},
-		"a limit allows no deletes":     {got: prunes(builtIn, Overrides{MaxKeys: new(9)}), want: false},
-		"--prune-events":                {got: prunes(builtIn, Overrides{PruneEvents: new(true)}), want: true},
-		"--no-prune-events":             {got: prunes(written, Overrides{PruneEvents: new(false)}), want: false},
+		"a default value in the file is explicit": {got: withoutFlags.Explicit, want: Explicit{StableFor: true, Keep: true}},
+		"a value in the file is kept":             {got: withoutFlags.StableFor, want: 10 * time.Minute},
+		"manual settle":                           {got: withoutFlags.Defrag.Settle, want: 5 * time.Second},
+		"manual stable_for":                       {got: builtIn.ForManualRun(Overrides{}).StableFor, want: 10 * time.Second},
+		"a flag of zero":                          {got: withFlags.Compact.Keep, want: time.Duration(0)},
+		"a flag is explicit":                      {got: withFlags.Explicit.OlderThan, want: true},
+		"a flag wins":                             {got: withFlags.PruneEvents.MaxKeys, want: 9},
+		"the policy is unchanged":                 {got: configured.PruneEvents.MaxKeys, want: 7},
+		"a limit does not enable pruning":         {got: prunes(builtIn, Overrides{MaxKeys: new(9)}), want: false},
+		"--prune-events":                          {got: prunes(builtIn, Overrides{PruneEvents: new(true)}), want: true},
+		"--no-prune-events":                       {got: prunes(configured, Overrides{PruneEvents: new(false)}), want: false},
 	}
 
 	for name, test := range tests {

@@ -72,14 +72,14 @@ type Prometheus struct {
 // validAlertLabel matches Prometheus label names.
 var validAlertLabel = regexp.MustCompile(`^[a-zA-Z_][a-zA-Z0-9_]*$`)
 
-// check validates the remediation settings against the clusters in file.
-func (r *Remediation) check(at location, file *Config) {
+// check validates the remediation settings against the clusters in cfg.
+func (r *Remediation) check(at location, cfg *Config) {
 	if !validAlertLabel.MatchString(r.AlertClusterLabel) {
 		at.field("alert_cluster_label").errorf("invalid label name %q", r.AlertClusterLabel)
 	}
 
-	at.field("bearer_token_file").checkPrivate(r.BearerTokenFile)
-	at.field("admin_token_file").checkPrivate(r.AdminTokenFile)
+	at.field("bearer_token_file").warnIfWorldReadable(r.BearerTokenFile)
+	at.field("admin_token_file").warnIfWorldReadable(r.AdminTokenFile)
 	if r.AdminTokenFile != "" && r.AdminTokenFile == r.BearerTokenFile {
 		at.field("admin_token_file").errorf("must differ from bearer_token_file, so that Alertmanager can only send alerts")
 	}
@@ -96,12 +96,12 @@ func (r *Remediation) check(at location, file *Config) {
 		}
 	}
 
-	names := unique{}
+	names := uniqueValues{}
 	for i := range r.Policies {
 		policy := &r.Policies[i]
 		policyAt := at.field("policies").item(i)
 		names.add(policyAt.field("name"), policy.Name)
-		policy.check(policyAt, file)
+		policy.check(policyAt, cfg)
 
 		if len(policy.RequireQueries) > 0 && r.Prometheus.URL == "" {
 			policyAt.field("require_queries").errorf("queries require a Prometheus server: set remediation.prometheus.url")
@@ -296,8 +296,8 @@ var actionsByField = map[string][]string{
 	"min_quota_used": {ActionRecoverSpace},
 }
 
-// check validates the policy against the clusters in file, and records which fields are set explicitly.
-func (p *Policy) check(at location, file *Config) {
+// check validates the policy against the clusters in cfg, and records which fields are set explicitly.
+func (p *Policy) check(at location, cfg *Config) {
 	p.Explicit = Explicit{
 		StableFor:     at.field("stable_for").isSet(),
 		Settle:        at.field("defrag.settle").isSet(),
@@ -339,7 +339,7 @@ func (p *Policy) check(at location, file *Config) {
 		at.errorf("snapshot is required unless the policy matches %s: add snapshot: {store: NAME}", QuorumLostAlert)
 	}
 
-	p.checkClusters(at, file)
+	p.checkClusters(at, cfg)
 }
 
 // checkPruneEvents validates the settings for deleting events.
@@ -363,21 +363,21 @@ func (p *Policy) checkPruneEvents(at location) {
 
 // checkClusters validates the policy against the clusters in the main file. Clusters from cluster files can change
 // at any time, so ForRemediator checks them instead.
-func (p *Policy) checkClusters(at location, file *Config) {
-	names := unique{}
+func (p *Policy) checkClusters(at location, cfg *Config) {
+	names := uniqueValues{}
 	for i, pattern := range p.Clusters {
-		where := at.field("clusters").item(i)
-		names.add(where, pattern)
+		clusterAt := at.field("clusters").item(i)
+		names.add(clusterAt, pattern)
 
 		switch {
 		case !validName.MatchString(strings.ReplaceAll(pattern, "*", "x")):
-			where.errorf("invalid name %q: use a cluster name, or a pattern such as tenant-*", pattern)
-		case !file.hasCluster(pattern) && len(file.ClusterFiles) == 0:
-			where.errorf("there is no cluster %q", pattern)
+			clusterAt.errorf("invalid name %q: use a cluster name, or a pattern such as tenant-*", pattern)
+		case !cfg.hasCluster(pattern) && len(cfg.ClusterFiles) == 0:
+			clusterAt.errorf("there is no cluster %q", pattern)
 		}
 	}
 
-	for _, c := range file.Clusters {
+	for _, c := range cfg.Clusters {
 		if field, problem := p.missingBackups(c); problem != "" && p.covers(c.Name) {
 			at.field(field).errorf("%s", problem)
 		}
@@ -462,9 +462,9 @@ func (c *Config) hasCluster(pattern string) bool {
 }
 
 // checkFraction reports a value above 1. Negative values are already rejected during decoding.
-func (p location) checkFraction(value float64) {
+func (l location) checkFraction(value float64) {
 	if value > 1 || math.IsNaN(value) {
-		p.errorf("must be between 0 and 1")
+		l.errorf("must be between 0 and 1")
 	}
 }
 
