@@ -308,14 +308,14 @@ func guardQuota(t *testing.T) {
 
 	restartAt(95)
 	s := c.enforce()
-	c.expectAlertRefusal(s, "quota", "not below 90% of the quota")
+	c.expectAlertRefusal(s, "quota", "at least 90% of the quota")
 	must(t, s.Kill())
 	expectContains(t, c.expectSuccess("disarm").Reason, "the alarm may soon be raised again")
 	c.awaitRecovery()
 
 	restartAt(110)
 	c.raise(pb.AlarmType_NOSPACE)
-	c.expectRefusal("quota", "not below 90% of the quota", "disarm")
+	c.expectRefusal("quota", "at least 90% of the quota", "disarm")
 }
 
 func guardMaxPause(t *testing.T) {
