@@ -1,4 +1,4 @@
-# GNU make 4.3 or later, bash, git and Go; a C compiler for tests with -race.
+# Requires GNU make 4.3 or later, bash, git and Go. Running the tests with -race also requires a C compiler.
 SHELL := bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
@@ -28,23 +28,23 @@ CHART_README = $(GO) run ./test/kubernetes/readme $(CHART)
 CHART_MANIFESTS = $(GO) run ./test/kubernetes/manifests $(CHART)
 ETCD_BINARIES ?= $(GO) run ./test/cmd/etcd_binaries
 LISTEN ?= localhost:10379
-# Flags of make demo, such as --once; see bin/etcd_demo --help.
+# Flags for make demo, such as --once. See bin/etcd_demo --help.
 DEMO_FLAGS ?=
 
-# make campaign runs these schedules, without the faults of these numbers.
+# make campaign runs RUNS schedules, starting at SEED, and skips the fault numbers listed in WITHOUT.
 SEED ?= 1
 RUNS ?= 1
 PARALLEL ?= 2
 WITHOUT ?=
 
-# make corpus damages this many snapshots of each of the four versions.
+# make corpus damages this many snapshots for each of the four etcd versions.
 DAMAGED ?= 400
 
-# make dashboards draws the last LOOKBACK seconds of this Prometheus.
+# make dashboards renders the last LOOKBACK seconds of data from this Prometheus.
 PROMETHEUS_URL ?= http://127.0.0.1:9090
 LOOKBACK ?= 1800
 
-# Leave out the gRPC transports of Google's storage client, which are unused and add 13 MB.
+# Leave out the gRPC transports in Google's storage client, which are unused and add 13 MB.
 TAGS ?= disable_grpc_modules
 SLOW := -tags=slow,$(TAGS)
 
@@ -52,12 +52,12 @@ SLOW := -tags=slow,$(TAGS)
 export CGO_ENABLED := 0
 export GOFLAGS := $(shell $(GO) env GOFLAGS) -trimpath -tags=$(TAGS)
 
-# Directory of the programs, and architectures of a release.
+# Output directory for the binaries, and the architectures to release.
 BIN ?= bin
 ARCHES ?= amd64 arm64
 
-# make acceptance runs the scenarios that match SCENARIO, with the programs of Kubernetes, Helm and
-# CoreDNS from KUBERNETES_BIN. With ACCEPTANCE_DIR, the nodes keep running there for the next run.
+# make acceptance runs the scenarios that match SCENARIO, using the Kubernetes, Helm and CoreDNS
+# binaries in KUBERNETES_BIN. If ACCEPTANCE_DIR is set, the nodes keep running there and are reused.
 SCENARIO ?=
 ACCEPTANCE_DIR ?=
 KUBERNETES_VERSION := 1.34
@@ -84,7 +84,7 @@ CYCLONEDX_GOMOD := $(call tool,cyclonedx-gomod)
 PACKING := $(NFPM) $(CYCLONEDX_GOMOD)
 # Tools that the tests run.
 TEST_TOOLS := $(ALERTMANAGER) $(AMTOOL) $(PROMETHEUS) $(PROMTOOL) $(JSONNET)
-# Tools that run on the nodes of make acceptance.
+# Tools that make acceptance runs on its nodes.
 KUBERNETES_PROMETHEUS := $(TOOLS)/kubernetes_sd/$(notdir $(PROMETHEUS))
 NODE_TOOLS := $(KUBERNETES_PROMETHEUS) $(ALERTMANAGER) $(call tool,operator) $(call tool,prometheus-config-reloader) $(call tool,crictl)
 MIXIN = $(shell find mixin -name '*.jsonnet' -o -name '*.libsonnet')
@@ -106,7 +106,7 @@ help: ## List the targets.
 	@awk -F ':.*## ' '/^[a-z][a-z0-9-]*:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 .PHONY: build
-build: $(PROGRAMS:%=$(BIN)/%) $(BIN)/etcd_restore_drill ## Build all programs into BIN (bin/).
+build: $(PROGRAMS:%=$(BIN)/%) $(BIN)/etcd_restore_drill ## Build all binaries into BIN (default: bin/).
 
 .PHONY: demo
 demo: bin/etcd_exporter bin/etcd_remediator bin/etcd_demo $(TEST_TOOLS) ## Run the whole stack, cause a problem in etcd, and watch how it is detected and remediated.
@@ -130,19 +130,19 @@ first-scrape: ## Measure the time from git clone to the first scrape (COLD=1: wi
 	@tools/first_scrape.sh $(if $(COLD),--cold)
 
 .PHONY: test
-test: unit test-rules $(JSONNET) ## Test the code, the rules, and the exporter and a recovery on real etcd.
+test: unit test-rules $(JSONNET) ## Run the unit tests, the rule tests, and quick end-to-end tests against real etcd.
 	@$(ETCD_BINARIES) $(QUICK_ETCD)
 	@$(call go_test,quick) $(E2EFLAGS) -run='$(QUICK_TESTS)' $(QUICK_PACKAGES)
 	@for name in $$(grep ^Test test/quick.txt); do \
 		grep -qF "\"Test\":\"$$name\"" bin/test-quick.json || { echo "$$name is listed in test/quick.txt, but does not exist"; exit 1; }; \
 	done
-	@echo 'All tests of make test:'
+	@echo 'Summary of make test:'
 	@$(call summary,unit quick)
 
 .PHONY: test-all
-test-all: test lint check build etcd-binaries $(TEST_TOOLS) $(PACKING) ## Run make test, the linters, and the tests of all etcd versions, the packages and the handbook.
+test-all: test lint check build etcd-binaries $(TEST_TOOLS) $(PACKING) ## Run make test, the linters, and the remaining tests, which cover all etcd versions, the packages and the handbook.
 	@$(call go_test,rest) $(E2EFLAGS) -skip='$(QUICK_TESTS)' $(E2E_PACKAGES)
-	@echo 'All tests of make test-all:'
+	@echo 'Summary of make test-all:'
 	@$(call summary,unit quick rest)
 
 .PHONY: unit
@@ -154,19 +154,19 @@ unit: $(GOTESTSUM) ## Run the unit tests.
 test-rules: $(PROMTOOL) ## Check the rules, and run their promtool tests.
 	@$(PROMTOOL) check rules --lint=all --lint-fatal alerts/*.yaml >/dev/null
 	@$(PROMTOOL) test rules mixin/tests/*.yaml >/dev/null
-	@echo 'The promtool tests of the rules have passed.'
+	@echo 'The promtool rule tests passed.'
 
 .PHONY: e2e
-e2e: build etcd-binaries $(GOTESTSUM) $(TEST_TOOLS) $(PACKING) ## Run all tests on real etcd (or one: E2EFLAGS=-run=TestName).
+e2e: build etcd-binaries $(GOTESTSUM) $(TEST_TOOLS) $(PACKING) ## Run all end-to-end tests against real etcd. Use E2EFLAGS=-run=TestName to select one.
 	@$(call go_test,e2e) $(E2EFLAGS) $(E2E_PACKAGES)
 
 .PHONY: e2e-kubernetes
-e2e-kubernetes: build etcd-binaries $(KUBE_APISERVER) $(CONTROLLER_GEN) ## Test manifests, remediation and restore drills with a real API server (10 minutes, and 6 to build it).
+e2e-kubernetes: build etcd-binaries $(KUBE_APISERVER) $(CONTROLLER_GEN) ## Test manifests, remediation and restore drills with a real API server (10 minutes, plus 6 to build the server).
 	$(GO) test $(SLOW) -count=1 -timeout=30m -v -run TestAPIServer ./test/kubernetes
 	$(GO) test $(SLOW) -count=1 -timeout=30m -v -run TestKubernetes ./drill/cmd/etcd_restore_drill
 
 .PHONY: acceptance
-acceptance: acceptance-host $(KUBERNETES_BIN)/kubeadm $(NODE_TOOLS) ## Run the commands of the documentation on three real Kubernetes nodes (root, Debian 12, cgroup v1; some scenarios: SCENARIO=REGEXP).
+acceptance: acceptance-host $(KUBERNETES_BIN)/kubeadm $(NODE_TOOLS) ## Run the documented commands on three real Kubernetes nodes (needs root, Debian 12 and cgroup v1). Use SCENARIO=REGEXP to select scenarios.
 	@$(MAKE) --no-print-directory release VERSION=0.1.0 ARCHES=$$($(GO) env GOHOSTARCH) >/dev/null
 	KUBERNETES_BIN='$(abspath $(KUBERNETES_BIN))' NODE_TOOLS='$(NODE_TOOLS)' ACCEPTANCE_DIR='$(abspath $(ACCEPTANCE_DIR))' \
 		$(GO) test ./test/acceptance $(SLOW) -count=1 -timeout=3h -v -run 'TestAcceptance/($(SCENARIO))'
@@ -185,7 +185,7 @@ setups: bin/etcd_exporter bin/etcd_remediator etcd-binaries $(TEST_TOOLS) $(KUBE
 	$(GO) test $(SLOW) -count=1 -timeout=90m -v -run TestSetupsInRealTime ./test/kubernetes
 
 .PHONY: gallery
-gallery: etcd-binaries $(TEST_TOOLS) ## Cause faults in real clusters and update mixin/gallery.json (Linux, strace, an estimated 8 GB and one hour; some of them: FAULT=REGEXP).
+gallery: etcd-binaries $(TEST_TOOLS) ## Cause faults in real clusters and update mixin/gallery.json (about one hour; needs Linux, strace and an estimated 8 GB of memory). Use FAULT=REGEXP to select faults.
 	$(GO) test $(SLOW) -count=1 -timeout=3h -parallel=24 -exec='unshare --map-root-user --mount' -v -run 'TestGallery/($(FAULT))' ./test/alerts
 
 .PHONY: soak
@@ -197,15 +197,15 @@ prevention: etcd-binaries $(TEST_TOOLS) ## Test in real time that the shipped ru
 	$(GO) test $(SLOW) -count=1 -timeout=75m -v -run TestPrevention ./test/alerts
 
 .PHONY: campaign
-campaign: bin/etcd_remediator etcd-binaries ## Run the remediator under random faults: RUNS schedules from SEED on (about a minute each, PARALLEL at a time).
+campaign: bin/etcd_remediator etcd-binaries ## Test the remediator with RUNS random fault schedules, starting at SEED (about a minute each, PARALLEL at a time).
 	$(GO) test ./test/campaign -count=1 -timeout=24h -v -run TestCampaign -parallel=$(PARALLEL) -seed=$(SEED) -runs=$(RUNS) -without='$(WITHOUT)'
 
 .PHONY: mutants
-mutants: etcd-binaries ## Remove each guard of the remediator in turn, and name the test that catches it (one of them: GUARD=NAME).
+mutants: etcd-binaries ## Remove each remediator guard in turn and check that a test fails. Use GUARD=NAME to select one guard.
 	$(GO) test ./test/remediator $(SLOW) -count=1 -timeout=1h -parallel=$(PARALLEL) -run 'TestMutants$(if $(GUARD),/without/^$(GUARD)$$)'
 
 .PHONY: corpus
-corpus: etcd-binaries ## Damage DAMAGED snapshots of each etcd version from SEED, and restore and start all that are called valid (3 minutes).
+corpus: etcd-binaries ## Randomly damage DAMAGED snapshots per etcd version using SEED, and check that those that pass verification can be restored (3 minutes).
 	$(GO) test ./test/e2e -count=1 -timeout=2h -v -run TestCorpus -damaged=$(DAMAGED) -seed=$(SEED)
 
 .PHONY: timing
@@ -217,23 +217,23 @@ object-stores: etcd-binaries ## Test the layouts of common backup tools on MinIO
 	$(GO) test ./test/e2e $(SLOW) -count=1 -timeout=20m -v -run TestMinIO
 
 .PHONY: handbook
-handbook: etcd-binaries ## Run the commands of docs/operations and print their output (one page: PAGE=NAME).
+handbook: etcd-binaries ## Run the commands in docs/operations and print their output. Use PAGE=NAME to select one page.
 	$(GO) test -count=1 -v -run 'TestHandbook$(if $(PAGE),/pages/$(PAGE))' ./test/operations
 
 .PHONY: lost-writes
-lost-writes: etcd-binaries ## Measure how many acknowledged writes each recovery from a lost quorum loses (20 runs, 6 minutes).
+lost-writes: etcd-binaries ## Measure how many acknowledged writes are lost with each method of recovering from quorum loss (20 runs, 6 minutes).
 	$(GO) test $(SLOW) -count=1 -timeout=1h -v -run TestLostWrites ./test/operations
 
 .PHONY: dashboards
-dashboards: viewer ## Draw all dashboards to bin/dashboards/ with data of PROMETHEUS_URL (needs Node and Chromium).
+dashboards: viewer ## Render all dashboards to bin/dashboards/ with data from PROMETHEUS_URL (needs Node and Chromium).
 	@node tools/dashboards/look.mjs '$(PROMETHEUS_URL)' bin/dashboards $(LOOKBACK)
 
 .PHONY: dashboards-check
-dashboards-check: tools/dashboards/node_modules etcd-binaries $(TEST_TOOLS) ## Check all panels with the libraries of Grafana 10.4 to 13 (5 minutes; needs Node).
+dashboards-check: tools/dashboards/node_modules etcd-binaries $(TEST_TOOLS) ## Check all panels with the libraries from Grafana 10.4 to 13 (5 minutes; needs Node).
 	$(GO) test $(SLOW) -count=1 -timeout=30m -v -run TestGrafanaVersions ./test/dashboards
 
 .PHONY: dashboards-faults
-dashboards-faults: viewer etcd-binaries $(TEST_TOOLS) ## Draw the dashboards during five faults (25 minutes; needs Node, Chromium and strace).
+dashboards-faults: viewer etcd-binaries $(TEST_TOOLS) ## Render the dashboards during five faults (25 minutes; needs Node, Chromium and strace).
 	$(GO) test $(SLOW) -count=1 -timeout=1h -v -run TestFaults ./test/dashboards
 
 .PHONY: viewer
@@ -244,14 +244,14 @@ tools/dashboards/node_modules: tools/dashboards/package-lock.json
 	@cd tools/dashboards && npm ci
 
 .PHONY: lint
-lint: $(GOLANGCI_LINT) $(ACTIONLINT) ## Lint the code and the workflows, and check that the exporter links no code that changes etcd.
+lint: $(GOLANGCI_LINT) $(ACTIONLINT) ## Lint the code and the workflows, and check that the exporter does not link any code that modifies etcd.
 	@$(GOLANGCI_LINT) run ./...
 	@$(ACTIONLINT) .github/workflows/*.yml
 	@deps=$$($(GO) list -deps ./cmd/etcd_exporter); \
 	if grep -E '/(remediate|internal/etcd/mutate)(/|$$)' <<<"$$deps"; then echo 'etcd_exporter links code that changes etcd'; exit 1; fi
 
 .PHONY: vulncheck
-vulncheck: $(GOVULNCHECK) ## Check the three programs for known vulnerabilities (downloads Go's vulnerability database).
+vulncheck: $(GOVULNCHECK) ## Check the three binaries for known vulnerabilities (downloads Go's vulnerability database).
 	$(GOVULNCHECK) $(VULNCHECK_FLAGS) -tags=$(TAGS) ./cmd/... ./drill/...
 
 .PHONY: fmt
@@ -260,7 +260,7 @@ fmt: $(GOLANGCI_LINT) $(JSONNETFMT) ## Format the Go files and the mixin.
 	@$(GOLANGCI_LINT) fmt ./...
 
 .PHONY: generate
-generate: $(JSONNET) ## Generate docs/metrics.md, docs/configuration.md, the README of the Helm chart and deploy/kubernetes; alerts, dashboards and docs/alerts.md from mixin/.
+generate: $(JSONNET) ## Regenerate the reference docs, the alerts, the dashboards, the Helm chart's README and the plain manifests.
 	@mkdir -p docs alerts dashboards deploy/kubernetes deploy/prometheus-operator/remediation
 	$(DOCGEN) docs
 	$(CHART_README) >$(CHART)/README.md
@@ -296,7 +296,7 @@ fuzz: ## Run each fuzz test for FUZZTIME (20s).
 	done
 
 .PHONY: bench
-bench: build bench-recovery ## Take the measurements of docs/benchmarks.md.
+bench: build bench-recovery ## Run the benchmarks behind docs/benchmarks.md.
 	$(GO) test ./test/bench -run='^$$' -bench=. -skip='$(RECOVERY_BENCHMARKS)|MoveLeader|Rescue|RemediatorFleet|PerMember' -timeout=2h
 	$(GO) test ./test/bench -run='^$$' -bench='Rescue|RemediatorFleet|PerMember' -benchtime=1x -timeout=1h
 	$(GO) test ./test/bench -run='^$$' -bench=MoveLeader -benchtime=5x -timeout=1h
@@ -308,14 +308,14 @@ bench-recovery: build ## Measure recoveries from the NOSPACE alarm, and compare 
 	$(GO) test ./test/bench -run='^$$' -bench='$(RECOVERY_BENCHMARKS)' -benchtime=1x -timeout=2h
 
 .PHONY: release
-release: $(PACKING) ## Build programs, packages, images, Helm chart, SBOMs and notes in dist/ (ARCHES=amd64: for one architecture).
+release: $(PACKING) ## Build the binaries, packages, images, Helm chart, SBOMs and release notes in dist/. Use ARCHES=amd64 for a single architecture.
 	@rm -rf dist
 	@for arch in $(ARCHES); do GOOS=linux GOARCH=$$arch $(MAKE) --no-print-directory build BIN=dist/linux_$$arch; done
 	@NFPM=$(NFPM) CYCLONEDX_GOMOD=$(CYCLONEDX_GOMOD) VERSION=$(VERSION) SOURCE_DATE_EPOCH=$(EPOCH) tools/release.sh dist
 	@cat dist/SHA256SUMS
 
 .PHONY: reproducible
-reproducible: $(PACKING) ## Build the release of the last commit twice and compare (10 minutes).
+reproducible: $(PACKING) ## Build a release from the last commit twice and compare the results (10 minutes).
 	@ETCDOPS_TOOLS=$(patsubst %/bin,%,$(TOOLS)) tools/reproducible.sh $(ARCHES)
 
 .PHONY: tools
@@ -333,7 +333,7 @@ etcd-binaries: ## Build the etcd versions that the tests need.
 	@$(ETCD_BINARIES) || echo 'Some etcd versions are missing: the tests that need them will fail.'
 
 .PHONY: clean
-clean: ## Remove bin/ and dist/; .tools/ stays.
+clean: ## Remove bin/ and dist/, but keep .tools/.
 	rm -rf bin dist
 
 .PHONY: FORCE

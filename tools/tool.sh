@@ -32,7 +32,7 @@ fi
 file=$3
 flags=(-trimpath -tags "${TAGS-}" -ldflags=-s)
 export CGO_ENABLED=0
-echo "Building $name $version; this happens only once."
+echo "Building $name $version. This only happens once."
 
 if [ -n "$pinned" ]; then
 	GOBIN=$(dirname "$file") go install "${flags[@]}" "$pinned"

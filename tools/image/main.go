@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Command image writes a container image of each program in DIR/linux_ARCH, as an OCI image
-// layout DIR/images/PROGRAM. Images contain /bin/PROGRAM and CA certificates.
+// Command image builds a container image for each binary in DIR/linux_ARCH and writes it to
+// DIR/images/PROGRAM as an OCI image layout. Each image contains /bin/PROGRAM and CA certificates.
+// TIME is the creation time in seconds since the Unix epoch.
 //
 //	image DIR VERSION TIME
 package main
@@ -51,7 +52,7 @@ func main() {
 		}
 
 		indexes[program] = mutate.AppendManifests(indexes[program], mutate.IndexAddendum{
-			Add:        image(file, program, arch, version, time.Unix(seconds, 0).UTC()),
+			Add:        buildImage(file, program, arch, version, time.Unix(seconds, 0).UTC()),
 			Descriptor: v1.Descriptor{Platform: &v1.Platform{OS: "linux", Architecture: arch}},
 		})
 	}
@@ -66,8 +67,8 @@ func main() {
 	}
 }
 
-// image builds the image of a program for one architecture.
-func image(file, program, arch, version string, created time.Time) v1.Image {
+// buildImage builds a binary's image for one architecture.
+func buildImage(file, program, arch, version string, created time.Time) v1.Image {
 	binary, err := os.ReadFile(file)
 	must(err)
 
