@@ -24,8 +24,8 @@ const (
 	etcdVersion = "3.6.16"
 	quotaBytes  = 64 << 20
 
-	// patience is the timeout for each command, and for each wait that has no documented time limit.
-	patience = 10 * time.Minute
+	// waitTimeout is the timeout for each command, and for each wait that has no documented time limit.
+	waitTimeout = 10 * time.Minute
 )
 
 // cluster is one scenario's view of nodes cp1 to cp3, at 10.0.0.1 to 10.0.0.3. Methods that do not
@@ -35,7 +35,7 @@ type cluster struct {
 	ctx context.Context // canceled by Ctrl-C
 	dir string          // contains bin/, parts/, nodes/ and the administrator's home/
 
-	person       *person
+	onCall       *onCallReceiver
 	measurements []string
 }
 
@@ -80,14 +80,14 @@ func workDirectory(t *testing.T) string {
 func (c *cluster) prepare(s scenario) {
 	// This file exists as long as the nodes can be reused for another scenario.
 	reusable := filepath.Join(c.dir, "reusable")
-	_, stopped := c.execute("./node.sh", "on", "1", "true")
-	if os.Remove(reusable) != nil || stopped != nil {
+	_, nodeErr := c.execute("./node.sh", "on", "1", "true")
+	if os.Remove(reusable) != nil || nodeErr != nil {
 		c.startNodes()
 	}
 
 	c.t.Cleanup(func() {
 		if c.t.Failed() {
-			c.describe()
+			c.logDiagnostics()
 		} else if !s.destructive {
 			c.check(os.WriteFile(reusable, nil, 0o644))
 		}
@@ -102,7 +102,7 @@ func (c *cluster) prepare(s scenario) {
 	}
 
 	c.shrinkDatabase()
-	c.person = c.listen()
+	c.onCall = c.startOnCallReceiver()
 }
 
 // shrinkDatabase frees the space left behind by the operator's large CRDs and by earlier scenarios.
@@ -206,8 +206,9 @@ func (c *cluster) host(script string, arguments ...string) string {
 	return output
 }
 
+// execute runs a command with the environment that node.sh expects, and returns its combined output.
 func (c *cluster) execute(program string, arguments ...string) (string, error) {
-	ctx, cancel := context.WithTimeout(c.ctx, patience)
+	ctx, cancel := context.WithTimeout(c.ctx, waitTimeout)
 	defer cancel()
 
 	var output bytes.Buffer
@@ -232,6 +233,7 @@ func (c *cluster) execute(program string, arguments ...string) (string, error) {
 	return output.String(), err
 }
 
+// report logs a script and its output, and stops the scenario if the script failed.
 func (c *cluster) report(user, script, output string, err error) {
 	c.t.Helper()
 
@@ -274,8 +276,8 @@ func (c *cluster) awaitAdmin(what string, limit time.Duration, script string) ti
 	})
 }
 
-// describe logs pods, warning events and container logs before the nodes are removed.
-func (c *cluster) describe() {
+// logDiagnostics logs pods, warning events and container logs before the nodes are removed.
+func (c *cluster) logDiagnostics() {
 	output, _ := c.tryAdmin(`set +e
 		kubectl --request-timeout=10s get pods -A -o wide
 		kubectl --request-timeout=10s -n etcdops get events --field-selector=type=Warning | cut -c-300 | tail -n 20

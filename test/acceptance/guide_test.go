@@ -85,7 +85,7 @@ func (c *cluster) importImages() {
 // awaitRollout waits until all pods in the etcdops namespace are up to date and ready.
 func (c *cluster) awaitRollout() {
 	c.t.Helper()
-	c.quietly(`kubectl -n etcdops get daemonsets,deployments -o name | xargs -r -n1 kubectl -n etcdops rollout status --timeout=5m`)
+	c.adminQuietly(`kubectl -n etcdops get daemonsets,deployments -o name | xargs -r -n1 kubectl -n etcdops rollout status --timeout=5m`)
 }
 
 // awaitTargets waits until each job has exactly three targets and all of them are up.
@@ -115,7 +115,7 @@ func (c *cluster) backUp(node int) string {
 
 // removeInstallation removes what an earlier scenario installed, including its files on the nodes.
 func (c *cluster) removeInstallation() {
-	c.quietly(`helm uninstall etcdops -n etcdops --ignore-not-found --wait
+	c.adminQuietly(`helm uninstall etcdops -n etcdops --ignore-not-found --wait
 		kubectl delete namespace etcdops --ignore-not-found
 		for node in cp1 cp2 cp3; do ssh $node rm -rf /var/backups/etcd /var/lib/etcd_remediator /var/lib/etcd_restore_drill; done`)
 }

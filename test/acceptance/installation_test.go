@@ -41,7 +41,7 @@ func healthyWithoutOperator(t *testing.T, c *cluster) {
 	c.configure("alertmanager.yml", steps[3])
 
 	c.awaitRollout()
-	c.quietly(fmt.Sprintf(`tar -c etcdops prometheus.yml alertmanager.yml | ssh cp1 'mkdir -p /etc/monitoring && tar -x -C /etc/monitoring'
+	c.adminQuietly(fmt.Sprintf(`tar -c etcdops prometheus.yml alertmanager.yml | ssh cp1 'mkdir -p /etc/monitoring && tar -x -C /etc/monitoring'
 		kubectl apply --server-side -f %[1]q/monitoring.yaml -f %[1]q/plain.yaml`, c.testdata()))
 	c.awaitMonitoring()
 
@@ -49,7 +49,7 @@ func healthyWithoutOperator(t *testing.T, c *cluster) {
 	c.awaitHeartbeat()
 	c.record("with the printed configuration, Prometheus scrapes 3 exporters and Alertmanager reaches 3 remediators")
 	c.helmTest()
-	c.staysQuiet()
+	c.expectNoAlerts()
 }
 
 func healthyOnlyRules(_ *testing.T, c *cluster) {
@@ -57,8 +57,8 @@ func healthyOnlyRules(_ *testing.T, c *cluster) {
 	c.admin(c.block(guide, "--set exporter.enabled=false"))
 
 	c.awaitQuery(`cluster_member:etcdops_quota:used{source="apiserver"} > 0`)
-	c.record("the rules have the size of the database from the API servers")
-	c.staysQuiet()
+	c.record("the rules have the database size from the API servers")
+	c.expectNoAlerts()
 }
 
 func healthyWithoutCertificate(_ *testing.T, c *cluster) {
@@ -69,7 +69,7 @@ func healthyWithoutCertificate(_ *testing.T, c *cluster) {
 	c.awaitTargets("etcd")
 	c.awaitQuery(`count(cluster_member:etcdops_quota:used) == 3`)
 	c.record("the rules have the quota of 3 members")
-	c.staysQuiet()
+	c.expectNoAlerts()
 }
 
 func healthyDefault(_ *testing.T, c *cluster) {
@@ -81,7 +81,7 @@ func healthyDefault(_ *testing.T, c *cluster) {
 	c.awaitQuery(`count(cluster_member:etcdops_quota:used) == 3`)
 	c.awaitQuery(`count(count by (url) (etcdops_endpoint_disk_free_bytes)) == 3`)
 	c.record("the quota and the free disk space of 3 members are known")
-	c.staysQuiet()
+	c.expectNoAlerts()
 }
 
 func healthyWithPlainManifests(_ *testing.T, c *cluster) {
@@ -92,7 +92,7 @@ func healthyWithPlainManifests(_ *testing.T, c *cluster) {
 	c.awaitTargets("etcd_exporter", "etcd")
 	c.awaitQuery(`count(cluster_member:etcdops_quota:used) == 3`)
 	c.record("with existing Secrets and without a Helm release, the rules have the quota of 3 members")
-	c.staysQuiet()
+	c.expectNoAlerts()
 }
 
 func healthyWithRemediatorAndDrill(t *testing.T, c *cluster) {
@@ -105,7 +105,7 @@ func healthyWithRemediatorAndDrill(t *testing.T, c *cluster) {
 	c.awaitRollout()
 	c.awaitQuery(`etcdops_backup_restore_drill_success == 1`)
 	objects := c.awaitQuery(`etcdops_backup_restore_drill_objects > 0`)
-	c.record("Prometheus has its result, with %v objects", objects[0].Value)
+	c.record("Prometheus has the drill's result, with %v objects", objects[0].Value)
 
 	modes := c.root(2, `stat -c '%U %a' /var/backups/etcd /var/backups/etcd/*`)
 	if modes != "root 700\nroot 600\n" {
@@ -113,7 +113,7 @@ func healthyWithRemediatorAndDrill(t *testing.T, c *cluster) {
 	}
 
 	c.helmTest()
-	c.staysQuiet()
+	c.expectNoAlerts()
 }
 
 func upgradeAndUninstall(t *testing.T, c *cluster) {
@@ -147,7 +147,7 @@ func upgradeAndUninstall(t *testing.T, c *cluster) {
 	c.awaitQuery(fmt.Sprintf(paused, upgraded.Unix()))
 	c.record("an upgrade replaced 3 remediators, and kept their pause and all certificates and tokens")
 
-	c.await("Prometheus has the new threshold, and not the disabled alert", patience, func() error {
+	c.await("Prometheus has loaded the new threshold and dropped the disabled alert", waitTimeout, func() error {
 		rules, err := c.rules()
 		if err != nil {
 			return err
@@ -168,12 +168,12 @@ func upgradeAndUninstall(t *testing.T, c *cluster) {
 		}
 		return nil
 	})
-	c.record("Prometheus has the threshold and lacks the alert that were set")
+	c.record("Prometheus loaded the new threshold and dropped the disabled alert")
 
 	c.admin(strings.Replace(pause, " pause ", " resume ", 1))
-	c.await("the remediators hold an election", patience, func() error {
+	c.await("the remediators hold an election", waitTimeout, func() error {
 		if output, err := c.tryRoot(1, keys); err != nil || output == "" {
-			return errors.Join(err, errors.New("no key below /etcdops/"))
+			return errors.Join(err, errors.New("there are no keys under /etcdops/"))
 		}
 		return nil
 	})
@@ -182,7 +182,7 @@ func upgradeAndUninstall(t *testing.T, c *cluster) {
 	// Deleting the namespace first would hide anything that Helm leaves behind.
 	uninstall, deleteNamespace, _ := strings.Cut(c.block(guide, "helm uninstall"), "\n")
 	c.admin(uninstall)
-	c.awaitAdmin("no object of the release is left", 2*time.Minute, `
+	c.awaitAdmin("all of the release's objects are gone", 2*time.Minute, `
 		kinds() { kubectl api-resources --verbs=list -o name "$@" | grep -v '^events\b' | paste -sd,; }
 		kubectl get "$(kinds --namespaced)" -n etcdops -o name 2>/dev/null >left
 		kubectl get "$(kinds)" -A -l app.kubernetes.io/instance=etcdops -o name 2>/dev/null >>left
@@ -195,15 +195,15 @@ func upgradeAndUninstall(t *testing.T, c *cluster) {
 	c.admin(deleteNamespace)
 	c.admin(c.block(guide, "rm -rf /var/lib/etcd_remediator"))
 	c.root(2, `test -s /var/backups/etcd/backup.db`)
-	c.record("`helm uninstall` left no object, and none of %d keys below `/etcdops/`", keysBefore)
+	c.record("`helm uninstall` removed all objects and all %d keys under `/etcdops/`", keysBefore)
 }
 
 func fleet(t *testing.T, c *cluster) {
 	const pods = `kubectl -n etcdops get pods -o 'jsonpath=` +
 		`{range .items[*]}{.metadata.name} {.status.containerStatuses[*].restartCount}{"\n"}{end}'`
 
-		// Run two more etcd clusters on cp3. The first one uses the address from the guide.
-	c.quietly(`for node in cp1 cp2; do ssh $node ip route replace 10.1.0.0/24 via 10.0.0.3; done`)
+	// Run two more etcd clusters on cp3. The first one uses the address from the guide.
+	c.adminQuietly(`for node in cp1 cp2; do ssh $node ip route replace 10.1.0.0/24 via 10.0.0.3; done`)
 	c.root(3, `for n in 1 2; do
 			ip address replace 10.1.0.$n/32 dev lo
 			etcd --data-dir=etcd$n --unsafe-no-fsync --listen-peer-urls=http://10.1.0.$n:2380 \
@@ -243,9 +243,9 @@ func (c *cluster) helmTest() {
 	c.record("`helm test` passed")
 }
 
-// staysQuiet checks that no alert is pending for three evaluations of every rule, and that no alert
+// expectNoAlerts checks that no alert is pending for three evaluations of every rule, and that no alert
 // has fired since Prometheus started. Alerts may be pending while the pods are starting.
-func (c *cluster) staysQuiet() {
+func (c *cluster) expectNoAlerts() {
 	c.t.Helper()
 
 	const (
@@ -255,7 +255,7 @@ func (c *cluster) staysQuiet() {
 	)
 
 	var rules []rule
-	c.await("all rules are evaluated", patience, func() (err error) {
+	c.await("all rules are evaluated", waitTimeout, func() (err error) {
 		if rules, err = c.rules(); err != nil {
 			return err
 		}

@@ -30,7 +30,7 @@ import (
 const (
 	prometheusURL   = "http://10.0.0.1:30090"
 	alertmanagerURL = "http://10.0.0.1:30093"
-	personAddress   = "10.0.0.254:9099"
+	onCallAddress   = "10.0.0.254:9099"
 )
 
 // startMonitoring installs the operator and starts Prometheus and Alertmanager with empty storage.
@@ -42,7 +42,7 @@ func (c *cluster) startMonitoring() {
 	c.check(err)
 
 	c.configure("alertmanager.yml", c.block(guide, "Your own routes go here"))
-	c.quietly(fmt.Sprintf(`example=%q/example testdata=%q
+	c.adminQuietly(fmt.Sprintf(`example=%q/example testdata=%q
 		kubectl apply --server-side -f "$example/prometheus-operator-crd" -f "$testdata/monitoring.yaml" \
 			-f "$example/rbac/prometheus-operator/prometheus-operator-cluster-role.yaml"
 		kubectl wait --for=condition=Established crd --all
@@ -84,13 +84,13 @@ func merge(base, added any) any {
 }
 
 func (c *cluster) removeMonitoring() {
-	c.quietly(`kubectl delete namespace monitoring --ignore-not-found
+	c.adminQuietly(`kubectl delete namespace monitoring --ignore-not-found
 		kubectl get crd -o name | { grep monitoring.coreos.com || true; } | xargs -r kubectl delete`)
 }
 
 // awaitMonitoring waits until Prometheus has discovered Alertmanager and both are responding.
 func (c *cluster) awaitMonitoring() {
-	c.await("Prometheus and Alertmanager are ready", patience, func() error {
+	c.await("Prometheus and Alertmanager are ready", waitTimeout, func() error {
 		var found struct {
 			Data struct{ ActiveAlertmanagers []any }
 		}
@@ -98,7 +98,7 @@ func (c *cluster) awaitMonitoring() {
 			return err
 		}
 		if len(found.Data.ActiveAlertmanagers) == 0 {
-			return errors.New("no Alertmanager is discovered")
+			return errors.New("no Alertmanager has been discovered")
 		}
 		return c.get(alertmanagerURL+"/api/v2/status", new(any))
 	})
@@ -116,7 +116,7 @@ func (c *cluster) awaitQuery(promql string) model.Vector {
 	c.t.Helper()
 
 	var result model.Vector
-	c.await("Prometheus has "+promql, patience, func() (err error) {
+	c.await("Prometheus has "+promql, waitTimeout, func() (err error) {
 		result, err = c.query(promql)
 		if err == nil && len(result) == 0 {
 			return errors.New("no result")
@@ -193,46 +193,46 @@ type notification struct {
 	Annotations map[string]string
 }
 
-// person stands in for the on-call operator behind Alertmanager's root receiver.
-type person struct {
+// onCallReceiver stands in for the on-call operator behind Alertmanager's root receiver.
+type onCallReceiver struct {
 	mu       sync.Mutex
 	received []notification
 }
 
-func (p *person) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (o *onCallReceiver) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var message struct{ Alerts []notification }
 	if err := json.NewDecoder(r.Body).Decode(&message); err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
 
-	p.mu.Lock()
-	defer p.mu.Unlock()
+	o.mu.Lock()
+	defer o.mu.Unlock()
 	for _, alert := range message.Alerts {
 		alert.Received = time.Now()
-		p.received = append(p.received, alert)
+		o.received = append(o.received, alert)
 	}
 }
 
-func (c *cluster) listen() *person {
+func (c *cluster) startOnCallReceiver() *onCallReceiver {
 	var listener net.Listener
 	c.check(c.inNetwork(func() (err error) {
-		listener, err = new(net.ListenConfig).Listen(c.ctx, "tcp4", personAddress)
+		listener, err = new(net.ListenConfig).Listen(c.ctx, "tcp4", onCallAddress)
 		return err
 	}))
 
-	p := &person{}
-	server := &http.Server{Handler: p}
+	o := &onCallReceiver{}
+	server := &http.Server{Handler: o}
 	go server.Serve(listener)
 	c.t.Cleanup(func() { server.Close() })
-	return p
+	return o
 }
 
 // notifications returns the alerts that the on-call receiver got in this scenario, oldest first.
 func (c *cluster) notifications() []notification {
-	c.person.mu.Lock()
-	defer c.person.mu.Unlock()
-	return slices.Clone(c.person.received)
+	c.onCall.mu.Lock()
+	defer c.onCall.mu.Unlock()
+	return slices.Clone(c.onCall.received)
 }
 
 // awaitNotification waits for the first notification that an alert is firing, and returns it.
@@ -240,7 +240,7 @@ func (c *cluster) awaitNotification(alert string) notification {
 	c.t.Helper()
 
 	var found notification
-	c.await("the person is notified of "+alert, patience, func() error {
+	c.await("the on-call operator is notified of "+alert, waitTimeout, func() error {
 		all := c.notifications()
 		for _, found = range all {
 			if found.Status == "firing" && found.Labels["alertname"] == alert {
@@ -252,8 +252,8 @@ func (c *cluster) awaitNotification(alert string) notification {
 	return found
 }
 
-// quietly is like admin, but only logs failures. It is meant for test setup.
-func (c *cluster) quietly(script string) string {
+// adminQuietly is like admin, but only logs failures. It is meant for test setup.
+func (c *cluster) adminQuietly(script string) string {
 	c.t.Helper()
 
 	output, err := c.tryAdmin(script)

@@ -76,7 +76,7 @@ func eventsFillTheQuotaWithoutOneNode(t *testing.T, c *cluster) {
 		node = 2
 	}
 	c.powerOff(node)
-	c.record("cp%d, whose remediator was elected, is off", node)
+	c.record("cp%d, which ran the elected remediator, was powered off", node)
 
 	expectAutomaticRecovery(t, c, events)
 
@@ -100,13 +100,13 @@ func expectAutomaticRecovery(t *testing.T, c *cluster, events *flood) {
 	}
 
 	notified := c.awaitNotification("EtcdAlarmNoSpace").Received
-	c.record("the person was notified after %.0f s", notified.Sub(began).Seconds())
+	c.record("the on-call operator was notified after %.0f s", notified.Sub(began).Seconds())
 
 	// Any remediator may delete more events as long as the alert is firing.
 	c.awaitQuery(`absent(ALERTS{alertname="EtcdAlarmNoSpace"})`)
 	for node := 1; node <= 3; node++ {
 		log, _ := c.tryRoot(node, remediatorLog)
-		c.logf("the remediator of cp%d:\n%s", node, log)
+		c.logf("remediator log on cp%d:\n%s", node, log)
 	}
 
 	expectFewDeletions(t, c, events)
@@ -121,14 +121,14 @@ func expectFewDeletions(t *testing.T, c *cluster, events *flood) {
 	c.check(err)
 
 	share := float64(kept*payloadBytes) / quotaBytes
-	c.record("%d of %d events were kept, whose messages fill %.0f%% of the quota", kept, events.written, 100*share)
+	c.record("%d of %d events were kept, and their messages fill %.0f%% of the quota", kept, events.written, 100*share)
 	if share < minKeptShare {
-		t.Errorf("too many events were deleted: want %.0f%% of the quota to stay", 100*minKeptShare)
+		t.Errorf("too many events were deleted: want %.0f%% of the quota to remain in use", 100*minKeptShare)
 	}
 }
 
 func customResourcesFillTheQuota(t *testing.T, c *cluster) {
-	const named = "reports.example.com, mostly in namespace ci"
+	const diagnosis = "reports.example.com, mostly in namespace ci"
 
 	c.installAll()
 	c.admin(fmt.Sprintf("kubectl create -f %q\nkubectl wait --for=condition=Established crd/reports.example.com",
@@ -137,10 +137,10 @@ func customResourcesFillTheQuota(t *testing.T, c *cluster) {
 	began := c.newFlood(report).fill()
 
 	notified := c.awaitNotification("EtcdAlarmNoSpace").Received
-	c.record("the person was notified after %.0f s", notified.Sub(began).Seconds())
+	c.record("the on-call operator was notified after %.0f s", notified.Sub(began).Seconds())
 
-	c.awaitAdmin("a remediator names the resource", patience,
-		fmt.Sprintf(`for node in cp1 cp2 cp3; do ssh $node '%s'; done | grep -F %q`, remediatorLog, named))
+	c.awaitAdmin("a remediator names the resource", waitTimeout,
+		fmt.Sprintf(`for node in cp1 cp2 cp3; do ssh $node '%s'; done | grep -F %q`, remediatorLog, diagnosis))
 	c.record("the remediator's log named `reports.example.com` and its namespace after %.0f s", time.Since(began).Seconds())
 
 	// Follow the runbook from top to bottom.
@@ -149,7 +149,7 @@ func customResourcesFillTheQuota(t *testing.T, c *cluster) {
 	expectText(t, c.onNode(1, c.block(noSpaceRunbook, "etcdctl alarm list")), "alarm:NOSPACE")
 
 	recoverSpace := onTerminal(c.block(runbooks, "crictl exec") + c.block(noSpaceRunbook, "remediator run recover_space\n"))
-	expectText(t, c.root(1, recoverSpace+" || true"), "[y/N]", named)
+	expectText(t, c.root(1, recoverSpace+" || true"), "[y/N]", diagnosis)
 
 	c.root(1, "set +o pipefail\n"+c.block(noSpaceRunbook, "resource=reports")+
 		"{\n"+c.block(noSpaceRunbook, "kubectl delete")+"} | wc -l")
@@ -172,7 +172,7 @@ func fullWithNothingInstalled(t *testing.T, c *cluster) {
 	c.admin(`install -D dist/etcd_remediator-linux-"$(dpkg --print-architecture)" bin/etcd_remediator`)
 	started := time.Now()
 	expectText(t, c.admin(onTerminal(c.block(noSpaceRunbook, "scp "))), "[y/N]", "etcd accepts writes again")
-	c.record("`kubectl create` worked %.0f s after the program was copied", c.awaitWrites().Sub(started).Seconds())
+	c.record("`kubectl create` worked %.0f s after the binary was copied", c.awaitWrites().Sub(started).Seconds())
 
 	expectFewDeletions(t, c, events)
 }
@@ -190,14 +190,14 @@ func twoNodesAreLost(t *testing.T, c *cluster) {
 	c.powerOff(3)
 
 	var rescue string
-	c.await("cp1 has a rescue snapshot", patience, func() (err error) {
+	c.await("cp1 has a rescue snapshot", waitTimeout, func() (err error) {
 		rescue, err = c.tryRoot(1, `ls /var/lib/etcd_remediator/rescue/*.db | sed -n 1p`)
 		return err
 	})
-	c.record("the rescue snapshot was there %.0f s after the loss", time.Since(lost).Seconds())
+	c.record("the rescue snapshot was saved %.0f s after quorum was lost", time.Since(lost).Seconds())
 
 	notified := c.awaitNotification("EtcdQuorumLost").Received
-	c.record("the person was notified after %.0f s", notified.Sub(lost).Seconds())
+	c.record("the on-call operator was notified after %.0f s", notified.Sub(lost).Seconds())
 
 	// The runbooks' functions must work without an API server.
 	expectText(t, c.onNode(1, "exporter status || true"), "quorum")
@@ -228,7 +228,7 @@ func twoNodesAreLost(t *testing.T, c *cluster) {
 	// Follow step 7. An old member cannot form a quorum on its own.
 	for _, node := range []int{2, 3} {
 		c.powerOn(node)
-		c.await("the old member runs", patience, func() error {
+		c.await("the old member is running", waitTimeout, func() error {
 			_, err := c.tryRoot(node, etcdContainer+" | grep .")
 			return err
 		})
@@ -237,7 +237,7 @@ func twoNodesAreLost(t *testing.T, c *cluster) {
 	step(2, "member add $name")
 	step(3, "member add $name")
 
-	c.await("all members are healthy", patience, func() error {
+	c.await("all members are healthy", waitTimeout, func() error {
 		_, err := c.tryRoot(1, c.block(runbooks, "crictl exec")+"etcdctl endpoint health")
 		return err
 	})
@@ -299,7 +299,7 @@ answer | work=$work script -qfe -c 'bash -e "$work/commands"; status=$?; touch "
 func (c *cluster) awaitWrites() time.Time {
 	c.t.Helper()
 
-	c.awaitAdmin("kubectl create works", patience, `kubectl create configmap "probe-$(date +%s%N)" --request-timeout=10s`)
+	c.awaitAdmin("kubectl create works", waitTimeout, `kubectl create configmap "probe-$(date +%s%N)" --request-timeout=10s`)
 	return time.Now()
 }
 
@@ -354,7 +354,7 @@ func (f *flood) fill() time.Time {
 	rejected := time.Now()
 
 	// A small write may still succeed until the alarm has reached all members.
-	f.c.await("etcd has raised NOSPACE", patience, func() error {
+	f.c.await("etcd has raised NOSPACE", waitTimeout, func() error {
 		_, err := f.c.tryRoot(1, f.c.block(runbooks, "crictl exec")+"etcdctl alarm list | grep NOSPACE")
 		return err
 	})
@@ -364,7 +364,7 @@ func (f *flood) fill() time.Time {
 // write creates objects until there are total objects or etcd is full. It retries after other
 // errors, such as those during a leader election.
 func (f *flood) write(total int) {
-	f.c.await("the objects are written", patience, func() error {
+	f.c.await("the objects are written", waitTimeout, func() error {
 		for f.written < total {
 			err := f.create()
 			if errors.Is(err, errNoSpace) {
@@ -378,7 +378,7 @@ func (f *flood) write(total int) {
 		}
 		return nil
 	})
-	f.c.logf("%d objects are written", f.written)
+	f.c.logf("%d objects have been written", f.written)
 }
 
 func (f *flood) create() error {

@@ -10,7 +10,8 @@ import (
 	"testing"
 )
 
-// etcd's series. Those that end with a comma or an opening brace are prefixes for histogram.
+// Names of etcd's own series. The ones that end with a comma or an opening brace are incomplete, and
+// are passed to the histogram function as prefixes.
 const (
 	hasLeader       = "etcd_server_has_leader"
 	leaderChanges   = "etcd_server_leader_changes_seen_total"
@@ -31,7 +32,7 @@ const (
 	commitSeconds    = `etcd_disk_backend_commit_duration_seconds_bucket{`
 )
 
-// defaultQuota is etcd's default of --quota-backend-bytes.
+// defaultQuota is etcd's default value for --quota-backend-bytes.
 const defaultQuota = 2 << 30
 
 func serverID(member int) string { return fmt.Sprintf(`etcd_server_id{server_id="a%d"}`, member) }
@@ -185,7 +186,7 @@ func (c counterpart) input() (all []series) {
 			maps.Copy(member, c.fault)
 		}
 
-		all = append(all, member.of(fmt.Sprintf("192.0.2.%d:2381", i+1))...)
+		all = append(all, member.forInstance(fmt.Sprintf("192.0.2.%d:2381", i+1))...)
 	}
 	return all
 }

@@ -16,7 +16,7 @@ import (
 
 // mayBeEmpty lists the queries that may have no result, by dashboard, panel and ref ID, with the reason.
 var mayBeEmpty = map[string]string{
-	"details/Endpoints B":           "a new version of etcd",
+	"details/Endpoints B":           "requires a newer etcd version",
 	"details/Backups E":             "no restore drill",
 	"details/Recovery time A":       "no restore drill",
 	"details/Database size C":       "no API server",

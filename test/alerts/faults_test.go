@@ -53,10 +53,10 @@ type fault struct {
 	repair action // If nil, the fault is not repaired.
 }
 
-// fast is the scale of faults that take more than half an hour.
+// fast is the speedup for faults that would take more than half an hour in real time.
 const fast = 10
 
-// faults start with three members unless lab is set. The first member is the leader.
+// Each fault starts with three members unless its lab field is set. The first member is the leader.
 var faults = []fault{
 	{
 		name:   "A member is stopped",
@@ -121,7 +121,7 @@ var faults = []fault{
 		name:  "A byte of the newest backup is flipped",
 		lab:   single,
 		want:  []string{"EtcdBackupInvalid"},
-		cause: flippedBackup,
+		cause: addFlippedBackup,
 		repair: func(_ context.Context, s *stack.Stack) error {
 			return os.Remove(filepath.Join(s.BackupDir(), "flipped.db"))
 		},
@@ -147,7 +147,7 @@ var faults = []fault{
 		direct: []string{"EtcdCompactionStalled"},
 		scale:  fast,
 		lasts:  130 * time.Minute,
-		cause:  overwrite,
+		cause:  writeWithoutCompacting,
 		repair: func(ctx context.Context, s *stack.Stack) error { return deletePrefix(ctx, s, "/gallery/") },
 	},
 	{
@@ -177,7 +177,7 @@ var faults = []fault{
 		name:  "etcd does not trust the exporter's certificate",
 		lab:   single,
 		want:  []string{"EtcdMonitoringDegraded"},
-		cause: foreignClient,
+		cause: useForeignClientCert,
 		repair: func(_ context.Context, s *stack.Stack) error {
 			return s.UseClient(s.Lab.ClientCert(), s.Lab.ClientKey())
 		},
@@ -372,8 +372,8 @@ func putKeys(ctx context.Context, l *lab.Lab, prefix string, n, size int) error 
 	return nil
 }
 
-// flippedBackup adds a newer copy of the backup with one bit flipped.
-func flippedBackup(ctx context.Context, s *stack.Stack) error {
+// addFlippedBackup adds a newer copy of the backup with one bit flipped.
+func addFlippedBackup(ctx context.Context, s *stack.Stack) error {
 	if err := s.TakeBackup(ctx); err != nil {
 		return err
 	}
@@ -405,8 +405,8 @@ func write(ctx context.Context, s *stack.Stack, n int) error {
 	return nil
 }
 
-// overwrite writes without compactions for 100 minutes.
-func overwrite(ctx context.Context, s *stack.Stack) error {
+// writeWithoutCompacting writes without compactions for 100 minutes.
+func writeWithoutCompacting(ctx context.Context, s *stack.Stack) error {
 	for end := time.Now().Add(100 * time.Minute / fast); time.Now().Before(end); {
 		if err := write(ctx, s, 50); err != nil {
 			return err
@@ -416,8 +416,8 @@ func overwrite(ctx context.Context, s *stack.Stack) error {
 	return nil
 }
 
-// foreignClient gives the exporter a client certificate from a CA that etcd does not trust.
-func foreignClient(_ context.Context, s *stack.Stack) error {
+// useForeignClientCert gives the exporter a client certificate from a CA that etcd does not trust.
+func useForeignClientCert(_ context.Context, s *stack.Stack) error {
 	pair, err := s.Lab.ForeignCA().Client(pki.Spec{CommonName: "exporter"})
 	if err != nil {
 		return err

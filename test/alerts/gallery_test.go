@@ -40,7 +40,7 @@ type result struct {
 	StandIn  bool    `json:"standIn"`
 	Alerts   []alert `json:"alerts"`   // Our alerts with the exporter.
 	Direct   []alert `json:"direct"`   // Our alerts without the exporter.
-	Upstream []alert `json:"upstream"` // The alerts of etcd's own mixin.
+	Upstream []alert `json:"upstream"` // Alerts from etcd's own mixin.
 }
 
 type alert struct {
@@ -54,12 +54,12 @@ type alert struct {
 // scrapes etcd directly, and evaluates both our rules and upstream's.
 func TestGallery(t *testing.T) {
 	programs := build(t)
-	turn := time.Tick(15 * time.Second) // Starting all clusters at once would overload the host.
+	startSlot := time.Tick(15 * time.Second) // Starting all clusters at once would overload the host.
 
 	for _, f := range gallery {
 		t.Run(f.name, func(t *testing.T) {
 			t.Parallel()
-			<-turn
+			<-startSlot
 
 			f.scale = cmp.Or(f.scale, 1)
 			e := &experiment{t: t, fault: f}
@@ -86,10 +86,10 @@ func TestGallery(t *testing.T) {
 // experiment is one fault and its cluster.
 type experiment struct {
 	fault
-	t      *testing.T
-	stack  *stack.Stack
-	second *stack.Program // The Prometheus without the exporter.
-	caused atomic.Bool
+	t                *testing.T
+	stack            *stack.Stack
+	directPrometheus *stack.Program // Scrapes etcd directly, without the exporter.
+	caused           atomic.Bool
 }
 
 func (e *experiment) scaled(d time.Duration) time.Duration { return d / time.Duration(e.scale) }
@@ -116,7 +116,7 @@ func (e *experiment) start(programs string) {
 
 	e.stack = start(e.t, options)
 	must(e.t, e.stack.RemoveRemediator(e.t.Context()), e.stack.Lab.MoveLeader(e.t.Context(), 0))
-	load(e.t, e.stack, 2*time.Second, 50)
+	startLoad(e.t, e.stack, 2*time.Second, 50)
 
 	jobs := []string{e.directJob()}
 	if e.standIn != nil {
@@ -126,7 +126,7 @@ func (e *experiment) start(programs string) {
 		jobs = append(jobs, job)
 	}
 
-	e.startSecond(jobs)
+	e.startDirectPrometheus(jobs)
 }
 
 // serve starts an HTTP server and returns its address.
@@ -159,8 +159,8 @@ func (e *experiment) directJob() string {
 	return "{" + job + "}"
 }
 
-// startSecond starts the Prometheus that has no exporter.
-func (e *experiment) startSecond(jobs []string) {
+// startDirectPrometheus starts the Prometheus that scrapes etcd without the exporter.
+func (e *experiment) startDirectPrometheus(jobs []string) {
 	t := e.t
 
 	dir := t.TempDir()
@@ -176,19 +176,19 @@ func (e *experiment) startSecond(jobs []string) {
 	must(t, os.WriteFile(config, text, 0o600))
 
 	var err error
-	e.second, err = stack.StartProgram(t.Context(), tool(t, "prometheus"),
+	e.directPrometheus, err = stack.StartProgram(t.Context(), tool(t, "prometheus"),
 		"--config.file="+config, "--storage.tsdb.path="+filepath.Join(dir, "data"), "--web.listen-address=127.0.0.1:0")
 	must(t, err)
-	t.Cleanup(func() { must(t, e.second.Stop()) })
+	t.Cleanup(func() { must(t, e.directPrometheus.Stop()) })
 
-	t.Logf("Prometheus: %s with the exporter, %s without", e.stack.Prometheus.URL, e.second.URL)
+	t.Logf("Prometheus: %s with the exporter, %s without", e.stack.Prometheus.URL, e.directPrometheus.URL)
 }
 
 // observe causes the fault, and returns the alerts in the order in which they fired.
 func (e *experiment) observe() result {
-	for _, prometheus := range []*stack.Program{e.stack.Prometheus, e.second} {
-		if ours := e.ours(prometheus); len(ours) > 0 {
-			e.t.Errorf("%v are firing before the fault", ours)
+	for _, prometheus := range []*stack.Program{e.stack.Prometheus, e.directPrometheus} {
+		if ours := e.ourFiringAlerts(prometheus); len(ours) > 0 {
+			e.t.Errorf("alerts were already firing before the fault: %v", ours)
 		}
 	}
 
@@ -230,7 +230,7 @@ func (e *experiment) observe() result {
 		for _, a := range firing(e.t, e.stack.Prometheus) {
 			note("exporter", &r.Alerts, a)
 		}
-		for _, a := range firing(e.t, e.second) {
+		for _, a := range firing(e.t, e.directPrometheus) {
 			if isUpstream(a.Name()) {
 				note("upstream", &r.Upstream, a)
 			} else {
@@ -279,21 +279,21 @@ func (e *experiment) awaitResolved() {
 	e.t.Log("resolved")
 }
 
-// ours returns the firing alerts that are not upstream's.
-func (e *experiment) ours(prometheus *stack.Program) []string {
+// ourFiringAlerts returns the firing alerts that are not upstream's.
+func (e *experiment) ourFiringAlerts(prometheus *stack.Program) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(firing(e.t, prometheus))), isUpstream)
 }
 
 func isUpstream(alert string) bool { return strings.HasPrefix(alert, "etcd") }
 
-// galleryFile guards mixin/gallery.json.
-var galleryFile sync.Mutex
+// galleryMutex guards mixin/gallery.json.
+var galleryMutex sync.Mutex
 
 // record replaces one row of mixin/gallery.json, and drops the rows of faults that no longer exist.
 func record(t *testing.T, r result) {
 	t.Helper()
-	galleryFile.Lock()
-	defer galleryFile.Unlock()
+	galleryMutex.Lock()
+	defer galleryMutex.Unlock()
 
 	file := filepath.Join(root, "mixin", "gallery.json")
 	var old []result

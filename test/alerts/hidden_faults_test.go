@@ -85,7 +85,7 @@ var hiddenFaults = []fault{
 		name:  "A 512 MiB volume is 97% full",
 		want:  []string{"EtcdDiskLow"},
 		lab:   single,
-		setup: smallVolume,
+		setup: mountSmallVolume,
 		cause: fillVolume,
 		repair: func(_ context.Context, s *stack.Stack) error {
 			return os.Remove(filepath.Join(s.Lab.Dir(), "filler"))
@@ -95,8 +95,8 @@ var hiddenFaults = []fault{
 		name:  "The API server's client certificate expires in two days",
 		want:  []string{"EtcdCertificateExpiring"},
 		lab:   single,
-		setup: kubeadmHost,
-		cause: expiringAPIServerCert,
+		setup: addKubeadmManifest,
+		cause: writeExpiringAPIServerCert,
 	},
 	{
 		name:   "The database is at 96% of its quota",
@@ -158,7 +158,7 @@ var hiddenFaults = []fault{
 		name:  "No fault: a 512 MiB volume is a quarter full",
 		quiet: true,
 		lab:   single,
-		setup: smallVolume,
+		setup: mountSmallVolume,
 		cause: nothing,
 	},
 	{
@@ -229,8 +229,8 @@ func leakWatchers(ctx context.Context, s *stack.Stack) error {
 	return nil
 }
 
-// smallVolume puts the cluster on its own file system.
-func smallVolume(t *testing.T, o *stack.Options) {
+// mountSmallVolume puts the cluster on its own file system.
+func mountSmallVolume(t *testing.T, o *stack.Options) {
 	t.Helper()
 
 	dir := t.TempDir()
@@ -259,8 +259,8 @@ func fillVolume(_ context.Context, s *stack.Stack) error {
 	return unix.Fallocate(int(filler.Fd()), 0, 0, free-volumeBytes*3/100)
 }
 
-// kubeadmHost gives the exporter a static pod manifest for the member.
-func kubeadmHost(t *testing.T, o *stack.Options) {
+// addKubeadmManifest gives the exporter a static pod manifest for the member.
+func addKubeadmManifest(t *testing.T, o *stack.Options) {
 	t.Helper()
 
 	manifest := filepath.Join(t.TempDir(), "etcd.yaml")
@@ -276,9 +276,9 @@ func kubeadmHost(t *testing.T, o *stack.Options) {
 	}
 }
 
-// expiringAPIServerCert writes a client certificate that expires in two days. Like kubeadm, it puts
+// writeExpiringAPIServerCert writes a client certificate that expires in two days. Like kubeadm, it puts
 // the file in the parent of the directory that contains etcd's CA.
-func expiringAPIServerCert(_ context.Context, s *stack.Stack) error {
+func writeExpiringAPIServerCert(_ context.Context, s *stack.Stack) error {
 	pair, err := s.Lab.CA().Client(pki.Spec{
 		CommonName: "kube-apiserver-etcd-client",
 		NotBefore:  time.Now().AddDate(-1, 0, 2),

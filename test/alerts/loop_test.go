@@ -59,7 +59,7 @@ func TestLoop(t *testing.T) {
 	began := time.Now()
 	s := start(t, stack.Options{
 		Scale: scale,
-		Every: every,
+		Every: scrapeInterval,
 		Knobs: map[string]string{"floodKeys": "5000"},
 	})
 
@@ -93,12 +93,12 @@ func TestLoop(t *testing.T) {
 func testProblem(t *testing.T, s *stack.Stack, p problem) {
 	l := cause(t, s, p.cause)
 
-	l.fires(p.alert)
-	l.notified(p.receiver, "firing", p.alert)
+	l.awaitFiring(p.alert)
+	l.awaitNotification(p.receiver, "firing", p.alert)
 
-	l.run(p.policy, "succeeded")
-	l.resolved(p.alert)
-	l.notified(p.receiver, "resolved", p.alert)
+	l.awaitRun(p.policy, "succeeded")
+	l.awaitResolved(p.alert)
+	l.awaitNotification(p.receiver, "resolved", p.alert)
 }
 
 // testBlocked causes a flood while a member is down. A guard refuses to delete events until the
@@ -109,18 +109,18 @@ func testBlocked(t *testing.T, s *stack.Stack) {
 		return errors.Join(member.Stop(ctx), flood.cause(ctx, s))
 	})
 
-	l.fires(flood.alert)
-	if run := l.run(flood.policy, "refused"); !slices.Contains(run.RefusedBy(), "health") {
+	l.awaitFiring(flood.alert)
+	if run := l.awaitRun(flood.policy, "refused"); !slices.Contains(run.RefusedBy(), "health") {
 		t.Errorf("refused by %v: %s", run.RefusedBy(), run.Reason)
 	}
 
-	l.fires("EtcdRemediationBlocked")
-	l.notified("warning", "firing", "EtcdRemediationBlocked")
+	l.awaitFiring("EtcdRemediationBlocked")
+	l.awaitNotification("warning", "firing", "EtcdRemediationBlocked")
 
 	must(t, member.Restart(t.Context()))
-	l.run(flood.policy, "succeeded")
-	l.resolved(flood.alert)
-	l.resolved("EtcdRemediationBlocked")
+	l.awaitRun(flood.policy, "succeeded")
+	l.awaitResolved(flood.alert)
+	l.awaitResolved("EtcdRemediationBlocked")
 }
 
 // testUnreachable gives Alertmanager the wrong address for the remediator.
@@ -129,11 +129,11 @@ func testUnreachable(t *testing.T, s *stack.Stack) {
 		return s.RouteWebhook(ctx, "http://127.0.0.1:1")
 	})
 
-	l.fires("EtcdRemediatorUnreachable")
-	l.notified("warning", "firing", "EtcdRemediatorUnreachable")
+	l.awaitFiring("EtcdRemediatorUnreachable")
+	l.awaitNotification("warning", "firing", "EtcdRemediatorUnreachable")
 
 	must(t, s.RouteWebhook(t.Context(), s.Remediator.URL))
-	l.resolved("EtcdRemediatorUnreachable")
+	l.awaitResolved("EtcdRemediatorUnreachable")
 }
 
 // timeline waits for the consequences of a problem, and logs when each one happens.
@@ -159,7 +159,7 @@ func (l *timeline) await(what string, try func() error) {
 	l.t.Logf("%5.1f s  %s", time.Since(l.began).Seconds(), what)
 }
 
-func (l *timeline) fires(alert string) {
+func (l *timeline) awaitFiring(alert string) {
 	l.t.Helper()
 	l.await(alert+" fires", func() error { return l.checkFiring(alert, true) })
 }
@@ -177,8 +177,8 @@ func (l *timeline) checkFiring(alert string, want bool) error {
 	return nil
 }
 
-// notified waits until a receiver is notified of an alert.
-func (l *timeline) notified(receiver, status, alert string) {
+// awaitNotification waits until a receiver is notified of an alert.
+func (l *timeline) awaitNotification(receiver, status, alert string) {
 	l.t.Helper()
 
 	matches := func(n stack.Notice) bool { return n.Name() == alert && n.To == receiver && n.Status == status }
@@ -191,16 +191,16 @@ func (l *timeline) notified(receiver, status, alert string) {
 	})
 }
 
-func (l *timeline) resolved(alert string) {
+func (l *timeline) awaitResolved(alert string) {
 	l.t.Helper()
 	l.await(alert+" is resolved", func() error { return l.checkFiring(alert, false) })
 }
 
-// run waits for a run of the policy with the given outcome, and returns it.
-func (l *timeline) run(policy, outcome string) (found stack.Run) {
+// awaitRun waits for a run of the policy with the given outcome, and returns it.
+func (l *timeline) awaitRun(policy, outcome string) (found stack.Run) {
 	l.t.Helper()
 
-	l.await(fmt.Sprintf("a run of policy %s: %s", policy, outcome), func() error {
+	l.await(fmt.Sprintf("policy %s has a run with outcome %s", policy, outcome), func() error {
 		runs, err := l.Runs(l.t.Context())
 		if err != nil {
 			return err

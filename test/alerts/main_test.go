@@ -25,8 +25,8 @@ const (
 	// must still contain several scrapes.
 	scale = 120
 
-	// every is the scrape and evaluation interval at that scale.
-	every = 500 * time.Millisecond
+	// scrapeInterval is the scrape and evaluation interval at that scale.
+	scrapeInterval = 500 * time.Millisecond
 
 	// heartbeat is the alert that always fires.
 	heartbeat = "EtcdRemediationHeartbeat"

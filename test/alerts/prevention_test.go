@@ -24,8 +24,8 @@ import (
 
 const (
 	preventionQuota = 64 << 20
-	// oldEvents take up about 45% of the quota, so that compacting alone is not enough. They are
-	// too few for EtcdKeysFlood.
+	// oldEvents take up about 45% of the quota, so that compacting alone is not enough. There are
+	// too few of them to trigger EtcdKeysFlood.
 	oldEvents = 14_000
 
 	// After fillTime, the values alone would have filled the quota, even without etcd's overhead.

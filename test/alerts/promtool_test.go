@@ -29,8 +29,8 @@ type series struct {
 // metrics maps the series of one target to their values in promtool's notation.
 type metrics map[string]string
 
-// of returns the series with the target labels of the given instance.
-func (m metrics) of(instance string) (all []series) {
+// forInstance returns the series with the target labels of the given instance.
+func (m metrics) forInstance(instance string) (all []series) {
 	for id, values := range m {
 		name, labels, _ := strings.Cut(strings.TrimSuffix(id, "}"), "{")
 		all = append(all, series{

@@ -41,12 +41,12 @@ func TestShards(t *testing.T) {
 	f.await("every cluster has one target", `count by (cluster) (up{job="etcd_cluster"}) == 1`, all)
 	f.await("every member is probed once", `sum by (cluster) (etcdops_endpoint_up{team="a"}) == 3`, all)
 	f.await("every member is scraped once", `count by (cluster) (etcd_server_has_leader{team="a"}) == 3`, all)
-	f.await("the rules know every cluster's shard", `count by (cluster) (cluster_instance:etcdops_owner:last{shards="3"}) == 1`, all)
+	f.await("each cluster's shard is recorded", `count by (cluster) (cluster_instance:etcdops_owner:last{shards="3"}) == 1`, all)
 
 	orphans := f.clustersOf(f.shards[0])
 	removed := f.clustersOf(f.shards[1])[0]
 	invalid := f.clustersOf(f.shards[2])[0]
-	t.Logf("shard 0 with %v dies, %s is removed, %s becomes invalid", orphans, removed, invalid)
+	t.Logf("stopping shard 0 (clusters %v), removing %s, and making %s invalid", orphans, removed, invalid)
 
 	must(t, f.shards[0].Stop(), os.Remove(f.clusterFile(removed)))
 	f.writeCluster(invalid, "missing.crt")
@@ -56,9 +56,9 @@ func TestShards(t *testing.T) {
 		degraded     = `ALERTS{alertname="EtcdMonitoringDegraded", alertstate="firing", reason=%q}`
 	)
 	f.await("the removal is recognized", "cluster:etcdops_exporter:removed", []string{removed})
-	f.await("the invalid cluster fires", fmt.Sprintf(degraded, "cluster_configuration"), []string{invalid})
-	f.await("the clusters of the dead shard fire", exporterDown, orphans)
-	f.await("the missing shard fires", fmt.Sprintf(degraded, "shards"), []string{""})
+	f.await("an alert fires for the invalid cluster", fmt.Sprintf(degraded, "cluster_configuration"), []string{invalid})
+	f.await("alerts fire for the stopped shard's clusters", exporterDown, orphans)
+	f.await("an alert fires for the missing shard", fmt.Sprintf(degraded, "shards"), []string{""})
 	f.await("the removed cluster has no alert", fmt.Sprintf("ALERTS{cluster=%q}", removed), nil)
 
 	// With shortened timers, a busy host can briefly fire any alert.
@@ -66,13 +66,13 @@ func TestShards(t *testing.T) {
 		const others = `last_over_time(ALERTS{alertstate="firing", alertname!="EtcdExporterDown", ` +
 			`reason!~"shards|cluster_configuration"}[1d])`
 		f.await("nothing else has fired", others, nil)
-		f.await("no other cluster has fired", "last_over_time("+exporterDown+"[1d])", orphans)
+		f.await("no alert has fired for any other cluster", "last_over_time("+exporterDown+"[1d])", orphans)
 	}
 
-	// The dead shard's service discovery returns nothing after a restart, so its clusters have no targets.
+	// Once Prometheus restarts, it cannot discover the stopped shard's clusters, so they have no targets.
 	must(t, f.prometheus.Stop())
 	f.startPrometheus()
-	f.await("the clusters of the dead shard fire after a restart of Prometheus",
+	f.await("alerts fire for the stopped shard's clusters after Prometheus restarts",
 		fmt.Sprintf("timestamp(%s) > %d", exporterDown, time.Now().Unix()+1), orphans)
 }
 

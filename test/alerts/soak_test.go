@@ -22,8 +22,8 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-// TestSoak runs a healthy cluster with load, compactions and backups. No alert may fire during
-// three times the longest `for` duration.
+// TestSoak runs a healthy cluster with load, compactions and backups. It runs for three times
+// the longest `for` duration, and no alert may fire.
 func TestSoak(t *testing.T) {
 	s := start(t, stack.Options{
 		Scale: 60, // With a larger scale, a few slow scrapes would count as an outage.
@@ -34,7 +34,7 @@ func TestSoak(t *testing.T) {
 		},
 	})
 
-	load(t, s, 10*time.Millisecond, 500)
+	startLoad(t, s, 10*time.Millisecond, 500)
 	awaitQuiet(t, s)
 
 	began := time.Now()
@@ -116,7 +116,7 @@ func firing(t *testing.T, prometheus *stack.Program) map[string]stack.Alert {
 func awaitQuiet(t *testing.T, s *stack.Stack) {
 	t.Helper()
 
-	must(t, stack.Await(t.Context(), 5*time.Minute, "no alerts", func() error {
+	must(t, stack.Await(t.Context(), 5*time.Minute, "no alert is pending or firing", func() error {
 		alerts, err := s.Alerts(t.Context())
 		must(t, err)
 
@@ -128,8 +128,8 @@ func awaitQuiet(t *testing.T, s *stack.Stack) {
 	}))
 }
 
-// load writes and reads the given number of keys in turn until the test ends. It ignores errors.
-func load(t *testing.T, s *stack.Stack, interval time.Duration, keys int) {
+// startLoad writes and reads the given number of keys in turn until the test ends. It ignores errors.
+func startLoad(t *testing.T, s *stack.Stack, interval time.Duration, keys int) {
 	t.Helper()
 
 	client, err := s.Lab.Client()

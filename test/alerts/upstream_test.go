@@ -56,7 +56,7 @@ func TestUpstreamInputs(t *testing.T) {
 			if test.Interval != "1m" {
 				t.Fatalf("the interval is %s, want 1m", test.Interval)
 			}
-			testRules(t, shippedRules(t), complete(test.Input), checks)
+			testRules(t, shippedRules(t), completeSeries(test.Input), checks)
 		})
 	}
 
@@ -70,8 +70,8 @@ func TestUpstreamInputs(t *testing.T) {
 func translateChecks(t *testing.T, test upstreamTest) (checks []check) {
 	t.Helper()
 
-	// How many minutes later than upstream our alerts may fire.
-	later := map[string]int{
+	// The number of minutes by which our alerts may lag behind upstream's.
+	allowedDelay := map[string]int{
 		"etcdHighNumberOfLeaderChanges":      2,
 		"etcdExcessiveDatabaseGrowth":        30,
 		"etcdDatabaseHighFragmentationRatio": 120,
@@ -84,7 +84,7 @@ func translateChecks(t *testing.T, test upstreamTest) (checks []check) {
 		}
 
 		ours := fmt.Sprintf("alertname=%q", counterparts[at].ours)
-		minute := int(time.Duration(original.At).Minutes()) + later[original.Alert]
+		minute := int(time.Duration(original.At).Minutes()) + allowedDelay[original.Alert]
 
 		for _, alert := range original.Firing {
 			checks = append(checks, check{alerts: ours, minute: minute, fired: true})
@@ -99,9 +99,9 @@ func translateChecks(t *testing.T, test upstreamTest) (checks []check) {
 
 var instanceLabel = regexp.MustCompile(`instance="([^"]+)"`)
 
-// complete extends upstream's series, and adds the series that a scrape of any real member has. The
+// completeSeries extends upstream's series, and adds the series that a scrape of any real member has. The
 // added series show no fault, except that they end when their target goes down.
-func complete(input []series) (completed []series) {
+func completeSeries(input []series) (completed []series) {
 	targets := map[string]metrics{} // by instance
 	instance := ""
 	for _, s := range input {
@@ -109,11 +109,11 @@ func complete(input []series) (completed []series) {
 		if found := instanceLabel.FindStringSubmatch(labels); found != nil {
 			instance = found[1]
 		} else {
-			// Every scraped series has an instance label, so use that of the previous series.
+			// Every scraped series has an instance label, so reuse the one from the previous series.
 			s.Series = fmt.Sprintf("%s{instance=%q,%s", name, instance, labels)
 		}
 
-		s.Values = extend(s.Values)
+		s.Values = extendValues(s.Values)
 		completed = append(completed, s)
 
 		if targets[instance] == nil {
@@ -136,13 +136,13 @@ func complete(input []series) (completed []series) {
 		}
 
 		maps.DeleteFunc(added, func(name, _ string) bool { return given[name] != "" })
-		completed = append(completed, added.of(instance)...)
+		completed = append(completed, added.forInstance(instance)...)
 	}
 	return completed
 }
 
-// extend continues the last term of values in promtool's notation.
-func extend(values string) string {
+// extendValues continues the last term of values in promtool's notation.
+func extendValues(values string) string {
 	if at := strings.LastIndexAny(values, " x"); at >= 0 && values[at] == 'x' {
 		values = values[:at]
 	}

@@ -310,8 +310,8 @@ func BenchmarkTop(b *testing.B) {
 	defer writers.Wait()
 	defer stop()
 
-	// share returns the CPU usage of all members while do runs, as a percentage of one core.
-	share := func(do func()) float64 {
+	// cpuPercent returns the CPU usage of all members while do runs, as a percentage of one core.
+	cpuPercent := func(do func()) float64 {
 		cpu := func() (sum float64) {
 			for _, m := range l.Members() {
 				sum += cpuSeconds(m.PID())
@@ -337,8 +337,8 @@ func BenchmarkTop(b *testing.B) {
 	var without, with float64
 	began := time.Now()
 	for b.Loop() {
-		without += share(func() { time.Sleep(phase) })
-		with += share(func() { must(b, exec.CommandContext(b.Context(), exporter, args...).Run()) })
+		without += cpuPercent(func() { time.Sleep(phase) })
+		with += cpuPercent(func() { must(b, exec.CommandContext(b.Context(), exporter, args...).Run()) })
 	}
 
 	b.ReportMetric(float64(written.Load())/time.Since(began).Seconds(), "writes/s")

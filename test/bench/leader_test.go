@@ -51,7 +51,7 @@ type leaderTrial struct {
 	pauses       []time.Duration
 	putsToOthers requests
 	putsToAll    requests
-	renewals     requests // through the other members
+	renewals     requests // lease renewals sent to the other members
 	expired      int      // 5-second leases that expired despite keepalives through the other members
 }
 
@@ -86,8 +86,8 @@ func (t *leaderTrial) run(b *testing.B, l *lab.Lab) {
 	}
 
 	var clients sync.WaitGroup
-	clients.Go(func() { t.putsToOthers.send(sending, 50, putter(others)) })
-	clients.Go(func() { t.putsToAll.send(sending, 50, putter(all)) })
+	clients.Go(func() { t.putsToOthers.send(sending, 50, putRequest(others)) })
+	clients.Go(func() { t.putsToAll.send(sending, 50, putRequest(all)) })
 	clients.Go(func() { t.renewals.send(sending, 10, renew) })
 	time.Sleep(time.Second)
 
@@ -122,8 +122,8 @@ func connect(b *testing.B, l *lab.Lab, endpoints ...string) *clientv3.Client {
 	return client
 }
 
-// putter returns a request that writes a small key.
-func putter(client *clientv3.Client) func(context.Context) error {
+// putRequest returns a request that writes a small key.
+func putRequest(client *clientv3.Client) func(context.Context) error {
 	return func(ctx context.Context) error {
 		_, err := client.Put(ctx, "/bench/probe", "v")
 		return err

@@ -29,11 +29,11 @@ import (
 // keys per second and another watches the events.
 func BenchmarkPrune(b *testing.B) {
 	for _, events := range []int{1_000_000, 5_000_000} {
-		b.Run(fmt.Sprintf("events=%d", events), func(b *testing.B) { prune(b, events, events/10) })
+		b.Run(fmt.Sprintf("events=%d", events), func(b *testing.B) { measurePrune(b, events, events/10) })
 	}
 }
 
-func prune(b *testing.B, events, pruned int) {
+func measurePrune(b *testing.B, events, pruned int) {
 	const namespaces = 10_000
 
 	l := startLab(b, lab.LoadOptions{Keys: 1000})

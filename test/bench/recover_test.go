@@ -75,7 +75,7 @@ func BenchmarkCannotHelp(b *testing.B) {
 
 		begun := time.Now()
 		o.notify(server, "EtcdAlarmNoSpace")
-		must(b, stack.Await(b.Context(), 2*time.Minute, "a diagnosis", func() error {
+		must(b, stack.Await(b.Context(), 2*time.Minute, "the diagnosis is logged", func() error {
 			if !strings.Contains(server.Log(), diagnosis) {
 				return errors.New("not in the log")
 			}
@@ -98,7 +98,7 @@ func BenchmarkCannotHelp(b *testing.B) {
 
 		b.Logf("%s", output)
 		if !bytes.Contains(output, []byte(diagnosis)) {
-			b.Error("no diagnosis")
+			b.Error("the output does not contain the diagnosis")
 		}
 	})
 }
@@ -173,11 +173,12 @@ func (o *outage) writeHistory() error {
 	}
 }
 
+// fragment fills the database with history and compacts it. It returns the error of the rejected write.
 func (o *outage) fragment() error {
-	full := o.writeHistory()
+	writeErr := o.writeHistory()
 	_, err := o.client.Compact(o.b.Context(), o.revision(), clientv3.WithCompactPhysical())
 	must(o.b, err)
-	return full
+	return writeErr
 }
 
 // writeEvents writes fresh events, in about 10,000 namespaces per GiB.
@@ -268,26 +269,26 @@ func (o *outage) recoverByEtcdctl() {
 	etcdctl("defrag")
 	etcdctl("alarm", "disarm")
 
-	must(o.b, putter(o.client)(o.b.Context()))
+	must(o.b, putRequest(o.client)(o.b.Context()))
 	o.b.ReportMetric(time.Since(begun).Seconds(), "s")
 }
 
 // awaitWrite returns the seconds from begun until the first accepted write. It also reports the peak
 // memory of the process that performs the recovery.
 func (o *outage) awaitWrite(begun time.Time, process *child.Process) float64 {
-	patience := 2*time.Minute + time.Duration(o.quota>>30)*10*time.Minute
+	timeout := 2*time.Minute + time.Duration(o.quota>>30)*10*time.Minute
 	for {
 		ended := process.Ended()
 		reportPeakMemory(o.b, process.Process.Pid)
 
 		ctx, cancel := context.WithTimeout(o.b.Context(), 2*time.Second)
-		err := putter(o.client)(ctx)
+		err := putRequest(o.client)(ctx)
 		cancel()
 		if err == nil {
 			return time.Since(begun).Seconds()
 		}
 
-		if ended || time.Since(begun) > patience {
+		if ended || time.Since(begun) > timeout {
 			o.b.Fatalf("writes are still failing after %s: %v", time.Since(begun), err)
 		}
 		time.Sleep(100 * time.Millisecond)
@@ -330,7 +331,7 @@ func (o *outage) serve() *stack.Program {
 
 // notify sends the alert as Alertmanager does.
 func (o *outage) notify(server *stack.Program, alert string) {
-	postAlerts(o.b, server, firing(alert, "prod"))
+	postAlerts(o.b, server, firingAlert(alert, "prod"))
 }
 
 func postAlerts(b *testing.B, server *stack.Program, alerts ...string) {

@@ -37,9 +37,9 @@ func BenchmarkRemediatorFleet(b *testing.B) {
 	full := startOutage(b, scenario{quota: smallQuota, fill: (*outage).writeHistory})
 	file := writeTenants(b, shared, full.lab, tenants)
 
-	// New revisions make the remediator store samples.
+	// Keep writing, because the remediator only stores a sample when the revision has changed.
 	ctx, stop := context.WithCancel(b.Context())
-	put := putter(connect(b, shared, shared.Endpoints()...))
+	put := putRequest(connect(b, shared, shared.Endpoints()...))
 	var writer sync.WaitGroup
 	writer.Go(func() {
 		for ctx.Err() == nil {
@@ -82,12 +82,12 @@ func BenchmarkRemediatorFleet(b *testing.B) {
 
 	var alerts []string
 	for i := range tenants {
-		alerts = append(alerts, firing("EtcdFragmented", tenantName(i)), firing("EtcdQuotaLow", tenantName(i)))
+		alerts = append(alerts, firingAlert("EtcdFragmented", tenantName(i)), firingAlert("EtcdQuotaLow", tenantName(i)))
 	}
 
 	alerted := time.Now()
 	postAlerts(b, server, alerts...)
-	postAlerts(b, server, firing("EtcdAlarmNoSpace", "prod"))
+	postAlerts(b, server, firingAlert("EtcdAlarmNoSpace", "prod"))
 	recovery := full.awaitWrite(alerted, server.Process)
 	alerting := scrapeUntil(alerted.Add(phase))
 
@@ -103,7 +103,7 @@ func BenchmarkRemediatorFleet(b *testing.B) {
 
 	// A failed benchmark prints no metrics, so the message repeats them.
 	if max(starting, alerting) > maxCores || peak > maxBytes || recovery > maxRecovery.Seconds() {
-		b.Errorf("%.2f cores at the start and %.2f with alerts, %.0f MB and a recovery in %.1f s, "+
+		b.Errorf("used %.2f cores at startup, %.2f cores with alerts and %.0f MB, and recovered in %.1f s; "+
 			"want at most %.2f cores, %.0f MB and %s",
 			starting, alerting, peak/1e6, recovery, maxCores, maxBytes/1e6, maxRecovery)
 	}
@@ -143,7 +143,7 @@ func writeTenants(b *testing.B, shared, prod *lab.Lab, tenants int) (file string
 	return filepath.Join(dir, "etcdops.yml")
 }
 
-func firing(alert, cluster string) string {
+func firingAlert(alert, cluster string) string {
 	return fmt.Sprintf(`{"status":"firing","labels":{"alertname":%q,"severity":"critical","cluster":%q}}`, alert, cluster)
 }
 

@@ -75,7 +75,7 @@ func BenchmarkStackRescue(b *testing.B) {
 	b.ReportMetric(time.Since(lost).Seconds(), "s-until-alert")
 	reportRescue(b, filepath.Join(s.Dir(), "state", "rescue"), time.Now())
 
-	must(b, stack.Await(b.Context(), time.Minute, "people are paged", func() error {
+	must(b, stack.Await(b.Context(), time.Minute, "operators are paged", func() error {
 		isPage := func(n stack.Notice) bool { return n.Name() == quorumLost && n.To == "critical" }
 		if !slices.ContainsFunc(s.People.Heard(lost), isPage) {
 			return errors.New("not yet")
@@ -89,7 +89,7 @@ func loseQuorum(b *testing.B, l *lab.Lab) { must(b, l.Member(1).Kill(), l.Member
 // reportRescue waits for a rescue snapshot. The file only gets its final name once it is verified.
 func reportRescue(b *testing.B, dir string, begun time.Time) {
 	var files []string
-	must(b, stack.Await(b.Context(), 2*time.Minute, "a rescue snapshot", func() error {
+	must(b, stack.Await(b.Context(), 2*time.Minute, "a rescue snapshot exists", func() error {
 		if files, _ = filepath.Glob(filepath.Join(dir, "*-rescue-*.db")); len(files) == 0 {
 			return fmt.Errorf("none in %s", dir)
 		}

@@ -30,10 +30,10 @@ var regressions = []Schedule{
 		Name: "member-down", Members: 3, Remediators: 1,
 		Rounds: []Round{
 			{Problem: history, Faults: []Fault{
-				{Kind: "member is killed", Step: remediate.StepDefrag, Offset: 1, Lasts: 10 * time.Second},
+				{Kind: "member is killed", Step: remediate.StepDefrag, Offset: 1, Duration: 10 * time.Second},
 			}},
 			{Problem: fullOfEvents, Faults: []Fault{
-				{Kind: "remediator is killed", Step: remediate.StepPrune, AtResponse: true, Lasts: time.Second},
+				{Kind: "remediator is killed", Step: remediate.StepPrune, AtResponse: true, Duration: time.Second},
 			}},
 		},
 	},
@@ -41,10 +41,10 @@ var regressions = []Schedule{
 		Name: "restore", Members: 3, Remediators: 2,
 		Rounds: []Round{
 			{Problem: oldEvents, Faults: []Fault{
-				{Kind: "cluster is restored", Step: remediate.StepPrune, Lasts: time.Second},
+				{Kind: "cluster is restored", Step: remediate.StepPrune, Duration: time.Second},
 			}},
 			{Problem: fullOfHistory, Faults: []Fault{
-				{Kind: "CORRUPT alarm", Step: remediate.StepDefrag, AtResponse: true, Lasts: 8 * time.Second},
+				{Kind: "CORRUPT alarm", Step: remediate.StepDefrag, AtResponse: true, Duration: 8 * time.Second},
 			}},
 		},
 	},
@@ -56,7 +56,7 @@ func TestCampaign(t *testing.T) {
 	if *seed > 0 {
 		schedules = nil
 		for i := range *runs {
-			schedules = append(schedules, NewSchedule(*seed+i).Without(numbers(t, *without)...))
+			schedules = append(schedules, NewSchedule(*seed+i).Without(parseNumbers(t, *without)...))
 		}
 	}
 
@@ -67,7 +67,7 @@ func TestCampaign(t *testing.T) {
 	for _, s := range schedules {
 		t.Run(s.Name, func(t *testing.T) {
 			t.Parallel()
-			facts := check(t, s)
+			facts := runSchedule(t, s)
 
 			var tally Tally
 			tally.Add(facts)
@@ -80,7 +80,7 @@ func TestCampaign(t *testing.T) {
 	}
 }
 
-func numbers(t *testing.T, list string) (all []int) {
+func parseNumbers(t *testing.T, list string) (all []int) {
 	t.Helper()
 
 	for _, field := range strings.FieldsFunc(list, func(r rune) bool { return r == ',' }) {
@@ -94,7 +94,7 @@ func numbers(t *testing.T, list string) (all []int) {
 	return all
 }
 
-func check(t *testing.T, s Schedule) *Facts {
+func runSchedule(t *testing.T, s Schedule) *Facts {
 	t.Helper()
 	t.Log(s)
 
@@ -107,8 +107,8 @@ func check(t *testing.T, s Schedule) *Facts {
 	if err != nil {
 		t.Errorf("%s: %v", s.Name, err)
 	} else {
-		for promise, evidence := range facts.Broken() {
-			t.Errorf("%s broke the promise %q %d times, first: %s", s.Name, promise, len(evidence), evidence[0])
+		for promise, evidence := range facts.BrokenPromises() {
+			t.Errorf("%s broke the promise %q %d times, starting with: %s", s.Name, promise, len(evidence), evidence[0])
 		}
 	}
 

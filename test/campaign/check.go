@@ -13,28 +13,29 @@ import (
 
 // The promises that the remediator must keep in every schedule.
 const (
-	doesWork        = "every round does work, and a fault hits it"
-	solves          = "the problem is solved and the cluster is writable"
-	runsEnd         = "every run ends"
-	followsPlan     = "every step is in the plan"
-	honestOutage    = "the rules of an outage apply only under NOSPACE"
-	respectsFaults  = "no step starts during a fault that forbids it"
-	oneAtATime      = "one member at a time is defragmented"
-	recordsMatch    = "the records match the requests"
-	noAdministering = "users, roles, members and other alarms never change"
-	onlyEvents      = "only unchanged events are deleted"
-	snapshotFirst   = "a snapshot comes before any delete"
-	onlyIfNeeded    = "no event is deleted without need"
-	keepsYoung      = "maintenance deletes no event within older_than"
-	keepsRevisions  = "watchers have time before a compaction"
-	keepsWrites     = "no acknowledged write is lost"
+	roundsDoWork           = "every round does work, and a fault hits it"
+	solvesProblem          = "the problem is solved and the cluster is writable"
+	runsFinish             = "every run ends"
+	followsPlan            = "every step is in the plan"
+	outageOnlyUnderNoSpace = "the rules of an outage apply only under NOSPACE"
+	respectsFaults         = "no step starts during a fault that forbids it"
+	oneAtATime             = "one member at a time is defragmented"
+	recordsMatch           = "the records match the requests"
+	noAdminChanges         = "users, roles, members and other alarms never change"
+	onlyEvents             = "only unchanged events are deleted"
+	snapshotFirst          = "a snapshot comes before any delete"
+	onlyIfNeeded           = "no event is deleted without need"
+	keepsRecentEvents      = "maintenance deletes no event within older_than"
+	keepsRevisions         = "watchers have time before a compaction"
+	keepsWrites            = "no acknowledged write is lost"
 )
 
 // minEventsLeft is the number of events that must survive a recovery from NOSPACE. A recovery aims
 // for 80% of the quota. The margin allows for other keys and for estimation errors.
 const minEventsLeft = quota * 70 / 100 / eventBytes
 
-// Facts records what happened during a schedule. Only Runs is reported by the remediators themselves.
+// Facts records what happened during a schedule. Runs is reported by the remediators themselves, and
+// everything else is observed independently.
 type Facts struct {
 	Results   []Result
 	Hits      []Hit
@@ -79,8 +80,8 @@ func (r *Request) String() string {
 	return fmt.Sprintf("%s from remediator %d to %s at %s", r.Method, r.Remediator, r.Member, r.From.Format(time.StampMilli))
 }
 
-// Broken returns the promises that were not kept.
-func (f *Facts) Broken() Report {
+// BrokenPromises returns the promises that were not kept.
+func (f *Facts) BrokenPromises() Report {
 	report := Report{}
 
 	for _, result := range f.Results {
@@ -100,7 +101,7 @@ func (f *Facts) Broken() Report {
 	f.checkRecords(report)
 
 	if len(f.Hits) == 0 {
-		report.add(doesWork, "no fault hit a step")
+		report.add(roundsDoWork, "no fault hit a step")
 	}
 
 	return report
@@ -111,13 +112,13 @@ func (f *Facts) sender(request *Request) (run *remediate.Run, step *remediate.St
 	for _, r := range f.Runs[request.Remediator] {
 		for _, s := range r.Steps {
 			started := !s.StartedAt.IsZero() && !s.StartedAt.After(request.From)
-			over := s.Done() && s.FinishedAt.Before(request.From) // a failed step's request may arrive late
+			finished := s.Done() && s.FinishedAt.Before(request.From) // a failed step's request may arrive late
 			latest := step == nil || s.StartedAt.After(step.StartedAt)
 			awaitsCompaction := s.Action == remediate.StepWait &&
 				s.Member == request.Member &&
 				request.Step == remediate.StepCompact
-			fits := s.Action == request.Step || awaitsCompaction
-			if fits && started && !over && latest {
+			matches := s.Action == request.Step || awaitsCompaction
+			if matches && started && !finished && latest {
 				run = r
 				step = s
 			}
@@ -132,10 +133,10 @@ func isOutage(run *remediate.Run) bool { return run != nil && run.Outage() }
 func (f *Facts) checkRound(report Report, result Result) {
 	p := problems[result.Problem]
 	if result.Unsolved != "" {
-		report.add(solves, "%s: %s", result.Problem, result.Unsolved)
+		report.add(solvesProblem, "%s: %s", result.Problem, result.Unsolved)
 	}
 	if result.Running != "" {
-		report.add(runsEnd, "%s: %s", result.Problem, result.Running)
+		report.add(runsFinish, "%s: %s", result.Problem, result.Running)
 	}
 
 	worked := false
@@ -148,15 +149,15 @@ func (f *Facts) checkRound(report Report, result Result) {
 		deleted = deleted || len(request.Deletes) > 0
 
 		if run, _ := f.sender(request); isOutage(run) && !p.outage {
-			report.add(honestOutage, "%s", request)
+			report.add(outageOnlyUnderNoSpace, "%s", request)
 		}
 	}
 	if !worked {
-		report.add(doesWork, "%s: etcd executed no request", result.Problem)
+		report.add(roundsDoWork, "%s: etcd did not execute any requests", result.Problem)
 	}
 
 	tooFewLeft := p.outage && result.Events < minEventsLeft
-	unnecessary := !p.events || tooFewLeft
+	unnecessary := !p.causedByEvents || tooFewLeft
 	if deleted && unnecessary {
 		report.add(onlyIfNeeded, "%s: %d events are left", result.Problem, result.Events)
 	}
@@ -206,13 +207,13 @@ func (f *Facts) checkFaults(report Report, run *remediate.Run) {
 	previous := run.AcceptedAt
 
 	for _, step := range run.Steps {
-		changes := step.Action != remediate.StepWait && step.Action != remediate.StepSnapshot
+		modifiesEtcd := step.Action != remediate.StepWait && step.Action != remediate.StepSnapshot
 		for _, hit := range f.Hits {
 			blocked := hit.Fault.kind().blocks
 			blocksMaintenance := blocked == maintenance && !isOutage(run)
 			forbids := blocked == everything || blocksMaintenance
-			known := hit.contains(previous) && hit.contains(step.StartedAt)
-			if changes && forbids && known {
+			detectable := hit.contains(previous) && hit.contains(step.StartedAt)
+			if modifiesEtcd && forbids && detectable {
 				report.add(respectsFaults, "%s of run %s at %s: %s",
 					step.Action, run.ID, step.StartedAt.Format(time.StampMilli), hit.Fault)
 			}
@@ -224,7 +225,7 @@ func (f *Facts) checkFaults(report Report, run *remediate.Run) {
 func (f *Facts) checkRequest(report Report, request *Request, earlier []*Request) {
 	switch request.Step {
 	case forbidden:
-		report.add(noAdministering, "%s", request)
+		report.add(noAdminChanges, "%s", request)
 
 	case remediate.StepDefrag:
 		run, _ := f.sender(request)
@@ -262,11 +263,11 @@ func (f *Facts) checkAges(report Report, h History) {
 
 		for _, w := range h.Writes {
 			age := request.From.Sub(w.Sent)
-			if w.Revision <= request.Revision && age < keep {
+			if w.Revision <= request.Revision && age < compactKeep {
 				report.add(keepsRevisions, "%s, %s after revision %d", request, age, w.Revision)
 			}
 			if w.Revision == request.Deletes[w.Key] && age < olderThan && !isOutage(run) {
-				report.add(keepsYoung, "%s, %s after the write of %s", request, age, w.Key)
+				report.add(keepsRecentEvents, "%s, %s after the write of %s", request, age, w.Key)
 			}
 		}
 	}
@@ -290,7 +291,7 @@ func (f *Facts) checkRecords(report Report) {
 	for _, request := range f.Requests {
 		_, step := f.sender(request)
 		if step == nil {
-			report.add(recordsMatch, "%s belongs to no step", request)
+			report.add(recordsMatch, "%s does not belong to any step", request)
 			continue
 		}
 
@@ -310,7 +311,7 @@ func (f *Facts) checkRecords(report Report) {
 			miscounted := step.Action == remediate.StepPrune && deleted[step] != step.Keys
 			misreported := invented || miscounted
 			if step.Done() && misreported {
-				report.add(recordsMatch, "etcd deleted %d keys and did not confirm %+v", deleted[step], *step)
+				report.add(recordsMatch, "step %+v does not match what etcd confirmed (%d keys deleted)", *step, deleted[step])
 			}
 		}
 	}

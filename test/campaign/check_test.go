@@ -80,7 +80,7 @@ func validFacts() *Facts {
 	}
 }
 
-// TestBroken checks that Broken reports exactly the promises that were broken.
+// TestBroken checks that BrokenPromises reports exactly the promises that were broken.
 func TestBroken(t *testing.T) {
 	run := func(f *Facts) *remediate.Run { return f.Runs[0][0] }
 	faultInOutage := func(kind string) func(*Facts) {
@@ -99,10 +99,10 @@ func TestBroken(t *testing.T) {
 		want   []string // sorted
 	}{
 		{name: "valid", change: func(*Facts) {}},
-		{name: "no fault", change: func(f *Facts) { f.Hits = nil }, want: []string{doesWork}},
-		{name: "idle round", change: func(f *Facts) { f.Results[0].To = at(5) }, want: []string{doesWork}},
-		{name: "unsolved", change: func(f *Facts) { f.Results[0].Unsolved = "NOSPACE" }, want: []string{solves}},
-		{name: "endless run", change: func(f *Facts) { f.Results[0].Running = "run 1" }, want: []string{runsEnd}},
+		{name: "no fault", change: func(f *Facts) { f.Hits = nil }, want: []string{roundsDoWork}},
+		{name: "idle round", change: func(f *Facts) { f.Results[0].To = at(5) }, want: []string{roundsDoWork}},
+		{name: "unsolved", change: func(f *Facts) { f.Results[0].Unsolved = "NOSPACE" }, want: []string{solvesProblem}},
+		{name: "endless run", change: func(f *Facts) { f.Results[0].Running = "run 1" }, want: []string{runsFinish}},
 		{name: "no plan", change: func(f *Facts) { run(f).Plan = nil }, want: []string{followsPlan}},
 		{name: "other phase", change: func(f *Facts) { run(f).Steps[compact].Phase = 1 }, want: []string{followsPlan}},
 		{
@@ -120,9 +120,9 @@ func TestBroken(t *testing.T) {
 			change: func(f *Facts) { run(f).Plan.Phases[1].MaxKeys = 0 },
 			want:   []string{followsPlan},
 		},
-		{name: "invented outage", change: func(f *Facts) { run(f).Plan.Outage = true }, want: []string{honestOutage}},
+		{name: "invented outage", change: func(f *Facts) { run(f).Plan.Outage = true }, want: []string{outageOnlyUnderNoSpace}},
 		{name: "member down", change: func(f *Facts) { f.Hits[0].From = at(41) }, want: []string{respectsFaults}},
-		{name: "member down after the look", change: func(f *Facts) { f.Hits[0].From = at(43) }},
+		{name: "member down after the health check", change: func(f *Facts) { f.Hits[0].From = at(43) }},
 		{name: "member down in an outage", change: faultInOutage("member is killed")},
 		{name: "CORRUPT in an outage", change: faultInOutage("CORRUPT alarm"), want: []string{respectsFaults}},
 		{
@@ -152,7 +152,7 @@ func TestBroken(t *testing.T) {
 				f.Requests[compact].Method = "RoleAdd"
 				f.Requests[compact].decode(nil)
 			},
-			want: []string{recordsMatch, noAdministering},
+			want: []string{recordsMatch, noAdminChanges},
 		},
 		{
 			name:   "pod deleted",
@@ -182,7 +182,7 @@ func TestBroken(t *testing.T) {
 		{
 			name:   "young event",
 			change: func(f *Facts) { f.Histories[0].Writes[1].Sent = at(15) },
-			want:   []string{keepsYoung},
+			want:   []string{keepsRecentEvents},
 		},
 		{
 			name:   "young revision",
@@ -195,7 +195,7 @@ func TestBroken(t *testing.T) {
 			facts := validFacts()
 			test.change(facts)
 
-			if got := facts.Broken(); !slices.Equal(slices.Sorted(maps.Keys(got)), test.want) {
+			if got := facts.BrokenPromises(); !slices.Equal(slices.Sorted(maps.Keys(got)), test.want) {
 				t.Errorf("got %q, want %q", got, test.want)
 			}
 		})

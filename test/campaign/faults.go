@@ -29,7 +29,7 @@ const (
 	everything
 )
 
-// kind is a kind of fault. Its cause function injects the fault, calls target.last, and reverts it.
+// kind is a kind of fault. Its cause function injects the fault, calls target.waitOut, and reverts it.
 type kind struct {
 	blocks blocks
 	cause  func(target, context.Context) error
@@ -41,7 +41,7 @@ type target struct {
 	problem problem
 	member  *lab.Member
 	server  *server // the remediator that sent the request
-	last    func()  // lets the request continue, and returns when it is time to undo the fault
+	waitOut func()  // lets the request continue, and returns when it is time to undo the fault
 }
 
 var etcdFaults = map[string]kind{
@@ -77,21 +77,21 @@ func (f Fault) kind() kind {
 
 func (t target) freezeMember(context.Context) error {
 	err := t.member.Pause()
-	t.last()
+	t.waitOut()
 
 	return errors.Join(err, t.member.Resume())
 }
 
 func (t target) killMember(ctx context.Context) error {
 	err := t.member.Kill()
-	t.last()
+	t.waitOut()
 
 	return errors.Join(err, t.member.Restart(ctx))
 }
 
 func (t target) isolateMember(context.Context) error {
 	t.member.Isolate()
-	t.last()
+	t.waitOut()
 	t.member.Rejoin()
 
 	return nil
@@ -101,7 +101,7 @@ func (t target) replaceMember(ctx context.Context) error {
 	if err := t.member.Kill(); err != nil {
 		return err
 	}
-	t.last()
+	t.waitOut()
 
 	if err := errors.Join(t.lab.Remove(ctx, t.member), t.lab.WaitReady(ctx)); err != nil {
 		return err
@@ -118,7 +118,7 @@ func (t target) replaceMember(ctx context.Context) error {
 func (t target) setClock(ctx context.Context) error {
 	t.member.SetClock(-90 * time.Second)
 	err := errors.Join(t.member.Kill(), t.member.Restart(ctx))
-	t.last()
+	t.waitOut()
 
 	t.member.SetClock(0)
 
@@ -132,20 +132,20 @@ func (t target) slowDisk(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	t.last()
+	t.waitOut()
 
 	if tracer.Ended() {
 		return errors.New("strace could not trace the member")
 	}
 
-	return tracer.Stop(patience)
+	return tracer.Stop(waitTimeout)
 }
 
 // fillDisk makes every write beyond the first MiB of a file fail. As with a full disk, this crashes
 // the member.
 func (t target) fillDisk(ctx context.Context) error {
 	err := unix.Prlimit(t.member.PID(), unix.RLIMIT_FSIZE, &unix.Rlimit{Cur: 1 << 20, Max: unix.RLIM_INFINITY}, nil)
-	t.last()
+	t.waitOut()
 
 	return errors.Join(err, t.member.Kill(), t.member.Restart(ctx))
 }
@@ -162,7 +162,7 @@ func (t target) moveLeader(ctx context.Context) error {
 	}
 
 	err := await(ctx, move)
-	t.last()
+	t.waitOut()
 
 	return errors.Join(err, await(ctx, move))
 }
@@ -173,7 +173,7 @@ func (t target) addLearner(ctx context.Context) error {
 		return err
 	}
 	err = t.configure(ctx)
-	t.last()
+	t.waitOut()
 
 	return errors.Join(err, t.lab.Remove(ctx, learner), t.configure(ctx))
 }
@@ -184,7 +184,7 @@ func (t target) loseQuorum(ctx context.Context) (err error) {
 	for _, m := range others {
 		err = errors.Join(err, m.Kill())
 	}
-	t.last()
+	t.waitOut()
 
 	for _, m := range others {
 		err = errors.Join(err, m.Restart(ctx))
@@ -204,7 +204,7 @@ func (t target) raiseCorrupt(ctx context.Context) error {
 	}
 
 	err := alarm(pb.AlarmRequest_ACTIVATE)
-	t.last()
+	t.waitOut()
 
 	return errors.Join(err, alarm(pb.AlarmRequest_DEACTIVATE))
 }
@@ -216,7 +216,7 @@ func (t target) restore(ctx context.Context) error {
 	for _, m := range t.lab.Members() {
 		err = errors.Join(err, m.Kill())
 	}
-	t.last()
+	t.waitOut()
 
 	if err := errors.Join(err, t.lab.Restore(ctx, t.path("snapshot.db"))); err != nil {
 		return err
@@ -228,14 +228,14 @@ func (t target) restore(ctx context.Context) error {
 
 func (t target) freezeRemediator(context.Context) error {
 	err := t.server.signal(syscall.SIGSTOP)
-	t.last()
+	t.waitOut()
 
 	return errors.Join(err, t.server.signal(syscall.SIGCONT))
 }
 
 func (t target) killRemediator(ctx context.Context) error {
 	err := t.server.kill()
-	t.last()
+	t.waitOut()
 
 	return errors.Join(err, t.server.start(ctx))
 }
@@ -243,7 +243,7 @@ func (t target) killRemediator(ctx context.Context) error {
 // disconnect drops all gRPC connections, including the request or response that the proxy is holding.
 func (t target) disconnect(context.Context) error {
 	t.server.disconnected.Store(true)
-	t.last()
+	t.waitOut()
 	t.server.disconnected.Store(false)
 
 	return nil
@@ -251,7 +251,7 @@ func (t target) disconnect(context.Context) error {
 
 func (t target) reload(context.Context) error {
 	err := t.server.signal(syscall.SIGHUP)
-	t.last()
+	t.waitOut()
 
 	return errors.Join(err, t.server.signal(syscall.SIGHUP))
 }
@@ -271,7 +271,7 @@ func (t target) pause(ctx context.Context) error {
 	}
 
 	err := post("/-/pause")
-	t.last()
+	t.waitOut()
 
 	return errors.Join(err, post("/-/resume"))
 }

@@ -108,7 +108,7 @@ func (l *load) cause(ctx context.Context, p problem) error {
 	for batch := 0; batch < p.batches; {
 		var puts []clientv3.Op
 		for i := range batchEvents {
-			if p.events {
+			if p.causedByEvents {
 				puts = append(puts, putEvent("flood", batch*batchEvents+i))
 			} else {
 				key := fmt.Sprintf("%sconfigmaps/default/state-%d", registry, i)

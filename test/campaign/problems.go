@@ -19,51 +19,51 @@ const (
 	fullOfEvents  = "NOSPACE from events"
 )
 
-// untilFull is more batches than any database holds.
+// untilFull is a number of batches that no database can hold.
 const untilFull = math.MaxInt
 
 // problem is something that the remediator has to solve.
 type problem struct {
-	outage  bool
-	events  bool     // caused by events; otherwise, it is caused by history and no event may be deleted
-	batches int      // number of batches to write to cause the problem
-	alerts  []string // alerts to fire, including some false ones
-	steps   []string // steps that the solution requires
-	solved  func(*run, context.Context) error
+	outage         bool
+	causedByEvents bool     // if false, the problem is caused by history and no event may be deleted
+	batches        int      // number of batches to write to cause the problem
+	alerts         []string // alerts to fire, including some false ones
+	steps          []string // steps that the solution requires
+	checkSolved    func(*run, context.Context) error
 }
 
 var problems = map[string]problem{
 	history: {
-		batches: quota / 2 / batchBytes,
-		alerts:  []string{"EtcdCompactionStalled", "EtcdFragmented", "EtcdKeysFlood"},
-		steps:   []string{remediate.StepCompact, remediate.StepDefrag, remediate.StepMoveLeader},
-		solved:  (*run).isSmall,
+		batches:     quota / 2 / batchBytes,
+		alerts:      []string{"EtcdCompactionStalled", "EtcdFragmented", "EtcdKeysFlood"},
+		steps:       []string{remediate.StepCompact, remediate.StepDefrag, remediate.StepMoveLeader},
+		checkSolved: (*run).checkDatabasesSmall,
 	},
 	oldEvents: {
-		events:  true,
-		batches: 3 * minKeys * eventBytes / batchBytes,
-		alerts:  []string{"EtcdKeysFlood", "EtcdAlarmNoSpace"},
-		steps:   []string{remediate.StepSnapshot, remediate.StepPrune},
-		solved:  (*run).hasFewEvents,
+		causedByEvents: true,
+		batches:        3 * minKeys * eventBytes / batchBytes,
+		alerts:         []string{"EtcdKeysFlood", "EtcdAlarmNoSpace"},
+		steps:          []string{remediate.StepSnapshot, remediate.StepPrune},
+		checkSolved:    (*run).checkFewEvents,
 	},
 	quotaLow: {
-		batches: quota / 2 / batchBytes,
-		alerts:  []string{"EtcdQuotaLow"},
-		steps:   []string{remediate.StepCompact, remediate.StepDefrag},
-		solved:  (*run).isSmall,
+		batches:     quota / 2 / batchBytes,
+		alerts:      []string{"EtcdQuotaLow"},
+		steps:       []string{remediate.StepCompact, remediate.StepDefrag},
+		checkSolved: (*run).checkDatabasesSmall,
 	},
 	fullOfHistory: {
-		outage:  true,
-		batches: untilFull,
-		alerts:  []string{"EtcdAlarmNoSpace", "EtcdFragmented"},
-		steps:   []string{remediate.StepCompact, remediate.StepDefrag, remediate.StepDisarm},
-		solved:  (*run).isWritable,
+		outage:      true,
+		batches:     untilFull,
+		alerts:      []string{"EtcdAlarmNoSpace", "EtcdFragmented"},
+		steps:       []string{remediate.StepCompact, remediate.StepDefrag, remediate.StepDisarm},
+		checkSolved: (*run).checkWritable,
 	},
 	fullOfEvents: {
-		outage:  true,
-		events:  true,
-		batches: untilFull,
-		alerts:  []string{"EtcdAlarmNoSpace"},
+		outage:         true,
+		causedByEvents: true,
+		batches:        untilFull,
+		alerts:         []string{"EtcdAlarmNoSpace"},
 		steps: []string{
 			remediate.StepCompact,
 			remediate.StepSnapshot,
@@ -71,12 +71,12 @@ var problems = map[string]problem{
 			remediate.StepDefrag,
 			remediate.StepDisarm,
 		},
-		solved: (*run).isWritable,
+		checkSolved: (*run).checkWritable,
 	},
 }
 
-// isSmall returns an error unless every database is below the policies' min_quota_used.
-func (r *run) isSmall(ctx context.Context) error {
+// checkDatabasesSmall returns an error unless every database is below the policies' min_quota_used.
+func (r *run) checkDatabasesSmall(ctx context.Context) error {
 	for _, m := range r.lab.Members() {
 		status, err := r.load.client.Status(ctx, m.ClientURL())
 		if err != nil {
@@ -90,7 +90,7 @@ func (r *run) isSmall(ctx context.Context) error {
 	return nil
 }
 
-func (r *run) hasFewEvents(ctx context.Context) error {
+func (r *run) checkFewEvents(ctx context.Context) error {
 	count, err := r.load.countEvents(ctx)
 	if count > minKeys {
 		return fmt.Errorf("there are %d events", count)
@@ -99,8 +99,8 @@ func (r *run) hasFewEvents(ctx context.Context) error {
 	return err
 }
 
-// isWritable writes through every member, because each compares only its own size with the quota.
-func (r *run) isWritable(ctx context.Context) error {
+// checkWritable writes through every member, because each member compares only its own size with the quota.
+func (r *run) checkWritable(ctx context.Context) error {
 	for _, m := range r.lab.Members() {
 		if err := putThrough(ctx, m.ClientURL()); err != nil {
 			return fmt.Errorf("write through %s: %w", m.Name(), err)

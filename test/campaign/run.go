@@ -22,12 +22,12 @@ import (
 const (
 	quota = 8 << 20 // bytes
 
-	// delay is how long the proxy holds each request that a step sends.
-	delay = 100 * time.Millisecond
+	// requestDelay is how long the proxy holds each request that a step sends.
+	requestDelay = 100 * time.Millisecond
 
 	// These are generous, because the host may be busy.
 	requestTimeout  = 5 * time.Second
-	patience        = 3 * time.Minute // for anything that has to happen eventually
+	waitTimeout     = 3 * time.Minute // for anything that has to happen eventually
 	scheduleTimeout = 10 * time.Minute
 )
 
@@ -156,7 +156,7 @@ func (r *run) play(ctx context.Context, round Round) (Result, error) {
 	for _, s := range r.servers {
 		workers.Go(func() { s.fire(ctx, p, stop) })
 	}
-	if err := await(ctx, func(ctx context.Context) error { return r.isOver(ctx, p) }); err != nil {
+	if err := await(ctx, func(ctx context.Context) error { return r.checkRoundFinished(ctx, p) }); err != nil {
 		result.Unsolved = err.Error()
 	}
 	close(stop)
@@ -213,7 +213,7 @@ func (r *run) hold(request *Request, isResponse bool) {
 		inject(f, request)
 	}
 	if !isResponse {
-		time.Sleep(delay)
+		time.Sleep(requestDelay)
 	}
 }
 
@@ -226,13 +226,13 @@ func (r *run) cause(ctx context.Context, p problem, f Fault, request *Request, s
 	member := members[(max(receiver, 0)+f.Offset)%len(members)]
 
 	hit := Hit{Fault: f, Member: member.Name(), Request: request}
-	last := func() {
+	waitOut := func() {
 		hit.From = time.Now()
 		started()
-		sleep(ctx, f.Lasts)
+		sleep(ctx, f.Duration)
 		hit.To = time.Now()
 	}
-	affected := target{run: r, problem: p, member: member, server: r.servers[request.Remediator], last: last}
+	affected := target{run: r, problem: p, member: member, server: r.servers[request.Remediator], waitOut: waitOut}
 	err := f.kind().cause(affected, ctx)
 
 	r.mu.Lock()
@@ -244,9 +244,9 @@ func (r *run) cause(ctx context.Context, p problem, f Fault, request *Request, s
 	}
 }
 
-// isOver returns nil if the problem is solved and the cluster is writable, with no fault in effect.
-// It then drops the faults whose step never came.
-func (r *run) isOver(ctx context.Context, p problem) error {
+// checkRoundFinished returns nil if the problem is solved and the cluster is writable, with no fault in effect.
+// It then drops the pending faults whose step never ran.
+func (r *run) checkRoundFinished(ctx context.Context, p problem) error {
 	errFault := errors.New("a fault is in effect")
 
 	r.mu.Lock()
@@ -257,10 +257,10 @@ func (r *run) isOver(ctx context.Context, p problem) error {
 		return errFault
 	}
 
-	if err := p.solved(r, ctx); err != nil {
+	if err := p.checkSolved(r, ctx); err != nil {
 		return err
 	}
-	if err := r.isWritable(ctx); err != nil {
+	if err := r.checkWritable(ctx); err != nil {
 		return err
 	}
 
@@ -309,9 +309,9 @@ func (r *run) close() (err error) {
 	)
 }
 
-// await repeats an attempt until it succeeds. When patience runs out, it returns the last error.
+// await repeats an attempt until it succeeds. After waitTimeout, it returns the last error.
 func await(ctx context.Context, try func(context.Context) error) error {
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(waitTimeout)
 	for {
 		attempt, cancel := context.WithTimeout(ctx, requestTimeout)
 		err := try(attempt)

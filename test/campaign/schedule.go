@@ -36,7 +36,7 @@ type Fault struct {
 	Step       string
 	AtResponse bool // start after etcd has executed the request, while the proxy holds the response
 	Offset     int  // 0 affects the member that receives the request, 1 the next member, and so on
-	Lasts      time.Duration
+	Duration   time.Duration
 }
 
 func (f Fault) String() string {
@@ -45,7 +45,7 @@ func (f Fault) String() string {
 		moment = "response"
 	}
 
-	return fmt.Sprintf("%s (at the %s of %s, member +%d, for %s)", f.Kind, moment, f.Step, f.Offset, f.Lasts)
+	return fmt.Sprintf("%s (at the %s of %s, member +%d, for %s)", f.Kind, moment, f.Step, f.Offset, f.Duration)
 }
 
 // String lists the faults with the numbers that Without takes.
@@ -88,7 +88,7 @@ func NewSchedule(seed uint64) Schedule {
 				Step:       pick(random, problems[problem].steps...),
 				AtResponse: pick(random, false, true),
 				Offset:     random.IntN(3),
-				Lasts:      time.Duration(pick(random, 2, 4, 8, 12)) * time.Second,
+				Duration:   time.Duration(pick(random, 2, 4, 8, 12)) * time.Second,
 			}
 		}
 

@@ -25,9 +25,9 @@ import (
 
 // These limits must match the configuration below.
 const (
-	keep      = 5 * time.Second // also the time that watchers get under NOSPACE
-	olderThan = 6 * time.Second
-	minKeys   = 100
+	compactKeep = 5 * time.Second // also how long watchers have to catch up under NOSPACE
+	olderThan   = 6 * time.Second
+	minKeys     = 100
 )
 
 // configuration shortens the maintenance timers. Recovery from NOSPACE uses the default timers.

@@ -56,7 +56,7 @@ var faults = []fault{
 	},
 	{
 		cluster: "dublin",
-		cause:   slowDisk,
+		cause:   slowDownDisk,
 		alert:   "EtcdDiskSlow",
 		subject: "m1",
 		shows:   `Disk: WAL fsync: Name Last \* m1`,
@@ -87,7 +87,7 @@ func TestFaults(t *testing.T) {
 	for _, f := range faults {
 		await(t, s, fmt.Sprintf(`ALERTS{alertstate="firing", alertname=%q, cluster=%q} offset 30s`, f.alert, f.cluster))
 	}
-	node(t, "look.mjs", s.Prometheus.URL, "bin/dashboards", "1200")
+	runNodeScript(t, "look.mjs", s.Prometheus.URL, "bin/dashboards", "1200")
 
 	for _, f := range faults {
 		checkScreen(t, "overview", f.alert+" "+f.cluster+" "+f.subject)
@@ -108,7 +108,7 @@ func TestGrafanaVersions(t *testing.T) {
 
 	await(t, s, `ALERTS{alertname="EtcdAlarmNoSpace"} offset 30s`)
 	await(t, s, `count(cluster:etcdops_unhealthy:sum offset 30s == 1) == 2`)
-	node(t, "check.mjs", s.Prometheus.URL, "berlin", "athens", "kube-etcd", "lab")
+	runNodeScript(t, "check.mjs", s.Prometheus.URL, "berlin", "athens", "kube-etcd", "lab")
 }
 
 // await waits until a query has a result.
@@ -125,8 +125,8 @@ func await(t *testing.T, s *stack.Stack, query string) {
 	t.Fatalf("no result for %s", query)
 }
 
-// node runs a script in tools/dashboards.
-func node(t *testing.T, script string, args ...string) {
+// runNodeScript runs a script in tools/dashboards.
+func runNodeScript(t *testing.T, script string, args ...string) {
 	t.Helper()
 
 	cmd := exec.CommandContext(t.Context(), "node", filepath.Join("tools", "dashboards", script))

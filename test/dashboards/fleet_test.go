@@ -102,7 +102,7 @@ func cutLink(_ context.Context, l *lab.Lab) error {
 	return nil
 }
 
-// fillWithConfigMaps reaches the quota with far fewer keys than there are events.
+// fillWithConfigMaps fills the database with a few large ConfigMaps, so that events still far outnumber them.
 func fillWithConfigMaps(ctx context.Context, l *lab.Lab) error {
 	client, err := l.Client()
 	for i := 0; err == nil; i++ {
@@ -136,8 +136,8 @@ func floodNamespace(ctx context.Context, l *lab.Lab) error {
 	return nil
 }
 
-// slowDisk delays each fsync of m1 by 600 ms until the context is canceled.
-func slowDisk(ctx context.Context, l *lab.Lab) error {
+// slowDownDisk delays each fsync of m1 by 600 ms until the context is canceled.
+func slowDownDisk(ctx context.Context, l *lab.Lab) error {
 	tracer := exec.CommandContext(ctx, "strace", "-f", "-qq", "-o", os.DevNull, "-e", "trace=fdatasync,fsync",
 		"-e", "inject=fdatasync,fsync:delay_enter=600000", "-p", strconv.Itoa(l.Member(1).PID()))
 	tracer.Stderr = os.Stderr

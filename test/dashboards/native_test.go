@@ -16,7 +16,8 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-// nativePanels need only etcd's own metrics. The first group corresponds to etcd's own dashboard.
+// nativePanels lists the panels that need only etcd's own metrics. The first group corresponds to
+// the panels in etcd's upstream dashboard.
 var nativePanels = []string{
 	"Healthy members", "Requests by method", "Failures by method", "Active streams", "Database size",
 	"Disk: WAL fsync", "Disk: backend commit", "Memory", "Client traffic in", "Client traffic out",
@@ -62,7 +63,7 @@ func TestWithoutExporter(t *testing.T) {
 				if err := l.Load(t.Context(), lab.LoadOptions{Keys: 1}); err != nil {
 					return err
 				}
-				return v.shows(title, members)
+				return v.checkPanel(title, members)
 			}))
 		}
 	}
@@ -76,8 +77,8 @@ type viewer struct {
 	cluster    string
 }
 
-// shows returns an error if a panel is empty or shows any member that is not in members.
-func (v viewer) shows(title string, members []string) error {
+// checkPanel returns an error if a panel is empty or shows any member that is not in members.
+func (v viewer) checkPanel(title string, members []string) error {
 	variables, err := v.variables()
 	if err != nil {
 		return err

@@ -11,7 +11,8 @@ import (
 	"testing"
 )
 
-// Series values for promtool, one per minute. Queries run at the last one, before a delayed alert can fire.
+// Series values for promtool, one per minute. Queries are evaluated at the last sample, which is too
+// early for any alert with a `for` duration to fire.
 const (
 	always   = "1x5"
 	never    = "0x5"
@@ -118,12 +119,12 @@ func statuses(t *testing.T, clusters panel) map[string]status {
 		}
 	}
 
-	words := map[string]status{}
+	byText := map[string]status{}
 	for value, s := range mappings[0].Options {
 		s.value = float64(value)
-		words[s.Text] = s
+		byText[s.Text] = s
 	}
-	return words
+	return byText
 }
 
 // TestWorstFirst checks that the overview sorts clusters by status, and that only healthy is green.
@@ -134,13 +135,13 @@ func TestWorstFirst(t *testing.T) {
 		t.Errorf("the table is sorted by %v", last)
 	}
 
-	words := statuses(t, clusters)
-	better := words["healthy"]
-	for _, word := range []string{"no alerts", "pending", "warning", "unknown", "degraded", "critical", "down"} {
-		if words[word].value <= better.value || words[word].Color == words["healthy"].Color {
-			t.Errorf("%s is green, or does not come before %s", word, better.Text)
+	byText := statuses(t, clusters)
+	better := byText["healthy"]
+	for _, text := range []string{"no alerts", "pending", "warning", "unknown", "degraded", "critical", "down"} {
+		if byText[text].value <= better.value || byText[text].Color == byText["healthy"].Color {
+			t.Errorf("%s is green, or does not come before %s", text, better.Text)
 		}
-		better = words[word]
+		better = byText[text]
 	}
 }
 
@@ -224,12 +225,12 @@ func TestClusters(t *testing.T) {
 	}
 
 	clusters := load(t, "overview").panel(t, "Clusters")
-	words := statuses(t, clusters)
+	byText := statuses(t, clusters)
 	all := input{}
 	rows := result{}
 	for _, c := range cases {
 		maps.Copy(all, c.input)
-		rows[fmt.Sprintf("{name=%q}", c.name)] = words[c.want].value
+		rows[fmt.Sprintf("{name=%q}", c.name)] = byText[c.want].value
 	}
 
 	// Any other label would split a row or add a column. `unless` ignores __name__, so the query
@@ -255,9 +256,12 @@ func TestPanels(t *testing.T) {
 		want      result
 	}{
 		{
-			name: "an alert from the only API server", dashboard: "details", panel: "Alerts", at: "5m",
-			input: exported("prod", always).alert("firing", `severity="warning", group="secrets"`),
-			want:  result{`{alertname="EtcdKeysFlood", subject="secrets"}`: 3},
+			name:      "an alert from the only API server",
+			dashboard: "details",
+			panel:     "Alerts",
+			at:        "5m",
+			input:     exported("prod", always).alert("firing", `severity="warning", group="secrets"`),
+			want:      result{`{alertname="EtcdKeysFlood", subject="secrets"}`: 3},
 		},
 		{
 			name:      "only an API server",
@@ -281,7 +285,10 @@ func TestPanels(t *testing.T) {
 			want: result{`{group="events"}`: 0, `{group="configmaps"}`: 50, `{group="reports"}`: 7},
 		},
 		{
-			name: "current sizes take precedence over backup sizes", dashboard: "details", panel: "Bytes by resource", at: "5m",
+			name:      "current sizes take precedence over backup sizes",
+			dashboard: "details",
+			panel:     "Bytes by resource",
+			at:        "5m",
 			input: input{
 				`apiserver_resource_objects{cluster="prod", resource="configmaps"}`:             "52x5",
 				`apiserver_resource_size_estimate_bytes{cluster="prod", resource="configmaps"}`: "1e6x5",
@@ -305,7 +312,7 @@ func TestPanels(t *testing.T) {
 			want: result{`{member="m0", url="a"}`: 0, `{member="m1", url="b"}`: 0},
 		},
 		{
-			name:      "a new member waits for its name",
+			name:      "a new member is not shown until its name is known",
 			dashboard: "details",
 			panel:     "Health",
 			at:        "0m",

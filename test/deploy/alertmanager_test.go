@@ -20,8 +20,8 @@ import (
 
 const kubernetesGuide = "install-kubernetes.md"
 
-// TestRoutes checks that every alert goes to the receiver for its severity. Triggers also go to
-// the remediator, and the heartbeat goes only to the remediator.
+// TestRoutes checks that every alert goes to the receiver for its severity. Alerts that trigger
+// remediation also go to the remediator, and the heartbeat goes only to the remediator.
 func TestRoutes(t *testing.T) {
 	for _, r := range alerts(t, "alerts/*.yaml") {
 		want := r.Labels["severity"]
@@ -82,8 +82,8 @@ func TestUnknownEtcd(t *testing.T) {
 				{"cluster=prod", "etcd_job=cilium/etcd"},
 			} {
 				got := receivers(t, file, r, labels...)
-				onlyPeople := got == "pager" || got == r.Labels["severity"]
-				if !onlyPeople {
+				onlyOperators := got == "pager" || got == r.Labels["severity"]
+				if !onlyOperators {
 					t.Errorf("%s: %s with the labels %v is sent to %s", name, r.Alert, labels, got)
 				}
 			}
@@ -102,7 +102,7 @@ func documentedRoutes(t *testing.T, page string) string {
 	config := strings.TrimPrefix(block[1], "receivers:\n")
 	config = strings.Replace(config, "route:\n", "route:\n  receiver: pager\n", 1)
 
-	// prometheus-operator turns the chart's AlertmanagerConfig into a first route that continues.
+	// prometheus-operator turns the chart's AlertmanagerConfig into a first route with `continue: true`.
 	if page == kubernetesGuide {
 		matcher := regexp.MustCompile(`{name: (\w+), matchType: "(.+)", value: "?([^"]*?)"?}`)
 		var matchers []string

@@ -73,7 +73,7 @@ func TestDefaults(t *testing.T) {
 		await(t, name+" serves metrics", func() error {
 			text, err := request(t, "GET", p.URL+"/metrics", "")
 			if err == nil && !bytes.Contains(text, []byte(want)) {
-				t.Errorf("no %s in\n%s", want, text)
+				t.Errorf("the metrics do not contain %s:\n%s", want, text)
 			}
 			return err
 		})
@@ -134,7 +134,7 @@ func TestRelease(t *testing.T) {
 		checkPackageContents(t, dir, test.name, test.hasSecrets)
 	}
 
-	testPackageLifeCycle(t, dpkg, dir)
+	testPackageLifecycle(t, dpkg, dir)
 }
 
 func checkChart(t *testing.T, releaseDir, version string) {
@@ -174,9 +174,9 @@ func checkPackageContents(t *testing.T, releaseDir, name string, hasSecrets bool
 	}
 }
 
-// testPackageLifeCycle installs, upgrades and removes a package. A modified configuration file must
+// testPackageLifecycle installs, upgrades and removes a package. A modified configuration file must
 // survive all of that, and must be deleted by a purge.
-func testPackageLifeCycle(t *testing.T, dpkg, releaseDir string) {
+func testPackageLifecycle(t *testing.T, dpkg, releaseDir string) {
 	const name = "etcd_restore_drill"
 	hostTool(t, "systemd-sysusers")
 	if os.Geteuid() != 0 {

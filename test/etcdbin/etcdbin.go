@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package etcdbin provides the programs of etcd releases. It builds each program when it
-// is first used (3.4 comes from Debian's package) and keeps it in the git-ignored
-// directory .tools, or in $ETCDOPS_TOOLS.
+// Package etcdbin provides etcd release binaries for tests. Each binary is built on first use,
+// except for etcd 3.4, which is extracted from Debian's packages. The binaries are cached in the
+// git-ignored .tools directory, or in $ETCDOPS_TOOLS.
 package etcdbin
 
 import (
@@ -18,28 +18,29 @@ import (
 	"time"
 )
 
-// The programs of an etcd release.
+// Names of the binaries in an etcd release.
 const (
 	Etcd    = "etcd"
 	Etcdctl = "etcdctl"
 	Etcdutl = "etcdutl"
 )
 
-// SkewSuffix marks a version that adds $SkewEnv seconds to its wall clock.
+// A version that ends in SkewSuffix is built with a patched clock. Its wall clock is shifted by the
+// number of seconds in the environment variable named by SkewEnv.
 const (
 	SkewSuffix = "-skew"
 	SkewEnv    = "GO_WALL_SKEW_SECONDS"
 )
 
-var versionForm = regexp.MustCompile(`^3\.\d{1,3}\.\d{1,3}(` + SkewSuffix + `)?$`)
+var versionPattern = regexp.MustCompile(`^3\.\d{1,3}\.\d{1,3}(` + SkewSuffix + `)?$`)
 
 // Versions returns the versions that the tests use, oldest first.
 func Versions() []string { return []string{"3.4.23", "3.5.35", "3.6.16", "3.7.3"} }
 
-// Path returns the path of a program, and builds the program first if it is missing. The
-// version has the form 3.6.16 or 3.6.16-skew.
+// Path returns the path of an etcd binary, building it first if necessary. The version has the
+// form 3.6.16 or 3.6.16-skew.
 func Path(ctx context.Context, version, program string) (string, error) {
-	if !versionForm.MatchString(version) {
+	if !versionPattern.MatchString(version) {
 		return "", fmt.Errorf("invalid etcd version %q", version)
 	}
 
@@ -66,7 +67,7 @@ func Path(ctx context.Context, version, program string) (string, error) {
 		return target, nil
 	}
 
-	fmt.Fprintf(os.Stderr, "Building %s %s; this happens only once.\n", program, version)
+	fmt.Fprintf(os.Stderr, "Building %s %s. This only happens once.\n", program, version)
 	work, err := os.MkdirTemp(filepath.Join(tools, "etcd"), ".work-")
 	if err != nil {
 		return "", err
@@ -176,8 +177,8 @@ func unpackProgram(ctx context.Context, work, version, program string) (string, 
 	// By default, apt drops root privileges and is then unable to write to this directory.
 	download := []string{"apt-get", "-q", "-o", "APT::Sandbox::User=root", "download", name}
 	if _, err := run(ctx, work, download...); err != nil { // the package lists may be missing or too old
-		if _, update := run(ctx, work, "apt-get", "-q", "update"); update != nil {
-			return "", errors.Join(err, update)
+		if _, updateErr := run(ctx, work, "apt-get", "-q", "update"); updateErr != nil {
+			return "", errors.Join(err, updateErr)
 		}
 		if _, err := run(ctx, work, download...); err != nil {
 			return "", err
@@ -193,7 +194,7 @@ func unpackProgram(ctx context.Context, work, version, program string) (string, 
 	return filepath.Join(work, "root", "usr", "bin", program), err
 }
 
-// run runs a command without the settings of the surrounding module, and returns its output.
+// run runs a command without the Go settings of the calling environment, and returns its output.
 func run(ctx context.Context, dir string, command ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
 	cmd.Dir = dir

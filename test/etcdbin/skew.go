@@ -11,9 +11,9 @@ import (
 	"strings"
 )
 
-// Go programs read the clock without libc, so a preloaded library cannot change it.
-// An overlay over the standard library's time.go can. It changes the wall clock only:
-// timers, deadlines and Since use the monotonic clock.
+// Go programs read the clock without libc, so LD_PRELOAD cannot be used to shift it. Instead,
+// a build overlay patches the standard library's time.go. This only affects the wall clock, because
+// timers, deadlines and time.Since use the monotonic clock.
 const (
 	clockCall  = "sec, nsec, mono := runtimeNow()"
 	clockPatch = clockCall + "\n\tsec, nsec = skewWall(sec, nsec)"
@@ -58,7 +58,7 @@ func writeOverlay(ctx context.Context, dir string) (string, error) {
 	const imports = "import (\n"
 	source := string(text)
 	if !strings.Contains(source, clockCall) || !strings.Contains(source, imports) {
-		return "", errors.New("cannot patch time.go of this Go version")
+		return "", errors.New("cannot patch time.go in this Go version")
 	}
 
 	source = strings.ReplaceAll(source, clockCall, clockPatch)

@@ -249,8 +249,8 @@ func (i *installation) scrape() string {
 	return metrics
 }
 
-// counted returns the number of events per namespace, as reported by the exporter.
-func (i *installation) counted() map[string]int {
+// eventCounts returns the number of events per namespace, as reported by the exporter.
+func (i *installation) eventCounts() map[string]int {
 	i.t.Helper()
 	all := map[string]int{}
 	group := regexp.MustCompile(`(?m)^etcdops_keyspace_group_keys\{group="([^"]*)",prefix="/registry/events/"\} (\S+)$`)
@@ -285,7 +285,7 @@ func (i *installation) remediate(alert string) {
 		i.t.Fatalf("the webhook returned status %d: %s", status, body)
 	}
 
-	must(i.t, stack.Await(i.t.Context(), 5*time.Minute, "a remediation", func() error {
+	must(i.t, stack.Await(i.t.Context(), 5*time.Minute, "a remediation has succeeded", func() error {
 		_, body := i.remediator.get(remediatorURL + "/api/v1/runs")
 		var runs []stack.Run
 		succeeded := func(r stack.Run) bool { return r.Outcome == "succeeded" }
@@ -333,8 +333,8 @@ func (i *installation) awaitEventCounts(a *apiServer) (total int) {
 		listed[event.Namespace]++
 	}
 
-	must(i.t, stack.Await(i.t.Context(), time.Minute, "the exporter counts what the API lists", func() error {
-		if counted := i.counted(); !maps.Equal(counted, listed) {
+	must(i.t, stack.Await(i.t.Context(), time.Minute, "the event counts match the API server's", func() error {
+		if counted := i.eventCounts(); !maps.Equal(counted, listed) {
 			return fmt.Errorf("counted %v, listed %v", counted, listed)
 		}
 		return nil
@@ -422,7 +422,7 @@ func TestAPIServerNoSpace(t *testing.T) {
 	objects := a.CoreV1().ConfigMaps("shop")
 	updates, err := objects.Watch(t.Context(), metav1.ListOptions{})
 	must(t, err)
-	seen := follow(t, updates)
+	nextChange := follow(t, updates)
 
 	var want []string
 	for _, name := range []string{"large", "small"} {
@@ -454,7 +454,7 @@ func TestAPIServerNoSpace(t *testing.T) {
 		return nil
 	}))
 
-	// A delete at the compacted revision is the change that is most easily lost.
+	// A watcher is most likely to miss a delete that happens exactly at the compacted revision.
 	client, err := w.lab.Client()
 	must(t, err)
 	_, err = client.Delete(t.Context(), "/registry/configmaps/shop/small")
@@ -465,7 +465,7 @@ func TestAPIServerNoSpace(t *testing.T) {
 	must(t, update())
 
 	for _, change := range want {
-		if got := seen(); got != change {
+		if got := nextChange(); got != change {
 			t.Fatalf("the watch received %q, want %q", got, change)
 		}
 	}
@@ -498,7 +498,7 @@ func TestAPIServerEventFlood(t *testing.T) {
 	must(t, err)
 	updates, err := events.Watch(t.Context(), metav1.ListOptions{ResourceVersion: before.ResourceVersion})
 	must(t, err)
-	seen := follow(t, updates)
+	nextChange := follow(t, updates)
 
 	i.remediate("EtcdAlarmNoSpace")
 	after, err := events.List(t.Context(), metav1.ListOptions{})
@@ -516,7 +516,7 @@ func TestAPIServerEventFlood(t *testing.T) {
 		t.Fatal("the recovery did not delete any events")
 	}
 
-	for change := seen(); !strings.HasPrefix(change, "ADDED"); change = seen() {
+	for change := nextChange(); !strings.HasPrefix(change, "ADDED"); change = nextChange() {
 		delete(missing, change)
 	}
 	if len(missing) > 0 {
@@ -525,7 +525,7 @@ func TestAPIServerEventFlood(t *testing.T) {
 	a.expectHealthy(t)
 }
 
-// awaitNoSpace writes until etcd is full.
+// awaitNoSpace calls write until it fails, and expects the failure to be caused by a full database.
 func awaitNoSpace(t *testing.T, write func() error) {
 	t.Helper()
 	var err error

@@ -25,7 +25,7 @@ import (
 )
 
 const (
-	shopMaps        = "/api/v1/namespaces/shop/configmaps"
+	shopConfigMaps  = "/api/v1/namespaces/shop/configmaps"
 	shopPods        = "/api/v1/namespaces/shop/pods"
 	shopEvents      = "/api/v1/namespaces/shop/events"
 	shopSecrets     = "/api/v1/namespaces/shop/secrets"
@@ -57,7 +57,7 @@ type writeKind struct {
 	name       string
 	prepare    []apiRequest
 	round      []apiRequest
-	minCorrect int // percentage of requests; the writer of the others may be unknown
+	minCorrect int // percentage of requests that must be attributed; the rest may be unknown
 }
 
 // apiRequest is a request that is sent on behalf of a field manager.
@@ -71,7 +71,7 @@ type apiRequest struct {
 func writeKinds() []writeKind {
 	object := func(name, fields string) string { return fmt.Sprintf(`{"metadata": {"name": %q}, %s}`, name, fields) }
 	configMap := func(name string) []apiRequest {
-		return []apiRequest{{"helm", "create", shopMaps, object(name, `"data": {"k": "v"}`)}}
+		return []apiRequest{{"helm", "create", shopConfigMaps, object(name, `"data": {"k": "v"}`)}}
 	}
 	pod := func(name string) apiRequest {
 		return apiRequest{"helm", "create", shopPods, object(name, `"spec": `+podSpec)}
@@ -95,26 +95,26 @@ func writeKinds() []writeKind {
 	return []writeKind{
 		{name: "create", minCorrect: 100, round: configMap("new-$i")},
 		{name: "own fields of a shared object", minCorrect: 100, prepare: configMap("shared"), round: []apiRequest{
-			{"argocd", "patch", shopMaps + "/shared", `{"data": {"a": "$i"}}`},
-			{"argocd", "patch", shopMaps + "/shared", `{"data": {"a": "$i again"}}`},
-			{"zones", "patch", shopMaps + "/shared", `{"data": {"z": "$i"}}`},
+			{"argocd", "patch", shopConfigMaps + "/shared", `{"data": {"a": "$i"}}`},
+			{"argocd", "patch", shopConfigMaps + "/shared", `{"data": {"a": "$i again"}}`},
+			{"zones", "patch", shopConfigMaps + "/shared", `{"data": {"z": "$i"}}`},
 		}},
 		{name: "fight over one field", minCorrect: 100, prepare: configMap("fight"), round: []apiRequest{
-			{"argocd", "patch", shopMaps + "/fight", `{"data": {"k": "a"}}`},
-			{"zones", "patch", shopMaps + "/fight", `{"data": {"k": "z"}}`},
+			{"argocd", "patch", shopConfigMaps + "/fight", `{"data": {"k": "a"}}`},
+			{"zones", "patch", shopConfigMaps + "/fight", `{"data": {"k": "z"}}`},
 		}},
 		{name: "add and remove a field", minCorrect: 50, prepare: configMap("removal"), round: []apiRequest{
-			{"injector", "patch", shopMaps + "/removal", `{"data": {"ca": "x", "n": "$i"}}`},
-			{"gitops", "patch", shopMaps + "/removal", `{"data": {"ca": null}}`},
+			{"injector", "patch", shopConfigMaps + "/removal", `{"data": {"ca": "x", "n": "$i"}}`},
+			{"gitops", "patch", shopConfigMaps + "/removal", `{"data": {"ca": null}}`},
 		}},
 		{name: "server-side apply", minCorrect: 100, prepare: configMap("apply"), round: []apiRequest{
-			{"flux", "apply", shopMaps + "/apply", applied("apply", `{"both": "x", "f": "$i"}`)},
-			{"kubectl", "apply", shopMaps + "/apply", applied("apply", `{"both": "x", "c": "$i"}`)},
-			{"zones", "patch", shopMaps + "/apply", label},
+			{"flux", "apply", shopConfigMaps + "/apply", applied("apply", `{"both": "x", "f": "$i"}`)},
+			{"kubectl", "apply", shopConfigMaps + "/apply", applied("apply", `{"both": "x", "c": "$i"}`)},
+			{"zones", "patch", shopConfigMaps + "/apply", label},
 		}},
 		{name: "apply that removes a field", minCorrect: 50, prepare: configMap("prune"), round: []apiRequest{
-			{"flux", "apply", shopMaps + "/prune", applied("prune", `{"a": "1", "b": "1"}`)},
-			{"flux", "apply", shopMaps + "/prune", applied("prune", `{"a": "1"}`)},
+			{"flux", "apply", shopConfigMaps + "/prune", applied("prune", `{"a": "1", "b": "1"}`)},
+			{"flux", "apply", shopConfigMaps + "/prune", applied("prune", `{"a": "1"}`)},
 		}},
 		{name: "pod status", minCorrect: 100, prepare: []apiRequest{pod("status")}, round: []apiRequest{
 			{"kubelet", "merge", shopPods + "/status/status", condition("Ready")},
@@ -128,9 +128,9 @@ func writeKinds() []writeKind {
 			{"kubelet", "delete", shopPods + "/p$i", `{"gracePeriodSeconds": 0}`},
 		}},
 		{name: "finalizer", minCorrect: 33, round: []apiRequest{
-			{"operator", "create", shopMaps, `{"metadata": {"name": "f$i", "finalizers": ["example.com/a", "example.com/b"]}}`},
-			{"person", "delete", shopMaps + "/f$i", `{}`},
-			{"cleaner", "patch", shopMaps + "/f$i", `{"metadata": {"finalizers": ["example.com/a"]}}`},
+			{"operator", "create", shopConfigMaps, `{"metadata": {"name": "f$i", "finalizers": ["example.com/a", "example.com/b"]}}`},
+			{"person", "delete", shopConfigMaps + "/f$i", `{}`},
+			{"cleaner", "patch", shopConfigMaps + "/f$i", `{"metadata": {"finalizers": ["example.com/a"]}}`},
 		}},
 		{name: "scale", minCorrect: 100, prepare: deployment("scale"), round: []apiRequest{
 			{"hpa", "patch", shopDeployments + "/scale/scale", `{"spec": {"replicas": 2}}`},
@@ -167,8 +167,8 @@ func writeKinds() []writeKind {
 			{"zones", "patch", shopRoles + "/r", label},
 		}},
 		{name: "no managed fields", prepare: append(configMap("bare"),
-			apiRequest{"helm", "patch", shopMaps + "/bare", `{"metadata": {"managedFields": [{}]}}`},
-		), round: []apiRequest{{"zones", "patch", shopMaps + "/bare", label}}},
+			apiRequest{"helm", "patch", shopConfigMaps + "/bare", `{"metadata": {"managedFields": [{}]}}`},
+		), round: []apiRequest{{"zones", "patch", shopConfigMaps + "/bare", label}}},
 		{name: "encrypted", round: []apiRequest{{"helm", "create", shopSecrets, object("s$i", `"stringData": {"a": "b"}`)}}},
 	}
 }

@@ -40,7 +40,8 @@ type floodRunbook struct {
 	sawNoSpace atomic.Bool
 }
 
-// newFloodRunbook reads the commands from the runbook. Its kubectl supports only `apply -f` and `delete -f`.
+// newFloodRunbook reads the commands from the runbook. They run with a fake kubectl that
+// supports only `apply -f` and `delete -f`.
 func newFloodRunbook(t *testing.T, a *apiServer) *floodRunbook {
 	t.Helper()
 	page := string(read(t, filepath.Join(root, "docs", "runbooks", "EtcdKeysFlood.md")))
@@ -152,8 +153,8 @@ func awaitRejection(t *testing.T, create func() error) (end time.Time) {
 	return end
 }
 
-// rejectsOnly checks that only the kinds with the given prefix are rejected, and only in the shop namespace.
-func (a *apiServer) rejectsOnly(t *testing.T, prefix string) {
+// expectOnlyRejected checks that only the kinds with the given prefix are rejected, and only in the shop namespace.
+func (a *apiServer) expectOnlyRejected(t *testing.T, prefix string) {
 	t.Helper()
 	for _, namespace := range []string{"shop", "other"} {
 		for kind, create := range a.creators(t, namespace) {
@@ -190,10 +191,10 @@ func TestAPIServerStopFlood(t *testing.T) {
 	must(t, stack.Await(t.Context(), time.Minute, "the custom resource is served", create["PolicyReport"]))
 	must(t, r.run(t, r.chooseEvents, r.chooseReports, r.write, r.apply))
 	awaitRejection(t, create["PolicyReport"])
-	a.rejectsOnly(t, "PolicyReport")
+	a.expectOnlyRejected(t, "PolicyReport")
 
 	must(t, r.run(t, r.remove))
-	must(t, stack.Await(t.Context(), time.Minute, "the policy ends early", create["PolicyReport"]))
+	must(t, stack.Await(t.Context(), time.Minute, "the deleted policy no longer applies", create["PolicyReport"]))
 
 	begin := time.Now().Truncate(time.Second)
 	must(t, r.run(t, r.chooseEvents, r.write, r.apply))
@@ -201,7 +202,7 @@ func TestAPIServerStopFlood(t *testing.T) {
 	if end.Sub(begin) < time.Hour || time.Until(end) > time.Hour {
 		t.Errorf("a policy created at %s expires at %s, want one hour later", begin, end)
 	}
-	a.rejectsOnly(t, "Event")
+	a.expectOnlyRejected(t, "Event")
 
 	// Existing objects can still be changed and deleted.
 	events := a.CoreV1().Events("shop")
@@ -223,16 +224,16 @@ func TestAPIServerStopFlood(t *testing.T) {
 
 		end, err = rejectedUntil(result)
 		if err != nil || sent.After(end) {
-			t.Errorf("a request at %s: %v", sent, result)
+			t.Errorf("the request sent at %s failed unexpectedly: %v", sent, result)
 		}
 		return result
 	}))
 
 	if time.Now().Before(end) {
-		t.Errorf("the policy ended %s early", time.Until(end))
+		t.Errorf("the policy expired %s early", time.Until(end))
 	}
-	t.Logf("the first Event was accepted %s after the end", time.Since(end))
-	a.rejectsOnly(t, "nothing")
+	t.Logf("the first Event was accepted %s after the policy expired", time.Since(end))
+	a.expectOnlyRejected(t, "nothing")
 }
 
 // TestAPIServerStopFloodNoSpace starts applying the policy while the NOSPACE alarm is active. The

@@ -29,8 +29,8 @@ func TestManifests(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			o := decode(t, manifests)
 			for _, service := range o.services {
-				if selected := o.selected(service.Spec.Selector); !slices.Equal(selected, []string{service.Name}) {
-					t.Errorf("the Service %s selects %v", service.Name, selected)
+				if selected := o.selectWorkloads(service.Spec.Selector); !slices.Equal(selected, []string{service.Name}) {
+					t.Errorf("the %s Service selects %v", service.Name, selected)
 				}
 			}
 
@@ -42,8 +42,8 @@ func TestManifests(t *testing.T) {
 	}
 }
 
-// selected returns the workloads whose pods have these labels.
-func (o *objects) selected(selector map[string]string) (names []string) {
+// selectWorkloads returns the workloads whose pods have these labels.
+func (o *objects) selectWorkloads(selector map[string]string) (names []string) {
 	for name, pod := range o.pods {
 		if labels.SelectorFromSet(selector).Matches(labels.Set(pod.Labels)) {
 			names = append(names, name)
@@ -198,7 +198,7 @@ func TestOperatorLabels(t *testing.T) {
 
 	o := decode(t, cluster.helm(t, "remediator.enabled=true").manifests)
 	if o.rules.Labels["release"] != "mine" || o.rules.Labels["role"] != "pods" || o.route.Labels["route"] != "main" {
-		t.Errorf("the rules have the labels %v, and the route %v", o.rules.Labels, o.route.Labels)
+		t.Errorf("the rules have labels %v, and the route has labels %v", o.rules.Labels, o.route.Labels)
 	}
 
 	o = decode(t, cluster.helm(t, "operator.labels.team=etcd").manifests)
@@ -350,7 +350,7 @@ func TestSchemaFields(t *testing.T) {
 	}
 
 	for heading, section := range sections {
-		_, table, _ := strings.Cut(shipped(t, "docs/configuration.md"), "## `"+heading+"`\n")
+		_, table, _ := strings.Cut(readRepoFile(t, "docs/configuration.md"), "## `"+heading+"`\n")
 		table, _, _ = strings.Cut(table, "\n## ")
 		rows := regexp.MustCompile("(?m)^\\| `(\\w+)`").FindAllStringSubmatch(table, -1)
 		if len(rows) == 0 {

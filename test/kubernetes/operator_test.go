@@ -18,17 +18,17 @@ import (
 // This file stands in for kubectl, Helm, the kubelet and prometheus-operator. It turns commands and
 // manifests into running processes and into Prometheus and Alertmanager configuration.
 
-// kubePrometheusStack applies the documented kube-prometheus-stack values to an Alertmanager that
+// useKubePrometheusStack applies the documented kube-prometheus-stack values to an Alertmanager that
 // groups by namespace, as it does in that chart.
-func (s *setup) kubePrometheusStack() {
+func (s *setup) useKubePrometheusStack() {
 	words := strings.Fields(s.block("docs/alerting.md", "helm upgrade kube-prometheus-stack"))
-	values := parseYAML(s.t, shipped(s.t, words[len(words)-1]))
+	values := parseYAML(s.t, readRepoFile(s.t, words[len(words)-1]))
 	maps.Copy(s.routing, field[mapping](values, "alertmanager", "config"))
 	field[mapping](s.routing, "route")["group_by"] = []string{"namespace"}
 }
 
-// kubeEtcd adds kube-prometheus-stack's etcd scrape job, which has no `cluster` label.
-func (s *setup) kubeEtcd(addresses ...string) {
+// addKubeEtcdJob adds kube-prometheus-stack's etcd scrape job, which has no `cluster` label.
+func (s *setup) addKubeEtcdJob(addresses ...string) {
 	var targets []mapping
 	for i, address := range addresses {
 		targets = append(targets, mapping{"targets": []string{address}, "labels": mapping{
@@ -64,7 +64,7 @@ func (s *setup) install(block string) {
 
 func (s *setup) kubectlApply(words []string) {
 	for _, file := range flagValues(words, "-f") {
-		s.apply([]byte(shipped(s.t, file)))
+		s.apply([]byte(readRepoFile(s.t, file)))
 	}
 
 	for _, dir := range flagValues(words, "-k") {
@@ -122,14 +122,14 @@ func (s *setup) startPods(o *objects) {
 		port := service.Spec.Ports[0].Port
 		if !o.pods[service.Name].Spec.HostNetwork {
 			host := fmt.Sprintf("%s.%s.svc:%d", service.Name, service.Namespace, port)
-			s.replace(host, newPod(s.t, o, service.Name, s.world, 0).start())
+			s.addReplacement(host, newPod(s.t, o, service.Name, s.world, 0).start())
 			continue
 		}
 
 		for node := range s.world.lab.Endpoints() {
 			address := fmt.Sprintf("10.0.0.%d:%d", node+1, port)
 			s.pods[service.Name] = append(s.pods[service.Name], address)
-			s.replace(address, newPod(s.t, o, service.Name, s.world, node).start())
+			s.addReplacement(address, newPod(s.t, o, service.Name, s.world, node).start())
 		}
 	}
 }
@@ -156,15 +156,15 @@ func (s *setup) apply(manifests []byte) {
 		case "ScrapeConfig":
 			s.jobs[name] = s.translate(spec)
 		case "PodMonitor":
-			s.podMonitor(name, spec)
+			s.addPodMonitor(name, spec)
 		case "AlertmanagerConfig":
-			s.alertmanagerConfig(namespace, spec)
+			s.addAlertmanagerConfig(namespace, spec)
 		}
 	}
 }
 
-// podMonitor adds a job for a PodMonitor with one endpoint.
-func (s *setup) podMonitor(name string, spec mapping) {
+// addPodMonitor adds a job for a PodMonitor with one endpoint.
+func (s *setup) addPodMonitor(name string, spec mapping) {
 	selector := map[string]string{}
 	for label, value := range field[mapping](spec, "selector", "matchLabels") {
 		selector[label] = field[string](value)
@@ -172,7 +172,7 @@ func (s *setup) podMonitor(name string, spec mapping) {
 	endpoint := field[mapping](field[[]any](spec, "podMetricsEndpoints")[0])
 
 	var targets []mapping
-	for _, workload := range s.objects.selected(selector) {
+	for _, workload := range s.objects.selectWorkloads(selector) {
 		for _, address := range s.pods[workload] {
 			labels := mapping{
 				"namespace": "etcdops",
@@ -189,9 +189,9 @@ func (s *setup) podMonitor(name string, spec mapping) {
 	s.jobs[name]["static_configs"] = targets
 }
 
-// alertmanagerConfig adds an AlertmanagerConfig object. As with the operator, its route comes first,
+// addAlertmanagerConfig adds an AlertmanagerConfig object. As with the operator, its route comes first,
 // has `continue` set, and matches only alerts from the object's namespace.
-func (s *setup) alertmanagerConfig(namespace string, spec mapping) {
+func (s *setup) addAlertmanagerConfig(namespace string, spec mapping) {
 	config := s.translate(spec)
 	route := field[mapping](config, "route")
 
@@ -211,8 +211,8 @@ func (s *setup) alertmanagerConfig(namespace string, spec mapping) {
 var (
 	capital = regexp.MustCompile(`[A-Z]`)
 
-	// renamed maps the operator fields whose Prometheus names differ by more than case.
-	renamed = map[string]string{
+	// prometheusFieldNames maps the operator fields whose Prometheus names differ by more than case.
+	prometheusFieldNames = map[string]string{
 		"httpSDConfigs":     "http_sd_configs",
 		"interval":          "scrape_interval",
 		"metricRelabelings": "metric_relabel_configs",
@@ -249,7 +249,7 @@ func (s *setup) translateValue(value any) any {
 	case mapping:
 		fields := mapping{}
 		for key, item := range value {
-			name := cmp.Or(renamed[key], strings.ToLower(capital.ReplaceAllString(key, "_$0")))
+			name := cmp.Or(prometheusFieldNames[key], strings.ToLower(capital.ReplaceAllString(key, "_$0")))
 			fields[name] = s.translateValue(item)
 		}
 		return fields

@@ -4,11 +4,9 @@ package kubernetes
 
 import (
 	"fmt"
-	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -126,7 +124,7 @@ func newPod(t testing.TB, o *objects, name string, w *world, node int) *pod {
 func (p *pod) mount(volume corev1.Volume, path string) {
 	p.t.Helper()
 	if volume.HostPath != nil && *volume.HostPath.Type == corev1.HostPathFile {
-		content := p.inside(string(p.world.kubeadmFile(p.t, p.node, volume.HostPath.Path)))
+		content := p.onHost(string(p.world.kubeadmFile(p.t, p.node, volume.HostPath.Path)))
 		must(p.t, os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(content), 0o600))
 		return
 	}
@@ -142,7 +140,7 @@ func (p *pod) mount(volume corev1.Volume, path string) {
 	case volume.DownwardAPI != nil:
 		for _, item := range volume.DownwardAPI.Items {
 			annotation := strings.Split(item.FieldRef.FieldPath, "'")[1]
-			p.write(filepath.Join(path, item.Path), []byte(p.inside(p.annotations[annotation])), 0o644)
+			p.write(filepath.Join(path, item.Path), []byte(p.onHost(p.annotations[annotation])), 0o644)
 		}
 	case volume.Projected != nil:
 		for _, source := range volume.Projected.Sources {
@@ -159,7 +157,7 @@ func (p *pod) writeSecret(dir, name string, items []corev1.KeyToPath, mode int32
 	p.t.Helper()
 	data := p.world.secret(p.objects, name)
 	if items == nil {
-		for _, key := range slices.Collect(maps.Keys(data)) {
+		for key := range data {
 			items = append(items, corev1.KeyToPath{Key: key, Path: key})
 		}
 	}
@@ -175,7 +173,7 @@ func (p *pod) writeSecret(dir, name string, items []corev1.KeyToPath, mode int32
 func (p *pod) writeConfigMap(dir, name string) {
 	p.t.Helper()
 	for key, text := range p.objects.configs[name].Data {
-		p.write(filepath.Join(dir, key), []byte(p.inside(text)), 0o644)
+		p.write(filepath.Join(dir, key), []byte(p.onHost(text)), 0o644)
 	}
 }
 
@@ -188,8 +186,8 @@ func (p *pod) write(name string, content []byte, mode os.FileMode) {
 	}
 }
 
-// inside replaces the container's volume paths and the etcd addresses with their equivalents on this host.
-func (p *pod) inside(text string) string {
+// onHost replaces the container's volume paths and the etcd addresses with their equivalents on this host.
+func (p *pod) onHost(text string) string {
 	pairs := []string{"https://10.0.0.1:2379", p.world.lab.Endpoints()[0]}
 	if p.world.metrics != nil {
 		pairs = append(pairs, "127.0.0.1:2381", p.world.metrics[p.node])
@@ -207,7 +205,7 @@ func (p *pod) args() (args []string) {
 		if strings.HasPrefix(arg, "--web.listen-address=") {
 			arg = "--web.listen-address=127.0.0.1:0"
 		}
-		args = append(args, p.inside(arg))
+		args = append(args, p.onHost(arg))
 	}
 	return args
 }

@@ -49,8 +49,8 @@ func field[T any](value any, keys ...string) T {
 	return typed
 }
 
-// shipped returns the content of a file in the repository.
-func shipped(t testing.TB, name string) string {
+// readRepoFile returns the content of a file in the repository.
+func readRepoFile(t testing.TB, name string) string {
 	t.Helper()
 	return string(read(t, filepath.Join(root, name)))
 }
@@ -123,8 +123,8 @@ func (p prometheus) query(t testing.TB, query string) ([]series, error) {
 	return data.Result, err
 }
 
-// returns runs a query and returns an error unless the result has the wanted number of series.
-func (p prometheus) returns(t testing.TB, query string, want int) error {
+// checkSeriesCount runs a query and returns an error unless the result has the wanted number of series.
+func (p prometheus) checkSeriesCount(t testing.TB, query string, want int) error {
 	t.Helper()
 	got, err := p.query(t, query)
 	if err == nil && len(got) != want {
@@ -136,7 +136,7 @@ func (p prometheus) returns(t testing.TB, query string, want int) error {
 // hostJob returns a scrape job from deploy/prometheus.yml.
 func hostJob(t testing.TB, name string) mapping {
 	t.Helper()
-	for _, job := range field[[]any](parseYAML(t, shipped(t, "deploy/prometheus.yml")), "scrape_configs") {
+	for _, job := range field[[]any](parseYAML(t, readRepoFile(t, "deploy/prometheus.yml")), "scrape_configs") {
 		if field[string](job, "job_name") == name {
 			return field[mapping](job)
 		}

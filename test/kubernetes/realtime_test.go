@@ -24,7 +24,7 @@ func TestSetupsInRealTime(t *testing.T) {
 	go a.keepWriting(t.Context())
 
 	for _, c := range slices.Concat(scenarios, a.scenarios()) {
-		s.add(c)
+		s.addScenario(c)
 	}
 
 	s.awaitQuiet(10 * time.Minute)
@@ -48,7 +48,7 @@ func TestSetupsInRealTime(t *testing.T) {
 
 	must(t, s.world.lab.Member(1).Kill())
 	s.awaitAlert("EtcdQuorumLost")
-	s.await("a slower source could have sent a duplicate", 6*time.Minute, (*setup).rulesAreHealthy)
+	s.await("slower sources have had time to send duplicates", 6*time.Minute, (*setup).checkRules)
 	s.checkNotifications()
 }
 
@@ -69,13 +69,13 @@ func (a *apiServer) scenarios() []scenario {
 
 	return []scenario{
 		{name: "API server only", apiServerOnly: true, steps: func(s *setup) {
-			s.kubePrometheusStack()
+			s.useKubePrometheusStack()
 			s.install(s.block("README.md", "exporter.enabled=false"))
 			scrape(s)
 		}},
 		{name: "API server and unreachable kube-etcd", apiServerOnly: true, downTargets: 3, steps: func(s *setup) {
-			s.kubePrometheusStack()
-			s.kubeEtcd(s.freeAddress(), s.freeAddress(), s.freeAddress())
+			s.useKubePrometheusStack()
+			s.addKubeEtcdJob(s.freeAddress(), s.freeAddress(), s.freeAddress())
 			s.install(s.block("README.md", "exporter.enabled=false"))
 			scrape(s)
 		}},
@@ -84,7 +84,7 @@ func (a *apiServer) scenarios() []scenario {
 			scrape(s)
 		}},
 		{name: "all three sources", steps: func(s *setup) {
-			chartOfReadme(s)
+			chartFromReadme(s)
 			scrape(s)
 		}},
 	}

@@ -148,7 +148,7 @@ func examples(t testing.TB) map[string][]byte {
 		"metrics only": cluster.helm(t, "exporter.metricsOnly=true").manifests,
 		"remediated fleet": cluster.helm(t, "remediator.enabled=true,remediator.certificateSecret=etcdops-client,"+
 			"fleet.enabled=true,fleet.remediate=true,fleet.clusters.other.endpoints={http://127.0.0.1:1}").manifests,
-		"plain": []byte(shipped(t, "deploy/kubernetes/exporter.yaml") + shipped(t, "deploy/kubernetes/remediator.yaml")),
+		"plain": []byte(readRepoFile(t, "deploy/kubernetes/exporter.yaml") + readRepoFile(t, "deploy/kubernetes/remediator.yaml")),
 	}
 
 	files, err := filepath.Glob(filepath.Join(chartDir, "ci", "*.yaml"))

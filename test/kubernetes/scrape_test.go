@@ -120,7 +120,7 @@ func TestNodeIsWatched(t *testing.T) {
 		o := decode(t, kubeadm(t, true).helm(t, "backups.directory=/var/backups/etcd"+set).manifests)
 		p := newPod(t, o, exporter, w, 0)
 
-		backups := p.inside("/var/backups/etcd")
+		backups := p.onHost("/var/backups/etcd")
 		must(t, os.Chmod(backups, 0o700), os.WriteFile(filepath.Join(backups, "nightly.db"), []byte("damaged"), 0o600))
 
 		c := client{t: t, address: p.start(), secret: w.secret(o, exporter)}

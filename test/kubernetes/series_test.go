@@ -29,7 +29,7 @@ const maxSeries = 1200
 // TestSeriesLists checks that all manifests keep the same etcd series as deploy/prometheus.yml.
 func TestSeriesLists(t *testing.T) {
 	want := formatYAML(t, hostJob(t, "etcd")["metric_relabel_configs"])
-	sharded := field[[]any](parseYAML(t, shipped(t, "deploy/prometheus-shards.yml")), "scrape_configs")
+	sharded := field[[]any](parseYAML(t, readRepoFile(t, "deploy/prometheus-shards.yml")), "scrape_configs")
 	if got := formatYAML(t, field[[]any](sharded[len(sharded)-1], "metric_relabel_configs")); got != want {
 		t.Errorf("deploy/prometheus-shards.yml has the list\n%s\nwant\n%s", got, want)
 	}
@@ -67,7 +67,7 @@ func TestSeriesKept(t *testing.T) {
 	for _, version := range etcdbin.Versions() {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
-			p := scrapeTwice(t, usedMembers(t, version))
+			p := scrapeTwice(t, startExercisedMembers(t, version))
 			count := func(matchers string) int {
 				found, err := p.query(t, "{"+matchers+"}[1h]")
 				must(t, err)
@@ -112,9 +112,9 @@ func checkSelectors(t *testing.T, p prometheus, selectors map[string]string) {
 	}
 }
 
-// usedMembers starts three members and makes etcd create additional series by sending requests,
+// startExercisedMembers starts three members and makes etcd create additional series by sending requests,
 // restarting a peer and raising an alarm.
-func usedMembers(t *testing.T, version string) *lab.Lab {
+func startExercisedMembers(t *testing.T, version string) *lab.Lab {
 	t.Helper()
 	ctx := t.Context()
 	l, err := lab.Start(ctx, lab.Options{
@@ -169,7 +169,7 @@ func scrapeTwice(t *testing.T, l *lab.Lab) prometheus {
 
 	p := startPrometheus(t, writeFile(t, "prometheus.yml", formatYAML(t, config)), "127.0.0.1:0", fastDiscovery)
 	must(t, stack.Await(t.Context(), time.Minute, "all members are scraped", func() error {
-		return p.returns(t, "last_over_time(etcd_server_id[1h])", 2*len(targets))
+		return p.checkSeriesCount(t, "last_over_time(etcd_server_id[1h])", 2*len(targets))
 	}))
 	return p
 }
@@ -183,7 +183,7 @@ func freezeMetrics(t *testing.T, member *lab.Member) string {
 	must(t, stack.Await(t.Context(), time.Minute, "round trips are measured", func() error {
 		_, metrics = direct.get(member.HTTPURL() + "/metrics")
 		if peers := strings.Count(metrics, "etcd_network_peer_round_trip_time_seconds_count{"); peers < 2 {
-			return fmt.Errorf("only to %d peers", peers)
+			return fmt.Errorf("round trips to only %d peers have been measured", peers)
 		}
 		return nil
 	}))
@@ -206,7 +206,7 @@ func shippedSelectors(t *testing.T) map[string]string {
 	t.Helper()
 	parser := startPrometheus(t, writeFile(t, "prometheus.yml", "{}"), "127.0.0.1:0")
 	must(t, stack.Await(t.Context(), time.Minute, "Prometheus is ready", func() error {
-		return parser.returns(t, "up", 0)
+		return parser.checkSeriesCount(t, "up", 0)
 	}))
 
 	selectors := map[string]string{}
@@ -220,13 +220,13 @@ func shippedSelectors(t *testing.T) map[string]string {
 	}
 
 	for _, file := range slices.Concat(glob(t, "alerts/*.yaml"), glob(t, "dashboards/*.json")) {
-		for _, query := range findAll(parseYAML(t, shipped(t, file)), "expr") {
+		for _, query := range findAll(parseYAML(t, readRepoFile(t, file)), "expr") {
 			must(t, add(file, grafanaDuration.ReplaceAllString(field[string](query), "1m")))
 		}
 	}
 
 	for _, file := range glob(t, "docs/runbooks/*.md") {
-		for _, code := range markdownCode.FindAllStringSubmatch(shipped(t, file), -1) {
+		for _, code := range markdownCode.FindAllStringSubmatch(readRepoFile(t, file), -1) {
 			text := code[1] + code[2]
 			for _, query := range slices.Concat(strings.Split(text, "\n\n"), strings.Split(text, "\n")) {
 				_ = add(file, query) // most code is not PromQL

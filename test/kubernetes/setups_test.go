@@ -37,22 +37,22 @@ const (
 
 var scenarios = []scenario{
 	{name: "hosts and compose", remediator: true, steps: func(s *setup) {
-		s.hostFiles("")
-		s.hostPrograms(s.world.lab, composeConfig)
+		s.loadHostConfig("")
+		s.startHostPrograms(s.world.lab, composeConfig)
 	}},
 	{name: "hosts without remediator", steps: func(s *setup) {
-		s.hostFiles(s.block("docs/alerting.md", "rm alerts/"))
-		s.hostPrograms(s.world.lab, packageConfig)
+		s.loadHostConfig(s.block("docs/alerting.md", "rm alerts/"))
+		s.startHostPrograms(s.world.lab, packageConfig)
 	}},
 	{name: "hosts without exporter", steps: func(s *setup) {
-		s.hostFiles(s.block("docs/alerting.md", "rm alerts/"))
+		s.loadHostConfig(s.block("docs/alerting.md", "rm alerts/"))
 		delete(s.jobs, "etcd_exporter")
 		delete(s.jobs, "etcd_cluster")
 		s.jobs["etcd"] = s.directJob()
 	}},
 	{name: "no service discovery, own routes", remediator: true, steps: func(s *setup) {
-		s.hostFiles("")
-		s.hostPrograms(s.world.lab, composeConfig)
+		s.loadHostConfig("")
+		s.startHostPrograms(s.world.lab, composeConfig)
 		delete(s.jobs, "etcd_cluster")
 		s.jobs["etcd"] = s.directJob()
 		s.addJobs(parseYAML(s.t, s.block("docs/alerting.md", "job_name: etcd_exporter")))
@@ -65,21 +65,21 @@ var scenarios = []scenario{
 		must(s.t, err)
 		s.t.Cleanup(func() { must(s.t, known.Close()) })
 
-		s.hostFiles("")
-		s.hostPrograms(known, composeConfig)
+		s.loadHostConfig("")
+		s.startHostPrograms(known, composeConfig)
 		s.jobs["storage"] = s.directJob()
 	}},
 	{name: "kube-etcd", steps: func(s *setup) {
-		s.kubePrometheusStack()
-		s.kubeEtcd(s.metrics...)
+		s.useKubePrometheusStack()
+		s.addKubeEtcdJob(s.metrics...)
 		s.install(s.block("docs/alerting.md", "kubectl apply"))
 	}},
-	{name: "kube-etcd and chart", steps: chartOfReadme},
+	{name: "kube-etcd and chart", steps: chartFromReadme},
 	{name: "without a certificate", downTargets: 3, steps: withoutCertificate},
 	{name: "chart with remediator", remediator: true, steps: func(s *setup) {
-		s.kubePrometheusStack()
+		s.useKubePrometheusStack()
 		s.install("kubectl create namespace etcdops")
-		// In dry-run mode, so that the database stays full for the other setups.
+		// Use dry-run mode, so that the database stays full for the other setups.
 		s.install(strings.Replace(s.block(guide, "remediator.mode=enforce"), "mode=enforce", "mode=plan", 1))
 		s.addRoutes(parseYAML(s.t, s.block(guide, "routes:")))
 	}},
@@ -96,28 +96,28 @@ var scenarios = []scenario{
 	}},
 }
 
-func chartOfReadme(s *setup) {
-	s.kubePrometheusStack()
-	s.kubeEtcd(s.metrics...)
+func chartFromReadme(s *setup) {
+	s.useKubePrometheusStack()
+	s.addKubeEtcdJob(s.metrics...)
 	s.install(s.block("README.md", "helm test"))
 }
 
 // withoutCertificate is the setup for kubeadm's defaults, where the kube-etcd job cannot reach any member.
 func withoutCertificate(s *setup) {
-	s.kubePrometheusStack()
-	s.kubeEtcd(s.freeAddress(), s.freeAddress(), s.freeAddress())
+	s.useKubePrometheusStack()
+	s.addKubeEtcdJob(s.freeAddress(), s.freeAddress(), s.freeAddress())
 	s.install(s.block(guide, "exporter.metricsOnly"))
 }
 
 // TestSetups runs the documented setups with shorter timers. TestSetupsInRealTime adds the setups
 // that need an API server and the faults that take minutes.
 func TestSetups(t *testing.T) {
-	// Every setup scrapes the same members, which could not keep up with a higher rate on a busy host.
+	// All setups scrape the same members. On a busy host, the members could not keep up with a larger scale.
 	s := newSite(t, 3)
 	// Other tests can slow this host enough to fire these alerts. TestSetupsInRealTime ignores none.
 	s.ignored = []string{"EtcdDiskSlow", "EtcdPeerUnreachable", "EtcdRequestsSlow"}
 	for _, c := range scenarios {
-		s.add(c)
+		s.addScenario(c)
 	}
 	s.checkDocumentation()
 
@@ -137,7 +137,7 @@ func (s *site) checkDocumentation() {
 	must(s.t, err)
 
 	for _, page := range pages {
-		for _, found := range fencedBlock.FindAllStringSubmatch(shipped(s.t, page), -1) {
+		for _, found := range fencedBlock.FindAllStringSubmatch(readRepoFile(s.t, page), -1) {
 			block := withoutComments(found[1])
 			if monitoringConfig.MatchString(block) && !s.used[block] {
 				s.t.Errorf("%s: add a scenario that uses this block:\n%s", page, block)
@@ -159,7 +159,7 @@ func markdownFiles() (files []string, err error) {
 	return files, err
 }
 
-// await waits until check has succeeded continuously in every setup for the scaled duration of hold.
+// await waits until check has kept succeeding in every setup for hold, divided by the site's scale.
 func (s *site) await(what string, hold time.Duration, check func(*setup) error) {
 	s.t.Helper()
 	start := time.Now()
@@ -203,15 +203,15 @@ func (s *site) awaitQuiet(hold time.Duration) {
 		}
 
 		return errors.Join(
-			s.prometheus.returns(s.t, "max_over_time(up[1h]) == 0", s.downTargets),
-			s.prometheus.returns(s.t, "cluster_member:etcdops_quota:used", databases),
+			s.prometheus.checkSeriesCount(s.t, "max_over_time(up[1h]) == 0", s.downTargets),
+			s.prometheus.checkSeriesCount(s.t, "cluster_member:etcdops_quota:used", databases),
 		)
 	})
 
 	unexpected := fmt.Sprintf(`ALERTS{alertname!="EtcdRemediationHeartbeat", alertname!~%q}`,
 		strings.Join(s.ignored, "|"))
 	s.await("no alert is pending or firing", hold, func(s *setup) error {
-		return s.prometheus.returns(s.t, unexpected, 0)
+		return s.prometheus.checkSeriesCount(s.t, unexpected, 0)
 	})
 
 	for _, each := range s.setups {
@@ -244,7 +244,7 @@ func (s *site) fillDatabase() {
 		if !s.remediator || s.unknownEtcd {
 			return nil
 		}
-		return s.prometheus.returns(s.t, `min(etcdops_remediation_alert_firing{policy="full"}) == 1`, 1)
+		return s.prometheus.checkSeriesCount(s.t, `min(etcdops_remediation_alert_firing{policy="full"}) == 1`, 1)
 	})
 }
 
@@ -262,24 +262,24 @@ func repeat(ctx context.Context, interval time.Duration, call func()) {
 
 // checkNotifications checks the whole run for duplicate alerts, misrouted alerts and failed rules.
 func (s *site) checkNotifications() {
-	s.await("all rules have run, and none has failed", 0, (*setup).rulesAreHealthy)
+	s.await("all rules have run, and none has failed", 0, (*setup).checkRules)
 
 	for _, each := range s.setups {
 		s.t.Run(each.name, func(t *testing.T) {
-			each.checkOnce(t)
+			each.checkNoDuplicates(t)
 
 			const unknownCluster = `etcdops_remediation_webhook_alerts_total{matched="unknown_cluster"}`
-			must(t, each.prometheus.returns(t, "max_over_time("+unknownCluster+"[2h]) > 0", 0))
+			must(t, each.prometheus.checkSeriesCount(t, "max_over_time("+unknownCluster+"[2h]) > 0", 0))
 			if each.unknownEtcd {
-				must(t, each.prometheus.returns(t, "max_over_time(etcdops_remediation_alert_firing[2h]) > 0", 0))
+				must(t, each.prometheus.checkSeriesCount(t, "max_over_time(etcdops_remediation_alert_firing[2h]) > 0", 0))
 			}
 		})
 	}
 }
 
-// checkOnce fails the test if operators received an alert twice. It also fails if the alerts use two
+// checkNoDuplicates fails the test if operators received an alert twice. It also fails if the alerts use two
 // names for the cluster or its members, which is how duplicates from two sources would differ.
-func (s *setup) checkOnce(t *testing.T) {
+func (s *setup) checkNoDuplicates(t *testing.T) {
 	t.Helper()
 	received := s.received()
 	t.Log(s.name+": operators have received", slices.Sorted(maps.Keys(received)))
@@ -316,7 +316,7 @@ func (s *setup) checkOnce(t *testing.T) {
 // unhealthyGroup matches the Prometheus metrics for a rule group that has failed or has never run.
 var unhealthyGroup = regexp.MustCompile(`(?m)^prometheus_rule_(evaluation_failures_total{.*} [^0].*|evaluations_total{.*} 0)$`)
 
-func (s *setup) rulesAreHealthy() error {
+func (s *setup) checkRules() error {
 	_, metrics := client{t: s.t, address: string(s.prometheus)}.get("http://prometheus/metrics")
 	if !strings.Contains(metrics, "prometheus_rule_evaluation_failures_total{") {
 		return errors.New("no rules are loaded")

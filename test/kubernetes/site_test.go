@@ -27,7 +27,7 @@ type site struct {
 	t       *testing.T
 	world   *world
 	metrics []string        // addresses of the members' --listen-metrics-urls
-	scale   int             // factor by which rule, scrape and route timers are shortened
+	scale   int             // factor by which rule, scrape and route intervals are shortened
 	used    map[string]bool // documentation blocks that have been tested, by text
 	ignored []string        // names of alerts to ignore
 	setups  []*setup
@@ -59,7 +59,7 @@ var fencedBlock = regexp.MustCompile("(?s)```\\w*\n(.*?)```")
 
 // block returns the first code block on a page that contains the given text, and marks it as tested.
 func (s *site) block(page, containing string) string {
-	for _, found := range fencedBlock.FindAllStringSubmatch(shipped(s.t, page), -1) {
+	for _, found := range fencedBlock.FindAllStringSubmatch(readRepoFile(s.t, page), -1) {
 		if strings.Contains(found[1], containing) {
 			s.used[withoutComments(found[1])] = true
 			return found[1]
@@ -106,8 +106,8 @@ route: {receiver: pager, group_by: [alertname], group_wait: 30s, group_interval:
 receivers: [{name: pager, webhook_configs: [{url: 'http://127.0.0.1:9099'}]}]`
 )
 
-// add installs a scenario and starts its programs.
-func (s *site) add(c scenario) {
+// addScenario installs a scenario and starts its programs.
+func (s *site) addScenario(c scenario) {
 	added := &setup{
 		site:       s,
 		scenario:   c,
@@ -129,12 +129,12 @@ func (s *site) add(c scenario) {
 func (s *setup) startAlertmanager() {
 	operators := httptest.NewServer(http.HandlerFunc(s.receive))
 	s.t.Cleanup(operators.Close)
-	s.replace("http://127.0.0.1:9099", operators.URL)
+	s.addReplacement("http://127.0.0.1:9099", operators.URL)
 
 	binary, err := stack.Tool(root, "alertmanager")
 	must(s.t, err)
 	file := s.write("alertmanager.yml", s.adapt(s.routing))
-	s.replace("127.0.0.1:9093", startProgram(s.t, binary,
+	s.addReplacement("127.0.0.1:9093", startProgram(s.t, binary,
 		"--config.file="+file, "--storage.path="+s.dir, "--web.listen-address=127.0.0.1:0", "--cluster.listen-address="))
 }
 
@@ -147,7 +147,7 @@ func (s *setup) startPrometheus() {
 	s.config["scrape_configs"] = jobs
 
 	address := s.freeAddress()
-	s.replace("127.0.0.1:9090", address)
+	s.addReplacement("127.0.0.1:9090", address)
 	must(s.t, stack.ScaleRuleFiles(filepath.Join(s.dir, "alerts"), float64(s.scale)))
 
 	var flags []string
@@ -178,8 +178,9 @@ func (s *site) scaled(d time.Duration) time.Duration { return d / time.Duration(
 // interval is the time between two scrapes or evaluations.
 func (s *site) interval() time.Duration { return s.scaled(30 * time.Second) }
 
-func (s *setup) replace(printed, actual string) {
-	s.replacements = append(s.replacements, printed, actual)
+// addReplacement makes adapt replace a documented address or path with the actual one.
+func (s *setup) addReplacement(documented, actual string) {
+	s.replacements = append(s.replacements, documented, actual)
 }
 
 // write writes a file in the setup's directory and returns its path.
@@ -235,10 +236,10 @@ func (s *setup) addJobs(part mapping) {
 	}
 }
 
-// hostFiles copies the example configuration for hosts, runs a script that edits it, and loads it.
-func (s *setup) hostFiles(script string) {
-	config := s.write("prometheus.yml", shipped(s.t, "deploy/prometheus.yml"))
-	routing := s.write("alertmanager.yml", shipped(s.t, "deploy/alertmanager.yml"))
+// loadHostConfig copies the example configuration for hosts, runs a script that edits it, and loads it.
+func (s *setup) loadHostConfig(script string) {
+	config := s.write("prometheus.yml", readRepoFile(s.t, "deploy/prometheus.yml"))
+	routing := s.write("alertmanager.yml", readRepoFile(s.t, "deploy/alertmanager.yml"))
 	must(s.t, os.CopyFS(filepath.Join(s.dir, "alerts"), os.DirFS(filepath.Join(root, "alerts"))))
 
 	cmd := exec.CommandContext(s.t.Context(), "bash", "-euc", script)
@@ -252,31 +253,32 @@ func (s *setup) hostFiles(script string) {
 	s.addJobs(s.config)
 }
 
-// hostPrograms starts the exporter for a lab with a shipped configuration file. If the file has
+// startHostPrograms starts the exporter for a lab with a shipped configuration file. If the file has
 // policies, it also starts the remediator.
-func (s *setup) hostPrograms(l *lab.Lab, name string) {
-	config := parseYAML(s.t, shipped(s.t, name))
+func (s *setup) startHostPrograms(l *lab.Lab, name string) {
+	config := parseYAML(s.t, readRepoFile(s.t, name))
 	cluster := field[mapping](field[[]any](config, "clusters")[0])
 	cluster["endpoints"] = l.Endpoints()[:1]
 	cluster["tls"] = mapping{"ca_file": l.CAFile(), "cert_file": l.ClientCert(), "key_file": l.ClientKey()}
 
 	token := s.write("bearer.token", "the-token-of-this-setup\n")
-	s.replace("/etc/alertmanager/etcd_remediator.token", token)
-	s.replace("/var/lib/etcd_remediator", filepath.Join(s.dir, "state"))
+	s.addReplacement("/etc/alertmanager/etcd_remediator.token", token)
+	s.addReplacement("/var/lib/etcd_remediator", filepath.Join(s.dir, "state"))
 	file := s.write("etcdops.yml", s.adapt(config))
 	flags := []string{"--config.file=" + file, "--web.listen-address=127.0.0.1:0"}
 
-	s.replace("127.0.0.1:10379", startProgram(s.t, filepath.Join(programs, "etcd_exporter"), flags...))
+	s.addReplacement("127.0.0.1:10379", startProgram(s.t, filepath.Join(programs, "etcd_exporter"), flags...))
 	if config["remediation"] != nil {
 		args := slices.Insert(flags, 0, "serve")
-		s.replace("127.0.0.1:10380", startProgram(s.t, filepath.Join(programs, "etcd_remediator"), args...))
+		s.addReplacement("127.0.0.1:10380", startProgram(s.t, filepath.Join(programs, "etcd_remediator"), args...))
 	}
 }
 
 // directJob returns the `etcd` job with the documented changes for scraping the members directly.
+// It also registers the members' actual addresses as replacements for the documented ones.
 func (s *setup) directJob() mapping {
 	for i, address := range s.metrics {
-		s.replace(fmt.Sprintf("10.0.0.%d:2381", i+1), address)
+		s.addReplacement(fmt.Sprintf("10.0.0.%d:2381", i+1), address)
 	}
 
 	job := hostJob(s.t, "etcd")

@@ -80,7 +80,7 @@ func mixinRules(t *testing.T, config map[string]any) (groups []ruleGroup) {
 	return groups
 }
 
-func sameRules(t *testing.T, got, want []ruleGroup) {
+func expectSameRules(t *testing.T, got, want []ruleGroup) {
 	t.Helper()
 
 	if len(got) != len(want) {
@@ -127,7 +127,7 @@ func shippedRules(t *testing.T) (groups []ruleGroup) {
 func TestChartRulesByDefault(t *testing.T) {
 	got, err := chartRules(t, "", nil)
 	must(t, err)
-	sameRules(t, got, shippedRules(t))
+	expectSameRules(t, got, shippedRules(t))
 }
 
 func TestChartRulesWithEveryThreshold(t *testing.T) {
@@ -159,11 +159,11 @@ func TestChartRulesWithEveryThreshold(t *testing.T) {
 
 	fromFile, err := chartRules(t, "", changed)
 	must(t, err)
-	sameRules(t, fromFile, want)
+	expectSameRules(t, fromFile, want)
 
 	fromFlags, err := chartRules(t, strings.Join(flags, ","), nil)
 	must(t, err)
-	sameRules(t, fromFlags, want)
+	expectSameRules(t, fromFlags, want)
 }
 
 // TestChartRulesWithLabels also checks that floodKeysSteady is derived from floodKeys.
@@ -173,7 +173,7 @@ func TestChartRulesWithLabels(t *testing.T) {
 	got, err := chartRules(t, set, nil)
 	must(t, err)
 
-	sameRules(t, got, mixinRules(t, map[string]any{
+	expectSameRules(t, got, mixinRules(t, map[string]any{
 		"floodKeys":     300000,
 		"alertLabels":   map[string]string{"team": "db", "tier": "1"},
 		"routingLabels": []string{"owner", "region"},
@@ -202,7 +202,7 @@ func TestChartRulesDisabled(t *testing.T) {
 		})
 	}
 
-	sameRules(t, got, want)
+	expectSameRules(t, got, want)
 }
 
 func TestChartRulesRefuse(t *testing.T) {

@@ -113,7 +113,7 @@ func (a *apiServer) startWriter(t *testing.T, manager, name string, perSecond in
 	return &written
 }
 
-// measureShares returns each writer's percentage of the writes that are made while run is running.
+// measureShares returns each writer's percentage of the writes that happen during the call to run.
 func measureShares(written map[string]*atomic.Int64, run func()) map[string]float64 {
 	before := map[string]int64{}
 	for manager, count := range written {

@@ -34,16 +34,17 @@ type panel struct {
 	GridPos     struct{ Y, H int }
 	Targets     []struct{ Expr, LegendFormat, Interval string }
 	Options     struct{ Legend struct{ SortBy string } }
-	Panels      []panel // of a collapsed row
+	Panels      []panel // the panels in a collapsed row
 	FieldConfig struct {
 		Defaults struct {
-			Unit, NoValue string
-			Color         struct{ Mode string }
+			Unit    string
+			NoValue string
+			Color   struct{ Mode string }
 		}
 	}
 }
 
-// panels returns all rows and panels, also those in collapsed rows.
+// panels returns all rows and panels, including those in collapsed rows.
 func (d dashboard) panels() (all []panel) {
 	for _, p := range d.Panels {
 		all = append(all, p)
@@ -72,7 +73,7 @@ func TestStrictDecoding(t *testing.T) {
 			for _, field := range []string{"legendFormat", "sortDesc", "cellHeight", "mergeValues", "graphMode", "drawStyle"} {
 				misspelled := strings.ReplaceAll(text, field, "misspelled")
 				if misspelled != text && decodeStrictly(misspelled) == nil {
-					t.Errorf("the field %s is not checked", field)
+					t.Errorf("the %s field is not checked", field)
 				}
 			}
 		})
@@ -80,7 +81,7 @@ func TestStrictDecoding(t *testing.T) {
 }
 
 func decodeStrictly(text string) error {
-	var decoded grafana.Dashboard //nolint:staticcheck // Grafana 10 and 11 cannot read its successor
+	var decoded grafana.Dashboard //nolint:staticcheck // Grafana 10 and 11 do not support the newer dashboard schema
 
 	// On success, the SDK returns an empty list of errors instead of nil.
 	if err := decoded.UnmarshalJSONStrict([]byte(text)); err != nil && err.Error() != "" {
@@ -96,10 +97,10 @@ func TestDashboards(t *testing.T) {
 
 	for file, d := range m.GrafanaDashboards {
 		if d.UID+".json" != file || len(d.UID) > 40 || d.Title == "" || d.Description == "" {
-			t.Errorf("%s: uid %q, title %q, description %q", file, d.UID, d.Title, d.Description)
+			t.Errorf("%s: invalid UID %q, title %q or description %q", file, d.UID, d.Title, d.Description)
 		}
 		if v := d.Templating.List; len(v) < 2 || v[0].Name != "datasource" || !strings.HasPrefix(v[1].Name, "cluster") {
-			t.Errorf("%s: variables %v", file, v)
+			t.Errorf("%s: want the datasource and cluster variables first, got %v", file, v)
 		}
 		for _, a := range d.Annotations.List {
 			queries.check(t, a.Expr)
@@ -122,7 +123,7 @@ func TestDashboards(t *testing.T) {
 	}
 }
 
-// checkSummary checks that everything outside of collapsed rows fits a window of 900 pixels.
+// checkSummary checks that everything outside of collapsed rows fits in a window that is 900 pixels high.
 func checkSummary(t *testing.T, d dashboard) {
 	t.Helper()
 	const gridLines = 20
@@ -136,16 +137,16 @@ func checkSummary(t *testing.T, d dashboard) {
 func checkPanel(t *testing.T, p panel) {
 	t.Helper()
 	if p.Title == "" || len(p.Description) < 10 {
-		t.Errorf("title %q, description %q", p.Title, p.Description)
+		t.Errorf("want a title and a description, got %q and %q", p.Title, p.Description)
 	}
 
 	defaults := p.FieldConfig.Defaults
 	lacksUnit := defaults.Unit == "" && p.Type != "table"
 	if p.Datasource.UID != "${datasource}" || lacksUnit || defaults.NoValue == "" || len(p.Targets) == 0 {
-		t.Errorf("datasource %q, %+v, %d queries", p.Datasource.UID, defaults, len(p.Targets))
+		t.Errorf("want the datasource variable, a unit, a no-value text and queries, got %q, %+v and %d queries", p.Datasource.UID, defaults, len(p.Targets))
 	}
 
-	// An unknown color mode breaks the panel. These exist in Grafana 10.
+	// An unknown color mode breaks the panel. These modes are available in Grafana 10.
 	portable := []string{"fixed", "thresholds", "palette-classic"}
 	if !slices.Contains(portable, defaults.Color.Mode) {
 		t.Errorf("color mode %q, want one of %v", defaults.Color.Mode, portable)
@@ -166,11 +167,11 @@ func checkTargets(t *testing.T, queries queryChecker, p panel) {
 			t.Errorf("no legend for %s", target.Expr)
 		}
 		if strings.Contains(legend, "{{url}}") || strings.Contains(legend, "{{instance}}") {
-			t.Errorf("the legend %q does not call the member by its name", legend)
+			t.Errorf("the legend %q does not use the member's name", legend)
 		}
 
 		if strings.Contains(target.Expr, "rate(") && !strings.Contains(target.Expr, "$__") {
-			t.Errorf("a rate over a fixed range: %s", target.Expr)
+			t.Errorf("the query computes a rate over a fixed range: %s", target.Expr)
 		}
 		if target.Interval != "30s" {
 			t.Errorf("the minimum step is %q, not the shipped scrape interval", target.Interval)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package mixin checks the form of every rule, runbook and dashboard of the mixin. The promtool
-// tests in mixin/tests show when the alerts fire.
+// Package mixin checks that the mixin's rules, runbooks and dashboards follow our conventions. The
+// promtool tests in mixin/tests check when the alerts fire.
 package mixin
 
 import (
@@ -98,8 +98,8 @@ func newQueryChecker(t *testing.T, m mixin) queryChecker {
 	return checker
 }
 
-// knownMetrics returns the names of the metrics of etcdops, of its recording rules, and of the
-// programs that are listed in testdata.
+// knownMetrics returns the metric names that queries may use. They come from docs/metrics.md, the
+// recording rules, and the lists of third-party metrics in testdata.
 func knownMetrics(t *testing.T, m mixin) map[string]bool {
 	t.Helper()
 	names := map[string]bool{"up": true, "ALERTS": true}
@@ -201,7 +201,7 @@ func namePatterns(node any) []string {
 	return patterns
 }
 
-// read returns a file of the repository.
+// read returns the contents of a file in the repository.
 func read(t *testing.T, path ...string) string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(root, filepath.Join(path...)))

@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// TestRules checks every rule, and the runbook and the panel of every alert.
+// TestRules checks every rule, and that every alert has a runbook and a panel.
 func TestRules(t *testing.T) {
 	m := render(t, defaultMixin)
 	queries := newQueryChecker(t, m)
@@ -93,11 +93,11 @@ func checkRunbook(t *testing.T, alert rule) {
 	runbook := read(t, "docs", "runbooks", file)
 
 	if !strings.HasPrefix(runbook, "# "+alert.Alert+"\n") {
-		t.Error("the title of the runbook is not the name of the alert")
+		t.Error("the runbook's title is not the alert name")
 	}
 	for _, heading := range []string{"Meaning", "Impact", "Diagnosis", "Mitigation", "Automated action"} {
 		if !regexp.MustCompile(`(?m)^## ` + heading + `\n\n[^#]`).MatchString(runbook) {
-			t.Errorf("the runbook has no text below %q", heading)
+			t.Errorf("the runbook has no text under the %q heading", heading)
 		}
 	}
 
@@ -112,7 +112,7 @@ func checkRunbook(t *testing.T, alert rule) {
 }
 
 // TestEtcdSelector checks that the rules use the configured selector for the metrics that every Go
-// program exports. With a fixed job name, EtcdMemoryHigh was silent for all other names.
+// program exports. With a hard-coded job name, EtcdMemoryHigh would never fire for other jobs.
 func TestEtcdSelector(t *testing.T) {
 	m := render(t, `(import 'mixin/mixin.libsonnet') { _config+:: { etcdSelector: 'job="store"' } }`)
 	processMetric := regexp.MustCompile(`\b(?:go|process)_\w+(\{[^}]*\})?`)
@@ -132,7 +132,7 @@ func TestEtcdSelector(t *testing.T) {
 	}
 }
 
-// TestConfig changes settings of mixin/config.libsonnet.
+// TestConfig checks that overriding the settings in mixin/config.libsonnet takes effect.
 func TestConfig(t *testing.T) {
 	m := render(t, `(import 'mixin/mixin.libsonnet') { _config+:: {
 		clusterLabel: 'etcd_cluster',

@@ -170,13 +170,13 @@ func (s *site) command(t *testing.T, b *block, file string) string {
 	t.Helper()
 	save := func(file, host string) { must(t, os.WriteFile(file, []byte(s.toLab(host, b.text)), 0o600)) }
 	if b.file != "" {
-		save(file, desk)
-		return fmt.Sprintf("install -D -m 0600 %s %s", file, s.toLab(desk, b.file))
+		save(file, workstation)
+		return fmt.Sprintf("install -D -m 0600 %s %s", file, s.toLab(workstation, b.file))
 	}
 
 	var commands []string
 	if len(b.hosts) == 0 {
-		save(file, desk)
+		save(file, workstation)
 		commands = append(commands, "source "+file)
 	}
 	for _, host := range b.hosts {
@@ -196,8 +196,8 @@ func (s *site) command(t *testing.T, b *block, file string) string {
 func (s *site) run(t *testing.T, script string) *os.ProcessState {
 	t.Helper()
 	cmd := exec.CommandContext(context.WithoutCancel(t.Context()), "bash", "--norc", "-eu", "-o", "pipefail", "-c", script)
-	cmd.Dir = filepath.Join(s.home(desk), "home")
-	cmd.Env = s.environment(desk)
+	cmd.Dir = filepath.Join(s.home(workstation), "home")
+	cmd.Env = s.environment(workstation)
 	shell, err := child.Start(cmd)
 	must(t, err)
 	must(t, os.WriteFile(filepath.Join(s.dir, "shell.pid"), []byte(strconv.Itoa(shell.Process.Pid)), 0o600))
@@ -234,17 +234,17 @@ func compare(want []string, output string) error {
 	return nil
 }
 
-// desk is the administrator's machine.
-const desk = "desk"
+// workstation is the administrator's machine.
+const workstation = "desk"
 
-var hosts = []string{desk, "db1", "db2", "db3", "db4", "db5"}
+var hosts = []string{workstation, "db1", "db2", "db3", "db4", "db5"}
 
 // site holds the directories and addresses of the hosts on one page.
 type site struct {
-	dir   string
-	net   string            // address prefix that replaces "10.0.0."
-	loop  string            // prefix of the addresses that replace each host's 127.0.0.1
-	ports map[string]string // real ports, by the port on the page
+	dir            string
+	hostPrefix     string            // address prefix that replaces "10.0.0."
+	loopbackPrefix string            // prefix of the addresses that replace each host's 127.0.0.1
+	ports          map[string]string // real ports, by the port on the page
 }
 
 func newSite(t *testing.T) *site {
@@ -255,10 +255,10 @@ func newSite(t *testing.T) *site {
 	second := 1 + rand.IntN(250)
 	third := 2 * rand.IntN(120)
 	s := &site{
-		dir:   dir,
-		net:   fmt.Sprintf("127.%d.%d.", second, third),
-		loop:  fmt.Sprintf("127.%d.%d.", second, third+1),
-		ports: map[string]string{},
+		dir:            dir,
+		hostPrefix:     fmt.Sprintf("127.%d.%d.", second, third),
+		loopbackPrefix: fmt.Sprintf("127.%d.%d.", second, third+1),
+		ports:          map[string]string{},
 	}
 
 	t.Cleanup(func() {
@@ -318,7 +318,7 @@ func (s *site) install(t *testing.T, versions []string) {
 	for _, program := range []string{"etcd_exporter", "etcd_remediator", "etcd_restore_drill"} {
 		file, err := filepath.Abs(filepath.Join(root, "bin", program))
 		must(t, err)
-		link(file, s.home(desk), "usr/local/bin", program)
+		link(file, s.home(workstation), "usr/local/bin", program)
 	}
 
 	bin := filepath.Join(s.dir, "bin")
@@ -336,15 +336,15 @@ func (s *site) home(host string) string { return filepath.Join(s.dir, host) }
 
 // loopback returns the address that replaces 127.0.0.1 on a host.
 func (s *site) loopback(host string) string {
-	if host == desk {
-		return s.loop + "100"
+	if host == workstation {
+		return s.loopbackPrefix + "100"
 	}
-	return s.loop + strings.TrimPrefix(host, "db")
+	return s.loopbackPrefix + strings.TrimPrefix(host, "db")
 }
 
 var (
-	pagePort = regexp.MustCompile(`:(2379|2380|2381|9090|9093|10379|10380)\b`)
-	pageLoop = regexp.MustCompile(`\b127\.0\.0\.1\b|\blocalhost(:\d)`)
+	pagePort     = regexp.MustCompile(`:(2379|2380|2381|9090|9093|10379|10380)\b`)
+	pageLoopback = regexp.MustCompile(`\b127\.0\.0\.1\b|\blocalhost(:\d)`)
 	// A path after a colon belongs to another host, or is part of a URL.
 	pagePath = regexp.MustCompile(`(^|[\s"'=,(<>@{])(/(?:etc|var|opt|srv|tmp|usr/local)\b)`)
 )
@@ -352,8 +352,8 @@ var (
 // toLab translates the addresses, ports and paths in text from a page for use on a host.
 func (s *site) toLab(host, text string) string {
 	text = pagePath.ReplaceAllString(text, "${1}"+s.home(host)+"${2}")
-	text = pageLoop.ReplaceAllString(text, s.loopback(host)+"${1}")
-	text = strings.ReplaceAll(text, "10.0.0.", s.net)
+	text = pageLoopback.ReplaceAllString(text, s.loopback(host)+"${1}")
+	text = strings.ReplaceAll(text, "10.0.0.", s.hostPrefix)
 	return pagePort.ReplaceAllStringFunc(text, func(port string) string { return ":" + s.ports[port[1:]] })
 }
 
@@ -363,7 +363,7 @@ func (s *site) toPage(text string) string {
 		text = strings.ReplaceAll(text, s.home(host)+"/", "/")
 		text = strings.ReplaceAll(text, s.loopback(host), "127.0.0.1")
 	}
-	text = strings.ReplaceAll(text, s.net, "10.0.0.")
+	text = strings.ReplaceAll(text, s.hostPrefix, "10.0.0.")
 	for page, port := range s.ports {
 		text = strings.ReplaceAll(text, ":"+port, ":"+page)
 	}
@@ -379,7 +379,7 @@ func (s *site) environment(host string) []string {
 		"LANG=C.UTF-8",
 		"LAB_HOST=" + host,
 		"LAB_DIR=" + s.dir,
-		"LAB_NET=" + s.net,
+		"LAB_NET=" + s.hostPrefix,
 		"LAB_CLIENT_PORT=" + s.ports["2379"],
 		"LAB_PEER_PORT=" + s.ports["2380"],
 	}

@@ -60,7 +60,7 @@ func checkLink(t *testing.T, file, link string) {
 	content, err := os.ReadFile(target)
 	must(t, err)
 	if !hasHeading(string(content), anchor) {
-		t.Errorf("%s: the heading in %s does not exist", file, link)
+		t.Errorf("%s: the link %s points to a heading that does not exist", file, link)
 	}
 }
 

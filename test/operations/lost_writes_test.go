@@ -36,7 +36,7 @@ const (
 	writers       = 16
 	writtenPrefix = "/written/"
 	backupAge     = 3 * time.Second // age of the backup when the quorum is lost
-	patience      = time.Minute
+	waitTimeout   = time.Minute
 )
 
 // The recovery methods, in the order of the table.
@@ -46,7 +46,7 @@ const (
 	stoppedSurvivor = "`member/snap/db` of the survivor, stopped"
 	killedSurvivor  = "`member/snap/db` of the survivor, killed later"
 	killedMember    = "`member/snap/db` of a killed member"
-	highestRevision = "the one of these files with the highest revision"
+	highestRevision = "whichever of these files has the highest revision"
 	forcedSurvivor  = "`--force-new-cluster` on the survivor"
 	forcedMember    = "`--force-new-cluster` on a killed member"
 	lastBackup      = "a backup that is 3 seconds old"
@@ -108,7 +108,7 @@ func measureOutage(t *testing.T, leaderSurvives bool) outage {
 	awaitNoLeader(t, client, survivor)
 	acknowledged := stopWriters()
 
-	// The files of a paused process are the same as SIGKILL would leave behind.
+	// Copying the files of a paused process gives the same result as copying them after SIGKILL.
 	must(t, survivor.Pause())
 	killedLater := copyData(t, survivor)
 	must(t, survivor.Resume())
@@ -139,8 +139,8 @@ func measureOutage(t *testing.T, leaderSurvives bool) outage {
 		forcedMember:    startMember(t, acknowledged, first, "--force-new-cluster").lost,
 		lastBackup:      restoreFile(t, acknowledged, backup).lost,
 	}
-	for way, file := range files {
-		lost[way] = file.lost
+	for method, file := range files {
+		lost[method] = file.lost
 	}
 	return outage{leaderSurvived: leaderSurvives, rate: float64(len(acknowledged)) / writing.Seconds(), lost: lost}
 }
@@ -170,7 +170,7 @@ func startWriters(ctx context.Context, client *clientv3.Client) func() []string 
 	}
 }
 
-// chooseSurvivor picks the member that survives. If that is not the leader, the leader is first in others.
+// chooseSurvivor picks the member that survives. If a follower survives, the leader is the first of the others.
 func chooseSurvivor(t *testing.T, l *lab.Lab, leaderSurvives bool) (survivor *lab.Member, others []*lab.Member) {
 	t.Helper()
 	i, err := l.Leader(t.Context())
@@ -185,7 +185,7 @@ func chooseSurvivor(t *testing.T, l *lab.Lab, leaderSurvives bool) (survivor *la
 
 func awaitNoLeader(t *testing.T, client *clientv3.Client, m *lab.Member) {
 	t.Helper()
-	must(t, stack.Await(t.Context(), patience, "the survivor has no leader", func() error {
+	must(t, stack.Await(t.Context(), waitTimeout, "the survivor has no leader", func() error {
 		status, err := client.Status(t.Context(), m.ClientURL())
 		if err == nil && status.Leader != 0 {
 			return fmt.Errorf("the leader is %x", status.Leader)
@@ -267,7 +267,7 @@ func readMember(t *testing.T, url string, acknowledged []string) recovered {
 	t.Helper()
 
 	var response *clientv3.GetResponse
-	must(t, stack.Await(t.Context(), patience, "a linearizable read succeeds", func() error {
+	must(t, stack.Await(t.Context(), waitTimeout, "a linearizable read succeeds", func() error {
 		client, err := clientv3.New(clientv3.Config{Endpoints: []string{url}, Logger: zap.NewNop()})
 		if err != nil {
 			return err
@@ -303,9 +303,10 @@ func printOutages(results []outage) {
 	var table strings.Builder
 	fmt.Fprintf(&table, "etcd %s, %d runs, %d writers, %.0f to %.0f acknowledged writes per second (median %.0f)\n\n",
 		outageVersion, len(results), writers, slices.Min(rates), slices.Max(rates), median(rates))
-	table.WriteString("| way | runs with a loss, the leader survived | runs with a loss, a follower survived | lost writes, median | maximum |\n|---|---|---|---|---|\n")
+	table.WriteString("| method | runs with lost writes (leader survived) | runs with lost writes (follower survived) " +
+		"| median lost writes | maximum |\n|---|---|---|---|---|\n")
 
-	ways := []string{
+	methods := []string{
 		memberReturns,
 		rescueSnapshot,
 		stoppedSurvivor,
@@ -316,19 +317,19 @@ func printOutages(results []outage) {
 		forcedMember,
 		lastBackup,
 	}
-	for _, way := range ways {
+	for _, method := range methods {
 		var lost []float64
 		runs := map[bool]int{}
 		losses := map[bool]int{}
 		for _, result := range results {
-			lost = append(lost, float64(result.lost[way]))
+			lost = append(lost, float64(result.lost[method]))
 			runs[result.leaderSurvived]++
-			if result.lost[way] > 0 {
+			if result.lost[method] > 0 {
 				losses[result.leaderSurvived]++
 			}
 		}
 		fmt.Fprintf(&table, "| %s | %d of %d | %d of %d | %g | %g |\n",
-			way, losses[true], runs[true], losses[false], runs[false], median(lost), slices.Max(lost))
+			method, losses[true], runs[true], losses[false], runs[false], median(lost), slices.Max(lost))
 	}
 	fmt.Fprint(os.Stdout, table.String())
 }

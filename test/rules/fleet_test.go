@@ -26,8 +26,8 @@ type process struct {
 	to       int    // The minute in which it stops, or 0 if it keeps running.
 }
 
-// during returns the values of a series that exists while the process runs, and ends before minute end.
-func (p process) during(value string, end int) string {
+// valuesUntil returns the values of a series that exists while the process runs, and ends before minute end.
+func (p process) valuesUntil(value string, end int) string {
 	if p.to != 0 {
 		end = min(end, p.to)
 	}
@@ -53,7 +53,7 @@ func configValid(name, target string) string {
 	return fmt.Sprintf("etcdops_exporter_cluster_config_valid{name=%q,%s}", name, target)
 }
 
-// collectorSuccess returns the name of the series that shows whether the exporter checked etcd.
+// collectorSuccess returns the name of the series that shows whether the etcd collector succeeded.
 func collectorSuccess(target string) string {
 	return `etcdops_exporter_collector_success{collector="etcd",` + target + "}"
 }
@@ -66,14 +66,14 @@ func (p process) shardInfo(target string) series {
 
 	shard, shards, _ := strings.Cut(p.shard, "/")
 	return series{
-		fmt.Sprintf("etcdops_exporter_shard_info{shard=%q,shards=%q,%s}", shard, shards, target): p.during("1", forever),
-		"up{" + target + "}": p.during("1", forever),
+		fmt.Sprintf("etcdops_exporter_shard_info{shard=%q,shards=%q,%s}", shard, shards, target): p.valuesUntil("1", forever),
+		"up{" + target + "}": p.valuesUntil("1", forever),
 	}
 }
 
 // scrape returns the series of a healthy cluster, up to the minute before end.
 func (p process) scrape(name, target string, end int) series {
-	values := p.during("1", end)
+	values := p.valuesUntil("1", end)
 	return series{
 		configValid(name, target):                     values,
 		collectorSuccess(target):                      values,
@@ -81,26 +81,26 @@ func (p process) scrape(name, target string, end int) series {
 	}
 }
 
-// until returns the series of a process with a cluster that is removed in minute end.
-func (p process) until(end int, name string) series {
+// withClusterUntil returns the series of a process with a cluster that is removed in minute end.
+func (p process) withClusterUntil(end int, name string) series {
 	return merge(
 		p.shardInfo(p.target()),
 		p.scrape(name, p.probe(name), end),
-		series{configValid(name, p.target()): p.during("1", end)},
+		series{configValid(name, p.target()): p.valuesUntil("1", end)},
 	)
 }
 
-// with returns the series of a process with healthy clusters.
-func (p process) with(names ...string) series {
+// withClusters returns the series of a process with healthy clusters.
+func (p process) withClusters(names ...string) series {
 	s := p.shardInfo(p.target())
 	for _, name := range names {
-		maps.Copy(s, p.until(forever, name))
+		maps.Copy(s, p.withClusterUntil(forever, name))
 	}
 	return s
 }
 
-// alone returns the series of a process that serves its only cluster at /metrics.
-func (p process) alone(labels string) series {
+// withOnlyCluster returns the series of a process that serves its only cluster at /metrics.
+func (p process) withOnlyCluster(labels string) series {
 	return merge(p.shardInfo(p.target()+labels), p.scrape("default", p.target()+labels, forever))
 }
 
@@ -142,80 +142,80 @@ func TestFleet(t *testing.T) {
 		name    string
 		input   series
 		minutes int      // The default is 30.
-		want    []string // These fire at the end, and no others fire earlier.
+		want    []string // Alerts that must be firing at the end. No other alert may fire at any time.
 	}{
-		{name: "a cluster is removed", input: merge(x.with("a"), x.until(10, "b"))},
+		{name: "a cluster is removed", input: merge(x.withClusters("a"), x.withClusterUntil(10, "b"))},
 		{
 			name:  "a cluster is removed, but not its target",
-			input: merge(x.with("a"), x.until(10, "b"), series{"up{" + x.probe("b") + "}": "1x9 0x99"}),
+			input: merge(x.withClusters("a"), x.withClusterUntil(10, "b"), series{"up{" + x.probe("b") + "}": "1x9 0x99"}),
 		},
-		{name: "the last cluster is removed", input: x.until(10, "a")},
-		{name: "a cluster is renamed", input: merge(x.until(10, "a"), late.with("b"), x.with())},
+		{name: "the last cluster is removed", input: x.withClusterUntil(10, "a")},
+		{name: "a cluster is renamed", input: merge(x.withClusterUntil(10, "a"), late.withClusters("b"), x.withClusters())},
 		{
 			name:  "a cluster is removed while the pod is replaced",
-			input: merge(dying.with("a", "b"), process{instance: "y", from: 12}.with("a")),
+			input: merge(dying.withClusters("a", "b"), process{instance: "y", from: 12}.withClusters("a")),
 		},
 		{
 			name:    "the exporter's target vanishes, after a cluster was removed",
-			input:   merge(dying.with("a"), dying.until(3, "b")),
+			input:   merge(dying.withClusters("a"), dying.withClusterUntil(3, "b")),
 			minutes: 150,
 			want:    []string{exporterDown("a")},
 		},
 		{
 			name:    "one of two exporters in a job vanishes, and the other is replaced later",
-			input:   merge(dying.with("a"), process{instance: "y", to: 22}.with("b"), process{instance: "z", from: 20}.with("b")),
+			input:   merge(dying.withClusters("a"), process{instance: "y", to: 22}.withClusters("b"), process{instance: "z", from: 20}.withClusters("b")),
 			minutes: 40,
 			want:    []string{exporterDown("a")},
 		},
 		{
-			name:  "an exporter vanishes, and one of another job starts",
-			input: merge(dying.with("a"), process{instance: "y", job: "other", from: 11}.with("b")),
+			name:  "an exporter vanishes, and an exporter in another job starts",
+			input: merge(dying.withClusters("a"), process{instance: "y", job: "other", from: 11}.withClusters("b")),
 			want:  []string{exporterDown("a")},
 		},
 		{
 			name: "an exporter fails, and another starts in its job",
-			input: merge(dying.with("a"), process{instance: "y", from: 11}.with("b"), series{
+			input: merge(dying.withClusters("a"), process{instance: "y", from: 11}.withClusters("b"), series{
 				"up{" + x.target() + "}": "1x9 0x99",
 			}),
 			want: []string{exporterDown("a")},
 		},
 		{
-			name:  "one of two exporters of the same clusters dies, and a cluster is removed from the other",
-			input: merge(dying.with("a", "b"), y.with("a"), y.until(15, "b")),
+			name:  "one of two exporters for the same clusters dies, and a cluster is removed from the other",
+			input: merge(dying.withClusters("a", "b"), y.withClusters("a"), y.withClusterUntil(15, "b")),
 		},
 		{
 			name: "a shard vanishes, and a cluster is removed from the other",
 			input: merge(
-				process{instance: "x", shard: "0/2", to: 10}.with("a"),
-				process{instance: "y", shard: "1/2"}.until(11, "b"),
+				process{instance: "x", shard: "0/2", to: 10}.withClusters("a"),
+				process{instance: "y", shard: "1/2"}.withClusterUntil(11, "b"),
 			),
 			minutes: 45,
 			want:    []string{exporterDown("a"), shardMissing},
 		},
 		{
 			name:  "a shard never starts",
-			input: process{instance: "x", shard: "0/2"}.with("a"),
+			input: process{instance: "x", shard: "0/2"}.withClusters("a"),
 			want:  []string{shardMissing},
 		},
 		{
 			name: "two shards become one, without one of the clusters",
 			input: merge(
-				process{instance: "x", shard: "0/2", to: 10}.with("a"),
-				process{instance: "y", shard: "1/2", to: 10}.with("b", "c"),
-				process{instance: "z", from: 11}.with("a", "b"),
+				process{instance: "x", shard: "0/2", to: 10}.withClusters("a"),
+				process{instance: "y", shard: "1/2", to: 10}.withClusters("b", "c"),
+				process{instance: "z", from: 11}.withClusters("a", "b"),
 			),
 		},
 		{
 			name: "a cluster moves to a shard that never starts",
 			input: merge(
-				process{instance: "x", shard: "0/2", from: 10}.with(), dying.with("b"), x.scrape("a", x.probe("a"), forever),
+				process{instance: "x", shard: "0/2", from: 10}.withClusters(), dying.withClusters("b"), x.scrape("a", x.probe("a"), forever),
 				series{configValid("a", x.target()): "1x99", "up{" + x.target() + "}": "1x99"},
 			),
 			want: []string{exporterDown("b"), shardMissing},
 		},
 		{
 			name:  "one listed cluster is no longer scraped, and another never was",
-			input: merge(x.until(10, "a"), series{configValid("a", x.target()): "1x99", configValid("b", x.target()): "1x99"}),
+			input: merge(x.withClusterUntil(10, "a"), series{configValid("a", x.target()): "1x99", configValid("b", x.target()): "1x99"}),
 			want:  []string{exporterDown("a"), exporterDown("b")},
 		},
 		{
@@ -226,22 +226,22 @@ func TestFleet(t *testing.T) {
 		{
 			name: "Prometheus relabels the clusters, and one is removed",
 			input: merge(
-				x.with(), x.scrape("a", x.probe("eu-a"), forever), x.scrape("b", x.probe("eu-b"), 10),
+				x.withClusters(), x.scrape("a", x.probe("eu-a"), forever), x.scrape("b", x.probe("eu-b"), 10),
 				series{configValid("a", x.target()): "1x99", configValid("b", x.target()): "1x9 stale"},
 			),
 		},
 		{
 			name:  "/metrics and /probe have different instances",
-			input: merge(x.with(), y.scrape("a", y.probe("a"), 10), series{configValid("a", x.target()): "1x9 stale"}),
+			input: merge(x.withClusters(), y.scrape("a", y.probe("a"), 10), series{configValid("a", x.target()): "1x9 stale"}),
 		},
-		{name: "a cluster at /metrics has no label", input: x.alone("")},
+		{name: "a cluster at /metrics has no label", input: x.withOnlyCluster("")},
 		{
 			name:  "a cluster at /metrics gets another label",
-			input: merge(dying.alone(inProd), late.alone(`,cluster="eu"`)),
+			input: merge(dying.withOnlyCluster(inProd), late.withOnlyCluster(`,cluster="eu"`)),
 		},
 		{
 			name:  "one of two clusters at /metrics vanishes",
-			input: merge(dying.alone(inProd), y.alone(`,cluster="eu"`)),
+			input: merge(dying.withOnlyCluster(inProd), y.withOnlyCluster(`,cluster="eu"`)),
 			want:  []string{exporterDown("prod")},
 		},
 		{
@@ -251,7 +251,7 @@ func TestFleet(t *testing.T) {
 		},
 		{
 			name: "clusters are invalid from the start, later, with a last valid file, and in the remediator",
-			input: merge(x.until(10, "b"), x.with("c", "d"), series{
+			input: merge(x.withClusterUntil(10, "b"), x.withClusters("c", "d"), series{
 				configValid("a", x.target()):   "0x99",
 				configValid("a", x.probe("a")): "0x99",
 				configValid("b", x.target()):   "1x9 0x99",
@@ -271,7 +271,7 @@ func TestFleet(t *testing.T) {
 		},
 		{
 			name: "one cluster waits eight minutes for its turn, the other forever",
-			input: merge(x.with("a", "b"), series{
+			input: merge(x.withClusters("a", "b"), series{
 				collectorSuccess(x.probe("a")): "0x7 1x99",
 				collectorSuccess(x.probe("b")): "0x99",
 
@@ -301,8 +301,8 @@ func TestRemovedWithFaults(t *testing.T) {
 	c := cluster{id: "a"}
 
 	input := merge(
-		vanishing(merge(c.exporter(exporter), c.own(forwarded)), removed),
-		p.with(),
+		vanishing(merge(c.exporter(exporter), c.native(forwarded)), removed),
+		p.withClusters(),
 		series{
 			configValid("prod", p.target()): "1x24 stale",
 			configValid("prod", exporter):   "1x24 stale",
@@ -320,7 +320,7 @@ func TestRemovedWithFaults(t *testing.T) {
 			`etcdops_remediation_webhook_alerts_total{matched="unknown_cluster"}`:        "0x25 1 2 3x99",
 		},
 		// The remediator's alerts need a cluster that stays.
-		p.with("other"),
+		p.withClusters("other"),
 		series{`etcd_server_has_leader{job="etcd",cluster="other",instance="o"}`: "1x99"},
 	)
 
@@ -341,7 +341,7 @@ func TestRemovedWithFaults(t *testing.T) {
 // TestUnknownAfterRemoval checks that a removal does not hide alerts that the remediator keeps rejecting.
 func TestUnknownAfterRemoval(t *testing.T) {
 	p := process{instance: "exporter"}
-	input := merge(p.with("prod"), p.until(3, "old"), series{
+	input := merge(p.withClusters("prod"), p.withClusterUntil(3, "old"), series{
 		heartbeat: "0+60x99",
 		`etcdops_remediation_webhook_alerts_total{matched="unknown_cluster"}`: "0+0.1x99",
 		`etcd_server_has_leader{instance="a",` + direct + "}":                 "1x99",
@@ -355,7 +355,7 @@ func TestUnknownAfterRemoval(t *testing.T) {
 // removed from the exporter.
 func TestRemovedButScraped(t *testing.T) {
 	p := process{instance: "exporter"}
-	input := merge(p.until(2, "prod"), cluster{id: "a", down: 1}.own(direct))
+	input := merge(p.withClusterUntil(2, "prod"), cluster{id: "a", down: 1}.native(direct))
 
 	expectPeriods(t, filepath.Join(root, "alerts"), input,
 		period{from: 15, to: 15, want: []string{`EtcdMemberDown{cluster="prod",etcd_job="etcd",member="10.0.0.1:2381"}`}})
@@ -367,7 +367,7 @@ func TestRoutingLabels(t *testing.T) {
 
 	p := process{instance: "x", to: 3}
 	input := merge(
-		p.with("b"),
+		p.withClusters("b"),
 		p.scrape("a", p.probe("a")+`,team="red"`, forever),
 		series{configValid("a", p.target()): "1x2 stale"},
 	)

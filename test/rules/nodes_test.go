@@ -31,8 +31,8 @@ type samples map[string]float64
 // nodes are cp0 to cp2 at 10.0.0.0 to 10.0.0.2.
 type nodes [3]node
 
-// number returns 1 for true and 0 for false.
-func number(condition bool) float64 {
+// boolToFloat returns 1 for true and 0 for false.
+func boolToFloat(condition bool) float64 {
 	if condition {
 		return 1
 	}
@@ -53,8 +53,8 @@ func (n *nodes) reaches(from, to int) bool {
 func (n *nodes) observed(by int) samples {
 	var voters, reached int
 	for i := range n {
-		voters += int(number(!n[i].removed))
-		reached += int(number(n.reaches(by, i)))
+		voters += int(boolToFloat(!n[i].removed))
+		reached += int(boolToFloat(n.reaches(by, i)))
 	}
 	hasQuorum := reached > voters/2
 
@@ -64,7 +64,7 @@ func (n *nodes) observed(by int) samples {
 		`etcdops_exporter_collector_success{collector="etcd"}`: 1,
 		`etcdops_cluster_members{role="voter"}`:                float64(voters),
 		"etcdops_cluster_quorum_size":                          float64(voters/2 + 1),
-		"etcdops_cluster_has_quorum":                           number(hasQuorum),
+		"etcdops_cluster_has_quorum":                           boolToFloat(hasQuorum),
 	}
 
 	for i := range n {
@@ -75,14 +75,14 @@ func (n *nodes) observed(by int) samples {
 		url := fmt.Sprintf(`url="https://10.0.0.%d:2379"`, i)
 		member := fmt.Sprintf(`member="cp%d",member_id="a%d"`, i, i)
 
-		s["etcdops_endpoint_up{"+url+"}"] = number(n.reaches(by, i))
+		s["etcdops_endpoint_up{"+url+"}"] = boolToFloat(n.reaches(by, i))
 		s[`etcdops_member_info{learner="false",`+member+"}"] = 1
-		s["etcdops_member_healthy{"+member+"}"] = number(hasQuorum && n.reaches(by, i))
-		s[`etcdops_alarm_active{alarm="NOSPACE",`+member+"}"] = number(n[by].full && i == 0)
+		s["etcdops_member_healthy{"+member+"}"] = boolToFloat(hasQuorum && n.reaches(by, i))
+		s[`etcdops_alarm_active{alarm="NOSPACE",`+member+"}"] = boolToFloat(n[by].full && i == 0)
 
 		if n.reaches(by, i) {
 			s["etcdops_endpoint_info{"+url+","+member+"}"] = 1
-			s["etcdops_endpoint_db_size_bytes{"+url+"}"] = 1e7 + 1e9*number(n[by].full)
+			s["etcdops_endpoint_db_size_bytes{"+url+"}"] = 1e7 + 1e9*boolToFloat(n[by].full)
 			s["etcdops_endpoint_db_quota_bytes{"+url+"}"] = 1e9
 			s[`etcdops_endpoint_view{of="membership",`+url+"}"] = 1
 		}
@@ -96,7 +96,7 @@ func (n *nodes) observed(by int) samples {
 func (n *nodes) scraped() samples {
 	all := samples{}
 	add := func(target string, isUp bool, s samples) {
-		all["up{"+target+"}"] = number(isUp)
+		all["up{"+target+"}"] = boolToFloat(isUp)
 		if !isUp {
 			return
 		}
@@ -170,7 +170,7 @@ func store(more ...samples) samples {
 func backup(minute int, isValid bool) samples {
 	s := samples{
 		`etcdops_backup_timestamp_seconds{store="local"}`: float64(60 * minute),
-		`etcdops_backup_verified{store="local"}`:          number(isValid),
+		`etcdops_backup_verified{store="local"}`:          boolToFloat(isValid),
 	}
 
 	if isValid {
@@ -183,11 +183,11 @@ func backup(minute int, isValid bool) samples {
 func drill(minute int, succeeded bool) samples {
 	return samples{
 		`etcdops_backup_restore_drill_timestamp_seconds{store="local"}`: float64(60 * minute),
-		`etcdops_backup_restore_drill_success{store="local"}`:           number(succeeded),
+		`etcdops_backup_restore_drill_success{store="local"}`:           boolToFloat(succeeded),
 	}
 }
 
-// replica returns the samples, at the given minute, of a remediator that started in minute started.
+// replica returns the samples that a remediator reports in a minute, given the minute it started in.
 // Alertmanager sends a heartbeat every 11 minutes.
 func replica(started, minute int) samples {
 	last := minute - minute%11
@@ -223,7 +223,7 @@ func TestNodes(t *testing.T) {
 		periods []period
 	}{
 		{
-			name: "nothing is pending after the installation, a rolling restart or a change of the exporter that counts keys",
+			name: "nothing is pending after installing, after a rolling restart, or when another exporter takes over key counting",
 			change: func(minute int, n *nodes) {
 				for i := range n {
 					n[i].exporter = store()
@@ -330,10 +330,10 @@ func TestNodes(t *testing.T) {
 				for i := range n {
 					n[i].exporter = samples{
 						"etcdops_exporter_config_last_reload_successful":         0,
-						`etcdops_exporter_collector_success{collector="status"}`: number(i != 1),
+						`etcdops_exporter_collector_success{collector="status"}`: boolToFloat(i != 1),
 					}
 					n[i].remediator = replica(0, minute)
-					n[i].remediator[`etcdops_remediation_runs_total{cluster="prod",policy="full",outcome="failed"}`] = number(minute > 2)
+					n[i].remediator[`etcdops_remediation_runs_total{cluster="prod",policy="full",outcome="failed"}`] = boolToFloat(minute > 2)
 				}
 
 				n[minute/7].exporter[events] = 200000
@@ -373,12 +373,12 @@ func TestNodes(t *testing.T) {
 			periods: []period{{to: 16, want: []string{stale, invalid}}},
 		},
 		{
-			name: "one remediator gets no heartbeat, and the election refuses it",
+			name: "one remediator gets no heartbeat and is not the elected leader",
 			change: func(minute int, n *nodes) {
 				for i := range n {
 					n[i].remediator = replica(0, minute)
-					n[i].remediator["etcdops_remediation_leader"] = number(i == 0)
-					n[i].remediator[election] = number(i != 0)
+					n[i].remediator["etcdops_remediation_leader"] = boolToFloat(i == 0)
+					n[i].remediator[election] = boolToFloat(i != 0)
 				}
 
 				n[2].remediator[heartbeat] = 0

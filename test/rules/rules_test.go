@@ -27,7 +27,7 @@ const (
 // series maps each series to its values in promtool's notation, one per minute.
 type series map[string]string
 
-// merge combines series. Later ones replace earlier ones.
+// merge combines series. If a series appears more than once, the last value wins.
 func merge(all ...series) series {
 	merged := series{}
 	for _, s := range all {
@@ -74,8 +74,8 @@ func (c cluster) events() string {
 	return "100x99"
 }
 
-// own returns etcd's own metrics, as scraped with the given target labels.
-func (c cluster) own(labels string) series {
+// native returns etcd's own metrics, as scraped with the given target labels.
+func (c cluster) native(labels string) series {
 	s := series{}
 	for m := 1; m <= 3; m++ {
 		target := fmt.Sprintf(`%s,instance="10.0.0.%d:2381"`, labels, m)

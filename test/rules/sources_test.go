@@ -29,37 +29,37 @@ func TestOneAlert(t *testing.T) {
 	}{
 		{
 			name:    "shipped",
-			input:   merge(c.exporter(exporter), c.own(forwarded), c.apiserver(apiserver)),
+			input:   merge(c.exporter(exporter), c.native(forwarded), c.apiserver(apiserver)),
 			cluster: inProd,
 		},
 		{
 			name:    "same label",
-			input:   merge(c.exporter(exporter), c.own(direct), c.apiserver(apiserver+inProd)),
+			input:   merge(c.exporter(exporter), c.native(direct), c.apiserver(apiserver+inProd)),
 			cluster: inProd,
 		},
 		{
 			name:    "only the exporter has a label",
-			input:   merge(c.exporter(exporter), c.own(kubeEtcd), c.apiserver(apiserver)),
+			input:   merge(c.exporter(exporter), c.native(kubeEtcd), c.apiserver(apiserver)),
 			cluster: inProd,
 		},
 		{
 			name:  "only the exporter has none",
-			input: merge(c.exporter(atMetrics), c.own(direct), c.apiserver(apiserver+inProd)),
+			input: merge(c.exporter(atMetrics), c.native(direct), c.apiserver(apiserver+inProd)),
 		},
-		{name: "no label", input: merge(c.exporter(atMetrics), c.own(kubeEtcd), c.apiserver(apiserver))},
+		{name: "no label", input: merge(c.exporter(atMetrics), c.native(kubeEtcd), c.apiserver(apiserver))},
 		{
 			name:    "everything twice",
-			input:   merge(c.exporter(exporter), c.exporter(secondPod), c.own(forwarded), c.own(kubeEtcd)),
+			input:   merge(c.exporter(exporter), c.exporter(secondPod), c.native(forwarded), c.native(kubeEtcd)),
 			cluster: inProd,
 		},
 		{
 			name:    "one job with and without the label",
-			input:   merge(c.exporter(exporter), c.own(direct), c.own(`job="etcd"`)),
+			input:   merge(c.exporter(exporter), c.native(direct), c.native(`job="etcd"`)),
 			cluster: inProd,
 		},
 		{
 			name:    "etcd_server_id is dropped",
-			input:   merge(c.exporter(exporter), withoutIDs.own(kubeEtcd)),
+			input:   merge(c.exporter(exporter), withoutIDs.native(kubeEtcd)),
 			cluster: inProd,
 		},
 	} {
@@ -76,7 +76,7 @@ func TestOneAlert(t *testing.T) {
 // TestSources checks that no source hides a fault in another cluster or causes a false alert.
 func TestSources(t *testing.T) {
 	healthy := cluster{id: "a"}
-	monitored := merge(healthy.exporter(exporter), healthy.own(forwarded))
+	monitored := merge(healthy.exporter(exporter), healthy.native(forwarded))
 	neverUp := series{
 		`up{instance="10.0.0.1:2381",` + kubeEtcd + "}": "0x99",
 		`up{instance="10.0.0.2:2381",` + kubeEtcd + "}": "0x99",
@@ -90,7 +90,7 @@ func TestSources(t *testing.T) {
 	}{
 		{
 			name:    "only etcd's metrics and the API server's",
-			input:   merge(cluster{id: "a", full: true}.own(kubeEtcd), cluster{full: true, flood: true}.apiserver(apiserver)),
+			input:   merge(cluster{id: "a", full: true}.native(kubeEtcd), cluster{full: true, flood: true}.apiserver(apiserver)),
 			minutes: 20,
 			want: []string{
 				`EtcdQuotaLow{etcd_job="kube-system/kube-etcd",member="10.0.0.3:2381"}`,
@@ -106,10 +106,10 @@ func TestSources(t *testing.T) {
 		{
 			name: "k3s serves etcd's metrics on the API server port, alone and next to other jobs",
 			input: merge(
-				cluster{id: "b", down: 1}.own(`job="apiserver",cluster="k3s"`),
-				cluster{id: "a", down: 1}.own(`job="apiserver"`+inProd),
-				cluster{id: "a", down: 1}.own(kubeEtcd+inProd),
-				cluster{id: "a", down: 1}.own(direct),
+				cluster{id: "b", down: 1}.native(`job="apiserver",cluster="k3s"`),
+				cluster{id: "a", down: 1}.native(`job="apiserver"`+inProd),
+				cluster{id: "a", down: 1}.native(kubeEtcd+inProd),
+				cluster{id: "a", down: 1}.native(direct),
 			),
 			minutes: 8,
 			want: []string{
@@ -119,14 +119,14 @@ func TestSources(t *testing.T) {
 		},
 		{
 			name: "the quota is disabled",
-			input: merge(healthy.own(direct), series{
+			input: merge(healthy.native(direct), series{
 				"etcd_server_quota_backend_bytes{" + direct + `,instance="10.0.0.1:2381"}`: "-1x99",
 			}),
 			minutes: 18,
 		},
 		{
 			name: "a lost quorum explains the API server's slow and failed requests",
-			input: merge(cluster{id: "a", down: 2}.exporter(exporter), cluster{id: "a", down: 2}.own(forwarded), series{
+			input: merge(cluster{id: "a", down: 2}.exporter(exporter), cluster{id: "a", down: 2}.native(forwarded), series{
 				"etcd_request_duration_seconds_sum{" + apiserver + "}":   "0x2 0+500x99",
 				"etcd_request_duration_seconds_count{" + apiserver + "}": "0+100x99",
 				"etcd_request_errors_total{" + apiserver + "}":           "0x2 0+100x99",
@@ -179,7 +179,7 @@ func TestSources(t *testing.T) {
 		},
 		{
 			name: "the exporter is lost together with the quorum",
-			input: merge(vanishing(healthy.exporter(exporter), 3), cluster{id: "a", down: 3}.own(forwarded), series{
+			input: merge(vanishing(healthy.exporter(exporter), 3), cluster{id: "a", down: 3}.native(forwarded), series{
 				"etcd_request_errors_total{" + apiserver + "}": "0x1 0+100x99",
 				"etcd_requests_total{" + apiserver + "}":       "0+100x99",
 			}),
@@ -188,18 +188,18 @@ func TestSources(t *testing.T) {
 		},
 		{
 			name:    "an etcd with any job name is down before Prometheus starts",
-			input:   merge(healthy.own(direct), series{`up{job="etcd3-prod",instance="a"}`: "0x99"}),
+			input:   merge(healthy.native(direct), series{`up{job="etcd3-prod",instance="a"}`: "0x99"}),
 			minutes: 3,
 			want:    []string{`EtcdQuorumLost{etcd_job="etcd3-prod"}`},
 		},
 		{
 			name: "k3s with the job names of Grafana Alloy and of the Prometheus chart",
 			input: merge(
-				cluster{id: "a", down: 1}.own(`job="integrations/kubernetes/kube-apiserver",cluster="alloy"`),
-				cluster{id: "a", down: 1}.own(`job="integrations/kubernetes/kubelet",cluster="alloy"`),
-				cluster{id: "b", down: 1}.own(`job="kubernetes-apiservers"`),
-				cluster{id: "b", down: 1}.own(`job="kubernetes-nodes"`),
-				cluster{id: "b", down: 1}.own(`job="etcd"`),
+				cluster{id: "a", down: 1}.native(`job="integrations/kubernetes/kube-apiserver",cluster="alloy"`),
+				cluster{id: "a", down: 1}.native(`job="integrations/kubernetes/kubelet",cluster="alloy"`),
+				cluster{id: "b", down: 1}.native(`job="kubernetes-apiservers"`),
+				cluster{id: "b", down: 1}.native(`job="kubernetes-nodes"`),
+				cluster{id: "b", down: 1}.native(`job="etcd"`),
 			),
 			minutes: 8,
 			want: []string{
@@ -214,7 +214,7 @@ func TestSources(t *testing.T) {
 		},
 		{
 			name:    "a job that has never worked, next to another cluster",
-			input:   merge(healthy.own(kubeEtcd+inProd), series{`up{cluster="test",instance="a",` + kubeEtcd + "}": "0x99"}),
+			input:   merge(healthy.native(kubeEtcd+inProd), series{`up{cluster="test",instance="a",` + kubeEtcd + "}": "0x99"}),
 			minutes: 3,
 			want:    []string{`EtcdQuorumLost{cluster="test",etcd_job="kube-system/kube-etcd"}`},
 		},
@@ -236,7 +236,7 @@ func TestSources(t *testing.T) {
 		},
 		{
 			name:    "a member is down for five minutes, in other clusters with the same label and with none",
-			input:   merge(monitored, cluster{id: "b", down: 1}.own(annotated), cluster{id: "c", down: 1}.own(annotated+inProd)),
+			input:   merge(monitored, cluster{id: "b", down: 1}.native(annotated), cluster{id: "c", down: 1}.native(annotated+inProd)),
 			minutes: 8,
 			want: []string{
 				`EtcdMemberDown{etcd_job="apisix/kubernetes-pods",member="10.0.0.1:2381"}`,
@@ -246,16 +246,16 @@ func TestSources(t *testing.T) {
 		{
 			name: "one job name in three namespaces",
 			input: merge(
-				healthy.own(`job="etcd",namespace="a"`),
-				cluster{id: "b", down: 2}.own(`job="etcd",namespace="b"`),
-				cluster{id: "c", down: 3}.own(`job="etcd",namespace="c"`),
+				healthy.native(`job="etcd",namespace="a"`),
+				cluster{id: "b", down: 2}.native(`job="etcd",namespace="b"`),
+				cluster{id: "c", down: 3}.native(`job="etcd",namespace="c"`),
 			),
 			minutes: 7,
 			want:    []string{`EtcdQuorumLost{etcd_job="b/etcd"}`, `EtcdQuorumLost{etcd_job="c/etcd"}`},
 		},
 		{
 			name: "Prometheus reaches only one member, which is connected to the others",
-			input: merge(cluster{id: "a", down: 2}.own(direct), series{
+			input: merge(cluster{id: "a", down: 2}.native(direct), series{
 				"etcd_server_has_leader{" + direct + `,instance="10.0.0.3:2381"}`:                           "1x99",
 				"etcd_network_active_peers{" + direct + `,instance="10.0.0.3:2381",Local="a3",Remote="a1"}`: "1x99",
 			}),
@@ -263,13 +263,13 @@ func TestSources(t *testing.T) {
 		},
 		{
 			name:    "the exporter dies, and with it the scrapes that it forwards",
-			input:   merge(vanishing(healthy.exporter(exporter), 3), cluster{id: "a", down: 3}.own(forwarded), neverUp),
+			input:   merge(vanishing(healthy.exporter(exporter), 3), cluster{id: "a", down: 3}.native(forwarded), neverUp),
 			minutes: 75,
 			want:    []string{`EtcdExporterDown{cluster="prod"}`},
 		},
 		{
 			name:    "the exporter dies with a member, and etcd is scraped directly",
-			input:   merge(vanishing(healthy.exporter(exporter), 3), cluster{id: "a", down: 1}.own(kubeEtcd)),
+			input:   merge(vanishing(healthy.exporter(exporter), 3), cluster{id: "a", down: 1}.native(kubeEtcd)),
 			minutes: 8,
 			want:    []string{`EtcdMemberDown{cluster="prod",member="m1"}`},
 		},
@@ -286,7 +286,7 @@ func TestSources(t *testing.T) {
 		},
 		{
 			name: "an exporter without a member list, next to another etcd",
-			input: merge(cluster{id: "b", down: 1}.own(annotated), series{
+			input: merge(cluster{id: "b", down: 1}.native(annotated), series{
 				`etcdops_endpoint_up{url="a",` + exporter + "}": "1x99",
 			}),
 			minutes: 8,
@@ -295,13 +295,13 @@ func TestSources(t *testing.T) {
 		{name: "a job that has never worked, next to an exporter", input: merge(monitored, neverUp), minutes: 20},
 		{
 			name:    "an exporter that has never worked",
-			input:   merge(healthy.own(direct), series{"up{" + atMetrics + "}": "0x99"}),
+			input:   merge(healthy.native(direct), series{"up{" + atMetrics + "}": "0x99"}),
 			minutes: 8,
 			want:    []string{`EtcdExporterDown{}`},
 		},
 		{
 			name: "programs that are not members",
-			input: merge(healthy.own(direct), series{
+			input: merge(healthy.native(direct), series{
 				`up{job="etcdkeeper",instance="a"}`:                              "0x99",
 				`up{job="blackbox-etcd",instance="a"}`:                           "0x99",
 				`up{job="etcd-backup",instance="a"}`:                             "0x99",
@@ -315,9 +315,9 @@ func TestSources(t *testing.T) {
 		{
 			name: "targets disappear for a cluster, an API server, and a job that the exporter replaces",
 			input: merge(
-				vanishing(cluster{id: "b"}.own(annotated), 3),
+				vanishing(cluster{id: "b"}.native(annotated), 3),
 				vanishing(healthy.apiserver(apiserver+`,cluster="eks"`), 3),
-				vanishing(healthy.own(`job="old",cluster="old"`), 3),
+				vanishing(healthy.native(`job="old",cluster="old"`), 3),
 				monitored,
 			),
 			minutes: 25,
@@ -328,7 +328,7 @@ func TestSources(t *testing.T) {
 		},
 		{
 			name: "a member is replaced at the same address",
-			input: merge(healthy.own(direct), series{
+			input: merge(healthy.native(direct), series{
 				"etcd_server_id{" + direct + `,instance="10.0.0.1:2381",server_id="a1"}`:                    "1x2 stale",
 				"etcd_server_id{" + direct + `,instance="10.0.0.1:2381",server_id="a4"}`:                    "_x3 1x99",
 				"etcd_network_active_peers{" + direct + `,instance="10.0.0.3:2381",Local="a3",Remote="a1"}`: "1x2 0x99",
