@@ -45,8 +45,8 @@ func (f *flags) checkConfig(ctx context.Context, stdout, stderr io.Writer) int {
 
 // serve runs the serve command.
 func (f *flags) serve(ctx context.Context, stderr io.Writer) int {
-	// With many clusters, a scrape briefly raises memory usage by about 50%. With the default GOGC,
-	// the heap could then grow to twice that peak.
+	// Collect garbage more often than by default. With many clusters, a scrape briefly raises memory
+	// usage by about 50%, and the default GOGC would let the heap grow to twice that peak.
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(50)
 	}
@@ -57,7 +57,7 @@ func (f *flags) serve(ctx context.Context, stderr io.Writer) int {
 	switch {
 	case err == nil:
 		return app.ExitDone
-	case app.IsUsage(err):
+	case app.IsUsageError(err):
 		fmt.Fprintf(stderr, "etcd_remediator: %v\n", err)
 		return app.ExitUsage
 	default:
@@ -75,14 +75,14 @@ func (f *flags) setPaused(ctx context.Context, stdout, stderr io.Writer) int {
 	}
 
 	fmt.Fprintf(stderr, "etcd_remediator: %v\n", err)
-	if app.IsUsage(err) {
+	if app.IsUsageError(err) {
 		return app.ExitUsage
 	}
 	return app.ExitFailed
 }
 
-// manual runs the plan, run and approve commands.
-func (f *flags) manual(ctx context.Context, stdin *os.File, stdout, stderr io.Writer) int {
+// runManual runs the plan, run and approve commands.
+func (f *flags) runManual(ctx context.Context, stdin *os.File, stdout, stderr io.Writer) int {
 	c := f.request
 	c.ConfigFile = f.options.ConfigFile
 	c.Plan = f.command == planCommand

@@ -61,9 +61,9 @@ type flags struct {
 	logLevel  string
 	logFormat string
 
-	printedInfo   bool   // the help or the version was printed
-	configFileSet bool   // --config.file was given, possibly with an empty value
-	clusterFlag   string // name of a flag that was given and conflicts with --config.file
+	printedInfo     bool   // --help or --version has been handled
+	configFileSet   bool   // --config.file was given, possibly with an empty value
+	lastClusterFlag string // the last --etcd.* or --backup.* flag that was given
 }
 
 func newFlags(stdout, stderr io.Writer) *flags {
@@ -82,11 +82,11 @@ func newFlags(stdout, stderr io.Writer) *flags {
 		f.app.UsageWriter(io.Discard)
 	})
 
-	f.globalFlags()
-	f.serveFlags()
-	f.manualFlags(f.app.Command(planCommand,
-		"Show the most that an action would do and the result of each guard, without changing anything."))
-	f.manualFlags(f.app.Command(runCommand,
+	f.addGlobalFlags()
+	f.addServeFlags()
+	f.addManualFlags(f.app.Command(planCommand,
+		"Show the plan for an action and the result of each guard, without changing anything."))
+	f.addManualFlags(f.app.Command(runCommand,
 		"Show the plan for an action, ask for confirmation, and run it."))
 
 	approve := f.app.Command(approveCommand,
@@ -105,7 +105,7 @@ func newFlags(stdout, stderr io.Writer) *flags {
 	return f
 }
 
-func (f *flags) globalFlags() {
+func (f *flags) addGlobalFlags() {
 	f.app.Flag("config.file",
 		"Path to the YAML configuration file. Without it, plan and run find etcd through the --etcd.* flags, "+
 			"the ETCDCTL_* environment variables, or the files of a kubeadm, k3s or RKE2 node.").
@@ -118,7 +118,7 @@ func (f *flags) globalFlags() {
 		Default("logfmt").SetValue(cli.Enum("--log.format", &f.logFormat, "logfmt", "json"))
 }
 
-func (f *flags) serveFlags() {
+func (f *flags) addServeFlags() {
 	c := f.app.Command(serveCommand, "Receive alerts from Alertmanager and run the policies that match them.")
 	c.Flag("mode",
 		"Most permissive mode that any policy may use: plan (dry runs only), "+
@@ -130,15 +130,15 @@ func (f *flags) serveFlags() {
 	f.options.Web = kingpinflag.AddFlags(c, "127.0.0.1:10380")
 }
 
-// manualFlags declares the argument and the flags of the plan or run command.
-func (f *flags) manualFlags(c *kingpin.CmdClause) {
+// addManualFlags declares the argument and the flags of the plan or run command.
+func (f *flags) addManualFlags(c *kingpin.CmdClause) {
 	c.Arg("ACTION", "One of defrag, compact, prune_events, disarm, snapshot or recover_space.").
 		Required().SetValue(cli.Enum("ACTION", &f.request.Action, config.Actions...))
 	c.Flag("cluster", "Name of the cluster. Required if more than one is configured.").
 		PlaceHolder("NAME").StringVar(&f.request.Cluster)
 	c.Flag("policy",
-		"Name of the policy whose settings to use. Flags such as --keep and --max-keys override it, "+
-			"and their defaults apply only where the policy has no value. "+
+		"Name of the policy whose settings to use. Flags such as --keep and --max-keys override these settings. "+
+			"A flag's default applies only if the policy does not set a value. "+
 			"(default: the first policy for this action and cluster, if any)").
 		PlaceHolder("NAME").StringVar(&f.request.Policy)
 	c.Flag("output", "Output format: text or json.").
@@ -150,21 +150,22 @@ func (f *flags) manualFlags(c *kingpin.CmdClause) {
 	if c.FullCommand() == runCommand {
 		defaultWait = "15m"
 		c.Flag("yes",
-			"Do not ask for confirmation. This does not accept risks such as unknown free disk space. (default: off)").
+			"Do not ask for confirmation. "+
+				"Risks such as unknown free disk space must still be accepted separately. (default: off)").
 			BoolVar(&f.yes)
 	}
-	c.Flag("wait", "Maximum time to wait for guards that only refuse temporarily, such as the stable guard.").
+	c.Flag("wait", "Maximum time to wait for temporary refusals to clear, for example for the cluster to become stable.").
 		Default(defaultWait).SetValue(cli.Duration("--wait", &f.wait))
 
-	policyFlags(c, f.request.Overrides)
-	f.clusterFlags(c)
+	addPolicyFlags(c, f.request.Overrides)
+	f.addClusterFlags(c)
 }
 
-// clusterFlags declares the flags that describe a cluster when there is no configuration file.
-func (f *flags) clusterFlags(c *kingpin.CmdClause) {
+// addClusterFlags declares the flags that describe a cluster when there is no configuration file.
+func (f *flags) addClusterFlags(c *kingpin.CmdClause) {
 	flag := func(name, help string) *kingpin.FlagClause {
 		return c.Flag(name, help).Action(func(*kingpin.ParseContext) error {
-			f.clusterFlag = name
+			f.lastClusterFlag = name
 			return nil
 		})
 	}
@@ -185,7 +186,7 @@ func (f *flags) setBackupPath(path string) error {
 	return nil
 }
 
-// parse parses and validates the command line. Its errors fit on one line.
+// parse parses and validates the command line. Errors are always a single line.
 func (f *flags) parse(args []string) error {
 	var err error
 	f.command, err = f.app.Parse(args)
@@ -213,8 +214,8 @@ func (f *flags) parse(args []string) error {
 		return errors.New("--config.file is required")
 	case !hasFile && f.configFileSet: // an unset shell variable must not select another cluster
 		return errors.New("--config.file is empty")
-	case hasFile && f.clusterFlag != "":
-		return fmt.Errorf("--config.file cannot be used with --%s: set it in the file", f.clusterFlag)
+	case hasFile && f.lastClusterFlag != "":
+		return fmt.Errorf("--config.file cannot be used with --%s: move that setting to the configuration file", f.lastClusterFlag)
 	case !hasFile && needsStore:
 		dir, err := os.Getwd()
 		if err != nil {

@@ -32,7 +32,7 @@ func run(args []string, stdin *os.File, stdout, stderr io.Writer) int {
 		return app.ExitDone
 	}
 
-	ctx, cancel := untilSignal(flags.options.Logger)
+	ctx, cancel := signalContext(flags.options.Logger)
 	defer cancel()
 
 	switch flags.command {
@@ -43,13 +43,13 @@ func run(args []string, stdin *os.File, stdout, stderr io.Writer) int {
 	case pauseCommand, resumeCommand:
 		return flags.setPaused(ctx, stdout, stderr)
 	default:
-		return flags.manual(ctx, stdin, stdout, stderr)
+		return flags.runManual(ctx, stdin, stdout, stderr)
 	}
 }
 
-// untilSignal returns a context that is canceled by the first SIGTERM or interrupt, which stops runs
+// signalContext returns a context that is canceled by the first SIGTERM or interrupt, which stops runs
 // after their current step. A second signal exits the process immediately.
-func untilSignal(logger *slog.Logger) (context.Context, context.CancelFunc) {
+func signalContext(logger *slog.Logger) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(context.Background())
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)

@@ -13,9 +13,9 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-// policyFlags declares the flags that override the policy for one run. The defaults in the help
+// addPolicyFlags declares the flags that override the policy for one run. The defaults in the help
 // texts apply when the policy does not set a value either.
-func policyFlags(c *kingpin.CmdClause, o *config.Overrides) {
+func addPolicyFlags(c *kingpin.CmdClause, o *config.Overrides) {
 	duration := optional(c, "DURATION", config.ParseDuration)
 	maxAge := optional(c, "DURATION", parseMaxAge)
 	count := optional(c, "N", parseCount)
@@ -36,8 +36,8 @@ func policyFlags(c *kingpin.CmdClause, o *config.Overrides) {
 	count(&o.KeysPerSecond, "keys-per-second",
 		"Maximum number of events to delete per second. (default: 4000, or unlimited under NOSPACE)")
 	maxAge(&o.RequireSnapshot, "require-snapshot",
-		"Take a snapshot before deleting events, unless there is a verified one newer than this. "+
-			"Use off to disable. (default: off)")
+		"Take a snapshot before deleting events, unless a verified snapshot is newer than this. "+
+			`Use "off" to disable. (default: off)`)
 
 	// Compaction and recovery.
 	duration(&o.Keep, "keep",
@@ -71,7 +71,7 @@ func policyFlags(c *kingpin.CmdClause, o *config.Overrides) {
 		"Allow maintenance on a cluster with fewer than three voting members, "+
 			"which makes it temporarily unavailable. (default: off)")
 	toggle(&o.AcceptUnknownDisk, "accept-unknown-disk",
-		"Defragment members even if their free disk space is unknown. (default: ask)")
+		"Defragment members even if their free disk space is unknown. (default: ask for confirmation)")
 	toggle(&o.AcceptOpaqueValues, "accept-opaque-values",
 		"Also delete events that are encrypted at rest. (default: off)")
 	c.Flag("accept-known-issue", "Accept the risk of the etcd issue with this number, such as 17780. Can be repeated.").
@@ -80,10 +80,10 @@ func policyFlags(c *kingpin.CmdClause, o *config.Overrides) {
 		BoolVar(&o.IgnoreQueries)
 }
 
-// declareFunc declares a flag. The value behind into stays nil unless the flag is given.
+// declareFunc declares a flag. *into stays nil unless the flag is given.
 type declareFunc[T any] func(into **T, name, help string)
 
-// optional returns a declareFunc for flags of c whose values are read by parse.
+// optional returns a declareFunc for flags whose values are parsed by parse.
 func optional[T any](c *kingpin.CmdClause, placeholder string, parse func(string) (T, error)) declareFunc[T] {
 	return func(into **T, name, help string) {
 		c.Flag(name, help).PlaceHolder(placeholder).SetValue(cli.Value(func(text string) error {
@@ -98,7 +98,7 @@ func optional[T any](c *kingpin.CmdClause, placeholder string, parse func(string
 	}
 }
 
-// optionalBool returns a declareFunc for boolean flags of c.
+// optionalBool returns a declareFunc for boolean flags.
 func optionalBool(c *kingpin.CmdClause) declareFunc[bool] {
 	return func(into **bool, name, help string) {
 		value := new(bool)
@@ -109,7 +109,7 @@ func optionalBool(c *kingpin.CmdClause) declareFunc[bool] {
 	}
 }
 
-// parseMaxAge parses a duration, or "off" as zero.
+// parseMaxAge parses a duration. The word "off" is treated as zero.
 func parseMaxAge(text string) (time.Duration, error) {
 	if text == "off" {
 		return 0, nil

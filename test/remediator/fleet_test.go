@@ -115,7 +115,7 @@ func TestBrokenClusters(t *testing.T) {
 	for name, reason := range reasons {
 		s.awaitMetric(configValidSeries(name), 0)
 		_, page := s.request("GET", "/?cluster="+name, "")
-		expectContains(t, page, "is not remediated", reason)
+		expectContains(t, page, "is not being remediated", reason)
 	}
 
 	page := s.awaitPage("OK: <b>2</b>")

@@ -3,7 +3,6 @@
 package app
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -26,7 +25,7 @@ import (
 
 const (
 	maxBodyBytes = 1 << 20
-	defaultLimit = 100              // number of runs that GET /api/v1/runs returns
+	defaultLimit = 100              // default number of runs that GET /api/v1/runs returns
 	writeTimeout = 30 * time.Second // disconnects clients that do not read the response
 )
 
@@ -129,6 +128,8 @@ func (e *engine) startRun(r *http.Request, local bool) (*remediate.Run, error) {
 	}
 
 	e.refresh() // the caller may have just edited the cluster's file
+
+	// A cluster with an invalid configuration is still usable if it has earlier, valid settings.
 	if err := configError(e.config.Load(), request.Cluster); err != nil && e.findCluster(request.Cluster) == nil {
 		return nil, dispatch.UsageError(err.Error())
 	}
@@ -148,7 +149,7 @@ func (e *engine) stopRun(r *http.Request) (any, error) {
 }
 
 func (e *engine) pause(r *http.Request) (any, error) {
-	return "paused: no run starts until POST /-/resume", e.state.Pause(e.caller(r))
+	return "paused: no runs will start until POST /-/resume is called", e.state.Pause(e.caller(r))
 }
 
 func (e *engine) resume(r *http.Request) (any, error) {
@@ -276,8 +277,13 @@ func (e *engine) receiveAlerts(w http.ResponseWriter, r *http.Request) {
 				maxBodyBytes))
 		return
 	}
-	message, parseErr := webhook.Parse(body)
-	if err := cmp.Or(err, parseErr); err != nil {
+	if err != nil {
+		e.reject(w, r, http.StatusBadRequest, err.Error())
+		return
+	}
+
+	message, err := webhook.Parse(body)
+	if err != nil {
 		e.reject(w, r, http.StatusBadRequest, err.Error())
 		return
 	}
@@ -300,15 +306,15 @@ func (e *engine) receiveAlerts(w http.ResponseWriter, r *http.Request) {
 		e.requestLog.next().Warn("Alertmanager truncated the notification: raise max_alerts, or group by cluster",
 			"truncated", message.TruncatedAlerts)
 	}
-	e.metrics.notified(message, counts)
+	e.metrics.recordNotification(message, counts)
 	fmt.Fprintf(w, "accepted %d alerts\n", len(message.Alerts))
 }
 
-// matchAlerts matches the alerts of a notification against the policies. It also counts the alerts by
-// the values of the status and matched labels of the webhook_alerts_total metric.
-func (e *engine) matchAlerts(message webhook.Message) (all []state.Alert, counts map[[2]string]int) {
+// matchAlerts matches the alerts in a notification against the policies. It also counts the alerts for
+// the webhook_alerts_total metric.
+func (e *engine) matchAlerts(message webhook.Message) (all []state.Alert, counts map[alertLabels]int) {
 	router := e.router.Load()
-	counts = map[[2]string]int{}
+	counts = map[alertLabels]int{}
 
 	for _, alert := range message.Alerts {
 		matched, problem := router.Match(alert)
@@ -318,7 +324,7 @@ func (e *engine) matchAlerts(message webhook.Message) (all []state.Alert, counts
 		if problem != "" {
 			result = webhook.UnknownCluster
 		}
-		labels := [2]string{alert.Status, result}
+		labels := alertLabels{status: alert.Status, matched: result}
 		counts[labels]++
 
 		// Log only the first ignored alert, since the others usually have the same problem.

@@ -51,10 +51,12 @@ func TestCallers(t *testing.T) {
 	}
 
 	basic := write("basic.yml", "basic_auth_users: {ann: $2y$10$abcdefghijklmnopqrstuv}\n")
-	withTLS := "tls_server_config: {cert: x, key: y, client_ca: z, client_auth_type: %s}\n"
-	required := write("required.yml", strings.ReplaceAll(withTLS, "%s", "RequireAndVerifyClientCert"))
+	withClientAuth := func(authType string) string {
+		return "tls_server_config: {cert: x, key: y, client_ca: z, client_auth_type: " + authType + "}\n"
+	}
+	required := write("required.yml", withClientAuth("RequireAndVerifyClientCert"))
 	anyCA := write("any.yml", "tls_server_config: {cert: x, key: y, client_auth_type: RequireAndVerifyClientCert}")
-	optional := write("optional.yml", strings.ReplaceAll(withTLS, "%s", "VerifyClientCertIfGiven"))
+	optional := write("optional.yml", withClientAuth("VerifyClientCertIfGiven"))
 
 	tests := []struct {
 		name        string
@@ -71,8 +73,8 @@ func TestCallers(t *testing.T) {
 		{name: "basic auth and admin token", file: basic, adminToken: "admin", wantErr: "use either"},
 		{name: "admin token only", adminToken: "admin"},
 		{name: "required certificates", file: required, want: true},
-		{name: "any CA", file: anyCA, wantErr: "needs client_ca_file"},
-		{name: "any CA and bearer token", file: anyCA, bearerToken: "bearer", wantErr: "needs client_ca_file"},
+		{name: "any CA", file: anyCA, wantErr: "requires client_ca_file"},
+		{name: "any CA and bearer token", file: anyCA, bearerToken: "bearer", wantErr: "requires client_ca_file"},
 		{name: "optional certificates", file: optional},
 		{name: "missing file", file: filepath.Join(dir, "none"), wantErr: "--web.config.file"},
 	}
@@ -201,6 +203,6 @@ func TestProblems(t *testing.T) {
 	}
 
 	if strings.Contains(all, ": old") {
-		t.Errorf("a failure is listed although a later run succeeded:\n%s", all)
+		t.Errorf("a failure is listed even though a later run succeeded:\n%s", all)
 	}
 }

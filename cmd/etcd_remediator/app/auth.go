@@ -67,8 +67,8 @@ func (e *engine) authorize(r *http.Request, admin bool) (status int, reason stri
 		return status, reason
 	}
 
-	// Only browsers send these headers. A web page must not be able to start anything, even if
-	// access is restricted by the network alone.
+	// Only browsers send these headers. Rejecting them prevents cross-site request forgery, even in
+	// setups that have no authentication and rely on network restrictions.
 	fromBrowser := r.Header.Get("Origin") != "" || r.Header.Get("Sec-Fetch-Site") != ""
 	if r.Method == http.MethodPost && fromBrowser {
 		return http.StatusForbidden, "POST requests from web browsers are not allowed"
@@ -86,21 +86,21 @@ func (e *engine) authorize(r *http.Request, admin bool) (status int, reason stri
 func (e *engine) checkToken(r *http.Request, admin bool) (status int, reason string) {
 	cfg := e.config.Load().Remediation
 	token := requestToken(r)
-	isCaller, callerErr := hasToken(cfg.BearerTokenFile, token)
+	matchesBearer, bearerErr := hasToken(cfg.BearerTokenFile, token)
 	matchesAdmin, adminErr := hasToken(cfg.AdminTokenFile, token)
 
-	// A token that is, or might be, in both files does not grant admin rights.
-	isAdmin := matchesAdmin && !isCaller && callerErr == nil
+	// The admin token grants admin rights only if it is known to differ from the regular token.
+	isAdmin := matchesAdmin && !matchesBearer && bearerErr == nil
 	needsAdmin := admin && cfg.AdminTokenFile != ""
-	authenticated := isCaller || cfg.BearerTokenFile == ""
+	authenticated := matchesBearer || cfg.BearerTokenFile == ""
 
-	switch err := errors.Join(callerErr, adminErr); {
+	switch err := errors.Join(bearerErr, adminErr); {
 	case isAdmin, authenticated && !needsAdmin:
 		return 0, ""
 	case err != nil:
 		e.requestLog.next().Error("cannot check bearer tokens", "err", err)
-		return http.StatusServiceUnavailable, "cannot check the bearer token, see the log" // Alertmanager retries
-	case isCaller:
+		return http.StatusServiceUnavailable, "cannot check the bearer token; see the log" // Alertmanager retries
+	case matchesBearer:
 		return http.StatusForbidden, "this request requires the admin token"
 	default:
 		return http.StatusUnauthorized, "invalid or missing bearer token"
@@ -198,10 +198,10 @@ func requiresAuthentication(webConfigFile string, cfg *config.Remediation) (bool
 	var web toolkit.Config
 	if webConfigFile != "" {
 		data, err := os.ReadFile(webConfigFile)
-		if err == nil {
-			err = yaml.Unmarshal(data, &web)
-		}
 		if err != nil {
+			return false, fmt.Errorf("--web.config.file: %w", err)
+		}
+		if err := yaml.Unmarshal(data, &web); err != nil {
 			return false, fmt.Errorf("--web.config.file: %w", err)
 		}
 	}
@@ -209,8 +209,8 @@ func requiresAuthentication(webConfigFile string, cfg *config.Remediation) (bool
 	clientCerts := web.TLSConfig.ClientAuth == "RequireAndVerifyClientCert"
 	hasClientCA := web.TLSConfig.ClientCAs != "" || web.TLSConfig.ClientCAsText != ""
 	if clientCerts && !hasClientCA {
-		return false, errors.New("client_auth_type in --web.config.file needs client_ca_file: " +
-			"without it, a certificate from any CA that this host trusts is accepted")
+		return false, errors.New("client_auth_type in --web.config.file requires client_ca_file, " +
+			"or a certificate from any CA that this host trusts would be accepted")
 	}
 
 	basicAuth := len(web.Users) > 0

@@ -34,16 +34,16 @@ import (
 
 // cluster is a configured etcd cluster, together with the goroutines that watch it.
 type cluster struct {
-	name     string
-	config   config.Cluster
-	base     remediate.RunContext // the fields that all runs on this cluster share
-	etcd     *etcd.Cluster
-	history  *history.History
-	election *mutate.Election                   // nil if this process does not campaign
-	refusals atomic.Pointer[[]dispatch.Refusal] // result of the last preflight; nil before the first
-	recheck  chan struct{}                      // requests an immediate preflight
-	stop     context.CancelFunc                 // nil until watch is called
-	workers  sync.WaitGroup
+	name              string
+	config            config.Cluster
+	base              remediate.RunContext // the fields that all runs on this cluster share
+	etcd              *etcd.Cluster
+	history           *history.History
+	election          *mutate.Election                   // nil if this process does not campaign
+	refusals          atomic.Pointer[[]dispatch.Refusal] // result of the last preflight; nil before the first
+	preflightRequests chan struct{}                      // see requestPreflight
+	stop              context.CancelFunc                 // nil until watch is called
+	workers           sync.WaitGroup
 }
 
 const (
@@ -56,8 +56,8 @@ const (
 	// preflightInterval is the average time between two preflights of a cluster.
 	preflightInterval = time.Minute
 
-	// maxTurn is how long connecting to or checking one cluster may delay the next.
-	maxTurn = 250 * time.Millisecond
+	// maxStaggerDelay is the longest that one cluster's connection or preflight may hold up the next.
+	maxStaggerDelay = 250 * time.Millisecond
 )
 
 // replaceClusters switches to the clusters in cfg and returns those that the caller must close.
@@ -112,10 +112,10 @@ func (e *engine) newCluster(wanted config.Cluster, r *config.Remediation) (*clus
 	}
 
 	c := &cluster{
-		name:    wanted.Name,
-		config:  wanted,
-		etcd:    client,
-		recheck: make(chan struct{}, 1),
+		name:              wanted.Name,
+		config:            wanted,
+		etcd:              client,
+		preflightRequests: make(chan struct{}, 1),
 		base: remediate.RunContext{
 			Name:     wanted.Name,
 			Address:  addressHash(wanted),
@@ -157,7 +157,7 @@ func addressHash(c config.Cluster) string {
 }
 
 // sampleKey is the key of the cluster's revision samples in the state. It includes the address, so that
-// another cluster with the same name cannot inherit them, even if it was configured between restarts.
+// the samples are not reused if the name is later given to a different cluster, even across a restart.
 func (c *cluster) sampleKey() string { return c.name + "@" + c.base.Address }
 
 // watch starts observing a cluster until it is closed. Clusters connect one at a time, which also
@@ -166,7 +166,7 @@ func (e *engine) watch(ctx context.Context, c *cluster) {
 	ctx, c.stop = context.WithCancel(ctx)
 
 	c.workers.Go(func() {
-		e.inTurn(ctx, func() {
+		e.runStaggered(ctx, func() {
 			c.workers.Go(func() { c.history.Run(ctx) })
 			c.awaitObservation(ctx)
 			if e.serving() {
@@ -179,30 +179,30 @@ func (e *engine) watch(ctx context.Context, c *cluster) {
 		}
 
 		for e.serving() && ctx.Err() == nil {
-			delay := preflightInterval*3/4 + rand.N(preflightInterval/2) // jitter keeps the clusters apart
+			delay := preflightInterval*3/4 + rand.N(preflightInterval/2) // jitter spreads out the preflights
 			select {
 			case <-time.After(delay):
 				e.preflight(ctx, c)
-			case <-c.recheck:
-				e.inTurn(ctx, func() { e.preflight(ctx, c) })
+			case <-c.preflightRequests:
+				e.runStaggered(ctx, func() { e.preflight(ctx, c) })
 			case <-ctx.Done():
 			}
 		}
 	})
 }
 
-// inTurn calls f once the previous call has returned or has run for maxTurn. It does nothing if ctx
-// is canceled first.
-func (e *engine) inTurn(ctx context.Context, f func()) {
+// runStaggered calls f once the previous call has returned or has run for maxStaggerDelay. It does
+// nothing if ctx is canceled first.
+func (e *engine) runStaggered(ctx context.Context, f func()) {
 	select {
-	case e.turn <- struct{}{}:
+	case e.staggerSlot <- struct{}{}:
 	case <-ctx.Done():
 		return
 	}
 
-	release := sync.OnceFunc(func() { <-e.turn })
+	release := sync.OnceFunc(func() { <-e.staggerSlot })
 	defer release()
-	timer := time.AfterFunc(maxTurn, release)
+	timer := time.AfterFunc(maxStaggerDelay, release)
 	defer timer.Stop()
 
 	f()
@@ -258,7 +258,8 @@ func (e *engine) canAct(c *cluster) bool {
 	return ledger.Fault == nil && ledger.Paused.IsZero()
 }
 
-// preflight records which guards would keep refusing the cluster's policies, and logs new refusals.
+// preflight checks the cluster's policies for refusals that will not clear on their own. It stores the
+// result and logs the refusals that are new.
 func (e *engine) preflight(ctx context.Context, c *cluster) {
 	refusals := e.dispatcher.Preflight(ctx, c.name)
 	if ctx.Err() != nil {
@@ -278,7 +279,7 @@ func (e *engine) preflight(ctx context.Context, c *cluster) {
 // requestPreflight schedules a preflight without waiting for it.
 func (c *cluster) requestPreflight() {
 	select {
-	case c.recheck <- struct{}{}:
+	case c.preflightRequests <- struct{}{}:
 	default:
 	}
 }
@@ -298,10 +299,10 @@ func (e *engine) currentClusters() []*cluster {
 	return slices.Clone(e.clusters)
 }
 
-// leads reports whether this process is the elected leader, or does not need to be.
-func (c *cluster) leads() bool { return c.election == nil || c.election.Holds() }
+// isLeader reports whether this process is the elected leader. It is always true without an election.
+func (c *cluster) isLeader() bool { return c.election == nil || c.election.Holds() }
 
-// findCluster returns the cluster with the given name, or nil if there is none, as after a reload.
+// findCluster returns the cluster with the given name, or nil if it is unknown or has been removed.
 func (e *engine) findCluster(name string) *cluster {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -320,7 +321,7 @@ func (e *engine) leader(ctx context.Context, run *remediate.RunContext) (name st
 	if c == nil {
 		return "", false, dispatch.ErrRemoved
 	}
-	if c.leads() {
+	if c.isLeader() {
 		return e.replica, true, nil
 	}
 

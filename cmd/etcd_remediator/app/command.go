@@ -37,8 +37,10 @@ const (
 )
 
 const (
-	pollInterval     = 250 * time.Millisecond // between requests for the state of a run
-	progressInterval = 30 * time.Second       // between progress lines when there is no terminal
+	// pollInterval is how often a command requests the state of its run.
+	pollInterval = 250 * time.Millisecond
+	// progressInterval is how often progress is printed if the output is not a terminal.
+	progressInterval = 30 * time.Second
 )
 
 // Command describes a plan, run or approve command.
@@ -94,7 +96,7 @@ func (c Command) Run(ctx context.Context) int {
 
 func errorExitStatus(err error) int {
 	switch {
-	case IsUsage(err):
+	case IsUsageError(err):
 		return ExitUsage
 	case errors.Is(err, state.ErrInUse):
 		return ExitRefused
@@ -113,19 +115,14 @@ func (c Command) run(ctx context.Context) (*remediate.Run, error) {
 		if c.Cluster, err = chooseCluster(cfg, c.Cluster); err != nil {
 			return nil, usageError{err}
 		}
-		for _, cluster := range cfg.Clusters {
-			if cluster.Name == c.Cluster {
-				endpoints := strings.Join(cluster.Endpoints, ", ")
-				fmt.Fprintf(c.Stderr, "Using cluster %s at %s (from %s)\n", cluster.Name, endpoints, source)
-			}
-		}
+		c.printCluster(cfg, source)
 	}
 
-	api, end, err := c.connect(ctx, cfg)
+	api, cleanup, err := c.connect(ctx, cfg)
 	if err != nil {
 		return nil, err
 	}
-	defer end()
+	defer cleanup()
 
 	if c.Confirm != nil {
 		var planned *remediate.Run
@@ -139,12 +136,21 @@ func (c Command) run(ctx context.Context) (*remediate.Run, error) {
 	if c.Approve != "" {
 		path += "/" + c.Approve + "/approve"
 	}
-	run, err := api.do(ctx, http.MethodPost, path, c.Request)
-
+	run, err := api.requestRun(ctx, http.MethodPost, path, c.Request)
 	if err != nil || c.Plan {
 		return run, err
 	}
 	return c.follow(ctx, api, run.ID)
+}
+
+// printCluster shows the operator which cluster the command will act on.
+func (c Command) printCluster(cfg *config.Config, source string) {
+	for _, cluster := range cfg.Clusters {
+		if cluster.Name == c.Cluster {
+			endpoints := strings.Join(cluster.Endpoints, ", ")
+			fmt.Fprintf(c.Stderr, "Using cluster %s at %s (from %s)\n", cluster.Name, endpoints, source)
+		}
+	}
 }
 
 // chooseCluster returns the name of the cluster for plan or run. It ignores configuration errors in
@@ -176,10 +182,13 @@ func (c Command) load() (cfg *config.Config, source string, err error) {
 		return cfg, c.ConfigFile, err
 	}
 
-	if cfg, source, err = config.Find(c.Etcd, os.Getenv); err == nil {
-		cfg.Remediation.StateDir = ""
+	cfg, source, err = config.Find(c.Etcd, os.Getenv)
+	if err != nil {
+		return nil, "", err
 	}
-	return cfg, source, err
+
+	cfg.Remediation.StateDir = "" // without a configuration file, the state is kept in memory
+	return cfg, source, nil
 }
 
 // confirm shows the plan and its risks, and asks for confirmation once. It returns the dry run and the
@@ -190,7 +199,7 @@ func (c Command) confirm(ctx context.Context, api client) (*remediate.Run, dispa
 		dry := request
 		dry.Plan = true
 		dry.WaitSeconds = 0
-		return api.do(ctx, http.MethodPost, "/api/v1/runs", dry)
+		return api.requestRun(ctx, http.MethodPost, "/api/v1/runs", dry)
 	}
 
 	run, err := plan()
@@ -203,7 +212,7 @@ func (c Command) confirm(ctx context.Context, api client) (*remediate.Run, dispa
 		return strings.HasSuffix(v.Reason, guard.UnknownDiskHint)
 	})
 	if unknownDisk && request.Overrides.AcceptUnknownDisk == nil {
-		question += ", although the free disk space is unknown"
+		question += ", even though the free disk space is unknown"
 		request.Overrides.AcceptUnknownDisk = new(true)
 		if run, err = plan(); err != nil {
 			return nil, request, err
@@ -211,18 +220,18 @@ func (c Command) confirm(ctx context.Context, api client) (*remediate.Run, dispa
 	}
 
 	maxWait := time.Duration(c.WaitSeconds) * time.Second
-	blocked := slices.ContainsFunc(run.Guards, func(v remediate.Verdict) bool {
+	cannotWait := slices.ContainsFunc(run.Guards, func(v remediate.Verdict) bool {
 		return v.Lasting() || v.Ends > maxWait
 	})
-	waits := run.Outcome == remediate.Refused && run.Plan != nil && !blocked
-	if run.Outcome != remediate.Planned && !waits {
+	willWait := run.Outcome == remediate.Refused && run.Plan != nil && !cannotWait
+	if run.Outcome != remediate.Planned && !willWait {
 		return run, request, nil
 	}
 
 	printPlan(c.Stderr, run)
 	fmt.Fprintln(c.Stderr)
-	if waits {
-		fmt.Fprintf(c.Stderr, "The run will first wait up to %s for the refusing guards to allow it.\n", maxWait)
+	if willWait {
+		fmt.Fprintf(c.Stderr, "The run will first wait up to %s for the refusals above to clear.\n", maxWait)
 	}
 	isSnapshot := func(p remediate.Phase) bool { return p.Action == remediate.StepSnapshot }
 	if !slices.ContainsFunc(run.Plan.Phases, isSnapshot) {
@@ -238,35 +247,35 @@ func (c Command) confirm(ctx context.Context, api client) (*remediate.Run, dispa
 }
 
 // connect returns a client for the serve process that uses the same state directory. If there is none,
-// it starts an engine in this process. The caller must call end when it is done.
-func (c Command) connect(ctx context.Context, cfg *config.Config) (api client, end func(), err error) {
+// it starts an engine in this process. The caller must call cleanup when it is done.
+func (c Command) connect(ctx context.Context, cfg *config.Config) (api client, cleanup func(), err error) {
 	if c.ConfigFile != "" {
-		if api, end, err := dialServe(ctx, cfg.Remediation.StateDir); err == nil {
-			return api, end, nil
+		if api, cleanup, err := dialServe(ctx, cfg.Remediation.StateDir); err == nil {
+			return api, cleanup, nil
 		}
 	}
 	if c.Approve != "" {
-		err := fmt.Errorf("etcd_remediator serve is not running with %s, and only serve can approve runs",
+		err := fmt.Errorf("cannot approve the run: etcd_remediator serve is not running with the state directory %s",
 			cfg.Remediation.StateDir)
 		return api, nil, usageError{err}
 	}
 
 	single := *cfg
 	single.Clusters = filter(cfg.Clusters, func(cluster config.Cluster) bool { return cluster.Name == c.Cluster })
-	e, end, err := startEngine(ctx, &single, c.Plan, c.Logger)
+	e, cleanup, err := startEngine(ctx, &single, c.Plan, c.Logger)
 	if err != nil {
 		return api, nil, err
 	}
 
-	// A snapshot needs no history and may be urgent.
+	// Do not delay a snapshot, which may be urgent and does not depend on earlier observations.
 	if c.Action != config.ActionSnapshot {
 		e.awaitObservations(ctx)
 	}
-	return client{inProcess{e.handler(true)}}, end, nil
+	return client{handlerTransport{e.handler(true)}}, cleanup, nil
 }
 
 // dialServe returns a client for the serve process that listens on the socket in stateDir.
-func dialServe(ctx context.Context, stateDir string) (api client, end func(), err error) {
+func dialServe(ctx context.Context, stateDir string) (api client, cleanup func(), err error) {
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		dialer := net.Dialer{Timeout: 5 * time.Second}
 		return dialer.DialContext(ctx, "unix", filepath.Join(stateDir, socketName))
@@ -282,13 +291,15 @@ func dialServe(ctx context.Context, stateDir string) (api client, end func(), er
 	return client{transport}, transport.CloseIdleConnections, nil
 }
 
-// startEngine starts an engine without HTTP servers. The caller must call end when it is done.
-func startEngine(ctx context.Context, cfg *config.Config, dryRun bool, log *slog.Logger) (e *engine, end func(), err error) {
+// startEngine starts an engine without HTTP servers. The caller must call cleanup when it is done.
+func startEngine(
+	ctx context.Context, cfg *config.Config, dryRun bool, log *slog.Logger,
+) (e *engine, cleanup func(), err error) {
 	var s *state.State
 	switch {
 	case cfg.Remediation.StateDir == "":
 		s = state.InMemory(log)
-	case dryRun: // must not change anything, not even the owner of a file
+	case dryRun: // a dry run must not create or modify any files
 		s = state.Read(cfg.Remediation.StateDir, log)
 	default:
 		if s, err = state.Open(cfg.Remediation.StateDir, log); err != nil {
@@ -298,32 +309,32 @@ func startEngine(ctx context.Context, cfg *config.Config, dryRun bool, log *slog
 
 	engineCtx, stop := context.WithCancel(context.WithoutCancel(ctx))
 	e, err = newEngine(engineCtx, engineCtx, Options{Mode: config.ModeEnforce, Logger: log}, cfg, s)
-	end = func() {
+	cleanup = func() {
 		e.close(stop)
 		_ = s.Close()
 	}
 	if err != nil {
-		end()
+		cleanup()
 		return nil, nil, err
 	}
-	return e, end, nil
+	return e, cleanup, nil
 }
 
-// Preflight connects to the clusters and returns one line for each guard that would keep refusing a
-// policy. It changes nothing.
+// Preflight connects to the clusters and returns one line for each refusal of a policy that will not
+// clear on its own. It changes nothing.
 func Preflight(ctx context.Context, cfg *config.Config, log *slog.Logger) (problems []string, err error) {
-	e, end, err := startEngine(ctx, cfg, true, log)
+	e, cleanup, err := startEngine(ctx, cfg, true, log)
 	if err != nil {
 		return nil, err
 	}
-	defer end()
+	defer cleanup()
 	e.awaitObservations(ctx)
 
 	refusals := make([][]dispatch.Refusal, len(cfg.Clusters))
 	var checking sync.WaitGroup
 	for i, c := range cfg.Clusters {
 		checking.Go(func() {
-			e.inTurn(ctx, func() { refusals[i] = e.dispatcher.Preflight(ctx, c.Name) })
+			e.runStaggered(ctx, func() { refusals[i] = e.dispatcher.Preflight(ctx, c.Name) })
 		})
 	}
 	checking.Wait()
@@ -343,7 +354,7 @@ func (c Command) follow(ctx context.Context, api client, id string) (*remediate.
 	progress := progressPrinter{out: c.Stderr, terminal: c.Terminal, quiet: c.JSON}
 
 	for {
-		run, err := api.do(requestCtx, http.MethodGet, path, nil)
+		run, err := api.requestRun(requestCtx, http.MethodGet, path, nil)
 		if err != nil {
 			return nil, fmt.Errorf("cannot follow run %s: %w", id, err)
 		}
@@ -356,7 +367,7 @@ func (c Command) follow(ctx context.Context, api client, id string) (*remediate.
 		select {
 		case <-canceled:
 			canceled = nil
-			if _, err := api.do(requestCtx, http.MethodPost, path+"/stop", nil); err != nil {
+			if _, err := api.requestRun(requestCtx, http.MethodPost, path+"/stop", nil); err != nil {
 				c.Logger.Warn("cannot stop the run", "run", id, "err", err)
 			}
 		case <-time.After(pollInterval):
@@ -370,34 +381,34 @@ type progressPrinter struct {
 	terminal bool
 	quiet    bool
 
-	warnings     int // number of warnings printed
-	started      int // number of steps whose start was printed
-	finished     int // number of steps whose result was printed
-	lastProgress time.Time
+	printedWarnings int
+	printedStarts   int // steps whose start has been printed
+	printedResults  int // steps whose result has been printed
+	lastProgress    time.Time
 }
 
 // update prints what has changed in run since the previous call.
 func (p *progressPrinter) update(run *remediate.Run) {
-	for ; p.warnings < len(run.Warnings); p.warnings++ {
-		p.print("warning", run.Warnings[p.warnings])
+	for ; p.printedWarnings < len(run.Warnings); p.printedWarnings++ {
+		p.print("warning", run.Warnings[p.printedWarnings])
 	}
 
-	for _, s := range run.Steps[p.finished:] {
-		if p.started == p.finished {
+	for _, s := range run.Steps[p.printedResults:] {
+		if p.printedStarts == p.printedResults {
 			p.print(s.Action+" "+s.Member, s.Reason)
-			p.started++
+			p.printedStarts++
 		}
 		if s.FinishedAt.IsZero() {
 			break
 		}
 		p.print(s.Action+" "+s.Member, stepResult(s))
-		p.finished++
+		p.printedResults++
 	}
 
 	switch {
 	case run.Outcome != "":
 		fmt.Fprint(p.out, p.eraseLine())
-	case run.Progress == "" || p.quiet:
+	case run.Progress == "" || p.quiet: // nothing to print
 	case p.terminal:
 		fmt.Fprint(p.out, p.eraseLine(), display.Sanitize(run.Progress, 78))
 	case time.Since(p.lastProgress) > progressInterval:
@@ -423,9 +434,8 @@ func (p *progressPrinter) eraseLine() string {
 // client calls the remediator's HTTP API.
 type client struct{ http.RoundTripper }
 
-// do sends a request and decodes the run in the response.
-
-func (c client) do(ctx context.Context, method, path string, body any) (*remediate.Run, error) {
+// requestRun sends a request and decodes the run in the response.
+func (c client) requestRun(ctx context.Context, method, path string, body any) (*remediate.Run, error) {
 	text, err := c.send(ctx, method, path, body)
 	if err != nil {
 		return nil, err
@@ -473,10 +483,10 @@ func (c client) send(ctx context.Context, method, path string, body any) ([]byte
 	return nil, err
 }
 
-// inProcess is an http.RoundTripper that calls a handler directly, without a connection.
-type inProcess struct{ http.Handler }
+// handlerTransport is an http.RoundTripper that calls a handler directly, without a connection.
+type handlerTransport struct{ http.Handler }
 
-func (h inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
+func (h handlerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	w := &recorder{header: http.Header{}, status: http.StatusOK}
 	h.ServeHTTP(w, r)
 	return &http.Response{StatusCode: w.status, Header: w.header, Body: io.NopCloser(&w.body)}, nil

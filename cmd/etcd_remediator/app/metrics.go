@@ -18,8 +18,8 @@ import (
 	"github.com/etcdops/etcdops/remediate/webhook"
 )
 
-// durationBuckets are in seconds. They range from disarming an alarm to pruning events and then
-// waiting for a compaction.
+// durationBuckets are in seconds. They cover everything from disarming an alarm (the fastest run) to
+// pruning events and waiting for a compaction (the slowest).
 var durationBuckets = []float64{1, 3, 10, 30, 60, 120, 300, 600, 1200, 1800, 3600, 7200, 14400}
 
 // metrics holds the remediator's counters, and computes its gauges from the engine's status on each
@@ -81,8 +81,8 @@ func newMetrics(e *engine) *metrics {
 	return m
 }
 
-// expect initializes the series that the policies can produce.
-func (m *metrics) expect(clusters []string, policies []config.Policy, guards []string) {
+// initSeries initializes the series that the policies can produce.
+func (m *metrics) initSeries(clusters []string, policies []config.Policy, guards []string) {
 	for _, cluster := range clusters {
 		m.reclaimedBytes.WithLabelValues(cluster)
 		m.prunedKeys.WithLabelValues(cluster)
@@ -102,16 +102,16 @@ func (m *metrics) expect(clusters []string, policies []config.Policy, guards []s
 	}
 }
 
-// forget deletes the counters of a cluster that has been removed.
-func (m *metrics) forget(cluster string) {
+// deleteSeries deletes the counters of a cluster that has been removed.
+func (m *metrics) deleteSeries(cluster string) {
 	for _, counter := range []*prometheus.CounterVec{m.runs, m.refused, m.reclaimedBytes, m.prunedKeys} {
 		counter.DeletePartialMatch(prometheus.Labels{"cluster": cluster})
 	}
 }
 
-// finished counts a run that has an outcome. A run that is awaiting approval is counted a second
+// recordRun counts a run that has an outcome. A run that is awaiting approval is counted a second
 // time when it reaches its final outcome.
-func (m *metrics) finished(r *remediate.Run) {
+func (m *metrics) recordRun(r *remediate.Run) {
 	if m.engine.findCluster(r.Cluster) == nil { // do not recreate the series of a removed cluster
 		return
 	}
@@ -129,11 +129,16 @@ func (m *metrics) finished(r *remediate.Run) {
 	m.prunedKeys.WithLabelValues(r.Cluster).Add(float64(r.Pruned()))
 }
 
-// notified records a webhook notification. The keys of counts are the values of the status and
-// matched labels.
-func (m *metrics) notified(message webhook.Message, counts map[[2]string]int) {
+// alertLabels holds the label values of one webhook_alerts_total series.
+type alertLabels struct {
+	status  string
+	matched string
+}
+
+// recordNotification updates the alert counters and the heartbeat time for a webhook notification.
+func (m *metrics) recordNotification(message webhook.Message, counts map[alertLabels]int) {
 	for labels, n := range counts {
-		m.webhookAlerts.WithLabelValues(labels[0], labels[1]).Add(float64(n))
+		m.webhookAlerts.WithLabelValues(labels.status, labels.matched).Add(float64(n))
 	}
 	m.truncatedAlerts.WithLabelValues().Add(float64(message.TruncatedAlerts))
 
@@ -167,7 +172,7 @@ func (m *metrics) Collect(ch chan<- prometheus.Metric) {
 		ch <- defs.Mode.Sample(metric.Bool(mode == s.Mode), mode)
 	}
 	for _, c := range s.Clusters {
-		ch <- defs.ClusterConfigValid.Sample(metric.Bool(c.Invalid == nil), c.Name)
+		ch <- defs.ClusterConfigValid.Sample(metric.Bool(c.ConfigErr == nil), c.Name)
 	}
 
 	collectPolicies(ch, s)
@@ -192,7 +197,7 @@ func collectPolicies(ch chan<- prometheus.Metric, s status) {
 		}
 	}
 
-	guards := refusalNames()
+	guards := guardLabelValues()
 	for _, p := range s.Policies {
 		lasting := refusals[series{cluster: p.Cluster, policy: p.Name}]
 		ch <- defs.LastingRefusals.Sample(float64(lasting), p.Cluster, p.Name)

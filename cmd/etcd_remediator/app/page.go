@@ -6,7 +6,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	_ "embed" // the template
+	_ "embed" // for the template
 	"fmt"
 	"html/template"
 	"net/http"
@@ -27,8 +27,10 @@ import (
 )
 
 const (
-	maxShownRuns  = 50               // the API returns the older runs
-	lateHeartbeat = 30 * time.Minute // age at which the last heartbeat counts as a problem
+	// maxShownRuns is the number of runs on the status page. Older runs are available through the API.
+	maxShownRuns = 50
+	// maxHeartbeatAge is how old the last heartbeat may be before it is reported as a problem.
+	maxHeartbeatAge = 30 * time.Minute
 )
 
 // status is a point-in-time view of the remediator, for the status page and the metrics.
@@ -47,11 +49,11 @@ type status struct {
 
 // clusterStatus is the status of one configured cluster.
 type clusterStatus struct {
-	Name     string
-	Invalid  error // the error in its configuration, if any
-	InUse    bool  // true if it is being watched, possibly with its last valid settings
-	Seen     *etcd.Observation
-	Refusals *[]dispatch.Refusal // nil before the first preflight
+	Name      string
+	ConfigErr error // nil if the configuration is valid
+	InUse     bool  // true if it is being watched, possibly with its last valid settings
+	Seen      *etcd.Observation
+	Refusals  *[]dispatch.Refusal // nil before the first preflight
 }
 
 // policyStatus is the status of a policy on one of its clusters.
@@ -95,19 +97,19 @@ func (e *engine) addClusters(s *status) {
 	inUse := map[string]bool{}
 	for _, c := range e.currentClusters() {
 		inUse[c.name] = true
-		s.Leader = s.Leader || c.leads()
+		s.Leader = s.Leader || c.isLeader()
 		s.Clusters = append(s.Clusters, clusterStatus{
-			Name:     c.name,
-			Invalid:  configError(cfg, c.name),
-			InUse:    true,
-			Seen:     c.history.Latest(),
-			Refusals: c.refusals.Load(),
+			Name:      c.name,
+			ConfigErr: configError(cfg, c.name),
+			InUse:     true,
+			Seen:      c.history.Latest(),
+			Refusals:  c.refusals.Load(),
 		})
 	}
 
 	for _, f := range cfg.Failed {
 		if !inUse[f.Name] {
-			s.Clusters = append(s.Clusters, clusterStatus{Name: f.Name, Invalid: f.Err, Seen: &etcd.Observation{}})
+			s.Clusters = append(s.Clusters, clusterStatus{Name: f.Name, ConfigErr: f.Err, Seen: &etcd.Observation{}})
 		}
 	}
 }
@@ -157,8 +159,8 @@ func (e *engine) addAlertsAndPolicies(s *status) {
 	}
 }
 
-// only returns the part of the status that concerns one cluster.
-func (s status) only(c clusterStatus) status {
+// forCluster returns the part of the status that concerns one cluster.
+func (s status) forCluster(c clusterStatus) status {
 	s.Clusters = []clusterStatus{c}
 	s.Policies = filter(s.Policies, func(p policyStatus) bool { return p.Cluster == c.Name })
 	s.Alerts = filter(s.Alerts, func(alert alertStatus) bool { return alert.Cluster == c.Name })
@@ -181,16 +183,16 @@ func (c clusterStatus) problems() (all []string) {
 	switch {
 	case !c.InUse:
 		return []string{
-			"Cluster " + c.Name + " is not remediated, because its configuration is invalid: " + c.Invalid.Error(),
+			"Cluster " + c.Name + " is not being remediated because its configuration is invalid: " + c.ConfigErr.Error(),
 		}
-	case c.Invalid != nil:
+	case c.ConfigErr != nil:
 		all = append(all,
-			"Cluster "+c.Name+" uses its last valid settings, because its configuration is invalid: "+c.Invalid.Error())
+			"Cluster "+c.Name+" is using its last valid settings because its configuration is invalid: "+c.ConfigErr.Error())
 	}
 
 	for _, alarm := range []string{etcd.AlarmNoSpace, etcd.AlarmCorrupt} {
 		if c.Seen.HasAlarm(alarm) {
-			all = append(all, "Cluster "+c.Name+" has the "+alarm+" alarm")
+			all = append(all, "Cluster "+c.Name+" has an active "+alarm+" alarm")
 		}
 	}
 
@@ -229,17 +231,17 @@ func (c clusterStatus) hasLostQuorum() bool {
 }
 
 // Problems describes everything that needs the attention of an operator.
-func (s status) Problems() []string { return slices.Concat(s.OwnProblems(), s.clusterProblems()) }
+func (s status) Problems() []string { return slices.Concat(s.ProcessProblems(), s.clusterProblems()) }
 
-// OwnProblems describes the problems of this process, which affect all clusters.
-func (s status) OwnProblems() (all []string) {
+// ProcessProblems describes the problems of this process, which affect all clusters.
+func (s status) ProcessProblems() (all []string) {
 	if s.Fault != nil {
 		all = append(all, "Only dry runs are allowed: "+s.Fault.Error())
 	}
 	if !s.Paused.IsZero() {
 		all = append(all, "Paused by "+s.PausedBy+" since "+display.Time(s.Paused))
 	}
-	if !s.Heartbeat.IsZero() && s.Now.Sub(s.Heartbeat) > lateHeartbeat {
+	if !s.Heartbeat.IsZero() && s.Now.Sub(s.Heartbeat) > maxHeartbeatAge {
 		silence := display.Duration(s.Now.Sub(s.Heartbeat))
 		all = append(all, "No heartbeat from Alertmanager for "+silence+": alerts may not be arriving")
 	}
@@ -264,25 +266,33 @@ func (s status) clusterProblems() (all []string) {
 		}
 		if p.Firing && p.Budget == 0 {
 			all = append(all,
-				"The budget of policy "+p.Name+" on cluster "+p.Cluster+" is exhausted while its alert is firing")
+				"The run budget for policy "+p.Name+" on cluster "+p.Cluster+" is exhausted, but its alert is still firing")
 		}
 	}
 	return append(all, s.runProblems()...)
 }
 
-// runProblems describes the runs that are awaiting approval, and failures without a later outcome.
+// runProblems describes the runs that are awaiting approval, and the failed runs that have not been
+// followed by another finished run of the same kind.
 func (s status) runProblems() (all []string) {
-	superseded := map[[3]string]bool{}
+	type runKind struct {
+		cluster string
+		policy  string
+		action  string
+	}
+
+	superseded := map[runKind]bool{}
 	for _, r := range s.Runs { // newest first
-		key := [3]string{r.Cluster, r.Policy, r.Action}
+		key := runKind{cluster: r.Cluster, policy: r.Policy, action: r.Action}
 		failed := r.Outcome == remediate.Failed || r.Outcome == remediate.Interrupted
 
 		switch {
 		case r.Outcome == remediate.AwaitingApproval:
-			all = append(all,
-				"Run "+r.ID+" is awaiting approval until "+display.Time(r.ExpiresAt)+": etcd_remediator approve "+r.ID)
+			all = append(all, fmt.Sprintf("Run %s is awaiting approval until %s. To approve it, run: etcd_remediator approve %s",
+				r.ID, display.Time(r.ExpiresAt), r.ID))
 		case failed && !superseded[key]:
-			all = append(all, fmt.Sprintf("The last %s on cluster %s did not succeed (%s): %s", r.Action, r.Cluster, r.Outcome, r.Reason))
+			all = append(all, fmt.Sprintf("The last %s run on cluster %s did not succeed (%s): %s",
+				r.Action, r.Cluster, r.Outcome, r.Reason))
 		}
 
 		if r.Outcome != "" {
@@ -292,8 +302,8 @@ func (s status) runProblems() (all []string) {
 	return all
 }
 
-// Shown returns the runs that the page lists.
-func (s status) Shown() []*remediate.Run { return s.Runs[:min(len(s.Runs), maxShownRuns)] }
+// RecentRuns returns the runs that the page lists.
+func (s status) RecentRuns() []*remediate.Run { return s.Runs[:min(len(s.Runs), maxShownRuns)] }
 
 // condition summarizes the state of a cluster. The values are ordered from worst to best.
 type condition int
@@ -336,11 +346,11 @@ func (c condition) Class() string {
 
 // row is one cluster in the overview.
 type row struct {
-	status    // restricted to this cluster
-	Cluster   clusterStatus
-	Condition condition
-	Problem   string // the first problem
-	Others    int    // number of other problems
+	status       // restricted to this cluster
+	Cluster      clusterStatus
+	Condition    condition
+	FirstProblem string
+	MoreProblems int
 }
 
 // overview is the data for the page that lists all clusters.
@@ -360,11 +370,11 @@ type clusterPage struct {
 func (s status) overview() overview {
 	o := overview{status: s, Counts: map[condition]int{}}
 	for _, c := range s.Clusters {
-		r := row{status: s.only(c), Cluster: c}
+		r := row{status: s.forCluster(c), Cluster: c}
 		problems := r.clusterProblems()
 		if len(problems) > 0 {
-			r.Problem = display.Sanitize(problems[0], 200)
-			r.Others = len(problems) - 1
+			r.FirstProblem = display.Sanitize(problems[0], 200)
+			r.MoreProblems = len(problems) - 1
 		}
 
 		switch {
@@ -374,7 +384,7 @@ func (s status) overview() overview {
 			r.Condition = unreachable
 		case c.hasLostQuorum():
 			r.Condition = noQuorum
-		case c.Invalid != nil:
+		case c.ConfigErr != nil:
 			r.Condition = misconfigured
 		case len(problems) == 0:
 			r.Condition = fine
@@ -421,11 +431,11 @@ func (e *engine) page(w http.ResponseWriter, r *http.Request) {
 
 	i := slices.IndexFunc(s.Clusters, func(c clusterStatus) bool { return name == "" || c.Name == name })
 	if i < 0 {
-		http.Error(w, "unknown cluster: the status page at / lists all of them", http.StatusNotFound)
+		http.Error(w, "unknown cluster; see / for the list of clusters", http.StatusNotFound)
 		return
 	}
 	name = s.Clusters[i].Name
-	page := clusterPage{status: s.only(s.Clusters[i]), Name: name, HasOthers: len(s.Clusters) > 1}
+	page := clusterPage{status: s.forCluster(s.Clusters[i]), Name: name, HasOthers: len(s.Clusters) > 1}
 
 	// The last observation may be stale, so query etcd before reporting that there are no problems.
 	if c := e.findCluster(name); c != nil && len(page.Problems()) == 0 {
@@ -441,7 +451,7 @@ func (e *engine) render(w http.ResponseWriter, name string, data any) {
 	var page bytes.Buffer
 	if err := pageTemplate.ExecuteTemplate(&page, name, data); err != nil {
 		e.Logger.Error("cannot render the status page", "err", err)
-		http.Error(w, "cannot render the status page, see the log", http.StatusInternalServerError)
+		http.Error(w, "cannot render the status page; see the log", http.StatusInternalServerError)
 		return
 	}
 

@@ -22,19 +22,20 @@ func SetPaused(ctx context.Context, configFile string, paused bool) (string, err
 
 	host, _ := os.Hostname()
 	host = cmp.Or(host, "this host")
+
 	path := "/-/resume"
 	result := "resumed on " + host
 	if paused {
 		path = "/-/pause"
-		result = "paused on " + host + ": no run starts until etcd_remediator resume"
+		result = "paused on " + host + ": no runs will start until you run etcd_remediator resume"
 	}
 
-	api, end, err := dialServe(ctx, stateDir)
+	api, cleanup, err := dialServe(ctx, stateDir)
 	if err != nil {
-		return "", fmt.Errorf("cannot reach etcd_remediator serve on %s: "+
-			"check that it is running with this configuration file, and run this command as the same user: %w", host, err)
+		return "", fmt.Errorf("cannot reach etcd_remediator serve on %s "+
+			"(is it running as this user and with this configuration file?): %w", host, err)
 	}
-	defer end()
+	defer cleanup()
 
 	if _, err := api.send(ctx, http.MethodPost, path, nil); err != nil {
 		return "", fmt.Errorf("etcd_remediator serve on %s: %w", host, err)

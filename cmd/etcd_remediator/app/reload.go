@@ -38,6 +38,7 @@ func load(file string, loader *config.Loader) (*config.Config, error) {
 	}
 	cfg = cfg.ForRemediator(checkStores)
 
+	// Check that the token files are readable and that the tokens are long enough.
 	var errs []error
 	if _, err := hasToken(cfg.Remediation.BearerTokenFile, ""); err != nil {
 		errs = append(errs, fmt.Errorf("remediation.bearer_token_file: %w", err))
@@ -57,8 +58,8 @@ func load(file string, loader *config.Loader) (*config.Config, error) {
 	return cfg, nil
 }
 
-// loadServe is like load, but also runs the checks that depend on the serve command's flags.
-func loadServe(o Options, loader *config.Loader) (*config.Config, error) {
+// loadForServe is like load, but also runs the checks that depend on the serve command's flags.
+func loadForServe(o Options, loader *config.Loader) (*config.Config, error) {
 	cfg, err := load(o.ConfigFile, loader)
 	if err != nil {
 		return nil, err
@@ -91,16 +92,14 @@ func (e *engine) reload() (text string, err error) {
 	// Use a copy of the loader. It may accept a file that is rejected here, and the next refresh must
 	// not apply that file.
 	loader := e.loader
-	cfg, err := loadServe(e.Options, &loader)
-
-	var pending []string
-	if err == nil {
-		pending = e.keepUntilRestart(cfg.Remediation)
-		err = e.apply(cfg)
-	}
+	cfg, err := loadForServe(e.Options, &loader)
 	if err != nil {
-		e.Logger.Error("reload failed", "err", err)
-		return "", fmt.Errorf("%w: %w", errReload, err)
+		return "", e.reloadFailed(err)
+	}
+
+	needRestart := e.revertStaticSettings(cfg.Remediation)
+	if err := e.apply(cfg); err != nil {
+		return "", e.reloadFailed(err)
 	}
 	e.loader = loader
 
@@ -112,16 +111,22 @@ func (e *engine) reload() (text string, err error) {
 	e.Logger.Info("configuration reloaded",
 		"clusters", len(cfg.Clusters),
 		"policies", len(cfg.Remediation.Policies),
-		"restart_needed_for", strings.Join(pending, ","))
+		"restart_needed_for", strings.Join(needRestart, ","))
 
 	text = "reloaded"
-	if len(pending) > 0 {
-		text += ", a restart is needed for " + strings.Join(pending, ", ")
+	if len(needRestart) > 0 {
+		text += ", but a restart is needed for " + strings.Join(needRestart, ", ")
 	}
 	if err := cfg.Err(); err != nil {
 		text += "\n" + err.Error()
 	}
 	return text, nil
+}
+
+// reloadFailed logs the reason for a failed reload and wraps it in errReload.
+func (e *engine) reloadFailed(err error) error {
+	e.Logger.Error("reload failed", "err", err)
+	return fmt.Errorf("%w: %w", errReload, err)
 }
 
 // refresh applies changes to the files that match cluster_files.
@@ -139,15 +144,15 @@ func (e *engine) refresh() {
 	}
 
 	cfg = cfg.ForRemediator(checkStores)
-	e.keepUntilRestart(cfg.Remediation)
+	e.revertStaticSettings(cfg.Remediation)
 	if err := e.apply(cfg); err != nil {
 		e.Logger.Error("cannot apply the cluster files", "err", err)
 	}
 }
 
-// keepUntilRestart reverts the settings in next that only take effect after a restart, and returns the
-// names of those that had changed.
-func (e *engine) keepUntilRestart(next *config.Remediation) (fields []string) {
+// revertStaticSettings resets the settings that cannot change without a restart to their current
+// values. It returns the names of the settings that differed.
+func (e *engine) revertStaticSettings(next *config.Remediation) (fields []string) {
 	current := e.config.Load().Remediation
 	if current.StateDir != next.StateDir {
 		fields = append(fields, "remediation.state_dir")
@@ -186,7 +191,7 @@ func (e *engine) apply(cfg *config.Config) error {
 	router := newRouter(cfg, policies, e.router.Load())
 
 	// The dispatcher drops alerts for unknown clusters, so it must be updated before the router.
-	e.metrics.expect(router.Clusters, policies, refusalNames())
+	e.metrics.initSeries(router.Clusters, policies, guardLabelValues())
 	old := e.config.Swap(cfg)
 	e.dispatcher.Configure(d)
 	e.router.Store(router)
@@ -217,7 +222,7 @@ func (e *engine) retire(c *cluster) {
 	defer e.reloadMu.Unlock()
 
 	if e.findCluster(c.name) == nil {
-		e.metrics.forget(c.name)
+		e.metrics.deleteSeries(c.name)
 	}
 }
 

@@ -42,8 +42,10 @@ type Options struct {
 }
 
 const (
-	socketName      = "api.sock"      // in the state directory
-	shutdownTimeout = 5 * time.Second // for open requests, after all runs have finished
+	// socketName is the name of the Unix socket in the state directory.
+	socketName = "api.sock"
+	// shutdownTimeout is how long open requests may take to complete after all runs have finished.
+	shutdownTimeout = 5 * time.Second
 )
 
 // usageError marks an error in the flags or the configuration.
@@ -51,8 +53,8 @@ type usageError struct{ error }
 
 func (e usageError) Unwrap() error { return e.error }
 
-// IsUsage reports whether an error from Serve or SetPaused was caused by the flags or the configuration.
-func IsUsage(err error) bool {
+// IsUsageError reports whether an error from Serve or SetPaused was caused by the flags or the configuration.
+func IsUsageError(err error) bool {
 	_, usage := errors.AsType[usageError](err)
 	return usage
 }
@@ -73,7 +75,8 @@ type engine struct {
 	router     atomic.Pointer[webhook.Router]
 	replica    string // this process's name in elections
 	requestLog *limitedLog
-	turn       chan struct{} // see inTurn
+
+	staggerSlot chan struct{} // semaphore for runStaggered
 
 	reloadMu sync.Mutex
 	loader   config.Loader // guarded by reloadMu; only used by serve
@@ -86,13 +89,13 @@ type engine struct {
 // there is an error.
 func newEngine(watchCtx, runCtx context.Context, o Options, cfg *config.Config, s *state.State) (*engine, error) {
 	e := &engine{
-		Options:    o,
-		runCtx:     runCtx,
-		watchCtx:   watchCtx,
-		state:      s,
-		replica:    replicaName(),
-		requestLog: newLimitedLog(o.Logger),
-		turn:       make(chan struct{}, 1),
+		Options:     o,
+		runCtx:      runCtx,
+		watchCtx:    watchCtx,
+		state:       s,
+		replica:     replicaName(),
+		requestLog:  newLimitedLog(o.Logger),
+		staggerSlot: make(chan struct{}, 1),
 	}
 
 	e.metrics = newMetrics(e)
@@ -101,7 +104,7 @@ func newEngine(watchCtx, runCtx context.Context, o Options, cfg *config.Config, 
 		Action:     action.New,
 		Lock:       e.lock,
 		Concurrent: cfg.Remediation.MaxConcurrentClusters,
-		Finished:   e.metrics.finished,
+		Finished:   e.metrics.recordRun,
 		Log:        o.Logger,
 	})
 	return e, e.apply(cfg)
@@ -110,8 +113,8 @@ func newEngine(watchCtx, runCtx context.Context, o Options, cfg *config.Config, 
 // serving reports whether the engine belongs to the serve command rather than to a manual command.
 func (e *engine) serving() bool { return e.Web != nil }
 
-// refusalNames returns all possible values of the guard label, sorted.
-func refusalNames() []string {
+// guardLabelValues returns all possible values of the guard label, sorted.
+func guardLabelValues() []string {
 	names := slices.Concat(guard.Names(), action.Refusals())
 	slices.Sort(names)
 	return slices.Compact(names)
@@ -130,7 +133,7 @@ func (e *engine) close(stopWatching func()) {
 // It reloads the configuration whenever it receives from reload.
 func Serve(ctx context.Context, o Options, reload <-chan os.Signal) error {
 	loader := config.NewLoader(o.ConfigFile)
-	cfg, err := loadServe(o, loader)
+	cfg, err := loadForServe(o, loader)
 	if err != nil {
 		return usageError{err}
 	}
@@ -155,7 +158,6 @@ func Serve(ctx context.Context, o Options, reload <-chan os.Signal) error {
 
 	e, err := newEngine(watchCtx, runCtx, o, cfg, s)
 	defer e.close(stopWatching)
-
 	if err != nil {
 		return err
 	}
@@ -172,7 +174,7 @@ func Serve(ctx context.Context, o Options, reload <-chan os.Signal) error {
 }
 
 // limitModes returns a copy of policies in which no mode is more permissive than limit. A policy
-// without a mode gets limit.
+// without a mode is set to limit.
 func limitModes(policies []config.Policy, limit string) []config.Policy {
 	limited := slices.Clone(policies)
 	for i, p := range limited {
@@ -189,7 +191,7 @@ func (e *engine) serve(stopRuns func(), reload <-chan os.Signal) error {
 	addServer := func(server *http.Server, listen func() error) {
 		group.Add(listen, func(error) {
 			stopRuns()
-			e.dispatcher.Wait() // clients can follow runs until they have finished
+			e.dispatcher.Wait() // keep serving, so that clients can follow runs to the end
 
 			ctx, cancel := context.WithTimeout(e.watchCtx, shutdownTimeout)
 			defer cancel()
@@ -212,7 +214,7 @@ func (e *engine) serve(stopRuns func(), reload <-chan os.Signal) error {
 
 	group.Add(func() error {
 		e.dispatcher.Run(e.runCtx)
-		e.Logger.Info("stopped: all runs have ended")
+		e.Logger.Info("stopped after all runs finished")
 		return nil
 	}, func(error) { stopRuns() })
 
