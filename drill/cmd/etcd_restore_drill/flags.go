@@ -52,7 +52,7 @@ type flags struct {
 	stderr io.Writer
 
 	command     string
-	printedInfo bool // the help or the version was printed
+	printedInfo bool // --help or --version has been handled
 	logLevel    string
 	logFormat   string
 
@@ -85,8 +85,8 @@ func newFlags(stdout, stderr io.Writer) *flags {
 	f.app.Version(version.Print("etcd_restore_drill"))
 	f.app.HelpFlag.Short('h')
 
-	f.drillFlags()
-	f.apiServerFlags()
+	f.addDrillFlags()
+	f.addAPIServerFlags()
 	f.app.Flag("log.level", "Only log messages with the given severity or above: debug, info, warn or error.").
 		Default("info").SetValue(cli.Enum("--log.level", &f.logLevel, "debug", "info", "warn", "error"))
 	f.app.Flag("log.format", "Output format of log messages: logfmt or json.").
@@ -105,8 +105,8 @@ func newFlags(stdout, stderr io.Writer) *flags {
 	return f
 }
 
-// drillFlags declares the flags that select what to restore, and where.
-func (f *flags) drillFlags() {
+// addDrillFlags declares the flags that select what to restore, and where.
+func (f *flags) addDrillFlags() {
 	f.app.Flag("config.file", "Path to the etcd_exporter configuration file that defines the backup store.").
 		PlaceHolder("FILE").StringVar(&f.configFile)
 	f.app.Flag("cluster", "Name of the cluster in --config.file. Only needed if there are several.").
@@ -116,7 +116,7 @@ func (f *flags) drillFlags() {
 	f.app.Flag("snapshot", "Path to a snapshot file to restore, instead of using --config.file. It may be compressed.").
 		PlaceHolder("FILE").SetValue(absolutePath(&f.snapshot))
 	f.app.Flag("directory",
-		"Directory for temporary data (required). It needs free space of three times the snapshot size plus 256 MiB. "+
+		"Directory for temporary data (required). It must have room for three times the snapshot size plus 256 MiB. "+
 			"The data is only readable by the current user and is removed afterward.").
 		PlaceHolder("DIR").StringVar(&f.directory)
 	f.app.Flag("result-file", "File to write the result to. (default: the store's drill_result_file)").
@@ -125,12 +125,12 @@ func (f *flags) drillFlags() {
 		Default("30m").SetValue(cli.Duration("--timeout", &f.timeout))
 }
 
-// apiServerFlags declares the flags for reading the restored data through kube-apiserver.
-func (f *flags) apiServerFlags() {
+// addAPIServerFlags declares the flags for reading the restored data through kube-apiserver.
+func (f *flags) addAPIServerFlags() {
 	f.app.Flag("kube-apiserver",
 		"Path to a kube-apiserver binary of the same version as the cluster. "+
 			"If set, the drill starts it on the restored data and reads every object.").
-		PlaceHolder("FILE").SetValue(absolutePath(&f.apiServer.Program))
+		PlaceHolder("FILE").SetValue(absolutePath(&f.apiServer.Binary))
 	f.app.Flag("kube-apiserver-flag",
 		"Extra flag to pass to kube-apiserver, such as --feature-gates=NAME=true. Can be repeated.").
 		PlaceHolder("FLAG").StringsVar(&f.apiServer.Flags)
@@ -141,7 +141,8 @@ func (f *flags) apiServerFlags() {
 		"Allow KMS providers in --encryption-provider-config. The drill then sends requests to the real KMS.").
 		BoolVar(&f.allowKMS)
 	f.app.Flag("ignore-resource",
-		"Resource to skip because it still has keys but is no longer served, such as podsecuritypolicy. Can be repeated.").
+		"Resource to skip. Use this for resources that still have keys but are no longer served, "+
+			"such as podsecuritypolicy. Can be repeated.").
 		PlaceHolder("NAME").StringsVar(&f.apiServer.Ignore)
 }
 
@@ -155,7 +156,7 @@ func (f *flags) parse(args []string) (settings, error) {
 	if f.printedInfo || f.command == copyCommand {
 		return settings{}, nil
 	}
-	if err := f.check(); err != nil {
+	if err := f.validate(); err != nil {
 		return settings{}, fmt.Errorf("%w; see etcd_restore_drill --help", err)
 	}
 
@@ -173,8 +174,8 @@ func (f *flags) parse(args []string) (settings, error) {
 	return f.newSettings(store, cli.NewLogger(f.stderr, f.logLevel, f.logFormat))
 }
 
-// check validates the combination of flags.
-func (f *flags) check() error {
+// validate checks the combination of flags.
+func (f *flags) validate() error {
 	usesConfig := f.configFile != "" || f.cluster != "" || f.store != ""
 	needsAPIServer := f.command == getCommand || f.encryptionFile != "" || len(f.apiServer.Flags) > 0
 
@@ -187,20 +188,20 @@ func (f *flags) check() error {
 		return errors.New("--timeout must be positive")
 	case f.directory == "":
 		return errors.New("--directory is required")
-	case f.apiServer.Program != "":
-		return f.checkAPIServer()
+	case f.apiServer.Binary != "":
+		return f.prepareAPIServer()
 	case needsAPIServer:
 		return errors.New("--kube-apiserver is required")
 	}
 	return nil
 }
 
-// checkAPIServer returns an error if the drill would not be able to start kube-apiserver. It also adds
-// the encryption configuration to the flags for kube-apiserver.
-func (f *flags) checkAPIServer() error {
-	cmd := exec.Command(f.apiServer.Program, "--version") //nolint:gosec,noctx // chosen by the user; exits immediately
+// prepareAPIServer checks that kube-apiserver can be started, and adds the encryption configuration to
+// its flags.
+func (f *flags) prepareAPIServer() error {
+	cmd := exec.Command(f.apiServer.Binary, "--version") //nolint:gosec,noctx // chosen by the user; exits immediately
 	if err := cmd.Run(); err != nil {
-		return fmt.Errorf("--kube-apiserver: %s --version: %w", f.apiServer.Program, err)
+		return fmt.Errorf("--kube-apiserver: %s --version: %w", f.apiServer.Binary, err)
 	}
 	if f.encryptionFile == "" {
 		return nil
@@ -211,7 +212,7 @@ func (f *flags) checkAPIServer() error {
 		return fmt.Errorf("--encryption-provider-config: %w", err)
 	}
 	if kmsProvider.Match(text) && !f.allowKMS {
-		return fmt.Errorf("%s contains a KMS provider: add --allow-kms to let the drill send requests to it",
+		return fmt.Errorf("%s contains a KMS provider: add --allow-kms to let the drill send requests to the KMS",
 			f.encryptionFile)
 	}
 
@@ -240,7 +241,7 @@ func (f *flags) newSettings(b config.Backup, log *slog.Logger) (settings, error)
 		},
 	}
 
-	if f.apiServer.Program != "" {
+	if f.apiServer.Binary != "" {
 		s.options.APIServer = &f.apiServer
 	}
 	if f.command == getCommand {

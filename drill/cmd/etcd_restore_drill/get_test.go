@@ -20,9 +20,9 @@ import (
 )
 
 const (
-	core = "/api/v1/namespaces/default/"
-	apps = "/apis/apps/v1/namespaces/default/"
-	jobs = "/apis/batch/v1/namespaces/default/"
+	corePath  = "/api/v1/namespaces/default/"
+	appsPath  = "/apis/apps/v1/namespaces/default/"
+	batchPath = "/apis/batch/v1/namespaces/default/"
 
 	containers = `"containers": [{"name": "c", "image": "i"}]`
 	jobSpec    = `{"template": {"spec": {"restartPolicy": "Never", ` + containers + `}}}`
@@ -48,7 +48,7 @@ func (o lostObject) path() string { return o.collection + "/" + o.name }
 func lostObjects() []lostObject {
 	return []lostObject{
 		{
-			collection: core + "configmaps",
+			collection: corePath + "configmaps",
 			name:       "terminating",
 			metadata:   `"finalizers": ["example.com/keep"]`,
 			fields:     `"data": {"a": "b"}`,
@@ -56,41 +56,41 @@ func lostObjects() []lostObject {
 			wantNot:    "deletionTimestamp",
 		},
 		{collection: "/api/v1/namespaces", name: "shop", fields: `"spec": {}`, want: `"phase":"Active"`},
-		{collection: jobs + "jobs", name: "migrate", fields: `"spec": ` + jobSpec},
+		{collection: batchPath + "jobs", name: "migrate", fields: `"spec": ` + jobSpec},
 		{
-			collection: jobs + "cronjobs",
+			collection: batchPath + "cronjobs",
 			name:       "nightly",
 			fields:     `"spec": {"schedule": "@daily", "jobTemplate": {"spec": ` + jobSpec + `}}`,
 		},
-		{collection: apps + "deployments", name: "web", fields: workload},
-		{collection: apps + "statefulsets", name: "db", fields: workload},
-		{collection: apps + "daemonsets", name: "agent", fields: workload},
+		{collection: appsPath + "deployments", name: "web", fields: workload},
+		{collection: appsPath + "statefulsets", name: "db", fields: workload},
+		{collection: appsPath + "daemonsets", name: "agent", fields: workload},
 		{
-			collection: core + "pods",
+			collection: corePath + "pods",
 			name:       "debugged",
 			fields:     `"spec": {"priorityClassName": "high", ` + containers + `}`,
 			want:       `"priority":2`,
 			wantNot:    `"nodeName"`,
 		},
 		{
-			collection: core + "pods",
+			collection: corePath + "pods",
 			name:       "pinned",
 			fields:     `"spec": {"nodeName": "worker", ` + containers + `}`,
 			want:       `"nodeName":"worker"`,
 		},
 		{
-			collection: core + "services",
+			collection: corePath + "services",
 			name:       "chosen",
 			fields:     `"spec": {"type": "NodePort", "clusterIP": "10.43.0.10", "ports": [{"port": 53, "nodePort": 30053}]}`,
 			want:       `"nodePort":30053}],"clusterIP":"10.43.0.10"`,
 		},
 		{
-			collection: core + "services",
+			collection: corePath + "services",
 			name:       "allocated",
 			fields:     `"spec": {"type": "LoadBalancer", "externalTrafficPolicy": "Local", "ports": [{"port": 80}]}`,
 		},
 		{
-			collection: core + "services",
+			collection: corePath + "services",
 			name:       "headless",
 			fields:     `"spec": {"clusterIP": "None"}`,
 			want:       `"clusterIP":"None"`,
@@ -103,7 +103,7 @@ func lostObjects() []lostObject {
 				"hostPath": {"path": "/data"}, "claimRef": {"namespace": "default", "name": "data", "uid": "old"}}`,
 		},
 		{
-			collection: core + "persistentvolumeclaims",
+			collection: corePath + "persistentvolumeclaims",
 			name:       "data",
 			metadata:   `"annotations": {"pv.kubernetes.io/bind-completed": "yes"}`,
 			want:       `"volumeName":"disk"`,
@@ -111,9 +111,9 @@ func lostObjects() []lostObject {
 			fields: `"spec": {"volumeName": "disk", "accessModes": ["ReadWriteOnce"],
 				"resources": {"requests": {"storage": "1Gi"}}}`,
 		},
-		{collection: core + "serviceaccounts", name: "ci", fields: `"secrets": [{"name": "ci"}]`},
+		{collection: corePath + "serviceaccounts", name: "ci", fields: `"secrets": [{"name": "ci"}]`},
 		{
-			collection: core + "secrets",
+			collection: corePath + "secrets",
 			name:       "ci",
 			metadata:   `"annotations": {"kubernetes.io/service-account.name": "ci", "kubernetes.io/service-account.uid": "old"}`,
 			fields:     `"type": "kubernetes.io/service-account-token", "stringData": {"token": "old"}`,
@@ -140,15 +140,15 @@ func lostObjects() []lostObject {
 // server accepts them after they have been deleted and the cluster has changed.
 func TestKubernetesGet(t *testing.T) {
 	c := newCluster(t)
-	encryption := c.encryption("one")
+	encryption := c.writeEncryptionConfig("one")
 
-	c.serve(encryption, func() {
+	c.withAPIServer(encryption, func() {
 		c.createLostObjects()
-		snapshot := c.snapshotWithAlarms()
-		c.loseObjects()
+		snapshot := c.takeSnapshotWithAlarms()
+		c.deleteLostObjects()
 
 		for _, o := range lostObjects() {
-			out := c.drill(snapshot, encryption, "get", path.Base(o.collection), o.name, "--show-secrets")
+			out := c.runDrill(snapshot, encryption, "get", path.Base(o.collection), o.name, "--show-secrets")
 			warned := strings.Contains(out.stderr, "alarm=NOSPACE") && strings.Contains(out.stderr, "alarm=CORRUPT")
 			if !out.process.Success() || !warned {
 				t.Fatalf("%s: %v\n%s", o.path(), out.process, out.stderr)
@@ -176,31 +176,31 @@ func (c *cluster) createLostObjects() {
 		c.create(o.collection, `{"metadata": {%s}, %s}`, metadata, o.fields)
 	}
 
-	c.create(core+"pods/debugged/binding", `{"metadata": {"name": "debugged"}, "target": {"name": "worker"}}`)
-	c.patch(core+"pods/debugged/ephemeralcontainers",
+	c.create(corePath+"pods/debugged/binding", `{"metadata": {"name": "debugged"}, "target": {"name": "worker"}}`)
+	c.patch(corePath+"pods/debugged/ephemeralcontainers",
 		`{"spec": {"ephemeralContainers": [{"name": "debug", "image": "i"}]}}`)
-	drilltest.Must(c, c.request(http.MethodDelete, core+"configmaps/terminating?propagationPolicy=Foreground", ""))
+	drilltest.Must(c, c.request(http.MethodDelete, corePath+"configmaps/terminating?propagationPolicy=Foreground", ""))
 	drilltest.Must(c, c.request(http.MethodDelete, "/api/v1/namespaces/shop", ""))
 }
 
-func (c *cluster) snapshotWithAlarms() string {
+func (c *cluster) takeSnapshotWithAlarms() string {
 	c.Helper()
 	client, err := c.Client()
 	drilltest.Must(c, err)
 
 	drilltest.Must(c,
 		drilltest.RaiseAlarms(c.Context(), client, etcdserverpb.AlarmType_NOSPACE, etcdserverpb.AlarmType_CORRUPT))
-	snapshot := c.snapshot("alarms")
+	snapshot := c.takeSnapshot("alarms")
 	drilltest.Must(c, c.Disarm(c.Context()))
 	return snapshot
 }
 
-// loseObjects deletes the objects, gives the allocated addresses to another Service, and
+// deleteLostObjects deletes the objects, gives the allocated addresses to another Service, and
 // changes the PriorityClass.
-func (c *cluster) loseObjects() {
+func (c *cluster) deleteLostObjects() {
 	c.Helper()
 	var service struct{ Spec json.RawMessage }
-	text, err := c.send(http.MethodGet, core+"services/allocated", "", "")
+	text, err := c.send(http.MethodGet, corePath+"services/allocated", "", "")
 	drilltest.Must(c, err, json.Unmarshal([]byte(text), &service))
 
 	drilltest.Must(c,
@@ -210,7 +210,7 @@ func (c *cluster) loseObjects() {
 		c.purge(o.path())
 	}
 
-	c.create(core+"services", `{"metadata": {"name": "successor"}, "spec": %s}`, service.Spec)
+	c.create(corePath+"services", `{"metadata": {"name": "successor"}, "spec": %s}`, service.Spec)
 	c.purge(priorities + "/high")
 	c.create(priorities, `{"metadata": {"name": "high"}, "value": 2}`)
 }

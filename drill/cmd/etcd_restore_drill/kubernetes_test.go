@@ -32,9 +32,9 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-// isolated is a shell script that runs a command in a network namespace and counts the packets that leave
+// isolationScript is a shell script that runs a command in a network namespace and counts the packets that leave
 // it. The namespace has a default route, so every attempt to reach another host is counted.
-const isolated = `ip link set lo up && ip link add out type veth peer name sink &&
+const isolationScript = `ip link set lo up && ip link add out type veth peer name sink &&
 ip link set out arp off addrgenmode none up && ip link set sink addrgenmode none up &&
 ip addr add 10.0.0.2/8 dev out && ip route add default dev out || exit 99
 "$@"; status=$?
@@ -61,8 +61,8 @@ func newCluster(t testing.TB) *cluster {
 	return &cluster{TB: t, Lab: l, program: program, dir: t.TempDir()}
 }
 
-// encryption writes an EncryptionConfiguration that encrypts with the first key and accepts the others.
-func (c *cluster) encryption(keys ...string) string {
+// writeEncryptionConfig writes an EncryptionConfiguration that encrypts with the first key and accepts the others.
+func (c *cluster) writeEncryptionConfig(keys ...string) string {
 	text := `apiVersion: apiserver.config.k8s.io/v1
 kind: EncryptionConfiguration
 resources:
@@ -81,8 +81,8 @@ resources:
 	return name
 }
 
-// serve starts the kube-apiserver, calls write, and stops it.
-func (c *cluster) serve(encryption string, write func()) {
+// withAPIServer runs kube-apiserver for the duration of fn.
+func (c *cluster) withAPIServer(encryption string, fn func()) {
 	c.Helper()
 	_, key, err := cert.GenerateSelfSignedCertKey("127.0.0.1", nil, nil)
 	keyFile := filepath.Join(c.dir, "sa.key")
@@ -113,7 +113,7 @@ func (c *cluster) serve(encryption string, write func()) {
 	defer func() { _ = process.Stop(20 * time.Second) }()
 
 	c.await("/readyz")
-	write()
+	fn()
 }
 
 func (c *cluster) request(method, path, body string) error {
@@ -160,8 +160,8 @@ func (c *cluster) create(path, format string, args ...any) {
 	drilltest.Must(c, c.request(http.MethodPost, path, fmt.Sprintf(format, args...)))
 }
 
-// snapshot applies ops directly to etcd, and then saves a snapshot and returns its path.
-func (c *cluster) snapshot(name string, ops ...clientv3.Op) string {
+// takeSnapshot applies ops directly to etcd, and then saves a snapshot and returns its path.
+func (c *cluster) takeSnapshot(name string, ops ...clientv3.Op) string {
 	c.Helper()
 	client, err := c.Client()
 	drilltest.Must(c, err)
@@ -183,8 +183,8 @@ type drillOutput struct {
 	stderr  string
 }
 
-// drill runs etcd_restore_drill in a network namespace, and checks that it sends no packets to other hosts.
-func (c *cluster) drill(snapshot, encryption string, args ...string) drillOutput {
+// runDrill runs etcd_restore_drill in a network namespace, and checks that it sends no packets to other hosts.
+func (c *cluster) runDrill(snapshot, encryption string, args ...string) drillOutput {
 	c.Helper()
 	name := filepath.Join(c.TempDir(), "result.json")
 	args = append(args,
@@ -196,7 +196,7 @@ func (c *cluster) drill(snapshot, encryption string, args ...string) drillOutput
 
 	var out, log bytes.Buffer
 	cmd := isolatedCommand(c.Context(), os.Args[0], args...)
-	cmd.Env = append(os.Environ(), asProgram+"=1")
+	cmd.Env = append(os.Environ(), runMainEnv+"=1")
 	cmd.Stdout = &out
 	cmd.Stderr = &log
 	err := cmd.Run()
@@ -214,9 +214,9 @@ func (c *cluster) drill(snapshot, encryption string, args ...string) drillOutput
 	return drillOutput{result: result, process: cmd.ProcessState, stdout: out.String(), stderr: log.String()}
 }
 
-// isolatedCommand returns a command that runs a program through the isolated script.
+// isolatedCommand returns a command that runs a program through isolationScript.
 func isolatedCommand(ctx context.Context, program string, args ...string) *exec.Cmd {
-	return exec.CommandContext(ctx, "unshare", append([]string{"-rn", "sh", "-c", isolated, "sh", program}, args...)...)
+	return exec.CommandContext(ctx, "unshare", append([]string{"-rn", "sh", "-c", isolationScript, "sh", program}, args...)...)
 }
 
 // createObjects creates ordinary objects and everything that makes an API server call other hosts: an
@@ -270,22 +270,22 @@ func TestKubernetes(t *testing.T) {
 	}
 
 	c := newCluster(t)
-	one := c.encryption("one")
-	two := c.encryption("two")
-	both := c.encryption("two", "one")
-	c.serve(one, c.createObjects)
-	good := c.snapshot("good")
-	c.serve(both, func() {
+	one := c.writeEncryptionConfig("one")
+	two := c.writeEncryptionConfig("two")
+	both := c.writeEncryptionConfig("two", "one")
+	c.withAPIServer(one, c.createObjects)
+	good := c.takeSnapshot("good")
+	c.withAPIServer(both, func() {
 		c.create("/api/v1/namespaces/default/secrets", `{"metadata": {"name": "new"}}`)
 	})
-	rotated := c.snapshot("rotated")
+	rotated := c.takeSnapshot("rotated")
 
-	newer := c.snapshot("newer",
+	newer := c.takeSnapshot("newer",
 		clientv3.OpPut("/registry/deployments/default/web",
 			`{"apiVersion": "apps/v3", "kind": "Deployment", "metadata": {"namespace": "default", "name": "web"}}`),
 		clientv3.OpPut("/registry/gizmos/default/web",
 			`{"apiVersion": "apps/v3", "kind": "Gizmo", "metadata": {"namespace": "default", "name": "web"}}`))
-	broken := c.snapshot("broken",
+	broken := c.takeSnapshot("broken",
 		clientv3.OpDelete("/registry/deployments/default/web"),
 		clientv3.OpDelete("/registry/gizmos/default/web"),
 		clientv3.OpDelete("/registry/apiextensions.k8s.io/customresourcedefinitions/widgets.example.com"),
@@ -334,7 +334,7 @@ func TestKubernetes(t *testing.T) {
 		},
 		{name: "truncated", snapshot: truncated, encryption: one, reason: "truncated"},
 	} {
-		out := c.drill(test.snapshot, test.encryption)
+		out := c.runDrill(test.snapshot, test.encryption)
 		result := out.result
 		t.Logf("%s: %+v", test.name, result)
 
@@ -375,7 +375,7 @@ func TestKubernetes(t *testing.T) {
 		{args: "get secret none --show-secrets", fails: "secrets none: not found"},
 		{args: "get nonsense x", fails: "unknown kind or resource nonsense"},
 	} {
-		out := c.drill(good, one, strings.Fields(test.args)...)
+		out := c.runDrill(good, one, strings.Fields(test.args)...)
 		hasOutput := strings.Contains(out.stdout, test.want) && strings.Contains(out.stderr, test.fails)
 		if out.process.Success() != (test.fails == "") || !hasOutput {
 			t.Errorf("%s: %v, want %q %q:\n%s%s", test.args, out.process, test.want, test.fails, out.stdout, out.stderr)
@@ -391,8 +391,8 @@ func BenchmarkKubernetes(b *testing.B) {
 	for _, objects := range []int{10_000, 100_000} {
 		b.Run(fmt.Sprint("objects=", objects), func(b *testing.B) {
 			c := newCluster(b)
-			encryption := c.encryption("one")
-			c.serve(encryption, func() {
+			encryption := c.writeEncryptionConfig("one")
+			c.withAPIServer(encryption, func() {
 				c.create("/api/v1/namespaces/default/configmaps",
 					`{"metadata": {"name": "settings-000000"}, "data": {"a": "%01000d"}}`, 0)
 			})
@@ -412,9 +412,9 @@ func BenchmarkKubernetes(b *testing.B) {
 				drilltest.Must(b, err)
 			}
 
-			snapshot := c.snapshot("large")
+			snapshot := c.takeSnapshot("large")
 			for b.Loop() {
-				out := c.drill(snapshot, encryption)
+				out := c.runDrill(snapshot, encryption)
 				if !out.result.Success || out.result.Objects < int64(objects) {
 					b.Fatalf("%+v\n%s", out.result, out.stderr)
 				}

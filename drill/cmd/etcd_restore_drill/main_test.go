@@ -23,14 +23,14 @@ import (
 	"github.com/etcdops/etcdops/test/stack"
 )
 
-// asProgram is an environment variable that makes the test binary run main.
-const asProgram = "ETCD_RESTORE_DRILL_TEST"
+// runMainEnv is an environment variable that makes the test binary run main.
+const runMainEnv = "ETCD_RESTORE_DRILL_TEST"
 
 // deadline limits every wait. It is only reached when a test is failing.
 const deadline = 3 * time.Minute
 
 func TestMain(m *testing.M) {
-	if os.Getenv(asProgram) != "" {
+	if os.Getenv(runMainEnv) != "" {
 		main()
 		return
 	}
@@ -114,7 +114,7 @@ func TestDrill(t *testing.T) {
 	write(bad)
 	failed := s.run(t, exitFailed)
 	if failed.Success || !strings.Contains(failed.Reason, "checksum_mismatch") || s.leftovers(t) > 0 {
-		t.Errorf("%+v, %d files are left", failed, s.leftovers(t))
+		t.Errorf("got %+v and %d leftover files, want a checksum mismatch and no files", failed, s.leftovers(t))
 	}
 
 	write(good)
@@ -149,7 +149,7 @@ func (s site) interrupt(t *testing.T, signal syscall.Signal, want int) {
 	t.Helper()
 	var stderr bytes.Buffer
 	cmd := exec.CommandContext(t.Context(), os.Args[0], s.args()...)
-	cmd.Env = append(os.Environ(), asProgram+"=1")
+	cmd.Env = append(os.Environ(), runMainEnv+"=1")
 	cmd.Stderr = &stderr
 	cmd.WaitDelay = deadline
 	drilltest.Must(t, cmd.Start())
@@ -242,6 +242,6 @@ func TestErrors(t *testing.T) {
 	}
 
 	if _, err := os.Stat(s.path("state/local.json")); !errors.Is(err, os.ErrNotExist) || s.leftovers(t) > 0 {
-		t.Errorf("result file: %v, %d files are left", err, s.leftovers(t))
+		t.Errorf("got error %v for the result file and %d leftover files, want no files at all", err, s.leftovers(t))
 	}
 }

@@ -28,9 +28,10 @@ import (
 
 // Options selects what to restore, and where.
 type Options struct {
-	// Store holds the snapshots, and Name is its name in the result.
+	// Store holds the snapshots.
 	Store *backup.Store
-	Name  string
+	// Name is the store's name in the result.
+	Name string
 	// Directory is the parent of the temporary working directory.
 	Directory string
 	// Timeout limits the whole drill.
@@ -57,12 +58,12 @@ type drill struct {
 	stageStart time.Time
 
 	// Tests replace these functions.
-	free    func() (int64, error)
-	restore restoreFunc
+	freeSpace func() (int64, error)
+	restore   restoreFunc
 }
 
-// begin records the duration of the current stage and starts the next one.
-func (d *drill) begin(s member.Stage) {
+// beginStage records the duration of the current stage and starts the next one.
+func (d *drill) beginStage(s member.Stage) {
 	now := time.Now()
 
 	// A real recovery does not read all keys and objects, so those stages do not count as recovery time.
@@ -96,8 +97,8 @@ func run(ctx context.Context, d *drill) (_ backup.DrillResult, err error) {
 			d.Log.Error("cannot remove the working directory", "err", err)
 		}
 	}()
-	if d.free == nil {
-		d.free = d.work.Free
+	if d.freeSpace == nil {
+		d.freeSpace = d.work.Free
 	}
 
 	err = d.run(ctx)
@@ -116,7 +117,7 @@ func run(ctx context.Context, d *drill) (_ backup.DrillResult, err error) {
 
 // run performs the drill. It records what it learns about the snapshot in d.result, even if it fails.
 func (d *drill) run(ctx context.Context) error {
-	file, err := d.choose(ctx)
+	file, err := d.selectSnapshot(ctx)
 	if err != nil {
 		return err
 	}
@@ -131,7 +132,7 @@ func (d *drill) run(ctx context.Context) error {
 	}
 
 	request := member.Request{Snapshot: copyName, Size: v.Size, APIServer: d.APIServer}
-	found, err := d.restore(ctx, d.work.Path, d.work.Lock, request, d.begin)
+	found, err := d.restore(ctx, d.work.Path, d.work.Lock, request, d.beginStage)
 	if err != nil {
 		return err
 	}
@@ -163,8 +164,8 @@ func (d *drill) warnAboutAlarms(alarms []string) {
 	}
 }
 
-// choose verifies the store's snapshots and returns the newest valid one.
-func (d *drill) choose(ctx context.Context) (*backup.File, error) {
+// selectSnapshot verifies the store's snapshots and returns the newest valid one.
+func (d *drill) selectSnapshot(ctx context.Context) (*backup.File, error) {
 	if err := d.Store.Refresh(ctx); err != nil {
 		return nil, err
 	}
@@ -176,7 +177,7 @@ func (d *drill) choose(ctx context.Context) (*backup.File, error) {
 
 	report := d.Store.Status()
 	if report.Valid == nil {
-		return nil, d.noneValid(report)
+		return nil, d.noValidSnapshotError(report)
 	}
 	if report.Valid.Name != report.Newest.Name {
 		d.Log.Warn("the newest snapshot is not valid or cannot be read, using an older one",
@@ -186,9 +187,9 @@ func (d *drill) choose(ctx context.Context) (*backup.File, error) {
 	return report.Valid, nil
 }
 
-// noneValid returns an error that explains why there is nothing to restore. It is a FailedError only if
-// the snapshots are missing or invalid, not if they could not be verified.
-func (d *drill) noneValid(r backup.StoreStatus) error {
+// noValidSnapshotError explains why there is nothing to restore. It returns a FailedError only if the
+// snapshots are missing or invalid, not if they could not be verified.
+func (d *drill) noValidSnapshotError(r backup.StoreStatus) error {
 	for _, p := range r.Problems {
 		if p.Reason == backup.ReasonUnreadable {
 			return fmt.Errorf("cannot verify all snapshots in the store: %w", &p)
@@ -218,38 +219,38 @@ func (d *drill) noneValid(r backup.StoreStatus) error {
 	return fmt.Errorf("cannot verify %s: it changed during the verification", r.Newest.Name)
 }
 
-// A drill needs free space for this many copies of the snapshot, plus walBytes.
+// A drill needs free space for snapshotCopies copies of the snapshot, plus walBytes.
 const (
-	copies   = 3         // the download, the restored database, and room for it to grow
-	walBytes = 256 << 20 // twice the size of two 64 MB WAL segments
+	snapshotCopies = 3         // the download, the restored database, and room for it to grow
+	walBytes       = 256 << 20 // twice the size of two 64 MB WAL segments
 )
 
 // checkPrerequisites returns an error if this binary or this host cannot restore a valid snapshot.
 func (d *drill) checkPrerequisites(v *backup.Verification) error {
-	if err := restorable(v.Contents.StorageVersion); err != nil {
+	if err := checkStorageVersion(v.Contents.StorageVersion); err != nil {
 		return err
 	}
 
-	free, err := d.free()
+	free, err := d.freeSpace()
 	if err != nil {
 		return err
 	}
-	if needed := copies*v.Size + walBytes; free < needed {
+	if needed := snapshotCopies*v.Size + walBytes; free < needed {
 		return fmt.Errorf("not enough disk space: %d MiB are free in %s, but %d MiB are required "+
 			"(%d times the snapshot size plus %d MiB)",
-			free>>20, d.Directory, (needed+1<<20-1)>>20, copies, walBytes>>20)
+			free>>20, d.Directory, (needed+1<<20-1)>>20, snapshotCopies, walBytes>>20)
 	}
 	return nil
 }
 
-// restorable returns an error if a snapshot's storage version is newer than the embedded etcd. Such a
-// snapshot may be valid and still fail to start here. Snapshots from before etcd 3.6 have no storage
-// version, and those from 3.4 and 3.5 are known to start.
-func restorable(storage string) error {
+// checkStorageVersion returns an error if a snapshot's storage version is newer than the embedded etcd,
+// which may be unable to start from it even if it is valid. Snapshots from etcd 3.4 and 3.5 have no
+// storage version and are known to work.
+func checkStorageVersion(storage string) error {
 	embedded := semver.Must(semver.NewVersion(version.Version))
 	required, err := semver.NewVersion(cmp.Or(storage, "3.5.0"))
 	if err != nil || embedded.LessThan(*required) {
-		return fmt.Errorf("unsupported storage version %s: this binary embeds etcd %s, use a newer etcd_restore_drill",
+		return fmt.Errorf("storage version %s is not supported by the embedded etcd %s: upgrade etcd_restore_drill",
 			storage, embedded)
 	}
 	return nil
@@ -261,7 +262,7 @@ const copyName = "snapshot.db"
 // copySnapshot downloads and decompresses the snapshot into the working directory, and checks that it
 // has not changed since it was verified.
 func (d *drill) copySnapshot(ctx context.Context, f *backup.File) error {
-	d.begin("download")
+	d.beginStage("download")
 	content, err := d.Store.Open(ctx, *f)
 	if err != nil {
 		return fmt.Errorf("copy %s: %w", f.Name, err)
@@ -273,35 +274,37 @@ func (d *drill) copySnapshot(ctx context.Context, f *backup.File) error {
 	if err != nil {
 		return fmt.Errorf("copy %s: %w", f.Name, err)
 	}
-	_, err = io.Copy(file, io.LimitReader(content, f.Verification.Size+1)) // the free space was checked for this size
+
+	// Limit the copy to the size for which the free space was checked. The extra byte reveals a file that grew.
+	_, err = io.Copy(file, io.LimitReader(content, f.Verification.Size+1))
 	if err = errors.Join(err, file.Close()); err != nil {
 		return fmt.Errorf("copy %s: %w", f.Name, err)
 	}
 
-	d.begin("verify")
+	d.beginStage("verify")
 	copied, err := backup.VerifyFile(ctx, path, "", nil)
-	if err == nil && copied.SHA256 != f.Verification.SHA256 {
-		err = errors.New("the file has changed")
-	}
 	if err != nil {
 		return fmt.Errorf("copy %s: %w", f.Name, err)
+	}
+	if copied.SHA256 != f.Verification.SHA256 {
+		return fmt.Errorf("copy %s: the file has changed", f.Name)
 	}
 	return nil
 }
 
 // compare returns a FailedError if the restored member differs from the snapshot, or if
 // kube-apiserver did not return every object.
-func (d *drill) compare(want *backup.Contents, f member.Result) error {
+func (d *drill) compare(want *backup.Contents, got member.Result) error {
 	switch {
-	case f.Revision != want.StartRevision:
+	case got.Revision != want.StartRevision:
 		return member.Failed("the restored member has revision %d, but the snapshot has %d",
-			f.Revision, want.StartRevision)
-	case f.Keys != want.Keys:
-		return member.Failed("the restored member has %d keys, but the snapshot has %d", f.Keys, want.Keys)
+			got.Revision, want.StartRevision)
+	case got.Keys != want.Keys:
+		return member.Failed("the restored member has %d keys, but the snapshot has %d", got.Keys, want.Keys)
 	}
 
 	var lost []string
-	for _, p := range f.Unreadable {
+	for _, p := range got.Unreadable {
 		log := d.Log.With("resource", p.Resource, "reason", p.Reason, "objects", p.Objects, "example", p.Example)
 		if p.Reason == member.ReasonWebhook {
 			log.Warn("resource not checked")

@@ -51,7 +51,7 @@ func runDrill(t *testing.T, backups string, change func(*drill)) (backup.DrillRe
 
 	result, err := run(t.Context(), d)
 	if left, readErr := os.ReadDir(directory); len(left) > 0 || readErr != nil {
-		t.Errorf("left in the directory: %v, %v", left, readErr)
+		t.Errorf("got leftover files %v and error %v, want an empty directory", left, readErr)
 	}
 	return result, err
 }
@@ -125,7 +125,7 @@ func TestAlarms(t *testing.T) {
 				d.Log = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))
 			})
 			if err != nil || !result.Success || result.Keys != drilltest.Keys {
-				t.Errorf("%+v, %v", result, err)
+				t.Errorf("got %+v and error %v, want a success with %d keys", result, err, drilltest.Keys)
 			}
 
 			for text, wanted := range map[string]bool{
@@ -135,7 +135,7 @@ func TestAlarms(t *testing.T) {
 			} {
 				count := strings.Count(log.String(), text)
 				if count > 1 || (count == 1) != wanted {
-					t.Errorf("%d warnings with %q:\n%s", count, text, &log)
+					t.Errorf("got %d warnings containing %q, want exactly one: %t\n%s", count, text, wanted, &log)
 				}
 			}
 		})
@@ -146,15 +146,15 @@ func TestAlarms(t *testing.T) {
 func TestChoice(t *testing.T) {
 	good, err := os.ReadFile(drilltest.Snapshot(t, lab.DefaultVersion, nil))
 	drilltest.Must(t, err)
-	flipped := bytes.Clone(good)
-	flipped[len(flipped)/2] ^= 1
+	corrupted := bytes.Clone(good)
+	corrupted[len(corrupted)/2] ^= 1
 
-	var packed bytes.Buffer
-	w := gzip.NewWriter(&packed)
+	var compressed bytes.Buffer
+	w := gzip.NewWriter(&compressed)
 	_, err = w.Write(good)
 	drilltest.Must(t, err, w.Close())
 
-	same := member.Result{Revision: drilltest.Revision, Keys: drilltest.Keys}
+	matching := member.Result{Revision: drilltest.Revision, Keys: drilltest.Keys}
 	valid := map[string][]byte{"a.db": good}
 	lost := []member.UnreadableObjects{
 		{Resource: "secrets", Reason: member.ReasonEncryption, Objects: 3},
@@ -171,22 +171,22 @@ func TestChoice(t *testing.T) {
 		wantErr      string // why the drill could not run
 	}{
 		"the newest": {
-			files:        map[string][]byte{"a.db": good, "b.db": flipped},
-			found:        same,
+			files:        map[string][]byte{"a.db": good, "b.db": corrupted},
+			found:        matching,
 			wantSnapshot: "a.db",
 		},
 		"an older one": {
-			files:        map[string][]byte{"a.db": flipped, "b.db": good},
-			found:        same,
+			files:        map[string][]byte{"a.db": corrupted, "b.db": good},
+			found:        matching,
 			wantSnapshot: "b.db",
 		},
 		"compressed": {
-			files:        map[string][]byte{"a.db.gz": packed.Bytes()},
-			found:        same,
+			files:        map[string][]byte{"a.db.gz": compressed.Bytes()},
+			found:        matching,
 			wantSnapshot: "a.db.gz",
 		},
 		"none is valid": {
-			files:        map[string][]byte{"a.db": flipped, "b.db": good[:len(good)/2]},
+			files:        map[string][]byte{"a.db": corrupted, "b.db": good[:len(good)/2]},
 			wantSnapshot: "a.db",
 			wantReason:   "checksum_mismatch",
 		},
@@ -195,19 +195,19 @@ func TestChoice(t *testing.T) {
 		},
 		"other revision": {
 			files:        valid,
-			found:        member.Result{Revision: 310, Keys: same.Keys},
+			found:        member.Result{Revision: 310, Keys: matching.Keys},
 			wantSnapshot: "a.db",
 			wantReason:   "revision 310",
 		},
 		"fewer keys": {
 			files:        valid,
-			found:        member.Result{Revision: same.Revision, Keys: 303},
+			found:        member.Result{Revision: matching.Revision, Keys: 303},
 			wantSnapshot: "a.db",
 			wantReason:   "303 keys",
 		},
 		"lost objects": {
 			files:        valid,
-			found:        member.Result{Revision: same.Revision, Keys: same.Keys, Unreadable: lost},
+			found:        member.Result{Revision: matching.Revision, Keys: matching.Keys, Unreadable: lost},
 			wantSnapshot: "a.db",
 			wantReason:   "not return all objects: 3 secrets (encryption_key)",
 		},
@@ -250,13 +250,13 @@ func TestChoice(t *testing.T) {
 					return test.found, test.err
 				}
 				if test.free > 0 {
-					d.free = func() (int64, error) { return test.free, nil }
+					d.freeSpace = func() (int64, error) { return test.free, nil }
 				}
 			})
 
 			if test.wantErr != "" {
 				if err == nil || !strings.Contains(err.Error(), test.wantErr) || !reflect.DeepEqual(result, backup.DrillResult{}) {
-					t.Errorf("%+v, %v; want an error with %q and no result", result, err, test.wantErr)
+					t.Errorf("got %+v and error %v, want an error with %q and no result", result, err, test.wantErr)
 				}
 				return
 			}
@@ -274,8 +274,8 @@ func TestChoice(t *testing.T) {
 // TestRestorable checks that snapshots from a newer etcd are recognized, so that they do not count as invalid.
 func TestRestorable(t *testing.T) {
 	for storage, ok := range map[string]bool{"": true, "3.7.0": true, "3.8.0": false, "4.0.0": false, "3": false} {
-		if err := restorable(storage); (err == nil) != ok {
-			t.Errorf("%q: %v", storage, err)
+		if err := checkStorageVersion(storage); (err == nil) != ok {
+			t.Errorf("storage version %q: got error %v, want supported: %t", storage, err, ok)
 		}
 	}
 }

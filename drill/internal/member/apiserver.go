@@ -25,8 +25,8 @@ import (
 
 // APIServer describes the kube-apiserver to start on the restored data.
 type APIServer struct {
-	// Program is the absolute path of the binary.
-	Program string
+	// Binary is the absolute path of kube-apiserver.
+	Binary string
 	// Flags are passed in addition to those that the drill sets.
 	Flags []string
 	// Ignore lists the resources to skip, by the names that they have in etcd keys.
@@ -40,9 +40,9 @@ const (
 	pollInterval = 100 * time.Millisecond
 	memoryLimit  = "GOMEMLIMIT=2GiB" // a soft limit, above which the garbage collector runs more often
 
-	// egress is a configuration that makes all of kube-apiserver's connections to webhooks,
+	// egressConfig is a configuration that makes all of kube-apiserver's connections to webhooks,
 	// aggregated API servers and nodes fail.
-	egress = `apiVersion: apiserver.k8s.io/v1beta1
+	egressConfig = `apiVersion: apiserver.k8s.io/v1beta1
 kind: EgressSelectorConfiguration
 egressSelections:
 - {name: cluster, connection: {proxyProtocol: HTTPConnect, transport: {uds: {udsName: /nonexistent}}}}
@@ -50,7 +50,7 @@ egressSelections:
 `
 )
 
-// errKilled is a failure of the system rather than of the snapshot.
+// errKilled indicates a problem with the host rather than with the snapshot.
 //
 //nolint:gochecknoglobals // sentinel
 var errKilled = errors.New("kube-apiserver was killed, possibly because it ran out of memory")
@@ -60,12 +60,12 @@ var failedChecks = regexp.MustCompile(`\[-\].*`) //nolint:gochecknoglobals // ne
 
 // checkObjects starts a kube-apiserver on the member and reads the objects through it.
 func (m *member) checkObjects(ctx context.Context, o APIServer) error {
-	if len(m.resources) == 0 {
+	if len(m.keyCounts) == 0 {
 		return errors.New("the snapshot has no keys under " + kubernetes.DefaultRoot)
 	}
-	m.begin(StageAPIServer)
+	m.beginStage(StageAPIServer)
 
-	// These objects would make kube-apiserver call other services. They are still checked, because
+	// Delete the objects that would make kube-apiserver call other services. They are still checked, because
 	// all reads use the restored revision.
 	for _, resource := range []string{kubernetes.APIServices, kubernetes.ValidatingWebhooks, kubernetes.MutatingWebhooks} {
 		prefix := kubernetes.ResourcePrefix(kubernetes.DefaultRoot, resource)
@@ -74,7 +74,7 @@ func (m *member) checkObjects(ctx context.Context, o APIServer) error {
 		}
 	}
 
-	config, flags, err := configure(ctx)
+	config, flags, err := writeAPIServerConfig(ctx)
 	if err != nil {
 		return err
 	}
@@ -83,29 +83,40 @@ func (m *member) checkObjects(ctx context.Context, o APIServer) error {
 		return err
 	}
 
-	ctx, stop := startAPIServer(ctx, o.Program, append(flags, o.Flags...))
+	ctx, stop := startAPIServer(ctx, o.Binary, append(flags, o.Flags...))
 	defer stop()
 
-	// The informers only sync if every object can be read, so do not wait for them yet.
-	readyErr := awaitReady(ctx, client, "/readyz?exclude=informer-sync")
-
-	m.begin(StageObjects)
-	err = m.readObjects(ctx, config, client, o)
-
-	// Unreadable objects explain a failure better than the readiness checks do.
-	allRead := err == nil && o.Get == nil && len(m.result.Unreadable) == 0
-	if allRead {
-		err = readyErr
-		if err == nil {
-			err = awaitReady(ctx, client, "/readyz")
-		}
-	}
+	// If kube-apiserver has exited, report why it did rather than the request that failed as a result.
+	err = m.queryAPIServer(ctx, config, client, o)
 	return cmp.Or(context.Cause(ctx), err)
 }
 
-// configure writes the files that kube-apiserver needs to the current directory. It returns the
+// queryAPIServer waits for kube-apiserver to start, reads the objects, and checks that it becomes ready.
+func (m *member) queryAPIServer(
+	ctx context.Context, config *rest.Config, client *discovery.DiscoveryClient, o APIServer,
+) error {
+	// The informers only sync if every object can be read, so do not wait for them yet. Continue even
+	// if kube-apiserver is not ready, because reading the objects may reveal the cause.
+	readyErr := awaitReady(ctx, client, "/readyz?exclude=informer-sync")
+
+	m.beginStage(StageObjects)
+	if err := m.readObjects(ctx, config, client, o); err != nil {
+		return err
+	}
+
+	// Readiness does not matter for a single object, and unreadable objects are reported in the result.
+	if o.Get != nil || len(m.result.Unreadable) > 0 {
+		return nil
+	}
+	if readyErr != nil {
+		return readyErr
+	}
+	return awaitReady(ctx, client, "/readyz")
+}
+
+// writeAPIServerConfig writes the files that kube-apiserver needs to the current directory. It returns the
 // client configuration and the flags for kube-apiserver.
-func configure(ctx context.Context) (*rest.Config, []string, error) {
+func writeAPIServerConfig(ctx context.Context) (*rest.Config, []string, error) {
 	certificate, key, err := cert.GenerateSelfSignedCertKeyWithOptions(cert.SelfSignedCertKeyOptions{
 		Host:   "127.0.0.1",
 		MaxAge: 24 * time.Hour,
@@ -118,7 +129,7 @@ func configure(ctx context.Context) (*rest.Config, []string, error) {
 	files := map[string]string{
 		"tls.crt":     string(certificate),
 		"tls.key":     string(key),
-		"egress.yaml": egress,
+		"egress.yaml": egressConfig,
 		"tokens.csv":  token + ",drill,drill\n",
 	}
 	for name, text := range files {
@@ -150,7 +161,7 @@ func freeAddress(ctx context.Context) (*net.TCPAddr, error) {
 	return listener.Addr().(*net.TCPAddr), listener.Close()
 }
 
-// apiServerFlags returns the flags for an isolated kube-apiserver that uses the files from configure.
+// apiServerFlags returns the flags for an isolated kube-apiserver that uses the files from writeAPIServerConfig.
 func apiServerFlags(port int) []string {
 	return []string{
 		"--etcd-servers=unix://" + socket,
@@ -184,7 +195,7 @@ func apiServerFlags(port int) []string {
 func startAPIServer(ctx context.Context, program string, flags []string) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	cmd := exec.CommandContext(ctx, program, flags...) //nolint:gosec // chosen by the user
-	var log tail
+	var log tailBuffer
 	cmd.Env = []string{memoryLimit}
 	cmd.Stderr = &log
 
@@ -192,7 +203,7 @@ func startAPIServer(ctx context.Context, program string, flags []string) (_ cont
 	go func() {
 		defer close(exited)
 		err := cmd.Run()
-		if killed(err) {
+		if wasKilled(err) {
 			cancel(errKilled)
 		}
 		cancel(fmt.Errorf("kube-apiserver exited: %w: %s", err, exitReason(log.String())))

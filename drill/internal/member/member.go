@@ -90,7 +90,7 @@ func RunIfChild(ctx context.Context) (child bool) {
 		return false
 	}
 
-	// Stdin is closed when the parent exits. Then kill the process group, which includes kube-apiserver.
+	// When the parent exits, which closes stdin, kill the whole process group, including kube-apiserver.
 	go func() {
 		_, _ = io.Copy(io.Discard, os.Stdin)
 		_ = syscall.Kill(0, syscall.SIGKILL)
@@ -102,17 +102,18 @@ func RunIfChild(ctx context.Context) (child bool) {
 		return true
 	}
 
-	m := &member{resources: map[string]int64{}, custom: map[string]bool{}}
-	if err := m.work(ctx, r); err != nil {
+	m := &member{keyCounts: map[string]int64{}, isCustom: map[string]bool{}}
+	if err := m.runStages(ctx, r); err != nil {
 		m.result.Failure = oneLine(err.Error())
-		m.result.SystemFailure = errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || errors.Is(err, errKilled)
+		diskFull := errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
+		m.result.SystemFailure = diskFull || errors.Is(err, errKilled)
 	}
-	m.begin(StageEnd)
+	m.beginStage(StageEnd)
 	return true
 }
 
-// begin reports the results so far and the next stage to the parent.
-func (m *member) begin(s Stage) {
+// beginStage reports the results so far and the next stage to the parent.
+func (m *member) beginStage(s Stage) {
 	if m.result.Failure == "" {
 		m.result.Stage = s
 	}
@@ -127,7 +128,7 @@ const (
 )
 
 const (
-	// minQuota is in bytes. The restored member must never run out of space.
+	// minQuota is the smallest quota in bytes. It is generous so that the member never raises NOSPACE.
 	minQuota = 8 << 30
 
 	// keysPerPage limits a read to 150 MB, given etcd's default request limit of 1.5 MB per value.
@@ -139,20 +140,20 @@ type member struct {
 	client    *clientv3.Client
 	kv        mvcc.KV
 	result    Result
-	resources map[string]int64 // number of keys for each Kubernetes resource
-	custom    map[string]bool  // resources that have a CustomResourceDefinition
+	keyCounts map[string]int64 // number of keys for each Kubernetes resource
+	isCustom  map[string]bool  // resources that have a CustomResourceDefinition
 }
 
-// work runs all stages. It expects to have the current directory to itself.
-func (m *member) work(ctx context.Context, r Request) error {
+// runStages runs all stages. It expects to have the current directory to itself.
+func (m *member) runStages(ctx context.Context, r Request) error {
 	log := quietLogger(os.Stderr)
 
-	m.begin(StageRestore)
+	m.beginStage(StageRestore)
 	if err := restore(log, r); err != nil {
 		return err
 	}
 
-	m.begin(StageStart)
+	m.beginStage(StageStart)
 	etcd, err := startEtcd(log, r)
 	if err != nil {
 		return err
@@ -178,10 +179,10 @@ func (m *member) work(ctx context.Context, r Request) error {
 		return err
 	}
 
-	m.begin(StageRead)
-	err = m.read(ctx, []byte{0}, []byte{}, func(kv *mvccpb.KeyValue) {
+	m.beginStage(StageRead)
+	err = m.forEachKey(ctx, []byte{0}, []byte{}, func(kv *mvccpb.KeyValue) {
 		m.result.Keys++
-		m.index(kv.Key)
+		m.countKey(kv.Key)
 	})
 	if err != nil || r.APIServer == nil {
 		return err
@@ -194,7 +195,7 @@ func (m *member) work(ctx context.Context, r Request) error {
 func (m *member) disarm(ctx context.Context) error {
 	disarmed, err := m.client.AlarmDisarm(ctx, &clientv3.AlarmMember{}) // the zero value selects all alarms
 	if err != nil {
-		return fmt.Errorf("disarm the alarms of the snapshot: %w", err)
+		return fmt.Errorf("disarm the restored alarms: %w", err)
 	}
 
 	for _, a := range disarmed.Alarms {
@@ -205,16 +206,16 @@ func (m *member) disarm(ctx context.Context) error {
 	return nil
 }
 
-// read calls each for every key in a range, at the restored revision. It reads pages directly from the
-// store, because the client API would count all remaining keys for every page.
-func (m *member) read(ctx context.Context, next, end []byte, each func(*mvccpb.KeyValue)) error {
+// forEachKey calls fn for every key in a range, at the restored revision. It reads pages directly from
+// the store, because the client API would count all remaining keys for every page.
+func (m *member) forEachKey(ctx context.Context, next, end []byte, fn func(*mvccpb.KeyValue)) error {
 	for {
 		page, err := m.kv.Range(ctx, next, end, mvcc.RangeOptions{Limit: keysPerPage, Rev: m.result.Revision})
 		if err != nil {
 			return fmt.Errorf("read keys from %q: %w", next, err)
 		}
 		for _, kv := range page.KVs {
-			each(kv)
+			fn(kv)
 		}
 
 		if len(page.KVs) < keysPerPage {

@@ -30,7 +30,7 @@ import (
 	"github.com/etcdops/etcdops/internal/kubernetes"
 )
 
-// UnreadableObjects describes the objects of one resource that kube-apiserver did not return for one reason.
+// UnreadableObjects describes objects that kube-apiserver did not return, grouped by resource and reason.
 type UnreadableObjects struct {
 	// Resource is the name of the resource as it appears in etcd keys.
 	Resource string
@@ -38,7 +38,7 @@ type UnreadableObjects struct {
 	Reason string
 	// Objects is the number of affected objects.
 	Objects int64
-	// Example is one of the errors, if there is any.
+	// Example is one of the error messages, if any.
 	Example string
 }
 
@@ -53,8 +53,10 @@ const (
 )
 
 const (
-	objectsPerPage   = 500
-	discoveryTimeout = 30 * time.Second // for kube-apiserver to start serving all custom resources
+	objectsPerPage = 500
+
+	// discoveryTimeout is how long to wait for kube-apiserver to serve all custom resources.
+	discoveryTimeout = 30 * time.Second
 )
 
 // ObjectRef selects an object in the same way as the arguments of `kubectl get`.
@@ -71,32 +73,33 @@ type ObjectRef struct {
 // resource is a resource that kube-apiserver serves.
 type resource struct {
 	metav1.APIResource
-	id     schema.GroupVersionResource
-	stored string // its name in etcd keys
+	gvr        schema.GroupVersionResource
+	storedName string // the name in etcd keys
 }
 
 // isNamed reports whether `kubectl get` would accept kind as a name for the resource.
 func (r resource) isNamed(kind string) bool {
-	names := []string{r.Name, r.SingularName, strings.ToLower(r.Kind), r.Name + "." + r.id.Group}
+	names := []string{r.Name, r.SingularName, strings.ToLower(r.Kind), r.Name + "." + r.gvr.Group}
 	return slices.Contains(append(names, r.ShortNames...), strings.ToLower(kind))
 }
 
-// index counts a key toward its resource, and notes the resource that it defines, if any.
-func (m *member) index(key []byte) {
+// countKey counts a key toward its resource. If the key is a CustomResourceDefinition, it also marks the
+// defined resource as custom.
+func (m *member) countKey(key []byte) {
 	if !bytes.HasPrefix(key, []byte(kubernetes.DefaultRoot)) {
 		return
 	}
 
 	k := kubernetes.ParseKey(string(key))
-	m.resources[k.Resource]++
+	m.keyCounts[k.Resource]++
 	if name, ok := k.DefinedResource(); ok {
-		m.custom[name] = true
+		m.isCustom[name] = true
 	}
 }
 
-// stored returns the name that a resource has in etcd keys.
-func (m *member) stored(r schema.GroupVersionResource) string {
-	return kubernetes.StoredName(r.Group, r.Resource, m.custom[r.Group+"/"+r.Resource])
+// storedName returns the name that a resource has in etcd keys.
+func (m *member) storedName(r schema.GroupVersionResource) string {
+	return kubernetes.StoredName(r.Group, r.Resource, m.isCustom[r.Group+"/"+r.Resource])
 }
 
 // discover returns the served resources by the names that they have in etcd keys. It waits up to
@@ -106,7 +109,7 @@ func (m *member) discover(ctx context.Context, client *discovery.DiscoveryClient
 	var err error
 	isComplete := func(ctx context.Context) (bool, error) {
 		served, err = m.listResources(ctx, client)
-		for name := range m.custom {
+		for name := range m.isCustom {
 			if _, ok := served[name]; !ok {
 				return false, nil
 			}
@@ -128,10 +131,10 @@ func (m *member) listResources(ctx context.Context, client *discovery.DiscoveryC
 	for _, group := range groups {
 		version, _ := schema.ParseGroupVersion(group.GroupVersion)
 		for _, r := range group.APIResources {
-			id := version.WithResource(r.Name)
-			name := m.stored(id)
+			gvr := version.WithResource(r.Name)
+			name := m.storedName(gvr)
 			if _, known := served[name]; !known && slices.Contains(r.Verbs, "list") {
-				served[name] = resource{APIResource: r, id: id, stored: name}
+				served[name] = resource{APIResource: r, gvr: gvr, storedName: name}
 			}
 		}
 	}
@@ -156,18 +159,19 @@ func (m *member) readObjects(ctx context.Context, config *rest.Config, d *discov
 	}
 
 	ignore := slices.Concat(o.Ignore, kubernetes.InternalResources())
-	for _, name := range slices.Sorted(maps.Keys(m.resources)) {
+	for _, name := range slices.Sorted(maps.Keys(m.keyCounts)) {
 		r, ok := served[name]
 		switch {
 		case slices.Contains(ignore, name):
+			continue
 		case ok:
-			if err := m.list(ctx, client.Resource(r.id), r); err != nil {
+			if err := m.list(ctx, client.Resource(r.gvr), r); err != nil {
 				return fmt.Errorf("list %s: %w", name, err)
 			}
-		case strings.Contains(name, "."):
-			m.addUnreadable(name, ReasonNoDefinition, m.resources[name], "")
+		case strings.Contains(name, "."): // includes an API group, like a custom resource
+			m.addUnreadable(name, ReasonNoDefinition, m.keyCounts[name], "")
 		default:
-			m.addUnreadable(name, ReasonUnknownAPI, m.resources[name], "")
+			m.addUnreadable(name, ReasonUnknownAPI, m.keyCounts[name], "")
 		}
 	}
 	return nil
@@ -206,7 +210,7 @@ func (m *member) list(ctx context.Context, client metadata.Getter, r resource) e
 		_, refused := errors.AsType[*apierrors.StatusError](err)
 		switch {
 		case refused && strings.Contains(err.Error(), "conversion webhook"):
-			m.addUnreadable(r.stored, ReasonWebhook, m.resources[r.stored], err.Error())
+			m.addUnreadable(r.storedName, ReasonWebhook, m.keyCounts[r.storedName], err.Error())
 			return nil
 		case refused:
 			return m.readEach(ctx, client, r, err)
@@ -223,8 +227,8 @@ func (m *member) list(ctx context.Context, client metadata.Getter, r resource) e
 
 	m.result.Resources++
 	m.result.Objects += count
-	if missing := m.resources[r.stored] - count; missing != 0 {
-		m.addUnreadable(r.stored, ReasonMissing, missing, "")
+	if missing := m.keyCounts[r.storedName] - count; missing != 0 {
+		m.addUnreadable(r.storedName, ReasonMissing, missing, "")
 	}
 	return nil
 }
@@ -233,10 +237,10 @@ func (m *member) list(ctx context.Context, client metadata.Getter, r resource) e
 // whole list. If all of them can be read, it returns listErr.
 func (m *member) readEach(ctx context.Context, client metadata.Getter, r resource, listErr error) error {
 	byReason := map[string]*UnreadableObjects{}
-	prefix := kubernetes.ResourcePrefix(kubernetes.DefaultRoot, r.stored)
+	prefix := kubernetes.ResourcePrefix(kubernetes.DefaultRoot, r.storedName)
 	end := clientv3.GetPrefixRangeEnd(prefix)
 
-	err := m.read(ctx, []byte(prefix), []byte(end), func(kv *mvccpb.KeyValue) {
+	err := m.forEachKey(ctx, []byte(prefix), []byte(end), func(kv *mvccpb.KeyValue) {
 		key := kubernetes.ParseKey(string(kv.Key))
 		_, err := client.Namespace(key.Namespace).List(ctx, m.listOptions(key.Name))
 		if err == nil {
@@ -247,7 +251,7 @@ func (m *member) readEach(ctx context.Context, client metadata.Getter, r resourc
 		reason := reasonOf(kv.Value, err.Error())
 		if byReason[reason] == nil {
 			example := path.Join(key.Namespace, key.Name) + ": " + err.Error()
-			byReason[reason] = &UnreadableObjects{Resource: r.stored, Reason: reason, Example: oneLine(example)}
+			byReason[reason] = &UnreadableObjects{Resource: r.storedName, Reason: reason, Example: oneLine(example)}
 		}
 		byReason[reason].Objects++
 	})
@@ -256,7 +260,7 @@ func (m *member) readEach(ctx context.Context, client metadata.Getter, r resourc
 		m.result.Unreadable = append(m.result.Unreadable, *byReason[reason])
 	}
 	if len(byReason) == 0 {
-		err = errors.Join(err, listErr)
+		return errors.Join(err, listErr)
 	}
 	return err
 }
@@ -280,7 +284,7 @@ func (m *member) getYAML(
 	if !ok {
 		return "", fmt.Errorf("unknown kind or resource %s", ref.Kind)
 	}
-	if r.stored == kubernetes.Secrets && !ref.ShowSecrets {
+	if r.storedName == kubernetes.Secrets && !ref.ShowSecrets {
 		return "", errors.New("use --show-secrets to print a Secret")
 	}
 	if !r.Namespaced {
@@ -291,7 +295,7 @@ func (m *member) getYAML(
 	if err != nil {
 		return "", err
 	}
-	list, err := client.Resource(r.id).Namespace(ref.Namespace).List(ctx, m.listOptions(ref.Name))
+	list, err := client.Resource(r.gvr).Namespace(ref.Namespace).List(ctx, m.listOptions(ref.Name))
 	if err != nil {
 		return "", fmt.Errorf("%s %s: %w", r.Name, ref.Name, err)
 	}
@@ -308,7 +312,7 @@ func (m *member) getYAML(
 // findResource returns the resource that kind names. If several match, it prefers the shortest API group,
 // so that a core resource wins over a custom resource with the same name.
 func findResource(served map[string]resource, kind string) (resource, bool) {
-	byGroupLength := func(a, b resource) int { return cmp.Compare(len(a.id.Group), len(b.id.Group)) }
+	byGroupLength := func(a, b resource) int { return cmp.Compare(len(a.gvr.Group), len(b.gvr.Group)) }
 	for _, r := range slices.SortedFunc(maps.Values(served), byGroupLength) {
 		if r.isNamed(kind) {
 			return r, true

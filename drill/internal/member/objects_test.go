@@ -10,7 +10,7 @@ import (
 
 // TestStored checks that each key counts toward the resource that kube-apiserver serves it under.
 func TestStored(t *testing.T) {
-	m := &member{resources: map[string]int64{}, custom: map[string]bool{}}
+	m := &member{keyCounts: map[string]int64{}, isCustom: map[string]bool{}}
 	for _, key := range []string{
 		"/registry/apiextensions.k8s.io/customresourcedefinitions/services.example.com",
 		"/registry/example.com/services/shop/a",
@@ -20,7 +20,7 @@ func TestStored(t *testing.T) {
 		"/registry/deployments/shop/web",
 		"compact_rev_key",
 	} {
-		m.index([]byte(key))
+		m.countKey([]byte(key))
 	}
 
 	for r, want := range map[schema.GroupVersionResource]int64{
@@ -31,13 +31,13 @@ func TestStored(t *testing.T) {
 		{Group: "apps", Version: "v1", Resource: "deployments"}:                               1,
 		{Version: "v1", Resource: "endpoints"}:                                                0,
 	} {
-		if got := m.resources[m.stored(r)]; got != want {
-			t.Errorf("%v: %d keys, want %d", r, got, want)
+		if got := m.keyCounts[m.storedName(r)]; got != want {
+			t.Errorf("%v: got %d keys, want %d", r, got, want)
 		}
 	}
 
-	if len(m.resources) != 5 {
-		t.Errorf("got resources %v, want 5", m.resources)
+	if len(m.keyCounts) != 5 {
+		t.Errorf("got resources %v, want 5", m.keyCounts)
 	}
 }
 
@@ -70,7 +70,7 @@ func TestReasons(t *testing.T) {
 		},
 	} {
 		if got := reasonOf([]byte(test.value), test.err); got != test.want {
-			t.Errorf("%s: %s, want %s", test.err, got, test.want)
+			t.Errorf("%s: got %s, want %s", test.err, got, test.want)
 		}
 	}
 }

@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	tailBytes      = 32 << 10 // how much of the end of a process's stderr is kept
+	tailBytes      = 32 << 10 // trailing bytes of stderr to keep
 	maxReasonBytes = 300
 	killDelay      = 5 * time.Second
 )
@@ -56,7 +56,7 @@ func Run(ctx context.Context, dir string, lock *os.File, r Request, onStage func
 		return Result{}, err
 	}
 
-	var stderr tail
+	var stderr tailBuffer
 	cmd := exec.CommandContext(ctx, program) //nolint:gosec // the current binary
 	cmd.Args = []string{childName, string(request)}
 	cmd.Dir = dir
@@ -91,18 +91,18 @@ func Run(ctx context.Context, dir string, lock *os.File, r Request, onStage func
 
 	_ = cmd.Cancel()
 	err = cmd.Wait()
-	return result, result.failure(ctx, err, stderr.String())
+	return result, result.toError(ctx, err, stderr.String())
 }
 
-// failure returns nil if the child has finished, a FailedError if the snapshot caused it to fail, and
-// another error if the host did.
-func (r Result) failure(ctx context.Context, exit error, stderr string) error {
+// toError returns nil if the child completed all stages. Otherwise it returns a FailedError if the snapshot
+// is at fault, and a plain error if the host is.
+func (r Result) toError(ctx context.Context, exit error, stderr string) error {
 	reason := r.Failure
 	if reason == "" {
 		reason = fmt.Sprintf("etcd exited: %v: %s", exit, exitReason(stderr))
 	}
 
-	hostProblem := killed(exit) || systemError.MatchString(stderr)
+	hostProblem := wasKilled(exit) || systemError.MatchString(stderr)
 	switch {
 	case r.Stage == StageEnd:
 		return nil
@@ -118,9 +118,9 @@ func (r Result) failure(ctx context.Context, exit error, stderr string) error {
 	return Failed("%s: %s", r.Stage, reason)
 }
 
-// killed reports whether a process was ended by an external signal. The kernel sends SIGKILL when it runs
+// wasKilled reports whether a process was terminated by an external signal. The kernel sends SIGKILL when it runs
 // out of memory, and systemd sends SIGTERM to all processes of a service that it stops.
-func killed(exit error) bool {
+func wasKilled(exit error) bool {
 	if exit == nil {
 		return false
 	}
@@ -138,13 +138,13 @@ func exitReason(stderr string) string {
 			Msg   string
 			Error string
 		}
-		_, command, failed := strings.Cut(line, `"command failed" err=`)
+		_, commandErr, commandFailed := strings.Cut(line, `"command failed" err=`)
 
 		switch {
 		case json.Unmarshal([]byte(line), &entry) == nil && entry.Level != "warn":
 			reason = strings.Trim(entry.Msg+": "+entry.Error, ": ")
-		case failed:
-			reason = command
+		case commandFailed:
+			reason = commandErr
 		case reason == "" && panicLine.MatchString(line):
 			reason = line
 		}
@@ -165,12 +165,12 @@ func oneLine(text string) string {
 	return strings.ToValidUTF8(text[:min(len(text), maxReasonBytes)], "")
 }
 
-// tail is a writer that keeps only the end of its input. It must not embed its buffer, because io.Copy
+// tailBuffer is a writer that keeps only the end of its input. It must not embed its buffer, because io.Copy
 // would then call the buffer's ReadFrom method and bypass the limit.
-type tail struct{ buffer bytes.Buffer }
+type tailBuffer struct{ buffer bytes.Buffer }
 
 // Write implements io.Writer.
-func (t *tail) Write(p []byte) (int, error) {
+func (t *tailBuffer) Write(p []byte) (int, error) {
 	_, _ = t.buffer.Write(p)
 	if over := t.buffer.Len() - tailBytes; over > tailBytes { // discard in large chunks, not on every write
 		t.buffer.Next(over)
@@ -178,4 +178,4 @@ func (t *tail) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-func (t *tail) String() string { return t.buffer.String() }
+func (t *tailBuffer) String() string { return t.buffer.String() }

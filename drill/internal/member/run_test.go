@@ -95,7 +95,7 @@ func TestResult(t *testing.T) {
 		}
 
 		exit := exec.CommandContext(t.Context(), "sh", "-c", test.exit).Run()
-		err := test.result.failure(test.ctx, exit, test.stderr)
+		err := test.result.toError(test.ctx, exit, test.stderr)
 		if test.wantFailure+test.wantErr == "" {
 			if err != nil {
 				t.Errorf("%s: %v", name, err)
@@ -106,7 +106,7 @@ func TestResult(t *testing.T) {
 		_, failed := errors.AsType[*FailedError](err)
 		text := fmt.Sprint(err)
 		if failed != (test.wantFailure != "") || !strings.Contains(text, test.wantFailure+test.wantErr) {
-			t.Errorf("%s: failure %t: %q, want %q", name, failed, text, test.wantFailure+test.wantErr)
+			t.Errorf("%s: got %q (FailedError: %t), want %q", name, text, failed, test.wantFailure+test.wantErr)
 		}
 		if strings.Contains(text, "\x1b") || !utf8.ValidString(text) || strings.Contains(text, "c2VjcmV0") {
 			t.Errorf("%s: control characters or a secret in %q", name, text)
@@ -114,9 +114,9 @@ func TestResult(t *testing.T) {
 	}
 }
 
-// TestTail checks that a child cannot fill the memory with its log.
+// TestTail checks that a child cannot exhaust the parent's memory by logging.
 func TestTail(t *testing.T) {
-	var log tail
+	var log tailBuffer
 	cmd := exec.CommandContext(t.Context(), "sh", "-c", "head -c 1000000 /dev/zero; echo last")
 	cmd.Stdout = &log
 	if err := cmd.Run(); err != nil {
@@ -124,6 +124,6 @@ func TestTail(t *testing.T) {
 	}
 
 	if kept := log.String(); len(kept) > 2*tailBytes || !strings.HasSuffix(kept, "last\n") {
-		t.Errorf("%d bytes are kept, want the last %d at most", len(kept), 2*tailBytes)
+		t.Errorf("kept %d bytes, want at most the last %d", len(kept), 2*tailBytes)
 	}
 }

@@ -36,7 +36,7 @@ func New(parent string, log *slog.Logger) (*Dir, error) {
 	if err != nil {
 		return nil, fmt.Errorf("directory %s: %w", parent, err)
 	}
-	cleanup(parent, log)
+	removeLeftovers(parent, log)
 
 	path, err := os.MkdirTemp(parent, prefix+"*")
 	if err != nil {
@@ -79,9 +79,9 @@ func (d *Dir) Remove() error {
 	return errors.Join(err, d.Lock.Close())
 }
 
-// cleanup removes the directories that this user's killed drills have left. It only logs errors, because
+// removeLeftovers removes the directories left by this user's killed drills. It only logs errors, because
 // the free space is checked later.
-func cleanup(parent string, log *slog.Logger) {
+func removeLeftovers(parent string, log *slog.Logger) {
 	entries, err := os.ReadDir(parent)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) { // New reports a missing parent
 		log.Warn("cannot list the directories of killed drills", "err", err)

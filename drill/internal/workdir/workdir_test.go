@@ -18,7 +18,7 @@ func must(t *testing.T, errs ...error) {
 	}
 }
 
-func names(t *testing.T, directory string) (names []string) {
+func fileNames(t *testing.T, directory string) (names []string) {
 	t.Helper()
 	entries, err := os.ReadDir(directory)
 	must(t, err)
@@ -35,8 +35,8 @@ func newDir(t *testing.T, parent string) *Dir {
 	return d
 }
 
-// write puts fake cluster data into a directory.
-func write(t *testing.T, path string) {
+// writeData puts fake cluster data into a directory.
+func writeData(t *testing.T, path string) {
 	t.Helper()
 	must(t, os.MkdirAll(filepath.Join(path, "member"), 0o700),
 		os.WriteFile(filepath.Join(path, "member", "db"), []byte("secret"), 0o600))
@@ -47,19 +47,19 @@ func TestLeftovers(t *testing.T) {
 	parent := t.TempDir()
 	used := newDir(t, parent)
 	killed := newDir(t, parent)
-	write(t, used.Path)
-	write(t, killed.Path)
+	writeData(t, used.Path)
+	writeData(t, killed.Path)
 	must(t, killed.Lock.Close())
 
 	d := newDir(t, parent)
 	want := []string{filepath.Base(used.Path), filepath.Base(d.Path)}
 	slices.Sort(want)
-	if got := names(t, parent); !slices.Equal(got, want) {
+	if got := fileNames(t, parent); !slices.Equal(got, want) {
 		t.Errorf("%v are left, want %v", got, want)
 	}
 
 	must(t, used.Remove(), d.Remove())
-	if all := names(t, parent); len(all) > 0 {
+	if all := fileNames(t, parent); len(all) > 0 {
 		t.Errorf("%v are left", all)
 	}
 }
@@ -70,25 +70,25 @@ func TestForeign(t *testing.T) {
 	outside := t.TempDir()
 	path := func(name string) string { return filepath.Join(parent, name) }
 
-	write(t, outside)
-	write(t, path("etcd"))
-	write(t, path("etcd_restore_drill-5"))
-	write(t, path(prefix+"7"))
+	writeData(t, outside)
+	writeData(t, path("etcd"))
+	writeData(t, path("etcd_restore_drill-5"))
+	writeData(t, path(prefix+"7"))
 	must(t,
 		os.WriteFile(path(prefix+"1"), nil, 0o600),
 		os.Symlink(outside, path(prefix+"2")),
 		os.Symlink(outside, path(prefix+"7/link")))
 
-	want := names(t, parent)
+	want := fileNames(t, parent)
 	if os.Geteuid() == 0 {
-		write(t, path(prefix+"8"))
+		writeData(t, path(prefix+"8"))
 		must(t, os.Chown(path(prefix+"8"), 1, 1))
-		want = names(t, parent)
+		want = fileNames(t, parent)
 	}
 	want = slices.DeleteFunc(want, func(name string) bool { return name == prefix+"7" })
 
 	must(t, newDir(t, parent).Remove())
-	if after := names(t, parent); !slices.Equal(after, want) || len(names(t, outside)) != 1 {
+	if after := fileNames(t, parent); !slices.Equal(after, want) || len(fileNames(t, outside)) != 1 {
 		t.Errorf("%v are left, want %v", after, want)
 	}
 }
