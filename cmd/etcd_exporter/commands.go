@@ -134,7 +134,7 @@ func (f *flags) showStatus(ctx context.Context, options app.Options, stdout, std
 
 func (f *flags) verifySnapshots(ctx context.Context, stdout, stderr io.Writer) int {
 	var progress io.Writer
-	if terminal(stderr) != nil {
+	if terminalFile(stderr) != nil {
 		progress = stderr
 	}
 
@@ -154,7 +154,7 @@ func (f *flags) showTop(ctx context.Context, stdout, stderr io.Writer) int {
 		return 1
 	}
 
-	if file := terminal(stdout); file != nil && os.Getenv("TERM") != "dumb" {
+	if file := terminalFile(stdout); file != nil && os.Getenv("TERM") != "dumb" {
 		f.top.TerminalSize = func() (columns, lines int) {
 			columns, lines, _ = term.GetSize(int(file.Fd()))
 			return columns, lines
@@ -180,8 +180,8 @@ func printError(stderr io.Writer, err error) {
 	fmt.Fprintf(stderr, "etcd_exporter: %v\n", err)
 }
 
-// terminal returns the file behind w if it is a terminal, and nil otherwise.
-func terminal(w io.Writer) *os.File {
+// terminalFile returns the file behind w if it is a terminal, and nil otherwise.
+func terminalFile(w io.Writer) *os.File {
 	if file, ok := w.(*os.File); ok && term.IsTerminal(int(file.Fd())) {
 		return file
 	}

@@ -33,11 +33,11 @@ const help = "A read-only Prometheus exporter for etcd clusters. It monitors dat
 
 // flags holds the command line of etcd_exporter.
 type flags struct {
-	app     *kingpin.Application
-	stderr  io.Writer
-	set     map[string]*bool // whether the user set each global flag, by name
-	command string           // the selected command
-	done    bool             // --help or --version has been handled
+	app         *kingpin.Application
+	stderr      io.Writer
+	setByUser   map[string]*bool // keyed by the name of a global flag
+	command     string           // the selected command
+	printedInfo bool             // --help or --version has been handled
 
 	// Global flags.
 	options         app.Options
@@ -64,12 +64,12 @@ func newFlags(stdout, stderr io.Writer) *flags {
 	f := &flags{
 		app:        kingpin.New("etcd_exporter", help),
 		stderr:     stderr,
-		set:        map[string]*bool{},
+		setByUser:  map[string]*bool{},
 		collectors: map[string]*bool{},
 	}
 
 	f.app.UsageWriter(stdout).ErrorWriter(stderr)
-	f.app.Terminate(func(int) { f.done = true })
+	f.app.Terminate(func(int) { f.printedInfo = true })
 	f.app.Version(version.Print("etcd_exporter"))
 	f.app.HelpFlag.Short('h')
 
@@ -84,12 +84,12 @@ func newFlags(stdout, stderr io.Writer) *flags {
 
 // flag declares a global flag and tracks whether the user sets it.
 func (f *flags) flag(name, help string) *kingpin.FlagClause {
-	f.set[name] = new(bool)
-	return f.app.Flag(name, help).IsSetByUser(f.set[name])
+	f.setByUser[name] = new(bool)
+	return f.app.Flag(name, help).IsSetByUser(f.setByUser[name])
 }
 
 // isSet reports whether the user set a flag that was declared with f.flag.
-func (f *flags) isSet(name string) bool { return *f.set[name] }
+func (f *flags) isSet(name string) bool { return *f.setByUser[name] }
 
 func (f *flags) addClusterFlags() {
 	f.options.Cluster = config.Default[config.Cluster]()
@@ -156,14 +156,14 @@ func (f *flags) addWebFlags() {
 // parse parses and validates the command line. Errors are always a single line.
 func (f *flags) parse(args []string) (app.Options, error) {
 	o := &f.options
-	if err := f.checkValues(args); err != nil {
+	if err := f.checkMissingValues(args); err != nil {
 		return *o, err
 	}
 
 	var err error
 	f.command, err = f.app.Parse(args)
 	switch {
-	case f.done: // --help and --version do not require arguments
+	case f.printedInfo: // --help and --version do not require arguments
 		return *o, nil
 	case err != nil:
 		return *o, err
@@ -198,9 +198,9 @@ func (f *flags) fillCluster(c *config.Cluster) {
 	}
 }
 
-// checkValues returns an error if a flag is missing its value. With a default command, kingpin blames
-// the following flag instead, or accepts the flag if it is the last argument.
-func (f *flags) checkValues(args []string) error {
+// checkMissingValues returns an error if a flag is missing its value. When there is a default command,
+// kingpin reports the wrong flag in this case, or no error at all if the flag is the last argument.
+func (f *flags) checkMissingValues(args []string) error {
 	for i, arg := range args {
 		name, isFlag := strings.CutPrefix(arg, "--")
 		flag := f.app.GetFlag(name)
@@ -225,13 +225,14 @@ func (f *flags) validate() error {
 	case f.isSet("config.file") && o.ConfigFile == "":
 		return errors.New("--config.file is empty")
 	case o.ConfigFile != "" && len(conflicting) > 0:
-		return fmt.Errorf("--config.file cannot be used with %s: set it in the file", strings.Join(conflicting, ", "))
+		return fmt.Errorf("--config.file cannot be used with %s: move these settings to the configuration file",
+			strings.Join(conflicting, ", "))
 	case f.isSet("shard") && o.ConfigFile == "":
-		return errors.New("--shard needs --config.file, which lists the clusters")
+		return errors.New("--shard requires --config.file")
 	case o.MaxSnapshotReads < 1 || o.MaxKeyCounts < 1:
 		return errors.New("--limit.snapshot-reads and --limit.key-counts must be at least 1")
 	case o.Cluster.ProbeKey == "":
-		return errors.New("--etcd.probe-key is empty: use a key that the etcd user may read, even if it does not exist")
+		return errors.New("--etcd.probe-key is empty: use a key that the etcd user is allowed to read (it need not exist)")
 	case o.ScrapeTimeout < 10*time.Millisecond:
 		return fmt.Errorf("--scrape.timeout=%s is too short: use at least 10ms", o.ScrapeTimeout)
 	case usesTimeout && f.timeout < time.Second:
@@ -251,7 +252,7 @@ func (f *flags) validate() error {
 // clusterFlagsSet returns the sorted --etcd.* and --backup.* flags that the user set.
 func (f *flags) clusterFlagsSet() []string {
 	var names []string
-	for name := range f.set {
+	for name := range f.setByUser {
 		describesCluster := strings.HasPrefix(name, "etcd.") || strings.HasPrefix(name, "backup.")
 		if describesCluster && f.isSet(name) {
 			names = append(names, "--"+name)

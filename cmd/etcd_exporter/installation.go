@@ -80,11 +80,11 @@ func (f *flags) addNode(text string) error {
 }
 
 func (f *flags) checkInstallation(ctx context.Context, stdout, stderr io.Writer) int {
-	works, err := installation.Check(ctx, f.installation, stdout)
+	passed, err := installation.Check(ctx, f.installation, stdout)
 	if err != nil {
 		printError(stderr, err)
 	}
-	if err != nil || !works {
+	if err != nil || !passed {
 		return 1
 	}
 	return 0

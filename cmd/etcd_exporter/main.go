@@ -28,12 +28,12 @@ func run(args []string, stdout, stderr io.Writer) int {
 	options, err := flags.parse(args)
 	if err != nil {
 		fmt.Fprintf(stderr, "etcd_exporter: %v; see etcd_exporter --help\n", err)
-		if slices.Contains(args, statusCommand) { // 1 would mean that the cluster has a warning
+		if slices.Contains(args, statusCommand) { // for status, exit status 1 means "warning"
 			return exitUnknown
 		}
 		return 1
 	}
-	if flags.done {
+	if flags.printedInfo {
 		return 0
 	}
 

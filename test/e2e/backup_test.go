@@ -109,7 +109,7 @@ func TestSnapshots(t *testing.T) {
 				`backup_group_bytes{prefix="/registry/",group="__other__"} 0`,
 			)
 			e.awaitSeries(t, "the snapshot is verified", "/metrics", want...)
-			check(t, e.get(t, "/").has(http.StatusOK, "Largest in", "<bdi>events</bdi>"))
+			check(t, e.get(t, "/").has(http.StatusOK, "Largest key groups in", "<bdi>events</bdi>"))
 
 			// Each version responds differently to a TLS handshake on a plain port.
 			await(t, "the wrong scheme is reported", func() error { return e.scrape(t, "/metrics").down(wrongScheme, "tls") })

@@ -111,11 +111,11 @@ func TestInstallationOnNodes(t *testing.T) {
 		"ok exporter",
 		"ok scrapes",
 		"ok etcd metrics",
-		"ok members reached: 3 of 3",
+		"ok members 3 of 3 are reachable",
 		"ok collectors",
 		fmt.Sprintf(`ok disks .*\(%s, %s\)`, watched[0], watched[1]),
 		fmt.Sprintf(`not watched disks .*\(%s\)`, members[2].Name()),
-		"ok keys counted below /registry/: 3",
+		"ok keys counted 3 under /registry/",
 		"ok certificates",
 		"ok backups",
 		"ok restore drill",
@@ -124,7 +124,7 @@ func TestInstallationOnNodes(t *testing.T) {
 		"Nothing failed",
 	)
 
-	awaitInstallation(t, append(flags, "--node=192.0.2.1"), 1, `FAILED exporter does not run .*\(192.0.2.1\)`)
+	awaitInstallation(t, append(flags, "--node=192.0.2.1"), 1, `FAILED exporter not running .*\(192.0.2.1\)`)
 	awaitInstallation(t, flags[1:], 1, "FAILED exporter .*certificate")
 
 	write(t, filepath.Join(secret, "password"), "wrong")
@@ -169,7 +169,7 @@ func TestInstallationMetricsOnlyAndFleet(t *testing.T) {
 	write(t, filepath.Join(dir, "typo.yaml"), "{name: typo, endpoint: []}")
 	check(t, shard.reload(t).has(http.StatusOK))
 	awaitInstallation(t, flags, 1,
-		"ok fleet .*: 1 of 3",
+		"ok fleet 1 of 3 clusters",
 		"FAILED fleet cluster down: .*refused",
 		"FAILED fleet cluster typo: .*invalid",
 		"2 FAILED",
@@ -204,8 +204,8 @@ func TestInstallationWithAlerts(t *testing.T) {
 
 	awaitInstallation(t, flags, 0, "not watched policies .* would be refused")
 	awaitInstallation(t, append(flags, "--node=192.0.2.1"), 1,
-		`FAILED remediator Alertmanager does not notify it.*\(127.0.0.1\)`,
-		`FAILED remediator does not run .*\(192.0.2.1\)`,
+		`FAILED remediator receives no alerts.*\(127.0.0.1\)`,
+		`FAILED remediator not running .*\(192.0.2.1\)`,
 	)
 	awaitInstallation(t, flags[2:], 0, "ok rules", "Nothing failed: 1 ok, 0 not watched, 0 unknown")
 	awaitInstallation(t, []string{"--prometheus.url=" + s.Exporter.URL}, 1, "FAILED rules cannot query Prometheus")
@@ -222,7 +222,7 @@ remediation: {state_dir: state, bearer_token_file: token, policies: [{name: recl
 
 	alone := []string{"--remediator=" + other.URL}
 	remediator := &exporter{Program: other, client: http.DefaultClient}
-	awaitInstallation(t, alone, 0, "not watched mode plan", "unknown heartbeat none yet")
+	awaitInstallation(t, alone, 0, "not watched mode plan", "unknown heartbeat none received yet")
 
 	_, err = remediator.request(t.Context(), http.MethodPost, "/api/v1/alerts", "Authorization", "Bearer wrong")
 	must(t, err)
@@ -234,6 +234,6 @@ remediation: {state_dir: state, bearer_token_file: token, policies: [{name: recl
 	must(t, s.RemoveRemediator(t.Context()))
 	awaitInstallation(t, flags, 1,
 		"FAILED remediator .*connection refused",
-		"FAILED rules Prometheus lacks the rules for the remediator",
+		"FAILED rules Prometheus has not loaded the remediation rules",
 	)
 }

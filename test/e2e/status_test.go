@@ -83,13 +83,13 @@ func TestStatus(t *testing.T) {
 
 	text := runStatus(t, with("--backup.path="+backups), exitHealthy,
 		"default is healthy",
-		`\(from --etcd.endpoints\), and 2 from the member list`,
+		`\(from --etcd.endpoints\), plus 2 from the member list`,
 		"(?s)follower.*follower",
 		"leader",
 		"Alarms +none",
-		"first expiry",
+		"next expiry",
 		`monday.db\s+\(.*\)\s+is\s+valid`,
-		"300 below /registry/: events 200",
+		"300 under /registry/: events 200",
 		"% pods",
 	)
 	for line := range strings.SplitSeq(text, "\n") {
@@ -128,10 +128,10 @@ func TestStatus(t *testing.T) {
 		"cannot connect", "Quorum +unknown", "Alarms +unknown")
 
 	must(t, l.MoveLeader(t.Context(), 0), l.Member(1).Pause())
-	runStatus(t, flags, exitWarning, "down: timeout", "no voter may fail", "Next: ", "EtcdMemberDown.md", "300 below /registry/")
+	runStatus(t, flags, exitWarning, "down: timeout", "cannot tolerate any member failures", "Next: ", "EtcdMemberDown.md", "300 under /registry/")
 
 	must(t, l.Member(1).Kill(), l.Member(2).Kill())
-	runStatus(t, flags, exitCritical, "Quorum +lost", "Run: +etcd_remediator run snapshot --etcd", "300 below /registry/")
+	runStatus(t, flags, exitCritical, "Quorum +lost", "Run: +etcd_remediator run snapshot --etcd", "300 under /registry/")
 
 	// With its only endpoint down, status cannot tell whether the other members are running.
 	must(t, l.Member(0).Kill())
@@ -164,7 +164,7 @@ func TestStatusLargeObjects(t *testing.T) {
 		put("/registry/configmaps/shop/state")
 	}
 	awaitBytesInUse(t, l, 36<<20)
-	runStatus(t, flags, exitHealthy, `Largest +about \d\d MiB in use are not explained by live keys: they may be old\s+revisions`)
+	runStatus(t, flags, exitHealthy, `Largest +live keys do not account for about \d\d MiB of the space in use.\s+Possible\s+causes:\s+old\s+revisions`)
 }
 
 // TestStatusScatteredObjects stores one large object in a few of many namespaces, where sampling would miss it.
@@ -250,10 +250,10 @@ func TestStatusConfigFile(t *testing.T) {
 	write(t, file, text)
 	config := "--config.file=" + file
 
-	runStatus(t, []string{config, "--cluster=reader"}, exitHealthy, "3 keys below /registry/", "etcdops.yml")
+	runStatus(t, []string{config, "--cluster=reader"}, exitHealthy, "3 keys under /registry/", "etcdops.yml")
 	runStatus(t, []string{config, "--cluster=nobody"}, exitUnknown,
-		"Largest +unknown: .*permission denied", "unknown below /registry/: .*permission denied")
-	runStatus(t, []string{config, "--cluster=slow", "--timeout=6s"}, exitUnknown, "local: not finished within 6s")
+		"Largest +unknown: .*permission denied", "unknown under /registry/: .*permission denied")
+	runStatus(t, []string{config, "--cluster=slow", "--timeout=6s"}, exitUnknown, "local: did not finish within 6s")
 	runStatus(t, []string{config}, exitUnknown, "--cluster")
 	runStatus(t, []string{config, "--cluster=broken"}, exitUnknown, "kubeadm_manifest")
 	runStatus(t, []string{config, "--cluster=typo"}, exitUnknown, `unknown cluster "typo".* and 93 more`)

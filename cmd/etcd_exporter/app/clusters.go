@@ -87,18 +87,18 @@ func (c *clusters) apply(ctx context.Context, cfg *config.Config) (complete bool
 			continue
 		}
 
-		one := cluster{name: wanted.Name, labels: wanted.Labels, monitor: old[wanted.Name].monitor}
+		entry := cluster{name: wanted.Name, labels: wanted.Labels, monitor: old[wanted.Name].monitor}
 		wanted.Labels = nil
 
-		if one.monitor == nil || !one.monitor.config.Equal(wanted) {
+		if entry.monitor == nil || !entry.monitor.config.Equal(wanted) {
 			if opened, err := c.open(ctx, wanted); err == nil {
-				one.monitor = opened
+				entry.monitor = opened
 			} else {
-				one.configErr = err
+				entry.configErr = err
 				complete = false
 			}
 		}
-		next[one.name] = one
+		next[entry.name] = entry
 	}
 
 	for _, failed := range cfg.Failed {
@@ -106,12 +106,12 @@ func (c *clusters) apply(ctx context.Context, cfg *config.Config) (complete bool
 			continue
 		}
 
-		one, hasSettings := next[failed.Name]
+		entry, hasSettings := next[failed.Name]
 		if !hasSettings {
-			one = cluster{name: failed.Name, labels: failed.Labels}
+			entry = cluster{name: failed.Name, labels: failed.Labels}
 		}
-		one.configErr = failed.Err
-		next[one.name] = one
+		entry.configErr = failed.Err
+		next[entry.name] = entry
 	}
 
 	c.mu.Lock()
@@ -119,9 +119,9 @@ func (c *clusters) apply(ctx context.Context, cfg *config.Config) (complete bool
 	c.isFleet = len(next) != 1 || len(cfg.ClusterFiles) > 0 || c.options.Shard != Shard{}
 	c.mu.Unlock()
 
-	for name, one := range old {
-		if one.monitor != nil && one.monitor != next[name].monitor {
-			c.closing.Go(one.monitor.close)
+	for name, entry := range old {
+		if entry.monitor != nil && entry.monitor != next[name].monitor {
+			c.closing.Go(entry.monitor.close)
 		}
 	}
 	c.logChanges(old, next)
@@ -191,21 +191,21 @@ func (c *clusters) open(ctx context.Context, cfg config.Cluster) (*monitor, erro
 	return m, nil
 }
 
-// use returns the named cluster, which stays open until release is called.
-func (c *clusters) use(name string) (one cluster, release func(), ok bool) {
+// acquire returns the named cluster, which stays open until release is called.
+func (c *clusters) acquire(name string) (entry cluster, release func(), ok bool) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 
-	one, ok = c.byName[name]
-	if one.monitor == nil {
-		return one, func() {}, ok
+	entry, ok = c.byName[name]
+	if entry.monitor == nil {
+		return entry, func() {}, ok
 	}
-	one.monitor.requests.Add(1)
-	return one, one.monitor.requests.Done, true
+	entry.monitor.requests.Add(1)
+	return entry, entry.monitor.requests.Done, true
 }
 
-// only returns the name of the single cluster, or "" if the exporter monitors a fleet.
-func (c *clusters) only() string {
+// singleName returns the name of the single cluster, or "" if the exporter monitors a fleet.
+func (c *clusters) singleName() string {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 
@@ -233,9 +233,9 @@ func (c *clusters) list() []cluster {
 // close closes all clusters. It waits for at most shutdownTimeout, because a read from an unresponsive
 // file system may never return.
 func (c *clusters) close() {
-	for _, one := range c.list() {
-		if one.monitor != nil {
-			c.closing.Go(one.monitor.close)
+	for _, entry := range c.list() {
+		if entry.monitor != nil {
+			c.closing.Go(entry.monitor.close)
 		}
 	}
 

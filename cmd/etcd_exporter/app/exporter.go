@@ -59,10 +59,10 @@ type server struct {
 	clusters *clusters
 	registry *prometheus.Registry
 
-	reloading  sync.Mutex     // guards the fields in this block
+	reloadMu   sync.Mutex     // guards the fields in this block
 	loader     *config.Loader // nil without a configuration file
 	config     *config.Config // the active configuration
-	incomplete bool           // whether any cluster in config could not be opened
+	needsRetry bool           // whether any cluster in config could not be opened
 
 	reloadSuccessful prometheus.Gauge
 	reloadTime       prometheus.Gauge
@@ -118,7 +118,7 @@ func Run(ctx context.Context, o Options, reload <-chan os.Signal) error {
 	)
 
 	s.apply(ctx, cfg)
-	s.reloaded()
+	s.recordReload()
 	defer s.clusters.close()
 
 	// Do not wait for this goroutine, because it may hang on an unresponsive file system.
@@ -150,8 +150,8 @@ func newServer(o Options) *server {
 	return s
 }
 
-// load reads the configuration. An invalid cluster is an error only if it is the only possible cluster.
-// Otherwise the other clusters are still monitored.
+// load reads the configuration. An invalid cluster is an error only if no other clusters are configured
+// and none can be added through cluster_files. Otherwise, the valid clusters are still monitored.
 func (s *server) load() (*config.Config, error) {
 	var cfg *config.Config
 	var err error
@@ -194,17 +194,17 @@ func (s *server) watchConfig(ctx context.Context, reload <-chan os.Signal) {
 func (s *server) serve(ctx context.Context) error {
 	httpServer := &http.Server{
 		Handler:           s.routes(),
-		ErrorLog:          slog.NewLogLogger(s.log.Handler(), slog.LevelDebug), // mostly port scanners
+		ErrorLog:          slog.NewLogLogger(s.log.Handler(), slog.LevelDebug), // mostly caused by port scanners
 		ReadHeaderTimeout: 10 * time.Second,
 		ReadTimeout:       30 * time.Second,
 		IdleTimeout:       5 * time.Minute,
 		MaxHeaderBytes:    64 << 10,
 	}
-	served := make(chan error, 1)
-	go func() { served <- web.ListenAndServe(httpServer, s.options.Web, s.log) }()
+	serveErr := make(chan error, 1)
+	go func() { serveErr <- web.ListenAndServe(httpServer, s.options.Web, s.log) }()
 
 	select {
-	case err := <-served:
+	case err := <-serveErr:
 		return err
 	case <-ctx.Done():
 	}
@@ -222,8 +222,8 @@ func (s *server) serve(ctx context.Context) error {
 // reload rereads the configuration. If that fails, the previous configuration stays active. Otherwise
 // it returns the individual clusters whose configuration is invalid.
 func (s *server) reload(ctx context.Context) (failed []cluster, err error) {
-	s.reloading.Lock() // before loading, so that an older file cannot replace a newer one
-	defer s.reloading.Unlock()
+	s.reloadMu.Lock() // before loading, so that an older file cannot replace a newer one
+	defer s.reloadMu.Unlock()
 
 	cfg, err := s.load()
 	if err != nil {
@@ -233,13 +233,13 @@ func (s *server) reload(ctx context.Context) (failed []cluster, err error) {
 	}
 
 	s.apply(ctx, cfg)
-	s.reloaded()
+	s.recordReload()
 	s.log.Info("configuration reloaded", "clusters", len(cfg.Clusters))
 	return slices.DeleteFunc(s.clusters.list(), func(c cluster) bool { return c.configErr == nil }), nil
 }
 
-// reloaded records a successful load in the metrics.
-func (s *server) reloaded() {
+// recordReload records a successful load in the metrics.
+func (s *server) recordReload() {
 	s.reloadSuccessful.Set(1)
 	s.reloadTime.SetToCurrentTime()
 }
@@ -250,12 +250,12 @@ func (s *server) refresh(ctx context.Context) {
 		return
 	}
 
-	s.reloading.Lock()
-	defer s.reloading.Unlock()
+	s.reloadMu.Lock()
+	defer s.reloadMu.Unlock()
 
 	if cfg, changed := s.loader.Refresh(); changed {
 		s.apply(ctx, cfg)
-	} else if s.incomplete {
+	} else if s.needsRetry {
 		s.apply(ctx, s.config)
 	}
 }
@@ -269,6 +269,6 @@ func (s *server) apply(ctx context.Context, cfg *config.Config) {
 	}
 
 	// Clusters must outlive ctx, so that running scrapes can finish at shutdown.
-	s.incomplete = !s.clusters.apply(context.WithoutCancel(ctx), cfg)
+	s.needsRetry = !s.clusters.apply(context.WithoutCancel(ctx), cfg)
 	s.config = cfg
 }

@@ -22,8 +22,8 @@ import (
 	"github.com/etcdops/etcdops/collector"
 )
 
-// minTimeout is the shortest useful scrape timeout. A scraper that allows less would give up before any
-// response could arrive.
+// minTimeout is the shortest useful scrape timeout. With a shorter one, a scrape would time out before
+// etcd could respond.
 const minTimeout = 50 * time.Millisecond
 
 // timeoutHeader is sent by Prometheus with every scrape.
@@ -45,7 +45,7 @@ func (s *server) routes() http.Handler {
 
 	mux.HandleFunc("GET /-/healthy", staticText("etcd_exporter is healthy\n"))
 	mux.HandleFunc("GET /-/ready", staticText("etcd_exporter is ready\n"))
-	mux.HandleFunc("POST /-/reload", s.reloadRequest)
+	mux.HandleFunc("POST /-/reload", s.handleReload)
 
 	if s.options.Pprof {
 		mux.HandleFunc("GET /debug/pprof/", pprof.Index)
@@ -75,7 +75,7 @@ func staticText(body string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(body)) }
 }
 
-func (s *server) reloadRequest(w http.ResponseWriter, r *http.Request) {
+func (s *server) handleReload(w http.ResponseWriter, r *http.Request) {
 	failed, err := s.reload(r.Context())
 	if err != nil {
 		http.Error(w, "reload failed, keeping the previous configuration:\n"+err.Error(), http.StatusInternalServerError)
@@ -91,7 +91,7 @@ func (s *server) reloadRequest(w http.ResponseWriter, r *http.Request) {
 
 // metrics serves the exporter's own metrics. With a single cluster, it also serves that cluster's metrics.
 func (s *server) metrics(w http.ResponseWriter, r *http.Request) {
-	c, release, ok := s.clusters.use(s.clusters.only())
+	c, release, ok := s.clusters.acquire(s.clusters.singleName())
 	defer release()
 
 	if !ok {
@@ -179,7 +179,7 @@ func (s *server) findCluster(w http.ResponseWriter, r *http.Request) (c cluster,
 	}
 
 	name := names[0]
-	c, release, ok = s.clusters.use(name)
+	c, release, ok = s.clusters.acquire(name)
 	if ok {
 		return c, release, true
 	}
@@ -187,7 +187,7 @@ func (s *server) findCluster(w http.ResponseWriter, r *http.Request) (c cluster,
 	message := fmt.Sprintf("unknown cluster %.100q; known clusters: %s", name, s.knownClusters())
 	if shard := &s.options.Shard; !shard.has(name) {
 		message = fmt.Sprintf("unknown cluster %.100q: this is shard %s, and that name belongs to shard %d",
-			name, shard, shard.of(name))
+			name, shard, shard.indexOf(name))
 	}
 	http.Error(w, message, http.StatusNotFound)
 	return c, release, false
@@ -222,7 +222,7 @@ func (s *server) timeout(r *http.Request) time.Duration {
 // statusPage shows the results of the last scrapes, either in detail for one cluster or as one row per
 // cluster. It sends no requests to etcd.
 func (s *server) statusPage(w http.ResponseWriter, r *http.Request) {
-	p := page{Version: version.Version, Now: time.Now(), IsFleet: s.clusters.only() == ""}
+	p := page{Version: version.Version, Now: time.Now(), IsFleet: s.clusters.singleName() == ""}
 	if s.options.Shard != (Shard{}) {
 		p.Shard = s.options.Shard.String()
 	}

@@ -31,20 +31,20 @@ const (
 // inspection holds the results of examining a cluster once, for the status and report commands.
 type inspection struct {
 	*collector.Results
-	config config.Cluster
-	late   error // reported for anything that did not finish in time
+	config     config.Cluster
+	timeoutErr error // reported for anything that did not finish in time
 
-	onlyForwards bool // no collector is enabled
+	noCollectors bool // no collector is enabled
 	checksClocks bool // the clock collector is enabled
 	counts       []collector.KeyCount
-	sizes        *sizes // nil if the keyspace collector is disabled
+	sizes        *sizeEstimate // nil if the keyspace collector is disabled
 	stores       []storeResult
 }
 
-// sizes is an estimate of what takes up space in one member's database.
-type sizes struct {
+// sizeEstimate is an estimate of what takes up space in one member's database.
+type sizeEstimate struct {
 	keyspace.Estimate
-	prefix string // set if the etcd user may only read the keys below this prefix
+	prefix string // set if the etcd user may only read the keys under this prefix
 	err    error
 }
 
@@ -70,17 +70,17 @@ func inspect(ctx context.Context, o Options, cfg config.Cluster, timeout time.Du
 	cluster := etcd.NewCluster(cfg, log)
 	defer cluster.Close()
 
-	// Cancel instead of setting a deadline. A rate limiter fails early if it would miss a deadline, which
-	// would make a backup look unreadable.
-	limited, cancel := context.WithCancel(ctx)
+	// Cancel the context instead of setting a deadline. The rate limiter for backup reads returns an error
+	// as soon as it expects to miss a deadline, which would make the backup look unreadable.
+	inspectCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer time.AfterFunc(timeout, cancel).Stop()
 
-	observation := observeOnce(limited, cluster, min(o.ScrapeTimeout, timeout/2), len(stores) > 0)
+	observation := observeOnce(inspectCtx, cluster, min(o.ScrapeTimeout, timeout/2), len(stores) > 0)
 
 	names := inspectionCollectors(o.Collectors)
 	scraper := collector.NewScraper(names, collector.Deps{
-		Jobs:             collector.NewJobs(limited),
+		Jobs:             collector.NewJobs(inspectCtx),
 		Cluster:          cluster,
 		DataDirs:         cfg.DataDirs,
 		WALDirs:          cfg.WALDirs,
@@ -91,21 +91,21 @@ func inspect(ctx context.Context, o Options, cfg config.Cluster, timeout time.Du
 
 	in := &inspection{
 		config:       cfg,
-		late:         fmt.Errorf("not finished within %s", timeout),
-		onlyForwards: len(o.Collectors) == 0,
+		timeoutErr:   fmt.Errorf("did not finish within %s", timeout),
+		noCollectors: len(o.Collectors) == 0,
 		checksClocks: slices.Contains(names, "clock"),
 		stores:       make([]storeResult, len(stores)),
 	}
 
 	var group sync.WaitGroup
 	group.Go(func() {
-		finishes(limited, func() { collectAll(limited, scraper, observation, in.checksClocks) })
+		runUntilDone(inspectCtx, func() { collectAll(inspectCtx, scraper, observation, in.checksClocks) })
 	})
 	if slices.Contains(names, "keyspace") && len(cfg.Keyspaces) > 0 {
-		group.Go(func() { in.sizes = in.estimate(limited, cluster, observation) })
+		group.Go(func() { in.sizes = in.estimate(inspectCtx, cluster, observation) })
 	}
 	for i, store := range stores {
-		group.Go(func() { in.stores[i] = checkStore(limited, store, observation) })
+		group.Go(func() { in.stores[i] = checkStore(inspectCtx, store, observation) })
 	}
 	group.Wait()
 
@@ -113,7 +113,7 @@ func inspect(ctx context.Context, o Options, cfg config.Cluster, timeout time.Du
 		return nil, context.Cause(ctx)
 	}
 
-	in.keep(scraper.Last(), observation, stores)
+	in.storeResults(scraper.Last(), observation, stores)
 	return in, nil
 }
 
@@ -140,9 +140,9 @@ func observeOnce(ctx context.Context, cluster *etcd.Cluster, timeout time.Durati
 	return cluster.Observe(ctx, extra)
 }
 
-// finishes runs f and reports whether it returned before ctx was done. It does not wait any longer,
+// runUntilDone runs f and reports whether it returned before ctx was done. It then stops waiting for f,
 // because a call to an unresponsive file system may never return.
-func finishes(ctx context.Context, f func()) bool {
+func runUntilDone(ctx context.Context, f func()) bool {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -163,7 +163,7 @@ func collectAll(ctx context.Context, scraper *collector.Scraper, o *etcd.Observa
 		_, _ = scraper.Collect(o, nil) // the error only affects the metrics, which are not used
 
 		last := scraper.Last()
-		awaitsClocks := checksClocks && lacksClocks(last)
+		awaitsClocks := checksClocks && isMeasuringClocks(last)
 		if !awaitsClocks && !slices.ContainsFunc(last.Keys, isCounting) {
 			return
 		}
@@ -174,19 +174,19 @@ func collectAll(ctx context.Context, scraper *collector.Scraper, o *etcd.Observa
 	}
 }
 
-// lacksClocks reports whether the clock skew of any reachable endpoint is still being measured.
-func lacksClocks(r *collector.Results) bool {
+// isMeasuringClocks reports whether the clock skew of any reachable endpoint is still being measured.
+func isMeasuringClocks(r *collector.Results) bool {
 	return r.Failing["clock"] == nil && slices.ContainsFunc(r.Endpoints, func(e etcd.EndpointState) bool {
 		_, known := r.Clocks[e.URL]
 		return e.Up() && !known
 	})
 }
 
-// keep stores the collectors' results in the inspection. last is nil if the collectors are hanging.
-func (in *inspection) keep(last *collector.Results, o *etcd.Observation, stores []*backup.Store) {
+// storeResults stores the collectors' results in the inspection. last is nil if the collectors are hanging.
+func (in *inspection) storeResults(last *collector.Results, o *etcd.Observation, stores []*backup.Store) {
 	results := collector.Results{
 		Observation: o,
-		Failing:     map[string]error{"status": fmt.Errorf("read disks and certificate files: %w", in.late)},
+		Failing:     map[string]error{"status": fmt.Errorf("reading the disks and certificate files %w", in.timeoutErr)},
 	}
 	if last != nil {
 		results = *last
@@ -204,35 +204,36 @@ func (in *inspection) keep(last *collector.Results, o *etcd.Observation, stores 
 	for _, k := range results.Keys {
 		count := k.Count()
 		if !count.Tried {
-			count.Err = in.late
+			count.Err = in.timeoutErr
 		}
-		count.Err = withoutKeys(count.Err)
+		count.Err = stripKeyNames(count.Err)
 		in.counts = append(in.counts, count)
 	}
 }
 
-// withoutKeys unwraps a scan error to its cause, which does not contain the scanned prefix. err may be nil.
-func withoutKeys(err error) error {
-	if request, ok := errors.AsType[*etcd.Error](err); ok {
-		return request
+// stripKeyNames unwraps a scan error to its cause, which does not contain the scanned prefix. err may be nil.
+func stripKeyNames(err error) error {
+	if etcdErr, ok := errors.AsType[*etcd.Error](err); ok {
+		return etcdErr
 	}
 
 	for {
+		cause := errors.Unwrap(err)
 		if joined, ok := err.(interface{ Unwrap() []error }); ok {
-			err = joined.Unwrap()[0]
-		} else if cause := errors.Unwrap(err); cause != nil {
-			err = cause
-		} else {
+			cause = joined.Unwrap()[0]
+		}
+		if cause == nil {
 			return err
 		}
+		err = cause
 	}
 }
 
 // checkStore lists and verifies a backup store until ctx is done.
 func checkStore(ctx context.Context, store *backup.Store, o *etcd.Observation) storeResult {
 	store.Observe(o)
-	done := finishes(ctx, func() {
-		if store.Refresh(ctx) == nil { // an error ends up in the report
+	done := runUntilDone(ctx, func() {
+		if store.Refresh(ctx) == nil { // Status reports the error
 			store.Verify(ctx)
 		}
 	})
@@ -241,14 +242,14 @@ func checkStore(ctx context.Context, store *backup.Store, o *etcd.Observation) s
 
 // estimate estimates what takes up space in the database. If the database is nearly full, it uses the
 // same thorough method as etcd_remediator.
-func (in *inspection) estimate(ctx context.Context, cluster *etcd.Cluster, o *etcd.Observation) *sizes {
+func (in *inspection) estimate(ctx context.Context, cluster *etcd.Cluster, o *etcd.Observation) *sizeEstimate {
 	reader, ok := o.MemberForReads()
 	if reachable := o.Reachable(); !ok && len(reachable) > 0 { // the estimate does not need a quorum
 		reader = reachable[0]
 	}
 	client := cluster.Client(reader.URL)
 	if client == nil {
-		return &sizes{err: errors.New("no member is responding")}
+		return &sizeEstimate{err: errors.New("no member is responding")}
 	}
 
 	effort := keyspace.Quick
@@ -256,7 +257,7 @@ func (in *inspection) estimate(ctx context.Context, cluster *etcd.Cluster, o *et
 		effort = keyspace.Thorough
 	}
 
-	s := &sizes{}
+	s := &sizeEstimate{}
 	s.Estimate, s.err = keyspace.EstimateDatabase(ctx, client, reader.Status.DBInUse, effort)
 
 	prefix := in.config.Keyspaces[0].Prefix
@@ -266,9 +267,9 @@ func (in *inspection) estimate(ctx context.Context, cluster *etcd.Cluster, o *et
 	}
 
 	if s.err != nil && ctx.Err() != nil {
-		s.err = in.late
+		s.err = in.timeoutErr
 	}
-	s.err = withoutKeys(s.err)
+	s.err = stripKeyNames(s.err)
 	return s
 }
 
@@ -290,7 +291,7 @@ func (in *inspection) problems(now time.Time) []Diagnosis {
 	}
 
 	// The endpoint may be a metrics-only port, which would appear to be down.
-	if in.onlyForwards {
+	if in.noCollectors {
 		addUnknown("The cluster was not checked",
 			"Remove --collector.disable-defaults, and use a client URL as the endpoint.",
 			"no collector is enabled")
@@ -309,17 +310,17 @@ func (in *inspection) problems(now time.Time) []Diagnosis {
 
 	if in.Starved {
 		addUnknown("Members that timed out may be healthy",
-			"Run the command again, or on a host that is less busy.",
+			"Run the command again, preferably on a less busy host.",
 			starvedReason)
 	}
 
-	// If all endpoints are down, these would only repeat the same cause.
+	// If all endpoints are down, that problem already explains why members and keys were not checked.
 	if in.AnyUp() {
 		addUnknown("Not all members could be checked",
 			"Configure exactly one endpoint per member, or enable discovery.",
 			in.memberGaps()...)
 		addUnknown("The keys could not be measured",
-			"Use an etcd user that may read them, raise --timeout, or add --no-collector.keyspace.",
+			"Use an etcd user with read access to the keys, raise --timeout, or add --no-collector.keyspace.",
 			in.keyGaps()...)
 	}
 
@@ -331,8 +332,8 @@ func (in *inspection) problems(now time.Time) []Diagnosis {
 	return all
 }
 
-// isMisleading reports whether a problem may be caused by this process lacking CPU, or is superseded by
-// the NOSPACE alarm.
+// isMisleading reports whether a problem may be caused by CPU starvation of this process, or is
+// superseded by the NOSPACE alarm.
 func (in *inspection) isMisleading(d Diagnosis) bool {
 	switch d.Alert {
 	case "EtcdQuorumLost", "EtcdMemberDown":
@@ -366,8 +367,8 @@ func (in *inspection) memberGaps() []string {
 		}
 	}
 
-	if in.checksClocks && lacksClocks(in.Results) {
-		gaps = append(gaps, fmt.Sprintf("read the clocks: %v", in.late))
+	if in.checksClocks && isMeasuringClocks(in.Results) {
+		gaps = append(gaps, fmt.Sprintf("measuring the clock skew %v", in.timeoutErr))
 	}
 	return gaps
 }
@@ -388,12 +389,12 @@ func (in *inspection) keyGaps() []string {
 	var gaps []string
 	for _, count := range in.counts {
 		if count.Err != nil {
-			gaps = append(gaps, fmt.Sprintf("count the keys: %v", count.Err))
+			gaps = append(gaps, fmt.Sprintf("cannot count the keys: %v", count.Err))
 		}
 	}
 
 	if in.sizes != nil && in.sizes.err != nil {
-		gaps = append(gaps, fmt.Sprintf("estimate the key sizes: %v", in.sizes.err))
+		gaps = append(gaps, fmt.Sprintf("cannot estimate the key sizes: %v", in.sizes.err))
 	}
 	return slices.Compact(gaps)
 }
@@ -405,7 +406,7 @@ func (in *inspection) backupGaps() []string {
 		isUndecided := s.config.Verify && s.Newest != nil && !s.Newest.Valid() && !s.Newest.Invalid()
 		switch {
 		case !s.done:
-			gaps = append(gaps, fmt.Sprintf("%s: %v", s.config.Name, in.late))
+			gaps = append(gaps, fmt.Sprintf("%s: %v", s.config.Name, in.timeoutErr))
 		case s.Err != nil: // already reported
 		case isUndecided || s.Partial():
 			gaps = append(gaps, describeProblems(s.config, s.StoreStatus))

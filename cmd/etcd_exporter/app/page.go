@@ -170,7 +170,7 @@ func (v *clusterView) addFact(name, format string, args ...any) {
 	v.Facts = append(v.Facts, fact{Name: name, Value: display.Sanitize(fmt.Sprintf(format, args...), 200)})
 }
 
-// describeQuorum adds the quorum, and sets the state that the cluster has if no problem is found.
+// describeQuorum adds the quorum fact. It also sets the cluster's initial state, which any problem overrides.
 func (v *clusterView) describeQuorum() {
 	quorum := v.Last.HasQuorum()
 	if quorum.Status == etcd.False && len(v.Last.Members) == 0 { // the endpoints may be a minority of the members
@@ -198,10 +198,10 @@ func (v *clusterView) describeVoters() {
 		return
 	}
 
-	var seen, healthy int
+	var monitored, healthy int
 	for _, m := range voters {
 		if m.URL != "" {
-			seen++
+			monitored++
 		}
 		if m.Healthy().Status == etcd.True {
 			healthy++
@@ -214,8 +214,8 @@ func (v *clusterView) describeVoters() {
 	switch {
 	case whyUnknown == "":
 		v.addFact("Failure tolerance", "%d", max(tolerance, 0))
-	case seen < len(voters):
-		v.addFact("Failure tolerance", "unknown: the exporter sees %d of %d members", seen, len(voters))
+	case monitored < len(voters):
+		v.addFact("Failure tolerance", "unknown: the exporter monitors only %d of %d members", monitored, len(voters))
 	default:
 		v.addFact("Failure tolerance", "unknown: %s", whyUnknown)
 	}
@@ -236,11 +236,11 @@ func (v *clusterView) describeData() {
 	switch duty := v.Last.Duty; {
 	case duty == nil:
 	case duty.IsOurs:
-		v.addFact("Keys are counted by", "this exporter, for member %s", duty.Member)
+		v.addFact("Keys counted by", "this exporter, for member %s", duty.Member)
 	case duty.Member != "":
-		v.addFact("Keys are counted by", "the exporter for member %s", duty.Member)
+		v.addFact("Keys counted by", "the exporter for member %s", duty.Member)
 	default:
-		v.addFact("Keys are counted by", "unknown: no voter is responding")
+		v.addFact("Keys counted by", "unknown: no voter is responding")
 	}
 
 	var alarms []string

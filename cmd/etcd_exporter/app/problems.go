@@ -58,8 +58,8 @@ const (
 	maxClockSkew     = time.Second
 	overdueIntervals = 2 // a backup is stale after this many intervals
 
-	// A certificate is reported when it expires within the duration and also within the fraction of its
-	// lifetime, so that short-lived certificates are not reported constantly.
+	// A certificate is reported once its remaining time is below both a fixed duration and a fraction of
+	// its lifetime. The fraction keeps short-lived certificates from being reported constantly.
 	caWarning           = 180 * 24 * time.Hour
 	certificateWarning  = 30 * 24 * time.Hour
 	certificateCritical = 7 * 24 * time.Hour
@@ -74,17 +74,18 @@ const (
 	minFreeInodes    = 1000
 )
 
-// Slow reads are reported once at least minSlowReads consecutive reads have been slow for minSlowTime.
+// Slow reads are reported once at least minSlowReads consecutive reads, spanning at least minSlowTime,
+// have been slow.
 const (
 	minSlowReads = 3
 	minSlowTime  = time.Minute
 )
 
-// These summaries have a different next step than the other problems of their alert.
+// These summaries have their own next step, which replaces the alert's usual one.
 const (
-	noResponse    = "No endpoint is responding"
-	noLogin       = "A member is running, but logins are timing out, which suggests that quorum is lost"
-	cannotConnect = "The exporter cannot connect to an endpoint"
+	summaryNoResponse    = "No endpoint is responding"
+	summaryLoginTimeout  = "A member is running, but logins are timing out, which suggests that quorum is lost"
+	summaryCannotConnect = "The exporter cannot connect to an endpoint"
 )
 
 // These commands are suggested as next steps. Before changing etcd, they show a plan and ask for
@@ -146,9 +147,9 @@ func (ds *diagnoses) checkQuorum(r *collector.Results) {
 
 	switch {
 	case survivor >= 0 && !r.AnyUp():
-		ds.add(Critical, "EtcdQuorumLost", noLogin, "%s", r.Endpoints[survivor].URL)
+		ds.add(Critical, "EtcdQuorumLost", summaryLoginTimeout, "%s", r.Endpoints[survivor].URL)
 	case quorum.Status == etcd.False && len(r.Members) == 0 && !r.AnyUp():
-		ds.add(Critical, "EtcdQuorumLost", noResponse,
+		ds.add(Critical, "EtcdQuorumLost", summaryNoResponse,
 			"the member list is unknown, so members at other addresses may still have a quorum")
 	case quorum.Status == etcd.False:
 		ds.add(Critical, "EtcdQuorumLost", "The cluster has lost quorum, so writes are failing", "%s", quorum.Reason)
@@ -167,7 +168,7 @@ func (ds *diagnoses) checkAgreement(r *collector.Results) {
 
 		if len(distinct) > 1 {
 			ds.add(Critical, "EtcdMembersDisagree", "Members disagree",
-				"%d different values for the %s", len(distinct), strings.ReplaceAll(subject, "_", " "))
+				"the endpoints report %d different values for the %s", len(distinct), strings.ReplaceAll(subject, "_", " "))
 		}
 	}
 }
@@ -211,7 +212,7 @@ func (ds *diagnoses) checkMembers(r *collector.Results) {
 func (ds *diagnoses) checkEndpoint(r *collector.Results, e *etcd.EndpointState) {
 	switch {
 	case e.CannotConnect():
-		ds.add(Warning, "EtcdMonitoringDegraded", cannotConnect, "%s: %v", e.URL, e.StatusErr)
+		ds.add(Warning, "EtcdMonitoringDegraded", summaryCannotConnect, "%s: %v", e.URL, e.StatusErr)
 	case !e.Up() && len(r.Members) == 0:
 		ds.add(Warning, "EtcdMemberDown", "A member is down or unhealthy", "%s: %v", e.URL, e.StatusErr)
 	}
@@ -246,7 +247,7 @@ func (ds *diagnoses) checkDisks(e *etcd.EndpointState, disks []collector.Disk) {
 
 		if disk.Free < need {
 			ds.add(Warning, "EtcdDiskLow", "A member is running out of disk space",
-				"%s: the %s disk has %s of %s free, and needs %s",
+				"%s: the %s disk has %s of %s free, but needs %s",
 				e.URL, disk.Name(), display.Size(disk.Free), display.Size(disk.Size), display.Size(need))
 		}
 		if disk.LimitsInodes && disk.FreeInodes < minFreeInodes {
@@ -266,8 +267,8 @@ func (ds *diagnoses) checkCertificates(r *collector.Results, now time.Time) {
 	}
 }
 
-// checkStore checks a store's backups and restore drills. With one exporter per member, they may be on
-// another member's host, so only the alerts can detect that they are missing everywhere.
+// checkStore checks a store's backups and restore drills. With one exporter per member, it does not
+// report missing files, which may be on another member's host. The alerts cover that case.
 func (ds *diagnoses) checkStore(store backup.Config, r backup.StoreStatus, perMember bool, now time.Time) {
 	if r.Checked.IsZero() {
 		return
@@ -330,7 +331,7 @@ func (ds *diagnoses) checkDrill(store backup.Config, r backup.StoreStatus, now t
 	const stale = "There is no recent restore drill"
 
 	switch {
-	case store.DrillResultFile == "":
+	case store.DrillResultFile == "": // drills are not configured
 	case r.DrillErr != nil:
 		ds.add(Warning, "EtcdBackupStale", stale, "%s: %v", store.Name, r.DrillErr)
 	case r.Drill.Time.IsZero():
@@ -369,12 +370,12 @@ func (d Diagnosis) withNextStep() Diagnosis {
 		d.Next = "Do not restart the running members. Save a snapshot, then start the members that are down."
 		d.Command = snapshotCommand
 	case "EtcdAlarmNoSpace":
-		d.Next = "Compact, defragment and disarm the alarm. The remediator asks first and deletes no keys."
+		d.Next = "Compact, defragment and disarm the alarm. The remediator prompts first and deletes no keys."
 		d.Command = recoverSpaceCommand
 	case "EtcdQuotaLow":
-		d.Next = "Delete unneeded keys, then compact and defragment. Or raise --quota-backend-bytes."
+		d.Next = "Delete unneeded keys and then compact and defragment, or raise --quota-backend-bytes."
 	case "EtcdMembersDisagree":
-		d.Next = "Check that all endpoints belong to the same cluster, then check the differing member's network."
+		d.Next = "Check that all endpoints belong to the same cluster, then check the network between members."
 	case "EtcdDataInconsistent":
 		d.Next = "Do not disarm the alarm. Save a snapshot of every member, then compare their hashes."
 	case "EtcdMemberNotJoined":
@@ -398,13 +399,13 @@ func (d Diagnosis) withNextStep() Diagnosis {
 	}
 
 	switch d.Summary {
-	case noResponse:
-		d.Next = "Check the endpoints and whether etcd is running. Query another member before restarting any."
+	case summaryNoResponse:
+		d.Next = "Check the endpoints and whether etcd is running. Query the other members before any restart."
 		d.Command = ""
-	case noLogin:
+	case summaryLoginTimeout:
 		d.Next = "Do not restart this member. Check the other members, and start any that are down."
 		d.Command = ""
-	case cannotConnect:
+	case summaryCannotConnect:
 		d.Next = "Check the URL, the CA, the client certificate, and the user name and password."
 	}
 	return d

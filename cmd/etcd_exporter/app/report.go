@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// maxReported is the maximum number of clusters in a report. They are inspected concurrently.
-	maxReported = 4
+	// maxReportClusters is the maximum number of clusters in a report. They are inspected concurrently.
+	maxReportClusters = 4
 	// redacted replaces private text in a report.
 	redacted = "(redacted)"
 
@@ -61,7 +61,7 @@ type resourceUsage struct {
 // Report inspects the target's clusters for at most timeout, and writes the results as JSON that is safe
 // to attach to a public issue. A cluster that is down is not an error.
 func Report(ctx context.Context, o Options, target Target, timeout time.Duration, out io.Writer) error {
-	found, source, err := target.find(maxReported)
+	found, source, err := target.find(maxReportClusters)
 	if err != nil {
 		return err
 	}
@@ -78,10 +78,12 @@ func Report(ctx context.Context, o Options, target Target, timeout time.Duration
 	for i, cfg := range found {
 		group.Go(func() error {
 			in, err := inspect(ctx, o, cfg, timeout)
-			if err == nil {
-				r.Clusters[i] = in.report(source)
+			if err != nil {
+				return err
 			}
-			return err
+
+			r.Clusters[i] = in.report(source)
+			return nil
 		})
 	}
 	if err := group.Wait(); err != nil {
@@ -97,11 +99,11 @@ func (in *inspection) report(source string) clusterReport {
 
 	for i, p := range r.Problems {
 		r.Problems[i].Command = "" // the command would need flags that reveal user and file names
-		r.Problems[i].Details = withoutBuckets(p.Details)
+		r.Problems[i].Details = redactBuckets(p.Details)
 	}
 
 	for i, b := range r.Backups {
-		r.Backups[i].Problems = withoutBuckets(b.Problems)
+		r.Backups[i].Problems = redactBuckets(b.Problems)
 	}
 
 	for _, s := range in.stores {
@@ -110,7 +112,7 @@ func (in *inspection) report(source string) clusterReport {
 		}
 
 		contents := backupContents{Store: s.config.Name, Resources: []resourceUsage{}}
-		for _, row := range s.Usage.Tables(listedGroups)[0].Rows {
+		for _, row := range s.Usage.Tables(maxListedGroups)[0].Rows {
 			contents.Resources = append(contents.Resources, resourceUsage{
 				Name:     publicName(row.Name),
 				Keys:     row.Keys,
@@ -129,7 +131,7 @@ func publicKeyFacts(private keyFacts) keyFacts {
 	for _, c := range private.KeyCounts {
 		count := keyCountFacts{Prefix: publicName(c.Prefix), Keys: c.Keys, Hint: c.Hint, Error: c.Error}
 
-		// Below any other prefix, a group called "secrets" may be a namespace rather than a resource.
+		// Under any other prefix, a group called "secrets" may be a namespace rather than a resource.
 		hasResources := slices.Contains(kubernetes.DefaultRoots(), c.Prefix)
 		for _, g := range c.Groups {
 			group := groupCount{Name: redacted, Keys: g.Keys}
@@ -179,8 +181,8 @@ func publicName(name string) string {
 // arbitrary data.
 var bucketName = regexp.MustCompile(`bucket "(?:[^"\\]|\\.)*"`)
 
-// withoutBuckets redacts the bucket names in error messages.
-func withoutBuckets(messages []string) []string {
+// redactBuckets redacts the bucket names in error messages.
+func redactBuckets(messages []string) []string {
 	var public []string
 	for _, message := range messages {
 		public = append(public, bucketName.ReplaceAllLiteralString(message, "bucket "+redacted))

@@ -27,8 +27,8 @@ func (s *server) sd(w http.ResponseWriter, r *http.Request) {
 }
 
 // sdNative lists one target group per endpoint, to be scraped through /native. The instance label is
-// the member's own host:port, as if Prometheus scraped it directly. The via label lets the rules know
-// that a failed scrape may be the exporter's fault rather than the member's.
+// the member's own host:port, as if Prometheus scraped it directly. The rules use the via label to
+// recognize scrapes that can fail because of the exporter rather than the member.
 func (s *server) sdNative(w http.ResponseWriter, r *http.Request) {
 	groups := []targetGroup{}
 	for _, c := range s.clusters.list() {

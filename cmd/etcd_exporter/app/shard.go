@@ -34,12 +34,12 @@ func (s *Shard) String() string { return fmt.Sprintf("%d/%d", s.index, s.total()
 
 func (s *Shard) total() int { return max(s.count, 1) }
 
-// of returns the index of the shard that a cluster belongs to. Different exporter versions must agree
+// indexOf returns the index of the shard that a cluster belongs to. Different exporter versions must agree
 // on the result, so the hash function must never change.
-func (s *Shard) of(cluster string) int {
+func (s *Shard) indexOf(cluster string) int {
 	sum := sha256.Sum256([]byte(cluster))
 	return int(binary.BigEndian.Uint64(sum[:]) % uint64(s.total()))
 }
 
 // has reports whether a cluster belongs to this shard.
-func (s *Shard) has(cluster string) bool { return s.of(cluster) == s.index }
+func (s *Shard) has(cluster string) bool { return s.indexOf(cluster) == s.index }

@@ -16,8 +16,8 @@ import (
 	"github.com/etcdops/etcdops/internal/keyspace"
 )
 
-// listedGroups is the maximum number of key groups in the JSON output of status and report.
-const listedGroups = 10
+// maxListedGroups is the maximum number of key groups in the JSON output of status and report.
+const maxListedGroups = 10
 
 // status is the output of the status command. docs/exporter.md describes its fields.
 type status struct {
@@ -88,7 +88,7 @@ func Status(
 
 	s := status{clusterFacts: in.facts(source, time.Now()), keyFacts: in.keyFacts()}
 	for i, p := range s.Problems {
-		s.Problems[i].Command = target.complete(p.Command, found[0], source)
+		s.Problems[i].Command = target.completeCommand(p.Command, found[0], source)
 	}
 
 	if output == "json" {
@@ -106,7 +106,7 @@ func (in *inspection) keyFacts() keyFacts {
 			c.Keys = new(count.Keys)
 		}
 
-		for _, g := range count.Groups[:min(len(count.Groups), listedGroups)] {
+		for _, g := range count.Groups[:min(len(count.Groups), maxListedGroups)] {
 			c.Groups = append(c.Groups, groupCount{Name: keyspace.Label(g.Name), Keys: g.Keys})
 		}
 		facts.KeyCounts = append(facts.KeyCounts, c)
@@ -118,7 +118,7 @@ func (in *inspection) keyFacts() keyFacts {
 	return facts
 }
 
-func (s *sizes) facts() *estimateFacts {
+func (s *sizeEstimate) facts() *estimateFacts {
 	if s.err != nil {
 		return &estimateFacts{Error: s.err.Error()}
 	}

@@ -31,8 +31,8 @@ type clusterFacts struct {
 	Certificates []certificateFacts `json:"certificates"`
 	Backups      []storeFacts       `json:"backups"`
 
-	level Level
-	stray []string // URLs of the endpoints that belong to no known member
+	level     Level
+	strayURLs []string // URLs of the endpoints that belong to no known member
 }
 
 type problemFacts struct {
@@ -180,7 +180,7 @@ func (in *inspection) facts(source string, now time.Time) clusterFacts {
 	}
 
 	for _, e := range in.strayEndpoints() {
-		f.stray = append(f.stray, e.URL)
+		f.strayURLs = append(f.strayURLs, e.URL)
 	}
 	for _, a := range in.Alarms {
 		f.Alarms = append(f.Alarms, alarmFacts{
@@ -310,7 +310,7 @@ func certificateFactsOf(c collector.Certificate) certificateFacts {
 func (in *inspection) storeFacts(s storeResult) storeFacts {
 	f := storeFacts{Store: s.config.Name, IntervalSeconds: s.config.Interval.Seconds(), Error: errorText(s.Err)}
 	if s.Checked.IsZero() {
-		f.Error = in.late.Error()
+		f.Error = in.timeoutErr.Error()
 	}
 
 	for _, p := range s.Problems {
@@ -341,7 +341,7 @@ func (in *inspection) newestFileFacts(s storeResult) *fileFacts {
 	case !s.config.Verify:
 		valid.Reason = "verification is disabled"
 	case !s.done:
-		valid.Reason = in.late.Error()
+		valid.Reason = in.timeoutErr.Error()
 	default:
 		valid.Reason = "the file could not be read completely"
 	}

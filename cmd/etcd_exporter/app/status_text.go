@@ -19,12 +19,12 @@ import (
 
 // These limits keep the text output on one screen. The JSON output is not shortened.
 const (
-	screenColumns = 100
-	labelColumns  = 14
-	maxCellLength = 60        // characters
-	maxTextLength = 400       // characters
-	shownItems    = 3         // key groups per list, and details per problem
-	largeObject   = 100 << 10 // size in bytes from which a key is listed as large
+	screenColumns    = 100
+	labelColumns     = 14
+	maxCellLength    = 60        // characters
+	maxTextLength    = 400       // characters
+	maxShownItems    = 3         // key groups per list, and details per problem
+	largeObjectBytes = 100 << 10 // size in bytes from which a key is listed as large
 )
 
 // screen builds text for a terminal. Its methods sanitize their input, because names come from etcd.
@@ -69,10 +69,10 @@ func (s *screen) table(rows [][]string) {
 // problem writes a problem with its details and next step.
 func (s *screen) problem(p problemFacts) {
 	s.paragraph(strings.ToUpper(p.Level.String())+": ", p.Summary)
-	for _, detail := range p.Details[:min(len(p.Details), shownItems)] {
+	for _, detail := range p.Details[:min(len(p.Details), maxShownItems)] {
 		s.paragraph("  - ", detail)
 	}
-	if more := len(p.Details) - shownItems; more > 0 {
+	if more := len(p.Details) - maxShownItems; more > 0 {
 		s.paragraph("  - ", fmt.Sprintf("and %d more: see --output=json", more))
 	}
 
@@ -128,9 +128,9 @@ func (s status) sourceText() string {
 		}
 	}
 
-	text := fmt.Sprintf("%s (from %s)", firstOf(configured, shownItems), s.Source)
+	text := fmt.Sprintf("%s (from %s)", joinFirst(configured, maxShownItems), s.Source)
 	if discovered := len(s.Endpoints) - len(configured); discovered > 0 {
-		text += fmt.Sprintf(", and %d from the member list", discovered)
+		text += fmt.Sprintf(", plus %d from the member list", discovered)
 	}
 	return text
 }
@@ -144,7 +144,7 @@ func (s status) memberRows() [][]string {
 	}
 	slices.SortFunc(rows, slices.Compare)
 
-	for _, url := range s.stray {
+	for _, url := range s.strayURLs {
 		e := s.endpoint(url)
 		state := "up"
 		if !e.Up {
@@ -212,9 +212,9 @@ func (s status) quorumText() string {
 	case s.FailureTolerance == nil:
 		return "yes, but the failure tolerance is unknown"
 	case *s.FailureTolerance == 0:
-		return "yes, but no voter may fail"
+		return "yes, but cannot tolerate any member failures"
 	default:
-		return "yes, and " + english.Plural(*s.FailureTolerance, "voter", "") + " may fail"
+		return "yes, can tolerate " + english.Plural(*s.FailureTolerance, "member failure", "")
 	}
 }
 
@@ -239,7 +239,7 @@ func (s status) issueTexts() []string {
 	var texts []string
 	for _, e := range s.Endpoints {
 		if e.Status != nil && len(e.Status.KnownIssues) > 0 {
-			issues := firstOf(e.Status.KnownIssues, shownItems)
+			issues := joinFirst(e.Status.KnownIssues, maxShownItems)
 			texts = append(texts, fmt.Sprintf("%s, fixed in releases after %s", issues, e.Status.Version))
 		}
 	}
@@ -248,11 +248,11 @@ func (s status) issueTexts() []string {
 
 func (s status) certificateTexts() []string {
 	if len(s.Certificates) == 0 {
-		return []string{"none seen"}
+		return []string{"none found"}
 	}
 
 	first := s.Certificates[0]
-	return []string{fmt.Sprintf("first expiry on %s (%s): %s certificate %s",
+	return []string{fmt.Sprintf("next expiry on %s (%s): %s certificate %s",
 		first.NotAfter.Format(time.DateOnly), s.ago(first.NotAfter), first.Role, first.Subject)}
 }
 
@@ -263,11 +263,12 @@ func (s status) backupTexts() []string {
 
 	var texts []string
 	for _, b := range s.Backups {
-		text := "no complete backup was found"
+		var text string
 		switch f := b.Newest; {
 		case b.Error != "":
 			text = "unknown: " + b.Error
 		case f == nil:
+			text = "no complete backup was found"
 		case f.Valid.Status == "yes":
 			text = fmt.Sprintf("%s (%s) is valid", f.Name, s.ago(f.Time))
 		case f.Valid.Status == "no":
@@ -291,13 +292,13 @@ func (s status) sizeTexts() []string {
 
 	var texts []string
 	if e.UnexplainedBytes > 0 {
-		texts = append(texts, fmt.Sprintf("about %s in use are not explained by live keys: %s",
-			display.Size(e.UnexplainedBytes), s.unexplainedText()))
+		texts = append(texts, fmt.Sprintf("live keys do not account for about %s of the space in use. Possible causes: %s",
+			display.Size(e.UnexplainedBytes), strings.Join(s.unexplainedCauses(), ", ")))
 	}
 
 	keys := keysText(*e.Keys)
 	if e.Prefix != "" {
-		keys += " below " + e.Prefix
+		keys += " under " + e.Prefix
 	}
 	if *e.Keys == 0 {
 		return append(texts, keys)
@@ -307,28 +308,29 @@ func (s status) sizeTexts() []string {
 	if e.Complete {
 		source = "all values"
 	}
-	texts = append(texts, fmt.Sprintf("about %s in %s (an estimate from %s):", display.Size(*e.Bytes), keys, source))
+	texts = append(texts, fmt.Sprintf("about %s in %s (estimated from %s):", display.Size(*e.Bytes), keys, source))
 
-	for _, g := range e.Groups[:min(len(e.Groups), shownItems)] {
+	for _, g := range e.Groups[:min(len(e.Groups), maxShownItems)] {
 		texts = append(texts, fmt.Sprintf("%.0f%% %s: %s in %s",
 			100*g.Share, g.name, display.Size(g.Bytes), keysText(g.Keys)))
 	}
 	return texts
 }
 
-// unexplainedText suggests what else may be taking up space. Only a snapshot can show it for certain.
-func (s status) unexplainedText() string {
-	const others = "leases, or large values that the samples missed"
-
+// unexplainedCauses lists what may be taking up space besides live keys. Finding the actual cause
+// requires a snapshot.
+func (s status) unexplainedCauses() []string {
+	var likeliest string
 	switch {
 	case s.CompactRevision == nil:
-		return "they may be old revisions, " + others
+		likeliest = "old revisions"
 	case *s.CompactRevision >= s.Revision:
-		return "they may be partly empty pages, " + others
+		likeliest = "partially filled pages"
 	default:
-		uncompacted := humanize.Comma(s.Revision - *s.CompactRevision)
-		return fmt.Sprintf("they may be old revisions (%s are not compacted), %s", uncompacted, others)
+		likeliest = fmt.Sprintf("old revisions (%s not yet compacted)", humanize.Comma(s.Revision-*s.CompactRevision))
 	}
+
+	return []string{likeliest, "leases", "large values that were not sampled"}
 }
 
 func (s status) objectTexts() []string {
@@ -338,7 +340,7 @@ func (s status) objectTexts() []string {
 
 	var texts []string
 	for _, object := range s.Estimate.Objects {
-		if object.Bytes >= largeObject {
+		if object.Bytes >= largeObjectBytes {
 			texts = append(texts, display.Size(object.Bytes)+" "+object.Key)
 		}
 	}
@@ -352,16 +354,16 @@ func (s status) countTexts() []string {
 			return []string{c.Hint}
 		}
 		if c.Keys == nil {
-			texts = append(texts, fmt.Sprintf("unknown below %s: %s", c.Prefix, c.Error))
+			texts = append(texts, fmt.Sprintf("unknown under %s: %s", c.Prefix, c.Error))
 			continue
 		}
 
 		var groups []string
-		for _, g := range c.Groups[:min(len(c.Groups), shownItems)] {
+		for _, g := range c.Groups[:min(len(c.Groups), maxShownItems)] {
 			groups = append(groups, g.Name+" "+humanize.Comma(g.Keys))
 		}
 
-		text := humanize.Comma(*c.Keys) + " below " + c.Prefix
+		text := humanize.Comma(*c.Keys) + " under " + c.Prefix
 		if len(groups) > 0 {
 			text += ": " + strings.Join(groups, ", ")
 		}

@@ -38,7 +38,7 @@ func (t Target) find(limit int) (found []config.Cluster, source string, err erro
 		case failed.Name:
 			return nil, "", failed.Err
 		case "": // the user may have meant this cluster
-			return nil, "", fmt.Errorf("cluster %s is invalid: correct it, or choose another one with --cluster: %w",
+			return nil, "", fmt.Errorf("cluster %s has an invalid configuration (use --cluster to choose another one): %w",
 				failed.Name, failed.Err)
 		}
 	}
@@ -55,16 +55,16 @@ func (t Target) find(limit int) (found []config.Cluster, source string, err erro
 	case len(names) == 0:
 		return nil, "", fmt.Errorf("%s lists no clusters", source)
 	case len(found) == 0:
-		return nil, "", fmt.Errorf("unknown cluster %q; the configured clusters are %s", t.Name, firstOf(names, 10))
+		return nil, "", fmt.Errorf("unknown cluster %q; the configured clusters are %s", t.Name, joinFirst(names, 10))
 	case len(found) > limit:
-		return nil, "", fmt.Errorf("several clusters are configured: choose one with --cluster: %s", firstOf(names, 10))
+		return nil, "", fmt.Errorf("several clusters are configured (%s): choose one with --cluster", joinFirst(names, 10))
 	}
 	return found, source, nil
 }
 
-// complete adds the flags that make an etcd_remediator command select cluster c. Without them, it might
-// act on a different cluster. It returns "" if the command is not certain to work.
-func (t Target) complete(command string, c config.Cluster, source string) string {
+// completeCommand adds the flags that make an etcd_remediator command select cluster c. Without them, the
+// command might act on a different cluster. It returns "" if the command might not work.
+func (t Target) completeCommand(command string, c config.Cluster, source string) string {
 	needsStore := command == snapshotCommand && t.ConfigFile != "" // the file may have no writable store
 	if command == "" || needsStore {
 		return ""
@@ -78,7 +78,7 @@ func (t Target) complete(command string, c config.Cluster, source string) string
 		args = append(args, "--etcd.endpoints="+strings.Join(c.Endpoints, ","))
 	}
 	for _, arg := range args {
-		command += " " + shellWord(arg)
+		command += " " + shellQuote(arg)
 	}
 
 	isSet := func(variable string) bool { return t.Getenv(variable) != "" }
@@ -99,16 +99,16 @@ func (t Target) complete(command string, c config.Cluster, source string) string
 // plainWord matches arguments that need no quoting.
 var plainWord = regexp.MustCompile(`^[\w./:,=-]+$`)
 
-// shellWord quotes an argument so that it can be pasted into a shell.
-func shellWord(text string) string {
+// shellQuote quotes an argument so that it can be pasted into a shell.
+func shellQuote(text string) string {
 	if plainWord.MatchString(text) {
 		return text
 	}
 	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
 
-// firstOf joins the first n items and mentions how many more there are.
-func firstOf(items []string, n int) string {
+// joinFirst joins the first n items and mentions how many more there are.
+func joinFirst(items []string, n int) string {
 	if len(items) <= n {
 		return strings.Join(items, ", ")
 	}

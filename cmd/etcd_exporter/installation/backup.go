@@ -11,8 +11,8 @@ import (
 	"github.com/etcdops/etcdops/internal/display"
 )
 
-// overdue is the backup age, in intervals, at which EtcdBackupStale fires by default.
-const overdue = 2
+// overdueIntervals is the backup age, in intervals, at which EtcdBackupStale fires by default.
+const overdueIntervals = 2
 
 // checkBackups checks the backups and the restore drill of every configured store.
 func (r *report) checkBackups(exporters []*process) {
@@ -36,7 +36,7 @@ func (r *report) checkBackups(exporters []*process) {
 	}
 }
 
-// checkStore checks a store that exists on every node, although most nodes may have no files in it.
+// checkStore checks a store across all nodes. It is normal for only some of the nodes to have files.
 func (r *report) checkStore(exporters []*process, store string) {
 	var anyBroken, anyReading bool
 	for _, p := range exporters {
@@ -52,7 +52,7 @@ func (r *report) checkStore(exporters []*process, store string) {
 	case anyBroken: // already reported
 	case anyReading:
 		r.add(pending, "backups",
-			"no file in store "+store+" has been verified: the store is still being read, or has verify: false", "")
+			"no file in store "+store+" has been verified (the store is still being read, or verification is disabled)", "")
 	default:
 		r.add(unknown, "backups", "no node has a backup in store "+store,
 			"take a backup, or correct backups.directory and backups.pattern")
@@ -79,11 +79,11 @@ func (r *report) checkStoreFiles(p *process, store string) (isBroken, isReading 
 	switch {
 	case equals("etcdops_backup_store_up", 0) || slices.Contains(reasons, "unreadable"):
 		isBroken = true
-		r.add(failed, "backups", "store "+store+" cannot be read", seeLog, p.name())
+		r.add(failed, "backups", "store "+store+" cannot be read", adviceCheckLog, p.name())
 	case equals("etcdops_backup_verified", 0):
 		isBroken = true
 		r.add(failed, "backups", "the newest file in store "+store+" is invalid: "+details, advice, p.name())
-	case equals("etcdops_backup_verified", 1):
+	case equals("etcdops_backup_verified", 1): // nothing to report
 	case len(reasons) > 0:
 		r.add(unknown, "backups", "store "+store+" has files that could not be verified: "+details, advice, p.name())
 	case hasFile || !isListed:
@@ -98,7 +98,7 @@ func (r *report) checkBackupAge(p *process, store string, age time.Duration, isR
 	text := "the newest valid file in store " + store + " is " + display.Duration(age) + " old"
 
 	switch {
-	case age <= overdue*interval:
+	case age <= overdueIntervals*interval:
 		r.add(ok, "backups", text, "", p.name())
 	case isReading:
 		r.add(pending, "backups", text+", and another file has not been verified yet", "", p.name())
@@ -125,9 +125,10 @@ func (r *report) checkDrill(exporters []*process, store string) {
 			"set drill.enabled=true and drill.node")
 	case p == nil:
 		r.add(unknown, "restore drill", "no result for store "+store+" yet",
-			"start the drill now with the command that helm get notes prints")
+			"to start the drill now, use the command shown by helm get notes")
 	case p.first("etcdops_backup_restore_drill_success", "store", store).value == 1:
-		r.add(ok, "restore drill", "restored a backup from store "+store+" "+display.Duration(p.age(at))+" ago", "", p.name())
+		text := "restored a backup from store " + store + " " + display.Duration(p.age(at)) + " ago"
+		r.add(ok, "restore drill", text, "", p.name())
 	default:
 		r.add(failed, "restore drill", "failed for store "+store+" "+display.Duration(p.age(at))+" ago",
 			"check the log of the drill's Job", p.name())

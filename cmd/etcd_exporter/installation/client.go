@@ -101,8 +101,8 @@ func isRejected(err error) bool {
 	return status.code == http.StatusUnauthorized || errors.As(err, new(*tls.CertificateVerificationError))
 }
 
-// reason returns an error message without the URL and address, which the report already shows.
-func reason(err error) string {
+// shortError returns an error message without the URL and address, which the report already shows.
+func shortError(err error) string {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return "no response within " + requestTimeout.String()
 	}
@@ -196,9 +196,9 @@ type process struct {
 // lookupFunc has the signature of net.Resolver.LookupNetIP.
 type lookupFunc func(ctx context.Context, network, host string) ([]netip.Addr, error)
 
-// processes reads /metrics from every address of a Service. It returns an error only if the host name
+// scrapeService reads /metrics from every address of a Service. It returns an error only if the host name
 // cannot be resolved.
-func (c client) processes(ctx context.Context, resolve lookupFunc, service *url.URL) ([]*process, error) {
+func (c client) scrapeService(ctx context.Context, resolve lookupFunc, service *url.URL) ([]*process, error) {
 	addresses, err := resolve(ctx, "ip", service.Hostname())
 	if err != nil {
 		return nil, err

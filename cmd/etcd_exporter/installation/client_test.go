@@ -30,7 +30,7 @@ func TestHeadlessService(t *testing.T) {
 	}
 
 	for host, isTrusted := range map[string]bool{"example.com": true, "other.example": false} {
-		all, err := c.processes(t.Context(), resolve, &url.URL{Scheme: "https", Host: net.JoinHostPort(host, port)})
+		all, err := c.scrapeService(t.Context(), resolve, &url.URL{Scheme: "https", Host: net.JoinHostPort(host, port)})
 		if err != nil || len(all) != 2 {
 			t.Fatalf("%s: %d processes, %v", host, len(all), err)
 		}

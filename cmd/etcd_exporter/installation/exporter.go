@@ -23,12 +23,12 @@ const (
 	collectorSuccess = "etcdops_exporter_collector_success"
 	configValid      = "etcdops_exporter_cluster_config_valid"
 
-	// lateScrape is Prometheus's lookback delta. After that long, an exporter's series disappear from
+	// maxScrapeAge is Prometheus's lookback delta. After that long, an exporter's series disappear from
 	// rule evaluations.
-	lateScrape = 5 * time.Minute
+	maxScrapeAge = 5 * time.Minute
 
-	seeLog    = "check the exporter's log for the error"
-	checkPort = "check which process is using this port on the node"
+	adviceCheckLog  = "check the exporter's log for the error"
+	adviceCheckPort = "check which process is using this port on the node"
 )
 
 // checkExporters checks all exporters. Exporters that serve a cluster at /metrics are assumed to monitor
@@ -47,7 +47,7 @@ func (r *report) checkExporters(ctx context.Context, o Options, c client) {
 		switch {
 		case p.err != nil: // already reported
 		case !p.has("etcd_exporter_build_info"):
-			r.add(failed, "exporter", p.service.Host+" is not an etcd_exporter", checkPort, p.name())
+			r.add(failed, "exporter", p.service.Host+" is not an etcd_exporter", adviceCheckPort, p.name())
 		case p.has(collectorSuccess) || isForwarder:
 			onNodes = append(onNodes, p)
 		default:
@@ -67,7 +67,7 @@ func (r *report) checkExporters(ctx context.Context, o Options, c client) {
 	}
 
 	switch {
-	case len(onNodes) == 0:
+	case len(onNodes) == 0: // there are only fleet shards
 	case o.MetricsOnly:
 		r.add(notWatched, "cluster", "alarms by member, keys, backups, certificates, clocks and disks",
 			"set exporter.metricsOnly=false")
@@ -89,7 +89,7 @@ func (r *report) checkScrapes(p *process) {
 	switch {
 	case last == 0:
 		r.add(failed, "scrapes", "Prometheus has not scraped the exporter since it started", advice, p.name())
-	case p.age(last) > lateScrape:
+	case p.age(last) > maxScrapeAge:
 		r.add(failed, "scrapes", "Prometheus last scraped the exporter "+display.Duration(p.age(last))+" ago",
 			"check the Targets page in Prometheus", p.name())
 	default:
@@ -106,7 +106,7 @@ func (r *report) checkNativeMetrics(ctx context.Context, p *process) {
 		Labels map[string]string `json:"labels"`
 	}
 	if err := p.client.getJSON(ctx, p.service.JoinPath("sd/native"), p.address, &targets); err != nil {
-		r.add(failed, "etcd metrics", "/sd/native: "+reason(err), seeLog, p.name())
+		r.add(failed, "etcd metrics", "/sd/native: "+shortError(err), adviceCheckLog, p.name())
 	}
 
 	for _, target := range targets {
@@ -115,7 +115,7 @@ func (r *report) checkNativeMetrics(ctx context.Context, p *process) {
 
 		switch {
 		case err != nil:
-			r.add(failed, "etcd metrics", "not forwarded from "+member+": "+reason(err), advice, p.name())
+			r.add(failed, "etcd metrics", "not forwarded from "+member+": "+shortError(err), advice, p.name())
 		case !native.has("etcd_server_has_leader"):
 			r.add(failed, "etcd metrics", member+" does not serve etcd's metrics", advice, p.name())
 		default:
@@ -124,7 +124,7 @@ func (r *report) checkNativeMetrics(ctx context.Context, p *process) {
 	}
 }
 
-// checkCluster checks what the exporters of one cluster monitor between them.
+// checkCluster checks what a cluster's exporters monitor collectively.
 func (r *report) checkCluster(exporters []*process) {
 	for _, p := range exporters {
 		r.checkMembers(p.metrics, p.name())
@@ -170,7 +170,7 @@ func (r *report) checkMembers(m metrics, where string) {
 		r.add(unknown, "members", "all endpoints are responding, but there is no member list", "", where)
 	case reachesAll:
 		started := len(m.all("etcdops_member_info")) - int(m.first("etcdops_cluster_members_unstarted").value)
-		r.add(ok, "members", fmt.Sprintf("reached: %d of %[1]d", started), "", where)
+		r.add(ok, "members", fmt.Sprintf("%d of %d are reachable", started, started), "", where)
 	}
 }
 
@@ -184,7 +184,7 @@ func (r *report) checkCollectors(m metrics, where string) {
 	}
 
 	if len(failing) > 0 {
-		r.add(failed, "collectors", "failing: "+strings.Join(failing, ", "), seeLog, where)
+		r.add(failed, "collectors", "failing: "+strings.Join(failing, ", "), adviceCheckLog, where)
 		return
 	}
 	r.add(ok, "collectors", "none are failing", "", where)
@@ -212,9 +212,9 @@ func (r *report) checkDisks(exporters []*process) {
 	for _, id := range slices.SortedFunc(maps.Keys(names), byName) {
 		switch {
 		case watched[id]:
-			r.add(ok, "disks", "free space is watched", "", names[id])
+			r.add(ok, "disks", "free space is being monitored", "", names[id])
 		case responding[id]:
-			r.add(notWatched, "disks", "no exporter sees the data directory",
+			r.add(notWatched, "disks", "no exporter has access to the data directory",
 				"run an exporter on the member's node, and mount the data directory", names[id])
 		default:
 			r.add(unknown, "disks", "the member is not responding", "", names[id])
@@ -235,22 +235,22 @@ func (r *report) checkKeys(exporters []*process) {
 			counted = true
 			prefix := s.labels["prefix"]
 			if s.value == 0 {
-				r.add(failed, "keys", "cannot be counted below "+prefix, seeLog, p.name())
+				r.add(failed, "keys", "cannot count the keys under "+prefix, adviceCheckLog, p.name())
 				continue
 			}
 
 			keys := int64(p.first("etcdops_keyspace_keys", "prefix", prefix).value)
-			r.add(ok, "keys", "counted below "+prefix+": "+humanize.Comma(keys), "", p.name())
+			r.add(ok, "keys", "counted "+humanize.Comma(keys)+" under "+prefix, "", p.name())
 		}
 	}
 
 	switch {
-	case counted:
+	case counted: // already reported
 	case enabled:
 		r.add(pending, "keys", "no exporter has finished a count yet", "")
 	default:
 		r.add(notWatched, "keys", "no exporter is counting keys",
-			"check that the exporter that should count them is running and has the keyspace collector enabled")
+			"check that the exporter responsible for key counts is running and has the keyspace collector enabled")
 	}
 }
 
@@ -309,29 +309,29 @@ func (r *report) checkShard(ctx context.Context, shard *process) {
 	}
 	_ = probes.Wait() // failures are recorded in results
 
-	bad := 0
+	withProblems := 0
 	for i, result := range results {
 		problems := slices.DeleteFunc(result, func(f finding) bool { return f.outcome == ok })
 		if len(problems) == 0 {
 			continue
 		}
-		bad++
+		withProblems++
 
 		worst := slices.MinFunc(problems, func(a, b finding) int { return cmp.Compare(a.outcome, b.outcome) })
 		name := clusters[i].labels["name"]
-		if bad <= maxDetailed {
+		if withProblems <= maxDetailed {
 			r.add(worst.outcome, "fleet", "cluster "+name+": "+worst.subject+": "+worst.text, worst.advice)
 		} else {
-			r.add(worst.outcome, "fleet", "more clusters", "check the shard's status page", name)
+			r.add(worst.outcome, "fleet", "more clusters have problems", "check the shard's status page", name)
 		}
 	}
 
 	switch {
 	case len(clusters) == 0:
 		r.add(ok, "fleet", "the shard has no clusters", "", shard.service.Host)
-	case bad < len(clusters):
-		text := fmt.Sprintf("clusters with all members reached and no failing collector: %d of %d",
-			len(clusters)-bad, len(clusters))
+	case withProblems < len(clusters):
+		text := fmt.Sprintf("%d of %d clusters are fully reachable and have no failing collectors",
+			len(clusters)-withProblems, len(clusters))
 		r.add(ok, "fleet", text, "", shard.service.Host)
 	}
 }
@@ -339,13 +339,13 @@ func (r *report) checkShard(ctx context.Context, shard *process) {
 // checkFleetCluster checks one cluster of a fleet through /probe.
 func (r *report) checkFleetCluster(ctx context.Context, shard *process, name string, isValid bool) {
 	if !isValid {
-		r.add(failed, "configuration", "invalid", seeLog)
+		r.add(failed, "configuration", "invalid", adviceCheckLog)
 		return
 	}
 
 	m, err := shard.read(ctx, "probe", url.Values{"cluster": {name}})
 	if err != nil {
-		r.add(failed, "/probe", reason(err), seeLog)
+		r.add(failed, "/probe", shortError(err), adviceCheckLog)
 		return
 	}
 

@@ -38,7 +38,7 @@ const retryInterval = 3 * time.Second
 
 // Check repeats all checks until none is failing or pending, or until o.Wait has passed, and prints
 // the last results. It reports whether no check failed. An error means that there are no results.
-func Check(ctx context.Context, o Options, stdout io.Writer) (works bool, err error) {
+func Check(ctx context.Context, o Options, stdout io.Writer) (passed bool, err error) {
 	exporter, err := exporterClient(o.Credentials)
 	if err != nil {
 		return false, fmt.Errorf("--exporter.credentials: %w", err)
@@ -81,7 +81,13 @@ const (
 )
 
 func (o outcome) String() string {
-	return [...]string{"ok", "FAILED", "not watched", "unknown", "unknown"}[o]
+	return [...]string{
+		ok:         "ok",
+		failed:     "FAILED",
+		notWatched: "not watched",
+		unknown:    "unknown",
+		pending:    "unknown",
+	}[o]
 }
 
 // finding is the result of one check.
@@ -147,9 +153,9 @@ func (r *report) print(w io.Writer) error {
 func (r *report) checkService(ctx context.Context, subject string, service *url.URL, c client) []*process {
 	checkPods := "check the pods and their logs: kubectl get pods -A -o wide -l app.kubernetes.io/name=etcd-" + subject
 
-	all, err := c.processes(ctx, net.DefaultResolver.LookupNetIP, service)
+	all, err := c.scrapeService(ctx, net.DefaultResolver.LookupNetIP, service)
 	if err != nil {
-		r.add(failed, subject, "cannot resolve "+service.Hostname()+": "+reason(err), checkPods)
+		r.add(failed, subject, "cannot resolve "+service.Hostname()+": "+shortError(err), checkPods)
 	}
 
 	for _, p := range all {
@@ -157,10 +163,10 @@ func (r *report) checkService(ctx context.Context, subject string, service *url.
 		case p.err == nil:
 			r.add(ok, subject, "responding at "+service.Host, "", p.name())
 		case isRejected(p.err):
-			r.add(failed, subject, service.Host+": "+reason(p.err),
+			r.add(failed, subject, service.Host+": "+shortError(p.err),
 				"the pod and this check must use the same Secret: restart the pod if the Secret has changed", p.name())
 		default:
-			r.add(failed, subject, service.Host+": "+reason(p.err), checkPods, p.name())
+			r.add(failed, subject, service.Host+": "+shortError(p.err), checkPods, p.name())
 		}
 	}
 	return all
@@ -170,7 +176,7 @@ func (r *report) checkService(ctx context.Context, subject string, service *url.
 func (r *report) checkNodes(subject string, nodes []netip.Addr, all []*process) {
 	for _, node := range nodes {
 		if !slices.ContainsFunc(all, func(p *process) bool { return p.address == node }) {
-			r.add(failed, subject, "does not run on a listed node",
+			r.add(failed, subject, "not running on a listed node",
 				"find out why the node has no ready pod; if the node is gone, run helm upgrade or correct nodeAddresses",
 				node.String())
 		}

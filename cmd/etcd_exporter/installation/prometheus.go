@@ -38,7 +38,7 @@ func (r *report) checkRules(ctx context.Context, o Options) {
 		} `json:"data"`
 	}
 	if err := new(client).getJSON(ctx, u, netip.Addr{}, &response); err != nil {
-		r.add(failed, "rules", "cannot query Prometheus at "+u.Host+": "+reason(err), "correct prometheus.url")
+		r.add(failed, "rules", "cannot query Prometheus at "+u.Host+": "+shortError(err), "correct prometheus.url")
 		return
 	}
 
@@ -67,11 +67,11 @@ func (r *report) checkRules(ctx context.Context, o Options) {
 	case loaded == 0:
 		r.add(failed, "rules", "Prometheus has no etcdops-* rule groups", advice)
 	case o.Remediator != nil && !hasHeartbeat:
-		r.add(failed, "rules", "Prometheus lacks the rules for the remediator", advice)
+		r.add(failed, "rules", "Prometheus has not loaded the remediation rules", advice)
 	case failing > 0: // already reported
 	case waiting > 0:
-		r.add(pending, "rules", fmt.Sprintf("%d are loaded, but %d have not been evaluated yet", loaded, waiting), "")
+		r.add(pending, "rules", fmt.Sprintf("%d rules are loaded, but %d have not been evaluated yet", loaded, waiting), "")
 	default:
-		r.add(ok, "rules", fmt.Sprintf("%d are loaded, and none are failing", loaded), "")
+		r.add(ok, "rules", fmt.Sprintf("%d rules are loaded, and none are failing", loaded), "")
 	}
 }

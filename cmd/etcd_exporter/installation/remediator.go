@@ -10,8 +10,8 @@ import (
 	"github.com/etcdops/etcdops/internal/display"
 )
 
-// lateHeartbeat is twice the repeat_interval of the Alertmanager route, as in EtcdRemediatorUnreachable.
-const lateHeartbeat = 20 * time.Minute
+// maxHeartbeatAge is twice the repeat_interval of the Alertmanager route, as in EtcdRemediatorUnreachable.
+const maxHeartbeatAge = 20 * time.Minute
 
 // checkRemediators checks that the remediators are running, able to act, and receiving alerts.
 func (r *report) checkRemediators(ctx context.Context, o Options, c client) {
@@ -29,7 +29,7 @@ func (r *report) checkRemediators(ctx context.Context, o Options, c client) {
 	var running []*process
 	for _, p := range all {
 		if len(o.Nodes) > 0 && !slices.Contains(o.Nodes, p.address) {
-			r.add(failed, "remediator", "Alertmanager does not notify it, because its address is not listed",
+			r.add(failed, "remediator", "receives no alerts because its address is not listed",
 				"run helm upgrade, or add the address to nodeAddresses", p.name())
 		}
 
@@ -38,7 +38,7 @@ func (r *report) checkRemediators(ctx context.Context, o Options, c client) {
 		case p.has("etcd_remediator_build_info"):
 			running = append(running, p)
 		default:
-			r.add(failed, "remediator", p.service.Host+" is not an etcd_remediator", checkPort, p.name())
+			r.add(failed, "remediator", p.service.Host+" is not an etcd_remediator", adviceCheckPort, p.name())
 		}
 	}
 
@@ -53,16 +53,16 @@ func (r *report) checkRemediators(ctx context.Context, o Options, c client) {
 func (r *report) checkMode(p *process) {
 	switch {
 	case p.first("etcdops_remediation_state_writable").value == 0:
-		r.add(failed, "mode", "only dry runs, because the state cannot be written",
+		r.add(failed, "mode", "only dry runs are allowed because the state cannot be written",
 			"check the remediator's log and its state directory on the node", p.name())
 	case p.first("etcdops_remediation_paused").value == 1:
 		r.add(notWatched, "mode", "paused: nothing is remediated", "run etcd_remediator resume in the pod", p.name())
 	case p.first("etcdops_remediation_mode", "mode", "enforce").value == 1:
-		r.add(ok, "mode", "enforce, not paused, and the state is writable", "", p.name())
+		r.add(ok, "mode", "enforce: runs start automatically", "", p.name())
 	case p.first("etcdops_remediation_mode", "mode", "approve").value == 1:
 		r.add(ok, "mode", "approve: each run waits for an operator's approval", "", p.name())
 	default:
-		r.add(notWatched, "mode", "plan: only dry runs, nothing is remediated", "set remediator.mode=enforce", p.name())
+		r.add(notWatched, "mode", "plan: all runs are dry runs, so nothing is remediated", "set remediator.mode=enforce", p.name())
 	}
 }
 
@@ -82,12 +82,12 @@ func (r *report) checkPolicies(p *process) {
 		name := policy + " on cluster " + cluster
 
 		if s.value == 1 {
-			r.add(notWatched, "policies", name+" is blocked, because its last runs had no effect",
+			r.add(notWatched, "policies", name+" is blocked because its last runs had no effect",
 				"find the cause, then run etcd_remediator resume in the pod", p.name())
 		}
 		if p.first("etcdops_remediation_lasting_refusals", "cluster", cluster, "policy", policy).value > 0 {
 			r.add(notWatched, "policies", name+" would be refused",
-				`search the remediator's log for "policy would be refused", which gives the reason and the setting`,
+				`to find the reason, search the remediator's log for "policy would be refused"`,
 				p.name())
 		}
 	}
@@ -106,17 +106,17 @@ func (r *report) checkHeartbeat(p *process) {
 	}
 
 	switch {
-	case last > 0 && p.age(last) <= lateHeartbeat:
+	case last > 0 && p.age(last) <= maxHeartbeatAge:
 		r.add(ok, "heartbeat", "alerts are arriving from Prometheus through Alertmanager", "", p.name())
 	case last > 0:
-		r.add(failed, "heartbeat", "the last one arrived "+display.Duration(p.age(last))+" ago", advice, p.name())
+		r.add(failed, "heartbeat", "the last heartbeat arrived "+display.Duration(p.age(last))+" ago", advice, p.name())
 	case requests("200") == 0 && requests("401")+requests("403") > 0:
 		r.add(failed, "heartbeat", "all notifications were rejected because of invalid credentials",
 			"give Alertmanager the token from the bearer key of the remediator's Secret", p.name())
-	case started > 0 && p.age(started) > lateHeartbeat:
-		r.add(failed, "heartbeat", "none since the remediator started, more than 20 minutes ago", advice, p.name())
+	case started > 0 && p.age(started) > maxHeartbeatAge:
+		r.add(failed, "heartbeat", "none received since the remediator started over 20 minutes ago", advice, p.name())
 	default:
-		r.add(pending, "heartbeat", "none yet: after a restart, the next one can take 10 minutes",
-			"test again later; if none arrives, "+advice, p.name())
+		r.add(pending, "heartbeat", "none received yet (this can take 10 minutes after a restart)",
+			"run the test again later. If there is still no heartbeat, "+advice, p.name())
 	}
 }

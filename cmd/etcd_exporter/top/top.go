@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package top implements the top command, which shows who is writing to an etcd cluster. Package writes
-// does the counting.
+// Package top implements the top command, which shows the most frequently written keys in an etcd
+// cluster. The counting is implemented in package writes.
 package top
 
 import (

@@ -51,7 +51,7 @@ func writeSnapshot(out io.Writer, r Result) error {
 		fmt.Fprintf(out, "Free pages take up %s, which defragmentation would reclaim\n", display.Size(r.FreeBytes))
 	}
 	for _, encryption := range slices.Sorted(maps.Keys(keys.Secrets)) {
-		fmt.Fprintf(out, "%s Secrets: %s\n", humanize.Comma(keys.Secrets[encryption]), clean(encryption))
+		fmt.Fprintf(out, "%s Secrets: %s\n", humanize.Comma(keys.Secrets[encryption]), sanitize(encryption))
 	}
 
 	return writeTables(out, keys, display.Size[int64])
@@ -61,12 +61,12 @@ func writeSnapshot(out io.Writer, r Result) error {
 func writeDifference(out io.Writer, older, newer Result) error {
 	change := newer.contents.Usage.Since(older.contents.Usage)
 	fmt.Fprintf(out, "\nFrom %s to %s: %s\n",
-		clean(filepath.Base(older.File)), clean(filepath.Base(newer.File)), clean(change.Change()))
+		sanitize(filepath.Base(older.File)), sanitize(filepath.Base(newer.File)), sanitize(change.Change()))
 
 	for _, name := range changedBuckets(newer.Buckets, older.Buckets) {
 		before := older.Buckets[name]
 		after := newer.Buckets[name]
-		fmt.Fprintf(out, "In addition, %s for %s: from %s to %s\n", usage.FormatSizeChange(after.Bytes-before.Bytes),
+		fmt.Fprintf(out, "In addition, %s for %s (from %s to %s)\n", usage.FormatSizeChange(after.Bytes-before.Bytes),
 			describeEntries(name), humanize.Comma(before.Entries), humanize.Comma(after.Entries))
 	}
 
@@ -84,7 +84,7 @@ func writeTables(out io.Writer, u *usage.Usage, formatSize func(int64) string) e
 		fmt.Fprintf(w, "\nSIZE\tOLD REVISIONS\tKEYS\t  %s\n", strings.ToUpper(t.By))
 		for _, r := range t.Rows {
 			fmt.Fprintf(w, "%s\t%s\t%s\t  %s\n",
-				formatSize(r.Bytes), formatSize(r.OldBytes), humanize.Comma(r.Keys), clean(r.Name))
+				formatSize(r.Bytes), formatSize(r.OldBytes), humanize.Comma(r.Keys), sanitize(r.Name))
 		}
 	}
 	return w.Flush()
@@ -110,8 +110,8 @@ func describeEntries(bucket string) string {
 	case "members_removed":
 		return "removed members"
 	}
-	return "entries in the " + clean(bucket) + " bucket"
+	return "entries in the " + sanitize(bucket) + " bucket"
 }
 
-// clean makes a name from a snapshot safe to print.
-func clean(text string) string { return display.Sanitize(text, 200) }
+// sanitize makes a name from a snapshot safe to print.
+func sanitize(text string) string { return display.Sanitize(text, 200) }

@@ -38,7 +38,7 @@ type Result struct {
 	Compression   string `json:"compression"`    // see backup.Reader
 	SHA256        string `json:"sha256"`         // empty if the file was not read to the end
 
-	// Walked is whether the contents were read. The other fields in this block are only set if so.
+	// Walked is true if the contents were read. Otherwise, the other fields in this block are not set.
 	Walked          bool                     `json:"walked"`
 	Revision        int64                    `json:"revision"`
 	CompactRevision int64                    `json:"compact_revision"`
@@ -147,10 +147,10 @@ func verify(ctx context.Context, name string, terminal io.Writer) Result {
 		size = info.Size()
 	}
 
-	var shown time.Time
+	var lastProgress time.Time
 	v, err := backup.VerifyFile(ctx, name, "", func(read int64) {
-		if terminal != nil && time.Since(shown) > 100*time.Millisecond {
-			shown = time.Now()
+		if terminal != nil && time.Since(lastProgress) > 100*time.Millisecond {
+			lastProgress = time.Now()
 			percent := 100 * read / max(size, read, 1)
 			fmt.Fprintf(terminal, eraseLine+"%3d%% %s", percent, display.Sanitize(filepath.Base(name), 60))
 		}
