@@ -215,7 +215,8 @@ func (f *flags) parse(args []string) error {
 	case !hasFile && f.configFileSet: // an unset shell variable must not select another cluster
 		return errors.New("--config.file is empty")
 	case hasFile && f.lastClusterFlag != "":
-		return fmt.Errorf("--config.file cannot be used with --%s: move that setting to the configuration file", f.lastClusterFlag)
+		return fmt.Errorf("--config.file cannot be used with --%s: move that setting to the configuration file",
+			f.lastClusterFlag)
 	case !hasFile && needsStore:
 		dir, err := os.Getwd()
 		if err != nil {

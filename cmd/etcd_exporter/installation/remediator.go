@@ -62,7 +62,8 @@ func (r *report) checkMode(p *process) {
 	case p.first("etcdops_remediation_mode", "mode", "approve").value == 1:
 		r.add(ok, "mode", "approve: each run waits for an operator's approval", "", p.name())
 	default:
-		r.add(notWatched, "mode", "plan: all runs are dry runs, so nothing is remediated", "set remediator.mode=enforce", p.name())
+		r.add(notWatched, "mode", "plan: all runs are dry runs, so nothing is remediated",
+			"set remediator.mode=enforce", p.name())
 	}
 }
 

@@ -288,7 +288,8 @@ func (s status) runProblems() (all []string) {
 
 		switch {
 		case r.Outcome == remediate.AwaitingApproval:
-			all = append(all, fmt.Sprintf("Run %s is awaiting approval until %s. To approve it, run: etcd_remediator approve %s",
+			all = append(all, fmt.Sprintf(
+				"Run %s is awaiting approval until %s. To approve it, run: etcd_remediator approve %s",
 				r.ID, display.Time(r.ExpiresAt), r.ID))
 		case failed && !superseded[key]:
 			all = append(all, fmt.Sprintf("The last %s run on cluster %s did not succeed (%s): %s",

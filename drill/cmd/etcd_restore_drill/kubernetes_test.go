@@ -216,7 +216,8 @@ func (c *cluster) runDrill(snapshot, encryption string, args ...string) drillOut
 
 // isolatedCommand returns a command that runs a program through isolationScript.
 func isolatedCommand(ctx context.Context, program string, args ...string) *exec.Cmd {
-	return exec.CommandContext(ctx, "unshare", append([]string{"-rn", "sh", "-c", isolationScript, "sh", program}, args...)...)
+	args = append([]string{"-rn", "sh", "-c", isolationScript, "sh", program}, args...)
+	return exec.CommandContext(ctx, "unshare", args...)
 }
 
 // createObjects creates ordinary objects and everything that makes an API server call other hosts: an
