@@ -83,7 +83,7 @@ func (u Usage) Name() string {
 	case u.Resource != "":
 		return Label([]byte(u.Resource))
 	case u.Prefix != "":
-		return "keys below " + Label([]byte(u.Prefix))
+		return "keys under " + Label([]byte(u.Prefix))
 	default:
 		return "keys without a common prefix"
 	}

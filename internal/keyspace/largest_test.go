@@ -79,13 +79,13 @@ func TestLargest(t *testing.T) {
 			largest: keys{format: "/vault/logical/%d/data/x", count: 30_000, bytes: 900},
 			others:  events,
 			prefix:  "/vault/logical/",
-			text:    "keys below /vault/logical/",
+			text:    "keys under /vault/logical/",
 		},
 		"unprintable directory": {
 			largest: keys{format: "\xff\n/%d", count: 20, bytes: large},
 			others:  events,
 			prefix:  "\xff\n/",
-			text:    `keys below \xff\n/`,
+			text:    `keys under \xff\n/`,
 		},
 		"no directory": {
 			largest: keys{format: "key%d", count: 30_000, bytes: 900},

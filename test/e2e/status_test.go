@@ -202,7 +202,7 @@ func TestStatusNoSpace(t *testing.T) {
 	must(t, err, l.FillToNoSpace(t.Context()))
 	flags := flagsFor(l, l.Endpoints()...)
 
-	text := runStatus(t, flags, exitCritical, "Alarms +NOSPACE on", "100% keys below /lab/fill/", "EtcdAlarmNoSpace.md")
+	text := runStatus(t, flags, exitCritical, "Alarms +NOSPACE on", "100% keys under /lab/fill/", "EtcdAlarmNoSpace.md")
 	command := regexp.MustCompile(`Run: +(etcd_remediator run recover_space.*)`).FindStringSubmatch(text)
 	if command == nil {
 		t.Fatal("status suggests no command")
