@@ -112,7 +112,7 @@ func TestSnapshots(t *testing.T) {
 			check(t, e.get(t, "/").has(http.StatusOK, "Largest key groups in", "<bdi>events</bdi>"))
 
 			// Each version responds differently to a TLS handshake on a plain port.
-			await(t, "the wrong scheme is reported", func() error { return e.scrape(t, "/metrics").down(wrongScheme, "tls") })
+			check(t, e.scrape(t, "/metrics").down(wrongScheme, "tls"))
 
 			compacted := filepath.Join(t.TempDir(), "compacted.db")
 			_, err = client.Compact(t.Context(), all.Header.Revision, clientv3.WithCompactPhysical())

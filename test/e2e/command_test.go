@@ -205,19 +205,17 @@ func TestTop(t *testing.T) {
 	must(t, l.EnableAuth(t.Context(), rootPassword, lab.User{Name: "reader", Password: firstPassword, Prefix: "/registry/"}))
 	password := filepath.Join(t.TempDir(), "password")
 	write(t, password, firstPassword)
-	topAsReader := func(prefix string) result {
+	topAsReader := func(prefix, duration string) result {
 		return runExporter(t, "top",
 			"--etcd.endpoints="+l.Endpoints()[0],
 			"--etcd.username=reader",
 			"--etcd.password-file="+password,
-			"--for=200ms",
+			"--for="+duration,
 			"--prefix="+prefix,
 		)
 	}
-	await(t, "top watches a permitted prefix", func() error { return topAsReader("/registry/").has(0) })
-	await(t, "top explains a missing permission", func() error {
-		return topAsReader("").failedWith("needs read permission for all keys")
-	})
+	await(t, "top watches a permitted prefix", func() error { return topAsReader("/registry/", "200ms").has(0) })
+	check(t, topAsReader("", "1m").failedWith("needs read permission for all keys"))
 }
 
 // TestKeyspace compares the exporter's key counts with a full listing of the keys. It takes much

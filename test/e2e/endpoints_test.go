@@ -310,21 +310,19 @@ func TestHostileEndpoints(t *testing.T) {
 	e := startExporter(t, "--etcd.endpoints="+strings.Join(urls, ","), "--etcd.discover", defaultScrapeTimeout)
 
 	for range 3 {
-		await(t, "every endpoint is classified", func() error {
-			s := e.quickScrape(t)
-			if len(s.text) > 200<<10 {
-				t.Fatalf("the scrape has %d bytes", len(s.text))
-			}
-			return errors.Join(
-				s.endpoints(urls...),
-				s.up(good),
-				s.at(lying, "endpoint_up 1"),
-				s.down(website.URL, "other"),
-				s.down(endless.URL, "other"),
-				s.down(silent, "timeout"),
-				s.has(`cluster_members{role="voter"} 1`, "cluster_voters_healthy 1"),
-			)
-		})
+		s := e.scrape(t, "/metrics")
+		check(t,
+			s.endpoints(urls...),
+			s.up(good),
+			s.at(lying, "endpoint_up 1"),
+			s.down(website.URL, "other"),
+			s.down(endless.URL, "other"),
+			s.down(silent, "timeout"),
+			s.has(`cluster_members{role="voter"} 1`, "cluster_voters_healthy 1"),
+		)
+		if len(s.text) > 200<<10 {
+			t.Errorf("the scrape has %d bytes", len(s.text))
+		}
 	}
 	check(t, e.logged(t.Context(), 1, "endpoint is down", silent, "reason=timeout"))
 

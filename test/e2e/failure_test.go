@@ -70,28 +70,30 @@ func startProxy(t *testing.T, member string) *proxy {
 // scanFrame appears in the stack trace of a goroutine that is counting keys.
 const scanFrame = "/internal/keyspace."
 
-// followerFailure is a cluster of three members, one follower of which is about to fail.
+// followerFailure describes a three-member cluster in which one follower is about to fail.
 type followerFailure struct {
 	lab      *lab.Lab
 	exporter *exporter
 	follower *lab.Member
 	others   []string // client URLs of the members that stay healthy
-	before   *metrics // from when all members were healthy
+	before   *metrics // scrape from before the failure
 }
 
-// othersUnaffected returns an error unless the scrape reports the healthy members as it did before.
-func (f followerFailure) othersUnaffected(s *metrics) error {
-	errs := []error{
+// othersHealthy returns an error unless the scrape reports the remaining members as a working cluster.
+func (f followerFailure) othersHealthy(s *metrics) error {
+	return errors.Join(
 		s.up(f.others...),
 		s.failing(),
 		s.has("cluster_voters_healthy 2", "cluster_failure_tolerance 0", "cluster_has_leader 1"),
-	}
+	)
+}
 
-	// The clock is sampled in the background, so a new exporter may not have an estimate yet.
-	isClock := func(name string) bool { return strings.HasPrefix(name, "endpoint_clock_") }
+// othersUnaffected is like othersHealthy, but also requires the same metrics as before the failure.
+func (f followerFailure) othersUnaffected(s *metrics) error {
+	errs := []error{f.othersHealthy(s)}
 	for _, url := range f.others {
-		want := slices.DeleteFunc(f.before.names(url), isClock)
-		if got := slices.DeleteFunc(s.names(url), isClock); !slices.Equal(got, want) {
+		want := f.before.names(url)
+		if got := s.names(url); !slices.Equal(got, want) {
 			errs = append(errs, fmt.Errorf("%s has the metrics %q, want %q", url, got, want))
 		}
 	}
@@ -118,9 +120,13 @@ func TestMemberFails(t *testing.T) {
 	must(t, err)
 	f := followerFailure{lab: l, exporter: e, follower: l.Member((leader + 1) % 3)}
 	f.others = slices.DeleteFunc(l.Endpoints(), func(url string) bool { return url == f.follower.ClientURL() })
-	await(t, "all members are up", func() error {
+	await(t, "the clocks have been sampled in the background", func() error {
 		f.before = e.scrape(t, "/metrics")
-		return f.before.up(l.Endpoints()...)
+		must(t, f.before.up(l.Endpoints()...))
+		if n := len(f.before.find("endpoint_clock_skew_seconds")); n < 3 {
+			return fmt.Errorf("only %d clocks are known", n)
+		}
+		return nil
 	})
 
 	discovering := testFollowerHangs(t, f)
@@ -139,8 +145,9 @@ func startCounting(t *testing.T, config, timeoutFlag string) *exporter {
 	return e
 }
 
-// testAllHang reloads and stops an exporter while all members and a key count are hanging. It needs
-// a new exporter, because one whose counts have been slow waits for minutes before the next count.
+// testAllHang checks that an exporter can be reloaded and stopped while all members are paused and a
+// key count is blocked. It starts a new exporter, because slow counts earlier in the test may have
+// postponed the existing exporter's next count by minutes.
 func testAllHang(t *testing.T, l *lab.Lab) {
 	config := writeConfig(t, configWithScans(l))
 	e := startCounting(t, config, defaultScrapeTimeout)
@@ -161,8 +168,8 @@ func testAllHang(t *testing.T, l *lab.Lab) {
 	must(t, l.WaitReady(t.Context()))
 }
 
-// testFollowerHangs pauses and resumes the follower. It returns a second exporter, which was
-// started while the follower was hanging and uses discovery.
+// testFollowerHangs pauses and resumes the follower. During the pause, it starts a second exporter
+// with discovery enabled, and returns that exporter.
 func testFollowerHangs(t *testing.T, f followerFailure) *exporter {
 	e := f.exporter
 	url := f.follower.ClientURL()
@@ -183,23 +190,20 @@ func testFollowerHangs(t *testing.T, f followerFailure) *exporter {
 	// An exporter that has never seen the follower still discovers the remaining member.
 	discovering := startExporter(t, append(flagsFor(f.lab, url, f.others[0]), "--etcd.discover", defaultScrapeTimeout)...)
 	first := discovering.scrape(t, "/metrics")
-	check(t, first.endpoints(f.lab.Endpoints()...), first.down(url, "timeout"))
-	await(t, "the discovered member is up", func() error { return f.othersUnaffected(discovering.quickScrape(t)) })
+	check(t, first.endpoints(f.lab.Endpoints()...), first.down(url, "timeout"), f.othersHealthy(first))
+	await(t, "the new exporter has sampled the clocks", func() error { return f.othersUnaffected(discovering.quickScrape(t)) })
 
 	// Connections to a hanging member do not accumulate.
+	before := discovering.scrape(t, "/metrics")
 	for range 20 {
 		discovering.get(t, "/metrics", timeoutHeader, "0.5")
 	}
-	await(t, "abandoned connections are closed", func() error {
-		last := discovering.quickScrape(t)
-		for _, name := range []string{"go_goroutines", "process_open_fds"} {
-			before := first.value(t, name)
-			if after := last.value(t, name); after > before+25 {
-				return fmt.Errorf("%s rose from %v to %v", name, before, after)
-			}
+	after := discovering.scrape(t, "/metrics")
+	for _, name := range []string{"go_goroutines", "process_open_fds"} {
+		if after.value(t, name) > before.value(t, name)+25 {
+			t.Errorf("%s rose from %v to %v", name, before.value(t, name), after.value(t, name))
 		}
-		return nil
-	})
+	}
 
 	must(t, f.follower.Resume(), f.lab.WaitReady(t.Context()))
 	check(t, e.upAgain(t, url))
@@ -246,11 +250,11 @@ func testLeaderHangs(t *testing.T, l *lab.Lab, e *exporter) {
 	leader := l.Member(index)
 
 	must(t, leader.Pause(), l.WaitReady(t.Context()))
-	await(t, "the other members report a new leader", func() error {
-		s := e.quickScrape(t)
-		must(t, s.down(leader.ClientURL(), "timeout"))
-		return s.has("cluster_has_leader 1", `cluster_views{of="leader"} 1`, "cluster_voters_healthy 2")
-	})
+	s := e.scrape(t, "/metrics")
+	check(t,
+		s.down(leader.ClientURL(), "timeout"),
+		s.has("cluster_has_leader 1", `cluster_views{of="leader"} 1`, "cluster_voters_healthy 2"),
+	)
 
 	must(t, leader.Resume(), l.WaitReady(t.Context()))
 	check(t, e.upAgain(t, l.Endpoints()...))

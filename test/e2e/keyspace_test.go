@@ -64,8 +64,7 @@ func TestUnmatchedKeys(t *testing.T) {
 				return
 			}
 
-			e.awaitSeries(t, "the unmatched keys are counted", "/metrics",
-				fmt.Sprintf(`keyspace_keys{prefix=""} %d`, test.unmatched))
+			check(t, e.scrape(t, "/metrics").has(fmt.Sprintf(`keyspace_keys{prefix=""} %d`, test.unmatched)))
 			check(t, e.logged(t.Context(), 1, "match none", "keyspaces"), e.hides(t, "PRIVATE"))
 		})
 	}

@@ -62,19 +62,15 @@ func TestReport(t *testing.T) {
 	privateKeyLine := strings.Split(string(privateKey), "\n")[1]
 	secrets := []string{value, key, s3Secret, rootPassword, firstPassword, "PRIVATE", privateKeyLine}
 
-	// On a busy machine, a report may be incomplete at its timeout. It must never contain a secret.
-	awaitReport := func(want ...string) {
+	checkReport := func(want ...string) {
 		t.Helper()
-		await(t, "the report is complete", func() error {
-			report := runExporter(t, "report", "--config.file="+config, "--scrape.timeout=3s", "--timeout=10s")
-			if report.status != 0 || report.stderr != "" || !json.Valid([]byte(report.stdout)) {
-				t.Fatal(report)
-			}
-			must(t, containsNone(report.stdout, secrets...))
-			return report.has(0, want...)
-		})
+		report := runExporter(t, "report", "--config.file="+config, defaultScrapeTimeout, "--timeout=30s")
+		if report.status != 0 || report.stderr != "" || !json.Valid([]byte(report.stdout)) {
+			t.Fatal(report)
+		}
+		check(t, report.has(0, want...), containsNone(report.stdout, secrets...))
 	}
-	awaitReport(
+	checkReport(
 		`"alert": "EtcdMemberDown"`,
 		`"alert": "EtcdCertificateExpiring"`,
 		`"not_after": "`+expired.Format(time.RFC3339),
@@ -89,7 +85,7 @@ func TestReport(t *testing.T) {
 	for _, m := range l.Members() {
 		must(t, m.Kill())
 	}
-	awaitReport(`"state": "critical"`, `"alert": "EtcdQuorumLost"`, `"name": "monday.db"`)
+	checkReport(`"state": "critical"`, `"alert": "EtcdQuorumLost"`, `"name": "monday.db"`)
 }
 
 // TestReportKeyNames puts private text into every segment of a key, into prefixes that can and

@@ -50,18 +50,16 @@ func TestCertificates(t *testing.T) {
 		"--etcd.key-file="+key,
 	)
 	for range 2 {
-		await(t, "the bad certificates are reported", func() error {
-			s := e.scrape(t, "/metrics")
-			return errors.Join(
-				s.up(good),
-				s.failing(),
-				s.down(foreign, "tls"),
-				s.down(expired, "tls"),
-				s.at(foreign, expiry("server", future)),
-				s.at(expired, expiry("server", past)),
-				s.has(expiry("client", future), `cluster_members{role="voter"} 3`),
-			)
-		})
+		s := e.scrape(t, "/metrics")
+		check(t,
+			s.up(good),
+			s.failing(),
+			s.down(foreign, "tls"),
+			s.down(expired, "tls"),
+			s.at(foreign, expiry("server", future)),
+			s.at(expired, expiry("server", past)),
+			s.has(expiry("client", future), `cluster_members{role="voter"} 3`),
+		)
 	}
 	check(t,
 		e.logged(t.Context(), 1, "endpoint is down", foreign, "reason=tls"),
@@ -107,13 +105,13 @@ func testClientTLSFlags(t *testing.T, l *lab.Lab, url string) {
 		"wrong server name":          {ca, cert, key, "--etcd.server-name=other"},
 	} {
 		e := startExporter(t, append(flags, "--etcd.endpoints="+url)...)
-		await(t, "the TLS failure is reported: "+name, func() error {
-			s := e.scrape(t, "/metrics")
-			if n := len(s.find(notAfter + `{role="server"}`)); n != 1 {
-				return fmt.Errorf("%d server certificates, want 1", n)
-			}
-			return s.down(url, "tls")
-		})
+		s := e.scrape(t, "/metrics")
+		if err := s.down(url, "tls"); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+		if n := len(s.find(notAfter + `{role="server"}`)); n != 1 {
+			t.Errorf("%s: %d server certificates, want 1", name, n)
+		}
 	}
 }
 
@@ -196,13 +194,18 @@ func testAuth(t *testing.T, version string) {
 
 	// Authenticate writes a raft entry, so the exporter requests only one token per connection.
 	// The check is repeated because a new member also writes a few entries of its own.
-	await(t, "scrapes reuse the token", func() error {
-		const proposals = "etcd_server_proposals_committed_total"
-		before := native(t, l, l.Member(0)).sum(proposals)
+	await(t, "scrapes write no raft entries", func() error {
+		before := native(t, l, l.Member(0))
 		for range 20 {
 			must(t, accepted())
 		}
-		if n := native(t, l, l.Member(0)).sum(proposals) - before; n > 1 {
+		after := native(t, l, l.Member(0))
+		increase := func(selector string) float64 { return after.sum(selector) - before.sum(selector) }
+
+		if n := increase(`grpc_server_started_total{grpc_method="Authenticate"}`); n > 1 {
+			t.Fatalf("20 scrapes requested %v tokens", n)
+		}
+		if n := increase("etcd_server_proposals_committed_total"); n > 1 {
 			return fmt.Errorf("20 scrapes wrote %v raft entries", n)
 		}
 		return nil

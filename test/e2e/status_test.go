@@ -28,25 +28,34 @@ const (
 	exitUnknown
 )
 
-// runStatus runs the status command until it exits with the wanted status and its output matches
-// every pattern, and returns that output. A run on a busy machine may time out and report parts as
-// unknown, but no run may call an unhealthy cluster healthy.
+// timeoutText matches the ways in which a command reports that etcd or the exporter was too slow.
+var timeoutText = regexp.MustCompile(`down: timeout|timed out|not finished within|[Dd]eadline ?[Ee]xceeded|waiting for a CPU`)
+
+// runStatus runs the status command, checks its exit status and that its output matches every
+// pattern, and returns the output. It only retries a run that reports a timeout, which can happen on
+// a busy machine. Even such a run must not call an unhealthy cluster healthy.
 func runStatus(t *testing.T, args []string, want int, patterns ...string) string {
 	t.Helper()
+
 	var r result
 	await(t, "status "+strings.Join(args, " "), func() error {
 		r = runExporter(t, append([]string{"status"}, args...)...)
+		output := r.stdout + r.stderr
 		claimsHealthy := r.status == exitHealthy || strings.Contains(r.stdout, "default is healthy")
 		if want != exitHealthy && claimsHealthy {
 			t.Fatalf("the cluster is reported as healthy; %s", r)
 		}
 
+		err := r.has(want)
 		for _, pattern := range patterns {
-			if !regexp.MustCompile(pattern).MatchString(r.stdout + r.stderr) {
-				return fmt.Errorf("nothing matches %q; %s", pattern, r)
+			if !regexp.MustCompile(pattern).MatchString(output) {
+				err = fmt.Errorf("nothing matches %q; %s", pattern, r)
 			}
 		}
-		return r.has(want)
+		if err != nil && !timeoutText.MatchString(output) {
+			t.Fatal(err)
+		}
+		return err
 	})
 
 	t.Logf("status %s\n%s", strings.Join(args, " "), r)
@@ -283,8 +292,12 @@ func TestEtcdctlVariables(t *testing.T) {
 			command := exec.CommandContext(t.Context(), exporterBinary, args...)
 			command.Env = env
 			output, err := command.CombinedOutput()
-			if err := errors.Join(err, containsAll(string(output), url, "ETCDCTL_ENDPOINTS")); err != nil {
+			if err != nil && timeoutText.Match(output) {
 				return fmt.Errorf("%w:\n%s", err, output)
+			}
+
+			if err := errors.Join(err, containsAll(string(output), url, "ETCDCTL_ENDPOINTS")); err != nil {
+				t.Errorf("%s: %v:\n%s", args[0], err, output)
 			}
 			return nil
 		})

@@ -189,7 +189,7 @@ func checkHealthyMember(t *testing.T, s *metrics, m *lab.Member, version string,
 func testOtherPorts(t *testing.T, l *lab.Lab, version string) {
 	plain := strings.Replace(l.Endpoints()[0], "https", "http", 1)
 	e := startExporter(t, "--etcd.endpoints="+plain)
-	await(t, "the wrong scheme is reported", func() error { return e.scrape(t, "/metrics").down(plain, "tls") })
+	check(t, e.scrape(t, "/metrics").down(plain, "tls"))
 	if version == "3.4.23" {
 		return
 	}
@@ -202,13 +202,13 @@ func testOtherPorts(t *testing.T, l *lab.Lab, version string) {
 	}
 
 	e = startExporter(t, flagsFor(l, l.Endpoints()...)...)
-	await(t, "only the metrics that need HTTP are missing", func() error {
+	await(t, "the background clock sample has failed", func() error {
 		s := e.scrape(t, "/metrics")
-		return errors.Join(
+		must(t,
 			s.up(l.Endpoints()...),
-			s.failing(wantFailing...),
 			s.at(l.Endpoints()[2], "endpoint_clock_skew_seconds none", "endpoint_db_quota_bytes "+wantQuota),
 		)
+		return s.failing(wantFailing...)
 	})
 }
 
@@ -309,25 +309,23 @@ func testQuorumLost(t *testing.T, l *lab.Lab, e *exporter) {
 	}
 
 	must(t, l.Member(1).Kill(), l.Member(2).Kill())
-	await(t, "the last member loses its leader", func() error {
-		s := e.quickScrape(t) // the linearizable read hangs
-		return errors.Join(
-			s.has("cluster_has_leader 0"),
-			s.has(lost...),
-			s.failing(),
-			s.down(urls[1], "refused"),
-			s.down(urls[2], "refused"),
-			s.at(urls[0],
-				"endpoint_up 1",
-				"endpoint_has_leader 0",
-				`endpoint_healthy{check="serializable_read"} 1`,
-				`endpoint_healthy{check="linearizable_read"} 0`,
-			),
-		)
-	})
+	await(t, "the last member loses its leader", func() error { return e.quickScrape(t).has("cluster_has_leader 0") })
+	s := e.scrape(t, "/metrics", timeoutHeader, "5") // the linearizable read hangs until the timeout
+	check(t,
+		s.has(lost...),
+		s.failing(),
+		s.down(urls[1], "refused"),
+		s.down(urls[2], "refused"),
+		s.at(urls[0],
+			"endpoint_up 1",
+			"endpoint_has_leader 0",
+			`endpoint_healthy{check="serializable_read"} 1`,
+			`endpoint_healthy{check="linearizable_read"} 0`,
+		),
+	)
 
 	must(t, l.Member(0).Kill())
-	s := e.scrape(t, "/metrics")
+	s = e.scrape(t, "/metrics")
 	check(t, s.has(lost...), s.has("cluster_revision none"), s.down(urls[0], "refused"))
 
 	for _, m := range l.Members() {
@@ -421,13 +419,21 @@ func TestClockSkew(t *testing.T) {
 	})
 	e := startExporter(t, flagsFor(l, l.Endpoints()...)...)
 
-	await(t, "all error bounds are below 50 ms", func() error {
-		s := e.scrape(t, "/metrics")
+	converged := func(s *metrics, maxError time.Duration) error {
 		var errs []error
 		for i, url := range l.Endpoints() {
 			must(t, clockCorrect(s, url, skews[i]))
-			errs = append(errs, clockKnown(s, url, 50*time.Millisecond))
+			errs = append(errs, clockKnown(s, url, maxError))
 		}
 		return errors.Join(errs...)
+	}
+
+	const initialError = 500 * time.Millisecond
+	await(t, "all clocks have an estimate", func() error { return converged(e.scrape(t, "/metrics"), initialError) })
+
+	await(t, "all error bounds are below 50 ms", func() error {
+		s := e.scrape(t, "/metrics")
+		must(t, converged(s, initialError)) // no scrape may lose an estimate
+		return converged(s, 50*time.Millisecond)
 	})
 }

@@ -133,7 +133,7 @@ func TestAPI(t *testing.T) {
 		}
 	}
 
-	s.awaitMetric(`webhook_requests_total{code="401"}`, 2)
+	s.expectMetric(`webhook_requests_total{code="401"}`, 2)
 	s.awaitLog("larger than 1048576 bytes")
 	s.awaitLog("invalid JSON")
 	s.awaitLog("must end with /api/v1/alerts")
@@ -203,10 +203,10 @@ func TestMetrics(t *testing.T) {
 		s.post("/api/v1/alerts", truncated)
 	}
 
-	s.awaitMetric("webhook_truncated_alerts_total", 3)
-	s.awaitMetric(`webhook_alerts_total{matched="false",status="firing"}`, 2)
-	s.awaitMetric(`webhook_alerts_total{matched="unknown_cluster",status="firing"}`, 2)
-	s.awaitMetric(`alert_firing{cluster="lab",policy="reclaim"}`, 0)
+	s.expectMetric("webhook_truncated_alerts_total", 3)
+	s.expectMetric(`webhook_alerts_total{matched="false",status="firing"}`, 2)
+	s.expectMetric(`webhook_alerts_total{matched="unknown_cluster",status="firing"}`, 2)
+	s.expectMetric(`alert_firing{cluster="lab",policy="reclaim"}`, 0)
 	if at := s.metric("heartbeat_timestamp_seconds"); at < float64(sent.Unix()) {
 		t.Errorf("the last heartbeat is at %v, want %d or later", at, sent.Unix())
 	}
@@ -338,6 +338,7 @@ func (c *cluster) expectInterruption(serving bool) {
 	c.t.Helper()
 	file := "--config.file=" + c.file
 	before := c.countLogged(logDefragStarted, c.Members()...)
+	sizes := c.sizes()
 
 	var stdout bytes.Buffer
 	first := exec.CommandContext(c.t.Context(), *program, "run", "defrag", "--yes", "--output=json", file)
@@ -359,6 +360,9 @@ func (c *cluster) expectInterruption(serving bool) {
 	status := first.ProcessState.ExitCode()
 	if status != 1 || run.Outcome != remediate.Interrupted || len(defragmentedMembers(run)) != 1 {
 		c.t.Errorf("interrupted run (server running: %t): exit %d: %+v", serving, status, run)
+	}
+	if slices.Equal(c.sizes(), sizes) {
+		c.t.Error("the interrupted run did not shrink any database")
 	}
 }
 

@@ -403,13 +403,12 @@ func (c *cluster) expectRefusal(guard, reason string, args ...string) {
 
 	var status int
 	var run remediate.Run
-	await(c.t, "a verdict from guard "+guard, func() error {
+	for range 5 { // on a busy machine, another guard may refuse first
 		status, run = c.run(append([]string{"run", "--yes", "--wait=2s"}, args...)...)
-		if refusingGuard(run) != guard && refusedByLoad(run) {
-			return errors.New(run.Reason)
+		if refusingGuard(run) == guard || !refusedByLoad(run) {
+			break
 		}
-		return nil
-	})
+	}
 
 	checkRefusal(c.t, run, guard, reason)
 	if status != 3 {

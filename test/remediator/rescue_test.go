@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"sigs.k8s.io/yaml"
 
@@ -99,7 +100,9 @@ func checkRescue(t *testing.T, files []string, revision int64) {
 // expectRescue sends the EtcdQuorumLost alert and checks that the first attempt to take a snapshot succeeds.
 func (s *server) expectRescue() remediate.Run {
 	s.t.Helper()
-	run := s.fireAndAwait(quorumLost)
+	sent := time.Now()
+	s.fire(quorumLost)
+	run := s.awaitNewestRun("a rescue has finished", func(r remediate.Run) bool { return r.FinishedAt.After(sent) })
 	if run.Outcome != remediate.Succeeded {
 		s.t.Fatalf("the rescue ended as %s: %s", run.Outcome, run.Reason)
 	}

@@ -153,6 +153,14 @@ func (s *server) awaitMetric(series string, want float64) {
 	awaitTrue(s.t, fmt.Sprint(series, " is ", want), func() bool { return s.metric(series) == want })
 }
 
+// expectMetric checks the current value of a series.
+func (s *server) expectMetric(series string, want float64) {
+	s.t.Helper()
+	if got := s.metric(series); got != want {
+		s.t.Errorf("%s is %v, want %v", series, got, want)
+	}
+}
+
 // awaitLog waits until the log contains a text.
 func (s *server) awaitLog(text string) {
 	s.t.Helper()
