@@ -74,8 +74,8 @@ func both(first, second change) change {
 	}
 }
 
-// configured keeps only the endpoints with these indexes.
-func configured(endpoints ...int) change {
+// onlyEndpoints keeps only the endpoints with these indexes.
+func onlyEndpoints(endpoints ...int) change {
 	return func(o *etcd.Observation) {
 		var kept []etcd.EndpointState
 		for _, i := range endpoints {
@@ -166,22 +166,22 @@ func TestAgree(t *testing.T) {
 		},
 		{
 			name:      "two of three configured",
-			exporters: []change{configured(0, 1)},
+			exporters: []change{onlyEndpoints(0, 1)},
 			quorum:    "yes",
 			alerts:    "EtcdMonitoringDegraded",
 			quietPage: true,
 		},
 		{
 			name:      "one exporter per host",
-			exporters: []change{configured(0), configured(1), configured(2)},
+			exporters: []change{onlyEndpoints(0), onlyEndpoints(1), onlyEndpoints(2)},
 			quorum:    "yes",
 		},
 		{
 			name: "one exporter per host, one member is down",
 			exporters: []change{
-				configured(0),
-				configured(1),
-				both(configured(2), fail(etcd.ReasonRefused, 0)),
+				onlyEndpoints(0),
+				onlyEndpoints(1),
+				both(onlyEndpoints(2), fail(etcd.ReasonRefused, 0)),
 			},
 			quorum: "yes",
 			alerts: "EtcdMemberDown",
@@ -189,9 +189,9 @@ func TestAgree(t *testing.T) {
 		{
 			name: "one exporter per host, two members are down",
 			exporters: []change{
-				both(configured(0), withoutQuorum),
-				both(configured(1), fail(etcd.ReasonRefused, 0)),
-				both(configured(2), fail(etcd.ReasonRefused, 0)),
+				both(onlyEndpoints(0), withoutQuorum),
+				both(onlyEndpoints(1), fail(etcd.ReasonRefused, 0)),
+				both(onlyEndpoints(2), fail(etcd.ReasonRefused, 0)),
 			},
 			quorum: "unknown",
 			alerts: "EtcdMemberDown EtcdQuorumLost",
@@ -274,7 +274,7 @@ func TestAgree(t *testing.T) {
 				}
 			}
 
-			if got := firing(t, series); got != test.alerts {
+			if got := firingAlerts(t, series); got != test.alerts {
 				t.Errorf("the firing alerts are %q, want %q", got, test.alerts)
 			}
 		})
@@ -313,7 +313,7 @@ func checkQuorum(t *testing.T, want scenario, o *etcd.Observation, families []*d
 	if tolerance != want.tolerance {
 		t.Errorf("the failure tolerance is %q (%s), want %q", tolerance, whyUnknown, want.tolerance)
 	}
-	if got := metric(families, "etcdops_cluster_failure_tolerance"); got != want.tolerance {
+	if got := gaugeValue(families, "etcdops_cluster_failure_tolerance"); got != want.tolerance {
 		t.Errorf("the failure tolerance metric is %q, want %q", got, want.tolerance)
 	}
 }
@@ -338,14 +338,14 @@ func checkStatusPage(t *testing.T, want scenario, scraper *collector.Scraper) {
 
 func checkGuards(t *testing.T, want scenario, o *etcd.Observation) {
 	t.Helper()
-	reason := refusal(t, o)
+	reason := firstRefusal(t, o)
 	if safe := reason == ""; safe != want.safe {
 		t.Errorf("the guards allow a run: %t (%s), want %t", safe, reason, want.safe)
 	}
 }
 
-// refusal runs the guards that check the state of the cluster, and returns the first refusal, if any.
-func refusal(t *testing.T, o *etcd.Observation) string {
+// firstRefusal runs the guards that check the state of the cluster, and returns the first refusal, if any.
+func firstRefusal(t *testing.T, o *etcd.Observation) string {
 	t.Helper()
 	for _, g := range guard.All(guard.Options{}) {
 		if !slices.Contains([]string{"members", "agreement", "health", "lag", "corrupt"}, g.Name) {
@@ -360,7 +360,7 @@ func refusal(t *testing.T, o *etcd.Observation) string {
 	return ""
 }
 
-func metric(families []*dto.MetricFamily, name string) string {
+func gaugeValue(families []*dto.MetricFamily, name string) string {
 	for _, f := range families {
 		if f.GetName() == name {
 			return fmt.Sprint(f.GetMetric()[0].GetGauge().GetValue())
@@ -392,9 +392,9 @@ func inputSeries(families []*dto.MetricFamily, instance string) (all []input) {
 	return all
 }
 
-// firing evaluates the rules in alerts/ and returns the names of the alerts that are firing after
+// firingAlerts evaluates the rules in alerts/ and returns the names of the alerts that are firing after
 // 70 minutes.
-func firing(t *testing.T, inputs []input) string {
+func firingAlerts(t *testing.T, inputs []input) string {
 	t.Helper()
 	promtool, err := stack.Tool(root, "promtool")
 	need.Tool(t, err)

@@ -85,7 +85,7 @@ func TestLoop(t *testing.T) {
 	t.Run("dashboards", func(t *testing.T) { testDashboards(t, s, began) })
 
 	isHeartbeat := func(n stack.Notice) bool { return n.Name() == heartbeat }
-	if slices.ContainsFunc(s.People.Heard(time.Time{}), isHeartbeat) {
+	if slices.ContainsFunc(s.Receiver.Notices(time.Time{}), isHeartbeat) {
 		t.Error("operators were notified of the heartbeat")
 	}
 }
@@ -183,7 +183,7 @@ func (l *timeline) awaitNotification(receiver, status, alert string) {
 
 	matches := func(n stack.Notice) bool { return n.Name() == alert && n.To == receiver && n.Status == status }
 	l.await(fmt.Sprintf("receiver %s is notified: %s %s", receiver, alert, status), func() error {
-		notices := l.People.Heard(l.began)
+		notices := l.Receiver.Notices(l.began)
 		if !slices.ContainsFunc(notices, matches) {
 			return fmt.Errorf("%d other notifications", len(notices))
 		}

@@ -90,7 +90,7 @@ func TestPrevention(t *testing.T) {
 		t.Error("the writes would not have filled the database")
 	}
 
-	for _, n := range s.People.Heard(began) {
+	for _, n := range s.Receiver.Notices(began) {
 		if n.Name() == noSpace.alert {
 			t.Errorf("%s is %s", n.Name(), n.Status)
 		}
@@ -166,7 +166,7 @@ func largestDatabase(t *testing.T, s *stack.Stack) (size int64) {
 func logPrevention(t *testing.T, s *stack.Stack, began time.Time) {
 	t.Helper()
 
-	for _, n := range s.People.Heard(began) {
+	for _, n := range s.Receiver.Notices(began) {
 		t.Logf("%4.1f min  %s (%s) is %s", n.At.Sub(began).Minutes(), n.Name(), n.To, n.Status)
 	}
 

@@ -63,7 +63,7 @@ func TestSoak(t *testing.T) {
 	must(t, err)
 
 	// Alerts that fired during startup may still be reported as resolved.
-	notices := slices.DeleteFunc(s.People.Heard(began), func(n stack.Notice) bool { return n.Status == "resolved" })
+	notices := slices.DeleteFunc(s.Receiver.Notices(began), func(n stack.Notice) bool { return n.Status == "resolved" })
 	if len(runs) > 0 || len(notices) > 0 {
 		t.Errorf("got %d remediator runs and the notifications %v, want none", len(runs), notices)
 	}

@@ -77,7 +77,7 @@ func BenchmarkStackRescue(b *testing.B) {
 
 	must(b, stack.Await(b.Context(), time.Minute, "operators are paged", func() error {
 		isPage := func(n stack.Notice) bool { return n.Name() == quorumLost && n.To == "critical" }
-		if !slices.ContainsFunc(s.People.Heard(lost), isPage) {
+		if !slices.ContainsFunc(s.Receiver.Notices(lost), isPage) {
 			return errors.New("not yet")
 		}
 		return nil

@@ -117,7 +117,7 @@ func (s *server) kill() (err error) {
 		return nil
 	}
 
-	if s.program.Ended() || stack.Failures.MatchString(s.program.Log()) {
+	if s.program.Ended() || stack.PanicPattern.MatchString(s.program.Log()) {
 		err = fmt.Errorf("remediator %d crashed", s.number)
 	}
 

@@ -26,8 +26,8 @@ import (
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-// verified returns the series that the exporter reports for a store with a valid snapshot.
-func verified(store string, keys, revision int64) []string {
+// verifiedSeries returns the series that the exporter reports for a store with a valid snapshot.
+func verifiedSeries(store string, keys, revision int64) []string {
 	return []string{
 		fmt.Sprintf("backup_store_up{store=%q} 1", store),
 		fmt.Sprintf("backup_verified{store=%q} 1", store),
@@ -101,7 +101,7 @@ func TestSnapshots(t *testing.T) {
 			// Backups are verified even though the endpoint has the wrong scheme.
 			wrongScheme := strings.Replace(l.Endpoints()[0], "http", "https", 1)
 			e := startExporter(t, "--etcd.endpoints="+wrongScheme, "--backup.path="+dir, "--backup.interval=6h")
-			want := append(verified(dir, all.Count, all.Header.Revision),
+			want := append(verifiedSeries(dir, all.Count, all.Header.Revision),
 				"backup_files 1",
 				"backup_interval_seconds 21600",
 				"backup_problem none",
@@ -212,7 +212,7 @@ func TestBackupStores(t *testing.T) {
 	config += objectStore("s3", s3) + objectStore("hanging", hanging)
 	e := startExporter(t, "--config.file="+writeConfig(t, config))
 
-	want := append(verified("s3", 50, 51),
+	want := append(verifiedSeries("s3", 50, 51),
 		`backup_verified{store="damaged"} 0`,
 		`backup_problem{store="damaged",reason="checksum_mismatch"} 1`,
 		fmt.Sprintf(`backup_valid_timestamp_seconds{store="damaged"} %d`, olderTime.Unix()),

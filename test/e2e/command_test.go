@@ -219,7 +219,7 @@ func TestTop(t *testing.T) {
 }
 
 // TestKeyspace compares the exporter's key counts with a full listing of the keys. It takes much
-// longer on a busy machine, because the exporter pauses for 100 times the duration of a count.
+// longer on a busy machine, because the pause between counts is 100 times the duration of a count.
 func TestKeyspace(t *testing.T) {
 	t.Parallel()
 	l := startLab(t, lab.Options{TLS: lab.Plain})

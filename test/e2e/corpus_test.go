@@ -129,7 +129,7 @@ func TestCorpus(t *testing.T) {
 				sum := sha256.Sum256(database)
 				must(t, os.WriteFile(file, append(database, sum[:]...), 0o600))
 
-				verdict := verdictOf(t, file)
+				verdict := verifySnapshot(t, file)
 				if verdict == "valid" {
 					if err := restoreAndStart(t.Context(), version, file); err != nil {
 						t.Errorf("snapshot %d (%s) is reported as valid but is unusable: %v", i, d.name, err)
@@ -183,7 +183,7 @@ func corpusDatabases(t *testing.T, version string) [][]byte {
 	for range 2 {
 		file := filepath.Join(t.TempDir(), "intact.db")
 		must(t, l.Snapshot(ctx, file))
-		if verdict := verdictOf(t, file); verdict != "valid" {
+		if verdict := verifySnapshot(t, file); verdict != "valid" {
 			t.Fatalf("an intact snapshot was rejected: %s", verdict)
 		}
 
@@ -197,8 +197,8 @@ func corpusDatabases(t *testing.T, version string) [][]byte {
 	return databases
 }
 
-// verdictOf returns "valid" or the reason why the snapshot is invalid. An unknown result fails the test.
-func verdictOf(t *testing.T, file string) string {
+// verifySnapshot returns "valid" or the reason why the snapshot is invalid. An unknown result fails the test.
+func verifySnapshot(t *testing.T, file string) string {
 	t.Helper()
 	r := runExporter(t, "verify-snapshot", "--output=json", file)
 	var results []struct {

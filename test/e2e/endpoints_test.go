@@ -31,17 +31,17 @@ func listen(t *testing.T) net.Listener {
 	return listener
 }
 
-// trap is a port that counts incoming connections and closes them.
-type trap struct {
+// connectionCounter is a port that counts incoming connections and closes them.
+type connectionCounter struct {
 	port  string
 	count atomic.Int64
 }
 
-func newTrap(t *testing.T) *trap {
+func newConnectionCounter(t *testing.T) *connectionCounter {
 	t.Helper()
 	listener := listen(t)
 	_, port, _ := net.SplitHostPort(listener.Addr().String())
-	c := &trap{port: port}
+	c := &connectionCounter{port: port}
 
 	go func() {
 		for {
@@ -124,8 +124,8 @@ func TestEndpointForms(t *testing.T) {
 // TestDiscover checks that the exporter does not connect to unsafe addresses that a member advertises.
 func TestDiscover(t *testing.T) {
 	t.Parallel()
-	forbidden := newTrap(t)
-	allowed := newTrap(t)
+	forbidden := newConnectionCounter(t)
+	allowed := newConnectionCounter(t)
 	hostile := []string{
 		"http://169.254.169.254:80",
 		"http://0.0.0.0:" + forbidden.port,
@@ -223,42 +223,42 @@ func TestWrongEndpoints(t *testing.T) {
 
 	must(t, foreign.Restore(t.Context(), empty))
 	check(t,
-		e.upAgain(t, other),
+		e.recovers(t, other),
 		e.scrape(t, "/metrics").has("cluster_compact_revision 0", "cluster_revision 1", "cluster_failure_tolerance 0"),
 	)
 }
 
-// liar is a fake member that responds with hostile content.
-type liar struct {
+// hostileMember is a fake member that responds with hostile content.
+type hostileMember struct {
 	pb.UnimplementedMaintenanceServer
 	pb.UnimplementedClusterServer
 	pb.UnimplementedKVServer
 }
 
-const nasty = "<script>alert(1)</script>\"\n\\ \u202e"
+const hostileText = "<script>alert(1)</script>\"\n\\ \u202e"
 
-func (liar) Status(context.Context, *pb.StatusRequest) (*pb.StatusResponse, error) {
+func (hostileMember) Status(context.Context, *pb.StatusRequest) (*pb.StatusResponse, error) {
 	return &pb.StatusResponse{
 		Header:      &pb.ResponseHeader{ClusterId: 1, MemberId: 2, Revision: -5, RaftTerm: 1 << 63},
-		Version:     nasty + strings.Repeat("9", 10000),
+		Version:     hostileText + strings.Repeat("9", 10000),
 		DbSize:      -1,
 		DbSizeInUse: 1 << 62,
 		Leader:      2,
 		RaftIndex:   1<<64 - 1,
 		Errors: []string{
-			nasty,
+			hostileText,
 			"memberID:99999999999999999999999 alarm:CORRUPT",
 			strings.Repeat("memberID:3 alarm:NOSPACE ", 1000),
 		},
 	}, nil
 }
 
-func (liar) MemberList(context.Context, *pb.MemberListRequest) (*pb.MemberListResponse, error) {
+func (hostileMember) MemberList(context.Context, *pb.MemberListRequest) (*pb.MemberListResponse, error) {
 	list := &pb.MemberListResponse{Header: &pb.ResponseHeader{ClusterId: 1, MemberId: 2}}
 	for i := range 300 {
 		list.Members = append(list.Members, &pb.Member{
 			ID:         uint64(i + 1),
-			Name:       fmt.Sprint(nasty, i),
+			Name:       fmt.Sprint(hostileText, i),
 			PeerURLs:   []string{"https://127.0.0.1:1"},
 			ClientURLs: []string{fmt.Sprintf("http://127.0.0.1:%d", i+1)},
 		})
@@ -266,17 +266,17 @@ func (liar) MemberList(context.Context, *pb.MemberListRequest) (*pb.MemberListRe
 	return list, nil
 }
 
-func (liar) Range(context.Context, *pb.RangeRequest) (*pb.RangeResponse, error) {
+func (hostileMember) Range(context.Context, *pb.RangeRequest) (*pb.RangeResponse, error) {
 	return &pb.RangeResponse{}, nil
 }
 
-// startLiar serves a liar and returns its URL.
-func startLiar(t *testing.T) string {
+// startHostileMember serves a hostileMember and returns its URL.
+func startHostileMember(t *testing.T) string {
 	t.Helper()
 	server := grpc.NewServer()
-	pb.RegisterMaintenanceServer(server, liar{})
-	pb.RegisterClusterServer(server, liar{})
-	pb.RegisterKVServer(server, liar{})
+	pb.RegisterMaintenanceServer(server, hostileMember{})
+	pb.RegisterClusterServer(server, hostileMember{})
+	pb.RegisterKVServer(server, hostileMember{})
 
 	listener := listen(t)
 	go func() { _ = server.Serve(listener) }()
@@ -304,9 +304,9 @@ func TestHostileEndpoints(t *testing.T) {
 	endless := httptest.NewServer(http.HandlerFunc(serveEndlessMetrics))
 	t.Cleanup(endless.Close)
 	silent := "http://" + listen(t).Addr().String()
-	lying := startLiar(t)
+	hostile := startHostileMember(t)
 
-	urls := []string{good, website.URL, endless.URL, silent, lying}
+	urls := []string{good, website.URL, endless.URL, silent, hostile}
 	e := startExporter(t, "--etcd.endpoints="+strings.Join(urls, ","), "--etcd.discover", defaultScrapeTimeout)
 
 	for range 3 {
@@ -314,7 +314,7 @@ func TestHostileEndpoints(t *testing.T) {
 		check(t,
 			s.endpoints(urls...),
 			s.up(good),
-			s.at(lying, "endpoint_up 1"),
+			s.at(hostile, "endpoint_up 1"),
 			s.down(website.URL, "other"),
 			s.down(endless.URL, "other"),
 			s.down(silent, "timeout"),
@@ -343,8 +343,8 @@ func TestHostileEndpoints(t *testing.T) {
 		t.Errorf("the exporter uses %.0f MiB of memory", resident/(1<<20))
 	}
 
-	// Even as the only configured endpoint, a liar can add only a limited number of endpoints.
-	s := startExporter(t, "--etcd.endpoints="+lying, "--etcd.discover", defaultScrapeTimeout).scrape(t, "/metrics")
+	// Even as the only configured endpoint, a hostile member can add only a limited number of endpoints.
+	s := startExporter(t, "--etcd.endpoints="+hostile, "--etcd.discover", defaultScrapeTimeout).scrape(t, "/metrics")
 	if n := len(s.find("endpoint_up")); n > 65 || len(s.text) > 4<<20 {
 		t.Errorf("the scrape has %d endpoints and %d bytes", n, len(s.text))
 	}

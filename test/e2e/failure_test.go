@@ -134,7 +134,7 @@ func TestMemberFails(t *testing.T) {
 	testConnectionsLost(t, f)
 	testLeaderHangs(t, l, e)
 	testAllHang(t, l)
-	check(t, discovering.upAgain(t, l.Endpoints()...))
+	check(t, discovering.recovers(t, l.Endpoints()...))
 }
 
 // startCounting starts an exporter with configWithScans, and waits for its first key count.
@@ -206,7 +206,7 @@ func testFollowerHangs(t *testing.T, f followerFailure) *exporter {
 	}
 
 	must(t, f.follower.Resume(), f.lab.WaitReady(t.Context()))
-	check(t, e.upAgain(t, url))
+	check(t, e.recovers(t, url))
 	return discovering
 }
 
@@ -223,7 +223,7 @@ func testFollowerKilled(t *testing.T, f followerFailure) {
 	check(t, e.get(t, "/native?cluster=lab&url="+url).has(http.StatusBadGateway, url, "refused"))
 
 	must(t, f.follower.Restart(t.Context()), f.lab.WaitReady(t.Context()))
-	check(t, e.upAgain(t, url))
+	check(t, e.recovers(t, url))
 }
 
 // testConnectionsLost reaches the follower through a proxy that silently loses established
@@ -233,12 +233,12 @@ func testConnectionsLost(t *testing.T, f followerFailure) {
 	e := startExporter(t, append(flagsFor(f.lab, p.url, f.others[0], f.others[1]), defaultScrapeTimeout)...)
 
 	for range 2 {
-		must(t, e.upAgain(t, p.url))
+		must(t, e.recovers(t, p.url))
 		p.blackhole()
 		s := e.scrape(t, "/metrics")
 		check(t, s.up(f.others...), s.down(p.url, "timeout"))
 	}
-	check(t, e.upAgain(t, p.url))
+	check(t, e.recovers(t, p.url))
 
 	// A reload also succeeds without a configuration file.
 	check(t, e.reload(t).has(http.StatusOK))
@@ -257,7 +257,7 @@ func testLeaderHangs(t *testing.T, l *lab.Lab, e *exporter) {
 	)
 
 	must(t, leader.Resume(), l.WaitReady(t.Context()))
-	check(t, e.upAgain(t, l.Endpoints()...))
+	check(t, e.recovers(t, l.Endpoints()...))
 }
 
 // TestDefragmenting scrapes a member that is being defragmented, which blocks the Status RPC.
@@ -267,7 +267,7 @@ func TestDefragmenting(t *testing.T) {
 	must(t, l.Load(t.Context(), lab.LoadOptions{Keys: 300, ValueBytes: 120_000}))
 	url := l.Endpoints()[0]
 	e := startExporter(t, append(flagsFor(l, url), defaultScrapeTimeout)...)
-	must(t, e.upAgain(t, url))
+	must(t, e.recovers(t, url))
 
 	// A snapshot keeps the database file open until it has been sent, so the defragmentation cannot
 	// finish before the stream is closed. The database is too large to fit into gRPC's buffers.
@@ -291,7 +291,7 @@ func TestDefragmenting(t *testing.T) {
 
 	cancelSnapshot()
 	must(t, snapshot.Close(), <-done)
-	check(t, e.upAgain(t, url))
+	check(t, e.recovers(t, url))
 }
 
 // TestHash compares the data of two members in each of three clusters. One cluster is healthy, one
@@ -338,7 +338,7 @@ func TestHash(t *testing.T) {
 		}
 
 		for _, m := range restarted.Members() {
-			if native(t, restarted, m).sum(`grpc_server_started_total{grpc_method="HashKV"}`) == 0 {
+			if scrapeMember(t, restarted, m).sum(`grpc_server_started_total{grpc_method="HashKV"}`) == 0 {
 				return fmt.Errorf("%s has received no HashKV request", m.Name())
 			}
 		}

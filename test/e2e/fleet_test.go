@@ -42,8 +42,8 @@ func (f fleet) add(t *testing.T, name, certificate, more string) {
 		name, f.lab.Endpoints()[0], f.lab.CAFile(), certificate, f.lab.ClientKey(), more))
 }
 
-// discovered returns the values of a label in /sd.
-func (e *exporter) discovered(t testing.TB, label string) []string {
+// discoveredLabels returns the values of a label in /sd.
+func (e *exporter) discoveredLabels(t testing.TB, label string) []string {
 	t.Helper()
 	var groups []struct{ Labels map[string]string }
 	must(t, json.Unmarshal([]byte(e.get(t, "/sd").body), &groups))
@@ -81,7 +81,7 @@ func TestClusterFiles(t *testing.T) {
 		e.reload(t).has(http.StatusOK, "cluster b has an invalid configuration"),
 	)
 
-	if teams := e.discovered(t, "team"); !slices.Equal(teams, []string{"red", "blue", ""}) {
+	if teams := e.discoveredLabels(t, "team"); !slices.Equal(teams, []string{"red", "blue", ""}) {
 		t.Errorf("/sd has the teams %q", teams)
 	}
 
@@ -98,7 +98,7 @@ func TestClusterFiles(t *testing.T) {
 	f.add(t, "d", f.lab.ClientCert(), "")
 
 	await(t, "the changes apply without a reload", func() error {
-		if names := e.discovered(t, "cluster"); !slices.Equal(names, []string{"a", "b", "d"}) {
+		if names := e.discoveredLabels(t, "cluster"); !slices.Equal(names, []string{"a", "b", "d"}) {
 			return fmt.Errorf("/sd lists %q", names)
 		}
 		kept := e.scrape(t, "/probe?cluster=a")
@@ -123,10 +123,10 @@ func TestShardsDivideClusters(t *testing.T) {
 		f.add(t, name, f.lab.ClientCert(), "")
 	}
 
-	// The shard is the first 8 bytes of the SHA-256 of the name, modulo 3. Releases must agree on this.
+	// The shard is the first 8 bytes of the SHA-256 of the name, modulo 3. This must not change between releases.
 	for shard, want := range []string{"f", "a b", "c d e g h"} {
 		e := startExporter(t, f.flag(), fmt.Sprintf("--shard=%d/3", shard))
-		if got := strings.Join(e.discovered(t, "cluster"), " "); got != want {
+		if got := strings.Join(e.discoveredLabels(t, "cluster"), " "); got != want {
 			t.Errorf("shard %d lists %q, want %q", shard, got, want)
 		}
 		check(t, e.scrape(t, "/metrics").has(fmt.Sprintf(`exporter_shard_info{shard="%d",shards="3"} 1`, shard)))
@@ -190,8 +190,7 @@ func TestStarvedExporter(t *testing.T) {
 	must(t, err)
 	defer conn.Close()
 
-	// The first scrape has connected. Stop the process for longer than the scrape timeout: the sleep
-	// is the fault itself, and oversleeping does no harm.
+	// The first scrape has connected. Suspend the exporter until its scrape timeout has passed.
 	must(t, e.Signal(syscall.SIGSTOP))
 	time.Sleep(6 * time.Second)
 	must(t, e.Signal(syscall.SIGCONT))

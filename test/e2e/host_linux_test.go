@@ -81,13 +81,13 @@ func TestCertificateFiles(t *testing.T) {
 	expires := func(role, url string, at time.Time) string {
 		return fmt.Sprintf("%s{role=%q,url=%q} %d", notAfter, role, url, at.Unix())
 	}
-	exports := func(what string, series ...string) {
+	awaitCertificates := func(what string, series ...string) {
 		t.Helper()
 		series = append(series, `exporter_collector_success{collector="tls"} 1`)
 		e.awaitSeries(t, what, "/probe?cluster=found", series...)
 	}
 
-	exports("missing files are not an error, and no certificate is exported twice",
+	awaitCertificates("missing files are not an error, and no certificate is exported twice",
 		notAfter+`{role="apiserver"} none`,
 		notAfter+`{role="file"} none`,
 		fmt.Sprintf(`%s{role="issuer"} %d`, notAfter, l.CA().Cert.NotAfter.Unix()))
@@ -95,23 +95,23 @@ func TestCertificateFiles(t *testing.T) {
 	for i, file := range []string{"peer-ca.crt", "peer-ca.crt", "healthcheck-client.crt"} {
 		ca := appendCA(t, dir+"/pki/etcd/"+file, fmt.Sprint("ca", i)).Cert
 		labels := fmt.Sprintf(`{role="issuer",subject=%q}`, ca.Subject)
-		exports("one more CA in "+file,
+		awaitCertificates("one more CA in "+file,
 			fmt.Sprintf("%s%s %d", notAfter, labels, ca.NotAfter.Unix()),
 			fmt.Sprintf("certificate_not_before_timestamp_seconds%s %d", labels, ca.NotBefore.Unix()))
 	}
 
 	writeClient(t, l, dir+"/pki/etcd/peer-client", inAYear)
-	exports("the peer's client certificate", expires("file", onHost+"/pki/etcd/peer-client.crt", inAYear))
+	awaitCertificates("the peer's client certificate", expires("file", onHost+"/pki/etcd/peer-client.crt", inAYear))
 
 	for _, expiry := range []time.Time{inAnHour, inAYear} {
 		writeClient(t, l, dir+"/pki/apiserver-etcd-client", expiry)
-		exports("the API server's current certificate", expires("apiserver", onHost+"/pki/apiserver-etcd-client.crt", expiry))
+		awaitCertificates("the API server's current certificate", expires("apiserver", onHost+"/pki/apiserver-etcd-client.crt", expiry))
 	}
 
 	writeClient(t, l, dir+"/other", inAnHour)
 	write(t, dir+"/kube-apiserver.yaml", "spec: {containers: [{command: [kube-apiserver, --etcd-certfile, "+dir+"/other.crt]}]}")
 	must(t, e.reload(t).has(http.StatusOK))
-	exports("the file in the API server's manifest", expires("apiserver", onHost+"/other.crt", inAnHour))
+	awaitCertificates("the file in the API server's manifest", expires("apiserver", onHost+"/other.crt", inAnHour))
 
 	writeClient(t, l, dir+"/app", inAYear)
 	bad := dir + "/bad.crt"

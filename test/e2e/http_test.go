@@ -62,7 +62,7 @@ func TestClusters(t *testing.T) {
 
 	testScrapeTargets(t, e, b)
 
-	// After an invalid file, the previous configuration stays in use.
+	// If the file is invalid, the previous configuration stays in use.
 	write(t, config, strings.Replace(oneCluster, "{", "{nope: 1, ", 1))
 	check(t, e.reload(t).has(http.StatusInternalServerError, "etcdops.yml:2", "nope"))
 	must(t, e.Signal(syscall.SIGHUP))
@@ -141,14 +141,14 @@ func TestLoad(t *testing.T) {
 
 	// Scrapes that overlap share one observation. Pausing the member makes sure that they overlap.
 	const statusRequests = `grpc_server_started_total{grpc_method="Status"}`
-	before := native(t, l, member).sum(statusRequests)
+	before := scrapeMember(t, l, member).sum(statusRequests)
 	for range waves {
 		must(t, member.Pause())
 		wave := startWave()
 		e.awaitGoroutines(t, concurrency, "net/http.(*conn).serve", "etcdops/collector.")
 		must(t, member.Resume(), wave.Wait())
 	}
-	if sent := native(t, l, member).sum(statusRequests) - before; sent < waves || sent > 2*waves {
+	if sent := scrapeMember(t, l, member).sum(statusRequests) - before; sent < waves || sent > 2*waves {
 		t.Errorf("%d waves of %d scrapes sent %v Status requests", waves, concurrency, sent)
 	}
 
@@ -179,8 +179,8 @@ func TestLoad(t *testing.T) {
 // basicAuth is the Authorization header for prometheus:opensesame, which writeWebConfig allows.
 const basicAuth = "Basic cHJvbWV0aGV1czpvcGVuc2VzYW1l"
 
-// writeWebConfig writes web.yml and a server certificate to dir. The file enables TLS and basic
-// authentication. It returns the CA that issued the certificate.
+// writeWebConfig writes a server certificate and a web.yml that enables TLS and basic authentication
+// to dir. It returns the CA that issued the certificate.
 func writeWebConfig(t *testing.T, dir string) *pki.CA {
 	t.Helper()
 	ca, err := pki.NewCA("web CA")

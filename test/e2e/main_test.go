@@ -174,7 +174,7 @@ func (e *exporter) stop(t testing.TB) {
 		t.Errorf("the exporter did not stop cleanly: %s", e.ProcessState)
 	}
 
-	if found := stack.Failures.FindString(e.Log()); found != "" {
+	if found := stack.PanicPattern.FindString(e.Log()); found != "" {
 		t.Errorf("the exporter log contains %q", found)
 	}
 	if t.Failed() {
@@ -333,7 +333,7 @@ func (e *exporter) awaitGoroutines(t testing.TB, n int, texts ...string) {
 func (e *exporter) hides(t testing.TB, texts ...string) error {
 	t.Helper()
 	visible := e.Log() + e.get(t, "/metrics").body + e.get(t, "/").body
-	for _, cluster := range e.discovered(t, "cluster") {
+	for _, cluster := range e.discoveredLabels(t, "cluster") {
 		visible += e.get(t, "/?cluster="+cluster).body
 	}
 	return containsNone(visible, texts...)

@@ -42,8 +42,8 @@ func (e *exporter) scrape(t testing.TB, path string, headers ...string) *metrics
 	return s
 }
 
-// quickScrape requests /metrics with a timeout that a healthy member may miss on a busy machine.
-// It saves time while an endpoint hangs. Only make claims about healthy members inside await.
+// quickScrape requests /metrics with a short timeout, to save time while an endpoint hangs. A healthy
+// member may miss that timeout on a busy machine, so checks on healthy members must be retried.
 func (e *exporter) quickScrape(t testing.TB) *metrics {
 	t.Helper()
 	return e.scrape(t, "/metrics", timeoutHeader, "1.5")
@@ -65,8 +65,8 @@ func parseMetrics(t testing.TB, r *response) *metrics {
 	return &metrics{families: families, text: r.body}
 }
 
-// native scrapes a member's own metrics, without going through the exporter.
-func native(t testing.TB, l *lab.Lab, m *lab.Member) *metrics {
+// scrapeMember scrapes a member's own metrics, without going through the exporter.
+func scrapeMember(t testing.TB, l *lab.Lab, m *lab.Member) *metrics {
 	t.Helper()
 	config, err := l.TLSConfig()
 	must(t, err)
@@ -244,8 +244,8 @@ func (m *metrics) failing(collectors ...string) error {
 	return nil
 }
 
-// upAgain returns an error unless the endpoints are up within two scrapes.
-func (e *exporter) upAgain(t testing.TB, urls ...string) error {
+// recovers returns an error unless the endpoints are up within two scrapes.
+func (e *exporter) recovers(t testing.TB, urls ...string) error {
 	t.Helper()
 	e.scrape(t, "/metrics")
 	return e.scrape(t, "/metrics").up(urls...)

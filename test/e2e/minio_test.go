@@ -188,7 +188,7 @@ func TestMinIO(t *testing.T) {
 		addStore(named, "etcd", layout.tool, minioPassword, timeSettings)
 
 		for _, store := range []string{layout.tool, named} {
-			want = append(want, verified(store, 50, 51)...)
+			want = append(want, verifiedSeries(store, 50, 51)...)
 			want = append(want, fmt.Sprintf("backup_files{store=%q} %d", store, layout.backups))
 		}
 		want = append(want, fmt.Sprintf("backup_valid_timestamp_seconds{store=%q} %d", named, newest.Unix()))

@@ -16,8 +16,8 @@ import (
 	"github.com/etcdops/etcdops/test/pki"
 )
 
-// TestReport reports on a hanging member, a member with an expired certificate, and an endpoint
-// that refuses connections. It then reports again after all members have been killed.
+// TestReport creates a report while one member hangs, one has an expired certificate, and an
+// endpoint refuses connections. It creates another one after all members have been killed.
 func TestReport(t *testing.T) {
 	t.Parallel()
 	const (

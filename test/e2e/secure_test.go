@@ -16,8 +16,8 @@ import (
 
 const notAfter = "certificate_not_after_timestamp_seconds"
 
-// expiry returns the expected series for a certificate with the given role.
-func expiry(role string, at time.Time) string {
+// expirySeries returns the expected series for a certificate with the given role.
+func expirySeries(role string, at time.Time) string {
 	return fmt.Sprintf("%s{role=%q} %d", notAfter, role, at.Unix())
 }
 
@@ -56,9 +56,9 @@ func TestCertificates(t *testing.T) {
 			s.failing(),
 			s.down(foreign, "tls"),
 			s.down(expired, "tls"),
-			s.at(foreign, expiry("server", future)),
-			s.at(expired, expiry("server", past)),
-			s.has(expiry("client", future), `cluster_members{role="voter"} 3`),
+			s.at(foreign, expirySeries("server", future)),
+			s.at(expired, expirySeries("server", past)),
+			s.has(expirySeries("client", future), `cluster_members{role="voter"} 3`),
 		)
 	}
 	check(t,
@@ -73,15 +73,15 @@ func TestCertificates(t *testing.T) {
 	pair, err = l.CA().Client(pki.Spec{CommonName: "exporter", NotAfter: future.Add(time.Hour)})
 	must(t, err)
 	write(t, key, string(pair.Key[:100]))
-	check(t, e.upAgain(t, good), e.logged(t.Context(), 1, "failed to read credentials", key))
+	check(t, e.recovers(t, good), e.logged(t.Context(), 1, "failed to read credentials", key))
 
 	// The exporter picks up the new files without a reload.
 	must(t, pair.Write(cert, key))
 	write(t, ca, string(l.CA().PEM())+string(l.ForeignCA().PEM()))
 	check(t,
-		e.upAgain(t, l.Endpoints()...),
+		e.recovers(t, l.Endpoints()...),
 		e.logged(t.Context(), 1, "endpoint is up again", expired),
-		e.scrape(t, "/metrics").has(expiry("client", future.Add(time.Hour))),
+		e.scrape(t, "/metrics").has(expirySeries("client", future.Add(time.Hour))),
 	)
 
 	testClientTLSFlags(t, l, good)
@@ -170,7 +170,7 @@ func testAuth(t *testing.T, version string) {
 	}
 
 	// Every cluster finishes its first scrape before authentication is enabled.
-	for _, cluster := range e.discovered(t, "cluster") {
+	for _, cluster := range e.discoveredLabels(t, "cluster") {
 		must(t, e.scrape(t, "/probe?cluster="+cluster).up(url))
 	}
 	must(t, l.EnableAuth(t.Context(), rootPassword, lab.User{Name: "reader", Password: firstPassword, Prefix: eventsPrefix}))
@@ -195,11 +195,11 @@ func testAuth(t *testing.T, version string) {
 	// Authenticate writes a raft entry, so the exporter requests only one token per connection.
 	// The check is repeated because a new member also writes a few entries of its own.
 	await(t, "scrapes write no raft entries", func() error {
-		before := native(t, l, l.Member(0))
+		before := scrapeMember(t, l, l.Member(0))
 		for range 20 {
 			must(t, accepted())
 		}
-		after := native(t, l, l.Member(0))
+		after := scrapeMember(t, l, l.Member(0))
 		increase := func(selector string) float64 { return after.sum(selector) - before.sum(selector) }
 
 		if n := increase(`grpc_server_started_total{grpc_method="Authenticate"}`); n > 1 {

@@ -37,7 +37,7 @@ func TestTimingFailures(t *testing.T) {
 	config := writeConfig(t, configWithScans(l))
 	timeoutFlag := "--scrape.timeout=" + scrapeTimeout.String()
 	e := startExporter(t, "--config.file="+config, timeoutFlag)
-	must(t, l.MoveLeader(t.Context(), 0), e.upAgain(t, l.Endpoints()...))
+	must(t, l.MoveLeader(t.Context(), 0), e.recovers(t, l.Endpoints()...))
 	follower := l.Member(1)
 
 	must(t, follower.Pause())
@@ -88,7 +88,7 @@ func TestTimingDefragmenting(t *testing.T) {
 
 	// Defragmenting this database takes half a second on a fast disk.
 	e := startExporter(t, append(flagsFor(l, url), "--scrape.timeout=300ms")...)
-	must(t, e.upAgain(t, url))
+	must(t, e.recovers(t, url))
 
 	client, err := l.Client()
 	must(t, err)

@@ -116,7 +116,7 @@ func testHealthy(t *testing.T, l *lab.Lab, e *exporter, version string) {
 		for _, url := range l.Endpoints() {
 			errs = append(errs,
 				s.at(url, fmt.Sprintf("endpoint_info{storage_version=%q} 1", storageVersion)),
-				clockKnown(s, url, 500*time.Millisecond),
+				checkClockBound(s, url, 500*time.Millisecond),
 			)
 		}
 		return errors.Join(errs...)
@@ -162,7 +162,7 @@ func checkHealthyMember(t *testing.T, s *metrics, m *lab.Member, version string,
 		t.Errorf("%s has the metrics %q, want %q", url, got, want)
 	}
 
-	check(t, clockCorrect(s, url, 0))
+	check(t, checkClockSkew(s, url, 0))
 	check(t, s.at(url,
 		"endpoint_has_leader 1",
 		"endpoint_is_learner 0",
@@ -218,7 +218,7 @@ func testCost(t *testing.T, l *lab.Lab, e *exporter) {
 	client, err := l.Client()
 	must(t, err)
 
-	// The probe key gets a large value, which a scrape must not transfer.
+	// Store a large value in the probe key, to check that scrapes do not transfer it.
 	_, err = client.Put(t.Context(), "health", strings.Repeat("x", 100_000))
 	must(t, err)
 
@@ -228,24 +228,25 @@ func testCost(t *testing.T, l *lab.Lab, e *exporter) {
 	await(t, "scrapes are cheap", func() error {
 		var before []*metrics
 		for _, m := range l.Members() {
-			before = append(before, native(t, l, m))
+			before = append(before, scrapeMember(t, l, m))
 		}
 		for range scrapes {
 			e.scrape(t, "/metrics")
 		}
 
 		for i, m := range l.Members() {
-			after := native(t, l, m)
-			grown := func(selector string) float64 { return after.sum(selector) - before[i].sum(selector) }
+			after := scrapeMember(t, l, m)
+			increase := func(selector string) float64 { return after.sum(selector) - before[i].sum(selector) }
 
-			// This test caused one of the requests for /metrics. etcd does not count the request for its clock.
-			httpRequests := max(0, grown("promhttp_metric_handler_requests_total")-1)
-			requests := (grown("grpc_server_started_total")+httpRequests)/scrapes + 1
-			sent := grown("etcd_network_client_grpc_sent_bytes_total") / scrapes
+			// Subtract this test's own request for /metrics, and add the exporter's clock request, which
+			// etcd does not count.
+			httpRequests := max(0, increase("promhttp_metric_handler_requests_total")-1)
+			requests := (increase("grpc_server_started_total")+httpRequests)/scrapes + 1
+			sent := increase("etcd_network_client_grpc_sent_bytes_total") / scrapes
 			if requests < 2 || requests > requestsPerEndpoint || sent > 4096 {
 				return fmt.Errorf("%s: %.1f requests and %.0f bytes per scrape", m.Name(), requests, sent)
 			}
-			if n := grown("etcd_server_proposals_committed_total"); n != 0 {
+			if n := increase("etcd_server_proposals_committed_total"); n != 0 {
 				return fmt.Errorf("%s: %v raft entries", m.Name(), n)
 			}
 		}
@@ -287,7 +288,7 @@ func testNoSpace(t *testing.T, l *lab.Lab, e *exporter) {
 	}
 
 	// The exporter must not list alarms with the Alarm RPC, which writes a raft entry.
-	if n := native(t, l, l.Member(0)).sum(`grpc_server_started_total{grpc_method="Alarm"}`); n != 0 {
+	if n := scrapeMember(t, l, l.Member(0)).sum(`grpc_server_started_total{grpc_method="Alarm"}`); n != 0 {
 		t.Errorf("%v Alarm requests, want 0", n)
 	}
 
@@ -332,7 +333,7 @@ func testQuorumLost(t *testing.T, l *lab.Lab, e *exporter) {
 		must(t, m.Restart(t.Context()))
 	}
 	must(t, l.WaitReady(t.Context()))
-	check(t, e.upAgain(t, urls...), e.scrape(t, "/metrics").has(healthyCluster...))
+	check(t, e.recovers(t, urls...), e.scrape(t, "/metrics").has(healthyCluster...))
 }
 
 // testMembership adds a learner, and a voter that is never started.
@@ -383,8 +384,8 @@ func testMembership(t *testing.T, l *lab.Lab, e *exporter) {
 // clockRounding is the rounding error of the clock metrics, in seconds.
 const clockRounding = 1e-6
 
-// clockKnown returns an error unless the endpoint's clock skew has an error bound of at most maxError.
-func clockKnown(s *metrics, url string, maxError time.Duration) error {
+// checkClockBound returns an error unless the endpoint's clock skew has an error bound of at most maxError.
+func checkClockBound(s *metrics, url string, maxError time.Duration) error {
 	bound := s.sum(fmt.Sprintf("endpoint_clock_skew_error_seconds{url=%q}", url))
 	if bound <= 0 || bound > maxError.Seconds()+clockRounding {
 		return fmt.Errorf("the clock of %s has an error bound of %.6f s, want at most %s", url, bound, maxError)
@@ -392,9 +393,9 @@ func clockKnown(s *metrics, url string, maxError time.Duration) error {
 	return nil
 }
 
-// clockCorrect returns an error if the endpoint's clock skew differs from want by more than its
+// checkClockSkew returns an error if the endpoint's clock skew differs from want by more than its
 // error bound. A clock without an estimate is not an error.
-func clockCorrect(s *metrics, url string, want time.Duration) error {
+func checkClockSkew(s *metrics, url string, want time.Duration) error {
 	estimates := s.find(fmt.Sprintf("endpoint_clock_skew_seconds{url=%q}", url))
 	if len(estimates) == 0 {
 		return nil
@@ -419,21 +420,21 @@ func TestClockSkew(t *testing.T) {
 	})
 	e := startExporter(t, flagsFor(l, l.Endpoints()...)...)
 
-	converged := func(s *metrics, maxError time.Duration) error {
+	checkClocks := func(s *metrics, maxError time.Duration) error {
 		var errs []error
 		for i, url := range l.Endpoints() {
-			must(t, clockCorrect(s, url, skews[i]))
-			errs = append(errs, clockKnown(s, url, maxError))
+			must(t, checkClockSkew(s, url, skews[i]))
+			errs = append(errs, checkClockBound(s, url, maxError))
 		}
 		return errors.Join(errs...)
 	}
 
 	const initialError = 500 * time.Millisecond
-	await(t, "all clocks have an estimate", func() error { return converged(e.scrape(t, "/metrics"), initialError) })
+	await(t, "all clocks have an estimate", func() error { return checkClocks(e.scrape(t, "/metrics"), initialError) })
 
 	await(t, "all error bounds are below 50 ms", func() error {
 		s := e.scrape(t, "/metrics")
-		must(t, converged(s, initialError)) // no scrape may lose an estimate
-		return converged(s, 50*time.Millisecond)
+		must(t, checkClocks(s, initialError)) // no scrape may lose an estimate
+		return checkClocks(s, 50*time.Millisecond)
 	})
 }

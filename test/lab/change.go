@@ -141,7 +141,7 @@ func (l *Lab) Remove(ctx context.Context, m *Member) error {
 // AddUnstarted adds a voter that is never started. It counts toward the quorum, so a single-member
 // cluster loses its quorum.
 func (l *Lab) AddUnstarted(ctx context.Context) (id uint64, peerURL string, err error) {
-	port, err := l.ports.free()
+	port, err := l.ports.reserve()
 	if err != nil {
 		return 0, "", err
 	}
@@ -181,7 +181,7 @@ func (l *Lab) Snapshot(ctx context.Context, file string) error {
 // Restore replaces the data of all members with a snapshot, without bumping the revision, and
 // waits until the lab is ready. The cluster ID and member IDs stay the same.
 func (l *Lab) Restore(ctx context.Context, snapshot string) error {
-	utl, err := etcdbin.Path(ctx, strings.TrimSuffix(l.options.Version, etcdbin.SkewSuffix), etcdbin.Etcdutl)
+	etcdutl, err := etcdbin.Path(ctx, strings.TrimSuffix(l.options.Version, etcdbin.SkewSuffix), etcdbin.Etcdutl)
 	if err != nil {
 		return fmt.Errorf("restore: %w", err)
 	}
@@ -197,7 +197,7 @@ func (l *Lab) Restore(ctx context.Context, snapshot string) error {
 		}
 
 		m.cluster = strings.Join(cluster, ",")
-		cmd := exec.CommandContext(ctx, utl, "snapshot", "restore", snapshot,
+		cmd := exec.CommandContext(ctx, etcdutl, "snapshot", "restore", snapshot,
 			"--name="+m.name,
 			"--data-dir="+m.DataDir(),
 			"--initial-cluster="+m.cluster,
@@ -378,7 +378,7 @@ func (l *Lab) waitAlarm(ctx context.Context, wanted bool) error {
 // AlterValue changes the last byte of a key's newest value in the database of a stopped
 // member, as a bad disk or a bug would.
 func (m *Member) AlterValue(key string) error {
-	db, err := bbolt.Open(m.database(), 0o600, &bbolt.Options{Timeout: 5 * time.Second, NoFreelistSync: true})
+	db, err := bbolt.Open(m.databasePath(), 0o600, &bbolt.Options{Timeout: 5 * time.Second, NoFreelistSync: true})
 	if err != nil {
 		return fmt.Errorf("alter %s of member %s: %w", key, m.name, err)
 	}

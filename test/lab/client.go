@@ -82,7 +82,7 @@ func (l *Lab) poll(ctx context.Context, what string, try func() error) error {
 		}
 
 		for _, m := range l.Members() {
-			if crash := m.crashed(); crash != nil {
+			if crash := m.crashError(); crash != nil {
 				return fmt.Errorf("%s: %w", what, crash)
 			}
 		}

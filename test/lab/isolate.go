@@ -13,9 +13,9 @@ import (
 	"strconv"
 )
 
-// relay listens on the member's peer URL and forwards requests to the URL on which the member
+// startRelay listens on the member's peer URL and forwards requests to the URL on which the member
 // really listens. It does not support TLS.
-func (m *Member) relay(to string) error {
+func (m *Member) startRelay(to string) error {
 	at, err := url.Parse(m.peerURL)
 	if err != nil {
 		return err
@@ -49,9 +49,9 @@ func (m *Member) relay(to string) error {
 func (m *Member) whileConnected(next http.Handler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		senderID := r.Header.Get("X-Server-From") // set by etcd
-		links := []context.Context{m.linked(), m.routeFrom(senderID).open}
-		if sender := m.lab.byID(senderID); sender != nil {
-			links = append(links, sender.linked())
+		links := []context.Context{m.currentLink(), m.routeFrom(senderID).open}
+		if sender := m.lab.memberByID(senderID); sender != nil {
+			links = append(links, sender.currentLink())
 		}
 
 		ctx, cancel := context.WithCancel(r.Context())
@@ -69,7 +69,7 @@ func (m *Member) whileConnected(next http.Handler) http.HandlerFunc {
 	}
 }
 
-func (l *Lab) byID(id string) *Member {
+func (l *Lab) memberByID(id string) *Member {
 	for _, m := range l.Members() {
 		if strconv.FormatUint(m.ID(), 16) == id {
 			return m
@@ -78,7 +78,7 @@ func (l *Lab) byID(id string) *Member {
 	return nil
 }
 
-func (m *Member) linked() context.Context {
+func (m *Member) currentLink() context.Context {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.link

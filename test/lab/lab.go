@@ -204,16 +204,16 @@ func (l *Lab) Close() error {
 		client.Close()
 	}
 
-	var failed error
+	var errs []error
 	for _, m := range members {
-		failed = errors.Join(failed, m.close())
+		errs = append(errs, m.close())
 	}
 	l.ports.release()
 
 	if l.options.Dir == "" {
-		failed = errors.Join(failed, os.RemoveAll(l.dir))
+		errs = append(errs, os.RemoveAll(l.dir))
 	}
-	return failed
+	return errors.Join(errs...)
 }
 
 // Dir returns the directory that holds certificates, data and logs.

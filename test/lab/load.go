@@ -47,7 +47,7 @@ var (
 
 const (
 	batchPuts  = 100     // etcd accepts up to 128 operations in a transaction
-	batchBytes = 1 << 20 // and requests of up to 1.5 MiB
+	batchBytes = 1 << 20 // etcd accepts requests of up to 1.5 MiB
 )
 
 // Load writes the keys that options describe. Each value is "k8s\0" followed by random bytes.
@@ -73,8 +73,8 @@ func (l *Lab) Load(ctx context.Context, options LoadOptions) error {
 			continue
 		}
 
-		full := batch
-		group.Go(func() error { return write(ctx, client, full) })
+		ops := batch
+		group.Go(func() error { return write(ctx, client, ops) })
 		batch = nil
 		size = 0
 	}
@@ -101,7 +101,7 @@ func (o LoadOptions) key(i int, content *rand.ChaCha8) (key, value string) {
 	random := rand.New(rand.NewPCG(o.Seed, uint64(i)))
 	namespace := fmt.Sprintf("team-%03d", int(random.Float64()*random.Float64()*float64(o.Namespaces)))
 	const fiveLetters = 27 * 27 * 27 * 27 * 27
-	name := fmt.Sprintf("%s-%s-%s", apps[random.IntN(len(apps))], generated(uint64(i)+1), generated(random.Uint64()%fiveLetters))
+	name := fmt.Sprintf("%s-%s-%s", apps[random.IntN(len(apps))], generatedName(uint64(i)+1), generatedName(random.Uint64()%fiveLetters))
 
 	kind := event
 	if i < o.Keys {
@@ -123,8 +123,8 @@ func (o LoadOptions) key(i int, content *rand.ChaCha8) (key, value string) {
 	return fmt.Sprintf(kind.key, namespace, name), string(data)
 }
 
-// generated formats a number in the alphabet that Kubernetes uses for generated names.
-func generated(number uint64) string {
+// generatedName formats a number in the alphabet that Kubernetes uses for generated names.
+func generatedName(number uint64) string {
 	const letters = "bcdfghjklmnpqrstvwxz2456789"
 	var text []byte
 	for ; number > 0 || text == nil; number /= uint64(len(letters)) {

@@ -74,7 +74,7 @@ func (l *Lab) newMember(ctx context.Context) (*Member, error) {
 	for n := range urls {
 		port := l.options.BasePort + 10*i + n
 		if l.options.BasePort == 0 {
-			if port, err = l.ports.free(); err != nil {
+			if port, err = l.ports.reserve(); err != nil {
 				return nil, err
 			}
 		}
@@ -90,7 +90,7 @@ func (l *Lab) newMember(ctx context.Context) (*Member, error) {
 	}
 
 	if l.options.Relay {
-		if err := m.relay(urls[3]); err != nil {
+		if err := m.startRelay(urls[3]); err != nil {
 			return nil, err
 		}
 	}
@@ -114,11 +114,11 @@ func (m *Member) start() error {
 	}
 	defer log.Close()
 
-	words := slices.Concat([]string{m.binary}, m.flags(), m.lab.options.Args, m.options.Args)
+	argv := slices.Concat([]string{m.binary}, m.flags(), m.lab.options.Args, m.options.Args)
 	if limit := m.options.OpenFiles; limit > 0 {
-		words = append([]string{"sh", "-c", fmt.Sprintf(`ulimit -n %d && exec "$@"`, limit), "sh"}, words...)
+		argv = append([]string{"sh", "-c", fmt.Sprintf(`ulimit -n %d && exec "$@"`, limit), "sh"}, argv...)
 	}
-	cmd := exec.CommandContext(context.Background(), words[0], words[1:]...)
+	cmd := exec.CommandContext(context.Background(), argv[0], argv[1:]...)
 	cmd.Dir = m.lab.path("members")
 	cmd.Stdout = log
 	cmd.Stderr = log
@@ -201,8 +201,8 @@ func (m *Member) flags() []string {
 // Name returns the member's name in the cluster.
 func (m *Member) Name() string { return m.name }
 
-// SocketURL returns the URL of the member's socket, which exists if Options.Socket is set. The file
-// is named after a host in the member's certificate.
+// SocketURL returns the URL of the member's socket, which exists if Options.Socket is set. The
+// socket's file name starts with "localhost", so that it matches the member's certificate.
 func (m *Member) SocketURL() string {
 	scheme := "unixs"
 	if m.lab.options.TLS == Plain {
@@ -232,7 +232,7 @@ func (m *Member) ServerCert() string { return m.serverCert + ".crt" }
 // ServerKey returns the key file for ServerCert.
 func (m *Member) ServerKey() string { return m.serverCert + ".key" }
 
-// ID returns the member ID. It is known once the lab has been ready.
+// ID returns the member ID. It may be 0 until the lab has become ready.
 func (m *Member) ID() uint64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -289,13 +289,13 @@ func (m *Member) Resume() error {
 
 // Kill sends SIGKILL to the member and waits for it to exit.
 func (m *Member) Kill() error {
-	return m.end((*child.Process).Kill)
+	return m.terminate((*child.Process).Kill)
 }
 
 // Stop sends SIGTERM to the member and waits for it to exit. It kills the member at the deadline
 // of ctx, or after a minute if there is none.
 func (m *Member) Stop(ctx context.Context) error {
-	return m.end(func(p *child.Process) error {
+	return m.terminate(func(p *child.Process) error {
 		grace := time.Minute
 		if deadline, ok := ctx.Deadline(); ok {
 			grace = time.Until(deadline)
@@ -304,7 +304,7 @@ func (m *Member) Stop(ctx context.Context) error {
 	})
 }
 
-func (m *Member) end(how func(*child.Process) error) error {
+func (m *Member) terminate(stop func(*child.Process) error) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
@@ -314,7 +314,7 @@ func (m *Member) end(how func(*child.Process) error) error {
 
 	m.up = false
 	m.paused = false
-	return how(m.process)
+	return stop(m.process)
 }
 
 // close shuts down the member and its relay permanently.
@@ -368,8 +368,8 @@ func (m *Member) AddArgs(args ...string) {
 
 var errorLine = regexp.MustCompile(`(?m)^.*("level":"(error|fatal)"|panic:|not defined|error verifying flags).*$`)
 
-// crashed returns the last errors from the log if the member has exited unexpectedly, and otherwise nil.
-func (m *Member) crashed() error {
+// crashError returns the last errors from the log if the member has exited unexpectedly, and otherwise nil.
+func (m *Member) crashError() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
@@ -383,5 +383,5 @@ func (m *Member) crashed() error {
 	return errors.Join(fmt.Errorf("member %s has exited:\n%s", m.name, strings.Join(last, "\n")), err)
 }
 
-// database returns the path of the member's database file.
-func (m *Member) database() string { return filepath.Join(m.DataDir(), "member", "snap", "db") }
+// databasePath returns the path of the member's database file.
+func (m *Member) databasePath() string { return filepath.Join(m.DataDir(), "member", "snap", "db") }

@@ -28,8 +28,8 @@ type portLocks struct {
 	files []*os.File
 }
 
-// free reserves a port that nothing is listening on.
-func (l *portLocks) free() (int, error) {
+// reserve locks and returns a port that nothing is listening on.
+func (l *portLocks) reserve() (int, error) {
 	dir := filepath.Join(os.TempDir(), "etcd-lab-ports")
 	if err := os.MkdirAll(dir, 0o777); err != nil {
 		return 0, err
@@ -69,7 +69,7 @@ func canListen(port int) bool {
 // until release is called.
 func FreeAddress() (address string, release func(), err error) {
 	locks := &portLocks{}
-	port, err := locks.free()
+	port, err := locks.reserve()
 	return fmt.Sprintf("127.0.0.1:%d", port), locks.release, err
 }
 

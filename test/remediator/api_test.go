@@ -33,8 +33,8 @@ const unreachableClusters = `clusters:
   - {name: other, endpoints: [http://127.0.0.1:1]}
 `
 
-// withTokens adds both tokens to a configuration.
-func withTokens(t *testing.T, file string) string {
+// addTokens adds both tokens to a configuration.
+func addTokens(t *testing.T, file string) string {
 	t.Helper()
 	dir := filepath.Dir(file)
 	must(t, os.WriteFile(filepath.Join(dir, "bearer"), []byte(webhookToken+"\n"), 0o600),
@@ -51,7 +51,7 @@ func basicAuthHeader(password string) string {
 // TestAPI checks the status codes of each path.
 func TestAPI(t *testing.T) {
 	t.Parallel()
-	s := serve(t, withTokens(t, writeConfig(t, unreachableClusters, defragPolicy)))
+	s := serve(t, addTokens(t, writeConfig(t, unreachableClusters, defragPolicy)))
 
 	const (
 		alerts  = "/api/v1/alerts"
@@ -253,13 +253,13 @@ func TestReload(t *testing.T) {
 func TestApprove(t *testing.T) {
 	t.Parallel()
 	c := start(t, lab.Options{Members: 1, TLS: lab.Plain}, defragPolicy)
-	file := "--config.file=" + withTokens(t, c.file)
+	file := "--config.file=" + addTokens(t, c.file)
 	expectCommand(t, 2, "serve is not running", "approve", "20260102T030405Z-00000000", file)
 
 	s := serve(t, c.file, "--mode=approve")
 	s.token = adminToken
 
-	waiting := func() (id string) {
+	requestApproval := func() (id string) {
 		c.fragment()
 		s.fire("EtcdFragmented")
 		id = s.retryUntil(remediate.AwaitingApproval).ID
@@ -271,7 +271,7 @@ func TestApprove(t *testing.T) {
 		return status
 	}
 
-	id := waiting()
+	id := requestApproval()
 	before := c.sizes()[0]
 	expectCommand(t, 0, "\nsucceeded: ", "approve", id, file)
 	if after := c.sizes()[0]; after > before/2 {
@@ -279,7 +279,7 @@ func TestApprove(t *testing.T) {
 	}
 	expectCommand(t, 2, "not waiting", "approve", id, file)
 
-	id = waiting()
+	id = requestApproval()
 	_, err := c.client().Defragment(t.Context(), c.Endpoints()[0]) // someone else does the work first
 	must(t, err)
 	if status := approve(id); status != 200 || s.retryUntil(remediate.NothingToDo).ID != id {
@@ -370,7 +370,7 @@ func (c *cluster) expectInterruption(serving bool) {
 func TestRejectionsAreRateLimited(t *testing.T) {
 	t.Parallel()
 	const requests = 500
-	s := serve(t, withTokens(t, writeConfig(t, unreachableClusters, defragPolicy)))
+	s := serve(t, addTokens(t, writeConfig(t, unreachableClusters, defragPolicy)))
 
 	for range requests {
 		s.request("POST", "/api/v1/alerts", "{}")
@@ -389,7 +389,7 @@ func TestRejectionsAreRateLimited(t *testing.T) {
 func TestRunsOverTCP(t *testing.T) {
 	t.Parallel()
 	c := startFragmented(t)
-	withTokens(t, c.file)
+	addTokens(t, c.file)
 	defer c.expectNoChange()()
 
 	s := serve(t, c.file, "--mode=approve")

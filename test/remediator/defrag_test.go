@@ -32,7 +32,7 @@ func TestDefrag(t *testing.T) {
 	must(t, err)
 
 	newLeader := c.follower()
-	s := c.enforce()
+	s := c.startEnforcing()
 	stable := func() error { return c.plan("defrag") }
 	await(t, "the cluster is stable", stable)
 
@@ -85,7 +85,7 @@ func TestFullDisk(t *testing.T) {
 	leader := c.leader()
 	last := c.Member(leader)
 	url := startFakePrometheus(t, c.Member((leader+1)%3).Name(), c.Member((leader+2)%3).Name())
-	c.set("prometheus: {url: '" + url + "'}")
+	c.addSetting("prometheus: {url: '" + url + "'}")
 	c.expectRefusal("disk", "returns no series for "+last.Name(), "defrag")
 
 	// /proc is a file system without free space.
@@ -114,7 +114,7 @@ func TestOneURL(t *testing.T) {
 	t.Parallel()
 	c := start(t, lab.Options{TLS: lab.Plain})
 	c.fragment()
-	url, _ := balance(t, c.Endpoints()...)
+	url, _ := startLoadBalancer(t, c.Endpoints()...)
 	c.file = writeConfig(t, "clusters:\n  - {name: lab, discover: true, endpoints: ['"+url+"']}\n", defragPolicy)
 
 	if members := defragmentedMembers(c.expectSuccess("defrag")); len(members) != 3 {

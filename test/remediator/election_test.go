@@ -37,7 +37,7 @@ func (c *cluster) campaign(name string) *candidate {
 	var urls []string
 	var kills []func()
 	for _, endpoint := range c.Endpoints() {
-		url, kill := balance(c.t, endpoint)
+		url, kill := startLoadBalancer(c.t, endpoint)
 		urls = append(urls, url)
 		kills = append(kills, kill)
 	}
@@ -68,39 +68,39 @@ func (c *cluster) campaign(name string) *candidate {
 	return &candidate{Election: e, stop: stop, kill: kill}
 }
 
-// balance starts a TCP load balancer that forwards connections to the endpoints in turn, until stop is called.
-func balance(t *testing.T, endpoints ...string) (url string, stop func()) {
+// startLoadBalancer starts a TCP load balancer that forwards connections to the endpoints in turn, until stop is called.
+func startLoadBalancer(t *testing.T, endpoints ...string) (url string, stop func()) {
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
 	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", "127.0.0.1:0")
 	must(t, err)
 	context.AfterFunc(ctx, func() { _ = listener.Close() })
 
-	pass := func(to, from net.Conn) {
+	forward := func(to, from net.Conn) {
 		_, _ = io.Copy(to, from)
 		_ = to.Close()
 	}
 
 	go func() {
 		for i := 0; ; i++ {
-			near, err := listener.Accept()
+			client, err := listener.Accept()
 			if err != nil {
 				return
 			}
 
 			address := strings.TrimPrefix(endpoints[i%len(endpoints)], "http://")
-			far, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
+			server, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
 			if err != nil {
-				_ = near.Close()
+				_ = client.Close()
 				continue
 			}
 
 			context.AfterFunc(ctx, func() {
-				_ = near.Close()
-				_ = far.Close()
+				_ = client.Close()
+				_ = server.Close()
 			})
-			go pass(near, far)
-			go pass(far, near)
+			go forward(client, server)
+			go forward(server, client)
 		}
 	}()
 	return "http://" + listener.Addr().String(), stop

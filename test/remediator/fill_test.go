@@ -37,9 +37,9 @@ func (c *cluster) fill(transaction func(i int) []clientv3.Op) {
 	must(c.t, c.WaitReady(c.t.Context()))
 }
 
-// fillSolid fills the database so that defragmentation alone cannot clear the alarm. The number of free
-// pages that fill leaves depends on timing, and can exceed a tenth of the database.
-func (c *cluster) fillSolid(transaction func(i int) []clientv3.Op) {
+// fillWithoutFreePages fills the database so that defragmentation alone cannot clear the alarm. In
+// contrast, fill can leave more than a tenth of the database as free pages, depending on timing.
+func (c *cluster) fillWithoutFreePages(transaction func(i int) []clientv3.Op) {
 	c.t.Helper()
 	next := 0
 	for {
@@ -75,7 +75,7 @@ func (c *cluster) fillWithHistory() {
 func (c *cluster) fillWithReports() {
 	c.t.Helper()
 	value := fmt.Sprintf(`{"apiVersion":"example.com/v1","kind":"Report","spec":%q}`, strings.Repeat("x", 50<<10))
-	c.fillSolid(func(i int) []clientv3.Op {
+	c.fillWithoutFreePages(func(i int) []clientv3.Op {
 		return []clientv3.Op{clientv3.OpPut(fmt.Sprintf("%sci/report-%d", reportsPrefix, i), value)}
 	})
 }
@@ -84,7 +84,7 @@ func (c *cluster) fillWithReports() {
 // numbered in the order in which they are written.
 func (c *cluster) fillWithEvents(root string, namespaces int) {
 	c.t.Helper()
-	c.fillSolid(func(i int) (ops []clientv3.Op) {
+	c.fillWithoutFreePages(func(i int) (ops []clientv3.Op) {
 		for n := 50 * i; n < 50*(i+1); n++ {
 			namespace := fmt.Sprint("team-", n%namespaces)
 			ops = append(ops, c.newEvent(root, namespace, n, 1500))
@@ -99,7 +99,7 @@ func (c *cluster) fillWithEvents(root string, namespaces int) {
 // fillWithPods fills the database with pods, each of which is followed by an event.
 func (c *cluster) fillWithPods(podBytes, eventBytes int) {
 	c.t.Helper()
-	c.fillSolid(func(i int) []clientv3.Op {
+	c.fillWithoutFreePages(func(i int) []clientv3.Op {
 		if i%2 == 1 {
 			return []clientv3.Op{c.newEvent("/registry/", "shop", i, eventBytes)}
 		}
@@ -122,8 +122,8 @@ func (c *cluster) newEvent(root, namespace string, number, bytes int) clientv3.O
 	return clientv3.OpPut(root+"events/"+e.Namespace+"/"+e.Name, string(value))
 }
 
-// raise raises an alarm for the first member.
-func (c *cluster) raise(alarm pb.AlarmType) {
+// raiseAlarm raises an alarm for the first member.
+func (c *cluster) raiseAlarm(alarm pb.AlarmType) {
 	c.t.Helper()
 	request := &pb.AlarmRequest{Action: pb.AlarmRequest_ACTIVATE, MemberID: c.Member(0).ID(), Alarm: alarm}
 	_, err := pb.NewMaintenanceClient(c.client().ActiveConnection()).Alarm(c.t.Context(), request)

@@ -47,8 +47,8 @@ func configValidSeries(cluster string) string {
 	return fmt.Sprintf("cluster_config_valid{cluster=%q}", cluster)
 }
 
-// awaitMetrics waits until /metrics contains a text or, if want is false, no longer contains it.
-func (s *server) awaitMetrics(text string, want bool) {
+// awaitMetricsText waits until /metrics contains a text or, if want is false, no longer contains it.
+func (s *server) awaitMetricsText(text string, want bool) {
 	s.t.Helper()
 	awaitTrue(s.t, fmt.Sprintf("/metrics contains %s: %t", text, want), func() bool {
 		_, body := s.request("GET", "/metrics", "")
@@ -110,7 +110,7 @@ func TestBrokenClusters(t *testing.T) {
 	s := serve(t, f.file)
 	s.awaitMetric(configValidSeries("tenant-good"), 1)
 	s.awaitMetric(configValidSeries("uncovered"), 1)
-	s.awaitMetrics(`cluster="uncovered",policy=`, false)
+	s.awaitMetricsText(`cluster="uncovered",policy=`, false)
 
 	for name, reason := range reasons {
 		s.awaitMetric(configValidSeries(name), 0)
@@ -175,7 +175,7 @@ func TestClustersComeAndGo(t *testing.T) {
 	proxy.awaitResponse(t)
 	f.write("tenant-a", proxy.url, "labels: {team: shop}")
 	f.write("tenant-b", "http://127.0.0.1:1")
-	s.awaitMetrics(configValidSeries("tenant-b"), true)
+	s.awaitMetricsText(configValidSeries("tenant-b"), true)
 	proxy.release <- struct{}{}
 	s.awaitRun("tenant-a", remediate.Succeeded)
 
@@ -190,13 +190,13 @@ func TestClustersComeAndGo(t *testing.T) {
 	proxy.awaitResponse(t)
 
 	must(t, os.Remove(f.path("tenant-a")), os.Remove(f.path("tenant-b")))
-	s.awaitMetrics("cluster_config_valid{", false)
+	s.awaitMetricsText("cluster_config_valid{", false)
 	proxy.release <- struct{}{}
 	run := s.awaitRun("tenant-b", remediate.Interrupted)
 	if len(defragmentedMembers(run)) != 1 || !strings.Contains(run.Reason, "was removed") {
 		t.Errorf("the run on the removed cluster defragmented %v: %s", defragmentedMembers(run), run.Reason)
 	}
-	s.awaitMetrics(`cluster="tenant-`, false)
+	s.awaitMetricsText(`cluster="tenant-`, false)
 	s.post("/api/v1/alerts", notification("firing", "EtcdFragmented", "tenant-b"))
 	s.awaitMetric(`webhook_alerts_total{matched="unknown_cluster",status="firing"}`, 1)
 
@@ -215,7 +215,7 @@ func TestOtherEndpoints(t *testing.T) {
 	c := startSingle(t)
 	c.fragment()
 	url := c.Member(0).ClientURL()
-	other, _ := balance(t, url)
+	other, _ := startLoadBalancer(t, url)
 	c.awaitTrustedUptime()
 
 	f := newTenants(t, defragPolicy)
@@ -242,7 +242,7 @@ func TestOtherEndpoints(t *testing.T) {
 	// The keep guard refuses --keep=1h until an hour and a second after the first sample, which reveals
 	// the age of that sample.
 	c.file = f.file
-	recorded := func(cluster string) time.Duration {
+	firstSampleAge := func(cluster string) time.Duration {
 		_, run := c.run("plan", "compact", "--cluster="+cluster, "--wait=0s", "--stable-for=0s", "--keep=1h")
 		checkRefusal(t, run, "keep", "revisions have been recorded for")
 		i := slices.IndexFunc(run.Guards, func(v remediate.Verdict) bool { return v.Guard == "keep" })
@@ -250,10 +250,10 @@ func TestOtherEndpoints(t *testing.T) {
 	}
 
 	minAge := time.Since(observed)
-	if age := recorded("tenant-kept"); age < minAge {
+	if age := firstSampleAge("tenant-kept"); age < minAge {
 		t.Errorf("the first sample of the unchanged cluster is %s old, want at least %s", age, minAge)
 	}
-	if age := recorded("tenant-moved"); age > time.Since(moved) {
+	if age := firstSampleAge("tenant-moved"); age > time.Since(moved) {
 		t.Errorf("the first sample of the moved cluster is %s old, but it moved %s ago", age, time.Since(moved))
 	}
 

@@ -86,9 +86,9 @@ func guardPaused(t *testing.T) {
 	must(t, s.Kill())
 	c.expectRefusal("paused", "paused by ", "defrag")
 
-	s = c.enforce()
+	s = c.startEnforcing()
 	c.expectAlertRefusal(s, "paused", "paused by ")
-	c.raise(pb.AlarmType_NOSPACE)
+	c.raiseAlarm(pb.AlarmType_NOSPACE)
 	c.expectRefusal("paused", "paused by ", "recover_space")
 
 	s.post("/-/resume", "{}")
@@ -105,15 +105,15 @@ func guardState(t *testing.T) {
 	must(t, err, os.WriteFile(file, []byte(strings.ReplaceAll(string(text), id+`"`, id+`!`)), 0o600))
 
 	c.expectRefusal("state", "damaged", "defrag")
-	c.expectAlertRefusal(c.enforce(), "state", "damaged")
+	c.expectAlertRefusal(c.startEnforcing(), "state", "damaged")
 }
 
 func guardElection(t *testing.T) {
 	c := startFragmented(t)
-	leader := c.replica("enforce", defragPolicy)
+	leader := c.startReplica("enforce", defragPolicy)
 	leader.awaitMetric("leader", 1)
 
-	standby := c.replica("enforce", defragPolicy)
+	standby := c.startReplica("enforce", defragPolicy)
 	c.expectAlertRefusal(standby, "election", "not the leader")
 
 	leader.post("/-/pause", "{}") // a replica that cannot act resigns
@@ -122,8 +122,8 @@ func guardElection(t *testing.T) {
 
 func guardWindow(t *testing.T) {
 	c := startFragmented(t)
-	c.set(closedWindow())
-	s := c.enforce()
+	c.addSetting(closedWindow())
+	s := c.startEnforcing()
 	c.expectAlertRefusal(s, "window", "outside the time windows")
 
 	edit(t, c.file, "  windows:", "  #")
@@ -150,7 +150,8 @@ func guardBreaker(t *testing.T) {
 func guardCooldown(t *testing.T) {
 	c := startFragmented(t, "cooldown: 0s", "cooldown: 1h")
 
-	// With a new state directory, the budget guard would refuse too. The fake clock backdates it to 2000.
+	// The budget guard would also refuse if the state directory were new, so create it with synctest's
+	// fake clock, which starts in the year 2000.
 	synctest.Test(t, func(t *testing.T) {
 		old, err := state.Open(filepath.Join(filepath.Dir(c.file), "state"), slog.New(slog.DiscardHandler))
 		must(t, err)
@@ -185,10 +186,10 @@ func guardMembers(t *testing.T) {
 func guardCorrupt(t *testing.T) {
 	const reason = "the CORRUPT alarm is raised for m0"
 	c := startFragmented(t)
-	c.raise(pb.AlarmType_CORRUPT)
+	c.raiseAlarm(pb.AlarmType_CORRUPT)
 	c.expectRefusal("corrupt", reason, "defrag")
 
-	c.raise(pb.AlarmType_NOSPACE)
+	c.raiseAlarm(pb.AlarmType_NOSPACE)
 	for _, action := range []string{"compact", "disarm", "recover_space"} {
 		c.expectRefusal("corrupt", reason, action)
 	}
@@ -200,7 +201,7 @@ func guardAgreement(t *testing.T) {
 	edit(t, c.file, "endpoints: [", "endpoints: ["+stranger.Endpoints()[0]+", ")
 	c.expectRefusal("agreement", "different cluster id", "prune_events", "--older-than=0s")
 
-	c.raise(pb.AlarmType_NOSPACE)
+	c.raiseAlarm(pb.AlarmType_NOSPACE)
 	c.expectRefusal("agreement", "different cluster id", "recover_space")
 }
 
@@ -290,7 +291,7 @@ func guardDisk(t *testing.T) {
 
 func guardQueries(t *testing.T) {
 	c := startFragmented(t, "stable_for", "require_queries: [up], stable_for")
-	c.set("prometheus: {url: '" + startFakePrometheus(t) + "'}")
+	c.addSetting("prometheus: {url: '" + startFakePrometheus(t) + "'}")
 	c.expectRefusal("queries", "returns nothing", "defrag")
 	c.expectSuccess("defrag", "--ignore-queries")
 }
@@ -307,14 +308,14 @@ func guardQuota(t *testing.T) {
 	}
 
 	restartAt(95)
-	s := c.enforce()
+	s := c.startEnforcing()
 	c.expectAlertRefusal(s, "quota", "at least 90% of the quota")
 	must(t, s.Kill())
 	expectContains(t, c.expectSuccess("disarm").Reason, "the alarm may soon be raised again")
 	c.awaitRecovery()
 
 	restartAt(110)
-	c.raise(pb.AlarmType_NOSPACE)
+	c.raiseAlarm(pb.AlarmType_NOSPACE)
 	c.expectRefusal("quota", "at least 90% of the quota", "disarm")
 }
 
@@ -327,7 +328,8 @@ func guardMaxPause(t *testing.T) {
 	c.expectSuccess("defrag", "--max-pause=1m")
 }
 
-// guardValues checks the early warning. Even without the guard, the prune step checks each value.
+// guardValues checks that encrypted events are reported before a run starts. Without the guard, the
+// prune step would still refuse to delete them.
 func guardValues(t *testing.T) {
 	c := startSingle(t, prunePolicy)
 	c.put(eventsPrefix+"default/a", "k8s:enc:aescbc:v1:key1:secret")

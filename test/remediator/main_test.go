@@ -39,7 +39,7 @@ func TestMain(m *testing.M) {
 
 // Policies, written as the contents of YAML flow mappings.
 const (
-	// noLimits holds the policy fields that turn off waits and limits. A test replaces the one that it checks.
+	// noLimits holds the policy fields that turn off waits and limits. Tests override individual fields.
 	noLimits = "clusters: [lab], stable_for: 1ms, cooldown: 0s, max_runs_per_day: 100, " +
 		"allow_small_cluster: true, accept_unknown_disk: true"
 
@@ -104,9 +104,10 @@ func awaitTrue(t testing.TB, what string, condition func() bool) {
 	})
 }
 
-// throughout checks that a condition stays true for at least d, which should exceed the timer that could
-// make it false. Use it only to show that something does not happen: a slow machine must not fail it.
-func throughout(t *testing.T, d time.Duration, what string, condition func() bool) {
+// expectThroughout checks that a condition stays true for at least d. Choose d to be longer than the
+// remediator's timer that could make the condition false. Use this only to show that something does
+// not happen, so that a slow machine cannot fail the test.
+func expectThroughout(t *testing.T, d time.Duration, what string, condition func() bool) {
 	t.Helper()
 	for start := time.Now(); time.Since(start) < d; time.Sleep(250 * time.Millisecond) {
 		if !condition() {
@@ -162,15 +163,15 @@ func startFlooded(t *testing.T, o lab.Options) *cluster {
 	return c
 }
 
-// set adds a field to the remediation section of the configuration.
-func (c *cluster) set(field string) {
+// addSetting adds a field to the remediation section of the configuration.
+func (c *cluster) addSetting(field string) {
 	c.t.Helper()
 	edit(c.t, c.file, "  policies:", "  "+field+"\n  policies:")
 }
 
-// replica starts a server that has its own state and takes part in the election. Subsequent commands
+// startReplica starts a server that has its own state and takes part in the election. Subsequent commands
 // use its configuration.
-func (c *cluster) replica(mode string, policies ...string) *server {
+func (c *cluster) startReplica(mode string, policies ...string) *server {
 	c.t.Helper()
 
 	c.configure(nil, policies...)

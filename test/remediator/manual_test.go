@@ -12,9 +12,9 @@ import (
 	"github.com/etcdops/etcdops/test/lab"
 )
 
-// withoutFile returns a command that has only the given environment variables. The test fails if the
+// commandWithoutConfig returns a command that has only the given environment variables. The test fails if the
 // command leaves a file in its working directory, which is also its home directory.
-func withoutFile(t *testing.T, env []string, args ...string) *exec.Cmd {
+func commandWithoutConfig(t *testing.T, env []string, args ...string) *exec.Cmd {
 	t.Helper()
 	binary, err := filepath.Abs(*program)
 	must(t, err)
@@ -58,7 +58,7 @@ func TestRecoveryWithoutFile(t *testing.T) {
 		"ETCDCTL_KEY=" + c.ClientKey(),
 	}
 	run := func(flags ...string) *exec.Cmd {
-		return withoutFile(t, env, append([]string{"run", "recover_space"}, flags...)...)
+		return commandWithoutConfig(t, env, append([]string{"run", "recover_space"}, flags...)...)
 	}
 
 	check := c.expectNoChange()
@@ -89,13 +89,13 @@ func TestMaintenanceWithoutFile(t *testing.T) {
 	endpoint := "--etcd.endpoints=" + c.Endpoints()[0]
 
 	expectExit(t, 0,
-		withoutFile(t, env, "run", "defrag", endpoint, "--yes", "--accept-unknown-disk", "--min-reclaimable=1MiB"))
+		commandWithoutConfig(t, env, "run", "defrag", endpoint, "--yes", "--accept-unknown-disk", "--min-reclaimable=1MiB"))
 	if count := c.countLogged(logDefragStarted, c.Members()...); count != 3 {
 		t.Errorf("%d defragmentations, want 3", count)
 	}
 	c.expectCount(electionPrefix, 0)
 
-	expectExit(t, 0, withoutFile(t, env, "run", "snapshot", endpoint, "--yes", "--backup.path="+filepath.Dir(c.file)))
+	expectExit(t, 0, commandWithoutConfig(t, env, "run", "snapshot", endpoint, "--yes", "--backup.path="+filepath.Dir(c.file)))
 	if files := c.snapshots(); len(files) != 1 {
 		t.Errorf("snapshots: %q, want one", files)
 	}

@@ -42,7 +42,7 @@ func TestMutants(t *testing.T) {
 				if len(row.FindAll(source, -1)) != 1 {
 					t.Fatalf("%s does not have exactly one line for guard %s", table, name)
 				}
-				catches[i] = catch(t, buildWith(t, table, row.ReplaceAll(source, nil)), name)
+				catches[i] = mutantFailure(t, buildWith(t, table, row.ReplaceAll(source, nil)), name)
 			})
 		}
 	})
@@ -55,9 +55,9 @@ func TestMutants(t *testing.T) {
 	must(t, out.Flush())
 }
 
-// catch returns the message with which a guard's test fails on its mutant. Unrelated failures, such as a
+// mutantFailure returns the message with which a guard's test fails on its mutant. Unrelated failures, such as a
 // member that does not start, do not count.
-func catch(t *testing.T, mutant, name string) string {
+func mutantFailure(t *testing.T, mutant, name string) string {
 	t.Helper()
 	output, err := runTests(t, mutant, "^TestGuards$/^"+name+"$")
 	if err == nil {

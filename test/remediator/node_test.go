@@ -52,7 +52,7 @@ func TestOnControlPlaneNode(t *testing.T) {
 
 	c.fragment()
 	must(t, own.Kill())
-	s := c.enforce()
+	s := c.startEnforcing()
 	s.awaitLog("endpoint is down")
 	await(t, "the socket is open", func() error {
 		_, err := os.Stat(filepath.Join(state, "api.sock"))
@@ -99,7 +99,7 @@ func TestSingleMemberWarning(t *testing.T) {
 	const reclaim = `name: reclaim, action: defrag, matchers: ['alertname="EtcdFragmented"'], ` +
 		"clusters: [lab], accept_unknown_disk: true"
 	c := startSingle(t, recoverPolicy, reclaim)
-	s := c.enforce()
+	s := c.startEnforcing()
 
 	warning := regexp.MustCompile(`level=warn .*policy would be refused.* policy=reclaim .*allow_small_cluster`)
 	awaitTrue(t, "the log has a warning", func() bool { return warning.MatchString(s.Log()) })

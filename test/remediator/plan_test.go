@@ -113,7 +113,7 @@ func TestWrittenLimits(t *testing.T) {
 			c.fillWithEvents("/registry/", 10)
 			written := c.count(eventsPrefix)
 
-			s := c.enforce()
+			s := c.startEnforcing()
 			run := s.fireAndAwait("EtcdAlarmNoSpace")
 			if run.Outcome != remediate.Refused {
 				t.Fatalf("%s: %s, want a refusal", run.Outcome, run.Reason)
@@ -144,9 +144,9 @@ func TestWaitingRun(t *testing.T) {
 				strings.Replace(defragPolicy, "[lab]", "[other]", 1))
 			other := startFragmented(t)
 			edit(t, c.file, "remediation:", "  - {name: other, endpoints: ["+other.Endpoints()[0]+"]}\nremediation:")
-			c.fillSolid(overwrite)
+			c.fillWithoutFreePages(overwrite)
 
-			s := c.enforce()
+			s := c.startEnforcing()
 			s.fire("EtcdAlarmNoSpace")
 			waiting := s.awaitNewestRun("the run is waiting", func(r remediate.Run) bool {
 				return hasStep(r, remediate.StepWait)
@@ -155,7 +155,7 @@ func TestWaitingRun(t *testing.T) {
 
 			s.post("/api/v1/alerts", notification("firing", "EtcdFragmented", "other"))
 			other.awaitDefrag(other.Member(0))
-			throughout(t, 7*time.Second, "nothing is compacted", func() bool {
+			expectThroughout(t, 7*time.Second, "nothing is compacted", func() bool {
 				return c.countLogged(logCompactionFinished, c.Member(0)) == 0
 			})
 

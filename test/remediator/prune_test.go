@@ -39,8 +39,8 @@ func (c *cluster) writeOldEvents(n int, reason string) (keys []string) {
 	return keys
 }
 
-// TestPrune checks that only old events are deleted, and none that is rewritten during the run. After
-// a SIGKILL, a new process deletes the rest.
+// TestPrune checks that only old events are deleted, and that events rewritten during the run are kept.
+// After a SIGKILL, a new process deletes the rest.
 func TestPrune(t *testing.T) {
 	t.Parallel()
 	const paced = "{prefix: /registry/events/, keys_per_second: 100, min_keys: 100}"
@@ -56,7 +56,7 @@ func TestPrune(t *testing.T) {
 		c.put(key, value)
 	}
 
-	// One transaction keeps the test ahead of the run, even if single writes are slow.
+	// Rewrite the events in one transaction, so that the run cannot finish first if writes are slow.
 	rewrite := func(indexes []int) {
 		var puts []clientv3.Op
 		for _, i := range indexes {
@@ -72,7 +72,7 @@ func TestPrune(t *testing.T) {
 	shuffled := rand.Perm(len(keys))
 
 	c.awaitTrustedUptime()
-	s := c.enforce()
+	s := c.startEnforcing()
 	await(t, "a dry run finds events", func() error { return c.plan("prune_events") })
 	s.fire("EtcdKeysFlood")
 	awaitDeletes(1400)
@@ -80,7 +80,7 @@ func TestPrune(t *testing.T) {
 	awaitDeletes(c.count(eventsPrefix))
 	must(t, s.Kill())
 
-	s = c.enforce()
+	s = c.startEnforcing()
 	rewrite(shuffled[100:200])
 
 	if run := s.retryUntil(remediate.Succeeded); !hasStep(run, remediate.StepPrune) {
@@ -103,7 +103,7 @@ func TestRestored(t *testing.T) {
 		snapshotPolicy)
 	c.awaitTrustedUptime()
 
-	// The age of an encrypted event can only be told from its revision.
+	// The age of an encrypted event can only be inferred from its revision.
 	write := func(n int) {
 		for i := range n {
 			c.put(fmt.Sprintf("%sdefault/%d", eventsPrefix, i%20), "k8s:enc:aescbc:v1:key1:secret")
@@ -155,7 +155,7 @@ func TestStaleAlerts(t *testing.T) {
 	t.Parallel()
 	c := startSingle(t, prunePolicy, recoverAndPrunePolicy, defragPolicy)
 	c.writeOldEvents(200, "BackOff")
-	s := c.enforce()
+	s := c.startEnforcing()
 
 	check := c.expectNoChange()
 	for _, alert := range []string{"EtcdKeysFlood", "EtcdAlarmNoSpace", "EtcdFragmented"} {
@@ -168,7 +168,7 @@ func TestStaleAlerts(t *testing.T) {
 	for _, threshold := range []string{"min_keys: 100", "min_quota_share: 0.001"} {
 		c.writeOldEvents(200, "BackOff")
 		c.configure(nil, strings.Replace(prunePolicy, "{}", "{"+threshold+"}", 1))
-		s = c.enforce()
+		s = c.startEnforcing()
 		s.fire("EtcdKeysFlood")
 		s.retryUntil(remediate.Succeeded)
 		c.expectCount(eventsPrefix, 0)
@@ -202,7 +202,7 @@ func TestPruneIsConditional(t *testing.T) {
 	proxy := startStallingProxy(t, c.Member(0), "/Txn")
 	edit(t, c.file, c.Endpoints()[0], proxy.url)
 
-	s := c.enforce()
+	s := c.startEnforcing()
 	s.fire("EtcdKeysFlood")
 	proxy.awaitResponse(t)
 	c.put(last, "written again")

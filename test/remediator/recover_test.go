@@ -47,13 +47,13 @@ func TestRecoverSpace(t *testing.T) {
 			c.fillWithHistory()
 			pods := c.count("/registry/pods/")
 
-			s := c.enforce()
+			s := c.startEnforcing()
 			s.fire("EtcdAlarmNoSpace")
 			s.awaitNewestRun("events have been deleted", func(r remediate.Run) bool { return r.Pruned() > 0 })
 			must(t, s.Kill())
 			left := c.count(eventsPrefix)
 
-			s = c.enforce()
+			s = c.startEnforcing()
 			if run := s.awaitOutcome(remediate.Succeeded); hasStep(run, remediate.StepPrune) {
 				t.Errorf("the run after the restart deleted events again: %s", stepKinds(run))
 			}
@@ -86,7 +86,7 @@ func expectSteps(t *testing.T, run remediate.Run, want string) {
 }
 
 // TestShippedPolicy uses the packaged configuration to recover three members with mutual TLS from a flood
-// of new events. The server starts after the alarm, and must delete only the oldest events that it needs to.
+// of new events. The server starts after the alarm, and must delete only as many of the oldest events as necessary.
 func TestShippedPolicy(t *testing.T) {
 	t.Parallel()
 	c := start(t, lab.Options{QuotaBytes: quota})
@@ -99,7 +99,7 @@ func TestShippedPolicy(t *testing.T) {
 	tls := fmt.Sprintf("{ca_file: %q, cert_file: %q, key_file: %q}", c.CAFile(), c.ClientCert(), c.ClientKey())
 	edit(t, c.file, "[http://127.0.0.1:2379]", "["+c.Endpoints()[0]+"]\n    tls: "+tls)
 
-	s := c.enforce()
+	s := c.startEnforcing()
 	s.post("/api/v1/alerts", notification("firing", "EtcdAlarmNoSpace", "default"))
 	expectSteps(t, s.awaitOutcome(remediate.Succeeded), "wait compact defrag prune_events wait compact defrag disarm")
 	c.awaitRecovery()
@@ -118,9 +118,9 @@ func TestShippedPolicy(t *testing.T) {
 func TestRefill(t *testing.T) {
 	t.Parallel()
 	c := startSingle(t, recoverAndPrunePolicy+", cooldown: 6h, max_runs_per_day: 1")
-	c.set(closedWindow())
+	c.addSetting(closedWindow())
 	c.writeOldEvents(200, strings.Repeat("x", 25<<10)) // enough that deleting them would help
-	s := c.enforce()
+	s := c.startEnforcing()
 
 	for round := range 3 {
 		c.fillWithHistory()
@@ -189,12 +189,12 @@ func TestSlowWatcher(t *testing.T) {
 	}
 	c.fillWithHistory()
 
-	s := c.enforce()
+	s := c.startEnforcing()
 	s.fire("EtcdAlarmNoSpace")
 	s.awaitNewestRun("the run is waiting", func(r remediate.Run) bool { return hasStep(r, remediate.StepWait) })
 
 	// Without a slow watcher, the run would compact after 5 seconds.
-	throughout(t, 8*time.Second, "nothing is compacted", func() bool {
+	expectThroughout(t, 8*time.Second, "nothing is compacted", func() bool {
 		return c.countLogged(logCompactionFinished, c.Member(0)) == 0
 	})
 
@@ -219,7 +219,7 @@ func TestMemberDown(t *testing.T) {
 	must(t, down.Stop(t.Context()))
 	c.leader() // waits for an election if the leader was stopped
 
-	s := c.enforce()
+	s := c.startEnforcing()
 	s.fire("EtcdAlarmNoSpace")
 	expectContains(t, s.awaitOutcome(remediate.Succeeded).Reason, "are skipped", down.Name())
 	c.awaitRecovery()
@@ -249,7 +249,7 @@ func TestMemberCutOff(t *testing.T) {
 	follower := c.follower()
 	follower.Isolate()
 
-	s := c.enforce()
+	s := c.startEnforcing()
 	s.fire("EtcdAlarmNoSpace")
 	s.awaitLog(follower.Name() + " has not caught up")
 	if c.countLogged(logDefragStarted, follower) > 0 {
@@ -319,13 +319,13 @@ func TestCannotHelp(t *testing.T) {
 			keys := c.count("/")
 			before := c.countLogged(logDefragStarted, c.Member(0))
 
-			s := c.enforce()
+			s := c.startEnforcing()
 			s.fire("EtcdAlarmNoSpace")
 			expectContains(t, s.awaitOutcome(remediate.Failed).Reason, "% reports.example.com",
 				"kubectl get reports.example.com --namespace ci", "--quota-backend-bytes")
 
 			// The server checks the cluster again every 15 seconds.
-			throughout(t, 18*time.Second, "the defragmentation is not repeated", func() bool {
+			expectThroughout(t, 18*time.Second, "the defragmentation is not repeated", func() bool {
 				return c.countLogged(logDefragStarted, c.Member(0)) == before+1
 			})
 			c.expectCount("/", keys)
@@ -337,7 +337,7 @@ func TestCannotHelp(t *testing.T) {
 	}
 }
 
-// TestEventsBetweenPods checks that events are deleted exactly if that clears the alarm, regardless of their
+// TestEventsBetweenPods checks that events are deleted only if that clears the alarm, regardless of their
 // share of the bytes. Two small pods take two database pages with or without their events, whereas a large
 // pod takes a second page only because of its event.
 func TestEventsBetweenPods(t *testing.T) {
@@ -394,7 +394,7 @@ func TestEventsOfAnotherAPIServer(t *testing.T) {
 		"--events-prefix=/tenants/b/registry/events/")
 	c.expectCount("/", keys)
 
-	expectContains(t, expectExit(t, 2, withoutFile(t, nil, "run", "recover_space", "--events-prefix=/tenants/")),
+	expectContains(t, expectExit(t, 2, commandWithoutConfig(t, nil, "run", "recover_space", "--events-prefix=/tenants/")),
 		"must end with /events/")
 	c.expectSuccess("recover_space", "--events-prefix=/tenants/b/registry/events/")
 	c.awaitRecovery()
@@ -409,7 +409,7 @@ func TestRecoveryAfterRestore(t *testing.T) {
 	c.fillWithEvents("/registry/", 10)
 	written := c.count(eventsPrefix)
 
-	s := c.enforce()
+	s := c.startEnforcing()
 	s.fire("EtcdAlarmNoSpace")
 	expectSteps(t, s.awaitOutcome(remediate.Succeeded),
 		"wait compact defrag snapshot prune_events wait compact defrag disarm")
@@ -417,7 +417,7 @@ func TestRecoveryAfterRestore(t *testing.T) {
 
 	must(t, c.Restore(t.Context(), c.snapshots()[0]))
 	c.expectCount(eventsPrefix, written)
-	c.raise(pb.AlarmType_NOSPACE)
+	c.raiseAlarm(pb.AlarmType_NOSPACE)
 
 	s.fire("EtcdAlarmNoSpace")
 	c.awaitRecovery()

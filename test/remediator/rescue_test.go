@@ -60,7 +60,7 @@ func (c *cluster) defaultRescues() []string {
 func (c *cluster) replicate(members ...*lab.Member) (revision int64) {
 	c.t.Helper()
 	client := c.client()
-	await(c.t, "a write", func() error {
+	await(c.t, "a write succeeds", func() error {
 		ctx, cancel := context.WithTimeout(c.t.Context(), attemptTimeout)
 		defer cancel()
 
@@ -74,10 +74,13 @@ func (c *cluster) replicate(members ...*lab.Member) (revision int64) {
 	for _, m := range members {
 		await(c.t, m.Name()+" has the write", func() error {
 			status, err := client.Status(c.t.Context(), m.ClientURL())
-			if err == nil && status.Header.Revision != revision {
-				err = fmt.Errorf("revision %d, want %d", status.Header.Revision, revision)
+			if err != nil {
+				return err
 			}
-			return err
+			if status.Header.Revision != revision {
+				return fmt.Errorf("revision %d, want %d", status.Header.Revision, revision)
+			}
+			return nil
 		})
 	}
 	return revision
@@ -131,12 +134,12 @@ func TestRescue(t *testing.T) {
 			revision := c.replicate(c.Members()...)
 			must(t, c.Member(1).Kill(), c.Member(2).Pause())
 
-			run := c.enforce().expectRescue()
+			run := c.startEnforcing().expectRescue()
 			checkRescue(t, c.defaultRescues(), revision)
 			expectContains(t, run.Reason, c.defaultRescues()[0])
 
 			// Without a configuration file or --backup.path, the snapshot is saved in the working directory.
-			cmd := withoutFile(t, nil, append([]string{"run", "snapshot", "--yes"}, c.endpointFlags()...)...)
+			cmd := commandWithoutConfig(t, nil, append([]string{"run", "snapshot", "--yes"}, c.endpointFlags()...)...)
 			output := expectExit(t, 0, cmd)
 
 			files, err := filepath.Glob(filepath.Join(cmd.Dir, "*"))
@@ -165,7 +168,7 @@ func TestRescueOfNewestData(t *testing.T) {
 			survivor := c.Member(1)
 			if newest == "learner" {
 				var err error
-				await(t, "a learner", func() error {
+				await(t, "a learner is added", func() error {
 					survivor, err = c.AddLearner(t.Context())
 					return err
 				})
@@ -185,7 +188,7 @@ func TestRescueOfNewestData(t *testing.T) {
 				must(t, c.Member(1).Kill())
 			}
 
-			run := c.enforce().expectRescue()
+			run := c.startEnforcing().expectRescue()
 			checkRescue(t, c.defaultRescues(), revision)
 			if got := run.Steps[0].Member; got != survivor.Name() {
 				t.Errorf("the snapshot is from %s, want %s", got, survivor.Name())
@@ -200,9 +203,9 @@ func TestRescueWithStore(t *testing.T) {
 	t.Parallel()
 	const policy = rescuePolicy + ", max_runs_per_day: 2, snapshot: {store: local, keep: 1}"
 	c := start(t, lab.Options{Members: 2, QuotaBytes: 2 << 20}, policy)
-	c.set("windows: [{years: ['2001']}]")
+	c.addSetting("windows: [{years: ['2001']}]")
 	edit(t, c.file, "enabled: false", "enabled: true")
-	s := c.enforce()
+	s := c.startEnforcing()
 
 	if run := s.fireAndAwait(quorumLost); run.Outcome != remediate.NothingToDo || len(c.snapshots()) > 0 {
 		t.Fatalf("a false alert: %s: %s; files %q", run.Outcome, run.Reason, c.snapshots())
@@ -238,7 +241,7 @@ func TestRescueWaits(t *testing.T) {
 	revision := c.replicate(c.Members()...)
 	must(t, c.Member(1).Kill())
 
-	writesNothing := func(run remediate.Run, outcome remediate.Outcome, reason string) {
+	expectNoFile := func(run remediate.Run, outcome remediate.Outcome, reason string) {
 		t.Helper()
 		if run.Outcome != outcome || len(c.defaultRescues()) > 0 {
 			t.Fatalf("%s: %s; files %q", run.Outcome, run.Reason, c.defaultRescues())
@@ -247,19 +250,19 @@ func TestRescueWaits(t *testing.T) {
 	}
 
 	c.useShipped(c.Endpoints()...)
-	writesNothing(serve(t, c.file).fireAndAwait(quorumLost), remediate.Planned, "dry run")
+	expectNoFile(serve(t, c.file).fireAndAwait(quorumLost), remediate.Planned, "dry run")
 
 	c.useShipped(c.Endpoints()...)
-	s := c.enforce()
+	s := c.startEnforcing()
 	s.post("/-/pause", "{}")
-	writesNothing(s.fireAndAwait(quorumLost), remediate.Refused, "paused")
+	expectNoFile(s.fireAndAwait(quorumLost), remediate.Refused, "paused")
 
 	must(t, c.Member(0).Pause())
 	s.post("/-/resume", "{}")
 	unanswered := s.awaitNewestRun("another attempt", func(r remediate.Run) bool {
 		return r.Ended() && !strings.Contains(r.Reason, "paused")
 	})
-	writesNothing(unanswered, remediate.Refused, "no member is responding")
+	expectNoFile(unanswered, remediate.Refused, "no member is responding")
 
 	must(t, c.Member(0).Resume())
 	s.awaitOutcome(remediate.Succeeded)
@@ -294,7 +297,7 @@ func TestRescueWithAuthentication(t *testing.T) {
 				withPassword = append(withPassword, "ETCDCTL_CERT="+cert, "ETCDCTL_KEY="+key)
 			}
 
-			s := c.enforce()
+			s := c.startEnforcing()
 			await(t, "the remediator has logged in", func() error { return c.plan("snapshot") })
 			must(t, c.Member(1).Kill())
 			s.expectRescue()
@@ -307,7 +310,7 @@ func TestRescueWithAuthentication(t *testing.T) {
 				"--etcd.endpoints=" + c.Member(0).ClientURL(),
 				"--etcd.ca-file=" + c.CAFile(),
 			}
-			output, err := withoutFile(t, withPassword, args...).CombinedOutput()
+			output, err := commandWithoutConfig(t, withPassword, args...).CombinedOutput()
 			if err == nil {
 				t.Errorf("a new process logged in without a quorum:\n%s", output)
 			}
@@ -316,7 +319,7 @@ func TestRescueWithAuthentication(t *testing.T) {
 			if options.TLS == lab.MTLS {
 				cert, key, err := c.IssueClient(pki.Spec{CommonName: root.Name})
 				must(t, err)
-				expectExit(t, 0, withoutFile(t, []string{"ETCDCTL_CERT=" + cert, "ETCDCTL_KEY=" + key}, args...))
+				expectExit(t, 0, commandWithoutConfig(t, []string{"ETCDCTL_CERT=" + cert, "ETCDCTL_KEY=" + key}, args...))
 
 				files, err := filepath.Glob(filepath.Join(dir, "*"))
 				must(t, err)

@@ -33,7 +33,7 @@ func TestInterrupted(t *testing.T) {
 		endpoints, other.Endpoints()[0])
 	c.file = writeConfig(t, clusters, strings.Replace(defragPolicy, "[lab]", "[lab, other]", 1))
 
-	s := c.enforce()
+	s := c.startEnforcing()
 	for _, name := range []string{"lab", "other"} {
 		await(t, name+" is stable", func() error { return c.plan("defrag", "--cluster="+name) })
 	}
@@ -42,7 +42,7 @@ func TestInterrupted(t *testing.T) {
 	p.awaitResponse(t)
 	s.post("/api/v1/alerts", notification("firing", "EtcdFragmented", "other"))
 	s.awaitMetric("queue_length", 1)
-	throughout(t, 3*time.Second, "the other cluster waits", func() bool {
+	expectThroughout(t, 3*time.Second, "the other cluster waits", func() bool {
 		return other.countLogged(logDefragStarted, other.Member(0)) == 0
 	})
 
@@ -52,7 +52,7 @@ func TestInterrupted(t *testing.T) {
 	}
 	must(t, s.Kill())
 
-	s = c.enforce()
+	s = c.startEnforcing()
 	await(t, "both clusters are done", func() error {
 		finished := 0
 		for _, run := range s.runs() {
@@ -93,7 +93,7 @@ func (c *cluster) terminateDuringStep(s *server, p *stallingProxy, signals int) 
 
 	must(t, s.Signal(syscall.SIGTERM))
 	s.awaitLog("shutting down after the current step")
-	throughout(t, time.Second, "the server waits for the member", func() bool { return !s.Ended() })
+	expectThroughout(t, time.Second, "the server waits for the member", func() bool { return !s.Ended() })
 
 	if signals == 1 {
 		p.release <- struct{}{}
@@ -105,7 +105,7 @@ func (c *cluster) terminateDuringStep(s *server, p *stallingProxy, signals int) 
 		t.Errorf("exit status %d after %d signals", status, signals)
 	}
 
-	s = c.enforce()
+	s = c.startEnforcing()
 	runs := s.runs()
 	i := slices.IndexFunc(runs, func(r remediate.Run) bool { return r.Interrupted })
 	if last := runs[i].Steps[len(runs[i].Steps)-1]; last.URL != p.url || last.Done() != (signals == 1) {
@@ -122,12 +122,12 @@ func TestReplicas(t *testing.T) {
 	c := start(t, lab.Options{TLS: lab.Plain})
 	c.fragment()
 
-	a := c.replica("enforce", defragPolicy)
+	a := c.startReplica("enforce", defragPolicy)
 	a.awaitMetric("leader", 1)
 	await(t, "the cluster is stable", func() error { return c.plan("defrag") })
 	_, planned := c.run("plan", "defrag")
 	first := c.Member(slices.Index(c.Endpoints(), planned.Steps[0].URL))
-	b := c.replica("enforce", strings.Replace(defragPolicy, "settle: 0s", "settle: 10m", 1))
+	b := c.startReplica("enforce", strings.Replace(defragPolicy, "settle: 0s", "settle: 10m", 1))
 
 	release := c.stallDefrag(first)
 	a.fire("EtcdFragmented")
@@ -153,14 +153,14 @@ func TestManualRunsShareLock(t *testing.T) {
 	t.Parallel()
 	c := start(t, lab.Options{Members: 2, TLS: lab.Plain})
 	c.fragment()
-	c.replica("enforce", defragPolicy).awaitMetric("leader", 1)
+	c.startReplica("enforce", defragPolicy).awaitMetric("leader", 1)
 
-	s := c.replica("plan", defragPolicy)
+	s := c.startReplica("plan", defragPolicy)
 	first := exec.CommandContext(t.Context(), *program, "run", "defrag", "--yes", "--settle=10m", "--config.file="+c.file)
 	must(t, first.Start())
 	s.awaitNewestRun("a member is done", func(r remediate.Run) bool { return len(defragmentedMembers(r)) == 1 })
 
-	c.replica("plan", defragPolicy)
+	c.startReplica("plan", defragPolicy)
 	c.expectRefusal("election", "another process has a run in progress", "defrag")
 	c.expectCount(electionPrefix+"election/", 1)
 
@@ -180,14 +180,14 @@ func TestLongDefragKeepsLease(t *testing.T) {
 	member := c.Member(c.leader())
 	edit(t, c.file, strings.Join(c.Endpoints(), ", ")+"]", member.ClientURL()+"]\n    discover: true")
 	edit(t, c.file, "enabled: false", "enabled: true")
-	s := c.enforce()
+	s := c.startEnforcing()
 	s.awaitMetric("leader", 1)
 
 	c.fillWithHistory()
 	release := c.stallDefrag(member)
 	s.fire("EtcdAlarmNoSpace")
 	c.awaitDefrag(member)
-	throughout(t, 25*time.Second, "the remediator is the leader", func() bool { return s.metric("leader") == 1 })
+	expectThroughout(t, 25*time.Second, "the remediator is the leader", func() bool { return s.metric("leader") == 1 })
 
 	release()
 	s.awaitOutcome(remediate.Succeeded)
@@ -201,7 +201,7 @@ func TestTwoActors(t *testing.T) {
 	c := startSingle(t)
 	c.fillWithEvents("/registry/", 10)
 
-	replicas := []*server{c.replica("enforce", recoverAndPrunePolicy), c.replica("enforce", recoverAndPrunePolicy)}
+	replicas := []*server{c.startReplica("enforce", recoverAndPrunePolicy), c.startReplica("enforce", recoverAndPrunePolicy)}
 	for _, s := range replicas {
 		s.fire("EtcdAlarmNoSpace")
 	}
@@ -218,8 +218,8 @@ func TestTwoActors(t *testing.T) {
 func TestIdleLeader(t *testing.T) {
 	t.Parallel()
 	c := startSingle(t)
-	c.replica("enforce", recoverPolicy).awaitMetric("leader", 1)
-	standby := c.replica("enforce", recoverPolicy)
+	c.startReplica("enforce", recoverPolicy).awaitMetric("leader", 1)
+	standby := c.startReplica("enforce", recoverPolicy)
 
 	c.fillWithHistory()
 	standby.fire("EtcdAlarmNoSpace")

@@ -49,15 +49,15 @@ func serve(t *testing.T, config string, args ...string) *server {
 		defer dump.Stop()
 
 		must(t, p.Process.Stop(deadline+time.Minute))
-		if text := p.Log(); t.Failed() || stack.Failures.MatchString(text) {
+		if text := p.Log(); t.Failed() || stack.PanicPattern.MatchString(text) {
 			t.Errorf("the log:\n%.60000s", text)
 		}
 	})
 	return &server{Program: p, t: t}
 }
 
-// enforce starts a server in enforce mode with the cluster's configuration.
-func (c *cluster) enforce() *server {
+// startEnforcing starts a server in enforce mode with the cluster's configuration.
+func (c *cluster) startEnforcing() *server {
 	c.t.Helper()
 	return serve(c.t, c.file, "--mode=enforce", allowUnauthenticated)
 }
@@ -170,9 +170,9 @@ func (s *server) awaitLog(text string) {
 // attemptCount matches the row of a pending alert on the status page and captures its number of attempts.
 var attemptCount = regexp.MustCompile(`</bdi></td><td>\w+</td><td>[^<]+ UTC</td><td>(\d+)</td>`)
 
-// untilNextAttempt checks that a condition stays true until the server has made another attempt to
+// expectUntilNextAttempt checks that a condition stays true until the server has made another attempt to
 // handle its only pending alert.
-func (s *server) untilNextAttempt(what string, condition func() bool) {
+func (s *server) expectUntilNextAttempt(what string, condition func() bool) {
 	s.t.Helper()
 	attempts := func() int {
 		match := attemptCount.FindStringSubmatch(s.awaitPage("Pending alerts"))

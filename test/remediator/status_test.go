@@ -29,7 +29,7 @@ func TestLastingRefusals(t *testing.T) {
 	_, stdout, _ := command(t, "check-config", "--config.file="+c.file)
 	expectContains(t, stdout, refusals...)
 
-	s := c.enforce()
+	s := c.startEnforcing()
 	for _, refusal := range refusals {
 		s.awaitPage(refusal)
 		s.awaitLog(refusal)
@@ -39,7 +39,7 @@ func TestLastingRefusals(t *testing.T) {
 	c.fillWithHistory()
 	checkRefusal(t, s.fireAndAwait("EtcdAlarmNoSpace"), "version", "issue 17780")
 	s.awaitMetric(blocked, 1)
-	s.untilNextAttempt("the gauge is 1", func() bool { return s.metric(blocked) == 1 })
+	s.expectUntilNextAttempt("the gauge is 1", func() bool { return s.metric(blocked) == 1 })
 
 	edit(t, c.file, strict, `accept_unknown_disk: true, accept_known_issues: ["17780"]`)
 	s.post("/-/reload", "{}")
@@ -54,7 +54,7 @@ func TestPageProblems(t *testing.T) {
 	t.Parallel()
 	const blocked = `blocked{cluster="lab",guard="stable",policy="reclaim"}`
 	c := startFragmented(t, "stable_for: 1ms", "stable_for: 1h")
-	s := c.enforce()
+	s := c.startEnforcing()
 	s.awaitPage(noProblems)
 
 	expectProblem := func(text string) {
@@ -64,7 +64,7 @@ func TestPageProblems(t *testing.T) {
 	}
 
 	before := c.status().RaftIndex
-	c.raise(pb.AlarmType_NOSPACE)
+	c.raiseAlarm(pb.AlarmType_NOSPACE)
 	expectProblem("NOSPACE")
 	if entries := c.status().RaftIndex - before; entries != 1 {
 		t.Errorf("%d raft entries were written, want only the one for the alarm", entries)

@@ -45,8 +45,8 @@ func TestConfirmation(t *testing.T) {
 		defer c.expectNoChange()()
 		before := c.status().Header.Revision
 
-		expectExit(t, 0, withoutFile(t, env, append([]string{"plan", "--accept-unknown-disk"}, args...)...))
-		output := expectExit(t, 2, withTerminalInput(t, "n", withoutFile(t, env, append([]string{"run"}, args...)...)))
+		expectExit(t, 0, commandWithoutConfig(t, env, append([]string{"plan", "--accept-unknown-disk"}, args...)...))
+		output := expectExit(t, 2, withTerminalInput(t, "n", commandWithoutConfig(t, env, append([]string{"run"}, args...)...)))
 		expectContains(t, output, "defragment m0", "No snapshot will be taken",
 			"the free disk space is unknown? [y/N]", "nothing was changed")
 		if now := c.status().Header.Revision; now != before {
@@ -58,7 +58,7 @@ func TestConfirmation(t *testing.T) {
 	c.fillWithHistory()
 	decline("recover_space")
 
-	expectExit(t, 0, withTerminalInput(t, "y", withoutFile(t, env, "run", "recover_space")))
+	expectExit(t, 0, withTerminalInput(t, "y", commandWithoutConfig(t, env, "run", "recover_space")))
 	c.awaitRecovery()
 
 	authNow, err := c.client().AuthStatus(t.Context())

@@ -33,10 +33,13 @@ func request(ctx context.Context, method, url string) ([]byte, error) {
 	defer response.Body.Close()
 
 	text, err := io.ReadAll(response.Body)
-	if err == nil && response.StatusCode != http.StatusOK {
-		err = fmt.Errorf("%s %s: %s: %.300s", method, url, response.Status, text)
+	if err != nil {
+		return nil, err
 	}
-	return text, err
+	if response.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("%s %s: %s: %.300s", method, url, response.Status, text)
+	}
+	return text, nil
 }
 
 // get requests a URL and decodes the JSON response.
@@ -110,17 +113,21 @@ func TargetsUp(ctx context.Context, prometheus string) error {
 	return nil
 }
 
-func (s *Stack) scraped(ctx context.Context) error {
+// checkScraped returns an error until Prometheus has scraped every target, including all members.
+func (s *Stack) checkScraped(ctx context.Context) error {
 	if err := TargetsUp(ctx, s.Prometheus.URL); err != nil {
 		return err
 	}
 
 	// The targets of the etcd job are discovered one at a time.
 	n, err := s.Series(ctx, `up{job="etcd"} == 1`, time.Now())
-	if err == nil && n < len(s.Lab.Members()) {
-		err = fmt.Errorf("only %d members are being scraped", n)
+	if err != nil {
+		return err
 	}
-	return err
+	if n < len(s.Lab.Members()) {
+		return fmt.Errorf("only %d members are being scraped", n)
+	}
+	return nil
 }
 
 // Series returns the number of series that a query has produced since the given time.

@@ -192,7 +192,7 @@ func (s *Stack) startAlertmanager(ctx context.Context) error {
 func (s *Stack) writeAlertmanager(webhook string) error {
 	addresses := []string{
 		"http://127.0.0.1:10380", webhook,
-		"http://127.0.0.1:9099", s.People.server.URL,
+		"http://127.0.0.1:9099", s.Receiver.server.URL,
 		"/etc/alertmanager/etcd_remediator.token", s.path("token"),
 	}
 	if s.options.Shipped {
@@ -261,7 +261,8 @@ func (s *Stack) reloadPrometheus(ctx context.Context) error {
 	})
 }
 
-// writeRules renders the rules. Rendering takes seconds, so it copies the shipped rules if no knob differs.
+// writeRules renders the alerting rules. Rendering takes several seconds, so it copies the shipped rules
+// if all settings have their default values.
 func (s *Stack) writeRules(ctx context.Context, knobs map[string]string) error {
 	if len(s.options.Knobs) == 0 && s.options.Repeat == ShippedRepeat {
 		return os.CopyFS(s.path("alerts"), os.DirFS(filepath.Join(s.options.Root, "alerts")))
@@ -269,7 +270,7 @@ func (s *Stack) writeRules(ctx context.Context, knobs map[string]string) error {
 	return Render(ctx, s.options.Root, s.dir, knobs)
 }
 
-func (s *Stack) writePrometheus(own string) error {
+func (s *Stack) writePrometheus(ownAddress string) error {
 	every := s.options.Every.String()
 	return s.adapt("prometheus.yml",
 		"scrape_interval: 30s", "scrape_interval: "+every,
@@ -279,7 +280,7 @@ func (s *Stack) writePrometheus(own string) error {
 		"127.0.0.1:10379", s.Exporter.address(),
 		"127.0.0.1:10380", s.Remediator.address(),
 		"127.0.0.1:9093", s.Alertmanager.address(),
-		"127.0.0.1:9090", own,
+		"127.0.0.1:9090", ownAddress,
 	)
 }
 

@@ -101,8 +101,8 @@ func (s *Stack) Fragment(ctx context.Context, mebibytes int) error {
 		}
 
 		for _, m := range s.Lab.Members() {
-			short, cancel := context.WithTimeout(ctx, time.Second)
-			status, err := client.Status(short, m.ClientURL())
+			statusCtx, cancel := context.WithTimeout(ctx, time.Second)
+			status, err := client.Status(statusCtx, m.ClientURL())
 			cancel()
 			if err == nil && status.DbSizeInUse > status.DbSize/3 {
 				return fmt.Errorf("%s: %d of %d bytes in use", m.Name(), status.DbSizeInUse, status.DbSize)

@@ -83,7 +83,7 @@ type Stack struct {
 	Remediator   *Program
 	Alertmanager *Program
 	Prometheus   *Program
-	People       *People
+	Receiver     *Receiver
 
 	options Options
 	dir     string
@@ -94,7 +94,7 @@ type Stack struct {
 func Start(ctx context.Context, o Options) (_ *Stack, err error) {
 	o = o.withDefaults()
 
-	s := &Stack{options: o, People: startPeople()}
+	s := &Stack{options: o, Receiver: startReceiver()}
 	defer func() {
 		if err != nil {
 			err = errors.Join(fmt.Errorf("start the stack: %w", err), s.Close())
@@ -129,7 +129,7 @@ func Start(ctx context.Context, o Options) (_ *Stack, err error) {
 		}
 	}
 
-	err = Await(ctx, startTimeout+4*o.Every, "Prometheus has scraped every target", func() error { return s.scraped(ctx) })
+	err = Await(ctx, startTimeout+4*o.Every, "Prometheus has scraped every target", func() error { return s.checkScraped(ctx) })
 	return s, err
 }
 
@@ -141,15 +141,16 @@ func (s *Stack) Programs() []*Program {
 
 // Close stops everything and removes all files.
 func (s *Stack) Close() error {
-	var failed error
+	var errs []error
 	for _, p := range slices.Backward(s.Programs()) {
-		failed = errors.Join(failed, p.Stop())
+		errs = append(errs, p.Stop())
 	}
 	if s.Lab != nil {
-		failed = errors.Join(failed, s.Lab.Close())
+		errs = append(errs, s.Lab.Close())
 	}
-	s.People.server.Close()
-	return errors.Join(failed, os.RemoveAll(s.dir))
+	s.Receiver.server.Close()
+	errs = append(errs, os.RemoveAll(s.dir))
+	return errors.Join(errs...)
 }
 
 // Dir returns the directory that holds the stack's files.
@@ -197,8 +198,8 @@ func (o *output) String() string {
 	return o.text.String()
 }
 
-// listening matches the log line in which the exporter-toolkit reports the listen address.
-var listening = regexp.MustCompile(`Listening on"?,?.*address"?[=:]"?([^\s",}]+)`)
+// listenAddress matches the log line in which the exporter-toolkit reports the listen address.
+var listenAddress = regexp.MustCompile(`Listening on"?,?.*address"?[=:]"?([^\s",}]+)`)
 
 // Build builds the named commands from cmd/ and writes the binaries to dir.
 func Build(root, dir string, programs ...string) error {
@@ -216,9 +217,9 @@ func Build(root, dir string, programs ...string) error {
 	return nil
 }
 
-// Failures matches signs of a panic in a log. The binaries recover from panics, so the exit status
+// PanicPattern matches signs of a panic in a log. The binaries recover from panics, so the exit status
 // alone would not reveal them.
-var Failures = regexp.MustCompile(`panic|goroutine \d+ \[|runtime error|nil pointer`)
+var PanicPattern = regexp.MustCompile(`panic|goroutine \d+ \[|runtime error|nil pointer`)
 
 // RunProgram runs a binary and waits for it to exit. It returns an error if the binary could not be
 // run, was interrupted by ctx, or panicked, but not for a nonzero exit status.
@@ -231,7 +232,7 @@ func RunProgram(ctx context.Context, binary string, args ...string) (status int,
 	if err = cmd.Run(); errors.As(err, new(*exec.ExitError)) {
 		err = ctx.Err()
 	}
-	if err != nil || Failures.MatchString(log.String()) {
+	if err != nil || PanicPattern.MatchString(log.String()) {
 		return -1, "", "", fmt.Errorf("%s %q: %w\n%s%s", binary, args, cmp.Or(err, errors.New("panic")), &out, &log)
 	}
 	return cmd.ProcessState.ExitCode(), out.String(), log.String(), nil
@@ -252,7 +253,7 @@ func StartProgram(ctx context.Context, binary string, args ...string) (*Program,
 	}
 
 	err = Await(ctx, startTimeout, p.Name+" is listening", func() error {
-		found := listening.FindStringSubmatch(p.Log())
+		found := listenAddress.FindStringSubmatch(p.Log())
 		if found == nil {
 			return errors.New(p.Log())
 		}
@@ -285,11 +286,11 @@ func Await(ctx context.Context, within time.Duration, what string, try func() er
 	}
 }
 
-// People stands in for the operators: it records the notifications that Alertmanager sends.
-type People struct {
-	server *httptest.Server
-	mu     sync.Mutex
-	heard  []Notice
+// Receiver records the notifications that Alertmanager sends to operators.
+type Receiver struct {
+	server  *httptest.Server
+	mu      sync.Mutex
+	notices []Notice
 }
 
 // Notice is one alert in a notification.
@@ -303,31 +304,31 @@ type Notice struct {
 // Name returns the alert's name.
 func (n Notice) Name() string { return n.Labels["alertname"] }
 
-func startPeople() *People {
-	p := &People{}
-	p.server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+func startReceiver() *Receiver {
+	r := &Receiver{}
+	r.server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		var message struct {
 			Alerts []Notice `json:"alerts"`
 		}
-		if err := json.NewDecoder(r.Body).Decode(&message); err != nil {
+		if err := json.NewDecoder(req.Body).Decode(&message); err != nil {
 			http.Error(w, err.Error(), http.StatusBadRequest)
 			return
 		}
 
-		p.mu.Lock()
-		defer p.mu.Unlock()
+		r.mu.Lock()
+		defer r.mu.Unlock()
 		for _, n := range message.Alerts {
 			n.At = time.Now()
-			n.To = strings.Trim(r.URL.Path, "/")
-			p.heard = append(p.heard, n)
+			n.To = strings.Trim(req.URL.Path, "/")
+			r.notices = append(r.notices, n)
 		}
 	}))
-	return p
+	return r
 }
 
-// Heard returns the notices that were received at or after the given time.
-func (p *People) Heard(since time.Time) []Notice {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(p.heard), func(n Notice) bool { return n.At.Before(since) })
+// Notices returns the notices that were received at or after the given time.
+func (r *Receiver) Notices(since time.Time) []Notice {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(r.notices), func(n Notice) bool { return n.At.Before(since) })
 }

@@ -21,20 +21,20 @@ import (
 	"github.com/etcdops/etcdops/remediate/state"
 )
 
-// childDir is the environment variable that makes the test binary write to a state directory instead of
+// childDirEnv is the environment variable that makes the test binary write to a state directory instead of
 // running tests.
-const childDir = "ETCDOPS_TEST_STATE"
+const childDirEnv = "ETCDOPS_TEST_STATE"
 
 func TestMain(m *testing.M) {
-	if dir := os.Getenv(childDir); dir != "" {
-		fmt.Fprintln(os.Stderr, write(dir))
+	if dir := os.Getenv(childDirEnv); dir != "" {
+		fmt.Fprintln(os.Stderr, writeAlerts(dir))
 		os.Exit(1)
 	}
 	os.Exit(m.Run())
 }
 
-// write starts a run and accepts alerts from several goroutines. It prints each alert after it was stored.
-func write(dir string) error {
+// writeAlerts starts a run and accepts alerts from several goroutines. It prints each alert after it was stored.
+func writeAlerts(dir string) error {
 	s, err := state.Open(dir, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return err
@@ -102,7 +102,7 @@ func TestKill(t *testing.T) {
 func writeAndKill(t *testing.T, dir string, after int) (pid int, stored []string) {
 	t.Helper()
 	child := exec.CommandContext(t.Context(), os.Args[0])
-	child.Env = append(os.Environ(), childDir+"="+dir)
+	child.Env = append(os.Environ(), childDirEnv+"="+dir)
 	child.Stderr = os.Stderr
 	out, err := child.StdoutPipe()
 	if err != nil {

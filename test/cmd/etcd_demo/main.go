@@ -156,22 +156,22 @@ type watcher struct {
 	firing bool
 }
 
-// changed prints a state if it differs from the previous one.
-func (w *watcher) changed(who, what, state string) {
-	if state == "" || w.seen[who+what] == state {
+// printIfChanged prints a state if it differs from the previous one.
+func (w *watcher) printIfChanged(component, subject, state string) {
+	if state == "" || w.seen[component+subject] == state {
 		return
 	}
 
-	w.seen[who+what] = state
+	w.seen[component+subject] = state
 	if !w.began.IsZero() {
-		w.log("%6.1f s  %-12s  %s %s", time.Since(w.began).Seconds(), who, what, state)
+		w.log("%6.1f s  %-12s  %s %s", time.Since(w.began).Seconds(), component, subject, state)
 	}
 }
 
 // update prints what has changed, and reports whether the last firing alert has just been resolved.
 func (w *watcher) update(ctx context.Context) (resolved bool, err error) {
 	if events, err := w.stack.Events(ctx); err == nil { // etcd may be overloaded
-		w.changed("etcd", "events:", fmt.Sprintf("about %d thousand", (events+500)/1000))
+		w.printIfChanged("etcd", "events:", fmt.Sprintf("about %d thousand", (events+500)/1000))
 	}
 
 	alerts, err := w.stack.Alerts(ctx)
@@ -189,17 +189,17 @@ func (w *watcher) update(ctx context.Context) (resolved bool, err error) {
 		} else if w.seen["Prometheus"+name] == "firing" {
 			state = "resolved"
 		}
-		w.changed("Prometheus", name, state)
+		w.printIfChanged("Prometheus", name, state)
 	}
 
 	runs, err := w.stack.Runs(ctx)
 	for _, r := range slices.Backward(runs) {
 		outcome := strings.ReplaceAll(r.Outcome, "_", " ")
-		w.changed("remediator", r.Action+" (run "+r.ID+")", strings.TrimSpace(outcome+" "+r.Reason))
+		w.printIfChanged("remediator", r.Action+" (run "+r.ID+")", strings.TrimSpace(outcome+" "+r.Reason))
 		for _, step := range r.Steps {
 			if step.BeforeBytes > 0 && step.AfterBytes > 0 {
 				sizes := fmt.Sprintf("from %d to %d MiB", step.BeforeBytes>>20, step.AfterBytes>>20)
-				w.changed("remediator", step.Action+" "+step.Member, sizes)
+				w.printIfChanged("remediator", step.Action+" "+step.Member, sizes)
 			}
 		}
 	}
