@@ -246,7 +246,7 @@ func (k *Keyspace) update(o *etcd.Observation, out *Output) error {
 		out.Add(keyspaceKeys, float64(c.Unmatched), "")
 	}
 
-	out.Add(keyspaceGroups, float64(c.Found), prefix)
+	out.Add(keyspaceGroups, float64(c.TotalGroups), prefix)
 	out.Add(keyspaceGroupKeys, float64(c.Other), prefix, otherGroup)
 	out.Add(keyspaceGroupKeys, float64(c.Leaf), prefix, leafGroup)
 	for _, g := range c.Groups {

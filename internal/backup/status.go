@@ -320,7 +320,7 @@ func (s *Store) recordVerification(f File, v Verification, err error) {
 			s.keepUsage(f)
 		}
 		if s.change != nil && s.usage == v.Contents.Usage {
-			args = append(args, "change", s.change.Change())
+			args = append(args, "change", s.change.DescribeChange())
 		}
 		s.log.Info("snapshot verified", args...)
 	}

@@ -20,27 +20,27 @@ func (v Value) Set(text string) error { return v(text) }
 
 func (Value) String() string { return "" }
 
-// Duration returns a Value that parses a duration, such as 30s, and stores it in into.
-func Duration(flag string, into *time.Duration) Value {
+// Duration returns a Value that parses a duration, such as 30s, and stores it in target.
+func Duration(flag string, target *time.Duration) Value {
 	return func(text string) error {
 		parsed, err := config.ParseDuration(text)
 		if err != nil {
 			return fmt.Errorf("%s: %w", flag, err)
 		}
 
-		*into = parsed
+		*target = parsed
 		return nil
 	}
 }
 
-// Enum returns a Value that accepts only the given words and stores the choice in into.
-func Enum(flag string, into *string, words ...string) Value {
+// Enum returns a Value that accepts only the given choices and stores the value in target.
+func Enum(flag string, target *string, choices ...string) Value {
 	return func(text string) error {
-		if !slices.Contains(words, text) {
-			return fmt.Errorf("invalid %s %.40q: use %s", flag, text, strings.Join(words, ", "))
+		if !slices.Contains(choices, text) {
+			return fmt.Errorf("invalid %s %.40q: use %s", flag, text, strings.Join(choices, ", "))
 		}
 
-		*into = text
+		*target = text
 		return nil
 	}
 }

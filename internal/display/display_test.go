@@ -28,7 +28,7 @@ func TestClean(t *testing.T) {
 
 	for _, tc := range tests {
 		if got := Sanitize(tc.text, 10); got != tc.want {
-			t.Errorf("Clean(%q) = %q, want %q", tc.text, got, tc.want)
+			t.Errorf("Sanitize(%q) = %q, want %q", tc.text, got, tc.want)
 		}
 	}
 }
@@ -41,7 +41,7 @@ func FuzzClean(f *testing.F) {
 
 		hasInvisible := strings.ContainsFunc(got, func(r rune) bool { return !unicode.IsGraphic(r) })
 		if hasInvisible || utf8.RuneCountInString(got) > 21 {
-			t.Errorf("Clean(%q) = %q", text, got)
+			t.Errorf("Sanitize(%q) = %q", text, got)
 		}
 	})
 }

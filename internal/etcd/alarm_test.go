@@ -2,9 +2,7 @@
 
 package etcd
 
-import (
-	"testing"
-)
+import "testing"
 
 func TestParseAlarm(t *testing.T) {
 	const id = 10276657743932975437

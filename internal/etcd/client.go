@@ -34,19 +34,19 @@ type requestFunc = func(context.Context, *clientv3.Client) error
 
 // Client sends requests to one endpoint. It connects when the first request is sent.
 type Client struct {
-	cluster *Cluster
-	dialer  *dialer
-	login   *login
-	member  uint64 // the member that advertised the URL; 0 for a configured URL
-	pinned  bool   // connects only once, so that all requests reach the same member
+	cluster      *Cluster
+	dialer       *dialer
+	login        *login
+	advertisedBy uint64 // member ID; 0 for a configured URL
+	pinned       bool   // connects only once, so that all requests reach the same member
 	// loginErr is the error from a pinned client's first login. It is kept because, without a quorum,
 	// every request would otherwise wait for another login to time out.
 	loginErr error
 
-	metricsHTTP *http.Client
-	clockHTTP   *http.Client // separate, because a clock sample that times out closes the connection
-	httpURL     string       // base URL of /metrics
-	scraped     atomic.Bool  // /metrics is read regularly, so its connection is worth keeping
+	metricsHTTP     *http.Client
+	clockHTTP       *http.Client // separate, because a clock sample that times out closes the connection
+	httpURL         string       // base URL of /metrics
+	keepMetricsConn atomic.Bool  // set once /metrics is known to be read regularly
 
 	mu     sync.Mutex
 	conn   *connection // nil before the first request
@@ -56,10 +56,10 @@ type Client struct {
 	certificates cached[chain]
 }
 
-// newClient returns a client that is not connected yet. allowed validates the addresses that a
+// newClient returns a client that is not connected yet. validateAddress checks the addresses that a
 // discovered URL resolves to. It is nil for a configured URL.
-func (c *Cluster) newClient(url string, allowed func(netip.Addr) error) *Client {
-	d := &dialer{url: url, secrets: c.currentSecrets, allowed: allowed}
+func (c *Cluster) newClient(url string, validateAddress func(netip.Addr) error) *Client {
+	d := &dialer{url: url, secrets: c.currentSecrets, validateAddress: validateAddress}
 	client := &Client{cluster: c, dialer: d, login: newLogin()}
 
 	if configured := c.cfg.MetricsURLs[url]; configured != "" {
@@ -143,7 +143,7 @@ func read[T any](
 // once more.
 func (c *Client) send(ctx context.Context, method string, f requestFunc) error {
 	began := time.Now()
-	hasTime := ctx.Err() == nil // otherwise nothing is sent, and the connection is not to blame
+	alreadyDone := ctx.Err() != nil // if so, a timeout does not indicate a broken connection
 
 	conn, err := c.connect()
 	if err == nil {
@@ -151,11 +151,11 @@ func (c *Client) send(ctx context.Context, method string, f requestFunc) error {
 		err = contextError(ctx, c.withToken(ctx, conn, f))
 	}
 
-	err = wrap(method, err)
-	if conn != nil && hasTime && isTimeout(err) {
+	err = wrapError(method, err)
+	if conn != nil && !alreadyDone && isTimeout(err) {
 		conn.noteTimeout(began)
 	}
-	c.cluster.count(err)
+	c.cluster.countError(err)
 	return err
 }
 
@@ -223,11 +223,11 @@ func (c *Client) sendPinned(ctx context.Context, member uint64, method string, f
 	return pinned.send(ctx, method, f)
 }
 
-// share returns a context that expires after the given fraction of the time that ctx has left.
-func share(ctx context.Context, part float64) (context.Context, context.CancelFunc) {
+// withDeadlineFraction returns a context that expires after the given fraction of the time that ctx has left.
+func withDeadlineFraction(ctx context.Context, fraction float64) (context.Context, context.CancelFunc) {
 	deadline, ok := ctx.Deadline()
 	if !ok {
 		return context.WithCancel(ctx)
 	}
-	return context.WithTimeout(ctx, time.Duration(part*float64(time.Until(deadline))))
+	return context.WithTimeout(ctx, time.Duration(fraction*float64(time.Until(deadline))))
 }

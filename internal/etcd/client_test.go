@@ -30,17 +30,20 @@ func TestClientAnswers(t *testing.T) {
 	client := clientAt(t, config.Cluster{ProbeKey: "health"}, server.url())
 
 	s, err := client.Status(t.Context())
-	if err != nil || s.Version != "3.6.16" || s.ClusterID != 7 || s.MemberID != 1 || s.Revision != 42 {
-		t.Errorf("Status = %+v, %v", s, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if s.Version != "3.6.16" || s.ClusterID != 7 || s.MemberID != 1 || s.Revision != 42 {
+		t.Errorf("Status = %+v, want version 3.6.16, cluster 7, member 1 and revision 42", s)
 	}
 
-	for code, want := range map[error]error{
+	for serverErr, want := range map[error]error{
 		rpctypes.ErrGRPCCompacted:              ErrCompacted,
 		rpctypes.ErrGRPCFutureRev:              ErrFutureRevision,
 		rpctypes.ErrGRPCPermissionDenied:       ErrPermissionDenied,
 		rpctypes.ErrGRPCNotSupportedForLearner: ErrLearner,
 	} {
-		server.set(func() { server.hook = func(context.Context, string) error { return code } })
+		server.set(func() { server.hook = func(context.Context, string) error { return serverErr } })
 
 		err := client.Read(t.Context(), false, 1)
 		e, ok := errors.AsType[*Error](err)
@@ -74,9 +77,9 @@ func TestClientConnectsOnce(t *testing.T) {
 // After a member restarts, the next scrape reconnects without waiting for a backoff.
 func TestMemberRestarts(t *testing.T) {
 	ca := newAuthority(t, "ca")
-	conf := ca.server(t, time.Now().Add(time.Hour), ca)
+	conf := ca.serverConfig(t, time.Now().Add(time.Hour), ca)
 	server := startFake(t, conf)
-	c := clusterAt(t, ca.files(t, t.TempDir()), "https://"+server.address)
+	c := clusterAt(t, ca.writeClientFiles(t, t.TempDir()), "https://"+server.address)
 	if _, err := scrape(t, c, longTimeout); err != nil {
 		t.Fatal(err)
 	}
@@ -112,7 +115,7 @@ func TestNoRequestIsRetried(t *testing.T) {
 		t.Errorf("got %v, want %v", err, rpctypes.ErrLeaderChanged)
 	}
 	for method, want := range map[string]int{"Status": 1, "MemberList": 1, "Range": 2} {
-		if got := server.called(method); got != want {
+		if got := server.callCount(method); got != want {
 			t.Errorf("%d %s requests, want %d", got, method, want)
 		}
 	}
@@ -139,10 +142,10 @@ func (g *gate) forward(to, from net.Conn) {
 	}
 }
 
-func startGate(t *testing.T, server *fake) *gate {
+func startGate(t *testing.T, server *fakeServer) *gate {
 	t.Helper()
 	g := &gate{}
-	g.url = "http://" + startHostile(t, func(client net.Conn) {
+	g.url = "http://" + startTCPServer(t, func(client net.Conn) {
 		g.conns.Add(1)
 		conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", server.address)
 		if err != nil {
@@ -161,7 +164,7 @@ func TestSlowConnectionStays(t *testing.T) {
 	g := startGate(t, startFake(t, nil))
 	client := clientAt(t, config.Cluster{}, g.url)
 
-	timesOut := func() {
+	expectTimeout := func() {
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		defer cancel()
 		if _, err := client.Status(ctx); Classify(err) != ReasonTimeout {
@@ -169,34 +172,34 @@ func TestSlowConnectionStays(t *testing.T) {
 		}
 	}
 
-	responds := func(what string, conns int32) {
+	expectResponse := func(what string, conns int32) {
 		if _, err := client.Status(t.Context()); err != nil || g.conns.Load() != conns {
 			t.Fatalf("%s: %d connections, want %d (%v)", what, g.conns.Load(), conns, err)
 		}
 	}
 
 	g.Lock()
-	timesOut()
-	timesOut()
+	expectTimeout()
+	expectTimeout()
 	g.Unlock()
-	responds("slow handshake", 1)
+	expectResponse("slow handshake", 1)
 
 	g.Lock()
-	timesOut()
+	expectTimeout()
 	g.Unlock()
 	eventually(t, "the late response", func() bool {
 		// Provoke a response in case the request timed out before it was sent.
 		_ = client.conn.client.ActiveConnection().Invoke(t.Context(), "/none/None", &pb.StatusRequest{}, nil)
 		return !client.conn.isBroken()
 	})
-	responds("late response", 1)
+	expectResponse("late response", 1)
 
 	g.Lock()
-	timesOut()
-	timesOut()
-	timesOut()
+	expectTimeout()
+	expectTimeout()
+	expectTimeout()
 	g.Unlock()
-	responds("no response", 2)
+	expectResponse("no response", 2)
 }
 
 // Every request to a closed port replaces the connection that the others are using.
@@ -217,8 +220,8 @@ func TestConcurrentScrapesOfClosedPort(t *testing.T) {
 	scrapers.Wait()
 }
 
-// withMetrics returns a cluster whose /metrics is served on a separate port, and a counter of its reads.
-func withMetrics(t *testing.T, server *fake, text string) (*Cluster, *atomic.Int32) {
+// clusterWithMetrics returns a cluster whose /metrics is served on a separate port, and a counter of its reads.
+func clusterWithMetrics(t *testing.T, server *fakeServer, text string) (*Cluster, *atomic.Int32) {
 	t.Helper()
 	var reads atomic.Int32
 	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -233,7 +236,8 @@ func withMetrics(t *testing.T, server *fake, text string) (*Cluster, *atomic.Int
 	return clusterAt(t, config.Cluster{MetricsURLs: map[string]string{url: web.URL}}, url), &reads
 }
 
-// Only /metrics can distinguish a defragmentation from a slow disk. Without it, changes have to wait.
+// Only /metrics can distinguish a defragmentation from a slow disk. Without /metrics, a stalled member is
+// assumed to be defragmenting.
 func TestDefragmentingNeedsEvidence(t *testing.T) {
 	const (
 		inFlight = "process_start_time_seconds 1\netcd_disk_defrag_inflight 1\n"
@@ -241,33 +245,57 @@ func TestDefragmentingNeedsEvidence(t *testing.T) {
 	)
 
 	for name, test := range map[string]struct {
-		metrics string
-		extra   ObserveOption
-		want    Reason
-		waits   bool
+		metrics           string
+		options           ObserveOption
+		want              Reason
+		wantDefragmenting bool
 	}{
-		"in flight":             {metrics: inFlight, want: ReasonDefragmenting, waits: true},
-		"in flight, processes":  {metrics: inFlight, extra: Processes, want: ReasonDefragmenting, waits: true},
-		"slow":                  {metrics: idle, want: ReasonTimeout, waits: true},
-		"slow, processes":       {metrics: idle, extra: Processes, want: ReasonTimeout, waits: false},
-		"no metrics, processes": {extra: Processes, want: ReasonTimeout, waits: true},
+		"in flight": {
+			metrics:           inFlight,
+			want:              ReasonDefragmenting,
+			wantDefragmenting: true,
+		},
+		"in flight, processes": {
+			metrics:           inFlight,
+			options:           Processes,
+			want:              ReasonDefragmenting,
+			wantDefragmenting: true,
+		},
+		"slow": {
+			metrics:           idle,
+			want:              ReasonTimeout,
+			wantDefragmenting: true,
+		},
+		"slow, processes": {
+			metrics:           idle,
+			options:           Processes,
+			want:              ReasonTimeout,
+			wantDefragmenting: false,
+		},
+		"no metrics, processes": {
+			options:           Processes,
+			want:              ReasonTimeout,
+			wantDefragmenting: true,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			server := startFake(t, nil)
 			server.hook = hang("Status")
-			c, _ := withMetrics(t, server, test.metrics)
+			c, _ := clusterWithMetrics(t, server, test.metrics)
 
 			ctx, cancel := context.WithTimeout(t.Context(), hangTimeout)
 			defer cancel()
-			e := c.Observe(ctx, test.extra).Endpoints[0]
-			if e.Failure != test.want || e.Defragmenting() != test.waits || c.wasDown(e.URL) {
-				t.Errorf("reason %q, waits %t, down %t", e.Failure, e.Defragmenting(), c.wasDown(e.URL))
+			e := c.Observe(ctx, test.options).Endpoints[0]
+			if e.Failure != test.want || e.Defragmenting() != test.wantDefragmenting || c.wasDown(e.URL) {
+				t.Errorf("got reason %q, defragmenting %t and down %t; want %q, %t and false",
+					e.Failure, e.Defragmenting(), c.wasDown(e.URL), test.want, test.wantDefragmenting)
 			}
 
 			server.set(func() { server.hook = nil })
 			if _, err := scrape(t, c, longTimeout); err != nil || server.conns.Load() != 1 {
-				t.Errorf("%d connections, %v", server.conns.Load(), err)
+				t.Errorf("after the recovery: got %d connections and error %v, want 1 and no error",
+					server.conns.Load(), err)
 			}
 		})
 	}
@@ -285,7 +313,7 @@ func TestMetricsAreReadOnlyForAnUnknownQuota(t *testing.T) {
 	} {
 		server := startFake(t, nil)
 		server.quota = test.inStatus
-		c, reads := withMetrics(t, server, "etcd_server_quota_backend_bytes 100\n")
+		c, reads := clusterWithMetrics(t, server, "etcd_server_quota_backend_bytes 100\n")
 
 		for range 2 {
 			e := c.Observe(t.Context(), 0).Endpoints[0]
@@ -298,12 +326,12 @@ func TestMetricsAreReadOnlyForAnUnknownQuota(t *testing.T) {
 
 func TestProcessesNeedOneReadOfMetrics(t *testing.T) {
 	const metrics = "process_start_time_seconds 1\netcd_server_quota_backend_bytes 100\n"
-	c, reads := withMetrics(t, startFake(t, nil), metrics)
+	c, reads := clusterWithMetrics(t, startFake(t, nil), metrics)
 
 	for i := range int32(2) {
 		e := c.Observe(t.Context(), Processes).Endpoints[0]
 		if e.Quota != 100 || e.ProcessErr != nil || reads.Load() != i+1 {
-			t.Errorf("observation %d: quota %d after %d requests, %v", i, e.Quota, reads.Load(), e.ProcessErr)
+			t.Errorf("got quota %d after %d requests (%v), want 100 after %d", e.Quota, reads.Load(), e.ProcessErr, i+1)
 		}
 	}
 }
@@ -311,11 +339,11 @@ func TestProcessesNeedOneReadOfMetrics(t *testing.T) {
 // The client that elections use verifies server_name and checks the addresses of discovered URLs.
 func TestBalancedClient(t *testing.T) {
 	ca := newAuthority(t, "ca")
-	conf := ca.server(t, time.Now().Add(time.Hour), ca, "etcd.example.org")
+	conf := ca.serverConfig(t, time.Now().Add(time.Hour), ca, "etcd.example.org")
 	server := startFake(t, conf)
 	forbidden := startFake(t, conf)
 
-	cfg := ca.files(t, t.TempDir())
+	cfg := ca.writeClientFiles(t, t.TempDir())
 	cfg.TLS.ServerName = "etcd.example.org"
 	c := clusterAt(t, cfg, "https://"+server.address)
 
@@ -350,7 +378,7 @@ func TestCanceledObservationIsNoFailure(t *testing.T) {
 		return ctx.Err()
 	}
 
-	var log logged
+	var log logBuffer
 	c := loggingCluster(t, &log, config.Cluster{}, server.url())
 
 	ctx, cancel := context.WithCancel(t.Context())
@@ -360,7 +388,7 @@ func TestCanceledObservationIsNoFailure(t *testing.T) {
 	}()
 
 	if err := c.Observe(ctx, 0).Endpoints[0].StatusErr; !errors.Is(err, context.Canceled) {
-		t.Errorf("Status = %v", err)
+		t.Errorf("Status = %v, want %v", err, context.Canceled)
 	}
 	if len(c.rpcErrors()) > 0 || log.count("endpoint is down") > 0 {
 		t.Errorf("the canceled requests were counted or logged: %v", c.rpcErrors())
@@ -376,23 +404,23 @@ func TestUnknownCodes(t *testing.T) {
 
 	for range 3 {
 		if reason, err := scrape(t, c, longTimeout); reason != ReasonOther {
-			t.Errorf("reason %q, %v", reason, err)
+			t.Errorf("reason %q (%v), want %q", reason, err, ReasonOther)
 		}
 	}
 
 	if got := c.rpcErrors(); got[RPCErrorKey{Method: "Status", Code: "Unknown"}] != 3 {
-		t.Errorf("errors = %v", got)
+		t.Errorf("got error counts %v, want 3 Status errors with the code Unknown", got)
 	}
 }
 
 func TestCloseLeavesNothingBehind(t *testing.T) {
 	ca := newAuthority(t, "ca")
-	server := startFake(t, ca.server(t, time.Now().Add(time.Hour), ca))
-	hung := startHostile(t, func(c net.Conn) { _, _ = io.Copy(io.Discard, c) })
+	server := startFake(t, ca.serverConfig(t, time.Now().Add(time.Hour), ca))
+	hung := startTCPServer(t, func(c net.Conn) { _, _ = io.Copy(io.Discard, c) })
 	before := runtime.NumGoroutine()
 
 	endpoints := []string{"https://" + server.address, "https://127.0.0.1:1", "https://" + hung}
-	cfg := ca.files(t, t.TempDir())
+	cfg := ca.writeClientFiles(t, t.TempDir())
 	cfg.Endpoints = endpoints
 
 	var closing sync.WaitGroup

@@ -22,37 +22,38 @@ type Cluster struct {
 	log    *slog.Logger
 	policy policy
 
-	mu         sync.Mutex
-	secrets    *secrets // nil until the files have been read successfully
-	secretsErr error
-	clients    map[string]*Client // by URL
-	discovered []string           // in the order of the member list
-	refused    map[string]bool    // advertised URLs whose rejection has been logged
-	closed     bool
+	mu             sync.Mutex
+	secrets        *secrets // nil until the files have been read successfully
+	secretsErr     error
+	clients        map[string]*Client // by URL
+	discovered     []string           // in the order of the member list
+	loggedRefusals map[string]bool    // advertised URLs whose rejection has been logged
+	closed         bool
 
-	list       *MemberList            // the most recent member list; nil until one has been received
-	served     map[string]uint64      // by endpoint: the member that responded last
-	down       map[string]Reason      // by endpoint: the failure that was logged last
-	stalled    map[string]bool        // by endpoint: whether it was stalled in the last observation
-	failed     map[RPCErrorKey]uint64 // number of failed requests since startup
-	peers      map[string]*cached[chain]
-	compaction compaction
+	// Results of earlier observations.
+	lastList         *MemberList               // nil until a member list has been received
+	lastMember       map[string]uint64         // by endpoint
+	lastFailure      map[string]Reason         // by endpoint; empty if the endpoint was up
+	wasStalled       map[string]bool           // by endpoint
+	errorCounts      map[RPCErrorKey]uint64    // since startup
+	peerCertificates map[string]*cached[chain] // by peer URL
+	compaction       compaction
 }
 
 // NewCluster returns a cluster with the configured endpoints. It does not connect yet. Invalid
 // certificates or passwords are logged, and requests fail until they are replaced.
 func NewCluster(cfg config.Cluster, log *slog.Logger) *Cluster {
 	c := &Cluster{
-		cfg:     cfg,
-		log:     log,
-		policy:  newPolicy(&cfg),
-		clients: map[string]*Client{},
-		refused: map[string]bool{},
-		served:  map[string]uint64{},
-		down:    map[string]Reason{},
-		stalled: map[string]bool{},
-		failed:  map[RPCErrorKey]uint64{},
-		peers:   map[string]*cached[chain]{},
+		cfg:              cfg,
+		log:              log,
+		policy:           newPolicy(&cfg),
+		clients:          map[string]*Client{},
+		loggedRefusals:   map[string]bool{},
+		lastMember:       map[string]uint64{},
+		lastFailure:      map[string]Reason{},
+		wasStalled:       map[string]bool{},
+		errorCounts:      map[RPCErrorKey]uint64{},
+		peerCertificates: map[string]*cached[chain]{},
 	}
 
 	c.reloadSecrets()
@@ -83,8 +84,8 @@ type RPCErrorKey struct {
 	Code   string // gRPC code
 }
 
-// count records a failed request, unless the failure is expected.
-func (c *Cluster) count(err error) {
+// countError records a failed request, unless the failure is expected.
+func (c *Cluster) countError(err error) {
 	e, ok := errors.AsType[*Error](err)
 	if !ok || e.isExpected() {
 		return
@@ -92,7 +93,7 @@ func (c *Cluster) count(err error) {
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.failed[RPCErrorKey{Method: e.Method, Code: e.Code}]++
+	c.errorCounts[RPCErrorKey{Method: e.Method, Code: e.Code}]++
 }
 
 // isExpected reports whether the request was canceled or failed in a way that is normal for a healthy
@@ -113,7 +114,7 @@ func (e *Error) isExpected() bool {
 func (c *Cluster) rpcErrors() map[RPCErrorKey]uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return maps.Clone(c.failed)
+	return maps.Clone(c.errorCounts)
 }
 
 func (c *Cluster) unknownEndpoint(url string) error {
@@ -136,7 +137,7 @@ func (c *Cluster) Metrics(ctx context.Context, endpoint, encoding string) (*http
 	}
 
 	c.reloadSecrets()
-	client.scraped.Store(true)
+	client.keepMetricsConn.Store(true)
 	resp, _, err := client.metrics(ctx, encoding)
 	return resp, err
 }
@@ -148,7 +149,7 @@ func (c *Cluster) OwnCertificates() (own, cas []*x509.Certificate) {
 	if err != nil {
 		return nil, nil
 	}
-	return secrets.own, secrets.cas
+	return secrets.clientChain, secrets.cas
 }
 
 // Close closes all connections.

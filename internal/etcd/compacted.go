@@ -12,14 +12,14 @@ import (
 
 // compaction caches the result of the last search for the compacted revision.
 type compaction struct {
-	clusterID uint64
-	head      int64 // newest revision at the time of the search
-	lowest    int64 // lowest readable revision; 0 if unknown
+	clusterID      uint64
+	newestRevision int64 // at the time of the search
+	lowestReadable int64 // 0 if unknown
 }
 
 // findCompaction queries the endpoint with the highest revision for the compacted revision. If that
 // fails, it tries one more endpoint.
-func (c *Cluster) findCompaction(ctx context.Context, o *Observation) (revision int64, err error) {
+func (c *Cluster) findCompaction(ctx context.Context, o *Observation) (int64, error) {
 	var candidates []*EndpointState
 	for i := range o.Endpoints {
 		if e := &o.Endpoints[i]; e.Up() && e.Status.ClusterID == o.ClusterID {
@@ -31,11 +31,13 @@ func (c *Cluster) findCompaction(ctx context.Context, o *Observation) (revision 
 		return cmp.Compare(b.Status.Revision, a.Status.Revision)
 	})
 
-	err = errors.New("no endpoint is responding")
-	for _, e := range candidates[:min(2, len(candidates))] {
-		if revision, err = c.CompactRevision(ctx, e.URL, e.Status); err == nil {
-			break
-		}
+	if len(candidates) == 0 {
+		return 0, errors.New("no endpoint is responding")
+	}
+
+	revision, err := c.CompactRevision(ctx, candidates[0].URL, candidates[0].Status)
+	if err != nil && len(candidates) > 1 {
+		return c.CompactRevision(ctx, candidates[1].URL, candidates[1].Status)
 	}
 	return revision, err
 }
@@ -65,12 +67,12 @@ func (c *Cluster) CompactRevision(ctx context.Context, url string, status Status
 	known := c.compaction
 	c.mu.Unlock()
 
-	wasRestored := status.ClusterID != known.clusterID || status.Revision < known.head
+	wasRestored := status.ClusterID != known.clusterID || status.Revision < known.newestRevision
 	if wasRestored {
 		known = compaction{}
 	}
 
-	low := max(known.lowest, 1)
+	low := max(known.lowestReadable, 1)
 	high := max(status.Revision, 1) // the newest revision is always readable
 	for next := low; ; next = low + (high-low)/2 {
 		err := client.Read(ctx, false, next)
@@ -90,7 +92,7 @@ func (c *Cluster) CompactRevision(ctx context.Context, url string, status Status
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.compaction = compaction{clusterID: status.ClusterID, head: status.Revision, lowest: high}
+	c.compaction = compaction{clusterID: status.ClusterID, newestRevision: status.Revision, lowestReadable: high}
 
 	if high == 1 { // the first revision is readable, so nothing has been compacted
 		return 0, nil

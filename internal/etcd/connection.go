@@ -20,7 +20,7 @@ import (
 	"google.golang.org/grpc/connectivity"
 )
 
-// handshakeTimeout is how long a connection that is being established may stay silent.
+// handshakeTimeout is how long a new connection may go without data from the server before it is replaced.
 const handshakeTimeout = 10 * time.Second
 
 // connection wraps the clientv3 client for an endpoint. It connects on the first request. If the
@@ -29,9 +29,9 @@ type connection struct {
 	client  *clientv3.Client // not embedded, because that would hide its methods from the linter
 	secrets *secrets         // the credentials that the client was created with
 
-	lastReceived atomic.Pointer[time.Time] // when data last arrived
-	timedOut     atomic.Pointer[time.Time] // start of a request that timed out; nil if none has
-	requests     sync.WaitGroup            // in flight
+	lastReceived         atomic.Pointer[time.Time] // when data last arrived
+	timedOutRequestStart atomic.Pointer[time.Time] // nil if no request has timed out
+	requests             sync.WaitGroup            // in flight
 }
 
 // clientConfig returns the settings that all clientv3 clients share. The first endpoint determines
@@ -46,7 +46,7 @@ func clientConfig(endpoints []string, s *secrets, dial func(context.Context, str
 			grpc.WithContextDialer(dial),
 			grpc.WithNoProxy(),
 			grpc.WithAuthority(s.tls.ServerName), // clientv3 would verify the endpoint's host instead
-			grpc.WithMaxHeaderListSize(maxHeader),
+			grpc.WithMaxHeaderListSize(maxHeaderBytes),
 			// The defaults are 32 KiB each. Responses are small, and there may be thousands of endpoints.
 			grpc.WithReadBufferSize(4 << 10),
 			grpc.WithWriteBufferSize(4 << 10),
@@ -146,14 +146,14 @@ func (m monitoredConn) Read(p []byte) (int, error) {
 // noteTimeout records that a request that started at began has timed out.
 func (c *connection) noteTimeout(began time.Time) {
 	if c.silentSince() == nil {
-		c.timedOut.Store(&began)
+		c.timedOutRequestStart.Store(&began)
 	}
 }
 
 // silentSince returns the start time of a request that timed out. It returns nil if there is no such
 // request, or if data has arrived since then.
 func (c *connection) silentSince() *time.Time {
-	since := c.timedOut.Load()
+	since := c.timedOutRequestStart.Load()
 	received := c.lastReceived.Load()
 	if since != nil && received != nil && received.After(*since) {
 		return nil
@@ -204,7 +204,7 @@ func (c *Cluster) NewBalancedClient() (*clientv3.Client, error) {
 		urls = append(urls, e.URL)
 	}
 	if c.cfg.Auth.Username != "" && usesTLS(urls[0]) && c.cfg.TLS.InsecureSkipVerify {
-		return nil, errUnverified
+		return nil, errUnverifiedTLS
 	}
 
 	cfg := clientConfig(urls, s, c.dialAddress)

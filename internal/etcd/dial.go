@@ -22,7 +22,7 @@ import (
 )
 
 const (
-	probeTimeout = time.Second
+	diagnoseTimeout = time.Second
 	// preface is the HTTP/2 connection preface, followed by an empty SETTINGS frame.
 	preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + "\x00\x00\x00\x04\x00\x00\x00\x00\x00"
 	// settingsFrame is the type of a SETTINGS frame. The type is the fourth byte of a frame.
@@ -31,9 +31,9 @@ const (
 
 // dialer opens connections to one URL. It ignores the proxy environment variables.
 type dialer struct {
-	url     string
-	secrets func() (*secrets, error)
-	allowed func(netip.Addr) error // nil allows any address
+	url             string
+	secrets         func() (*secrets, error)
+	validateAddress func(netip.Addr) error // nil allows any address
 }
 
 func usesTLS(url string) bool {
@@ -63,13 +63,13 @@ func (d *dialer) serverName() string {
 // redirect it to a forbidden address.
 func (d *dialer) dial(ctx context.Context) (net.Conn, error) {
 	nd := net.Dialer{KeepAlive: 30 * time.Second}
-	if d.allowed != nil {
+	if d.validateAddress != nil {
 		nd.ControlContext = func(_ context.Context, _, address string, _ syscall.RawConn) error {
-			at, err := netip.ParseAddrPort(address)
+			addrPort, err := netip.ParseAddrPort(address)
 			if err != nil {
 				return err
 			}
-			return d.allowed(at.Addr())
+			return d.validateAddress(addrPort.Addr())
 		}
 	}
 
@@ -105,7 +105,7 @@ func (d *dialer) connect(ctx context.Context, protocol string) (net.Conn, error)
 
 // diagnose opens a connection to find out why gRPC cannot connect. It returns nil if it finds no cause.
 func (d *dialer) diagnose(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, diagnoseTimeout)
 	defer cancel()
 
 	conn, err := d.connect(ctx, "h2")
@@ -143,9 +143,9 @@ func (d *dialer) schemeError() error {
 	case isSocket(d.url):
 		return errSocketTLS
 	case d.isTLS():
-		return errSpeaksPlain
+		return errEndpointPlain
 	default:
-		return errSpeaksTLS
+		return errEndpointTLS
 	}
 }
 
@@ -196,11 +196,9 @@ func (d *dialer) certificates(ctx context.Context) (chain, error) {
 		ServerName:         d.serverName(),
 		InsecureSkipVerify: true, //nolint:gosec // no data is sent over this connection
 	}
-	if own, err := d.secrets(); err == nil {
-		conf.GetClientCertificate = own.tls.GetClientCertificate
-		if own.tls.ServerName != "" {
-			conf.ServerName = own.tls.ServerName
-		}
+	if secrets, err := d.secrets(); err == nil {
+		conf.GetClientCertificate = secrets.tls.GetClientCertificate
+		conf.ServerName = cmp.Or(secrets.tls.ServerName, conf.ServerName)
 	}
 
 	var seen chain
@@ -209,18 +207,19 @@ func (d *dialer) certificates(ctx context.Context) (chain, error) {
 		return nil
 	}
 
-	if err = tls.Client(raw, conf).HandshakeContext(ctx); len(seen) > 0 {
-		err = nil // with TLS 1.2, a server may reject our certificate after presenting its own
+	err = tls.Client(raw, conf).HandshakeContext(ctx)
+	if len(seen) > 0 { // with TLS 1.2, a server may reject the client certificate after presenting its own
+		return seen, nil
 	}
-	return seen, err
+	return nil, err
 }
 
 // cached stores a result for ten minutes, or an error for one minute.
 type cached[T any] struct {
-	mu    sync.Mutex
-	value T
-	err   error
-	until time.Time
+	mu      sync.Mutex
+	value   T
+	err     error
+	expires time.Time
 }
 
 // get returns the cached result. If that has expired, it calls request and caches the new result.
@@ -228,7 +227,7 @@ func (c *cached[T]) get(request func() (T, error)) (T, error) {
 	c.mu.Lock()
 	value := c.value
 	err := c.err
-	isFresh := time.Now().Before(c.until)
+	isFresh := time.Now().Before(c.expires)
 	c.mu.Unlock()
 
 	if isFresh {
@@ -243,9 +242,9 @@ func (c *cached[T]) get(request func() (T, error)) (T, error) {
 }
 
 func (c *cached[T]) set(value T, err error) {
-	age := 10 * time.Minute
+	ttl := 10 * time.Minute
 	if err != nil {
-		age = time.Minute
+		ttl = time.Minute
 	}
 
 	c.mu.Lock()
@@ -253,7 +252,7 @@ func (c *cached[T]) set(value T, err error) {
 
 	c.value = value
 	c.err = err
-	c.until = time.Now().Add(age)
+	c.expires = time.Now().Add(ttl)
 }
 
 // expire discards the cached result.
@@ -261,5 +260,5 @@ func (c *cached[T]) expire() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	c.until = time.Time{}
+	c.expires = time.Time{}
 }

@@ -26,7 +26,7 @@ func (c *Cluster) discover(list *MemberList) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	c.list = list
+	c.lastList = list
 	if c.closed || !c.cfg.Discover {
 		return
 	}
@@ -38,13 +38,13 @@ func (c *Cluster) discover(list *MemberList) {
 				continue
 			}
 
-			u, err := c.policy.accept(advertised, c.isLocal(member.ID))
+			u, err := c.policy.validateURL(advertised, c.isLocal(member.ID))
 			if err == nil {
 				isSame := func(e string) bool { return strings.EqualFold(e, u.String()) }
 				if slices.ContainsFunc(found, isSame) || slices.ContainsFunc(c.cfg.Endpoints, isSame) {
 					continue
 				}
-				err = c.add(u, member.ID, len(found))
+				err = c.addDiscovered(u, member.ID, len(found))
 			}
 			if err != nil {
 				c.logRefused(member.ID, advertised, err)
@@ -58,9 +58,9 @@ func (c *Cluster) discover(list *MemberList) {
 		if !slices.Contains(found, gone) {
 			c.clients[gone].Close()
 			delete(c.clients, gone)
-			delete(c.served, gone)
-			delete(c.down, gone)
-			delete(c.stalled, gone)
+			delete(c.lastMember, gone)
+			delete(c.lastFailure, gone)
+			delete(c.wasStalled, gone)
 		}
 	}
 	c.discovered = found
@@ -68,41 +68,41 @@ func (c *Cluster) discover(list *MemberList) {
 
 // logRefused logs once why an advertised URL is not used.
 func (c *Cluster) logRefused(member uint64, advertised string, reason error) {
-	if c.refused[advertised] || len(c.refused) >= maxDiscovered {
+	if c.loggedRefusals[advertised] || len(c.loggedRefusals) >= maxDiscovered {
 		return
 	}
 
-	c.refused[advertised] = true
+	c.loggedRefusals[advertised] = true
 	c.log.Warn("client URL in the member list is not used",
 		"member", FormatID(member), "advertised", fmt.Sprintf("%.200q", advertised), "reason", reason)
 }
 
-// add creates a client for a discovered URL, unless one exists for the same member. found is the number
+// addDiscovered creates a client for a discovered URL, unless one exists for the same member. count is the number
 // of URLs discovered so far.
-func (c *Cluster) add(u *url.URL, member uint64, found int) error {
+func (c *Cluster) addDiscovered(u *url.URL, member uint64, count int) error {
 	old := c.clients[u.String()]
 	switch {
-	case found == maxDiscovered:
+	case count == maxDiscovered:
 		return fmt.Errorf("there are already %d discovered URLs", maxDiscovered)
-	case old != nil && old.member == member:
+	case old != nil && old.advertisedBy == member:
 		return nil
 	}
 
-	client := c.newClient(u.String(), c.allows(member))
+	client := c.newClient(u.String(), c.addressValidator(member))
 	if old != nil {
 		old.Close()
 	}
-	client.member = member
+	client.advertisedBy = member
 	c.clients[u.String()] = client
 	return nil
 }
 
-// allows returns a function that validates the addresses to which a member's URLs resolve.
-func (c *Cluster) allows(member uint64) func(netip.Addr) error {
+// addressValidator returns a function that validates the addresses to which a member's URLs resolve.
+func (c *Cluster) addressValidator(member uint64) func(netip.Addr) error {
 	return func(addr netip.Addr) error {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		return c.policy.address(addr, c.isLocal(member))
+		return c.policy.validateAddress(addr, c.isLocal(member))
 	}
 }
 
@@ -110,7 +110,7 @@ func (c *Cluster) allows(member uint64) func(netip.Addr) error {
 // endpoint, or if another member did and all peer URLs are loopback addresses, as on a laptop.
 func (c *Cluster) isLocal(member uint64) bool {
 	anyLocal := false
-	for endpoint, id := range c.served {
+	for endpoint, id := range c.lastMember {
 		if !isLoopback(endpoint) {
 			continue
 		}
@@ -120,7 +120,7 @@ func (c *Cluster) isLocal(member uint64) bool {
 		anyLocal = true
 	}
 
-	return anyLocal && c.list != nil && !slices.ContainsFunc(c.list.Members, mayBeRemote)
+	return anyLocal && c.lastList != nil && !slices.ContainsFunc(c.lastList.Members, mayBeRemote)
 }
 
 // mayBeRemote reports whether a member's peer URLs are missing or include a non-loopback address.
@@ -147,9 +147,9 @@ func newPolicy(cfg *config.Cluster) policy {
 // hostName matches the host names that a member may advertise. They end up in label values.
 var hostName = regexp.MustCompile(`^[a-z0-9_]([a-z0-9_.-]{0,251}[a-z0-9_])?$`)
 
-// accept validates an advertised client URL and returns it in normalized form. local is true if the
+// validateURL validates an advertised client URL and returns it in normalized form. local is true if the
 // member runs on this host.
-func (p policy) accept(advertised string, local bool) (*url.URL, error) {
+func (p policy) validateURL(advertised string, local bool) (*url.URL, error) {
 	if isSocket(advertised) {
 		return nil, errors.New("a unix socket is only used if it is a configured endpoint")
 	}
@@ -174,7 +174,7 @@ func (p policy) accept(advertised string, local bool) (*url.URL, error) {
 	host := plainHost(u)
 	switch addr, err := netip.ParseAddr(host); {
 	case err == nil:
-		if err := p.address(addr, local); err != nil {
+		if err := p.validateAddress(addr, local); err != nil {
 			return nil, err
 		}
 		host = addr.Unmap().WithZone("").String()
@@ -187,8 +187,8 @@ func (p policy) accept(advertised string, local bool) (*url.URL, error) {
 	return &url.URL{Scheme: u.Scheme, Host: net.JoinHostPort(host, strconv.FormatUint(port, 10))}, nil
 }
 
-// address validates an IP address that was advertised or that a host name resolved to.
-func (p policy) address(addr netip.Addr, local bool) error {
+// validateAddress validates an IP address that was advertised or that a host name resolved to.
+func (p policy) validateAddress(addr netip.Addr, local bool) error {
 	addr = addr.Unmap().WithZone("")
 	contains := func(prefix netip.Prefix) bool { return prefix.Contains(addr) }
 

@@ -82,13 +82,13 @@ func TestPolicyAccept(t *testing.T) {
 			cfg.AllowCIDRs = []netip.Prefix{netip.MustParsePrefix(test.cidrs)}
 		}
 
-		u, err := newPolicy(&cfg).accept(test.advertised, test.local)
+		u, err := newPolicy(&cfg).validateURL(test.advertised, test.local)
 		got := ""
 		if err == nil {
 			got = u.String()
 		}
 		if got != test.want {
-			t.Errorf("accept(%.60q, local %v, within %q) = %q, %v; want %q",
+			t.Errorf("validateURL(%.60q, local %v, within %q) = %q, %v; want %q",
 				test.advertised, test.local, test.cidrs, got, err, test.want)
 		}
 	}
@@ -107,63 +107,63 @@ func TestPolicyScheme(t *testing.T) {
 	} {
 		p := newPolicy(&config.Cluster{Endpoints: test.endpoints})
 
-		_, httpErr := p.accept("http://c:1", false)
-		_, httpsErr := p.accept("https://c:1", false)
+		_, httpErr := p.validateURL("http://c:1", false)
+		_, httpsErr := p.validateURL("https://c:1", false)
 		if (httpErr == nil) != test.wantHTTP || (httpsErr == nil) != test.wantHTTPS {
-			t.Errorf("%v: http %v, https %v", test.endpoints, httpErr, httpsErr)
+			t.Errorf("%+v: got error %v for http and %v for https", test, httpErr, httpsErr)
 		}
 	}
 }
 
 func TestLocality(t *testing.T) {
-	far := Member{ID: 1, PeerURLs: []string{"https://10.0.0.1:2380"}}
-	near := Member{ID: 2, PeerURLs: []string{"https://127.0.0.1:2380"}}
-	near2 := Member{ID: 3, PeerURLs: []string{"https://localhost:22380"}}
+	remote := Member{ID: 1, PeerURLs: []string{"https://10.0.0.1:2380"}}
+	local := Member{ID: 2, PeerURLs: []string{"https://127.0.0.1:2380"}}
+	otherLocal := Member{ID: 3, PeerURLs: []string{"https://localhost:22380"}}
 
 	for _, test := range []struct {
-		name    string
-		members []Member
-		served  map[string]uint64
-		member  Member
-		want    bool
+		name       string
+		members    []Member
+		lastMember map[string]uint64
+		member     Member
+		want       bool
 	}{
 		{
-			name:    "responded at a loopback endpoint",
-			members: []Member{far, near},
-			served:  map[string]uint64{"https://127.0.0.1:2379": 1},
-			member:  far,
-			want:    true,
+			name:       "responded at a loopback endpoint",
+			members:    []Member{remote, local},
+			lastMember: map[string]uint64{"https://127.0.0.1:2379": 1},
+			member:     remote,
+			want:       true,
 		},
 		{
-			name:    "only advertises loopback peer URLs",
-			members: []Member{far, near},
-			served:  map[string]uint64{"https://127.0.0.1:2379": 1},
-			member:  near,
-			want:    false,
+			name:       "only advertises loopback peer URLs",
+			members:    []Member{remote, local},
+			lastMember: map[string]uint64{"https://127.0.0.1:2379": 1},
+			member:     local,
+			want:       false,
 		},
 		{
-			name:    "the whole cluster is local",
-			members: []Member{near, near2},
-			served:  map[string]uint64{"https://localhost:2379": 2},
-			member:  near2,
-			want:    true,
+			name:       "the whole cluster is local",
+			members:    []Member{local, otherLocal},
+			lastMember: map[string]uint64{"https://localhost:2379": 2},
+			member:     otherLocal,
+			want:       true,
 		},
 		{
-			name:    "no endpoint is a loopback address",
-			members: []Member{near, near2},
-			served:  map[string]uint64{"https://10.0.0.1:2379": 2},
-			member:  near2,
-			want:    false,
+			name:       "no endpoint is a loopback address",
+			members:    []Member{local, otherLocal},
+			lastMember: map[string]uint64{"https://10.0.0.1:2379": 2},
+			member:     otherLocal,
+			want:       false,
 		},
 		{
-			name:    "a member has no peer URLs",
-			members: []Member{near, {ID: 4}},
-			served:  map[string]uint64{"https://127.0.0.1:2379": 2},
-			member:  Member{ID: 4},
-			want:    false,
+			name:       "a member has no peer URLs",
+			members:    []Member{local, {ID: 4}},
+			lastMember: map[string]uint64{"https://127.0.0.1:2379": 2},
+			member:     Member{ID: 4},
+			want:       false,
 		},
 	} {
-		c := &Cluster{list: &MemberList{Members: test.members}, served: test.served}
+		c := &Cluster{lastList: &MemberList{Members: test.members}, lastMember: test.lastMember}
 		if got := c.isLocal(test.member.ID); got != test.want {
 			t.Errorf("%s: isLocal = %t, want %t", test.name, got, test.want)
 		}
@@ -195,14 +195,14 @@ func TestDiscoverTakesOverAndLetsGo(t *testing.T) {
 		t.Error("the client of an unchanged endpoint was replaced")
 	}
 
-	c.down["http://10.0.0.2:2379"] = ReasonOther
-	c.served["http://10.0.0.2:2379"] = 1
+	c.lastFailure["http://10.0.0.2:2379"] = ReasonOther
+	c.lastMember["http://10.0.0.2:2379"] = 1
 	c.discover(list("http://10.0.0.4:2379"))
 	if c.Client("http://10.0.0.2:2379") != nil || c.Client("http://10.0.0.1:2379") == nil {
 		t.Error("discovery must drop removed endpoints and keep configured ones")
 	}
-	if len(c.served)+len(c.down) != 0 {
-		t.Errorf("state of removed endpoints was kept: %v %v", c.served, c.down)
+	if len(c.lastMember)+len(c.lastFailure) != 0 {
+		t.Errorf("state of removed endpoints was kept: %v %v", c.lastMember, c.lastFailure)
 	}
 	if _, err := kept.Status(t.Context()); !errors.Is(err, errClosed) {
 		t.Errorf("Status of a removed endpoint: got %v, want %v", err, errClosed)
@@ -224,13 +224,13 @@ func TestDiscoverWithMemberThatBecomesLocal(t *testing.T) {
 	loopback := netip.MustParseAddr("127.0.1.1") // what this-host resolves to on Debian
 
 	c.discover(list)
-	if err := c.Client("http://this-host:2379").dialer.allowed(loopback); !errors.Is(err, errForbidden) {
+	if err := c.Client("http://this-host:2379").dialer.validateAddress(loopback); !errors.Is(err, errForbidden) {
 		t.Errorf("remote member at a loopback address: got %v, want %v", err, errForbidden)
 	}
 
-	c.served = map[string]uint64{"http://127.0.0.1:2379": 1}
+	c.lastMember = map[string]uint64{"http://127.0.0.1:2379": 1}
 	c.discover(list)
-	if err := c.Client("http://this-host:2379").dialer.allowed(loopback); err != nil {
+	if err := c.Client("http://this-host:2379").dialer.validateAddress(loopback); err != nil {
 		t.Errorf("local member at a loopback address: %v", err)
 	}
 }
@@ -243,7 +243,7 @@ func TestDiscoveredNameToForbiddenAddress(t *testing.T) {
 	c := clusterAt(t, cfg, "http://127.0.0.1:1")
 
 	list := &MemberList{Members: []Member{{ID: 1, Name: "a", ClientURLs: []string{"http://localhost:" + port}}}}
-	c.served = map[string]uint64{"http://127.0.0.1:1": 1}
+	c.lastMember = map[string]uint64{"http://127.0.0.1:1": 1}
 	c.discover(list)
 
 	client := c.Client("http://localhost:" + port)
@@ -264,7 +264,7 @@ func TestDiscoveredNameToForbiddenAddress(t *testing.T) {
 
 func TestPeerCertificates(t *testing.T) {
 	ca := newAuthority(t, "peers")
-	peer := startFake(t, ca.server(t, time.Now().Add(-time.Minute), newAuthority(t, "strangers")))
+	peer := startFake(t, ca.serverConfig(t, time.Now().Add(-time.Minute), newAuthority(t, "strangers")))
 
 	server := startFake(t, nil)
 	m := member(1, "a", server.url())
@@ -290,7 +290,7 @@ func TestPeerCertificates(t *testing.T) {
 		}
 	})
 	certificates()
-	if len(c.peers) != maxDiscovered {
-		t.Errorf("%d peer URLs, want %d", len(c.peers), maxDiscovered)
+	if len(c.peerCertificates) != maxDiscovered {
+		t.Errorf("%d peer URLs, want %d", len(c.peerCertificates), maxDiscovered)
 	}
 }

@@ -30,15 +30,15 @@ var (
 	// reliably to a specific one.
 	ErrOtherMember = errors.New("a different member responded at this URL, which may be a load balancer")
 
-	errClosed      = errors.New("client is closed")
-	errForbidden   = errors.New("address is not allowed for a discovered URL")
-	errUnverified  = &reasonError{ReasonAuth, errors.New("the password is only sent over verified TLS, but insecure_skip_verify is set")}
-	errSpeaksTLS   = &reasonError{ReasonTLS, errors.New("the endpoint expects TLS: use https:// in its URL")}
-	errSpeaksPlain = &reasonError{ReasonTLS, errors.New("the endpoint does not use TLS: use http:// in its URL")}
-	errSocketTLS   = &reasonError{ReasonTLS, errors.New("the socket expects TLS: use unixs:// in its URL")}
-	errSocketPlain = &reasonError{ReasonTLS, errors.New("the socket does not use TLS: use unix:// in its URL and remove the TLS settings")}
-	errGRPCProxy   = errors.New("the endpoint is an etcd grpc-proxy, which reports itself instead of the members")
-	errNotEtcd     = &reasonError{ReasonNotEtcd, errors.New("the endpoint is not an etcd member; it only emulates etcd, like kine")}
+	errClosed        = errors.New("client is closed")
+	errForbidden     = errors.New("address is not allowed for a discovered URL")
+	errUnverifiedTLS = &reasonError{ReasonAuth, errors.New("the password is only sent over verified TLS, but insecure_skip_verify is set")}
+	errEndpointTLS   = &reasonError{ReasonTLS, errors.New("the endpoint expects TLS: use https:// in its URL")}
+	errEndpointPlain = &reasonError{ReasonTLS, errors.New("the endpoint does not use TLS: use http:// in its URL")}
+	errSocketTLS     = &reasonError{ReasonTLS, errors.New("the socket expects TLS: use unixs:// in its URL")}
+	errSocketPlain   = &reasonError{ReasonTLS, errors.New("the socket does not use TLS: use unix:// in its URL and remove the TLS settings")}
+	errGRPCProxy     = errors.New("the endpoint is an etcd grpc-proxy, which reports itself instead of the members")
+	errNotEtcd       = &reasonError{ReasonNotEtcd, errors.New("the endpoint is not an etcd member; it only emulates etcd, like kine")}
 )
 
 // tokenErrors are etcd's errors for a request whose auth token is missing or has expired.
@@ -62,12 +62,17 @@ type Error struct {
 func (e *Error) Error() string { return e.Method + ": " + e.Err.Error() }
 func (e *Error) Unwrap() error { return e.Err }
 
-// isLost reports whether the connection could not be established or was lost during the request.
-func (e *Error) isLost() bool { return e.Code == codes.Unavailable.String() && !e.FromServer }
+// isConnectionError reports whether the connection could not be established or was lost during the request.
+func (e *Error) isConnectionError() bool {
+	return e.Code == codes.Unavailable.String() && !e.FromServer
+}
 
-// wrap converts a request or connection error to an *Error. It returns nil for nil.
-func wrap(method string, err error) error {
-	if _, ok := errors.AsType[*Error](err); ok || err == nil {
+// wrapError converts a request or connection error to an *Error. It returns nil for nil.
+func wrapError(method string, err error) error {
+	if err == nil {
+		return nil
+	}
+	if _, ok := errors.AsType[*Error](err); ok {
 		return err
 	}
 

@@ -21,7 +21,7 @@ func TestIsTransient(t *testing.T) {
 		{err: status.Error(codes.Canceled, "grpc: the client connection is closing"), want: true},
 		{err: rpctypes.ErrGRPCPermissionDenied, want: false},
 	} {
-		if got := IsTransient(wrap("Alarm", test.err)); got != test.want {
+		if got := IsTransient(wrapError("Alarm", test.err)); got != test.want {
 			t.Errorf("%v: got %t, want %t", test.err, got, test.want)
 		}
 	}

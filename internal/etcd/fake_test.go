@@ -31,8 +31,8 @@ const (
 	hangTimeout = 3 * time.Second
 )
 
-// fake is an etcd server whose responses are controlled by the test.
-type fake struct {
+// fakeServer is an etcd server whose responses are controlled by the test.
+type fakeServer struct {
 	pb.UnimplementedMaintenanceServer
 	pb.UnimplementedClusterServer
 	pb.UnimplementedKVServer
@@ -40,23 +40,23 @@ type fake struct {
 	pb.UnimplementedWatchServer
 
 	address string
-	conns   atomic.Int32 // accepted so far
+	conns   atomic.Int32 // number of accepted connections
 
-	mu       sync.Mutex
-	server   *grpc.Server
-	password string // empty disables authentication
-	token    string // the currently valid token
-	calls    map[string]int
-	hook     func(ctx context.Context, method string) error // runs first; an error replaces the response
-	members  []*pb.Member
-	watch    func(pb.Watch_WatchServer) error // handles watch streams
-	issued   int                              // number of tokens
-	certAuth bool                             // the client certificate names a user, so no token is needed
+	mu           sync.Mutex
+	server       *grpc.Server
+	password     string // empty disables authentication
+	token        string // the currently valid token
+	calls        map[string]int
+	hook         func(ctx context.Context, method string) error // runs first; an error replaces the response
+	members      []*pb.Member
+	watch        func(pb.Watch_WatchServer) error // handles watch streams
+	tokensIssued int
+	certAuth     bool // the client certificate names a user, so no token is needed
 
-	quota    int64 // reported in Status
-	emulated bool  // omit the IDs, as kine does
-	balanced bool  // alternate between two members, as a load balancer does
-	turn     atomic.Uint64
+	quota     int64 // reported in Status
+	emulated  bool  // omit the IDs, as kine does
+	balanced  bool  // alternate between two members, as a load balancer does
+	responses atomic.Uint64
 }
 
 // countingListener counts the connections that it accepts.
@@ -73,19 +73,19 @@ func (l countingListener) Accept() (net.Conn, error) {
 	return conn, err
 }
 
-func startFake(t *testing.T, conf *tls.Config) *fake {
+func startFake(t *testing.T, conf *tls.Config) *fakeServer {
 	t.Helper()
-	f := &fake{calls: map[string]int{}, address: "127.0.0.1:0"}
+	f := &fakeServer{calls: map[string]int{}, address: "127.0.0.1:0"}
 	f.start(t, conf)
 	t.Cleanup(f.stop)
 	return f
 }
 
 // url returns the client URL of a server without TLS.
-func (f *fake) url() string { return "http://" + f.address }
+func (f *fakeServer) url() string { return "http://" + f.address }
 
 // start starts the server. After a stop, it listens on the same address again.
-func (f *fake) start(t *testing.T, conf *tls.Config) {
+func (f *fakeServer) start(t *testing.T, conf *tls.Config) {
 	t.Helper()
 	listener := listen(t, f.address)
 	f.address = listener.Addr().String()
@@ -105,10 +105,10 @@ func (f *fake) start(t *testing.T, conf *tls.Config) {
 	f.mu.Lock()
 	f.server = server
 	f.mu.Unlock()
-	go func() { _ = server.Serve(countingListener{listener, &f.conns}) }()
+	go func() { _ = server.Serve(countingListener{Listener: listener, conns: &f.conns}) }()
 }
 
-func (f *fake) stop() {
+func (f *fakeServer) stop() {
 	f.mu.Lock()
 	server := f.server
 	f.mu.Unlock()
@@ -116,19 +116,20 @@ func (f *fake) stop() {
 }
 
 // set changes the server while it is running.
-func (f *fake) set(change func()) {
+func (f *fakeServer) set(change func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	change()
 }
 
-func (f *fake) called(method string) int {
+// callCount returns how many requests for a method the server has received.
+func (f *fakeServer) callCount(method string) int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.calls[method]
 }
 
-func (f *fake) intercept(
+func (f *fakeServer) intercept(
 	ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler,
 ) (any, error) {
 	method := info.FullMethod[strings.LastIndex(info.FullMethod, "/")+1:]
@@ -138,16 +139,15 @@ func (f *fake) intercept(
 	f.calls[method]++
 	hook := f.hook
 	token := f.token
-	secured := f.password != ""
+	authEnabled := f.password != ""
 	certAuth := f.certAuth
 	f.mu.Unlock()
 
-	if secured && method != "Authenticate" && method != "Status" { // etcd serves Status without a token
-		switch {
-		case len(given) == 0 && certAuth:
-		case len(given) == 0:
+	if authEnabled && method != "Authenticate" && method != "Status" { // etcd serves Status without a token
+		if len(given) == 0 && !certAuth {
 			return nil, rpctypes.ErrGRPCUserEmpty
-		case given[0] != token:
+		}
+		if len(given) > 0 && given[0] != token {
 			return nil, rpctypes.ErrGRPCInvalidAuthToken
 		}
 	}
@@ -160,26 +160,26 @@ func (f *fake) intercept(
 	return handler(ctx, req)
 }
 
-func (f *fake) Status(context.Context, *pb.StatusRequest) (*pb.StatusResponse, error) {
+func (f *fakeServer) Status(context.Context, *pb.StatusRequest) (*pb.StatusResponse, error) {
 	return &pb.StatusResponse{Header: f.header(), Version: "3.6.16", Leader: 1, DbSizeQuota: f.quota}, nil
 }
 
-func (f *fake) Alarm(context.Context, *pb.AlarmRequest) (*pb.AlarmResponse, error) {
+func (f *fakeServer) Alarm(context.Context, *pb.AlarmRequest) (*pb.AlarmResponse, error) {
 	alarms := []*pb.AlarmMember{{MemberID: 1, Alarm: pb.AlarmType_NOSPACE}, {MemberID: 1}}
 	return &pb.AlarmResponse{Alarms: alarms}, nil
 }
 
-func (f *fake) MemberList(context.Context, *pb.MemberListRequest) (*pb.MemberListResponse, error) {
+func (f *fakeServer) MemberList(context.Context, *pb.MemberListRequest) (*pb.MemberListResponse, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return &pb.MemberListResponse{Header: f.header(), Members: f.members}, nil
 }
 
-func (f *fake) Range(context.Context, *pb.RangeRequest) (*pb.RangeResponse, error) {
+func (f *fakeServer) Range(context.Context, *pb.RangeRequest) (*pb.RangeResponse, error) {
 	return &pb.RangeResponse{Header: f.header()}, nil
 }
 
-func (f *fake) Authenticate(_ context.Context, r *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
+func (f *fakeServer) Authenticate(_ context.Context, r *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
@@ -190,26 +190,26 @@ func (f *fake) Authenticate(_ context.Context, r *pb.AuthenticateRequest) (*pb.A
 		return nil, rpctypes.ErrGRPCAuthFailed
 	}
 
-	f.issued++
-	f.token = "token." + strings.Repeat("I", f.issued)
+	f.tokensIssued++
+	f.token = "token." + strings.Repeat("I", f.tokensIssued)
 	return &pb.AuthenticateResponse{Token: f.token}, nil
 }
 
-func (f *fake) Watch(stream pb.Watch_WatchServer) error {
+func (f *fakeServer) Watch(stream pb.Watch_WatchServer) error {
 	f.mu.Lock()
 	watch := f.watch
 	f.mu.Unlock()
 	return watch(stream)
 }
 
-func (f *fake) header() *pb.ResponseHeader {
+func (f *fakeServer) header() *pb.ResponseHeader {
 	if f.emulated {
 		return &pb.ResponseHeader{}
 	}
 
 	id := uint64(1)
 	if f.balanced {
-		id += f.turn.Add(1) % 2
+		id += f.responses.Add(1) % 2
 	}
 	return &pb.ResponseHeader{ClusterId: 7, MemberId: id, Revision: 42}
 }
@@ -237,6 +237,7 @@ func clusterAt(t *testing.T, cfg config.Cluster, endpoints ...string) *Cluster {
 	return loggingCluster(t, io.Discard, cfg, endpoints...)
 }
 
+// loggingCluster is like clusterAt, but the cluster logs to log.
 func loggingCluster(t *testing.T, log io.Writer, cfg config.Cluster, endpoints ...string) *Cluster {
 	t.Helper()
 	cfg.Endpoints = endpoints
@@ -267,19 +268,19 @@ func concurrently(n int, f func() error) []error {
 	return errs
 }
 
-// logged is a log buffer that is safe for concurrent use.
-type logged struct {
+// logBuffer is a log buffer that is safe for concurrent use.
+type logBuffer struct {
 	mu   sync.Mutex
 	text strings.Builder
 }
 
-func (l *logged) Write(p []byte) (int, error) {
+func (l *logBuffer) Write(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.text.Write(p)
 }
 
-func (l *logged) count(text string) int {
+func (l *logBuffer) count(text string) int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return strings.Count(l.text.String(), text)

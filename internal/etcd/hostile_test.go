@@ -23,23 +23,24 @@ func TestFailureReason(t *testing.T) {
 	ca := newAuthority(t, "ca")
 	inAnHour := time.Now().Add(time.Hour)
 
-	client := ca.files(t, t.TempDir())
-	stranger := config.Cluster{TLS: config.TLS{CAFile: newAuthority(t, "stranger").files(t, t.TempDir()).TLS.CAFile}}
-	onlyCA := config.Cluster{TLS: config.TLS{CAFile: client.TLS.CAFile}}
-	named := client
-	named.TLS.ServerName = "etcd.example.org"
+	valid := ca.writeClientFiles(t, t.TempDir())
+	otherCAFile := newAuthority(t, "other").writeClientFiles(t, t.TempDir()).TLS.CAFile
+	otherCA := config.Cluster{TLS: config.TLS{CAFile: otherCAFile}}
+	onlyCA := config.Cluster{TLS: config.TLS{CAFile: valid.TLS.CAFile}}
+	withServerName := valid
+	withServerName.TLS.ServerName = "etcd.example.org"
 
-	old := ca.server(t, inAnHour, nil)
-	old.MinVersion = tls.VersionTLS10
-	old.MaxVersion = tls.VersionTLS11
-	onOld := startFake(t, old)
-	secure := startFake(t, ca.server(t, inAnHour, ca))
+	oldTLS := ca.serverConfig(t, inAnHour, nil)
+	oldTLS.MinVersion = tls.VersionTLS10
+	oldTLS.MaxVersion = tls.VersionTLS11
+	outdated := startFake(t, oldTLS)
+	secure := startFake(t, ca.serverConfig(t, inAnHour, ca))
 	plain := startFake(t, nil)
-	byName := startFake(t, ca.server(t, inAnHour, nil, "etcd.example.org"))
+	otherName := startFake(t, ca.serverConfig(t, inAnHour, nil, "etcd.example.org"))
 
-	silent := startHostile(t, func(net.Conn) {})
-	closing := startHostile(t, func(c net.Conn) { c.Close() })
-	endless := startHostile(t, func(c net.Conn) { _, _ = io.Copy(c, endlessly("x")) })
+	silent := startTCPServer(t, func(net.Conn) {})
+	closing := startTCPServer(t, func(c net.Conn) { c.Close() })
+	endless := startTCPServer(t, func(c net.Conn) { _, _ = io.Copy(c, endlessReader("x")) })
 
 	for _, test := range []struct {
 		name string
@@ -47,19 +48,19 @@ func TestFailureReason(t *testing.T) {
 		url  string
 		want Reason
 	}{
-		{name: "nothing listens", cfg: client, url: "https://127.0.0.1:1", want: ReasonRefused},
+		{name: "nothing listens", cfg: valid, url: "https://127.0.0.1:1", want: ReasonRefused},
 		{name: "no such socket", url: "unix:///no/such.sock", want: ReasonRefused},
 		{name: "no such name", url: "http://no-such-host.invalid:2379", want: ReasonDNS},
-		{name: "silent", cfg: client, url: "https://" + silent, want: ReasonTimeout},
-		{name: "closes connections", cfg: client, url: "https://" + closing, want: ReasonOther},
+		{name: "silent", cfg: valid, url: "https://" + silent, want: ReasonTimeout},
+		{name: "closes connections", cfg: valid, url: "https://" + closing, want: ReasonOther},
 		{name: "endless response", url: "http://" + endless, want: ReasonOther},
 		{name: "http:// to TLS", url: "http://" + secure.address, want: ReasonTLS},
-		{name: "https:// to plain", cfg: client, url: "https://" + plain.address, want: ReasonTLS},
+		{name: "https:// to plain", cfg: valid, url: "https://" + plain.address, want: ReasonTLS},
 		{name: "no client certificate", cfg: onlyCA, url: "https://" + secure.address, want: ReasonTLS},
-		{name: "unknown CA", cfg: stranger, url: "https://" + secure.address, want: ReasonTLS},
-		{name: "wrong name", cfg: client, url: "https://" + byName.address, want: ReasonTLS},
-		{name: "right server_name", cfg: named, url: "https://" + byName.address},
-		{name: "TLS 1.1 only", cfg: client, url: "https://" + onOld.address, want: ReasonTLS},
+		{name: "unknown CA", cfg: otherCA, url: "https://" + secure.address, want: ReasonTLS},
+		{name: "wrong name", cfg: valid, url: "https://" + otherName.address, want: ReasonTLS},
+		{name: "right server_name", cfg: withServerName, url: "https://" + otherName.address},
+		{name: "TLS 1.1 only", cfg: valid, url: "https://" + outdated.address, want: ReasonTLS},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
@@ -78,10 +79,10 @@ func TestFailureReason(t *testing.T) {
 	}
 }
 
-// endlessly is a reader that repeats a string forever.
-type endlessly string
+// endlessReader is a reader that repeats a string forever.
+type endlessReader string
 
-func (e endlessly) Read(p []byte) (int, error) {
+func (e endlessReader) Read(p []byte) (int, error) {
 	n := copy(p, strings.Repeat(string(e), max(1, min(len(p), 4096)/len(e))))
 	return n, nil
 }
@@ -117,7 +118,7 @@ func TestMemberListIsBounded(t *testing.T) {
 
 // The proxy environment variables are ignored.
 func TestNoProxyVariableIsRead(t *testing.T) {
-	proxy := startHostile(t, func(c net.Conn) {
+	proxy := startTCPServer(t, func(c net.Conn) {
 		t.Error("the proxy received a request")
 		c.Close()
 	})
@@ -146,8 +147,8 @@ func TestNoProxyVariableIsRead(t *testing.T) {
 	}
 }
 
-// startHostile starts a TCP server that calls serve for each connection, and returns its address.
-func startHostile(t *testing.T, serve func(net.Conn)) string {
+// startTCPServer starts a TCP server that calls serve for each connection, and returns its address.
+func startTCPServer(t *testing.T, serve func(net.Conn)) string {
 	t.Helper()
 	listener := listen(t, "127.0.0.1:0")
 

@@ -25,8 +25,8 @@ const (
 	// touch the backend, so it is sent even during a defragmentation.
 	clockPath = "/etcdops/clock"
 
-	maxMetrics = 32 << 20 // bytes in a /metrics response; a busy member returns about 200 KiB
-	maxHeader  = 64 << 10 // bytes
+	maxMetricsBytes = 32 << 20 // a busy member returns about 200 KiB
+	maxHeaderBytes  = 64 << 10
 
 	dialTimeout = 3 * time.Second // for an HTTP connection, including the TLS handshake
 )
@@ -48,7 +48,7 @@ func (d *dialer) httpClient() *http.Client {
 		Transport: &http.Transport{ // Proxy is nil, so the proxy environment variables are ignored
 			DialContext:            dial,
 			DialTLSContext:         dial,
-			MaxResponseHeaderBytes: maxHeader,
+			MaxResponseHeaderBytes: maxHeaderBytes,
 			MaxConnsPerHost:        1,
 			IdleConnTimeout:        2 * time.Minute,
 			DisableCompression:     true, // the caller sets Accept-Encoding
@@ -77,31 +77,32 @@ func (c *Client) closeIdleHTTP() {
 
 // ServerTime reads the member's clock from the Date header of an HTTP response.
 func (c *Client) ServerTime(ctx context.Context) (ServerTime, error) {
-	resp, at, err := c.get(ctx, c.clockHTTP, http.MethodHead, clockPath, "")
+	resp, clock, err := c.sendHTTP(ctx, c.clockHTTP, http.MethodHead, clockPath, "")
 	if err != nil {
-		return at, err
+		return clock, err
 	}
 
 	_ = resp.Body.Close()
-	return at, nil
+	return clock, nil
 }
 
 // metrics requests the endpoint's own /metrics.
 func (c *Client) metrics(ctx context.Context, encoding string) (*http.Response, ServerTime, error) {
-	resp, at, err := c.get(ctx, c.metricsHTTP, http.MethodGet, "/metrics", encoding)
+	resp, clock, err := c.sendHTTP(ctx, c.metricsHTTP, http.MethodGet, "/metrics", encoding)
 	if err != nil {
-		return nil, at, fmt.Errorf("fetch metrics from %s: %w", c.dialer.url, err)
+		return nil, clock, fmt.Errorf("fetch metrics from %s: %w", c.dialer.url, err)
 	}
 
 	contentType := resp.Header.Get("Content-Type")
 	if resp.StatusCode != http.StatusOK || !strings.HasPrefix(contentType, "text/plain") {
 		_ = resp.Body.Close()
-		return nil, at, fmt.Errorf("fetch metrics from %s: %s/metrics returned %q with content type %.40q instead of metrics",
+		return nil, clock, fmt.Errorf(
+			"fetch metrics from %s: %s/metrics returned %q with content type %.40q instead of metrics",
 			c.dialer.url, c.httpURL, resp.Status, contentType)
 	}
 
-	resp.Body = http.MaxBytesReader(nil, resp.Body, maxMetrics)
-	return resp, at, nil
+	resp.Body = http.MaxBytesReader(nil, resp.Body, maxMetricsBytes)
+	return resp, clock, nil
 }
 
 // Names of the etcd metrics that this package reads.
@@ -124,8 +125,8 @@ func (c *Client) Quota(ctx context.Context) (int64, error) {
 // Process reads the endpoint's /metrics, and the member's clock from the Date header. It also refreshes
 // the value that Quota caches.
 func (c *Client) Process(ctx context.Context) (Process, error) {
-	c.scraped.Store(true)
-	values, at, err := c.readMetrics(ctx, metricStarted, metricDefrag, metricSlowWatchers, metricQuota)
+	c.keepMetricsConn.Store(true)
+	values, clock, err := c.readMetrics(ctx, metricStarted, metricDefrag, metricSlowWatchers, metricQuota)
 	if err != nil {
 		return Process{}, err
 	}
@@ -139,8 +140,8 @@ func (c *Client) Process(ctx context.Context) (Process, error) {
 		DefragInflight: values[metricDefrag] > 0,
 		SlowWatchers:   int(values[metricSlowWatchers]),
 		// The Date header is truncated to whole seconds.
-		SkewMin: at.Date.Sub(at.Received),
-		SkewMax: at.Date.Add(time.Second).Sub(at.Sent),
+		SkewMin: clock.Date.Sub(clock.Received),
+		SkewMax: clock.Date.Add(time.Second).Sub(clock.Sent),
 	}, nil
 }
 
@@ -156,9 +157,9 @@ func (c *Client) isDefragmenting(ctx context.Context) bool {
 // readMetrics reads the named unlabeled metrics from the endpoint's /metrics. It fails if the first of
 // them is missing.
 func (c *Client) readMetrics(ctx context.Context, names ...string) (map[string]float64, ServerTime, error) {
-	resp, at, err := c.metrics(ctx, "")
+	resp, clock, err := c.metrics(ctx, "")
 	if err != nil {
-		return nil, at, err
+		return nil, clock, err
 	}
 	defer resp.Body.Close()
 
@@ -173,20 +174,20 @@ func (c *Client) readMetrics(ctx context.Context, names ...string) (map[string]f
 		value, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
 		inRange := value >= 0 && value < math.MaxInt64/1000 // false for NaN
 		if err != nil || !inRange {
-			return nil, at, fmt.Errorf("metrics from %s: invalid value %.40q for %s", c.dialer.url, text, name)
+			return nil, clock, fmt.Errorf("metrics from %s: invalid value %.40q for %s", c.dialer.url, text, name)
 		}
 		values[name] = value
 	}
 
 	if _, ok := values[names[0]]; !ok {
-		return nil, at, cmp.Or(lines.Err(), fmt.Errorf("metrics from %s do not include %s", c.dialer.url, names[0]))
+		return nil, clock, cmp.Or(lines.Err(), fmt.Errorf("metrics from %s do not include %s", c.dialer.url, names[0]))
 	}
-	return values, at, nil
+	return values, clock, nil
 }
 
-// get sends an HTTP request and reads the member's clock from the response. The measured interval
+// sendHTTP sends an HTTP request and reads the member's clock from the response. The measured interval
 // excludes the handshake, which would make the reading less precise.
-func (c *Client) get(
+func (c *Client) sendHTTP(
 	ctx context.Context, client *http.Client, method, path, encoding string,
 ) (*http.Response, ServerTime, error) {
 	c.mu.Lock()
@@ -196,10 +197,10 @@ func (c *Client) get(
 		return nil, ServerTime{}, errClosed
 	}
 
-	var at ServerTime
+	var clock ServerTime
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
-		GotConn:              func(httptrace.GotConnInfo) { at.Sent = time.Now() },
-		GotFirstResponseByte: func() { at.Received = time.Now() },
+		GotConn:              func(httptrace.GotConnInfo) { clock.Sent = time.Now() },
+		GotFirstResponseByte: func() { clock.Received = time.Now() },
 	})
 
 	req, err := http.NewRequestWithContext(ctx, method, c.httpURL+path, nil)
@@ -210,18 +211,18 @@ func (c *Client) get(
 		req.Header.Set("Accept-Encoding", encoding)
 	}
 	req.Header.Set("User-Agent", "etcdops")
-	req.Close = client == c.metricsHTTP && !c.scraped.Load()
+	req.Close = client == c.metricsHTTP && !c.keepMetricsConn.Load()
 
 	resp, err := client.Do(req)
 	if err != nil {
 		return nil, ServerTime{}, httpError(err)
 	}
 
-	if at.Date, err = http.ParseTime(resp.Header.Get("Date")); err != nil {
+	if clock.Date, err = http.ParseTime(resp.Header.Get("Date")); err != nil {
 		_ = resp.Body.Close()
 		return nil, ServerTime{}, fmt.Errorf("invalid Date header %.60q", resp.Header.Get("Date"))
 	}
-	return resp, at, nil
+	return resp, clock, nil
 }
 
 // httpError converts an error from an http.Client to one that is suitable for logs.

@@ -35,7 +35,7 @@ func TestServerTime(t *testing.T) {
 	}
 
 	if at.Sent.Before(before) || at.Received.Before(at.Sent) || at.Received.After(time.Now()) {
-		t.Errorf("sent %s, received %s", at.Sent, at.Received)
+		t.Errorf("sent at %s and received at %s, want both in order and during the call", at.Sent, at.Received)
 	}
 	if seen.Load() != "HEAD "+clockPath {
 		t.Errorf("got request %q, want HEAD %s", seen.Load(), clockPath)
@@ -55,7 +55,7 @@ func TestMetricsURL(t *testing.T) {
 	t.Cleanup(web.Close)
 
 	for _, suffix := range []string{"", "/", "/metrics", "/metrics/"} {
-		cfg := ca.files(t, t.TempDir())
+		cfg := ca.writeClientFiles(t, t.TempDir())
 		cfg.MetricsURLs = map[string]string{"https://127.0.0.1:1": web.URL + suffix}
 		client := clientAt(t, cfg, "https://127.0.0.1:1")
 
@@ -90,7 +90,7 @@ func TestQuota(t *testing.T) {
 		for range 3 { // both results and errors are cached
 			quota, err := client.Quota(t.Context())
 			if (err != nil) != test.wantErr || quota != test.want {
-				t.Errorf("%.60q: %d, %v", test.body, quota, err)
+				t.Errorf("%.60q: got %d, %v; want %d, error %t", test.body, quota, err, test.want, test.wantErr)
 			}
 		}
 

@@ -15,15 +15,15 @@ import (
 // login holds the auth token for an endpoint. Authenticate writes a raft entry, so a token is reused
 // until a member rejects it.
 //
-// This is why clientv3 is not given the password. clientv3 logs in when it is created and before each
-// stream, so neither Status nor Snapshot would work without a quorum. It would also log in separately
-// for concurrent requests, and again for each connection that Send opens.
+// The built-in login of clientv3 is not used. It runs when the client is created and before each stream,
+// so neither Status nor Snapshot would work without a quorum. It would also run separately for concurrent
+// requests, and again for each connection that Send opens.
 type login struct {
-	token atomic.Pointer[string] // nil before the first login; empty if auth is disabled
-	turn  chan struct{}          // semaphore held during Authenticate, so that requests share one login
+	token     atomic.Pointer[string] // nil before the first login; empty if auth is disabled
+	semaphore chan struct{}          // held during Authenticate, so that requests share one login
 }
 
-func newLogin() *login { return &login{turn: make(chan struct{}, 1)} }
+func newLogin() *login { return &login{semaphore: make(chan struct{}, 1)} }
 
 // withToken calls f with the auth token in its context, if a user is configured. It logs in when there is
 // no token yet or the member rejects it.
@@ -69,12 +69,12 @@ func retryOldAuthRevision(ctx context.Context, conn *connection, f requestFunc) 
 // if the credentials were rejected or the connection failed. Without a quorum, the cluster cannot issue
 // a token, but a request is still worth sending because Status does not need one.
 func (c *Client) firstLogin(ctx context.Context, conn *connection) error {
-	ctx, cancel := share(ctx, 1./3)
+	ctx, cancel := withDeadlineFraction(ctx, 1.0/3)
 	defer cancel()
 
 	err := c.authenticate(ctx, conn, nil)
-	if failed, ok := errors.AsType[*Error](err); ok {
-		cannotConnect := !failed.FromServer && !isTimeout(err)
+	if rpcErr, ok := errors.AsType[*Error](err); ok {
+		cannotConnect := !rpcErr.FromServer && !isTimeout(err)
 		if Classify(err) == ReasonAuth || cannotConnect {
 			return err
 		}
@@ -98,14 +98,14 @@ func addToken(ctx context.Context, token *string) context.Context {
 func (c *Client) authenticate(ctx context.Context, conn *connection, stale *string) error {
 	const method = "Authenticate"
 	if c.dialer.isTLS() && c.cluster.cfg.TLS.InsecureSkipVerify {
-		return wrap(method, errUnverified)
+		return wrapError(method, errUnverifiedTLS)
 	}
 
 	select {
-	case c.login.turn <- struct{}{}:
-		defer func() { <-c.login.turn }()
+	case c.login.semaphore <- struct{}{}:
+		defer func() { <-c.login.semaphore }()
 	case <-ctx.Done():
-		return wrap(method, ctx.Err())
+		return wrapError(method, ctx.Err())
 	}
 
 	if token := c.login.token.Load(); token != nil && token != stale {
@@ -116,11 +116,12 @@ func (c *Client) authenticate(ctx context.Context, conn *connection, stale *stri
 	// the user named in the client certificate.
 	r, err := conn.client.Authenticate(ctx, c.cluster.cfg.Auth.Username, conn.secrets.password)
 	if err == nil || errors.Is(err, rpctypes.ErrAuthNotEnabled) {
-		c.login.token.Store(new((*pb.AuthenticateResponse)(r).GetToken()))
+		token := (*pb.AuthenticateResponse)(r).GetToken() // empty if auth is disabled
+		c.login.token.Store(&token)
 		return nil
 	}
 
-	err = wrap(method, contextError(ctx, err))
+	err = wrapError(method, contextError(ctx, err))
 	if Classify(err) == ReasonAuth {
 		c.login.token.Store(nil) // makes even Status fail, so that the problem is reported
 	}

@@ -101,7 +101,7 @@ type PeerCertificate struct {
 var (
 	// ErrNoMemberList means that no endpoint has returned a member list yet.
 	ErrNoMemberList = errors.New("no endpoint has reported a member list")
-	errOldList      = errors.New("no endpoint is reporting a member list; using the last known list")
+	errStaleList    = errors.New("no endpoint is reporting a member list; using the last known list")
 	errNeverStarted = errors.New("the member has never started")
 	errNoEndpoint   = errors.New("no endpoint is known for the member")
 )
@@ -125,42 +125,42 @@ type Condition struct {
 }
 
 // Up reports whether the endpoint responded to Maintenance.Status.
-func (a *EndpointState) Up() bool { return a.URL != "" && a.StatusErr == nil }
+func (e *EndpointState) Up() bool { return e.URL != "" && e.StatusErr == nil }
 
 // CannotConnect reports whether the request failed because of a problem between the client and the
 // endpoint, such as TLS or DNS. In that case, the member's state is unknown.
-func (a *EndpointState) CannotConnect() bool {
-	return slices.Contains([]Reason{ReasonTLS, ReasonAuth, ReasonDNS, ReasonNotEtcd}, a.Failure)
+func (e *EndpointState) CannotConnect() bool {
+	return slices.Contains([]Reason{ReasonTLS, ReasonAuth, ReasonDNS, ReasonNotEtcd}, e.Failure)
 }
 
 // QuotaUsed returns the database size as a fraction of the quota. etcd raises the NOSPACE alarm when it
 // reaches 1. ok is false if the endpoint is down or the quota is unknown.
-func (a *EndpointState) QuotaUsed() (share float64, ok bool) {
-	if !a.Up() || a.Quota <= 0 {
+func (e *EndpointState) QuotaUsed() (share float64, ok bool) {
+	if !e.Up() || e.Quota <= 0 {
 		return 0, false
 	}
-	return float64(a.Status.DBSize) / float64(a.Quota), true
+	return float64(e.Status.DBSize) / float64(e.Quota), true
 }
 
 // Reclaimable returns the number of bytes that a defragmentation would free.
-func (a *EndpointState) Reclaimable() int64 { return max(a.Status.DBSize-a.Status.DBInUse, 0) }
+func (e *EndpointState) Reclaimable() int64 { return max(e.Status.DBSize-e.Status.DBInUse, 0) }
 
 // Fragmentation returns the reclaimable fraction of the database, from 0 to 1.
-func (a *EndpointState) Fragmentation() float64 {
-	if a.Status.DBSize <= 0 {
+func (e *EndpointState) Fragmentation() float64 {
+	if e.Status.DBSize <= 0 {
 		return 0
 	}
-	return float64(a.Reclaimable()) / float64(a.Status.DBSize)
+	return float64(e.Reclaimable()) / float64(e.Status.DBSize)
 }
 
 // Defragmenting reports whether a defragmentation may be in progress, in which case changes must wait.
 // Without the Processes option, a stalled member is assumed to be defragmenting. For a definite result,
 // use Failure or Process.DefragInflight.
-func (a *EndpointState) Defragmenting() bool {
-	if a.Process.Started.IsZero() {
-		return a.Failure == ReasonDefragmenting || a.Stalled
+func (e *EndpointState) Defragmenting() bool {
+	if e.Process.Started.IsZero() {
+		return e.Failure == ReasonDefragmenting || e.Stalled
 	}
-	return a.Process.DefragInflight
+	return e.Process.DefragInflight
 }
 
 // DisplayName returns the member's name, or its ID if it has no name.
@@ -201,26 +201,31 @@ func QuorumSize(voters int) int { return voters/2 + 1 }
 // VoterHealth returns the health of each voter. Until a member list is available, each configured
 // endpoint stands in for a voter, and counts as unhealthy if it is down.
 func (o *Observation) VoterHealth() []Condition {
-	var all []Condition
+	var health []Condition
 	for _, m := range o.Voters() {
 		c := m.Healthy()
 		if c.Status != True {
 			c.Reason = m.DisplayName() + ": " + c.Reason
 		}
-		all = append(all, c)
+		health = append(health, c)
+	}
+
+	if len(o.Members) > 0 {
+		return health
 	}
 
 	for i := range o.Endpoints {
 		e := &o.Endpoints[i]
 		switch {
-		case len(o.Members) > 0 || e.Discovered:
+		case e.Discovered:
+			continue
 		case e.Up() || e.CannotConnect():
-			all = append(all, Condition{Status: Unknown, Reason: ErrNoMemberList.Error()})
+			health = append(health, Condition{Status: Unknown, Reason: ErrNoMemberList.Error()})
 		default:
-			all = append(all, Condition{Status: False, Reason: e.URL + " is not responding"})
+			health = append(health, Condition{Status: False, Reason: e.URL + " is not responding"})
 		}
 	}
-	return all
+	return health
 }
 
 // HasQuorum checks whether the cluster has a quorum. One successful linearizable read proves that it
@@ -244,8 +249,9 @@ func (o *Observation) HasQuorum() Condition {
 
 	quorum := QuorumSize(len(voters))
 	if len(voters) > 0 && len(voters)-unhealthy < quorum {
-		const format = "%d of %d voters are unhealthy, and a quorum needs %d healthy voters"
-		return Condition{Status: False, Reason: fmt.Sprintf(format, unhealthy, len(voters), quorum)}
+		reason := fmt.Sprintf("%d of %d voters are unhealthy, and a quorum needs %d healthy voters",
+			unhealthy, len(voters), quorum)
+		return Condition{Status: False, Reason: reason}
 	}
 	return Condition{Status: Unknown, Reason: fmt.Sprintf("%d of %d voters cannot be observed", unknown, len(voters))}
 }
@@ -294,17 +300,20 @@ const (
 
 // Views returns the value that each voter's endpoint reports for a property, keyed by URL. Learners are
 // omitted, because they refuse to list members and lag behind by design.
-func (o *Observation) Views(of string) map[string]string {
+func (o *Observation) Views(property string) map[string]string {
 	views := map[string]string{}
 	for i := range o.Endpoints {
 		e := &o.Endpoints[i]
+		if !e.Up() || e.Status.Learner {
+			continue
+		}
+
 		switch {
-		case !e.Up() || e.Status.Learner:
-		case of == ViewMembership && e.List != nil:
+		case property == ViewMembership && e.List != nil:
 			views[e.URL] = e.List.Fingerprint()
-		case of == ViewLeader && e.Status.Leader != 0:
+		case property == ViewLeader && e.Status.Leader != 0:
 			views[e.URL] = FormatID(e.Status.Leader)
-		case of == ViewClusterID:
+		case property == ViewClusterID:
 			views[e.URL] = FormatID(e.Status.ClusterID)
 		}
 	}
@@ -315,17 +324,18 @@ func (o *Observation) Views(of string) map[string]string {
 // may report different cluster IDs, different member lists or no list at all, or a responding member may
 // be missing from the list.
 func (o *Observation) Disagreements() []string {
-	var all []string
-	for _, of := range []string{ViewClusterID, ViewMembership} {
-		first := map[string]string{} // for each view, the lowest URL that reports it
-		for url, view := range o.Views(of) {
-			if first[view] == "" || url < first[view] {
-				first[view] = url
+	var messages []string
+	for _, property := range []string{ViewClusterID, ViewMembership} {
+		firstURL := map[string]string{} // by view
+		for url, view := range o.Views(property) {
+			if firstURL[view] == "" || url < firstURL[view] {
+				firstURL[view] = url
 			}
 		}
-		if len(first) > 1 {
-			urls := strings.Join(slices.Sorted(maps.Values(first)), " and ")
-			all = append(all, fmt.Sprintf("%s report a different %s", urls, strings.ReplaceAll(of, "_", " ")))
+		if len(firstURL) > 1 {
+			urls := strings.Join(slices.Sorted(maps.Values(firstURL)), " and ")
+			name := strings.ReplaceAll(property, "_", " ")
+			messages = append(messages, fmt.Sprintf("%s report a different %s", urls, name))
 		}
 	}
 
@@ -336,29 +346,30 @@ func (o *Observation) Disagreements() []string {
 		}
 
 		if _, listed := o.Member(e.Status.MemberID); !listed && len(o.Members) > 0 {
-			all = append(all, fmt.Sprintf("%s is served by member %s, which is not in the member list",
+			messages = append(messages, fmt.Sprintf("%s is served by member %s, which is not in the member list",
 				e.URL, FormatID(e.Status.MemberID)))
 		}
 		if e.List == nil && !e.Status.Learner {
-			all = append(all, fmt.Sprintf("%s does not report its member list: %v", e.URL, e.ListErr))
+			messages = append(messages, fmt.Sprintf("%s does not report its member list: %v", e.URL, e.ListErr))
 		}
 	}
-	return all
+	return messages
 }
 
 // Join derives ClusterID and Members from Endpoints, going by what most endpoints report.
 //
-// last is the member list to fall back on if no endpoint returned one, and may be nil. served maps each
-// endpoint to the member that last responded there.
-func (o *Observation) Join(last *MemberList, served map[string]uint64) {
+// lastList is the member list to fall back on if no endpoint returned one, and may be nil. lastMember maps
+// each endpoint to the member that last responded there.
+func (o *Observation) Join(lastList *MemberList, lastMember map[string]uint64) {
 	for i := range o.Endpoints {
 		e := &o.Endpoints[i]
 		if e.Up() && e.Status.DBQuota > 0 {
 			e.Quota = e.Status.DBQuota
 		}
 
-		// Headless Services and Docker remove the DNS name of a member that has stopped.
-		hasResponded := served[e.URL] != 0
+		// Headless Services and Docker remove the DNS name of a member that has stopped. If the endpoint
+		// has responded before, a missing name therefore does not indicate a DNS problem.
+		hasResponded := lastMember[e.URL] != 0
 		if lookup, ok := errors.AsType[*net.DNSError](e.StatusErr); ok && lookup.IsNotFound && hasResponded {
 			e.Failure = ReasonOther
 		}
@@ -370,9 +381,9 @@ func (o *Observation) Join(last *MemberList, served map[string]uint64) {
 	switch {
 	case list != nil:
 		o.ListErr = nil
-	case last != nil:
-		list = last
-		o.ListErr = errOldList
+	case lastList != nil:
+		list = lastList
+		o.ListErr = errStaleList
 	default:
 		o.Members = nil
 		o.ListErr = ErrNoMemberList
@@ -381,7 +392,7 @@ func (o *Observation) Join(last *MemberList, served map[string]uint64) {
 
 	o.Members = make([]MemberState, 0, len(list.Members))
 	for _, m := range list.Members {
-		o.Members = append(o.Members, newMemberState(m, endpointOf(m, o.Endpoints, served)))
+		o.Members = append(o.Members, newMemberState(m, endpointOf(m, o.Endpoints, lastMember)))
 	}
 	slices.SortFunc(o.Members, func(a, b MemberState) int { return cmp.Compare(a.ID, b.ID) })
 }
@@ -443,10 +454,8 @@ func newMemberState(m Member, e *EndpointState) MemberState {
 		if !m.Started() {
 			err = errNeverStarted
 		}
-		return MemberState{
-			Member:        m,
-			EndpointState: EndpointState{StatusErr: err, ListErr: err, ReadErr: err, SerializableErr: err, ProcessErr: err},
-		}
+		failed := EndpointState{StatusErr: err, ListErr: err, ReadErr: err, SerializableErr: err, ProcessErr: err}
+		return MemberState{Member: m, EndpointState: failed}
 	}
 
 	state := MemberState{Member: m, EndpointState: *e}
@@ -485,6 +494,7 @@ func (o *Observation) Leader() (leader MemberState, ok bool) {
 	for _, m := range o.Voters() {
 		switch {
 		case !m.Up():
+			continue
 		case id == 0:
 			id = m.Status.Leader
 		case m.Status.Leader != id:
@@ -538,8 +548,8 @@ func (o *Observation) LowestQuota() int64 {
 }
 
 // HasAlarm reports whether an alarm of the given type is active for any member.
-func (o *Observation) HasAlarm(kind string) bool {
-	return slices.ContainsFunc(o.Alarms, func(a Alarm) bool { return a.Type == kind })
+func (o *Observation) HasAlarm(alarmType string) bool {
+	return slices.ContainsFunc(o.Alarms, func(a Alarm) bool { return a.Type == alarmType })
 }
 
 // NoSpace reports whether the cluster is rejecting writes because of the NOSPACE alarm. It relies on the
@@ -563,26 +573,30 @@ func (o *Observation) NoSpace() bool {
 // MemberForReads chooses a member for expensive reads. It returns the healthy follower with the fastest
 // linearizable read, or the leader if no follower is healthy. The result is false if no voter is healthy.
 func (o *Observation) MemberForReads() (MemberState, bool) {
-	all := slices.DeleteFunc(o.Voters(), func(m MemberState) bool { return !m.Up() || m.ReadErr != nil })
-	if len(all) == 0 {
+	healthy := slices.DeleteFunc(o.Voters(), func(m MemberState) bool { return !m.Up() || m.ReadErr != nil })
+	if len(healthy) == 0 {
 		return MemberState{}, false
 	}
 
-	slices.SortFunc(all, func(a, b MemberState) int { return cmp.Compare(a.ReadTook, b.ReadTook) })
-	i := slices.IndexFunc(all, func(m MemberState) bool { return m.Status.Leader != m.ID })
-	return all[max(i, 0)], true
+	slices.SortFunc(healthy, func(a, b MemberState) int { return cmp.Compare(a.ReadTook, b.ReadTook) })
+	for _, m := range healthy {
+		if m.Status.Leader != m.ID {
+			return m, true
+		}
+	}
+	return healthy[0], true
 }
 
 // Fingerprint returns a string that is the same for two lists if they have the same cluster ID and the
 // same members, in any order.
-func (m *MemberList) Fingerprint() string {
-	members := slices.Clone(m.Members)
+func (l *MemberList) Fingerprint() string {
+	members := slices.Clone(l.Members)
 	for i := range members {
 		members[i].PeerURLs = slices.Sorted(slices.Values(members[i].PeerURLs))
 		members[i].ClientURLs = slices.Sorted(slices.Values(members[i].ClientURLs))
 	}
 
 	slices.SortFunc(members, func(a, b Member) int { return cmp.Compare(a.ID, b.ID) })
-	text, _ := json.Marshal(MemberList{ClusterID: m.ClusterID, Members: members}) // cannot fail for plain data
+	text, _ := json.Marshal(MemberList{ClusterID: l.ClusterID, Members: members}) // cannot fail for plain data
 	return string(text)
 }

@@ -15,7 +15,7 @@ import (
 
 func TestConditions(t *testing.T) {
 	const unknown = -9 // stands for an unknown failure tolerance
-	last := etcdtest.Cluster(3).Endpoints[0].List
+	lastList := etcdtest.Cluster(3).Endpoints[0].List
 	failAll := func(o *etcd.Observation, reason etcd.Reason) {
 		for i := range o.Endpoints {
 			etcdtest.Fail(&o.Endpoints[i], reason)
@@ -24,7 +24,7 @@ func TestConditions(t *testing.T) {
 
 	for name, test := range map[string]struct {
 		change    func(o *etcd.Observation)
-		last      *etcd.MemberList
+		lastList  *etcd.MemberList
 		quorum    etcd.ConditionStatus
 		tolerance int
 	}{
@@ -49,7 +49,7 @@ func TestConditions(t *testing.T) {
 		},
 		"all are down": {
 			change:    func(o *etcd.Observation) { failAll(o, etcd.ReasonRefused) },
-			last:      last,
+			lastList:  lastList,
 			quorum:    etcd.False,
 			tolerance: -2,
 		},
@@ -60,7 +60,7 @@ func TestConditions(t *testing.T) {
 		},
 		"wrong certificate": {
 			change:    func(o *etcd.Observation) { failAll(o, etcd.ReasonTLS) },
-			last:      last,
+			lastList:  lastList,
 			quorum:    etcd.Unknown,
 			tolerance: unknown,
 		},
@@ -74,7 +74,7 @@ func TestConditions(t *testing.T) {
 				o.Endpoints = o.Endpoints[:2]
 				failAll(o, etcd.ReasonRefused)
 			},
-			last:      last,
+			lastList:  lastList,
 			quorum:    etcd.False,
 			tolerance: unknown,
 		},
@@ -83,14 +83,14 @@ func TestConditions(t *testing.T) {
 				o.Endpoints = o.Endpoints[:1]
 				failAll(o, etcd.ReasonRefused)
 			},
-			last:      last,
+			lastList:  lastList,
 			quorum:    etcd.Unknown,
 			tolerance: unknown,
 		},
 	} {
 		o := etcdtest.Cluster(3)
 		test.change(o)
-		o.Join(test.last, nil)
+		o.Join(test.lastList, nil)
 
 		got := o.HasQuorum()
 		lacksReason := got.Status != etcd.True && got.Reason == ""
@@ -110,16 +110,27 @@ func TestConditions(t *testing.T) {
 
 // If a DNS name disappears, the member counts as down. Other DNS errors leave its state unknown.
 func TestNamesDisappear(t *testing.T) {
-	served := map[string]uint64{"https://m2:2379": 2, "https://m3:2379": 3}
+	lastMember := map[string]uint64{"https://m2:2379": 2, "https://m3:2379": 3}
 
 	for name, test := range map[string]struct {
-		err    *net.DNSError
-		served map[string]uint64
-		quorum etcd.ConditionStatus
+		err        *net.DNSError
+		lastMember map[string]uint64
+		quorum     etcd.ConditionStatus
 	}{
-		"the names have worked":   {err: &net.DNSError{IsNotFound: true}, served: served, quorum: etcd.False},
-		"they have never worked":  {err: &net.DNSError{IsNotFound: true}, quorum: etcd.Unknown},
-		"the name server is down": {err: &net.DNSError{IsTimeout: true}, served: served, quorum: etcd.Unknown},
+		"the names have resolved before": {
+			err:        &net.DNSError{IsNotFound: true},
+			lastMember: lastMember,
+			quorum:     etcd.False,
+		},
+		"the names have never resolved": {
+			err:    &net.DNSError{IsNotFound: true},
+			quorum: etcd.Unknown,
+		},
+		"the name server is down": {
+			err:        &net.DNSError{IsTimeout: true},
+			lastMember: lastMember,
+			quorum:     etcd.Unknown,
+		},
 	} {
 		o := etcdtest.Cluster(3)
 		o.Endpoints[0].ReadErr = context.DeadlineExceeded
@@ -128,7 +139,7 @@ func TestNamesDisappear(t *testing.T) {
 			o.Endpoints[i].StatusErr = test.err
 		}
 
-		o.Join(nil, test.served)
+		o.Join(nil, test.lastMember)
 		if got := o.HasQuorum(); got.Status != test.quorum {
 			t.Errorf("%s: quorum %v, want %v", name, got, test.quorum)
 		}

@@ -34,26 +34,27 @@ const failFastTimeout = 400 * time.Millisecond
 
 // Observe queries all endpoints concurrently. It returns no later than the deadline of ctx, with the
 // responses that have arrived by then. A hanging endpoint does not affect the results for the others.
-func (c *Cluster) Observe(ctx context.Context, extra ObserveOption) *Observation {
+func (c *Cluster) Observe(ctx context.Context, options ObserveOption) *Observation {
 	c.reloadSecrets()
 
 	c.mu.Lock()
-	isFirst := c.list == nil
+	isFirst := c.lastList == nil
 	c.mu.Unlock()
 
-	if c.cfg.Discover && isFirst { // discover first, so that even this observation includes every endpoint
-		half, cancel := share(ctx, 1./2)
-		c.observe(half, 0)
+	// Discover the endpoints in advance, so that even the first observation includes all of them.
+	if c.cfg.Discover && isFirst {
+		discoveryCtx, cancel := withDeadlineFraction(ctx, 1.0/2)
+		c.observe(discoveryCtx, 0)
 		cancel()
 	}
-	return c.observe(ctx, extra)
+	return c.observe(ctx, options)
 }
 
 // observe takes one observation in two rounds. The first sends the independent requests to all endpoints,
 // and the second sends those that depend on the results of the first.
-func (c *Cluster) observe(ctx context.Context, extra ObserveOption) *Observation {
+func (c *Cluster) observe(ctx context.Context, options ObserveOption) *Observation {
 	o := &Observation{At: time.Now()}
-	starved := watchScheduling()
+	stopWatchingScheduling := watchScheduling()
 
 	var clients []*Client
 	for _, e := range c.Endpoints() {
@@ -64,10 +65,10 @@ func (c *Cluster) observe(ctx context.Context, extra ObserveOption) *Observation
 	}
 
 	// Leave time for the second round in case an endpoint hangs.
-	first, cancel := share(ctx, 2./3)
+	firstRoundCtx, cancel := withDeadlineFraction(ctx, 2.0/3)
 	defer cancel()
-	brief, cancelBrief := context.WithTimeout(first, failFastTimeout)
-	defer cancelBrief()
+	failFastCtx, cancelFailFast := context.WithTimeout(firstRoundCtx, failFastTimeout)
+	defer cancelFailFast()
 
 	// A check for a defragmentation may start in the first round and finish in the second.
 	defragCtx, cancelDefrag := context.WithCancel(ctx)
@@ -79,27 +80,28 @@ func (c *Cluster) observe(ctx context.Context, extra ObserveOption) *Observation
 		observers[i] = &endpointObserver{
 			client:          client,
 			result:          &o.Endpoints[i],
-			extra:           extra,
-			failFast:        extra&FailFast != 0 && c.wasDown(o.Endpoints[i].URL),
+			options:         options,
+			failFast:        options&FailFast != 0 && c.wasDown(o.Endpoints[i].URL),
 			isDefragmenting: sync.OnceValue(func() bool { return client.isDefragmenting(defragCtx) }),
 		}
 
 		if observers[i].failFast {
-			observers[i].start(brief, &group)
+			observers[i].start(failFastCtx, &group)
 		} else {
-			observers[i].start(first, &group)
+			observers[i].start(firstRoundCtx, &group)
 		}
 	}
 	group.Wait()
 
-	o.Starved = starved() && o.hasTimeout()
+	starved := stopWatchingScheduling()
+	o.Starved = starved && o.hasTimeout()
 	c.join(o)
 	o.Alarms, o.AlarmsErr = statusAlarms(o)
 
-	if extra&Compaction != 0 {
+	if options&Compaction != 0 {
 		group.Go(func() { o.CompactRevision, o.CompactErr = c.findCompaction(ctx, o) })
 	}
-	if extra&Certificates != 0 {
+	if options&Certificates != 0 {
 		c.readPeerCertificates(ctx, &group, o)
 	}
 	for _, observer := range observers {
@@ -110,9 +112,9 @@ func (c *Cluster) observe(ctx context.Context, extra ObserveOption) *Observation
 	c.join(o) // again, because the second round may have changed failure reasons
 	o.Took = time.Since(o.At)
 
-	// Requests that were cut short on our side are not evidence about the cluster.
+	// Failures caused by a cancellation or a lack of local CPU time say nothing about the cluster.
 	if !errors.Is(ctx.Err(), context.Canceled) && !o.Starved {
-		c.logFailures(o)
+		c.recordFailures(o)
 		if o.ListErr == nil {
 			c.discover(o.memberList())
 		}
@@ -127,7 +129,7 @@ func (c *Cluster) wasDown(endpoint string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	return c.down[endpoint] != "" && c.down[endpoint] != ReasonDefragmenting && !c.stalled[endpoint]
+	return c.lastFailure[endpoint] != "" && c.lastFailure[endpoint] != ReasonDefragmenting && !c.wasStalled[endpoint]
 }
 
 // join records which member serves each endpoint, and calls o.Join with the state from earlier observations.
@@ -137,17 +139,17 @@ func (c *Cluster) join(o *Observation) {
 
 	for i := range o.Endpoints {
 		if e := &o.Endpoints[i]; e.Up() && c.clients[e.URL] != nil {
-			c.served[e.URL] = e.Status.MemberID
+			c.lastMember[e.URL] = e.Status.MemberID
 		}
 	}
-	o.Join(c.list, c.served)
+	o.Join(c.lastList, c.lastMember)
 }
 
 // endpointObserver sends the requests of one observation to one endpoint.
 type endpointObserver struct {
 	client   *Client
 	result   *EndpointState
-	extra    ObserveOption
+	options  ObserveOption
 	failFast bool // the endpoint was down, and the caller does not want to wait for it
 
 	// isDefragmenting reads /metrics on the first call, and returns the same result on later calls.
@@ -161,7 +163,7 @@ func (o *endpointObserver) start(ctx context.Context, group *sync.WaitGroup) {
 	wasConnected := c.isConnected()
 
 	readProcess := sync.OnceFunc(func() {
-		if o.extra&Processes != 0 {
+		if o.options&Processes != 0 {
 			c.quota.expire()
 			e.Process, e.ProcessErr = c.Process(ctx)
 		}
@@ -180,7 +182,7 @@ func (o *endpointObserver) start(ctx context.Context, group *sync.WaitGroup) {
 
 		// If Status opened a new connection, the certificates are already cached, which saves a handshake.
 		// Errors are ignored, because StatusErr already reports an endpoint that is down.
-		if o.extra&Certificates != 0 && c.dialer.isTLS() && ctx.Err() == nil {
+		if o.options&Certificates != 0 && c.dialer.isTLS() && ctx.Err() == nil {
 			e.Certificates, _ = c.certificates.get(func() (chain, error) { return c.dialer.certificates(ctx) })
 		}
 	})
@@ -193,9 +195,10 @@ func (o *endpointObserver) start(ctx context.Context, group *sync.WaitGroup) {
 // readStatus calls Status and, if that fails, determines the reason.
 func (o *endpointObserver) readStatus(ctx context.Context, wasConnected bool) {
 	// Check for a defragmentation once Status has used half of its time, because the defragmentation may
-	// be over by the time Status times out. On a new connection, the handshake may be the slow part.
+	// be over by the time Status times out. Skip this on a new connection, where the delay may be due to
+	// the handshake.
 	deadline, hasDeadline := ctx.Deadline()
-	if hasDeadline && wasConnected && o.extra&Processes == 0 {
+	if hasDeadline && wasConnected && o.options&Processes == 0 {
 		timer := time.AfterFunc(time.Until(deadline)/2, func() { o.isDefragmenting() })
 		defer timer.Stop()
 	}
@@ -206,10 +209,10 @@ func (o *endpointObserver) readStatus(ctx context.Context, wasConnected bool) {
 	}
 
 	e.Failure = Classify(e.StatusErr)
-	if failed, ok := errors.AsType[*Error](e.StatusErr); ok && failed.isLost() && e.Failure == ReasonOther {
+	if rpcErr, ok := errors.AsType[*Error](e.StatusErr); ok && rpcErr.isConnectionError() && e.Failure == ReasonOther {
 		// gRPC reports connection errors only as text, so open another connection to find the cause.
 		if cause := o.client.dialer.diagnose(ctx); cause != nil {
-			e.StatusErr = wrap("Status", cause)
+			e.StatusErr = wrapError("Status", cause)
 			e.Failure = Classify(cause)
 		}
 	}
@@ -233,7 +236,7 @@ func (o *endpointObserver) explainTimeout(ctx context.Context, group *sync.WaitG
 	}
 
 	worthWaiting := listedMembers || !o.failFast
-	needsMetrics := o.extra&Processes == 0 && worthWaiting && o.client.isConnected()
+	needsMetrics := o.options&Processes == 0 && worthWaiting && o.client.isConnected()
 	group.Go(func() {
 		defragmenting := e.Process.DefragInflight
 		if !defragmenting && needsMetrics {
@@ -249,7 +252,7 @@ func (o *endpointObserver) explainTimeout(ctx context.Context, group *sync.WaitG
 func (c *Client) probe(ctx context.Context, linearizable bool) (time.Duration, error) {
 	start := time.Now()
 	err := c.Read(ctx, linearizable, 0)
-	if errors.Is(err, ErrPermissionDenied) { // the member still served the request
+	if errors.Is(err, ErrPermissionDenied) { // a denial still proves that the member is serving reads
 		err = nil
 	}
 	return time.Since(start), err
@@ -257,7 +260,7 @@ func (c *Client) probe(ctx context.Context, linearizable bool) (time.Duration, e
 
 // endpointOf chooses the endpoint that represents a member, or returns nil if there is none. It prefers
 // an endpoint that is up, then one that passed the linearizable read, then a configured one.
-func endpointOf(m Member, endpoints []EndpointState, served map[string]uint64) *EndpointState {
+func endpointOf(m Member, endpoints []EndpointState, lastMember map[string]uint64) *EndpointState {
 	rank := func(e *EndpointState) (n int) {
 		if e.Up() {
 			n += 4
@@ -274,7 +277,7 @@ func endpointOf(m Member, endpoints []EndpointState, served map[string]uint64) *
 	var best *EndpointState
 	for i := range endpoints {
 		e := &endpoints[i]
-		if !servesMember(e, m, served) {
+		if !servesMember(e, m, lastMember) {
 			continue
 		}
 		if best == nil || rank(e) > rank(best) {
@@ -287,19 +290,19 @@ func endpointOf(m Member, endpoints []EndpointState, served map[string]uint64) *
 // servesMember reports whether endpoint e belongs to member m. An endpoint that is down is attributed to
 // the member that last responded there or, failing that, to any member that advertises it. Its error
 // then explains why the member is not responding.
-func servesMember(e *EndpointState, m Member, served map[string]uint64) bool {
+func servesMember(e *EndpointState, m Member, lastMember map[string]uint64) bool {
 	if e.Up() {
 		return e.Status.MemberID == m.ID
 	}
 
-	last := served[e.URL]
+	last := lastMember[e.URL]
 	if last == m.ID {
 		return true
 	}
 	return last == 0 && containsURL(m.ClientURLs, e.URL)
 }
 
-// containsURL reports whether endpoint is among urls, ignoring case and their trailing slashes.
+// containsURL reports whether endpoint is among urls, ignoring case and any trailing slash in urls.
 func containsURL(urls []string, endpoint string) bool {
 	return slices.ContainsFunc(urls, func(u string) bool {
 		return strings.EqualFold(strings.TrimSuffix(u, "/"), endpoint)
@@ -312,8 +315,8 @@ func (c *Cluster) readPeerCertificates(ctx context.Context, group *sync.WaitGrou
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	known := c.peers
-	c.peers = map[string]*cached[chain]{}
+	previous := c.peerCertificates
+	c.peerCertificates = map[string]*cached[chain]{}
 
 	var mu sync.Mutex // guards o.PeerCertificates
 	for _, m := range o.Members {
@@ -322,13 +325,13 @@ func (c *Cluster) readPeerCertificates(ctx context.Context, group *sync.WaitGrou
 			if err != nil || u.Scheme != "https" || u.Port() == "" {
 				continue
 			}
-			if c.peers[peerURL] != nil || len(c.peers) == maxDiscovered {
+			if c.peerCertificates[peerURL] != nil || len(c.peerCertificates) == maxDiscovered {
 				continue
 			}
 
-			certificates := cmp.Or(known[peerURL], &cached[chain]{})
-			c.peers[peerURL] = certificates
-			d := &dialer{url: u.String(), secrets: c.currentSecrets, allowed: c.allows(m.ID)}
+			certificates := cmp.Or(previous[peerURL], &cached[chain]{})
+			c.peerCertificates[peerURL] = certificates
+			d := &dialer{url: u.String(), secrets: c.currentSecrets, validateAddress: c.addressValidator(m.ID)}
 
 			group.Go(func() {
 				found, _ := certificates.get(func() (chain, error) { return d.certificates(ctx) })
@@ -342,8 +345,9 @@ func (c *Cluster) readPeerCertificates(ctx context.Context, group *sync.WaitGrou
 	}
 }
 
-// logFailures logs the endpoints that have gone down or recovered since the last observation.
-func (c *Cluster) logFailures(o *Observation) {
+// recordFailures stores the state of each endpoint for the next observation, and logs the endpoints that
+// have gone down or recovered.
+func (c *Cluster) recordFailures(o *Observation) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
@@ -353,12 +357,12 @@ func (c *Cluster) logFailures(o *Observation) {
 			continue
 		}
 
-		c.stalled[e.URL] = e.Stalled
-		if c.down[e.URL] == e.Failure {
+		c.wasStalled[e.URL] = e.Stalled
+		if c.lastFailure[e.URL] == e.Failure {
 			continue
 		}
 
-		c.down[e.URL] = e.Failure
+		c.lastFailure[e.URL] = e.Failure
 		if e.Up() {
 			c.log.Info("endpoint is up again", "url", e.URL)
 		} else {

@@ -22,7 +22,7 @@ func TestFirstObservation(t *testing.T) {
 	hung.hook = hang("Status", "MemberList", "Range")
 	other.members = append(other.members, member(1, "a", other.url()), member(2, "b", server.url()))
 
-	var log logged
+	var log logBuffer
 	c := loggingCluster(t, &log, config.Cluster{Discover: true}, hung.url(), other.url())
 
 	for range 2 {
@@ -30,8 +30,8 @@ func TestFirstObservation(t *testing.T) {
 			t.Errorf("reason %q (%v), want a timeout", reason, err)
 		}
 	}
-	if got := len(c.Endpoints()); got != 3 || server.called("Status") != 2 {
-		t.Errorf("%d endpoints, the discovered one got %d requests", got, server.called("Status"))
+	if got := len(c.Endpoints()); got != 3 || server.callCount("Status") != 2 {
+		t.Errorf("got %d endpoints and %d requests to the discovered one, want 3 and 2", got, server.callCount("Status"))
 	}
 
 	hung.set(func() { hung.hook = nil })
@@ -79,7 +79,7 @@ func TestObserveWithHangingEndpoint(t *testing.T) {
 		t.Errorf("want only the second endpoint to be up: %+v", o.Endpoints)
 	}
 	if o.ListErr != nil || len(o.Members) != 1 || o.Members[0].Name != "a" {
-		t.Errorf("members %v, %v", o.Members, o.ListErr)
+		t.Errorf("got members %v (%v), want only member a", o.Members, o.ListErr)
 	}
 
 	// The compacted revision is found last, which only works if the deadline has not passed by then.

@@ -45,8 +45,8 @@ func newAuthority(t *testing.T, name string) *authority {
 	return &authority{cert: cert, key: key, pem: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})}
 }
 
-// leaf issues a certificate for both server and client use. Without names, it is valid for 127.0.0.1.
-func (a *authority) leaf(t *testing.T, name string, notAfter time.Time, names ...string) (certPEM, keyPEM []byte) {
+// issue issues a certificate for both server and client use. Without names, it is valid for 127.0.0.1.
+func (a *authority) issue(t *testing.T, name string, notAfter time.Time, names ...string) (certPEM, keyPEM []byte) {
 	t.Helper()
 	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))(t)
 	template := &x509.Certificate{
@@ -66,11 +66,11 @@ func (a *authority) leaf(t *testing.T, name string, notAfter time.Time, names ..
 		pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: must(x509.MarshalPKCS8PrivateKey(key))(t)})
 }
 
-// server returns a TLS configuration for a fake etcd. If clients is not nil, the server requires a client
+// serverConfig returns a TLS configuration for a fake etcd. If clients is not nil, the server requires a client
 // certificate from that CA.
-func (a *authority) server(t *testing.T, notAfter time.Time, clients *authority, names ...string) *tls.Config {
+func (a *authority) serverConfig(t *testing.T, notAfter time.Time, clients *authority, names ...string) *tls.Config {
 	t.Helper()
-	pair := must(tls.X509KeyPair(a.leaf(t, "server", notAfter, names...)))(t)
+	pair := must(tls.X509KeyPair(a.issue(t, "server", notAfter, names...)))(t)
 	conf := &tls.Config{Certificates: []tls.Certificate{pair}, NextProtos: []string{"h2", "http/1.1"}}
 	if clients != nil {
 		conf.ClientCAs = x509.NewCertPool()
@@ -80,8 +80,8 @@ func (a *authority) server(t *testing.T, notAfter time.Time, clients *authority,
 	return conf
 }
 
-// files writes the CA and a client key pair to dir, and returns a configuration that uses them.
-func (a *authority) files(t *testing.T, dir string) config.Cluster {
+// writeClientFiles writes the CA and a client key pair to dir, and returns a configuration that uses them.
+func (a *authority) writeClientFiles(t *testing.T, dir string) config.Cluster {
 	t.Helper()
 	cfg := config.Cluster{TLS: config.TLS{
 		CAFile:   filepath.Join(dir, "ca.crt"),
@@ -89,14 +89,14 @@ func (a *authority) files(t *testing.T, dir string) config.Cluster {
 		KeyFile:  filepath.Join(dir, "client.key"),
 	}}
 
-	cert, key := a.leaf(t, "client", time.Now().Add(time.Hour))
-	write(t, cfg.TLS.CAFile, a.pem)
-	write(t, cfg.TLS.CertFile, cert)
-	write(t, cfg.TLS.KeyFile, key)
+	cert, key := a.issue(t, "client", time.Now().Add(time.Hour))
+	writeFile(t, cfg.TLS.CAFile, a.pem)
+	writeFile(t, cfg.TLS.CertFile, cert)
+	writeFile(t, cfg.TLS.KeyFile, key)
 	return cfg
 }
 
-func write(t *testing.T, name string, data []byte) {
+func writeFile(t *testing.T, name string, data []byte) {
 	t.Helper()
 	if err := os.WriteFile(name, data, 0o600); err != nil {
 		t.Fatal(err)

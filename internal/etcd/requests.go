@@ -36,7 +36,7 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 
 	r := (*pb.StatusResponse)(response)
 	if r.GetHeader().GetClusterId() == 0 && r.GetHeader().GetMemberId() == 0 {
-		return Status{}, wrap("Status", errNotEtcd)
+		return Status{}, wrapError("Status", errNotEtcd)
 	}
 
 	return Status{
@@ -72,12 +72,12 @@ func (c *Client) MemberList(ctx context.Context) (*MemberList, error) {
 	rows := 0
 	for _, m := range r.Members {
 		if m.GetID() == 0 {
-			return nil, wrap("MemberList", errGRPCProxy)
+			return nil, wrapError("MemberList", errGRPCProxy)
 		}
 
 		rows += 1 + len(m.GetPeerURLs()) + len(m.GetClientURLs())
 		if rows > maxRows {
-			return nil, wrap("MemberList", fmt.Errorf("invalid member list: more than %d rows", maxRows))
+			return nil, wrapError("MemberList", fmt.Errorf("invalid member list: more than %d rows", maxRows))
 		}
 
 		list.Members = append(list.Members, Member{
@@ -126,21 +126,21 @@ func (c *Client) getKeys(ctx context.Context, key string, options []clientv3.OpO
 }
 
 // Range reads or counts the keys in a span with the KV.Range RPC.
-func (c *Client) Range(ctx context.Context, q RangeRequest) (RangeResponse, error) {
+func (c *Client) Range(ctx context.Context, req RangeRequest) (RangeResponse, error) {
 	options := []clientv3.OpOption{
-		clientv3.WithRange(string(q.To)),
-		clientv3.WithRev(q.Revision),
-		clientv3.WithLimit(q.Limit),
+		clientv3.WithRange(string(req.To)),
+		clientv3.WithRev(req.Revision),
+		clientv3.WithLimit(req.Limit),
 		clientv3.WithSerializable(),
 	}
-	if q.CountOnly {
+	if req.CountOnly {
 		options = append(options, clientv3.WithCountOnly())
 	}
-	if q.KeysOnly {
+	if req.KeysOnly {
 		options = append(options, clientv3.WithKeysOnly())
 	}
 
-	r, err := c.getKeys(ctx, string(q.From), options)
+	r, err := c.getKeys(ctx, string(req.From), options)
 	response := RangeResponse{Count: r.GetCount(), Revision: r.GetHeader().GetRevision()}
 	for _, kv := range r.GetKvs() {
 		response.Keys = append(response.Keys, KeyValue{
@@ -175,11 +175,11 @@ func (c *Client) HashKV(ctx context.Context, revision int64) (KVHash, error) {
 // It returns ErrCompacted if the revision has been compacted.
 func (c *Client) Watch(ctx context.Context, span Span, revision int64, f func(WatchBatch) error) error {
 	const method = "Watch"
-	watch, cancel := context.WithCancel(ctx) // closes the stream
+	streamCtx, cancel := context.WithCancel(ctx) // closes the stream
 	defer cancel()
 
 	var stream pb.Watch_WatchClient
-	err := c.send(watch, method, func(ctx context.Context, client *clientv3.Client) (err error) {
+	err := c.send(streamCtx, method, func(ctx context.Context, client *clientv3.Client) (err error) {
 		stream, err = openWatch(ctx, client.ActiveConnection(), &pb.WatchCreateRequest{
 			Key:           span.From,
 			RangeEnd:      span.To,
@@ -199,8 +199,8 @@ func (c *Client) Watch(ctx context.Context, span Span, revision int64, f func(Wa
 			err = watchError(r)
 		}
 		if err != nil {
-			err = wrap(method, contextError(ctx, err))
-			c.cluster.count(err)
+			err = wrapError(method, contextError(ctx, err))
+			c.cluster.countError(err)
 			return err
 		}
 

@@ -18,6 +18,9 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
+// errStopWatch is returned by a watch callback to stop the watch.
+var errStopWatch = errors.New("stop the watch")
+
 func TestPrefixSpan(t *testing.T) {
 	for prefix, to := range map[string]string{
 		"/registry/": "/registry0",
@@ -32,7 +35,7 @@ func TestPrefixSpan(t *testing.T) {
 	}
 
 	if s := PrefixSpan(""); string(s.From) != "\x00" || string(s.To) != "\x00" {
-		t.Errorf("the empty prefix gives %q to %q", s.From, s.To)
+		t.Errorf(`PrefixSpan("") = %q to %q, want all keys`, s.From, s.To)
 	}
 }
 
@@ -54,7 +57,7 @@ func TestRangeThatHangs(t *testing.T) {
 		t.Error(err)
 	}
 	if n := c.rpcErrors()[RPCErrorKey{Method: "Range", Code: "DeadlineExceeded"}]; n != 1 {
-		t.Errorf("errors counted: %v", c.rpcErrors())
+		t.Errorf("got error counts %v, want one Range timeout", c.rpcErrors())
 	}
 }
 
@@ -68,7 +71,8 @@ func TestEmulatedEtcd(t *testing.T) {
 		t.Errorf("reason %q (%v), want %q", e.Failure, e.StatusErr, ReasonNotEtcd)
 	}
 	if o.HasLeader().Status != Unknown || o.HasQuorum().Status == False {
-		t.Errorf("leader %+v, quorum %+v", o.HasLeader(), o.HasQuorum())
+		t.Errorf("got leader %+v and quorum %+v, want an unknown leader and no loss of quorum",
+			o.HasLeader(), o.HasQuorum())
 	}
 }
 
@@ -80,7 +84,7 @@ func confirmWatch(stream pb.Watch_WatchServer) error {
 	return stream.Send(&pb.WatchResponse{Created: true, Header: &pb.ResponseHeader{Revision: 40}})
 }
 
-func put(key string, version int64) *mvccpb.Event {
+func putEvent(key string, version int64) *mvccpb.Event {
 	kv := &mvccpb.KeyValue{Key: []byte(key), Value: []byte("value"), ModRevision: 41, Version: version}
 	return &mvccpb.Event{Type: mvccpb.Event_PUT, Kv: kv}
 }
@@ -95,11 +99,11 @@ func TestWatch(t *testing.T) {
 			return err
 		}
 
-		gone := &mvccpb.Event{Type: mvccpb.Event_DELETE, Kv: &mvccpb.KeyValue{Key: []byte("c"), ModRevision: 42}}
+		deletion := &mvccpb.Event{Type: mvccpb.Event_DELETE, Kv: &mvccpb.KeyValue{Key: []byte("c"), ModRevision: 42}}
 		responses := []*pb.WatchResponse{
-			{Header: &pb.ResponseHeader{Revision: 41}, Events: []*mvccpb.Event{put("a", 1), put("b", 2)}},
+			{Header: &pb.ResponseHeader{Revision: 41}, Events: []*mvccpb.Event{putEvent("a", 1), putEvent("b", 2)}},
 			{Header: &pb.ResponseHeader{Revision: 41}}, // progress notification
-			{Header: &pb.ResponseHeader{Revision: 42}, Events: []*mvccpb.Event{gone}},
+			{Header: &pb.ResponseHeader{Revision: 42}, Events: []*mvccpb.Event{deletion}},
 		}
 		for _, response := range responses {
 			if err := stream.Send(response); err != nil {
@@ -110,7 +114,6 @@ func TestWatch(t *testing.T) {
 		return nil
 	}
 
-	enough := errors.New("enough")
 	var seen []KeyValue
 	err := c.Client(url).Watch(t.Context(), PrefixSpan(""), 0, func(b WatchBatch) error {
 		if b.Bytes == 0 {
@@ -118,12 +121,12 @@ func TestWatch(t *testing.T) {
 		}
 		seen = append(seen, b.Keys...)
 		if len(seen) == 3 {
-			return enough
+			return errStopWatch
 		}
 		return nil
 	})
 
-	if !errors.Is(err, enough) {
+	if !errors.Is(err, errStopWatch) {
 		t.Fatalf("got %v after %d changes, want the callback's error", err, len(seen))
 	}
 	if !seen[0].Created || string(seen[0].Value) != "value" {
@@ -150,10 +153,10 @@ func TestWatchIsRefused(t *testing.T) {
 		{response: &pb.WatchResponse{Canceled: true, CompactRevision: 30}, want: ErrCompacted},
 		{response: &pb.WatchResponse{Canceled: true, CancelReason: denied}, want: ErrPermissionDenied},
 	} {
-		for _, early := range []bool{true, false} {
+		for _, beforeCreation := range []bool{true, false} {
 			server.set(func() {
 				server.watch = func(stream pb.Watch_WatchServer) error {
-					if !early {
+					if !beforeCreation {
 						if err := confirmWatch(stream); err != nil {
 							return err
 						}
@@ -164,7 +167,7 @@ func TestWatchIsRefused(t *testing.T) {
 
 			err := c.Client(url).Watch(t.Context(), PrefixSpan(""), 1, func(WatchBatch) error { return nil })
 			if !errors.Is(err, test.want) || (Classify(err) == ReasonAuth) != errors.Is(err, ErrPermissionDenied) {
-				t.Errorf("early %v: error %v, want %v", early, err, test.want)
+				t.Errorf("canceled before creation %t: got %v, want %v", beforeCreation, err, test.want)
 			}
 		}
 	}
@@ -172,11 +175,10 @@ func TestWatchIsRefused(t *testing.T) {
 
 // A watch renews an expired token.
 func TestWatchRenewsItsToken(t *testing.T) {
-	server, cfg := secured(t)
+	server, cfg := startFakeWithAuth(t)
 	url := server.url()
 	c := clusterAt(t, cfg, url)
 
-	enough := errors.New("enough")
 	server.watch = func(stream pb.Watch_WatchServer) error {
 		token := metadata.ValueFromIncomingContext(stream.Context(), rpctypes.TokenFieldNameGRPC)
 		if len(token) == 0 || token[0] != server.token {
@@ -190,12 +192,12 @@ func TestWatchRenewsItsToken(t *testing.T) {
 		if err := confirmWatch(stream); err != nil {
 			return err
 		}
-		return stream.Send(&pb.WatchResponse{Events: []*mvccpb.Event{put("a", 1)}})
+		return stream.Send(&pb.WatchResponse{Events: []*mvccpb.Event{putEvent("a", 1)}})
 	}
 
 	for range 2 {
-		err := c.Client(url).Watch(t.Context(), PrefixSpan(""), 0, func(WatchBatch) error { return enough })
-		if !errors.Is(err, enough) {
+		err := c.Client(url).Watch(t.Context(), PrefixSpan(""), 0, func(WatchBatch) error { return errStopWatch })
+		if !errors.Is(err, errStopWatch) {
 			t.Errorf("got %v, want the callback's error", err)
 		}
 		server.set(func() { server.token = "another" })
@@ -213,12 +215,11 @@ func TestLargeAnswers(t *testing.T) {
 		if err := confirmWatch(stream); err != nil {
 			return err
 		}
-		return stream.Send(&pb.WatchResponse{Events: []*mvccpb.Event{put(large, 1)}})
+		return stream.Send(&pb.WatchResponse{Events: []*mvccpb.Event{putEvent(large, 1)}})
 	}
 
-	enough := errors.New("enough")
-	err := c.Client(url).Watch(t.Context(), PrefixSpan(""), 0, func(WatchBatch) error { return enough })
-	if !errors.Is(err, enough) {
+	err := c.Client(url).Watch(t.Context(), PrefixSpan(""), 0, func(WatchBatch) error { return errStopWatch })
+	if !errors.Is(err, errStopWatch) {
 		t.Errorf("got %v, want the callback's error", err)
 	}
 }

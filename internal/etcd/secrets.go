@@ -16,11 +16,11 @@ import (
 
 // secrets holds the credentials from the CA, certificate, key and password files.
 type secrets struct {
-	files    secretFiles
-	tls      *tls.Config
-	own      []*x509.Certificate // the client certificate, then its intermediates
-	cas      []*x509.Certificate
-	password string
+	files       secretFiles
+	tls         *tls.Config
+	clientChain []*x509.Certificate // leaf first
+	cas         []*x509.Certificate
+	password    string
 }
 
 // secretFiles holds the raw file contents, which are compared to detect changes.
@@ -102,13 +102,13 @@ func readSecrets(cfg *config.Cluster, old *secrets) (*secrets, error) {
 		// wrong with it instead of reporting that it is missing.
 		s.tls.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &pair, nil }
 		s.tls.Certificates = []tls.Certificate{pair}
-		s.own, _ = parseCertificates([]byte(files.cert)) // X509KeyPair has already validated it
+		s.clientChain, _ = parseCertificates([]byte(files.cert)) // X509KeyPair has already validated it
 	}
 	return s, nil
 }
 
-// maxCertificateFile is the size limit in bytes. A bundle of all public CAs is about 200 KiB.
-const maxCertificateFile = 4 << 20
+// maxCertificateFileBytes limits the size of a PEM file. A bundle of all public CAs is about 200 KiB.
+const maxCertificateFileBytes = 4 << 20
 
 // ReadCertificates returns the certificates in a PEM file, or an error if there are none. Errors include
 // the file name but never the contents.
@@ -117,8 +117,8 @@ func ReadCertificates(name string) ([]*x509.Certificate, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !info.Mode().IsRegular() || info.Size() > maxCertificateFile { // a pipe would block the scrape
-		return nil, fmt.Errorf("%s: not a regular file of at most %d MiB", name, maxCertificateFile>>20)
+	if !info.Mode().IsRegular() || info.Size() > maxCertificateFileBytes { // a pipe would block the scrape
+		return nil, fmt.Errorf("%s: not a regular file of at most %d MiB", name, maxCertificateFileBytes>>20)
 	}
 
 	data, err := os.ReadFile(name)
@@ -137,21 +137,21 @@ func ReadCertificates(name string) ([]*x509.Certificate, error) {
 // and fails only if none is valid.
 func parseCertificates(data []byte) ([]*x509.Certificate, error) {
 	var certs []*x509.Certificate
-	failed := errors.New("no PEM certificate in the file")
+	lastErr := errors.New("no PEM certificate in the file")
 	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type != "CERTIFICATE" {
 			continue
 		}
 
 		if cert, err := x509.ParseCertificate(block.Bytes); err != nil {
-			failed = err
+			lastErr = err
 		} else {
 			certs = append(certs, cert)
 		}
 	}
 
 	if len(certs) == 0 {
-		return nil, failed
+		return nil, lastErr
 	}
 	return certs, nil
 }
@@ -168,8 +168,8 @@ func (c *Cluster) currentSecrets() (*secrets, error) {
 }
 
 // reloadSecrets reads the files again, so that a rotated certificate or password takes effect
-// without a restart. If a file is invalid, for example half written, the previous secrets stay in
-// use.
+// without a restart. If a file is invalid, for example because it is only partly written, the
+// previous secrets stay in use.
 func (c *Cluster) reloadSecrets() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

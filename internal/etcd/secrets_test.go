@@ -18,10 +18,10 @@ import (
 func TestSecretsRotation(t *testing.T) {
 	dir := t.TempDir()
 	ca := newAuthority(t, "first")
-	cfg := ca.files(t, dir)
+	cfg := ca.writeClientFiles(t, dir)
 	cfg.Auth.Username = "root"
 	cfg.Auth.PasswordFile = filepath.Join(dir, "password")
-	write(t, cfg.Auth.PasswordFile, []byte("secret\r\n"))
+	writeFile(t, cfg.Auth.PasswordFile, []byte("secret\r\n"))
 
 	var log bytes.Buffer
 	c := loggingCluster(t, &log, cfg, "https://127.0.0.1:1")
@@ -35,7 +35,7 @@ func TestSecretsRotation(t *testing.T) {
 		version  int  // number of distinct secrets so far
 		password string
 	}
-	step := func(what string, want outcome) {
+	reload := func(what string, want outcome) {
 		t.Helper()
 		log.Reset()
 		c.reloadSecrets()
@@ -60,42 +60,42 @@ func TestSecretsRotation(t *testing.T) {
 		}
 	}
 
-	step("first", outcome{version: 1, password: "secret"})
-	step("same", outcome{version: 1, password: "secret"})
+	reload("first load", outcome{version: 1, password: "secret"})
+	reload("unchanged files", outcome{version: 1, password: "secret"})
 
-	cert, key := ca.leaf(t, "second", time.Now().Add(time.Hour))
-	write(t, cfg.TLS.CertFile, cert)
-	step("certificate before its key", outcome{failed: true, version: 1, password: "secret"})
-	step("logged once", outcome{version: 1, password: "secret"})
-	write(t, cfg.TLS.KeyFile, key[:len(key)/2])
-	step("half a key", outcome{failed: true, version: 1, password: "secret"})
-	write(t, cfg.TLS.KeyFile, key)
-	step("both", outcome{changed: true, version: 2, password: "secret"})
+	cert, key := ca.issue(t, "second", time.Now().Add(time.Hour))
+	writeFile(t, cfg.TLS.CertFile, cert)
+	reload("certificate before its key", outcome{failed: true, version: 1, password: "secret"})
+	reload("logged once", outcome{version: 1, password: "secret"})
+	writeFile(t, cfg.TLS.KeyFile, key[:len(key)/2])
+	reload("half a key", outcome{failed: true, version: 1, password: "secret"})
+	writeFile(t, cfg.TLS.KeyFile, key)
+	reload("new certificate and key", outcome{changed: true, version: 2, password: "secret"})
 	if own, cas := c.OwnCertificates(); own[0].Subject.CommonName != "second" || len(cas) != 1 {
-		t.Errorf("leaf %v, %d CAs", own[0].Subject, len(cas))
+		t.Errorf("got the certificate %v and %d CAs, want the second certificate and 1 CA", own[0].Subject, len(cas))
 	}
 
-	write(t, cfg.Auth.PasswordFile, nil)
-	step("password file empty", outcome{failed: true, version: 2, password: "secret"})
-	write(t, cfg.Auth.PasswordFile, []byte("other"))
-	step("password", outcome{changed: true, version: 3, password: "other"})
+	writeFile(t, cfg.Auth.PasswordFile, nil)
+	reload("password file empty", outcome{failed: true, version: 2, password: "secret"})
+	writeFile(t, cfg.Auth.PasswordFile, []byte("other"))
+	reload("new password", outcome{changed: true, version: 3, password: "other"})
 
-	write(t, cfg.TLS.CAFile, ca.pem[:len(ca.pem)/2])
-	step("half a CA", outcome{failed: true, version: 3, password: "other"})
+	writeFile(t, cfg.TLS.CAFile, ca.pem[:len(ca.pem)/2])
+	reload("half a CA", outcome{failed: true, version: 3, password: "other"})
 	if err := os.Remove(cfg.TLS.CAFile); err != nil {
 		t.Fatal(err)
 	}
-	step("no CA", outcome{failed: true, version: 3, password: "other"})
-	step("no CA, logged once", outcome{version: 3, password: "other"})
+	reload("no CA", outcome{failed: true, version: 3, password: "other"})
+	reload("no CA, logged once", outcome{version: 3, password: "other"})
 
-	write(t, cfg.TLS.CAFile, ca.pem)
-	step("the old files again", outcome{version: 3, password: "other"})
+	writeFile(t, cfg.TLS.CAFile, ca.pem)
+	reload("the old files again", outcome{version: 3, password: "other"})
 	if err := os.Remove(cfg.TLS.CAFile); err != nil {
 		t.Fatal(err)
 	}
-	step("a new failure is logged again", outcome{failed: true, version: 3, password: "other"})
-	write(t, cfg.TLS.CAFile, append([]byte("a comment\n"), append(ca.pem, newAuthority(t, "next").pem...)...))
-	step("two CAs", outcome{changed: true, version: 4, password: "other"})
+	reload("a new failure is logged again", outcome{failed: true, version: 3, password: "other"})
+	writeFile(t, cfg.TLS.CAFile, append([]byte("a comment\n"), append(ca.pem, newAuthority(t, "next").pem...)...))
+	reload("two CAs", outcome{changed: true, version: 4, password: "other"})
 	if _, cas := c.OwnCertificates(); len(cas) != 2 {
 		t.Errorf("%d CAs, want 2", len(cas))
 	}
@@ -117,7 +117,7 @@ func TestSecretsUnreadableFromTheStart(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			var log bytes.Buffer
-			cfg := newAuthority(t, "ca").files(t, t.TempDir())
+			cfg := newAuthority(t, "ca").writeClientFiles(t, t.TempDir())
 			test.change(&cfg)
 
 			c := loggingCluster(t, &log, cfg, "https://127.0.0.1:1")
@@ -128,7 +128,7 @@ func TestSecretsUnreadableFromTheStart(t *testing.T) {
 			}
 
 			if n := strings.Count(log.String(), "failed to read credentials"); n != 1 {
-				t.Errorf("logged %d times:\n%s", n, &log)
+				t.Errorf("the failure was logged %d times, want 1:\n%s", n, &log)
 			}
 		})
 	}
@@ -138,7 +138,7 @@ func TestSecretsUnreadableFromTheStart(t *testing.T) {
 func TestRotationDoesNotFailRequestsUnderWay(t *testing.T) {
 	dir := t.TempDir()
 	ca := newAuthority(t, "ca")
-	server := startFake(t, ca.server(t, time.Now().Add(time.Hour), ca))
+	server := startFake(t, ca.serverConfig(t, time.Now().Add(time.Hour), ca))
 
 	// Hold the first Range request until the credentials have been rotated.
 	entered := make(chan struct{})
@@ -152,7 +152,7 @@ func TestRotationDoesNotFailRequestsUnderWay(t *testing.T) {
 		return nil
 	}
 
-	c := clusterAt(t, ca.files(t, dir), "https://"+server.address)
+	c := clusterAt(t, ca.writeClientFiles(t, dir), "https://"+server.address)
 	ctx, cancel := context.WithTimeout(t.Context(), longTimeout)
 	defer cancel()
 	read := make(chan error, 1)
@@ -160,7 +160,7 @@ func TestRotationDoesNotFailRequestsUnderWay(t *testing.T) {
 
 	<-entered
 
-	ca.files(t, dir) // writes a new key pair
+	ca.writeClientFiles(t, dir) // writes a new key pair
 	if _, err := scrape(t, c, longTimeout); err != nil {
 		t.Fatal(err)
 	}

@@ -34,23 +34,23 @@ func TestSendNeedsTheMember(t *testing.T) {
 	c := clusterAt(t, config.Cluster{}, url)
 
 	sent := 0
-	change := func(member uint64) error {
+	defragment := func(member uint64) error {
 		return c.Send(t.Context(), url, member, "Defragment", func(context.Context, *clientv3.Client) error {
 			sent++
 			return nil
 		})
 	}
 
-	if err := change(1); err != nil || sent != 1 {
+	if err := defragment(1); err != nil || sent != 1 {
 		t.Errorf("the member itself: error %v, sent %d times", err, sent)
 	}
-	if err := change(2); !errors.Is(err, ErrOtherMember) || sent != 1 {
+	if err := defragment(2); !errors.Is(err, ErrOtherMember) || sent != 1 {
 		t.Errorf("another member: error %v, sent %d times", err, sent)
 	}
 
 	server.balanced = true
 	for member := range uint64(2) {
-		if err := change(member + 1); !errors.Is(err, ErrOtherMember) || sent != 1 {
+		if err := defragment(member + 1); !errors.Is(err, ErrOtherMember) || sent != 1 {
 			t.Errorf("one of two members: error %v, sent %d times", err, sent)
 		}
 	}
@@ -65,35 +65,35 @@ func TestSendOnce(t *testing.T) {
 	for _, code := range []codes.Code{
 		codes.Unavailable, codes.Canceled, codes.DeadlineExceeded, codes.ResourceExhausted,
 	} {
-		before := server.called("Alarm")
+		before := server.callCount("Alarm")
 		server.set(func() {
 			server.hook = func(context.Context, string) error { return status.Error(code, "gone") }
 		})
 
 		err := send(t.Context(), c, url, 0)
 		if e, ok := errors.AsType[*Error](err); !ok || e.Method != "Alarm" || e.Code != code.String() {
-			t.Errorf("%s: error %v", code, err)
+			t.Errorf("%s: got %v, want an Alarm error with that code", code, err)
 		}
-		if n := server.called("Alarm") - before; n != 1 {
-			t.Errorf("%s: sent %d times", code, n)
+		if n := server.callCount("Alarm") - before; n != 1 {
+			t.Errorf("%s: sent %d times, want 1", code, n)
 		}
 	}
 
 	// Restart the server while the request is in flight.
-	begun := make(chan struct{})
+	received := make(chan struct{})
 	server.set(func() {
 		server.hook = func(ctx context.Context, _ string) error {
-			close(begun)
+			close(received)
 			<-ctx.Done()
 			return ctx.Err()
 		}
 	})
 
-	before := server.called("Alarm")
+	before := server.callCount("Alarm")
 	var restart sync.WaitGroup
 	defer restart.Wait()
 	restart.Go(func() {
-		<-begun
+		<-received
 		server.stop()
 		server.set(func() { server.hook = nil })
 		server.start(t, nil)
@@ -102,7 +102,7 @@ func TestSendOnce(t *testing.T) {
 	if err := send(t.Context(), c, url, 0); err == nil {
 		t.Error("the lost response was not reported")
 	}
-	if n := server.called("Alarm") - before; n != 1 {
+	if n := server.callCount("Alarm") - before; n != 1 {
 		t.Errorf("sent %d times, want 1", n)
 	}
 }
@@ -120,14 +120,14 @@ func TestSendStaysWithTheMember(t *testing.T) {
 		_, err := client.AlarmList(ctx)
 		return err
 	})
-	if err == nil || server.called("Alarm") > 0 {
-		t.Errorf("error %v, and the server got %d requests", err, server.called("Alarm"))
+	if err == nil || server.callCount("Alarm") > 0 {
+		t.Errorf("got error %v and %d requests, want an error and no request", err, server.callCount("Alarm"))
 	}
 }
 
 // A member rejects an expired token before it executes the request, so sending it once more is safe.
 func TestSendRenewsTheToken(t *testing.T) {
-	server, cfg := secured(t)
+	server, cfg := startFakeWithAuth(t)
 	url := server.url()
 	c := clusterAt(t, cfg, url)
 
@@ -139,7 +139,7 @@ func TestSendRenewsTheToken(t *testing.T) {
 	if err := send(t.Context(), c, url, 0); err != nil {
 		t.Error(err)
 	}
-	if n := server.called("Alarm"); n != 3 {
+	if n := server.callCount("Alarm"); n != 3 {
 		t.Errorf("sent %d times, want 3", n)
 	}
 
@@ -152,11 +152,11 @@ func TestSendRenewsTheToken(t *testing.T) {
 		}
 	})
 
-	before := server.called("Alarm")
+	before := server.callCount("Alarm")
 	if err := send(t.Context(), c, url, 0); Classify(err) != ReasonAuth {
 		t.Errorf("got %v, want an authentication error", err)
 	}
-	if n := server.called("Alarm") - before; n != 2 {
+	if n := server.callCount("Alarm") - before; n != 2 {
 		t.Errorf("sent %d times with an invalid token, want 2", n)
 	}
 }
@@ -168,13 +168,13 @@ func TestSendKeepsItsConnection(t *testing.T) {
 	url := server.url()
 	c := clusterAt(t, config.Cluster{}, url)
 
-	begun := make(chan struct{})
-	end := make(chan struct{})
+	received := make(chan struct{})
+	release := make(chan struct{})
 	server.set(func() {
 		server.hook = func(ctx context.Context, method string) error {
 			if method == "Alarm" {
-				close(begun)
-				<-end
+				close(received)
+				<-release
 				return nil
 			}
 			return hang("Range")(ctx, method)
@@ -183,7 +183,7 @@ func TestSendKeepsItsConnection(t *testing.T) {
 
 	done := make(chan error)
 	go func() { done <- send(t.Context(), c, url, 1) }()
-	<-begun
+	<-received
 
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
@@ -196,7 +196,7 @@ func TestSendKeepsItsConnection(t *testing.T) {
 		t.Error(err)
 	}
 
-	close(end)
+	close(release)
 	if err := <-done; err != nil {
 		t.Errorf("the request lost its connection: %v", err)
 	}

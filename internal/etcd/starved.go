@@ -8,22 +8,22 @@ import (
 	"time"
 )
 
-// schedulingProbe is how long watchScheduling sleeps at a time.
-const schedulingProbe = 50 * time.Millisecond
+// schedulingInterval is how long watchScheduling sleeps at a time.
+const schedulingInterval = 50 * time.Millisecond
 
 // watchScheduling starts to measure how late this process wakes up from short sleeps. The returned
 // function stops the measurement and reports whether the process spent most of the time waiting for a CPU.
-func watchScheduling() (starved func() bool) {
+func watchScheduling() (stop func() (starved bool)) {
 	began := time.Now()
-	stop := make(chan struct{})
+	done := make(chan struct{})
 	sleeps := make(chan int)
 
 	go func() {
 		for n := 0; ; n++ {
 			select {
-			case <-time.After(schedulingProbe):
+			case <-time.After(schedulingInterval):
 				runtime.Gosched() // a goroutine woken by a timer would otherwise skip the run queue
-			case <-stop:
+			case <-done:
 				sleeps <- n
 				return
 			}
@@ -32,8 +32,8 @@ func watchScheduling() (starved func() bool) {
 
 	return func() bool {
 		took := time.Since(began)
-		close(stop)
-		slept := time.Duration(<-sleeps+1) * schedulingProbe
+		close(done)
+		slept := time.Duration(<-sleeps+1) * schedulingInterval
 		return slept < took/2
 	}
 }

@@ -44,12 +44,12 @@ func (o *Observation) Survivors() []MemberState {
 // showsQuorum reports whether an endpoint's responses are evidence of a quorum. Without a quorum, a
 // linearizable read times out. With one, it can still fail after an election or under the CORRUPT alarm.
 func showsQuorum(e EndpointState) bool {
-	wasElected := errors.Is(e.ReadErr, rpctypes.ErrLeaderChanged)
-	knowsLeader := e.Status.Leader != 0 && !e.Status.Learner // a learner never notices that its leader is gone
+	leaderChanged := errors.Is(e.ReadErr, rpctypes.ErrLeaderChanged)
+	reportsLeader := e.Status.Leader != 0 && !e.Status.Learner // a learner never notices that its leader is gone
 	wasRejected := !isTimeout(e.ReadErr) && !IsTransient(e.ReadErr)
-	rejectedDespiteLeader := knowsLeader && wasRejected
+	rejectedDespiteLeader := reportsLeader && wasRejected
 
-	return e.ReadErr == nil || wasElected || rejectedDespiteLeader
+	return e.ReadErr == nil || leaderChanged || rejectedDespiteLeader
 }
 
 // ownEndpoints returns the endpoints that are up and belong to the configured cluster.
@@ -111,10 +111,10 @@ func listedMember(group []EndpointState, e EndpointState) Member {
 }
 
 // isCorrupt reports whether the member has a CORRUPT alarm for itself in its Status.
-func (a *EndpointState) isCorrupt() bool {
-	return slices.ContainsFunc(a.Status.Errors, func(text string) bool {
+func (e *EndpointState) isCorrupt() bool {
+	return slices.ContainsFunc(e.Status.Errors, func(text string) bool {
 		alarm, _ := parseAlarm(text)
-		return alarm == Alarm{MemberID: a.Status.MemberID, Type: AlarmCorrupt}
+		return alarm == Alarm{MemberID: e.Status.MemberID, Type: AlarmCorrupt}
 	})
 }
 

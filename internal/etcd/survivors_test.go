@@ -75,7 +75,8 @@ func TestSurvivors(t *testing.T) {
 
 			var got []int
 			for _, m := range o.Survivors() {
-				got = append(got, slices.IndexFunc(o.Endpoints, func(e etcd.EndpointState) bool { return e.URL == m.URL }))
+				hasURL := func(e etcd.EndpointState) bool { return e.URL == m.URL }
+				got = append(got, slices.IndexFunc(o.Endpoints, hasURL))
 			}
 			if !slices.Equal(got, test.want) {
 				t.Errorf("survivors %v, want %v", got, test.want)

@@ -13,19 +13,19 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-// secured starts a server that requires a password, and returns a configuration with that password.
-func secured(t *testing.T) (*fake, config.Cluster) {
+// startFakeWithAuth starts a server that requires a password, and returns a configuration with that password.
+func startFakeWithAuth(t *testing.T) (*fakeServer, config.Cluster) {
 	t.Helper()
 	server := startFake(t, nil)
 	server.password = "secret"
 
 	password := filepath.Join(t.TempDir(), "password")
-	write(t, password, []byte("secret\n"))
+	writeFile(t, password, []byte("secret\n"))
 	return server, config.Cluster{Auth: config.Auth{Username: "root", PasswordFile: password}}
 }
 
-// reads sends many concurrent requests and expects all of them to succeed.
-func reads(t *testing.T, client *Client) {
+// expectReadsSucceed sends many concurrent requests and expects all of them to succeed.
+func expectReadsSucceed(t *testing.T, client *Client) {
 	t.Helper()
 	for _, err := range concurrently(16, func() error { return client.Read(t.Context(), true, 0) }) {
 		if err != nil {
@@ -35,20 +35,20 @@ func reads(t *testing.T, client *Client) {
 }
 
 func TestTokenIsShared(t *testing.T) {
-	server, cfg := secured(t)
+	server, cfg := startFakeWithAuth(t)
 	client := clientAt(t, cfg, server.url())
 
-	reads(t, client)
-	reads(t, client)
-	if n := server.called("Authenticate"); n != 1 {
+	expectReadsSucceed(t, client)
+	expectReadsSucceed(t, client)
+	if n := server.callCount("Authenticate"); n != 1 {
 		t.Errorf("%d Authenticate calls, want 1", n)
 	}
 
 	for range 3 {
-		before := server.called("Authenticate")
+		before := server.callCount("Authenticate")
 		server.set(func() { server.token = "another" }) // expires the client's token
-		reads(t, client)
-		if n := server.called("Authenticate") - before; n != 1 {
+		expectReadsSucceed(t, client)
+		if n := server.callCount("Authenticate") - before; n != 1 {
 			t.Errorf("a stale token was renewed %d times, want 1", n)
 		}
 	}
@@ -61,10 +61,10 @@ func TestTokenIsShared(t *testing.T) {
 // If the password is changed only in etcd, requests keep failing. They must not be sent without a token,
 // because etcd could then fall back to the user in the client certificate.
 func TestPasswordIsChanged(t *testing.T) {
-	server, cfg := secured(t)
+	server, cfg := startFakeWithAuth(t)
 	c := clusterAt(t, cfg, server.url())
 	client := c.Client(server.url())
-	reads(t, client)
+	expectReadsSucceed(t, client)
 
 	server.set(func() {
 		server.password = "changed"
@@ -79,9 +79,9 @@ func TestPasswordIsChanged(t *testing.T) {
 		}
 	}
 
-	write(t, cfg.Auth.PasswordFile, []byte("changed"))
+	writeFile(t, cfg.Auth.PasswordFile, []byte("changed"))
 	c.reloadSecrets()
-	reads(t, client)
+	expectReadsSucceed(t, client)
 }
 
 // Without a quorum, etcd cannot issue a token but still responds to Status.
@@ -96,12 +96,12 @@ func TestStatusWithoutToken(t *testing.T) {
 			return nil
 		},
 	} {
-		server, cfg := secured(t)
+		server, cfg := startFakeWithAuth(t)
 		server.hook = hook
 		c := clusterAt(t, cfg, server.url())
 		for range 2 {
 			if reason, err := scrape(t, c, hangTimeout); err != nil {
-				t.Errorf("%s: %s, %v", name, reason, err)
+				t.Errorf("%s: Status failed with reason %q: %v", name, reason, err)
 			}
 		}
 
@@ -113,24 +113,24 @@ func TestStatusWithoutToken(t *testing.T) {
 
 		server.set(func() { server.hook = nil }) // there is a leader again
 		if err := c.Client(server.url()).Read(t.Context(), true, 0); err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: the read failed after the recovery: %v", name, err)
 		}
 	}
 }
 
 func TestPasswordOnlyOverVerifiedTLS(t *testing.T) {
 	ca := newAuthority(t, "ca")
-	server := startFake(t, ca.server(t, time.Now().Add(time.Hour), nil))
+	server := startFake(t, ca.serverConfig(t, time.Now().Add(time.Hour), nil))
 	server.password = "secret"
 
-	_, cfg := secured(t)
+	_, cfg := startFakeWithAuth(t)
 	cfg.TLS.InsecureSkipVerify = true
 	c := clusterAt(t, cfg, "https://"+server.address)
 
 	if reason, err := scrape(t, c, longTimeout); reason != ReasonAuth {
-		t.Errorf("reason %q, %v", reason, err)
+		t.Errorf("reason %q (%v), want %q", reason, err, ReasonAuth)
 	}
-	if n := server.called("Authenticate"); n != 0 {
+	if n := server.callCount("Authenticate"); n != 0 {
 		t.Errorf("the password was sent %d times", n)
 	}
 }
@@ -141,7 +141,7 @@ func TestRoleChanges(t *testing.T) {
 	client := clientAt(t, config.Cluster{}, server.url())
 
 	server.hook = func(context.Context, string) error {
-		if server.called("Range") < 3 {
+		if server.callCount("Range") < 3 {
 			return rpctypes.ErrGRPCAuthOldRevision
 		}
 		return nil

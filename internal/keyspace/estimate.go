@@ -57,16 +57,16 @@ func (e Effort) limits() limits {
 
 // region is a span of keys below one directory, with an estimate of their size.
 type region struct {
-	span      etcd.Span
-	directory string
-	root      string // root of the Kubernetes API server that owns the keys, if any
-	keys      int64
-	keyBytes  int64 // mean size of a key with its value
-	nested    bool  // the region is a whole directory that may have subdirectories
-	encoded   bool  // at least one value looks like a Kubernetes object
+	span       etcd.Span
+	directory  string
+	root       string // root of the Kubernetes API server that owns the keys, if any
+	keys       int64
+	meanBytes  int64 // mean size of a key with its value
+	canOpen    bool  // the region is a whole directory that may have subdirectories
+	hasObjects bool  // at least one value looks like a Kubernetes object
 }
 
-func (r region) bytes() int64 { return r.keys * r.keyBytes }
+func (r region) bytes() int64 { return r.keys * r.meanBytes }
 
 // estimator divides the keys into regions. Each region is sampled separately, so that many small keys in
 // one directory cannot hide a few large values in another.
@@ -76,7 +76,7 @@ type estimator struct {
 	requests int
 	objects  []Object // the largest objects read so far, in descending order
 
-	large map[[2]string]etcd.RangeResponse // count and first values of spans with many keys
+	largeSpans map[[2]string]etcd.RangeResponse // count and first values of spans with many keys
 }
 
 // Range implements API on top of e.api. It counts the requests, and replaces an empty start key, which
@@ -84,37 +84,37 @@ type estimator struct {
 //
 // Counting, reading and opening a directory would each make etcd walk all of its keys. The first of these
 // requests therefore fetches what the others need, and the response is cached.
-func (e *estimator) Range(ctx context.Context, q etcd.RangeRequest) (etcd.RangeResponse, error) {
+func (e *estimator) Range(ctx context.Context, req etcd.RangeRequest) (etcd.RangeResponse, error) {
 	e.requests++
-	if len(q.From) == 0 {
-		q.From = []byte{0}
+	if len(req.From) == 0 {
+		req.From = []byte{0}
 	}
 
-	span := [2]string{string(q.From), string(q.To)}
-	if response, ok := e.large[span]; ok && q.Limit <= firstValues {
-		response.Keys = response.Keys[:min(int(q.Limit), len(response.Keys))]
+	span := [2]string{string(req.From), string(req.To)}
+	if response, ok := e.largeSpans[span]; ok && req.Limit <= firstValues {
+		response.Keys = response.Keys[:min(int(req.Limit), len(response.Keys))]
 		return response, nil
 	}
 
-	if q.CountOnly {
-		q = etcd.RangeRequest{Span: q.Span, Limit: firstValues}
+	if req.CountOnly {
+		req = etcd.RangeRequest{Span: req.Span, Limit: firstValues}
 	}
-	response, err := e.api.Range(ctx, q)
-	if err != nil || q.KeysOnly {
+	response, err := e.api.Range(ctx, req)
+	if err != nil || req.KeysOnly {
 		return response, err
 	}
 
 	if response.Count > fewKeys {
-		e.large[span] = response
+		e.largeSpans[span] = response
 	}
 	for _, kv := range response.Keys {
-		e.remember(Object{Key: string(kv.Key), Bytes: int64(len(kv.Value))})
+		e.trackLargest(Object{Key: string(kv.Key), Bytes: int64(len(kv.Value))})
 	}
 	return response, nil
 }
 
-// remember keeps an object if it is among the largest.
-func (e *estimator) remember(object Object) {
+// trackLargest keeps an object if it is among the largest.
+func (e *estimator) trackLargest(object Object) {
 	if slices.ContainsFunc(e.objects, func(known Object) bool { return known.Key == object.Key }) {
 		return
 	}
@@ -127,11 +127,11 @@ func (e *estimator) remember(object Object) {
 // estimate returns regions that together cover all keys below a directory.
 func (e *estimator) estimate(ctx context.Context, directory string) ([]region, error) {
 	var regions []region
-	pending := []region{{directory: directory, nested: true}}
+	pending := []region{{directory: directory, canOpen: true}}
 	for len(pending) > 0 {
 		r := pending[0]
 		pending = pending[1:]
-		if !r.nested || e.requests >= e.searchRequests {
+		if !r.canOpen || e.requests >= e.searchRequests {
 			regions = append(regions, r)
 			continue
 		}
@@ -167,18 +167,18 @@ func (e *estimator) estimate(ctx context.Context, directory string) ([]region, e
 
 // open divides a directory into regions.
 func (e *estimator) open(ctx context.Context, parent region) ([]region, error) {
-	s := &scan{api: e, prefix: parent.directory, search: e.directoryParts, page: 1}
-	if err := s.explore(ctx, s.prefix, endOf(s.prefix)); err != nil {
+	s := &scan{api: e, prefix: parent.directory, partsLeft: e.directoryParts, pageSize: 1}
+	if err := s.explore(ctx, s.prefix, prefixEnd(s.prefix)); err != nil {
 		return nil, err
 	}
-	if s.unknown > 0 && len(s.parts) > 0 {
-		s.parts = append(s.parts, part{from: s.parts[len(s.parts)-1].to, to: endOf(s.prefix), leaf: true})
+	if s.ungroupedKeys > 0 && len(s.parts) > 0 {
+		s.parts = append(s.parts, part{from: s.parts[len(s.parts)-1].to, to: prefixEnd(s.prefix), leaf: true})
 	}
 
 	var children []region
 	root := parent.root
 	for _, p := range s.parts {
-		child, err := e.read(ctx, parent.directory, p)
+		child, err := e.newRegion(ctx, parent.directory, p)
 		if err != nil {
 			return nil, err
 		}
@@ -186,7 +186,7 @@ func (e *estimator) open(ctx context.Context, parent region) ([]region, error) {
 
 		// Namespaces or Events that look like Kubernetes objects reveal a custom root.
 		isIndicator := p.group == kubernetes.Namespaces || p.group == kubernetes.Events
-		revealsRoot := child.encoded && isIndicator
+		revealsRoot := child.hasObjects && isIndicator
 		if revealsRoot || kubernetes.IsKnownRoot(parent.directory) {
 			root = cmp.Or(root, parent.directory)
 		}
@@ -198,8 +198,8 @@ func (e *estimator) open(ctx context.Context, parent region) ([]region, error) {
 	return children, nil
 }
 
-// read estimates the size of one part of a directory from its first values.
-func (e *estimator) read(ctx context.Context, directory string, p part) (region, error) {
+// newRegion estimates the size of one part of a directory from its first values.
+func (e *estimator) newRegion(ctx context.Context, directory string, p part) (region, error) {
 	r := region{span: etcd.Span{From: []byte(p.from), To: []byte(p.to)}, directory: directory}
 	if p.to == "" {
 		r.span.To = etcd.NoEnd
@@ -218,22 +218,22 @@ func (e *estimator) read(ctx context.Context, directory string, p part) (region,
 	// list all of its keys.
 	hasDirectories := r.directory == "/" || kubernetes.IsKnownRoot(r.directory)
 	for _, kv := range response.Keys {
-		r.keyBytes += storedBytes(kv) / int64(len(response.Keys))
-		r.encoded = r.encoded || kubernetes.LooksLikeObject(kv.Value)
+		r.meanBytes += storedBytes(kv) / int64(len(response.Keys))
+		r.hasObjects = r.hasObjects || kubernetes.LooksLikeObject(kv.Value)
 		hasDirectories = hasDirectories || strings.Contains(strings.TrimPrefix(string(kv.Key), r.directory), "/")
 	}
-	r.nested = hasDirectories && !p.leaf
+	r.canOpen = hasDirectories && !p.leaf
 	return r, nil
 }
 
 // sample improves the estimate of a region with the values of up to n random keys.
 func (e *estimator) sample(ctx context.Context, r *region, n int) error {
-	if min(r.keys, int64(n)) <= firstValues || r.keyBytes == 0 {
+	if min(r.keys, int64(n)) <= firstValues || r.meanBytes == 0 {
 		return nil
 	}
 
 	// etcd may load the values even if only keys are requested.
-	limit := min(e.sampleKeys, listedBytes/r.keyBytes+1)
+	limit := min(e.sampleKeys, listedBytes/r.meanBytes+1)
 	listing, err := e.Range(ctx, etcd.RangeRequest{Span: r.span, Limit: limit, KeysOnly: true})
 	if err != nil {
 		return err
@@ -252,7 +252,7 @@ func (e *estimator) sample(ctx context.Context, r *region, n int) error {
 		for _, kv := range response.Keys { // empty if the key has just been deleted
 			total += storedBytes(kv)
 			values++
-			r.keyBytes = total / values
+			r.meanBytes = total / values
 		}
 		if total >= sampleBytes {
 			break
@@ -285,11 +285,11 @@ func (e *estimator) measure(ctx context.Context, r *region) error {
 		}
 
 		for _, kv := range response.Keys {
-			e.remember(Object{Key: string(kv.Key), Bytes: int64(len(kv.Value))})
+			e.trackLargest(Object{Key: string(kv.Key), Bytes: int64(len(kv.Value))})
 			total += storedBytes(kv)
 			values++
 		}
-		r.keyBytes = total / values
+		r.meanBytes = total / values
 		rest.From = slices.Concat(response.Keys[len(response.Keys)-1].Key, []byte{0})
 	}
 	return nil

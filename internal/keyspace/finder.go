@@ -16,10 +16,10 @@ import (
 // so it is cheap enough to call after every scan. It is safe for concurrent use, and the zero value is
 // ready to use.
 type Finder struct {
-	mu       sync.Mutex
-	root     string
-	parts    []part // from the last count of all keys
-	searched int64  // number of keys at the time of the last search for a custom root
+	mu               sync.Mutex
+	root             string
+	parts            []part // from the last count of all keys
+	keysAtLastSearch int64  // number of keys when a custom root was last searched for
 }
 
 // Root returns the prefix of a Kubernetes API server. If there is none, it returns the number of keys
@@ -29,32 +29,34 @@ func (f *Finder) Root(ctx context.Context, api API) (root string, keys int64, er
 	defer f.mu.Unlock()
 
 	if f.root == "" {
-		f.root, err = findDefaultRoot(ctx, api, namespacesOf)
+		if f.root, err = findDefaultRoot(ctx, api, namespaceBounds); err != nil {
+			return "", 0, err
+		}
 	}
-	if f.root != "" || err != nil {
-		return f.root, 0, err
+	if f.root != "" {
+		return f.root, 0, nil
 	}
 
 	if keys, err = f.count(ctx, api); err != nil {
 		return "", 0, err
 	}
 
-	// This search walks whole directories, so it is repeated only when the keys have doubled.
-	f.searched = min(f.searched, keys)
-	if keys <= 2*f.searched {
+	// This search walks whole directories, so it is repeated only when the number of keys has doubled.
+	f.keysAtLastSearch = min(f.keysAtLastSearch, keys)
+	if keys <= 2*f.keysAtLastSearch {
 		return "", keys, nil
 	}
 
-	root, err = findDefaultRoot(ctx, api, allOf) // an etcd that stores only events has no namespaces
+	root, err = findDefaultRoot(ctx, api, allKeyBounds) // an etcd that stores only events has no namespaces
 	if root == "" && err == nil {
-		root, err = Root(ctx, api, "/")
+		root, err = FindRoot(ctx, api, "/")
 	}
 	if err != nil {
 		return "", 0, err
 	}
 
 	f.root = root
-	f.searched = keys
+	f.keysAtLastSearch = keys
 	if root != "" {
 		return root, 0, nil
 	}
@@ -69,10 +71,10 @@ func (f *Finder) Keys(ctx context.Context, api API) (int64, error) {
 }
 
 func (f *Finder) count(ctx context.Context, api API) (int64, error) {
-	s := &scan{api: api, search: maxParts - len(f.parts), page: 1, totalOnly: true}
+	s := &scan{api: api, partsLeft: maxParts - len(f.parts), pageSize: 1, totalOnly: true}
 	if len(f.parts) == 0 {
 		directories := append(kubernetes.DefaultRoots(), "", "/", kubernetes.EventsPrefix(kubernetes.DefaultRoot))
-		s.cuts = cutsOf(directories...)
+		s.splitPoints = splitPointsOf(directories...)
 	}
 	if err := s.run(ctx, "", f.parts); err != nil {
 		return 0, fmt.Errorf("count all keys: %w", err)
@@ -97,7 +99,7 @@ func findDefaultRoot(ctx context.Context, api API, boundsOf func(root string) []
 	for _, root := range kubernetes.DefaultRoots() {
 		bounds := boundsOf(root)
 		for i := range len(bounds) - 1 {
-			n, _, err := s.look(ctx, bounds[i], bounds[i+1], 0)
+			n, _, err := s.query(ctx, bounds[i], bounds[i+1], 0)
 			if err != nil {
 				return "", fmt.Errorf("search for keys below %q: %w", root, err)
 			}
@@ -109,13 +111,13 @@ func findDefaultRoot(ctx context.Context, api API, boundsOf func(root string) []
 	return "", nil
 }
 
-// namespacesOf returns the bounds of the Namespace objects below root.
-func namespacesOf(root string) []string {
+// namespaceBounds returns the bounds of the Namespace objects below root.
+func namespaceBounds(root string) []string {
 	namespaces := kubernetes.NamespacesPrefix(root)
-	return []string{namespaces, endOf(namespaces)}
+	return []string{namespaces, prefixEnd(namespaces)}
 }
 
-// allOf returns bounds that divide all keys below root into several spans.
-func allOf(root string) []string {
-	return slices.Concat([]string{root}, cutsOf(root, kubernetes.EventsPrefix(root)), []string{endOf(root)})
+// allKeyBounds returns bounds that divide all keys below root into several spans.
+func allKeyBounds(root string) []string {
+	return slices.Concat([]string{root}, splitPointsOf(root, kubernetes.EventsPrefix(root)), []string{prefixEnd(root)})
 }

@@ -26,18 +26,19 @@ const (
 	fewKeys = 1500
 	// windowKeys is how many keys one request should walk. Larger groups are split.
 	windowKeys = 20_000
-	// maxParts limits the requests per scan. Keys beyond that only count toward the total.
+	// maxParts limits the parts, and thus the requests, per scan. Any remaining keys only count toward
+	// the total.
 	maxParts = 20_000
 	// pageKeys is how many keys one request lists when they are directly below the prefix.
 	pageKeys = 1000
-	// longKey is the length after the prefix, in bytes, beyond which keys are not told apart. Kubernetes
-	// keys are shorter.
-	longKey = 400
+	// maxSplitLength is how many bytes after the prefix are considered when a span is split. Kubernetes keys
+	// are shorter.
+	maxSplitLength = 400
 )
 
 // API is the part of etcd.Client that this package uses.
 type API interface {
-	Range(ctx context.Context, q etcd.RangeRequest) (etcd.RangeResponse, error)
+	Range(ctx context.Context, req etcd.RangeRequest) (etcd.RangeResponse, error)
 }
 
 // Group is a path segment and the number of keys below it.
@@ -48,11 +49,11 @@ type Group struct {
 
 // Result is the outcome of a scan.
 type Result struct {
-	Keys   int64   // total number of keys below the prefix
-	Groups []Group // the largest groups, in descending order
-	Leaf   int64   // keys directly below the prefix
-	Other  int64   // keys that are in neither Groups nor Leaf
-	Found  int     // number of groups, including those not in Groups
+	Keys        int64   // total number of keys below the prefix
+	Groups      []Group // the largest groups, in descending order
+	Leaf        int64   // keys directly below the prefix
+	Other       int64   // keys that are in neither Groups nor Leaf
+	TotalGroups int     // number of groups, including those not in Groups
 
 	Requests    int
 	RequestTime time.Duration // total duration of the requests
@@ -74,16 +75,16 @@ func New(prefix string, maxGroups int) *Counter {
 
 // Scan counts the keys. If it fails, the Counter is unchanged. Each scan may use a different member.
 func (c *Counter) Scan(ctx context.Context, api API) (Result, error) {
-	s := &scan{api: api, prefix: c.prefix, search: maxParts - len(c.parts), page: 1}
+	s := &scan{api: api, prefix: c.prefix, partsLeft: maxParts - len(c.parts), pageSize: 1}
 	if len(c.parts) == 0 {
-		s.cuts = cutsOf(c.prefix)
+		s.splitPoints = splitPointsOf(c.prefix)
 	}
 
 	var err error
 	if c.scanned {
 		err = s.run(ctx, c.prefix, c.parts)
 	} else {
-		err = s.first(ctx)
+		err = s.runInitial(ctx)
 	}
 	if err != nil {
 		cost := Result{Requests: s.requests, RequestTime: s.requestTime}
@@ -95,16 +96,16 @@ func (c *Counter) Scan(ctx context.Context, api API) (Result, error) {
 	return s.result(c.maxGroups), nil
 }
 
-// Root searches the directory above for the prefix of a Kubernetes API server, such as OpenShift's
+// FindRoot searches the parent directory for the prefix of a Kubernetes API server, such as OpenShift's
 // /kubernetes.io/ or a custom /k8s/prod/. It returns an empty string if there is none.
-func Root(ctx context.Context, api API, above string) (string, error) {
-	top, err := New(above, 20).Scan(ctx, api)
+func FindRoot(ctx context.Context, api API, parent string) (string, error) {
+	top, err := New(parent, 20).Scan(ctx, api)
 	if err != nil {
 		return "", err
 	}
 
 	for _, g := range top.Groups {
-		root := above + string(g.Name) + "/"
+		root := parent + string(g.Name) + "/"
 		for _, prefix := range []string{kubernetes.NamespacesPrefix(root), kubernetes.EventsPrefix(root)} {
 			r, err := api.Range(ctx, etcd.RangeRequest{Span: etcd.PrefixSpan(prefix), CountOnly: true})
 			if err != nil || r.Count > 0 {
@@ -112,8 +113,8 @@ func Root(ctx context.Context, api API, above string) (string, error) {
 			}
 		}
 
-		if above == "/" { // --etcd-prefix rarely has more than two segments
-			if deeper, err := Root(ctx, api, root); err != nil || deeper != "" {
+		if parent == "/" { // --etcd-prefix rarely has more than two segments
+			if deeper, err := FindRoot(ctx, api, root); err != nil || deeper != "" {
 				return deeper, err
 			}
 		}
@@ -123,7 +124,7 @@ func Root(ctx context.Context, api API, above string) (string, error) {
 
 // result adds up the parts of each group.
 func (s *scan) result(maxGroups int) Result {
-	r := Result{Keys: s.unknown, Requests: s.requests, RequestTime: s.requestTime}
+	r := Result{Keys: s.ungroupedKeys, Requests: s.requests, RequestTime: s.requestTime}
 	groups := map[string]int64{}
 	for _, p := range s.parts {
 		r.Keys += p.keys
@@ -141,7 +142,7 @@ func (s *scan) result(maxGroups int) Result {
 		return cmp.Or(cmp.Compare(b.Keys, a.Keys), strings.Compare(string(a.Name), string(b.Name)))
 	})
 
-	r.Found = len(r.Groups)
+	r.TotalGroups = len(r.Groups)
 	r.Groups = r.Groups[:min(len(r.Groups), maxGroups)]
 
 	r.Other = r.Keys - r.Leaf

@@ -19,11 +19,11 @@ import (
 
 // store is an in-memory etcd member.
 type store struct {
-	keys     []string // sorted
-	denied   string   // prefix that may not be read
-	requests int
-	largest  int // most keys walked by a single request
-	walked   int // keys walked by all requests
+	keys         []string // sorted
+	deniedPrefix string   // reads below it are denied
+	requests     int
+	maxWalked    int // most keys walked by a single request
+	walked       int // keys walked by all requests
 }
 
 func newStore(keys ...string) *store {
@@ -32,6 +32,7 @@ func newStore(keys ...string) *store {
 	return s
 }
 
+// put adds keys. Without arguments, it only sorts the keys that were appended directly.
 func (s *store) put(keys ...string) {
 	s.keys = append(s.keys, keys...)
 	slices.Sort(s.keys)
@@ -40,10 +41,10 @@ func (s *store) put(keys ...string) {
 
 func (s *store) delete(gone func(key string) bool) { s.keys = slices.DeleteFunc(s.keys, gone) }
 
-func (s *store) Range(ctx context.Context, q etcd.RangeRequest) (etcd.RangeResponse, error) {
-	from := string(q.From)
-	to := string(q.To)
-	if s.denied != "" && strings.HasPrefix(from, s.denied) {
+func (s *store) Range(ctx context.Context, req etcd.RangeRequest) (etcd.RangeResponse, error) {
+	from := string(req.From)
+	to := string(req.To)
+	if s.deniedPrefix != "" && strings.HasPrefix(from, s.deniedPrefix) {
 		return etcd.RangeResponse{}, etcd.ErrPermissionDenied
 	}
 
@@ -54,12 +55,12 @@ func (s *store) Range(ctx context.Context, q etcd.RangeRequest) (etcd.RangeRespo
 	}
 
 	s.requests++
-	s.largest = max(s.largest, end-first)
+	s.maxWalked = max(s.maxWalked, end-first)
 	s.walked += end - first
 
 	response := etcd.RangeResponse{Count: int64(end - first)}
-	if !q.CountOnly {
-		for _, key := range s.keys[first:min(end, first+int(q.Limit))] {
+	if !req.CountOnly {
+		for _, key := range s.keys[first:min(end, first+int(req.Limit))] {
 			response.Keys = append(response.Keys, etcd.KeyValue{Key: []byte(key)})
 		}
 	}
@@ -81,8 +82,8 @@ func (s *store) counts(prefix string) map[string]int64 {
 	return counts
 }
 
-// exact runs a scan and checks its result against the true counts.
-func exact(t *testing.T, c *Counter, s *store) Result {
+// scanAndCheck runs a scan and checks its result against the true counts.
+func scanAndCheck(t *testing.T, c *Counter, s *store) Result {
 	t.Helper()
 	r, err := c.Scan(t.Context(), s)
 	if err != nil {
@@ -100,11 +101,12 @@ func exact(t *testing.T, c *Counter, s *store) Result {
 	}
 
 	if want := s.counts(c.prefix); !maps.Equal(counts, want) || r.Other != 0 || sum != r.Keys {
-		t.Errorf("%d keys, %d others and %v, want %v", r.Keys, r.Other, counts, want)
+		t.Errorf("got %d keys, %d of them ungrouped, and groups %v; want groups %v", r.Keys, r.Other, counts, want)
 	}
 	return r
 }
 
+// numbered returns n keys, formatted with the numbers 0 to n-1.
 func numbered(format string, n int) []string {
 	var keys []string
 	for i := range n {
@@ -125,8 +127,8 @@ func TestOddKeys(t *testing.T) {
 
 	for _, prefix := range []string{"/r/", "/r/a/", "/", "/r", "\xff", "\xff\xff/", "/none/"} {
 		c := New(prefix, 100)
-		exact(t, c, s)
-		exact(t, c, s)
+		scanAndCheck(t, c, s)
+		scanAndCheck(t, c, s)
 	}
 }
 
@@ -151,13 +153,13 @@ func TestRandomKeys(t *testing.T) {
 				s.keys = append(s.keys, key())
 			}
 			s.put()
-			dice := random.IntN(5)
-			s.delete(func(string) bool { return random.IntN(5) < dice })
-			exact(t, c, s)
+			fifthsToDelete := random.IntN(5)
+			s.delete(func(string) bool { return random.IntN(5) < fifthsToDelete })
+			scanAndCheck(t, c, s)
 		}
 
 		if t.Failed() {
-			t.Fatalf("seed %d", seed)
+			t.Fatalf("failed with seed %d", seed)
 		}
 	}
 }
@@ -174,22 +176,22 @@ func TestNamespaces(t *testing.T) {
 	s.put(numbered(prefix+"unlisted/%d", 200)...)
 
 	c := New(prefix, 5000)
-	exact(t, c, s)
+	scanAndCheck(t, c, s)
 	if s.requests > 6100 {
-		t.Errorf("%d requests for 6,000 namespaces", s.requests)
+		t.Errorf("%d requests for 6,000 namespaces, want at most 6,100", s.requests)
 	}
 
-	s.denied = "/registry/namespaces/"
-	exact(t, New(prefix, 5000), s)
+	s.deniedPrefix = "/registry/namespaces/"
+	scanAndCheck(t, New(prefix, 5000), s)
 
-	s.denied = prefix
+	s.deniedPrefix = prefix
 	if _, err := c.Scan(t.Context(), s); !errors.Is(err, etcd.ErrPermissionDenied) {
 		t.Errorf("got %v, want %v", err, etcd.ErrPermissionDenied)
 	}
 
-	s.denied = ""
-	if r, err := c.Scan(t.Context(), s); err != nil || r.Found != 3001 {
-		t.Errorf("scan after an error: %d groups (%v), want 3001", r.Found, err)
+	s.deniedPrefix = ""
+	if r, err := c.Scan(t.Context(), s); err != nil || r.TotalGroups != 3001 {
+		t.Errorf("scan after an error: %d groups (%v), want 3001", r.TotalGroups, err)
 	}
 }
 
@@ -205,9 +207,9 @@ func TestFirstScan(t *testing.T) {
 		s.put(numbered("/registry/"+resource+"/%d", 100)...)
 	}
 
-	exact(t, New("/registry/", 100), s)
-	if s.largest > 2000 || s.walked > 60_000 {
-		t.Errorf("%d requests walked %d keys, the largest one %d", s.requests, s.walked, s.largest)
+	scanAndCheck(t, New("/registry/", 100), s)
+	if s.maxWalked > 2000 || s.walked > 60_000 {
+		t.Errorf("walked %d keys in total and %d in one request, want at most 60,000 and 2,000", s.walked, s.maxWalked)
 	}
 }
 
@@ -220,16 +222,16 @@ func TestManyGroups(t *testing.T) {
 	s.put()
 
 	c := New("/p/", 20_000)
-	exact(t, c, s)
+	scanAndCheck(t, c, s)
 
 	s.requests = 0
 	s.put(numbered("/p/0007-1/x%d", 3000)...)
 	s.put("/p/0007/new")
 	s.delete(func(key string) bool { return strings.HasPrefix(key, "/p/8") })
 
-	exact(t, c, s)
+	scanAndCheck(t, c, s)
 	if s.requests > 10_010 {
-		t.Errorf("%d requests for 10,000 groups", s.requests)
+		t.Errorf("%d requests for 10,000 groups, want at most 10,010", s.requests)
 	}
 }
 
@@ -239,8 +241,9 @@ func TestPartsAreLimited(t *testing.T) {
 	c := New("/p/", 10)
 	for range 3 {
 		r, err := c.Scan(t.Context(), s)
-		if err != nil || r.Keys != int64(len(s.keys)) || r.Other != r.Keys-10 || r.Found != maxParts {
-			t.Fatalf("%d keys, %d others, %d groups (%v)", r.Keys, r.Other, r.Found, err)
+		if err != nil || r.Keys != int64(len(s.keys)) || r.Other != r.Keys-10 || r.TotalGroups != maxParts {
+			t.Fatalf("got %d keys, %d others and %d groups (%v), want %d, %d and %d",
+				r.Keys, r.Other, r.TotalGroups, err, len(s.keys), len(s.keys)-10, maxParts)
 		}
 	}
 }
@@ -264,20 +267,21 @@ func TestLargeSpansAreSplit(t *testing.T) {
 			s.put()
 
 			c := New("/p/", 10)
-			exact(t, c, s)
-			exact(t, c, s)
+			scanAndCheck(t, c, s)
+			scanAndCheck(t, c, s)
 
-			s.largest = 0
+			s.maxWalked = 0
 			s.requests = 0
-			exact(t, c, s)
-			if s.largest > windowKeys || s.requests > 100 {
-				t.Errorf("%d requests, the largest walked %d keys", s.requests, s.largest)
+			scanAndCheck(t, c, s)
+			if s.maxWalked > windowKeys || s.requests > 100 {
+				t.Errorf("got %d requests of up to %d keys, want at most 100 of up to %d",
+					s.requests, s.maxWalked, windowKeys)
 			}
 		})
 	}
 }
 
-// Root finds an API server's prefix among the keys of other applications.
+// FindRoot finds an API server's prefix among the keys of other applications.
 func TestRoot(t *testing.T) {
 	other := numbered("/calico/resources/%d", 50)
 
@@ -287,7 +291,7 @@ func TestRoot(t *testing.T) {
 			s.put(want+"namespaces/default", want+"pods/default/a")
 		}
 
-		if root, err := Root(t.Context(), s, "/"); root != want || err != nil {
+		if root, err := FindRoot(t.Context(), s, "/"); root != want || err != nil {
 			t.Errorf("found %q (%v), want %q", root, err, want)
 		}
 	}
@@ -323,14 +327,14 @@ func TestNoRequestWalksAllKeys(t *testing.T) {
 		for scan := range 3 {
 			s.requests = 0
 			for _, c := range counters {
-				exact(t, c, s)
+				scanAndCheck(t, c, s)
 			}
 			if root, _, err := finder.Root(t.Context(), s); root != test.root || err != nil {
-				t.Errorf("%s: the root is %q (%v)", name, root, err)
+				t.Errorf("%s: got root %q (%v), want %q", name, root, err, test.root)
 			}
 
-			if s.largest > windowKeys+500 {
-				t.Errorf("%s, scan %d: a request walked %d of %d keys", name, scan, s.largest, len(s.keys))
+			if s.maxWalked > windowKeys+500 {
+				t.Errorf("%s, scan %d: a request walked %d of %d keys", name, scan, s.maxWalked, len(s.keys))
 			}
 			if scan > 0 && s.requests > 50 {
 				t.Errorf("%s, scan %d: %d requests, want at most 50", name, scan, s.requests)
@@ -346,7 +350,7 @@ func TestOtherApplications(t *testing.T) {
 	expect := func(wantRoot string, wantKeys int64) {
 		t.Helper()
 		s.requests = 0
-		s.largest = 0
+		s.maxWalked = 0
 		if root, keys, err := finder.Root(t.Context(), s); root != wantRoot || keys != wantKeys || err != nil {
 			t.Fatalf("root %q and %d keys (%v), want %q and %d", root, keys, err, wantRoot, wantKeys)
 		}
@@ -360,8 +364,9 @@ func TestOtherApplications(t *testing.T) {
 	for range 3 {
 		expect("", 150_002)
 	}
-	if s.largest > windowKeys || s.requests > 100 {
-		t.Errorf("%d requests, the largest walked %d keys", s.requests, s.largest)
+	if s.maxWalked > windowKeys || s.requests > 100 {
+		t.Errorf("got %d requests of up to %d keys, want at most 100 of up to %d",
+			s.requests, s.maxWalked, windowKeys)
 	}
 
 	s.delete(func(string) bool { return true })

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-const maxLabel = 200 // bytes
+const maxLabelBytes = 200
 
 // Label converts a group name to a label value that is valid UTF-8, non-empty, limited in length and
 // unique to that name. Names that are valid in Kubernetes are unchanged, and others are escaped like Go
@@ -18,7 +18,7 @@ func Label(name []byte) string {
 	switch text := escape(name); {
 	case text == "":
 		return `\empty`
-	case len(text) > maxLabel: // escaping at most quadruples the length, so name has over 50 bytes
+	case len(text) > maxLabelBytes: // escaping at most quadruples the length, so name has over 50 bytes
 		return fmt.Sprintf(`%s\sha256:%x`, escape(name[:50]), sha256.Sum256(name))
 	default:
 		return text

@@ -17,8 +17,8 @@ import (
 const (
 	// largestGroups is the number of groups in an Estimate.
 	largestGroups = 10
-	// maxComplete is the largest database, in bytes, for which all values may be read.
-	maxComplete = 512 << 20
+	// maxCompleteBytes is the largest database, in bytes, for which all values may be read.
+	maxCompleteBytes = 512 << 20
 	// minMismatch is the smallest difference in bytes between a database and its keys that is worth
 	// investigating.
 	minMismatch = 4 << 20
@@ -41,9 +41,9 @@ type Estimate struct {
 	Unexplained int64
 }
 
-// rest returns the bytes in use that live keys do not account for. It returns 0 if that is less than
+// unexplainedBytes returns the bytes in use that live keys do not account for. It returns 0 if that is less than
 // overhead times the size of the keys, or less than minMismatch.
-func (e *Estimate) rest(inUse int64, overhead float64) int64 {
+func (e *Estimate) unexplainedBytes(inUse int64, overhead float64) int64 {
 	rest := inUse - e.Bytes
 	if rest < minMismatch || float64(rest) < overhead*float64(e.Bytes) {
 		return 0
@@ -67,7 +67,7 @@ type Usage struct {
 	Bytes     int64   // estimated
 }
 
-// String returns a phrase such as "about 78 % reports.example.com, mostly in namespace ci".
+// String returns a phrase such as "about 78% reports.example.com, mostly in namespace ci".
 func (u Usage) String() string {
 	if u.Share == 0 {
 		return "no keys"
@@ -110,18 +110,18 @@ func EstimateDatabase(ctx context.Context, api API, inUse int64, effort Effort) 
 		return estimate, err
 	}
 
-	more := Thorough
-	if inUse <= maxComplete {
-		more = Complete
+	retryEffort := Thorough
+	if inUse <= maxCompleteBytes {
+		retryEffort = Complete
 	}
 
 	overhead := usualOverhead
 	isTooHigh := estimate.Bytes > inUse+minMismatch
-	isTooLow := estimate.rest(inUse, overhead) > 0
+	isTooLow := estimate.unexplainedBytes(inUse, overhead) > 0
 	mismatch := isTooHigh || isTooLow
-	if mismatch && more > effort {
+	if mismatch && retryEffort > effort {
 		// If the second attempt fails, the first estimate is still useful.
-		if better, err := EstimateSizes(ctx, api, "", more); err == nil {
+		if better, err := EstimateSizes(ctx, api, "", retryEffort); err == nil {
 			estimate = better
 		}
 	}
@@ -129,7 +129,7 @@ func EstimateDatabase(ctx context.Context, api API, inUse int64, effort Effort) 
 	if estimate.Effort > Quick {
 		overhead = maxOverhead
 	}
-	estimate.Unexplained = estimate.rest(inUse, overhead)
+	estimate.Unexplained = estimate.unexplainedBytes(inUse, overhead)
 
 	// Cap a sampled estimate at the size in use. A complete one may legitimately exceed it, because the
 	// size in use lags behind the latest writes.
@@ -148,7 +148,7 @@ func EstimateDatabase(ctx context.Context, api API, inUse int64, effort Effort) 
 // It counts the keys in each directory and samples their values, so it can miss a few large values among
 // very many small ones in the same directory.
 func EstimateSizes(ctx context.Context, api API, directory string, effort Effort) (Estimate, error) {
-	e := &estimator{limits: effort.limits(), api: api, large: map[[2]string]etcd.RangeResponse{}}
+	e := &estimator{limits: effort.limits(), api: api, largeSpans: map[[2]string]etcd.RangeResponse{}}
 	regions, err := e.estimate(ctx, directory)
 	if err != nil {
 		return Estimate{}, fmt.Errorf("estimate the size of the keys: %w", err)
@@ -179,8 +179,8 @@ func EstimateSizes(ctx context.Context, api API, directory string, effort Effort
 	return estimate, nil
 }
 
-// describe adds up an owner's regions. If one immediate subdirectory holds most of the bytes, it is
-// reported as the namespace of a Kubernetes resource, or in place of any other owner.
+// describe adds up an owner's regions. If one immediate subdirectory holds most of the bytes, it becomes
+// the Namespace of a Kubernetes resource. For any other owner, the subdirectory is returned instead.
 func describe(owner Usage, regions []region) Usage {
 	subdirectories := map[string]Usage{}
 	for _, r := range regions {
@@ -197,13 +197,14 @@ func describe(owner Usage, regions []region) Usage {
 		}
 	}
 
-	for name, part := range subdirectories {
-		switch hasMost := 2*part.Bytes > owner.Bytes; {
-		case hasMost && owner.Resource != "":
-			owner.Namespace = name
-		case hasMost:
-			return part
+	for name, subdirectory := range subdirectories {
+		if 2*subdirectory.Bytes <= owner.Bytes {
+			continue
 		}
+		if owner.Resource == "" {
+			return subdirectory
+		}
+		owner.Namespace = name
 	}
 	return owner
 }

@@ -19,9 +19,9 @@ type valueStore struct {
 	value []byte // each value is a prefix of it
 }
 
-func (s *valueStore) Range(ctx context.Context, q etcd.RangeRequest) (etcd.RangeResponse, error) {
-	response, err := s.store.Range(ctx, q)
-	if q.KeysOnly {
+func (s *valueStore) Range(ctx context.Context, req etcd.RangeRequest) (etcd.RangeResponse, error) {
+	response, err := s.store.Range(ctx, req)
+	if req.KeysOnly {
 		return response, err
 	}
 

@@ -27,23 +27,23 @@ type part struct {
 
 // scan is one pass over the prefix.
 type scan struct {
-	api     API
-	prefix  string
-	parts   []part
-	search  int   // how many more parts the scan may add
-	page    int64 // how many keys to list per request; more than one only for keys directly below the prefix
-	unknown int64 // keys that were counted after the search budget ran out
+	api           API
+	prefix        string
+	parts         []part
+	partsLeft     int   // how many more parts the scan may add
+	pageSize      int64 // more than one only for keys directly below the prefix
+	ungroupedKeys int64 // counted after partsLeft reached zero
 
-	cuts      []string // sorted keys at which an unknown span is divided before it is searched
-	totalOnly bool     // count the keys without identifying groups
+	splitPoints []string // sorted keys at which an unknown span is divided before it is searched
+	totalOnly   bool     // count the keys without identifying groups
 
 	requests    int
 	requestTime time.Duration
 }
 
-// cutsOf returns keys at which to divide directories whose contents are still unknown. The letters
+// splitPointsOf returns keys at which to divide directories whose contents are still unknown. The letters
 // separate the large Kubernetes resources: configmaps, events, pods, replicasets and secrets.
-func cutsOf(directories ...string) []string {
+func splitPointsOf(directories ...string) []string {
 	var cuts []string
 	for _, directory := range directories {
 		for _, letter := range "defmpqs" {
@@ -54,13 +54,13 @@ func cutsOf(directories ...string) []string {
 	return cuts
 }
 
-// first performs the initial scan. Most Kubernetes keys are events, so it lists the namespaces and counts
+// runInitial performs the initial scan. Most Kubernetes keys are events, so it lists the namespaces and counts
 // the events in each. Searching for the groups would take several requests per namespace, and a single
 // request for all events could time out.
-func (s *scan) first(ctx context.Context) error {
+func (s *scan) runInitial(ctx context.Context) error {
 	root, _ := kubernetes.RootOfEvents(s.prefix)
 	namespaces := kubernetes.NamespacesPrefix(root)
-	_, keys, err := s.look(ctx, namespaces, endOf(namespaces), maxParts)
+	_, keys, err := s.query(ctx, namespaces, prefixEnd(namespaces), maxParts)
 	if err != nil && !errors.Is(err, etcd.ErrPermissionDenied) { // the user may only be allowed to read events
 		return err
 	}
@@ -74,15 +74,15 @@ func (s *scan) first(ctx context.Context) error {
 
 	if s.prefix == root { // all events are in one group, so each request can count several namespaces
 		var merged []part
-		for some := range slices.Chunk(known, len(known)/100+1) {
-			merged = append(merged, part{from: some[0].from, to: some[len(some)-1].to, group: some[0].group})
+		for chunk := range slices.Chunk(known, len(known)/100+1) {
+			merged = append(merged, part{from: chunk[0].from, to: chunk[len(chunk)-1].to, group: chunk[0].group})
 		}
 		known = merged
 	}
 
 	if len(known) == 0 {
 		if s.prefix == root { // an etcd that stores only events has no namespaces
-			s.cuts = cutsOf(root, kubernetes.EventsPrefix(root))
+			s.splitPoints = splitPointsOf(root, kubernetes.EventsPrefix(root))
 		}
 		return s.run(ctx, s.prefix, nil)
 	}
@@ -93,29 +93,29 @@ func (s *scan) first(ctx context.Context) error {
 	return s.run(ctx, known[0].from, known)
 }
 
-// run recounts the known parts, starting at the key at, and searches the gaps between them for new groups.
-func (s *scan) run(ctx context.Context, at string, known []part) error {
+// run recounts the known parts, and searches the gaps around them for new groups. It starts at from.
+func (s *scan) run(ctx context.Context, from string, known []part) error {
 	for _, p := range known {
-		if err := s.recount(ctx, at, p); err != nil || p.to == "" {
+		if err := s.recount(ctx, from, p); err != nil || p.to == "" {
 			return err
 		}
-		at = p.to
+		from = p.to
 	}
-	return s.explore(ctx, at, endOf(s.prefix))
+	return s.explore(ctx, from, prefixEnd(s.prefix))
 }
 
-// recount counts a known part, and any new keys between at and that part.
-func (s *scan) recount(ctx context.Context, at string, p part) error {
-	n, keys, err := s.look(ctx, at, p.to, 1)
+// recount counts a known part, and any new keys in the gap before it, which starts at gapStart.
+func (s *scan) recount(ctx context.Context, gapStart string, p part) error {
+	n, keys, err := s.query(ctx, gapStart, p.to, 1)
 	if err != nil || n == 0 {
 		return err
 	}
 
 	if keys[0] < p.from {
-		if err := s.explore(ctx, at, p.from); err != nil {
+		if err := s.explore(ctx, gapStart, p.from); err != nil {
 			return err
 		}
-		if n, keys, err = s.look(ctx, p.from, p.to, 1); err != nil || n == 0 {
+		if n, keys, err = s.query(ctx, p.from, p.to, 1); err != nil || n == 0 {
 			return err
 		}
 	}
@@ -124,7 +124,7 @@ func (s *scan) recount(ctx context.Context, at string, p part) error {
 	// because there may be a group among them now.
 	needsListing := n != p.keys || n <= pageKeys
 	if p.leaf && needsListing {
-		return s.find(ctx, p.from, p.to, n, keys)
+		return s.findGroups(ctx, p.from, p.to, n, keys)
 	}
 
 	isNew := p.keys == 0
@@ -139,12 +139,12 @@ func (s *scan) recount(ctx context.Context, at string, p part) error {
 // split divides a part into windows of at most windowKeys keys, which later scans count separately. first
 // is the first key in the part.
 func (s *scan) split(ctx context.Context, p part, first string) error {
-	if p.keys <= windowKeys || s.search <= 0 || len(first) > len(s.prefix)+longKey {
+	if p.keys <= windowKeys || s.partsLeft <= 0 || len(first) > len(s.prefix)+maxSplitLength {
 		s.add(p)
 		return nil
 	}
 
-	s.search--
+	s.partsLeft--
 	afterFirst := first + "\x00"
 	s.add(part{from: p.from, to: afterFirst, group: p.group, leaf: p.leaf, keys: 1})
 
@@ -159,7 +159,7 @@ func (s *scan) split(ctx context.Context, p part, first string) error {
 
 // explore finds the groups in a span whose contents are unknown.
 func (s *scan) explore(ctx context.Context, from, to string) error {
-	for _, cut := range s.cuts {
+	for _, cut := range s.splitPoints {
 		if from < cut && before(cut, to) {
 			if err := s.explore(ctx, from, cut); err != nil {
 				return err
@@ -168,19 +168,19 @@ func (s *scan) explore(ctx context.Context, from, to string) error {
 		}
 	}
 
-	n, keys, err := s.look(ctx, from, to, s.page)
+	n, keys, err := s.query(ctx, from, to, s.pageSize)
 	if err != nil {
 		return err
 	}
-	return s.find(ctx, from, to, n, keys)
+	return s.findGroups(ctx, from, to, n, keys)
 }
 
-// find finds the groups in a span that contains n keys. keys holds the first few of them.
-func (s *scan) find(ctx context.Context, from, to string, n int64, keys []string) error {
+// findGroups finds the groups in a span that contains n keys. keys holds the first few of them.
+func (s *scan) findGroups(ctx context.Context, from, to string, n int64, keys []string) error {
 	for n > 0 {
-		s.search--
-		if s.search < 0 {
-			s.unknown += n
+		s.partsLeft--
+		if s.partsLeft < 0 {
+			s.ungroupedKeys += n
 			return nil
 		}
 
@@ -195,10 +195,10 @@ func (s *scan) find(ctx context.Context, from, to string, n int64, keys []string
 
 		var err error
 		if p.leaf {
-			s.page = pageKeys
+			s.pageSize = pageKeys
 		} else {
-			s.page = 1
-			if p.keys, _, err = s.look(ctx, p.from, p.to, 0); err != nil {
+			s.pageSize = 1
+			if p.keys, _, err = s.query(ctx, p.from, p.to, 0); err != nil {
 				return err
 			}
 		}
@@ -207,9 +207,9 @@ func (s *scan) find(ctx context.Context, from, to string, n int64, keys []string
 		from = p.to
 		n -= p.keys
 		if n > fewKeys {
-			return s.visit(ctx, from, to, n, fewKeys, s.find)
+			return s.visit(ctx, from, to, n, fewKeys, s.findGroups)
 		}
-		if n, keys, err = s.look(ctx, from, to, s.page); err != nil {
+		if n, keys, err = s.query(ctx, from, to, s.pageSize); err != nil {
 			return err
 		}
 	}
@@ -219,20 +219,21 @@ func (s *scan) find(ctx context.Context, from, to string, n int64, keys []string
 // visitor handles a span that contains n keys. keys holds the first few of them.
 type visitor func(ctx context.Context, from, to string, n int64, keys []string) error
 
-// visit passes the n keys of a span to the visitor in short subspans. Once no more than few keys remain,
+// visit passes the n keys of a span to the visitor in short subspans. Once at most lastKeys keys remain,
 // the last subspan covers all of them.
 //
 // The first subspan contains the keys that share all but the last byte with from, the second those that
 // share all but the last two, and so on. If such a subspan would include all remaining keys, it advances
 // the last byte instead, by one, then two, then four. Bisection would need eight requests for each byte
 // that the keys have in common, and each of those would walk all keys.
-func (s *scan) visit(ctx context.Context, from, to string, n, few int64, visit visitor) error {
+func (s *scan) visit(ctx context.Context, from, to string, n, lastKeys int64, handle visitor) error {
 	for step := 1; before(from, to); {
 		end := to
-		if n > few {
-			stem := from[:min(len(from)-1, len(s.prefix)+longKey)]
-			if end = endOf(stem); !before(end, to) {
-				end = stem + string([]byte{byte(min(int(from[len(stem)])+step, 0xff))})
+		if n > lastKeys {
+			stem := from[:min(len(from)-1, len(s.prefix)+maxSplitLength)]
+			if end = prefixEnd(stem); !before(end, to) {
+				lastByte := min(int(from[len(stem)])+step, 0xff)
+				end = stem + string([]byte{byte(lastByte)})
 				step *= 2
 			}
 			if !before(end, to) || end <= from {
@@ -240,11 +241,11 @@ func (s *scan) visit(ctx context.Context, from, to string, n, few int64, visit v
 			}
 		}
 
-		found, keys, err := s.look(ctx, from, end, s.page)
+		found, keys, err := s.query(ctx, from, end, s.pageSize)
 		if err != nil {
 			return err
 		}
-		if err := visit(ctx, from, end, found, keys); err != nil {
+		if err := handle(ctx, from, end, found, keys); err != nil {
 			return err
 		}
 
@@ -278,7 +279,7 @@ func (s *scan) partOf(keys []string) part {
 // partBelow returns the part that contains all keys below a directory.
 func (s *scan) partBelow(directory string) part {
 	group, _, _ := strings.Cut(directory[len(s.prefix):], "/")
-	return part{from: directory, to: endOf(directory), group: group}
+	return part{from: directory, to: prefixEnd(directory), group: group}
 }
 
 // add appends a part, or merges it into the previous one if both are small and in the same group.
@@ -298,24 +299,24 @@ func (s *scan) add(p part) {
 	s.parts = append(s.parts, p)
 }
 
-// look returns the number of keys in a span, and up to limit of those keys. Walking many keys blocks
+// query returns the number of keys in a span, and up to limit of those keys. Walking many keys blocks
 // writers, so after a large span it pauses for as long as the request took.
-func (s *scan) look(ctx context.Context, from, to string, limit int64) (int64, []string, error) {
-	q := etcd.RangeRequest{
+func (s *scan) query(ctx context.Context, from, to string, limit int64) (int64, []string, error) {
+	req := etcd.RangeRequest{
 		Span:      etcd.Span{From: []byte(from), To: []byte(to)},
 		Limit:     limit,
 		KeysOnly:  limit > 0,
 		CountOnly: limit == 0,
 	}
 	if from == "" { // etcd rejects an empty key
-		q.From = []byte{0}
+		req.From = []byte{0}
 	}
 	if to == "" {
-		q.To = etcd.NoEnd
+		req.To = etcd.NoEnd
 	}
 
 	begun := time.Now()
-	response, err := s.api.Range(ctx, q)
+	response, err := s.api.Range(ctx, req)
 	took := time.Since(begun)
 	s.requests++
 	s.requestTime += took
@@ -347,8 +348,8 @@ func isSortedWithin(keys []string, from, to string) bool {
 	return slices.IsSorted(keys) && keys[0] >= from && before(keys[len(keys)-1], to)
 }
 
-// endOf returns the exclusive upper bound of the keys with a prefix, or "" if there is no such bound.
-func endOf(prefix string) string {
+// prefixEnd returns the exclusive upper bound of the keys with a prefix, or "" if there is no such bound.
+func prefixEnd(prefix string) string {
 	if end := etcd.PrefixSpan(prefix).To; !bytes.Equal(end, etcd.NoEnd) {
 		return string(end)
 	}

@@ -97,7 +97,10 @@ func unmarshalEvent(value []byte) (*corev1.Event, error) {
 	event := &corev1.Event{}
 	data, isProtobuf := bytes.CutPrefix(value, []byte(protobufMarker))
 	if !isProtobuf {
-		return event, json.Unmarshal(value, event) // case-sensitive, unlike encoding/json
+		if err := json.Unmarshal(value, event); err != nil { // case-sensitive, unlike encoding/json
+			return nil, err
+		}
+		return event, nil
 	}
 
 	var envelope runtime.Unknown
@@ -118,7 +121,7 @@ func unmarshalEvent(value []byte) (*corev1.Event, error) {
 
 // lastChange returns the latest plausible timestamp in an event, or the zero time if there is none.
 func lastChange(event *corev1.Event) time.Time {
-	// client-go's older recorder sets the first and last timestamps, and the newer one eventTime and series.
+	// client-go's older recorder sets the first and last timestamps. The newer one sets eventTime and series.
 	times := []metav1.Time{
 		event.CreationTimestamp, event.FirstTimestamp, event.LastTimestamp, metav1.Time(event.EventTime),
 	}

@@ -21,8 +21,8 @@ var (
 	last  = first.Add(time.Hour)
 )
 
-// wanted returns an event as the older recorder creates it.
-func wanted() kubernetes.Event {
+// sampleEvent returns an event as the older recorder creates it.
+func sampleEvent() kubernetes.Event {
 	return kubernetes.Event{
 		Namespace:      "shop",
 		Name:           "web-0.17c",
@@ -34,7 +34,7 @@ func wanted() kubernetes.Event {
 	}
 }
 
-func stored(t testing.TB, e kubernetes.Event) []byte {
+func encodeEvent(t testing.TB, e kubernetes.Event) []byte {
 	t.Helper()
 	value, err := kubernetestest.Event(e)
 	if err != nil {
@@ -82,7 +82,7 @@ func TestDecodeEvent(t *testing.T) {
 		ReportingController: "default-scheduler",
 		ReportingInstance:   "master-1",
 	})
-	odd := &corev1.Event{
+	implausible := &corev1.Event{
 		ObjectMeta:     metav1.ObjectMeta{Namespace: "shop", Name: "n", CreationTimestamp: metav1.Unix(-5, 0)},
 		FirstTimestamp: metav1.Unix(1<<55, 0),
 	}
@@ -91,8 +91,8 @@ func TestDecodeEvent(t *testing.T) {
 		value []byte
 		want  kubernetes.Event
 	}{
-		"protobuf": {value: stored(t, wanted()), want: wanted()},
-		"JSON":     {value: []byte(json), want: wanted()},
+		"protobuf": {value: encodeEvent(t, sampleEvent()), want: sampleEvent()},
+		"JSON":     {value: []byte(json), want: sampleEvent()},
 		"encoded manually": {
 			value: []byte(manual),
 			want: kubernetes.Event{
@@ -107,7 +107,7 @@ func TestDecodeEvent(t *testing.T) {
 			want:  kubernetes.Event{Namespace: "shop", Name: "n", Component: "default-scheduler", Changed: last},
 		},
 		"implausible times": {
-			value: encode(t, "v1", "Event", odd),
+			value: encode(t, "v1", "Event", implausible),
 			want:  kubernetes.Event{Namespace: "shop", Name: "n"},
 		},
 	} {
@@ -124,11 +124,11 @@ func TestDecodeEvent(t *testing.T) {
 }
 
 func TestDecodeEventRefuses(t *testing.T) {
-	good := stored(t, wanted())
+	good := encodeEvent(t, sampleEvent())
 	event := &corev1.Event{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "n"}}
-	nameless := wanted()
+	nameless := sampleEvent()
 	nameless.Name = ""
-	noNamespace := wanted()
+	noNamespace := sampleEvent()
 	noNamespace.Namespace = ""
 
 	raw, err := event.Marshal()
@@ -161,8 +161,8 @@ func TestDecodeEventRefuses(t *testing.T) {
 		"another kind":        {value: encode(t, "v1", "event", event)},
 		"another group":       {value: encode(t, "events.k8s.io/v1", "Event", event)},
 		"another version":     {value: encode(t, "v1beta1", "Event", event)},
-		"without a name":      {value: stored(t, nameless)},
-		"without a namespace": {value: stored(t, noNamespace)},
+		"without a name":      {value: encodeEvent(t, nameless)},
+		"without a namespace": {value: encodeEvent(t, noNamespace)},
 		"content type":        {value: append([]byte("k8s\x00"), wrapped...)},
 		"JSON secret":         {value: []byte(`{"kind":"Secret","apiVersion":"v1",` + metadata + `}`)},
 		"JSON in uppercase":   {value: []byte(`{"KIND":"Event","APIVERSION":"v1",` + metadata + `}`)},
@@ -190,7 +190,7 @@ func TestDecodeEventRefuses(t *testing.T) {
 }
 
 func FuzzDecodeEvent(f *testing.F) {
-	good := stored(f, wanted())
+	good := encodeEvent(f, sampleEvent())
 	f.Add(good)
 	f.Add(good[:len(good)-3])
 	f.Add([]byte("k8s\x00\x0a\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01"))
@@ -219,7 +219,7 @@ func FuzzDecodeEvent(f *testing.F) {
 }
 
 func BenchmarkDecodeEvent(b *testing.B) {
-	value := stored(b, wanted())
+	value := encodeEvent(b, sampleEvent())
 	b.ReportAllocs()
 	for b.Loop() {
 		if _, err := kubernetes.DecodeEvent(value); err != nil {

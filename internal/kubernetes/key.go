@@ -2,9 +2,7 @@
 
 package kubernetes
 
-import (
-	"strings"
-)
+import "strings"
 
 // Key identifies the Kubernetes object that is stored under an etcd key.
 type Key struct {
@@ -20,18 +18,18 @@ type Key struct {
 // ParseKey never fails. For any other key, it treats the first two segments as the resource and the rest
 // as the name.
 func ParseKey(key string) Key {
-	root, rest := cut(key, 2)
+	root, rest := cutAtSlash(key, 2)
 	if !IsKnownRoot(root+"/") || rest == "" || rest[0] == '/' {
 		segments := 2
 		if strings.HasPrefix(key, "/") {
 			segments = 3 // the segment before the leading slash is empty
 		}
-		resource, name := cut(key, segments)
+		resource, name := cutAtSlash(key, segments)
 		return Key{Resource: resource, Name: name}
 	}
 
-	resource, names := cut(rest, 1)
-	if twoSegments, remainder := cut(rest, 2); isAPIGroup(resource) || isNestedResource(twoSegments) {
+	resource, names := cutAtSlash(rest, 1)
+	if twoSegments, remainder := cutAtSlash(rest, 2); isAPIGroup(resource) || isNestedResource(twoSegments) {
 		resource = twoSegments
 		names = remainder
 	}
@@ -52,8 +50,8 @@ func isNestedResource(name string) bool {
 	}
 }
 
-// cut splits text at its nth slash. If there are fewer slashes, tail is empty.
-func cut(text string, n int) (head, tail string) {
+// cutAtSlash splits text at its nth slash. If there are fewer slashes, tail is empty.
+func cutAtSlash(text string, n int) (head, tail string) {
 	end := -1
 	for range n {
 		next := strings.IndexByte(text[end+1:], '/')

@@ -91,7 +91,7 @@ func IsKeyOf(key string, event Event) bool {
 	return strings.HasSuffix(key, "/events/"+event.Namespace+"/"+event.Name)
 }
 
-// IsSecretsPrefix reports whether prefix is that of the Secrets, below any root.
+// IsSecretsPrefix reports whether prefix ends with /secrets/, below any root.
 func IsSecretsPrefix(prefix string) bool {
 	return strings.HasSuffix(prefix, "/"+Secrets+"/")
 }

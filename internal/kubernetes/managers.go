@@ -17,8 +17,8 @@ import (
 // removes it from all other entries, and sets the entry's time, in whole seconds. Entries for the scale
 // subresource have no time. A removed field disappears from its entry, regardless of who removed it.
 
-// recordedManagers returns the entries that are new, have a later time, or have more fields.
-func recordedManagers(before, after *object) []metav1.ManagedFieldsEntry {
+// updatedEntries returns the entries that are new, have a later time, or have more fields.
+func updatedEntries(before, after *object) []metav1.ManagedFieldsEntry {
 	var recorded []metav1.ManagedFieldsEntry
 	for _, entry := range after.ManagedFields {
 		// The API server uses these two placeholders for fields whose manager is no longer known.
@@ -26,7 +26,7 @@ func recordedManagers(before, after *object) []metav1.ManagedFieldsEntry {
 			continue
 		}
 
-		old, found := before.entryLike(entry)
+		old, found := before.matchingEntry(entry)
 		if !found || old.Time.Before(entry.Time) || hasMoreFields(entry, old) {
 			recorded = append(recorded, entry)
 		}
@@ -85,13 +85,13 @@ func onlyManager(entries []metav1.ManagedFieldsEntry) Write {
 // lostFields reports whether any entry has disappeared or lost a field.
 func lostFields(before, after *object) bool {
 	return slices.ContainsFunc(before.ManagedFields, func(old metav1.ManagedFieldsEntry) bool {
-		entry, found := after.entryLike(old)
+		entry, found := after.matchingEntry(old)
 		return !found || hasMoreFields(old, entry)
 	})
 }
 
-// entryLike returns the object's entry that corresponds to other, an entry from a different version.
-func (o *object) entryLike(other metav1.ManagedFieldsEntry) (metav1.ManagedFieldsEntry, bool) {
+// matchingEntry returns the object's entry that corresponds to other, an entry from a different version.
+func (o *object) matchingEntry(other metav1.ManagedFieldsEntry) (metav1.ManagedFieldsEntry, bool) {
 	for _, entry := range o.ManagedFields {
 		sameRequest := entry.Operation == other.Operation && entry.Subresource == other.Subresource
 		if sameRequest && entry.Manager == other.Manager && entry.APIVersion == other.APIVersion {

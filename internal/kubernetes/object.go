@@ -147,9 +147,9 @@ func newMessage(fullKind string) message {
 	}
 }
 
-// timeless returns the object without timestamps and managed fields, in a form that is only useful for
+// withoutTimestamps returns the object without timestamps and managed fields, in a form that is only useful for
 // comparison. Timestamps are recognized by their format.
-func (o *object) timeless() []byte {
+func (o *object) withoutTimestamps() []byte {
 	if !o.protobuf {
 		text, _ := json.Marshal(withoutTimes(o.content()))
 		return text

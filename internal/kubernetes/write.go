@@ -10,20 +10,20 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// Unknown is the reason why the writer of a change is unknown.
-type Unknown string
+// UnknownReason is the reason why the writer of a change is unknown.
+type UnknownReason string
 
 // Reasons why a writer can be unknown. The API server does not record a field manager for deletes, removed
 // fields or bindings.
 const (
-	Deleted         Unknown = "deleted" // also the start of a graceful deletion
-	RemovedFields   Unknown = "removed fields"
-	Binding         Unknown = "pod binding"
-	Encrypted       Unknown = "encrypted"
-	Unrecognized    Unknown = "unrecognized value"
-	NoManagedFields Unknown = "no managed fields"
-	Compacted       Unknown = "previous version compacted"
-	Undecided       Unknown = "undecided"
+	Deleted         UnknownReason = "deleted" // also the start of a graceful deletion
+	RemovedFields   UnknownReason = "removed fields"
+	Binding         UnknownReason = "pod binding"
+	Encrypted       UnknownReason = "encrypted"
+	Unrecognized    UnknownReason = "unrecognized value"
+	NoManagedFields UnknownReason = "no managed fields"
+	Compacted       UnknownReason = "previous version compacted"
+	Undecided       UnknownReason = "undecided"
 )
 
 const (
@@ -45,9 +45,9 @@ type Write struct {
 	// Writer is a field manager, the holder that renewed a Lease, or the reporter of an Event.
 	// Clients choose these names themselves.
 	Writer      string
-	Unknown     Unknown // empty if there is a Writer
-	Subresource string  // the subresource that was written, such as status
-	Unchanged   bool    // nothing changed except timestamps and managed fields
+	Unknown     UnknownReason // empty if there is a Writer
+	Subresource string        // the subresource that was written, such as status
+	Unchanged   bool          // nothing changed except timestamps and managed fields
 }
 
 // Attribute determines who made a change by comparing the value with the previous one.
@@ -70,7 +70,7 @@ func Attribute(change Change) (w Write) {
 	case err != nil:
 		return Write{Unknown: Unrecognized}
 	case change.Created:
-		return writerOf(&object{protobuf: true}, after) // an empty message
+		return writerOf(&object{protobuf: true}, after) // compare with an empty object
 	case change.Previous == nil:
 		return Write{Unknown: Compacted}
 	}
@@ -82,7 +82,7 @@ func Attribute(change Change) (w Write) {
 
 	w = writerOf(before, after)
 	// Renewing a Lease changes only its timestamp, but that is not a redundant write.
-	w.Unchanged = after.fullKind() != leaseKind && bytes.Equal(before.timeless(), after.timeless())
+	w.Unchanged = after.fullKind() != leaseKind && bytes.Equal(before.withoutTimestamps(), after.withoutTimestamps())
 	return w
 }
 
@@ -97,7 +97,7 @@ func writerOf(before, after *object) Write {
 		return Write{Writer: name}
 	}
 
-	if recorded := recordedManagers(before, after); len(recorded) > 0 {
+	if recorded := updatedEntries(before, after); len(recorded) > 0 {
 		return onlyManager(recorded)
 	}
 

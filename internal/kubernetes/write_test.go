@@ -27,12 +27,12 @@ func entry(manager string, second int64, fields string) metav1.ManagedFieldsEntr
 	}
 }
 
-func managed(entries ...metav1.ManagedFieldsEntry) metav1.ObjectMeta {
+func metaWith(entries ...metav1.ManagedFieldsEntry) metav1.ObjectMeta {
 	return metav1.ObjectMeta{Name: "web", Namespace: "shop", ManagedFields: entries}
 }
 
-// formats returns functions that encode an object as a built-in and as a custom resource.
-func formats(t *testing.T) map[string]func(*corev1.Pod) []byte {
+// podEncoders returns functions that encode an object as a built-in and as a custom resource.
+func podEncoders(t *testing.T) map[string]func(*corev1.Pod) []byte {
 	t.Helper()
 	return map[string]func(*corev1.Pod) []byte{
 		"protobuf": func(pod *corev1.Pod) []byte { return encode(t, "v1", "Pod", pod) },
@@ -54,7 +54,7 @@ func sharedPod() *corev1.Pod {
 		`{"f:status":{"f:conditions":{"k:{\"type\":\"Ready\"}":{".":{},"f:reason":{},"f:lastProbeTime":{}}}}}`)
 	kubelet.Subresource = "status"
 
-	pod := &corev1.Pod{ObjectMeta: managed(
+	pod := &corev1.Pod{ObjectMeta: metaWith(
 		entry("helm", 0, `{"f:metadata":{"f:labels":{".":{},"f:chart":{}}}}`),
 		entry("argocd", 5, `{"f:metadata":{"f:labels":{"f:sync":{}}}}`),
 		kubelet,
@@ -129,13 +129,13 @@ func TestUpdates(t *testing.T) {
 			want:   kubernetes.Write{Unknown: kubernetes.Deleted},
 		},
 	} {
-		for format, encode := range formats(t) {
+		for format, encode := range podEncoders(t) {
 			pod := sharedPod()
 			test.change(pod)
 
 			got := kubernetes.Attribute(kubernetes.Change{Previous: encode(sharedPod()), Value: encode(pod)})
 			if got != test.want {
-				t.Errorf("%s, %s: %+v, want %+v", name, format, got, test.want)
+				t.Errorf("%s, %s: got %+v, want %+v", name, format, got, test.want)
 			}
 		}
 	}
@@ -155,8 +155,8 @@ func TestOtherChanges(t *testing.T) {
 		return encode(t, "v1", "Event", &corev1.Event{ObjectMeta: m, Count: count, Source: source})
 	}
 
-	first := managed(entry("helm", 0, `{"f:spec":{}}`))
-	labeled := managed(first.ManagedFields[0], entry("labeler", 1, `{"f:metadata":{"f:labels":{"f:a":{}}}}`))
+	first := metaWith(entry("helm", 0, `{"f:spec":{}}`))
+	labeled := metaWith(first.ManagedFields[0], entry("labeler", 1, `{"f:metadata":{"f:labels":{"f:a":{}}}}`))
 
 	for name, test := range map[string]struct {
 		change kubernetes.Change
@@ -179,7 +179,7 @@ func TestOtherChanges(t *testing.T) {
 			want:   "previous version compacted",
 		},
 		"not managed": {
-			change: kubernetes.Change{Previous: pod(managed()), Value: pod(managed())},
+			change: kubernetes.Change{Previous: pod(metaWith()), Value: pod(metaWith())},
 			want:   "no managed fields",
 		},
 		"lease renewed": {
@@ -224,7 +224,7 @@ func TestOtherChanges(t *testing.T) {
 		},
 	} {
 		if w := kubernetes.Attribute(test.change); w.Writer+string(w.Unknown) != test.want {
-			t.Errorf("%s: %+v, want %s", name, w, test.want)
+			t.Errorf("%s: got %+v, want %s", name, w, test.want)
 		}
 	}
 }

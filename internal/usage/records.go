@@ -27,7 +27,7 @@ type Records struct {
 	compacting bool
 	seed       maphash.Seed
 	written    map[uint64]struct{} // hashes of the keys written since the compaction
-	tracked    int                 // maximum size of written
+	maxWritten int                 // maxTracked, except in tests
 }
 
 // NewRecords returns an empty Records. compacted is the revision of the last finished compaction, and
@@ -43,7 +43,7 @@ func NewRecords(compacted int64, compacting bool) *Records {
 		compacting: compacting,
 		seed:       maphash.MakeSeed(),
 		written:    map[uint64]struct{}{},
-		tracked:    maxTracked,
+		maxWritten: maxTracked,
 	}
 }
 
@@ -61,7 +61,8 @@ func (r *Records) Add(revision int64, kv *mvccpb.KeyValue, size int64, tombstone
 	var keys int64
 	switch {
 	case replaced:
-	case revision > r.compacted && len(r.written) == r.tracked:
+		// A newer record has already determined whether the key exists.
+	case revision > r.compacted && len(r.written) == r.maxWritten:
 		// There are too many keys to track. The count is still correct as long as no record is missing,
 		// because a put with version 1 created a key and a tombstone deleted one.
 		if r.compacting {
@@ -81,6 +82,7 @@ func (r *Records) Add(revision int64, kv *mvccpb.KeyValue, size int64, tombstone
 		}
 	}
 
-	r.Usage.Add(kv.GetKey(), kv.GetValue(), size, keys, !replaced && !tombstone)
+	isCurrent := !replaced && !tombstone
+	r.Usage.Add(kv.GetKey(), kv.GetValue(), size, keys, isCurrent)
 	return nil
 }

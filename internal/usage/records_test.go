@@ -33,7 +33,7 @@ func TestTooManyKeys(t *testing.T) {
 	for tracked := range 5 {
 		for _, compacting := range []bool{false, true} {
 			r := NewRecords(3, compacting)
-			r.tracked = tracked
+			r.maxWritten = tracked
 
 			var err error
 			for i, record := range records {
@@ -43,10 +43,10 @@ func TestTooManyKeys(t *testing.T) {
 
 			if compacting && tracked < 4 {
 				if !errors.Is(err, ErrTooManyKeys) {
-					t.Errorf("during a compaction, %d tracked: %v", tracked, err)
+					t.Errorf("during a compaction, %d tracked: got %v, want %v", tracked, err, ErrTooManyKeys)
 				}
 			} else if keys := r.Usage.Total().Keys; err != nil || keys != 3 { // b, c and d
-				t.Errorf("%d tracked: %d keys, %v", tracked, keys, err)
+				t.Errorf("%d tracked: got %d keys (%v), want 3", tracked, keys, err)
 			}
 		}
 	}

@@ -22,8 +22,8 @@ const (
 	maxEncryptions = 50      // distinct entries in Usage.Secrets
 	maxNameLength  = 300     // bytes of a key that are retained
 
-	// others is the last segment of a directory into which several small directories were merged.
-	others = "*"
+	// mergedSegment is the last segment of a directory into which several small directories were merged.
+	mergedSegment = "*"
 )
 
 // Sum is the space that a set of keys takes up, or the difference between two such sums.
@@ -48,6 +48,7 @@ type Table struct {
 // sums maps names to their Sum.
 type sums map[string]*Sum
 
+// add adds sum to the named entry if sign is 1, and subtracts it if sign is -1.
 func (s sums) add(name string, sum Sum, sign int64) {
 	if s[name] == nil {
 		s[name] = &Sum{}
@@ -67,10 +68,12 @@ func (s sums) sorted() []Row {
 	}
 
 	slices.SortFunc(rows, func(a, b Row) int {
-		return cmp.Or(cmp.Compare(max(b.Bytes, -b.Bytes), max(a.Bytes, -a.Bytes)), cmp.Compare(a.Name, b.Name))
+		return cmp.Or(cmp.Compare(abs(b.Bytes), abs(a.Bytes)), cmp.Compare(a.Name, b.Name))
 	})
 	return rows
 }
+
+func abs(n int64) int64 { return max(n, -n) }
 
 // Usage adds up keys by directory, which is the key up to its last slash, such as /registry/pods/shop/. If
 // there are too many directories, the smallest ones are merged with their siblings.
@@ -88,7 +91,7 @@ func New() *Usage { return &Usage{directories: sums{}, Secrets: map[string]int64
 // change in the number of keys. current is true only for the newest revision of a key that still exists.
 func (u *Usage) Add(key, value []byte, size, keys int64, current bool) {
 	key = key[:min(len(key), maxNameLength)]
-	directory := head(string(key), maxDepth)
+	directory := directoryOf(string(key), maxDepth)
 	sum := Sum{Keys: keys, Bytes: size}
 	if !current {
 		sum.OldBytes = size
@@ -101,7 +104,7 @@ func (u *Usage) Add(key, value []byte, size, keys int64, current bool) {
 
 	if current {
 		u.addObject(key, size)
-		if kubernetes.IsSecretsPrefix(head(directory, 3)) {
+		if kubernetes.IsSecretsPrefix(directoryOf(directory, 3)) {
 			u.addSecret(value)
 		}
 	}
@@ -140,9 +143,10 @@ func (u *Usage) Shrink(n int) {
 		slices.Sort(sizes)
 
 		merged := sums{}
+		threshold := sizes[len(sizes)-n/2]
 		for name, sum := range u.directories {
-			if parent := head(name, depth); sum.Bytes <= sizes[len(sizes)-n/2] && parent != name {
-				name = parent + others + "/"
+			if parent := directoryOf(name, depth); sum.Bytes <= threshold && parent != name {
+				name = parent + mergedSegment + "/"
 			}
 			merged.add(name, *sum, 1)
 		}
@@ -150,8 +154,8 @@ func (u *Usage) Shrink(n int) {
 	}
 }
 
-// head returns name up to and including its depth-th slash, or its last slash if it has fewer.
-func head(name string, depth int) string {
+// directoryOf returns name up to and including its depth-th slash, or its last slash if it has fewer.
+func directoryOf(name string, depth int) string {
 	end := 0
 	for range depth {
 		end += strings.IndexByte(name[end:], '/') + 1
@@ -173,16 +177,18 @@ func (u *Usage) Since(old *Usage) *Usage {
 
 // Total returns the sum of all keys.
 func (u *Usage) Total() Sum {
-	total := sums{"": {}}
+	var total Sum
 	for _, sum := range u.directories {
-		total.add("", *sum, 1)
+		total.Keys += sum.Keys
+		total.Bytes += sum.Bytes
+		total.OldBytes += sum.OldBytes
 	}
-	return *total[""]
+	return total
 }
 
 // Tables returns four tables: by resource, by namespace, by both, and by object. The first three have at
-// most the given number of rows, and the last lists the 20 largest objects.
-func (u *Usage) Tables(rows int) []Table {
+// most maxRows rows, and the last lists the 20 largest objects.
+func (u *Usage) Tables(maxRows int) []Table {
 	resources := sums{}
 	namespaces := sums{}
 	pairs := sums{}
@@ -206,15 +212,15 @@ func (u *Usage) Tables(rows int) []Table {
 		{By: "resource and namespace", Rows: pairs.sorted()},
 	}
 	for i, t := range tables {
-		tables[i].Rows = t.Rows[:min(rows, len(t.Rows))]
+		tables[i].Rows = t.Rows[:min(maxRows, len(t.Rows))]
 	}
 	return append(tables, Table{By: "object", Rows: u.objects})
 }
 
-// Groups returns the largest groups below prefix, up to the given number. As in package keyspace, a group
+// Groups returns the largest groups below prefix, at most maxGroups of them. As in package keyspace, a group
 // is the next path segment. leaf is the size in bytes of the keys directly below the prefix, and other is
 // the size of all remaining groups.
-func (u *Usage) Groups(prefix string, most int) (groups []Row, leaf, other int64) {
+func (u *Usage) Groups(prefix string, maxGroups int) (groups []Row, leaf, other int64) {
 	below := sums{}
 	for directory, sum := range u.directories {
 		rest, ok := strings.CutPrefix(directory, prefix)
@@ -226,7 +232,7 @@ func (u *Usage) Groups(prefix string, most int) (groups []Row, leaf, other int64
 		switch {
 		case !nested:
 			leaf += sum.Bytes
-		case group == others:
+		case group == mergedSegment:
 			other += sum.Bytes
 		default:
 			below.add(group, *sum, 1)
@@ -234,14 +240,15 @@ func (u *Usage) Groups(prefix string, most int) (groups []Row, leaf, other int64
 	}
 
 	groups = below.sorted()
-	for _, g := range groups[min(most, len(groups)):] {
+	n := min(maxGroups, len(groups))
+	for _, g := range groups[n:] {
 		other += g.Bytes
 	}
-	return groups[:min(most, len(groups))], leaf, other
+	return groups[:n], leaf, other
 }
 
-// Change summarizes a result of Since, for example "+1.2 GiB, 97 % of it ephemeralreports in ci".
-func (u *Usage) Change() string {
+// DescribeChange summarizes a result of Since, for example "+1.2 GiB, 97% of it ephemeralreports in ci".
+func (u *Usage) DescribeChange() string {
 	total := u.Total().Bytes
 
 	// Consider only the rows that changed in the same direction as the total.

@@ -38,20 +38,21 @@ func TestTables(t *testing.T) {
 	for _, table := range u.Tables(10) {
 		r := table.Rows[0]
 		if got := fmt.Sprint(r.Name, " ", r.Keys, " ", r.Bytes, " ", r.OldBytes); got != want[table.By] {
-			t.Errorf("%s: %s, want %s", table.By, got, want[table.By])
+			t.Errorf("%s: got %s, want %s", table.By, got, want[table.By])
 		}
 		if len(table.Rows) > 20 {
-			t.Errorf("%s has %d rows", table.By, len(table.Rows))
+			t.Errorf("%s has %d rows, want at most 20", table.By, len(table.Rows))
 		}
 	}
 
-	if total := u.Total(); total != (usage.Sum{Keys: 44, Bytes: 8513, OldBytes: 1500}) {
-		t.Errorf("total %+v", total)
+	wantTotal := usage.Sum{Keys: 44, Bytes: 8513, OldBytes: 1500}
+	if total := u.Total(); total != wantTotal {
+		t.Errorf("got total %+v, want %+v", total, wantTotal)
 	}
 
 	groups, leaf, other := u.Groups("/registry/", 1)
 	if len(groups) != 1 || groups[0].Name != "pods" || leaf != 10 || other != 4000 {
-		t.Errorf("groups %+v, leaf %d, other %d", groups, leaf, other)
+		t.Errorf("got groups %+v, leaf %d and other %d; want pods, 10 and 4000", groups, leaf, other)
 	}
 }
 
@@ -65,8 +66,8 @@ func TestChange(t *testing.T) {
 		"-1.3 MiB, 100% of it reports.kyverno.io/ephemeralreports in ci": small.Since(large),
 		"+0 B": small.Since(small),
 	} {
-		if got := change.Change(); got != want {
-			t.Errorf("%q, want %q", got, want)
+		if got := change.DescribeChange(); got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 
@@ -101,7 +102,7 @@ func TestSecrets(t *testing.T) {
 
 	want := map[string]int64{"aescbc:v1:key1": 2, "kms:v2:vault": 1, "not encrypted": 3}
 	if !maps.Equal(u.Secrets, want) {
-		t.Errorf("%v, want %v", u.Secrets, want)
+		t.Errorf("got %v, want %v", u.Secrets, want)
 	}
 }
 
@@ -132,17 +133,18 @@ func TestMemory(t *testing.T) {
 
 			u.Shrink(1000)
 			if total := u.Total(); total.Keys != n+1 || total.Bytes != 100*n+1e6 {
-				t.Errorf("total %+v", total)
+				t.Errorf("got total %+v, want %d keys and %d bytes", total, n+1, 100*n+1_000_000)
 			}
 
 			if name == "namespaces" {
 				resources := u.Tables(2)[0].Rows
 				if len(resources) != 1 || resources[0].Name != "pods" || resources[0].Keys != n+1 {
-					t.Errorf("resources %+v", resources)
+					t.Errorf("got resources %+v, want only pods, with %d keys", resources, n+1)
 				}
 				groups, _, other := u.Groups("/registry/pods/", 1000)
 				if other < 90*n || len(groups) == 0 || groups[0].Name != "large" {
-					t.Errorf("%d groups, other %d", len(groups), other)
+					t.Errorf("got %d groups and %d other bytes, want the large namespace first and the rest merged",
+						len(groups), other)
 				}
 			}
 		})

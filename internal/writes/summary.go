@@ -52,7 +52,7 @@ func (c *Count) add(other Count) {
 	c.Bytes += other.Bytes
 }
 
-// Rate is how often one writer wrote objects of one resource.
+// Rate is the write rate for one combination of writer and resource.
 type Rate struct {
 	Writer    string
 	Resource  string

@@ -22,8 +22,8 @@ import (
 )
 
 const (
-	// maxBytes limits how much data a Watcher receives.
-	maxBytes = 1 << 30
+	// maxReceivedBytes limits how much data a Watcher receives.
+	maxReceivedBytes = 1 << 30
 	// maxRaftLag is how many raft entries a member can be behind and still count as up to date.
 	maxRaftLag = 1000
 
@@ -90,7 +90,10 @@ func observeMembers(ctx context.Context, cluster *etcd.Cluster) []member {
 	return members
 }
 
-func start(ctx context.Context, listMembers func(context.Context) []member, prefix string, duration time.Duration) (*Watcher, error) {
+// start implements Watch for any source of members.
+func start(
+	ctx context.Context, listMembers func(context.Context) []member, prefix string, duration time.Duration,
+) (*Watcher, error) {
 	w := &Watcher{
 		listMembers: listMembers,
 		prefix:      prefix,
@@ -102,8 +105,8 @@ func start(ctx context.Context, listMembers func(context.Context) []member, pref
 		return nil, err
 	}
 
-	// Picking may have waited for a member that hangs. Refresh the revision, so that the writes from
-	// that time are not counted.
+	// pickMember may have waited for a member that hangs. Refresh the revision, so that writes made in the
+	// meantime are not counted.
 	if status, err := first.currentStatus(ctx); err == nil {
 		first.Status = status
 	}
@@ -210,10 +213,11 @@ func (w *Watcher) withPermissionHint(err error) error {
 	if w.prefix == "" {
 		return fmt.Errorf(`%w; the user needs read permission for all keys (%s "" --from-key)`, err, grant)
 	}
-	return fmt.Errorf("%w; the user needs read permission for the prefix %q (%s %q --prefix)", err, w.prefix, grant, w.prefix)
+	return fmt.Errorf("%w; the user needs read permission for the prefix %q (%s %q --prefix)",
+		err, w.prefix, grant, w.prefix)
 }
 
-// watchWithFailover watches until ctx is canceled or maxBytes have been received, starting with m.
+// watchWithFailover watches until ctx is canceled or maxReceivedBytes have been received, starting with m.
 func (w *Watcher) watchWithFailover(ctx context.Context, m member) error {
 	var err error // why no member is being watched
 	for delay := minRetryDelay; ; delay = min(2*delay, maxRetryDelay) {
@@ -225,7 +229,7 @@ func (w *Watcher) watchWithFailover(ctx context.Context, m member) error {
 			case ctx.Err() != nil:
 				return nil //nolint:nilerr // cancellation is the normal way to stop
 			case errors.Is(err, errMaxBytes):
-				w.tally.notef("stopped after %d MiB", maxBytes>>20)
+				w.tally.notef("stopped after %d MiB", maxReceivedBytes>>20)
 				return nil
 			case etcd.Classify(err) == etcd.ReasonAuth:
 				return w.withPermissionHint(err)
@@ -268,7 +272,7 @@ func (w *Watcher) watchMember(ctx context.Context, m member) error {
 
 	revision := w.tally.resume(m.URL)
 	err := m.client.Watch(ctx, etcd.PrefixSpan(w.prefix), revision, func(batch etcd.WatchBatch) error {
-		if received := w.tally.add(batch); received >= maxBytes {
+		if received := w.tally.add(batch); received >= maxReceivedBytes {
 			return errMaxBytes
 		}
 		return nil

@@ -81,8 +81,8 @@ func (c fakeCluster) listMembers(ctx context.Context) []member {
 	var members []member
 	for _, m := range []*fakeMember{c.leader, c.follower, c.other} {
 		status, err := m.Status(ctx)
-		answers := etcd.EndpointState{Endpoint: etcd.Endpoint{URL: m.url}, Status: status, StatusErr: err}
-		members = append(members, member{EndpointState: answers, client: m})
+		state := etcd.EndpointState{Endpoint: etcd.Endpoint{URL: m.url}, Status: status, StatusErr: err}
+		members = append(members, member{EndpointState: state, client: m})
 	}
 	return members
 }
@@ -300,7 +300,7 @@ func TestRates(t *testing.T) {
 				}
 
 				batch := put(revision, "/registry/pods/a/b")
-				batch.Bytes = maxBytes / 4
+				batch.Bytes = maxReceivedBytes / 4
 				if err := send(batch); err != nil {
 					return err
 				}

@@ -49,7 +49,7 @@ func FindPrefix(ctx context.Context, api keyspace.API, policy config.Policy) (st
 		}
 	}
 
-	root, err := keyspace.Root(ctx, api, "/")
+	root, err := keyspace.FindRoot(ctx, api, "/")
 	if err != nil && !errors.Is(err, etcd.ErrPermissionDenied) {
 		return "", fmt.Errorf("find the events prefix: %w", err)
 	}

@@ -61,7 +61,7 @@ func writeSnapshot(out io.Writer, r Result) error {
 func writeDifference(out io.Writer, older, newer Result) error {
 	change := newer.contents.Usage.Since(older.contents.Usage)
 	fmt.Fprintf(out, "\nFrom %s to %s: %s\n",
-		sanitize(filepath.Base(older.File)), sanitize(filepath.Base(newer.File)), sanitize(change.Change()))
+		sanitize(filepath.Base(older.File)), sanitize(filepath.Base(newer.File)), sanitize(change.DescribeChange()))
 
 	for _, name := range changedBuckets(newer.Buckets, older.Buckets) {
 		before := older.Buckets[name]

@@ -27,26 +27,26 @@ import (
 // before 3.5.7 reject every transaction with etcd.ErrNoSpace if the member's own database exceeds the
 // quota (#13429). They accept a plain delete, but that could remove a key that was just written. Use a
 // member whose database is below its quota, for example after a defragmentation.
-func (m *Client) Delete(
+func (c *Client) Delete(
 	ctx context.Context, url string, keys []etcd.KeyValue,
 ) (deleted []bool, revision int64, err error) {
 	deleted = make([]bool, len(keys))
-	todo := make([]int, len(keys))
+	pending := make([]int, len(keys)) // indexes into keys
 	for i, k := range keys {
 		if len(k.Key) == 0 || k.ModRevision <= 0 {
 			return deleted, 0, fmt.Errorf("delete: invalid key %.100q with revision %d", k.Key, k.ModRevision)
 		}
-		todo[i] = i
+		pending[i] = i
 	}
 
-	for len(todo) > 0 {
-		r, err := m.deleteUnchanged(ctx, url, keys, todo)
+	for len(pending) > 0 {
+		r, err := c.deleteUnchanged(ctx, url, keys, pending)
 		if err != nil {
 			return deleted, revision, err
 		}
-		if len(r.GetResponses()) != len(todo) {
+		if len(r.GetResponses()) != len(pending) {
 			return deleted, revision, fmt.Errorf("delete: got %d responses for %d operations",
-				len(r.GetResponses()), len(todo))
+				len(r.GetResponses()), len(pending))
 		}
 
 		var unchanged []int
@@ -54,24 +54,24 @@ func (m *Client) Delete(
 			kvs := response.GetResponseRange().GetKvs()
 			switch {
 			case r.GetSucceeded():
-				deleted[todo[i]] = response.GetResponseDeleteRange().GetDeleted() > 0
+				deleted[pending[i]] = response.GetResponseDeleteRange().GetDeleted() > 0
 				revision = max(revision, r.GetHeader().GetRevision())
-			case len(kvs) == 1 && kvs[0].GetModRevision() == keys[todo[i]].ModRevision:
-				unchanged = append(unchanged, todo[i])
+			case len(kvs) == 1 && kvs[0].GetModRevision() == keys[pending[i]].ModRevision:
+				unchanged = append(unchanged, pending[i])
 			}
 		}
 
-		if len(unchanged) == len(todo) { // retrying would loop forever
+		if len(unchanged) == len(pending) { // retrying would loop forever
 			return deleted, revision, errors.New("delete: the member refuses to delete keys that have not changed")
 		}
-		todo = unchanged
+		pending = unchanged
 	}
 	return deleted, revision, nil
 }
 
 // deleteUnchanged deletes the keys at the given indexes if none of them has changed. Otherwise, it reads
 // their current revisions.
-func (m *Client) deleteUnchanged(
+func (c *Client) deleteUnchanged(
 	ctx context.Context, url string, keys []etcd.KeyValue, indexes []int,
 ) (r *pb.TxnResponse, err error) {
 	var unchanged []clientv3.Cmp
@@ -83,7 +83,7 @@ func (m *Client) deleteUnchanged(
 		reads = append(reads, clientv3.OpGet(key, clientv3.WithKeysOnly()))
 	}
 
-	err = m.send(ctx, url, 0, "Txn", func(ctx context.Context, client *clientv3.Client) error {
+	err = c.send(ctx, url, 0, "Txn", func(ctx context.Context, client *clientv3.Client) error {
 		response, err := client.Txn(ctx).If(unchanged...).Then(deletes...).Else(reads...).Commit()
 		r = (*pb.TxnResponse)(response)
 		return err

@@ -101,6 +101,7 @@ func startStore(t *testing.T) (*store, *Client, string) {
 	return s, New(c), url
 }
 
+// listing returns keys as they were read earlier. Two of them are outdated.
 func listing() []etcd.KeyValue {
 	return []etcd.KeyValue{
 		{Key: []byte("a"), ModRevision: 11},
@@ -111,11 +112,12 @@ func listing() []etcd.KeyValue {
 }
 
 func TestDelete(t *testing.T) {
-	s, m, url := startStore(t)
+	s, client, url := startStore(t)
 
-	deleted, revision, err := m.Delete(t.Context(), url, listing())
+	deleted, revision, err := client.Delete(t.Context(), url, listing())
 	if err != nil || !slices.Equal(deleted, []bool{true, false, true, false}) || revision != 21 || s.txns != 2 {
-		t.Errorf("deleted %v at %d by %d transactions, error %v", deleted, revision, s.txns, err)
+		t.Errorf("deleted %v at revision %d in %d transactions (%v), want a and c at 21 in 2",
+			deleted, revision, s.txns, err)
 	}
 	if len(s.keys) != 2 || s.keys["b"] != 12 || s.keys["d"] != 14 {
 		t.Errorf("remaining keys: %v, want b and d", s.keys)
@@ -124,7 +126,7 @@ func TestDelete(t *testing.T) {
 
 // An unexpected response neither causes a loop nor counts as a delete.
 func TestDeleteUnexpectedAnswers(t *testing.T) {
-	same := func(r *pb.TxnRequest) (*pb.TxnResponse, error) {
+	failUnchanged := func(r *pb.TxnRequest) (*pb.TxnResponse, error) {
 		out := &pb.TxnResponse{}
 		for _, c := range r.GetCompare() {
 			kv := &mvccpb.KeyValue{Key: c.GetKey(), ModRevision: c.GetModRevision()}
@@ -134,7 +136,7 @@ func TestDeleteUnexpectedAnswers(t *testing.T) {
 	}
 
 	for name, respond := range map[string]func(*pb.TxnRequest) (*pb.TxnResponse, error){
-		"fails although nothing has changed": same,
+		"fails although nothing has changed": failUnchanged,
 		"too few responses": func(*pb.TxnRequest) (*pb.TxnResponse, error) {
 			return &pb.TxnResponse{Succeeded: true}, nil
 		},
@@ -142,15 +144,16 @@ func TestDeleteUnexpectedAnswers(t *testing.T) {
 			return nil, rpctypes.ErrGRPCNoSpace
 		},
 	} {
-		s, m, url := startStore(t)
+		s, client, url := startStore(t)
 		s.respond = respond
 
-		deleted, revision, err := m.Delete(t.Context(), url, listing())
+		deleted, revision, err := client.Delete(t.Context(), url, listing())
 		if err == nil || slices.Contains(deleted, true) || len(deleted) != 4 || revision != 0 || s.txns != 1 {
-			t.Errorf("%s: deleted %v at %d by %d transactions, error %v", name, deleted, revision, s.txns, err)
+			t.Errorf("%s: deleted %v at revision %d in %d transactions (%v), want one failed transaction",
+				name, deleted, revision, s.txns, err)
 		}
 		if errors.Is(err, etcd.ErrNoSpace) != (name == "no space") {
-			t.Errorf("%s: error %v", name, err)
+			t.Errorf("%s: unexpected error %v", name, err)
 		}
 	}
 }

@@ -35,23 +35,23 @@ type Election struct {
 	ttl    time.Duration
 	log    *slog.Logger
 
-	leading bool // the state that was logged last; only used by Run
+	leading bool // used only by Run, to log changes of leadership
 }
 
 // NewElection prepares an election below prefix. Call Run to take part in it. ttl is truncated to whole seconds
 // and must be at least two seconds.
-func (m *Client) NewElection(prefix, name string, ttl time.Duration, log *slog.Logger) (*Election, error) {
+func (c *Client) NewElection(prefix, name string, ttl time.Duration, log *slog.Logger) (*Election, error) {
 	if len(prefix) < 2 || !strings.HasSuffix(prefix, "/") || strings.HasPrefix(prefix, kubernetes.DefaultRoot) {
 		return nil, fmt.Errorf("election: invalid prefix %q: must be outside /registry/ and end with a slash", prefix)
 	}
 	if name == "" || ttl < 2*time.Second {
 		return nil, fmt.Errorf("election: invalid name %q or TTL %s", name, ttl)
 	}
-	return &Election{client: m, prefix: prefix, name: name, ttl: ttl, log: log}, nil
+	return &Election{client: c, prefix: prefix, name: name, ttl: ttl, log: log}, nil
 }
 
-// hold records that this replica is the leader, as confirmed by a lease renewal sent at the given time.
-func (e *Election) hold(sent time.Time) {
+// markLeader records that this replica is the leader, as confirmed by a lease renewal sent at the given time.
+func (e *Election) markLeader(sent time.Time) {
 	if !e.leading {
 		e.log.Info("became leader", "name", e.name)
 	}
@@ -60,8 +60,8 @@ func (e *Election) hold(sent time.Time) {
 	e.extend(sent, e.ttl)
 }
 
-// lose records that this replica is not the leader.
-func (e *Election) lose() {
+// markFollower records that this replica is not the leader.
+func (e *Election) markFollower() {
 	if e.leading {
 		e.log.Info("lost leadership", "name", e.name)
 	}
@@ -72,8 +72,8 @@ func (e *Election) lose() {
 
 // Leader returns the name of the replica that has won the election below prefix, as seen by the member
 // at url. The name is empty if no replica holds a lease.
-func (m *Client) Leader(ctx context.Context, url, prefix string) (string, error) {
-	client := m.cluster.Client(url)
+func (c *Client) Leader(ctx context.Context, url, prefix string) (string, error) {
+	client := c.cluster.Client(url)
 	if client == nil {
 		return "", fmt.Errorf("%q is not an endpoint", url)
 	}
@@ -91,17 +91,18 @@ func (m *Client) Leader(ctx context.Context, url, prefix string) (string, error)
 
 // Run takes part in the election until ctx is done, and then resigns. It retries after every failure.
 func (e *Election) Run(ctx context.Context) {
-	logged := ""
+	lastLogged := ""
 	for ctx.Err() == nil {
 		err := e.run(ctx)
-		if text := fmt.Sprint(err); err != nil && ctx.Err() == nil && text != logged {
+		if err != nil && ctx.Err() == nil && err.Error() != lastLogged {
 			e.log.Warn("election failed, retrying", "err", err)
-			logged = text
+			lastLogged = err.Error()
 		}
 		_ = timeutil.Sleep(ctx, e.ttl/5)
 	}
 }
 
+// run takes part in the election with a new client and a new lease.
 func (e *Election) run(ctx context.Context) error {
 	client, err := e.client.cluster.NewBalancedClient()
 	if err != nil {
@@ -133,7 +134,7 @@ func (e *Election) campaign(ctx context.Context, session *concurrency.Session) e
 
 	defer func() {
 		stop()
-		e.lose()
+		e.markFollower()
 
 		// Campaign resigns without a deadline, so it would block forever on a lost connection.
 		timeout := time.AfterFunc(e.ttl, func() { _ = session.Client().Close() })
@@ -164,8 +165,8 @@ func (e *Election) campaign(ctx context.Context, session *concurrency.Session) e
 	}
 }
 
-// renew renews the lease and returns the leader's key. If it fails, a leader keeps its role for as long
-// as its last renewal is valid.
+// renew renews the lease, updates whether this replica is the leader, and returns the leader's key. If
+// the renewal fails, a leader keeps its role for as long as its last renewal is valid.
 func (e *Election) renew(
 	ctx context.Context, session *concurrency.Session, election *concurrency.Election,
 ) (leader string, err error) {
@@ -180,7 +181,7 @@ func (e *Election) renew(
 		return err
 	})
 	if errors.Is(err, concurrency.ErrElectionNoLeader) {
-		e.lose()
+		e.markFollower()
 		return "", nil
 	}
 	if err != nil {
@@ -189,9 +190,9 @@ func (e *Election) renew(
 
 	first := response.Kvs[0]
 	if clientv3.LeaseID(first.Lease) == session.Lease() {
-		e.hold(sent)
+		e.markLeader(sent)
 	} else {
-		e.lose()
+		e.markFollower()
 	}
 	return string(first.Key), nil
 }

@@ -16,21 +16,21 @@ import (
 
 // tenure is the period during which this process may rely on a lease.
 type tenure struct {
-	mu    sync.Mutex
-	since time.Time // when the last renewal was sent
-	until time.Time
+	mu      sync.Mutex
+	renewed time.Time // when the last renewal was sent
+	expires time.Time
 }
 
-// Holds reports whether this process may still rely on its lease, which it may for two thirds of the TTL
-// after the last renewal was sent. It checks the wall clock as well as the monotonic clock, because the
-// monotonic clock stops while a machine is suspended.
+// Holds reports whether this process may still rely on its lease. That is the case for two thirds of the
+// TTL after the last renewal was sent. Holds checks the wall clock too, because the monotonic clock stops
+// while a machine is suspended.
 func (t *tenure) Holds() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
 	now := time.Now()
 	wall := now.Round(0)
-	return now.Before(t.until) && wall.Before(t.until) && !wall.Before(t.since)
+	return now.Before(t.expires) && wall.Before(t.expires) && !wall.Before(t.renewed)
 }
 
 // extend records a renewal that was sent at the given time. A TTL of 0 ends the tenure.
@@ -38,8 +38,8 @@ func (t *tenure) extend(sent time.Time, ttl time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
-	t.since = sent
-	t.until = sent.Add(ttl * 2 / 3)
+	t.renewed = sent
+	t.expires = sent.Add(ttl * 2 / 3)
 }
 
 // newSession grants a lease, which the caller must renew. Under NOSPACE, it returns etcd.ErrNoSpace.
@@ -56,9 +56,9 @@ func newSession(ctx context.Context, client *clientv3.Client, ttl time.Duration)
 
 // renew renews a lease. The session's own keepalives are not enough, because they always go to the same
 // member, which does not respond while it is being defragmented.
-func (m *Client) renew(ctx context.Context, session *concurrency.Session) error {
+func (c *Client) renew(ctx context.Context, session *concurrency.Session) error {
 	client := session.Client()
-	if urls := m.endpoints(); !slices.Equal(urls, client.Endpoints()) {
+	if urls := c.endpoints(); !slices.Equal(urls, client.Endpoints()) {
 		client.SetEndpoints(urls...)
 	}
 

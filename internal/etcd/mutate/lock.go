@@ -27,8 +27,8 @@ type Lock struct {
 
 // TryLock acquires the lock below prefix and holds it until Unlock is called. ttl is truncated to whole
 // seconds. It returns ErrLocked if another process holds the lock, and etcd.ErrNoSpace under NOSPACE.
-func (m *Client) TryLock(ctx context.Context, prefix string, ttl time.Duration) (*Lock, error) {
-	client, err := m.cluster.NewBalancedClient()
+func (c *Client) TryLock(ctx context.Context, prefix string, ttl time.Duration) (*Lock, error) {
+	client, err := c.cluster.NewBalancedClient()
 	if err != nil {
 		return nil, err
 	}
@@ -46,7 +46,7 @@ func (m *Client) TryLock(ctx context.Context, prefix string, ttl time.Duration) 
 	lock.renewing.Go(func() {
 		for timeutil.Sleep(ctx, ttl/10) == nil {
 			sent := time.Now()
-			if m.renew(ctx, session) == nil {
+			if c.renew(ctx, session) == nil {
 				lock.extend(sent, ttl)
 			}
 		}
@@ -54,6 +54,7 @@ func (m *Client) TryLock(ctx context.Context, prefix string, ttl time.Duration) 
 	return lock, nil
 }
 
+// tryLock acquires the named mutex with a new session, and returns that session.
 func tryLock(ctx context.Context, client *clientv3.Client, name string, ttl time.Duration) (*concurrency.Session, error) {
 	ctx, cancel := context.WithTimeout(ctx, ttl/3)
 	defer cancel()

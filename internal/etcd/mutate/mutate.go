@@ -26,8 +26,8 @@ import (
 const (
 	// shortTimeout applies to all requests except Defragment and Snapshot.
 	shortTimeout = 10 * time.Second
-	// tryTTL is the TTL in seconds of the lease that TryWrite grants, in case it cannot be revoked.
-	tryTTL = 10
+	// tryWriteTTL is the TTL in seconds of the lease that TryWrite grants, in case it cannot be revoked.
+	tryWriteTTL = 10
 )
 
 // Client modifies one cluster. The url parameter of its methods selects the endpoint that receives the
@@ -40,23 +40,23 @@ type Client struct {
 func New(cluster *etcd.Cluster) *Client { return &Client{cluster: cluster} }
 
 // send sends a request with shortTimeout. A member of 0 accepts whichever member serves url.
-func (m *Client) send(
+func (c *Client) send(
 	ctx context.Context, url string, member uint64, method string, f func(context.Context, *clientv3.Client) error,
 ) error {
 	ctx, cancel := context.WithTimeout(ctx, shortTimeout)
 	defer cancel()
-	return m.cluster.Send(ctx, url, member, method, f)
+	return c.cluster.Send(ctx, url, member, method, f)
 }
 
 // Defragment rewrites the member's database without its free pages. The member serves almost no requests
 // in the meantime. The call waits until ctx is done, but canceling ctx does not stop the member. If the
 // error is etcd.ErrOtherMember, nothing was defragmented.
-func (m *Client) Defragment(ctx context.Context, url string, member uint64) error {
+func (c *Client) Defragment(ctx context.Context, url string, member uint64) error {
 	if member == 0 {
 		return errors.New("defragment: a member ID is required")
 	}
 
-	return m.cluster.Send(ctx, url, member, "Defragment", func(ctx context.Context, client *clientv3.Client) error {
+	return c.cluster.Send(ctx, url, member, "Defragment", func(ctx context.Context, client *clientv3.Client) error {
 		_, err := client.Defragment(ctx, url)
 		return err
 	})
@@ -64,8 +64,8 @@ func (m *Client) Defragment(ctx context.Context, url string, member uint64) erro
 
 // MoveLeader transfers leadership from leader, which must be the member at url, to target. It returns once
 // target is the leader. It returns etcd.ErrNotLeader if the member at url is not the leader.
-func (m *Client) MoveLeader(ctx context.Context, url string, leader, target uint64) error {
-	return m.send(ctx, url, leader, "MoveLeader", func(ctx context.Context, client *clientv3.Client) error {
+func (c *Client) MoveLeader(ctx context.Context, url string, leader, target uint64) error {
+	return c.send(ctx, url, leader, "MoveLeader", func(ctx context.Context, client *clientv3.Client) error {
 		_, err := client.MoveLeader(ctx, target)
 		return err
 	})
@@ -75,8 +75,8 @@ func (m *Client) MoveLeader(ctx context.Context, url string, leader, target uint
 // has removed it from its database. A member also waits if the revision has already been compacted, so
 // ErrCompacted counts as success. A timeout does not stop the compaction. Call Compact again to keep
 // waiting.
-func (m *Client) Compact(ctx context.Context, url string, member uint64, revision int64) error {
-	err := m.send(ctx, url, member, "Compact", func(ctx context.Context, client *clientv3.Client) error {
+func (c *Client) Compact(ctx context.Context, url string, member uint64, revision int64) error {
+	err := c.send(ctx, url, member, "Compact", func(ctx context.Context, client *clientv3.Client) error {
 		_, err := client.Compact(ctx, revision, clientv3.WithCompactPhysical())
 		return err
 	})
@@ -87,8 +87,8 @@ func (m *Client) Compact(ctx context.Context, url string, member uint64, revisio
 }
 
 // Disarm clears the NOSPACE alarm of one member.
-func (m *Client) Disarm(ctx context.Context, url string, member uint64) error {
-	return m.send(ctx, url, 0, "Alarm", func(ctx context.Context, client *clientv3.Client) error {
+func (c *Client) Disarm(ctx context.Context, url string, member uint64) error {
+	return c.send(ctx, url, 0, "Alarm", func(ctx context.Context, client *clientv3.Client) error {
 		_, err := client.AlarmDisarm(ctx, &clientv3.AlarmMember{MemberID: member, Alarm: pb.AlarmType_NOSPACE})
 		return err
 	})
@@ -96,17 +96,17 @@ func (m *Client) Disarm(ctx context.Context, url string, member uint64) error {
 
 // TryWrite checks that the cluster is accepting writes by granting and revoking a lease, which is subject
 // to the quota just like a put. It returns etcd.ErrNoSpace if the cluster is out of space.
-func (m *Client) TryWrite(ctx context.Context, url string) error {
+func (c *Client) TryWrite(ctx context.Context, url string) error {
 	var lease *clientv3.LeaseGrantResponse
-	err := m.send(ctx, url, 0, "LeaseGrant", func(ctx context.Context, client *clientv3.Client) (err error) {
-		lease, err = client.Grant(ctx, tryTTL)
+	err := c.send(ctx, url, 0, "LeaseGrant", func(ctx context.Context, client *clientv3.Client) (err error) {
+		lease, err = client.Grant(ctx, tryWriteTTL)
 		return err
 	})
 	if err != nil {
 		return err
 	}
 
-	return m.send(ctx, url, 0, "LeaseRevoke", func(ctx context.Context, client *clientv3.Client) error {
+	return c.send(ctx, url, 0, "LeaseRevoke", func(ctx context.Context, client *clientv3.Client) error {
 		_, err := client.Revoke(ctx, lease.ID)
 		return err
 	})
@@ -115,8 +115,8 @@ func (m *Client) TryWrite(ctx context.Context, url string) error {
 // Snapshot streams the member's database to w, followed by its 32-byte SHA-256 hash. It does not verify
 // the data, and after an error the data in w is unusable. A snapshot does not modify the cluster, but it
 // keeps a transaction open on the member and requires the same permissions as Defragment.
-func (m *Client) Snapshot(ctx context.Context, url string, member uint64, w io.Writer) error {
-	return m.cluster.Send(ctx, url, member, "Snapshot", func(ctx context.Context, client *clientv3.Client) error {
+func (c *Client) Snapshot(ctx context.Context, url string, member uint64, w io.Writer) error {
+	return c.cluster.Send(ctx, url, member, "Snapshot", func(ctx context.Context, client *clientv3.Client) error {
 		// clientv3's Snapshot retries forever, which would hide a lost connection or a rejected token.
 		stream, err := pb.NewMaintenanceClient(client.ActiveConnection()).Snapshot(ctx, &pb.SnapshotRequest{})
 		if err != nil {
@@ -139,9 +139,9 @@ func (m *Client) Snapshot(ctx context.Context, url string, member uint64, w io.W
 }
 
 // endpoints returns the configured and the discovered client URLs.
-func (m *Client) endpoints() []string {
+func (c *Client) endpoints() []string {
 	var urls []string
-	for _, e := range m.cluster.Endpoints() {
+	for _, e := range c.cluster.Endpoints() {
 		urls = append(urls, e.URL)
 	}
 	return urls

@@ -12,8 +12,8 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// nowhere returns a client for a cluster without endpoints.
-func nowhere(t *testing.T) *Client {
+// offlineClient returns a client for a cluster without endpoints.
+func offlineClient(t *testing.T) *Client {
 	t.Helper()
 	c := etcd.NewCluster(config.Cluster{Name: "none"}, slog.New(slog.DiscardHandler))
 	t.Cleanup(c.Close)
@@ -22,7 +22,7 @@ func nowhere(t *testing.T) *Client {
 
 func TestElectRejectsPrefix(t *testing.T) {
 	for _, prefix := range []string{"", "/", "/etcdops", "/registry/", "/registry/events/"} {
-		if _, err := nowhere(t).NewElection(prefix, "a", 15*time.Second, slog.Default()); err == nil {
+		if _, err := offlineClient(t).NewElection(prefix, "a", 15*time.Second, slog.Default()); err == nil {
 			t.Errorf("prefix %q was accepted", prefix)
 		}
 	}
@@ -31,14 +31,17 @@ func TestElectRejectsPrefix(t *testing.T) {
 // A leader that cannot renew its lease steps down two thirds of the TTL after it sent the last renewal.
 func TestHoldsEndsBeforeTheLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		e, err := nowhere(t).NewElection("/etcdops/", "a", 15*time.Second, slog.New(slog.DiscardHandler))
-		if err != nil || e.Holds() {
-			t.Fatalf("before the election: %v", err)
+		e, err := offlineClient(t).NewElection("/etcdops/", "a", 15*time.Second, slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if e.Holds() {
+			t.Fatal("the replica is the leader before the election")
 		}
 
 		sent := time.Now()
 		time.Sleep(2 * time.Second) // a slow response
-		e.hold(sent)
+		e.markLeader(sent)
 		time.Sleep(8*time.Second - time.Millisecond)
 		if !e.Holds() {
 			t.Error("the leader stepped down too early")
@@ -49,8 +52,8 @@ func TestHoldsEndsBeforeTheLease(t *testing.T) {
 			t.Error("the leader did not step down")
 		}
 
-		e.hold(time.Now())
-		e.lose()
+		e.markLeader(time.Now())
+		e.markFollower()
 		if e.Holds() {
 			t.Error("the leader did not step down after losing the election")
 		}
