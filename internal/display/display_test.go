@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 )
 
-func TestClean(t *testing.T) {
+func TestSanitize(t *testing.T) {
 	tests := []struct {
 		text string
 		want string
@@ -33,7 +33,7 @@ func TestClean(t *testing.T) {
 	}
 }
 
-func FuzzClean(f *testing.F) {
+func FuzzSanitize(f *testing.F) {
 	f.Add("etcd\u202e-1\x00")
 
 	f.Fuzz(func(t *testing.T, text string) {

@@ -25,7 +25,7 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-func TestClientAnswers(t *testing.T) {
+func TestClientResponses(t *testing.T) {
 	server := startFake(t, nil)
 	client := clientAt(t, config.Cluster{ProbeKey: "health"}, server.url())
 

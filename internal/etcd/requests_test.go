@@ -205,7 +205,7 @@ func TestWatchRenewsItsToken(t *testing.T) {
 }
 
 // Responses with keys and values may exceed the size limit for other responses.
-func TestLargeAnswers(t *testing.T) {
+func TestLargeResponses(t *testing.T) {
 	server := startFake(t, nil)
 	url := server.url()
 	c := clusterAt(t, config.Cluster{}, url)

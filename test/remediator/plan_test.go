@@ -21,9 +21,9 @@ func (c *cluster) approve(run remediate.Run) (output string) {
 	return stdout + stderr
 }
 
-// TestPlanTellsOfDeletes checks that a plan contains only measured sizes and states that events may be
+// TestPlanListsDeletes checks that a plan contains only measured sizes and states that events may be
 // deleted, and that the approved run stays within it.
-func TestPlanTellsOfDeletes(t *testing.T) {
+func TestPlanListsDeletes(t *testing.T) {
 	t.Parallel()
 	c := startSingle(t, recoverAndPrunePolicy)
 	c.fillWithEvents("/registry/", 10)

@@ -125,7 +125,7 @@ func TestDelete(t *testing.T) {
 }
 
 // An unexpected response neither causes a loop nor counts as a delete.
-func TestDeleteUnexpectedAnswers(t *testing.T) {
+func TestDeleteUnexpectedResponses(t *testing.T) {
 	failUnchanged := func(r *pb.TxnRequest) (*pb.TxnResponse, error) {
 		out := &pb.TxnResponse{}
 		for _, c := range r.GetCompare() {

@@ -20,7 +20,7 @@ func offlineClient(t *testing.T) *Client {
 	return New(c)
 }
 
-func TestElectRejectsPrefix(t *testing.T) {
+func TestElectionRejectsPrefix(t *testing.T) {
 	for _, prefix := range []string{"", "/", "/etcdops", "/registry/", "/registry/events/"} {
 		if _, err := offlineClient(t).NewElection(prefix, "a", 15*time.Second, slog.Default()); err == nil {
 			t.Errorf("prefix %q was accepted", prefix)
