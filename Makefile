@@ -130,7 +130,7 @@ first-scrape: ## Measure the time from git clone to the first scrape (COLD=1: wi
 	@tools/first_scrape.sh $(if $(COLD),--cold)
 
 .PHONY: test
-test: unit test-rules $(JSONNET) ## Run the unit tests, the rule tests, and quick end-to-end tests against real etcd.
+test: unit test-rules bin/etcd_remediator $(JSONNET) ## Run the unit tests, the rule tests, and quick end-to-end tests against real etcd.
 	@$(ETCD_BINARIES) $(QUICK_ETCD)
 	@$(call go_test,quick) $(E2EFLAGS) -run='$(QUICK_TESTS)' $(QUICK_PACKAGES)
 	@for name in $$(grep ^Test test/quick.txt); do \
