@@ -21,13 +21,13 @@ const (
 	// maxBoundAge is the number of samples after which a bound is discarded unless a newer sample has
 	// confirmed it. This is how steps of the server's clock are detected.
 	maxBoundAge = 12
-	// widenAfter is the age at which an unconfirmed bound starts to be widened, by a growing amount, so
-	// that the next samples test it again.
+	// widenAfter is the number of samples after which an unconfirmed bound is widened, so that the next
+	// samples test the bound again. The amount doubles with each further sample.
 	widenAfter = 7
 	// timerSlack is how late a sleeping caller is expected to wake up.
 	timerSlack = time.Millisecond
-	// driftDivisor corresponds to 100 ppm, the maximum drift between two unsynchronized clocks. A typical
-	// crystal oscillator is off by 20 to 50 ppm.
+	// driftDivisor converts an elapsed time to the maximum drift between two unsynchronized clocks, which
+	// is assumed to be 100 ppm. A typical crystal oscillator is off by 20 to 50 ppm.
 	driftDivisor = 10_000
 	// maxRoundTrip is the longest round-trip time of a valid sample.
 	maxRoundTrip = time.Minute
@@ -66,7 +66,7 @@ func (e *Estimator) Add(sent, received, date time.Time) error {
 		return fmt.Errorf("invalid server time: the year is %d, but the local year is %d", date.Year(), received.Year())
 	}
 
-	drift := roundTrip/driftDivisor + 1
+	drift := maxDrift(roundTrip)
 	lo := offset - drift
 	hi := offset + time.Second + roundTrip + drift
 	if e.asOf.IsZero() {
@@ -76,7 +76,7 @@ func (e *Estimator) Add(sent, received, date time.Time) error {
 
 	oldLo, oldHi := e.boundsAt(received)
 	e.asOf = received
-	e.roundTrip = min(roundTrip, 2*e.roundTrip)
+	e.roundTrip = min(roundTrip, 2*e.roundTrip) // one slow response can at most double it
 
 	// An upper bound of the offset is a lower bound of the negated offset.
 	e.lo, e.loAge = e.mergeLowerBound(lo, oldLo, e.loAge+1)
@@ -110,8 +110,11 @@ func (e *Estimator) boundsAt(now time.Time) (lo, hi time.Duration) {
 	wall := wallSub(now, e.asOf)
 
 	// The monotonic clock stops while the machine is suspended, but the clocks keep drifting.
-	drift := max(monotonic, -monotonic, wall)/driftDivisor + 1
-	step := min(max(wall-monotonic, -maxOffset), maxOffset)
+	drift := maxDrift(max(monotonic.Abs(), wall))
+
+	// The wall clock follows a step of the local clock, whereas the monotonic clock does not.
+	step := wall - monotonic
+	step = min(max(step, -maxOffset), maxOffset) // prevents an overflow below
 
 	lo = e.lo - drift - max(step, 0)
 	hi = e.hi + drift + max(-step, 0)
@@ -130,7 +133,8 @@ func (e *Estimator) Estimate(now time.Time) (offset, maxError time.Duration, ok 
 	}
 
 	lo, hi := e.boundsAt(now)
-	return lo + (hi-lo)/2, (hi - lo + 1) / 2, true
+	width := hi - lo
+	return lo + width/2, (width + 1) / 2, true
 }
 
 // Next returns the best time for the next request, which is less than a second after now. If the estimate
@@ -141,10 +145,13 @@ func (e *Estimator) Next(now time.Time) time.Time {
 		return now
 	}
 
-	// phase is how far into its current second the server would be if a request were sent now.
+	// phase is how far into its current second the server would be on receiving a request sent now.
 	phase := (time.Duration(now.Nanosecond()) + offset%time.Second + e.roundTrip/2) % time.Second
 	return now.Add((time.Second - phase) % time.Second)
 }
+
+// maxDrift returns how far two clocks can drift apart in the given time, rounded up.
+func maxDrift(elapsed time.Duration) time.Duration { return elapsed/driftDivisor + 1 }
 
 // wallSub returns a - b according to the wall clock. Time.Sub would use the monotonic clock.
 func wallSub(a, b time.Time) time.Duration { return a.Round(0).Sub(b.Round(0)) }

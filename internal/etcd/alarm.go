@@ -53,11 +53,12 @@ func statusAlarms(o *Observation) (alarms []Alarm, err error) {
 
 // parseAlarm parses an element of Status.Errors. ok is false if the text does not describe an alarm.
 func parseAlarm(text string) (alarm Alarm, ok bool) {
-	m := alarmText.FindStringSubmatch(text)
-	if m == nil {
+	match := alarmText.FindStringSubmatch(text)
+	if match == nil {
 		return Alarm{}, false
 	}
 
-	id, err := strconv.ParseUint(cmp.Or(m[1], "0"), 10, 64)
-	return Alarm{MemberID: id, Type: m[2]}, err == nil
+	memberID := cmp.Or(match[1], "0") // the text format omits an ID of 0
+	id, err := strconv.ParseUint(memberID, 10, 64)
+	return Alarm{MemberID: id, Type: match[2]}, err == nil
 }

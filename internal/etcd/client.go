@@ -37,7 +37,7 @@ type Client struct {
 	cluster      *Cluster
 	dialer       *dialer
 	login        *login
-	advertisedBy uint64 // member ID; 0 for a configured URL
+	advertisedBy uint64 // ID of the member that advertises the URL; 0 for a configured URL
 	pinned       bool   // connects only once, so that all requests reach the same member
 	// loginErr is the error from a pinned client's first login. It is kept because, without a quorum,
 	// every request would otherwise wait for another login to time out.
@@ -46,7 +46,7 @@ type Client struct {
 	metricsHTTP     *http.Client
 	clockHTTP       *http.Client // separate, because a clock sample that times out closes the connection
 	httpURL         string       // base URL of /metrics
-	keepMetricsConn atomic.Bool  // set once /metrics is known to be read regularly
+	keepMetricsConn atomic.Bool  // keep the connection open, because /metrics is read regularly
 
 	mu     sync.Mutex
 	conn   *connection // nil before the first request
@@ -62,19 +62,22 @@ func (c *Cluster) newClient(url string, validateAddress func(netip.Addr) error) 
 	d := &dialer{url: url, secrets: c.currentSecrets, validateAddress: validateAddress}
 	client := &Client{cluster: c, dialer: d, login: newLogin()}
 
-	if configured := c.cfg.MetricsURLs[url]; configured != "" {
-		baseURL := strings.TrimSuffix(strings.TrimSuffix(configured, "/"), "/metrics")
-		d = &dialer{url: baseURL, secrets: c.currentSecrets}
+	// HTTP requests go to the endpoint itself, unless metrics_urls names another URL for it.
+	httpDialer := d
+	if metricsURL := c.cfg.MetricsURLs[url]; metricsURL != "" {
+		baseURL := strings.TrimSuffix(metricsURL, "/")
+		baseURL = strings.TrimSuffix(baseURL, "/metrics") // the path is optional in the configuration
+		httpDialer = &dialer{url: baseURL, secrets: c.currentSecrets}
 	}
 
-	client.httpURL = d.httpURL()
-	client.metricsHTTP = d.httpClient()
-	client.clockHTTP = d.httpClient()
+	client.httpURL = httpDialer.httpURL()
+	client.metricsHTTP = httpDialer.httpClient()
+	client.clockHTTP = httpDialer.httpClient()
 	return client
 }
 
-// connect returns the connection to use for a request. The caller must call requests.Done when the
-// request has finished.
+// connect returns the connection to use for a request. The caller must call requests.Done on that
+// connection when the request has finished.
 func (c *Client) connect() (*connection, error) {
 	secrets, err := c.cluster.currentSecrets()
 	if err != nil {
@@ -102,7 +105,8 @@ func (c *Client) connect() (*connection, error) {
 	return c.conn, nil
 }
 
-// canReuse reports whether conn, which may be nil, can carry another request.
+// canReuse reports whether the next request should use conn, which may be nil. A connection is replaced if
+// it is broken or the credentials have changed, unless the client is pinned to it.
 func (c *Client) canReuse(conn *connection, current *secrets) bool {
 	if conn == nil {
 		return false
@@ -113,7 +117,7 @@ func (c *Client) canReuse(conn *connection, current *secrets) bool {
 	return conn.secrets == current && !conn.isBroken()
 }
 
-// isConnected reports whether the member has completed a handshake.
+// isConnected reports whether the gRPC connection to the endpoint is established.
 func (c *Client) isConnected() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -143,7 +147,8 @@ func read[T any](
 // once more.
 func (c *Client) send(ctx context.Context, method string, f requestFunc) error {
 	began := time.Now()
-	alreadyDone := ctx.Err() != nil // if so, a timeout does not indicate a broken connection
+	// If ctx has expired before the request is sent, a timeout does not indicate a broken connection.
+	alreadyDone := ctx.Err() != nil
 
 	conn, err := c.connect()
 	if err == nil {
@@ -177,10 +182,11 @@ func (c *Client) Close() {
 // Send sends a request that changes the cluster or takes a long time. Only package mutate may call it.
 //
 // The request is not retried, unless it was rejected because of an expired auth token. If the
-// connection is lost or ctx is done, the member may still execute it, so the caller has to check.
+// connection is lost or ctx is done, the member may still execute the request, so the caller has to
+// check whether it took effect.
 //
-// If member is not 0, the request must reach that member. Send then uses a dedicated connection on
-// which the member has just responded, and returns ErrOtherMember if it cannot establish one.
+// If member is not 0, the request must reach that member. Send then opens a dedicated connection and
+// verifies who responds on it. It returns ErrOtherMember if every attempt reaches a different member.
 func (c *Cluster) Send(ctx context.Context, endpoint string, member uint64, method string, f requestFunc) error {
 	c.reloadSecrets()
 
@@ -229,5 +235,7 @@ func withDeadlineFraction(ctx context.Context, fraction float64) (context.Contex
 	if !ok {
 		return context.WithCancel(ctx)
 	}
-	return context.WithTimeout(ctx, time.Duration(fraction*float64(time.Until(deadline))))
+
+	remaining := time.Until(deadline)
+	return context.WithTimeout(ctx, time.Duration(fraction*float64(remaining)))
 }

@@ -32,10 +32,10 @@ type Cluster struct {
 
 	// Results of earlier observations.
 	lastList         *MemberList               // nil until a member list has been received
-	lastMember       map[string]uint64         // by endpoint
-	lastFailure      map[string]Reason         // by endpoint; empty if the endpoint was up
-	wasStalled       map[string]bool           // by endpoint
-	errorCounts      map[RPCErrorKey]uint64    // since startup
+	lastMember       map[string]uint64         // ID of the member that last responded, by endpoint URL
+	lastFailure      map[string]Reason         // by endpoint URL; empty if the endpoint was up
+	wasStalled       map[string]bool           // EndpointState.Stalled, by endpoint URL
+	errorCounts      map[RPCErrorKey]uint64    // failed requests since startup
 	peerCertificates map[string]*cached[chain] // by peer URL
 	compaction       compaction
 }
@@ -105,6 +105,7 @@ func (e *Error) isExpected() bool {
 	case errors.Is(e, ErrCompacted), errors.Is(e, ErrFutureRevision):
 		return true
 	case errors.Is(e, ErrPermissionDenied):
+		// The user does not need permission to read keys.
 		return e.Method == "Range" || e.Method == "Watch"
 	default:
 		return false
@@ -129,7 +130,7 @@ func (c *Cluster) Client(endpoint string) *Client {
 }
 
 // Metrics fetches an endpoint's /metrics, with encoding as the Accept-Encoding header. The caller must
-// close the response body. Reading more than 32 MiB from it fails.
+// close the response body. Reading more than 32 MiB from the body fails.
 func (c *Cluster) Metrics(ctx context.Context, endpoint, encoding string) (*http.Response, error) {
 	client := c.Client(endpoint)
 	if client == nil {
@@ -143,7 +144,7 @@ func (c *Cluster) Metrics(ctx context.Context, endpoint, encoding string) (*http
 }
 
 // OwnCertificates returns the client certificate followed by its intermediates, and the certificates in
-// the CA file. Either is nil if it is not configured.
+// the CA file. Each is nil if its file is not configured or the credentials could not be loaded.
 func (c *Cluster) OwnCertificates() (own, cas []*x509.Certificate) {
 	secrets, err := c.currentSecrets()
 	if err != nil {

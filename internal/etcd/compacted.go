@@ -54,9 +54,9 @@ func (c *Cluster) ForgetCompaction() {
 // CompactRevision returns the revision of the last compaction, or 0 if there has been none. status must
 // be a recent response from the endpoint at url.
 //
-// No RPC returns this revision. However, a count at a compacted revision fails within 0.2 ms, so a
-// binary search finds the lowest readable revision. If there has been no compaction since the last
-// call, one request is enough.
+// No RPC returns this revision. However, a read at a compacted revision fails quickly (within 0.2 ms),
+// so a binary search can find the lowest readable revision. If there has been no compaction since the
+// last call, one request is enough.
 func (c *Cluster) CompactRevision(ctx context.Context, url string, status Status) (int64, error) {
 	client := c.Client(url)
 	if client == nil {
@@ -72,6 +72,7 @@ func (c *Cluster) CompactRevision(ctx context.Context, url string, status Status
 		known = compaction{}
 	}
 
+	// Try the previous result first, because it is usually still correct.
 	low := max(known.lowestReadable, 1)
 	high := max(status.Revision, 1) // the newest revision is always readable
 	for next := low; ; next = low + (high-low)/2 {

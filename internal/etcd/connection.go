@@ -62,7 +62,7 @@ func clientConfig(endpoints []string, s *secrets, dial func(context.Context, str
 func (c *Client) newConnection(s *secrets) (*connection, error) {
 	conn := &connection{secrets: s}
 
-	var dialed atomic.Bool
+	var dialed atomic.Bool // whether the endpoint has been dialed before, possibly by an earlier connection
 	dialed.Store(c.conn != nil)
 	cfg := clientConfig([]string{c.dialer.url}, s, func(ctx context.Context, _ string) (net.Conn, error) {
 		reconnecting := dialed.Swap(true)
@@ -87,13 +87,15 @@ func (c *Client) newConnection(s *secrets) (*connection, error) {
 	cfg.DialOptions = append(cfg.DialOptions,
 		grpc.WithChainUnaryInterceptor(limitRequest),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxResponseBytes)),
-		// Connect only when a request is sent. Disable clientv3's load balancer and gRPC's retry timer.
+		// Connect only when a request is sent. This requires disabling clientv3's load balancer, and a
+		// backoff so long that gRPC effectively never reconnects on its own.
 		grpc.WithDisableServiceConfig(),
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff: backoff.Config{BaseDelay: time.Hour, Multiplier: 1, MaxDelay: time.Hour},
 		}),
 	)
 
+	// Cache the server's certificates, so that reporting them does not take an extra handshake.
 	if cfg.TLS != nil {
 		cfg.TLS.VerifyConnection = func(state tls.ConnectionState) error {
 			c.certificates.set(state.PeerCertificates, nil)
@@ -114,8 +116,9 @@ func (c *Client) newConnection(s *secrets) (*connection, error) {
 	return conn, nil
 }
 
-// limitRequest overrides two clientv3 defaults. clientv3 waits for a connection, which turns a refused
-// connection or a failed handshake into a timeout, and it accepts responses of up to 2 GiB.
+// limitRequest is a gRPC interceptor that makes a request fail fast and limits the size of its response.
+// By default, clientv3 waits for a connection, which turns a refused connection or a failed handshake
+// into a timeout, and it accepts responses of up to 2 GiB.
 func limitRequest(
 	ctx context.Context, method string, request, response any,
 	conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
@@ -129,7 +132,7 @@ func limitRequest(
 	return invoke(ctx, method, request, response, conn, options...)
 }
 
-// monitoredConn records when data arrives.
+// monitoredConn is a net.Conn that updates owner.lastReceived whenever data arrives.
 type monitoredConn struct {
 	net.Conn
 	owner *connection
@@ -143,7 +146,8 @@ func (m monitoredConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// noteTimeout records that a request that started at began has timed out.
+// noteTimeout records that a request that started at began has timed out. If the connection has been
+// silent since an earlier timeout, the earlier time is kept.
 func (c *connection) noteTimeout(began time.Time) {
 	if c.silentSince() == nil {
 		c.timedOutRequestStart.Store(&began)
@@ -155,24 +159,27 @@ func (c *connection) noteTimeout(began time.Time) {
 func (c *connection) silentSince() *time.Time {
 	since := c.timedOutRequestStart.Load()
 	received := c.lastReceived.Load()
-	if since != nil && received != nil && received.After(*since) {
+
+	receivedSince := since != nil && received != nil && received.After(*since)
+	if receivedSince {
 		return nil
 	}
 	return since
 }
 
-// isBroken reports whether the next request needs a new client. After a failed connection attempt, gRPC
-// would only repeat the error. A connection that has been silent since a request timed out may be dead,
-// and TCP would take minutes to detect that. A connection that is merely slow is kept, because new
-// handshakes would add to the load.
+// isBroken reports whether the next request needs a new client. A connection that is merely slow is
+// kept, because new handshakes would add to the member's load.
 func (c *connection) isBroken() bool {
 	since := c.silentSince()
 	switch c.client.ActiveConnection().GetState() {
 	case connectivity.TransientFailure:
+		// After a failed connection attempt, gRPC would only repeat the error.
 		return true
 	case connectivity.Connecting:
+		// Give a slow handshake time to finish, even if a request has timed out waiting for it.
 		return since != nil && time.Since(*since) > handshakeTimeout
 	default:
+		// A connection that has been silent since a timeout may be dead, which TCP takes minutes to detect.
 		return since != nil
 	}
 }
@@ -184,7 +191,7 @@ func (c *connection) drain() {
 	defer deadline.Stop()
 
 	c.requests.Wait()
-	_ = c.client.Close() // takes up to five seconds if the server does not read
+	_ = c.client.Close() // blocks for up to five seconds if the server has stopped reading
 }
 
 // NewBalancedClient returns a client that balances across all endpoints, retries, and logs in
@@ -203,7 +210,10 @@ func (c *Cluster) NewBalancedClient() (*clientv3.Client, error) {
 	for _, e := range c.Endpoints() {
 		urls = append(urls, e.URL)
 	}
-	if c.cfg.Auth.Username != "" && usesTLS(urls[0]) && c.cfg.TLS.InsecureSkipVerify {
+
+	sendsPassword := c.cfg.Auth.Username != ""
+	isUnverifiedTLS := usesTLS(urls[0]) && c.cfg.TLS.InsecureSkipVerify
+	if sendsPassword && isUnverifiedTLS {
 		return nil, errUnverifiedTLS
 	}
 
@@ -219,8 +229,9 @@ func (c *Cluster) NewBalancedClient() (*clientv3.Client, error) {
 
 // dialAddress connects to the endpoint that clientv3 identifies as HOST:PORT or unix:PATH.
 func (c *Cluster) dialAddress(ctx context.Context, address string) (net.Conn, error) {
+	wanted := Endpoint{URL: address}.Address() // strips the unix: prefix
 	for _, e := range c.Endpoints() {
-		if client := c.Client(e.URL); client != nil && e.Address() == (Endpoint{URL: address}).Address() {
+		if client := c.Client(e.URL); client != nil && e.Address() == wanted {
 			return client.dialer.dial(ctx)
 		}
 	}

@@ -60,7 +60,7 @@ func (d *dialer) serverName() string {
 }
 
 // dial opens a connection. It checks the address after name resolution, so that a DNS response cannot
-// redirect it to a forbidden address.
+// direct the connection to a forbidden address.
 func (d *dialer) dial(ctx context.Context) (net.Conn, error) {
 	nd := net.Dialer{KeepAlive: 30 * time.Second}
 	if d.validateAddress != nil {
@@ -79,7 +79,8 @@ func (d *dialer) dial(ctx context.Context) (net.Conn, error) {
 	return nd.DialContext(ctx, "tcp", d.address())
 }
 
-// connect opens a connection, and performs the TLS handshake if the URL is https or unixs.
+// connect opens a connection, and performs the TLS handshake if the URL is https or unixs. protocol is
+// the application protocol to negotiate (ALPN).
 func (d *dialer) connect(ctx context.Context, protocol string) (net.Conn, error) {
 	secrets, err := d.secrets()
 	if err != nil {
@@ -117,7 +118,8 @@ func (d *dialer) diagnose(ctx context.Context) error {
 	}
 
 	if !d.isTLS() {
-		if chain, _ := d.certificates(ctx); len(chain) > 0 {
+		// A server that presents a certificate expects TLS.
+		if presented, _ := d.certificates(ctx); len(presented) > 0 {
 			return d.schemeError()
 		}
 		return nil
@@ -126,7 +128,7 @@ func (d *dialer) diagnose(ctx context.Context) error {
 	switch {
 	case err == nil || isTimeout(err):
 		return err
-	case !isClosedByPeer(err):
+	case !isClosedByPeer(err): // one side rejected the handshake
 		return &reasonError{ReasonTLS, err}
 	case d.servesPlaintext(ctx):
 		return d.schemeError()
@@ -160,7 +162,10 @@ func (d *dialer) servesPlaintext(ctx context.Context) bool {
 	if err != nil {
 		return false
 	}
-	return strings.HasPrefix(response, "HTTP/") || response[3] == settingsFrame
+
+	isHTTP1 := strings.HasPrefix(response, "HTTP/")
+	isHTTP2 := response[3] == settingsFrame
+	return isHTTP1 || isHTTP2
 }
 
 func isClosedByPeer(err error) bool {
@@ -176,7 +181,7 @@ func firstFrame(ctx context.Context, conn net.Conn) (string, error) {
 	}
 
 	_, _ = io.WriteString(conn, preface) // if the write fails, the read returns the reason
-	response := make([]byte, 5)
+	response := make([]byte, len("HTTP/"))
 	_, err := io.ReadFull(conn, response)
 	return string(response), err
 }
@@ -222,7 +227,8 @@ type cached[T any] struct {
 	expires time.Time
 }
 
-// get returns the cached result. If that has expired, it calls request and caches the new result.
+// get returns the cached result. If that has expired, it calls request and caches the new result,
+// unless the request was canceled.
 func (c *cached[T]) get(request func() (T, error)) (T, error) {
 	c.mu.Lock()
 	value := c.value

@@ -40,6 +40,7 @@ func (c *Cluster) discover(list *MemberList) {
 
 			u, err := c.policy.validateURL(advertised, c.isLocal(member.ID))
 			if err == nil {
+				// The normalized URL may turn out to be a duplicate.
 				isSame := func(e string) bool { return strings.EqualFold(e, u.String()) }
 				if slices.ContainsFunc(found, isSame) || slices.ContainsFunc(c.cfg.Endpoints, isSame) {
 					continue
@@ -54,19 +55,25 @@ func (c *Cluster) discover(list *MemberList) {
 		}
 	}
 
-	for _, gone := range c.discovered {
-		if !slices.Contains(found, gone) {
-			c.clients[gone].Close()
-			delete(c.clients, gone)
-			delete(c.lastMember, gone)
-			delete(c.lastFailure, gone)
-			delete(c.wasStalled, gone)
+	for _, endpoint := range c.discovered {
+		if !slices.Contains(found, endpoint) {
+			c.removeEndpoint(endpoint)
 		}
 	}
 	c.discovered = found
 }
 
-// logRefused logs once why an advertised URL is not used.
+// removeEndpoint closes an endpoint's client and discards its state. The caller must hold c.mu.
+func (c *Cluster) removeEndpoint(endpoint string) {
+	c.clients[endpoint].Close()
+	delete(c.clients, endpoint)
+	delete(c.lastMember, endpoint)
+	delete(c.lastFailure, endpoint)
+	delete(c.wasStalled, endpoint)
+}
+
+// logRefused logs why an advertised URL is not used. It logs each URL once, and at most maxDiscovered URLs
+// in total. The caller must hold c.mu.
 func (c *Cluster) logRefused(member uint64, advertised string, reason error) {
 	if c.loggedRefusals[advertised] || len(c.loggedRefusals) >= maxDiscovered {
 		return
@@ -77,8 +84,8 @@ func (c *Cluster) logRefused(member uint64, advertised string, reason error) {
 		"member", FormatID(member), "advertised", fmt.Sprintf("%.200q", advertised), "reason", reason)
 }
 
-// addDiscovered creates a client for a discovered URL, unless one exists for the same member. count is the number
-// of URLs discovered so far.
+// addDiscovered creates a client for a discovered URL, unless one exists for the same member. count is
+// the number of URLs discovered so far. The caller must hold c.mu.
 func (c *Cluster) addDiscovered(u *url.URL, member uint64, count int) error {
 	old := c.clients[u.String()]
 	switch {
@@ -107,7 +114,8 @@ func (c *Cluster) addressValidator(member uint64) func(netip.Addr) error {
 }
 
 // isLocal reports whether a member runs on this host. That is the case if it responded at a loopback
-// endpoint, or if another member did and all peer URLs are loopback addresses, as on a laptop.
+// endpoint, or if another member did and all peer URLs are loopback addresses, as in a development
+// cluster. The caller must hold c.mu.
 func (c *Cluster) isLocal(member uint64) bool {
 	anyLocal := false
 	for endpoint, id := range c.lastMember {
@@ -144,7 +152,8 @@ func newPolicy(cfg *config.Cluster) policy {
 	return p
 }
 
-// hostName matches the host names that a member may advertise. They end up in label values.
+// hostName matches the host names that a member may advertise. It is strict because the names end up in
+// label values.
 var hostName = regexp.MustCompile(`^[a-z0-9_]([a-z0-9_.-]{0,251}[a-z0-9_])?$`)
 
 // validateURL validates an advertised client URL and returns it in normalized form. local is true if the
@@ -172,8 +181,10 @@ func (p policy) validateURL(advertised string, local bool) (*url.URL, error) {
 	}
 
 	host := plainHost(u)
-	switch addr, err := netip.ParseAddr(host); {
-	case err == nil:
+	addr, err := netip.ParseAddr(host)
+	isIP := err == nil
+	switch {
+	case isIP:
 		if err := p.validateAddress(addr, local); err != nil {
 			return nil, err
 		}

@@ -16,7 +16,7 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// Errors that an endpoint returns and that callers test for with errors.Is.
+// Errors that requests can fail with. Test for them with errors.Is.
 var (
 	ErrCompacted        = rpctypes.ErrCompacted
 	ErrFutureRevision   = rpctypes.ErrFutureRev
@@ -45,9 +45,10 @@ var (
 var tokenErrors = []error{rpctypes.ErrInvalidAuthToken, rpctypes.ErrAuthOldRevision, rpctypes.ErrUserEmpty}
 
 // isTokenError reports whether a member rejected a request because of its auth token. In etcd 3.4 and
-// 3.5, the Snapshot RPC returns these errors with a different prefix.
+// 3.5, the Snapshot RPC returns these errors with the prefix "auth: " instead of "etcdserver: ".
 func isTokenError(err error) bool {
-	text := strings.Replace(status.Convert(err).Message(), "auth: ", "etcdserver: ", 1)
+	text := status.Convert(err).Message()
+	text = strings.Replace(text, "auth: ", "etcdserver: ", 1)
 	return slices.ContainsFunc(tokenErrors, func(known error) bool { return known.Error() == text })
 }
 
@@ -112,11 +113,13 @@ func wrapError(method string, err error) error {
 // normalizeCode returns the code under which a gRPC error is reported.
 func normalizeCode(s *status.Status) codes.Code {
 	code := s.Code()
-	if code > codes.Unauthenticated { // a server can send any number, and each would create a series
+	if code > codes.Unauthenticated {
+		// Unauthenticated is the highest defined code. A server can send any number, and each distinct
+		// number would create a new time series.
 		code = codes.Unknown
 	}
 
-	// etcd 3.4 may notice that the deadline has passed before the client does.
+	// If the deadline expires on the server first, etcd 3.4 reports the timeout with the Unknown code.
 	if code == codes.Unknown && s.Message() == context.DeadlineExceeded.Error() {
 		return codes.DeadlineExceeded
 	}
@@ -141,7 +144,7 @@ func isFromServer(err error) bool {
 }
 
 // contextError returns ctx.Err() if the request was interrupted because ctx is done, which gRPC reports
-// in several ways. A login timeout is returned unchanged, so that it still names its method.
+// in several ways. A login timeout is returned unchanged, so that IsLoginTimeout still recognizes it.
 func contextError(ctx context.Context, err error) error {
 	if ctx.Err() == nil || isFromServer(err) || IsLoginTimeout(err) {
 		return err

@@ -104,9 +104,11 @@ var NoEnd = []byte{0}
 // PrefixSpan returns the span of all keys that start with prefix.
 func PrefixSpan(prefix string) Span {
 	if prefix == "" {
-		return Span{From: NoEnd, To: NoEnd}
+		return Span{From: NoEnd, To: NoEnd} // "\x00" is also the lowest possible key
 	}
 
+	// The span ends at the prefix with its last byte incremented. Trailing 0xff bytes cannot be
+	// incremented, so they are dropped.
 	end := []byte(prefix)
 	for i := len(end) - 1; i >= 0; i-- {
 		if end[i] < 0xff {

@@ -4,7 +4,6 @@ package etcd
 
 import (
 	"bufio"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,7 +21,7 @@ import (
 
 const (
 	// clockPath is a path that etcd does not serve. The 404 response has a Date header and does not
-	// touch the backend, so it is sent even during a defragmentation.
+	// touch the backend, so etcd responds even during a defragmentation.
 	clockPath = "/etcdops/clock"
 
 	maxMetricsBytes = 32 << 20 // a busy member returns about 200 KiB
@@ -109,7 +108,7 @@ func (c *Client) metrics(ctx context.Context, encoding string) (*http.Response, 
 const (
 	metricQuota        = "etcd_server_quota_backend_bytes"
 	metricStarted      = "process_start_time_seconds"
-	metricDefrag       = "etcd_disk_defrag_inflight" // 3.4.18, 3.5 and later
+	metricDefrag       = "etcd_disk_defrag_inflight" // since etcd 3.4.18
 	metricSlowWatchers = "etcd_debugging_mvcc_slow_watcher_total"
 )
 
@@ -163,6 +162,8 @@ func (c *Client) readMetrics(ctx context.Context, names ...string) (map[string]f
 	}
 	defer resp.Body.Close()
 
+	const maxValue = math.MaxInt64 / 1000 // seconds must still fit in an int64 as milliseconds
+
 	values := map[string]float64{}
 	lines := bufio.NewScanner(resp.Body)
 	for lines.Scan() {
@@ -172,7 +173,7 @@ func (c *Client) readMetrics(ctx context.Context, names ...string) (map[string]f
 		}
 
 		value, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
-		inRange := value >= 0 && value < math.MaxInt64/1000 // false for NaN
+		inRange := value >= 0 && value < maxValue // false for NaN
 		if err != nil || !inRange {
 			return nil, clock, fmt.Errorf("metrics from %s: invalid value %.40q for %s", c.dialer.url, text, name)
 		}
@@ -180,13 +181,16 @@ func (c *Client) readMetrics(ctx context.Context, names ...string) (map[string]f
 	}
 
 	if _, ok := values[names[0]]; !ok {
-		return nil, clock, cmp.Or(lines.Err(), fmt.Errorf("metrics from %s do not include %s", c.dialer.url, names[0]))
+		if err := lines.Err(); err != nil {
+			return nil, clock, err
+		}
+		return nil, clock, fmt.Errorf("metrics from %s do not include %s", c.dialer.url, names[0])
 	}
 	return values, clock, nil
 }
 
 // sendHTTP sends an HTTP request and reads the member's clock from the response. The measured interval
-// excludes the handshake, which would make the reading less precise.
+// starts after the handshake, because a longer interval would make the reading less precise.
 func (c *Client) sendHTTP(
 	ctx context.Context, client *http.Client, method, path, encoding string,
 ) (*http.Response, ServerTime, error) {
@@ -211,6 +215,8 @@ func (c *Client) sendHTTP(
 		req.Header.Set("Accept-Encoding", encoding)
 	}
 	req.Header.Set("User-Agent", "etcdops")
+
+	// Do not hold one of the member's connections for an occasional read of /metrics.
 	req.Close = client == c.metricsHTTP && !c.keepMetricsConn.Load()
 
 	resp, err := client.Do(req)
@@ -227,7 +233,7 @@ func (c *Client) sendHTTP(
 
 // httpError converts an error from an http.Client to one that is suitable for logs.
 func httpError(err error) error {
-	if urlErr, ok := errors.AsType[*url.Error](err); ok { // its message repeats the URL
+	if urlErr, ok := errors.AsType[*url.Error](err); ok { // drop the URL from the message
 		err = urlErr.Err
 	}
 

@@ -32,8 +32,8 @@ func (r VersionRange) contains(v semver.Version) bool {
 	return !release.LessThan(*semver.New(r.From)) && v.LessThan(*semver.New(r.Fixed))
 }
 
-// Issues returns the known issues that are fixed in a patch release. Other issues are omitted, because
-// an operator could only silence their alerts.
+// Issues returns the known issues that are fixed in a patch release. Issues without a fix are omitted,
+// because an operator could do nothing about the alert except silence it.
 //
 // The ranges come from etcd's changelogs (CHANGELOG/CHANGELOG-3.x.md) and release notes. Where those
 // name only the fix, the range starts at the first release of the minor version.

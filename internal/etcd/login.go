@@ -15,9 +15,9 @@ import (
 // login holds the auth token for an endpoint. Authenticate writes a raft entry, so a token is reused
 // until a member rejects it.
 //
-// The built-in login of clientv3 is not used. It runs when the client is created and before each stream,
-// so neither Status nor Snapshot would work without a quorum. It would also run separately for concurrent
-// requests, and again for each connection that Send opens.
+// clientv3's built-in login is not used, because it runs when the client is created and before each
+// stream, so neither Status nor Snapshot would work without a quorum. It would also run separately for
+// concurrent requests, and again for each connection that Send opens.
 type login struct {
 	token     atomic.Pointer[string] // nil before the first login; empty if auth is disabled
 	semaphore chan struct{}          // held during Authenticate, so that requests share one login
@@ -26,7 +26,7 @@ type login struct {
 func newLogin() *login { return &login{semaphore: make(chan struct{}, 1)} }
 
 // withToken calls f with the auth token in its context, if a user is configured. It logs in when there is
-// no token yet or the member rejects it.
+// no token yet or the member rejects the token.
 func (c *Client) withToken(ctx context.Context, conn *connection, f requestFunc) error {
 	if c.cluster.cfg.Auth.Username == "" {
 		return retryOldAuthRevision(ctx, conn, f)
@@ -53,8 +53,9 @@ func (c *Client) withToken(ctx context.Context, conn *connection, f requestFunc)
 	return f(addToken(ctx, c.login.token.Load()), conn.client)
 }
 
-// retryOldAuthRevision calls f up to three times. With --client-cert-auth, a member rejects requests that
-// were in flight while a user or role changed.
+// retryOldAuthRevision calls f up to three times while it fails with ErrAuthOldRevision. With
+// --client-cert-auth, a member returns that error for requests that were in flight while a user or role
+// changed.
 func retryOldAuthRevision(ctx context.Context, conn *connection, f requestFunc) error {
 	const maxAttempts = 3
 	for attempt := 1; ; attempt++ {
@@ -67,7 +68,7 @@ func retryOldAuthRevision(ctx context.Context, conn *connection, f requestFunc) 
 
 // firstLogin spends up to a third of the remaining time on obtaining a token. It returns an error only
 // if the credentials were rejected or the connection failed. Without a quorum, the cluster cannot issue
-// a token, but a request is still worth sending because Status does not need one.
+// a token, but a request is still worth sending because some RPCs, such as Status, do not need a token.
 func (c *Client) firstLogin(ctx context.Context, conn *connection) error {
 	ctx, cancel := withDeadlineFraction(ctx, 1.0/3)
 	defer cancel()
@@ -123,7 +124,8 @@ func (c *Client) authenticate(ctx context.Context, conn *connection, stale *stri
 
 	err = wrapError(method, contextError(ctx, err))
 	if Classify(err) == ReasonAuth {
-		c.login.token.Store(nil) // makes even Status fail, so that the problem is reported
+		// Force a login before the next request, so that even Status fails and the problem is reported.
+		c.login.token.Store(nil)
 	}
 	return err
 }

@@ -77,7 +77,7 @@ type EndpointState struct {
 // Process holds the information that is only available from a member's /metrics.
 type Process struct {
 	Started        time.Time // according to the member's clock
-	DefragInflight bool      // etcd_disk_defrag_inflight (3.4.18, 3.5 and later)
+	DefragInflight bool      // etcd_disk_defrag_inflight (since etcd 3.4.18)
 	SlowWatchers   int       // watchers that have not been sent the newest revision
 
 	// SkewMin and SkewMax bound the member's clock minus the local clock, based on one Date header.
@@ -127,14 +127,14 @@ type Condition struct {
 // Up reports whether the endpoint responded to Maintenance.Status.
 func (e *EndpointState) Up() bool { return e.URL != "" && e.StatusErr == nil }
 
-// CannotConnect reports whether the request failed because of a problem between the client and the
-// endpoint, such as TLS or DNS. In that case, the member's state is unknown.
+// CannotConnect reports whether Status failed for a reason that is unrelated to the member's health,
+// such as a TLS or DNS error. In that case, the member's state is unknown.
 func (e *EndpointState) CannotConnect() bool {
 	return slices.Contains([]Reason{ReasonTLS, ReasonAuth, ReasonDNS, ReasonNotEtcd}, e.Failure)
 }
 
-// QuotaUsed returns the database size as a fraction of the quota. etcd raises the NOSPACE alarm when it
-// reaches 1. ok is false if the endpoint is down or the quota is unknown.
+// QuotaUsed returns the database size as a fraction of the quota. etcd raises the NOSPACE alarm when the
+// fraction reaches 1. ok is false if the endpoint is down or the quota is unknown.
 func (e *EndpointState) QuotaUsed() (share float64, ok bool) {
 	if !e.Up() || e.Quota <= 0 {
 		return 0, false
@@ -153,9 +153,9 @@ func (e *EndpointState) Fragmentation() float64 {
 	return float64(e.Reclaimable()) / float64(e.Status.DBSize)
 }
 
-// Defragmenting reports whether a defragmentation may be in progress, in which case changes must wait.
-// Without the Processes option, a stalled member is assumed to be defragmenting. For a definite result,
-// use Failure or Process.DefragInflight.
+// Defragmenting reports whether a defragmentation may be in progress, in which case the remediator must
+// wait. If Process is not available, a stalled member is assumed to be defragmenting. For a definite
+// result, use Failure or Process.DefragInflight.
 func (e *EndpointState) Defragmenting() bool {
 	if e.Process.Started.IsZero() {
 		return e.Failure == ReasonDefragmenting || e.Stalled
@@ -248,7 +248,8 @@ func (o *Observation) HasQuorum() Condition {
 	}
 
 	quorum := QuorumSize(len(voters))
-	if len(voters) > 0 && len(voters)-unhealthy < quorum {
+	mayBeHealthy := len(voters) - unhealthy
+	if len(voters) > 0 && mayBeHealthy < quorum {
 		reason := fmt.Sprintf("%d of %d voters are unhealthy, and a quorum needs %d healthy voters",
 			unhealthy, len(voters), quorum)
 		return Condition{Status: False, Reason: reason}
@@ -326,7 +327,8 @@ func (o *Observation) Views(property string) map[string]string {
 func (o *Observation) Disagreements() []string {
 	var messages []string
 	for _, property := range []string{ViewClusterID, ViewMembership} {
-		firstURL := map[string]string{} // by view
+		// Name one endpoint for each distinct view. Taking the lowest URL keeps the message stable.
+		firstURL := map[string]string{}
 		for url, view := range o.Views(property) {
 			if firstURL[view] == "" || url < firstURL[view] {
 				firstURL[view] = url
@@ -356,7 +358,8 @@ func (o *Observation) Disagreements() []string {
 	return messages
 }
 
-// Join derives ClusterID and Members from Endpoints, going by what most endpoints report.
+// Join derives ClusterID and Members from what most endpoints report. It also updates the Quota and
+// Failure fields of the endpoints.
 //
 // lastList is the member list to fall back on if no endpoint returned one, and may be nil. lastMember maps
 // each endpoint to the member that last responded there.
@@ -370,7 +373,9 @@ func (o *Observation) Join(lastList *MemberList, lastMember map[string]uint64) {
 		// Headless Services and Docker remove the DNS name of a member that has stopped. If the endpoint
 		// has responded before, a missing name therefore does not indicate a DNS problem.
 		hasResponded := lastMember[e.URL] != 0
-		if lookup, ok := errors.AsType[*net.DNSError](e.StatusErr); ok && lookup.IsNotFound && hasResponded {
+		dnsErr, isDNSErr := errors.AsType[*net.DNSError](e.StatusErr)
+		nameIsMissing := isDNSErr && dnsErr.IsNotFound
+		if nameIsMissing && hasResponded {
 			e.Failure = ReasonOther
 		}
 	}
@@ -540,8 +545,11 @@ func (o *Observation) HealthyVoters() []MemberState {
 func (o *Observation) LowestQuota() int64 {
 	var lowest int64
 	for _, m := range o.Reachable() {
-		if m.Quota > 0 {
-			lowest = min(cmp.Or(lowest, m.Quota), m.Quota)
+		if m.Quota <= 0 {
+			continue
+		}
+		if lowest == 0 || m.Quota < lowest {
+			lowest = m.Quota
 		}
 	}
 	return lowest

@@ -24,8 +24,8 @@ const (
 	Compaction
 	// Processes reads each member's /metrics and clock, and refreshes the quota.
 	Processes
-	// FailFast waits only briefly for endpoints that were down in the last observation. Use it only in
-	// addition to regular observations, which detect when a slow endpoint has recovered.
+	// FailFast waits only briefly for endpoints that were down in the last observation. A slow
+	// endpoint then stays down until an observation without FailFast, so do not use it for every call.
 	FailFast
 )
 
@@ -112,8 +112,10 @@ func (c *Cluster) observe(ctx context.Context, options ObserveOption) *Observati
 	c.join(o) // again, because the second round may have changed failure reasons
 	o.Took = time.Since(o.At)
 
-	// Failures caused by a cancellation or a lack of local CPU time say nothing about the cluster.
-	if !errors.Is(ctx.Err(), context.Canceled) && !o.Starved {
+	// Do not remember failures caused by a cancellation or a lack of local CPU time, because they do not
+	// reflect the state of the cluster.
+	canceled := errors.Is(ctx.Err(), context.Canceled)
+	if !canceled && !o.Starved {
 		c.recordFailures(o)
 		if o.ListErr == nil {
 			c.discover(o.memberList())
@@ -129,7 +131,9 @@ func (c *Cluster) wasDown(endpoint string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	return c.lastFailure[endpoint] != "" && c.lastFailure[endpoint] != ReasonDefragmenting && !c.wasStalled[endpoint]
+	failure := c.lastFailure[endpoint]
+	wasBusy := failure == ReasonDefragmenting || c.wasStalled[endpoint]
+	return failure != "" && !wasBusy
 }
 
 // join records which member serves each endpoint, and calls o.Join with the state from earlier observations.
@@ -175,14 +179,15 @@ func (o *endpointObserver) start(ctx context.Context, group *sync.WaitGroup) {
 
 		if e.Up() && e.Status.DBQuota == 0 { // Status includes the quota since 3.6
 			group.Go(func() {
-				readProcess() // waiting for it saves a second read of /metrics
+				readProcess() // caches the quota, which saves a second read of /metrics
 				e.Quota, _ = c.Quota(ctx)
 			})
 		}
 
 		// If Status opened a new connection, the certificates are already cached, which saves a handshake.
 		// Errors are ignored, because StatusErr already reports an endpoint that is down.
-		if o.options&Certificates != 0 && c.dialer.isTLS() && ctx.Err() == nil {
+		needsCertificates := o.options&Certificates != 0 && c.dialer.isTLS()
+		if needsCertificates && ctx.Err() == nil {
 			e.Certificates, _ = c.certificates.get(func() (chain, error) { return c.dialer.certificates(ctx) })
 		}
 	})
@@ -196,9 +201,10 @@ func (o *endpointObserver) start(ctx context.Context, group *sync.WaitGroup) {
 func (o *endpointObserver) readStatus(ctx context.Context, wasConnected bool) {
 	// Check for a defragmentation once Status has used half of its time, because the defragmentation may
 	// be over by the time Status times out. Skip this on a new connection, where the delay may be due to
-	// the handshake.
+	// the handshake, and with the Processes option, which reads /metrics anyway.
 	deadline, hasDeadline := ctx.Deadline()
-	if hasDeadline && wasConnected && o.options&Processes == 0 {
+	readsMetrics := o.options&Processes != 0
+	if hasDeadline && wasConnected && !readsMetrics {
 		timer := time.AfterFunc(time.Until(deadline)/2, func() { o.isDefragmenting() })
 		defer timer.Stop()
 	}
@@ -209,7 +215,9 @@ func (o *endpointObserver) readStatus(ctx context.Context, wasConnected bool) {
 	}
 
 	e.Failure = Classify(e.StatusErr)
-	if rpcErr, ok := errors.AsType[*Error](e.StatusErr); ok && rpcErr.isConnectionError() && e.Failure == ReasonOther {
+	rpcErr, ok := errors.AsType[*Error](e.StatusErr)
+	connectionFailed := ok && rpcErr.isConnectionError()
+	if connectionFailed && e.Failure == ReasonOther {
 		// gRPC reports connection errors only as text, so open another connection to find the cause.
 		if cause := o.client.dialer.diagnose(ctx); cause != nil {
 			e.StatusErr = wrapError("Status", cause)
@@ -226,6 +234,8 @@ func (o *endpointObserver) explainTimeout(ctx context.Context, group *sync.WaitG
 		return
 	}
 
+	// The member is stalled if it served MemberList or serves an HTTP request, since neither needs the
+	// database. With failFast, there is no time for the HTTP request.
 	listedMembers := e.ListErr == nil
 	e.Stalled = listedMembers
 	if !listedMembers && !o.failFast {
@@ -235,6 +245,7 @@ func (o *endpointObserver) explainTimeout(ctx context.Context, group *sync.WaitG
 		})
 	}
 
+	// Read /metrics unless the Processes option has done so or the member is unlikely to respond in time.
 	worthWaiting := listedMembers || !o.failFast
 	needsMetrics := o.options&Processes == 0 && worthWaiting && o.client.isConnected()
 	group.Go(func() {
@@ -288,8 +299,8 @@ func endpointOf(m Member, endpoints []EndpointState, lastMember map[string]uint6
 }
 
 // servesMember reports whether endpoint e belongs to member m. An endpoint that is down is attributed to
-// the member that last responded there or, failing that, to any member that advertises it. Its error
-// then explains why the member is not responding.
+// the member that last responded there or, failing that, to any member that advertises it. The
+// endpoint's error then explains why the member is not responding.
 func servesMember(e *EndpointState, m Member, lastMember map[string]uint64) bool {
 	if e.Up() {
 		return e.Status.MemberID == m.ID
@@ -325,7 +336,9 @@ func (c *Cluster) readPeerCertificates(ctx context.Context, group *sync.WaitGrou
 			if err != nil || u.Scheme != "https" || u.Port() == "" {
 				continue
 			}
-			if c.peerCertificates[peerURL] != nil || len(c.peerCertificates) == maxDiscovered {
+
+			isDuplicate := c.peerCertificates[peerURL] != nil
+			if isDuplicate || len(c.peerCertificates) == maxDiscovered {
 				continue
 			}
 

@@ -21,7 +21,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// maxRows limits the number of members plus URLs in a member list, because each of them becomes a series.
+// maxRows limits the number of members plus URLs in a member list, because each becomes a time series.
 const maxRows = 1024
 
 // Status calls the Maintenance.Status RPC.
@@ -35,7 +35,8 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 	}
 
 	r := (*pb.StatusResponse)(response)
-	if r.GetHeader().GetClusterId() == 0 && r.GetHeader().GetMemberId() == 0 {
+	hasIDs := r.GetHeader().GetClusterId() != 0 || r.GetHeader().GetMemberId() != 0
+	if !hasIDs { // emulators such as kine leave both IDs unset
 		return Status{}, wrapError("Status", errNotEtcd)
 	}
 
@@ -71,7 +72,7 @@ func (c *Client) MemberList(ctx context.Context) (*MemberList, error) {
 	list := &MemberList{ClusterID: r.Header.GetClusterId()}
 	rows := 0
 	for _, m := range r.Members {
-		if m.GetID() == 0 {
+		if m.GetID() == 0 { // a grpc-proxy lists itself without an ID
 			return nil, wrapError("MemberList", errGRPCProxy)
 		}
 
@@ -226,12 +227,12 @@ func newWatchBatch(r *pb.WatchResponse) WatchBatch {
 	return batch
 }
 
-// openWatch waits until the server has created the watch, so that an expired token is detected while it
-// can still be renewed. It uses the gRPC stub because clientv3's Watch reconnects forever, which would
-// make a member that is down look idle.
+// openWatch opens a watch and waits until the server has created it, so that Client.send can detect an
+// expired token and log in again. It uses the gRPC stub because clientv3's Watch reconnects forever,
+// which would make a member that is down look idle.
 func openWatch(ctx context.Context, conn *grpc.ClientConn, create *pb.WatchCreateRequest) (pb.Watch_WatchClient, error) {
-	const limit = 2 * maxRangeBytes // an event contains both the old and the new value
-	stream, err := pb.NewWatchClient(conn).Watch(ctx, grpc.MaxCallRecvMsgSize(limit))
+	const maxEventBytes = 2 * maxRangeBytes // an event contains both the old and the new value
+	stream, err := pb.NewWatchClient(conn).Watch(ctx, grpc.MaxCallRecvMsgSize(maxEventBytes))
 	if err != nil {
 		return nil, err
 	}
@@ -258,6 +259,7 @@ func watchError(r *pb.WatchResponse) error {
 		return rpctypes.ErrGRPCCompacted
 	}
 
+	// The reason may be a formatted gRPC error, such as "rpc error: code = ... desc = MESSAGE".
 	reason := r.GetCancelReason()
 	if _, text, ok := strings.Cut(reason, "desc = "); ok {
 		reason = text

@@ -98,8 +98,8 @@ func readSecrets(cfg *config.Cluster, old *secrets) (*secrets, error) {
 			return nil, &reasonError{ReasonTLS, fmt.Errorf("%s and %s: %w", cfg.TLS.CertFile, cfg.TLS.KeyFile, err)}
 		}
 
-		// Send the certificate regardless of which CAs the server accepts. The server then reports what is
-		// wrong with it instead of reporting that it is missing.
+		// Send the certificate regardless of which CAs the server accepts, so that the server reports an
+		// untrusted certificate instead of a missing one.
 		s.tls.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &pair, nil }
 		s.tls.Certificates = []tls.Certificate{pair}
 		s.clientChain, _ = parseCertificates([]byte(files.cert)) // X509KeyPair has already validated it
@@ -117,7 +117,8 @@ func ReadCertificates(name string) ([]*x509.Certificate, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !info.Mode().IsRegular() || info.Size() > maxCertificateFileBytes { // a pipe would block the scrape
+	// Reading a pipe would block the scrape, and reading a huge file would exhaust the memory.
+	if !info.Mode().IsRegular() || info.Size() > maxCertificateFileBytes {
 		return nil, fmt.Errorf("%s: not a regular file of at most %d MiB", name, maxCertificateFileBytes>>20)
 	}
 
@@ -177,7 +178,8 @@ func (c *Cluster) reloadSecrets() {
 	old := c.secrets
 	s, err := readSecrets(&c.cfg, old)
 	if err != nil {
-		if c.secretsErr == nil || c.secretsErr.Error() != err.Error() {
+		alreadyLogged := c.secretsErr != nil && c.secretsErr.Error() == err.Error()
+		if !alreadyLogged {
 			c.log.Warn("failed to read credentials", "err", err)
 		}
 		c.secretsErr = err

@@ -11,7 +11,7 @@ import (
 // schedulingInterval is how long watchScheduling sleeps at a time.
 const schedulingInterval = 50 * time.Millisecond
 
-// watchScheduling starts to measure how late this process wakes up from short sleeps. The returned
+// watchScheduling starts measuring how late this process wakes up from short sleeps. The returned
 // function stops the measurement and reports whether the process spent most of the time waiting for a CPU.
 func watchScheduling() (stop func() (starved bool)) {
 	began := time.Now()
@@ -33,7 +33,10 @@ func watchScheduling() (stop func() (starved bool)) {
 	return func() bool {
 		took := time.Since(began)
 		close(done)
-		slept := time.Duration(<-sleeps+1) * schedulingInterval
+
+		// Without delays, the sleeps add up to the elapsed time.
+		count := <-sleeps + 1 // includes the sleep that was interrupted
+		slept := time.Duration(count) * schedulingInterval
 		return slept < took/2
 	}
 }

@@ -29,7 +29,8 @@ func (o *Observation) Survivors() []MemberState {
 		}
 	}
 
-	// In etcd 3.4, a learner cannot serve a snapshot, so it sorts after a voter with the same keys.
+	// At the same revision, prefer members that are not corrupt. Then prefer voters, because a learner
+	// cannot serve a snapshot in etcd 3.4.
 	slices.SortStableFunc(survivors, func(a, b MemberState) int {
 		return cmp.Or(
 			cmp.Compare(b.Status.Revision, a.Status.Revision),
@@ -42,7 +43,8 @@ func (o *Observation) Survivors() []MemberState {
 }
 
 // showsQuorum reports whether an endpoint's responses are evidence of a quorum. Without a quorum, a
-// linearizable read times out. With one, it can still fail after an election or under the CORRUPT alarm.
+// linearizable read times out. A read that is rejected instead, such as after an election or under the
+// CORRUPT alarm, therefore counts as evidence too.
 func showsQuorum(e EndpointState) bool {
 	leaderChanged := errors.Is(e.ReadErr, rpctypes.ErrLeaderChanged)
 	reportsLeader := e.Status.Leader != 0 && !e.Status.Learner // a learner never notices that its leader is gone
@@ -67,12 +69,12 @@ func (o *Observation) ownEndpoints() []EndpointState {
 		group := slices.DeleteFunc(slices.Clone(o.Endpoints), func(other EndpointState) bool {
 			return !other.Up() || other.Status.ClusterID != e.Status.ClusterID
 		})
-		order := cmp.Or(
+		ownVersusGroup := cmp.Or(
 			cmp.Compare(o.configuredEndpointsOf(own), o.configuredEndpointsOf(group)),
 			cmp.Compare(len(own), len(group)),
 			falseFirst(slices.ContainsFunc(group, showsQuorum), slices.ContainsFunc(own, showsQuorum)),
 		)
-		if order < 0 {
+		if ownVersusGroup < 0 {
 			own = group
 		}
 	}
@@ -84,7 +86,10 @@ func (o *Observation) configuredEndpointsOf(group []EndpointState) (count int) {
 	var urls []string
 	for _, e := range group {
 		urls = append(urls, e.URL)
-		for _, m := range cmp.Or(e.List, &MemberList{}).Members {
+		if e.List == nil {
+			continue
+		}
+		for _, m := range e.List.Members {
 			urls = append(urls, m.ClientURLs...)
 		}
 	}
@@ -98,10 +103,13 @@ func (o *Observation) configuredEndpointsOf(group []EndpointState) (count int) {
 }
 
 // listedMember returns the member that serves endpoint e. The name is empty if no endpoint in the group
-// returned a member list, which learners refuse to do.
+// lists the member. Learners, for example, do not return a member list.
 func listedMember(group []EndpointState, e EndpointState) Member {
 	for _, other := range group {
-		for _, m := range cmp.Or(other.List, &MemberList{}).Members {
+		if other.List == nil {
+			continue
+		}
+		for _, m := range other.List.Members {
 			if m.ID == e.Status.MemberID {
 				return m
 			}

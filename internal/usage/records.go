@@ -9,7 +9,8 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 )
 
-// maxTracked limits the memory for distinguishing old revisions from current ones to about 80 MB.
+// maxTracked is the number of keys that are tracked to distinguish old revisions from current ones. That
+// many keys take about 80 MB of memory.
 const maxTracked = 4 << 20
 
 // ErrTooManyKeys means that a snapshot taken during a compaction has too many keys to count them.
@@ -23,7 +24,7 @@ type Records struct {
 	Revision int64 // revision of the newest record
 	Usage    *Usage
 
-	compacted  int64 // revision of the last compaction; 0 if one is running
+	compacted  int64 // revision of the last compaction; 0 if compacting is true
 	compacting bool
 	seed       maphash.Seed
 	written    map[uint64]struct{} // hashes of the keys written since the compaction
@@ -57,14 +58,16 @@ func (r *Records) Add(revision int64, kv *mvccpb.KeyValue, size int64, tombstone
 
 	hash := maphash.Bytes(r.seed, kv.GetKey())
 	_, replaced := r.written[hash]
+	afterCompaction := revision > r.compacted // if so, the key may also have older records
 
-	var keys int64
+	var keys int64 // change in the number of keys
 	switch {
 	case replaced:
 		// A newer record has already determined whether the key exists.
-	case revision > r.compacted && len(r.written) == r.maxWritten:
-		// There are too many keys to track. The count is still correct as long as no record is missing,
-		// because a put with version 1 created a key and a tombstone deleted one.
+	case afterCompaction && len(r.written) == r.maxWritten:
+		// There are too many keys to track. The count is still correct, because each put with version 1
+		// created a key and each tombstone deleted one. However, a running compaction may already have
+		// removed some of those records.
 		if r.compacting {
 			return ErrTooManyKeys
 		}
@@ -74,7 +77,7 @@ func (r *Records) Add(revision int64, kv *mvccpb.KeyValue, size int64, tombstone
 			keys = 1
 		}
 	default:
-		if revision > r.compacted {
+		if afterCompaction {
 			r.written[hash] = struct{}{}
 		}
 		if !tombstone {

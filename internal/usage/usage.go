@@ -22,6 +22,9 @@ const (
 	maxEncryptions = 50      // distinct entries in Usage.Secrets
 	maxNameLength  = 300     // bytes of a key that are retained
 
+	// resourceDepth is the number of slashes in a resource's prefix, such as /registry/secrets/.
+	resourceDepth = 3
+
 	// mergedSegment is the last segment of a directory into which several small directories were merged.
 	mergedSegment = "*"
 )
@@ -104,7 +107,9 @@ func (u *Usage) Add(key, value []byte, size, keys int64, current bool) {
 
 	if current {
 		u.addObject(key, size)
-		if kubernetes.IsSecretsPrefix(directoryOf(directory, 3)) {
+
+		resourcePrefix := directoryOf(directory, resourceDepth)
+		if kubernetes.IsSecretsPrefix(resourcePrefix) {
 			u.addSecret(value)
 		}
 	}
@@ -116,9 +121,13 @@ func (u *Usage) addObject(key []byte, size int64) {
 		return
 	}
 
-	at, _ := slices.BinarySearchFunc(u.objects, size, func(o Row, size int64) int { return cmp.Compare(size, o.Bytes) })
-	kept := u.objects[:min(len(u.objects), maxObjects-1)]
-	u.objects = slices.Insert(kept, at, Row{Name: string(key), Sum: Sum{Keys: 1, Bytes: size}})
+	if len(u.objects) >= maxObjects {
+		u.objects = u.objects[:maxObjects-1] // drop the smallest
+	}
+
+	largestFirst := func(o Row, size int64) int { return cmp.Compare(size, o.Bytes) }
+	i, _ := slices.BinarySearchFunc(u.objects, size, largestFirst)
+	u.objects = slices.Insert(u.objects, i, Row{Name: string(key), Sum: Sum{Keys: 1, Bytes: size}})
 }
 
 // addSecret counts a Secret by how it is encrypted.
@@ -128,7 +137,9 @@ func (u *Usage) addSecret(value []byte) {
 		return
 	}
 
-	if u.Secrets[encryption] > 0 || len(u.Secrets) < maxEncryptions {
+	known := u.Secrets[encryption] > 0
+	hasRoom := len(u.Secrets) < maxEncryptions
+	if known || hasRoom {
 		u.Secrets[encryption]++
 	}
 }
@@ -142,11 +153,14 @@ func (u *Usage) Shrink(n int) {
 		}
 		slices.Sort(sizes)
 
+		// Merge the small directories that are deeper than depth into their ancestor at that depth.
 		merged := sums{}
 		threshold := sizes[len(sizes)-n/2]
 		for name, sum := range u.directories {
-			if parent := directoryOf(name, depth); sum.Bytes <= threshold && parent != name {
-				name = parent + mergedSegment + "/"
+			ancestor := directoryOf(name, depth)
+			isSmall := sum.Bytes <= threshold
+			if isSmall && ancestor != name {
+				name = ancestor + mergedSegment + "/"
 			}
 			merged.add(name, *sum, 1)
 		}
@@ -158,7 +172,11 @@ func (u *Usage) Shrink(n int) {
 func directoryOf(name string, depth int) string {
 	end := 0
 	for range depth {
-		end += strings.IndexByte(name[end:], '/') + 1
+		slash := strings.IndexByte(name[end:], '/')
+		if slash < 0 {
+			break
+		}
+		end += slash + 1
 	}
 	return name[:end]
 }
@@ -252,8 +270,14 @@ func (u *Usage) DescribeChange() string {
 	total := u.Total().Bytes
 
 	// Consider only the rows that changed in the same direction as the total.
-	pairs := u.Tables(len(u.directories))[2].Rows
-	pairs = slices.DeleteFunc(pairs, func(r Row) bool { return r.Bytes == 0 || (r.Bytes > 0) != (total > 0) })
+	const byResourceAndNamespace = 2 // index in the result of Tables
+	pairs := u.Tables(len(u.directories))[byResourceAndNamespace].Rows
+	pairs = slices.DeleteFunc(pairs, func(r Row) bool {
+		if total > 0 {
+			return r.Bytes <= 0
+		}
+		return r.Bytes >= 0
+	})
 	if len(pairs) == 0 {
 		return FormatSizeChange(total)
 	}
@@ -262,7 +286,10 @@ func (u *Usage) DescribeChange() string {
 	for _, r := range pairs {
 		sum += r.Bytes
 	}
-	return fmt.Sprintf("%s, %d%% of it %s", FormatSizeChange(total), 100*pairs[0].Bytes/sum, pairs[0].Name)
+
+	largest := pairs[0]
+	percent := 100 * largest.Bytes / sum
+	return fmt.Sprintf("%s, %d%% of it %s", FormatSizeChange(total), percent, largest.Name)
 }
 
 // FormatSizeChange formats a size difference with its sign, such as "+1.2 GiB".

@@ -112,8 +112,11 @@ func (t *tally) notef(format string, args ...any) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
-	t.notes = append(t.notes, time.Now().Format(time.TimeOnly)+" "+fmt.Sprintf(format, args...))
-	t.notes = t.notes[max(0, len(t.notes)-maxNotes):]
+	timestamp := time.Now().Format(time.TimeOnly)
+	t.notes = append(t.notes, timestamp+" "+fmt.Sprintf(format, args...))
+	if len(t.notes) > maxNotes {
+		t.notes = t.notes[1:]
+	}
 }
 
 // add counts a batch of changes and returns the number of bytes received so far.
@@ -213,7 +216,9 @@ func (t *tally) addTouch(writer string, key kubernetes.Key, subresource string) 
 	}
 
 	entry := touch{writer: truncate(writer), resource: truncate(key.Resource), target: truncate(target)}
-	if _, known := t.touches[entry]; known || len(t.touches) < maxNames {
+	_, known := t.touches[entry]
+	hasRoom := len(t.touches) < maxNames
+	if known || hasRoom {
 		t.touches[entry]++
 	}
 }
@@ -245,7 +250,7 @@ func (t *tally) rates() []Rate {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
-	writes := map[Rate]int{}
+	writes := map[Rate]int{} // by writer and resource; PerSecond is not set in the keys
 	for entry, n := range t.touches {
 		writes[Rate{Writer: entry.writer, Resource: entry.resource}] += n
 	}
@@ -281,7 +286,8 @@ func (t *tally) summary(maxRows int) Summary {
 	}
 	for _, table := range t.tables {
 		rows := table.sortedRows()
-		s.Tables = append(s.Tables, Table{By: table.by, Rows: rows[:min(maxRows, len(rows))], Partial: table.partial})
+		rows = rows[:min(maxRows, len(rows))]
+		s.Tables = append(s.Tables, Table{By: table.by, Rows: rows, Partial: table.partial})
 	}
 
 	writers := s.Tables[byWriter].Rows

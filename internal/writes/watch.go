@@ -112,7 +112,7 @@ func start(
 	}
 
 	// Use a timer instead of a deadline. gRPC would send a deadline to the server, which could then
-	// close the watch first.
+	// close the watch before the client does, making a normal stop look like a failure.
 	watchCtx, cancel := context.WithCancel(ctx)
 	timer := time.AfterFunc(duration, cancel)
 	w.tally = newTally(first.Status.Revision)
@@ -171,7 +171,7 @@ func (w *Watcher) pickMember(ctx context.Context) (member, error) {
 		}
 
 		penalty := failurePenalty * w.failures[m.URL]
-		if m.Status.RaftAppliedIndex+maxRaftLag < highestIndex {
+		if lag := highestIndex - m.Status.RaftAppliedIndex; lag > maxRaftLag {
 			penalty += lagPenalty
 		}
 		if m.Status.Leader == m.Status.MemberID {
@@ -238,6 +238,8 @@ func (w *Watcher) watchWithFailover(ctx context.Context, m member) error {
 			}
 
 			w.tally.notef("%s: %v", m.URL, err)
+
+			// Reset the backoff if the watch had been working for a while.
 			if time.Since(started) > statusInterval {
 				delay = minRetryDelay
 			}
@@ -250,6 +252,8 @@ func (w *Watcher) watchWithFailover(ctx context.Context, m member) error {
 		wasCompacted := errors.Is(err, etcd.ErrCompacted)
 		next, pickErr := w.pickMember(ctx)
 		if pickErr != nil {
+			// Keep the previous error if pickMember was merely canceled. Also keep ErrCompacted, so that
+			// the compacted revisions are still skipped once a member is available.
 			if ctx.Err() == nil && !wasCompacted {
 				err = pickErr
 			}
@@ -289,12 +293,12 @@ func (w *Watcher) watchMember(ctx context.Context, m member) error {
 func (w *Watcher) monitorMember(ctx context.Context, m member) error {
 	var previousRevision int64 // the member's revision one interval ago
 	for timeutil.Sleep(ctx, statusInterval) == nil {
-		status, err := m.currentStatus(ctx)
-		if err := checkWatchable(status, err); err != nil {
+		status, statusErr := m.currentStatus(ctx)
+		if err := checkWatchable(status, statusErr); err != nil {
 			return err
 		}
 
-		// With a prefix, the missing revisions may belong to other keys.
+		// Skip this check with a prefix, because revisions that changed only other keys are never delivered.
 		if w.prefix == "" && !w.tally.hasCounted(previousRevision) {
 			w.tally.notef("the watch is more than %s behind, so the rates are too low", statusInterval)
 		}

@@ -49,15 +49,18 @@ func (c *Client) Delete(
 				len(r.GetResponses()), len(pending))
 		}
 
+		// A successful transaction returns the results of the deletes. A failed one returns the current
+		// revisions, which show the keys to retry.
 		var unchanged []int
 		for i, response := range r.GetResponses() {
-			kvs := response.GetResponseRange().GetKvs()
+			index := pending[i]
+			current := response.GetResponseRange().GetKvs()
 			switch {
 			case r.GetSucceeded():
-				deleted[pending[i]] = response.GetResponseDeleteRange().GetDeleted() > 0
+				deleted[index] = response.GetResponseDeleteRange().GetDeleted() > 0
 				revision = max(revision, r.GetHeader().GetRevision())
-			case len(kvs) == 1 && kvs[0].GetModRevision() == keys[pending[i]].ModRevision:
-				unchanged = append(unchanged, pending[i])
+			case len(current) == 1 && current[0].GetModRevision() == keys[index].ModRevision:
+				unchanged = append(unchanged, index)
 			}
 		}
 

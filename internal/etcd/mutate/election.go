@@ -41,7 +41,8 @@ type Election struct {
 // NewElection prepares an election below prefix. Call Run to take part in it. ttl is truncated to whole seconds
 // and must be at least two seconds.
 func (c *Client) NewElection(prefix, name string, ttl time.Duration, log *slog.Logger) (*Election, error) {
-	if len(prefix) < 2 || !strings.HasSuffix(prefix, "/") || strings.HasPrefix(prefix, kubernetes.DefaultRoot) {
+	isDirectory := prefix != "/" && strings.HasSuffix(prefix, "/")
+	if !isDirectory || strings.HasPrefix(prefix, kubernetes.DefaultRoot) {
 		return nil, fmt.Errorf("election: invalid prefix %q: must be outside /registry/ and end with a slash", prefix)
 	}
 	if name == "" || ttl < 2*time.Second {
@@ -94,7 +95,8 @@ func (e *Election) Run(ctx context.Context) {
 	lastLogged := ""
 	for ctx.Err() == nil {
 		err := e.run(ctx)
-		if err != nil && ctx.Err() == nil && err.Error() != lastLogged {
+		failed := err != nil && ctx.Err() == nil
+		if failed && err.Error() != lastLogged {
 			e.log.Warn("election failed, retrying", "err", err)
 			lastLogged = err.Error()
 		}
@@ -114,7 +116,7 @@ func (e *Election) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer session.Close() // revokes the lease, so that another replica need not wait
+	defer session.Close() // revokes the lease, so that another replica can take over immediately
 
 	return e.campaign(ctx, session)
 }
@@ -122,7 +124,7 @@ func (e *Election) run(ctx context.Context) error {
 // campaign takes part in the election until ctx is done or the session's lease or key is lost.
 func (e *Election) campaign(ctx context.Context, session *concurrency.Session) error {
 	election := concurrency.NewElection(session, e.prefix+"election")
-	key := fmt.Sprintf("%selection/%x", e.prefix, session.Lease())
+	ownKey := fmt.Sprintf("%selection/%x", e.prefix, session.Lease())
 
 	ctx, stop := context.WithCancel(ctx)
 	ended := make(chan struct{})
@@ -136,7 +138,8 @@ func (e *Election) campaign(ctx context.Context, session *concurrency.Session) e
 		stop()
 		e.markFollower()
 
-		// Campaign resigns without a deadline, so it would block forever on a lost connection.
+		// When canceled, Campaign resigns without a deadline, which blocks forever on a lost connection.
+		// Closing the client unblocks it.
 		timeout := time.AfterFunc(e.ttl, func() { _ = session.Client().Close() })
 		<-ended
 		timeout.Stop()
@@ -144,11 +147,12 @@ func (e *Election) campaign(ctx context.Context, session *concurrency.Session) e
 
 	campaigning := ended // nil once this replica has been elected
 	for {
-		leader, err := e.renew(ctx, session, election)
+		leaderKey, err := e.renew(ctx, session, election)
+		wasElected := campaigning == nil
 		switch {
 		case errors.Is(err, rpctypes.ErrLeaseNotFound):
 			return err
-		case campaigning == nil && err == nil && leader != key:
+		case wasElected && err == nil && leaderKey != ownKey:
 			return errors.New("this replica's election key was deleted")
 		}
 
@@ -169,7 +173,7 @@ func (e *Election) campaign(ctx context.Context, session *concurrency.Session) e
 // the renewal fails, a leader keeps its role for as long as its last renewal is valid.
 func (e *Election) renew(
 	ctx context.Context, session *concurrency.Session, election *concurrency.Election,
-) (leader string, err error) {
+) (leaderKey string, err error) {
 	sent := time.Now()
 	if err := e.client.renew(ctx, session); err != nil {
 		return "", err
@@ -188,11 +192,11 @@ func (e *Election) renew(
 		return "", err
 	}
 
-	first := response.Kvs[0]
-	if clientv3.LeaseID(first.Lease) == session.Lease() {
+	leader := response.Kvs[0]
+	if clientv3.LeaseID(leader.Lease) == session.Lease() {
 		e.markLeader(sent)
 	} else {
 		e.markFollower()
 	}
-	return string(first.Key), nil
+	return string(leader.Key), nil
 }

@@ -29,8 +29,10 @@ func (t *tenure) Holds() bool {
 	defer t.mu.Unlock()
 
 	now := time.Now()
-	wall := now.Round(0)
-	return now.Before(t.expires) && wall.Before(t.expires) && !wall.Before(t.renewed)
+	wall := now.Round(0) // strips the monotonic reading
+	expired := !now.Before(t.expires) || !wall.Before(t.expires)
+	clockWasSetBack := wall.Before(t.renewed)
+	return !expired && !clockWasSetBack
 }
 
 // extend records a renewal that was sent at the given time. A TTL of 0 ends the tenure.
@@ -42,7 +44,8 @@ func (t *tenure) extend(sent time.Time, ttl time.Duration) {
 	t.expires = sent.Add(ttl * 2 / 3)
 }
 
-// newSession grants a lease, which the caller must renew. Under NOSPACE, it returns etcd.ErrNoSpace.
+// newSession returns a session with a new lease, which the caller must renew. It returns etcd.ErrNoSpace
+// while the NOSPACE alarm is active.
 func newSession(ctx context.Context, client *clientv3.Client, ttl time.Duration) (*concurrency.Session, error) {
 	ctx, cancel := context.WithTimeout(ctx, ttl/3)
 	defer cancel()
@@ -55,7 +58,7 @@ func newSession(ctx context.Context, client *clientv3.Client, ttl time.Duration)
 }
 
 // renew renews a lease. The session's own keepalives are not enough, because they always go to the same
-// member, which does not respond while it is being defragmented.
+// member, and a member does not respond while it is being defragmented.
 func (c *Client) renew(ctx context.Context, session *concurrency.Session) error {
 	client := session.Client()
 	if urls := c.endpoints(); !slices.Equal(urls, client.Endpoints()) {
@@ -68,13 +71,14 @@ func (c *Client) renew(ctx context.Context, session *concurrency.Session) error 
 	})
 }
 
-// onAnyEndpoint retries a request that times out. The client sends each attempt to the next endpoint.
+// onAnyEndpoint sends a request and retries it after a timeout, with at most one attempt per endpoint. The
+// client balances round-robin, so each attempt goes to the next endpoint.
 func onAnyEndpoint(ctx context.Context, client *clientv3.Client, request func(context.Context) error) (err error) {
 	const timeout = 1500 * time.Millisecond
 
 	for range client.Endpoints() {
-		attempt, cancel := context.WithTimeout(ctx, timeout)
-		err = request(attempt)
+		attemptCtx, cancel := context.WithTimeout(ctx, timeout)
+		err = request(attemptCtx)
 		cancel()
 
 		if !errors.Is(err, context.DeadlineExceeded) {

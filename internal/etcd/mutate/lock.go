@@ -16,8 +16,8 @@ import (
 // ErrLocked means that another process holds the lock.
 var ErrLocked = concurrency.ErrLocked
 
-// Lock is held by the process that is changing a cluster. Like an Election, it cannot stop a request
-// that has already been sent.
+// Lock is held by the process that is changing a cluster. As with an Election, losing the lock does not
+// stop a request that has already been sent.
 type Lock struct {
 	tenure
 	session  *concurrency.Session
@@ -26,7 +26,8 @@ type Lock struct {
 }
 
 // TryLock acquires the lock below prefix and holds it until Unlock is called. ttl is truncated to whole
-// seconds. It returns ErrLocked if another process holds the lock, and etcd.ErrNoSpace under NOSPACE.
+// seconds. It returns ErrLocked if another process holds the lock, and etcd.ErrNoSpace while the
+// NOSPACE alarm is active.
 func (c *Client) TryLock(ctx context.Context, prefix string, ttl time.Duration) (*Lock, error) {
 	client, err := c.cluster.NewBalancedClient()
 	if err != nil {
@@ -40,6 +41,7 @@ func (c *Client) TryLock(ctx context.Context, prefix string, ttl time.Duration) 
 		return nil, err
 	}
 
+	// Keep renewing the lease until Unlock is called, even if ctx is canceled first.
 	ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
 	lock := &Lock{session: session, stop: stop}
 	lock.extend(sent, ttl)
@@ -59,7 +61,7 @@ func tryLock(ctx context.Context, client *clientv3.Client, name string, ttl time
 	ctx, cancel := context.WithTimeout(ctx, ttl/3)
 	defer cancel()
 
-	// Check first, so that a process that is waiting for the lock does not write anything.
+	// Check for a holder first, so that polling for the lock does not write to etcd.
 	holders, err := client.Get(ctx, name+"/", clientv3.WithPrefix(), clientv3.WithCountOnly())
 	if err != nil {
 		return nil, err

@@ -7,7 +7,7 @@
 // alarm cannot be disarmed, and a key is deleted only if it has not changed since it was read.
 //
 // Requests are not retried. If a response is lost, the member may or may not have executed the request,
-// and the caller has to check.
+// and the caller has to check whether it took effect.
 package mutate
 
 import (
@@ -26,7 +26,7 @@ import (
 const (
 	// shortTimeout applies to all requests except Defragment and Snapshot.
 	shortTimeout = 10 * time.Second
-	// tryWriteTTL is the TTL in seconds of the lease that TryWrite grants, in case it cannot be revoked.
+	// tryWriteTTL is the number of seconds after which TryWrite's lease expires if revoking it fails.
 	tryWriteTTL = 10
 )
 
@@ -49,8 +49,8 @@ func (c *Client) send(
 }
 
 // Defragment rewrites the member's database without its free pages. The member serves almost no requests
-// in the meantime. The call waits until ctx is done, but canceling ctx does not stop the member. If the
-// error is etcd.ErrOtherMember, nothing was defragmented.
+// in the meantime. The call waits until ctx is done, but canceling ctx does not stop the defragmentation.
+// If the error is etcd.ErrOtherMember, nothing was defragmented.
 func (c *Client) Defragment(ctx context.Context, url string, member uint64) error {
 	if member == 0 {
 		return errors.New("defragment: a member ID is required")
@@ -72,9 +72,9 @@ func (c *Client) MoveLeader(ctx context.Context, url string, leader, target uint
 }
 
 // Compact discards the history before revision throughout the cluster, and waits until the given member
-// has removed it from its database. A member also waits if the revision has already been compacted, so
-// ErrCompacted counts as success. A timeout does not stop the compaction. Call Compact again to keep
-// waiting.
+// has removed that history from its database. If the revision has already been compacted, the member
+// still waits for the removal before it returns ErrCompacted, so that error counts as success. A timeout
+// does not stop the compaction. Call Compact again to keep waiting.
 func (c *Client) Compact(ctx context.Context, url string, member uint64, revision int64) error {
 	err := c.send(ctx, url, member, "Compact", func(ctx context.Context, client *clientv3.Client) error {
 		_, err := client.Compact(ctx, revision, clientv3.WithCompactPhysical())
@@ -94,8 +94,8 @@ func (c *Client) Disarm(ctx context.Context, url string, member uint64) error {
 	})
 }
 
-// TryWrite checks that the cluster is accepting writes by granting and revoking a lease, which is subject
-// to the quota just like a put. It returns etcd.ErrNoSpace if the cluster is out of space.
+// TryWrite checks that the cluster is accepting writes by granting and revoking a lease. A grant is
+// subject to the quota just like a put. TryWrite returns etcd.ErrNoSpace if the cluster is out of space.
 func (c *Client) TryWrite(ctx context.Context, url string) error {
 	var lease *clientv3.LeaseGrantResponse
 	err := c.send(ctx, url, 0, "LeaseGrant", func(ctx context.Context, client *clientv3.Client) (err error) {
