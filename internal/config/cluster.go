@@ -139,18 +139,18 @@ func (c *Cluster) check(at location) {
 
 	prefixes := uniqueValues{}
 	for i, k := range c.Keyspaces {
-		prefix := at.field("keyspaces").item(i).field("prefix")
+		prefixAt := at.field("keyspaces").item(i).field("prefix")
 		if k.Prefix == "" {
-			prefix.errorf("a prefix is required, such as /registry/")
+			prefixAt.errorf("a prefix is required, such as /registry/")
 		}
-		prefixes.add(prefix, k.Prefix)
+		prefixes.add(prefixAt, k.Prefix)
 	}
 
 	names := uniqueValues{}
 	for i := range c.Backups {
-		store := at.field("backups").item(i)
-		c.Backups[i].check(store)
-		names.add(store.field("name"), c.Backups[i].Name)
+		storeAt := at.field("backups").item(i)
+		c.Backups[i].check(storeAt)
+		names.add(storeAt.field("name"), c.Backups[i].Name)
 	}
 }
 
@@ -235,6 +235,7 @@ type TLS struct {
 	InsecureSkipVerify bool `yaml:"insecure_skip_verify"`
 }
 
+// check validates the TLS settings and the files that they refer to.
 func (t *TLS) check(at location) {
 	if t.CAFile != "" {
 		pem, err := readFile(t.CAFile)
@@ -269,6 +270,7 @@ type Auth struct {
 	Password Raw `yaml:"-"`
 }
 
+// check validates the credentials and the password file.
 func (a *Auth) check(at location) {
 	switch {
 	case a.Username != "" && a.PasswordFile == "" && len(a.Password) == 0:
@@ -351,6 +353,7 @@ func (b *Backup) Directory() string {
 	return b.Path
 }
 
+// check validates the store, and sets Glob and the default check interval.
 func (b *Backup) check(at location) {
 	if b.Name == "" {
 		at.field("name").errorf("a name is required for the store label")
@@ -405,14 +408,14 @@ type ObjStore struct {
 
 // SocketPath returns the path in a socket URL such as unix:///run/etcd.sock, unix://NAME:PORT or unixs:etcd.sock. ok
 // is false if the URL has another scheme.
-func SocketPath(url string) (path string, ok bool) {
-	scheme, rest, _ := strings.Cut(url, ":")
+func SocketPath(rawURL string) (path string, ok bool) {
+	scheme, rest, _ := strings.Cut(rawURL, ":")
 	return strings.TrimPrefix(rest, "//"), scheme == "unix" || scheme == "unixs"
 }
 
 // clientURL normalizes a member's client URL. As in etcdctl, HOST:PORT and unix: use TLS if any TLS option is set.
 func (c *Cluster) clientURL(raw string) (string, error) {
-	if strings.HasPrefix(raw, ":") {
+	if strings.HasPrefix(raw, ":") { // a port without a host, such as :2379
 		raw = "127.0.0.1" + raw
 	}
 

@@ -49,7 +49,7 @@ type Config struct {
 // cluster is invalid. The error has one line per problem.
 func Load(file string) (*Config, error) { return requireAllClusters(NewLoader(file).Load()) }
 
-// Parse is like Load, but takes the content of the file.
+// Parse is like Load, but takes the content of the main file instead of reading it.
 func Parse(file string, data []byte) (*Config, error) {
 	return requireAllClusters(NewLoader(file).parse(data))
 }
@@ -102,6 +102,7 @@ func newDiagnostics(file string) *diagnostics {
 // maxProblems limits how many problems are reported, because later ones often result from earlier ones.
 const maxProblems = 10
 
+// problem is an error in the configuration.
 type problem struct {
 	line     int
 	text     string
@@ -124,11 +125,12 @@ func (d *diagnostics) err() error {
 // yamlError converts an error from the YAML library to the FILE:LINE format of the other errors.
 func (d *diagnostics) yamlError(err error) error {
 	text := strings.TrimPrefix(err.Error(), "yaml: ")
-	if all, ok := errors.AsType[*yaml.TypeError](err); ok {
-		text = all.Errors[0]
+	if typeErr, ok := errors.AsType[*yaml.TypeError](err); ok {
+		text = typeErr.Errors[0]
 	}
 
-	if strings.Contains(text, "unknown anchor") { // the anchor's name may be a secret that starts with *
+	// YAML reads an unquoted secret that starts with * as an alias, and the library's message would reveal it.
+	if strings.Contains(text, "unknown anchor") {
 		text = "alias without an anchor: quote a value that begins with *"
 	}
 
@@ -137,7 +139,7 @@ func (d *diagnostics) yamlError(err error) error {
 		return fmt.Errorf("%s: %s", d.file, text)
 	}
 
-	_, text, _ = strings.Cut(text, ": ")
+	_, text, _ = strings.Cut(text, ": ") // remove the "line N: " prefix
 	return fmt.Errorf("%s:%d: invalid YAML: %s", d.file, line, text)
 }
 
@@ -195,7 +197,11 @@ func (l location) message(format string, args ...any) (line int, text string) {
 
 // parentPath removes the last field name or index from a path. It returns "" for a top-level field.
 func parentPath(path string) string {
-	return path[:max(strings.LastIndexAny(path, ".["), 0)]
+	i := strings.LastIndexAny(path, ".[")
+	if i < 0 {
+		return ""
+	}
+	return path[:i]
 }
 
 // uniqueValues reports values that are added more than once.
@@ -224,6 +230,7 @@ func readFile(name string) ([]byte, error) {
 	return data, withoutFileName(err)
 }
 
+// withoutFileName removes the file name from a file system error. Other errors are returned unchanged.
 func withoutFileName(err error) error {
 	if pathError, ok := errors.AsType[*fs.PathError](err); ok {
 		return fmt.Errorf("cannot read the file: %w", pathError.Err)

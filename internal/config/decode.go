@@ -82,9 +82,9 @@ func (l location) decodeByKind(n *yaml.Node, v reflect.Value) error {
 		return l.decodeList(n, v)
 	}
 
-	// The library would truncate a fraction to an integer.
-	needsInteger := v.Kind() == reflect.Int && n.ShortTag() != "!!int"
-	if err := n.Decode(v.Addr().Interface()); err != nil || needsInteger {
+	// Reject anything but an integer for an int field, because the library would silently truncate a fraction.
+	notAnInteger := v.Kind() == reflect.Int && n.ShortTag() != "!!int"
+	if err := n.Decode(v.Addr().Interface()); err != nil || notAnInteger {
 		return fmt.Errorf("invalid value %.80q: expected %s", n.Value, kindNames[v.Kind()])
 	}
 	return nil
@@ -99,6 +99,7 @@ var kindNames = map[reflect.Kind]string{
 	reflect.Map:     "a mapping of names to values",
 }
 
+// decodeList stores a sequence in a slice. Problems with individual entries are recorded instead of returned.
 func (l location) decodeList(n *yaml.Node, v reflect.Value) error {
 	if n.Kind != yaml.SequenceNode {
 		return errors.New("expected a list: write [a, b], or one entry per line starting with -")
@@ -133,7 +134,7 @@ func (l location) decodeFields(n *yaml.Node, v reflect.Value) error {
 	for name, node := range nodes {
 		l.field(name).setLine(node.Line)
 	}
-	for i := 0; i < len(n.Content); i += 2 {
+	for i := 0; i < len(n.Content); i += 2 { // keys and values alternate
 		key := n.Content[i]
 		l.field(key.Value).setLine(key.Line)
 	}
@@ -240,6 +241,7 @@ func setDefaults(v reflect.Value) {
 	}
 }
 
+// decodeDefault stores the YAML text of a default tag in v.
 func decodeDefault(text string, v reflect.Value) error {
 	var document yaml.Node
 	if err := yaml.Unmarshal([]byte(text), &document); err != nil {
@@ -264,18 +266,21 @@ func marshalCanonical(n *yaml.Node) ([]byte, error) {
 
 // decodeStrict decodes a type from another package with the YAML library, rejecting unknown fields.
 func decodeStrict(n *yaml.Node, into any) error {
-	text, err := marshalCanonical(n)
+	data, err := marshalCanonical(n)
 	if err != nil {
 		return err
 	}
 
-	decoder := yaml.NewDecoder(bytes.NewReader(text))
+	decoder := yaml.NewDecoder(bytes.NewReader(data))
 	decoder.KnownFields(true)
 	err = decoder.Decode(into)
 
-	if all, ok := errors.AsType[*yaml.TypeError](err); ok {
-		text, _, _ := strings.Cut(strings.TrimPrefix(all.Errors[0], "line 1: "), " in type ")
-		return errors.New(text)
+	// The library's messages look like "line 1: field x not found in type T". The line refers to the
+	// re-encoded data instead of the user's file, and the Go type means nothing to the user.
+	if typeErr, ok := errors.AsType[*yaml.TypeError](err); ok {
+		message := strings.TrimPrefix(typeErr.Errors[0], "line 1: ")
+		message, _, _ = strings.Cut(message, " in type ")
+		return errors.New(message)
 	}
 	return err
 }
@@ -305,19 +310,19 @@ func ParseSize(text string) (units.Base2Bytes, error) {
 // ParseMatchers parses matchers in Alertmanager's syntax. It rejects a list that matches an alert without labels,
 // because nearly every alert would then trigger the policy.
 func ParseMatchers(texts []string) (labels.Matchers, error) {
-	all := labels.Matchers{} // not nil, because an empty list marks a policy as manual-only
+	matchers := labels.Matchers{} // not nil, because an empty list marks a policy as manual-only
 	for _, text := range texts {
 		parsed, err := labels.ParseMatchers(text)
 		if err != nil || len(parsed) == 0 {
 			return nil, fmt.Errorf(`invalid matcher %.80q: use label="value" or label=~"regular expression"`, text)
 		}
-		all = append(all, parsed...)
+		matchers = append(matchers, parsed...)
 	}
 
-	if len(all) > 0 && all.Matches(nil) {
-		return nil, fmt.Errorf(`the matchers %s match nearly every alert: add one such as alertname="EtcdFragmented"`, all)
+	if len(matchers) > 0 && matchers.Matches(nil) {
+		return nil, fmt.Errorf(`the matchers %s match nearly every alert: add one such as alertname="EtcdFragmented"`, matchers)
 	}
-	return all, nil
+	return matchers, nil
 }
 
 // Raw is text that is passed to another package, such as a password or the YAML settings of an object store. It may

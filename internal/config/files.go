@@ -23,7 +23,8 @@ import (
 // systems, and with the symbolic links that the kubelet uses to update a volume.
 const RefreshInterval = 5 * time.Second
 
-// readTimeout is how long reading one cluster's credentials can delay the other clusters.
+// readTimeout limits the wait for one cluster's credential files, so that an unresponsive file system cannot block
+// the other clusters.
 const readTimeout = 5 * time.Second
 
 // Failure describes a cluster with an invalid file or missing credentials.
@@ -122,8 +123,15 @@ func (l *Loader) load(main *Config, diag *diagnostics) (*Config, error) {
 	}
 
 	at := location{diagnostics: diag}
-	next := &Loader{file: l.file, main: main, inline: main.checkClusters(at), current: l.current}
-	next.files = maps.Clone(l.files)
+
+	// Work on a copy, so that l is unchanged if the configuration is invalid.
+	next := &Loader{
+		file:    l.file,
+		main:    main,
+		inline:  main.checkClusters(at),
+		files:   maps.Clone(l.files),
+		current: l.current,
+	}
 	next.readFiles(true)
 
 	if main.Remediation == nil {
@@ -157,7 +165,7 @@ func (c *Config) checkClusters(at location) []*definition {
 	}
 
 	isOnlyCluster := len(c.Clusters) == 1 && len(c.ClusterFiles) == 0
-	var all []*definition
+	var definitions []*definition
 	names := uniqueValues{}
 	for i, cluster := range c.Clusters {
 		d := &definition{at: at.field("clusters").item(i), decoded: &cluster}
@@ -168,9 +176,9 @@ func (c *Config) checkClusters(at location) []*definition {
 		}
 
 		names.add(d.at.field("name"), cluster.Name)
-		all = append(all, d)
+		definitions = append(definitions, d)
 	}
-	return all
+	return definitions
 }
 
 // Refresh rereads the cluster files and checks whether missing credentials have appeared. It returns nil and false
@@ -179,10 +187,15 @@ func (l *Loader) Refresh() (c *Config, changed bool) {
 	changed = l.readFiles(false)
 
 	for _, d := range l.definitions() {
-		if d.err != nil && d.decoded != nil {
-			before := d.err.Error()
-			d.check()
-			changed = changed || d.err == nil || d.err.Error() != before
+		failedValidation := d.err != nil && d.decoded != nil
+		if !failedValidation {
+			continue
+		}
+
+		previousErr := d.err.Error()
+		d.check()
+		if d.err == nil || d.err.Error() != previousErr {
+			changed = true
 		}
 	}
 
@@ -194,11 +207,11 @@ func (l *Loader) Refresh() (c *Config, changed bool) {
 
 // definitions returns the clusters from the main file, followed by those from the cluster files.
 func (l *Loader) definitions() []*definition {
-	all := slices.Clone(l.inline)
+	definitions := slices.Clone(l.inline)
 	for _, path := range slices.Sorted(maps.Keys(l.files)) {
-		all = append(all, l.files[path].clusters...)
+		definitions = append(definitions, l.files[path].clusters...)
 	}
-	return all
+	return definitions
 }
 
 // resolve selects the settings to use for each cluster, and saves them as the last valid ones.
@@ -220,12 +233,12 @@ func (l *Loader) resolve() *Config {
 	current := map[string]definition{}
 	for _, name := range names {
 		previous, wasInUse := l.current[name]
-		preferred := l.file
+		preferredFile := l.file
 		if wasInUse {
-			preferred = previous.at.file
+			preferredFile = previous.at.file
 		}
 
-		d, isAmbiguous, err := chooseDefinition(byName[name], preferred)
+		d, isAmbiguous, err := chooseDefinition(byName[name], preferredFile)
 		if err != nil {
 			c.Failed = append(c.Failed, Failure{Name: name, Labels: d.cluster.Labels, Err: err})
 		}
@@ -251,20 +264,32 @@ func (l *Loader) resolve() *Config {
 }
 
 // chooseDefinition selects one of the definitions that share a name, and returns the errors of all of them.
-// The preferred file wins, so that another file cannot take over a cluster. If several other files define
-// the name, it is ambiguous and none of them may be used.
-func chooseDefinition(all []*definition, preferred string) (chosen *definition, isAmbiguous bool, err error) {
-	candidates := slices.DeleteFunc(slices.Clone(all), func(d *definition) bool { return d.at.file != preferred })
-	if len(candidates) == 0 {
-		candidates = slices.DeleteFunc(slices.Clone(all), func(d *definition) bool { return d.nameIsGuessed })
+// A definition in preferredFile wins, so that another file cannot take over a cluster. If several definitions
+// are equally eligible, isAmbiguous is true and none of them may be used.
+func chooseDefinition(
+	definitions []*definition, preferredFile string,
+) (chosen *definition, isAmbiguous bool, err error) {
+	var inPreferredFile, explicitlyNamed []*definition
+	for _, d := range definitions {
+		if d.at.file == preferredFile {
+			inPreferredFile = append(inPreferredFile, d)
+		}
+		if !d.nameIsGuessed {
+			explicitlyNamed = append(explicitlyNamed, d)
+		}
 	}
-	chosen = all[0]
+
+	candidates := inPreferredFile
+	if len(candidates) == 0 {
+		candidates = explicitlyNamed
+	}
+	chosen = definitions[0]
 	if len(candidates) > 0 {
 		chosen = candidates[0]
 	}
 
 	var errs []error
-	for _, d := range all {
+	for _, d := range definitions {
 		errs = append(errs, d.err)
 		if d != chosen && !d.nameIsGuessed {
 			_, text := d.at.field("name").message(
@@ -294,8 +319,8 @@ type checkResult struct {
 	diagnostics *diagnostics
 }
 
-// check validates the cluster and reads its credentials. If they are on an unresponsive file system, it fails after
-// readTimeout, and later calls only check whether that attempt has finished.
+// check validates the cluster, reads its credentials and stores the result in d. If the file system is
+// unresponsive, the cluster fails after readTimeout. Later calls then return nil until that attempt has finished.
 func (d *definition) check() []problem {
 	if d.pendingCheck == nil {
 		d.pendingCheck = d.startCheck()
@@ -347,7 +372,7 @@ func (d *definition) newLocation() location {
 // clusterFile is a file that matches cluster_files.
 type clusterFile struct {
 	data     []byte
-	readErr  string
+	readErr  string // the formatted read error, which is only used to detect changes
 	clusters []*definition
 }
 
@@ -390,11 +415,13 @@ func (l *Loader) paths() []string {
 		found, _ := filepath.Glob(pattern) // the pattern is valid
 		paths = append(paths, found...)
 
-		// Glob silently skips an unreadable directory. Report that as an error, and keep the known files
-		// so that their clusters do not appear to have been removed.
+		// Glob silently skips an unreadable directory. Add it with a trailing slash, so that readClusterFile
+		// reports an error.
 		if _, err := os.ReadDir(filepath.Dir(pattern)); errors.Is(err, fs.ErrPermission) {
 			paths = append(paths, filepath.Dir(pattern)+"/")
 		}
+
+		// Keep the known files, so that the clusters in an unreadable directory do not appear to have been removed.
 		for known := range l.files {
 			matches, _ := filepath.Match(filepath.Clean(pattern), known)
 			if matches && !strings.HasSuffix(known, "/") {
@@ -415,11 +442,13 @@ func (l *Loader) paths() []string {
 // directory. It returns fs.ErrNotExist for anything that should be ignored: a removed file, a subdirectory or a pipe.
 func readClusterFile(path string) ([]byte, error) {
 	info, err := os.Stat(path)
-	_, linkErr := os.Lstat(path)
+	_, lstatErr := os.Lstat(path)
+	isDanglingLink := errors.Is(err, fs.ErrNotExist) && lstatErr == nil
+
 	switch {
 	case strings.HasSuffix(path, "/"):
 		return nil, errors.New("cannot read the directory: permission denied")
-	case errors.Is(err, fs.ErrNotExist) && linkErr == nil:
+	case isDanglingLink:
 		return nil, errors.New("the target of the symbolic link does not exist")
 	case err == nil && !info.Mode().IsRegular():
 		return nil, fs.ErrNotExist
@@ -439,7 +468,7 @@ func parseClusters(path string, data []byte) ([]*definition, error) {
 		return nil, fmt.Errorf("%s:%d: %w", path, root.Line, err)
 	}
 
-	var all []*definition
+	var definitions []*definition
 	for i, node := range nodes {
 		at := location{diagnostics: newDiagnostics(path)}.field("clusters").item(i)
 		at.setLine(node.Line)
@@ -458,9 +487,9 @@ func parseClusters(path string, data []byte) ([]*definition, error) {
 			d.decoded = &c
 			d.check()
 		}
-		all = append(all, d)
+		definitions = append(definitions, d)
 	}
-	return all, nil
+	return definitions, nil
 }
 
 // clusterNodes returns the clusters in a file that contains a clusters field, a list of clusters, or a single
@@ -491,7 +520,7 @@ func clusterNodes(root *yaml.Node) ([]*yaml.Node, error) {
 var invalidInName = regexp.MustCompile(`[^A-Za-z0-9._-]`)
 
 // failedDefinitions marks the clusters from the previous version of an invalid file as failed. If there
-// were none, it returns a placeholder named after the file, so that the error is reported like any other.
+// were none, it returns a placeholder cluster named after the file, so that the error appears in Config.Failed.
 func failedDefinitions(path string, old *clusterFile, err error) []*definition {
 	at := location{diagnostics: &diagnostics{file: path}}
 	if old == nil || len(old.clusters) == 0 {
@@ -500,9 +529,9 @@ func failedDefinitions(path string, old *clusterFile, err error) []*definition {
 		return []*definition{{at: at, cluster: Cluster{Name: name}, err: err, nameIsGuessed: true}}
 	}
 
-	var all []*definition
+	var definitions []*definition
 	for _, d := range old.clusters {
-		all = append(all, &definition{at: at, cluster: d.cluster, err: err, nameIsGuessed: d.nameIsGuessed})
+		definitions = append(definitions, &definition{at: at, cluster: d.cluster, err: err, nameIsGuessed: d.nameIsGuessed})
 	}
-	return all
+	return definitions
 }

@@ -42,7 +42,7 @@ func findUnder(root string, flags Cluster, getenv func(string) string) (*Config,
 		return nil, "", suggestSudo(fmt.Errorf("%s: %w", source, err))
 	}
 
-	if !f.cluster.mayUseTLS() { // like etcdctl, ignore the TLS variables
+	if !f.cluster.mayUseTLS() { // like etcdctl, ignore the TLS variables for http:// endpoints
 		f.cluster.TLS = flags.TLS
 	}
 
@@ -64,7 +64,8 @@ type finder struct {
 // clusterFieldPrefix is the prefix of all field paths in finder.origins.
 const clusterFieldPrefix = "clusters[0]."
 
-// readUser reads ETCDCTL_USER, which is USER:PASSWORD unless ETCDCTL_PASSWORD is set.
+// readUser fills in the credentials from etcdctl's environment variables. ETCDCTL_USER has the form
+// USER:PASSWORD unless ETCDCTL_PASSWORD is set.
 func (f *finder) readUser() error {
 	user := f.getenv("ETCDCTL_USER")
 	password := f.getenv("ETCDCTL_PASSWORD")
@@ -78,7 +79,8 @@ func (f *finder) readUser() error {
 		auth.Username = user
 		origin = "ETCDCTL_USER"
 	}
-	if auth.Username == "" || auth.PasswordFile != "" {
+	needsPassword := auth.Username != "" && auth.PasswordFile == ""
+	if !needsPassword {
 		return nil
 	}
 
@@ -112,7 +114,7 @@ func (f *finder) tlsFiles() []tlsFile {
 // readTLS fills in the TLS settings from etcdctl's environment variables.
 func (f *finder) readTLS() error {
 	const skipVerify = "ETCDCTL_INSECURE_SKIP_TLS_VERIFY"
-	hasCAFlag := f.cluster.TLS.CAFile != ""
+	hasCAFlag := f.cluster.TLS.CAFile != "" // --etcd.ca-file takes precedence over skipping verification
 	if text := f.getenv(skipVerify); text != "" && !hasCAFlag {
 		skip, err := strconv.ParseBool(text)
 		if err != nil {
@@ -157,7 +159,7 @@ func (f *finder) findEndpoints(root string) (source string, err error) {
 		return variable, nil
 	}
 
-	if f.getenv("ETCDCTL_DISCOVERY_SRV") != "" { // falling back could select the wrong cluster
+	if f.getenv("ETCDCTL_DISCOVERY_SRV") != "" { // ignoring the variable could select the wrong cluster
 		return "ETCDCTL_DISCOVERY_SRV", errors.New("SRV records are not supported: specify a member with --etcd.endpoints")
 	}
 
@@ -234,6 +236,7 @@ func (f *finder) checkPermissions() error {
 	return nil
 }
 
+// suggestSudo adds a hint to permission errors. Other errors are returned unchanged.
 func suggestSudo(err error) error {
 	if errors.Is(err, fs.ErrPermission) {
 		return fmt.Errorf("%w: run the command with sudo (sudo -E keeps the ETCDCTL_* variables)", err)

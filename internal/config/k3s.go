@@ -42,7 +42,8 @@ func (c *Cluster) applyK3s(name string) error {
 		c.DataDirs = map[string]string{endpoint: file.DataDir}
 	}
 
-	// The client port serves only gRPC: https://github.com/rancher/rke2/issues/7170.
+	// Use the metrics listener, because the client port serves only gRPC. See
+	// https://github.com/rancher/rke2/issues/7170.
 	if metrics, _, _ := strings.Cut(file.MetricsURLs, ","); metrics != "" {
 		c.MetricsURLs = map[string]string{endpoint: metrics}
 	}

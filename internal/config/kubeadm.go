@@ -50,12 +50,13 @@ func readPod(name string) (*pod, error) {
 func (p *pod) flag(name string) string {
 	words := slices.Concat(p.Spec.Containers[0].Command, p.Spec.Containers[0].Args)
 	for i, word := range slices.Backward(words) {
-		flagName, value, hasValue := strings.Cut(strings.TrimLeft(word, "-"), "=")
+		withoutDashes := strings.TrimLeft(word, "-")
+		flagName, value, hasValue := strings.Cut(withoutDashes, "=")
 		if flagName != name {
 			continue
 		}
 
-		if !hasValue && i+1 < len(words) {
+		if !hasValue && i+1 < len(words) { // the form --flag value
 			return words[i+1]
 		}
 		return value
@@ -65,13 +66,13 @@ func (p *pod) flag(name string) string {
 
 // hostPath translates the container path in a flag to a path on the host. It returns "" if the flag is not set.
 func (p *pod) hostPath(flag string) string {
-	name := p.flag(flag)
-	onHost := name
+	inContainer := p.flag(flag)
+	onHost := inContainer
 	longest := 0 // the most specific mount wins
 
 	for _, mount := range p.Spec.Containers[0].VolumeMounts {
 		directory := filepath.Clean(mount.MountPath)
-		rest, isBelow := strings.CutPrefix(name+"/", directory+"/")
+		rest, isBelow := strings.CutPrefix(inContainer+"/", directory+"/")
 		if !isBelow || len(directory) < longest {
 			continue
 		}
@@ -94,8 +95,9 @@ func kubeadmCertificates(etcd *pod, manifestDir, endpoint string) []CertificateF
 		paths = append(paths, etcd.hostPath(flag), etcd.hostPath("peer-"+flag))
 	}
 
-	pki := filepath.Join(filepath.Dir(etcd.hostPath("trusted-ca-file")), "..")
-	clientCert := filepath.Join(pki, "apiserver-etcd-client.crt")
+	// By default, kubeadm stores etcd's certificates in pki/etcd/ and the API server's in pki/.
+	etcdCertDir := filepath.Dir(etcd.hostPath("trusted-ca-file"))
+	clientCert := filepath.Join(etcdCertDir, "..", "apiserver-etcd-client.crt")
 	if apiserver, err := readPod(filepath.Join(manifestDir, "kube-apiserver.yaml")); err == nil {
 		clientCert = cmp.Or(apiserver.hostPath("etcd-certfile"), clientCert)
 		paths = append(paths, apiserver.hostPath("etcd-cafile"))
@@ -107,7 +109,8 @@ func kubeadmCertificates(etcd *pod, manifestDir, endpoint string) []CertificateF
 	}
 
 	files := []CertificateFile{{Path: clientCert, Host: host, APIServer: true, Optional: true}}
-	for _, path := range slices.Compact(slices.Sorted(slices.Values(paths))) {
+	slices.Sort(paths)
+	for _, path := range slices.Compact(paths) {
 		if path != "" {
 			files = append(files, CertificateFile{Path: path, Host: host, Optional: true})
 		}
@@ -145,7 +148,8 @@ func (c *Cluster) applyKubeadm() error {
 		files = append(files, c.TLS.CertFile, c.TLS.KeyFile)
 	}
 
-	for _, file := range files { // usually only root can read them
+	// Usually only root can read these files. Check them here, so that the error names the file.
+	for _, file := range files {
 		if _, err := readFile(file); err != nil {
 			return fmt.Errorf("the manifest refers to %s: %w", file, err)
 		}
@@ -165,8 +169,8 @@ func (c *Cluster) applyKubeadm() error {
 	return nil
 }
 
-// endpointOf returns the endpoint of the member in a manifest. This is a configured endpoint that the member
-// advertises or listens on, or otherwise the one that will be discovered. It returns "" if there is none.
+// endpointOf returns the endpoint of the member in a manifest. It prefers a configured endpoint that the member
+// advertises or listens on. Otherwise it returns the member's first URL if discovery is enabled, and "" if not.
 func (c *Cluster) endpointOf(etcd *pod) string {
 	var memberURLs []string
 	urls := etcd.flag("advertise-client-urls") + "," + etcd.flag("listen-client-urls")

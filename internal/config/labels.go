@@ -17,7 +17,7 @@ const usedLabels = `cluster instance job via
 	From To Local Remote cluster_version grpc_code grpc_method grpc_service grpc_type le op quantile server_id server_version type
 	action alertname etcd_job guard host peer policy source`
 
-// validLabel excludes Prometheus' internal labels, which begin with underscores.
+// validLabel matches Prometheus label names, except those that begin with an underscore like internal labels do.
 var validLabel = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_]*$`)
 
 // checkLabels reports invalid target labels and returns the valid ones.

@@ -15,8 +15,8 @@ const (
 	manualSettle    = 5 * time.Second
 )
 
-// Overrides holds the flags of a manual run. Each field that is not nil replaces the policy field with the same
-// name.
+// Overrides holds the flags of a manual run. Unless noted otherwise, each field that is not nil replaces the
+// corresponding policy field.
 type Overrides struct {
 	MaxRunsPerDay     *int
 	MaxDuration       *time.Duration
@@ -100,6 +100,7 @@ func (o Overrides) pruneEvents(configured *PruneEvents) *PruneEvents {
 	return &prune
 }
 
+// override sets *field to *value, unless value is nil.
 func override[T any](field, value *T) {
 	if value != nil {
 		*field = *value

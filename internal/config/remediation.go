@@ -28,8 +28,8 @@ var alertNames string
 
 // Remediation configures what etcd_remediator is allowed to do.
 type Remediation struct {
-	// Directory for accepted alerts, runs, pauses and rescue snapshots. It must be writable only by the user that
-	// runs the remediator.
+	// Directory in which the remediator stores accepted alerts, runs, pauses and rescue snapshots. It must be
+	// writable only by the user that runs the remediator.
 	StateDir string `yaml:"state_dir" type:"directory" default:"/var/lib/etcd_remediator"`
 	// Alert label that holds the cluster name. Alerts may omit it if there is only one cluster and `cluster_files`
 	// is not set.
@@ -40,7 +40,7 @@ type Remediation struct {
 	// File that contains the bearer token for administrators. This token can also start and approve runs, and pause
 	// and resume remediation.
 	AdminTokenFile string `yaml:"admin_token_file" type:"file"`
-	// Leader election, which selects the remediator that acts on a cluster if there are several.
+	// Leader election settings. If several remediators manage the same cluster, only the elected one acts on it.
 	Election Election `yaml:"election"`
 	// Maximum number of clusters that can be under maintenance at the same time. NOSPACE recoveries and rescue
 	// snapshots do not count.
@@ -164,14 +164,15 @@ type Policy struct {
 	StableFor time.Duration `yaml:"stable_for" default:"10m"`
 	// Whether to allow maintenance on clusters with fewer than three voters. NOSPACE recoveries do not require this.
 	AllowSmallCluster bool `yaml:"allow_small_cluster"`
-	// Known etcd issues that should not block a run, such as 14685.
+	// Numbers of known etcd issues that should not block a run, such as 14685.
 	AcceptKnownIssues []string `yaml:"accept_known_issues"`
 	// Whether to defragment even if the free disk space is unknown. To check the space instead, set `data_dirs` or
 	// `require_queries`.
 	AcceptUnknownDisk bool `yaml:"accept_unknown_disk"`
-	// PromQL expressions that must all return a result. Otherwise the run is refused.
+	// PromQL expressions to evaluate before a run. The run is refused unless each of them returns a result.
 	RequireQueries []string `yaml:"require_queries"`
-	// Maximum age of the newest verified snapshot, or `off`. This field is required if the policy deletes events.
+	// Maximum age that the newest verified snapshot may have for a run to start, or `off` to skip this check. This
+	// field is required if the policy deletes events.
 	RequireSnapshot time.Duration `yaml:"require_snapshot"`
 	// Fraction of the quota at which `recover_space` starts freeing space before etcd raises the NOSPACE alarm. Such
 	// a run follows the rules for regular maintenance.
@@ -206,7 +207,7 @@ type Explicit struct {
 type Defrag struct {
 	// Minimum amount of space that defragmenting a member must reclaim.
 	MinReclaimable units.Base2Bytes `yaml:"min_reclaimable" default:"100MiB" zero:"any"`
-	// Minimum fraction of the database file that must be unused.
+	// Minimum fraction of a member's database file that must be unused for the member to be defragmented.
 	MinFragmentation float64 `yaml:"min_fragmentation" default:"0.45" zero:"any"`
 	// Time to wait between members. If this is not set, manual runs use 5s. NOSPACE recoveries do not wait.
 	Settle time.Duration `yaml:"settle" default:"30s" zero:"no pause"`
@@ -229,8 +230,8 @@ type PruneEvents struct {
 	// Key prefix of the events, which must end with `/events/` or `/events/NAMESPACE/`. If the API server uses a
 	// prefix other than `/registry/`, it is detected automatically.
 	Prefix string `yaml:"prefix" default:"/registry/events/"`
-	// Minimum time since an event was last modified. If this is not set, a NOSPACE recovery deletes events of any
-	// age, oldest first.
+	// Only events that have not been modified for this long are deleted. If this is not set, a NOSPACE recovery
+	// deletes events of any age, oldest first.
 	OlderThan time.Duration `yaml:"older_than" default:"30m"`
 	// Maximum number of events to delete per run, or per NOSPACE alarm.
 	MaxKeys int `yaml:"max_keys" default:"5000000"`
@@ -251,7 +252,7 @@ type PruneEvents struct {
 type Snapshot struct {
 	// Name of a store in the cluster's `backups`. Its `path` must be a directory.
 	Store string `yaml:"store"`
-	// Number of snapshots taken by the remediator to keep. 0 keeps all of them. Rescue snapshots do not count.
+	// How many of the remediator's own snapshots to keep. 0 keeps all of them. Rescue snapshots do not count.
 	Keep int `yaml:"keep"`
 }
 
@@ -369,8 +370,10 @@ func (p *Policy) checkClusters(at location, cfg *Config) {
 		clusterAt := at.field("clusters").item(i)
 		names.add(clusterAt, pattern)
 
+		// A pattern is valid if replacing its wildcards with a letter gives a valid name.
+		exampleName := strings.ReplaceAll(pattern, "*", "x")
 		switch {
-		case !validName.MatchString(strings.ReplaceAll(pattern, "*", "x")):
+		case !validName.MatchString(exampleName):
 			clusterAt.errorf("invalid name %q: use a cluster name, or a pattern such as tenant-*", pattern)
 		case !cfg.hasCluster(pattern) && len(cfg.ClusterFiles) == 0:
 			clusterAt.errorf("there is no cluster %q", pattern)
@@ -390,6 +393,7 @@ func matchesName(pattern, cluster string) bool {
 	return matches
 }
 
+// covers reports whether the policy applies to a cluster.
 func (p *Policy) covers(cluster string) bool {
 	return slices.ContainsFunc(p.Clusters, func(pattern string) bool { return matchesName(pattern, cluster) })
 }
@@ -468,8 +472,8 @@ func (l location) checkFraction(value float64) {
 	}
 }
 
-// missingBackups checks that the cluster has the backup stores that the policy needs. If it does not, it returns the
-// policy field and a description of the problem. Otherwise both results are empty.
+// missingBackups returns a policy field and a description of the problem if the cluster lacks a backup store that
+// the policy needs. Otherwise both results are empty.
 func (p *Policy) missingBackups(c Cluster) (field, problem string) {
 	if p.RequireSnapshot > 0 && len(c.Backups) == 0 {
 		return "require_snapshot", fmt.Sprintf("cluster %s has no backups: add a store, or set require_snapshot to off", c.Name)
@@ -506,8 +510,9 @@ func (p *Policy) whyNeverTriggered(clusterLabel string) string {
 			return fmt.Sprintf("no alert can match all matchers for %s (use =~ for several values)", m.Name)
 		}
 
-		namesOurAlert := m.Name == "alertname" && strings.HasPrefix(m.Value, "Etcd")
-		if namesOurAlert && !slices.ContainsFunc(strings.Fields(alertNames), m.Matches) {
+		// An alert name that starts with Etcd, but that etcdops does not ship, is probably a typo.
+		namesEtcdAlert := m.Name == "alertname" && strings.HasPrefix(m.Value, "Etcd")
+		if namesEtcdAlert && !slices.ContainsFunc(strings.Fields(alertNames), m.Matches) {
 			return fmt.Sprintf("there is no alert %q in etcdops", m.Value)
 		}
 	}

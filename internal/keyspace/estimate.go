@@ -14,13 +14,20 @@ import (
 )
 
 const (
-	firstValues    = 3        // values read per request; each can be up to 1.5 MiB
-	recordOverhead = 50       // approximate bytes that etcd stores in addition to a key and its value
-	sampleBytes    = 16 << 20 // maximum bytes sampled per region
-	listedBytes    = 64 << 20 // maximum total size of the values whose keys one request lists
-	pageValues     = 100      // values per request with Complete
-	safePageValues = 10       // this many values fit in a response, regardless of their size
-	largestObjects = 3        // number of objects in an Estimate
+	// maxInitialValues is how many values are read for the initial estimate of a region. Each can be up to 1.5 MiB.
+	maxInitialValues = 3
+	// recordOverhead is about how many bytes etcd stores in addition to a key and its value.
+	recordOverhead = 50
+	// maxSampleBytes is the number of bytes after which the sampling of a region stops.
+	maxSampleBytes = 16 << 20
+	// maxListedBytes limits the estimated size of the values that etcd may load for one keys-only request.
+	maxListedBytes = 64 << 20
+	// maxPageValues is how many values one request reads when the effort is Complete.
+	maxPageValues = 100
+	// safePageValues is how many values always fit in a response, regardless of their size.
+	safePageValues = 10
+	// maxEstimateObjects limits the number of objects in an Estimate.
+	maxEstimateObjects = 3
 )
 
 // Effort selects how many requests an estimate may send.
@@ -28,30 +35,30 @@ type Effort int
 
 // Levels of effort, in increasing order.
 const (
-	Quick    Effort = iota
-	Thorough        // distinguishes more directories and samples more values
-	Complete        // reads all values
+	Quick    Effort = iota // suitable when the result is needed quickly
+	Thorough               // distinguishes more directories and samples more values
+	Complete               // reads all values
 )
 
-// limits are the budgets that an Effort stands for.
+// limits bounds the work that is done for one estimate. Each Effort has its own limits.
 type limits struct {
-	searchRequests int   // no more directories are opened after this many requests
-	directoryParts int   // beyond this many parts, the rest of a directory is estimated as a whole
-	sampleRequests int   // shared by all regions
-	sampleKeys     int64 // samples are drawn from this many keys at the start of a region
-	readAll        bool  // read all values instead of sampling
+	maxSearchRequests int   // no more directories are opened after this many requests
+	maxDirectoryParts int   // beyond this many parts, the rest of a directory is estimated as a whole
+	maxSampleRequests int   // requests for sampling values, shared by all regions
+	maxSampleKeys     int64 // samples are drawn from this many keys at the start of a region
+	readAll           bool  // read all values instead of sampling
 }
 
 func (e Effort) limits() limits {
 	if e == Quick {
-		return limits{searchRequests: 800, directoryParts: 200, sampleRequests: 150, sampleKeys: 200}
+		return limits{maxSearchRequests: 800, maxDirectoryParts: 200, maxSampleRequests: 150, maxSampleKeys: 200}
 	}
 	return limits{
-		searchRequests: 6000,
-		directoryParts: 1000,
-		sampleRequests: 3000,
-		sampleKeys:     10_000,
-		readAll:        e == Complete,
+		maxSearchRequests: 6000,
+		maxDirectoryParts: 1000,
+		maxSampleRequests: 3000,
+		maxSampleKeys:     10_000,
+		readAll:           e == Complete,
 	}
 }
 
@@ -76,14 +83,15 @@ type estimator struct {
 	requests int
 	objects  []Object // the largest objects read so far, in descending order
 
-	largeSpans map[[2]string]etcd.RangeResponse // count and first values of spans with many keys
+	// largeSpans caches the count and the first values of spans with many keys, by start and end key.
+	largeSpans map[[2]string]etcd.RangeResponse
 }
 
 // Range implements API on top of e.api. It counts the requests, and replaces an empty start key, which
 // etcd rejects.
 //
-// Counting, reading and opening a directory would each make etcd walk all of its keys. The first of these
-// requests therefore fetches what the others need, and the response is cached.
+// Counting a directory, reading its first values and opening it would each make etcd walk all of its keys.
+// To avoid that, a count also fetches the first values, and the response is cached if the span is large.
 func (e *estimator) Range(ctx context.Context, req etcd.RangeRequest) (etcd.RangeResponse, error) {
 	e.requests++
 	if len(req.From) == 0 {
@@ -91,13 +99,13 @@ func (e *estimator) Range(ctx context.Context, req etcd.RangeRequest) (etcd.Rang
 	}
 
 	span := [2]string{string(req.From), string(req.To)}
-	if response, ok := e.largeSpans[span]; ok && req.Limit <= firstValues {
+	if response, ok := e.largeSpans[span]; ok && req.Limit <= maxInitialValues {
 		response.Keys = response.Keys[:min(int(req.Limit), len(response.Keys))]
 		return response, nil
 	}
 
 	if req.CountOnly {
-		req = etcd.RangeRequest{Span: req.Span, Limit: firstValues}
+		req = etcd.RangeRequest{Span: req.Span, Limit: maxInitialValues}
 	}
 	response, err := e.api.Range(ctx, req)
 	if err != nil || req.KeysOnly {
@@ -113,7 +121,7 @@ func (e *estimator) Range(ctx context.Context, req etcd.RangeRequest) (etcd.Rang
 	return response, nil
 }
 
-// trackLargest keeps an object if it is among the largest.
+// trackLargest adds an object to e.objects if it is among the largest ones read so far.
 func (e *estimator) trackLargest(object Object) {
 	if slices.ContainsFunc(e.objects, func(known Object) bool { return known.Key == object.Key }) {
 		return
@@ -121,17 +129,18 @@ func (e *estimator) trackLargest(object Object) {
 
 	e.objects = append(e.objects, object)
 	slices.SortStableFunc(e.objects, func(a, b Object) int { return cmp.Compare(b.Bytes, a.Bytes) })
-	e.objects = e.objects[:min(len(e.objects), largestObjects)]
+	e.objects = e.objects[:min(len(e.objects), maxEstimateObjects)]
 }
 
-// estimate returns regions that together cover all keys below a directory.
+// estimate returns regions that together cover all keys below a directory. It opens the largest directories
+// first, until the search budget is used up, and then samples or measures each region.
 func (e *estimator) estimate(ctx context.Context, directory string) ([]region, error) {
 	var regions []region
 	pending := []region{{directory: directory, canOpen: true}}
 	for len(pending) > 0 {
 		r := pending[0]
 		pending = pending[1:]
-		if !r.canOpen || e.requests >= e.searchRequests {
+		if !r.canOpen || e.requests >= e.maxSearchRequests {
 			regions = append(regions, r)
 			continue
 		}
@@ -155,10 +164,11 @@ func (e *estimator) estimate(ctx context.Context, directory string) ([]region, e
 
 	// Sample small regions first, so that the requests they do not need are left for the larger ones.
 	slices.SortFunc(regions, func(a, b region) int { return cmp.Compare(a.keys, b.keys) })
-	limit := e.requests + e.sampleRequests
+	requestLimit := e.requests + e.maxSampleRequests
 	for i := range regions {
-		samples := (limit - e.requests) / (len(regions) - i)
-		if err := e.sample(ctx, &regions[i], samples); err != nil {
+		requestsLeft := requestLimit - e.requests
+		regionsLeft := len(regions) - i
+		if err := e.sample(ctx, &regions[i], requestsLeft/regionsLeft); err != nil {
 			return nil, err
 		}
 	}
@@ -167,12 +177,15 @@ func (e *estimator) estimate(ctx context.Context, directory string) ([]region, e
 
 // open divides a directory into regions.
 func (e *estimator) open(ctx context.Context, parent region) ([]region, error) {
-	s := &scan{api: e, prefix: parent.directory, partsLeft: e.directoryParts, pageSize: 1}
+	s := &scan{api: e, prefix: parent.directory, partsLeft: e.maxDirectoryParts, pageSize: 1}
 	if err := s.explore(ctx, s.prefix, prefixEnd(s.prefix)); err != nil {
 		return nil, err
 	}
+
+	// If the scan reached its limit of parts, cover the remaining keys with one part that is never opened.
 	if s.ungroupedKeys > 0 && len(s.parts) > 0 {
-		s.parts = append(s.parts, part{from: s.parts[len(s.parts)-1].to, to: prefixEnd(s.prefix), leaf: true})
+		last := s.parts[len(s.parts)-1]
+		s.parts = append(s.parts, part{from: last.to, to: prefixEnd(s.prefix), leaf: true})
 	}
 
 	var children []region
@@ -184,10 +197,10 @@ func (e *estimator) open(ctx context.Context, parent region) ([]region, error) {
 		}
 		children = append(children, child)
 
-		// Namespaces or Events that look like Kubernetes objects reveal a custom root.
-		isIndicator := p.group == kubernetes.Namespaces || p.group == kubernetes.Events
-		revealsRoot := child.hasObjects && isIndicator
-		if revealsRoot || kubernetes.IsKnownRoot(parent.directory) {
+		// A directory is a custom root if it has a namespaces or events subdirectory with Kubernetes objects.
+		isNamespacesOrEvents := p.group == kubernetes.Namespaces || p.group == kubernetes.Events
+		isCustomRoot := isNamespacesOrEvents && child.hasObjects
+		if isCustomRoot || kubernetes.IsKnownRoot(parent.directory) {
 			root = cmp.Or(root, parent.directory)
 		}
 	}
@@ -208,53 +221,58 @@ func (e *estimator) newRegion(ctx context.Context, directory string, p part) (re
 		r.directory += p.group + "/"
 	}
 
-	response, err := e.Range(ctx, etcd.RangeRequest{Span: r.span, Limit: firstValues})
+	response, err := e.Range(ctx, etcd.RangeRequest{Span: r.span, Limit: maxInitialValues})
 	if err != nil {
 		return region{}, err
 	}
 	r.keys = response.Count
 
-	// If a directory starts with plain keys, assume that it has no subdirectories. Opening it would
-	// list all of its keys.
+	// If none of the first keys is in a subdirectory, assume that there are no subdirectories, because
+	// opening a flat directory would list all of its keys. "/" and the known roots are always worth opening.
 	hasDirectories := r.directory == "/" || kubernetes.IsKnownRoot(r.directory)
 	for _, kv := range response.Keys {
 		r.meanBytes += storedBytes(kv) / int64(len(response.Keys))
 		r.hasObjects = r.hasObjects || kubernetes.LooksLikeObject(kv.Value)
-		hasDirectories = hasDirectories || strings.Contains(strings.TrimPrefix(string(kv.Key), r.directory), "/")
+
+		relativeKey := strings.TrimPrefix(string(kv.Key), r.directory)
+		hasDirectories = hasDirectories || strings.Contains(relativeKey, "/")
 	}
 	r.canOpen = hasDirectories && !p.leaf
 	return r, nil
 }
 
-// sample improves the estimate of a region with the values of up to n random keys.
-func (e *estimator) sample(ctx context.Context, r *region, n int) error {
-	if min(r.keys, int64(n)) <= firstValues || r.meanBytes == 0 {
+// sample improves the estimate of a region with the values of up to maxSamples random keys.
+func (e *estimator) sample(ctx context.Context, r *region, maxSamples int) error {
+	if r.meanBytes == 0 { // the region is empty
+		return nil
+	}
+	if min(r.keys, int64(maxSamples)) <= maxInitialValues { // the initial estimate already used this many values
 		return nil
 	}
 
-	// etcd may load the values even if only keys are requested.
-	limit := min(e.sampleKeys, listedBytes/r.meanBytes+1)
+	// List fewer keys if the values are large, because etcd may load the values even for a keys-only request.
+	limit := min(e.maxSampleKeys, maxListedBytes/r.meanBytes+1)
 	listing, err := e.Range(ctx, etcd.RangeRequest{Span: r.span, Limit: limit, KeysOnly: true})
 	if err != nil {
 		return err
 	}
 
-	var total, values int64
+	var totalBytes, valuesRead int64
 	order := rand.New(rand.NewPCG(1, 1)).Perm(len(listing.Keys)) // a fixed seed makes estimates repeatable
-	for _, i := range order[:min(n, len(order))] {
+	for _, i := range order[:min(maxSamples, len(order))] {
 		key := listing.Keys[i].Key
-		span := etcd.Span{From: key, To: slices.Concat(key, []byte{0})}
+		span := etcd.Span{From: key, To: keyAfter(key)}
 		response, err := e.Range(ctx, etcd.RangeRequest{Span: span, Limit: 1})
 		if err != nil {
 			return err
 		}
 
 		for _, kv := range response.Keys { // empty if the key has just been deleted
-			total += storedBytes(kv)
-			values++
-			r.meanBytes = total / values
+			totalBytes += storedBytes(kv)
+			valuesRead++
+			r.meanBytes = totalBytes / valuesRead
 		}
-		if total >= sampleBytes {
+		if totalBytes >= maxSampleBytes {
 			break
 		}
 	}
@@ -263,37 +281,43 @@ func (e *estimator) sample(ctx context.Context, r *region, n int) error {
 
 // measure replaces a region's estimate with the actual size of its values.
 func (e *estimator) measure(ctx context.Context, r *region) error {
-	if r.keys <= firstValues { // all values have already been read
+	if r.keys <= maxInitialValues { // all values have already been read
 		return nil
 	}
 
-	var total, values int64
+	var totalBytes, valuesRead int64
 	rest := r.span
-	if len(rest.From) == 0 {
+	if len(rest.From) == 0 { // etcd rejects an empty key
 		rest.From = []byte{0}
 	}
 
-	limit := int64(pageValues)
-	for values < r.keys {
+	limit := int64(maxPageValues)
+	for valuesRead < r.keys {
 		response, err := e.api.Range(ctx, etcd.RangeRequest{Span: rest, Limit: limit})
 		if etcd.IsTooLarge(err) && limit > safePageValues {
 			limit = safePageValues
 			continue
 		}
-		if err != nil || len(response.Keys) == 0 { // the remaining keys have just been deleted
+		if err != nil {
 			return err
+		}
+		if len(response.Keys) == 0 { // the remaining keys have just been deleted
+			return nil
 		}
 
 		for _, kv := range response.Keys {
 			e.trackLargest(Object{Key: string(kv.Key), Bytes: int64(len(kv.Value))})
-			total += storedBytes(kv)
-			values++
+			totalBytes += storedBytes(kv)
+			valuesRead++
 		}
-		r.meanBytes = total / values
-		rest.From = slices.Concat(response.Keys[len(response.Keys)-1].Key, []byte{0})
+		r.meanBytes = totalBytes / valuesRead
+		rest.From = keyAfter(response.Keys[len(response.Keys)-1].Key)
 	}
 	return nil
 }
+
+// keyAfter returns the smallest key that is greater than key.
+func keyAfter(key []byte) []byte { return slices.Concat(key, []byte{0}) }
 
 // storedBytes estimates the space that a key and its value take up in the database.
 func storedBytes(kv etcd.KeyValue) int64 { return int64(len(kv.Key) + len(kv.Value) + recordOverhead) }

@@ -12,9 +12,9 @@ import (
 	"github.com/etcdops/etcdops/internal/kubernetes"
 )
 
-// Finder determines what a cluster stores when a configured prefix has no keys. It caches its findings,
-// so it is cheap enough to call after every scan. It is safe for concurrent use, and the zero value is
-// ready to use.
+// Finder looks for a Kubernetes prefix, or counts all keys, in a cluster whose configured prefix has no
+// keys. It caches its results, so it is cheap enough to use after every scan. It is safe for concurrent
+// use, and the zero value is ready to use.
 type Finder struct {
 	mu               sync.Mutex
 	root             string
@@ -41,7 +41,8 @@ func (f *Finder) Root(ctx context.Context, api API) (root string, keys int64, er
 		return "", 0, err
 	}
 
-	// This search walks whole directories, so it is repeated only when the number of keys has doubled.
+	// The following search walks whole directories, so it is repeated only when the number of keys has more
+	// than doubled from its lowest value since the last search.
 	f.keysAtLastSearch = min(f.keysAtLastSearch, keys)
 	if keys <= 2*f.keysAtLastSearch {
 		return "", keys, nil
@@ -70,6 +71,7 @@ func (f *Finder) Keys(ctx context.Context, api API) (int64, error) {
 	return f.count(ctx, api)
 }
 
+// count implements Keys. The caller must hold f.mu.
 func (f *Finder) count(ctx context.Context, api API) (int64, error) {
 	s := &scan{api: api, partsLeft: maxParts - len(f.parts), pageSize: 1, totalOnly: true}
 	if len(f.parts) == 0 {

@@ -24,13 +24,13 @@ import (
 const (
 	// fewKeys is how many keys etcd walks in about the time that an empty request takes.
 	fewKeys = 1500
-	// windowKeys is how many keys one request should walk. Larger groups are split.
-	windowKeys = 20_000
+	// maxWindowKeys is the most keys that one request should walk. Larger groups are split.
+	maxWindowKeys = 20_000
 	// maxParts limits the parts, and thus the requests, per scan. Any remaining keys only count toward
 	// the total.
 	maxParts = 20_000
-	// pageKeys is how many keys one request lists when they are directly below the prefix.
-	pageKeys = 1000
+	// maxPageKeys is how many keys one request lists when they are directly below the prefix.
+	maxPageKeys = 1000
 	// maxSplitLength is how many bytes after the prefix are considered when a span is split. Kubernetes keys
 	// are shorter.
 	maxSplitLength = 400
@@ -73,7 +73,8 @@ func New(prefix string, maxGroups int) *Counter {
 	return &Counter{prefix: prefix, maxGroups: maxGroups}
 }
 
-// Scan counts the keys. If it fails, the Counter is unchanged. Each scan may use a different member.
+// Scan counts the keys. Each scan may use a different member. If it fails, the Counter is unchanged, and only
+// Requests and RequestTime are set in the result.
 func (c *Counter) Scan(ctx context.Context, api API) (Result, error) {
 	s := &scan{api: api, prefix: c.prefix, partsLeft: maxParts - len(c.parts), pageSize: 1}
 	if len(c.parts) == 0 {
@@ -99,7 +100,8 @@ func (c *Counter) Scan(ctx context.Context, api API) (Result, error) {
 // FindRoot searches the parent directory for the prefix of a Kubernetes API server, such as OpenShift's
 // /kubernetes.io/ or a custom /k8s/prod/. It returns an empty string if there is none.
 func FindRoot(ctx context.Context, api API, parent string) (string, error) {
-	top, err := New(parent, 20).Scan(ctx, api)
+	const maxCandidates = 20 // only the subdirectories with the most keys are checked
+	top, err := New(parent, maxCandidates).Scan(ctx, api)
 	if err != nil {
 		return "", err
 	}
@@ -113,7 +115,7 @@ func FindRoot(ctx context.Context, api API, parent string) (string, error) {
 			}
 		}
 
-		if parent == "/" { // --etcd-prefix rarely has more than two segments
+		if parent == "/" { // descend only one level, because --etcd-prefix rarely has more than two segments
 			if deeper, err := FindRoot(ctx, api, root); err != nil || deeper != "" {
 				return deeper, err
 			}
@@ -122,7 +124,7 @@ func FindRoot(ctx context.Context, api API, parent string) (string, error) {
 	return "", nil
 }
 
-// result adds up the parts of each group.
+// result adds up the parts of each group, and lists the maxGroups largest groups.
 func (s *scan) result(maxGroups int) Result {
 	r := Result{Keys: s.ungroupedKeys, Requests: s.requests, RequestTime: s.requestTime}
 	groups := map[string]int64{}

@@ -273,9 +273,9 @@ func TestLargeSpansAreSplit(t *testing.T) {
 			s.maxWalked = 0
 			s.requests = 0
 			scanAndCheck(t, c, s)
-			if s.maxWalked > windowKeys || s.requests > 100 {
+			if s.maxWalked > maxWindowKeys || s.requests > 100 {
 				t.Errorf("got %d requests of up to %d keys, want at most 100 of up to %d",
-					s.requests, s.maxWalked, windowKeys)
+					s.requests, s.maxWalked, maxWindowKeys)
 			}
 		})
 	}
@@ -333,7 +333,7 @@ func TestNoRequestWalksAllKeys(t *testing.T) {
 				t.Errorf("%s: got root %q (%v), want %q", name, root, err, test.root)
 			}
 
-			if s.maxWalked > windowKeys+500 {
+			if s.maxWalked > maxWindowKeys+500 {
 				t.Errorf("%s, scan %d: a request walked %d of %d keys", name, scan, s.maxWalked, len(s.keys))
 			}
 			if scan > 0 && s.requests > 50 {
@@ -364,9 +364,9 @@ func TestOtherApplications(t *testing.T) {
 	for range 3 {
 		expect("", 150_002)
 	}
-	if s.maxWalked > windowKeys || s.requests > 100 {
+	if s.maxWalked > maxWindowKeys || s.requests > 100 {
 		t.Errorf("got %d requests of up to %d keys, want at most 100 of up to %d",
-			s.requests, s.maxWalked, windowKeys)
+			s.requests, s.maxWalked, maxWindowKeys)
 	}
 
 	s.delete(func(string) bool { return true })

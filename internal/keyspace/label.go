@@ -9,7 +9,13 @@ import (
 	"strings"
 )
 
-const maxLabelBytes = 200
+const (
+	// maxLabelBytes is the length above which an escaped name is truncated and a hash is appended.
+	maxLabelBytes = 200
+	// truncatedNameBytes is how much of such a name is kept. Escaping at most quadruples the length, so the
+	// name is always longer than this.
+	truncatedNameBytes = maxLabelBytes / 4
+)
 
 // Label converts a group name to a label value that is valid UTF-8, non-empty, limited in length and
 // unique to that name. Names that are valid in Kubernetes are unchanged, and others are escaped like Go
@@ -18,13 +24,15 @@ func Label(name []byte) string {
 	switch text := escape(name); {
 	case text == "":
 		return `\empty`
-	case len(text) > maxLabelBytes: // escaping at most quadruples the length, so name has over 50 bytes
-		return fmt.Sprintf(`%s\sha256:%x`, escape(name[:50]), sha256.Sum256(name))
+	case len(text) > maxLabelBytes:
+		return fmt.Sprintf(`%s\sha256:%x`, escape(name[:truncatedNameBytes]), sha256.Sum256(name))
 	default:
 		return text
 	}
 }
 
+// escape returns name as a Go string literal without the quotes. It also escapes the first of two leading
+// underscores, so that the result cannot be a reserved value.
 func escape(name []byte) string {
 	quoted := strconv.Quote(string(name))
 	text := quoted[1 : len(quoted)-1]

@@ -15,23 +15,24 @@ import (
 )
 
 const (
-	// largestGroups is the number of groups in an Estimate.
-	largestGroups = 10
+	// maxEstimateGroups limits the number of groups in an Estimate.
+	maxEstimateGroups = 10
 	// maxCompleteBytes is the largest database, in bytes, for which all values may be read.
 	maxCompleteBytes = 512 << 20
 	// minMismatch is the smallest difference in bytes between a database and its keys that is worth
 	// investigating.
 	minMismatch = 4 << 20
-	// Partly empty pages usually add less than usualOverhead to the size of the keys. In the worst case,
-	// each value is just over half a page and needs a page of its own, which adds maxOverhead.
+	// usualOverhead is the most that partly empty pages usually add, as a fraction of the size of the keys.
 	usualOverhead = 0.6
-	maxOverhead   = 1.2
+	// maxOverhead is the same fraction in the worst case, in which each value is just over half a page and
+	// needs a page of its own.
+	maxOverhead = 1.2
 )
 
 // Estimate describes which live keys take up the most space. It does not include old revisions.
 type Estimate struct {
-	Keys    int64    // exact
-	Bytes   int64    // estimated
+	Keys    int64    // exact number of keys
+	Bytes   int64    // estimated size of the keys and their values
 	Groups  []Usage  // the largest groups, in descending order
 	Objects []Object // the largest objects that were read, in descending order
 
@@ -63,8 +64,8 @@ type Usage struct {
 	Namespace string  // the namespace with more than half of the resource's bytes, if any
 	Prefix    string  // common prefix across all namespaces; empty if the keys are not in a directory
 	Share     float64 // fraction of the size of all live keys, from 0 to 1; 0 if there are no keys
-	Keys      int64   // exact
-	Bytes     int64   // estimated
+	Keys      int64   // exact number of keys
+	Bytes     int64   // estimated size of the keys and their values
 }
 
 // String returns a phrase such as "about 78% reports.example.com, mostly in namespace ci".
@@ -102,8 +103,8 @@ func Largest(ctx context.Context, api API, inUse int64) (Usage, error) {
 // the database has in use. Pass 0 if that is unknown.
 //
 // Sampling can miss a few large values among many small ones, or give them too much weight. If the
-// estimate does not match inUse, it is therefore repeated with more effort. For databases of up to
-// 512 MiB, that means reading all values.
+// estimate does not match inUse, it is therefore repeated with more effort: Complete for databases of up
+// to 512 MiB, and Thorough for larger ones.
 func EstimateDatabase(ctx context.Context, api API, inUse int64, effort Effort) (Estimate, error) {
 	estimate, err := EstimateSizes(ctx, api, "", effort)
 	if err != nil || inUse == 0 {
@@ -115,9 +116,8 @@ func EstimateDatabase(ctx context.Context, api API, inUse int64, effort Effort) 
 		retryEffort = Complete
 	}
 
-	overhead := usualOverhead
 	isTooHigh := estimate.Bytes > inUse+minMismatch
-	isTooLow := estimate.unexplainedBytes(inUse, overhead) > 0
+	isTooLow := estimate.unexplainedBytes(inUse, usualOverhead) > 0
 	mismatch := isTooHigh || isTooLow
 	if mismatch && retryEffort > effort {
 		// If the second attempt fails, the first estimate is still useful.
@@ -126,6 +126,8 @@ func EstimateDatabase(ctx context.Context, api API, inUse int64, effort Effort) 
 		}
 	}
 
+	// After a more careful estimate, only report a difference that even the worst page overhead cannot explain.
+	overhead := usualOverhead
 	if estimate.Effort > Quick {
 		overhead = maxOverhead
 	}
@@ -155,12 +157,12 @@ func EstimateSizes(ctx context.Context, api API, directory string, effort Effort
 	}
 
 	estimate := Estimate{Objects: e.objects, Effort: effort}
-	owned := map[Usage][]region{}
-	sizes := map[Usage]int64{}
+	regionsByOwner := map[Usage][]region{}
+	bytesByOwner := map[Usage]int64{}
 	for _, r := range regions {
 		owner := ownerOf(r)
-		owned[owner] = append(owned[owner], r)
-		sizes[owner] += r.bytes()
+		regionsByOwner[owner] = append(regionsByOwner[owner], r)
+		bytesByOwner[owner] += r.bytes()
 		estimate.Keys += r.keys
 		estimate.Bytes += r.bytes()
 	}
@@ -168,11 +170,11 @@ func EstimateSizes(ctx context.Context, api API, directory string, effort Effort
 		return Estimate{Effort: effort}, nil
 	}
 
-	owners := slices.SortedFunc(maps.Keys(owned), func(a, b Usage) int {
-		return cmp.Or(cmp.Compare(sizes[b], sizes[a]), strings.Compare(a.Prefix, b.Prefix))
+	owners := slices.SortedFunc(maps.Keys(regionsByOwner), func(a, b Usage) int {
+		return cmp.Or(cmp.Compare(bytesByOwner[b], bytesByOwner[a]), strings.Compare(a.Prefix, b.Prefix))
 	})
-	for _, owner := range owners[:min(len(owners), largestGroups)] {
-		group := describe(owner, owned[owner])
+	for _, owner := range owners[:min(len(owners), maxEstimateGroups)] {
+		group := describe(owner, regionsByOwner[owner])
 		group.Share = float64(group.Bytes) / float64(estimate.Bytes)
 		estimate.Groups = append(estimate.Groups, group)
 	}
@@ -187,7 +189,8 @@ func describe(owner Usage, regions []region) Usage {
 		owner.Keys += r.keys
 		owner.Bytes += r.bytes()
 
-		if name, _, _ := strings.Cut(strings.TrimPrefix(r.directory, owner.Prefix), "/"); name != "" {
+		relativePath := strings.TrimPrefix(r.directory, owner.Prefix)
+		if name, _, _ := strings.Cut(relativePath, "/"); name != "" {
 			sum := subdirectories[name]
 			subdirectories[name] = Usage{
 				Prefix: owner.Prefix + name + "/",
@@ -211,15 +214,16 @@ func describe(owner Usage, regions []region) Usage {
 
 // ownerOf returns the Kubernetes resource that a region belongs to, or otherwise its top-level directory.
 func ownerOf(r region) Usage {
-	first, rest, _ := strings.Cut(strings.TrimPrefix(r.directory, r.root), "/")
+	relativePath := strings.TrimPrefix(r.directory, r.root)
+	first, rest, _ := strings.Cut(relativePath, "/")
 	second, _, _ := strings.Cut(rest, "/")
 
 	switch {
-	case first == "" && second == "":
+	case first == "" && second == "": // the keys are not in a named directory
 		return Usage{}
-	case first == "":
+	case first == "": // the path starts with a slash
 		return Usage{Prefix: r.root + "/" + second + "/"}
-	case r.root == "":
+	case r.root == "": // the keys do not belong to Kubernetes
 		return Usage{Prefix: first + "/"}
 	default:
 		resource, stored := kubernetes.ResourceAt(first, second)

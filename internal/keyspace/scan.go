@@ -16,23 +16,23 @@ import (
 	"github.com/etcdops/etcdops/internal/timeutil"
 )
 
-// part is a span of keys that one request can count. The gaps between parts were empty when last scanned.
+// part is a span of keys that is counted with one request. The gaps between parts had no keys in the last scan.
 type part struct {
 	from  string
 	to    string // exclusive; empty if there is no upper bound
 	group string
-	leaf  bool // contains keys directly below the prefix
+	leaf  bool // whether the keys are directly below the prefix instead of in a group
 	keys  int64
 }
 
-// scan is one pass over the prefix.
+// scan holds the state of one pass over the keys below a prefix.
 type scan struct {
 	api           API
 	prefix        string
 	parts         []part
 	partsLeft     int   // how many more parts the scan may add
-	pageSize      int64 // more than one only for keys directly below the prefix
-	ungroupedKeys int64 // counted after partsLeft reached zero
+	pageSize      int64 // keys to list per request; 1 except among keys directly below the prefix
+	ungroupedKeys int64 // keys that are in no part, because partsLeft had reached zero
 
 	splitPoints []string // sorted keys at which an unknown span is divided before it is searched
 	totalOnly   bool     // count the keys without identifying groups
@@ -59,22 +59,24 @@ func splitPointsOf(directories ...string) []string {
 // request for all events could time out.
 func (s *scan) runInitial(ctx context.Context) error {
 	root, _ := kubernetes.RootOfEvents(s.prefix)
-	namespaces := kubernetes.NamespacesPrefix(root)
-	_, keys, err := s.query(ctx, namespaces, prefixEnd(namespaces), maxParts)
+	namespacesPrefix := kubernetes.NamespacesPrefix(root)
+	_, keys, err := s.query(ctx, namespacesPrefix, prefixEnd(namespacesPrefix), maxParts)
 	if err != nil && !errors.Is(err, etcd.ErrPermissionDenied) { // the user may only be allowed to read events
 		return err
 	}
 
 	var known []part
 	for _, key := range keys {
-		known = append(known, s.partBelow(kubernetes.EventsPrefix(root)+key[len(namespaces):]+"/"))
+		namespace := key[len(namespacesPrefix):]
+		known = append(known, s.partBelow(kubernetes.EventsPrefix(root)+namespace+"/"))
 	}
 	// Events sort differently from namespaces: "kube-system/" comes before "kube/".
 	slices.SortFunc(known, func(a, b part) int { return strings.Compare(a.from, b.from) })
 
 	if s.prefix == root { // all events are in one group, so each request can count several namespaces
+		const maxRequests = 100
 		var merged []part
-		for chunk := range slices.Chunk(known, len(known)/100+1) {
+		for chunk := range slices.Chunk(known, len(known)/maxRequests+1) {
 			merged = append(merged, part{from: chunk[0].from, to: chunk[len(chunk)-1].to, group: chunk[0].group})
 		}
 		known = merged
@@ -93,11 +95,14 @@ func (s *scan) runInitial(ctx context.Context) error {
 	return s.run(ctx, known[0].from, known)
 }
 
-// run recounts the known parts, and searches the gaps around them for new groups. It starts at from.
+// run recounts the known parts, and searches the gaps around them for new groups. Keys before from are skipped.
 func (s *scan) run(ctx context.Context, from string, known []part) error {
 	for _, p := range known {
-		if err := s.recount(ctx, from, p); err != nil || p.to == "" {
+		if err := s.recount(ctx, from, p); err != nil {
 			return err
+		}
+		if p.to == "" { // the part extends to the end of the keyspace
+			return nil
 		}
 		from = p.to
 	}
@@ -111,7 +116,7 @@ func (s *scan) recount(ctx context.Context, gapStart string, p part) error {
 		return err
 	}
 
-	if keys[0] < p.from {
+	if keys[0] < p.from { // the gap has new keys, so count the gap and the part separately
 		if err := s.explore(ctx, gapStart, p.from); err != nil {
 			return err
 		}
@@ -120,30 +125,32 @@ func (s *scan) recount(ctx context.Context, gapStart string, p part) error {
 		}
 	}
 
-	// Keys directly below the prefix are listed again if their number has changed, or if that is cheap,
-	// because there may be a group among them now.
-	needsListing := n != p.keys || n <= pageKeys
+	// A new group may have appeared among the keys directly below the prefix. List them again if their
+	// number has changed, or if they fit in one page.
+	needsListing := n != p.keys || n <= maxPageKeys
 	if p.leaf && needsListing {
 		return s.findGroups(ctx, p.from, p.to, n, keys)
 	}
 
 	isNew := p.keys == 0
 	p.keys = n
-	if isNew { // splitting would delay the first result
+	if isNew { // leave splitting to the next scan, so that the first result is not delayed
 		s.add(p)
 		return nil
 	}
 	return s.split(ctx, p, keys[0])
 }
 
-// split divides a part into windows of at most windowKeys keys, which later scans count separately. first
+// split divides a part into windows of at most maxWindowKeys keys, which later scans count separately. first
 // is the first key in the part.
 func (s *scan) split(ctx context.Context, p part, first string) error {
-	if p.keys <= windowKeys || s.partsLeft <= 0 || len(first) > len(s.prefix)+maxSplitLength {
+	isKeyTooLong := len(first) > len(s.prefix)+maxSplitLength
+	if p.keys <= maxWindowKeys || s.partsLeft <= 0 || isKeyTooLong {
 		s.add(p)
 		return nil
 	}
 
+	// visit derives its subspans from the start key, so start right after a key that exists.
 	s.partsLeft--
 	afterFirst := first + "\x00"
 	s.add(part{from: p.from, to: afterFirst, group: p.group, leaf: p.leaf, keys: 1})
@@ -154,7 +161,7 @@ func (s *scan) split(ctx context.Context, p part, first string) error {
 		}
 		return s.split(ctx, part{from: from, to: to, group: p.group, leaf: p.leaf, keys: n}, keys[0])
 	}
-	return s.visit(ctx, afterFirst, p.to, p.keys-1, windowKeys, splitWindow)
+	return s.visit(ctx, afterFirst, p.to, p.keys-1, maxWindowKeys, splitWindow)
 }
 
 // explore finds the groups in a span whose contents are unknown.
@@ -186,7 +193,7 @@ func (s *scan) findGroups(ctx context.Context, from, to string, n int64, keys []
 
 		p := s.partOf(keys)
 		p.from = max(p.from, from)
-		if !before(p.to, to) {
+		if !before(p.to, to) { // the part contains all remaining keys
 			p.to = to
 			p.keys = n
 			s.add(p)
@@ -194,8 +201,8 @@ func (s *scan) findGroups(ctx context.Context, from, to string, n int64, keys []
 		}
 
 		var err error
-		if p.leaf {
-			s.pageSize = pageKeys
+		if p.leaf { // more keys directly below the prefix are likely to follow
+			s.pageSize = maxPageKeys
 		} else {
 			s.pageSize = 1
 			if p.keys, _, err = s.query(ctx, p.from, p.to, 0); err != nil {
@@ -206,7 +213,7 @@ func (s *scan) findGroups(ctx context.Context, from, to string, n int64, keys []
 
 		from = p.to
 		n -= p.keys
-		if n > fewKeys {
+		if n > fewKeys { // avoid walking all remaining keys once per group
 			return s.visit(ctx, from, to, n, fewKeys, s.findGroups)
 		}
 		if n, keys, err = s.query(ctx, from, to, s.pageSize); err != nil {
@@ -219,24 +226,29 @@ func (s *scan) findGroups(ctx context.Context, from, to string, n int64, keys []
 // visitor handles a span that contains n keys. keys holds the first few of them.
 type visitor func(ctx context.Context, from, to string, n int64, keys []string) error
 
-// visit passes the n keys of a span to the visitor in short subspans. Once at most lastKeys keys remain,
-// the last subspan covers all of them.
+// visit divides a span of n keys into short subspans, and calls handle for each of them. Once no more than
+// maxFinalKeys keys remain, a final subspan covers the rest.
 //
-// The first subspan contains the keys that share all but the last byte with from, the second those that
-// share all but the last two, and so on. If such a subspan would include all remaining keys, it advances
-// the last byte instead, by one, then two, then four. Bisection would need eight requests for each byte
-// that the keys have in common, and each of those would walk all keys.
-func (s *scan) visit(ctx context.Context, from, to string, n, lastKeys int64, handle visitor) error {
-	for step := 1; before(from, to); {
+// Each subspan ends with the last key that shares all but the last byte with the start of the subspan, so
+// the shared prefix gets shorter as the search proceeds. If such a subspan would reach the end of the whole
+// span, its end is instead the start key with the last byte increased by a step. The step doubles until
+// keys are found. Bisection would be slower: it needs eight requests for each byte that the keys have in
+// common, and each of those requests walks all keys.
+func (s *scan) visit(ctx context.Context, from, to string, n, maxFinalKeys int64, handle visitor) error {
+	step := 1
+	for before(from, to) {
 		end := to
-		if n > lastKeys {
+		if n > maxFinalKeys {
 			stem := from[:min(len(from)-1, len(s.prefix)+maxSplitLength)]
-			if end = prefixEnd(stem); !before(end, to) {
+			end = prefixEnd(stem)
+			if !before(end, to) {
 				lastByte := min(int(from[len(stem)])+step, 0xff)
 				end = stem + string([]byte{byte(lastByte)})
 				step *= 2
 			}
-			if !before(end, to) || end <= from {
+
+			isInsideSpan := from < end && before(end, to)
+			if !isInsideSpan { // the span cannot be divided any further
 				end = to
 			}
 		}
@@ -261,7 +273,9 @@ func (s *scan) visit(ctx context.Context, from, to string, n, lastKeys int64, ha
 // partOf returns the part that starts with keys[0]. That is either a group, which has yet to be counted,
 // or the leading run of keys that are directly below the prefix.
 func (s *scan) partOf(keys []string) part {
-	if s.totalOnly { // take the rest of the span, and merge only parts with the same first byte
+	if s.totalOnly {
+		// The part covers the rest of the span. Using the first byte as its group keeps add from merging
+		// parts that are far apart.
 		return part{from: keys[0], group: keys[0][:1]}
 	}
 
@@ -290,7 +304,7 @@ func (s *scan) add(p part) {
 
 	if len(s.parts) > 0 {
 		last := &s.parts[len(s.parts)-1]
-		if last.leaf == p.leaf && last.group == p.group && last.keys+p.keys <= windowKeys {
+		if last.leaf == p.leaf && last.group == p.group && last.keys+p.keys <= maxWindowKeys {
 			last.to = p.to
 			last.keys += p.keys
 			return
@@ -299,8 +313,8 @@ func (s *scan) add(p part) {
 	s.parts = append(s.parts, p)
 }
 
-// query returns the number of keys in a span, and up to limit of those keys. Walking many keys blocks
-// writers, so after a large span it pauses for as long as the request took.
+// query returns the number of keys in a span, and up to limit of those keys. etcd blocks writers while
+// it walks the keys, so after a large span, query pauses for as long as the request took.
 func (s *scan) query(ctx context.Context, from, to string, limit int64) (int64, []string, error) {
 	req := etcd.RangeRequest{
 		Span:      etcd.Span{From: []byte(from), To: []byte(to)},
@@ -315,17 +329,19 @@ func (s *scan) query(ctx context.Context, from, to string, limit int64) (int64, 
 		req.To = etcd.NoEnd
 	}
 
-	begun := time.Now()
+	start := time.Now()
 	response, err := s.api.Range(ctx, req)
-	took := time.Since(begun)
+	took := time.Since(start)
 	s.requests++
 	s.requestTime += took
 	if err != nil {
 		return 0, nil, err
 	}
 
-	if response.Count > fewKeys && timeutil.Sleep(ctx, took) != nil {
-		return 0, nil, ctx.Err()
+	if response.Count > fewKeys {
+		if timeutil.Sleep(ctx, took) != nil {
+			return 0, nil, ctx.Err()
+		}
 	}
 
 	var keys []string
@@ -333,8 +349,10 @@ func (s *scan) query(ctx context.Context, from, to string, limit int64) (int64, 
 		keys = append(keys, string(kv.Key))
 	}
 
+	// Callers index into the keys and continue from them, so reject a response that contradicts itself.
 	keysMissing := limit > 0 && response.Count > 0 && len(keys) == 0
-	if keysMissing || response.Count < int64(len(keys)) || !isSortedWithin(keys, from, to) {
+	tooManyKeys := int64(len(keys)) > response.Count
+	if keysMissing || tooManyKeys || !isSortedWithin(keys, from, to) {
 		return 0, nil, fmt.Errorf("inconsistent range response with %d keys and a count of %d", len(keys), response.Count)
 	}
 	return response.Count, keys, nil

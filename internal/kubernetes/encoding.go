@@ -12,7 +12,7 @@ const (
 	protobufMarker = "k8s\x00"
 	// encryptedMarker begins a value that is encrypted at rest. PROVIDER:VERSION:KEY: follows it.
 	encryptedMarker = "k8s:enc:"
-	// maxEncryptionHeader limits how many bytes of a value are searched for the name of its key.
+	// maxEncryptionHeader limits how many bytes of a value are searched for the name of the encryption key.
 	maxEncryptionHeader = 300
 )
 
@@ -33,7 +33,8 @@ func LooksLikeObject(value []byte) bool {
 func SecretEncryption(value []byte) string {
 	if IsEncrypted(value) {
 		header := value[len(encryptedMarker):min(len(value), maxEncryptionHeader)]
-		if fields := strings.SplitN(string(header), ":", 4); len(fields) == 4 {
+		fields := strings.SplitN(string(header), ":", 4) // provider, version, key name and ciphertext
+		if len(fields) == 4 {
 			return strings.Join(fields[:3], ":")
 		}
 	}

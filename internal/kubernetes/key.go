@@ -19,7 +19,8 @@ type Key struct {
 // as the name.
 func ParseKey(key string) Key {
 	root, rest := cutAtSlash(key, 2)
-	if !IsKnownRoot(root+"/") || rest == "" || rest[0] == '/' {
+	hasResource := rest != "" && rest[0] != '/'
+	if !IsKnownRoot(root+"/") || !hasResource {
 		segments := 2
 		if strings.HasPrefix(key, "/") {
 			segments = 3 // the segment before the leading slash is empty
@@ -29,7 +30,8 @@ func ParseKey(key string) Key {
 	}
 
 	resource, names := cutAtSlash(rest, 1)
-	if twoSegments, remainder := cutAtSlash(rest, 2); isAPIGroup(resource) || isNestedResource(twoSegments) {
+	twoSegments, remainder := cutAtSlash(rest, 2)
+	if isAPIGroup(resource) || isNestedResource(twoSegments) {
 		resource = twoSegments
 		names = remainder
 	}

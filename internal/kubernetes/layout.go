@@ -32,7 +32,7 @@ const (
 )
 
 // CompactRevisionKey is the key with which API servers coordinate compactions. It is outside their
-// root, and they also write it to an etcd in which they store no objects.
+// root, and it exists even in an etcd cluster that stores none of their objects.
 const CompactRevisionKey = "compact_rev_key"
 
 var (
@@ -65,7 +65,8 @@ func EventsPrefix(root string) string {
 	return ResourcePrefix(root, Events)
 }
 
-// RootOfEvents is the inverse of EventsPrefix. It returns any other prefix unchanged, and false.
+// RootOfEvents is the inverse of EventsPrefix. If prefix does not end with events/, it returns prefix
+// unchanged and false.
 func RootOfEvents(prefix string) (root string, ok bool) {
 	return strings.CutSuffix(prefix, Events+"/")
 }
@@ -120,8 +121,8 @@ func StoredName(group, resource string, custom bool) string {
 }
 
 // ResourceAt identifies the resource whose keys start with the path segments first and second below a
-// root. It returns the name that kubectl uses, such as reports.example.com, and the name in keys. For the
-// directory of a whole API group, second is empty, and so is the returned name.
+// root. name is what kubectl uses, such as reports.example.com, and stored is what appears in keys. If first
+// is an API group and second is empty, name is empty.
 func ResourceAt(first, second string) (name, stored string) {
 	both := first + "/" + second
 

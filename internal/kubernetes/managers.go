@@ -19,7 +19,7 @@ import (
 
 // updatedEntries returns the entries that are new, have a later time, or have more fields.
 func updatedEntries(before, after *object) []metav1.ManagedFieldsEntry {
-	var recorded []metav1.ManagedFieldsEntry
+	var updated []metav1.ManagedFieldsEntry
 	for _, entry := range after.ManagedFields {
 		// The API server uses these two placeholders for fields whose manager is no longer known.
 		if entry.Manager == "before-first-apply" || entry.Manager == "ancient-changes" {
@@ -28,25 +28,25 @@ func updatedEntries(before, after *object) []metav1.ManagedFieldsEntry {
 
 		old, found := before.matchingEntry(entry)
 		if !found || old.Time.Before(entry.Time) || hasMoreFields(entry, old) {
-			recorded = append(recorded, entry)
+			updated = append(updated, entry)
 		}
 	}
-	return recorded
+	return updated
 }
 
-// ownerOfChanges returns the manager that owns the changed values. This identifies writers that leave the
-// entries unchanged because they rewrite the same fields within one second.
+// ownerOfChanges attributes a write to the manager that owns the changed values. This identifies a writer
+// whose entry did not change because it rewrote the same fields within one second.
 func ownerOfChanges(before, after *object) Write {
-	all := fieldSet{}
+	allFields := fieldSet{}
 	for _, entry := range slices.Concat(before.ManagedFields, after.ManagedFields) {
-		all.add(fieldsOf(entry))
+		allFields.add(fieldsOf(entry))
 	}
 
 	old := before.content()
 	current := after.content()
 	var owners []metav1.ManagedFieldsEntry
 	for _, entry := range after.ManagedFields {
-		if fieldsOf(entry).changed(all, old, current) {
+		if fieldsOf(entry).changed(allFields, old, current) {
 			owners = append(owners, entry)
 		}
 	}
@@ -58,8 +58,8 @@ func ownerOfChanges(before, after *object) Write {
 		return Write{Unknown: Undecided}
 	}
 
-	// The writer's entry would have the latest time. If it does not, an admission webhook may have
-	// changed the value, which is not recorded.
+	// If the owner made the write, its entry has the latest time. Otherwise an admission webhook may have
+	// changed the value during another manager's request, which managedFields does not record.
 	for _, entry := range after.ManagedFields {
 		if owners[0].Time.Before(entry.Time) {
 			return Write{Unknown: Undecided}
@@ -113,6 +113,7 @@ func hasMoreFields(entry, other metav1.ManagedFieldsEntry) bool {
 // "v:VALUE" in a list, or "." for the parent itself.
 type fieldSet map[string]fieldSet
 
+// fieldsOf returns the fields that an entry owns, or nil if they cannot be decoded.
 func fieldsOf(entry metav1.ManagedFieldsEntry) fieldSet {
 	var set fieldSet
 	if json.Unmarshal(entry.FieldsV1.GetRawBytes(), &set) != nil {
@@ -121,39 +122,41 @@ func fieldsOf(entry metav1.ManagedFieldsEntry) fieldSet {
 	return set
 }
 
+// add merges the fields of other into s.
 func (s fieldSet) add(other fieldSet) {
-	for step, below := range other {
+	for step, children := range other {
 		if s[step] == nil {
 			s[step] = fieldSet{}
 		}
-		s[step].add(below)
+		s[step].add(children)
 	}
 }
 
+// contains reports whether s has every field of other, ignoring "." steps.
 func (s fieldSet) contains(other fieldSet) bool {
-	for step, below := range other {
+	for step, children := range other {
 		if step == "." {
 			continue
 		}
-		if own, found := s[step]; !found || !own.contains(below) {
+		if own, found := s[step]; !found || !own.contains(children) {
 			return false
 		}
 	}
 	return true
 }
 
-// changed reports whether a field in the set has a new value. all holds the fields of all managers. It is
-// needed because owning a map or list does not imply owning elements that have their own managers.
-func (s fieldSet) changed(all fieldSet, before, after any) bool {
-	if after == nil {
+// changed reports whether a field in the set has a new value. allFields holds the fields of all managers.
+// It is needed because owning a map or list does not imply owning elements that have their own managers.
+func (s fieldSet) changed(allFields fieldSet, before, after any) bool {
+	if after == nil { // a removed field cannot be attributed to its owner
 		return false
 	}
-	if len(all) == 0 {
+	if len(allFields) == 0 { // no manager owns anything below this field, so compare the whole value
 		return len(s) == 0 && !reflect.DeepEqual(before, after)
 	}
 
-	for step, below := range s {
-		if below.changed(all[step], follow(before, step), follow(after, step)) {
+	for step, children := range s {
+		if children.changed(allFields[step], follow(before, step), follow(after, step)) {
 			return true
 		}
 	}

@@ -27,7 +27,7 @@ import (
 type object struct {
 	metav1.PartialObjectMetadata
 	encoded  []byte // without the envelope
-	protobuf bool   // otherwise JSON, as for custom resources
+	protobuf bool   // false for JSON, which custom resources use
 }
 
 // message is an API type with a generated protobuf decoder.
@@ -57,6 +57,7 @@ func decodeObject(value []byte) (*object, error) {
 	return o, nil
 }
 
+// decode unmarshals the object from protobuf or JSON.
 func (o *object) decode(into message) error {
 	if o.protobuf {
 		return into.Unmarshal(o.encoded)
@@ -151,15 +152,18 @@ func newMessage(fullKind string) message {
 // comparison. Timestamps are recognized by their format.
 func (o *object) withoutTimestamps() []byte {
 	if !o.protobuf {
-		text, _ := json.Marshal(withoutTimes(o.content()))
+		text, _ := json.Marshal(clearTimestamps(o.content()))
 		return text
 	}
 
 	metadata := o.ObjectMeta
 	metadata.ManagedFields = nil
-	encoded, _ := metadata.Marshal()
-	_, _, size := protowire.ConsumeField(o.encoded) // the metadata is the first field of every object
-	return appendFields(appendFields(nil, encoded), o.encoded[size:])
+	encodedMetadata, _ := metadata.Marshal()
+	out := appendFields(nil, encodedMetadata)
+
+	// Skip the original metadata, which is the first field of every object.
+	_, _, metadataSize := protowire.ConsumeField(o.encoded)
+	return appendFields(out, o.encoded[metadataSize:])
 }
 
 // appendFields appends the fields of a protobuf message to out, omitting timestamps and length prefixes.
@@ -172,7 +176,7 @@ func appendFields(out, message []byte) []byte {
 		if tagSize > 0 {
 			size = protowire.ConsumeFieldValue(number, kind, rest[tagSize:])
 		}
-		if size < 0 {
+		if size < 0 { // not a message, so discard the fields that were already appended
 			return append(out[:start], message...)
 		}
 
@@ -194,34 +198,35 @@ func appendFields(out, message []byte) []byte {
 // isTime reports whether a message looks like a Kubernetes timestamp, which has a field with the Unix time
 // in seconds (between the years 2001 and 2286) and a field with nanoseconds.
 func isTime(message []byte) bool {
-	number, kind, tag := protowire.ConsumeTag(message)
+	number, kind, tagSize := protowire.ConsumeTag(message)
 	if number != 1 || kind != protowire.VarintType {
 		return false
 	}
 
-	seconds, size := protowire.ConsumeVarint(message[tag:])
+	seconds, size := protowire.ConsumeVarint(message[tagSize:])
 	if size < 0 || seconds < 1e9 || seconds > 1e10 {
 		return false
 	}
 
-	rest := message[tag+size:]
-	number, kind, tag = protowire.ConsumeTag(rest)
+	rest := message[tagSize+size:]
+	number, kind, tagSize = protowire.ConsumeTag(rest)
 	if number != 2 || kind != protowire.VarintType {
 		return false
 	}
-	return protowire.ConsumeFieldValue(number, kind, rest[tag:]) == len(rest)-tag
+	return protowire.ConsumeFieldValue(number, kind, rest[tagSize:]) == len(rest)-tagSize
 }
 
-// withoutTimes replaces the RFC 3339 timestamps in a decoded JSON value with nil. It modifies value.
-func withoutTimes(value any) any {
+// clearTimestamps replaces the RFC 3339 timestamps in a decoded JSON value with nil, and returns the result.
+// Maps and slices are modified in place.
+func clearTimestamps(value any) any {
 	switch v := value.(type) {
 	case map[string]any:
 		for name, field := range v {
-			v[name] = withoutTimes(field)
+			v[name] = clearTimestamps(field)
 		}
 	case []any:
 		for i, element := range v {
-			v[i] = withoutTimes(element)
+			v[i] = clearTimestamps(element)
 		}
 	case string:
 		if _, err := time.Parse(time.RFC3339, v); err == nil {

@@ -47,7 +47,7 @@ type Write struct {
 	Writer      string
 	Unknown     UnknownReason // empty if there is a Writer
 	Subresource string        // the subresource that was written, such as status
-	Unchanged   bool          // nothing changed except timestamps and managed fields
+	Unchanged   bool          // whether nothing changed except timestamps and managed fields
 }
 
 // Attribute determines who made a change by comparing the value with the previous one.
@@ -92,13 +92,14 @@ func writerOf(before, after *object) Write {
 		return Write{Unknown: Deleted}
 	}
 
-	// These names are more specific than the field manager. They identify a node or a single controller.
+	// A Lease's holder and an Event's reporter are more specific than the field manager, because they identify
+	// a node or a single controller.
 	if name := cmp.Or(renewingHolder(before, after), eventReporter(before, after)); name != "" {
 		return Write{Writer: name}
 	}
 
-	if recorded := updatedEntries(before, after); len(recorded) > 0 {
-		return onlyManager(recorded)
+	if updated := updatedEntries(before, after); len(updated) > 0 {
+		return onlyManager(updated)
 	}
 
 	switch {
@@ -138,6 +139,7 @@ func eventReporter(before, after *object) string {
 	return cmp.Or(event.Source.Component, event.ReportingController)
 }
 
+// occurrences returns how many times an event has occurred.
 func occurrences(event *corev1.Event) int32 {
 	if event.Series != nil {
 		return event.Series.Count
