@@ -29,6 +29,7 @@ func (f *flags) checkConfig(ctx context.Context, stdout, stderr io.Writer) int {
 		return app.ExitUsage
 	}
 
+	// Preflight problems are only warnings, because the file itself is valid.
 	problems, err := app.Preflight(ctx, cfg, f.options.Logger)
 	if err != nil {
 		problems = append(problems, err.Error())
@@ -53,6 +54,7 @@ func (f *flags) serve(ctx context.Context, stderr io.Writer) int {
 
 	reload := make(chan os.Signal, 1)
 	signal.Notify(reload, syscall.SIGHUP)
+
 	err := app.Serve(ctx, f.options, reload)
 	switch {
 	case err == nil:
@@ -61,7 +63,7 @@ func (f *flags) serve(ctx context.Context, stderr io.Writer) int {
 		fmt.Fprintf(stderr, "etcd_remediator: %v\n", err)
 		return app.ExitUsage
 	default:
-		f.options.Logger.Error("exiting", "err", err)
+		f.options.Logger.Error("exiting because of an error", "err", err)
 		return app.ExitFailed
 	}
 }
@@ -111,7 +113,7 @@ func confirm(ctx context.Context, stdin io.Reader, stderr io.Writer, question st
 	fmt.Fprint(stderr, question)
 
 	answer := make(chan string, 1)
-	go func() { // a read from a terminal cannot be interrupted
+	go func() { // read in the background, because ctx cannot interrupt a read from a terminal
 		line, _ := bufio.NewReader(stdin).ReadString('\n')
 		answer <- strings.TrimSpace(line)
 	}()

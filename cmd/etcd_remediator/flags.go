@@ -61,7 +61,7 @@ type flags struct {
 	logLevel  string
 	logFormat string
 
-	printedInfo     bool   // --help or --version has been handled
+	printedInfo     bool   // kingpin has printed the help or the version
 	configFileSet   bool   // --config.file was given, possibly with an empty value
 	lastClusterFlag string // the last --etcd.* or --backup.* flag that was given
 }
@@ -76,7 +76,8 @@ func newFlags(stdout, stderr io.Writer) *flags {
 	f.app.Version(version.Print("etcd_remediator"))
 	f.app.HelpFlag.Short('h')
 
-	// If Terminate returns, kingpin continues parsing and would print its help a second time.
+	// kingpin calls this function instead of os.Exit after printing the help or the version. It then
+	// continues parsing, so discard its output to avoid printing the help twice.
 	f.app.Terminate(func(int) {
 		f.printedInfo = true
 		f.app.UsageWriter(io.Discard)
@@ -154,7 +155,8 @@ func (f *flags) addManualFlags(c *kingpin.CmdClause) {
 				"Risks such as unknown free disk space must still be accepted separately. (default: off)").
 			BoolVar(&f.yes)
 	}
-	c.Flag("wait", "Maximum time to wait for temporary refusals to clear, for example for the cluster to become stable.").
+	c.Flag("wait",
+		"Maximum time to wait if a guard refuses the run temporarily, such as while the cluster is unstable.").
 		Default(defaultWait).SetValue(cli.Duration("--wait", &f.wait))
 
 	addPolicyFlags(c, f.request.Overrides)
@@ -163,6 +165,7 @@ func (f *flags) addManualFlags(c *kingpin.CmdClause) {
 
 // addClusterFlags declares the flags that describe a cluster when there is no configuration file.
 func (f *flags) addClusterFlags(c *kingpin.CmdClause) {
+	// Record the use of these flags, so that parse can reject them in combination with --config.file.
 	flag := func(name, help string) *kingpin.FlagClause {
 		return c.Flag(name, help).Action(func(*kingpin.ParseContext) error {
 			f.lastClusterFlag = name
@@ -177,7 +180,7 @@ func (f *flags) addClusterFlags(c *kingpin.CmdClause) {
 		PlaceHolder("DIR").SetValue(cli.Value(f.setBackupPath))
 }
 
-// setBackupPath makes a directory the only backup store.
+// setBackupPath configures the directory at path as the cluster's only backup store.
 func (f *flags) setBackupPath(path string) error {
 	store := config.Default[config.Backup]()
 	store.Name = path
@@ -191,7 +194,7 @@ func (f *flags) parse(args []string) error {
 	var err error
 	f.command, err = f.app.Parse(args)
 	switch {
-	case f.printedInfo && slices.ContainsFunc(args, isInfoFlag): // required arguments may be missing
+	case f.printedInfo && slices.ContainsFunc(args, isInfoFlag): // ignore err, because --help needs no arguments
 		return nil
 	case f.printedInfo: // kingpin prints its help when there is no command
 		return errors.New("a command is required: serve, plan, run, approve, pause, resume or check-config")
@@ -207,17 +210,17 @@ func (f *flags) parse(args []string) error {
 
 	hasFile := f.options.ConfigFile != ""
 	needsFile := f.command != planCommand && f.command != runCommand
-	needsStore := f.request.Action == config.ActionSnapshot && len(f.request.Etcd.Backups) == 0
+	needsDefaultStore := f.request.Action == config.ActionSnapshot && len(f.request.Etcd.Backups) == 0
 
 	switch {
 	case !hasFile && needsFile:
 		return errors.New("--config.file is required")
-	case !hasFile && f.configFileSet: // an unset shell variable must not select another cluster
+	case !hasFile && f.configFileSet: // probably an unset shell variable, so do not fall back to a local cluster
 		return errors.New("--config.file is empty")
 	case hasFile && f.lastClusterFlag != "":
 		return fmt.Errorf("--config.file cannot be used with --%s: move that setting to the configuration file",
 			f.lastClusterFlag)
-	case !hasFile && needsStore:
+	case !hasFile && needsDefaultStore:
 		dir, err := os.Getwd()
 		if err != nil {
 			return fmt.Errorf("cannot determine the working directory, so --backup.path is required: %w", err)

@@ -12,7 +12,7 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
-	_ "time/tzdata" // for remediation.windows: container images have no time zones
+	_ "time/tzdata" // remediation.windows needs time zone data, which the container image lacks
 
 	"github.com/etcdops/etcdops/cmd/etcd_remediator/app"
 )

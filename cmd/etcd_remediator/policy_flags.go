@@ -80,7 +80,7 @@ func addPolicyFlags(c *kingpin.CmdClause, o *config.Overrides) {
 		BoolVar(&o.IgnoreQueries)
 }
 
-// declareFunc declares a flag. *into stays nil unless the flag is given.
+// declareFunc declares an optional flag. It sets *into only if the flag is given on the command line.
 type declareFunc[T any] func(into **T, name, help string)
 
 // optional returns a declareFunc for flags whose values are parsed by parse.

@@ -18,6 +18,7 @@ type Value func(text string) error
 // Set parses the value.
 func (v Value) Set(text string) error { return v(text) }
 
+// String returns an empty string, because a Value does not store what it has parsed.
 func (Value) String() string { return "" }
 
 // Duration returns a Value that parses a duration, such as 30s, and stores it in target.

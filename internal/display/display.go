@@ -15,8 +15,8 @@ import (
 const maxMarks = 3
 
 // Sanitize makes untrusted text safe to display and truncates it to maxLength characters. It replaces
-// invisible and bidirectional control characters with U+FFFD, so that different names look
-// different. It does not escape HTML.
+// each sequence of control characters, including invisible and bidirectional ones, with U+FFFD, so
+// that one name cannot pass for another. It does not escape HTML.
 func Sanitize(text string, maxLength int) string {
 	var (
 		out      strings.Builder

@@ -20,8 +20,8 @@ type Limit struct {
 // New returns a Limit that allows n concurrent turns.
 func New(n int) *Limit { return &Limit{slots: semaphore.NewWeighted(int64(n))} }
 
-// Wait blocks until a turn is available, or returns the error of ctx if ctx is done first. The turn expires
-// after d unless it is extended.
+// Wait blocks until a turn is available. The turn expires after d unless it is extended. If ctx is done
+// first, Wait returns ctx.Err().
 func (l *Limit) Wait(ctx context.Context, d time.Duration) (*Turn, error) {
 	release := func() {}
 	if l != nil {

@@ -42,8 +42,8 @@ func Define(metricType Type, name, help string, labels ...string) *Definition {
 func (d *Definition) Desc() *prometheus.Desc { return d.desc }
 
 // Sample returns a constant sample of a gauge or counter. The label values must be in the order of
-// d.Labels. Like prometheus.MustNewConstMetric, it panics if their number is wrong or if one of them
-// is not valid UTF-8.
+// d.Labels. Like prometheus.MustNewConstMetric, it panics if the number of label values is wrong or
+// if a label value is not valid UTF-8.
 func (d *Definition) Sample(value float64, labelValues ...string) prometheus.Metric {
 	valueType := prometheus.GaugeValue
 	if d.Type == Counter {

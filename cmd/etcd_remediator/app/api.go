@@ -24,9 +24,9 @@ import (
 )
 
 const (
-	maxBodyBytes = 1 << 20
-	defaultLimit = 100              // default number of runs that GET /api/v1/runs returns
-	writeTimeout = 30 * time.Second // disconnects clients that do not read the response
+	maxBodyBytes    = 1 << 20
+	defaultRunLimit = 100              // default number of runs that GET /api/v1/runs returns
+	writeTimeout    = 30 * time.Second // how long a client may take to read the response
 )
 
 var (
@@ -36,8 +36,8 @@ var (
 	errReload       = errors.New("reload failed, keeping the previous configuration")
 )
 
-// handler serves the API, the status page and the metrics. A local handler serves the Unix socket in
-// the state directory, which only this process's user can open, and therefore requires no token.
+// handler serves the API, the status page and the metrics. If local is true, no token is required,
+// because requests come either from this process or over its private Unix socket.
 func (e *engine) handler(local bool) http.Handler {
 	mux := e.routes(local)
 
@@ -46,10 +46,11 @@ func (e *engine) handler(local bool) http.Handler {
 
 		// net/http would silently ignore the invalid part of a query.
 		if _, err := url.ParseQuery(r.URL.RawQuery); err != nil {
-			http.Error(w, "invalid query", http.StatusBadRequest)
+			http.Error(w, "invalid query string", http.StatusBadRequest)
 			return
 		}
 
+		// A POST request to an unknown path most likely comes from a misconfigured Alertmanager.
 		if _, pattern := mux.Handler(r); pattern == "" && r.Method == http.MethodPost {
 			e.metrics.webhookRequests.WithLabelValues("404").Inc()
 			e.reject(w, r, http.StatusNotFound,
@@ -77,7 +78,7 @@ func (e *engine) routes(local bool) *http.ServeMux {
 	}
 	post := func(path string, handle func(*http.Request) (any, error)) {
 		mux.Handle("POST "+path, protect(true, func(w http.ResponseWriter, r *http.Request) {
-			_ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) // a dry run may wait for guards
+			_ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) // a dry run may take longer than writeTimeout
 			value, err := handle(r)
 			respond(w, value, err)
 		}))
@@ -107,7 +108,8 @@ func staticText(text string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) { respond(w, text, nil) }
 }
 
-// startRun starts a manual run or a dry run.
+// startRun starts a manual run or a dry run. Requests over the network, for which local is false,
+// need an admin token and cannot override the policy.
 func (e *engine) startRun(r *http.Request, local bool) (*remediate.Run, error) {
 	if !local && e.config.Load().Remediation.AdminTokenFile == "" {
 		return nil, errNoAdminToken
@@ -130,14 +132,16 @@ func (e *engine) startRun(r *http.Request, local bool) (*remediate.Run, error) {
 	e.refresh() // the caller may have just edited the cluster's file
 
 	// A cluster with an invalid configuration is still usable if it has earlier, valid settings.
-	if err := configError(e.config.Load(), request.Cluster); err != nil && e.findCluster(request.Cluster) == nil {
-		return nil, dispatch.UsageError(err.Error())
+	configErr := configError(e.config.Load(), request.Cluster)
+	if configErr != nil && e.findCluster(request.Cluster) == nil {
+		return nil, dispatch.UsageError(configErr.Error())
 	}
+
 	return e.dispatcher.Start(e.runCtx, request, e.caller(r)) // the run outlives the request
 }
 
 func (e *engine) approveRun(r *http.Request) (any, error) {
-	e.refresh()
+	e.refresh() // a change to the cluster's file may invalidate the plan
 	return e.dispatcher.Approve(e.runCtx, r.PathValue("id"), e.caller(r))
 }
 
@@ -149,7 +153,8 @@ func (e *engine) stopRun(r *http.Request) (any, error) {
 }
 
 func (e *engine) pause(r *http.Request) (any, error) {
-	return "paused: no runs will start until POST /-/resume is called", e.state.Pause(e.caller(r))
+	err := e.state.Pause(e.caller(r))
+	return "paused: no runs will start until POST /-/resume is called", err
 }
 
 func (e *engine) resume(r *http.Request) (any, error) {
@@ -178,8 +183,8 @@ func isJSON(r *http.Request) bool {
 	return err == nil && mediaType == "application/json" && uncompressed
 }
 
-// respond writes err if it is not nil. Otherwise it writes value, as plain text if it is a string and
-// as JSON if it is not.
+// respond writes an error response if err is not nil. Otherwise it writes value: strings as plain
+// text, and all other types as JSON.
 func respond(w http.ResponseWriter, value any, err error) {
 	if err != nil {
 		http.Error(w, err.Error(), statusOf(err))
@@ -198,9 +203,9 @@ func respond(w http.ResponseWriter, value any, err error) {
 
 // statusOf returns the HTTP status code for an error.
 func statusOf(err error) int {
-	_, usage := errors.AsType[dispatch.UsageError](err)
+	_, isUsageError := errors.AsType[dispatch.UsageError](err)
 	switch {
-	case usage:
+	case isUsageError:
 		return http.StatusBadRequest
 	case errors.Is(err, errNoAdminToken), errors.Is(err, errPlanMode), errors.Is(err, errLocalOnly):
 		return http.StatusForbidden
@@ -220,11 +225,11 @@ func statusOf(err error) int {
 // listRuns responds with the most recent runs, optionally filtered by cluster.
 func (e *engine) listRuns(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
-	limit := defaultLimit
+	limit := defaultRunLimit
 	if query.Has("limit") {
 		n, err := strconv.Atoi(query.Get("limit"))
 		if err != nil || n < 1 {
-			respond(w, nil, dispatch.UsageError("invalid limit"))
+			respond(w, nil, dispatch.UsageError("invalid limit: use a whole number of at least 1"))
 			return
 		}
 		limit = n
@@ -257,8 +262,8 @@ func (e *engine) findRun(id string) (*remediate.Run, error) {
 	return &run, nil
 }
 
-// receiveAlerts handles Alertmanager's webhook. It responds with 200 only after the alerts have been
-// written to disk, because Alertmanager only retries after a 5xx response.
+// receiveAlerts handles Alertmanager's webhook. It responds with 200 only after the matching alerts have
+// been written to disk. If they cannot be stored, it responds with 503 so that Alertmanager retries.
 func (e *engine) receiveAlerts(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodPost {
 		w.Header().Set("Allow", http.MethodPost)
@@ -310,15 +315,15 @@ func (e *engine) receiveAlerts(w http.ResponseWriter, r *http.Request) {
 	fmt.Fprintf(w, "accepted %d alerts\n", len(message.Alerts))
 }
 
-// matchAlerts matches the alerts in a notification against the policies. It also counts the alerts for
-// the webhook_alerts_total metric.
-func (e *engine) matchAlerts(message webhook.Message) (all []state.Alert, counts map[alertLabels]int) {
+// matchAlerts returns one entry for each pair of an alert in the notification and a policy that matches
+// it. It also counts the alerts for the webhook_alerts_total metric.
+func (e *engine) matchAlerts(message webhook.Message) (matches []state.Alert, counts map[alertLabels]int) {
 	router := e.router.Load()
 	counts = map[alertLabels]int{}
 
 	for _, alert := range message.Alerts {
 		matched, problem := router.Match(alert)
-		all = append(all, matched...)
+		matches = append(matches, matched...)
 
 		result := strconv.FormatBool(len(matched) > 0)
 		if problem != "" {
@@ -332,5 +337,5 @@ func (e *engine) matchAlerts(message webhook.Message) (all []state.Alert, counts
 			e.requestLog.next().Warn("alert ignored", "alert", alert.Name(), "status", alert.Status, "reason", problem)
 		}
 	}
-	return all, counts
+	return matches, counts
 }

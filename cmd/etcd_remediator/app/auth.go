@@ -23,9 +23,9 @@ import (
 // minTokenBytes is the minimum length of a token. Shorter tokens could be guessed.
 const minTokenBytes = 16
 
-// hasToken reports whether file contains token. It returns false if the file name is empty. The file
-// is read on every request, so that tokens can be rotated without a reload.
-func hasToken(file, token string) (bool, error) {
+// matchesTokenFile reports whether token equals the token stored in file. It returns false if the file
+// name is empty. The file is read on every call, so that tokens can be rotated without a reload.
+func matchesTokenFile(file, token string) (bool, error) {
 	if file == "" {
 		return false, nil
 	}
@@ -86,29 +86,32 @@ func (e *engine) authorize(r *http.Request, admin bool) (status int, reason stri
 func (e *engine) checkToken(r *http.Request, admin bool) (status int, reason string) {
 	cfg := e.config.Load().Remediation
 	token := requestToken(r)
-	matchesBearer, bearerErr := hasToken(cfg.BearerTokenFile, token)
-	matchesAdmin, adminErr := hasToken(cfg.AdminTokenFile, token)
+	matchesBearer, bearerErr := matchesTokenFile(cfg.BearerTokenFile, token)
+	matchesAdmin, adminErr := matchesTokenFile(cfg.AdminTokenFile, token)
 
 	// The admin token grants admin rights only if it is known to differ from the regular token.
 	isAdmin := matchesAdmin && !matchesBearer && bearerErr == nil
 	needsAdmin := admin && cfg.AdminTokenFile != ""
 	authenticated := matchesBearer || cfg.BearerTokenFile == ""
-
-	switch err := errors.Join(bearerErr, adminErr); {
-	case isAdmin, authenticated && !needsAdmin:
+	allowedAsUser := authenticated && !needsAdmin
+	if isAdmin || allowedAsUser {
 		return 0, ""
-	case err != nil:
-		e.requestLog.next().Error("cannot check bearer tokens", "err", err)
-		return http.StatusServiceUnavailable, "cannot check the bearer token; see the log" // Alertmanager retries
-	case matchesBearer:
-		return http.StatusForbidden, "this request requires the admin token"
-	default:
-		return http.StatusUnauthorized, "invalid or missing bearer token"
 	}
+
+	// If a token file is unusable, the token may still be correct. Status 503 makes Alertmanager retry.
+	if err := errors.Join(bearerErr, adminErr); err != nil {
+		e.requestLog.next().Error("cannot check bearer tokens", "err", err)
+		return http.StatusServiceUnavailable, "cannot check the bearer token; see the log"
+	}
+
+	if matchesBearer {
+		return http.StatusForbidden, "this request requires the admin token"
+	}
+	return http.StatusUnauthorized, "invalid or missing bearer token"
 }
 
-// requestToken returns the bearer token of a request. Since browsers cannot send one, the basic
-// authentication password also counts as a token, with any user name.
+// requestToken returns the bearer token of a request. Browsers only prompt for basic authentication, so
+// its password is also accepted as the token, with any user name.
 func requestToken(r *http.Request) string {
 	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
 	if !strings.EqualFold(scheme, "Bearer") {
@@ -124,10 +127,11 @@ func (e *engine) caller(r *http.Request) string {
 	host, _, err := net.SplitHostPort(r.RemoteAddr)
 	remote := err == nil // requests over the Unix socket have no host
 
+	// A remote caller can claim any user name if there is no authentication or if tokens are used.
 	if remote {
 		authenticated, _ := requiresAuthentication(*e.Web.WebConfigFile, cfg)
 		if !authenticated || usesTokens(cfg) {
-			user = "" // the user name was not verified
+			user = ""
 		}
 	}
 
@@ -209,8 +213,8 @@ func requiresAuthentication(webConfigFile string, cfg *config.Remediation) (bool
 	clientCerts := web.TLSConfig.ClientAuth == "RequireAndVerifyClientCert"
 	hasClientCA := web.TLSConfig.ClientCAs != "" || web.TLSConfig.ClientCAsText != ""
 	if clientCerts && !hasClientCA {
-		return false, errors.New("client_auth_type in --web.config.file requires client_ca_file, " +
-			"or a certificate from any CA that this host trusts would be accepted")
+		return false, errors.New("client_auth_type in --web.config.file requires client_ca_file: " +
+			"without it, a certificate from any CA that this host trusts would be accepted")
 	}
 
 	basicAuth := len(web.Users) > 0

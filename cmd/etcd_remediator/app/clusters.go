@@ -6,6 +6,7 @@ import (
 	"context"
 	cryptorand "crypto/rand"
 	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -47,7 +48,7 @@ type cluster struct {
 }
 
 const (
-	// observeTimeout limits one observation for the history or the status page.
+	// observeTimeout is the timeout for observing a cluster for its history or its status page.
 	observeTimeout = 4 * time.Second
 
 	// electionTTL is how long the lease of a leader or a lock holder outlives its process.
@@ -56,7 +57,8 @@ const (
 	// preflightInterval is the average time between two preflights of a cluster.
 	preflightInterval = time.Minute
 
-	// maxStaggerDelay is the longest that one cluster's connection or preflight may hold up the next.
+	// maxStaggerDelay is the longest time that one cluster's connection or preflight may delay the next
+	// cluster.
 	maxStaggerDelay = 250 * time.Millisecond
 )
 
@@ -98,6 +100,8 @@ func (e *engine) replaceClusters(cfg *config.Config) (removed []*cluster, err er
 	return slices.DeleteFunc(old, func(c *cluster) bool { return slices.Contains(next, c) }), nil
 }
 
+// newCluster creates the client, backup stores, history and election of a cluster. Nothing runs in the
+// background until watch is called.
 func (e *engine) newCluster(wanted config.Cluster, r *config.Remediation) (*cluster, error) {
 	log := e.Logger.With("cluster", wanted.Name)
 	client := etcd.NewCluster(wanted, log)
@@ -108,7 +112,7 @@ func (e *engine) newCluster(wanted config.Cluster, r *config.Remediation) (*clus
 		return nil, err
 	}
 	for _, store := range stores {
-		store.Config.Verify = true
+		store.Config.Verify = true // the remediator must not rely on an unverified snapshot
 	}
 
 	c := &cluster{
@@ -141,7 +145,8 @@ func (e *engine) newCluster(wanted config.Cluster, r *config.Remediation) (*clus
 	c.base.History = c.history
 
 	if r.Election.Enabled && e.serving() {
-		if c.election, err = mutate.New(client).NewElection(r.Election.Prefix, e.replica, electionTTL, log); err != nil {
+		c.election, err = mutate.New(client).NewElection(r.Election.Prefix, e.replica, electionTTL, log)
+		if err != nil {
 			c.close()
 			return nil, fmt.Errorf("cluster %s: %w", wanted.Name, err)
 		}
@@ -152,16 +157,17 @@ func (e *engine) newCluster(wanted config.Cluster, r *config.Remediation) (*clus
 // addressHash identifies the etcd cluster that a configuration points to. It includes the TLS server
 // name, because a proxy may route by it.
 func addressHash(c config.Cluster) string {
-	text := fmt.Sprint(slices.Sorted(slices.Values(c.Endpoints)), c.TLS.ServerName)
-	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(text)))
+	endpoints := slices.Sorted(slices.Values(c.Endpoints))
+	sum := sha256.Sum256([]byte(fmt.Sprint(endpoints, c.TLS.ServerName)))
+	return hex.EncodeToString(sum[:8])
 }
 
 // sampleKey is the key of the cluster's revision samples in the state. It includes the address, so that
 // the samples are not reused if the name is later given to a different cluster, even across a restart.
 func (c *cluster) sampleKey() string { return c.name + "@" + c.base.Address }
 
-// watch starts observing a cluster until it is closed. Clusters connect one at a time, which also
-// spreads their observations over time.
+// watch starts the goroutines that observe a cluster and, in the serve command, run its preflights and
+// its election. Clusters connect one at a time, which also spreads their observations over time.
 func (e *engine) watch(ctx context.Context, c *cluster) {
 	ctx, c.stop = context.WithCancel(ctx)
 
@@ -178,21 +184,30 @@ func (e *engine) watch(ctx context.Context, c *cluster) {
 			c.workers.Go(func() { e.campaign(ctx, c) })
 		}
 
-		for e.serving() && ctx.Err() == nil {
-			delay := preflightInterval*3/4 + rand.N(preflightInterval/2) // jitter spreads out the preflights
-			select {
-			case <-time.After(delay):
-				e.preflight(ctx, c)
-			case <-c.preflightRequests:
-				e.runStaggered(ctx, func() { e.preflight(ctx, c) })
-			case <-ctx.Done():
-			}
+		if e.serving() {
+			e.repeatPreflights(ctx, c)
 		}
 	})
 }
 
-// runStaggered calls f once the previous call has returned or has run for maxStaggerDelay. It does
-// nothing if ctx is canceled first.
+// repeatPreflights runs a cluster's preflight periodically and on request, until ctx is canceled.
+func (e *engine) repeatPreflights(ctx context.Context, c *cluster) {
+	for ctx.Err() == nil {
+		// Vary the interval by up to 25%, so that the clusters are not all checked at once.
+		delay := preflightInterval*3/4 + rand.N(preflightInterval/2)
+
+		select {
+		case <-time.After(delay):
+			e.preflight(ctx, c)
+		case <-c.preflightRequests:
+			e.runStaggered(ctx, func() { e.preflight(ctx, c) })
+		case <-ctx.Done():
+		}
+	}
+}
+
+// runStaggered waits until the function of the previous caller has returned or has run for
+// maxStaggerDelay, and then calls f. It does not call f if ctx is canceled first.
 func (e *engine) runStaggered(ctx context.Context, f func()) {
 	select {
 	case e.staggerSlot <- struct{}{}:
@@ -221,14 +236,14 @@ func (e *engine) campaign(ctx context.Context, c *cluster) {
 	const interval = 250 * time.Millisecond
 
 	for timeutil.Sleep(ctx, interval) == nil {
-		// etcd does not grant leases while the NOSPACE alarm is active.
+		// A campaign needs a lease, which etcd does not grant while the NOSPACE alarm is active.
 		if !e.canAct(c) || c.history.Latest().NoSpace() {
 			continue
 		}
 
-		term, resign := context.WithCancel(ctx)
+		electionCtx, resign := context.WithCancel(ctx)
 		var running sync.WaitGroup
-		running.Go(func() { c.election.Run(term) })
+		running.Go(func() { c.election.Run(electionCtx) })
 
 		wasLeader := false
 		for e.canAct(c) && timeutil.Sleep(ctx, interval) == nil {
@@ -280,10 +295,11 @@ func (e *engine) preflight(ctx context.Context, c *cluster) {
 func (c *cluster) requestPreflight() {
 	select {
 	case c.preflightRequests <- struct{}{}:
-	default:
+	default: // a request is already pending
 	}
 }
 
+// close stops the cluster's goroutines, waits for them to return, and disconnects from etcd.
 func (c *cluster) close() {
 	if c.stop != nil {
 		c.stop()
@@ -315,7 +331,8 @@ func (e *engine) findCluster(name string) *cluster {
 	return nil
 }
 
-// leader implements guard.Options.Leader.
+// leader returns the name of the replica that was elected for the run's cluster, and whether that
+// replica is this process. It implements guard.Options.Leader.
 func (e *engine) leader(ctx context.Context, run *remediate.RunContext) (name string, isSelf bool, err error) {
 	c := e.findCluster(run.Name)
 	if c == nil {
@@ -333,7 +350,8 @@ func (e *engine) leader(ctx context.Context, run *remediate.RunContext) (name st
 	return name, false, err
 }
 
-// lock implements dispatch.Options.Lock.
+// lock takes the lock in etcd that keeps other processes from running on the named cluster. It returns
+// a nil lock and no error if the run may proceed without one. It implements dispatch.Options.Lock.
 func (e *engine) lock(ctx context.Context, name string) (dispatch.Lock, error) {
 	election := e.config.Load().Remediation.Election
 	if !election.Enabled {
@@ -349,7 +367,7 @@ func (e *engine) lock(ctx context.Context, name string) (dispatch.Lock, error) {
 	switch {
 	case err == nil:
 		return lock, nil
-	case errors.Is(err, etcd.ErrNoSpace): // etcd grants no lease, so the run continues without a lock
+	case errors.Is(err, etcd.ErrNoSpace): // the lock needs a lease, which etcd does not grant under NOSPACE
 		return nil, nil
 	case errors.Is(err, mutate.ErrLocked):
 		return nil, &remediate.Blocked{
@@ -385,7 +403,8 @@ func (e *engine) awaitObservations(ctx context.Context) {
 // replicaName returns a name that is unique even among replicas on the same host.
 func replicaName() string {
 	host, _ := os.Hostname()
-	return fmt.Sprintf("%.200s-%s", host, cryptorand.Text()[:6])
+	randomSuffix := cryptorand.Text()[:6]
+	return fmt.Sprintf("%.200s-%s", host, randomSuffix)
 }
 
 // guards returns all guards, configured according to r.

@@ -41,6 +41,8 @@ const (
 	pollInterval = 250 * time.Millisecond
 	// progressInterval is how often progress is printed if the output is not a terminal.
 	progressInterval = 30 * time.Second
+	// maxProgressLength keeps the progress line from wrapping on an 80-column terminal.
+	maxProgressLength = 78
 )
 
 // Command describes a plan, run or approve command.
@@ -54,7 +56,7 @@ type Command struct {
 	Etcd config.Cluster
 	// Approve is the ID of the run to approve. It is empty for plan and run.
 	Approve string
-	// JSON prints the run in the format of the API instead of as text.
+	// JSON selects the API's JSON format for the output, instead of text.
 	JSON bool
 	// Confirm asks the operator a yes-or-no question. If it is nil, the run needs no confirmation.
 	Confirm func(question string) bool
@@ -105,6 +107,8 @@ func errorExitStatus(err error) int {
 	}
 }
 
+// run sends the command to the API and returns the finished run. It returns a dry run instead for the
+// plan command, and if the plan leaves nothing to confirm.
 func (c Command) run(ctx context.Context) (*remediate.Run, error) {
 	cfg, source, err := c.load()
 	if err != nil {
@@ -127,8 +131,11 @@ func (c Command) run(ctx context.Context) (*remediate.Run, error) {
 	if c.Confirm != nil {
 		var planned *remediate.Run
 		planned, c.Request, err = c.confirm(ctx, api)
-		if err != nil || c.Confirmed == nil {
-			return planned, err
+		if err != nil {
+			return nil, err
+		}
+		if c.Confirmed == nil { // the run is refused or has nothing to do
+			return planned, nil
 		}
 	}
 
@@ -137,8 +144,12 @@ func (c Command) run(ctx context.Context) (*remediate.Run, error) {
 		path += "/" + c.Approve + "/approve"
 	}
 	run, err := api.requestRun(ctx, http.MethodPost, path, c.Request)
-	if err != nil || c.Plan {
-		return run, err
+	if err != nil {
+		return nil, err
+	}
+
+	if c.Plan { // a dry run has already finished
+		return run, nil
 	}
 	return c.follow(ctx, api, run.ID)
 }
@@ -196,10 +207,10 @@ func (c Command) load() (cfg *config.Config, source string, err error) {
 func (c Command) confirm(ctx context.Context, api client) (*remediate.Run, dispatch.Request, error) {
 	request := c.Request
 	plan := func() (*remediate.Run, error) {
-		dry := request
-		dry.Plan = true
-		dry.WaitSeconds = 0
-		return api.requestRun(ctx, http.MethodPost, "/api/v1/runs", dry)
+		dryRun := request
+		dryRun.Plan = true
+		dryRun.WaitSeconds = 0
+		return api.requestRun(ctx, http.MethodPost, "/api/v1/runs", dryRun)
 	}
 
 	run, err := plan()
@@ -207,6 +218,8 @@ func (c Command) confirm(ctx context.Context, api client) (*remediate.Run, dispa
 		return nil, request, err
 	}
 
+	// If the free disk space is unknown, include that risk in the question and plan again as if the
+	// operator had accepted it.
 	question := "Run this plan on cluster " + display.Printable(c.Cluster)
 	unknownDisk := slices.ContainsFunc(run.Guards, func(v remediate.Verdict) bool {
 		return strings.HasSuffix(v.Reason, guard.UnknownDiskHint)
@@ -219,6 +232,7 @@ func (c Command) confirm(ctx context.Context, api client) (*remediate.Run, dispa
 		}
 	}
 
+	// A refused plan is still worth confirming if all refusals are expected to clear within --wait.
 	maxWait := time.Duration(c.WaitSeconds) * time.Second
 	cannotWait := slices.ContainsFunc(run.Guards, func(v remediate.Verdict) bool {
 		return v.Lasting() || v.Ends > maxWait
@@ -260,6 +274,7 @@ func (c Command) connect(ctx context.Context, cfg *config.Config) (api client, c
 		return api, nil, usageError{err}
 	}
 
+	// Connect only to the selected cluster.
 	single := *cfg
 	single.Clusters = filter(cfg.Clusters, func(cluster config.Cluster) bool { return cluster.Name == c.Cluster })
 	e, cleanup, err := startEngine(ctx, &single, c.Plan, c.Logger)
@@ -281,6 +296,7 @@ func dialServe(ctx context.Context, stateDir string) (api client, cleanup func()
 		return dialer.DialContext(ctx, "unix", filepath.Join(stateDir, socketName))
 	}
 
+	// Check that a process is listening, since the socket file may be left over from a crash.
 	conn, err := dial(ctx, "", "")
 	if err != nil {
 		return api, nil, err
@@ -320,8 +336,8 @@ func startEngine(
 	return e, cleanup, nil
 }
 
-// Preflight connects to the clusters and returns one line for each refusal of a policy that will not
-// clear on its own. It changes nothing.
+// Preflight connects to the clusters and checks their policies against the guards. It returns one line
+// for each refusal that will not clear on its own, and does not change anything.
 func Preflight(ctx context.Context, cfg *config.Config, log *slog.Logger) (problems []string, err error) {
 	e, cleanup, err := startEngine(ctx, cfg, true, log)
 	if err != nil {
@@ -366,7 +382,7 @@ func (c Command) follow(ctx context.Context, api client, id string) (*remediate.
 
 		select {
 		case <-canceled:
-			canceled = nil
+			canceled = nil // request the stop only once
 			if _, err := api.requestRun(requestCtx, http.MethodPost, path+"/stop", nil); err != nil {
 				c.Logger.Warn("cannot stop the run", "run", id, "err", err)
 			}
@@ -394,14 +410,15 @@ func (p *progressPrinter) update(run *remediate.Run) {
 	}
 
 	for _, s := range run.Steps[p.printedResults:] {
-		if p.printedStarts == p.printedResults {
-			p.print(s.Action+" "+s.Member, s.Reason)
+		subject := s.Action + " " + s.Member
+		if p.printedStarts == p.printedResults { // the start of this step has not been printed yet
+			p.print(subject, s.Reason)
 			p.printedStarts++
 		}
 		if s.FinishedAt.IsZero() {
 			break
 		}
-		p.print(s.Action+" "+s.Member, stepResult(s))
+		p.print(subject, stepResult(s))
 		p.printedResults++
 	}
 
@@ -410,7 +427,7 @@ func (p *progressPrinter) update(run *remediate.Run) {
 		fmt.Fprint(p.out, p.eraseLine())
 	case run.Progress == "" || p.quiet: // nothing to print
 	case p.terminal:
-		fmt.Fprint(p.out, p.eraseLine(), display.Sanitize(run.Progress, 78))
+		fmt.Fprint(p.out, p.eraseLine(), display.Sanitize(run.Progress, maxProgressLength))
 	case time.Since(p.lastProgress) > progressInterval:
 		fmt.Fprintln(p.out, display.Printable(run.Progress))
 		p.lastProgress = time.Now()
@@ -436,13 +453,13 @@ type client struct{ http.RoundTripper }
 
 // requestRun sends a request and decodes the run in the response.
 func (c client) requestRun(ctx context.Context, method, path string, body any) (*remediate.Run, error) {
-	text, err := c.send(ctx, method, path, body)
+	data, err := c.send(ctx, method, path, body)
 	if err != nil {
 		return nil, err
 	}
 
 	run := &remediate.Run{}
-	return run, json.Unmarshal(text, run)
+	return run, json.Unmarshal(data, run)
 }
 
 // send sends a request and returns the response body. It returns a usageError for a 4xx response.
@@ -458,7 +475,7 @@ func (c client) send(ctx context.Context, method, path string, body any) ([]byte
 
 	request.Header.Set("Content-Type", "application/json")
 	if u, err := user.Current(); err == nil {
-		request.SetBasicAuth(u.Username, "")
+		request.SetBasicAuth(u.Username, "") // only identifies the caller in logs and run records
 	}
 
 	response, err := c.RoundTrip(request)

@@ -10,13 +10,14 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// limitedLog rate-limits the log messages that anyone who can reach the port can trigger.
+// limitedLog rate-limits log messages about requests, so that a client cannot flood the log.
 type limitedLog struct {
 	log        *slog.Logger
 	limiter    *rate.Limiter
 	suppressed atomic.Int64
 }
 
+// newLimitedLog allows a burst of 20 messages, and then one message every 10 seconds.
 func newLimitedLog(log *slog.Logger) *limitedLog {
 	return &limitedLog{log: log, limiter: rate.NewLimiter(rate.Every(10*time.Second), 20)}
 }

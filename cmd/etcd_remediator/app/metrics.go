@@ -69,6 +69,7 @@ func newMetrics(e *engine) *metrics {
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 	)
 
+	// Initialize the webhook series to 0, so that rate() detects their first increase.
 	m.truncatedAlerts.WithLabelValues()
 	for _, code := range []string{"200", "400", "401", "403", "404", "405", "413", "415", "503"} {
 		m.webhookRequests.WithLabelValues(code)
@@ -120,11 +121,14 @@ func (m *metrics) recordRun(r *remediate.Run) {
 	if r.RefusedBy != "" {
 		m.refused.WithLabelValues(r.Cluster, r.Policy, r.RefusedBy).Inc()
 	}
-	if r.Outcome == remediate.AwaitingApproval || r.StartedAt.IsZero() {
+
+	executed := r.Outcome != remediate.AwaitingApproval && !r.StartedAt.IsZero()
+	if !executed {
 		return
 	}
 
-	m.durations.WithLabelValues(r.Action).Observe(max(0, r.FinishedAt.Sub(r.StartedAt).Seconds()))
+	duration := max(0, r.FinishedAt.Sub(r.StartedAt)) // the clock may have been set back
+	m.durations.WithLabelValues(r.Action).Observe(duration.Seconds())
 	m.reclaimedBytes.WithLabelValues(r.Cluster).Add(float64(r.Reclaimed()))
 	m.prunedKeys.WithLabelValues(r.Cluster).Add(float64(r.Pruned()))
 }
@@ -212,6 +216,7 @@ func collectPolicies(ch chan<- prometheus.Metric, s status) {
 	}
 }
 
+// collectRunsInProgress sends the number of runs in progress for each cluster and action.
 func collectRunsInProgress(ch chan<- prometheus.Metric, s status) {
 	type series struct {
 		cluster string
@@ -233,6 +238,7 @@ func collectRunsInProgress(ch chan<- prometheus.Metric, s status) {
 	}
 }
 
+// collectLastRuns sends the time at which each policy last had each outcome, or 0 if it never did.
 func collectLastRuns(ch chan<- prometheus.Metric, s status) {
 	type series struct {
 		cluster string
@@ -258,6 +264,7 @@ func collectLastRuns(ch chan<- prometheus.Metric, s status) {
 	}
 
 	for key, at := range last {
-		ch <- defs.LastRunTimestamp.Sample(float64(at.UnixMilli())/1000, key.cluster, key.policy, string(key.outcome))
+		seconds := float64(at.UnixMilli()) / 1000
+		ch <- defs.LastRunTimestamp.Sample(seconds, key.cluster, key.policy, string(key.outcome))
 	}
 }

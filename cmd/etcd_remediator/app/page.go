@@ -132,6 +132,8 @@ func (e *engine) addAlertsAndPolicies(s *status) {
 
 		attempt := e.dispatcher.LastAttempt(alert)
 		s.Alerts = append(s.Alerts, alertStatus{Alert: alert, Attempt: attempt})
+
+		// A replica that leaves the alert to the leader does not count as blocked.
 		if attempt.Run != nil && !strings.Contains(attempt.Run.Reason, guard.StandbyReason) {
 			blockedBy[key] = attempt.Run.RefusedBy
 		}
@@ -140,7 +142,7 @@ func (e *engine) addAlertsAndPolicies(s *status) {
 	for _, p := range e.router.Load().Policies {
 		for _, cluster := range p.Clusters {
 			key := target{policy: p.Name, cluster: cluster}
-			runsToday := len(s.RunTimes(cluster, p.Account(), s.Now.Add(-24*time.Hour)))
+			runsInLastDay := len(s.RunTimes(cluster, p.Account(), s.Now.Add(-24*time.Hour)))
 			policy := policyStatus{
 				Policy:     p,
 				Cluster:    cluster,
@@ -148,7 +150,7 @@ func (e *engine) addAlertsAndPolicies(s *status) {
 				BlockedBy:  blockedBy[key],
 				Breaker:    s.Breaker(cluster, p.Account()),
 				Recoveries: s.Recoveries(cluster, p.Name, s.Now.Add(-time.Hour)),
-				Budget:     max(0, p.MaxRunsPerDay-runsToday),
+				Budget:     max(0, p.MaxRunsPerDay-runsInLastDay),
 			}
 
 			if runs := s.RunTimes(cluster, p.Account(), time.Time{}); len(runs) > 0 {
@@ -179,49 +181,52 @@ func filter[T any](all []T, keep func(T) bool) (kept []T) {
 }
 
 // problems describes what is wrong with the cluster itself and which policies would be refused on it.
-func (c clusterStatus) problems() (all []string) {
+func (c clusterStatus) problems() (problems []string) {
 	switch {
 	case !c.InUse:
 		return []string{
 			"Cluster " + c.Name + " is not being remediated because its configuration is invalid: " + c.ConfigErr.Error(),
 		}
 	case c.ConfigErr != nil:
-		all = append(all,
+		problems = append(problems,
 			"Cluster "+c.Name+" is using its last valid settings because its configuration is invalid: "+c.ConfigErr.Error())
 	}
 
 	for _, alarm := range []string{etcd.AlarmNoSpace, etcd.AlarmCorrupt} {
 		if c.Seen.HasAlarm(alarm) {
-			all = append(all, "Cluster "+c.Name+" has an active "+alarm+" alarm")
+			problems = append(problems, "Cluster "+c.Name+" has an active "+alarm+" alarm")
 		}
 	}
 
 	switch {
 	case c.isUnreachable():
-		all = append(all, "No endpoint of cluster "+c.Name+" is responding")
+		problems = append(problems, "No endpoint of cluster "+c.Name+" is responding")
 	case c.hasLostQuorum():
-		all = append(all, "Cluster "+c.Name+" has lost its quorum")
+		problems = append(problems, "Cluster "+c.Name+" has lost its quorum")
 	case c.Seen.AlarmsErr != nil:
-		all = append(all, "Cluster "+c.Name+": "+c.Seen.AlarmsErr.Error())
+		problems = append(problems, "Cluster "+c.Name+": "+c.Seen.AlarmsErr.Error())
 	}
 
+	// List individual members only if the cluster as a whole has not been reported as unreachable.
 	for _, m := range c.Seen.Voters() {
-		if !m.Up() && !m.Defragmenting() && !c.isUnreachable() {
-			all = append(all, "Member "+m.DisplayName()+" of cluster "+c.Name+" is not responding")
+		isDown := !m.Up() && !m.Defragmenting()
+		if isDown && !c.isUnreachable() {
+			problems = append(problems, "Member "+m.DisplayName()+" of cluster "+c.Name+" is not responding")
 		}
 	}
 
 	if c.Refusals != nil {
 		for _, refusal := range *c.Refusals {
-			all = append(all, "The "+refusal.String())
+			problems = append(problems, "The "+refusal.String())
 		}
 	}
 	if !c.isChecked() {
-		all = append(all, "Cluster "+c.Name+" has not been checked yet")
+		problems = append(problems, "Cluster "+c.Name+" has not been checked yet")
 	}
-	return all
+	return problems
 }
 
+// isChecked reports whether the first observation and the first preflight have finished.
 func (c clusterStatus) isChecked() bool { return !c.Seen.At.IsZero() && c.Refusals != nil }
 
 func (c clusterStatus) isUnreachable() bool { return !c.Seen.At.IsZero() && !c.Seen.AnyUp() }
@@ -234,47 +239,48 @@ func (c clusterStatus) hasLostQuorum() bool {
 func (s status) Problems() []string { return slices.Concat(s.ProcessProblems(), s.clusterProblems()) }
 
 // ProcessProblems describes the problems of this process, which affect all clusters.
-func (s status) ProcessProblems() (all []string) {
+func (s status) ProcessProblems() (problems []string) {
 	if s.Fault != nil {
-		all = append(all, "Only dry runs are allowed: "+s.Fault.Error())
+		problems = append(problems, "Only dry runs are allowed: "+s.Fault.Error())
 	}
 	if !s.Paused.IsZero() {
-		all = append(all, "Paused by "+s.PausedBy+" since "+display.Time(s.Paused))
+		problems = append(problems, "Paused by "+s.PausedBy+" since "+display.Time(s.Paused))
 	}
 	if !s.Heartbeat.IsZero() && s.Now.Sub(s.Heartbeat) > maxHeartbeatAge {
 		silence := display.Duration(s.Now.Sub(s.Heartbeat))
-		all = append(all, "No heartbeat from Alertmanager for "+silence+": alerts may not be arriving")
+		problems = append(problems, "No heartbeat from Alertmanager for "+silence+": alerts may not be arriving")
 	}
-	return all
+	return problems
 }
 
 // clusterProblems describes the problems of the clusters and of their alerts, policies and runs.
-func (s status) clusterProblems() (all []string) {
+func (s status) clusterProblems() (problems []string) {
 	for _, c := range s.Clusters {
-		all = append(all, c.problems()...)
+		problems = append(problems, c.problems()...)
 	}
 	for _, alert := range s.Alerts {
 		if alert.Run != nil && alert.Run.Outcome == remediate.Refused {
-			all = append(all,
+			problems = append(problems,
 				"Policy "+alert.Policy+" is being refused on cluster "+alert.Cluster+": "+alert.Run.Reason)
 		}
 	}
 
 	for _, p := range s.Policies {
 		if p.Breaker != "" {
-			all = append(all, "The circuit breaker is open for policy "+p.Name+" on cluster "+p.Cluster+": "+p.Breaker)
+			problems = append(problems,
+				"The circuit breaker is open for policy "+p.Name+" on cluster "+p.Cluster+": "+p.Breaker)
 		}
 		if p.Firing && p.Budget == 0 {
-			all = append(all,
+			problems = append(problems,
 				"The run budget for policy "+p.Name+" on cluster "+p.Cluster+" is exhausted, but its alert is still firing")
 		}
 	}
-	return append(all, s.runProblems()...)
+	return append(problems, s.runProblems()...)
 }
 
 // runProblems describes the runs that are awaiting approval, and the failed runs that have not been
 // followed by another finished run of the same kind.
-func (s status) runProblems() (all []string) {
+func (s status) runProblems() (problems []string) {
 	type runKind struct {
 		cluster string
 		policy  string
@@ -288,11 +294,11 @@ func (s status) runProblems() (all []string) {
 
 		switch {
 		case r.Outcome == remediate.AwaitingApproval:
-			all = append(all, fmt.Sprintf(
+			problems = append(problems, fmt.Sprintf(
 				"Run %s is awaiting approval until %s. To approve it, run: etcd_remediator approve %s",
 				r.ID, display.Time(r.ExpiresAt), r.ID))
 		case failed && !superseded[key]:
-			all = append(all, fmt.Sprintf("The last %s run on cluster %s did not succeed (%s): %s",
+			problems = append(problems, fmt.Sprintf("The last %s run on cluster %s did not succeed (%s): %s",
 				r.Action, r.Cluster, r.Outcome, r.Reason))
 		}
 
@@ -300,7 +306,7 @@ func (s status) runProblems() (all []string) {
 			superseded[key] = true
 		}
 	}
-	return all
+	return problems
 }
 
 // RecentRuns returns the runs that the page lists.
@@ -368,6 +374,7 @@ type clusterPage struct {
 	HasOthers bool // other clusters are configured, so the page links to the overview
 }
 
+// overview returns one row per cluster, worst first, and the number of clusters in each condition.
 func (s status) overview() overview {
 	o := overview{status: s, Counts: map[condition]int{}}
 	for _, c := range s.Clusters {
@@ -389,7 +396,7 @@ func (s status) overview() overview {
 			r.Condition = misconfigured
 		case len(problems) == 0:
 			r.Condition = fine
-		case len(problems) == 1 && !c.isChecked():
+		case len(problems) == 1 && !c.isChecked(): // the only problem is the missing check
 			r.Condition = unchecked
 		default:
 			r.Condition = needsAttention
@@ -448,6 +455,8 @@ func (e *engine) page(w http.ResponseWriter, r *http.Request) {
 	e.render(w, "cluster", page)
 }
 
+// render responds with the named template. The output is buffered, so that an error cannot result in
+// a partial page.
 func (e *engine) render(w http.ResponseWriter, name string, data any) {
 	var page bytes.Buffer
 	if err := pageTemplate.ExecuteTemplate(&page, name, data); err != nil {

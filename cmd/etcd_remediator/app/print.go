@@ -15,6 +15,9 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
+// guardsPerLine is the number of guard names after which the list of allowing guards wraps.
+const guardsPerLine = 9
+
 // printRun prints a dry run or a finished run.
 func printRun(w io.Writer, run *remediate.Run) {
 	if run.Applied() {
@@ -48,7 +51,7 @@ func printPlan(w io.Writer, run *remediate.Run) {
 	printGuards(w, run)
 }
 
-// printSteps prints the steps that have been taken or are certain to be taken.
+// printSteps prints the steps of a run, except for tentative steps, which may turn out to be unnecessary.
 func printSteps(w io.Writer, run *remediate.Run) {
 	steps := slices.DeleteFunc(slices.Clone(run.Steps), func(s *remediate.Step) bool { return s.Tentative })
 	if len(steps) == 0 {
@@ -77,19 +80,21 @@ func printGuards(w io.Writer, run *remediate.Run) {
 	var allowing []string
 	var refusals []remediate.Verdict
 	for _, v := range run.Guards {
-		same := slices.IndexFunc(refusals, func(other remediate.Verdict) bool { return other.Reason == v.Reason })
-		switch {
-		case v.Verdict == remediate.VerdictAllow:
+		if v.Verdict == remediate.VerdictAllow {
 			allowing = append(allowing, v.Guard)
-		case same >= 0:
-			refusals[same].Guard += " " + v.Guard
-		default:
+			continue
+		}
+
+		sameReason := func(other remediate.Verdict) bool { return other.Reason == v.Reason }
+		if i := slices.IndexFunc(refusals, sameReason); i >= 0 {
+			refusals[i].Guard += " " + v.Guard
+		} else {
 			refusals = append(refusals, v)
 		}
 	}
 
 	fmt.Fprintln(w, "\nGuards")
-	for names := range slices.Chunk(allowing, 9) {
+	for names := range slices.Chunk(allowing, guardsPerLine) {
 		fmt.Fprintf(w, "  allow    %s\n", strings.Join(names, " "))
 	}
 	for _, warning := range run.Warnings {

@@ -30,7 +30,8 @@ func Check(file string) (*config.Config, error) {
 	return cfg, cfg.Err()
 }
 
-// load loads the configuration. Errors that affect only one cluster are reported in its Failed field.
+// load loads and validates the configuration. An error that affects a single cluster is reported in
+// Config.Failed instead of being returned, unless that is the only cluster.
 func load(file string, loader *config.Loader) (*config.Config, error) {
 	cfg, err := loader.Load()
 	if err != nil {
@@ -40,13 +41,14 @@ func load(file string, loader *config.Loader) (*config.Config, error) {
 
 	// Check that the token files are readable and that the tokens are long enough.
 	var errs []error
-	if _, err := hasToken(cfg.Remediation.BearerTokenFile, ""); err != nil {
+	if _, err := matchesTokenFile(cfg.Remediation.BearerTokenFile, ""); err != nil {
 		errs = append(errs, fmt.Errorf("remediation.bearer_token_file: %w", err))
 	}
-	if _, err := hasToken(cfg.Remediation.AdminTokenFile, ""); err != nil {
+	if _, err := matchesTokenFile(cfg.Remediation.AdminTokenFile, ""); err != nil {
 		errs = append(errs, fmt.Errorf("remediation.admin_token_file: %w", err))
 	}
 
+	// Without a valid cluster or cluster files that could provide one later, there is nothing to do.
 	onlyClusterFailed := len(cfg.Clusters) == 0 && len(cfg.Failed) == 1 && len(cfg.ClusterFiles) == 0
 	if onlyClusterFailed {
 		errs = append(errs, cfg.Failed[0].Err)
@@ -89,8 +91,8 @@ func (e *engine) reload() (text string, err error) {
 	e.reloadMu.Lock()
 	defer e.reloadMu.Unlock()
 
-	// Use a copy of the loader. It may accept a file that is rejected here, and the next refresh must
-	// not apply that file.
+	// The loader remembers the last file that it loaded. Use a copy, so that the next refresh does not
+	// apply a file that the loader accepts but the checks below reject.
 	loader := e.loader
 	cfg, err := loadForServe(e.Options, &loader)
 	if err != nil {
@@ -182,21 +184,23 @@ func (e *engine) apply(cfg *config.Config) error {
 		return err
 	}
 
-	d := dispatch.Config{Policies: policies, Guards: guards}
+	dispatchConfig := dispatch.Config{Policies: policies, Guards: guards}
 	var sampleKeys []string
 	for _, c := range e.currentClusters() {
-		d.Clusters = append(d.Clusters, c.base)
+		dispatchConfig.Clusters = append(dispatchConfig.Clusters, c.base)
 		sampleKeys = append(sampleKeys, c.sampleKey())
 	}
 	router := newRouter(cfg, policies, e.router.Load())
 
-	// The dispatcher drops alerts for unknown clusters, so it must be updated before the router.
 	e.metrics.initSeries(router.Clusters, policies, guardLabelValues())
 	old := e.config.Swap(cfg)
-	e.dispatcher.Configure(d)
+
+	// The dispatcher drops alerts for unknown clusters, so it must be updated before the router.
+	e.dispatcher.Configure(dispatchConfig)
 	e.router.Store(router)
 
-	if e.serving() { // a manual command only loads one of the clusters
+	// A manual command loads only one cluster, so it must not treat the others as removed.
+	if e.serving() {
 		e.logChanges(old, cfg)
 		if err := e.state.Retain(slices.Concat(router.Clusters, router.Invalid), sampleKeys); err != nil {
 			e.Logger.Error("cannot delete the state of removed clusters", "err", err)
@@ -204,7 +208,7 @@ func (e *engine) apply(cfg *config.Config) error {
 	}
 
 	for _, c := range e.currentClusters() {
-		if c.stop == nil {
+		if c.stop == nil { // not watched yet
 			e.watch(e.watchCtx, c)
 		}
 	}
@@ -221,7 +225,7 @@ func (e *engine) retire(c *cluster) {
 	e.reloadMu.Lock()
 	defer e.reloadMu.Unlock()
 
-	if e.findCluster(c.name) == nil {
+	if e.findCluster(c.name) == nil { // a replacement with the same name keeps the series
 		e.metrics.deleteSeries(c.name)
 	}
 }
@@ -245,6 +249,8 @@ func newRouter(cfg *config.Config, policies []config.Policy, previous *webhook.R
 		}
 	}
 
+	// Start the grace period for every previous cluster. Then drop the entries of clusters that are
+	// still in use, and those that have expired.
 	if previous != nil {
 		maps.Copy(r.Leaving, previous.Leaving)
 		for _, name := range slices.Concat(previous.Clusters, previous.Invalid) {
@@ -257,34 +263,37 @@ func newRouter(cfg *config.Config, policies []config.Policy, previous *webhook.R
 	return r
 }
 
-// logChanges logs the clusters that were added or removed and the problems that are new since old,
-// which is nil at startup.
+// logChanges compares cfg with the old configuration, and logs added and removed clusters and new
+// problems. At startup, old is nil.
 func (e *engine) logChanges(old, cfg *config.Config) {
 	inUse := func(cfg *config.Config, name string) bool {
 		return slices.ContainsFunc(cfg.Clusters, func(c config.Cluster) bool { return c.Name == name })
 	}
 
 	if old == nil {
-		old = &config.Config{Clusters: cfg.Clusters}
+		old = &config.Config{Clusters: cfg.Clusters} // log all problems, but no cluster as added
 	}
 	for _, warning := range cfg.Warnings {
 		if !slices.Contains(old.Warnings, warning) {
-			e.Logger.Warn("configuration", "warning", warning)
+			e.Logger.Warn("possible problem in the configuration", "warning", warning)
 		}
 	}
 
 	for _, f := range cfg.Failed {
-		if before := configError(old, f.Name); before == nil || before.Error() != f.Err.Error() {
+		oldErr := configError(old, f.Name)
+		isNew := oldErr == nil || oldErr.Error() != f.Err.Error()
+		if isNew {
 			e.Logger.Error("invalid cluster configuration",
 				"cluster", f.Name, "using_last_valid", inUse(cfg, f.Name), "err", f.Err)
 		}
 	}
 
 	for _, c := range cfg.Clusters {
+		wasFixed := configError(old, c.Name) != nil && configError(cfg, c.Name) == nil
 		switch {
 		case !inUse(old, c.Name):
 			e.Logger.Info("cluster added", "cluster", c.Name)
-		case configError(old, c.Name) != nil && configError(cfg, c.Name) == nil:
+		case wasFixed:
 			e.Logger.Info("cluster configuration is valid again", "cluster", c.Name)
 		}
 	}

@@ -55,8 +55,8 @@ func (e usageError) Unwrap() error { return e.error }
 
 // IsUsageError reports whether an error from Serve or SetPaused was caused by the flags or the configuration.
 func IsUsageError(err error) bool {
-	_, usage := errors.AsType[usageError](err)
-	return usage
+	_, ok := errors.AsType[usageError](err)
+	return ok
 }
 
 // engine connects the state, the dispatcher and the clusters. Both serve and the manual commands use it.
@@ -130,7 +130,7 @@ func (e *engine) close(stopWatching func()) {
 }
 
 // Serve runs the webhook server until ctx is canceled and all runs have finished their current step.
-// It reloads the configuration whenever it receives from reload.
+// It reloads the configuration whenever a signal arrives on reload.
 func Serve(ctx context.Context, o Options, reload <-chan os.Signal) error {
 	loader := config.NewLoader(o.ConfigFile)
 	cfg, err := loadForServe(o, loader)
@@ -178,7 +178,9 @@ func Serve(ctx context.Context, o Options, reload <-chan os.Signal) error {
 func limitModes(policies []config.Policy, limit string) []config.Policy {
 	limited := slices.Clone(policies)
 	for i, p := range limited {
-		if p.Mode == "" || slices.Index(config.Modes, p.Mode) > slices.Index(config.Modes, limit) {
+		// config.Modes is ordered from least to most permissive.
+		exceedsLimit := slices.Index(config.Modes, p.Mode) > slices.Index(config.Modes, limit)
+		if p.Mode == "" || exceedsLimit {
 			limited[i].Mode = limit
 		}
 	}
@@ -206,7 +208,8 @@ func (e *engine) serve(stopRuns func(), reload <-chan os.Signal) error {
 	addServer(server, func() error { return toolkit.ListenAndServe(server, e.Web, e.Logger) })
 
 	if socket, err := e.listenSocket(); err != nil {
-		e.Logger.Warn("commands such as run, approve and pause cannot reach this process", "err", err)
+		e.Logger.Warn("cannot open the Unix socket, so commands such as run, approve and pause cannot reach this process",
+			"err", err)
 	} else {
 		local := e.newServer(true)
 		addServer(local, func() error { return local.Serve(socket) })
@@ -269,12 +272,14 @@ func (e *engine) listenSocket() (net.Listener, error) {
 		return nil, err
 	}
 
-	// Other users may have access to the directory. On Linux, the file inherits the socket's mode, so
-	// setting it first keeps them from connecting before the Chmod below, regardless of the umask.
-	private := func(_, _ string, conn syscall.RawConn) error {
+	// Other users may have access to the directory. On Linux, the socket file inherits the mode of the
+	// unbound socket. Setting that mode keeps other users from connecting between Listen and Chmod.
+	makePrivate := func(_, _ string, conn syscall.RawConn) error {
 		return conn.Control(func(fd uintptr) { _ = syscall.Fchmod(int(fd), 0o600) })
 	}
-	socket, err := (&net.ListenConfig{Control: private}).Listen(e.runCtx, "unix", name)
+	listenConfig := net.ListenConfig{Control: makePrivate}
+
+	socket, err := listenConfig.Listen(e.runCtx, "unix", name)
 	if err != nil {
 		return nil, err
 	}
