@@ -35,11 +35,11 @@ func (g Guard) verdict(ctx context.Context, c *RunContext, s *Step) Verdict {
 	return Verdict{Guard: g.Name, Verdict: VerdictError, Reason: display.Printable(err.Error())}
 }
 
-// Lasting reports whether the verdict is a refusal that will not clear on its own.
+// Lasting reports whether the verdict is a refusal that is not expected to clear on its own.
 func (v Verdict) Lasting() bool { return v.Verdict != VerdictAllow && v.Ends == 0 }
 
-// worseThan orders verdicts from worst to best: a lasting refusal, a long refusal, a short refusal, a
-// warning, and an unconditional allow.
+// worseThan reports whether v is more severe than other. From most to least severe, the order is a lasting
+// refusal, a long refusal, a short refusal, a warning, and an allow without a warning.
 func (v Verdict) worseThan(other Verdict) bool {
 	switch {
 	case v.Lasting() || other.Lasting():
@@ -92,8 +92,10 @@ func isLasting(err error) bool {
 }
 
 // Preflight evaluates the guards for every kind of step that c.Policy can take, whether or not the
-// cluster needs it now. During an outage it would be too late to fix the configuration.
+// cluster needs that step now. This reveals configuration problems before an outage.
 func Preflight(ctx context.Context, c RunContext, guards []Guard) []Verdict {
+	// Choose the rules under which the policy would act. A policy that sets min_quota_used acts before the
+	// NOSPACE alarm is raised, under the maintenance rules.
 	noSpace := c.Seen.NoSpace()
 	preventive := c.Policy.Explicit.MinQuotaUsed && !noSpace
 	recovers := c.Policy.EndsOutage() && !preventive
@@ -106,11 +108,12 @@ func Preflight(ctx context.Context, c RunContext, guards []Guard) []Verdict {
 			kinds = append(kinds, StepPrune)
 		}
 	}
-	if slices.Contains(kinds, StepPrune) && c.Policy.RequireSnapshot > 0 && c.SnapshotStore() != nil {
+	needsSnapshot := slices.Contains(kinds, StepPrune) && c.Policy.RequireSnapshot > 0
+	if needsSnapshot && c.SnapshotStore() != nil {
 		kinds = append(kinds, StepSnapshot)
 	}
 
-	steps := []*Step{}
+	var steps []*Step
 	for _, kind := range kinds {
 		steps = append(steps, &Step{Action: kind, Tentative: true})
 	}

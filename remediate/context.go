@@ -45,6 +45,7 @@ func (c *RunContext) Observe(ctx context.Context) { c.Seen = c.Live.Observe(ctx)
 // Keys returns an API that reads keys from the member at url.
 func (c *RunContext) Keys(url string) keyspace.API { return memberKeys{live: c.Live, url: url} }
 
+// memberKeys implements keyspace.API for one member.
 type memberKeys struct {
 	live Live
 	url  string
@@ -54,8 +55,8 @@ func (k memberKeys) Range(ctx context.Context, q etcd.RangeRequest) (etcd.RangeR
 	return k.live.Range(ctx, k.url, q)
 }
 
-// RulesChanged reports whether the NOSPACE alarm has been raised or disarmed since a run that can
-// end it was planned.
+// RulesChanged reports whether the NOSPACE alarm has been raised or disarmed since the run was planned.
+// It is always false for actions that cannot disarm the alarm.
 func (c *RunContext) RulesChanged() bool {
 	return c.Policy.EndsOutage() && c.Seen.AlarmsErr == nil && c.Seen.NoSpace() != c.Outage
 }
@@ -63,7 +64,7 @@ func (c *RunContext) RulesChanged() bool {
 // AlarmSteps returns the steps that this run and earlier ones have started during the current
 // NOSPACE alarm, oldest first.
 func (c *RunContext) AlarmSteps() []*Step {
-	writable := c.History.LastWritable()
+	lastWritable := c.History.LastWritable()
 
 	steps := slices.Clone(c.Run.Steps)
 	for _, r := range c.Ledger.Runs {
@@ -71,7 +72,10 @@ func (c *RunContext) AlarmSteps() []*Step {
 		if r.Cluster != c.Name || r.ID == c.Run.ID || !isRecovery {
 			continue
 		}
-		if r.Last(StepDisarm) != nil || r.StartedAt.Before(writable) {
+
+		// The ledger is sorted newest first, so all remaining runs belong to earlier alarms too.
+		earlierAlarm := r.Last(StepDisarm) != nil || r.StartedAt.Before(lastWritable)
+		if earlierAlarm {
 			break
 		}
 		steps = slices.Concat(r.Steps, steps)
@@ -93,7 +97,7 @@ func Fingerprint(o *etcd.Observation) string {
 // Live sends requests to a cluster. The caller chooses the endpoint. A request for a specific member
 // returns etcd.ErrOtherMember if a different member responds at url, as can happen behind a load balancer.
 type Live interface {
-	// Observe queries every endpoint. It writes no raft entry.
+	// Observe queries every endpoint without adding entries to the raft log.
 	Observe(ctx context.Context) *etcd.Observation
 	// Compacted returns the revision of the last compaction, or 0 if there was none.
 	Compacted(ctx context.Context, m etcd.MemberState) (int64, error)
@@ -102,7 +106,8 @@ type Live interface {
 
 	// MayDefragment returns etcd.ErrPermissionDenied if the etcd user lacks the root role.
 	MayDefragment(ctx context.Context, url string) error
-	// Defragment defragments a member, which blocks it. The member continues even if ctx is canceled.
+	// Defragment defragments a member, which serves no requests in the meantime. Canceling ctx does not
+	// stop the defragmentation.
 	Defragment(ctx context.Context, url string, member uint64) error
 	// MoveLeader asks the leader at url to transfer leadership to the target member.
 	MoveLeader(ctx context.Context, url string, leader, target uint64) error
@@ -139,8 +144,8 @@ type History interface {
 	// ExpectLeader announces that this process is transferring leadership to a member, so that the
 	// change does not make the cluster unstable.
 	ExpectLeader(member uint64)
-	// Maintain announces that this process is working on a member, for example defragmenting it. The
-	// member may be unresponsive until 30 seconds after done is called.
+	// Maintain announces that this process is working on a member, for example defragmenting it. Until 30
+	// seconds after done is called, the cluster does not count as unstable if that member is unresponsive.
 	Maintain(member uint64) (done func())
 	// RevisionAt returns the highest revision that is known to have existed at t. ok is false if there
 	// is no sample that old.

@@ -12,7 +12,8 @@ import (
 // maxIneffectiveRuns is the number of consecutive ineffective runs that opens the circuit breaker.
 const maxIneffectiveRuns = 2
 
-// Ledger is the record of earlier runs. Its methods group runs by account; see config.Policy.Account.
+// Ledger holds the earlier runs and the pause state. The account parameter of its methods is the key under
+// which cooldowns and budgets are tracked; see config.Policy.Account.
 type Ledger struct {
 	// Runs is sorted newest first and must not be modified.
 	Runs []*Run
@@ -21,21 +22,21 @@ type Ledger struct {
 	// Paused is when the remediator was paused, or zero if it is not paused.
 	Paused   time.Time
 	PausedBy string
-	// Resumed is when the remediator was last resumed. Circuit breakers ignore earlier runs.
+	// Resumed is when the remediator was last resumed. Circuit breakers ignore runs that finished before then.
 	Resumed time.Time
 	// Fault is set if the state cannot be read or written. Only dry runs are allowed then.
 	Fault error
 }
 
 // applied returns the finished maintenance runs that changed the cluster, newest first.
-func (l Ledger) applied(cluster, account string) (all []*Run) {
+func (l Ledger) applied(cluster, account string) (runs []*Run) {
 	for _, r := range l.Runs {
 		sameAccount := r.Cluster == cluster && r.Account() == account
 		if sameAccount && r.Ended() && r.Applied() && !r.Outage() {
-			all = append(all, r)
+			runs = append(runs, r)
 		}
 	}
-	return all
+	return runs
 }
 
 // RunTimes returns the finish times of the maintenance runs that changed the cluster, oldest first. It
@@ -59,7 +60,9 @@ func (l Ledger) Breaker(cluster, account string) (reason string) {
 		if r.Estimated() <= 0 {
 			continue // the run was not expected to reclaim anything
 		}
-		if r.FinishedAt.Before(l.Resumed) || r.Reclaimed() >= r.Estimated()/10 {
+
+		effective := r.Reclaimed() >= r.Estimated()/10
+		if effective || r.FinishedAt.Before(l.Resumed) {
 			break
 		}
 
@@ -86,19 +89,19 @@ func (l Ledger) Recoveries(cluster, policy string, after time.Time) (count int) 
 
 // Snapshots returns the steps that wrote regular snapshots of the cluster, oldest first, except those
 // whose files were deleted by later steps.
-func (l Ledger) Snapshots(cluster string) (all []*Step) {
+func (l Ledger) Snapshots(cluster string) (snapshots []*Step) {
 	var removed []string
 	for s := range l.steps(cluster) {
 		removed = append(removed, s.Removed...)
 
 		wroteFile := s.Action == StepSnapshot && s.Done() && s.File != ""
 		if wroteFile && !slices.Contains(removed, s.File) {
-			all = append(all, s)
+			snapshots = append(snapshots, s)
 		}
 	}
 
-	slices.Reverse(all)
-	return all
+	slices.Reverse(snapshots)
+	return snapshots
 }
 
 // steps yields the steps that were started on the cluster, newest first, except those of rescues.

@@ -13,7 +13,7 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd/mutate"
 )
 
-// observeTimeout limits an observation, even if endpoints hang.
+// observeTimeout limits how long an observation waits for unresponsive endpoints.
 const observeTimeout = 5 * time.Second
 
 // liveCluster implements Live for a real cluster.
@@ -35,7 +35,7 @@ func (l *liveCluster) Observe(ctx context.Context) *etcd.Observation {
 }
 
 func (l *liveCluster) Compacted(ctx context.Context, m etcd.MemberState) (int64, error) {
-	l.cluster.ForgetCompaction()
+	l.cluster.ForgetCompaction() // the cached revision may be out of date
 	return l.cluster.CompactRevision(ctx, m.URL, m.Status)
 }
 
@@ -48,11 +48,15 @@ func (l *liveCluster) Range(ctx context.Context, url string, q etcd.RangeRequest
 }
 
 func (l *liveCluster) MayDefragment(ctx context.Context, url string) error {
-	if client := l.cluster.Client(url); client != nil {
-		// etcd checks the role before it rejects the revision, so nothing is hashed.
-		if _, err := client.HashKV(ctx, math.MaxInt64); errors.Is(err, etcd.ErrPermissionDenied) {
-			return err
-		}
+	client := l.cluster.Client(url)
+	if client == nil {
+		return nil
+	}
+
+	// HashKV requires the same role as Defragment. etcd checks the role first and then rejects the future
+	// revision, so nothing is hashed and any other error can be ignored.
+	if _, err := client.HashKV(ctx, math.MaxInt64); errors.Is(err, etcd.ErrPermissionDenied) {
+		return err
 	}
 	return nil
 }

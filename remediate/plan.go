@@ -10,8 +10,8 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// DisarmBelow is the share of the lowest quota that databases must be below before the NOSPACE
-// alarm is disarmed. Otherwise the next writes would raise it again.
+// DisarmBelow is the fraction of the lowest quota that databases must be below before the NOSPACE alarm is
+// disarmed. Without this margin, the next writes would raise the alarm again.
 const DisarmBelow = 0.9
 
 // Plan describes everything that a run is allowed to do. The same value is printed, approved and stored.
@@ -30,7 +30,7 @@ type Plan struct {
 // Condition determines when a phase is needed.
 type Condition string
 
-// The conditions of a phase. The last three imply IfFull.
+// The conditions of a phase. IfFragmented, IfEventsHelp and IfPruned also require IfFull to be true.
 const (
 	Always       Condition = ""
 	IfFull       Condition = "full"        // a database is still too large
@@ -46,12 +46,18 @@ type Phase struct {
 	If          Condition `json:"if,omitempty"`
 	Description string    `json:"description"` // human-readable condition and limits
 
-	Members    []string      `json:"members,omitempty"`       // defrag: member IDs in hex, each at most once
-	MoveLeader bool          `json:"move_leader,omitempty"`   // defrag
-	Keep       time.Duration `json:"keep_ns,omitempty"`       // wait and compact; 0: up to the newest revision
-	Prefix     string        `json:"prefix,omitempty"`        // prune_events
-	OlderThan  time.Duration `json:"older_than_ns,omitempty"` // prune_events; 0: any age
-	MaxKeys    int64         `json:"max_keys,omitempty"`      // prune_events
+	// Members lists the IDs, in hex, of the members that a defrag phase may defragment, once each.
+	Members []string `json:"members,omitempty"`
+	// MoveLeader allows a defrag phase to transfer leadership before it defragments the leader.
+	MoveLeader bool `json:"move_leader,omitempty"`
+	// Keep is how much history a wait or compact phase preserves. If it is 0, no history is preserved.
+	Keep time.Duration `json:"keep_ns,omitempty"`
+	// Prefix is the key prefix below which a prune_events phase deletes events.
+	Prefix string `json:"prefix,omitempty"`
+	// OlderThan is the minimum age of the deleted events. If it is 0, events of any age may be deleted.
+	OlderThan time.Duration `json:"older_than_ns,omitempty"`
+	// MaxKeys is the maximum number of events to delete.
+	MaxKeys int64 `json:"max_keys,omitempty"`
 }
 
 // Add appends phases to the plan and sets their Index.
@@ -65,7 +71,7 @@ func (p *Plan) Add(phases ...Phase) {
 // allows reports whether one more step of a run is within the limits of the phase.
 func (p Phase) allows(run *Run, s *Step) bool {
 	switch s.Action {
-	case StepWait: // a defragmentation waits for a compaction in progress
+	case StepWait: // a defrag phase may first have to wait for a compaction to finish
 		return p.Action == StepWait || p.Action == StepDefrag
 	case StepMoveLeader:
 		return p.MoveLeader && slices.Contains(p.Members, s.MemberID)
@@ -99,6 +105,6 @@ func (p Phase) tentativeSteps(o *etcd.Observation) []*Step {
 	return steps
 }
 
-// IsFor reports whether the plan was made for the endpoints that a cluster has now. The cluster ID is
-// not enough: etcd derives it from peer URLs and a token, which tenants often share.
+// IsFor reports whether the plan was made for the cluster's current endpoints. Comparing cluster IDs would
+// not be enough, because etcd derives the ID from the peer URLs and a token, which tenants often share.
 func (p *Plan) IsFor(c RunContext) bool { return strings.HasPrefix(p.Basis, c.Address+"-") }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package remediate changes etcd clusters as a careful operator would.
+// Package remediate plans and executes maintenance and recovery actions on etcd clusters.
 //
 // An action returns a Plan: a finite list of phases with conditions and limits. The Runner
 // executes it in one loop: observe, skip the phase if it is not needed, check the guards, record
@@ -57,7 +57,7 @@ type Blocked struct { //nolint:errname // it is a refusal rather than a failure
 	Guard  string // set by the runner if a Guard refuses
 	Reason string // what is wrong, where, and what to do
 	// After is the time until the refusal may clear on its own. It is 0 if that is unknown or an
-	// operator has to act. Manual runs wait that long, and alerts are retried then.
+	// operator has to act. Manual runs wait for the refusal to clear, and alerts are retried after this time.
 	After time.Duration
 }
 
@@ -151,8 +151,8 @@ func (s *Step) Done() bool { return !s.FinishedAt.IsZero() && s.Error == "" }
 // Interrupts reports whether the step takes a member out of service or changes the leader.
 func (s *Step) Interrupts() bool { return s.Action == StepDefrag || s.Action == StepMoveLeader }
 
-// Target returns the member that a step is for. It compares IDs, because several members may share a
-// URL, and a member's endpoint may have changed.
+// Target returns the member that a step is for, and whether it was found. Members are matched by ID, because
+// several of them may share a URL, and a member's endpoint may have changed.
 func Target(o *etcd.Observation, s *Step) (etcd.MemberState, bool) {
 	for _, m := range o.Members {
 		if etcd.FormatID(m.ID) == s.MemberID {

@@ -22,7 +22,8 @@ const LoginNeedsQuorum = "a login with a password needs a quorum; " +
 // Rescues reports whether the run takes a snapshot because the cluster has lost its quorum.
 func (c *RunContext) Rescues() bool { return c.Outage && c.Policy.Action == config.ActionSnapshot }
 
-// OnlyRescues reports whether the run has nothing to do while the cluster has a quorum.
+// OnlyRescues reports whether the run may only take a rescue snapshot, and therefore has nothing to do while
+// the cluster has a quorum.
 func (c *RunContext) OnlyRescues() bool {
 	forQuorumLoss := c.Policy.Action == config.ActionSnapshot && c.Run.Trigger.Alert == config.QuorumLostAlert
 	return forQuorumLoss || c.Policy.OnlyRescues()
@@ -33,8 +34,8 @@ func (c *RunContext) NeedsRescue() bool {
 	return c.Policy.Action == config.ActionSnapshot && len(c.Seen.Survivors()) > 0
 }
 
-// RescueDirectory returns the directory for rescue snapshots, which may not exist yet. It is the directory
-// of the policy's store if this process can write to it, and c.DefaultRescueDirectory otherwise.
+// RescueDirectory returns the directory for rescue snapshots, which may not exist yet. It prefers the policy's
+// store, and falls back to c.DefaultRescueDirectory if there is no store or the store is not writable.
 func (c *RunContext) RescueDirectory() string {
 	store := c.SnapshotStore()
 	if store == nil {
@@ -42,13 +43,14 @@ func (c *RunContext) RescueDirectory() string {
 	}
 
 	dir := store.Config.Directory()
-	if c.DefaultRescueDirectory != "" && unix.Access(ExistingAncestor(dir), unix.W_OK) != nil {
+	writable := unix.Access(ExistingAncestor(dir), unix.W_OK) == nil
+	if !writable && c.DefaultRescueDirectory != "" {
 		return c.DefaultRescueDirectory
 	}
 	return dir
 }
 
-// ExistingAncestor returns dir if it exists, and otherwise the directory in which it would be created.
+// ExistingAncestor returns dir if it exists, and otherwise its nearest ancestor that exists.
 func ExistingAncestor(dir string) string {
 	for errors.Is(unix.Access(dir, unix.F_OK), fs.ErrNotExist) && dir != filepath.Dir(dir) {
 		dir = filepath.Dir(dir)

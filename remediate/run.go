@@ -41,7 +41,7 @@ type Trigger struct {
 	Fingerprint string `json:"fingerprint"`
 	By          string `json:"by,omitempty"` // who started a manual run or approved the plan
 
-	FiringSince time.Time `json:"firing_since,omitzero"` // the first notification since the alert was last resolved
+	FiringSince time.Time `json:"firing_since,omitzero"` // time of the first notification since the alert last resolved
 }
 
 // The verdicts of a guard.
@@ -83,16 +83,17 @@ type Run struct {
 
 	// RefusedBy is the name of the guard that refused the run.
 	RefusedBy string `json:"-"`
-	// RetryAfter is the time until that refusal may clear.
+	// RetryAfter is the time until the refusal may clear, or 0 if that is unknown.
 	RetryAfter time.Duration `json:"-"`
 	// StepRejected is set if a defragmentation failed with an error that is not transient.
 	StepRejected bool `json:"-"`
-	// StalledAt is the cluster's Fingerprint, if another attempt is useless until that changes.
+	// StalledAt is the cluster's Fingerprint after a recovery that could not free enough space. The recovery
+	// is not worth retrying until the fingerprint changes.
 	StalledAt string `json:"-"`
 
 	IgnoreCooldown bool          `json:"ignore_cooldown,omitempty"`
 	ExpiresAt      time.Time     `json:"expires_at,omitzero"` // deadline for the approval
-	Waited         time.Duration `json:"waited_ns,omitempty"` // does not count toward max_duration
+	Waited         time.Duration `json:"waited_ns,omitempty"` // time that does not count toward max_duration
 }
 
 // Account identifies the cooldown and the budget that the run counts toward; see config.Policy.Account.
@@ -164,7 +165,8 @@ func (r *Run) Last(kind string) *Step {
 	return nil
 }
 
-// Did reports whether a step of a kind has succeeded for a member in a phase. Member 0 matches any member.
+// Did reports whether the phase has a successful step of the given kind for the member with the given ID.
+// An ID of 0 matches any member.
 func (r *Run) Did(phase Phase, kind string, member uint64) bool {
 	return slices.ContainsFunc(r.Steps, func(s *Step) bool {
 		sameMember := member == 0 || s.MemberID == etcd.FormatID(member)

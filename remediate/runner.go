@@ -26,14 +26,15 @@ const (
 	storeTimeout    = 10 * time.Minute // how long storing the outcome of a run is retried
 	approvalTimeout = 30 * time.Minute // how long an operator has to approve a plan
 
-	// Regardless of MaxWait, a recovery from NOSPACE waits for short refusals to clear, and so does a run
-	// that has already taken a step.
-	outageWait  = 25 * time.Second
-	startedWait = 2 * time.Minute
+	// maxOutageWait replaces Runner.MaxWait for a run that an alert starts during an outage.
+	maxOutageWait = 25 * time.Second
+	// extraWaitAfterStart is added to Runner.MaxWait once a run has taken a step, so that a short refusal
+	// does not leave the work half done.
+	extraWaitAfterStart = 2 * time.Minute
 
 	// maxObservationAge is the maximum age of the observation from which a step is chosen.
 	maxObservationAge = 200 * time.Millisecond
-	// maxRetries limits how often a phase of a recovery repeats a step after a timeout.
+	// maxRetries is the number of failed steps that a phase tolerates during an outage; see mayContinue.
 	maxRetries = 3
 )
 
@@ -61,7 +62,7 @@ type State interface {
 	Ledger() Ledger
 }
 
-// Turn is the right of one run to change a cluster.
+// Turn is a lock that lets only one run at a time change a cluster.
 type Turn interface {
 	// Take acquires the turn for a step, unless the run already has it. It returns ErrQueued after waiting
 	// for a few seconds, or a *Blocked. isNew is true if another run may have acted since the last call.
@@ -83,9 +84,9 @@ type Runner struct {
 	// MaxWait is how long the run may wait in total for guards that refuse temporarily.
 	MaxWait time.Duration
 
-	began      time.Time
-	observed   time.Time
-	guardWaits time.Duration
+	began      time.Time     // when planning began
+	observed   time.Time     // when the runner last observed the cluster
+	guardWaits time.Duration // total time spent waiting for guards
 }
 
 // DryRun plans the run and evaluates the guards for all its steps. It only returns an error if the run
@@ -169,7 +170,8 @@ func (r *Runner) plan(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	basis := fmt.Sprintf("%s-%x-%.8x", c.Address, c.Seen.ClusterID, sha256.Sum256(policy))
+	policyHash := sha256.Sum256(policy)
+	basis := fmt.Sprintf("%s-%x-%.8x", c.Address, c.Seen.ClusterID, policyHash)
 
 	if c.Run.Plan == nil {
 		recovers := c.Policy.EndsOutage() && c.Seen.NoSpace()
@@ -212,6 +214,7 @@ func (r *Runner) checkPlan(ctx context.Context) (steps []*Step, err error) {
 
 	var required, lastResort []*Step
 	for _, phase := range plan.Phases {
+		// Exact steps are only known for an unconditional first phase. The others depend on earlier results.
 		planned := phase.tentativeSteps(c.Seen)
 		if phase.Index == 0 && phase.If == Always {
 			if planned, err = r.Action.Steps(ctx, c, phase); err != nil {
@@ -241,8 +244,8 @@ func (r *Runner) checkPlan(ctx context.Context) (steps []*Step, err error) {
 	return steps, err
 }
 
-// refusalOr returns a lasting refusal of the policy if there is one, and err otherwise. Such a refusal
-// is more informative than a failed request, and makes waiting pointless.
+// refusalOr runs the preflight checks and returns a lasting refusal if there is one, and err otherwise. Such
+// a refusal is more informative than a failed request, and makes waiting pointless.
 func (r *Runner) refusalOr(ctx context.Context, err error) error {
 	c := r.Context
 
@@ -266,25 +269,24 @@ func (r *Runner) executePhase(ctx context.Context, phase Phase) error {
 			return err
 		}
 
-		err = r.executeStep(ctx, phase, step)
-		if err == nil && step.Action == StepDisarm {
-			return nil // this run has cleared the alarm
-		}
-		if err == nil && r.Context.Rescues() {
-			return nil // skip the next observation, which takes seconds without a quorum
-		}
-		if err != nil {
+		switch err := r.executeStep(ctx, phase, step); {
+		case err != nil:
 			retries++
 			if !mayContinue(r.Context, step, err) || retries > maxRetries {
 				return err
 			}
+		case step.Action == StepDisarm:
+			return nil // this run has cleared the alarm
+		case r.Context.Rescues():
+			return nil // skip the next observation, which takes seconds without a quorum
 		}
 
 		r.observe(ctx)
 	}
 }
 
-// mayContinue reports whether a run continues after a step has failed.
+// mayContinue reports whether a run continues after a step has failed. Maintenance always stops, and so does
+// any run whose defragmentation has failed.
 func mayContinue(c *RunContext, s *Step, err error) bool {
 	switch {
 	case !c.Outage, s.Action == StepDefrag:
@@ -305,14 +307,15 @@ func (r *Runner) nextStep(ctx context.Context, phase Phase) (*Step, error) {
 		return nil, err
 	}
 
+	// Waiting for revisions to age takes long and changes nothing, so let other runs act in the meantime.
 	if step.Action == StepWait && phase.Keep > 0 {
 		r.Turn.Release()
 		return step, nil
 	}
 
-	queued := time.Now()
+	queuedAt := time.Now()
 	isNew, err := r.Turn.Take(ctx, r.Context, step)
-	r.Context.Run.Waited += time.Since(queued)
+	r.Context.Run.Waited += time.Since(queuedAt)
 	if err != nil {
 		return nil, err
 	}
@@ -320,6 +323,7 @@ func (r *Runner) nextStep(ctx context.Context, phase Phase) (*Step, error) {
 		return nil, err
 	}
 
+	// Choose the step again if the cluster may have changed while this run was waiting.
 	if isNew || time.Since(r.observed) > maxObservationAge {
 		r.observe(ctx)
 		step, err = r.allowedStep(ctx, phase)
@@ -408,7 +412,8 @@ func (r *Runner) executeStep(ctx context.Context, phase Phase, s *Step) error {
 			"before_bytes", s.BeforeBytes, "after_bytes", s.AfterBytes, "keys", s.Keys, "revision", s.Revision)
 	}
 
-	// The request was not sent, so the step must not count toward the cooldown.
+	// ErrOtherMember means that the request was not sent, so the step must not count toward the cooldown.
+	// A compaction is the exception: it sends one request per member, and earlier ones may have succeeded.
 	if errors.Is(err, etcd.ErrOtherMember) && s.Action != StepCompact {
 		s.StartedAt = time.Time{}
 		s.FinishedAt = time.Time{}
@@ -422,8 +427,8 @@ func (r *Runner) executeStep(ctx context.Context, phase Phase, s *Step) error {
 	return err
 }
 
-// untilAllowed calls try. For as long as the run is queued or may wait for a refusal to clear, it observes
-// the cluster again and repeats the call.
+// untilAllowed calls try and returns its error. While the run is queued, or is refused for no longer than it
+// may still wait, untilAllowed instead observes the cluster again and repeats the call.
 func (r *Runner) untilAllowed(ctx context.Context, try func() error) error {
 	var lastLoggedGuard string
 
@@ -436,19 +441,22 @@ func (r *Runner) untilAllowed(ctx context.Context, try func() error) error {
 			continue
 		}
 
-		b, refused := AsBlocked(err)
-		if !refused || b.After == 0 || b.After > r.waitLimit()-r.guardWaits {
+		refusal, refused := AsBlocked(err)
+		temporary := refused && refusal.After != 0
+		waitLeft := r.waitLimit() - r.guardWaits
+		if !temporary || refusal.After > waitLeft {
 			return err
 		}
 
-		if b.Guard != lastLoggedGuard {
-			r.Log.Info("waiting for a guard", "guard", b.Guard, "reason", b.Reason)
-			lastLoggedGuard = b.Guard
+		if refusal.Guard != lastLoggedGuard {
+			r.Log.Info("waiting for a guard", "guard", refusal.Guard, "reason", refusal.Reason)
+			lastLoggedGuard = refusal.Guard
 		}
-		r.Context.Progress("waiting: %s", b)
+		r.Context.Progress("waiting: %s", refusal)
 		r.Turn.Release()
 
-		pause := min(max(b.After/10, time.Second), 10*time.Second)
+		// The refusal may clear early, so check again every 1 to 10 seconds.
+		pause := min(max(refusal.After/10, time.Second), 10*time.Second)
 		r.guardWaits += pause + r.Context.Seen.Took
 		if err := r.sleep(ctx, pause); err != nil {
 			return err
@@ -461,14 +469,15 @@ func (r *Runner) waitLimit() time.Duration {
 	run := r.Context.Run
 	switch {
 	case len(run.Steps) > 0:
-		return r.MaxWait + startedWait
+		return r.MaxWait + extraWaitAfterStart
 	case run.Outage() && !run.Manual():
-		return outageWait
+		return maxOutageWait
 	default:
 		return r.MaxWait
 	}
 }
 
+// observe refreshes the observation and the ledger.
 func (r *Runner) observe(ctx context.Context) {
 	r.Context.Observe(ctx)
 	r.Context.Ledger = r.State.Ledger()
@@ -502,6 +511,7 @@ func (r *Runner) warn(warning string) {
 	}
 }
 
+// checkDuration returns an error if the run has exceeded max_duration, not counting the time spent waiting.
 func (r *Runner) checkDuration() error {
 	c := r.Context
 	worked := c.Now().Sub(r.began) - c.Run.Waited
@@ -517,7 +527,12 @@ func (r *Runner) stillAllowed(ctx context.Context, s *Step) error {
 	c.Ledger = r.State.Ledger()
 
 	guards := slices.DeleteFunc(slices.Clone(r.Guards), func(g Guard) bool { return !g.DuringStep })
-	return cmp.Or(context.Cause(ctx), worstRefusal(Check(ctx, c, guards, s)), r.Turn.Err(), r.checkDuration())
+	return cmp.Or(
+		context.Cause(ctx),
+		worstRefusal(Check(ctx, c, guards, s)),
+		r.Turn.Err(),
+		r.checkDuration(),
+	)
 }
 
 // finish sets the outcome of the run and stores it. If err is not nil, it determines the outcome.
@@ -525,21 +540,22 @@ func (r *Runner) finish(ctx context.Context, outcome Outcome, err error) error {
 	c := r.Context
 	run := c.Run
 
-	if errors.Is(err, errRulesChanged) {
+	switch rulesChanged := errors.Is(err, errRulesChanged); {
+	case rulesChanged && c.Outage: // another client has disarmed the alarm
+		outcome = Succeeded
+		err = nil
+		run.Reason = "the NOSPACE alarm is no longer active"
+	case rulesChanged:
 		err = &Blocked{
 			Guard:  RefusedPlan,
 			Reason: "etcd has raised the NOSPACE alarm, so the run has to start again with a new plan",
 			After:  time.Second,
 		}
-		if c.Outage {
-			outcome = Succeeded
-			err = nil
-			run.Reason = "the NOSPACE alarm is no longer active"
-		}
 	}
 
 	refusal, refused := AsBlocked(err)
 	canceled := errors.Is(err, context.Canceled) || errors.Is(err, context.Cause(ctx))
+	changedNothing := outcome == Succeeded && !run.Applied()
 	switch {
 	case err != nil && ctx.Err() != nil && canceled:
 		outcome = Interrupted
@@ -548,7 +564,7 @@ func (r *Runner) finish(ctx context.Context, outcome Outcome, err error) error {
 		run.recordRefusal(refusal)
 	case err != nil:
 		outcome = Failed
-	case len(run.Steps) == 0, outcome == Succeeded && !run.Applied():
+	case len(run.Steps) == 0, changedNothing:
 		outcome = NothingToDo
 	case outcome == AwaitingApproval:
 		run.ExpiresAt = c.Now().Add(approvalTimeout)
@@ -556,7 +572,7 @@ func (r *Runner) finish(ctx context.Context, outcome Outcome, err error) error {
 
 	run.Outcome = outcome
 	run.Interrupted = outcome == Interrupted
-	run.Reason = display.Printable(reason(run, err)) + snapshotResult(run)
+	run.Reason = display.Printable(describeOutcome(run, err)) + snapshotResult(run)
 	run.StartedAt = cmp.Or(run.StartedAt, r.began)
 	run.FinishedAt = c.Now()
 
@@ -584,7 +600,8 @@ func (r *Runner) storeOutcome(ctx context.Context) error {
 	}
 }
 
-// recordRefusal records a refusal. An action's refusal is listed with the verdicts of the guards.
+// recordRefusal records why the run was refused. It adds the refusal to r.Guards unless one with the same name
+// is already listed, so that refusals by actions appear next to those by guards.
 func (r *Run) recordRefusal(b *Blocked) {
 	r.RefusedBy = b.Guard
 	r.RetryAfter = b.After
@@ -598,8 +615,8 @@ func (r *Run) recordRefusal(b *Blocked) {
 	}
 }
 
-// reason explains the outcome of a run in one line.
-func reason(run *Run, err error) string {
+// describeOutcome explains the outcome of a run in one line.
+func describeOutcome(run *Run, err error) string {
 	done := 0
 	notes := slices.Clone(run.Warnings)
 	for _, s := range run.Steps {
@@ -611,8 +628,8 @@ func reason(run *Run, err error) string {
 		}
 	}
 
+	// The number of steps is not known while some are tentative, so count the phases in that case.
 	planned := english.Plural(len(run.Steps), "step", "")
-	// The number of steps is not known while some are tentative.
 	if slices.ContainsFunc(run.Steps, func(s *Step) bool { return s.Tentative }) {
 		planned = english.Plural(len(run.Plan.Phases), "phase", "")
 	}
@@ -642,12 +659,15 @@ func reason(run *Run, err error) string {
 // snapshotResult returns a suffix for the reason of a snapshot run. It names the file, or states that
 // none was written.
 func snapshotResult(run *Run) string {
-	switch written := run.Last(StepSnapshot); {
+	written := run.Last(StepSnapshot)
+	hasFile := slices.ContainsFunc(run.Steps, func(s *Step) bool { return s.File != "" })
+
+	switch {
 	case run.Action != config.ActionSnapshot, run.Outcome == NothingToDo:
 		return ""
 	case written != nil:
 		return "; the verified snapshot is " + display.Printable(written.File)
-	case slices.ContainsFunc(run.Steps, func(s *Step) bool { return s.File != "" }): // only the rotation failed
+	case hasFile: // the snapshot was written, but deleting old ones failed
 		return ""
 	case run.Rescues() && run.Outcome == Planned:
 		return "; no file was written because this is a dry run. " +

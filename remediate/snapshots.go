@@ -13,7 +13,8 @@ import (
 const (
 	// verifyTimeout limits the time for listing stores and verifying files before one step.
 	verifyTimeout = 10 * time.Minute
-	// maxListingAge is how long a store's listing is reused, because pruning takes many steps.
+	// maxListingAge is how long a store's listing is reused. Without it, the store would be listed again for
+	// each batch of deleted events.
 	maxListingAge = 30 * time.Second
 )
 
@@ -47,54 +48,57 @@ func (c *RunContext) WhyNoSnapshot(ctx context.Context) (reason string) {
 	defer cancel()
 
 	reason = "the cluster has no backups"
-	for _, b := range c.Backups {
-		b.Observe(c.Seen)
-		if r := b.Status(); c.Now().Sub(r.Checked) < maxListingAge && c.whyUnusable(r) == "" {
+	for _, store := range c.Backups {
+		store.Observe(c.Seen)
+		cached := store.Status()
+		if c.Now().Sub(cached.Checked) < maxListingAge && c.whyUnusable(cached) == "" {
 			return ""
 		}
 
-		if err := b.Refresh(ctx); err != nil {
-			reason = fmt.Sprintf("%s: %v", b.Config.Name, err)
+		if err := store.Refresh(ctx); err != nil {
+			reason = fmt.Sprintf("%s: %v", store.Config.Name, err)
 			continue
 		}
 
-		b.Verify(ctx)
-		if reason = c.whyUnusable(b.Status()); reason == "" {
+		store.Verify(ctx)
+		problem := c.whyUnusable(store.Status())
+		if problem == "" {
 			return ""
 		}
-		reason = b.Config.Name + ": " + reason
+		reason = store.Config.Name + ": " + problem
 	}
 	return reason
 }
 
-// whyUnusable explains why the newest verified snapshot in a store is too old or belongs to another cluster.
-// It also compares revisions, because a copy of an old snapshot has a recent file time.
-func (c *RunContext) whyUnusable(r backup.StoreStatus) string {
-	limit := c.Policy.RequireSnapshot
+// whyUnusable explains why a store has no recent, verified snapshot of the cluster, or returns an empty string
+// if it has one. Revisions are checked as well as times, because a copy of an old snapshot has a recent file time.
+func (c *RunContext) whyUnusable(status backup.StoreStatus) string {
+	maxAge := c.Policy.RequireSnapshot
 	now := c.Now()
 
 	switch {
-	case r.Err != nil:
-		return r.Err.Error()
-	case r.Valid == nil && len(r.Problems) > 0:
-		return "no file is a verified snapshot: " + r.Problems[0].Error()
-	case r.Valid == nil:
+	case status.Err != nil:
+		return status.Err.Error()
+	case status.Valid == nil && len(status.Problems) > 0:
+		return "no file is a verified snapshot: " + status.Problems[0].Error()
+	case status.Valid == nil:
 		return "no file is a verified snapshot"
-	case r.Valid.Time.After(now.Add(time.Minute)):
-		return fmt.Sprintf("the time of %s is in the future", r.Valid.Name)
-	case now.Sub(r.Valid.Comparison.DataTime) >= limit:
-		return fmt.Sprintf("%s is %s old", r.Valid.Name, now.Sub(r.Valid.Comparison.DataTime).Round(time.Second))
+	case status.Valid.Time.After(now.Add(time.Minute)):
+		return fmt.Sprintf("the timestamp of %s is in the future", status.Valid.Name)
+	case now.Sub(status.Valid.Comparison.DataTime) >= maxAge:
+		return fmt.Sprintf("%s is %s old", status.Valid.Name, now.Sub(status.Valid.Comparison.DataTime).Round(time.Second))
 	}
 
-	// Use the revision at which a restored cluster would start. The newest record may have been compacted.
-	revision := r.Valid.Verification.Contents.StartRevision
+	// Use the revision at which a restored cluster would start. The revision of the newest record can be lower,
+	// because a compaction may have removed later records.
+	revision := status.Valid.Verification.Contents.StartRevision
 	if head := c.Seen.Revision(); revision > head {
 		return fmt.Sprintf("%s has revision %d, but the cluster is at %d, so it is from another cluster or from before a restore",
-			r.Valid.Name, revision, head)
+			status.Valid.Name, revision, head)
 	}
-	if past, ok := c.History.RevisionAt(now.Add(-limit)); ok && revision < past {
-		return fmt.Sprintf("%s has revision %d, which is older than %s, so it is a copy of an older snapshot",
-			r.Valid.Name, revision, limit)
+	if past, ok := c.History.RevisionAt(now.Add(-maxAge)); ok && revision < past {
+		return fmt.Sprintf("%s has revision %d, which is more than %s old, so it is a copy of an older snapshot",
+			status.Valid.Name, revision, maxAge)
 	}
 	return ""
 }

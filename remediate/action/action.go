@@ -21,22 +21,23 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-// The names under which actions refuse. They are reported like the names of guards.
+// These names identify refusals by actions. They appear in run records and metrics in place of a guard name.
 const (
 	refusedKeep      = "keep"       // the age of revisions is unknown, or too low
 	refusedOlderThan = "older_than" // too few events are old enough to end the alarm
 	refusedMaxKeys   = "max_keys"   // more events would have to be deleted to end the alarm
-	refusedValues    = "values"     // the events are encrypted at rest
+	refusedValues    = "values"     // the values are encrypted at rest or are not events
 )
 
 // shortRetryDelay is the retry delay for refusals that are expected to clear quickly, such as a missing leader.
 const shortRetryDelay = 5 * time.Second
 
-// Refusals returns the names under which actions refuse, so that their metrics can be initialized.
+// Refusals returns the guard names that actions use for their refusals, so that their metrics can be initialized.
 func Refusals() []string {
 	return []string{remediate.RefusedPlan, refusedKeep, refusedOlderThan, refusedMaxKeys, refusedValues}
 }
 
+// action implements remediate.Action for all policies.
 type action struct {
 	pruner    pruner
 	compacted map[uint64]int64 // by member ID: revision of the last compaction that the member has finished
@@ -66,8 +67,9 @@ func (a *action) Plan(ctx context.Context, c *remediate.RunContext) (*remediate.
 func (a *action) Steps(ctx context.Context, c *remediate.RunContext, phase remediate.Phase) ([]*remediate.Step, error) {
 	a.pruner.startRevision = cmp.Or(a.pruner.startRevision, c.Seen.Revision())
 
-	repeats := phase.Action == remediate.StepDefrag || phase.Action == remediate.StepPrune
-	if !repeats && c.Run.Did(phase, phase.Action, 0) {
+	// Defragmentation takes one step per member, and pruning one per batch. Other phases take a single step.
+	multiStep := phase.Action == remediate.StepDefrag || phase.Action == remediate.StepPrune
+	if !multiStep && c.Run.Did(phase, phase.Action, 0) {
 		return nil, nil
 	}
 	if needed, err := a.isNeeded(ctx, c, phase.If); err != nil || !needed {
@@ -117,7 +119,8 @@ func (a *action) Apply(ctx context.Context, c *remediate.RunContext, phase remed
 	return fmt.Errorf("unknown step %q", s.Action)
 }
 
-// refuse returns a refusal that may clear after the given time. If after is 0, the refusal is lasting.
+// refuse returns a refusal with the given guard name. after is the time until it may clear, or 0 if it is not
+// expected to clear on its own.
 func refuse(name string, after time.Duration, format string, args ...any) error {
 	return &remediate.Blocked{Guard: name, Reason: fmt.Sprintf(format, args...), After: after}
 }
@@ -150,11 +153,13 @@ func describeSizes(o *etcd.Observation) string {
 // observeUntil observes the cluster until condition is true, and returns false if the timeout expires
 // first. It ignores the cancellation of ctx, because the result of a step must be known.
 func observeUntil(ctx context.Context, c *remediate.RunContext, timeout time.Duration, condition func() bool) bool {
-	for start := time.Now(); time.Since(start) < timeout; time.Sleep(250 * time.Millisecond) {
+	deadline := time.Now().Add(timeout)
+	for time.Now().Before(deadline) {
 		c.Observe(context.WithoutCancel(ctx))
 		if condition() {
 			return true
 		}
+		time.Sleep(250 * time.Millisecond)
 	}
 	return false
 }

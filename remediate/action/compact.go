@@ -32,7 +32,8 @@ func compactPhase(keep time.Duration) remediate.Phase {
 }
 
 func compactSteps(ctx context.Context, c *remediate.RunContext, phase remediate.Phase) ([]*remediate.Step, error) {
-	// Under NOSPACE, it is not an error if no revision is old enough yet. A later phase waits for that.
+	// Under NOSPACE, it is not an error if no revision is old enough yet. A later phase waits for the
+	// revisions to age.
 	revision, err := compactionLimit(c, phase)
 	if err != nil && !c.Outage {
 		return nil, err
@@ -60,11 +61,13 @@ func compactionLimit(c *remediate.RunContext, phase remediate.Phase) (int64, err
 		return revisionBefore(c, phase.Keep)
 	}
 
-	waited := c.Run.Last(remediate.StepWait)
-	if waited == nil || waited.Revision > c.Seen.Revision() {
+	// A recovery that keeps no history compacts to the revision that watchers were given time to receive.
+	// If that revision is ahead of the cluster, the cluster was restored and must not be compacted.
+	lastWait := c.Run.Last(remediate.StepWait)
+	if lastWait == nil || lastWait.Revision > c.Seen.Revision() {
 		return 0, nil
 	}
-	return waited.Revision, nil
+	return lastWait.Revision, nil
 }
 
 // revisionBefore returns the highest revision that is known to be older than age.
@@ -72,10 +75,12 @@ func revisionBefore(c *remediate.RunContext, age time.Duration) (int64, error) {
 	revision, ok := c.History.RevisionAt(c.Now().Add(-age))
 	if !ok {
 		var recorded time.Duration
-		if first, _, ok := c.History.FirstSample(); ok {
-			recorded = max(c.Now().Sub(first), 0)
+		if firstAt, _, sampled := c.History.FirstSample(); sampled {
+			recorded = max(c.Now().Sub(firstAt), 0)
 		}
-		return 0, refuse(refusedKeep, max(age-recorded, 0)+time.Second,
+
+		retryAfter := max(age-recorded, 0) + time.Second
+		return 0, refuse(refusedKeep, retryAfter,
 			"revisions have been recorded for %s, but %s are needed to determine their age; wait or lower --keep (for events: --older-than)",
 			display.Duration(recorded), age)
 	}
@@ -87,7 +92,7 @@ func revisionBefore(c *remediate.RunContext, age time.Duration) (int64, error) {
 	return revision, nil
 }
 
-// compactedRevision returns the member that it queried, and the lowest revision that can still be read.
+// compactedRevision asks a member for the lowest revision that can still be read, and returns both.
 func compactedRevision(ctx context.Context, c *remediate.RunContext) (etcd.MemberState, int64, error) {
 	m, err := memberForReads(c)
 	if err != nil {
@@ -104,8 +109,8 @@ func (a *action) compact(ctx context.Context, c *remediate.RunContext, phase rem
 		defer c.History.Maintain(m.ID)()
 	}
 
-	// An etcd 3.6 member may report the freed pages only after its next commit, and a full cluster
-	// accepts no writes. The second round causes that commit.
+	// Send the request to each voter twice. An etcd 3.6 member may report the freed pages only after its
+	// next commit. A full cluster accepts no writes, so the second request is needed to cause that commit.
 	voters := c.Seen.HealthyVoters()
 	for _, m := range slices.Concat(voters, voters) {
 		if !isStillOld(c, phase, s.Revision) {
@@ -124,8 +129,8 @@ func (a *action) compact(ctx context.Context, c *remediate.RunContext, phase rem
 }
 
 // isStillOld reports whether a revision is still old enough to be compacted. That changes if the cluster
-// is restored, because the same revision number then refers to new data. Unlike revisionBefore, it
-// accepts a history that is ahead of c.Seen, which is normal during a long step.
+// is restored, because the same revision number then refers to new data. Unlike revisionBefore,
+// isStillOld tolerates samples that are newer than c.Seen, which is normal during a long step.
 func isStillOld(c *remediate.RunContext, phase remediate.Phase, revision int64) bool {
 	if c.Outage && phase.Keep == 0 {
 		return revision <= c.Seen.Revision()
@@ -145,9 +150,12 @@ func finishCompactionStep(m etcd.MemberState, compacted int64) *remediate.Step {
 	return s
 }
 
+// finishCompaction applies a step returned by finishCompactionStep.
 func (a *action) finishCompaction(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	m, _ := remediate.Target(c.Seen, s)
-	for range 2 { // the second round makes etcd 3.6 report the freed pages; see compact
+
+	// The second request makes etcd 3.6 report the freed pages; see action.compact.
+	for range 2 {
 		if err := awaitCompaction(ctx, c, s, m); err != nil {
 			return err
 		}
@@ -180,6 +188,7 @@ func awaitCompaction(ctx context.Context, c *remediate.RunContext, s *remediate.
 	}
 }
 
+// largestInUse returns the largest database size in use among the voters, in bytes.
 func largestInUse(o *etcd.Observation) (largest int64) {
 	for _, m := range o.Voters() {
 		largest = max(largest, m.Status.DBInUse)

@@ -62,7 +62,7 @@ func describeReclaimable(m etcd.MemberState) string {
 	return fmt.Sprintf("%s of %s reclaimable", display.Size(m.Reclaimable()), display.Size(m.Status.DBSize))
 }
 
-// defragPhase returns a phase that defragments the members. It moves leadership even under NOSPACE,
+// defragPhase returns a phase that defragments the members. The move_leader setting also applies under NOSPACE,
 // because a leader that is being defragmented does not renew leases but still lets them expire.
 func defragPhase(c *remediate.RunContext, members []etcd.MemberState) remediate.Phase {
 	phase := remediate.Phase{Action: remediate.StepDefrag}
@@ -96,6 +96,8 @@ func leaderLast(members []etcd.MemberState) []etcd.MemberState {
 
 func isLeader(m etcd.MemberState) bool { return m.Status.Leader == m.ID }
 
+// defragSteps returns the remaining steps of a defrag phase. A member's defragmentation may be preceded by a
+// wait for its compaction and by a leadership transfer.
 func (a *action) defragSteps(
 	ctx context.Context,
 	c *remediate.RunContext,
@@ -123,7 +125,8 @@ func (a *action) defragSteps(
 
 		// Make sure that the member has finished compacting. Another client may have started the
 		// compaction, or the member may have been down while this run compacted.
-		if compacted > 1 && a.compacted[m.ID] != compacted {
+		everCompacted := compacted > 1
+		if everCompacted && a.compacted[m.ID] != compacted {
 			steps = append(steps, finishCompactionStep(m, compacted))
 		}
 
@@ -159,6 +162,7 @@ func needsDefrag(c *remediate.RunContext, phase remediate.Phase, m etcd.MemberSt
 		return true
 	}
 
+	// Under NOSPACE, skip a member that would gain nothing or was already defragmented during this alarm.
 	return !isPointless(c, m, compacted) && lastDefrag(c, m, compacted) == nil
 }
 
@@ -167,13 +171,13 @@ func needsDefrag(c *remediate.RunContext, phase remediate.Phase, m etcd.MemberSt
 // quota, so for such a run even a small gain is useful.
 func isPointless(c *remediate.RunContext, m etcd.MemberState, compacted int64) bool {
 	quota := c.Seen.LowestQuota()
-	smallest := stillFullSize(c, compacted)
-	if quota == 0 || smallest == 0 {
+	expectedSize := stillFullSize(c, compacted)
+	if quota == 0 || expectedSize == 0 {
 		return false
 	}
 
-	alreadyMinimal := !c.Run.Manual() && similarSize(m.Status.DBSize, smallest)
-	return smallest >= quota || alreadyMinimal
+	alreadyMinimal := !c.Run.Manual() && similarSize(m.Status.DBSize, expectedSize)
+	return expectedSize >= quota || alreadyMinimal
 }
 
 // similarSize reports whether size is within 5% of other. The tolerance is needed because every commit,
@@ -220,6 +224,7 @@ func moveLeaderStep(c *remediate.RunContext, phase remediate.Phase, leader etcd.
 	return s, nil
 }
 
+// moveLeader transfers leadership and waits until another member is the leader.
 func moveLeader(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	leader, _ := remediate.Target(c.Seen, s)
 	target := s.Detail.(uint64)
@@ -248,18 +253,20 @@ func defragment(ctx context.Context, c *remediate.RunContext, s *remediate.Step)
 
 	// Allow 3 minutes plus 30 seconds per GB. In tests, 2 GB took 13 seconds on an ordinary disk, but
 	// 100 MB took more than a minute on a very busy one.
-	timeout := 3*time.Minute + time.Duration(m.Status.DBSize)*30*time.Nanosecond
-	request, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
+	const timePerByte = 30 * time.Second / 1e9
+	timeout := 3*time.Minute + time.Duration(m.Status.DBSize)*timePerByte
+	requestCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
 	defer cancel()
 
-	switch err := c.Live.Defragment(request, m.URL, m.ID); {
-	case err != nil && request.Err() != nil:
+	switch err := c.Live.Defragment(requestCtx, m.URL, m.ID); {
+	case err != nil && requestCtx.Err() != nil:
 		return fmt.Errorf("%s has not finished its defragmentation within %s and may still be working on it: %w",
 			m.DisplayName(), timeout, err)
 	case err != nil:
 		c.Run.StepRejected = !etcd.IsTransient(err)
-		// etcd fails to remove its temporary file after an error. It closes the database first, which
-		// clears the path that it then tries to remove.
+
+		// After an error, etcd fails to remove its temporary database, because it closes the database
+		// first and bbolt then no longer reports the file's path.
 		return fmt.Errorf("%w; %s may have left a member/snap/db.tmp.* file in its data directory", err, m.DisplayName())
 	}
 
@@ -275,8 +282,11 @@ func defragment(ctx context.Context, c *remediate.RunContext, s *remediate.Step)
 	}
 
 	s.AfterBytes = m.Status.DBSize
-	noEffect := s.BeforeBytes-s.AfterBytes < s.Estimate/10 && m.Reclaimable() >= s.Estimate/2
-	if noEffect && c.Policy.Action == config.ActionDefrag {
+
+	// A small gain alone is not a failure, because new writes may have used the free pages.
+	shrankLittle := s.BeforeBytes-s.AfterBytes < s.Estimate/10
+	stillFragmented := m.Reclaimable() >= s.Estimate/2
+	if shrankLittle && stillFragmented && c.Policy.Action == config.ActionDefrag {
 		return fmt.Errorf("the defragmentation of %s had no effect: still %s", s.Member, describeReclaimable(m))
 	}
 	return nil

@@ -27,13 +27,14 @@ const (
 
 	// maxKeysPerStep limits the keys that one step deletes. The guards check the cluster between steps.
 	maxKeysPerStep = 20_000
-	// These limit the number of keys per transaction. A transaction blocks other writers, and etcd
-	// allows 128 operations by default (--max-txn-ops).
-	pacedTxnKeys   = 25
-	unpacedTxnKeys = 100
+	// maxPacedTxnKeys limits the keys per transaction when deletes are rate limited. It is low because a
+	// transaction blocks other writers.
+	maxPacedTxnKeys = 25
+	// maxUnpacedTxnKeys is the limit otherwise. etcd allows 128 operations by default (--max-txn-ops).
+	maxUnpacedTxnKeys = 100
 
-	// maxBatchAge is how long a batch may be used after it was read. It is too short for the cluster
-	// to be restored in the meantime.
+	// maxBatchAge is how long a batch may be used after it was read. The limit is short enough that the
+	// cluster cannot have been restored from a backup in the meantime.
 	maxBatchAge = 10 * time.Second
 )
 
@@ -117,19 +118,21 @@ func prunePhase(ctx context.Context, c *remediate.RunContext) (phase remediate.P
 	requested := c.Run.Manual() && c.Policy.Action == config.ActionPruneEvents
 	if !c.Outage && !requested && count < int64(policy.MinKeys) {
 		cursor := events.NewCursor(prefix, 0)
-		bytes, err := cursor.Bytes(ctx, api)
+		size, err := cursor.Bytes(ctx, api)
 		if err != nil {
 			return phase, "", err
 		}
 
 		quota := c.Seen.LowestQuota()
-		if quota == 0 || float64(bytes) < policy.MinQuotaShare*float64(quota) {
+		if quota == 0 || float64(size) < policy.MinQuotaShare*float64(quota) {
 			return phase, fmt.Sprintf("the %d keys below %s (about %s) reach neither min_keys (%d) nor min_quota_share (%g)",
-				count, prefix, display.Size(bytes), policy.MinKeys, policy.MinQuotaShare), nil
+				count, prefix, display.Size(size), policy.MinKeys, policy.MinQuotaShare), nil
 		}
 	}
 
 	phase = remediate.Phase{Action: remediate.StepPrune, Prefix: prefix, MaxKeys: min(count, int64(policy.MaxKeys))}
+
+	// Under NOSPACE, the default age limit does not apply, because it could prolong the outage.
 	if !c.Outage || c.Policy.Explicit.OlderThan {
 		phase.OlderThan = policy.OlderThan
 	}
@@ -148,8 +151,8 @@ func describeAge(phase remediate.Phase) string {
 	return "older than " + phase.OlderThan.String()
 }
 
-// countEvents counts the keys below a prefix. It uses a single slow request only under NOSPACE, when there
-// are no writers that it could delay.
+// countEvents counts the keys below a prefix. One large request would delay writers, so it scans in small
+// requests, except under NOSPACE, when etcd rejects writes anyway.
 func countEvents(ctx context.Context, c *remediate.RunContext, api keyspace.API, prefix string) (int64, error) {
 	if c.Outage {
 		return countKeys(ctx, api, prefix, 0)
@@ -173,19 +176,21 @@ func newFilter(c *remediate.RunContext, phase remediate.Phase) (events.Filter, e
 	}
 
 	// If no revision is known to be old enough yet, events can still be dated by their timestamps.
-	old, err := revisionBefore(c, phase.OlderThan)
-	_, first, sampled := c.History.FirstSample()
-	if !sampled || first > c.Seen.Revision() {
-		return filter, cmp.Or(err, errors.New("the age of the events is unknown"))
+	// That requires a first sample, which must not be from before a restore.
+	oldRevision, ageErr := revisionBefore(c, phase.OlderThan)
+	_, firstRevision, sampled := c.History.FirstSample()
+	if !sampled || firstRevision > c.Seen.Revision() {
+		return filter, cmp.Or(ageErr, errors.New("the age of the events is unknown"))
 	}
 
 	filter.Cutoff = c.Now().Add(-phase.OlderThan)
-	filter.OldRevision = old
-	filter.FirstRevision = first
+	filter.OldRevision = oldRevision
+	filter.FirstRevision = firstRevision
 	return filter, nil
 }
 
-// canHelp evaluates remediate.IfEventsHelp for a cluster with a full database.
+// canHelp reports whether deleting events can shrink a full database (remediate.IfEventsHelp). Under NOSPACE,
+// it must be enough to end the alarm, and the first call also selects the events to delete.
 func (p *pruner) canHelp(ctx context.Context, c *remediate.RunContext) (bool, error) {
 	phase, planned := plannedPruning(c)
 	if !planned {
@@ -247,7 +252,10 @@ func (p *pruner) selectOldest(ctx context.Context, c *remediate.RunContext, phas
 	selection, sizeAfter := survey.Oldest(target, keysLeft)
 
 	// The sizes are estimates, so allow for an error of 5% of the freed space.
-	endsAlarm := func(after int64) bool { return after <= target || !isFull(c, after+(size-after)/20) }
+	endsAlarm := func(estimate int64) bool {
+		margin := (size - estimate) / 20
+		return estimate <= target || !isFull(c, estimate+margin)
+	}
 
 	switch {
 	case endsAlarm(sizeAfter):
@@ -290,7 +298,7 @@ func (p *pruner) setRefusal(name, format string, args ...any) {
 	p.refusal = &remediate.Blocked{Guard: name, Reason: fmt.Sprintf(format, args...)}
 }
 
-// prunedDuringAlarm returns how many events this run and earlier ones have deleted.
+// prunedDuringAlarm returns how many events this run and earlier ones have deleted during the current alarm.
 func prunedDuringAlarm(c *remediate.RunContext) (keys int64) {
 	for _, s := range c.AlarmSteps() {
 		if s.Action == remediate.StepPrune {
@@ -331,16 +339,16 @@ func addKeys(
 	return nil
 }
 
-// checkNoMassDelete refuses if many other keys have been deleted since the compaction, because another
-// compaction may then be enough. A few keys always disappear when their leases expire.
+// checkNoMassDelete refuses if many keys outside prefix have been deleted since the compaction, because another
+// compaction may then be enough. It tolerates 5% or 10 keys, since some disappear when their leases expire.
 func checkNoMassDelete(ctx context.Context, api keyspace.API, prefix string, compacted int64) error {
 	countOthers := func(revision int64) (int64, error) {
-		all, err := api.Range(ctx, etcd.RangeRequest{Span: etcd.PrefixSpan(""), Revision: revision, CountOnly: true})
+		total, err := api.Range(ctx, etcd.RangeRequest{Span: etcd.PrefixSpan(""), Revision: revision, CountOnly: true})
 		if err != nil {
 			return 0, err
 		}
-		below, err := countKeys(ctx, api, prefix, cmp.Or(revision, all.Revision))
-		return all.Count - below, err
+		eventCount, err := countKeys(ctx, api, prefix, cmp.Or(revision, total.Revision))
+		return total.Count - eventCount, err
 	}
 
 	before, err := countOthers(compacted)
@@ -352,7 +360,8 @@ func checkNoMassDelete(ctx context.Context, api keyspace.API, prefix string, com
 		return err
 	}
 
-	if deleted := before - now; deleted > max(before/20, 10) {
+	tolerated := max(before/20, 10)
+	if deleted := before - now; deleted > tolerated {
 		return refuse(remediate.RefusedPlan, 0,
 			"%d other keys were deleted after the compaction, so deleting events may be unnecessary; the recovery has to start again",
 			deleted)
@@ -360,6 +369,7 @@ func checkNoMassDelete(ctx context.Context, api keyspace.API, prefix string, com
 	return nil
 }
 
+// refuseIfCompacted turns etcd.ErrCompacted into a refusal, and returns other errors unchanged.
 func refuseIfCompacted(err error) error {
 	if errors.Is(err, etcd.ErrCompacted) {
 		return refuse(remediate.RefusedPlan, 0,
@@ -401,7 +411,7 @@ func (p *pruner) steps(ctx context.Context, c *remediate.RunContext, phase remed
 }
 
 // explainEmpty returns a refusal if a batch is empty because the age or the content of the events is
-// unknown. Otherwise the phase is complete.
+// unknown. It returns nil if the run has already deleted events, or if there are none to delete.
 func (b *batch) explainEmpty(c *remediate.RunContext, phase remediate.Phase) error {
 	if c.Run.Last(remediate.StepPrune) != nil {
 		return nil
@@ -428,8 +438,9 @@ func (b *batch) step(m etcd.MemberState, phase remediate.Phase) *remediate.Step 
 
 	if len(b.causes) > 0 {
 		byCount := func(x, y string) int { return cmp.Compare(b.causes[x], b.causes[y]) }
-		cause := slices.MaxFunc(slices.Sorted(maps.Keys(b.causes)), byCount)
-		s.Reason += fmt.Sprintf(", %d of them %s", b.causes[cause], cause)
+		causes := slices.Sorted(maps.Keys(b.causes)) // sorted so that ties are broken deterministically
+		topCause := slices.MaxFunc(causes, byCount)
+		s.Reason += fmt.Sprintf(", %d of them %s", b.causes[topCause], topCause)
 	}
 	if !b.end.cursor.Done() && b.end.keysLeft > 0 {
 		s.Reason += "; more may follow"
@@ -514,19 +525,20 @@ func describeCause(event kubernetes.Event) string {
 	return cause
 }
 
-// apply deletes the batch. When paced, it deletes no faster than keys_per_second, and pauses after each
-// transaction for at least as long as it took, because other writes have to wait for it.
+// apply deletes the batch. A transaction blocks other writers, so apply pauses after each one for at least its
+// duration and stays below keys_per_second. Under NOSPACE, it only does so if keys_per_second is set explicitly.
 func (p *pruner) apply(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	b := p.batch
 	perSecond := max(c.Policy.PruneEvents.KeysPerSecond, 1)
 	paced := !c.Outage || c.Policy.Explicit.KeysPerSecond
-	txnKeys := unpacedTxnKeys
+	txnKeys := maxUnpacedTxnKeys
 	if paced {
-		txnKeys = min(pacedTxnKeys, perSecond)
+		txnKeys = min(maxPacedTxnKeys, perSecond)
 	}
 
 	s.Keys = 0
-	for total := len(b.keys); len(b.keys) > 0; {
+	total := len(b.keys)
+	for len(b.keys) > 0 {
 		if err := c.StillAllowed(ctx, s); err != nil {
 			return err
 		}
@@ -544,7 +556,7 @@ func (p *pruner) apply(ctx context.Context, c *remediate.RunContext, s *remediat
 
 		p.lastKey = string(keys[len(keys)-1].Key)
 		b.keys = b.keys[len(keys):]
-		c.Progress("prune_events: %d of %d", total-len(b.keys), total)
+		c.Progress("prune_events: %d of %d keys processed", total-len(b.keys), total)
 
 		if paced {
 			took := time.Since(start)

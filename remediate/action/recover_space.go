@@ -28,7 +28,7 @@ func planRecoverSpace(ctx context.Context, c *remediate.RunContext) (*remediate.
 	return planPrevention(ctx, c)
 }
 
-// planRecovery follows docs/runbooks/EtcdAlarmNoSpace.md.
+// planRecovery plans to end the NOSPACE alarm with the procedure in docs/runbooks/EtcdAlarmNoSpace.md.
 func planRecovery(ctx context.Context, c *remediate.RunContext) (*remediate.Plan, error) {
 	plan := &remediate.Plan{Summary: "the NOSPACE alarm is active: " + describeSizes(c.Seen)}
 	if !isAnyFull(c) {
@@ -55,7 +55,7 @@ func planRecovery(ctx context.Context, c *remediate.RunContext) (*remediate.Plan
 	return plan, nil
 }
 
-// planPrevention frees space under the maintenance rules.
+// planPrevention plans to free space before the NOSPACE alarm is raised. The maintenance rules apply.
 func planPrevention(ctx context.Context, c *remediate.RunContext) (*remediate.Plan, error) {
 	plan := &remediate.Plan{Summary: "there is no NOSPACE alarm: " + describeSizes(c.Seen)}
 	plan.Summary += fmt.Sprintf(", and a database counts as full at %.0f%% of the quota (min_quota_used)",
@@ -64,7 +64,7 @@ func planPrevention(ctx context.Context, c *remediate.RunContext) (*remediate.Pl
 		return plan, nil
 	}
 
-	// If a defragmentation is enough, do not wait until the age of revisions is known just to compact.
+	// A compaction has to wait until the age of revisions is known. Skip it if defragmenting alone is enough.
 	_, agesKnown := c.History.RevisionAt(c.Now().Add(-c.Policy.Compact.Keep))
 	if !agesKnown && !isFull(c, largestInUse(c.Seen)) {
 		plan.Add(when(remediate.IfFull, defragPhase(c, c.Seen.Voters()))...)
@@ -118,7 +118,8 @@ func when(condition remediate.Condition, phases ...remediate.Phase) []remediate.
 	return phases
 }
 
-// isNeeded evaluates the condition of a phase. needsDefrag checks the fragmentation of each member.
+// isNeeded evaluates the condition of a phase. It treats IfFragmented like IfFull, because needsDefrag checks
+// the fragmentation of each member later.
 func (a *action) isNeeded(ctx context.Context, c *remediate.RunContext, condition remediate.Condition) (bool, error) {
 	switch {
 	case condition == remediate.Always:
@@ -202,9 +203,11 @@ func (a *action) explainIfStillFull(ctx context.Context, c *remediate.RunContext
 	problem := fmt.Sprintf("after compaction and defragmentation the database still takes up %d%% of the quota of %s: %s",
 		100*size/quota, describeLowestQuota(c.Seen), contents)
 
-	if limit := a.pruner.refusal; limit != nil {
-		return refuse(limit.Guard, 0, "%s. %s", problem, limit.Reason)
+	if refusal := a.pruner.refusal; refusal != nil {
+		return refuse(refusal.Guard, 0, "%s. %s", problem, refusal.Reason)
 	}
+
+	// If nothing was deleted and no history is left, another attempt cannot help until the cluster changes.
 	if c.Run.Pruned() == 0 && compacted >= c.Seen.Revision() {
 		c.Run.StalledAt = remediate.Fingerprint(c.Seen)
 	}
@@ -217,7 +220,7 @@ func (a *action) explainIfStillFull(ctx context.Context, c *remediate.RunContext
 	return errors.New(message)
 }
 
-// describeLowestQuota formats the lowest quota. If the quotas differ, it names the members with the lowest.
+// describeLowestQuota formats the lowest quota. If the quotas differ, it also names the members that have it.
 func describeLowestQuota(o *etcd.Observation) string {
 	var lowest []string
 	for _, m := range o.Reachable() {
@@ -235,6 +238,9 @@ func describeLowestQuota(o *etcd.Observation) string {
 // describePruning returns a sentence about what an unsuccessful recovery did with the events.
 func describePruning(c *remediate.RunContext, usage keyspace.Usage) string {
 	phase, planned := plannedPruning(c)
+
+	// Suggest --prune-events only if another Kubernetes resource is the largest and leaves room for events.
+	// If events are the largest, describeNextStep makes the suggestion.
 	mayHaveEvents := usage.Resource != "" && usage.Resource != "events" && usage.Share < 0.95
 
 	switch pruned := prunedDuringAlarm(c); {
@@ -253,7 +259,8 @@ func describePruning(c *remediate.RunContext, usage keyspace.Usage) string {
 // describeNextStep advises the operator how to shrink a database that is full of live keys.
 func describeNextStep(c *remediate.RunContext, usage keyspace.Usage) string {
 	phase, _ := plannedPruning(c)
-	if usage.Resource == "events" && usage.Prefix != phase.Prefix {
+	hasUnplannedEvents := usage.Resource == "events" && usage.Prefix != phase.Prefix
+	if hasUnplannedEvents {
 		command := "etcd_remediator run recover_space --prune-events"
 		if c.Policy.PruneEvents != nil || usage.Prefix != config.Default[config.PruneEvents]().Prefix {
 			command += " --events-prefix=" + shellQuote(usage.Prefix)
@@ -290,6 +297,7 @@ func plannedPruning(c *remediate.RunContext) (remediate.Phase, bool) {
 	return remediate.Phase{}, false
 }
 
+// plainWord matches text that needs no quoting in a shell.
 var plainWord = regexp.MustCompile(`^[\w/][\w./-]*$`)
 
 // shellQuote quotes text if necessary, so that it is safe in a command that an operator pastes into a shell.

@@ -24,7 +24,7 @@ import (
 )
 
 const (
-	// rescuesToKeep is how many rescue snapshots are kept in addition to the first ones of an outage.
+	// rescuesToKeep is how many of the newest rescue snapshots are kept; see deleteOldRescues.
 	rescuesToKeep = 3
 	// rescueStallTimeout is how long a survivor may send nothing before the next survivor is tried.
 	rescueStallTimeout = 15 * time.Second
@@ -105,7 +105,7 @@ func findRescued(ctx context.Context, c *remediate.RunContext, m etcd.MemberStat
 	return ""
 }
 
-// planRescue plans a snapshot of a cluster that has survivors.
+// planRescue plans a snapshot of a cluster without a quorum. At least one member must still be responding.
 func planRescue(ctx context.Context, c *remediate.RunContext) *remediate.Plan {
 	survivors := c.Seen.Survivors()
 	newest := survivors[0]
@@ -236,7 +236,8 @@ func createPartial(dir, prefix string) (*os.File, error) {
 		return nil, err
 	}
 
-	// If the file system does not support locks, removeUnlocked fails as well and keeps the file.
+	// The error can be ignored. If the file system does not support locks, removeUnlocked cannot lock the
+	// file either, and therefore keeps it.
 	_ = unix.Flock(int(file.Fd()), unix.LOCK_EX)
 	return file, nil
 }
@@ -258,7 +259,7 @@ func removeUnlocked(name string) {
 // began to fire. Repair attempts may resolve the alert in between, and the state may be lost, so the first
 // snapshot of the last 24 hours is also kept.
 //
-// A manual run has no alert, so it keeps the oldest file. It also keeps the files of other cluster IDs,
+// A manual run has no alert, so it keeps the oldest file instead. It also keeps the files of other cluster IDs,
 // because all clusters have the same name when there is no configuration file.
 func deleteOldRescues(c *remediate.RunContext, s *remediate.Step, written rescueFile) error {
 	older := slices.DeleteFunc(rescueFiles(c, filepath.Dir(written.path)), func(f rescueFile) bool {
@@ -273,7 +274,7 @@ func deleteOldRescues(c *remediate.RunContext, s *remediate.Step, written rescue
 	firstOfDay := firstSince(written.time.Add(-24 * time.Hour))
 
 	for i, f := range older {
-		isRecent := len(older)-i < rescuesToKeep
+		isRecent := len(older)-i < rescuesToKeep // the new file counts toward the limit
 		if isRecent || i == firstOfAlert || i == firstOfDay {
 			continue
 		}

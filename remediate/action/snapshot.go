@@ -39,7 +39,8 @@ func planSnapshot(ctx context.Context, c *remediate.RunContext) *remediate.Plan 
 	return plan
 }
 
-// withSnapshot returns the prune phase, preceded by a snapshot phase if the policy requires one.
+// withSnapshot returns the prune phase, preceded by a snapshot phase if the policy requires a snapshot and
+// has a directory store to write it to.
 func withSnapshot(c *remediate.RunContext, prune remediate.Phase) []remediate.Phase {
 	store := c.SnapshotStore()
 	if c.Policy.RequireSnapshot == 0 || store == nil {
@@ -172,24 +173,24 @@ func writeSnapshot(
 }
 
 // download writes a snapshot to an empty file and verifies it. It fails if the member sends nothing
-// for stallTime, unless that is 0.
+// for stallTimeout. A stallTimeout of 0 means no limit.
 func download(
 	ctx context.Context,
 	c *remediate.RunContext,
 	s *remediate.Step,
 	m etcd.MemberState,
 	file *os.File,
-	stallTime time.Duration,
+	stallTimeout time.Duration,
 ) (*backup.Contents, error) {
-	stallTime = cmp.Or(stallTime, math.MaxInt64)
-	stream, cancel := context.WithCancel(ctx)
+	stallTimeout = cmp.Or(stallTimeout, math.MaxInt64)
+	streamCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	stalled := time.AfterFunc(stallTime, cancel)
-	defer stalled.Stop()
+	stallTimer := time.AfterFunc(stallTimeout, cancel)
+	defer stallTimer.Stop()
 
-	err := c.Live.Snapshot(stream, m.URL, m.ID, writerFunc(func(data []byte) (int, error) {
-		stalled.Stop() // a slow disk is not the member's fault
-		defer stalled.Reset(stallTime)
+	err := c.Live.Snapshot(streamCtx, m.URL, m.ID, writerFunc(func(data []byte) (int, error) {
+		stallTimer.Stop() // a slow disk is not the member's fault
+		defer stallTimer.Reset(stallTimeout)
 
 		s.AfterBytes += int64(len(data))
 		c.Progress("snapshot: %s of %s", display.Size(s.AfterBytes), display.Size(m.Status.DBSize))
@@ -198,8 +199,8 @@ func download(
 		}
 		return file.Write(data)
 	}))
-	if err != nil && stream.Err() != nil && ctx.Err() == nil {
-		return nil, fmt.Errorf("the member has sent nothing for %s", stallTime)
+	if err != nil && streamCtx.Err() != nil && ctx.Err() == nil {
+		return nil, fmt.Errorf("the member has sent nothing for %s", stallTimeout)
 	}
 	if err != nil {
 		return nil, err
@@ -228,6 +229,7 @@ func verifySnapshot(ctx context.Context, name string, m etcd.MemberState) (*back
 	return verification.Contents, nil
 }
 
+// writerFunc adapts a function to io.Writer.
 type writerFunc func([]byte) (int, error)
 
 func (f writerFunc) Write(data []byte) (int, error) { return f(data) }
@@ -268,7 +270,8 @@ func deleteOldSnapshots(c *remediate.RunContext, s *remediate.Step) error {
 		return nil
 	}
 
-	for _, old := range older[:len(older)+1-keep] {
+	excess := len(older) + 1 - keep // the new snapshot counts toward the limit
+	for _, old := range older[:excess] {
 		if err := os.Remove(old.File); err != nil {
 			return fmt.Errorf("delete old snapshot: %w", err)
 		}
@@ -278,8 +281,8 @@ func deleteOldSnapshots(c *remediate.RunContext, s *remediate.Step) error {
 }
 
 // lastBeforeDataLoss returns the last of the older snapshots after which the cluster was restored or lost
-// half of its keys, or nil if there is none. Each snapshot is compared with the next one, because a
-// restored cluster soon has a higher revision than before.
+// half of its keys, or nil if there is none. To detect a restore, each snapshot is compared with its
+// successor rather than with the newest, because a restored cluster soon passes its old revision again.
 func lastBeforeDataLoss(older []*remediate.Step, newest *remediate.Step) *remediate.Step {
 	next := newest
 	for _, old := range slices.Backward(older) {

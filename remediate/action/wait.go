@@ -15,7 +15,8 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-// Before a compaction to the newest revision, watchers are given this much time to receive that revision.
+// Before a compaction to the newest revision, watchers are given time to receive that revision. The longer
+// period applies while etcd reports slow watchers.
 const (
 	watcherGracePeriod     = 5 * time.Second
 	slowWatcherGracePeriod = 30 * time.Second
@@ -57,7 +58,7 @@ func waitSteps(ctx context.Context, c *remediate.RunContext, phase remediate.Pha
 func wait(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s *remediate.Step) error {
 	// Allow extra time, because the history underestimates the age of revisions by up to 2% and only
 	// samples them every few seconds.
-	limit := phase.Keep + phase.Keep/20 + time.Minute
+	timeout := phase.Keep + phase.Keep/20 + time.Minute
 	waitedBefore := c.Run.Waited
 
 	for {
@@ -69,7 +70,7 @@ func wait(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s
 		case c.RulesChanged():
 			return nil
 		case noLongerFull:
-			s.Revision = 0 // the revision is not old enough, and must not be compacted
+			s.Revision = 0 // the wait was cut short, so a later phase must not compact to this revision
 			return nil
 		case mayCompact(c, phase, s.Revision, waited):
 			if phase.Keep == 0 && hasSlowWatchers(c.Seen) {
@@ -77,7 +78,7 @@ func wait(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s
 					slowWatcherGracePeriod)
 			}
 			return nil
-		case waited > limit:
+		case waited > timeout:
 			return refuse(refusedKeep, shortRetryDelay,
 				"the age of revision %d is unknown: members were restarted or restored during the wait",
 				s.Revision)

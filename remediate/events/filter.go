@@ -73,5 +73,8 @@ func (f Filter) isOld(revision int64, changed time.Time) bool {
 	if f.Cutoff.IsZero() || revision <= f.OldRevision {
 		return true
 	}
-	return revision <= f.FirstRevision && !changed.IsZero() && changed.Add(maxWriteDelay).Before(f.Cutoff)
+
+	// The event's own timestamp is only trusted if the key has not changed since observation began.
+	hasUsableTimestamp := revision <= f.FirstRevision && !changed.IsZero()
+	return hasUsableTimestamp && changed.Add(maxWriteDelay).Before(f.Cutoff)
 }

@@ -21,11 +21,15 @@ import (
 )
 
 const (
-	firstPageKeys = 100
-	maxPageKeys   = 1000
-	pageBytes     = 1 << 20
-	maxWalk       = 20_000                // keys that one request should make etcd walk
-	slowWalk      = 20 * time.Millisecond // a slower request stops spans from growing
+	// The first page has firstPageKeys keys. Later pages are sized to hold about targetPageBytes.
+	firstPageKeys   = 100
+	maxPageKeys     = 1000
+	targetPageBytes = 1 << 20
+
+	// maxWalk is the number of keys in a span above which the following spans are narrowed.
+	maxWalk = 20_000
+	// maxWalkTime is the request duration above which the next span is limited to one namespace.
+	maxWalkTime = 20 * time.Millisecond
 )
 
 // FindPrefix returns the policy's events prefix. If the API server stores its objects below a root other
@@ -38,7 +42,8 @@ func FindPrefix(ctx context.Context, api keyspace.API, policy config.Policy) (st
 		return configured, nil
 	}
 
-	// While /registry/ is in use, any other root belongs to another Kubernetes cluster.
+	// If /registry/ is in use, any other root belongs to another Kubernetes cluster. Count the namespaces
+	// first, which is cheaper than counting all keys.
 	for _, prefix := range []string{kubernetes.NamespacesPrefix(kubernetes.DefaultRoot), kubernetes.DefaultRoot} {
 		found, err := api.Range(ctx, etcd.RangeRequest{Span: etcd.PrefixSpan(prefix), CountOnly: true})
 		if found.Count > 0 || errors.Is(err, etcd.ErrPermissionDenied) {
@@ -58,10 +63,11 @@ func FindPrefix(ctx context.Context, api keyspace.API, policy config.Policy) (st
 
 // Cursor reads the keys below an events prefix in pages. A copy continues from the same position.
 //
-// Regardless of its limit, a request makes etcd walk its whole span while writers wait. Spans therefore
-// end at a namespace boundary, and cover more namespaces as long as pages come back short. Within a large
-// namespace, a span only covers the keys that share a prefix with the next key. That prefix is the whole
-// key after a page with many keys behind it, and shrinks by one byte after each short page.
+// etcd walks the whole key range (span) of a request, regardless of its limit, and writers wait in the
+// meantime. The cursor therefore keeps spans small. A span ends at a namespace boundary, and grows to cover
+// more namespaces while pages are not full. If a span contains more than maxWalk keys, the following spans
+// only cover the keys that share a prefix with the next unread key. This prefix starts as the whole key,
+// and shrinks by one byte after each page that is not full.
 type Cursor struct {
 	prefix   string
 	revision int64
@@ -105,7 +111,7 @@ func (c *Cursor) Next(ctx context.Context, api keyspace.API) ([]etcd.KeyValue, e
 		case err != nil:
 			return nil, fmt.Errorf("list keys: %w", err)
 		case len(keys) > 0:
-			keysPerPage := int(pageBytes * int64(len(keys)) / totalSize(keys))
+			keysPerPage := int(targetPageBytes * int64(len(keys)) / totalSize(keys))
 			c.limit = min(max(keysPerPage, 1), maxPageKeys)
 			return keys, nil
 		}
@@ -132,7 +138,8 @@ func (c *Cursor) readSpan(ctx context.Context, api keyspace.API) ([]etcd.KeyValu
 	end = min(end+c.extraNamespaces, last)
 
 	span := etcd.Span{From: c.next, To: c.ends[end]}
-	sharedEnd := etcd.PrefixSpan(string(c.next[:min(c.sharedPrefixLen, len(c.next))])).To
+	sharedPrefix := c.next[:min(c.sharedPrefixLen, len(c.next))]
+	sharedEnd := etcd.PrefixSpan(string(sharedPrefix)).To
 	narrowed := c.sharedPrefixLen > 0 && bytes.Compare(sharedEnd, span.To) < 0
 	if narrowed {
 		span.To = sharedEnd
@@ -145,24 +152,25 @@ func (c *Cursor) readSpan(ctx context.Context, api keyspace.API) ([]etcd.KeyValu
 	}
 
 	switch {
-	case len(page.Keys) == c.limit:
+	case len(page.Keys) == c.limit: // the span may have more keys, so continue right after the last one
 		c.next = append(bytes.Clone(page.Keys[c.limit-1].Key), 0)
 		c.extraNamespaces = 0
 		if page.Count > maxWalk {
 			c.sharedPrefixLen = len(c.next)
 		}
-	case narrowed:
+	case narrowed: // the narrowed span is exhausted, so widen the next one
 		c.next = span.To
 		c.sharedPrefixLen--
 	case end == last:
 		c.next = nil
-	default:
+	default: // the namespaces are exhausted, so read twice as many next time
 		c.next = span.To
 		c.sharedPrefixLen = 0
 		c.extraNamespaces = 2*c.extraNamespaces + 1
 	}
 
-	if time.Since(start) > slowWalk { // etcd also walks deleted keys until they are compacted
+	// A span with few keys can still be slow, because etcd also walks deleted keys until they are compacted.
+	if time.Since(start) > maxWalkTime {
 		c.extraNamespaces = 0
 	}
 	return page.Keys, nil

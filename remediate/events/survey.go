@@ -11,13 +11,13 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// A defragmentation writes the records in revision order. bbolt fills each node with records up to 90% of
-// a page, but with at least two, and allocates whole pages for it. bbolt uses the host's page size, which
-// etcd does not report.
+// These constants describe bbolt's file layout, with sizes in bytes. A defragmentation writes the records in
+// revision order. bbolt fills each node to 90% of a page, with at least two records, and rounds the node up
+// to whole pages. It uses the host's page size, which etcd does not report.
 const (
 	defaultPageSize = 4 << 10
 	largePageSize   = 64 << 10 // on some ARM hosts
-	nodeRecords     = 2
+	minNodeRecords  = 2
 	nodeHeader      = 16
 	recordHeader    = 16 + 17 // bbolt's element header, and the revision that serves as its key
 )
@@ -83,15 +83,15 @@ func (s *Survey) SizeWithout(classes ...Class) int64 {
 	return s.estimator()(func(_ int, r record) bool { return slices.Contains(classes, r.class) })
 }
 
-// Oldest selects the oldest deletable events that must go for the database to shrink to size bytes, but
-// no more than maxKeys. It also returns the estimated size without them, which is larger than size if
-// there are too few.
-func (s *Survey) Oldest(size, maxKeys int64) (selection Selection, sizeAfter int64) {
+// Oldest selects just enough of the oldest deletable events to shrink the database to targetSize bytes, but no
+// more than maxKeys. It also returns the estimated size after they are deleted, which exceeds targetSize if
+// too few events could be selected.
+func (s *Survey) Oldest(targetSize, maxKeys int64) (selection Selection, sizeAfter int64) {
 	estimate := s.estimator()
 	sizeWithoutFirst := func(n int) int64 {
 		return estimate(func(i int, r record) bool { return i < n && r.class == Deletable })
 	}
-	enough := sort.Search(len(s.records), func(n int) bool { return sizeWithoutFirst(n) <= size })
+	enough := sort.Search(len(s.records), func(n int) bool { return sizeWithoutFirst(n) <= targetSize })
 
 	var keys int64
 	for i, r := range s.records {
@@ -116,8 +116,8 @@ func (s *Survey) estimator() func(deleted func(int, record) bool) int64 {
 	slices.SortStableFunc(s.records, func(a, b record) int { return cmp.Compare(a.revision, b.revision) })
 	none := func(int, record) bool { return false }
 
-	// The order within a transaction is unknown, so only the size without any events can be computed.
-	// Other sizes are interpolated.
+	// If events share transactions with other keys, the order of the records is unknown. Only the size without
+	// any events can then be computed, so interpolate between that and the measured size.
 	if s.hasMixedTransactions() {
 		largest := s.pack(defaultPageSize, none)
 		smallest := s.pack(defaultPageSize, func(_ int, r record) bool { return r.class != Other })
@@ -127,13 +127,15 @@ func (s *Survey) estimator() func(deleted func(int, record) bool) int64 {
 		}
 	}
 
-	page := int64(defaultPageSize)
-	if s.size%largePageSize == 0 && s.pack(page, none) > s.size+s.size/20 {
-		page = largePageSize
+	// Assume large pages if the measured size is a multiple of them, and is clearly (5%) smaller than the
+	// default page size would allow.
+	pageSize := int64(defaultPageSize)
+	if s.size%largePageSize == 0 && s.pack(pageSize, none) > s.size+s.size/20 {
+		pageSize = largePageSize
 	}
 
-	overhead := max(s.size-s.pack(page, none), 0) // branch pages, leases, users and members
-	return func(deleted func(int, record) bool) int64 { return overhead + s.pack(page, deleted) }
+	overhead := max(s.size-s.pack(pageSize, none), 0) // branch pages, leases, users and members
+	return func(deleted func(int, record) bool) int64 { return overhead + s.pack(pageSize, deleted) }
 }
 
 // hasMixedTransactions reports whether events share a revision with other keys. That is unusual, because
@@ -151,29 +153,29 @@ func (s *Survey) hasMixedTransactions() bool {
 }
 
 // pack returns the total size of the pages that hold the records that are not deleted.
-func (s *Survey) pack(page int64, deleted func(int, record) bool) int64 {
-	var total, node, count int64
+func (s *Survey) pack(pageSize int64, deleted func(int, record) bool) int64 {
+	var total, nodeBytes, nodeRecords int64
 	for i, r := range s.records {
 		if deleted(i, r) {
 			continue
 		}
 
-		nodeIsFull := count >= nodeRecords && nodeHeader+node+int64(r.bytes) > page*9/10
+		nodeIsFull := nodeRecords >= minNodeRecords && nodeHeader+nodeBytes+int64(r.bytes) > pageSize*9/10
 		if nodeIsFull {
-			total += nodeSize(page, node)
-			node = 0
-			count = 0
+			total += nodeSize(pageSize, nodeBytes)
+			nodeBytes = 0
+			nodeRecords = 0
 		}
-		node += int64(r.bytes)
-		count++
+		nodeBytes += int64(r.bytes)
+		nodeRecords++
 	}
-	return (total + nodeSize(page, node)) * s.sampleInterval
+	return (total + nodeSize(pageSize, nodeBytes)) * s.sampleInterval
 }
 
 // nodeSize returns the size of the pages for a node whose records take up the given number of bytes.
-func nodeSize(page, records int64) int64 {
-	pages := (nodeHeader + records + page - 1) / page
-	return pages * page
+func nodeSize(pageSize, recordBytes int64) int64 {
+	pages := (nodeHeader + recordBytes + pageSize - 1) / pageSize
+	return pages * pageSize
 }
 
 // totalSize estimates the bytes that keys take up in a defragmented database, assuming that each key is
@@ -181,7 +183,7 @@ func nodeSize(page, records int64) int64 {
 func totalSize(keys []etcd.KeyValue) (total int64) {
 	for _, kv := range keys {
 		size := int64(kv.Size) + recordHeader
-		perNode := max((defaultPageSize*9/10-nodeHeader)/size, nodeRecords)
+		perNode := max((defaultPageSize*9/10-nodeHeader)/size, minNodeRecords)
 		total += nodeSize(defaultPageSize, perNode*size) / perNode
 	}
 	return total
