@@ -29,6 +29,12 @@ const (
 	// outageRetryDelay is the delay between two attempts to end NOSPACE or to take a rescue snapshot.
 	outageRetryDelay = 15 * time.Second
 
+	// maxRescueRetryDelay and maxRecoveryRetryDelay limit that delay after attempts that are expensive.
+	maxRescueRetryDelay   = time.Minute
+	maxRecoveryRetryDelay = 2 * time.Minute
+	// maxDoublings keeps the exponential backoff from overflowing.
+	maxDoublings = 10
+
 	// Each run queries its cluster, so runs for many clusters are started gradually, maxStarting at a
 	// time. A run no longer counts as starting after startupPeriod.
 	maxStarting   = 4
@@ -68,7 +74,7 @@ type Dispatcher struct {
 	Options
 	wake      chan struct{}
 	runs      sync.WaitGroup
-	approving sync.Mutex // one approval at a time
+	approving sync.Mutex // serializes approving runs and expiring them
 
 	mu             sync.Mutex
 	config         Config
@@ -88,11 +94,11 @@ type target struct {
 // alertKey identifies an alert until it is handled or resolved. If it fires again, it has a new key.
 type alertKey struct {
 	target
-	accepted int64
+	acceptedAt int64 // Unix time in nanoseconds
 }
 
 func keyOf(a state.Alert) alertKey {
-	return alertKey{target: target{policy: a.Policy, cluster: a.Cluster}, accepted: a.AcceptedAt.UnixNano()}
+	return alertKey{target: target{policy: a.Policy, cluster: a.Cluster}, acceptedAt: a.AcceptedAt.UnixNano()}
 }
 
 // Attempt describes the last run for an alert that is still pending.
@@ -106,7 +112,7 @@ type Attempt struct {
 type activeRun struct {
 	cluster     string
 	alertPolicy string // empty for a manual run
-	since       time.Time
+	startedAt   time.Time
 	stop        context.CancelCauseFunc
 	ended       chan struct{}
 	progress    string
@@ -153,6 +159,8 @@ func (d *Dispatcher) Configure(c Config) {
 	}
 
 	maps.DeleteFunc(d.attempts, func(key alertKey, _ Attempt) bool { return stopCause(key.cluster) != nil })
+
+	// Make an alert due immediately if its policy has changed.
 	for key, attempt := range d.attempts {
 		request := Request{Cluster: key.cluster, Policy: key.policy}
 		before, _, _ := old.choose(request)
@@ -221,15 +229,17 @@ func (d *Dispatcher) Wait() {
 // dueAlert is an alert that needs a run now.
 type dueAlert struct {
 	state.Alert
-	policy config.Policy
-	since  time.Time
+	policy   config.Policy
+	dueSince time.Time
 }
 
 // startDue starts a run for every urgent alert that is due, and for the few routine alerts that have
 // waited longest.
 func (d *Dispatcher) startDue(ctx context.Context) {
 	configuration := d.currentConfig()
-	// A run settles its alert before it finishes, so the runs must be read before the alerts.
+
+	// Read the runs before the alerts. Otherwise a run could handle its alert and finish in between, and
+	// the alert would be started a second time.
 	busy := d.busyAlerts()
 
 	var urgent, routine []dueAlert
@@ -251,14 +261,15 @@ func (d *Dispatcher) startDue(ctx context.Context) {
 		case isUrgent(a, policy, cluster.History.Latest()):
 			urgent = append(urgent, dueAlert{Alert: a, policy: policy})
 		default:
-			routine = append(routine, dueAlert{Alert: a, policy: policy, since: cmp.Or(attempt.Next, a.AcceptedAt)})
+			routine = append(routine, dueAlert{Alert: a, policy: policy, dueSince: cmp.Or(attempt.Next, a.AcceptedAt)})
 		}
 	}
 
-	slices.SortStableFunc(routine, func(a, b dueAlert) int { return a.since.Compare(b.since) })
-	room := max(maxStarting-d.countStarting(), 0)
+	slices.SortStableFunc(routine, func(a, b dueAlert) int { return a.dueSince.Compare(b.dueSince) })
+	freeSlots := max(maxStarting-d.countStarting(), 0)
+	routine = routine[:min(len(routine), freeSlots)]
 
-	for _, a := range slices.Concat(urgent, routine[:min(len(routine), room)]) {
+	for _, a := range slices.Concat(urgent, routine) {
 		d.startAlert(ctx, a)
 	}
 }
@@ -300,7 +311,7 @@ func (d *Dispatcher) countStarting() (count int) {
 	defer d.mu.Unlock()
 
 	for _, r := range d.running {
-		if time.Since(r.since) < startupPeriod {
+		if time.Since(r.startedAt) < startupPeriod {
 			count++
 		}
 	}
@@ -336,15 +347,20 @@ func (d *Dispatcher) reopenIfNeeded(a state.Alert, policy config.Policy, latest 
 	runs := slices.DeleteFunc(d.State.Runs(), func(r *remediate.Run) bool {
 		return r.Cluster != a.Cluster || r.Policy != a.Policy
 	})
+
+	// An observation from before the end of a run does not show the effect of that run.
 	outdated := slices.ContainsFunc(runs, func(r *remediate.Run) bool { return !latest.At.After(r.FinishedAt) })
+	if outdated {
+		return
+	}
+
 	last := &remediate.Run{}
 	if len(runs) > 0 {
 		last = runs[0]
 	}
 
 	isFull := policy.EndsOutage() && policy.Mode != config.ModePlan && latest.NoSpace()
-	needsRun := isFull || hasNewDataToRescue(policy, latest, last)
-	if outdated || !needsRun {
+	if !isFull && !hasNewDataToRescue(policy, latest, last) {
 		return
 	}
 
@@ -369,7 +385,8 @@ func hasNewDataToRescue(policy config.Policy, latest *etcd.Observation, last *re
 	return !last.Rescues() || last.Plan.Revision != survivors[0].Status.Revision
 }
 
-// isDue reports whether it is time for another attempt.
+// isDue reports whether it is time for another attempt. The retry delay is skipped if the NOSPACE alarm has
+// been raised or disarmed, or if there is new data to rescue. A stalled run waits for the cluster to change.
 func (a Attempt) isDue(policy config.Policy, latest *etcd.Observation) bool {
 	if a.Next.IsZero() {
 		return true
@@ -389,6 +406,7 @@ func (a Attempt) isDue(policy config.Policy, latest *etcd.Observation) bool {
 	}
 }
 
+// pendingAlert returns the alert for a policy and cluster, and reports whether it is firing and not yet handled.
 func (d *Dispatcher) pendingAlert(policy, cluster string) (state.Alert, bool) {
 	a, firing := d.State.Alert(policy, cluster)
 	return a, firing && !a.Handled
@@ -406,7 +424,8 @@ func (d *Dispatcher) settle(run *remediate.Run) {
 		d.markHandled(a, "")
 		return
 	case remediate.Failed:
-		// Failed maintenance is not repeated until Alertmanager sends the alert again.
+		// Maintenance that failed after changing the cluster is not repeated until Alertmanager sends the
+		// alert again. All other failures are retried.
 		if run.Applied() && !run.Outage() {
 			d.markHandled(a, "")
 			return
@@ -418,6 +437,8 @@ func (d *Dispatcher) settle(run *remediate.Run) {
 
 	count := d.attempts[keyOf(a)].Count
 	d.attempts[keyOf(a)] = Attempt{Run: run, Count: count + 1, Next: time.Now().Add(retryDelay(run, count))}
+
+	// Forget the attempts from earlier times that this alert fired.
 	maps.DeleteFunc(d.attempts, func(key alertKey, _ Attempt) bool {
 		return key.policy == a.Policy && key.cluster == a.Cluster && key != keyOf(a)
 	})
@@ -425,14 +446,14 @@ func (d *Dispatcher) settle(run *remediate.Run) {
 
 // retryDelay returns the time between an unsuccessful run and the next attempt.
 func retryDelay(run *remediate.Run, earlierAttempts int) time.Duration {
-	backoff := min(minRetryDelay<<min(earlierAttempts, 10), maxRetryDelay)
-	forOutage := config.Policy{Action: run.Action}.EndsOutage() || run.Trigger.Alert == config.QuorumLostAlert
-	unreachable := run.Plan == nil && forOutage
+	doublings := min(earlierAttempts, maxDoublings)
+	backoff := min(minRetryDelay<<doublings, maxRetryDelay)
+	handlesOutages := config.Policy{Action: run.Action}.EndsOutage() || run.Trigger.Alert == config.QuorumLostAlert
 	lastStepFailed := len(run.Steps) > 0 && !run.Steps[len(run.Steps)-1].Done()
 
 	switch {
 	case run.Rescues() && run.Applied(): // each attempt may read the whole database
-		return min(outageRetryDelay<<min(earlierAttempts, 10), time.Minute)
+		return min(outageRetryDelay<<doublings, maxRescueRetryDelay)
 	case run.Outage() && run.StepRejected:
 		return backoff
 	case run.Outage() && run.RetryAfter > 0:
@@ -443,10 +464,10 @@ func retryDelay(run *remediate.Run, earlierAttempts int) time.Duration {
 		// Expiring leases keep changing a full database, and each change triggers another attempt. Scale
 		// the delay with the work done, so that a large database is not defragmented or read continuously.
 		worked := run.FinishedAt.Sub(run.StartedAt) - run.Waited
-		return min(max(outageRetryDelay, 2*worked), 2*time.Minute)
-	case unreachable:
+		return min(max(outageRetryDelay, 2*worked), maxRecoveryRetryDelay)
+	case handlesOutages && run.Plan == nil: // the cluster was unreachable, so there may be an outage
 		return outageRetryDelay
-	case run.RetryAfter > 0:
+	case run.RetryAfter > 0: // back off a little, even if the guard keeps predicting a short wait
 		return max(run.RetryAfter, backoff/10)
 	default:
 		return backoff
@@ -507,6 +528,7 @@ func (d *Dispatcher) whyExpired(r *remediate.Run) string {
 		return "the plan was not made for the current endpoints of the cluster"
 	}
 
+	// The remaining check only concerns policies whose plan depends on the NOSPACE alarm.
 	policy, _, err := configuration.choose(Request{Cluster: r.Cluster, Policy: r.Policy})
 	if err != nil || !policy.EndsOutage() {
 		return ""

@@ -68,7 +68,7 @@ func (c Config) choose(q Request) (p config.Policy, cluster remediate.RunContext
 	for _, p := range c.Policies {
 		sameAction := q.Action == "" || p.Action == q.Action
 		named := q.Policy == p.Name
-		// A manual snapshot must also be taken while there is a quorum, so a rescue policy is not a default.
+		// A rescue-only policy is never the default, because it takes no snapshot while there is a quorum.
 		isDefault := q.Policy == "" && !p.OnlyRescues()
 		selected := named || isDefault
 
@@ -77,7 +77,7 @@ func (c Config) choose(q Request) (p config.Policy, cluster remediate.RunContext
 			p.Clusters = []string{q.Cluster} // plans and approvals stay valid when other clusters change
 			return p, cluster, nil
 		case named && !sameAction:
-			return p, cluster, usageErrorf("policy %s is for %s, not for %s", p.Name, p.Action, q.Action)
+			return p, cluster, usageErrorf("policy %s has action %s, not %s", p.Name, p.Action, q.Action)
 		case named:
 			return p, cluster, usageErrorf("policy %s does not allow cluster %s", p.Name, q.Cluster)
 		}
@@ -97,8 +97,9 @@ func (q Request) manualPolicy(p config.Policy) config.Policy {
 	return p.ForManualRun(*cmp.Or(q.Overrides, &config.Overrides{}))
 }
 
-// Start starts a manual run in the background and returns it. A dry run is complete when Start returns.
-// ctx must last as long as the run, so it cannot be the context of an HTTP request. by names the operator.
+// Start starts a manual run in the background on behalf of the operator named by, and returns the run.
+// A dry run is complete when Start returns. The context must last as long as the run, so it cannot be the
+// context of an HTTP request.
 func (d *Dispatcher) Start(ctx context.Context, q Request, by string) (*remediate.Run, error) {
 	p, _, err := d.currentConfig().choose(q)
 	if err != nil {
@@ -119,7 +120,7 @@ func (d *Dispatcher) Start(ctx context.Context, q Request, by string) (*remediat
 	return d.start(ctx, run, q)
 }
 
-// Refusal is a lasting reason why a policy would be refused when its alert fires.
+// Refusal describes why a guard would refuse a policy's runs until an operator intervenes.
 type Refusal struct {
 	Cluster string
 	Policy  string
@@ -152,11 +153,11 @@ func (d *Dispatcher) Preflight(ctx context.Context, name string) (refusals []Ref
 		cluster.Now = time.Now
 		cluster.Run = &remediate.Run{Action: p.Action, Mode: config.ModePlan}
 
-		known := map[string]bool{}
+		reported := map[string]bool{}
 		for _, v := range remediate.Preflight(ctx, cluster, configuration.Guards) {
-			if v.Lasting() && !known[v.Reason] {
+			if v.Lasting() && !reported[v.Reason] {
 				refusals = append(refusals, Refusal{Cluster: name, Policy: p.Name, Guard: v.Guard, Reason: v.Reason})
-				known[v.Reason] = true
+				reported[v.Reason] = true
 			}
 		}
 	}
@@ -229,7 +230,7 @@ func (d *Dispatcher) newRun(cluster string, p config.Policy, t remediate.Trigger
 // start stores a run and executes it in the background. It returns a copy of the run as it was accepted.
 func (d *Dispatcher) start(ctx context.Context, run *remediate.Run, q Request) (*remediate.Run, error) {
 	ctx, stop := context.WithCancelCause(ctx)
-	entry := &activeRun{cluster: run.Cluster, since: time.Now(), stop: stop, ended: make(chan struct{})}
+	entry := &activeRun{cluster: run.Cluster, startedAt: time.Now(), stop: stop, ended: make(chan struct{})}
 	if !run.Manual() {
 		entry.alertPolicy = run.Policy
 	}
@@ -246,25 +247,26 @@ func (d *Dispatcher) start(ctx context.Context, run *remediate.Run, q Request) (
 		return nil, ErrStopping
 	}
 
-	end := func() {
+	cleanUp := func() {
 		stop(nil)
 		close(entry.ended)
 
 		d.mu.Lock()
 		defer d.mu.Unlock()
-		if d.running[run.ID] == entry { // an approval reuses the ID
+		if d.running[run.ID] == entry { // an approved run with the same ID may have replaced the entry
 			delete(d.running, run.ID)
 		}
 		d.runs.Done()
 	}
+
 	if err := d.State.PutRun(run); err != nil {
-		end()
+		cleanUp()
 		return nil, err
 	}
 
 	accepted := *run
 	go func() {
-		defer end()
+		defer cleanUp()
 		d.execute(ctx, run, q)
 	}()
 	return &accepted, nil
@@ -366,7 +368,7 @@ func (d *Dispatcher) report(run *remediate.Run) {
 	case remediate.Refused, remediate.AwaitingApproval, remediate.Expired:
 		log = d.Log.Warn
 	}
-	if run.Rescues() && run.Outcome == remediate.Planned {
+	if run.Rescues() && run.Outcome == remediate.Planned { // the quorum is lost, but no snapshot was taken
 		log = d.Log.Warn
 	}
 	if run.Manual() { // the operator already sees the result

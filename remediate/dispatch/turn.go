@@ -14,8 +14,12 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-// queueTimeout is how long a queued run waits before it observes its cluster again.
-const queueTimeout = 5 * time.Second
+const (
+	// queueTimeout is how long a queued run waits before it observes its cluster again.
+	queueTimeout = 5 * time.Second
+	// queuePollInterval is how often a queued run checks whether its cluster is free.
+	queuePollInterval = 100 * time.Millisecond
+)
 
 var errPreempted = errors.New("a recovery from NOSPACE needs the cluster")
 
@@ -39,13 +43,14 @@ type turn struct {
 	lock   Lock
 }
 
+// Take implements remediate.Turn.
 func (t *turn) Take(ctx context.Context, c *remediate.RunContext, s *remediate.Step) (isNew bool, err error) {
 	// A rescue does not wait for other runs. It only reads, and the survivor could be restarted at any time.
 	if c.Rescues() {
 		return false, t.checkStillWanted(c.Policy)
 	}
 
-	if t.Err() != nil {
+	if t.Err() != nil { // the lock was lost, so start over
 		t.Release()
 	}
 
@@ -60,13 +65,14 @@ func (t *turn) Take(ctx context.Context, c *remediate.RunContext, s *remediate.S
 		}
 
 		c.Progress("waiting for another run in this process")
-		if timeutil.Sleep(ctx, 100*time.Millisecond) != nil || time.Since(start) > queueTimeout {
+		if timeutil.Sleep(ctx, queuePollInterval) != nil || time.Since(start) > queueTimeout {
 			return false, remediate.ErrQueued
 		}
 	}
 
 	// The lock needs a lease, which etcd does not grant under NOSPACE. A snapshot only reads, so it needs no lock.
-	if t.lock != nil || c.Outage || s.Action == remediate.StepSnapshot {
+	needsLock := !c.Outage && s.Action != remediate.StepSnapshot
+	if !needsLock || t.lock != nil {
 		return isNew, nil
 	}
 	t.lock, err = t.d.Lock(ctx, c.Name)
@@ -127,6 +133,7 @@ func (t *turn) reserve(outage bool) bool {
 	return true
 }
 
+// Err implements remediate.Turn.
 func (t *turn) Err() error {
 	if t.lock != nil && !t.lock.Holds() {
 		return &remediate.Blocked{
@@ -138,6 +145,7 @@ func (t *turn) Err() error {
 	return nil
 }
 
+// Release implements remediate.Turn.
 func (t *turn) Release() {
 	if t.lock != nil {
 		t.lock.Unlock()

@@ -53,9 +53,9 @@ func checkMembers(_ context.Context, c *remediate.RunContext, _ *remediate.Step)
 
 // checkAgreement refuses if the reachable members report different cluster IDs or member lists.
 func checkAgreement(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
-	if all := c.Seen.Disagreements(); len(all) > 0 {
+	if disagreements := c.Seen.Disagreements(); len(disagreements) > 0 {
 		return remediate.Refuse("the endpoints disagree: %s; check that all endpoints belong to the same cluster",
-			all[0])
+			disagreements[0])
 	}
 	return nil
 }
@@ -97,8 +97,10 @@ func checkQuorum(c *remediate.RunContext) error {
 		}
 	}
 
-	switch healthy := len(c.Seen.HealthyVoters()); {
-	case len(voters)-len(down) < needed:
+	reachable := len(voters) - len(down)
+	healthy := len(c.Seen.HealthyVoters())
+	switch {
+	case reachable < needed:
 		return remediate.Refuse("a quorum of %d voters is needed, but the following voters are unreachable: %s; start them or add their endpoints",
 			needed, strings.Join(down, ", "))
 	case healthy < needed:
@@ -114,7 +116,7 @@ func checkQuorum(c *remediate.RunContext) error {
 
 // checkLag refuses maintenance while any member, including a learner, is far behind. Taking another member
 // out of service could then cause more than a brief loss of quorum. A recovery from NOSPACE only waits
-// for the member that the step is for.
+// for the member that the step acts on.
 func checkLag(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	if !c.Outage {
 		for _, m := range c.Seen.Reachable() {
@@ -144,6 +146,7 @@ func entriesBehind(o *etcd.Observation, m etcd.MemberState) uint64 {
 	return head - m.Status.RaftAppliedIndex
 }
 
+// isCatchingUp reports whether a member is not known to be healthy, or is more than catchUpThreshold entries behind.
 func isCatchingUp(o *etcd.Observation, m etcd.MemberState) bool {
 	return m.Healthy().Status != etcd.True || entriesBehind(o, m) > catchUpThreshold
 }
@@ -196,7 +199,8 @@ func checkVersion(_ context.Context, c *remediate.RunContext, s *remediate.Step)
 	return nil
 }
 
-// checkKnownIssues refuses if the member's etcd version has an issue that affects the step.
+// checkKnownIssues refuses if the member's etcd version is unsupported, or has an issue that affects the step
+// and is not listed in accept_known_issues.
 func checkKnownIssues(c *remediate.RunContext, s *remediate.Step, m etcd.MemberState) error {
 	v, err := semver.NewVersion(m.Status.Version)
 	if err != nil {
@@ -206,16 +210,16 @@ func checkKnownIssues(c *remediate.RunContext, s *remediate.Step, m etcd.MemberS
 		return remediate.Refuse("etcd %s is not supported; upgrade to 3.4 or later", v)
 	}
 
-	// A recovery both compacts and defragments, so its refusal lists the issues of both at once.
 	isTarget := s.MemberID == "" || s.MemberID == etcd.FormatID(m.ID)
 	compacts := s.Action == remediate.StepCompact
 	defragments := s.Action == remediate.StepDefrag && isTarget
 	if compacts && s.Tentative {
+		// A recovery defragments after compacting. Report the issues of both steps in a single refusal.
 		defragments = c.Policy.Action == config.ActionRecoverSpace
 	}
 
 	var issues, numbers []string
-	var whileCatchingUp error
+	var temporaryRefusal error
 	for _, issue := range etcd.KnownIssues(m.Status.Version) {
 		breaksDefrag := issue.Defrag && defragments
 		breaksCompaction := issue.Compact && compacts
@@ -230,7 +234,7 @@ func checkKnownIssues(c *remediate.RunContext, s *remediate.Step, m etcd.MemberS
 			issues = append(issues, text)
 			numbers = append(numbers, issue.Number)
 		case !s.Tentative && isCatchingUp(c.Seen, m):
-			whileCatchingUp = remediate.RefuseFor(shortRetryDelay, "etcd %s has %s, and %s is catching up",
+			temporaryRefusal = remediate.RefuseFor(shortRetryDelay, "etcd %s has %s, and %s is catching up",
 				v, text, m.DisplayName())
 		}
 	}
@@ -241,7 +245,7 @@ func checkKnownIssues(c *remediate.RunContext, s *remediate.Step, m etcd.MemberS
 		return remediate.Refuse(`etcd %s has %s; upgrade, set accept_known_issues: ["%s"], or use --accept-known-issue=%s`,
 			v, strings.Join(issues, " and "), setting, flags)
 	}
-	return whileCatchingUp
+	return temporaryRefusal
 }
 
 // checkStability refuses until this process has observed the same leader, term, members and versions for
@@ -256,24 +260,25 @@ func checkStability(_ context.Context, c *remediate.RunContext, _ *remediate.Ste
 		return checkStableLeader(c)
 	}
 
-	since, last := c.History.Stable()
+	since, lastChange := c.History.Stable()
 	if since.IsZero() {
-		return remediate.RefuseFor(required, "the cluster is not stable: %s", last)
+		return remediate.RefuseFor(required, "the cluster is not stable: %s", lastChange)
 	}
 	if age := now.Sub(since); age < required {
 		return remediate.RefuseFor(required-age,
 			"the cluster has been stable for %s, but stable_for (--stable-for) is %s; last change: %s",
-			round(age), required, last)
+			round(age), required, lastChange)
 	}
 	if change := c.History.Changed(c.Seen); change != "" {
 		return remediate.RefuseFor(required, "the cluster has just changed: %s", change)
 	}
 
 	for _, m := range c.Seen.Reachable() {
-		// The member's clock is at least SkewMin ahead of the local one.
-		if age := now.Add(m.Process.SkewMin).Sub(m.Process.Started); age < required {
-			return remediate.RefuseFor(required-age, "%s was started %s ago, but stable_for (--stable-for) is %s",
-				m.DisplayName(), round(age), required)
+		// The start time is from the member's clock, which is at least SkewMin ahead of the local one.
+		memberNow := now.Add(m.Process.SkewMin)
+		if uptime := memberNow.Sub(m.Process.Started); uptime < required {
+			return remediate.RefuseFor(required-uptime, "%s was started %s ago, but stable_for (--stable-for) is %s",
+				m.DisplayName(), round(uptime), required)
 		}
 	}
 	return nil
@@ -287,7 +292,8 @@ func checkStableLeader(c *remediate.RunContext) error {
 	}
 
 	now := c.Now()
-	age := now.Sub(cmp.Or(c.History.TermSince(), now))
+	termStart := cmp.Or(c.History.TermSince(), now) // no term may have been observed yet
+	age := now.Sub(termStart)
 	if required := c.Policy.StableFor; age < required {
 		return remediate.RefuseFor(required-age,
 			"stable_for (--stable-for) prolongs the outage: the current leader has been observed for only %s of the required %s",
@@ -296,7 +302,7 @@ func checkStableLeader(c *remediate.RunContext) error {
 	return nil
 }
 
-// checkNotDefragmenting refuses while any member is being defragmented, no matter by whom.
+// checkNotDefragmenting refuses while any member is being defragmented or might be, even by another tool.
 func checkNotDefragmenting(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	for _, m := range c.Seen.Members {
 		if !m.Defragmenting() {

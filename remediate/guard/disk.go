@@ -23,6 +23,9 @@ import (
 const UnknownDiskHint = "set data_dirs, add a disk space query to require_queries, " +
 	"or accept the risk with accept_unknown_disk: true or --accept-unknown-disk"
 
+// copyFactor is the space to allow for the copy that a defragmentation writes, relative to the data in use.
+const copyFactor = 1.2
+
 // checkDiskSpace refuses to defragment a member whose disk has no room for a copy of the data in use,
 // because a full disk stops the member.
 func (o Options) checkDiskSpace(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
@@ -34,7 +37,7 @@ func (o Options) checkDiskSpace(ctx context.Context, c *remediate.RunContext, s 
 		return err
 	}
 
-	copySize := 1.2 * float64(m.Status.DBInUse)
+	copySize := copyFactor * float64(m.Status.DBInUse)
 	if s.Tentative { // the size after the compaction is not known yet
 		copySize = 0
 	}
@@ -43,9 +46,7 @@ func (o Options) checkDiskSpace(ctx context.Context, c *remediate.RunContext, s 
 		return checkDataDir(c, m, dir, copySize)
 	}
 
-	queries := slices.DeleteFunc(slices.Clone(c.Policy.RequireQueries), func(q string) bool {
-		return !spaceQuery.MatchString(q) || inodeQuery.MatchString(q)
-	})
+	queries := diskSpaceQueries(c.Policy.RequireQueries)
 	if len(queries) == 0 || c.Policy.AcceptUnknownDisk {
 		return unknownDiskVerdict(c, votersWithoutDataDir(c))
 	}
@@ -56,6 +57,17 @@ func (o Options) checkDiskSpace(ctx context.Context, c *remediate.RunContext, s 
 		}
 	}
 	return nil
+}
+
+// diskSpaceQueries returns the queries that appear to measure disk space. Queries about inodes do not count.
+func diskSpaceQueries(queries []string) []string {
+	var selected []string
+	for _, query := range queries {
+		if spaceQuery.MatchString(query) && !inodeQuery.MatchString(query) {
+			selected = append(selected, query)
+		}
+	}
+	return selected
 }
 
 // checkDataDir checks the free space of a member whose data directory is on this host.
@@ -85,7 +97,8 @@ func votersWithoutDataDir(c *remediate.RunContext) string {
 	return english.WordSeries(names, "and")
 }
 
-// unknownDiskVerdict returns the verdict for members whose free disk space is unknown.
+// unknownDiskVerdict refuses because the free disk space of the named members is unknown, unless the policy
+// accepts that risk. In that case, only a manual run gets a warning.
 func unknownDiskVerdict(c *remediate.RunContext, members string) error {
 	switch {
 	case !c.Policy.AcceptUnknownDisk && c.Run.Manual():
@@ -94,14 +107,15 @@ func unknownDiskVerdict(c *remediate.RunContext, members string) error {
 	case !c.Policy.AcceptUnknownDisk:
 		return remediate.Refuse("the free disk space of %s is unknown; %s", members, UnknownDiskHint)
 	case c.Run.Manual():
-		return remediate.Warn("the free disk space of %s is unknown, and a defragmentation needs 1.2 times the data in use",
-			members)
+		return remediate.Warn("the free disk space of %s is unknown, and a defragmentation needs %g times the data in use",
+			members, copyFactor)
 	default:
 		return nil
 	}
 }
 
-// walReserve returns the bytes that must stay free for the write-ahead log on a volume of the given size.
+// walReserve returns the bytes that must stay free for the write-ahead log on a volume of the given size:
+// a tenth of the volume, but at most 1 GiB.
 func walReserve(volume float64) float64 { return min(volume/10, 1<<30) }
 
 // diskSpace returns the free and total bytes of the file system that contains dir.
@@ -135,19 +149,25 @@ func (o Options) checkDiskQuery(
 
 	found := false
 	for _, sample := range result {
-		// The volume is at least as large as its free space and the database.
-		need := copySize + walReserve(float64(sample.Value)+float64(m.Status.DBSize))
-
-		switch series := sample.Metric; {
-		case !describesMember(series, c, m):
+		series := sample.Metric
+		if !describesMember(series, c, m) {
 			continue
+		}
+
+		// The value can only be compared with a size if the metric name shows that it is in free bytes.
+		isFreeBytes := freeBytes.MatchString(string(series[model.MetricNameLabel]))
+		value := float64(sample.Value)
+		minVolume := value + float64(m.Status.DBSize)
+		need := copySize + walReserve(minVolume)
+
+		switch {
 		case series["mountpoint"] != "" && !strings.Contains(query, "mountpoint"):
 			return remediate.Refuse("query %s does not select the mountpoint of %s's data directory",
 				query, m.DisplayName())
-		case freeBytes.MatchString(string(series[model.MetricNameLabel])) && float64(sample.Value) < need:
+		case isFreeBytes && value < need:
 			return remediate.Refuse("%s has %s free according to query %s, but a defragmentation needs %s",
-				m.DisplayName(), display.Size(float64(sample.Value)), query, display.Size(need))
-		case sample.Value > 0:
+				m.DisplayName(), display.Size(value), query, display.Size(need))
+		case value > 0:
 			found = true
 		}
 	}
@@ -165,7 +185,8 @@ var memberLabels = []model.LabelName{
 	"pod", "url", "endpoint", "member", "member_id", "server",
 }
 
-// describesMember reports whether a label of the series identifies m, and no label identifies another member.
+// describesMember reports whether a label of the series identifies m, and no label identifies another member
+// or another cluster.
 func describesMember(series model.Metric, c *remediate.RunContext, m etcd.MemberState) bool {
 	if cluster := series["cluster"]; cluster != "" && string(cluster) != c.Name {
 		return false
@@ -192,7 +213,7 @@ func matchMember(value string, members []etcd.MemberState) (id uint64) {
 	for _, m := range members {
 		names := namesOf(m)
 		if slices.Contains(names, value) || slices.Contains(names, hostOf(value)) {
-			if id != 0 {
+			if id != 0 { // the value is ambiguous
 				return 0
 			}
 			id = m.ID

@@ -89,22 +89,22 @@ func Names() []string {
 
 type check = func(context.Context, *remediate.RunContext, *remediate.Step) error
 
-// part is a part of an observation that a guard needs. Each part includes the previous ones.
-type part int
+// requirement is the information that a guard needs from an observation. Each value includes the previous ones.
+type requirement int
 
 const (
-	memberList  part = iota
-	processInfo      // start time and clock of every reachable member, from its /metrics
+	memberList  requirement = iota
+	processInfo             // start time and clock of every reachable member, from its /metrics
 )
 
-// requires wraps a check so that it fails if the observation lacks a part. A recovery from NOSPACE does
-// not need the members' /metrics.
-func requires(p part, f check) check {
+// requires wraps a check so that it fails if the observation lacks the needed information. During an outage,
+// processInfo is not enforced, so that a recovery does not depend on the members' /metrics.
+func requires(needed requirement, f check) check {
 	return func(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 		if err := checkMemberList(c.Seen); err != nil {
 			return err
 		}
-		if p == processInfo && !c.Outage {
+		if needed == processInfo && !c.Outage {
 			if err := checkProcesses(c.Seen); err != nil {
 				return err
 			}
@@ -113,6 +113,7 @@ func requires(p part, f check) check {
 	}
 }
 
+// checkMemberList returns an error unless the observation has a member list with at least one voter.
 func checkMemberList(o *etcd.Observation) error {
 	switch {
 	case len(o.Endpoints) > 0 && !o.AnyUp():
@@ -129,25 +130,29 @@ func checkMemberList(o *etcd.Observation) error {
 func unreachableError(e etcd.EndpointState) error {
 	switch e.Failure {
 	case etcd.ReasonTLS:
-		return fmt.Errorf("cannot connect to %s: %w; check the URL and the certificates (tls, or --etcd.ca-file, --etcd.cert-file and --etcd.key-file)",
+		return fmt.Errorf("cannot connect to %s: %w; check the URL and the certificates "+
+			"(the tls section, or --etcd.ca-file, --etcd.cert-file and --etcd.key-file)",
 			e.URL, e.StatusErr)
 	case etcd.ReasonAuth:
-		return fmt.Errorf("cannot log in at %s: %w; check the user and the password (auth, or --etcd.username and --etcd.password-file)",
+		return fmt.Errorf("cannot log in at %s: %w; check the username and password "+
+			"(the auth section, or --etcd.username and --etcd.password-file)",
 			e.URL, e.StatusErr)
 	default:
 		return fmt.Errorf("no endpoint is responding (%s: %w); if that member is down, "+
-			"specify another one with endpoints or --etcd.endpoints, or use another control plane node",
+			"specify another member with the endpoints setting or --etcd.endpoints, or use another control plane node",
 			e.URL, e.StatusErr)
 	}
 }
 
+// checkProcesses returns an error unless the start time and clock skew of every reachable member are known.
 func checkProcesses(o *etcd.Observation) error {
 	for _, m := range o.Reachable() {
+		skewKnown := m.Process.SkewMin < m.Process.SkewMax
 		switch {
 		case m.ProcessErr != nil:
 			return fmt.Errorf("the start time and clock of %s are unknown (set metrics_urls if it serves /metrics at another URL): %w",
 				m.DisplayName(), m.ProcessErr)
-		case m.Process.Started.IsZero() || m.Process.SkewMax <= m.Process.SkewMin:
+		case m.Process.Started.IsZero() || !skewKnown:
 			return fmt.Errorf("the start time and clock of %s are unknown", m.DisplayName())
 		}
 	}
@@ -162,7 +167,8 @@ func refuseMaintenance(c *remediate.RunContext, format string, args ...any) erro
 	return remediate.Refuse(format, args...)
 }
 
-// targetMember returns the member that a step is for, or an error if its database size is unknown.
+// targetMember returns the member that a step acts on. It returns an error if that member is not listed, is
+// down, or has not reported its database size.
 func targetMember(c *remediate.RunContext, s *remediate.Step) (etcd.MemberState, error) {
 	m, ok := remediate.Target(c.Seen, s)
 	switch {
@@ -176,4 +182,5 @@ func targetMember(c *remediate.RunContext, s *remediate.Step) (etcd.MemberState,
 	return m, nil
 }
 
+// round prepares a duration for a message: it rounds to seconds and turns negative values into 0.
 func round(d time.Duration) time.Duration { return max(d, 0).Round(time.Second) }

@@ -42,7 +42,9 @@ func checkState(_ context.Context, c *remediate.RunContext, _ *remediate.Step) e
 // no leader, or if the leader is inactive.
 func (o Options) checkElection(ctx context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	byOperator := c.Run.Manual() || c.Run.Trigger.By != ""
-	if o.Leader == nil || byOperator || c.Run.Mode == config.ModePlan || len(c.Run.Steps) > 0 {
+	dryRun := c.Run.Mode == config.ModePlan
+	started := len(c.Run.Steps) > 0
+	if o.Leader == nil || byOperator || dryRun || started {
 		return nil
 	}
 
@@ -57,9 +59,10 @@ func (o Options) checkElection(ctx context.Context, c *remediate.RunContext, _ *
 			"no replica has been elected; if this persists, check the log and make sure that the etcd user can write below election.prefix")
 	}
 
-	changes := []time.Time{c.Run.AcceptedAt, c.History.LastActivity(), c.History.LastWritable()}
-	lastChange := slices.MaxFunc(changes, time.Time.Compare)
-	if c.Outage && c.Now().Sub(lastChange) >= takeoverTime {
+	// The leader's time to act starts with the alert or the outage, and starts over whenever it makes progress.
+	starts := []time.Time{c.Run.AcceptedAt, c.History.LastWritable(), c.History.LastActivity()}
+	idleSince := slices.MaxFunc(starts, time.Time.Compare)
+	if c.Outage && c.Now().Sub(idleSince) >= takeoverTime {
 		return remediate.Warn("acting without a lock: the elected replica %s has changed nothing for %s",
 			leader, takeoverTime)
 	}
@@ -143,6 +146,7 @@ func checkBudget(_ context.Context, c *remediate.RunContext, _ *remediate.Step) 
 	}
 
 	if len(runs) >= limit {
+		// The count drops below the limit when this run is more than a day old.
 		left := runs[len(runs)-limit].Add(day).Sub(now)
 		return remediate.RefuseFor(left,
 			"%d of %d runs have been used in the last 24 hours (max_runs_per_day, --max-runs-per-day); the next run is allowed in %s",

@@ -21,10 +21,13 @@ import (
 	"github.com/etcdops/etcdops/remediate/events"
 )
 
+// minVoters is the size of the smallest cluster that keeps its quorum while one voter is out of service.
+const minVoters = 3
+
 // checkVoterCount refuses to interrupt a member or move leadership if there are fewer than three voters, because
 // the cluster would be unavailable in the meantime.
 func checkVoterCount(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
-	if n := len(c.Seen.Voters()); n < 3 && !c.Policy.AllowSmallCluster {
+	if n := len(c.Seen.Voters()); n < minVoters && !c.Policy.AllowSmallCluster {
 		return remediate.Refuse(
 			"the cluster has %s and would be unavailable during this step; "+
 				"to allow the downtime, set allow_small_cluster: true or use --allow-small-cluster",
@@ -33,10 +36,12 @@ func checkVoterCount(_ context.Context, c *remediate.RunContext, _ *remediate.St
 	return nil
 }
 
-// checkPermission refuses if the etcd user lacks the root role, so that a run does not fail halfway.
+// checkPermission refuses if the etcd user lacks the root role, so that a run does not fail halfway. It
+// only applies before the first step, and not to a rescue snapshot.
 func checkPermission(ctx context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	m, ok := c.Seen.MemberForReads()
-	if !ok || len(c.Run.Steps) > 0 || c.NeedsRescue() {
+	started := len(c.Run.Steps) > 0
+	if !ok || started || c.NeedsRescue() {
 		return nil
 	}
 
@@ -60,12 +65,15 @@ func (o Options) checkQueries(ctx context.Context, c *remediate.RunContext, _ *r
 	return nil
 }
 
+// queryTimeout limits each PromQL query.
+const queryTimeout = 10 * time.Second
+
 func (o Options) evaluate(ctx context.Context, query string) (model.Vector, error) {
 	if o.Query == nil {
 		return nil, errors.New("require_queries needs remediation.prometheus.url to be set")
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
 
 	result, err := o.Query(ctx, query)
@@ -80,6 +88,8 @@ func checkQuota(_ context.Context, c *remediate.RunContext, s *remediate.Step) e
 	if s.Action == remediate.StepDisarm {
 		return checkDisarm(c, s)
 	}
+
+	// Only the defrag action is refused. In a recovery, the disarm step is checked instead.
 	if s.MemberID == "" || c.Policy.Action != config.ActionDefrag {
 		return nil
 	}
@@ -88,7 +98,10 @@ func checkQuota(_ context.Context, c *remediate.RunContext, s *remediate.Step) e
 	if err != nil {
 		return err
 	}
-	if used := float64(m.Status.DBInUse); m.Quota > 0 && used > remediate.DisarmBelow*float64(m.Quota) {
+
+	used := float64(m.Status.DBInUse)
+	nearQuota := m.Quota > 0 && used > remediate.DisarmBelow*float64(m.Quota)
+	if nearQuota {
 		return remediate.Refuse("%s uses %s of its quota of %s, and defragmenting will not change that; delete keys or raise the quota",
 			m.DisplayName(), display.Size(used), display.Size(float64(m.Quota)))
 	}
@@ -105,8 +118,8 @@ func checkDisarm(c *remediate.RunContext, s *remediate.Step) (warning error) {
 		warning = remediate.Warn("the quota is unknown for at least one member, so the next write may raise the alarm again")
 	}
 
-	limit := c.Seen.LowestQuota()
-	if limit == 0 {
+	quota := c.Seen.LowestQuota()
+	if quota == 0 {
 		return warning
 	}
 
@@ -115,19 +128,20 @@ func checkDisarm(c *remediate.RunContext, s *remediate.Step) (warning error) {
 			return fmt.Errorf("the database size of %s is unknown", m.DisplayName())
 		}
 
-		used := float64(m.Status.DBSize) / float64(limit)
-		if used < remediate.DisarmBelow || s.Tentative {
+		// For a tentative step, the current size does not matter, because earlier steps will reduce it.
+		usedRatio := float64(m.Status.DBSize) / float64(quota)
+		if usedRatio < remediate.DisarmBelow || s.Tentative {
 			continue
 		}
 
 		problem := fmt.Sprintf("the database of %s is %s, which is at least %g%% of the quota of %s",
-			m.DisplayName(), display.Size(m.Status.DBSize), 100*remediate.DisarmBelow, display.Size(limit))
+			m.DisplayName(), display.Size(m.Status.DBSize), 100*remediate.DisarmBelow, display.Size(quota))
 		remedy := "free space with etcd_remediator run recover_space"
 		if m.Learner {
 			remedy = "etcd does not defragment learners, so stop it or run etcdctl member remove " + etcd.FormatID(m.ID)
 		}
 
-		if used >= 1 || !c.Run.Manual() {
+		if usedRatio >= 1 || !c.Run.Manual() {
 			return remediate.Refuse("%s; %s", problem, remedy)
 		}
 		warning = remediate.Warn("%s, so the alarm may soon be raised again; %s", problem, remedy)
@@ -136,9 +150,9 @@ func checkDisarm(c *remediate.RunContext, s *remediate.Step) (warning error) {
 }
 
 const (
-	// livenessPause is the longest pause that a member is assumed to survive. kubeadm's liveness probe
+	// maxSurvivablePause is the longest pause that a member is assumed to survive. kubeadm's liveness probe
 	// kills etcd after 80 seconds.
-	livenessPause = 75 * time.Second
+	maxSurvivablePause = 75 * time.Second
 	// assumedDefragRate is used until a rate has been measured, in bytes per second.
 	assumedDefragRate = 100e6
 	// minMeasuredSize is the smallest database whose defragmentation gives a meaningful rate, in bytes.
@@ -166,6 +180,7 @@ func slowestDefragRate(run *remediate.Run) (rate float64, member string) {
 }
 
 // checkMaxPause refuses to defragment a member that would be unresponsive for longer than max_pause.
+// During an outage it only warns, unless a liveness probe might kill a member that the quorum depends on.
 func checkMaxPause(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	if s.Tentative {
 		return nil
@@ -189,7 +204,7 @@ func checkMaxPause(_ context.Context, c *remediate.RunContext, s *remediate.Step
 
 	estimate := fmt.Sprintf("defragmenting %s would block it for about %.0fs (%s at %s), and max_pause is %s",
 		m.DisplayName(), seconds, display.Size(m.Status.DBInUse), speed, c.Policy.Defrag.MaxPause)
-	mayBeKilled := seconds > livenessPause.Seconds()
+	mayBeKilled := seconds > maxSurvivablePause.Seconds()
 	neededForQuorum := len(c.Seen.HealthyVoters()) <= etcd.QuorumSize(len(c.Seen.Voters()))
 
 	switch {
@@ -207,8 +222,8 @@ func checkMaxPause(_ context.Context, c *remediate.RunContext, s *remediate.Step
 	}
 }
 
-// checkEncryption refuses a plan if the first page of events is encrypted at rest. This is only an early check:
-// the step that deletes events examines each value.
+// checkEncryption refuses a plan if every value on the first page of events is encrypted at rest. This is
+// only an early check, because the step that deletes events examines each value.
 func checkEncryption(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	m, ok := c.Seen.MemberForReads()
 	if !s.Tentative || !ok {
@@ -238,8 +253,13 @@ func checkEncryption(ctx context.Context, c *remediate.RunContext, s *remediate.
 // checkRecentSnapshot refuses to delete keys without a recent verified snapshot.
 func checkRecentSnapshot(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	maxAge := c.Policy.RequireSnapshot
-	willTakeOne := s.Tentative && c.SnapshotStore() != nil
-	if maxAge == 0 || willTakeOne || c.Run.Last(remediate.StepSnapshot) != nil {
+	if maxAge == 0 { // no snapshot is required
+		return nil
+	}
+
+	willTakeSnapshot := s.Tentative && c.SnapshotStore() != nil
+	tookSnapshot := c.Run.Last(remediate.StepSnapshot) != nil
+	if willTakeSnapshot || tookSnapshot {
 		return nil
 	}
 
@@ -291,8 +311,8 @@ func checkSnapshotStore(_ context.Context, c *remediate.RunContext, s *remediate
 	return nil
 }
 
-// walRoom is the space that a member needs for two more write-ahead log files, in bytes.
-const walRoom = 128e6
+// twoWALFiles is the size of two write-ahead log files, in bytes.
+const twoWALFiles = 128e6
 
 // checkRescueDirectory refuses unless the snapshot leaves enough room for a survivor that shares the disk.
 // The survivor needs space for its write-ahead log, and for a database that a new leader may send it.
@@ -304,7 +324,7 @@ func checkRescueDirectory(c *remediate.RunContext, s *remediate.Step) error {
 	}
 
 	size := s.BeforeBytes
-	if s.Tentative {
+	if s.Tentative { // the step has no size yet, so assume the largest database
 		for _, m := range c.Seen.Reachable() {
 			size = max(size, m.Status.DBSize)
 		}
@@ -314,7 +334,9 @@ func checkRescueDirectory(c *remediate.RunContext, s *remediate.Step) error {
 	if err != nil {
 		return err
 	}
-	if need := 2*float64(size) + min(walReserve(volume), walRoom); free < need {
+
+	// The size counts twice: once for the snapshot, and once for the database from a new leader.
+	if need := 2*float64(size) + min(walReserve(volume), twoWALFiles); free < need {
 		return remediate.Refuse("%s has %s free, but a rescue snapshot of %s needs %s to avoid filling the disk; "+
 			"free some space or run `etcd_remediator run snapshot --backup.path=DIR`",
 			dir, display.Size(free), display.Size(size), display.Size(need))

@@ -8,9 +8,9 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// busyRevisions is the growth of the revision between two observations above which a client seems to
-// be deleting keys. Under NOSPACE, expiring leases also add a few revisions.
-const busyRevisions = 20
+// maxIdleRevisions is how much the revision may grow between two observations of a full cluster in which
+// no client is deleting keys. It is not 0, because expiring leases also add revisions.
+const maxIdleRevisions = 20
 
 // activity is the part of the history that a recovery from NOSPACE needs.
 type activity struct {
@@ -41,7 +41,7 @@ func (a *activity) add(o *etcd.Observation) {
 func isBusy(before, now *etcd.Observation) bool {
 	for _, m := range now.Reachable() {
 		was, _ := before.Member(m.ID)
-		noise := m.Status.DBSize / 100
+		noise := m.Status.DBSize / 100 // ignore changes of up to 1%
 		compacted := m.Status.DBInUse < was.Status.DBInUse-noise
 		defragmented := m.Status.DBSize < was.Status.DBSize-noise || was.Defragmenting()
 		if compacted || defragmented {
@@ -49,7 +49,7 @@ func isBusy(before, now *etcd.Observation) bool {
 		}
 	}
 
-	return now.Revision() > before.Revision()+busyRevisions
+	return now.Revision() > before.Revision()+maxIdleRevisions
 }
 
 func (h *History) currentActivity() activity {

@@ -75,6 +75,7 @@ func (h *History) Run(ctx context.Context) {
 	for {
 		o := h.options.Observe(ctx, 0)
 		if v := newView(o); h.afterGap(&v, h.clocks()) {
+			// Observe again, this time including the members' start times, to rule out a restore.
 			o = h.options.Observe(ctx, etcd.Processes|etcd.FailFast)
 		}
 		if ctx.Err() != nil { // the observation is incomplete
@@ -94,7 +95,7 @@ func (h *History) Run(ctx context.Context) {
 	}
 }
 
-// add records an observation that finished before now.
+// add records an observation. The clocks must have been read after the observation finished.
 func (h *History) add(v view, now clocks) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -132,7 +133,8 @@ func (h *History) Stable() (since time.Time, last string) {
 	return h.stability.stable(now)
 }
 
-// Changed implements remediate.History. It ignores problems that other guards report.
+// Changed implements remediate.History. It returns an empty string for an unusable observation,
+// because other guards report the cause.
 func (h *History) Changed(o *etcd.Observation) string {
 	v := newView(o)
 
@@ -157,7 +159,7 @@ func (h *History) ExpectLeader(member uint64) {
 	h.stability.expectedAt = now
 }
 
-// Maintain implements remediate.History. done may be called more than once.
+// Maintain implements remediate.History. The returned function may be called more than once.
 func (h *History) Maintain(member uint64) (done func()) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

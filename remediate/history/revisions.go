@@ -17,9 +17,9 @@ const (
 	// startTimeError is the uncertainty of a process start time. Linux computes it from the boot time,
 	// which it reports in whole seconds.
 	startTimeError = 2 * time.Second
-	// busyEntries is how many entries a voter may apply between reading the revision and the raft
-	// index for one Status response, in addition to 5% of the entries since the previous response.
-	busyEntries = 10
+	// statusSlack is how many raft entries a voter may apply while it assembles one Status response. The
+	// revision and the raft index in a response are not read atomically.
+	statusSlack = 10
 
 	// maxAge is how long samples are kept.
 	maxAge = 7 * 24 * time.Hour
@@ -42,12 +42,12 @@ type SampleStore interface {
 	// Samples returns the samples of a cluster, oldest first.
 	Samples(cluster string) []Sample
 	// PutSamples replaces the samples of a cluster.
-	PutSamples(cluster string, all []Sample)
+	PutSamples(cluster string, samples []Sample)
 }
 
 // revisions tracks the age of revisions. A sample pairs the lowest revision that any voter reports
-// with the time after the last response. Every key whose mod revision is not higher is therefore at
-// least that old on every voter. A lagging voter makes keys look younger, never older.
+// with the time after the last response. A key whose mod revision is at most the sample's revision was
+// therefore written before the sample's time. A lagging voter makes keys look younger, never older.
 type revisions struct {
 	cluster string
 	store   SampleStore
@@ -69,8 +69,8 @@ func (v *view) hasRevision() bool {
 }
 
 // afterGap reports whether the cluster may have been restored since the last observation, because
-// it was not observed continuously or has held an election. Ruling that out requires the start times
-// of the members.
+// it was not observed continuously or has held an election. Only the members' start times can then
+// rule out a restore.
 func (r *revisions) afterGap(v *view, now clocks) bool {
 	unobserved := r.lastSeen == nil || now.since(*r.lastSeen) > minRestoreTime
 	elected := v.leader != r.leader || v.term != r.last.Term
@@ -137,6 +137,7 @@ func (r *revisions) sample(v *view, now clocks) {
 	}
 }
 
+// persist writes the samples to the store, if there is one.
 func (r *revisions) persist(now clocks) {
 	if r.store != nil {
 		r.store.PutSamples(r.cluster, r.samples)
@@ -149,8 +150,11 @@ func (r *revisions) persist(now clocks) {
 // starts over, and every member runs in a new process.
 func (r *revisions) restoreEvidence(v *view, gap bool) string {
 	last := r.last
-	revisions := v.minRevision - last.Revision
-	entries := int64(v.index) - int64(last.Index)
+	newRevisions := v.minRevision - last.Revision
+	newEntries := int64(v.index) - int64(last.Index)
+
+	// Each revision needs a raft entry. Allow another 5%, because a busy voter may exceed statusSlack.
+	maxNewRevisions := newEntries + newEntries/20 + statusSlack
 
 	switch {
 	case v.clusterID != last.ClusterID:
@@ -159,11 +163,11 @@ func (r *revisions) restoreEvidence(v *view, gap bool) string {
 		return fmt.Sprintf("the cluster was restored: its revision went back from %d to %d", last.Revision, v.maxRevision)
 	case v.term < last.Term:
 		return fmt.Sprintf("the cluster was restored: its raft term went back from %d to %d", last.Term, v.term)
-	case entries < 0:
+	case newEntries < 0:
 		return fmt.Sprintf("the cluster was restored: its raft index went back from %d to %d", last.Index, v.index)
-	case revisions > entries+entries/20+busyEntries: // each revision needs a raft entry
+	case newRevisions > maxNewRevisions:
 		return fmt.Sprintf("the cluster was restored: its revision grew by %d, but its raft index by only %d",
-			revisions, entries)
+			newRevisions, newEntries)
 	case gap && v.started.IsZero():
 		return "the cluster may have been restored while it was not observed: the start times of its members are unknown"
 	case gap && !v.started.Add(startTimeError).Before(last.At):
@@ -213,14 +217,16 @@ func consistent(samples []Sample) bool {
 // thin drops samples that are close to the previous one relative to their age, so that a week of
 // samples needs little memory. As a result, revisions look up to 2% younger, but never older. Of the
 // samples that are older than maxAge, only the newest is kept.
-func thin(all []Sample, now time.Time) []Sample {
-	now = now.Round(0)
-	from := sort.Search(len(all), func(i int) bool { return now.Sub(all[i].At) < maxAge })
-	all = all[max(from-1, 0):]
+func thin(samples []Sample, now time.Time) []Sample {
+	now = now.Round(0) // strip the monotonic reading
+	firstRecent := sort.Search(len(samples), func(i int) bool { return now.Sub(samples[i].At) < maxAge })
+	samples = samples[max(firstRecent-1, 0):]
 
 	var kept []Sample
-	for i, s := range all {
-		if i == 0 || i == len(all)-1 || s.At.Sub(kept[len(kept)-1].At) >= now.Sub(s.At)/100 {
+	for i, s := range samples {
+		isFirstOrLast := i == 0 || i == len(samples)-1
+		minDistance := now.Sub(s.At) / 100 // 1% of the sample's age
+		if isFirstOrLast || s.At.Sub(kept[len(kept)-1].At) >= minDistance {
 			kept = append(kept, s)
 		}
 	}
@@ -233,6 +239,7 @@ func (r *revisions) valid(now clocks) bool {
 	return r.lastSeen != nil && now.since(*r.lastSeen) <= maxGap && now.jump(*r.start).Abs() <= maxJump
 }
 
+// at returns the revision of the newest sample that was taken no later than t.
 func (r *revisions) at(t time.Time, now clocks) (revision int64, ok bool) {
 	if !r.valid(now) {
 		return 0, false

@@ -37,6 +37,7 @@ type view struct {
 	started     time.Time // earliest process start according to the local clock; zero if unknown
 }
 
+// newView summarizes an observation, which may be nil.
 func newView(o *etcd.Observation) view {
 	switch {
 	case o == nil:
@@ -72,8 +73,8 @@ func newView(o *etcd.Observation) view {
 	v.quorum = responding >= etcd.QuorumSize(len(o.Voters()))
 
 	// Without a leader, some members cannot report the member list, which looks like a disagreement.
-	if all := o.Disagreements(); len(all) > 0 && v.leader != 0 {
-		v.problem = all[0]
+	if disagreements := o.Disagreements(); len(disagreements) > 0 && v.leader != 0 {
+		v.problem = disagreements[0]
 	}
 	return v
 }
@@ -118,7 +119,8 @@ type stability struct {
 	maintained     map[uint64]*clocks // by member ID: when its maintenance finished; nil while in progress
 }
 
-// add compares an observation with the previous one, and describes the change if it is a new one.
+// add compares an observation with the previous one. It returns a description of what has changed, or an
+// empty string if there is nothing new to report.
 func (s *stability) add(v view, now clocks) (change string) {
 	if now.since(s.expectedAt) > leaderMoveTime {
 		s.expectedLeader = 0
@@ -127,16 +129,17 @@ func (s *stability) add(v view, now clocks) (change string) {
 		change = s.markUnstable(fmt.Sprintf("the cluster was not observed for %s", gap.Round(time.Second)), now)
 	}
 
-	i := slices.IndexFunc(v.silent, func(id uint64) bool { return !s.mayBeSilent(id, now) })
+	unexpected := slices.IndexFunc(v.silent, func(id uint64) bool { return !s.mayBeSilent(id, now) })
+	allVotersSilent := v.maxRevision == 0 && len(v.silent) > 0
 	switch {
 	case v.problem != "":
 		return s.markUnstable(v.problem, now)
-	case i >= 0:
-		return s.markUnstable(v.names[v.silent[i]]+" did not respond", now)
-	case v.maxRevision == 0 && len(v.silent) > 0 && s.last != nil: // the only voter is being defragmented
+	case unexpected >= 0:
+		return s.markUnstable(v.names[v.silent[unexpected]]+" did not respond", now)
+	case allVotersSilent && s.last != nil: // the only voter is being defragmented
 		s.lastSeen = now
 		return change
-	case v.leader == 0 && s.expectedLeader != 0:
+	case v.leader == 0 && s.expectedLeader != 0: // the requested leader transfer is in progress
 		return change
 	case v.leader == 0:
 		return s.markUnstable("the voters had no common leader", now)
@@ -223,8 +226,9 @@ func (s *stability) change(v *view) string {
 	}
 
 	sameLeadership := v.leader == was.leader && v.term == was.term
+	noVoterResponded := v.maxRevision == 0
 	switch {
-	case v.maxRevision == 0 || sameLeadership:
+	case noVoterResponded || sameLeadership:
 		return ""
 	case v.leader == 0:
 		return "the voters have no common leader"
@@ -237,6 +241,8 @@ func (s *stability) change(v *view) string {
 	}
 }
 
+// stable returns the start of the current stable period and a description of the last change. The time is
+// zero if the cluster is not stable.
 func (s *stability) stable(now clocks) (since time.Time, last string) {
 	switch gap := now.since(s.lastSeen); {
 	case s.event == "":

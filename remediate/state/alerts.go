@@ -14,6 +14,8 @@ const (
 	AlertAge = 6 * time.Hour
 	// maxFiring bounds the alerts that are tracked per policy and cluster.
 	maxFiring = 100
+	// alertKeySeparator separates the policy from the cluster in the key of a stored alert.
+	alertKeySeparator = "\x00"
 )
 
 // Alert is a request to run a policy on a cluster. All Alertmanager alerts that match the same policy
@@ -27,11 +29,12 @@ type Alert struct {
 	Fingerprint string    `json:"fingerprint"`
 	AcceptedAt  time.Time `json:"accepted_at"`
 
-	// FiringSince is the first notification. Unlike AcceptedAt, it is kept until all alerts are resolved.
+	// FiringSince is the time of the first notification. Unlike AcceptedAt, it is kept until all alerts
+	// are resolved.
 	FiringSince time.Time `json:"firing_since"`
-	// NotifiedAt is the most recent notification.
+	// NotifiedAt is the time of the most recent notification.
 	NotifiedAt time.Time `json:"notified_at"`
-	// Firing maps the fingerprint of each unresolved alert to its most recent notification.
+	// Firing maps the fingerprint of each unresolved alert to the time of its most recent notification.
 	Firing map[string]time.Time `json:"firing"`
 	// Handled is set when there is nothing left to do until the next notification.
 	Handled bool `json:"handled"`
@@ -39,7 +42,7 @@ type Alert struct {
 	Resolved bool `json:"-"`
 }
 
-func (a Alert) key() []byte { return []byte(a.Policy + "\x00" + a.Cluster) }
+func (a Alert) key() []byte { return []byte(a.Policy + alertKeySeparator + a.Cluster) }
 
 // Accept stores alert notifications. An Alert is deleted when its last firing alert is resolved.
 func (s *State) Accept(notifications []Alert) error {
@@ -96,6 +99,7 @@ func (a *Alert) merge(n Alert, now time.Time) {
 		return
 	}
 
+	// If the alert is not pending, the notification replaces it. Only the record of what is firing is kept.
 	if a.Handled || len(a.Firing) == 0 {
 		n.AcceptedAt = now
 		n.FiringSince = a.FiringSince
@@ -107,36 +111,37 @@ func (a *Alert) merge(n Alert, now time.Time) {
 	}
 
 	a.NotifiedAt = now
-	if _, ok := a.Firing[n.Fingerprint]; ok || len(a.Firing) < maxFiring {
+	if _, tracked := a.Firing[n.Fingerprint]; tracked || len(a.Firing) < maxFiring {
 		a.Firing[n.Fingerprint] = now
 	}
 }
 
 // MarkHandled marks an alert as handled. The next notification makes it pending again.
 func (s *State) MarkHandled(a Alert) error {
-	return s.updateAlert(a, func(known *Alert) { known.Handled = true })
+	return s.updateAlert(a, func(stored *Alert) { stored.Handled = true })
 }
 
 // Reopen makes a handled alert that is still firing pending again.
 func (s *State) Reopen(a Alert) error {
-	return s.updateAlert(a, func(known *Alert) {
-		known.Handled = false
-		known.AcceptedAt = s.now()
+	return s.updateAlert(a, func(stored *Alert) {
+		stored.Handled = false
+		stored.AcceptedAt = s.now()
 	})
 }
 
+// updateAlert applies update to the stored version of an alert, if there is one.
 func (s *State) updateAlert(a Alert, update func(*Alert)) error {
 	return s.write(func(tx *bbolt.Tx) error {
 		if tx.Bucket(alertsBucket).Get(a.key()) == nil {
 			return nil // it has been resolved
 		}
 
-		var known Alert
-		if err := get(tx, alertsBucket, a.key(), &known); err != nil {
+		var stored Alert
+		if err := get(tx, alertsBucket, a.key(), &stored); err != nil {
 			return err
 		}
-		update(&known)
-		return put(tx, alertsBucket, a.key(), known)
+		update(&stored)
+		return put(tx, alertsBucket, a.key(), stored)
 	})
 }
 
@@ -165,16 +170,16 @@ func (s *State) Alerts() []Alert {
 		return nil
 	}
 
-	var all []Alert
+	var firing []Alert
 	err := s.db.View(func(tx *bbolt.Tx) error {
 		return each(tx, alertsBucket, func(_ string, a *Alert) {
 			if s.now().Sub(a.NotifiedAt) < AlertAge {
-				all = append(all, *a)
+				firing = append(firing, *a)
 			}
 		})
 	})
 	if err != nil {
 		s.log.Error("cannot read alerts", "err", err)
 	}
-	return all
+	return firing
 }

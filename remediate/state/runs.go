@@ -18,13 +18,13 @@ const (
 	// maxRuns limits the stored runs. Runs that changed something are counted per policy and cluster.
 	// All other runs are counted together.
 	maxRuns = 500
-	// maxSnapshots replaces maxRuns for snapshot runs. Retention only deletes a snapshot file while
-	// its run is known.
+	// maxSnapshots replaces maxRuns for snapshot runs. It is much higher, because an old snapshot file
+	// is only deleted if the run that wrote it is still stored.
 	maxSnapshots = 10_000
 )
 
-// isAttempt reports whether a run has finished without changing anything.
-func isAttempt(r *remediate.Run) bool { return r.Ended() && !r.Applied() }
+// changedNothing reports whether a run has finished without changing anything.
+func changedNothing(r *remediate.Run) bool { return r.Ended() && !r.Applied() }
 
 // PutRun implements remediate.State. It stores a copy, so the caller may keep modifying the run.
 func (s *State) PutRun(run *remediate.Run) error {
@@ -90,18 +90,18 @@ func (s *State) runsToEvict(run *remediate.Run) (ids []string) {
 	}
 
 	limit := maxRuns
-	if run.Action == config.ActionSnapshot && !isAttempt(run) {
+	if run.Action == config.ActionSnapshot && !changedNothing(run) {
 		limit = maxSnapshots
 	}
 
-	count := 1
+	count := 1 // the run that is being stored
 	for _, r := range s.Runs() {
 		if r.ID == run.ID || !sameKind(r, run) {
 			continue
 		}
 
 		count++
-		mayDelete := isAttempt(run) || s.now().Sub(r.FinishedAt) > 24*time.Hour
+		mayDelete := changedNothing(run) || s.now().Sub(r.FinishedAt) > 24*time.Hour
 		if count > limit && mayDelete {
 			ids = append(ids, r.ID)
 		}
@@ -111,8 +111,8 @@ func (s *State) runsToEvict(run *remediate.Run) (ids []string) {
 
 // sameKind reports whether two runs count toward the same retention limit.
 func sameKind(a, b *remediate.Run) bool {
-	if isAttempt(a) || isAttempt(b) {
-		return isAttempt(a) && isAttempt(b)
+	if changedNothing(a) || changedNothing(b) {
+		return changedNothing(a) && changedNothing(b)
 	}
 	return a.Cluster == b.Cluster && a.Account() == b.Account()
 }
@@ -146,7 +146,8 @@ func (s *State) markInterrupted() {
 		run.Interrupted = true
 		run.Reason = "the remediator stopped during the run"
 
-		// The steps can be modified in place, because Open has not returned yet.
+		// Use the last recorded time as the end of the run. The steps can be modified in place, because Open
+		// has not returned yet.
 		run.FinishedAt = r.AcceptedAt
 		for _, step := range run.Steps {
 			times := []time.Time{run.FinishedAt, r.StartedAt, step.StartedAt, step.FinishedAt}

@@ -144,7 +144,7 @@ func (s *State) open() error {
 	if err != nil {
 		return err
 	}
-	if mode := info.Mode().Perm(); mode&0o022 != 0 {
+	if mode := info.Mode().Perm(); mode&0o022 != 0 { // writable by the group or by others
 		return fmt.Errorf("%s: other users can write to this directory (mode %04o); run chmod 700 on it, or use a new subdirectory",
 			s.dir, mode)
 	}
@@ -170,11 +170,11 @@ func (s *State) open() error {
 // create creates the state file. The file has a temporary name until it is complete, so that a crash
 // does not leave a file that looks damaged.
 func (s *State) create(dir fs.FileInfo) error {
-	name := s.path(fmt.Sprintf(".new-%d.db", os.Getpid()))
-	_ = os.Remove(name)
-	defer func() { _ = os.Remove(name) }()
+	tempPath := s.path(fmt.Sprintf(".new-%d.db", os.Getpid()))
+	_ = os.Remove(tempPath) // a crashed process may have had the same PID
+	defer func() { _ = os.Remove(tempPath) }()
 
-	db, err := openFile(name, &bbolt.Options{Timeout: lockTimeout})
+	db, err := openFile(tempPath, &bbolt.Options{Timeout: lockTimeout})
 	if err != nil {
 		return err
 	}
@@ -193,18 +193,20 @@ func (s *State) create(dir fs.FileInfo) error {
 
 	// If root creates the file, the service user must still be able to open it.
 	if owner, ok := dir.Sys().(*syscall.Stat_t); ok && os.Geteuid() == 0 {
-		if err := os.Chown(name, int(owner.Uid), int(owner.Gid)); err != nil {
+		if err := os.Chown(tempPath, int(owner.Uid), int(owner.Gid)); err != nil {
 			return err
 		}
 	}
 
-	if err := os.Link(name, s.path(fileName)); err != nil && !errors.Is(err, fs.ErrExist) {
+	// Unlike a rename, a link does not replace a file that another process has just created.
+	if err := os.Link(tempPath, s.path(fileName)); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
 	return nil
 }
 
-// openFile opens a bbolt file. It returns errDamaged if the content is invalid.
+// openFile opens a bbolt file. It returns ErrInUse if the file is locked, and errDamaged if its
+// content is invalid.
 func openFile(name string, o *bbolt.Options) (db *bbolt.DB, err error) {
 	defer catchDamage(&err)()
 
@@ -253,7 +255,9 @@ func (s *State) load(db *bbolt.DB) (err error) {
 			return err
 		}
 
-		return each(tx, samplesBucket, func(cluster string, all *[]history.Sample) { s.samples[cluster] = *all })
+		return each(tx, samplesBucket, func(cluster string, samples *[]history.Sample) {
+			s.samples[cluster] = *samples
+		})
 	})
 }
 
@@ -319,11 +323,12 @@ func checksum(key, data []byte) uint32 {
 	return crc32.Update(crc32.ChecksumIEEE(key), crc32.IEEETable, data)
 }
 
+// decode verifies the checksum of a record that put has written, and unmarshals its value.
 func decode(key, stored []byte, into any) error {
-	if len(stored) < 4 || binary.BigEndian.Uint32(stored) != checksum(key, stored[4:]) {
+	if len(stored) < crc32.Size || binary.BigEndian.Uint32(stored) != checksum(key, stored[crc32.Size:]) {
 		return fmt.Errorf("%w: wrong checksum of %q", errDamaged, key)
 	}
-	if err := json.Unmarshal(stored[4:], into); err != nil {
+	if err := json.Unmarshal(stored[crc32.Size:], into); err != nil {
 		return fmt.Errorf("%w: %q: %w", errDamaged, key, err)
 	}
 	return nil
@@ -355,9 +360,10 @@ func each[T any](tx *bbolt.Tx, bucket []byte, f func(key string, value *T)) erro
 	})
 }
 
-// Pause prevents runs from starting until Resume is called, even across restarts. by names the caller.
+// Pause prevents runs from starting until Resume is called, even across restarts. The by argument
+// identifies who requested the pause.
 func (s *State) Pause(by string) error {
-	s.log.Warn("paused", "by", by)
+	s.log.Warn("remediation paused", "by", by)
 	return s.updateMeta(func(m *meta) {
 		if m.Paused.IsZero() {
 			m.Paused = s.now()
@@ -366,9 +372,9 @@ func (s *State) Pause(by string) error {
 	})
 }
 
-// Resume ends the pause and closes all circuit breakers. by names the caller.
+// Resume ends the pause and closes all circuit breakers. The by argument identifies who requested it.
 func (s *State) Resume(by string) error {
-	s.log.Warn("resumed", "by", by)
+	s.log.Warn("remediation resumed", "by", by)
 	return s.updateMeta(func(m *meta) {
 		m.Paused = time.Time{}
 		m.PausedBy = ""
@@ -413,16 +419,16 @@ func (s *State) Ledger() remediate.Ledger {
 }
 
 // PutSamples implements history.SampleStore.
-func (s *State) PutSamples(cluster string, all []history.Sample) {
+func (s *State) PutSamples(cluster string, samples []history.Sample) {
 	s.mu.Lock()
-	s.samples[cluster] = all
+	s.samples[cluster] = samples
 	s.mu.Unlock()
 
 	if s.db == nil {
 		return
 	}
 
-	err := s.write(func(tx *bbolt.Tx) error { return put(tx, samplesBucket, []byte(cluster), all) })
+	err := s.write(func(tx *bbolt.Tx) error { return put(tx, samplesBucket, []byte(cluster), samples) })
 	if err != nil {
 		s.log.Error("cannot store revision samples", "cluster", cluster, "err", err)
 	}
@@ -450,7 +456,7 @@ func (s *State) Retain(clusters, sampleKeys []string) error {
 		return errors.Join(
 			retain(tx.Bucket(samplesBucket), func(key string) bool { return slices.Contains(sampleKeys, key) }),
 			retain(tx.Bucket(alertsBucket), func(key string) bool {
-				_, cluster, _ := strings.Cut(key, "\x00")
+				_, cluster, _ := strings.Cut(key, alertKeySeparator)
 				return slices.Contains(clusters, cluster)
 			}),
 		)

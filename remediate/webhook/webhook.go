@@ -3,7 +3,7 @@
 // Package webhook parses Alertmanager notifications and matches their alerts with policies.
 //
 // An alert is only a hint. Its labels select among the configured policies and clusters, and its status
-// says whether it is firing. The rest of a notification has no influence on a run.
+// indicates whether it is firing. The rest of a notification has no influence on a run.
 package webhook
 
 import (
@@ -59,7 +59,7 @@ func Parse(body []byte) (m Message, err error) {
 		return m, fmt.Errorf("invalid version %.20q: want an Alertmanager webhook notification, version 4", m.Version)
 	}
 	if m.Alerts == nil {
-		return m, errors.New("no alerts")
+		return m, errors.New("the notification has no alerts field")
 	}
 
 	for i, a := range m.Alerts {
@@ -67,7 +67,7 @@ func Parse(body []byte) (m Message, err error) {
 			return m, fmt.Errorf("alerts[%d]: invalid status %.20q: want firing or resolved", i, a.Status)
 		}
 
-		// Alertmanager also leaves empty labels out of the fingerprint.
+		// Drop empty labels, as Alertmanager does before it computes the fingerprint.
 		for name, value := range a.Labels {
 			if value == "" {
 				delete(a.Labels, name)
@@ -94,8 +94,8 @@ type Router struct {
 	Leaving map[string]time.Time
 }
 
-// Match returns one entry for each policy that the alert starts. If a policy matches but the alert's
-// cluster is unknown or invalid, problem explains that.
+// Match returns one entry for each policy that matches the alert and allows its cluster. If a policy matches
+// but the cluster is unknown or invalid, Match returns a description of the problem instead.
 func (r *Router) Match(a Alert) (matched []state.Alert, problem string) {
 	if a.Name() == HeartbeatAlert {
 		return nil, ""
@@ -107,7 +107,8 @@ func (r *Router) Match(a Alert) (matched []state.Alert, problem string) {
 	}
 
 	for _, p := range r.Policies {
-		if len(p.Matchers) == 0 || !p.Matchers.Matches(a.Labels) {
+		manualOnly := len(p.Matchers) == 0
+		if manualOnly || !p.Matchers.Matches(a.Labels) {
 			continue
 		}
 

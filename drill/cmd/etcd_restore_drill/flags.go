@@ -174,7 +174,7 @@ func (f *flags) parse(args []string) (settings, error) {
 	return f.newSettings(store, cli.NewLogger(f.stderr, f.logLevel, f.logFormat))
 }
 
-// validate checks the combination of flags.
+// validate checks the combination of flags. If --kube-apiserver is set, it also calls prepareAPIServer.
 func (f *flags) validate() error {
 	usesConfig := f.configFile != "" || f.cluster != "" || f.store != ""
 	needsAPIServer := f.command == getCommand || f.encryptionFile != "" || len(f.apiServer.Flags) > 0
@@ -191,7 +191,7 @@ func (f *flags) validate() error {
 	case f.apiServer.Binary != "":
 		return f.prepareAPIServer()
 	case needsAPIServer:
-		return errors.New("--kube-apiserver is required")
+		return errors.New("--kube-apiserver is required for get, --encryption-provider-config and --kube-apiserver-flag")
 	}
 	return nil
 }
@@ -246,7 +246,7 @@ func (f *flags) newSettings(b config.Backup, log *slog.Logger) (settings, error)
 	}
 	if f.command == getCommand {
 		f.apiServer.Get = &f.get
-		s.resultFile = ""
+		s.resultFile = "" // reading one object is not a complete drill
 	}
 	return s, nil
 }

@@ -83,6 +83,7 @@ func Run(ctx context.Context, o Options) (backup.DrillResult, error) {
 	return run(ctx, &drill{Options: o, restore: member.Run})
 }
 
+// run implements Run for a drill whose functions tests may have replaced.
 func run(ctx context.Context, d *drill) (_ backup.DrillResult, err error) {
 	began := time.Now()
 	d.result = backup.DrillResult{Store: d.Name, Recovery: map[string]float64{}, Failures: map[string]int64{}}
@@ -101,7 +102,7 @@ func run(ctx context.Context, d *drill) (_ backup.DrillResult, err error) {
 		d.freeSpace = d.work.Free
 	}
 
-	err = d.run(ctx)
+	err = d.restoreAndCheck(ctx)
 	d.result.Success = err == nil
 	d.result.Time = time.Now()
 	d.result.Seconds = time.Since(began).Seconds()
@@ -115,8 +116,9 @@ func run(ctx context.Context, d *drill) (_ backup.DrillResult, err error) {
 	return d.result, nil
 }
 
-// run performs the drill. It records what it learns about the snapshot in d.result, even if it fails.
-func (d *drill) run(ctx context.Context) error {
+// restoreAndCheck restores the newest valid snapshot and checks the restored data. It records its findings
+// in d.result, even if it fails.
+func (d *drill) restoreAndCheck(ctx context.Context) error {
 	file, err := d.selectSnapshot(ctx)
 	if err != nil {
 		return err
@@ -126,7 +128,8 @@ func (d *drill) run(ctx context.Context) error {
 		return err
 	}
 
-	d.Log.Info("restoring", "file", file.Name, "size", v.Size, "revision", v.Contents.Revision, "keys", v.Contents.Keys)
+	d.Log.Info("restoring snapshot",
+		"file", file.Name, "size", v.Size, "revision", v.Contents.Revision, "keys", v.Contents.Keys)
 	if err := d.copySnapshot(ctx, file); err != nil {
 		return err
 	}
@@ -143,7 +146,7 @@ func (d *drill) run(ctx context.Context) error {
 	d.result.Resources = found.Resources
 	d.result.Objects = found.Objects
 
-	if found.Object != "" {
+	if found.Object != "" { // the get command prints an object instead of comparing the data
 		_, err := io.WriteString(d.Output, found.Object)
 		return err
 	}
@@ -219,10 +222,12 @@ func (d *drill) noValidSnapshotError(r backup.StoreStatus) error {
 	return fmt.Errorf("cannot verify %s: it changed during the verification", r.Newest.Name)
 }
 
+const mib = 1 << 20
+
 // A drill needs free space for snapshotCopies copies of the snapshot, plus walBytes.
 const (
 	snapshotCopies = 3         // the download, the restored database, and room for it to grow
-	walBytes       = 256 << 20 // twice the size of two 64 MB WAL segments
+	walBytes       = 256 * mib // twice the size of two 64 MB WAL segments
 )
 
 // checkPrerequisites returns an error if this binary or this host cannot restore a valid snapshot.
@@ -236,9 +241,10 @@ func (d *drill) checkPrerequisites(v *backup.Verification) error {
 		return err
 	}
 	if needed := snapshotCopies*v.Size + walBytes; free < needed {
+		neededMiB := (needed + mib - 1) / mib // rounded up
 		return fmt.Errorf("not enough disk space: %d MiB are free in %s, but %d MiB are required "+
 			"(%d times the snapshot size plus %d MiB)",
-			free>>20, d.Directory, (needed+1<<20-1)>>20, snapshotCopies, walBytes>>20)
+			free/mib, d.Directory, neededMiB, snapshotCopies, walBytes/mib)
 	}
 	return nil
 }
@@ -303,7 +309,7 @@ func (d *drill) compare(want *backup.Contents, got member.Result) error {
 		return member.Failed("the restored member has %d keys, but the snapshot has %d", got.Keys, want.Keys)
 	}
 
-	var lost []string
+	var unreadable []string
 	for _, p := range got.Unreadable {
 		log := d.Log.With("resource", p.Resource, "reason", p.Reason, "objects", p.Objects, "example", p.Example)
 		if p.Reason == member.ReasonWebhook {
@@ -313,11 +319,11 @@ func (d *drill) compare(want *backup.Contents, got member.Result) error {
 
 		log.Error("kube-apiserver did not return some objects")
 		d.result.Failures[p.Reason] += p.Objects
-		lost = append(lost, fmt.Sprintf("%d %s (%s)", p.Objects, p.Resource, p.Reason))
+		unreadable = append(unreadable, fmt.Sprintf("%d %s (%s)", p.Objects, p.Resource, p.Reason))
 	}
 
-	if len(lost) > 0 {
-		return member.Failed("kube-apiserver did not return all objects: %s", strings.Join(lost, ", "))
+	if len(unreadable) > 0 {
+		return member.Failed("kube-apiserver did not return all objects: %s", strings.Join(unreadable, ", "))
 	}
 	return nil
 }

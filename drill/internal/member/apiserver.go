@@ -36,9 +36,9 @@ type APIServer struct {
 }
 
 const (
-	readyTimeout = 2 * time.Minute
-	pollInterval = 100 * time.Millisecond
-	memoryLimit  = "GOMEMLIMIT=2GiB" // a soft limit, above which the garbage collector runs more often
+	readyTimeout   = 2 * time.Minute
+	pollInterval   = 100 * time.Millisecond
+	memoryLimitEnv = "GOMEMLIMIT=2GiB" // a soft limit, above which the garbage collector runs more often
 
 	// egressConfig is a configuration that makes all of kube-apiserver's connections to webhooks,
 	// aggregated API servers and nodes fail.
@@ -195,9 +195,9 @@ func apiServerFlags(port int) []string {
 func startAPIServer(ctx context.Context, program string, flags []string) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	cmd := exec.CommandContext(ctx, program, flags...) //nolint:gosec // chosen by the user
-	var log tailBuffer
-	cmd.Env = []string{memoryLimit}
-	cmd.Stderr = &log
+	var stderr tailBuffer
+	cmd.Env = []string{memoryLimitEnv}
+	cmd.Stderr = &stderr
 
 	exited := make(chan struct{})
 	go func() {
@@ -205,8 +205,9 @@ func startAPIServer(ctx context.Context, program string, flags []string) (_ cont
 		err := cmd.Run()
 		if wasKilled(err) {
 			cancel(errKilled)
+			return
 		}
-		cancel(fmt.Errorf("kube-apiserver exited: %w: %s", err, exitReason(log.String())))
+		cancel(fmt.Errorf("kube-apiserver exited: %w: %s", err, exitReason(stderr.String())))
 	}()
 
 	return ctx, func() {
@@ -217,16 +218,16 @@ func startAPIServer(ctx context.Context, program string, flags []string) (_ cont
 
 // awaitReady polls a readiness endpoint until it succeeds or readyTimeout has passed.
 func awaitReady(ctx context.Context, client *discovery.DiscoveryClient, path string) error {
-	var text []byte
+	var body []byte
 	isReady := func(ctx context.Context) (bool, error) {
 		var err error
-		text, err = client.RESTClient().Get().RequestURI(path).DoRaw(ctx)
+		body, err = client.RESTClient().Get().RequestURI(path).DoRaw(ctx)
 		return err == nil, nil
 	}
 
 	err := wait.PollUntilContextTimeout(ctx, pollInterval, readyTimeout, true, isReady)
 	if err != nil {
-		return fmt.Errorf("kube-apiserver is not ready after %v: %s", readyTimeout, failedChecks.FindAll(text, -1))
+		return fmt.Errorf("kube-apiserver is not ready after %v: %s", readyTimeout, failedChecks.FindAll(body, -1))
 	}
 	return nil
 }

@@ -112,7 +112,8 @@ func RunIfChild(ctx context.Context) (child bool) {
 	return true
 }
 
-// beginStage reports the results so far and the next stage to the parent.
+// beginStage reports the results so far and the next stage to the parent. After a failure, the result keeps
+// the stage that failed.
 func (m *member) beginStage(s Stage) {
 	if m.result.Failure == "" {
 		m.result.Stage = s
@@ -131,7 +132,7 @@ const (
 	// minQuota is the smallest quota in bytes. It is generous so that the member never raises NOSPACE.
 	minQuota = 8 << 30
 
-	// keysPerPage limits a read to 150 MB, given etcd's default request limit of 1.5 MB per value.
+	// keysPerPage limits a read to about 150 MiB, because etcd limits a value to 1.5 MiB by default.
 	keysPerPage = 100
 )
 
@@ -180,6 +181,7 @@ func (m *member) runStages(ctx context.Context, r Request) error {
 	}
 
 	m.beginStage(StageRead)
+	// The range starts at the smallest key, and an empty end means that it has no upper bound.
 	err = m.forEachKey(ctx, []byte{0}, []byte{}, func(kv *mvccpb.KeyValue) {
 		m.result.Keys++
 		m.countKey(kv.Key)
@@ -208,7 +210,8 @@ func (m *member) disarm(ctx context.Context) error {
 
 // forEachKey calls fn for every key in a range, at the restored revision. It reads pages directly from
 // the store, because the client API would count all remaining keys for every page.
-func (m *member) forEachKey(ctx context.Context, next, end []byte, fn func(*mvccpb.KeyValue)) error {
+func (m *member) forEachKey(ctx context.Context, start, end []byte, fn func(*mvccpb.KeyValue)) error {
+	next := start
 	for {
 		page, err := m.kv.Range(ctx, next, end, mvcc.RangeOptions{Limit: keysPerPage, Rev: m.result.Revision})
 		if err != nil {
@@ -221,7 +224,10 @@ func (m *member) forEachKey(ctx context.Context, next, end []byte, fn func(*mvcc
 		if len(page.KVs) < keysPerPage {
 			return nil
 		}
-		next = append(slices.Clone(page.KVs[keysPerPage-1].Key), 0)
+
+		// Appending a zero byte gives the smallest key after the last one.
+		lastKey := page.KVs[keysPerPage-1].Key
+		next = append(slices.Clone(lastKey), 0)
 	}
 }
 

@@ -266,9 +266,9 @@ func (m *member) readEach(ctx context.Context, client metadata.Getter, r resourc
 }
 
 // reasonOf classifies the error that kube-apiserver returned for a stored value.
-func reasonOf(value []byte, err string) string {
+func reasonOf(value []byte, message string) string {
 	switch {
-	case strings.Contains(err, "is registered for version"), strings.Contains(err, "invalid group/version"):
+	case strings.Contains(message, "is registered for version"), strings.Contains(message, "invalid group/version"):
 		return ReasonUnknownAPI
 	case kubernetes.IsEncrypted(value):
 		return ReasonEncryption

@@ -68,10 +68,11 @@ func removeJobSelector(job *unstructured.Unstructured) {
 }
 
 // removeServiceAddresses removes the addresses and ports that the API server allocated, because
-// they may have been given to another Service since.
+// they may have been given to another Service since. It keeps those that a client chose.
 func removeServiceAddresses(service *unstructured.Unstructured) {
 	address, _, _ := unstructured.NestedString(service.Object, "spec", "clusterIP")
-	keepAddress := address == "None" || setByClient(service, "f:clusterIP") || setByClient(service, "f:clusterIPs")
+	headless := address == "None"
+	keepAddress := headless || setByClient(service, "f:clusterIP") || setByClient(service, "f:clusterIPs")
 	if !keepAddress {
 		remove(service, "spec", "clusterIP")
 		remove(service, "spec", "clusterIPs")
@@ -98,14 +99,17 @@ func removePodPlacement(pod *unstructured.Unstructured) {
 		remove(pod, "spec", "nodeName")
 	}
 
-	// The first three must match the PriorityClass and the RuntimeClass, which may have changed.
-	for _, field := range []string{"priority", "preemptionPolicy", "overhead", "ephemeralContainers"} {
+	// These fields must match the PriorityClass and the RuntimeClass, which may have changed.
+	for _, field := range []string{"priority", "preemptionPolicy", "overhead"} {
 		remove(pod, "spec", field)
 	}
+
+	// A pod cannot be created with ephemeral containers.
+	remove(pod, "spec", "ephemeralContainers")
 }
 
-// removeServiceAccountToken makes Kubernetes issue a new token. Kubernetes would delete a Secret that
-// still has the UID of a former ServiceAccount.
+// removeServiceAccountToken removes the token and the ServiceAccount's UID from a token Secret, so that
+// Kubernetes issues a new token. Kubernetes would delete a Secret that has the UID of a former ServiceAccount.
 func removeServiceAccountToken(secret *unstructured.Unstructured) {
 	if secret.Object["type"] != "kubernetes.io/service-account-token" {
 		return

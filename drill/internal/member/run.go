@@ -19,9 +19,9 @@ import (
 )
 
 const (
-	tailBytes      = 32 << 10 // trailing bytes of stderr to keep
-	maxReasonBytes = 300
-	killDelay      = 5 * time.Second
+	tailBytes      = 32 << 10        // trailing bytes of stderr to keep
+	maxReasonBytes = 300             // length limit for a failure reason
+	waitDelay      = 5 * time.Second // how long to wait for the pipes of a killed child to close
 )
 
 // FailedError means that the snapshot cannot be restored. Any other error means that the
@@ -68,7 +68,7 @@ func Run(ctx context.Context, dir string, lock *os.File, r Request, onStage func
 	// the child exit at any time and kube-apiserver must not outlive it.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	cmd.WaitDelay = killDelay
+	cmd.WaitDelay = waitDelay
 
 	stdin, err := cmd.StdinPipe()
 	if err != nil {
@@ -83,6 +83,7 @@ func Run(ctx context.Context, dir string, lock *os.File, r Request, onStage func
 		return Result{}, err
 	}
 
+	// The child reports its result so far at the start of each stage, so the last report is the most complete.
 	var result Result
 	decoder := json.NewDecoder(stdout)
 	for decoder.Decode(&result) == nil {
@@ -139,11 +140,12 @@ func exitReason(stderr string) string {
 			Error string
 		}
 		_, commandErr, commandFailed := strings.Cut(line, `"command failed" err=`)
+		isJSON := json.Unmarshal([]byte(line), &entry) == nil
 
 		switch {
-		case json.Unmarshal([]byte(line), &entry) == nil && entry.Level != "warn":
+		case isJSON && entry.Level != "warn": // etcd logs an error
 			reason = strings.Trim(entry.Msg+": "+entry.Error, ": ")
-		case commandFailed:
+		case commandFailed: // kube-apiserver logs why it exits
 			reason = commandErr
 		case reason == "" && panicLine.MatchString(line):
 			reason = line
@@ -154,15 +156,18 @@ func exitReason(stderr string) string {
 
 // oneLine reduces text to a single printable line of at most maxReasonBytes.
 func oneLine(text string) string {
+	text = strings.ToValidUTF8(text, "?")
 	text = strings.Map(func(r rune) rune {
 		if unicode.IsPrint(r) {
 			return r
 		}
 		return ' '
-	}, strings.ToValidUTF8(text, "?"))
+	}, text)
+	text = strings.Join(strings.Fields(text), " ") // collapse runs of spaces
 
-	text = strings.Join(strings.Fields(text), " ")
-	return strings.ToValidUTF8(text[:min(len(text), maxReasonBytes)], "")
+	// Truncating may split the last character, so drop what remains of it.
+	text = text[:min(len(text), maxReasonBytes)]
+	return strings.ToValidUTF8(text, "")
 }
 
 // tailBuffer is a writer that keeps only the end of its input. It must not embed its buffer, because io.Copy

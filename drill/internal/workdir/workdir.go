@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package workdir manages the private directory in which a drill keeps its copy of a cluster's data.
-// A drill removes its own directory when it finishes. If it is killed, the next drill does so.
+// A drill removes its own directory when it finishes. If a drill is killed, the next one removes
+// the directory instead.
 package workdir
 
 import (
@@ -79,8 +80,8 @@ func (d *Dir) Remove() error {
 	return errors.Join(err, d.Lock.Close())
 }
 
-// removeLeftovers removes the directories left by this user's killed drills. It only logs errors, because
-// the free space is checked later.
+// removeLeftovers removes the directories left by this user's killed drills. Errors are only logged: if the
+// leftovers take up too much space, the later check for free space fails.
 func removeLeftovers(parent string, log *slog.Logger) {
 	entries, err := os.ReadDir(parent)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) { // New reports a missing parent
