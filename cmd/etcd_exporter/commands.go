@@ -48,9 +48,10 @@ const (
 )
 
 func (f *flags) addCommands() {
-	// Make the help for a command list only that command's flags.
-	f.app.UsageTemplate(strings.ReplaceAll(kingpin.DefaultUsageTemplate, ".Context.Flags",
-		"(or (and .Context.SelectedCommand .Context.SelectedCommand.Flags) .App.Flags)"))
+	// By default, the help for a command also lists every global flag. Show only the command's own flags,
+	// and fall back to the global flags if it has none or no command is selected.
+	const shownFlags = "(or (and .Context.SelectedCommand .Context.SelectedCommand.Flags) .App.Flags)"
+	f.app.UsageTemplate(strings.ReplaceAll(kingpin.DefaultUsageTemplate, ".Context.Flags", shownFlags))
 
 	f.app.Command(serveCommand, "Serve metrics. This is the default command.").Default()
 
@@ -88,8 +89,8 @@ func addOutputFlag(command *kingpin.CmdClause, output *string) {
 		Default("text").SetValue(cli.Enum("--output", output, "text", "json"))
 }
 
-// target returns the cluster for the status, top and report commands. Unlike serve, they have no
-// default endpoint and discover members by default.
+// target returns the cluster for the status, top and report commands. Unlike serve, these commands have
+// no default endpoint, and they discover members by default.
 func (f *flags) target() app.Target {
 	t := app.Target{ConfigFile: f.options.ConfigFile, Name: f.cluster, Flags: f.options.Cluster, Getenv: os.Getenv}
 	if !f.isSet("etcd.endpoints") {
@@ -99,6 +100,8 @@ func (f *flags) target() app.Target {
 		t.Flags.Discover = true
 	}
 
+	// Record the --etcd.* flags for the etcd_remediator commands that status suggests. The only boolean
+	// flag, --etcd.discover, is on by default there, so it is needed only when it is turned off.
 	for _, flag := range f.app.Model().Flags {
 		if !strings.HasPrefix(flag.Name, "etcd.") || !f.isSet(flag.Name) {
 			continue

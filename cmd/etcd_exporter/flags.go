@@ -97,7 +97,7 @@ func (f *flags) addClusterFlags() {
 	f.app.GetFlag("etcd.endpoints").Default("http://127.0.0.1:2379")
 
 	f.flag("backup.path", "Directory or glob pattern of the cluster's snapshots. "+
-		"Also used as the value of the store label. Repeatable. (default: none)").
+		"The path is also the value of the store label. Repeatable. (default: none)").
 		PlaceHolder("PATH").StringsVar(&f.backupPaths)
 	f.flag("backup.interval", "Expected time between backups.").
 		Default("24h").SetValue(cli.Duration("--backup.interval", &f.backupInterval))
@@ -172,8 +172,8 @@ func (f *flags) parse(args []string) (app.Options, error) {
 	f.fillCluster(&o.Cluster)
 
 	for _, c := range collector.All() {
-		allowed := !f.disableDefaults || f.isSet("collector."+c.Name)
-		if allowed && *f.collectors[c.Name] {
+		isDisabledDefault := f.disableDefaults && !f.isSet("collector."+c.Name)
+		if *f.collectors[c.Name] && !isDisabledDefault {
 			o.Collectors = append(o.Collectors, c.Name)
 		}
 	}
@@ -208,7 +208,8 @@ func (f *flags) checkMissingValues(args []string) error {
 			continue
 		}
 
-		if i+1 == len(args) || strings.HasPrefix(args[i+1], "--") {
+		hasValue := i+1 < len(args) && !strings.HasPrefix(args[i+1], "--")
+		if !hasValue {
 			return fmt.Errorf("expected argument for flag '--%s'", name)
 		}
 	}
@@ -265,9 +266,16 @@ func (f *flags) clusterFlagsSet() []string {
 
 // parseExternalURL parses --web.external-url. Its error omits the value, which may contain a password.
 func parseExternalURL(text string) (*url.URL, error) {
+	errInvalid := errors.New("invalid --web.external-url: use http://host:port or https://host:port")
+
 	u, err := url.Parse(text)
-	if err != nil || !isHTTP(u) || u.Host == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
-		return nil, errors.New("invalid --web.external-url: use http://host:port or https://host:port")
+	if err != nil || !isHTTP(u) || u.Host == "" {
+		return nil, errInvalid
+	}
+
+	// A service discovery target has no place for these parts.
+	if u.User != nil || u.RawQuery != "" || u.Fragment != "" {
+		return nil, errInvalid
 	}
 	return u, nil
 }

@@ -30,16 +30,17 @@ func (f *flags) addInstallationCommand() {
 	c := f.app.Command(installationCommand, installationHelp)
 
 	addExporter := func(u *url.URL) { o.Exporters = append(o.Exporters, u) }
-	c.Flag("exporter", "URL of the cluster's exporters, or of a fleet shard. "+
+	c.Flag("exporter", "URL of the Service for a cluster's exporters or for one shard of a fleet. "+
 		"Every address that the host name resolves to is checked. Repeatable. (default: none)").
 		PlaceHolder("URL").SetValue(repeatable{httpURL("--exporter", addExporter)})
 	c.Flag("exporter.credentials", "Directory containing the files ca.crt, username and password "+
 		"for connecting to the exporters. Each file is optional. (default: none)").
 		PlaceHolder("DIR").StringVar(&o.Credentials)
-	c.Flag("metrics-only", "Expect the cluster's exporters to only forward etcd's own metrics. (default: off)").
-		BoolVar(&o.MetricsOnly)
+	c.Flag("metrics-only", "Expect the cluster's exporters to forward etcd's own metrics without running any collectors. "+
+		"(default: off)").BoolVar(&o.MetricsOnly)
 
-	c.Flag("remediator", "URL of the remediators. Every address that the host name resolves to is checked. (default: none)").
+	c.Flag("remediator", "URL of the Service for the remediators. "+
+		"Every address that the host name resolves to is checked. (default: none)").
 		PlaceHolder("URL").SetValue(httpURL("--remediator", func(u *url.URL) { o.Remediator = u }))
 	c.Flag("remediator.ca-file", "CA certificates (PEM) used to verify the remediators' certificates. "+
 		"(default: the system's CA certificates)").
@@ -55,8 +56,8 @@ func (f *flags) addInstallationCommand() {
 		Default("3m").SetValue(cli.Duration("--wait", &o.Wait))
 }
 
-// httpURL returns a flag value that parses an HTTP or HTTPS URL. Its error omits the value, which may
-// contain a password.
+// httpURL returns a flag value that parses an HTTP or HTTPS URL and passes it to set. The error for an
+// invalid URL does not quote the URL, which may contain a password.
 func httpURL(flag string, set func(*url.URL)) cli.Value {
 	return func(text string) error {
 		u, err := url.Parse(text)
@@ -69,6 +70,7 @@ func httpURL(flag string, set func(*url.URL)) cli.Value {
 	}
 }
 
+// addNode parses one --node flag. An IPv6 address may be enclosed in brackets.
 func (f *flags) addNode(text string) error {
 	address, err := netip.ParseAddr(strings.Trim(text, "[]"))
 	if err != nil {

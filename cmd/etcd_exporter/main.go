@@ -28,7 +28,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	options, err := flags.parse(args)
 	if err != nil {
 		fmt.Fprintf(stderr, "etcd_exporter: %v; see etcd_exporter --help\n", err)
-		if slices.Contains(args, statusCommand) { // for status, exit status 1 means "warning"
+		if slices.Contains(args, statusCommand) { // the status command uses exit status 1 for warnings
 			return exitUnknown
 		}
 		return 1

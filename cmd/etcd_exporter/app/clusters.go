@@ -4,7 +4,6 @@ package app
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"maps"
 	"slices"
@@ -21,8 +20,8 @@ import (
 const (
 	// maxConnecting is how many clusters may open their first connections concurrently.
 	maxConnecting = 4
-	// maxClockSamples is how many clock samples may be taken concurrently. They make up most requests,
-	// so this limit reduces the load on a busy host.
+	// maxClockSamples is how many clock samples may be taken concurrently. Clock samples make up
+	// most of the exporter's requests, so this limit reduces the load on a busy host.
 	maxClockSamples = 32
 )
 
@@ -34,7 +33,7 @@ type clusters struct {
 
 	mu      sync.RWMutex
 	byName  map[string]cluster // replaced as a whole, never modified
-	isFleet bool               // false only if there is always exactly one cluster
+	isFleet bool               // whether clusters are scraped at /probe rather than /metrics
 	closing sync.WaitGroup     // monitors that are being closed
 }
 
@@ -76,7 +75,7 @@ func newClusters(o Options) *clusters {
 // apply opens new and changed clusters. An unchanged cluster keeps its connections and results, and a
 // removed cluster is closed once its last request has finished. Calls must not overlap.
 //
-// It returns false if any cluster could not be opened, in which case it is worth calling again.
+// It returns false if any cluster could not be opened, in which case the caller should retry later.
 func (c *clusters) apply(ctx context.Context, cfg *config.Config) (complete bool) {
 	old := c.byName
 	next := map[string]cluster{}
@@ -88,7 +87,7 @@ func (c *clusters) apply(ctx context.Context, cfg *config.Config) (complete bool
 		}
 
 		entry := cluster{name: wanted.Name, labels: wanted.Labels, monitor: old[wanted.Name].monitor}
-		wanted.Labels = nil
+		wanted.Labels = nil // a change of labels must not restart the monitor
 
 		if entry.monitor == nil || !entry.monitor.config.Equal(wanted) {
 			if opened, err := c.open(ctx, wanted); err == nil {
@@ -106,17 +105,22 @@ func (c *clusters) apply(ctx context.Context, cfg *config.Config) (complete bool
 			continue
 		}
 
-		entry, hasSettings := next[failed.Name]
-		if !hasSettings {
+		// A cluster that was valid before is also in cfg.Clusters, with its last valid configuration.
+		entry, wasValid := next[failed.Name]
+		if !wasValid {
 			entry = cluster{name: failed.Name, labels: failed.Labels}
 		}
 		entry.configErr = failed.Err
 		next[entry.name] = entry
 	}
 
+	// With cluster files or sharding, a single cluster still counts as a fleet, so that its metrics do not
+	// move from /metrics to /probe when a second cluster appears.
+	mayGrow := len(cfg.ClusterFiles) > 0 || c.options.Shard != Shard{}
+
 	c.mu.Lock()
 	c.byName = next
-	c.isFleet = len(next) != 1 || len(cfg.ClusterFiles) > 0 || c.options.Shard != Shard{}
+	c.isFleet = len(next) != 1 || mayGrow
 	c.mu.Unlock()
 
 	for name, entry := range old {
@@ -128,24 +132,25 @@ func (c *clusters) apply(ctx context.Context, cfg *config.Config) (complete bool
 	return complete
 }
 
-// logChanges logs added, changed and removed clusters, and each error once. old is nil at startup.
+// logChanges logs added, changed and removed clusters, and new configuration errors. old is nil at startup.
 func (c *clusters) logChanges(old, next map[string]cluster) {
 	for _, name := range slices.Sorted(maps.Keys(next)) {
 		before, existed := old[name]
-		now := next[name]
-		isNewErr := now.configErr != nil && now.configErr.Error() != fmt.Sprint(before.configErr)
+		after := next[name]
+		isNewErr := after.configErr != nil && after.configErr.Error() != errorText(before.configErr)
 
 		switch {
-		case isNewErr && now.monitor == nil:
-			c.log.Error("invalid configuration, the cluster is not monitored", "cluster", name, "err", now.configErr)
+		case isNewErr && after.monitor == nil:
+			c.log.Error("invalid configuration, the cluster is not monitored", "cluster", name, "err", after.configErr)
 		case isNewErr:
-			c.log.Error("invalid configuration, keeping the cluster's last valid one", "cluster", name, "err", now.configErr)
-		case now.configErr != nil || old == nil: // nothing new to log
+			c.log.Error("invalid configuration, keeping the cluster's last valid one", "cluster", name, "err", after.configErr)
+		case after.configErr != nil: // the error has already been logged
+		case old == nil: // the startup message covers the initial clusters
 		case !existed:
 			c.log.Info("cluster added", "cluster", name)
 		case before.configErr != nil:
 			c.log.Info("cluster configuration is valid again", "cluster", name)
-		case before.monitor != now.monitor || !maps.Equal(before.labels, now.labels):
+		case before.monitor != after.monitor || !maps.Equal(before.labels, after.labels):
 			c.log.Info("cluster changed", "cluster", name)
 		}
 	}
@@ -248,7 +253,7 @@ func (c *clusters) close() {
 	select {
 	case <-closed:
 	case <-time.After(shutdownTimeout):
-		c.log.Warn("timed out waiting for background jobs")
+		c.log.Warn("timed out waiting for background jobs to stop")
 	}
 }
 

@@ -71,12 +71,12 @@ type server struct {
 
 // Check loads and validates the configuration, including that of the web server.
 func Check(o Options) (*config.Config, error) {
-	cfg, err := load(o)
+	cfg, err := loadStrict(o)
 	if err != nil {
 		return nil, err
 	}
 
-	// Some errors are only detected by the object store clients.
+	// Open the backup stores, because some invalid settings are only detected when their clients are created.
 	var errs []error
 	for _, c := range cfg.Clusters {
 		_, err := backup.Open(c, slog.New(slog.DiscardHandler))
@@ -89,15 +89,15 @@ func Check(o Options) (*config.Config, error) {
 	return cfg, errors.Join(errs...)
 }
 
-// load reads the configuration once. Unlike server.load, it fails if any cluster is invalid.
-func load(o Options) (*config.Config, error) {
+// loadStrict reads the configuration. Unlike server.load, it fails if any cluster is invalid.
+func loadStrict(o Options) (*config.Config, error) {
 	if o.ConfigFile != "" {
 		return config.Load(o.ConfigFile)
 	}
 	return config.FromFlags(o.Cluster)
 }
 
-// Run serves HTTP requests until ctx is done. It reloads the configuration whenever it receives from reload.
+// Run serves HTTP requests until ctx is done. Each signal on the reload channel reloads the configuration.
 func Run(ctx context.Context, o Options, reload <-chan os.Signal) error {
 	s := newServer(o)
 	cfg, err := s.load()
@@ -164,8 +164,9 @@ func (s *server) load() (*config.Config, error) {
 		return nil, err
 	}
 
-	isOnlyCluster := len(cfg.Clusters) == 1 && len(cfg.Failed) == 0 && len(cfg.ClusterFiles) == 0
-	if isOnlyCluster {
+	// The loader does not open the backup stores, so check those of a single cluster here.
+	hasSingleCluster := len(cfg.Clusters) == 1 && len(cfg.Failed) == 0 && len(cfg.ClusterFiles) == 0
+	if hasSingleCluster {
 		if _, err := backup.Open(cfg.Clusters[0], slog.New(slog.DiscardHandler)); err != nil {
 			return nil, err
 		}
@@ -213,8 +214,8 @@ func (s *server) serve(ctx context.Context) error {
 	shutdownCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownTimeout)
 	defer cancel()
 
-	if httpServer.Shutdown(shutdownCtx) != nil {
-		return httpServer.Close()
+	if err := httpServer.Shutdown(shutdownCtx); err != nil {
+		return httpServer.Close() // drop the requests that did not finish in time
 	}
 	return nil
 }
@@ -222,7 +223,7 @@ func (s *server) serve(ctx context.Context) error {
 // reload rereads the configuration. If that fails, the previous configuration stays active. Otherwise
 // it returns the individual clusters whose configuration is invalid.
 func (s *server) reload(ctx context.Context) (failed []cluster, err error) {
-	s.reloadMu.Lock() // before loading, so that an older file cannot replace a newer one
+	s.reloadMu.Lock() // lock before loading, so that concurrent reloads cannot apply an older file last
 	defer s.reloadMu.Unlock()
 
 	cfg, err := s.load()
@@ -235,7 +236,9 @@ func (s *server) reload(ctx context.Context) (failed []cluster, err error) {
 	s.apply(ctx, cfg)
 	s.recordReload()
 	s.log.Info("configuration reloaded", "clusters", len(cfg.Clusters))
-	return slices.DeleteFunc(s.clusters.list(), func(c cluster) bool { return c.configErr == nil }), nil
+
+	isValid := func(c cluster) bool { return c.configErr == nil }
+	return slices.DeleteFunc(s.clusters.list(), isValid), nil
 }
 
 // recordReload records a successful load in the metrics.
@@ -264,7 +267,7 @@ func (s *server) refresh(ctx context.Context) {
 func (s *server) apply(ctx context.Context, cfg *config.Config) {
 	for _, warning := range cfg.Warnings {
 		if s.config == nil || !slices.Contains(s.config.Warnings, warning) {
-			s.log.Warn("configuration", "warning", warning)
+			s.log.Warn("possible problem in the configuration", "warning", warning)
 		}
 	}
 

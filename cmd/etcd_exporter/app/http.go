@@ -55,8 +55,8 @@ func (s *server) routes() http.Handler {
 		mux.HandleFunc("GET /debug/pprof/trace", pprof.Trace)
 	}
 
-	// A web page in an operator's browser must not be able to POST here. Clients that send neither
-	// Origin nor Sec-Fetch-Site, such as curl, are not affected.
+	// Keep other websites from triggering a reload through an operator's browser. Clients that send
+	// neither Origin nor Sec-Fetch-Site, such as curl, are not affected.
 	return http.NewCrossOriginProtection().Handler(mux)
 }
 
@@ -94,7 +94,7 @@ func (s *server) metrics(w http.ResponseWriter, r *http.Request) {
 	c, release, ok := s.clusters.acquire(s.clusters.singleName())
 	defer release()
 
-	if !ok {
+	if !ok { // the clusters of a fleet are served at /probe
 		s.writeMetrics(w, r, s.registry, configValid(s.clusters.list()...))
 		return
 	}
@@ -195,23 +195,22 @@ func (s *server) findCluster(w http.ResponseWriter, r *http.Request) (c cluster,
 
 // knownClusters returns the first few cluster names for an error message.
 func (s *server) knownClusters() string {
-	const shown = 10
-
 	all := s.clusters.list()
 	var names []string
-	for _, c := range all[:min(len(all), shown)] {
+	for _, c := range firstN(all, maxListedClusters) {
 		names = append(names, c.name)
 	}
-	if len(all) > shown {
-		names = append(names, fmt.Sprintf("and %d more (see /sd)", len(all)-shown))
+	if len(all) > maxListedClusters {
+		names = append(names, fmt.Sprintf("and %d more (see /sd)", len(all)-maxListedClusters))
 	}
 	return cmp.Or(strings.Join(names, ", "), "none")
 }
 
-// timeout returns the timeout that Prometheus sends minus the offset, capped at --scrape.timeout. An
-// invalid or very short timeout is ignored.
+// timeout returns the timeout that Prometheus sends, minus --scrape.timeout-offset. It returns
+// --scrape.timeout instead if the header is missing or invalid, or if the result is below minTimeout or
+// above --scrape.timeout.
 func (s *server) timeout(r *http.Request) time.Duration {
-	seconds, _ := strconv.ParseFloat(r.Header.Get(timeoutHeader), 64)
+	seconds, _ := strconv.ParseFloat(r.Header.Get(timeoutHeader), 64) // 0 if missing or malformed
 	timeout := time.Duration(seconds*float64(time.Second)) - s.options.TimeoutOffset
 	if timeout < minTimeout || timeout > s.options.ScrapeTimeout {
 		return s.options.ScrapeTimeout
@@ -234,27 +233,27 @@ func (s *server) statusPage(w http.ResponseWriter, r *http.Request) {
 		if !ok {
 			return
 		}
-		release()
+		release() // the page only reads stored results, so the cluster need not stay open
 		shown = []cluster{c}
 		p.IsList = false
 	}
 
-	var all []scrapedCluster
+	var scraped []scrapedCluster
 	for _, c := range shown {
-		one := scrapedCluster{Name: c.name, Labels: c.labels, ConfigErr: c.configErr}
+		entry := scrapedCluster{Name: c.name, Labels: c.labels, ConfigErr: c.configErr}
 		if c.monitor != nil {
-			one.Last = c.monitor.scraper.Last()
+			entry.Last = c.monitor.scraper.Last()
 		}
-		all = append(all, one)
+		scraped = append(scraped, entry)
 	}
 
 	var body bytes.Buffer
-	if err := p.write(&body, all); err != nil {
+	if err := p.write(&body, scraped); err != nil {
 		http.Error(w, "status page: "+err.Error(), http.StatusInternalServerError)
 		return
 	}
 
-	// Member names are untrusted. They are escaped, and these headers are a second line of defense.
+	// Member names are untrusted. The template escapes them, and these headers are a second line of defense.
 	h := w.Header()
 	h.Set("Content-Type", "text/html; charset=utf-8")
 	h.Set("Content-Security-Policy",

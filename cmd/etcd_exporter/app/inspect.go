@@ -25,6 +25,7 @@ const (
 	// collectInterval is how often an inspection checks whether the collectors have finished.
 	collectInterval = 50 * time.Millisecond
 
+	// starvedReason explains why results are unknown when etcd.Observation.Starved is set.
 	starvedReason = "requests timed out while this process was waiting for a CPU"
 )
 
@@ -74,9 +75,11 @@ func inspect(ctx context.Context, o Options, cfg config.Cluster, timeout time.Du
 	// as soon as it expects to miss a deadline, which would make the backup look unreadable.
 	inspectCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer time.AfterFunc(timeout, cancel).Stop()
+	timer := time.AfterFunc(timeout, cancel)
+	defer timer.Stop()
 
-	observation := observeOnce(inspectCtx, cluster, min(o.ScrapeTimeout, timeout/2), len(stores) > 0)
+	observeTimeout := min(o.ScrapeTimeout, timeout/2) // leave time for the keys and backups
+	observation := observeOnce(inspectCtx, cluster, observeTimeout, len(stores) > 0)
 
 	names := inspectionCollectors(o.Collectors)
 	scraper := collector.NewScraper(names, collector.Deps{
@@ -113,7 +116,7 @@ func inspect(ctx context.Context, o Options, cfg config.Cluster, timeout time.Du
 		return nil, context.Cause(ctx)
 	}
 
-	in.storeResults(scraper.Last(), observation, stores)
+	in.setResults(scraper.Last(), observation, stores)
 	return in, nil
 }
 
@@ -129,19 +132,21 @@ func inspectionCollectors(enabled []string) []string {
 	return names
 }
 
+// observeOnce queries the cluster for everything that an inspection needs, waiting for at most timeout.
 func observeOnce(ctx context.Context, cluster *etcd.Cluster, timeout time.Duration, hasBackups bool) *etcd.Observation {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
 	extra := etcd.Certificates | etcd.Compaction
-	if hasBackups { // the members' start times show whether there may have been a restore
+	if hasBackups {
+		// Comparing a backup with the cluster uses the members' start times to detect a possible restore.
 		extra |= etcd.Processes
 	}
 	return cluster.Observe(ctx, extra)
 }
 
-// runUntilDone runs f and reports whether it returned before ctx was done. It then stops waiting for f,
-// because a call to an unresponsive file system may never return.
+// runUntilDone runs f and reports whether f returned before ctx was done. Once ctx is done, f is left
+// running in the background, because a call to an unresponsive file system may never return.
 func runUntilDone(ctx context.Context, f func()) bool {
 	done := make(chan struct{})
 	go func() {
@@ -163,8 +168,9 @@ func collectAll(ctx context.Context, scraper *collector.Scraper, o *etcd.Observa
 		_, _ = scraper.Collect(o, nil) // the error only affects the metrics, which are not used
 
 		last := scraper.Last()
-		awaitsClocks := checksClocks && isMeasuringClocks(last)
-		if !awaitsClocks && !slices.ContainsFunc(last.Keys, isCounting) {
+		clocksPending := checksClocks && isMeasuringClocks(last)
+		countsPending := slices.ContainsFunc(last.Keys, isCounting)
+		if !clocksPending && !countsPending {
 			return
 		}
 
@@ -176,14 +182,19 @@ func collectAll(ctx context.Context, scraper *collector.Scraper, o *etcd.Observa
 
 // isMeasuringClocks reports whether the clock skew of any reachable endpoint is still being measured.
 func isMeasuringClocks(r *collector.Results) bool {
-	return r.Failing["clock"] == nil && slices.ContainsFunc(r.Endpoints, func(e etcd.EndpointState) bool {
+	if r.Failing["clock"] != nil {
+		return false
+	}
+
+	return slices.ContainsFunc(r.Endpoints, func(e etcd.EndpointState) bool {
 		_, known := r.Clocks[e.URL]
 		return e.Up() && !known
 	})
 }
 
-// storeResults stores the collectors' results in the inspection. last is nil if the collectors are hanging.
-func (in *inspection) storeResults(last *collector.Results, o *etcd.Observation, stores []*backup.Store) {
+// setResults copies the collectors' results into the inspection. last is nil if the collectors never
+// returned, which happens when a file system is unresponsive. In that case, only the observation is used.
+func (in *inspection) setResults(last *collector.Results, o *etcd.Observation, stores []*backup.Store) {
 	results := collector.Results{
 		Observation: o,
 		Failing:     map[string]error{"status": fmt.Errorf("reading the disks and certificate files %w", in.timeoutErr)},
@@ -192,13 +203,15 @@ func (in *inspection) storeResults(last *collector.Results, o *etcd.Observation,
 		results = *last
 	}
 
+	// A non-nil Duty tells Diagnose that backups may be on other hosts. Unlike the exporters, which leave
+	// counting keys to one of them, an inspection always counts.
 	if in.config.ExporterPerMember {
-		results.Duty = &collector.Duty{IsOurs: true} // a command always counts the keys itself
+		results.Duty = &collector.Duty{IsOurs: true}
 	}
 
 	results.Backups = stores
 	results.Failing = maps.Clone(results.Failing)
-	delete(results.Failing, "keyspace") // its error contains key prefixes
+	delete(results.Failing, "keyspace") // this error names key prefixes, so keyGaps reports the failure instead
 	in.Results = &results
 
 	for _, k := range results.Keys {
@@ -211,7 +224,8 @@ func (in *inspection) storeResults(last *collector.Results, o *etcd.Observation,
 	}
 }
 
-// stripKeyNames unwraps a scan error to its cause, which does not contain the scanned prefix. err may be nil.
+// stripKeyNames removes the wrappers that add the scanned prefix to an error. It returns the *etcd.Error
+// in the chain if there is one, and the innermost error otherwise. err may be nil.
 func stripKeyNames(err error) error {
 	if etcdErr, ok := errors.AsType[*etcd.Error](err); ok {
 		return etcdErr
@@ -220,7 +234,7 @@ func stripKeyNames(err error) error {
 	for {
 		cause := errors.Unwrap(err)
 		if joined, ok := err.(interface{ Unwrap() []error }); ok {
-			cause = joined.Unwrap()[0]
+			cause = joined.Unwrap()[0] // errors.Unwrap does not handle joined errors
 		}
 		if cause == nil {
 			return err
@@ -233,9 +247,10 @@ func stripKeyNames(err error) error {
 func checkStore(ctx context.Context, store *backup.Store, o *etcd.Observation) storeResult {
 	store.Observe(o)
 	done := runUntilDone(ctx, func() {
-		if store.Refresh(ctx) == nil { // Status reports the error
-			store.Verify(ctx)
+		if err := store.Refresh(ctx); err != nil {
+			return // store.Status includes the error
 		}
+		store.Verify(ctx)
 	})
 	return storeResult{StoreStatus: store.Status(), config: store.Config, done: done}
 }
@@ -244,9 +259,10 @@ func checkStore(ctx context.Context, store *backup.Store, o *etcd.Observation) s
 // same thorough method as etcd_remediator.
 func (in *inspection) estimate(ctx context.Context, cluster *etcd.Cluster, o *etcd.Observation) *sizeEstimate {
 	reader, ok := o.MemberForReads()
-	if reachable := o.Reachable(); !ok && len(reachable) > 0 { // the estimate does not need a quorum
-		reader = reachable[0]
+	if reachable := o.Reachable(); !ok && len(reachable) > 0 {
+		reader = reachable[0] // the estimate needs no quorum, so an unhealthy member will do
 	}
+
 	client := cluster.Client(reader.URL)
 	if client == nil {
 		return &sizeEstimate{err: errors.New("no member is responding")}
@@ -260,6 +276,7 @@ func (in *inspection) estimate(ctx context.Context, cluster *etcd.Cluster, o *et
 	s := &sizeEstimate{}
 	s.Estimate, s.err = keyspace.EstimateDatabase(ctx, client, reader.Status.DBInUse, effort)
 
+	// A user who may not read the whole database may still be allowed to read the configured prefix.
 	prefix := in.config.Keyspaces[0].Prefix
 	if errors.Is(s.err, etcd.ErrPermissionDenied) && strings.HasSuffix(prefix, "/") {
 		s.prefix = prefix
@@ -276,12 +293,13 @@ func (in *inspection) estimate(ctx context.Context, cluster *etcd.Cluster, o *et
 // problems returns the problems that the status page would show, plus an Unknown problem for each thing
 // that could not be checked, most severe first. A cluster without any problems is healthy.
 func (in *inspection) problems(now time.Time) []Diagnosis {
-	var all diagnoses
+	var found diagnoses
+	// addUnknown does nothing if there are no details.
 	addUnknown := func(summary, next string, details ...string) {
 		if len(details) == 0 {
 			return
 		}
-		all = append(all, Diagnosis{
+		found = append(found, Diagnosis{
 			Level:   Unknown,
 			Alert:   "EtcdMonitoringDegraded",
 			Summary: summary,
@@ -290,12 +308,13 @@ func (in *inspection) problems(now time.Time) []Diagnosis {
 		})
 	}
 
-	// The endpoint may be a metrics-only port, which would appear to be down.
+	// An exporter without collectors may be pointed at etcd's metrics port. Diagnosing that endpoint would
+	// wrongly report the member as down.
 	if in.noCollectors {
 		addUnknown("The cluster was not checked",
 			"Remove --collector.disable-defaults, and use a client URL as the endpoint.",
 			"no collector is enabled")
-		return all
+		return found
 	}
 
 	for _, p := range Diagnose(in.Results, now) {
@@ -305,7 +324,7 @@ func (in *inspection) problems(now time.Time) []Diagnosis {
 		if p.Alert == "EtcdMonitoringDegraded" { // the cluster itself may be fine
 			p.Level = Unknown
 		}
-		all = append(all, p)
+		found = append(found, p)
 	}
 
 	if in.Starved {
@@ -328,8 +347,8 @@ func (in *inspection) problems(now time.Time) []Diagnosis {
 		"Check the store and the scratch directory, or raise --timeout.",
 		in.backupGaps()...)
 
-	all.sort()
-	return all
+	found.sort()
+	return found
 }
 
 // isMisleading reports whether a problem may be caused by CPU starvation of this process, or is
@@ -344,7 +363,8 @@ func (in *inspection) isMisleading(d Diagnosis) bool {
 	return false
 }
 
-// memberGaps describes what could not be determined about the members.
+// memberGaps describes what could not be determined about the members. It skips endpoints that Diagnose
+// already reports.
 func (in *inspection) memberGaps() []string {
 	var gaps []string
 	if in.ListErr != nil {
@@ -375,13 +395,18 @@ func (in *inspection) memberGaps() []string {
 
 // strayEndpoints returns the endpoints that are not known to belong to a member in the member list.
 func (in *inspection) strayEndpoints() []etcd.EndpointState {
-	return slices.DeleteFunc(slices.Clone(in.Endpoints), func(e etcd.EndpointState) bool {
+	belongsToMember := func(e etcd.EndpointState) bool {
 		if e.Up() {
 			_, listed := in.Member(e.Status.MemberID)
 			return listed
 		}
-		return e.Discovered || slices.ContainsFunc(in.Members, func(m etcd.MemberState) bool { return m.URL == e.URL })
-	})
+
+		// An endpoint that is down has no member ID. Discovered endpoints come from the member list, and
+		// the others are matched by URL.
+		hasURL := func(m etcd.MemberState) bool { return m.URL == e.URL }
+		return e.Discovered || slices.ContainsFunc(in.Members, hasURL)
+	}
+	return slices.DeleteFunc(slices.Clone(in.Endpoints), belongsToMember)
 }
 
 // keyGaps describes why keys could not be counted or sized, without naming any keys or prefixes.
@@ -403,11 +428,13 @@ func (in *inspection) keyGaps() []string {
 func (in *inspection) backupGaps() []string {
 	var gaps []string
 	for _, s := range in.stores {
-		isUndecided := s.config.Verify && s.Newest != nil && !s.Newest.Valid() && !s.Newest.Invalid()
+		shouldBeVerified := s.config.Verify && s.Newest != nil
+		isUndecided := shouldBeVerified && !s.Newest.Valid() && !s.Newest.Invalid()
+
 		switch {
 		case !s.done:
 			gaps = append(gaps, fmt.Sprintf("%s: %v", s.config.Name, in.timeoutErr))
-		case s.Err != nil: // already reported
+		case s.Err != nil: // reported by Diagnose
 		case isUndecided || s.Partial():
 			gaps = append(gaps, describeProblems(s.config, s.StoreStatus))
 		}

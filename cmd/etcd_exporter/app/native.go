@@ -24,17 +24,18 @@ func (s *server) nativeMetrics(w http.ResponseWriter, r *http.Request) {
 	}
 	defer release()
 
-	given := r.URL.Query()["url"]
-	if len(given) == 0 && c.monitor != nil {
-		given = []string{c.monitor.config.LocalEndpoint()}
+	urls := r.URL.Query()["url"]
+	if len(urls) == 0 && c.monitor != nil {
+		urls = []string{c.monitor.config.LocalEndpoint()}
 	}
-	if len(given) != 1 || given[0] == "" {
+	if len(urls) != 1 || urls[0] == "" {
 		http.Error(w, "the url parameter must be given exactly once; /sd/native lists the endpoints", http.StatusBadRequest)
 		return
 	}
 
-	endpoint := strings.TrimSuffix(given[0], "/")
-	if !slices.ContainsFunc(c.endpoints(), func(e etcd.Endpoint) bool { return e.URL == endpoint }) {
+	endpoint := strings.TrimSuffix(urls[0], "/")
+	isKnown := slices.ContainsFunc(c.endpoints(), func(e etcd.Endpoint) bool { return e.URL == endpoint })
+	if !isKnown {
 		message := fmt.Sprintf("%.200q is not an endpoint of cluster %s; /sd/native lists the endpoints", endpoint, c.name)
 		http.Error(w, message, http.StatusNotFound)
 		return
@@ -67,7 +68,7 @@ func (s *server) nativeMetrics(w http.ResponseWriter, r *http.Request) {
 	}
 
 	if _, err := io.Copy(w, resp.Body); err != nil {
-		s.log.Debug("native metrics interrupted", "cluster", c.name, "url", endpoint, "err", err)
-		panic(http.ErrAbortHandler) // so that the client notices that the response is incomplete
+		s.log.Debug("failed to forward etcd's metrics", "cluster", c.name, "url", endpoint, "err", err)
+		panic(http.ErrAbortHandler) // abort the connection, so that a partial response does not look complete
 	}
 }

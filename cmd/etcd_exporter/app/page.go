@@ -29,6 +29,12 @@ var (
 	pageCSS string
 )
 
+// Longer texts are truncated on the status page.
+const (
+	maxPageValueLength  = 200
+	maxPageDetailLength = 500 // details of a problem
+)
+
 // scrapedCluster is the input for the status page: a cluster and the results of its most recent scrape.
 type scrapedCluster struct {
 	Name      string
@@ -84,6 +90,7 @@ func (p page) write(w io.Writer, clusters []scrapedCluster) error {
 		return cmp.Or(cmp.Compare(b.Level, a.Level), cmp.Compare(b.State, a.State))
 	})
 
+	// After sorting, clusters in the same state are adjacent.
 	for i, c := range p.Clusters {
 		if i == 0 || c.State != p.Clusters[i-1].State {
 			p.Counts = append(p.Counts, stateCount{State: c.State, Level: c.Level})
@@ -91,17 +98,17 @@ func (p page) write(w io.Writer, clusters []scrapedCluster) error {
 		p.Counts[len(p.Counts)-1].Clusters++
 	}
 
-	html, err := template.New("page").Funcs(templateFuncs(p.Now)).Parse(pageHTML)
+	tmpl, err := template.New("page").Funcs(templateFuncs(p.Now)).Parse(pageHTML)
 	if err != nil {
 		return err
 	}
-	return html.Execute(w, p)
+	return tmpl.Execute(w, p)
 }
 
 func templateFuncs(now time.Time) template.FuncMap {
 	return template.FuncMap{
-		"clean":        func(s string) string { return display.Sanitize(s, 200) },
-		"detail":       func(s string) string { return display.Sanitize(s, 500) },
+		"clean":        func(s string) string { return display.Sanitize(s, maxPageValueLength) },
+		"detail":       func(s string) string { return display.Sanitize(s, maxPageDetailLength) },
 		"plural":       english.Plural,
 		"bytes":        display.Size[int64],
 		"comma":        humanize.Comma,
@@ -112,10 +119,11 @@ func templateFuncs(now time.Time) template.FuncMap {
 		"quotaLevel":   quotaLevel,
 		"issues":       etcd.KnownIssues,
 		"group":        keyspace.Label,
-		"first":        func(n int, groups []keyspace.Group) []keyspace.Group { return groups[:min(n, len(groups))] },
+		"first":        func(n int, groups []keyspace.Group) []keyspace.Group { return firstN(groups, n) },
 	}
 }
 
+// viewOf diagnoses a cluster and returns its template data.
 func viewOf(c scrapedCluster, now time.Time) clusterView {
 	v := clusterView{scrapedCluster: c, State: "not scraped yet", Level: Unknown}
 	if c.Last != nil {
@@ -167,13 +175,15 @@ func largestDatabase(endpoints []etcd.EndpointState) *etcd.EndpointState {
 }
 
 func (v *clusterView) addFact(name, format string, args ...any) {
-	v.Facts = append(v.Facts, fact{Name: name, Value: display.Sanitize(fmt.Sprintf(format, args...), 200)})
+	value := display.Sanitize(fmt.Sprintf(format, args...), maxPageValueLength)
+	v.Facts = append(v.Facts, fact{Name: name, Value: value})
 }
 
 // describeQuorum adds the quorum fact. It also sets the cluster's initial state, which any problem overrides.
 func (v *clusterView) describeQuorum() {
 	quorum := v.Last.HasQuorum()
-	if quorum.Status == etcd.False && len(v.Last.Members) == 0 { // the endpoints may be a minority of the members
+	if quorum.Status == etcd.False && len(v.Last.Members) == 0 {
+		// Without a member list, members that the exporter does not know about may still have a quorum.
 		quorum = etcd.Condition{Reason: etcd.ErrNoMemberList.Error()}
 	}
 

@@ -107,8 +107,10 @@ func Diagnose(r *collector.Results, now time.Time) []Diagnosis {
 		found.checkEndpoint(r, &r.Endpoints[i])
 	}
 	found.checkCertificates(r, now)
+
+	exporterPerMember := r.Duty != nil
 	for _, store := range r.Backups {
-		found.checkStore(store.Config, store.Status(), r.Duty != nil, now)
+		found.checkStore(store.Config, store.Status(), exporterPerMember, now)
 	}
 	found.checkCollectors(r)
 
@@ -140,10 +142,12 @@ func (ds *diagnoses) sort() {
 func (ds *diagnoses) checkQuorum(r *collector.Results) {
 	quorum := r.HasQuorum()
 	leader := r.HasLeader()
+	seesAllMembers := len(r.Members) == len(r.Endpoints)
+
+	// Logging in requires a quorum, so a member that is running but times out on logins has probably lost it.
 	survivor := slices.IndexFunc(r.Endpoints, func(e etcd.EndpointState) bool {
 		return e.Stalled && etcd.IsLoginTimeout(e.StatusErr)
 	})
-	seesAllMembers := len(r.Members) == len(r.Endpoints)
 
 	switch {
 	case survivor >= 0 && !r.AnyUp():
@@ -175,22 +179,22 @@ func (ds *diagnoses) checkAgreement(r *collector.Results) {
 
 func (ds *diagnoses) checkAlarmsAndHashes(r *collector.Results) {
 	const (
-		full         = "The database is full: etcd rejects writes until space is freed and the alarm is disarmed"
-		inconsistent = "Members have different data"
+		summaryFull         = "The database is full: etcd rejects writes until space is freed and the alarm is disarmed"
+		summaryInconsistent = "Members have different data"
 	)
 
 	for _, a := range r.Alarms {
 		member, _ := r.Member(a.MemberID)
 		name := cmp.Or(member.Name, etcd.FormatID(a.MemberID))
 		if a.Type == etcd.AlarmNoSpace {
-			ds.add(Critical, "EtcdAlarmNoSpace", full, "%s", name)
+			ds.add(Critical, "EtcdAlarmNoSpace", summaryFull, "%s", name)
 		} else {
-			ds.add(Critical, "EtcdDataInconsistent", inconsistent, "%s alarm on %s", a.Type, name)
+			ds.add(Critical, "EtcdDataInconsistent", summaryInconsistent, "%s alarm on %s", a.Type, name)
 		}
 	}
 
 	if r.Hash != nil && !r.Hash.Consistent {
-		ds.add(Critical, "EtcdDataInconsistent", inconsistent, "different hashes at revision %d", r.Hash.Revision)
+		ds.add(Critical, "EtcdDataInconsistent", summaryInconsistent, "different hashes at revision %d", r.Hash.Revision)
 	}
 }
 
@@ -213,7 +217,7 @@ func (ds *diagnoses) checkEndpoint(r *collector.Results, e *etcd.EndpointState) 
 	switch {
 	case e.CannotConnect():
 		ds.add(Warning, "EtcdMonitoringDegraded", summaryCannotConnect, "%s: %v", e.URL, e.StatusErr)
-	case !e.Up() && len(r.Members) == 0:
+	case !e.Up() && len(r.Members) == 0: // with a member list, checkMembers reports this
 		ds.add(Warning, "EtcdMemberDown", "A member is down or unhealthy", "%s: %v", e.URL, e.StatusErr)
 	}
 
@@ -230,14 +234,15 @@ func (ds *diagnoses) checkEndpoint(r *collector.Results, e *etcd.EndpointState) 
 	}
 
 	clock, ok := r.Clocks[e.URL]
-	if ok && clock.Skew.Abs()-clock.MaxError > maxClockSkew {
+	minSkew := clock.Skew.Abs() - clock.MaxError // allow for the measurement error
+	if ok && minSkew > maxClockSkew {
 		ds.add(Warning, "EtcdClockSkew", "A member's clock differs from the exporter's",
 			"%s: %s", e.URL, clock.Skew.Round(time.Millisecond))
 	}
 }
 
-// checkDisks checks a member's disks. If the member is down, the size of its data is unknown, so only
-// the reserve is required.
+// checkDisks checks a member's disks. Every disk needs a reserve. The data disk also needs room for the
+// copy that defragmentation writes, but the size of that copy is known only while the member is up.
 func (ds *diagnoses) checkDisks(e *etcd.EndpointState, disks []collector.Disk) {
 	for _, disk := range disks {
 		need := min(max(diskReserveShare*disk.Size, minDiskReserve), maxDiskReserve)
@@ -269,42 +274,45 @@ func (ds *diagnoses) checkCertificates(r *collector.Results, now time.Time) {
 
 // checkStore checks a store's backups and restore drills. With one exporter per member, it does not
 // report missing files, which may be on another member's host. The alerts cover that case.
-func (ds *diagnoses) checkStore(store backup.Config, r backup.StoreStatus, perMember bool, now time.Time) {
-	if r.Checked.IsZero() {
+func (ds *diagnoses) checkStore(store backup.Config, state backup.StoreStatus, perMember bool, now time.Time) {
+	if state.Checked.IsZero() { // the store has not been listed yet
 		return
 	}
 
-	isEmpty := store.Path != "" && r.Err == nil && r.Files == 0 && len(r.Problems) == 0
-	if !perMember || !isEmpty {
-		ds.checkBackupAge(store, r, now)
-		ds.checkNewestBackup(store, r.Newest)
+	isEmptyDirectory := store.Path != "" && state.Err == nil && state.Files == 0 && len(state.Problems) == 0
+	backupsMayBeElsewhere := perMember && isEmptyDirectory
+	if !backupsMayBeElsewhere {
+		ds.checkBackupAge(store, state, now)
+		ds.checkNewestBackup(store, state.Newest)
 	}
 
-	hasNoDrill := r.DrillErr == nil && r.Drill.Time.IsZero()
-	if !perMember || !hasNoDrill {
-		ds.checkDrill(store, r, now)
+	hasNoDrill := state.DrillErr == nil && state.Drill.Time.IsZero()
+	drillMayBeElsewhere := perMember && hasNoDrill
+	if !drillMayBeElsewhere {
+		ds.checkDrill(store, state, now)
 	}
 }
 
-func (ds *diagnoses) checkBackupAge(store backup.Config, r backup.StoreStatus, now time.Time) {
+// checkBackupAge reports a store that cannot be read or has no recent backup.
+func (ds *diagnoses) checkBackupAge(store backup.Config, state backup.StoreStatus, now time.Time) {
 	var last time.Time
-	if r.Unverified != nil {
-		last = r.Unverified.Time
-	} else if r.Valid != nil {
-		last = r.Valid.Comparison.DataTime
+	if state.Unverified != nil {
+		last = state.Unverified.Time
+	} else if state.Valid != nil {
+		last = state.Valid.Comparison.DataTime
 	}
 	overdue := now.Sub(last) > overdueIntervals*store.Interval
 
 	switch {
-	case r.Err != nil:
-		ds.add(Warning, "EtcdBackupStale", "A backup store cannot be read", "%s: %v", store.Name, r.Err)
-	case overdue && r.Partial():
-		ds.add(Warning, "EtcdBackupStale", "A backup store cannot be read", "%s", describeProblems(store, r))
-	case r.Newest != nil && r.Newest.Comparison.Current.Status == etcd.False:
+	case state.Err != nil:
+		ds.add(Warning, "EtcdBackupStale", "A backup store cannot be read", "%s: %v", store.Name, state.Err)
+	case overdue && state.Partial(): // a newer backup may be among the files that could not be read
+		ds.add(Warning, "EtcdBackupStale", "A backup store cannot be read", "%s", describeProblems(store, state))
+	case state.Newest != nil && state.Newest.Comparison.Current.Status == etcd.False:
 		ds.add(Warning, "EtcdBackupStale", "The newest backup has old data",
-			"%s: %s: %s", store.Name, r.Newest.Name, r.Newest.Comparison.Current.Reason)
+			"%s: %s: %s", store.Name, state.Newest.Name, state.Newest.Comparison.Current.Reason)
 	case last.IsZero():
-		ds.add(Warning, "EtcdBackupStale", "There is no valid backup", "%s", describeProblems(store, r))
+		ds.add(Warning, "EtcdBackupStale", "There is no valid backup", "%s", describeProblems(store, state))
 	case overdue:
 		ds.add(Warning, "EtcdBackupStale", "There is no recent backup",
 			"%s: the last backup was taken %s, but one is due every %s",
@@ -318,7 +326,7 @@ func (ds *diagnoses) checkNewestBackup(store backup.Config, f *backup.File) {
 		return
 	}
 
-	if f.Verification.Valid() {
+	if f.Verification.Valid() { // the file is intact, so it must have failed the comparison with the cluster
 		ds.add(Warning, "EtcdBackupInvalid", "The newest backup is from another cluster",
 			"%s: %s: %s", store.Name, f.Name, f.Comparison.SameCluster.Reason)
 	} else {
@@ -327,21 +335,21 @@ func (ds *diagnoses) checkNewestBackup(store backup.Config, f *backup.File) {
 	}
 }
 
-func (ds *diagnoses) checkDrill(store backup.Config, r backup.StoreStatus, now time.Time) {
-	const stale = "There is no recent restore drill"
+func (ds *diagnoses) checkDrill(store backup.Config, state backup.StoreStatus, now time.Time) {
+	const summaryStale = "There is no recent restore drill"
 
 	switch {
 	case store.DrillResultFile == "": // drills are not configured
-	case r.DrillErr != nil:
-		ds.add(Warning, "EtcdBackupStale", stale, "%s: %v", store.Name, r.DrillErr)
-	case r.Drill.Time.IsZero():
-		ds.add(Warning, "EtcdBackupStale", stale, "%s: there is no result yet; run etcd_restore_drill", store.Name)
-	case now.Sub(r.Drill.Time) > overdueIntervals*store.DrillInterval:
-		ds.add(Warning, "EtcdBackupStale", stale, "%s: the last drill finished %s, but one is due every %s",
-			store.Name, relativeTime(r.Drill.Time, now), model.Duration(store.DrillInterval))
+	case state.DrillErr != nil:
+		ds.add(Warning, "EtcdBackupStale", summaryStale, "%s: %v", store.Name, state.DrillErr)
+	case state.Drill.Time.IsZero():
+		ds.add(Warning, "EtcdBackupStale", summaryStale, "%s: there is no result yet; run etcd_restore_drill", store.Name)
+	case now.Sub(state.Drill.Time) > overdueIntervals*store.DrillInterval:
+		ds.add(Warning, "EtcdBackupStale", summaryStale, "%s: the last drill finished %s, but one is due every %s",
+			store.Name, relativeTime(state.Drill.Time, now), model.Duration(store.DrillInterval))
 	}
 
-	if !r.Drill.Time.IsZero() && !r.Drill.Success {
+	if !state.Drill.Time.IsZero() && !state.Drill.Success {
 		ds.add(Warning, "EtcdBackupInvalid", "The last restore drill failed", "%s", store.Name)
 	}
 }
@@ -425,16 +433,16 @@ func quotaLevel(e *etcd.EndpointState) Level {
 
 // certificateLevel rates the time that is left until a certificate expires.
 func certificateLevel(c collector.Certificate, now time.Time) Level {
-	warning := certificateWarning
+	warnBefore := certificateWarning
 	if c.Role == collector.RoleIssuer {
-		warning = caWarning
+		warnBefore = caWarning
 	}
 
 	lifetime := c.NotAfter.Sub(c.NotBefore).Seconds()
 	switch left := c.NotAfter.Sub(now).Seconds(); {
 	case left < min(certificateCritical.Seconds(), lifetimeCritical*lifetime):
 		return Critical
-	case left < min(warning.Seconds(), lifetimeWarning*lifetime):
+	case left < min(warnBefore.Seconds(), lifetimeWarning*lifetime):
 		return Warning
 	default:
 		return OK
@@ -442,9 +450,9 @@ func certificateLevel(c collector.Certificate, now time.Time) Level {
 }
 
 // describeProblems returns the name of a store followed by its problems.
-func describeProblems(store backup.Config, r backup.StoreStatus) string {
+func describeProblems(store backup.Config, state backup.StoreStatus) string {
 	parts := []string{store.Name}
-	for _, p := range r.Problems {
+	for _, p := range state.Problems {
 		parts = append(parts, p.Error())
 	}
 	return strings.Join(parts, ": ")

@@ -112,7 +112,8 @@ func (in *inspection) report(source string) clusterReport {
 		}
 
 		contents := backupContents{Store: s.config.Name, Resources: []resourceUsage{}}
-		for _, row := range s.Usage.Tables(maxListedGroups)[0].Rows {
+		byResource := s.Usage.Tables(maxListedGroups)[0]
+		for _, row := range byResource.Rows {
 			contents.Resources = append(contents.Resources, resourceUsage{
 				Name:     publicName(row.Name),
 				Keys:     row.Keys,
@@ -131,7 +132,8 @@ func publicKeyFacts(private keyFacts) keyFacts {
 	for _, c := range private.KeyCounts {
 		count := keyCountFacts{Prefix: publicName(c.Prefix), Keys: c.Keys, Hint: c.Hint, Error: c.Error}
 
-		// Under any other prefix, a group called "secrets" may be a namespace rather than a resource.
+		// Groups are resources only under the default Kubernetes prefixes. Elsewhere, even a group called
+		// "secrets" may be a private name, such as a namespace.
 		hasResources := slices.Contains(kubernetes.DefaultRoots(), c.Prefix)
 		for _, g := range c.Groups {
 			group := groupCount{Name: redacted, Keys: g.Keys}
@@ -167,9 +169,9 @@ func publicKeyFacts(private keyFacts) keyFacts {
 	return public
 }
 
-// publicName redacts a key segment unless it is the same in every Kubernetes cluster. A segment's
-// position does not make it safe: applications put tokens and addresses anywhere in a key, and some
-// of them also use /registry/.
+// publicName redacts a key segment unless it is a well-known Kubernetes name. The position of a segment
+// is no guide, because other applications may store keys under /registry/ and put tokens or addresses
+// in any segment.
 func publicName(name string) string {
 	if kubernetes.IsWellKnown(name) {
 		return name

@@ -33,8 +33,9 @@ func (s *server) sdNative(w http.ResponseWriter, r *http.Request) {
 	groups := []targetGroup{}
 	for _, c := range s.clusters.list() {
 		for _, e := range c.endpoints() {
-			if cfg := c.monitor.config; cfg.ExporterPerMember && e.URL != cfg.LocalEndpoint() {
-				continue // listed by that member's own exporter
+			cfg := c.monitor.config
+			if cfg.ExporterPerMember && e.URL != cfg.LocalEndpoint() {
+				continue // each exporter lists only its own member
 			}
 
 			groups = append(groups, s.target(r, c, "/native", map[string]string{

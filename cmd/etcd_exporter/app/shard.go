@@ -19,9 +19,9 @@ type Shard struct {
 
 // Set parses a shard in the form I/N.
 func (s *Shard) Set(text string) error {
-	first, second, _ := strings.Cut(text, "/")
-	index, indexErr := strconv.Atoi(first)
-	count, countErr := strconv.Atoi(second)
+	indexText, countText, _ := strings.Cut(text, "/")
+	index, indexErr := strconv.Atoi(indexText)
+	count, countErr := strconv.Atoi(countText)
 	if indexErr != nil || countErr != nil || index < 0 || index >= count {
 		return fmt.Errorf("invalid --shard=%.40s: use I/N with I from 0 to N-1, such as 0/3, 1/3 and 2/3", text)
 	}
@@ -30,8 +30,10 @@ func (s *Shard) Set(text string) error {
 	return nil
 }
 
+// String formats the shard as I/N.
 func (s *Shard) String() string { return fmt.Sprintf("%d/%d", s.index, s.total()) }
 
+// total returns the number of shards, which is 1 for the zero value.
 func (s *Shard) total() int { return max(s.count, 1) }
 
 // indexOf returns the index of the shard that a cluster belongs to. Different exporter versions must agree

@@ -71,8 +71,8 @@ type objectSize struct {
 	Bytes int64  `json:"bytes"`
 }
 
-// Status inspects a cluster for at most timeout, and prints the results in the output format "text" or
-// "json". It returns the level of the most severe problem. A problem with the cluster is not an error.
+// Status inspects a cluster for at most timeout and prints the results. output is "text" or "json".
+// Problems with the cluster are not errors: Status returns the level of the most severe one instead.
 func Status(
 	ctx context.Context, o Options, target Target, timeout time.Duration, output string, out io.Writer,
 ) (Level, error) {
@@ -81,14 +81,15 @@ func Status(
 		return Unknown, err
 	}
 
-	in, err := inspect(ctx, o, found[0], timeout)
+	cfg := found[0]
+	in, err := inspect(ctx, o, cfg, timeout)
 	if err != nil {
 		return Unknown, err
 	}
 
 	s := status{clusterFacts: in.facts(source, time.Now()), keyFacts: in.keyFacts()}
 	for i, p := range s.Problems {
-		s.Problems[i].Command = target.completeCommand(p.Command, found[0], source)
+		s.Problems[i].Command = target.completeCommand(p.Command, cfg, source)
 	}
 
 	if output == "json" {
@@ -106,7 +107,7 @@ func (in *inspection) keyFacts() keyFacts {
 			c.Keys = new(count.Keys)
 		}
 
-		for _, g := range count.Groups[:min(len(count.Groups), maxListedGroups)] {
+		for _, g := range firstN(count.Groups, maxListedGroups) {
 			c.Groups = append(c.Groups, groupCount{Name: keyspace.Label(g.Name), Keys: g.Keys})
 		}
 		facts.KeyCounts = append(facts.KeyCounts, c)
@@ -188,6 +189,8 @@ func printJSON(out io.Writer, value any) error {
 			text.WriteRune(r)
 			continue
 		}
+
+		// A JSON escape holds one UTF-16 code unit, so some characters need two.
 		for _, unit := range utf16.AppendRune(nil, r) {
 			fmt.Fprintf(&text, `\u%04x`, unit)
 		}

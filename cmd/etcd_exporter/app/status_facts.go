@@ -130,13 +130,13 @@ type fileFacts struct {
 	Keys        *int64    `json:"keys,omitempty"`
 }
 
-// drillFacts omits the failure reason, which can contain key names.
+// drillFacts is the result of the last restore drill. It omits the failure reason, which can contain key names.
 type drillFacts struct {
 	Time    time.Time `json:"time"`
 	Success bool      `json:"success"`
 }
 
-// facts converts an inspection to its JSON form. source says where the endpoints came from.
+// facts converts an inspection to its JSON form. source describes where the endpoints came from.
 func (in *inspection) facts(source string, now time.Time) clusterFacts {
 	f := clusterFacts{
 		Cluster:     in.config.Name,
@@ -162,7 +162,8 @@ func (in *inspection) facts(source string, now time.Time) clusterFacts {
 	}
 
 	tolerance, whyUnknown := in.FailureTolerance()
-	if whyUnknown == "" && len(in.Members) > 0 && !in.Starved {
+	isToleranceKnown := whyUnknown == "" && len(in.Members) > 0 && !in.Starved
+	if isToleranceKnown {
 		f.FailureTolerance = new(max(tolerance, 0))
 	}
 	if in.ClusterID != 0 {
@@ -199,7 +200,7 @@ func (in *inspection) facts(source string, now time.Time) clusterFacts {
 	return f
 }
 
-// quorum is like HasQuorum, but is unknown if the evidence for a lost quorum is unreliable.
+// quorum is like HasQuorum, but returns an unknown condition if the evidence for a lost quorum is unreliable.
 func (in *inspection) quorum() etcd.Condition {
 	quorum := in.HasQuorum()
 
@@ -208,7 +209,7 @@ func (in *inspection) quorum() etcd.Condition {
 		return quorum
 	case in.Starved:
 		return etcd.Condition{Reason: starvedReason}
-	case len(in.Members) == 0: // the endpoints may be a minority of the members
+	case len(in.Members) == 0: // members at other addresses may still have a quorum
 		return etcd.Condition{Reason: etcd.ErrNoMemberList.Error()}
 	}
 	return quorum
@@ -309,7 +310,7 @@ func certificateFactsOf(c collector.Certificate) certificateFacts {
 
 func (in *inspection) storeFacts(s storeResult) storeFacts {
 	f := storeFacts{Store: s.config.Name, IntervalSeconds: s.config.Interval.Seconds(), Error: errorText(s.Err)}
-	if s.Checked.IsZero() {
+	if s.Checked.IsZero() { // the store was not listed in time
 		f.Error = in.timeoutErr.Error()
 	}
 
@@ -352,7 +353,7 @@ func (in *inspection) newestFileFacts(s storeResult) *fileFacts {
 		Valid:       conditionOf(valid),
 		SameCluster: conditionOf(file.Comparison.SameCluster),
 	}
-	if file.Size >= 0 {
+	if file.Size >= 0 { // negative if unknown
 		f.SizeBytes = new(file.Size)
 	}
 	if v := file.Verification; v != nil && v.Contents != nil {

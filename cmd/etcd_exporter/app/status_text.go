@@ -17,14 +17,14 @@ import (
 	"github.com/etcdops/etcdops/internal/display"
 )
 
-// These limits keep the text output on one screen. The JSON output is not shortened.
+// These limits keep the text output on one screen. They do not apply to the JSON output.
 const (
 	screenColumns    = 100
 	labelColumns     = 14
 	maxCellLength    = 60        // characters
 	maxTextLength    = 400       // characters
 	maxShownItems    = 3         // key groups per list, and details per problem
-	largeObjectBytes = 100 << 10 // size in bytes from which a key is listed as large
+	largeObjectBytes = 100 << 10 // keys of at least this size are listed as large
 )
 
 // screen builds text for a terminal. Its methods sanitize their input, because names come from etcd.
@@ -47,7 +47,8 @@ func (s *screen) paragraph(prefix, text string) {
 	fmt.Fprintln(s, line)
 }
 
-// field writes a label followed by one paragraph per text. It writes nothing if there are no texts.
+// field writes one paragraph per text, with the label in front of the first. It writes nothing if there
+// are no texts.
 func (s *screen) field(label string, texts ...string) {
 	for _, text := range texts {
 		s.paragraph(fmt.Sprintf("%-*s", labelColumns, label), text)
@@ -55,6 +56,7 @@ func (s *screen) field(label string, texts ...string) {
 	}
 }
 
+// table writes rows in aligned columns. It sanitizes the cells in place.
 func (s *screen) table(rows [][]string) {
 	w := tabwriter.NewWriter(s, 0, 0, 2, ' ', 0)
 	for _, row := range rows {
@@ -69,7 +71,7 @@ func (s *screen) table(rows [][]string) {
 // problem writes a problem with its details and next step.
 func (s *screen) problem(p problemFacts) {
 	s.paragraph(strings.ToUpper(p.Level.String())+": ", p.Summary)
-	for _, detail := range p.Details[:min(len(p.Details), maxShownItems)] {
+	for _, detail := range firstN(p.Details, maxShownItems) {
 		s.paragraph("  - ", detail)
 	}
 	if more := len(p.Details) - maxShownItems; more > 0 {
@@ -120,6 +122,7 @@ func (s status) stateText() string {
 	}
 }
 
+// sourceText lists the configured endpoints and where they came from, and counts the discovered ones.
 func (s status) sourceText() string {
 	var configured []string
 	for _, e := range s.Endpoints {
@@ -153,7 +156,8 @@ func (s status) memberRows() [][]string {
 		rows = append(rows, endpointRow("-", state, e))
 	}
 
-	return slices.Insert(rows, 0, []string{"MEMBER", "ENDPOINT", "STATE", "VERSION", "DB SIZE", "IN USE", "QUOTA"})
+	header := []string{"MEMBER", "ENDPOINT", "STATE", "VERSION", "DB SIZE", "IN USE", "QUOTA"}
+	return slices.Insert(rows, 0, header)
 }
 
 // endpoint returns the endpoint with the given URL, or the zero value if there is none.
@@ -166,6 +170,7 @@ func (s status) endpoint(url string) endpointFacts {
 	return endpointFacts{}
 }
 
+// memberState returns the text for the STATE column. e is the zero value if the member has no endpoint.
 func memberState(m memberFacts, e endpointFacts) string {
 	switch {
 	case m.Name == "":
@@ -235,6 +240,7 @@ func (s status) alarmsText() string {
 	}
 }
 
+// issueTexts lists the known issues of each etcd version in the cluster.
 func (s status) issueTexts() []string {
 	var texts []string
 	for _, e := range s.Endpoints {
@@ -243,7 +249,9 @@ func (s status) issueTexts() []string {
 			texts = append(texts, fmt.Sprintf("%s, fixed in releases after %s", issues, e.Status.Version))
 		}
 	}
-	return slices.Compact(slices.Sorted(slices.Values(texts)))
+
+	slices.Sort(texts)
+	return slices.Compact(texts)
 }
 
 func (s status) certificateTexts() []string {
@@ -251,7 +259,7 @@ func (s status) certificateTexts() []string {
 		return []string{"none found"}
 	}
 
-	first := s.Certificates[0]
+	first := s.Certificates[0] // sorted by expiry
 	return []string{fmt.Sprintf("next expiry on %s (%s): %s certificate %s",
 		first.NotAfter.Format(time.DateOnly), s.ago(first.NotAfter), first.Role, first.Subject)}
 }
@@ -281,6 +289,7 @@ func (s status) backupTexts() []string {
 	return texts
 }
 
+// sizeTexts describes the estimated size of the live keys and lists the largest key groups.
 func (s status) sizeTexts() []string {
 	e := s.Estimate
 	switch {
@@ -310,7 +319,7 @@ func (s status) sizeTexts() []string {
 	}
 	texts = append(texts, fmt.Sprintf("about %s in %s (estimated from %s):", display.Size(*e.Bytes), keys, source))
 
-	for _, g := range e.Groups[:min(len(e.Groups), maxShownItems)] {
+	for _, g := range firstN(e.Groups, maxShownItems) {
 		texts = append(texts, fmt.Sprintf("%.0f%% %s: %s in %s",
 			100*g.Share, g.name, display.Size(g.Bytes), keysText(g.Keys)))
 	}
@@ -324,7 +333,7 @@ func (s status) unexplainedCauses() []string {
 	switch {
 	case s.CompactRevision == nil:
 		likeliest = "old revisions"
-	case *s.CompactRevision >= s.Revision:
+	case *s.CompactRevision >= s.Revision: // there are no old revisions
 		likeliest = "partially filled pages"
 	default:
 		likeliest = fmt.Sprintf("old revisions (%s not yet compacted)", humanize.Comma(s.Revision-*s.CompactRevision))
@@ -333,6 +342,7 @@ func (s status) unexplainedCauses() []string {
 	return []string{likeliest, "leases", "large values that were not sampled"}
 }
 
+// objectTexts lists the sampled keys that take up at least largeObjectBytes.
 func (s status) objectTexts() []string {
 	if s.Estimate == nil {
 		return nil
@@ -347,10 +357,11 @@ func (s status) objectTexts() []string {
 	return texts
 }
 
+// countTexts lists the number of keys under each prefix, along with the largest groups.
 func (s status) countTexts() []string {
 	var texts []string
 	for _, c := range s.KeyCounts {
-		if c.Hint != "" { // all counts are 0
+		if c.Hint != "" { // the hint explains why no keys were found, so it replaces the counts
 			return []string{c.Hint}
 		}
 		if c.Keys == nil {
@@ -359,7 +370,7 @@ func (s status) countTexts() []string {
 		}
 
 		var groups []string
-		for _, g := range c.Groups[:min(len(c.Groups), maxShownItems)] {
+		for _, g := range firstN(c.Groups, maxShownItems) {
 			groups = append(groups, g.Name+" "+humanize.Comma(g.Keys))
 		}
 

@@ -11,6 +11,9 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
+// maxListedClusters is the maximum number of cluster names in an error message.
+const maxListedClusters = 10
+
 // Target selects the cluster for the status, top and report commands.
 type Target struct {
 	ConfigFile string
@@ -20,20 +23,21 @@ type Target struct {
 	Getenv     func(string) string
 }
 
-// find returns at least one and at most limit clusters, and where their endpoints came from.
+// find returns the selected clusters and a description of where their endpoints came from. It returns an
+// error if no cluster matches, or if more than limit clusters do.
 func (t Target) find(limit int) (found []config.Cluster, source string, err error) {
-	var all *config.Config
+	var cfg *config.Config
 	if t.ConfigFile != "" {
 		source = t.ConfigFile
-		all, err = config.NewLoader(t.ConfigFile).Load()
+		cfg, err = config.NewLoader(t.ConfigFile).Load()
 	} else {
-		all, source, err = config.Find(t.Flags, t.Getenv)
+		cfg, source, err = config.Find(t.Flags, t.Getenv)
 	}
 	if err != nil {
 		return nil, "", err
 	}
 
-	for _, failed := range all.Failed {
+	for _, failed := range cfg.Failed {
 		switch t.Name {
 		case failed.Name:
 			return nil, "", failed.Err
@@ -44,29 +48,31 @@ func (t Target) find(limit int) (found []config.Cluster, source string, err erro
 	}
 
 	var names []string
-	for _, c := range all.Clusters {
+	for _, c := range cfg.Clusters {
 		names = append(names, c.Name)
 		if t.Name == "" || t.Name == c.Name {
 			found = append(found, c)
 		}
 	}
 
+	configured := joinFirst(names, maxListedClusters)
 	switch {
 	case len(names) == 0:
 		return nil, "", fmt.Errorf("%s lists no clusters", source)
 	case len(found) == 0:
-		return nil, "", fmt.Errorf("unknown cluster %q; the configured clusters are %s", t.Name, joinFirst(names, 10))
+		return nil, "", fmt.Errorf("unknown cluster %q; the configured clusters are %s", t.Name, configured)
 	case len(found) > limit:
-		return nil, "", fmt.Errorf("several clusters are configured (%s): choose one with --cluster", joinFirst(names, 10))
+		return nil, "", fmt.Errorf("several clusters are configured (%s): choose one with --cluster", configured)
 	}
 	return found, source, nil
 }
 
 // completeCommand adds the flags that make an etcd_remediator command select cluster c. Without them, the
-// command might act on a different cluster. It returns "" if the command might not work.
+// command might act on a different cluster. It returns "" if there is no command to suggest.
 func (t Target) completeCommand(command string, c config.Cluster, source string) string {
-	needsStore := command == snapshotCommand && t.ConfigFile != "" // the file may have no writable store
-	if command == "" || needsStore {
+	// With a configuration file, the snapshot command needs a writable store, which the file may not define.
+	mayFail := command == snapshotCommand && t.ConfigFile != ""
+	if command == "" || mayFail {
 		return ""
 	}
 
@@ -74,13 +80,15 @@ func (t Target) completeCommand(command string, c config.Cluster, source string)
 	switch {
 	case t.ConfigFile != "":
 		args = []string{"--config.file=" + t.ConfigFile, "--cluster=" + c.Name}
-	case source == "ETCDCTL_ENDPOINTS": // the variable may have been set for this command only
+	case source == "ETCDCTL_ENDPOINTS": // the variable may not be set when the suggested command runs
 		args = append(args, "--etcd.endpoints="+strings.Join(c.Endpoints, ","))
 	}
 	for _, arg := range args {
 		command += " " + shellQuote(arg)
 	}
 
+	// If status was run with sudo, the suggested command needs sudo too. -E preserves the credentials in
+	// the environment.
 	isSet := func(variable string) bool { return t.Getenv(variable) != "" }
 	credentials := []string{
 		"ETCDCTL_CACERT", "ETCDCTL_CERT", "ETCDCTL_USER", "ETCDCTL_PASSWORD", "ETCDCTL_INSECURE_SKIP_TLS_VERIFY",
@@ -106,6 +114,9 @@ func shellQuote(text string) string {
 	}
 	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
+
+// firstN returns the first n items, or all of them if there are fewer.
+func firstN[T any](items []T, n int) []T { return items[:min(len(items), n)] }
 
 // joinFirst joins the first n items and mentions how many more there are.
 func joinFirst(items []string, n int) string {

@@ -45,10 +45,10 @@ func (r *report) checkStore(exporters []*process, store string) {
 		anyReading = anyReading || isReading
 	}
 
-	p, at := newest(exporters, "etcdops_backup_valid_timestamp_seconds", store)
+	p, timestamp := newest(exporters, "etcdops_backup_valid_timestamp_seconds", store)
 	switch {
 	case p != nil:
-		r.checkBackupAge(p, store, p.age(at), anyReading)
+		r.checkBackupAge(p, store, p.age(timestamp), anyReading)
 	case anyBroken: // already reported
 	case anyReading:
 		r.add(pending, "backups",
@@ -64,6 +64,7 @@ func (r *report) checkStore(exporters []*process, store string) {
 func (r *report) checkStoreFiles(p *process, store string) (isBroken, isReading bool) {
 	const advice = "find the file in the exporter's log, and look up the reason in docs/backups.md"
 
+	// equals distinguishes a value of 0 from a missing series.
 	equals := func(name string, value float64) bool {
 		return p.has(name, "store", store) && p.first(name, "store", store).value == value
 	}
@@ -92,7 +93,8 @@ func (r *report) checkStoreFiles(p *process, store string) (isBroken, isReading 
 	return isBroken, isReading
 }
 
-// checkBackupAge checks the age of the newest valid backup, which is on the node of p.
+// checkBackupAge checks the age of the newest valid backup, which was found by exporter p. isReading is
+// true if any exporter is still reading the store, and so may yet find a newer backup.
 func (r *report) checkBackupAge(p *process, store string, age time.Duration, isReading bool) {
 	interval := time.Duration(p.first("etcdops_backup_interval_seconds", "store", store).value) * time.Second
 	text := "the newest valid file in store " + store + " is " + display.Duration(age) + " old"
@@ -116,7 +118,7 @@ func (r *report) checkDrill(exporters []*process, store string) {
 		isListed = isListed || p.has("etcdops_backup_store_up", "store", store)
 	}
 
-	p, at := newest(exporters, "etcdops_backup_restore_drill_timestamp_seconds", store)
+	p, timestamp := newest(exporters, "etcdops_backup_restore_drill_timestamp_seconds", store)
 	switch {
 	case !isListed:
 		r.add(pending, "restore drill", "store "+store+" has not been read yet", "")
@@ -127,10 +129,10 @@ func (r *report) checkDrill(exporters []*process, store string) {
 		r.add(unknown, "restore drill", "no result for store "+store+" yet",
 			"to start the drill now, use the command shown by helm get notes")
 	case p.first("etcdops_backup_restore_drill_success", "store", store).value == 1:
-		text := "restored a backup from store " + store + " " + display.Duration(p.age(at)) + " ago"
+		text := "restored a backup from store " + store + " " + display.Duration(p.age(timestamp)) + " ago"
 		r.add(ok, "restore drill", text, "", p.name())
 	default:
-		r.add(failed, "restore drill", "failed for store "+store+" "+display.Duration(p.age(at))+" ago",
+		r.add(failed, "restore drill", "failed for store "+store+" "+display.Duration(p.age(timestamp))+" ago",
 			"check the log of the drill's Job", p.name())
 	}
 }
@@ -138,11 +140,11 @@ func (r *report) checkDrill(exporters []*process, store string) {
 // newest returns the exporter that reports the latest value of a timestamp metric for a store, and
 // that value. It returns nil if no exporter reports the metric.
 func newest(exporters []*process, name, store string) (*process, float64) {
-	at := func(p *process) float64 { return p.first(name, "store", store).value }
+	timestamp := func(p *process) float64 { return p.first(name, "store", store).value }
 
-	p := slices.MaxFunc(exporters, func(a, b *process) int { return cmp.Compare(at(a), at(b)) })
-	if at(p) == 0 {
+	latest := slices.MaxFunc(exporters, func(a, b *process) int { return cmp.Compare(timestamp(a), timestamp(b)) })
+	if timestamp(latest) == 0 {
 		return nil, 0
 	}
-	return p, at(p)
+	return latest, timestamp(latest)
 }

@@ -97,8 +97,12 @@ func (e statusError) Error() string {
 // isRejected reports whether the server rejected the password, or the client rejected the server's
 // certificate.
 func isRejected(err error) bool {
-	status, _ := errors.AsType[statusError](err)
-	return status.code == http.StatusUnauthorized || errors.As(err, new(*tls.CertificateVerificationError))
+	if status, ok := errors.AsType[statusError](err); ok {
+		return status.code == http.StatusUnauthorized
+	}
+
+	_, isUntrusted := errors.AsType[*tls.CertificateVerificationError](err)
+	return isUntrusted
 }
 
 // shortError returns an error message without the URL and address, which the report already shows.
@@ -140,7 +144,8 @@ func (c client) httpClient(address netip.Addr) *http.Client {
 	}
 }
 
-// get returns the response body and the server's current time. See httpClient for address.
+// get returns the response body and the server's time from the Date header, or the local time if there is
+// no such header. If address is valid, get connects to that address instead of the URL's host.
 func (c client) get(ctx context.Context, u *url.URL, address netip.Addr) (body string, now time.Time, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -254,7 +259,7 @@ func (m metrics) all(name string, labels ...string) (found []sample) {
 	for _, series := range m.families[name].GetMetric() {
 		s := sample{
 			labels: map[string]string{},
-			value:  series.GetGauge().GetValue() + series.GetCounter().GetValue(),
+			value:  series.GetGauge().GetValue() + series.GetCounter().GetValue(), // at most one is set
 		}
 		for _, pair := range series.GetLabel() {
 			s.labels[pair.GetName()] = pair.GetValue()
@@ -282,7 +287,7 @@ func (m metrics) first(name string, labels ...string) sample {
 // has reports whether any series matches.
 func (m metrics) has(name string, labels ...string) bool { return len(m.all(name, labels...)) > 0 }
 
-// age returns how long ago a Unix timestamp was by the server's clock, or 0 if it is in the future.
+// age returns the time since a Unix timestamp, according to the server's clock. It is never negative.
 func (m metrics) age(seconds float64) time.Duration {
 	return max(0, m.now.Sub(time.Unix(int64(seconds), 0)))
 }

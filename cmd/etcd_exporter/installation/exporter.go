@@ -23,8 +23,8 @@ const (
 	collectorSuccess = "etcdops_exporter_collector_success"
 	configValid      = "etcdops_exporter_cluster_config_valid"
 
-	// maxScrapeAge is Prometheus's lookback delta. After that long, an exporter's series disappear from
-	// rule evaluations.
+	// maxScrapeAge is Prometheus's lookback delta. Rules no longer see the series of an exporter that
+	// has not been scraped for this long.
 	maxScrapeAge = 5 * time.Minute
 
 	adviceCheckLog  = "check the exporter's log for the error"
@@ -40,8 +40,9 @@ func (r *report) checkExporters(ctx context.Context, o Options, c client) {
 	}
 
 	for _, p := range all {
-		// An exporter without collectors differs from a shard only in its cluster name, which is
-		// "default" for a cluster that is configured with flags.
+		// An exporter that only forwards etcd's metrics has no collector metrics at /metrics, and neither
+		// does a shard. The forwarder is recognized by its single cluster, which is configured with flags
+		// and therefore named "default".
 		isForwarder := o.MetricsOnly && len(p.all(configValid)) == 1 && p.has(configValid, "name", "default")
 
 		switch {
@@ -111,7 +112,8 @@ func (r *report) checkNativeMetrics(ctx context.Context, p *process) {
 
 	for _, target := range targets {
 		member := target.Labels["__param_url"]
-		native, err := p.read(ctx, "native", url.Values{"cluster": {target.Labels["__param_cluster"]}, "url": {member}})
+		query := url.Values{"cluster": {target.Labels["__param_cluster"]}, "url": {member}}
+		native, err := p.read(ctx, "native", query)
 
 		switch {
 		case err != nil:
@@ -126,6 +128,7 @@ func (r *report) checkNativeMetrics(ctx context.Context, p *process) {
 
 // checkCluster checks what a cluster's exporters monitor collectively.
 func (r *report) checkCluster(exporters []*process) {
+	// Use separate loops, so that the report is grouped by subject.
 	for _, p := range exporters {
 		r.checkMembers(p.metrics, p.name())
 	}
@@ -256,7 +259,7 @@ func (r *report) checkKeys(exporters []*process) {
 
 // checkCertificates checks that the certificates are monitored and have not expired.
 func (r *report) checkCertificates(exporters []*process) {
-	var next time.Time
+	var nextExpiry time.Time
 	var expired, usesTLS bool
 
 	for _, p := range exporters {
@@ -272,16 +275,16 @@ func (r *report) checkCertificates(exporters []*process) {
 					s.labels["role"], s.labels["subject"], display.Time(notAfter))
 				r.add(failed, "certificates", text, "renew it as described in the EtcdCertificateExpiring runbook", p.name())
 			}
-			if next.IsZero() || notAfter.Before(next) {
-				next = notAfter
+			if nextExpiry.IsZero() || notAfter.Before(nextExpiry) {
+				nextExpiry = notAfter
 			}
 		}
 	}
 
 	switch {
 	case expired: // already reported
-	case !next.IsZero():
-		r.add(ok, "certificates", "the next certificate expires at "+display.Time(next), "")
+	case !nextExpiry.IsZero():
+		r.add(ok, "certificates", "the next certificate expires at "+display.Time(nextExpiry), "")
 	case usesTLS:
 		r.add(notWatched, "certificates", "no exporter reports any certificates", "enable the tls collector")
 	default:
@@ -317,6 +320,7 @@ func (r *report) checkShard(ctx context.Context, shard *process) {
 		}
 		withProblems++
 
+		// Among problems, the lowest outcome is the most severe.
 		worst := slices.MinFunc(problems, func(a, b finding) int { return cmp.Compare(a.outcome, b.outcome) })
 		name := clusters[i].labels["name"]
 		if withProblems <= maxDetailed {

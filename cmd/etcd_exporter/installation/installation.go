@@ -37,13 +37,13 @@ type Options struct {
 const retryInterval = 3 * time.Second
 
 // Check repeats all checks until none is failing or pending, or until o.Wait has passed, and prints
-// the last results. It reports whether no check failed. An error means that there are no results.
+// the last results. passed is true if no check failed. An error means that no results could be printed.
 func Check(ctx context.Context, o Options, stdout io.Writer) (passed bool, err error) {
-	exporter, err := exporterClient(o.Credentials)
+	exporters, err := exporterClient(o.Credentials)
 	if err != nil {
 		return false, fmt.Errorf("--exporter.credentials: %w", err)
 	}
-	remediator, err := newClient(o.RemediatorCA)
+	remediators, err := newClient(o.RemediatorCA)
 	if err != nil {
 		return false, fmt.Errorf("--remediator.ca-file: %w", err)
 	}
@@ -51,8 +51,8 @@ func Check(ctx context.Context, o Options, stdout io.Writer) (passed bool, err e
 	deadline := time.Now().Add(o.Wait)
 	for {
 		var r report
-		r.checkExporters(ctx, o, exporter)
-		r.checkRemediators(ctx, o, remediator)
+		r.checkExporters(ctx, o, exporters)
+		r.checkRemediators(ctx, o, remediators)
 		r.checkRules(ctx, o)
 		if ctx.Err() != nil {
 			return false, context.Cause(ctx)
@@ -63,21 +63,22 @@ func Check(ctx context.Context, o Options, stdout io.Writer) (passed bool, err e
 			return r.count(failed) == 0, r.print(stdout)
 		}
 
-		if timeutil.Sleep(ctx, min(retryInterval, time.Until(deadline))) != nil {
-			return false, r.print(stdout)
+		pause := min(retryInterval, time.Until(deadline))
+		if err := timeutil.Sleep(ctx, pause); err != nil {
+			return false, r.print(stdout) // interrupted, so show the results so far
 		}
 	}
 }
 
-// outcome classifies the result of a check.
+// outcome classifies the result of a check. The outcomes after ok are ordered from most to least severe.
 type outcome int
 
 const (
 	ok outcome = iota
 	failed
-	notWatched
+	notWatched // nothing is broken, but something is not monitored or remediated
 	unknown
-	pending // unknown, but worth waiting for
+	pending // unknown, but expected to be known soon
 )
 
 func (o outcome) String() string {
@@ -131,7 +132,8 @@ func (r *report) print(w io.Writer) error {
 	for _, f := range *r {
 		text := display.Sanitize(f.text, maxLength)
 		if len(f.where) > 0 {
-			text += " (" + display.Sanitize(strings.Join(slices.Compact(f.where), ", "), maxLength) + ")"
+			where := strings.Join(slices.Compact(f.where), ", ")
+			text += " (" + display.Sanitize(where, maxLength) + ")"
 		}
 		fmt.Fprintf(table, "%s\t%s\t%s\n", f.outcome, f.subject, text)
 		if f.advice != "" {

@@ -9,6 +9,10 @@ import (
 	"strings"
 )
 
+// maxAwaitedIntervalSeconds is the longest evaluation interval for which the check waits for a rule's first
+// evaluation. Rules in slower groups might not be evaluated before --wait expires.
+const maxAwaitedIntervalSeconds = 60
+
 // ruleGroup is a rule group as returned by the Prometheus API at /api/v1/rules.
 type ruleGroup struct {
 	Name     string  `json:"name"`
@@ -23,7 +27,7 @@ type ruleGroup struct {
 // checkRules checks that Prometheus has loaded the etcdops rules and evaluates them without errors.
 func (r *report) checkRules(ctx context.Context, o Options) {
 	const advice = "with prometheus-operator, set operator.labels to the labels that your Prometheus selects; " +
-		"without it, add the rules as described by helm get notes"
+		"without it, add the rules as described in the output of helm get notes"
 
 	if o.Prometheus == nil {
 		r.add(unknown, "rules", "not checked, because the Prometheus URL is not set", "set prometheus.url")
@@ -37,7 +41,8 @@ func (r *report) checkRules(ctx context.Context, o Options) {
 			Groups []ruleGroup `json:"groups"`
 		} `json:"data"`
 	}
-	if err := new(client).getJSON(ctx, u, netip.Addr{}, &response); err != nil {
+	var anonymous client
+	if err := anonymous.getJSON(ctx, u, netip.Addr{}, &response); err != nil {
 		r.add(failed, "rules", "cannot query Prometheus at "+u.Host+": "+shortError(err), "correct prometheus.url")
 		return
 	}
@@ -57,7 +62,7 @@ func (r *report) checkRules(ctx context.Context, o Options) {
 			case rule.Health == "err":
 				failing++
 				r.add(failed, "rules", rule.Name+" is failing: "+rule.LastError, "check the Rules page in Prometheus")
-			case rule.Health != "ok" && group.Interval <= 60: // a slower group would not be evaluated in time
+			case rule.Health != "ok" && group.Interval <= maxAwaitedIntervalSeconds:
 				waiting++
 			}
 		}

@@ -42,6 +42,7 @@ func (r *report) checkRemediators(ctx context.Context, o Options, c client) {
 		}
 	}
 
+	// Run one check at a time on all remediators, so that the report is grouped by subject.
 	for _, check := range []func(*process){r.checkMode, r.checkPolicies, r.checkHeartbeat} {
 		for _, p := range running {
 			check(p)
@@ -87,7 +88,7 @@ func (r *report) checkPolicies(p *process) {
 				"find the cause, then run etcd_remediator resume in the pod", p.name())
 		}
 		if p.first("etcdops_remediation_lasting_refusals", "cluster", cluster, "policy", policy).value > 0 {
-			r.add(notWatched, "policies", name+" would be refused",
+			r.add(notWatched, "policies", name+" would be refused if its alert fired",
 				`to find the reason, search the remediator's log for "policy would be refused"`,
 				p.name())
 		}
@@ -105,13 +106,14 @@ func (r *report) checkHeartbeat(p *process) {
 	requests := func(code string) float64 {
 		return p.first("etcdops_remediation_webhook_requests_total", "code", code).value
 	}
+	rejected := requests("401") + requests("403")
 
 	switch {
 	case last > 0 && p.age(last) <= maxHeartbeatAge:
 		r.add(ok, "heartbeat", "alerts are arriving from Prometheus through Alertmanager", "", p.name())
 	case last > 0:
 		r.add(failed, "heartbeat", "the last heartbeat arrived "+display.Duration(p.age(last))+" ago", advice, p.name())
-	case requests("200") == 0 && requests("401")+requests("403") > 0:
+	case requests("200") == 0 && rejected > 0:
 		r.add(failed, "heartbeat", "all notifications were rejected because of invalid credentials",
 			"give Alertmanager the token from the bearer key of the remediator's Secret", p.name())
 	case started > 0 && p.age(started) > maxHeartbeatAge:

@@ -19,7 +19,7 @@ import (
 // although keys and errors can contain any bytes.
 func formatSummary(s writes.Summary) string {
 	var out strings.Builder
-	seconds := max(s.Seconds, 0.001)
+	seconds := max(s.Seconds, 0.001) // avoid dividing by zero
 
 	fmt.Fprintf(&out, "%.0f s: %s writes, %.2f/s, %s/s\n",
 		s.Seconds,
@@ -77,5 +77,6 @@ func writeTable(w io.Writer, table writes.Table, seconds float64) {
 // keeps binary keys distinguishable and makes every byte one column wide, which frame relies on.
 func escape(s string) string {
 	quoted := strconv.QuoteToASCII(s)
-	return strings.ReplaceAll(quoted[1:len(quoted)-1], `\"`, `"`)
+	escaped := quoted[1 : len(quoted)-1]          // remove the surrounding quotes
+	return strings.ReplaceAll(escaped, `\"`, `"`) // inner quotes are printable
 }

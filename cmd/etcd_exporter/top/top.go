@@ -36,7 +36,7 @@ type watcher interface {
 }
 
 // Run watches the cluster until opts.For has passed or ctx is canceled, and prints the result. It returns
-// an error if no member can be watched at the start or at the end.
+// an error if the watch cannot be started, is denied by etcd, or is disconnected when the time is up.
 func Run(ctx context.Context, cluster *etcd.Cluster, opts Options, out io.Writer) error {
 	w, err := writes.Watch(ctx, cluster, opts.Prefix, opts.For)
 	if err != nil {
@@ -77,6 +77,12 @@ const (
 	clearBelow      = "\x1b[J"
 )
 
+// The live view shortens each table to a share of the terminal's height, so that several tables are visible.
+const (
+	tablesPerScreen = 8
+	minLiveRows     = 5
+)
+
 // showLive redraws the tables every second until the watch stops. It ignores write errors, because
 // printing the final tables will report them.
 func showLive(w watcher, opts Options, out io.Writer) {
@@ -88,8 +94,9 @@ func showLive(w watcher, opts Options, out io.Writer) {
 
 	for {
 		columns, height := opts.TerminalSize()
-		rows := min(opts.Rows, max(5, height/8)) // leave room for several tables
-		_, _ = io.WriteString(out, frame(formatSummary(w.Summary(rows)), columns, height))
+		rowsThatFit := max(minLiveRows, height/tablesPerScreen)
+		summary := w.Summary(min(opts.Rows, rowsThatFit))
+		_, _ = io.WriteString(out, frame(formatSummary(summary), columns, height))
 
 		select {
 		case <-w.Done():
@@ -103,7 +110,8 @@ func showLive(w watcher, opts Options, out io.Writer) {
 // previous frame.
 func frame(text string, columns, height int) string {
 	lines := strings.Split(text, "\n")
-	lines = lines[:min(len(lines), max(height-1, 1))]
+	maxLines := max(height-1, 1) // leave the bottom line free
+	lines = lines[:min(len(lines), maxLines)]
 
 	for i, line := range lines {
 		lines[i] = line[:min(len(line), columns)] + clearLine

@@ -37,24 +37,25 @@ func writeContents(out io.Writer, results []Result) error {
 
 // writeSnapshot prints what takes up space in a snapshot.
 func writeSnapshot(out io.Writer, r Result) error {
-	keys := r.contents.Usage
-	total := keys.Total()
+	keyUsage := r.contents.Usage
+	total := keyUsage.Total()
 	oldPercent := 100 * total.OldBytes / max(total.Bytes, 1)
 	fmt.Fprintf(out, "\n%s keys take up %s of %s, %d%% of it for old revisions\n",
 		humanize.Comma(total.Keys), display.Size(total.Bytes), display.Size(r.SnapshotBytes), oldPercent)
 
-	for _, name := range changedBuckets(r.Buckets, nil) {
+	nonEmptyBuckets := changedBuckets(r.Buckets, nil)
+	for _, name := range nonEmptyBuckets {
 		b := r.Buckets[name]
 		fmt.Fprintf(out, "%s %s take up %s\n", humanize.Comma(b.Entries), describeEntries(name), display.Size(b.Bytes))
 	}
 	if r.FreeBytes > 0 {
 		fmt.Fprintf(out, "Free pages take up %s, which defragmentation would reclaim\n", display.Size(r.FreeBytes))
 	}
-	for _, encryption := range slices.Sorted(maps.Keys(keys.Secrets)) {
-		fmt.Fprintf(out, "%s Secrets: %s\n", humanize.Comma(keys.Secrets[encryption]), sanitize(encryption))
+	for _, encryption := range slices.Sorted(maps.Keys(keyUsage.Secrets)) {
+		fmt.Fprintf(out, "%s Secrets: %s\n", humanize.Comma(keyUsage.Secrets[encryption]), sanitize(encryption))
 	}
 
-	return writeTables(out, keys, display.Size[int64])
+	return writeTables(out, keyUsage, display.Size[int64])
 }
 
 // writeDifference prints what changed between two snapshots.
@@ -93,7 +94,8 @@ func writeTables(out io.Writer, u *usage.Usage, formatSize func(int64) string) e
 // changedBuckets returns the sorted names of the buckets, other than the key bucket, whose size differs
 // from their size in older. If older is nil, these are the buckets that occupy any pages.
 func changedBuckets(buckets, older map[string]backup.Bucket) []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(buckets)), func(name string) bool {
+	names := slices.Sorted(maps.Keys(buckets))
+	return slices.DeleteFunc(names, func(name string) bool {
 		return name == "key" || buckets[name].Bytes == older[name].Bytes
 	})
 }
@@ -114,4 +116,4 @@ func describeEntries(bucket string) string {
 }
 
 // sanitize makes a name from a snapshot safe to print.
-func sanitize(text string) string { return display.Sanitize(text, 200) }
+func sanitize(text string) string { return display.Sanitize(text, maxNameLength) }

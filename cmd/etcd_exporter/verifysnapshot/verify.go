@@ -26,6 +26,16 @@ import (
 // maxRows is the maximum number of rows per table.
 const maxRows = 10
 
+// Longer texts are truncated in the text output.
+const (
+	maxTextLength         = 300 // paths and errors
+	maxNameLength         = 200 // names from a snapshot
+	maxProgressNameLength = 60  // the file name in the progress line
+)
+
+// progressInterval is the minimum time between two updates of the progress line.
+const progressInterval = 100 * time.Millisecond
+
 // eraseLine moves a terminal's cursor to the start of the line and clears the line.
 const eraseLine = "\r\x1b[K"
 
@@ -50,7 +60,7 @@ type Result struct {
 	Members         []string                 `json:"members"` // member names
 
 	Reason   string    `json:"reason"`  // why the file is not valid
-	Problem  string    `json:"problem"` // details about the reason
+	Problem  string    `json:"problem"` // the error message for Reason
 	Unknown  bool      `json:"unknown"` // the file could not be verified, but may be valid
 	Warnings []Warning `json:"warnings"`
 
@@ -65,7 +75,7 @@ type Warning struct {
 
 // verdict returns the text for the VERDICT column.
 func (r Result) verdict() string {
-	details := r.Reason + ": " + display.Sanitize(r.Problem, 300)
+	details := r.Reason + ": " + display.Sanitize(r.Problem, maxTextLength)
 
 	switch {
 	case r.Valid:
@@ -78,8 +88,8 @@ func (r Result) verdict() string {
 }
 
 // Run verifies the files, prints the results as text or JSON, and reports whether all files are valid.
-// If contents is set, the text output also shows what takes up space. Progress is written to terminal
-// unless it is nil.
+// If contents is set, the text output also shows what takes up space. If terminal is not nil, Run shows
+// its progress there.
 func Run(ctx context.Context, files []string, output string, contents bool, out, terminal io.Writer) (bool, error) {
 	if contents && len(files) > 2 {
 		return false, errors.New("--contents takes one snapshot, or two to compare")
@@ -126,7 +136,7 @@ func writeResults(out io.Writer, results []Result) error {
 
 		size := display.Size(max(r.SnapshotBytes, r.SizeBytes))
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%.12s\t%s\n",
-			display.Sanitize(r.File, 300), size, revision, keys, cmp.Or(r.SHA256, "-"), r.verdict())
+			display.Sanitize(r.File, maxTextLength), size, revision, keys, cmp.Or(r.SHA256, "-"), r.verdict())
 	}
 	if err := w.Flush(); err != nil {
 		return err
@@ -134,13 +144,13 @@ func writeResults(out io.Writer, results []Result) error {
 
 	for _, r := range results {
 		for _, warning := range r.Warnings {
-			fmt.Fprintf(out, "Warning: %s: %s\n", display.Sanitize(r.File, 300), warning.Problem)
+			fmt.Fprintf(out, "Warning: %s: %s\n", display.Sanitize(r.File, maxTextLength), warning.Problem)
 		}
 	}
 	return nil
 }
 
-// verify verifies one file. Progress is written to terminal unless it is nil.
+// verify verifies one file. If terminal is not nil, verify shows its progress there.
 func verify(ctx context.Context, name string, terminal io.Writer) Result {
 	var size int64
 	if info, err := os.Stat(name); err == nil {
@@ -149,10 +159,11 @@ func verify(ctx context.Context, name string, terminal io.Writer) Result {
 
 	var lastProgress time.Time
 	v, err := backup.VerifyFile(ctx, name, "", func(read int64) {
-		if terminal != nil && time.Since(lastProgress) > 100*time.Millisecond {
+		if terminal != nil && time.Since(lastProgress) > progressInterval {
 			lastProgress = time.Now()
-			percent := 100 * read / max(size, read, 1)
-			fmt.Fprintf(terminal, eraseLine+"%3d%% %s", percent, display.Sanitize(filepath.Base(name), 60))
+			percent := 100 * read / max(size, read, 1) // the size may be unknown or out of date
+			shortName := display.Sanitize(filepath.Base(name), maxProgressNameLength)
+			fmt.Fprintf(terminal, eraseLine+"%3d%% %s", percent, shortName)
 		}
 	})
 	if terminal != nil {
@@ -180,6 +191,7 @@ func verify(ctx context.Context, name string, terminal io.Writer) Result {
 	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
 		err = pathErr.Err // the file name has its own column
 	}
+
 	problem := cmp.Or(v.Problem, v.Skipped)
 	if err != nil {
 		problem = &backup.Problem{Reason: backup.ReasonUnreadable, Err: err}
@@ -187,7 +199,7 @@ func verify(ctx context.Context, name string, terminal io.Writer) Result {
 	if problem != nil {
 		r.Reason = problem.Reason
 		r.Problem = problem.Err.Error()
-		r.Unknown = problem != v.Problem
+		r.Unknown = problem != v.Problem // only v.Problem proves that the snapshot is invalid
 	}
 	return r
 }

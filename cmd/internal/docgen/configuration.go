@@ -97,10 +97,12 @@ func parseStructs(dir string) (map[string]*ast.StructType, error) {
 		}
 
 		for node := range ast.Preorder(file) {
-			if spec, ok := node.(*ast.TypeSpec); ok {
-				if structType, ok := spec.Type.(*ast.StructType); ok {
-					structs[spec.Name.Name] = structType
-				}
+			spec, ok := node.(*ast.TypeSpec)
+			if !ok {
+				continue
+			}
+			if structType, ok := spec.Type.(*ast.StructType); ok {
+				structs[spec.Name.Name] = structType
 			}
 		}
 	}
@@ -152,7 +154,8 @@ func (c *configuration) describe(typeName, path string) []section {
 		row.Example = c.examples[fieldPath]
 
 		goType := types.ExprString(f.Type)
-		if element := strings.TrimLeft(goType, "[]*"); c.structs[element] != nil {
+		element := strings.TrimLeft(goType, "[]*") // T for T, *T and []T
+		if c.structs[element] != nil {
 			row.Type = "mapping"
 			if strings.HasPrefix(goType, "[]") {
 				row.Type = "list of mappings"
@@ -181,7 +184,7 @@ func describeField(f *ast.Field) (field, bool) {
 	row := field{
 		Name: tag.Get("yaml"),
 		Type: cmp.Or(tag.Get("type"), typeNames[goType]),
-		Help: strings.Join(strings.Fields(f.Doc.Text()), " "),
+		Help: strings.Join(strings.Fields(f.Doc.Text()), " "), // a table cell must be a single line
 	}
 
 	switch value := tag.Get("default"); {

@@ -13,18 +13,18 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-// Add declares the flags, which are stored in c when they are parsed. --etcd.endpoints has no
-// default, and --etcd.discover defaults to the current value of c.Discover.
+// Add declares the flags by calling flag for each of them. Parsing stores their values in c.
+// --etcd.endpoints has no default, and --etcd.discover defaults to the current value of c.Discover.
 func Add(flag func(name, help string) *kingpin.FlagClause, c *config.Cluster) {
-	discover := "off"
+	discoverDefault := "off"
 	if c.Discover {
-		discover = "on; disable with --no-etcd.discover"
+		discoverDefault = "on; disable with --no-etcd.discover"
 	}
 
 	flag("etcd.endpoints", "Comma-separated client URLs of the etcd members. "+
 		"As with etcdctl, HOST:PORT and Unix sockets are also accepted. Repeatable.").
 		SetValue((*endpointList)(&c.Endpoints))
-	flag("etcd.discover", "Also connect to the client URLs in the member list. (default: "+discover+")").
+	flag("etcd.discover", "Also connect to the client URLs in the member list. (default: "+discoverDefault+")").
 		Default(strconv.FormatBool(c.Discover)).BoolVar(&c.Discover)
 	flag("etcd.kubeadm-manifest", "Read the endpoint, CA and client certificate from kubeadm's static pod manifest, "+
 		"such as /etc/kubernetes/manifests/etcd.yaml. (default: none)").
