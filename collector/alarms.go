@@ -11,8 +11,8 @@ import (
 
 var alarmActive = gauge(
 	"alarm_active",
-	"Whether the alarm is active for the member. Every member has a series for NOSPACE (etcd is rejecting "+
-		"writes) and for CORRUPT (members have different data).",
+	"Whether the alarm is active for the member. The alarm label is NOSPACE (etcd is rejecting writes) or "+
+		"CORRUPT (members have different data). Every member has a series for both.",
 	"member_id", "member", "alarm",
 )
 
@@ -38,7 +38,7 @@ func updateAlarms(o *etcd.Observation, out *Output) error {
 		}
 	}
 
-	// An alarm still blocks writes after its member has been removed.
+	// Also export the alarms of removed members, which still block writes. Output.Add ignores the duplicates.
 	for _, alarm := range o.Alarms {
 		member, _ := o.Member(alarm.MemberID)
 		out.Add(alarmActive, 1, etcd.FormatID(alarm.MemberID), member.Name, alarm.Type)

@@ -62,9 +62,9 @@ var (
 	)
 	backupMatchesCluster = gauge(
 		"backup_matches_cluster",
-		"Whether the newest snapshot is consistent with the running cluster. The identity check passes if it "+
-			"was taken from this cluster, and the age check passes if its data is less than one backup interval "+
-			"older than the file. Absent if the result is unknown.",
+		"Whether the newest snapshot is consistent with the running cluster. The check label is identity "+
+			"(the snapshot was taken from this cluster) or age (its data is less than one backup interval older "+
+			"than the file). Absent if the result is unknown.",
 		"store", "check",
 	)
 	backupVerifiedTimestamp = gauge(
@@ -96,13 +96,13 @@ var (
 	backupProblem = gauge(
 		"backup_problem",
 		"Problem with the newest snapshot or another entry in the store, or a warning about restoring the "+
-			"snapshot. The value is always 1. See docs/backups.md for the reasons.",
+			"snapshot. The value is always 1. See docs/backups.md for the values of the reason label.",
 		"store", "reason",
 	)
 	backupValidTimestamp = gauge(
 		"backup_valid_timestamp_seconds",
-		"Unix time of the newest valid snapshot. If the cluster is known to have had newer data more than a "+
-			"minute before the file was written, this is the time of the snapshot's data instead.",
+		"Unix time of the newest valid snapshot. If its data was already outdated more than a minute before "+
+			"the file was written, this is the time when the cluster was first seen with newer data.",
 		"store",
 	)
 	backupUnverifiedTimestamp = gauge(
@@ -130,8 +130,8 @@ var (
 	)
 	drillRecovery = gauge(
 		"backup_restore_drill_recovery_seconds",
-		"Duration of each recovery phase in the last restore drill, in seconds. The phases are download, "+
-			"verify, restore, start etcd and start kube-apiserver. Absent if the drill failed.",
+		"Duration of each recovery phase in the last restore drill, in seconds. The phase label is "+
+			"\"download\", \"verify\", \"restore\", \"start etcd\" or \"start kube-apiserver\". Absent if the drill failed.",
 		"store", "phase",
 	)
 	drillResources = gauge(
@@ -148,7 +148,7 @@ var (
 	drillFailures = gauge(
 		"backup_restore_drill_failures",
 		"Number of objects that kube-apiserver could not read in the last restore drill. See "+
-			"docs/restore-drill.md for the reasons.",
+			"docs/restore-drill.md for the values of the reason label.",
 		"store", "reason",
 	)
 )
@@ -211,8 +211,8 @@ func newBackupUpdate(d Deps) Update {
 	}
 }
 
-// watchStore starts the jobs that list the store and verify its snapshots. A rate-limited
-// verification can take hours, so it has its own job and does not wait for the first scrape.
+// watchStore starts the jobs that list the store and verify its snapshots. Verification has
+// its own job, because a rate-limited read can take hours. Neither job waits for the first scrape.
 func watchStore(store *backup.Store, d Deps) {
 	store.Limit = d.Limits.Snapshots
 
@@ -221,7 +221,7 @@ func watchStore(store *backup.Store, d Deps) {
 		return store.Config.CheckInterval
 	}
 	verify := func(ctx context.Context) time.Duration {
-		if store.Verify(ctx) {
+		if foundNew := store.Verify(ctx); foundNew {
 			observeStartTimes(ctx, store, d.Cluster)
 		}
 		return time.Second
@@ -284,7 +284,7 @@ func addStore(out *Output, store backup.Config, status backup.StoreStatus) error
 func addNewestFile(out *Output, store string, f *backup.File) {
 	out.Add(backupTimestamp, unixSeconds(f.Time), store)
 	out.Add(backupAge, max(0, time.Since(f.Time).Seconds()), store)
-	if f.Size >= 0 {
+	if f.Size >= 0 { // negative if unknown
 		out.Add(backupSizeBytes, float64(f.Size), store)
 	}
 
@@ -293,7 +293,7 @@ func addNewestFile(out *Output, store string, f *backup.File) {
 		return
 	}
 
-	if f.Valid() || f.Invalid() {
+	if f.Valid() || f.Invalid() { // a file that could not be fully verified is neither
 		out.AddBool(backupVerified, f.Valid(), store)
 		out.Add(backupVerifiedTimestamp, unixSeconds(verification.At), store)
 	}
@@ -331,8 +331,10 @@ func addUsage(out *Output, store string, status backup.StoreStatus, keyspaces []
 	}
 
 	for i, k := range keyspaces {
+		// If the keyspace collector has run, out.Keys has one entry per keyspace. Use its prefix, which differs
+		// from the configured one if the API server uses a root other than /registry/.
 		prefix := k.Prefix
-		if i < len(out.Keys) { // the keyspace collector may have found that the API server uses another prefix
+		if i < len(out.Keys) {
 			prefix = out.Keys[i].Count().Prefix
 		}
 		groups, leaf, other := status.Usage.Groups(prefix, k.MaxGroups)

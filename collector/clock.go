@@ -44,7 +44,7 @@ func clockCollector() Spec {
 }
 
 const (
-	// An estimate is precise enough once its maximum error is no larger than clockTargetError.
+	// clockTargetError is the maximum error at which an estimate counts as precise enough.
 	clockTargetError = 50 * time.Millisecond
 	// clockInterval is the minimum time between two samples once the estimate is precise enough.
 	clockInterval = 5 * time.Second
@@ -57,7 +57,7 @@ const (
 	clockMaxFailures = 3
 
 	clockRequestTimeout = 3 * time.Second
-	clockTurnTimeout    = time.Second            // how long a hung request can delay the samples of other members
+	clockTurnTimeout    = time.Second            // how long a hung request can block other members' samples
 	clockReadyTimeout   = 200 * time.Millisecond // how long a scrape waits for the first samples
 	clockIdleTimeout    = time.Minute            // how long sampling continues after the last scrape
 )
@@ -117,6 +117,7 @@ func (c *clockTracker) update(o *etcd.Observation, out *Output) error {
 		c.members[e.URL] = m
 	}
 
+	// Wait briefly for new endpoints, so that their first scrape can already include an estimate.
 	var errs []error
 	deadline := time.Now().Add(clockReadyTimeout)
 	for url, m := range c.members {
@@ -156,7 +157,7 @@ func (m *memberClock) sample(ctx context.Context) time.Duration {
 	}
 	m.err = err
 	m.samples++
-	if m.samples == 2 {
+	if m.samples == 2 { // the first estimate is ready; see below for why it takes two samples
 		defer close(m.ready)
 	}
 
@@ -169,13 +170,14 @@ func (m *memberClock) sample(ctx context.Context) time.Duration {
 	if m.samples == 1 {
 		// The Date header has a resolution of one second, and the round-trip time adds to that error. A
 		// second sample shortly after the first reduces the initial error to half a second or less.
-		return max(2*reading.Received.Sub(reading.Sent), 5*time.Millisecond)
+		roundTrip := reading.Received.Sub(reading.Sent)
+		return max(2*roundTrip, 5*time.Millisecond)
 	}
 	return m.nextDelay()
 }
 
-// nextDelay schedules the next sample for the moment at which it reduces the error the most. The
-// caller must hold m.mu.
+// nextDelay returns the delay until the next sample, which is timed to reduce the error the most. It also
+// updates impreciseSamples. The caller must hold m.mu.
 func (m *memberClock) nextDelay() time.Duration {
 	now := time.Now()
 	if _, maxError, _ := m.estimator.Estimate(now); maxError <= clockTargetError {

@@ -36,7 +36,7 @@ type Spec struct {
 	Needs etcd.ObserveOption
 
 	// Expensive collectors run on only one exporter per cluster; see Duty. Their New function must
-	// not start a job, because it is also called on the other exporters.
+	// not start a job, because New is also called on the exporters that do not run the collector.
 	Expensive bool
 
 	// New prepares the collector for one cluster. It returns nil if there is nothing to collect, for
@@ -44,8 +44,8 @@ type Spec struct {
 	New func(Deps) Update
 }
 
-// Update adds the metrics of one scrape to out. It returns an error if some of them are missing. An
-// endpoint that is down is not an error, because endpoint_up reports it.
+// Update adds the metrics of one scrape to out. It returns an error if some metrics could not be
+// collected. An endpoint that is down is not an error, because endpoint_up reports that.
 type Update func(o *etcd.Observation, out *Output) error
 
 // All returns all collectors, in the order in which they run and are documented.
@@ -86,8 +86,8 @@ type Deps struct {
 // Limits restricts concurrent work across all clusters. A nil field means no limit.
 type Limits struct {
 	Connecting   *limit.Limit // limits the first scrapes; see Scraper.Start
-	ClockSamples *limit.Limit
-	KeyCounts    *limit.Limit
+	ClockSamples *limit.Limit // limits requests for a member's time
+	KeyCounts    *limit.Limit // limits key scans
 	Snapshots    *limit.Limit // limits snapshot verifications
 }
 

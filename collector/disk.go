@@ -21,7 +21,7 @@ type Disk struct {
 	LimitsInodes bool // false if inodes are allocated on demand, as in btrfs
 	FreeInodes   float64
 
-	device string
+	device string // identifies the file system
 }
 
 // Name returns the value of the disk label, either data or wal.
@@ -43,8 +43,8 @@ func addDisks(out *Output, url, dataDir, walDir string) error {
 
 	wal, walErr := readDisk(walDir)
 	if walDir == "" && data != nil {
-		// The default WAL directory may be on another disk, as a mount point or a symbolic link. Errors are
-		// ignored, because etcd makes the data directory accessible only to its own user.
+		// The default WAL directory may be a mount point or a symbolic link to another disk. Errors are
+		// ignored, because usually only the user that runs etcd can look inside the data directory.
 		wal, _ = readDisk(filepath.Join(dataDir, "member", "wal"))
 	}
 
@@ -70,8 +70,8 @@ func readDisk(dir string) (*Disk, error) {
 		return nil, nil
 	}
 
-	var file unix.Stat_t
-	if err := unix.Stat(dir, &file); err != nil {
+	var stat unix.Stat_t
+	if err := unix.Stat(dir, &stat); err != nil {
 		return nil, fmt.Errorf("read free space of directory %s: %w", dir, err)
 	}
 	space, err := disk.Stat(dir)
@@ -84,6 +84,6 @@ func readDisk(dir string) (*Disk, error) {
 		Size:         float64(space.TotalBytes),
 		LimitsInodes: space.TotalInodes > 0,
 		FreeInodes:   float64(space.FreeInodes),
-		device:       fmt.Sprint(file.Dev), // the type of Dev depends on the platform
+		device:       fmt.Sprint(stat.Dev), // the type of Dev depends on the platform
 	}, nil
 }

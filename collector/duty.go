@@ -13,7 +13,7 @@ import (
 // Duty identifies the exporter that runs the expensive collectors when every member has its own exporter.
 type Duty struct {
 	Member string // name of that exporter's member; empty if no voter is responding
-	IsOurs bool   // whether it is this exporter
+	IsOurs bool   // whether this exporter has the duty
 }
 
 // assignDuty selects the exporter of the responding voter with the lowest ID. Exporters that see the
@@ -28,6 +28,7 @@ func assignDuty(o *etcd.Observation, localURL string) Duty {
 			continue
 		}
 
+		// The member may be known under a different URL than localURL, so also compare member IDs.
 		isLocal := m.URL == localURL || slices.ContainsFunc(o.Endpoints, func(e etcd.EndpointState) bool {
 			return e.URL == localURL && e.Up() && e.Status.MemberID == m.ID
 		})

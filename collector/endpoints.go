@@ -16,8 +16,8 @@ const maxRevisionLag = 1000
 const (
 	rankFollower = iota
 	rankLearner
-	rankLeader // has the highest load
-	rankLagging
+	rankLeader  // already has the highest load
+	rankLagging // more than maxRevisionLag revisions behind
 )
 
 // backgroundEndpoints returns the endpoints that background jobs can read from, in order of preference.
@@ -25,7 +25,7 @@ const (
 func backgroundEndpoints(o *etcd.Observation) []etcd.EndpointState {
 	var endpoints []etcd.EndpointState
 	for _, e := range o.Endpoints {
-		inCluster := o.ClusterID == 0 || e.Status.ClusterID == o.ClusterID
+		inCluster := o.ClusterID == 0 || e.Status.ClusterID == o.ClusterID // the ID is 0 if it is unknown
 		if e.Up() && inCluster {
 			endpoints = append(endpoints, e)
 		}

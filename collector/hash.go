@@ -115,7 +115,8 @@ func (h *hashChecker) check(ctx context.Context) time.Duration {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
-	if ctx.Err() != nil || h.compactRevision != revision {
+	compactedAgain := h.compactRevision != revision
+	if ctx.Err() != nil || compactedAgain {
 		return hashPollInterval
 	}
 
@@ -146,9 +147,9 @@ func (h *hashChecker) fetchHashes(
 			hashes[hash.MemberID] = hash
 		}
 
-		// ErrCompacted is expected if there has been another compaction. Versions before etcd 3.5.5 always return
-		// it, because they cannot hash the compacted revision. A member that does not respond is reported by
-		// endpoint_up.
+		// Report only errors that etcd returned, because endpoint_up covers members that do not respond.
+		// Ignore ErrCompacted, which is expected after another compaction. Versions before etcd 3.5.5
+		// always return that error, because they cannot hash the compacted revision.
 		etcdErr, ok := errors.AsType[*etcd.Error](err)
 		wasRejected := ok && etcdErr.FromServer
 		if wasRejected && !errors.Is(err, etcd.ErrCompacted) {
@@ -159,8 +160,10 @@ func (h *hashChecker) fetchHashes(
 }
 
 // compareHashes reports whether all voters have the same hash. Only hashes of the same revision range
-// are comparable, and a member reports a different range after a restart. Two comparable hashes that
-// differ are conclusive even if other voters did not respond.
+// are comparable, and a member reports a different range after a restart.
+//
+// known is true if two comparable hashes differ, or if there are at least two voters and all of them
+// returned comparable hashes.
 func compareHashes(voters []etcd.MemberState, hashes map[uint64]etcd.KVHash) (consistent, known bool) {
 	type revisionRange struct {
 		from int64

@@ -14,9 +14,9 @@ import (
 var (
 	endpointHealthy = gauge(
 		"endpoint_healthy",
-		"Whether the endpoint responded in time to a read of the probe key. The linearizable_read check "+
-			"involves the leader and a quorum and is skipped for learners. The serializable_read check involves "+
-			"only the member itself. A \"permission denied\" response counts as healthy.",
+		"Whether the endpoint responded in time to a read of the probe key. The check label is "+
+			"linearizable_read (requires the leader and a quorum, and is skipped for learners) or "+
+			"serializable_read (involves only the member itself). A \"permission denied\" response counts as healthy.",
 		"url", "check",
 	)
 	endpointCheckDuration = gauge(
@@ -50,7 +50,7 @@ type SlowReads struct {
 // healthTracker counts slow reads across scrapes, so that the status page can ignore a single outlier.
 type healthTracker struct {
 	mu   sync.Mutex
-	slow map[string]SlowReads // by endpoint; never modified, because earlier Results still refer to it
+	slow map[string]SlowReads // by endpoint; replaced on every scrape, because earlier Results share the map
 }
 
 // recordSlowReads records the slow reads in o and returns the endpoints whose latest read was slow.

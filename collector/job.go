@@ -70,7 +70,7 @@ type job struct {
 	lastUsed time.Time
 }
 
-// panicDelay is the delay after a run that panicked.
+// panicDelay is how long a job waits before it retries a task that panicked.
 const panicDelay = time.Minute
 
 // keepRunning resets the idle timeout, and starts the job if it is not running.
@@ -99,8 +99,9 @@ func (j *job) stopIfIdle() bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 
-	j.running = j.idleTimeout == 0 || time.Since(j.lastUsed) < j.idleTimeout
-	return !j.running
+	isIdle := j.idleTimeout != 0 && time.Since(j.lastUsed) >= j.idleTimeout
+	j.running = !isIdle
+	return isIdle
 }
 
 // runOnce performs the task. It recovers from panics, because tasks parse untrusted data from etcd

@@ -25,15 +25,16 @@ import (
 var (
 	keyspaceKeys = gauge(
 		"keyspace_keys",
-		"Number of keys under the prefix. If etcd has keys but none of them match a configured prefix, they "+
-			"are reported with an empty prefix label.",
+		"Number of keys under the prefix. If etcd has keys but none of them match a configured prefix, their "+
+			"total is reported with an empty prefix label.",
 		"prefix",
 	)
 	keyspaceGroupKeys = gauge(
 		"keyspace_group_keys",
 		"Number of keys in a group. A group is the path segment after the prefix, such as a resource under "+
 			"/registry/ or a namespace under /registry/events/. The max_groups largest groups have their own "+
-			"series, __other__ is the sum of the rest, and __leaf__ counts the keys directly under the prefix.",
+			"series. The group label is __other__ for the sum of the rest, and __leaf__ for the keys directly "+
+			"under the prefix.",
 		"prefix", "group",
 	)
 	keyspaceGroups = gauge(
@@ -71,8 +72,8 @@ const (
 	scanDelayFactor = 100
 	// maxScanDelay caps the delay that results from scanDelayFactor.
 	maxScanDelay = 15 * time.Minute
-	// idleScans is the number of intervals for which scans continue after the last scrape.
-	idleScans = 10
+	// maxIdleScans is the number of intervals for which scans continue after the last scrape.
+	maxIdleScans = 10
 	// scanTurnTimeout is how long a hung request can delay the scans of other prefixes.
 	scanTurnTimeout = 3 * time.Second
 )
@@ -110,7 +111,7 @@ func newKeyspaceUpdate(d Deps) Update {
 			counter:  keyspace.New(cfg.Prefix, cfg.MaxGroups),
 			set:      set,
 		}
-		k.job = job{jobs: d.Jobs, log: d.Log, run: k.scan, idleTimeout: idleScans * k.Interval}
+		k.job = job{jobs: d.Jobs, log: d.Log, run: k.scan, idleTimeout: maxIdleScans * k.Interval}
 		set.keyspaces = append(set.keyspaces, k)
 	}
 	return set.update
@@ -131,11 +132,13 @@ func (s *keyspaceSet) update(o *etcd.Observation, out *Output) error {
 	return errors.Join(errs...)
 }
 
-// unmatchedKeys returns the number of keys in etcd if every prefix is empty although etcd has keys.
+// unmatchedKeys returns the number of keys in etcd if none of them is under a configured prefix.
 // Otherwise it returns 0.
 func (s *keyspaceSet) unmatchedKeys() int64 {
 	for _, k := range s.keyspaces {
-		if k.ownCount().Keys > 0 || k.keysElsewhere.Load() == 0 {
+		hasKeys := k.ownCount().Keys > 0
+		foundKeysElsewhere := k.keysElsewhere.Load() > 0
+		if hasKeys || !foundKeysElsewhere {
 			return 0
 		}
 	}
@@ -168,7 +171,7 @@ type Keyspace struct {
 
 	// lastRequestTime is the time that the previous scan spent in requests.
 	lastRequestTime time.Duration
-	// keysElsewhere is the number of keys outside the prefix. It is only counted if the prefix is empty.
+	// keysElsewhere is the number of keys outside the prefix. It is only counted if the prefix has no keys.
 	keysElsewhere atomic.Int64
 
 	mu              sync.Mutex
@@ -204,7 +207,8 @@ func (c KeyCount) Hint() string {
 // Count returns the result of the latest scan.
 func (k *Keyspace) Count() KeyCount {
 	c := k.ownCount()
-	if k.set != nil && k == k.set.keyspaces[0] {
+	isFirstPrefix := k.set != nil && k == k.set.keyspaces[0]
+	if isFirstPrefix {
 		c.Unmatched = k.set.unmatchedKeys()
 	}
 	return c
@@ -234,9 +238,10 @@ func (k *Keyspace) update(o *etcd.Observation, out *Output) error {
 
 	prefix := keyspace.Label([]byte(c.Prefix))
 	out.AddBool(keyspaceScanSuccess, c.Err == nil, prefix)
-	if c.Ended.IsZero() {
+	if c.Ended.IsZero() { // no scan has completed yet
 		return c.Err
 	}
+
 	out.Add(keyspaceScanTimestamp, unixSeconds(c.Ended), prefix)
 	out.Add(keyspaceScanDuration, c.Took.Seconds(), prefix)
 
@@ -346,11 +351,13 @@ func (k *Keyspace) handleEmptyPrefix(ctx context.Context, api keyspace.API) (swi
 	return true
 }
 
-// locateKeys looks for keys outside an empty prefix. It returns either the equivalent prefix under the
+// locateKeys is called for a prefix that has no keys. It returns either the equivalent prefix under the
 // API server's root, or the number of keys that belong to other applications.
 func (k *Keyspace) locateKeys(ctx context.Context, api keyspace.API) (newPrefix string, keysElsewhere int64, err error) {
 	suffix, usesDefaultRoot := strings.CutPrefix(k.Prefix, kubernetes.DefaultRoot)
 	hasKeys := func(other *Keyspace) bool { return other != k && other.ownCount().Keys > 0 }
+
+	// A custom prefix is never switched, and keys elsewhere are only reported if no prefix has any keys.
 	if !usesDefaultRoot && slices.ContainsFunc(k.set.keyspaces, hasKeys) {
 		return "", 0, nil
 	}
@@ -362,12 +369,13 @@ func (k *Keyspace) locateKeys(ctx context.Context, api keyspace.API) (newPrefix 
 	case root == "": // not a Kubernetes cluster
 		return "", keys, nil
 	case strings.HasPrefix(k.Prefix, root):
-		// The prefix is correct but empty. Events, for example, may be stored in another etcd cluster.
+		// The prefix is correct but has no keys. Events, for example, may be stored in another etcd cluster.
 		return "", 0, nil
 	case usesDefaultRoot:
 		return root + suffix, 0, nil
 	}
 
+	// This is a Kubernetes cluster, but the prefix is outside the API server's root.
 	keys, err = k.set.finder.Keys(ctx, api)
 	return "", keys, err
 }
@@ -382,13 +390,13 @@ func (k *Keyspace) switchPrefix(prefix string) {
 	k.counter = keyspace.New(prefix, k.MaxGroups)
 }
 
-// nextDelay returns the delay until the next scan. It only exceeds the configured interval after two
-// slow scans in a row, because a single scan may have been slowed down by a defragmentation.
+// nextDelay returns the delay until the next scan. The delay only exceeds the configured interval after
+// two slow scans in a row, because a single scan may have been slowed down by a defragmentation.
 func (k *Keyspace) nextDelay(requestTime time.Duration) time.Duration {
-	load := min(requestTime, k.lastRequestTime)
+	shorterRequestTime := min(requestTime, k.lastRequestTime)
 	k.lastRequestTime = requestTime
 
-	backoff := min(scanDelayFactor*load, maxScanDelay)
+	backoff := min(scanDelayFactor*shorterRequestTime, maxScanDelay)
 	return max(k.Interval, backoff)
 }
 

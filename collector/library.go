@@ -79,7 +79,7 @@ func New(ctx context.Context, opts Options) (prometheus.Collector, error) {
 
 	log := cmp.Or(opts.Logger, slog.New(slog.DiscardHandler))
 	for _, warning := range cfg.Warnings {
-		log.Warn("configuration warning", "warning", warning)
+		log.Warn("possible problem in the configuration", "warning", warning)
 	}
 
 	cluster := etcd.NewCluster(cfg.Clusters[0], log)
@@ -126,7 +126,8 @@ func (o Options) config() (*config.Config, error) {
 	cluster.TLS = config.TLS{CAFile: o.CAFile, CertFile: o.CertFile, KeyFile: o.KeyFile, ServerName: o.ServerName}
 	cluster.Auth = config.Auth{Username: o.Username, PasswordFile: o.PasswordFile}
 
-	return config.FromCluster(cluster, map[string]string{
+	// Errors must name the fields of Options, not those of the configuration file.
+	optionNames := map[string]string{
 		"clusters[0].endpoints":          "Options.Endpoints",
 		"clusters[0].tls":                "TLS options",
 		"clusters[0].tls.ca_file":        "Options.CAFile",
@@ -134,7 +135,8 @@ func (o Options) config() (*config.Config, error) {
 		"clusters[0].tls.key_file":       "Options.KeyFile",
 		"clusters[0].auth.username":      "Options.Username",
 		"clusters[0].auth.password_file": "Options.PasswordFile",
-	})
+	}
+	return config.FromCluster(cluster, optionNames)
 }
 
 // clusterCollector adapts a Scraper to the prometheus.Collector interface.

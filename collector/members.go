@@ -15,8 +15,8 @@ import (
 var (
 	clusterMembers = gauge(
 		"cluster_members",
-		"Number of members in the member list, by role (voter or learner). Until a member list has been "+
-			"received, the configured endpoints count as voters.",
+		"Number of members in the member list. The role label is voter or learner. Until a member list has "+
+			"been received, the configured endpoints count as voters.",
 		"role",
 	)
 	clusterMembersUnstarted = gauge(
@@ -52,8 +52,8 @@ var (
 	)
 	clusterHasQuorum = gauge(
 		"cluster_has_quorum",
-		"Whether the cluster has a quorum. It is 1 if a linearizable read succeeded, and 0 if too many voters "+
-			"are known to be unhealthy. Absent if this exporter cannot determine it.",
+		"Whether the cluster has a quorum. The value is 1 if a linearizable read succeeded, and 0 if too many "+
+			"voters are known to be unhealthy. Absent if neither is the case.",
 	)
 	clusterFailureTolerance = gauge(
 		"cluster_failure_tolerance",
@@ -62,18 +62,19 @@ var (
 	)
 	clusterHasLeader = gauge(
 		"cluster_has_leader",
-		"Whether at least one responding voter reports a leader. It is 0 if no voter is responding.",
+		"Whether at least one responding voter reports a leader. The value is 0 if no voter is responding.",
 	)
 	clusterViews = gauge(
 		"cluster_views",
-		"Number of distinct views of the membership, leader or cluster_id among the voters. It is 1 if they "+
-			"agree, and 0 if no voter is responding.",
+		"Number of distinct values that the voters report for a property of the cluster. The \"of\" label names "+
+			"the property: membership, leader or cluster_id. The result is 1 if the voters agree, and 0 if no "+
+			"voter is responding.",
 		"of",
 	)
 	endpointView = gauge(
 		"endpoint_view",
-		"Checksum of the membership, leader or cluster_id that a voter's endpoint reports. Endpoints that "+
-			"agree have the same value.",
+		"Checksum of the value that a voter's endpoint reports for a property of the cluster. The \"of\" label "+
+			"names the property: membership, leader or cluster_id. Endpoints that agree have the same checksum.",
 		"url", "of",
 	)
 	clusterEndpointsUnlisted = gauge(
@@ -122,7 +123,7 @@ func updateMembers(o *etcd.Observation, out *Output) error {
 	var errs []error
 	for _, e := range o.Endpoints {
 		lacksList := e.Up() && e.List == nil
-		if lacksList && !errors.Is(e.ListErr, etcd.ErrLearner) {
+		if lacksList && !errors.Is(e.ListErr, etcd.ErrLearner) { // learners reject MemberList requests
 			errs = append(errs, e.ListErr)
 		}
 	}
@@ -184,6 +185,7 @@ func addQuorum(o *etcd.Observation, out *Output) {
 	if anyKnown {
 		out.Add(clusterVotersHealthy, float64(healthy))
 	}
+	// Without a member list, the endpoints count as voters, but only if the health of at least one is known.
 	if anyKnown || len(o.Members) > 0 {
 		out.Add(clusterMembers, float64(len(voters)), "voter")
 		out.Add(clusterQuorumSize, float64(etcd.QuorumSize(len(voters))))
@@ -198,13 +200,14 @@ func addQuorum(o *etcd.Observation, out *Output) {
 
 // addViews adds the metrics that show whether the voters agree with each other.
 func addViews(o *etcd.Observation, out *Output) {
-	for _, of := range []string{etcd.ViewMembership, etcd.ViewLeader, etcd.ViewClusterID} {
+	for _, property := range []string{etcd.ViewMembership, etcd.ViewLeader, etcd.ViewClusterID} {
 		distinct := map[string]bool{}
-		for url, view := range o.Views(of) {
+		for url, view := range o.Views(property) {
 			distinct[view] = true
-			out.Add(endpointView, float64(crc32.ChecksumIEEE([]byte(view))), url, of)
+			checksum := crc32.ChecksumIEEE([]byte(view))
+			out.Add(endpointView, float64(checksum), url, property)
 		}
 
-		out.Add(clusterViews, float64(len(distinct)), of)
+		out.Add(clusterViews, float64(len(distinct)), property)
 	}
 }

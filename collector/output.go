@@ -56,7 +56,8 @@ func (out *Output) Add(m *metric.Definition, value float64, labelValues ...strin
 		labelValues[i] = strings.ToValidUTF8(labelValues[i], "\uFFFD")
 	}
 
-	series := m.Name + "\xff" + strings.Join(labelValues, "\xff")
+	const separator = "\xff" // never occurs in valid UTF-8
+	series := m.Name + separator + strings.Join(labelValues, separator)
 	if out.seen[series] {
 		return
 	}

@@ -16,9 +16,9 @@ var (
 	)
 	ConfigValid = gauge(
 		"exporter_cluster_config_valid",
-		"Whether the configuration of the named cluster is valid. It is 0 if a file is invalid or credentials "+
-			"are missing, and the log and the status page show the error. /metrics has a series for every "+
-			"cluster in the shard, and /probe has one for the probed cluster.",
+		"Whether the configuration of the named cluster is valid. The value is 0 if a file is invalid or "+
+			"credentials are missing. The log and the status page show the error. /metrics has a series for "+
+			"every cluster in the shard, and /probe has one for the probed cluster.",
 		"name",
 	)
 	ShardInfo = gauge(

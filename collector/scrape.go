@@ -75,7 +75,7 @@ type Scraper struct {
 	last     atomic.Pointer[Results]
 
 	connecting *limit.Limit
-	started    chan struct{} // closed when the scraper may connect; nil if connecting is nil
+	started    chan struct{} // closed when the scraper may connect; nil if there is no limit
 
 	mu         sync.Mutex
 	failing    map[string]bool // by collector name
@@ -135,7 +135,7 @@ func (s *Scraper) Last() *Results { return s.last.Load() }
 // status page.
 //
 // If Limits.Connecting is set, Start first waits for its turn. In that case, Start must be called
-// exactly once, because other scrapes send no requests until it has been given its turn.
+// exactly once, because other scrapes send no requests until Start has gotten its turn.
 func (s *Scraper) Start(ctx context.Context, timeout time.Duration) {
 	turn, err := s.connecting.Wait(ctx, connectTurnTimeout)
 	if err != nil {
@@ -166,8 +166,8 @@ func (s *Scraper) awaitStart(timeout time.Duration) bool {
 // Scrape observes the cluster and returns its metrics within the timeout. If only is not empty, it
 // names the collectors to run.
 //
-// Problems with etcd are reported as metrics. Scrape returns an error if ctx is canceled, or if too
-// many other scrapes are running until the timeout expires.
+// Problems with etcd are reported as metrics. Scrape returns an error if ctx is canceled, or if the
+// timeout expires while it is waiting for other scrapes to finish.
 func (s *Scraper) Scrape(ctx context.Context, only []string, timeout time.Duration) ([]*dto.MetricFamily, error) {
 	result, err := s.sharedScrape(ctx, only, timeout)
 	if err != nil || result == nil {
@@ -184,8 +184,10 @@ func (s *Scraper) sharedScrape(ctx context.Context, only []string, timeout time.
 		return nil, nil
 	}
 
+	// The order of the names and any duplicates must not affect the key.
 	only = slices.Compact(slices.Sorted(slices.Values(only)))
-	shared := s.inFlight.DoChan(fmt.Sprint(only, timeout), func() (any, error) {
+	key := fmt.Sprint(only, timeout)
+	shared := s.inFlight.DoChan(key, func() (any, error) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
 		defer cancel()
 
@@ -215,6 +217,7 @@ func (s *Scraper) scrape(ctx context.Context, only []string) samples {
 		}
 	}
 
+	// Wait for at most a quarter of the timeout, which leaves enough time to connect and send the requests.
 	deadline, _ := ctx.Deadline()
 	if !s.awaitStart(time.Until(deadline) / 4) {
 		return failedScrapeSamples()
@@ -273,7 +276,7 @@ func (s *Scraper) runCollectors(o *etcd.Observation, only []string) samples {
 		out.Add(rpcErrors, float64(count), call.Method, call.Code)
 	}
 
-	if len(only) == 0 {
+	if len(only) == 0 { // all collectors were selected
 		out.AddBool(collectorSuccess, true, requestsCollector)
 		s.last.Store(new(out.Results)) // a copy, because a pointer into out would keep the samples alive
 	}
@@ -298,8 +301,8 @@ func (s *Scraper) runCollector(c enabledCollector, o *etcd.Observation, out *Out
 	out.Add(collectorDuration, time.Since(start).Seconds(), c.Name)
 }
 
-// recoverPanic calls f and converts a panic to an error, so that it fails one collector instead of
-// the whole scrape.
+// recoverPanic calls f and converts a panic to an error, so that a panic fails only one collector instead
+// of the whole scrape.
 func recoverPanic(f func() error) (err error) {
 	defer func() {
 		if r := recover(); r != nil {

@@ -91,8 +91,8 @@ var (
 	)
 	endpointDiskFreeBytes = gauge(
 		"endpoint_disk_free_bytes",
-		"Free space on the file system that holds the member's data directory, in bytes. It requires "+
-			"data_dirs, and is also exported while the member is down.",
+		"Free space on the file system that holds the member's data directory, in bytes. This metric requires "+
+			"the data_dirs setting, and is also exported while the member is down.",
 		"url",
 	)
 	endpointDiskSizeBytes = gauge(
@@ -102,8 +102,8 @@ var (
 	)
 	endpointDiskFreeInodes = gauge(
 		"endpoint_disk_free_inodes",
-		"Number of free inodes on the member's data or wal file system. Absent if the file system has no "+
-			"inode limit.",
+		"Number of free inodes on a file system that the member writes to. The disk label is data (the data "+
+			"directory) or wal (the write-ahead log). Absent if the file system has no inode limit.",
 		"url", "disk",
 	)
 	endpointWALDiskFreeBytes = gauge(

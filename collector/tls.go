@@ -60,9 +60,10 @@ type Certificate struct {
 func updateTLS(o *etcd.Observation, out *Output, d Deps) error {
 	var all []Certificate
 	for _, e := range o.Endpoints {
-		// Skip the cached certificate of an endpoint that is down, unless it is down because of a TLS or
-		// authentication error.
-		if e.Up() || e.Failure == etcd.ReasonTLS || e.Failure == etcd.ReasonAuth {
+		// The cached certificate of an unreachable endpoint may be stale. An endpoint that fails with a TLS or
+		// authentication error is still reachable, and its certificate may be the cause.
+		isReachable := e.Up() || e.Failure == etcd.ReasonTLS || e.Failure == etcd.ReasonAuth
+		if isReachable {
 			all = appendChain(all, "server", e.URL, e.Certificates)
 		}
 	}

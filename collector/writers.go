@@ -17,9 +17,9 @@ var (
 	keyspaceWritesPerSecond = gauge(
 		"keyspace_writes_per_second",
 		"Writes per second during the last sample, for the 20 most active combinations of writer and "+
-			"resource. The writer is the field manager that changed the object, the holder that renewed a lease, "+
-			"or the reporter of an event. It is \"(unknown: REASON)\" if it cannot be determined by comparing the "+
-			"object with its previous version.",
+			"resource. The writer label is the field manager that changed the object, the holder that renewed a "+
+			"lease, or the reporter of an event. The label is \"(unknown: REASON)\" if comparing the object with "+
+			"its previous version does not reveal the writer.",
 		"writer", "resource",
 	)
 	keyspaceWritesTimestamp = gauge(
@@ -29,9 +29,9 @@ var (
 )
 
 const (
-	writersSampleTime = 10 * time.Second
-	writersInterval   = 5 * time.Minute
-	maxWriters        = 20
+	writersSampleTime = 10 * time.Second // how long each sample watches the keys
+	writersInterval   = 5 * time.Minute  // time from the start of one sample to the start of the next
+	maxWriters        = 20               // limits the number of series
 )
 
 func writersCollector() Spec {

@@ -64,16 +64,16 @@ type Store struct {
 
 // Open returns the backup stores of a cluster. It does not access them yet.
 func Open(c config.Cluster, log *slog.Logger) ([]*Store, error) {
-	var all []*Store
+	var stores []*Store
 	for _, b := range c.Backups {
 		store, err := New(b, log.With("store", b.Name))
 		if err != nil {
 			return nil, fmt.Errorf("cluster %s: backup store %s: %w", c.Name, b.Name, err)
 		}
-		all = append(all, store)
+		stores = append(stores, store)
 	}
 
-	return all, nil
+	return stores, nil
 }
 
 // New returns a store without accessing it. Errors name the invalid configuration field and
@@ -88,7 +88,7 @@ func New(cfg Config, log *slog.Logger) (*Store, error) {
 		drillSlot:  make(chan struct{}, 1),
 	}
 	if cfg.MaxBytesPerSecond > 0 {
-		burst := min(cfg.MaxBytesPerSecond, 64<<10)
+		burst := min(cfg.MaxBytesPerSecond, readBufferSize)
 		s.limiter = rate.NewLimiter(rate.Limit(cfg.MaxBytesPerSecond), int(burst))
 	}
 
@@ -105,7 +105,7 @@ func New(cfg Config, log *slog.Logger) (*Store, error) {
 	return s, nil
 }
 
-// String returns the path or the name of the object store.
+// String returns the path of a local store, or a description of an object store.
 func (s *Store) String() string {
 	if s.bucket != nil {
 		return s.bucket.String()
@@ -191,8 +191,8 @@ const (
 // errChanged means that a file has changed since it was listed.
 var errChanged = errors.New("the file changed while it was being read")
 
-// runInSlot runs f and waits until it returns or ctx is done. A call to an unavailable network
-// file system may never return. It then keeps the slot occupied, so at most one goroutine can get stuck.
+// runInSlot runs f in a goroutine and waits until f returns or ctx is done. On an unavailable network file
+// system, f may never return. The slot stays occupied while f runs, so at most one goroutine can get stuck.
 func runInSlot[T any](ctx context.Context, slot chan struct{}, f func() (T, error)) (T, error) {
 	type result struct {
 		value T
@@ -203,7 +203,7 @@ func runInSlot[T any](ctx context.Context, slot chan struct{}, f func() (T, erro
 	select {
 	case slot <- struct{}{}:
 	case <-ctx.Done():
-		return none, fmt.Errorf("an earlier call is still running: %w", context.Cause(ctx))
+		return none, fmt.Errorf("an earlier attempt to access the store is still running: %w", context.Cause(ctx))
 	}
 
 	done := make(chan result, 1)

@@ -144,6 +144,7 @@ func newAzure(settings []byte) (*azure.Bucket, error) {
 		return nil, err
 	}
 
+	// Like azure.NewBucket, use max_retries as the default for the more specific retry settings.
 	cfg.PipelineConfig.MaxTries = cmp.Or(cfg.PipelineConfig.MaxTries, int32(cfg.MaxRetries))
 	cfg.ReaderConfig.MaxRetryRequests = cmp.Or(cfg.ReaderConfig.MaxRetryRequests, cfg.MaxRetries)
 	cfg.StorageCreateContainer = false // defaults to true
@@ -174,7 +175,8 @@ func (b *bucket) list(ctx context.Context, progress func()) ([]File, error) {
 
 		name := strings.TrimPrefix(o.Name, b.Prefix)
 		isDirectory := name == "" || strings.HasSuffix(name, "/")
-		if isDirectory || slices.ContainsFunc(strings.Split(path.Dir(name), "/"), isIgnoredDirectory) {
+		parents := strings.Split(path.Dir(name), "/")
+		if isDirectory || slices.ContainsFunc(parents, isIgnoredDirectory) {
 			return nil
 		}
 		if len(files) == maxFiles {
@@ -193,7 +195,7 @@ func (b *bucket) list(ctx context.Context, progress func()) ([]File, error) {
 }
 
 // objectVersion returns the File.version of an object. It omits fractions of a second, because some
-// stores report them only in listings.
+// stores include them in listings but not in the attributes of a single object.
 func objectVersion(modified time.Time) string { return fmt.Sprint(modified.Unix()) }
 
 // get starts downloading an object.
@@ -218,12 +220,12 @@ func (b *bucket) stat(ctx context.Context, name string) (size int64, version str
 		return 0, "", redact(err)
 	}
 
-	a, err := reader.Attributes(ctx, b.Prefix+name)
+	attributes, err := reader.Attributes(ctx, b.Prefix+name)
 	if err != nil {
 		return 0, "", redact(err)
 	}
 
-	return a.Size, objectVersion(a.LastModified), nil
+	return attributes.Size, objectVersion(attributes.LastModified), nil
 }
 
 // decodeStrict decodes YAML and rejects unknown fields.
@@ -240,12 +242,15 @@ var secretPattern = regexp.MustCompile("`[^`]*`|(field [a-z_]*)[^\\s]*|\\?[^\\s\
 
 // redact returns a client library error as a single line without secrets.
 func redact(err error) error {
-	text := strings.Join(strings.Fields(secretPattern.ReplaceAllString(err.Error(), "$1")), " ")
-	text = strings.ToValidUTF8(text[:min(len(text), maxErrorLength)], "")
+	redacted := secretPattern.ReplaceAllString(err.Error(), "$1") // keep only the name of an unknown field
+	oneLine := strings.Join(strings.Fields(redacted), " ")
+	truncated := oneLine[:min(len(oneLine), maxErrorLength)]
+	text := strings.ToValidUTF8(truncated, "") // truncation may have split a character
 
-	for _, known := range []error{context.Canceled, context.DeadlineExceeded} {
-		if errors.Is(err, known) {
-			return fmt.Errorf("%w: %s", known, text)
+	// Wrapping err would expose its secrets, so only context errors are preserved for errors.Is.
+	for _, contextErr := range []error{context.Canceled, context.DeadlineExceeded} {
+		if errors.Is(err, contextErr) {
+			return fmt.Errorf("%w: %s", contextErr, text)
 		}
 	}
 

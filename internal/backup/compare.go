@@ -26,8 +26,8 @@ const (
 	maxFormerMembers = 100
 	// clockTolerance is the tolerated clock difference between a store and this host.
 	clockTolerance = 5 * time.Second
-	// maxUploadDelay is how long saving and uploading a snapshot may take. If a file is written
-	// more than this long after its data became outdated, DataTime is set to when the data became outdated.
+	// maxUploadDelay is how long saving and uploading a snapshot may take. After a longer delay,
+	// Comparison.DataTime is the time when the data became outdated instead of the time of the file.
 	maxUploadDelay = time.Minute
 )
 
@@ -43,7 +43,7 @@ type Comparison struct {
 }
 
 // withEarlierFindings returns c merged with the negative findings of an earlier comparison. Restoring
-// the cluster resets the history that they were based on, but does not turn a bad backup into a good one.
+// the cluster resets the history behind those findings, but does not turn a bad backup into a good one.
 func (c Comparison) withEarlierFindings(earlier Comparison) Comparison {
 	if c.SameCluster.Status == etcd.Unknown && earlier.SameCluster.Status == etcd.False {
 		c.SameCluster = earlier.SameCluster
@@ -63,7 +63,7 @@ type history struct {
 	last          *etcd.Observation // latest observation in which a member served a linearizable read
 	formerMembers []etcd.Member     // members that have left the cluster, oldest first
 
-	// These fields are reset after a restore.
+	// These fields are reset after a restore or a jump of the wall clock.
 	runningSince map[uint64]time.Time // earliest time at which each member was known to be running, by ID
 	samples      []sample             // oldest first
 }
@@ -99,17 +99,20 @@ func (h *history) add(o *etcd.Observation, retention time.Duration) {
 	}
 
 	for _, m := range last.Members {
-		if _, stays := o.Member(m.ID); !stays {
+		if _, isMember := o.Member(m.ID); !isMember {
 			h.formerMembers = append(h.formerMembers, m.Member)
 			delete(h.runningSince, m.ID)
 		}
 	}
-	h.formerMembers = h.formerMembers[max(0, len(h.formerMembers)-maxFormerMembers):]
+	excess := max(0, len(h.formerMembers)-maxFormerMembers)
+	h.formerMembers = h.formerMembers[excess:]
 
-	// Round(0) strips the monotonic clock reading.
-	clockStep := o.At.Round(0).Sub(last.At.Round(0)) - o.At.Sub(last.At)
+	// The recorded times and revisions are no longer usable after a restore or a jump of the wall clock.
+	wallElapsed := o.At.Round(0).Sub(last.At.Round(0)) // Round(0) strips the monotonic clock reading
+	monotonicElapsed := o.At.Sub(last.At)
+	clockJumped := (wallElapsed - monotonicElapsed).Abs() > clockTolerance
 	restored := o.ClusterID != last.ClusterID || o.Revision() < last.Revision()
-	if h.last == nil || restored || clockStep.Abs() > clockTolerance {
+	if h.last == nil || restored || clockJumped {
 		h.runningSince = map[uint64]time.Time{}
 		h.samples = nil
 	}
@@ -123,6 +126,7 @@ func (h *history) add(o *etcd.Observation, retention time.Duration) {
 func (h *history) recordStartTimes(o *etcd.Observation) {
 	for _, m := range o.HealthyVoters() {
 		if !m.Process.Started.IsZero() {
+			// Convert the start time to the local clock. The smallest skew gives the latest possible time.
 			h.runningSince[m.ID] = m.Process.Started.Add(-m.Process.SkewMin)
 		} else if h.runningSince[m.ID].IsZero() {
 			h.runningSince[m.ID] = o.At
@@ -139,8 +143,10 @@ func (h *history) addSample(s sample, retention time.Duration) {
 		return
 	}
 
+	// The oldest sample has expired once the remaining samples cover the retention period.
 	drop := 0
-	if s.at.Sub(h.samples[1].at) < retention {
+	oldestExpired := s.at.Sub(h.samples[1].at) >= retention
+	if !oldestExpired {
 		gap := func(i int) time.Duration { return h.samples[i+1].at.Sub(h.samples[i-1].at) }
 		drop = 1
 		for i := 2; i < len(h.samples)-1; i++ {
@@ -173,7 +179,7 @@ func (h *history) compare(f File, interval time.Duration) Comparison {
 		next = len(h.samples)
 	}
 
-	var lag time.Duration
+	var lag time.Duration // how long the data had been outdated when the file was written
 	if next < len(h.samples) {
 		lag = f.Time.Sub(h.samples[next].at)
 	}
@@ -181,13 +187,14 @@ func (h *history) compare(f File, interval time.Duration) Comparison {
 		c.DataTime = h.samples[next].at
 	}
 
+	wasRecentlyCurrent := next > 0 && f.Time.Sub(h.samples[next-1].at) <= interval
 	switch {
 	case lag > max(interval, clockTolerance):
 		c.Current = contradiction("the snapshot has revision %d, but the cluster had already reached revision %d "+
 			"%s before the file was written: check whether the backup job copies an old file, "+
 			"or connects to a partitioned member or another cluster",
 			revision, h.samples[next].revision, lag.Round(time.Second))
-	case next > 0 && f.Time.Sub(h.samples[next-1].at) <= interval:
+	case wasRecentlyCurrent:
 		c.Current = etcd.Condition{Status: etcd.True}
 	default:
 		c.Current.Reason = "the cluster's revision was not observed when the file was written"
@@ -201,8 +208,8 @@ func contradiction(format string, args ...any) etcd.Condition {
 }
 
 // sameCluster determines whether a snapshot was taken from the observed cluster. Snapshots contain no
-// cluster ID, so it compares members and revisions. A restore changes all member IDs unless it
-// reuses the cluster token, but names or peer URLs usually stay the same.
+// cluster ID, so members and revisions are compared instead. A restore changes all member IDs unless the
+// cluster token is reused, but names or peer URLs usually stay the same.
 func (h *history) sameCluster(f File) etcd.Condition {
 	contents := f.Verification.Contents
 	if len(contents.Members) == 0 {
@@ -214,11 +221,14 @@ func (h *history) sameCluster(f File) etcd.Condition {
 		current = append(current, m.Member)
 	}
 	sharesID := anyMatch(contents.Members, current, sameID) || containsInitialMembers(contents, h.last.ClusterID)
-	resembles := anyMatch(contents.Members, slices.Concat(current, h.formerMembers), mayBeSameMember)
-	isAhead := contents.StartRevision > h.last.Revision() && h.last.At.After(f.Verification.At)
+	hasSimilarMember := anyMatch(contents.Members, slices.Concat(current, h.formerMembers), mayBeSameMember)
+
+	// The cluster's revision is only comparable if it was observed after the snapshot was read.
+	observedSinceVerification := h.last.At.After(f.Verification.At)
+	isAhead := observedSinceVerification && contents.StartRevision > h.last.Revision()
 
 	mayBeRestored := !h.hasRunSince(f.Time)
-	mayBePredecessor := resembles && mayBeRestored
+	mayBePredecessor := hasSimilarMember && mayBeRestored
 
 	switch {
 	case !sharesID && !mayBePredecessor:
@@ -276,6 +286,7 @@ func containsInitialMembers(c *Contents, clusterID uint64) bool {
 		maxInitialMembers = 3
 	}
 
+	// search tries every subset. initialIDs holds the IDs chosen so far, encoded as 8 bytes each.
 	var search func(initialIDs []byte, rest []uint64) bool
 	search = func(initialIDs []byte, rest []uint64) bool {
 		for i, id := range rest {
@@ -304,11 +315,14 @@ func anyMatch(first, second []etcd.Member, equal func(a, b etcd.Member) bool) bo
 
 // formatMembers formats the names and peer URLs of members for an error message.
 func formatMembers(members []etcd.Member) string {
-	var all []string
+	const maxLength = 200
+
+	var descriptions []string
 	for _, m := range members {
-		all = append(all, fmt.Sprintf("%s (%s)", cmp.Or(m.Name, etcd.FormatID(m.ID)), strings.Join(m.PeerURLs, " ")))
+		name := cmp.Or(m.Name, etcd.FormatID(m.ID))
+		descriptions = append(descriptions, fmt.Sprintf("%s (%s)", name, strings.Join(m.PeerURLs, " ")))
 	}
-	return display.Sanitize(strings.Join(all, ", "), 200)
+	return display.Sanitize(strings.Join(descriptions, ", "), maxLength)
 }
 
 // problems returns the warnings for a valid snapshot, and any contradictions with the cluster.
@@ -325,12 +339,12 @@ func (h *history) problems(f File) []Problem {
 		problems = append(problems, *problem(ReasonOutdated, "%s", current.Reason))
 	}
 
-	needed, err := semver.NewVersion(f.Verification.Contents.ClusterVersion)
+	needed, versionErr := semver.NewVersion(f.Verification.Contents.ClusterVersion)
 	isTooOld := func(m etcd.MemberState) bool {
 		running, err := semver.NewVersion(m.Status.Version)
 		return err == nil && running.Major == needed.Major && running.Minor < needed.Minor
 	}
-	if err == nil && slices.ContainsFunc(h.last.Reachable(), isTooOld) {
+	if versionErr == nil && slices.ContainsFunc(h.last.Reachable(), isTooOld) {
 		problems = append(problems, *problem(ReasonVersion,
 			"the snapshot requires etcd %d.%d, but a member is running an older version: take a new backup",
 			needed.Major, needed.Minor))

@@ -74,11 +74,14 @@ func readDatabase(file io.ReaderAt) (*Contents, error) {
 		return nil, fmt.Errorf("bucket list: %w", err)
 	}
 
+	// If only the key bucket is missing, this is a damaged etcd database, which is reported below.
 	if headers["key"] == nil && headers["members_removed"] == nil {
 		return nil, problem(ReasonNoKeySpace, "not an etcd v3 database: the key bucket is missing")
 	}
 
 	c := &Contents{Buckets: map[string]Bucket{}}
+
+	// read walks a bucket, records its size, and removes it from headers.
 	read := func(name string, visit func(key, value []byte) error) error {
 		header := headers[name]
 		if header == nil {
@@ -96,7 +99,8 @@ func readDatabase(file io.ReaderAt) (*Contents, error) {
 			return fmt.Errorf("bucket %.40q: %w", name, err)
 		}
 
-		c.Buckets[name] = Bucket{Entries: entries, Bytes: int64((d.usedPages - usedBefore) * d.pageSize)}
+		pages := d.usedPages - usedBefore
+		c.Buckets[name] = Bucket{Entries: entries, Bytes: int64(pages * d.pageSize)}
 		return nil
 	}
 
@@ -110,7 +114,8 @@ func readDatabase(file io.ReaderAt) (*Contents, error) {
 		return nil, err
 	}
 
-	records := usage.NewRecords(c.CompactRevision, s.scheduledRevision > c.CompactRevision)
+	isCompacting := s.scheduledRevision > c.CompactRevision
+	records := usage.NewRecords(c.CompactRevision, isCompacting)
 	err = read("key", func(name, value []byte) error { return addRecord(records, name, value) })
 	if errors.Is(err, usage.ErrTooManyKeys) {
 		return nil, &Problem{Reason: ReasonWalk, Err: usage.ErrTooManyKeys}

@@ -75,6 +75,7 @@ func parseMeta(page []byte) meta {
 		return meta{}
 	}
 
+	// The offsets are those of the fields in bbolt's Meta struct.
 	data := page[headerSize:]
 	m := meta{
 		pageSize:    uint64(binary.LittleEndian.Uint32(data[8:])),
@@ -84,6 +85,7 @@ func parseMeta(page []byte) meta {
 		transaction: binary.LittleEndian.Uint64(data[48:]),
 	}
 
+	// The last field is an FNV-1a checksum of all fields before it.
 	sum := fnv.New64a()
 	sum.Write(data[:56])
 	intact := binary.LittleEndian.Uint64(data[56:]) == sum.Sum64()
@@ -158,12 +160,14 @@ func (p page) element(i uint64) element {
 	at := headerSize + i*elementSize
 	field := func(n uint64) uint64 { return uint64(binary.LittleEndian.Uint32(p[at+4*n:])) }
 
+	// A branch element has a key offset, a key size and a child page ID.
 	if p.flags() == branchPage {
 		key := at + field(0)
 		end := key + field(1)
 		return element{key: key, value: end, end: end, child: binary.LittleEndian.Uint64(p[at+8:])}
 	}
 
+	// A leaf element has flags, a key offset, a key size and a value size.
 	key := at + field(1)
 	value := key + field(2)
 	return element{key: key, value: value, end: value + field(3), flags: field(0)}
@@ -175,7 +179,7 @@ func (p page) length() (uint64, error) {
 		return 0, fmt.Errorf("unexpected flags %#x", p.flags())
 	}
 
-	// bbolt splits a page before the element table fills it.
+	// The element table never extends into an overflow page, because bbolt splits the page first.
 	end := headerSize + p.count()*elementSize
 	if end > uint64(len(p)) {
 		return 0, fmt.Errorf("too small for %d elements", p.count())
@@ -183,7 +187,9 @@ func (p page) length() (uint64, error) {
 
 	for i := range p.count() {
 		e := p.element(i)
-		if e.key != end || e.key == e.value {
+		followsPrevious := e.key == end
+		hasEmptyKey := e.key == e.value
+		if !followsPrevious || hasEmptyKey {
 			return 0, fmt.Errorf("element %d has an invalid offset or size", i)
 		}
 		end = e.end
@@ -230,10 +236,10 @@ func (d *database) readNode(id uint64, level int) (page, error) {
 	}
 
 	overflow := p.overflow()
-	fits := length >= overflow*d.pageSize && length <= (overflow+1)*d.pageSize
+	matchesOverflow := length >= overflow*d.pageSize && length <= (overflow+1)*d.pageSize
 	isOversizedBranch := p.flags() == branchPage && length > maxBranchSize
-	if !fits || isOversizedBranch {
-		return nil, fmt.Errorf("page %d has %d bytes and %d overflow pages", id, length, overflow)
+	if !matchesOverflow || isOversizedBranch {
+		return nil, fmt.Errorf("page %d has an invalid size: %d bytes with %d overflow pages", id, length, overflow)
 	}
 
 	d.usedPages += 1 + overflow
@@ -283,7 +289,7 @@ func (t *tree) walk(p page, level int) error {
 }
 
 // descend visits the keys below a branch element. The element's key must equal the first key of the
-// child page, because bbolt uses it to find the element when it rewrites the child.
+// child page, because bbolt looks up the element by that key when rewriting the child.
 func (t *tree) descend(id uint64, branchKey []byte, level int) error {
 	child, err := t.readNode(id, level)
 	if err != nil {
@@ -353,8 +359,9 @@ func (d *database) walkBucket(header []byte, visit func(key, value []byte) error
 
 	inline := page(header[bucketHeaderSize:])
 	length, err := inline.length()
-	isLeaf := err == nil && length == uint64(len(inline)) && inline.flags() == leafPage
-	if !isLeaf || inline.id() != 0 || inline.overflow() != 0 {
+	hasValidLength := err == nil && length == uint64(len(inline))
+	hasValidHeader := inline.flags() == leafPage && inline.id() == 0 && inline.overflow() == 0
+	if !hasValidLength || !hasValidHeader {
 		return errors.New("invalid inline page")
 	}
 	return t.walk(inline, 0)
@@ -384,7 +391,7 @@ func (d *database) checkFreelist() error {
 		return err
 	}
 
-	// If the count does not fit into the page header, it precedes the IDs.
+	// A count that is too large for the page header is stored in the 8 bytes before the IDs.
 	count := p.count()
 	ids := p[headerSize:]
 	if count == math.MaxUint16 {

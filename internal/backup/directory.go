@@ -17,6 +17,7 @@ import (
 // listLocal returns the files in a local store and calls progress once per directory entry. Unlike
 // filepath.Glob, it returns an error if the directory is missing or unreadable.
 func (s *Store) listLocal(progress func()) ([]File, error) {
+	// Split the path into a root without wildcards and the patterns below it.
 	root := filepath.Clean(s.Config.Path)
 	var glob []string // one pattern for each level below root
 	for s.Config.Glob && strings.ContainsAny(root, `*?[\`) {
@@ -32,7 +33,7 @@ func (s *Store) listLocal(progress func()) ([]File, error) {
 		return []File{newFile(filepath.Base(root), "", root, info)}, nil
 	}
 
-	// The configured path itself may contain symlinks.
+	// Resolve symlinks in the configured path, so that link targets can be compared with root.
 	if root, err = filepath.Abs(root); err != nil {
 		return nil, err
 	}
@@ -156,7 +157,7 @@ func fileVersion(info fs.FileInfo) string { return fmt.Sprint(info.Size(), info.
 
 func (f File) localPath() string { return filepath.Join(f.root, f.path) }
 
-// openLocal opens a listed file. It is safe even if the file has been replaced since the listing: it
+// openLocal opens a listed file. Even if the file has been replaced since the listing, openLocal
 // neither blocks on a FIFO nor follows a symlink out of the store.
 func openLocal(f File) (*os.File, error) {
 	open := os.OpenFile

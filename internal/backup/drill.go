@@ -44,7 +44,7 @@ func ReadDrillResult(name string) (DrillResult, error) {
 		return DrillResult{}, fmt.Errorf("%s: %w", name, err)
 	}
 	if d.Time.IsZero() {
-		return DrillResult{}, fmt.Errorf("%s: the time is missing", name)
+		return DrillResult{}, fmt.Errorf("%s: the drill result has no time field", name)
 	}
 	return d, nil
 }

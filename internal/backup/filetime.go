@@ -27,7 +27,7 @@ func (s *Store) setTime(f *File) {
 	hint := "check the clocks"
 	if layout := s.Config.TimeFromName; layout != "" {
 		t, ok := timeInName(layout, path.Base(f.Name), s.zone)
-		if !ok {
+		if !ok { // the timestamp may be in a directory name
 			t, ok = timeInName(layout, f.Name, s.zone)
 		}
 		if !ok {
@@ -56,9 +56,10 @@ func timeInName(layout, name string, zone *time.Location) (time.Time, bool) {
 		t, err := time.ParseInLocation(layout, text, zone)
 
 		// Time zones and month names vary in length, so use the parse error to find where the timestamp ends.
-		parsed, ok := errors.AsType[*time.ParseError](err)
-		if ok && strings.HasPrefix(parsed.Message, ": extra text") {
-			t, err = time.ParseInLocation(layout, strings.TrimSuffix(text, parsed.ValueElem), zone)
+		parseErr, ok := errors.AsType[*time.ParseError](err)
+		if ok && strings.HasPrefix(parseErr.Message, ": extra text") {
+			timestamp := strings.TrimSuffix(text, parseErr.ValueElem) // ValueElem holds the extra text
+			t, err = time.ParseInLocation(layout, timestamp, zone)
 		}
 		if err == nil {
 			return t, true

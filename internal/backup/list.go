@@ -19,9 +19,9 @@ import (
 const (
 	// maxFiles limits the memory used by a listing.
 	maxFiles = 200_000
-	// maxOlderSniffed is how many files older than the newest snapshot are opened per listing.
+	// maxOlderSniffed limits how many files that are older than the newest snapshot a listing opens.
 	maxOlderSniffed = 100
-	// maxFailuresPerSeries is how many unreadable files of each series are tried per listing.
+	// maxFailuresPerSeries is how many failed reads make a listing give up on a series. See seriesKey.
 	maxFailuresPerSeries = 10
 )
 
@@ -113,6 +113,7 @@ func (s *Store) addSizes(ctx context.Context, files []File) {
 // filter returns the files that may be snapshots, and the entries that may hide a snapshot, such as
 // unreadable directories.
 func (s *Store) filter(ctx context.Context, all []File, progress func()) ([]File, error) {
+	// A local file has a path but no root only if the store's path names that file.
 	isSingleFile := len(all) == 1 && s.bucket == nil && all[0].root == "" && all[0].path != ""
 	if isSingleFile {
 		return all, nil // a file that is configured directly may have any name
@@ -131,7 +132,8 @@ func (s *Store) filter(ctx context.Context, all []File, progress func()) ([]File
 		}
 	}
 	found = slices.DeleteFunc(found, func(f File) bool {
-		return !s.matchesByName(f) && !isSnapshotSeries[seriesKey(f)] && !f.Problem.hidesFiles()
+		mayBeSnapshot := s.matchesByName(f) || isSnapshotSeries[seriesKey(f)]
+		return !mayBeSnapshot && !f.Problem.hidesFiles()
 	})
 	found = withoutDuplicateLinks(found)
 
@@ -165,6 +167,7 @@ func (s *Store) matchesByName(f File) bool {
 	}
 	matches, _ := path.Match(path.Clean(s.Config.Pattern), name) // the pattern has been validated
 
+	// Without verification, encrypted files are accepted by name. With a glob, only matching files were listed.
 	isAssumedSnapshot := !s.Config.Verify && s.Config.Pattern == DefaultPattern && opaqueName.MatchString(name)
 	return matches || isAssumedSnapshot || s.Config.Glob
 }
@@ -179,7 +182,7 @@ func (f File) hasContent() bool {
 	return f.version != "" && !isSpecial
 }
 
-// detectSnapshotSeries finds snapshots whose names do not match the pattern, and returns the result by
+// detectSnapshotSeries finds snapshots whose names do not match the pattern. The result is indexed by
 // seriesKey. If one file in a series starts like a snapshot, the whole series counts. This saves a
 // request per old backup, and ensures that a damaged new backup is not overlooked.
 //
@@ -193,18 +196,20 @@ func (s *Store) detectSnapshotSeries(ctx context.Context, files []File, progress
 	budget := maxOlderSniffed
 
 	for i, f := range files {
-		name := seriesKey(f)
-		isSnapshot, tried := isSnapshotSeries[name]
+		series := seriesKey(f)
+		isSnapshot, tried := isSnapshotSeries[series]
 		if s.matchesByName(f) || isSnapshot {
 			hasNewerSnapshot = hasNewerSnapshot || f.Problem == nil
 			continue
 		}
 
 		isRuledOut := hasNewerSnapshot && tried
-		if !f.hasContent() || failures[name] == maxFailuresPerSeries || isRuledOut {
+		hasFailedTooOften := failures[series] == maxFailuresPerSeries
+		if !f.hasContent() || isRuledOut || hasFailedTooOften {
 			continue
 		}
 
+		// Only opening a file that is older than the newest snapshot uses up the budget.
 		isSnapshot, cached := s.sniffed[f.key()]
 		if !cached && hasNewerSnapshot {
 			budget--
@@ -223,7 +228,7 @@ func (s *Store) detectSnapshotSeries(ctx context.Context, files []File, progress
 			return nil, err
 		}
 		if err != nil {
-			failures[name]++
+			failures[series]++
 			if !hasNewerSnapshot {
 				files[i].Problem = problem(ReasonUnreadable, "%s: %w", f.Name, err)
 			}
@@ -231,7 +236,7 @@ func (s *Store) detectSnapshotSeries(ctx context.Context, files []File, progress
 		}
 
 		sniffed[f.key()] = isSnapshot
-		isSnapshotSeries[name] = isSnapshot
+		isSnapshotSeries[series] = isSnapshot
 		if isSnapshot && f.Problem == nil {
 			hasNewerSnapshot = true
 		}
@@ -241,7 +246,7 @@ func (s *Store) detectSnapshotSeries(ctx context.Context, files []File, progress
 	return isSnapshotSeries, nil
 }
 
-// sniff reports whether a file starts like a snapshot. An error means that the store failed.
+// sniff reports whether a file starts like a snapshot. An error means that the file could not be read.
 func (s *Store) sniff(ctx context.Context, f File, progress func()) (bool, error) {
 	r, err := s.open(ctx, f, func(int64) { progress() })
 	if _, isProblem := errors.AsType[*Problem](err); isProblem {

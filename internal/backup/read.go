@@ -20,8 +20,8 @@ const (
 	maxSize = 128 << 30
 	// stallTimeout is how long a store may go without returning any data.
 	stallTimeout = 30 * time.Second
-	// readAhead is the size in bytes of the read buffers.
-	readAhead = 64 << 10
+	// readBufferSize is the size in bytes of the read buffers.
+	readBufferSize = 64 << 10
 )
 
 // errStalled means that a store has stopped responding.

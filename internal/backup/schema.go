@@ -25,15 +25,15 @@ import (
 )
 
 const (
-	revisionSize = 17   // main revision, underscore, sub revision
+	revisionSize = 17   // 8-byte main revision, an underscore, and 8-byte sub revision
 	maxMembers   = 1000 // limits the memory used for a damaged file
 )
 
-// minorVersion matches the versions that etcd stores.
+// minorVersion matches the cluster and storage versions that etcd stores, whose patch number is always 0.
 var minorVersion = regexp.MustCompile(`^[1-9]\.(0|[1-9]\d?)\.0$`)
 
-// schema decodes the entries that etcd reads at startup. etcd panics on most of them if they are
-// malformed. The formats come from etcd's server/storage/schema package. Errors never contain keys,
+// schema decodes the entries that etcd reads at startup. Most malformed entries would make etcd
+// panic. The formats come from etcd's server/storage/schema package. Errors never contain keys,
 // values or user names.
 type schema struct {
 	*Contents
@@ -151,20 +151,27 @@ func (s *schema) addAlarm(key, _ []byte) error {
 // checkLease decodes a lease manually, because its protobuf type is part of the etcd server module. A
 // lease has three integer fields: ID, TTL and remaining TTL.
 func checkLease(key, value []byte) error {
+	const (
+		idField   = 1
+		lastField = 3
+	)
+
 	var id uint64
 	for len(value) > 0 {
 		number, kind, length := protowire.ConsumeField(value)
-		hasWrongType := number <= 3 && kind != protowire.VarintType
+		hasWrongType := number <= lastField && kind != protowire.VarintType
 		if length < 0 || hasWrongType || kind == protowire.StartGroupType {
 			return malformed("a lease")
 		}
 
-		if number == 1 {
-			id, _ = protowire.ConsumeVarint(value[1:])
+		if number == idField {
+			id, _ = protowire.ConsumeVarint(value[1:]) // skip the one-byte tag
 		}
 		value = value[length:]
 	}
-	return malformedUnless(len(key) == 8 && binary.BigEndian.Uint64(key) == id, "a lease")
+
+	keyMatchesID := len(key) == 8 && binary.BigEndian.Uint64(key) == id
+	return malformedUnless(keyMatchesID, "a lease")
 }
 
 func (s *schema) addAuth(key, value []byte) error {
@@ -208,7 +215,8 @@ func (s *schema) checkConsistency() error {
 		return nil
 	}
 
-	// etcd refuses to start if the storage or cluster version is newer than its own version.
+	// A damaged version matters, because etcd refuses to start if the storage or cluster version is newer
+	// than its own. Before 3.6, etcd does not store the storage version, so it is inferred from the term.
 	impliedStorageVersion := "3.4.0"
 	if s.hasTerm {
 		impliedStorageVersion = "3.5.0"
@@ -217,7 +225,8 @@ func (s *schema) checkConsistency() error {
 	cluster := semver.New(s.ClusterVersion)
 
 	// The storage version follows the cluster version immediately, except that the migration to 3.6
-	// may wait for a Raft snapshot. A new cluster has version 3.0 until all members have started.
+	// may wait for a Raft snapshot. The cluster version can be older if the storage version was only
+	// inferred, after a downgrade, or in a new cluster, which has version 3.0 until all members have started.
 	awaitsMigration := storage.String() == "3.5.0" && s.ClusterVersion == "3.6.0"
 	clusterMayBeOlder := s.StorageVersion == "" || s.hasDowngrade || s.ClusterVersion == "3.0.0"
 	clusterTooNew := storage.LessThan(*cluster) && !awaitsMigration
@@ -241,12 +250,12 @@ func addRecord(records *usage.Records, name, value []byte) error {
 		return errors.New("a record's name is not a revision")
 	}
 
-	// etcdutl snapshot restore --bump-revision writes an empty record.
 	var kv mvccpb.KeyValue
 	decoded := tryUnmarshal(value, &kv)
 	revisionMatches := tombstone || kv.GetModRevision() == revision
 	complete := decoded && len(kv.GetKey()) > 0 && revisionMatches
-	if !complete && len(value) > 0 {
+	isEmpty := len(value) == 0 // etcdutl snapshot restore --bump-revision writes an empty record
+	if !complete && !isEmpty {
 		return fmt.Errorf("the record at revision %d is malformed", revision)
 	}
 	return records.Add(revision, &kv, size, tombstone)
@@ -274,7 +283,8 @@ func hasValidWireTypes(message proto.Message) bool {
 	m := message.ProtoReflect()
 	for unknown := m.GetUnknown(); len(unknown) > 0; {
 		number, kind, length := protowire.ConsumeField(unknown)
-		if length < 0 || kind == protowire.StartGroupType || m.Descriptor().Fields().ByNumber(number) != nil {
+		isMistyped := m.Descriptor().Fields().ByNumber(number) != nil // a known field among the unknown ones
+		if length < 0 || kind == protowire.StartGroupType || isMistyped {
 			return false
 		}
 		unknown = unknown[length:]

@@ -11,7 +11,8 @@ import (
 	"github.com/etcdops/etcdops/internal/disk"
 )
 
-// scratchDirectory defaults to /var/tmp rather than /tmp, which is often kept in memory.
+// scratchDirectory returns the directory in which snapshots are unpacked. The fallback is /var/tmp rather
+// than /tmp, which is often kept in memory.
 func (s *Store) scratchDirectory() string {
 	return cmp.Or(s.Config.ScratchDirectory, os.Getenv("TMPDIR"), "/var/tmp")
 }

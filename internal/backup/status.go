@@ -17,9 +17,9 @@ import (
 )
 
 const (
-	// settleTime is how long a file must remain unchanged to count as complete. shortSettleTime
-	// applies instead if the file has the size of a complete snapshot. The size alone is not enough,
-	// because some tools preallocate the space before they copy.
+	// settleTime is how long a file must remain unchanged to count as complete. A file with the size of a
+	// complete snapshot is read immediately, but only counts as invalid once it has remained unchanged for
+	// shortSettleTime, because some tools preallocate the space before they copy.
 	settleTime      = time.Minute
 	shortSettleTime = 10 * time.Second
 
@@ -49,9 +49,9 @@ type StoreStatus struct {
 	Valid    *File     // newest valid snapshot that is not known to be from another cluster
 	Problems []Problem // problems with the newest file and with unusable directory entries
 
-	// Unverified is a file that counts toward the backup age although it is not known to be valid. It
-	// is the newest file with a correct checksum if nothing else could be verified. If the store has
-	// verify: false, or its first file is still being read, it is the newest non-empty file.
+	// Unverified is a file that is newer than Valid and counts toward the backup age, although it is not
+	// known to be valid. That is the case if only its checksum could be verified, if the store has
+	// verify: false, or while the store's first file is being read. Empty files never count.
 	Unverified *File
 
 	Usage  *usage.Usage // space usage of the most recently read valid snapshot, or nil
@@ -106,7 +106,7 @@ func (s *Store) Refresh(ctx context.Context) error {
 		return err
 	}
 
-	wasEmpty := s.states != nil && len(s.files) == 0
+	wasEmpty := s.states != nil && len(s.files) == 0 // states is nil before the first listing
 	if len(files) == 0 && !wasEmpty {
 		s.log.Info("the backup store has no snapshot", "location", s.String())
 	}
@@ -125,7 +125,7 @@ func (s *Store) setFiles(files []File, now time.Time) {
 		state := s.states[f.key()]
 		if state == nil {
 			state = &fileState{unchangedSince: now} // use the local clock, because the file server's clock may be wrong
-			if s.states == nil {
+			if s.states == nil {                    // in the first listing, the modification time is the only evidence
 				state.unchangedSince = f.Modified
 			}
 		}
@@ -165,12 +165,12 @@ func (s *Store) readDrill(ctx context.Context) (DrillResult, error) {
 func (s *Store) logOnce(f File, state *fileState, p Problem) {
 	if !slices.Contains(state.loggedReasons, p.Reason) {
 		state.loggedReasons = append(state.loggedReasons, p.Reason)
-		s.log.Warn("backup problem", "file", f.Name, "reason", p.Reason, "err", p.Err)
+		s.log.Warn("found a problem with a backup file", "file", f.Name, "reason", p.Reason, "err", p.Err)
 	}
 }
 
-// Verify reads complete files, newest first, until it reaches a valid snapshot. It reports whether it
-// found a new one. A file is read again only if the previous attempt could not verify it.
+// Verify reads complete files, newest first, until it reaches a valid snapshot. It reports whether a new
+// valid snapshot was found. A file is read again only if the previous attempt could not verify it.
 func (s *Store) Verify(ctx context.Context) (found bool) {
 	if !s.Config.Verify {
 		return false
@@ -238,9 +238,12 @@ func (s *Store) nextToVerify() (File, bool) {
 			continue
 		}
 
-		// Older files cannot change whether the store has a recent backup.
-		isRecent := s.now().Sub(f.Time) < 2*s.Config.Interval && skipped < maxRecentInvalid
-		if skipped >= maxInvalid && !isRecent {
+		// Search longer among recent files, because they decide whether the store has a recent backup.
+		maxSkipped := maxInvalid
+		if isRecent := s.now().Sub(f.Time) < 2*s.Config.Interval; isRecent {
+			maxSkipped = maxRecentInvalid
+		}
+		if skipped >= maxSkipped {
 			break
 		}
 		if s.checkDue(state) {
@@ -254,7 +257,8 @@ func (s *Store) nextToVerify() (File, bool) {
 			}
 		}
 
-		// Whatever prevents this file from being verified would affect the older files too.
+		// Stop at the first valid snapshot. Also stop if only the checksum could be verified or the store has
+		// stalled, because the older files would have the same problem.
 		isOnlyChecksummed := f.Verification.hasValidChecksum() && f.Verification.Skipped != nil
 		if f.Valid() || isOnlyChecksummed || errors.Is(state.err, errStalled) {
 			break
@@ -265,7 +269,7 @@ func (s *Store) nextToVerify() (File, bool) {
 }
 
 // checkDue reports whether a file should be read now. A file that was skipped for lack of scratch space
-// is due once there is enough room. To limit how often that is tested, checkDue postpones the next attempt.
+// is due once there is enough room. As a side effect, checkDue delays the next check of the free space.
 func (s *Store) checkDue(state *fileState) bool {
 	if s.now().Before(state.retryAt) {
 		return false
@@ -319,7 +323,8 @@ func (s *Store) recordVerification(f File, v Verification, err error) {
 		if f = s.attachResults(f); f.Valid() {
 			s.keepUsage(f)
 		}
-		if s.change != nil && s.usage == v.Contents.Usage {
+		isUsageSource := s.usage == v.Contents.Usage
+		if isUsageSource && s.change != nil {
 			args = append(args, "change", s.change.DescribeChange())
 		}
 		s.log.Info("snapshot verified", args...)
@@ -346,7 +351,12 @@ func (s *Store) keepUsage(f File) {
 
 // hasUsage reports whether s.usage is set and its snapshot has not turned out to be from another cluster.
 func (s *Store) hasUsage() bool {
-	return s.usage != nil && s.history.compare(s.usageFile, s.Config.Interval).SameCluster.Status != etcd.False
+	if s.usage == nil {
+		return false
+	}
+
+	comparison := s.history.compare(s.usageFile, s.Config.Interval)
+	return comparison.SameCluster.Status != etcd.False
 }
 
 // isComplete reports whether a file is no longer being written.
@@ -432,7 +442,9 @@ func (s *Store) countsAsUnverified(f File, state *fileState, isNewest bool) bool
 		return false
 	}
 
-	awaitsFirstResult := isNewest && f.Verification == nil && state.err == nil && s.usage == nil
+	isUnread := f.Verification == nil && state.err == nil
+	hasSeenValidSnapshot := s.usage != nil
+	awaitsFirstResult := isNewest && isUnread && !hasSeenValidSnapshot
 	return !s.Config.Verify || awaitsFirstResult
 }
 

@@ -28,14 +28,21 @@ const (
 	// Zip compression methods.
 	zipStored   = 0
 	zipDeflated = 8
+
+	// Flags in a zip file header.
+	zipEncrypted     = 0x1
+	zipSizeAfterData = 0x8
+
+	// zip64Size in a zip file header means that the real size is in an extra field.
+	zip64Size = 0xffffffff
 )
 
 var errNotInArchive = problem(ReasonNotSnapshot, "the archive contains no etcd snapshot")
 
 // unpack detects the compression and archive format from the first bytes, and sets r.content. A plain
-// snapshot cannot be mistaken for either, because it starts with page ID 0 (eight zero bytes).
+// snapshot cannot be mistaken for any of these formats, because it starts with page ID 0 (eight zero bytes).
 func (r *Reader) unpack() error {
-	in := bufio.NewReaderSize(r.source, readAhead)
+	in := bufio.NewReaderSize(r.source, readBufferSize)
 	magic, _ := in.Peek(6) // returns fewer bytes for a short file
 	begins := func(prefix string) bool { return bytes.HasPrefix(magic, []byte(prefix)) }
 	isSkippableFrame := len(magic) >= 4 && binary.LittleEndian.Uint32(magic)&^0xf == 0x184d2a50 // written by pzstd
@@ -62,7 +69,7 @@ func (r *Reader) unpack() error {
 	if err != nil {
 		return r.classifyError(err)
 	}
-	r.content = bufio.NewReaderSize(content, readAhead)
+	r.content = bufio.NewReaderSize(content, readBufferSize)
 
 	// Peek reports a read error only once, so it must be handled here.
 	head, err := r.content.Peek(sectorSize)
@@ -70,12 +77,17 @@ func (r *Reader) unpack() error {
 		return r.classifyError(err)
 	}
 
-	isTar := len(head) == sectorSize && !hasMagic(head) && bytes.HasPrefix(head[257:], []byte("ustar"))
+	const tarMagicOffset = 257
+	isTar := len(head) == sectorSize && !hasMagic(head) && bytes.HasPrefix(head[tarMagicOffset:], []byte("ustar"))
 	if !isTar {
 		return nil
 	}
 
-	r.Compression = strings.TrimSuffix("tar+"+r.Compression, "+")
+	if r.Compression == "" {
+		r.Compression = "tar"
+	} else {
+		r.Compression = "tar+" + r.Compression
+	}
 	if r.content, err = untar(r.content); err != nil {
 		return r.classifyError(err)
 	}
@@ -99,7 +111,7 @@ func (r *Reader) unzstd(in io.Reader) (io.Reader, error) {
 // untar returns the first snapshot in a tar archive, such as a k0s backup.
 func untar(in io.Reader) (*bufio.Reader, error) {
 	archive := tar.NewReader(in)
-	entry := bufio.NewReaderSize(nil, readAhead)
+	entry := bufio.NewReaderSize(nil, readBufferSize)
 
 	for searched := int64(0); searched < maxArchiveSearchBytes; {
 		header, err := archive.Next()
@@ -123,7 +135,7 @@ func untar(in io.Reader) (*bufio.Reader, error) {
 // unzip returns the first snapshot in a zip archive, such as a k3s, RKE2 or RKE1 backup. Unlike
 // archive/zip, it does not need random access.
 func unzip(in *bufio.Reader) (io.Reader, error) {
-	entry := bufio.NewReaderSize(nil, readAhead)
+	entry := bufio.NewReaderSize(nil, readBufferSize)
 
 	for searched := int64(0); searched < maxArchiveSearchBytes; {
 		name, content, err := nextZipEntry(in)
@@ -172,15 +184,17 @@ func nextZipEntry(in *bufio.Reader) (name string, content io.Reader, err error) 
 		return "", nil, err
 	}
 
-	variable := make([]byte, int(header.NameLength)+int(header.ExtraLength))
-	if _, err := io.ReadFull(in, variable); err != nil {
+	nameAndExtra := make([]byte, int(header.NameLength)+int(header.ExtraLength))
+	if _, err := io.ReadFull(in, nameAndExtra); err != nil {
 		return "", nil, err
 	}
-	name = string(variable[:header.NameLength])
+	name = string(nameAndExtra[:header.NameLength])
 
-	encrypted := header.Flags&0x1 != 0
-	hasSize := header.Flags&0x8 == 0 && header.StoredSize != 0xffffffff
-	isEndKnown := hasSize || strings.HasSuffix(name, "/")
+	// A deflate stream marks its own end, but an uncompressed entry can only be read if its size is known.
+	encrypted := header.Flags&zipEncrypted != 0
+	hasSize := header.Flags&zipSizeAfterData == 0 && header.StoredSize != zip64Size
+	isDirectory := strings.HasSuffix(name, "/")
+	isEndKnown := hasSize || isDirectory
 
 	switch {
 	case !encrypted && header.Method == zipDeflated:
@@ -189,11 +203,11 @@ func nextZipEntry(in *bufio.Reader) (name string, content io.Reader, err error) 
 		return name, io.LimitReader(in, int64(header.StoredSize)), nil
 	}
 	return "", nil, problem(ReasonFormat,
-		"the zip archive is encrypted or not deflated: use another format, or set verify: false")
+		"the zip archive is encrypted or uses an unsupported compression method: use another format, or set verify: false")
 }
 
-// isSnapshotEntry reports whether an archive entry is a database, excluding the database file in a
-// data directory.
+// isSnapshotEntry reports whether an archive entry is a snapshot. The database file in a data directory
+// (member/snap/db) starts with the same bytes, but does not count.
 func isSnapshotEntry(name string, content *bufio.Reader) bool {
 	head, _ := content.Peek(headerSize + 4)
 	return hasMagic(head) && !strings.HasSuffix(name, "snap/db")

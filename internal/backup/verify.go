@@ -17,7 +17,8 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// sectorSize divides every possible database page size.
+// sectorSize is a disk sector in bytes. Every database size is a multiple of it, and it is also the size of
+// a tar header.
 const sectorSize = 512
 
 // DefaultQuota is the database size in bytes at which etcd raises the NOSPACE alarm if
@@ -66,7 +67,7 @@ func (v *Verification) Warnings(quota int64) []Problem {
 
 	if quota > 0 && v.Size >= quota {
 		warnings = append(warnings, *problem(ReasonQuota,
-			"the snapshot is larger than a quota of %s: start the restored members with a higher --quota-backend-bytes",
+			"the snapshot is larger than the quota of %s: start the restored members with a higher --quota-backend-bytes",
 			display.Size(quota)))
 	}
 	return warnings
@@ -107,6 +108,7 @@ func (s *Store) verifyFile(ctx context.Context, f File, progress func(read int64
 			return v, nil
 		}
 
+		// The problem only counts if the file did not change during the read.
 		v.Problem = p
 		return v, s.checkUnchanged(ctx, f)
 	})
@@ -199,7 +201,7 @@ func (v *Verification) verifyChecksum(r io.Reader) error {
 			return err
 		}
 
-		if v.Size == 0 {
+		if v.Size == 0 { // first read
 			if header, err = parseFileHeader(buffer[:n]); err != nil {
 				return err
 			}
@@ -207,9 +209,11 @@ func (v *Verification) verifyChecksum(r io.Reader) error {
 
 		v.Size += int64(n)
 		tailSize += n
-		if body := tailSize - sha256.Size; body > 0 {
-			hash.Write(buffer[:body])
-			tailSize = copy(buffer, buffer[body:tailSize])
+
+		// Hash all but the last sha256.Size bytes, and move those to the start of the buffer.
+		if bodySize := tailSize - sha256.Size; bodySize > 0 {
+			hash.Write(buffer[:bodySize])
+			tailSize = copy(buffer, buffer[bodySize:tailSize])
 		}
 	}
 	copy(v.SHA256[:], hash.Sum(nil))
@@ -223,7 +227,7 @@ func (v *Verification) verifyChecksum(r io.Reader) error {
 		return problem(ReasonNoChecksum, "no sha256 at the end, so the file is either truncated or a copy of "+
 			"a member's database file: take snapshots with etcdctl snapshot save")
 	case !isCompleteSize(v.Size):
-		return problem(ReasonTruncated, "a complete snapshot cannot have %d bytes", v.Size)
+		return problem(ReasonTruncated, "the file has %d bytes, which is not a valid size for a snapshot", v.Size)
 	case !matches:
 		return problem(ReasonChecksum, "the sha256 is %x..., expected %x...", v.SHA256[:6], buffer[:6])
 	}
@@ -237,6 +241,7 @@ func parseFileHeader(data []byte) (meta, error) {
 		return meta{}, problem(ReasonEmpty, "the file is empty")
 	}
 
+	// If only the second meta page has the magic number, this is a damaged database, not another kind of file.
 	secondPage := data[min(len(data), os.Getpagesize()):]
 	if !hasMagic(data) && !hasMagic(secondPage) {
 		return meta{}, problem(ReasonNotSnapshot, "the file does not look like an etcd database and may be encrypted")

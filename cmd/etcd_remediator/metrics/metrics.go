@@ -19,8 +19,8 @@ var (
 	)
 	Refused = counter(
 		"refused_total",
-		"Total number of refused runs, by the first guard that refused. Pending alerts are retried, so one "+
-			"alert can be counted several times.",
+		"Total number of refused runs, by the first guard that refused the run. A refused run is retried "+
+			"while its alert is firing, so one alert can be counted several times.",
 		"cluster", "policy", "guard",
 	)
 	Blocked = gauge(
@@ -32,7 +32,7 @@ var (
 	LastingRefusals = gauge(
 		"lasting_refusals",
 		"Number of problems that would block the policy if its alert fired, and that will not resolve on "+
-			"their own. They are checked about once a minute, and the value is 0 until the first check. The log "+
+			"their own. The check runs about once a minute, and the value is 0 until the first check. The log "+
 			"and the status page list the problems.",
 		"cluster", "policy",
 	)
@@ -64,7 +64,7 @@ var (
 	)
 	PrunedKeys = counter(
 		"pruned_keys_total",
-		"Total number of keys deleted by pruning events.",
+		"Total number of keys deleted by pruning Kubernetes events.",
 		"cluster",
 	)
 	BudgetRemaining = gauge(
@@ -86,9 +86,9 @@ var (
 	)
 	ClusterConfigValid = gauge(
 		"cluster_config_valid",
-		"Whether the configuration of the cluster is valid. It is 0 if a file is invalid, or if credentials "+
-			"or a backup store required by a policy are missing. The cluster is then remediated with its last "+
-			"valid settings, or not at all. The log and the status page show the reason.",
+		"Whether the configuration of the cluster is valid. The value is 0 if a file is invalid, or if "+
+			"credentials or a backup store required by a policy are missing. The cluster then keeps its last "+
+			"valid settings, and is not remediated if it has none. The log and the status page show the reason.",
 		"cluster",
 	)
 	Paused = gauge(
@@ -97,16 +97,16 @@ var (
 	)
 	StateWritable = gauge(
 		"state_writable",
-		"Whether the state file is intact and writable. If it is not, only dry runs are allowed.",
+		"Whether the state file is intact and writable. While the value is 0, only dry runs are allowed.",
 	)
 	Leader = gauge(
 		"leader",
-		"Whether this process is allowed to modify a cluster. It is always 1 if leader election is disabled.",
+		"Whether this process is allowed to modify a cluster. The value is always 1 if leader election is disabled.",
 	)
 	Mode = gauge(
 		"mode",
-		"Whether this mode (plan, approve or enforce) is selected by --mode, which caps the mode of every "+
-			"policy.",
+		"Whether the mode is selected by the --mode flag, which caps the mode of every policy. The mode label "+
+			"is plan, approve or enforce.",
 		"mode",
 	)
 	QueueLength = gauge(
@@ -126,8 +126,9 @@ var (
 	)
 	WebhookAlerts = counter(
 		"webhook_alerts_total",
-		"Total number of alerts received, by status (firing or resolved). The matched label is true or false, "+
-			"or unknown_cluster if a policy matches the alert but not its cluster label.",
+		"Total number of alerts received. The status label is firing or resolved. The matched label is true if "+
+			"a policy matches the alert, unknown_cluster if a policy matches but the alert names no known "+
+			"cluster, and false otherwise.",
 		"status", "matched",
 	)
 	WebhookTruncatedAlerts = counter(
