@@ -96,7 +96,7 @@ func isLasting(err error) bool {
 func Preflight(ctx context.Context, c RunContext, guards []Guard) []Verdict {
 	// Choose the rules under which the policy would act. A policy that sets min_quota_used acts before the
 	// NOSPACE alarm is raised, under the maintenance rules.
-	noSpace := c.Seen.NoSpace()
+	noSpace := c.Observation.NoSpace()
 	preventive := c.Policy.Explicit.MinQuotaUsed && !noSpace
 	recovers := c.Policy.EndsOutage() && !preventive
 	c.Outage = recovers || c.OnlyRescues() || c.NeedsRescue()
@@ -121,7 +121,7 @@ func Preflight(ctx context.Context, c RunContext, guards []Guard) []Verdict {
 	// Also check each member's current size. Under NOSPACE these steps are tentative, because a
 	// compaction will change the sizes first.
 	if slices.Contains(kinds, StepDefrag) {
-		for _, m := range c.Seen.HealthyVoters() {
+		for _, m := range c.Observation.HealthyVoters() {
 			steps = append(steps, &Step{Action: StepDefrag, MemberID: etcd.FormatID(m.ID), Tentative: noSpace})
 		}
 	}

@@ -26,12 +26,12 @@ type RunContext struct {
 	// DefaultRescueDirectory receives rescue snapshots if no backup store is writable. It is optional.
 	DefaultRescueDirectory string
 
-	Policy config.Policy
-	Run    *Run
-	Outage bool              // the rules for NOSPACE or a rescue apply instead of those for maintenance
-	Seen   *etcd.Observation // the newest observation
-	Ledger Ledger
-	Now    func() time.Time
+	Policy      config.Policy
+	Run         *Run
+	Outage      bool              // the rules for NOSPACE or a rescue apply instead of those for maintenance
+	Observation *etcd.Observation // the newest observation
+	Ledger      Ledger
+	Now         func() time.Time
 
 	// StillAllowed returns an error if a long step must stop, for example after a pause.
 	StillAllowed func(ctx context.Context, s *Step) error
@@ -39,8 +39,8 @@ type RunContext struct {
 	Progress func(format string, args ...any)
 }
 
-// Observe replaces c.Seen with a new observation.
-func (c *RunContext) Observe(ctx context.Context) { c.Seen = c.Live.Observe(ctx) }
+// Observe replaces c.Observation with a new observation.
+func (c *RunContext) Observe(ctx context.Context) { c.Observation = c.Live.Observe(ctx) }
 
 // Keys returns an API that reads keys from the member at url.
 func (c *RunContext) Keys(url string) keyspace.API { return memberKeys{live: c.Live, url: url} }
@@ -58,7 +58,7 @@ func (k memberKeys) Range(ctx context.Context, q etcd.RangeRequest) (etcd.RangeR
 // RulesChanged reports whether the NOSPACE alarm has been raised or disarmed since the run was planned.
 // It is always false for actions that cannot disarm the alarm.
 func (c *RunContext) RulesChanged() bool {
-	return c.Policy.EndsOutage() && c.Seen.AlarmsErr == nil && c.Seen.NoSpace() != c.Outage
+	return c.Policy.EndsOutage() && c.Observation.AlarmsErr == nil && c.Observation.NoSpace() != c.Outage
 }
 
 // AlarmSteps returns the steps that this run and earlier ones have started during the current

@@ -21,9 +21,9 @@ import (
 
 // Action plans and applies the changes of one run.
 type Action interface {
-	// Plan returns everything that a run of c.Policy is allowed to do, given c.Seen. It changes nothing.
+	// Plan returns everything that a run of c.Policy is allowed to do, given c.Observation. It changes nothing.
 	Plan(ctx context.Context, c *RunContext) (*Plan, error)
-	// Steps returns the next steps of a phase, given c.Seen, or none if the phase is complete or not
+	// Steps returns the next steps of a phase, given c.Observation, or none if the phase is complete or not
 	// needed. It changes nothing.
 	Steps(ctx context.Context, c *RunContext, phase Phase) ([]*Step, error)
 	// Apply executes a step, verifies it, and records the results in it. If ctx is canceled, Apply stops

@@ -31,7 +31,7 @@ func (c *RunContext) OnlyRescues() bool {
 
 // NeedsRescue reports whether the policy takes snapshots and a member is responding without a quorum.
 func (c *RunContext) NeedsRescue() bool {
-	return c.Policy.Action == config.ActionSnapshot && len(c.Seen.Survivors()) > 0
+	return c.Policy.Action == config.ActionSnapshot && len(c.Observation.Survivors()) > 0
 }
 
 // RescueDirectory returns the directory for rescue snapshots, which may not exist yet. It prefers the policy's

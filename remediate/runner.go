@@ -158,10 +158,10 @@ func (r *Runner) prepare(ctx context.Context) (steps []*Step, err error) {
 func (r *Runner) plan(ctx context.Context) error {
 	c := r.Context
 	rescues := c.NeedsRescue()
-	if c.Policy.Action == config.ActionSnapshot && !c.Seen.AnyUp() {
-		return noSnapshotSource(c.Seen)
+	if c.Policy.Action == config.ActionSnapshot && !c.Observation.AnyUp() {
+		return noSnapshotSource(c.Observation)
 	}
-	membersUnknown := !c.Seen.AnyUp() || c.Seen.ListErr != nil
+	membersUnknown := !c.Observation.AnyUp() || c.Observation.ListErr != nil
 	if membersUnknown && !rescues {
 		return r.refusalOr(ctx, refusePlan("no member is responding"))
 	}
@@ -171,10 +171,10 @@ func (r *Runner) plan(ctx context.Context) error {
 		return err
 	}
 	policyHash := sha256.Sum256(policy)
-	basis := fmt.Sprintf("%s-%x-%.8x", c.Address, c.Seen.ClusterID, policyHash)
+	basis := fmt.Sprintf("%s-%x-%.8x", c.Address, c.Observation.ClusterID, policyHash)
 
 	if c.Run.Plan == nil {
-		recovers := c.Policy.EndsOutage() && c.Seen.NoSpace()
+		recovers := c.Policy.EndsOutage() && c.Observation.NoSpace()
 		c.Outage = rescues || recovers
 
 		plan, err := r.Action.Plan(ctx, c)
@@ -215,7 +215,7 @@ func (r *Runner) checkPlan(ctx context.Context) (steps []*Step, err error) {
 	var required, lastResort []*Step
 	for _, phase := range plan.Phases {
 		// Exact steps are only known for an unconditional first phase. The others depend on earlier results.
-		planned := phase.tentativeSteps(c.Seen)
+		planned := phase.tentativeSteps(c.Observation)
 		if phase.Index == 0 && phase.If == Always {
 			if planned, err = r.Action.Steps(ctx, c, phase); err != nil {
 				return nil, r.refusalOr(ctx, err)
@@ -336,7 +336,7 @@ func (r *Runner) nextStep(ctx context.Context, phase Phase) (*Step, error) {
 func (r *Runner) allowedStep(ctx context.Context, phase Phase) (*Step, error) {
 	c := r.Context
 	switch {
-	case !c.Seen.AnyUp():
+	case !c.Observation.AnyUp():
 		return nil, &Blocked{Guard: RefusedPlan, Reason: "no member is responding", After: time.Second}
 	case c.RulesChanged():
 		return nil, errRulesChanged
@@ -457,7 +457,7 @@ func (r *Runner) untilAllowed(ctx context.Context, try func() error) error {
 
 		// The refusal may clear early, so check again every 1 to 10 seconds.
 		pause := min(max(refusal.After/10, time.Second), 10*time.Second)
-		r.guardWaits += pause + r.Context.Seen.Took
+		r.guardWaits += pause + r.Context.Observation.Took
 		if err := r.sleep(ctx, pause); err != nil {
 			return err
 		}

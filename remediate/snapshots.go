@@ -49,7 +49,7 @@ func (c *RunContext) WhyNoSnapshot(ctx context.Context) (reason string) {
 
 	reason = "the cluster has no backups"
 	for _, store := range c.Backups {
-		store.Observe(c.Seen)
+		store.Observe(c.Observation)
 		cached := store.Status()
 		if c.Now().Sub(cached.Checked) < maxListingAge && c.whyUnusable(cached) == "" {
 			return ""
@@ -92,7 +92,7 @@ func (c *RunContext) whyUnusable(status backup.StoreStatus) string {
 	// Use the revision at which a restored cluster would start. The revision of the newest record can be lower,
 	// because a compaction may have removed later records.
 	revision := status.Valid.Verification.Contents.StartRevision
-	if head := c.Seen.Revision(); revision > head {
+	if head := c.Observation.Revision(); revision > head {
 		return fmt.Sprintf("%s has revision %d, but the cluster is at %d, so it is from another cluster or from before a restore",
 			status.Valid.Name, revision, head)
 	}

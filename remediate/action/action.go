@@ -65,7 +65,7 @@ func (a *action) Plan(ctx context.Context, c *remediate.RunContext) (*remediate.
 }
 
 func (a *action) Steps(ctx context.Context, c *remediate.RunContext, phase remediate.Phase) ([]*remediate.Step, error) {
-	a.pruner.startRevision = cmp.Or(a.pruner.startRevision, c.Seen.Revision())
+	a.pruner.startRevision = cmp.Or(a.pruner.startRevision, c.Observation.Revision())
 
 	// Defragmentation takes one step per member, and pruning one per batch. Other phases take a single step.
 	multiStep := phase.Action == remediate.StepDefrag || phase.Action == remediate.StepPrune
@@ -127,7 +127,7 @@ func refuse(name string, after time.Duration, format string, args ...any) error 
 
 // memberForReads returns the member to use for requests that any voter can serve.
 func memberForReads(c *remediate.RunContext) (etcd.MemberState, error) {
-	m, ok := c.Seen.MemberForReads()
+	m, ok := c.Observation.MemberForReads()
 	if !ok {
 		return m, refuse(remediate.RefusedPlan, shortRetryDelay, "no voter can serve a linearizable read")
 	}

@@ -17,7 +17,7 @@ import (
 )
 
 func planCompact(c *remediate.RunContext) *remediate.Plan {
-	plan := &remediate.Plan{Summary: fmt.Sprintf("the newest revision is %d", c.Seen.Revision())}
+	plan := &remediate.Plan{Summary: fmt.Sprintf("the newest revision is %d", c.Observation.Revision())}
 	plan.Add(compactPhase(c.Policy.Compact.Keep))
 	return plan
 }
@@ -51,7 +51,7 @@ func compactSteps(ctx context.Context, c *remediate.RunContext, phase remediate.
 	s := remediate.MemberStep(remediate.StepCompact, m, "remove %s before revision %d",
 		english.Plural(int(revision-compacted), "revision", ""), revision)
 	s.Revision = revision
-	s.BeforeBytes = largestInUse(c.Seen)
+	s.BeforeBytes = largestInUse(c.Observation)
 	return []*remediate.Step{s}, nil
 }
 
@@ -64,7 +64,7 @@ func compactionLimit(c *remediate.RunContext, phase remediate.Phase) (int64, err
 	// A recovery that keeps no history compacts to the revision that watchers were given time to receive.
 	// If that revision is ahead of the cluster, the cluster was restored and must not be compacted.
 	lastWait := c.Run.Last(remediate.StepWait)
-	if lastWait == nil || lastWait.Revision > c.Seen.Revision() {
+	if lastWait == nil || lastWait.Revision > c.Observation.Revision() {
 		return 0, nil
 	}
 	return lastWait.Revision, nil
@@ -85,7 +85,7 @@ func revisionBefore(c *remediate.RunContext, age time.Duration) (int64, error) {
 			display.Duration(recorded), age)
 	}
 
-	if head := c.Seen.Revision(); revision > head {
+	if head := c.Observation.Revision(); revision > head {
 		return 0, refuse(refusedKeep, shortRetryDelay, "the revision went back from %d to %d: the cluster was restored",
 			revision, head)
 	}
@@ -105,13 +105,13 @@ func compactedRevision(ctx context.Context, c *remediate.RunContext) (etcd.Membe
 
 // compact sends the same compaction to each healthy voter. A voter responds when it has finished.
 func (a *action) compact(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s *remediate.Step) error {
-	for _, m := range c.Seen.Members { // a compaction slows down every member
+	for _, m := range c.Observation.Members { // a compaction slows down every member
 		defer c.History.Maintain(m.ID)()
 	}
 
 	// Send the request to each voter twice. An etcd 3.6 member may report the freed pages only after its
 	// next commit. A full cluster accepts no writes, so the second request is needed to cause that commit.
-	voters := c.Seen.HealthyVoters()
+	voters := c.Observation.HealthyVoters()
 	for _, m := range slices.Concat(voters, voters) {
 		if !isStillOld(c, phase, s.Revision) {
 			return fmt.Errorf("the cluster has changed since the step began, so the age of revision %d is unknown",
@@ -124,20 +124,20 @@ func (a *action) compact(ctx context.Context, c *remediate.RunContext, phase rem
 	}
 
 	c.Observe(context.WithoutCancel(ctx))
-	s.AfterBytes = largestInUse(c.Seen)
+	s.AfterBytes = largestInUse(c.Observation)
 	return nil
 }
 
 // isStillOld reports whether a revision is still old enough to be compacted. That changes if the cluster
 // is restored, because the same revision number then refers to new data. Unlike revisionBefore,
-// isStillOld tolerates samples that are newer than c.Seen, which is normal during a long step.
+// isStillOld tolerates samples that are newer than c.Observation, which is normal during a long step.
 func isStillOld(c *remediate.RunContext, phase remediate.Phase, revision int64) bool {
 	if c.Outage && phase.Keep == 0 {
-		return revision <= c.Seen.Revision()
+		return revision <= c.Observation.Revision()
 	}
 
 	old, known := c.History.RevisionAt(c.Now().Add(-phase.Keep))
-	return known && revision <= min(old, c.Seen.Revision())
+	return known && revision <= min(old, c.Observation.Revision())
 }
 
 // finishCompactionStep returns a step that waits for a member to finish a compaction. It removes no
@@ -152,7 +152,7 @@ func finishCompactionStep(m etcd.MemberState, compacted int64) *remediate.Step {
 
 // finishCompaction applies a step returned by finishCompactionStep.
 func (a *action) finishCompaction(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
-	m, _ := remediate.Target(c.Seen, s)
+	m, _ := remediate.Target(c.Observation, s)
 
 	// The second request makes etcd 3.6 report the freed pages; see action.compact.
 	for range 2 {
@@ -175,7 +175,7 @@ func awaitCompaction(ctx context.Context, c *remediate.RunContext, s *remediate.
 		}
 
 		c.Observe(ctx)
-		current, _ := c.Seen.Member(m.ID)
+		current, _ := c.Observation.Member(m.ID)
 		restarted := current.Process.Started.Sub(m.Process.Started) > time.Second
 		if !current.Up() || restarted {
 			return fmt.Errorf("%s stopped responding during the compaction: %w", m.DisplayName(), err)

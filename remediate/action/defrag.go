@@ -24,7 +24,7 @@ const fragmentedThreshold = 0.05
 func planDefrag(c *remediate.RunContext) *remediate.Plan {
 	var members []etcd.MemberState
 	var skipped []string
-	for _, m := range c.Seen.Voters() {
+	for _, m := range c.Observation.Voters() {
 		if reason := defragSkipReason(m, c.Policy.Defrag); reason != "" {
 			skipped = append(skipped, m.DisplayName()+": "+reason)
 		} else {
@@ -32,7 +32,7 @@ func planDefrag(c *remediate.RunContext) *remediate.Plan {
 		}
 	}
 
-	plan := &remediate.Plan{Summary: cmp.Or(strings.Join(skipped, "; "), describeSizes(c.Seen))}
+	plan := &remediate.Plan{Summary: cmp.Or(strings.Join(skipped, "; "), describeSizes(c.Observation))}
 	if len(members) > 0 {
 		plan.Add(defragPhase(c, members))
 	}
@@ -66,7 +66,7 @@ func describeReclaimable(m etcd.MemberState) string {
 // because a leader that is being defragmented does not renew leases but still lets them expire.
 func defragPhase(c *remediate.RunContext, members []etcd.MemberState) remediate.Phase {
 	phase := remediate.Phase{Action: remediate.StepDefrag}
-	phase.MoveLeader = c.Policy.Defrag.MoveLeader && len(c.Seen.Voters()) > 1
+	phase.MoveLeader = c.Policy.Defrag.MoveLeader && len(c.Observation.Voters()) > 1
 
 	var names []string
 	for _, m := range leaderLast(members) {
@@ -118,7 +118,7 @@ func (a *action) defragSteps(
 		}
 	}
 
-	for _, m := range leaderLast(c.Seen.Voters()) {
+	for _, m := range leaderLast(c.Observation.Voters()) {
 		if !needsDefrag(c, phase, m, compacted) {
 			continue
 		}
@@ -170,7 +170,7 @@ func needsDefrag(c *remediate.RunContext, phase remediate.Phase, m etcd.MemberSt
 // that was still full after its own defragmentation. A manual run may disarm the alarm just below the
 // quota, so for such a run even a small gain is useful.
 func isPointless(c *remediate.RunContext, m etcd.MemberState, compacted int64) bool {
-	quota := c.Seen.LowestQuota()
+	quota := c.Observation.LowestQuota()
 	expectedSize := stillFullSize(c, compacted)
 	if quota == 0 || expectedSize == 0 {
 		return false
@@ -210,7 +210,7 @@ func moveLeaderStep(c *remediate.RunContext, phase remediate.Phase, leader etcd.
 			leader.DisplayName())
 	}
 
-	target, ok := c.Seen.MemberForReads()
+	target, ok := c.Observation.MemberForReads()
 	if !ok || target.ID == leader.ID {
 		return nil, refuse(remediate.RefusedPlan, shortRetryDelay,
 			"no other voter is healthy, so %s cannot transfer leadership",
@@ -226,7 +226,7 @@ func moveLeaderStep(c *remediate.RunContext, phase remediate.Phase, leader etcd.
 
 // moveLeader transfers leadership and waits until another member is the leader.
 func moveLeader(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
-	leader, _ := remediate.Target(c.Seen, s)
+	leader, _ := remediate.Target(c.Observation, s)
 	target := s.Detail.(uint64)
 
 	defer c.History.Maintain(leader.ID)()
@@ -236,7 +236,7 @@ func moveLeader(ctx context.Context, c *remediate.RunContext, s *remediate.Step)
 	}
 
 	moved := observeUntil(ctx, c, 10*time.Second, func() bool {
-		current, ok := c.Seen.Leader()
+		current, ok := c.Observation.Leader()
 		return ok && current.ID != leader.ID
 	})
 	if !moved {
@@ -248,7 +248,7 @@ func moveLeader(ctx context.Context, c *remediate.RunContext, s *remediate.Step)
 // defragment defragments a member and waits until it is healthy again. It ignores the cancellation of ctx,
 // because canceling the request does not stop the defragmentation.
 func defragment(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
-	m, _ := remediate.Target(c.Seen, s)
+	m, _ := remediate.Target(c.Observation, s)
 	defer c.History.Maintain(m.ID)()
 
 	// Allow 3 minutes plus 30 seconds per GB. In tests, 2 GB took 13 seconds on an ordinary disk, but
@@ -273,7 +273,7 @@ func defragment(ctx context.Context, c *remediate.RunContext, s *remediate.Step)
 	// Wait long enough for a second defragmentation of the member, which another client may have queued.
 	recoveryTime := 30*time.Second + c.Now().Sub(s.StartedAt)
 	healthy := observeUntil(ctx, c, recoveryTime, func() bool {
-		m, _ = remediate.Target(c.Seen, s)
+		m, _ = remediate.Target(c.Observation, s)
 		return m.Healthy().Status == etcd.True
 	})
 	if !healthy {

@@ -15,10 +15,10 @@ import (
 
 func planDisarm(c *remediate.RunContext) *remediate.Plan {
 	if !c.Outage {
-		return &remediate.Plan{Summary: "there is no NOSPACE alarm: " + describeSizes(c.Seen)}
+		return &remediate.Plan{Summary: "there is no NOSPACE alarm: " + describeSizes(c.Observation)}
 	}
 
-	plan := &remediate.Plan{Summary: "the NOSPACE alarm is active: " + describeSizes(c.Seen)}
+	plan := &remediate.Plan{Summary: "the NOSPACE alarm is active: " + describeSizes(c.Observation)}
 	plan.Add(disarmPhase())
 	return plan
 }
@@ -40,10 +40,10 @@ func disarmSteps(c *remediate.RunContext) ([]*remediate.Step, error) {
 
 	var ids []uint64
 	var names []string
-	for _, alarm := range c.Seen.Alarms {
+	for _, alarm := range c.Observation.Alarms {
 		if alarm.Type == etcd.AlarmNoSpace {
 			ids = append(ids, alarm.MemberID)
-			names = append(names, cmp.Or(c.Seen.MemberName(alarm.MemberID), etcd.FormatID(alarm.MemberID)))
+			names = append(names, cmp.Or(c.Observation.MemberName(alarm.MemberID), etcd.FormatID(alarm.MemberID)))
 		}
 	}
 	slices.Sort(names)
@@ -52,7 +52,7 @@ func disarmSteps(c *remediate.RunContext) ([]*remediate.Step, error) {
 		Action: remediate.StepDisarm,
 		URL:    m.URL,
 		Member: strings.Join(names, ", "),
-		Reason: describeSizes(c.Seen),
+		Reason: describeSizes(c.Observation),
 		Detail: ids,
 	}}, nil
 }

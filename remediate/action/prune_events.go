@@ -87,7 +87,7 @@ func (p *pruner) plan(ctx context.Context, c *remediate.RunContext) (*remediate.
 		return &remediate.Plan{Summary: c.Run.Reason}, nil
 	}
 
-	plan := &remediate.Plan{Summary: describeSizes(c.Seen)}
+	plan := &remediate.Plan{Summary: describeSizes(c.Observation)}
 	plan.Add(withSnapshot(c, phase)...)
 	return plan, nil
 }
@@ -123,7 +123,7 @@ func prunePhase(ctx context.Context, c *remediate.RunContext) (phase remediate.P
 			return phase, "", err
 		}
 
-		quota := c.Seen.LowestQuota()
+		quota := c.Observation.LowestQuota()
 		if quota == 0 || float64(size) < policy.MinQuotaShare*float64(quota) {
 			return phase, fmt.Sprintf("the %d keys below %s (about %s) reach neither min_keys (%d) nor min_quota_share (%g)",
 				count, prefix, display.Size(size), policy.MinKeys, policy.MinQuotaShare), nil
@@ -179,7 +179,7 @@ func newFilter(c *remediate.RunContext, phase remediate.Phase) (events.Filter, e
 	// That requires a first sample, which must not be from before a restore.
 	oldRevision, ageErr := revisionBefore(c, phase.OlderThan)
 	_, firstRevision, sampled := c.History.FirstSample()
-	if !sampled || firstRevision > c.Seen.Revision() {
+	if !sampled || firstRevision > c.Observation.Revision() {
 		return filter, cmp.Or(ageErr, errors.New("the age of the events is unknown"))
 	}
 
@@ -198,7 +198,7 @@ func (p *pruner) canHelp(ctx context.Context, c *remediate.RunContext) (bool, er
 	}
 
 	if !c.Outage {
-		if !isFull(c, largestInUse(c.Seen)) {
+		if !isFull(c, largestInUse(c.Observation)) {
 			return false, nil
 		}
 		steps, err := p.steps(ctx, c, phase)
@@ -221,7 +221,7 @@ func (p *pruner) selectOldest(ctx context.Context, c *remediate.RunContext, phas
 	if err != nil {
 		return err
 	}
-	quota := c.Seen.LowestQuota()
+	quota := c.Observation.LowestQuota()
 	size := stillFullSize(c, compacted)
 	if quota == 0 || size == 0 {
 		return nil

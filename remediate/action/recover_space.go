@@ -30,7 +30,7 @@ func planRecoverSpace(ctx context.Context, c *remediate.RunContext) (*remediate.
 
 // planRecovery plans to end the NOSPACE alarm with the procedure in docs/runbooks/EtcdAlarmNoSpace.md.
 func planRecovery(ctx context.Context, c *remediate.RunContext) (*remediate.Plan, error) {
-	plan := &remediate.Plan{Summary: "the NOSPACE alarm is active: " + describeSizes(c.Seen)}
+	plan := &remediate.Plan{Summary: "the NOSPACE alarm is active: " + describeSizes(c.Observation)}
 	if !isAnyFull(c) {
 		plan.Add(disarmPhase())
 		return plan, nil
@@ -44,7 +44,7 @@ func planRecovery(ctx context.Context, c *remediate.RunContext) (*remediate.Plan
 	}
 	if keep > 0 {
 		plan.Add(when(remediate.IfFull, compactPhase(keep))...)
-		plan.Add(when(remediate.IfFragmented, defragPhase(c, c.Seen.Voters()))...)
+		plan.Add(when(remediate.IfFragmented, defragPhase(c, c.Observation.Voters()))...)
 	}
 
 	plan.Add(when(remediate.IfFull, reclaimPhases(c, keep)...)...)
@@ -57,7 +57,7 @@ func planRecovery(ctx context.Context, c *remediate.RunContext) (*remediate.Plan
 
 // planPrevention plans to free space before the NOSPACE alarm is raised. The maintenance rules apply.
 func planPrevention(ctx context.Context, c *remediate.RunContext) (*remediate.Plan, error) {
-	plan := &remediate.Plan{Summary: "there is no NOSPACE alarm: " + describeSizes(c.Seen)}
+	plan := &remediate.Plan{Summary: "there is no NOSPACE alarm: " + describeSizes(c.Observation)}
 	plan.Summary += fmt.Sprintf(", and a database counts as full at %.0f%% of the quota (min_quota_used)",
 		100*c.Policy.MinQuotaUsed)
 	if !isAnyFull(c) {
@@ -66,13 +66,13 @@ func planPrevention(ctx context.Context, c *remediate.RunContext) (*remediate.Pl
 
 	// A compaction has to wait until the age of revisions is known. Skip it if defragmenting alone is enough.
 	_, agesKnown := c.History.RevisionAt(c.Now().Add(-c.Policy.Compact.Keep))
-	if !agesKnown && !isFull(c, largestInUse(c.Seen)) {
-		plan.Add(when(remediate.IfFull, defragPhase(c, c.Seen.Voters()))...)
+	if !agesKnown && !isFull(c, largestInUse(c.Observation)) {
+		plan.Add(when(remediate.IfFull, defragPhase(c, c.Observation.Voters()))...)
 		return plan, nil
 	}
 
 	plan.Add(compactPhase(c.Policy.Compact.Keep))
-	plan.Add(when(remediate.IfFragmented, defragPhase(c, c.Seen.Voters()))...)
+	plan.Add(when(remediate.IfFragmented, defragPhase(c, c.Observation.Voters()))...)
 	return plan, addPruning(ctx, c, plan, c.Policy.Compact.Keep)
 }
 
@@ -99,7 +99,7 @@ func addPruning(ctx context.Context, c *remediate.RunContext, plan *remediate.Pl
 
 // reclaimPhases returns the phases that free the space of all overwritten and deleted keys.
 func reclaimPhases(c *remediate.RunContext, keep time.Duration) []remediate.Phase {
-	return []remediate.Phase{waitPhase(keep), compactPhase(keep), defragPhase(c, c.Seen.Voters())}
+	return []remediate.Phase{waitPhase(keep), compactPhase(keep), defragPhase(c, c.Observation.Voters())}
 }
 
 // when sets the condition of the phases and adds it to their descriptions.
@@ -124,7 +124,7 @@ func (a *action) isNeeded(ctx context.Context, c *remediate.RunContext, conditio
 	switch {
 	case condition == remediate.Always:
 		return true, nil
-	case !c.Outage && len(c.Seen.Reachable()) < len(c.Seen.Members):
+	case !c.Outage && len(c.Observation.Reachable()) < len(c.Observation.Members):
 		return false, refuse(remediate.RefusedPlan, shortRetryDelay, "not all members are reporting their database size")
 	case isAnyDefragmenting(c):
 		return false, refuse(remediate.RefusedPlan, shortRetryDelay,
@@ -143,7 +143,7 @@ func (a *action) isNeeded(ctx context.Context, c *remediate.RunContext, conditio
 // isFull reports whether a database of the given size is too large. Under NOSPACE, any size is too large
 // if the quota is unknown.
 func isFull(c *remediate.RunContext, bytes int64) bool {
-	quota := float64(c.Seen.LowestQuota())
+	quota := float64(c.Observation.LowestQuota())
 	if c.Outage {
 		return float64(bytes) >= remediate.DisarmBelow*quota
 	}
@@ -153,7 +153,7 @@ func isFull(c *remediate.RunContext, bytes int64) bool {
 // isAnyFull reports whether any voter's database is too large. Under NOSPACE, a member that is being
 // defragmented counts as full, because it does not report its size.
 func isAnyFull(c *remediate.RunContext) bool {
-	return slices.ContainsFunc(c.Seen.Voters(), func(m etcd.MemberState) bool {
+	return slices.ContainsFunc(c.Observation.Voters(), func(m etcd.MemberState) bool {
 		if !m.Up() {
 			return c.Outage && m.Defragmenting()
 		}
@@ -162,7 +162,7 @@ func isAnyFull(c *remediate.RunContext) bool {
 }
 
 func isAnyDefragmenting(c *remediate.RunContext) bool {
-	return slices.ContainsFunc(c.Seen.Members, func(m etcd.MemberState) bool { return !m.Up() && m.Defragmenting() })
+	return slices.ContainsFunc(c.Observation.Members, func(m etcd.MemberState) bool { return !m.Up() && m.Defragmenting() })
 }
 
 // stillFullSize returns the size of a database that is still full although it was defragmented after the
@@ -170,7 +170,7 @@ func isAnyDefragmenting(c *remediate.RunContext) bool {
 // compaction and defragmentation are not enough. The size in use cannot prove that, because it includes
 // pages that are almost empty.
 func stillFullSize(c *remediate.RunContext, compacted int64) int64 {
-	for _, m := range c.Seen.HealthyVoters() {
+	for _, m := range c.Observation.HealthyVoters() {
 		if s := lastDefrag(c, m, compacted); s != nil && isFull(c, s.AfterBytes) {
 			return s.AfterBytes
 		}
@@ -181,7 +181,7 @@ func stillFullSize(c *remediate.RunContext, compacted int64) int64 {
 // explainIfStillFull returns an error if a recovery has not freed enough space. The error describes what
 // is filling the database and what to do next.
 func (a *action) explainIfStillFull(ctx context.Context, c *remediate.RunContext) error {
-	quota := c.Seen.LowestQuota()
+	quota := c.Observation.LowestQuota()
 	if c.Policy.Action != config.ActionRecoverSpace || quota == 0 || !isAnyFull(c) {
 		return nil
 	}
@@ -201,20 +201,20 @@ func (a *action) explainIfStillFull(ctx context.Context, c *remediate.RunContext
 		contents = fmt.Sprintf("its contents are unknown (%v)", err)
 	}
 	problem := fmt.Sprintf("after compaction and defragmentation the database still takes up %d%% of the quota of %s: %s",
-		100*size/quota, describeLowestQuota(c.Seen), contents)
+		100*size/quota, describeLowestQuota(c.Observation), contents)
 
 	if refusal := a.pruner.refusal; refusal != nil {
 		return refuse(refusal.Guard, 0, "%s. %s", problem, refusal.Reason)
 	}
 
 	// If nothing was deleted and no history is left, another attempt cannot help until the cluster changes.
-	if c.Run.Pruned() == 0 && compacted >= c.Seen.Revision() {
-		c.Run.StalledAt = remediate.Fingerprint(c.Seen)
+	if c.Run.Pruned() == 0 && compacted >= c.Observation.Revision() {
+		c.Run.StalledAt = remediate.Fingerprint(c.Observation)
 	}
 
 	message := fmt.Sprintf("%s. %s %s", problem, describePruning(c, usage), describeNextStep(c, usage))
 	reachesQuota := func(m etcd.MemberState) bool { return m.Status.DBSize >= quota }
-	if !slices.ContainsFunc(c.Seen.Reachable(), reachesQuota) {
+	if !slices.ContainsFunc(c.Observation.Reachable(), reachesQuota) {
 		message += ". To allow writes until the remaining space is used up, run `etcd_remediator run disarm` for this cluster"
 	}
 	return errors.New(message)

@@ -107,7 +107,7 @@ func findRescued(ctx context.Context, c *remediate.RunContext, m etcd.MemberStat
 
 // planRescue plans a snapshot of a cluster without a quorum. At least one member must still be responding.
 func planRescue(ctx context.Context, c *remediate.RunContext) *remediate.Plan {
-	survivors := c.Seen.Survivors()
+	survivors := c.Observation.Survivors()
 	newest := survivors[0]
 
 	var revisions []string
@@ -136,7 +136,7 @@ func planRescue(ctx context.Context, c *remediate.RunContext) *remediate.Plan {
 func rescueSteps(ctx context.Context, c *remediate.RunContext) ([]*remediate.Step, error) {
 	// A successful step ends the run, so all earlier steps have failed.
 	failed := c.Run.Steps
-	survivors := slices.DeleteFunc(c.Seen.Survivors(), func(m etcd.MemberState) bool {
+	survivors := slices.DeleteFunc(c.Observation.Survivors(), func(m etcd.MemberState) bool {
 		return slices.ContainsFunc(failed, func(s *remediate.Step) bool { return s.MemberID == etcd.FormatID(m.ID) })
 	})
 
@@ -203,7 +203,7 @@ func rescue(ctx context.Context, c *remediate.RunContext, s *remediate.Step, sou
 	if len(c.Run.Steps) > 1 {
 		warnings = append(warnings, "another member may have newer data: "+c.Run.Steps[0].Error)
 	}
-	if c.Seen.HasAlarm(etcd.AlarmCorrupt) {
+	if c.Observation.HasAlarm(etcd.AlarmCorrupt) {
 		warnings = append(warnings, "the CORRUPT alarm is raised, so this member may have the wrong data")
 	}
 	if err := deleteOldRescues(c, s, source.file); err != nil {

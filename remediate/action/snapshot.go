@@ -34,7 +34,7 @@ func planSnapshot(ctx context.Context, c *remediate.RunContext) *remediate.Plan 
 			s.Keep)
 	}
 
-	plan := &remediate.Plan{Summary: describeSizes(c.Seen)}
+	plan := &remediate.Plan{Summary: describeSizes(c.Observation)}
 	plan.Add(phase)
 	return plan
 }
@@ -65,7 +65,7 @@ func snapshotSteps(ctx context.Context, c *remediate.RunContext) ([]*remediate.S
 	}
 
 	// Without a quorum, the data may be out of date, so the snapshot must not replace an older one.
-	switch lostQuorum := len(c.Seen.Survivors()) > 0; {
+	switch lostQuorum := len(c.Observation.Survivors()) > 0; {
 	case lostQuorum && beforePruning:
 		return nil, refuse(remediate.RefusedPlan, shortRetryDelay, "no voter can serve a linearizable read")
 	case lostQuorum:
@@ -78,7 +78,7 @@ func snapshotSteps(ctx context.Context, c *remediate.RunContext) ([]*remediate.S
 		return nil, errors.New("there is no directory for the snapshot")
 	}
 
-	m := snapshotSource(c.Seen)
+	m := snapshotSource(c.Observation)
 	if !m.Up() {
 		return nil, refuse(remediate.RefusedPlan, 0, "no voter is responding")
 	}
@@ -116,7 +116,7 @@ func snapshot(ctx context.Context, c *remediate.RunContext, s *remediate.Step) e
 		return rescue(ctx, c, s, source)
 	}
 
-	m, _ := remediate.Target(c.Seen, s)
+	m, _ := remediate.Target(c.Observation, s)
 	name := s.Detail.(string)
 
 	// Backup stores ignore this file. After a crash, the next snapshot replaces it.
@@ -139,11 +139,11 @@ func snapshot(ctx context.Context, c *remediate.RunContext, s *remediate.Step) e
 	s.Keys = contents.Keys
 	s.ClusterID = etcd.FormatID(m.Status.ClusterID)
 	s.RaftTerm = m.Status.RaftTerm
-	for _, voter := range c.Seen.Voters() {
+	for _, voter := range c.Observation.Voters() {
 		s.RaftIndex = max(s.RaftIndex, voter.Status.RaftIndex)
 	}
 
-	if c.Seen.HasAlarm(etcd.AlarmCorrupt) || len(c.Seen.Disagreements()) > 0 {
+	if c.Observation.HasAlarm(etcd.AlarmCorrupt) || len(c.Observation.Disagreements()) > 0 {
 		s.Warning = "kept all older snapshots: the members disagree, so the new snapshot may have the wrong data"
 		return nil
 	}

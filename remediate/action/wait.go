@@ -35,7 +35,7 @@ func waitPhase(keep time.Duration) remediate.Phase {
 // waitSteps returns a step that waits for the newest revision to age, unless it is already compacted.
 func waitSteps(ctx context.Context, c *remediate.RunContext, phase remediate.Phase) ([]*remediate.Step, error) {
 	_, compacted, err := compactedRevision(ctx, c)
-	newest := c.Seen.Revision()
+	newest := c.Observation.Revision()
 	if err != nil || newest <= compacted {
 		return nil, err
 	}
@@ -65,7 +65,7 @@ func wait(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s
 		waited := c.Now().Sub(s.StartedAt)
 		c.Run.Waited = waitedBefore + waited
 
-		noLongerFull := len(c.Seen.HealthyVoters()) > 0 && !isAnyFull(c)
+		noLongerFull := len(c.Observation.HealthyVoters()) > 0 && !isAnyFull(c)
 		switch {
 		case c.RulesChanged():
 			return nil
@@ -73,7 +73,7 @@ func wait(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s
 			s.Revision = 0 // the wait was cut short, so a later phase must not compact to this revision
 			return nil
 		case mayCompact(c, phase, s.Revision, waited):
-			if phase.Keep == 0 && hasSlowWatchers(c.Seen) {
+			if phase.Keep == 0 && hasSlowWatchers(c.Observation) {
 				s.Warning = fmt.Sprintf("etcd still reported slow watchers after %s; they may have to list their keys again",
 					slowWatcherGracePeriod)
 			}
@@ -86,7 +86,7 @@ func wait(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s
 
 		if phase.Keep > 0 {
 			c.Progress("waited %s of about %s (compact.keep)", display.Duration(waited), phase.Keep)
-		} else if hasSlowWatchers(c.Seen) {
+		} else if hasSlowWatchers(c.Observation) {
 			c.Progress("waited %s of up to %s for slow watchers", display.Duration(waited), slowWatcherGracePeriod)
 		}
 
@@ -104,7 +104,7 @@ func mayCompact(c *remediate.RunContext, phase remediate.Phase, revision int64, 
 		return err == nil && old >= revision
 	}
 
-	if hasSlowWatchers(c.Seen) {
+	if hasSlowWatchers(c.Observation) {
 		return waited >= slowWatcherGracePeriod
 	}
 	return waited >= watcherGracePeriod

@@ -76,7 +76,7 @@ func (w *world) check(context.Context, *remediate.RunContext, *remediate.Step) e
 type fakeAction struct{ *world }
 
 func (fakeAction) Plan(_ context.Context, c *remediate.RunContext) (*remediate.Plan, error) {
-	plan := &remediate.Plan{Revision: c.Seen.Revision()}
+	plan := &remediate.Plan{Revision: c.Observation.Revision()}
 	if c.Policy.Explicit.Keep {
 		plan.Add(remediate.Phase{Action: remediate.StepWait, Keep: c.Policy.Compact.Keep})
 	}
@@ -96,7 +96,7 @@ func (o fakeAction) Apply(ctx context.Context, c *remediate.RunContext, phase re
 		return timeutil.Sleep(ctx, phase.Keep)
 	}
 	if o.stalls {
-		c.Run.StalledAt = remediate.Fingerprint(c.Seen)
+		c.Run.StalledAt = remediate.Fingerprint(c.Observation)
 	}
 
 	o.mu.Lock()

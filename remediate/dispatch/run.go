@@ -149,7 +149,7 @@ func (d *Dispatcher) Preflight(ctx context.Context, name string) (refusals []Ref
 
 		// The ledger stays empty, because pauses, open breakers and state errors are reported separately.
 		cluster.Policy = p
-		cluster.Seen = seen
+		cluster.Observation = seen
 		cluster.Now = time.Now
 		cluster.Run = &remediate.Run{Action: p.Action, Mode: config.ModePlan}
 

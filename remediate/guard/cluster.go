@@ -36,7 +36,7 @@ func checkMembers(_ context.Context, c *remediate.RunContext, _ *remediate.Step)
 		return nil
 	}
 
-	for _, m := range c.Seen.Members {
+	for _, m := range c.Observation.Members {
 		switch {
 		case !m.Started():
 			return remediate.Refuse("member %s was added but has never started; start or remove it",
@@ -53,7 +53,7 @@ func checkMembers(_ context.Context, c *remediate.RunContext, _ *remediate.Step)
 
 // checkAgreement refuses if the reachable members report different cluster IDs or member lists.
 func checkAgreement(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
-	if disagreements := c.Seen.Disagreements(); len(disagreements) > 0 {
+	if disagreements := c.Observation.Disagreements(); len(disagreements) > 0 {
 		return remediate.Refuse("the endpoints disagree: %s; check that all endpoints belong to the same cluster",
 			disagreements[0])
 	}
@@ -67,7 +67,7 @@ func checkHealth(_ context.Context, c *remediate.RunContext, _ *remediate.Step) 
 		return checkQuorum(c)
 	}
 
-	for _, m := range c.Seen.Voters() {
+	for _, m := range c.Observation.Voters() {
 		if m.Defragmenting() {
 			continue // the defragmenting guard reports this
 		}
@@ -79,7 +79,7 @@ func checkHealth(_ context.Context, c *remediate.RunContext, _ *remediate.Step) 
 		}
 	}
 
-	if leader, ok := c.Seen.Leader(); !ok || leader.Learner {
+	if leader, ok := c.Observation.Leader(); !ok || leader.Learner {
 		return remediate.Refuse("the voters disagree on the leader")
 	}
 	return nil
@@ -87,7 +87,7 @@ func checkHealth(_ context.Context, c *remediate.RunContext, _ *remediate.Step) 
 
 // checkQuorum refuses unless a majority of the voters is healthy. It warns about voters that are down.
 func checkQuorum(c *remediate.RunContext) error {
-	voters := c.Seen.Voters()
+	voters := c.Observation.Voters()
 	needed := etcd.QuorumSize(len(voters))
 
 	var down []string
@@ -98,7 +98,7 @@ func checkQuorum(c *remediate.RunContext) error {
 	}
 
 	reachable := len(voters) - len(down)
-	healthy := len(c.Seen.HealthyVoters())
+	healthy := len(c.Observation.HealthyVoters())
 	switch {
 	case reachable < needed:
 		return remediate.Refuse("a quorum of %d voters is needed, but the following voters are unreachable: %s; start them or add their endpoints",
@@ -119,8 +119,8 @@ func checkQuorum(c *remediate.RunContext) error {
 // for the member that the step acts on.
 func checkLag(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	if !c.Outage {
-		for _, m := range c.Seen.Reachable() {
-			if entries := entriesBehind(c.Seen, m); entries > maxLag {
+		for _, m := range c.Observation.Reachable() {
+			if entries := entriesBehind(c.Observation, m); entries > maxLag {
 				return remediate.RefuseFor(shortRetryDelay, "%s is %d raft entries behind (limit %d)",
 					m.DisplayName(), entries, maxLag)
 			}
@@ -128,8 +128,8 @@ func checkLag(_ context.Context, c *remediate.RunContext, s *remediate.Step) err
 		return nil
 	}
 
-	m, ok := remediate.Target(c.Seen, s)
-	if ok && !s.Tentative && isCatchingUp(c.Seen, m) {
+	m, ok := remediate.Target(c.Observation, s)
+	if ok && !s.Tentative && isCatchingUp(c.Observation, m) {
 		return remediate.RefuseFor(shortRetryDelay,
 			"%s has not caught up with the leader; if the member is partitioned, stop it so that the recovery skips it",
 			m.DisplayName())
@@ -154,7 +154,7 @@ func isCatchingUp(o *etcd.Observation, m etcd.MemberState) bool {
 // checkCorruption refuses while the CORRUPT alarm or an unknown alarm is raised. With CORRUPT, the members have
 // different data, and any change may spread or hide the damage.
 func checkCorruption(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
-	for _, a := range c.Seen.Alarms {
+	for _, a := range c.Observation.Alarms {
 		if a.Type == etcd.AlarmNoSpace {
 			continue
 		}
@@ -167,15 +167,15 @@ func checkCorruption(_ context.Context, c *remediate.RunContext, _ *remediate.St
 		if a.MemberID != 0 {
 			name = etcd.FormatID(a.MemberID)
 		}
-		if m, ok := c.Seen.Member(a.MemberID); ok {
+		if m, ok := c.Observation.Member(a.MemberID); ok {
 			name = m.DisplayName()
 		}
 		return remediate.Refuse("the CORRUPT alarm is raised for %s; find out which members have the correct data",
 			name)
 	}
 
-	if c.Seen.AlarmsErr != nil {
-		return fmt.Errorf("the alarms are unknown: %w", c.Seen.AlarmsErr)
+	if c.Observation.AlarmsErr != nil {
+		return fmt.Errorf("the alarms are unknown: %w", c.Observation.AlarmsErr)
 	}
 	return nil
 }
@@ -183,7 +183,7 @@ func checkCorruption(_ context.Context, c *remediate.RunContext, _ *remediate.St
 // checkVersion refuses if a known etcd issue makes the step dangerous. It also refuses maintenance during an
 // upgrade.
 func checkVersion(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
-	reachable := c.Seen.Reachable()
+	reachable := c.Observation.Reachable()
 	for _, m := range reachable {
 		if err := checkKnownIssues(c, s, m); err != nil {
 			return err
@@ -233,7 +233,7 @@ func checkKnownIssues(c *remediate.RunContext, s *remediate.Step, m etcd.MemberS
 		case !issue.WhileCatchingUp:
 			issues = append(issues, text)
 			numbers = append(numbers, issue.Number)
-		case !s.Tentative && isCatchingUp(c.Seen, m):
+		case !s.Tentative && isCatchingUp(c.Observation, m):
 			temporaryRefusal = remediate.RefuseFor(shortRetryDelay, "etcd %s has %s, and %s is catching up",
 				v, text, m.DisplayName())
 		}
@@ -269,11 +269,11 @@ func checkStability(_ context.Context, c *remediate.RunContext, _ *remediate.Ste
 			"the cluster has been stable for %s, but stable_for (--stable-for) is %s; last change: %s",
 			round(age), required, lastChange)
 	}
-	if change := c.History.Changed(c.Seen); change != "" {
+	if change := c.History.Changed(c.Observation); change != "" {
 		return remediate.RefuseFor(required, "the cluster has just changed: %s", change)
 	}
 
-	for _, m := range c.Seen.Reachable() {
+	for _, m := range c.Observation.Reachable() {
 		// The start time is from the member's clock, which is at least SkewMin ahead of the local one.
 		memberNow := now.Add(m.Process.SkewMin)
 		if uptime := memberNow.Sub(m.Process.Started); uptime < required {
@@ -304,7 +304,7 @@ func checkStableLeader(c *remediate.RunContext) error {
 
 // checkNotDefragmenting refuses while any member is being defragmented or might be, even by another tool.
 func checkNotDefragmenting(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
-	for _, m := range c.Seen.Members {
+	for _, m := range c.Observation.Members {
 		if !m.Defragmenting() {
 			continue
 		}
@@ -321,7 +321,7 @@ func checkNotDefragmenting(_ context.Context, c *remediate.RunContext, _ *remedi
 
 // checkClockSkew refuses maintenance if a member's clock differs from the local one by more than maxSkew.
 func checkClockSkew(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
-	for _, m := range c.Seen.Reachable() {
+	for _, m := range c.Observation.Reachable() {
 		if m.Process.SkewMin > maxSkew || m.Process.SkewMax < -maxSkew {
 			return refuseMaintenance(c, "the clock of %s differs from the local clock by more than %s; check time synchronization on both hosts",
 				m.DisplayName(), maxSkew)

@@ -87,7 +87,7 @@ func checkDataDir(c *remediate.RunContext, m etcd.MemberState, dir string, copyS
 // votersWithoutDataDir lists the names of the reachable voters that have no entry in data_dirs.
 func votersWithoutDataDir(c *remediate.RunContext) string {
 	var names []string
-	for _, voter := range c.Seen.Voters() {
+	for _, voter := range c.Observation.Voters() {
 		if voter.Up() && c.DataDirs[voter.URL] == "" {
 			names = append(names, voter.DisplayName())
 		}
@@ -194,7 +194,7 @@ func describesMember(series model.Metric, c *remediate.RunContext, m etcd.Member
 
 	found := false
 	for _, label := range memberLabels {
-		id := matchMember(string(series[label]), c.Seen.Members)
+		id := matchMember(string(series[label]), c.Observation.Members)
 		if id != 0 && id != m.ID {
 			return false
 		}

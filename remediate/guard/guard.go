@@ -101,11 +101,11 @@ const (
 // processInfo is not enforced, so that a recovery does not depend on the members' /metrics.
 func requires(needed requirement, f check) check {
 	return func(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
-		if err := checkMemberList(c.Seen); err != nil {
+		if err := checkMemberList(c.Observation); err != nil {
 			return err
 		}
 		if needed == processInfo && !c.Outage {
-			if err := checkProcesses(c.Seen); err != nil {
+			if err := checkProcesses(c.Observation); err != nil {
 				return err
 			}
 		}
@@ -170,7 +170,7 @@ func refuseMaintenance(c *remediate.RunContext, format string, args ...any) erro
 // targetMember returns the member that a step acts on. It returns an error if that member is not listed, is
 // down, or has not reported its database size.
 func targetMember(c *remediate.RunContext, s *remediate.Step) (etcd.MemberState, error) {
-	m, ok := remediate.Target(c.Seen, s)
+	m, ok := remediate.Target(c.Observation, s)
 	switch {
 	case !ok:
 		return m, fmt.Errorf("member %s is not in the member list", s.MemberID)

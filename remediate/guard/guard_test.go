@@ -98,12 +98,12 @@ func newScene() *scene {
 	}
 
 	s.RunContext = &remediate.RunContext{
-		Name:    "prod",
-		Seen:    o,
-		History: history{scene: s},
-		Live:    root{},
-		Now:     func() time.Time { return noon },
-		Run:     &remediate.Run{Action: config.ActionDefrag, Trigger: remediate.Trigger{Kind: remediate.TriggerAlert}},
+		Name:        "prod",
+		Observation: o,
+		History:     history{scene: s},
+		Live:        root{},
+		Now:         func() time.Time { return noon },
+		Run:         &remediate.Run{Action: config.ActionDefrag, Trigger: remediate.Trigger{Kind: remediate.TriggerAlert}},
 		Policy: config.Policy{
 			Name:              "reclaim",
 			Action:            config.ActionDefrag,
@@ -119,13 +119,13 @@ func newScene() *scene {
 }
 
 // endpoint returns the responses of member n's endpoint.
-func (s *scene) endpoint(n int) *etcd.EndpointState { return &s.Seen.Endpoints[n-1] }
+func (s *scene) endpoint(n int) *etcd.EndpointState { return &s.Observation.Endpoints[n-1] }
 
 func (s *scene) fail(n int) { etcdtest.Fail(s.endpoint(n), etcd.ReasonRefused) }
 
 func (s *scene) each(f func(e *etcd.EndpointState)) {
-	for i := range s.Seen.Endpoints {
-		f(&s.Seen.Endpoints[i])
+	for i := range s.Observation.Endpoints {
+		f(&s.Observation.Endpoints[i])
 	}
 }
 
@@ -158,7 +158,7 @@ func checkRows(t *testing.T, rows []row) {
 
 // verdict evaluates a guard as the runner does.
 func (s *scene) verdict(ctx context.Context, guard string) remediate.Verdict {
-	s.Seen.Join(nil, map[string]uint64{
+	s.Observation.Join(nil, map[string]uint64{
 		"https://m1:2379": 1,
 		"https://m2:2379": 2,
 		"https://m3:2379": 3,
@@ -216,7 +216,7 @@ func TestIncomplete(t *testing.T) {
 		change func(*scene)
 		want   []string
 	}{
-		"no observation": {change: func(s *scene) { s.Seen = &etcd.Observation{} }, want: clusterGuards},
+		"no observation": {change: func(s *scene) { s.Observation = &etcd.Observation{} }, want: clusterGuards},
 		"no member list": {
 			change: func(s *scene) { s.each(func(e *etcd.EndpointState) { e.List = nil }) },
 			want:   clusterGuards,
@@ -258,7 +258,7 @@ func TestIncomplete(t *testing.T) {
 			want:   []string{"disk", "quota", "max_pause"},
 		},
 		"no alarms": {
-			change: func(s *scene) { s.Seen.AlarmsErr = errors.New("timeout") },
+			change: func(s *scene) { s.Observation.AlarmsErr = errors.New("timeout") },
 			want:   []string{"corrupt"},
 		},
 		"no version": {
@@ -466,7 +466,7 @@ func TestCluster(t *testing.T) {
 	}
 	alarm := func(kind string, member uint64) func(*scene) {
 		return func(s *scene) {
-			s.Seen.Alarms = []etcd.Alarm{{MemberID: 1, Type: etcd.AlarmNoSpace}, {MemberID: member, Type: kind}}
+			s.Observation.Alarms = []etcd.Alarm{{MemberID: 1, Type: etcd.AlarmNoSpace}, {MemberID: member, Type: kind}}
 		}
 	}
 
@@ -487,7 +487,7 @@ func TestCluster(t *testing.T) {
 		{
 			guard:  "members",
 			name:   "no endpoint",
-			change: func(s *scene) { s.Seen.Endpoints = s.Seen.Endpoints[:3] },
+			change: func(s *scene) { s.Observation.Endpoints = s.Observation.Endpoints[:3] },
 			want:   "no endpoint reaches member m4",
 		},
 
@@ -566,7 +566,7 @@ func TestCluster(t *testing.T) {
 			name:  "partly unknown",
 			change: func(s *scene) {
 				alarm(etcd.AlarmCorrupt, 2)(s)
-				s.Seen.AlarmsErr = errors.New("timeout")
+				s.Observation.AlarmsErr = errors.New("timeout")
 			},
 			want: "CORRUPT",
 		},

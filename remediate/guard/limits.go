@@ -52,7 +52,7 @@ func (o Options) checkElection(ctx context.Context, c *remediate.RunContext, _ *
 	switch {
 	case err != nil:
 		return remediate.RefuseFor(shortRetryDelay, "the elected replica is unknown: %v", err)
-	case isSelf, leader == "" && c.Seen.NoSpace():
+	case isSelf, leader == "" && c.Observation.NoSpace():
 		return nil
 	case leader == "":
 		return remediate.RefuseFor(shortRetryDelay,

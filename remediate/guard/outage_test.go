@@ -149,7 +149,7 @@ func TestOutage(t *testing.T) {
 			guard:  "corrupt",
 			name:   "raised",
 			want:   remediate.VerdictRefuse,
-			change: func(s *scene) { s.Seen.Alarms = []etcd.Alarm{{Type: etcd.AlarmCorrupt}} },
+			change: func(s *scene) { s.Observation.Alarms = []etcd.Alarm{{Type: etcd.AlarmCorrupt}} },
 		},
 		{
 			guard:  "agreement",

@@ -27,7 +27,7 @@ const minVoters = 3
 // checkVoterCount refuses to interrupt a member or move leadership if there are fewer than three voters, because
 // the cluster would be unavailable in the meantime.
 func checkVoterCount(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
-	if n := len(c.Seen.Voters()); n < minVoters && !c.Policy.AllowSmallCluster {
+	if n := len(c.Observation.Voters()); n < minVoters && !c.Policy.AllowSmallCluster {
 		return remediate.Refuse(
 			"the cluster has %s and would be unavailable during this step; "+
 				"to allow the downtime, set allow_small_cluster: true or use --allow-small-cluster",
@@ -39,7 +39,7 @@ func checkVoterCount(_ context.Context, c *remediate.RunContext, _ *remediate.St
 // checkPermission refuses if the etcd user lacks the root role, so that a run does not fail halfway. It
 // only applies before the first step, and not to a rescue snapshot.
 func checkPermission(ctx context.Context, c *remediate.RunContext, _ *remediate.Step) error {
-	m, ok := c.Seen.MemberForReads()
+	m, ok := c.Observation.MemberForReads()
 	started := len(c.Run.Steps) > 0
 	if !ok || started || c.NeedsRescue() {
 		return nil
@@ -111,19 +111,19 @@ func checkQuota(_ context.Context, c *remediate.RunContext, s *remediate.Step) e
 // checkDisarm requires every reachable database to be well below the lowest quota. A manual run only
 // gets a warning if a database is just below the quota, or if the quota is unknown.
 func checkDisarm(c *remediate.RunContext, s *remediate.Step) (warning error) {
-	if slices.ContainsFunc(c.Seen.Reachable(), func(m etcd.MemberState) bool { return m.Quota == 0 }) {
+	if slices.ContainsFunc(c.Observation.Reachable(), func(m etcd.MemberState) bool { return m.Quota == 0 }) {
 		if !c.Run.Manual() {
 			return remediate.Refuse("the quota of a member is unknown; set metrics_urls if it serves /metrics at another URL")
 		}
 		warning = remediate.Warn("the quota is unknown for at least one member, so the next write may raise the alarm again")
 	}
 
-	quota := c.Seen.LowestQuota()
+	quota := c.Observation.LowestQuota()
 	if quota == 0 {
 		return warning
 	}
 
-	for _, m := range c.Seen.Reachable() {
+	for _, m := range c.Observation.Reachable() {
 		if m.Status.DBSize <= 0 {
 			return fmt.Errorf("the database size of %s is unknown", m.DisplayName())
 		}
@@ -205,7 +205,7 @@ func checkMaxPause(_ context.Context, c *remediate.RunContext, s *remediate.Step
 	estimate := fmt.Sprintf("defragmenting %s would block it for about %.0fs (%s at %s), and max_pause is %s",
 		m.DisplayName(), seconds, display.Size(m.Status.DBInUse), speed, c.Policy.Defrag.MaxPause)
 	mayBeKilled := seconds > maxSurvivablePause.Seconds()
-	neededForQuorum := len(c.Seen.HealthyVoters()) <= etcd.QuorumSize(len(c.Seen.Voters()))
+	neededForQuorum := len(c.Observation.HealthyVoters()) <= etcd.QuorumSize(len(c.Observation.Voters()))
 
 	switch {
 	case !c.Outage:
@@ -225,7 +225,7 @@ func checkMaxPause(_ context.Context, c *remediate.RunContext, s *remediate.Step
 // checkEncryption refuses a plan if every value on the first page of events is encrypted at rest. This is
 // only an early check, because the step that deletes events examines each value.
 func checkEncryption(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
-	m, ok := c.Seen.MemberForReads()
+	m, ok := c.Observation.MemberForReads()
 	if !s.Tentative || !ok {
 		return nil
 	}
@@ -265,7 +265,7 @@ func checkRecentSnapshot(ctx context.Context, c *remediate.RunContext, s *remedi
 
 	// Do not delay a recovery by verifying snapshots in advance. That can take minutes, and the recovery
 	// may finish without deleting anything.
-	if s.Tentative && c.Outage && c.Seen.NoSpace() {
+	if s.Tentative && c.Outage && c.Observation.NoSpace() {
 		return remediate.Warn("require_snapshot needs a verified snapshot that is younger than %s, but no snapshot directory is configured",
 			maxAge)
 	}
@@ -325,7 +325,7 @@ func checkRescueDirectory(c *remediate.RunContext, s *remediate.Step) error {
 
 	size := s.BeforeBytes
 	if s.Tentative { // the step has no size yet, so assume the largest database
-		for _, m := range c.Seen.Reachable() {
+		for _, m := range c.Observation.Reachable() {
 			size = max(size, m.Status.DBSize)
 		}
 	}

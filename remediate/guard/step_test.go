@@ -247,7 +247,7 @@ func TestSnapshot(t *testing.T) {
 			s.Policy.RequireSnapshot = 24 * time.Hour
 			s.Now = time.Now
 			s.Backups = stores
-			s.Seen.At = time.Now()
+			s.Observation.At = time.Now()
 			s.endpoint(1).List.Members[3].ID = snapshotMember
 			more(s)
 		}
@@ -336,7 +336,7 @@ func TestSnapshotList(t *testing.T) {
 	s.step.Action = remediate.StepPrune
 	s.Policy.RequireSnapshot = 24 * time.Hour
 	s.Backups = []*backup.Store{store}
-	s.Seen.At = time.Now()
+	s.Observation.At = time.Now()
 	s.endpoint(1).List.Members[3].ID = snapshotMember
 	s.Now = func() time.Time { return now }
 

@@ -352,7 +352,7 @@ func firstRefusal(t *testing.T, o *etcd.Observation) string {
 			continue
 		}
 
-		run := &remediate.RunContext{Name: "prod", Seen: o, Now: time.Now}
+		run := &remediate.RunContext{Name: "prod", Observation: o, Now: time.Now}
 		if err := g.Check(t.Context(), run, &remediate.Step{}); err != nil {
 			return g.Name + ": " + err.Error()
 		}

@@ -342,7 +342,7 @@ func (e *engine) leader(ctx context.Context, run *remediate.RunContext) (name st
 		return e.replica, true, nil
 	}
 
-	m, ok := run.Seen.MemberForReads()
+	m, ok := run.Observation.MemberForReads()
 	if !ok {
 		return "", false, errors.New("no voting member responds to linearizable reads")
 	}

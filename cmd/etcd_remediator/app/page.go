@@ -49,11 +49,11 @@ type status struct {
 
 // clusterStatus is the status of one configured cluster.
 type clusterStatus struct {
-	Name      string
-	ConfigErr error // nil if the configuration is valid
-	InUse     bool  // true if it is being watched, possibly with its last valid settings
-	Seen      *etcd.Observation
-	Refusals  *[]dispatch.Refusal // nil before the first preflight
+	Name        string
+	ConfigErr   error // nil if the configuration is valid
+	InUse       bool  // true if it is being watched, possibly with its last valid settings
+	Observation *etcd.Observation
+	Refusals    *[]dispatch.Refusal // nil before the first preflight
 }
 
 // policyStatus is the status of a policy on one of its clusters.
@@ -99,17 +99,17 @@ func (e *engine) addClusters(s *status) {
 		inUse[c.name] = true
 		s.Leader = s.Leader || c.isLeader()
 		s.Clusters = append(s.Clusters, clusterStatus{
-			Name:      c.name,
-			ConfigErr: configError(cfg, c.name),
-			InUse:     true,
-			Seen:      c.history.Latest(),
-			Refusals:  c.refusals.Load(),
+			Name:        c.name,
+			ConfigErr:   configError(cfg, c.name),
+			InUse:       true,
+			Observation: c.history.Latest(),
+			Refusals:    c.refusals.Load(),
 		})
 	}
 
 	for _, f := range cfg.Failed {
 		if !inUse[f.Name] {
-			s.Clusters = append(s.Clusters, clusterStatus{Name: f.Name, ConfigErr: f.Err, Seen: &etcd.Observation{}})
+			s.Clusters = append(s.Clusters, clusterStatus{Name: f.Name, ConfigErr: f.Err, Observation: &etcd.Observation{}})
 		}
 	}
 }
@@ -193,7 +193,7 @@ func (c clusterStatus) problems() (problems []string) {
 	}
 
 	for _, alarm := range []string{etcd.AlarmNoSpace, etcd.AlarmCorrupt} {
-		if c.Seen.HasAlarm(alarm) {
+		if c.Observation.HasAlarm(alarm) {
 			problems = append(problems, "Cluster "+c.Name+" has an active "+alarm+" alarm")
 		}
 	}
@@ -203,12 +203,12 @@ func (c clusterStatus) problems() (problems []string) {
 		problems = append(problems, "No endpoint of cluster "+c.Name+" is responding")
 	case c.hasLostQuorum():
 		problems = append(problems, "Cluster "+c.Name+" has lost its quorum")
-	case c.Seen.AlarmsErr != nil:
-		problems = append(problems, "Cluster "+c.Name+": "+c.Seen.AlarmsErr.Error())
+	case c.Observation.AlarmsErr != nil:
+		problems = append(problems, "Cluster "+c.Name+": "+c.Observation.AlarmsErr.Error())
 	}
 
 	// List individual members only if the cluster as a whole has not been reported as unreachable.
-	for _, m := range c.Seen.Voters() {
+	for _, m := range c.Observation.Voters() {
 		isDown := !m.Up() && !m.Defragmenting()
 		if isDown && !c.isUnreachable() {
 			problems = append(problems, "Member "+m.DisplayName()+" of cluster "+c.Name+" is not responding")
@@ -227,12 +227,14 @@ func (c clusterStatus) problems() (problems []string) {
 }
 
 // isChecked reports whether the first observation and the first preflight have finished.
-func (c clusterStatus) isChecked() bool { return !c.Seen.At.IsZero() && c.Refusals != nil }
+func (c clusterStatus) isChecked() bool { return !c.Observation.At.IsZero() && c.Refusals != nil }
 
-func (c clusterStatus) isUnreachable() bool { return !c.Seen.At.IsZero() && !c.Seen.AnyUp() }
+func (c clusterStatus) isUnreachable() bool {
+	return !c.Observation.At.IsZero() && !c.Observation.AnyUp()
+}
 
 func (c clusterStatus) hasLostQuorum() bool {
-	return c.Seen.AnyUp() && c.Seen.HasQuorum().Status == etcd.False
+	return c.Observation.AnyUp() && c.Observation.HasQuorum().Status == etcd.False
 }
 
 // Problems describes everything that needs the attention of an operator.
@@ -386,7 +388,7 @@ func (s status) overview() overview {
 		}
 
 		switch {
-		case c.Seen.NoSpace(), c.Seen.HasAlarm(etcd.AlarmCorrupt):
+		case c.Observation.NoSpace(), c.Observation.HasAlarm(etcd.AlarmCorrupt):
 			r.Condition = hasAlarm
 		case c.isUnreachable():
 			r.Condition = unreachable
@@ -449,7 +451,7 @@ func (e *engine) page(w http.ResponseWriter, r *http.Request) {
 	if c := e.findCluster(name); c != nil && len(page.Problems()) == 0 {
 		ctx, cancel := context.WithTimeout(r.Context(), observeTimeout)
 		defer cancel()
-		page.Clusters[0].Seen = c.etcd.Observe(ctx, etcd.FailFast)
+		page.Clusters[0].Observation = c.etcd.Observe(ctx, etcd.FailFast)
 	}
 
 	e.render(w, "cluster", page)
