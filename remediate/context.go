@@ -55,9 +55,9 @@ func (k memberKeys) Range(ctx context.Context, q etcd.RangeRequest) (etcd.RangeR
 	return k.live.Range(ctx, k.url, q)
 }
 
-// RulesChanged reports whether the NOSPACE alarm has been raised or disarmed since the run was planned.
+// AlarmChanged reports whether the NOSPACE alarm has been raised or disarmed since the run was planned.
 // It is always false for actions that cannot disarm the alarm.
-func (c *RunContext) RulesChanged() bool {
+func (c *RunContext) AlarmChanged() bool {
 	return c.Policy.EndsOutage() && c.Observation.AlarmsErr == nil && c.Observation.NoSpace() != c.Outage
 }
 

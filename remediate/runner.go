@@ -43,10 +43,10 @@ const (
 const RefusedPlan = "plan"
 
 var (
-	// ErrQueued is returned by Turn.Take while another run in this process has the turn.
+	// ErrQueued is returned by Reservation.Acquire while another run in this process has the turn.
 	ErrQueued = errors.New("another run is in progress")
 
-	errRulesChanged = errors.New("the NOSPACE alarm was raised or disarmed")
+	errAlarmChanged = errors.New("the NOSPACE alarm was raised or disarmed")
 )
 
 // refusePlan returns a lasting refusal under the name RefusedPlan.
@@ -62,11 +62,11 @@ type State interface {
 	Ledger() Ledger
 }
 
-// Turn is a lock that lets only one run at a time change a cluster.
-type Turn interface {
-	// Take acquires the turn for a step, unless the run already has it. It returns ErrQueued after waiting
+// Reservation is a lock that lets only one run at a time change a cluster.
+type Reservation interface {
+	// Acquire acquires the turn for a step, unless the run already has it. It returns ErrQueued after waiting
 	// for a few seconds, or a *Blocked. isNew is true if another run may have acted since the last call.
-	Take(ctx context.Context, c *RunContext, s *Step) (isNew bool, err error)
+	Acquire(ctx context.Context, c *RunContext, s *Step) (isNew bool, err error)
 	// Err returns a *Blocked if the turn was lost.
 	Err() error
 	// Release lets other runs act. It does nothing if the turn is not taken.
@@ -75,12 +75,12 @@ type Turn interface {
 
 // Runner plans and executes one run. It records the outcome in Context.Run.
 type Runner struct {
-	Context *RunContext
-	Action  Action
-	Guards  []Guard
-	State   State
-	Turn    Turn
-	Log     *slog.Logger
+	Context     *RunContext
+	Action      Action
+	Guards      []Guard
+	State       State
+	Reservation Reservation
+	Log         *slog.Logger
 	// MaxWait is how long the run may wait in total for guards that refuse temporarily.
 	MaxWait time.Duration
 
@@ -110,7 +110,7 @@ func (r *Runner) DryRun(ctx context.Context) error {
 // Execute executes the approved plan in Run.Plan, or makes a new plan if there is none. It only returns
 // an error if the run cannot be stored, in which case it has made no further changes.
 func (r *Runner) Execute(ctx context.Context) error {
-	defer r.Turn.Release()
+	defer r.Reservation.Release()
 	r.Context.StillAllowed = r.stillAllowed
 
 	if _, err := r.prepare(ctx); err != nil {
@@ -191,8 +191,8 @@ func (r *Runner) plan(ctx context.Context) error {
 	if c.Run.Plan.Basis != basis {
 		return refusePlan("the policy, an endpoint or the cluster ID has changed since the plan was made; plan again")
 	}
-	if c.RulesChanged() {
-		return errRulesChanged
+	if c.AlarmChanged() {
+		return errAlarmChanged
 	}
 	return nil
 }
@@ -309,12 +309,12 @@ func (r *Runner) nextStep(ctx context.Context, phase Phase) (*Step, error) {
 
 	// Waiting for revisions to age takes long and changes nothing, so let other runs act in the meantime.
 	if step.Action == StepWait && phase.Keep > 0 {
-		r.Turn.Release()
+		r.Reservation.Release()
 		return step, nil
 	}
 
 	queuedAt := time.Now()
-	isNew, err := r.Turn.Take(ctx, r.Context, step)
+	isNew, err := r.Reservation.Acquire(ctx, r.Context, step)
 	r.Context.Run.Waited += time.Since(queuedAt)
 	if err != nil {
 		return nil, err
@@ -328,7 +328,7 @@ func (r *Runner) nextStep(ctx context.Context, phase Phase) (*Step, error) {
 		r.observe(ctx)
 		step, err = r.allowedStep(ctx, phase)
 	}
-	return step, cmp.Or(err, r.Turn.Err())
+	return step, cmp.Or(err, r.Reservation.Err())
 }
 
 // allowedStep returns the next step of a phase for the last observation, if the plan and the guards
@@ -338,8 +338,8 @@ func (r *Runner) allowedStep(ctx context.Context, phase Phase) (*Step, error) {
 	switch {
 	case !c.Observation.AnyUp():
 		return nil, &Blocked{Guard: RefusedPlan, Reason: "no member is responding", After: time.Second}
-	case c.RulesChanged():
-		return nil, errRulesChanged
+	case c.AlarmChanged():
+		return nil, errAlarmChanged
 	}
 
 	steps, err := r.Action.Steps(ctx, c, phase)
@@ -380,7 +380,7 @@ func (r *Runner) settle(ctx context.Context, next *Step) error {
 			return err
 		}
 		if c.Policy.EndsOutage() && c.History.Latest().NoSpace() {
-			return errRulesChanged
+			return errAlarmChanged
 		}
 	}
 }
@@ -453,7 +453,7 @@ func (r *Runner) untilAllowed(ctx context.Context, try func() error) error {
 			lastLoggedGuard = refusal.Guard
 		}
 		r.Context.Progress("waiting: %s", refusal)
-		r.Turn.Release()
+		r.Reservation.Release()
 
 		// The refusal may clear early, so check again every 1 to 10 seconds.
 		pause := min(max(refusal.After/10, time.Second), 10*time.Second)
@@ -530,7 +530,7 @@ func (r *Runner) stillAllowed(ctx context.Context, s *Step) error {
 	return cmp.Or(
 		context.Cause(ctx),
 		worstRefusal(Check(ctx, c, guards, s)),
-		r.Turn.Err(),
+		r.Reservation.Err(),
 		r.checkDuration(),
 	)
 }
@@ -540,12 +540,12 @@ func (r *Runner) finish(ctx context.Context, outcome Outcome, err error) error {
 	c := r.Context
 	run := c.Run
 
-	switch rulesChanged := errors.Is(err, errRulesChanged); {
-	case rulesChanged && c.Outage: // another client has disarmed the alarm
+	switch alarmChanged := errors.Is(err, errAlarmChanged); {
+	case alarmChanged && c.Outage: // another client has disarmed the alarm
 		outcome = Succeeded
 		err = nil
 		run.Reason = "the NOSPACE alarm is no longer active"
-	case rulesChanged:
+	case alarmChanged:
 		err = &Blocked{
 			Guard:  RefusedPlan,
 			Reason: "etcd has raised the NOSPACE alarm, so the run has to start again with a new plan",

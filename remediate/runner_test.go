@@ -86,9 +86,9 @@ func (s *scene) Observe(context.Context) *etcd.Observation {
 	return o
 }
 
-func (*scene) Take(context.Context, *RunContext, *Step) (bool, error) { return false, nil }
-func (s *scene) Err() error                                           { return s.turnErr }
-func (s *scene) Release()                                             { s.call("release") }
+func (*scene) Acquire(context.Context, *RunContext, *Step) (bool, error) { return false, nil }
+func (s *scene) Err() error                                              { return s.turnErr }
+func (s *scene) Release()                                                { s.call("release") }
 
 // newScene returns a run that defragments members.
 func newScene(members ...string) *scene {
@@ -111,12 +111,12 @@ func newScene(members ...string) *scene {
 		Run:      &Run{ID: "r", Mode: config.ModeEnforce},
 	}
 	s.r = &Runner{
-		Context: s.c,
-		Action:  s,
-		State:   s,
-		Turn:    s,
-		Log:     slog.New(slog.DiscardHandler),
-		Guards:  []Guard{{Name: "health", Steps: []string{StepDefrag}, Check: s.check, DuringStep: true}},
+		Context:     s.c,
+		Action:      s,
+		State:       s,
+		Reservation: s,
+		Log:         slog.New(slog.DiscardHandler),
+		Guards:      []Guard{{Name: "health", Steps: []string{StepDefrag}, Check: s.check, DuringStep: true}},
 	}
 	return s
 }

@@ -32,7 +32,7 @@ const (
 
 // fake is an in-memory cluster with the members m1 (the leader), m2 and m3. Each has a database of 100 MiB,
 // all of it in use. Once the fake has keys, the sizes follow the writes, deletes, compactions and
-// defragmentations. It also implements the History, Turn and State interfaces.
+// defragmentations. It also implements the History, Reservation and State interfaces.
 type fake struct {
 	mu         sync.Mutex
 	members    []etcd.MemberState
@@ -365,7 +365,7 @@ func (f *fake) LastWritable() time.Time          { return f.writable }
 func (f *fake) LastActivity() time.Time          { return time.Time{} }
 func (f *fake) TermSince() time.Time             { return time.Time{} }
 
-func (f *fake) Take(context.Context, *remediate.RunContext, *remediate.Step) (bool, error) {
+func (f *fake) Acquire(context.Context, *remediate.RunContext, *remediate.Step) (bool, error) {
 	return true, nil
 }
 
@@ -405,12 +405,12 @@ func execute(ctx context.Context, t *testing.T, c *remediate.RunContext) *remedi
 		return !slices.Contains([]string{"corrupt", "quota", "store"}, g.Name)
 	})
 	runner := remediate.Runner{
-		Context: c,
-		Action:  action.New(),
-		Guards:  guards,
-		State:   f,
-		Turn:    f,
-		Log:     slog.New(slog.DiscardHandler),
+		Context:     c,
+		Action:      action.New(),
+		Guards:      guards,
+		State:       f,
+		Reservation: f,
+		Log:         slog.New(slog.DiscardHandler),
 	}
 
 	start := runner.Execute

@@ -67,7 +67,7 @@ func wait(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s
 
 		noLongerFull := len(c.Observation.HealthyVoters()) > 0 && !isAnyFull(c)
 		switch {
-		case c.RulesChanged():
+		case c.AlarmChanged():
 			return nil
 		case noLongerFull:
 			s.Revision = 0 // the wait was cut short, so a later phase must not compact to this revision

@@ -78,8 +78,8 @@ type Dispatcher struct {
 
 	mu             sync.Mutex
 	config         Config
-	turns          map[string]*turn      // by cluster: the run that may change it
-	running        map[string]*activeRun // by run ID
+	reservations   map[string]*reservation // by cluster: the run that may change it
+	running        map[string]*activeRun   // by run ID
 	attempts       map[alertKey]Attempt
 	lastRunCreated time.Time // creation time of the newest run
 	stopped        bool
@@ -121,11 +121,11 @@ type activeRun struct {
 // New returns a Dispatcher with an empty Config. It handles alerts once Run is called.
 func New(o Options) *Dispatcher {
 	return &Dispatcher{
-		Options:  o,
-		wake:     make(chan struct{}, 1),
-		turns:    map[string]*turn{},
-		running:  map[string]*activeRun{},
-		attempts: map[alertKey]Attempt{},
+		Options:      o,
+		wake:         make(chan struct{}, 1),
+		reservations: map[string]*reservation{},
+		running:      map[string]*activeRun{},
+		attempts:     map[alertKey]Attempt{},
 	}
 }
 

@@ -304,13 +304,13 @@ func (d *Dispatcher) tryExecute(ctx context.Context, run *remediate.Run, q Reque
 	cluster.Progress = func(format string, args ...any) { d.setProgress(run.ID, fmt.Sprintf(format, args...)) }
 
 	runner := remediate.Runner{
-		Context: &cluster,
-		Action:  d.Action(),
-		Guards:  c.Guards,
-		State:   d.State,
-		Turn:    &turn{d: d, run: run, request: q},
-		Log:     d.Log.With("cluster", run.Cluster, "policy", run.Policy, "run", run.ID),
-		MaxWait: time.Duration(q.WaitSeconds) * time.Second,
+		Context:     &cluster,
+		Action:      d.Action(),
+		Guards:      c.Guards,
+		State:       d.State,
+		Reservation: &reservation{d: d, run: run, request: q},
+		Log:         d.Log.With("cluster", run.Cluster, "policy", run.Policy, "run", run.ID),
+		MaxWait:     time.Duration(q.WaitSeconds) * time.Second,
 	}
 	if q.Plan {
 		runner.State = dryRunState{d.State}

@@ -31,36 +31,36 @@ type Lock interface {
 	Unlock()
 }
 
-// turn implements remediate.Turn. It first excludes the other runs in this process, and then takes the
+// reservation implements remediate.Reservation. It first excludes the other runs in this process, and then takes the
 // Lock to exclude other processes.
-type turn struct {
+type reservation struct {
 	d       *Dispatcher
 	run     *remediate.Run
 	request Request
 
-	taken  bool
+	held   bool
 	outage bool // guarded by d.mu
 	lock   Lock
 }
 
-// Take implements remediate.Turn.
-func (t *turn) Take(ctx context.Context, c *remediate.RunContext, s *remediate.Step) (isNew bool, err error) {
+// Acquire implements remediate.Reservation.
+func (r *reservation) Acquire(ctx context.Context, c *remediate.RunContext, s *remediate.Step) (isNew bool, err error) {
 	// A rescue does not wait for other runs. It only reads, and the survivor could be restarted at any time.
 	if c.Rescues() {
-		return false, t.checkStillWanted(c.Policy)
+		return false, r.checkStillWanted(c.Policy)
 	}
 
-	if t.Err() != nil { // the lock was lost, so start over
-		t.Release()
+	if r.Err() != nil { // the lock was lost, so start over
+		r.Release()
 	}
 
-	isNew = !t.taken
-	for start := time.Now(); !t.taken; {
-		if err := t.checkStillWanted(c.Policy); err != nil {
+	isNew = !r.held
+	for start := time.Now(); !r.held; {
+		if err := r.checkStillWanted(c.Policy); err != nil {
 			return false, err
 		}
-		t.taken = t.reserve(c.Outage)
-		if t.taken {
+		r.held = r.reserve(c.Outage)
+		if r.held {
 			break
 		}
 
@@ -72,31 +72,31 @@ func (t *turn) Take(ctx context.Context, c *remediate.RunContext, s *remediate.S
 
 	// The lock needs a lease, which etcd does not grant under NOSPACE. A snapshot only reads, so it needs no lock.
 	needsLock := !c.Outage && s.Action != remediate.StepSnapshot
-	if !needsLock || t.lock != nil {
+	if !needsLock || r.lock != nil {
 		return isNew, nil
 	}
-	t.lock, err = t.d.Lock(ctx, c.Name)
-	return isNew || t.lock != nil, err
+	r.lock, err = r.d.Lock(ctx, c.Name)
+	return isNew || r.lock != nil, err
 }
 
 // checkStillWanted refuses if the configuration or the alert has changed while the run was waiting.
-func (t *turn) checkStillWanted(planned config.Policy) error {
-	policy, _, err := t.d.currentConfig().choose(t.request)
-	_, pending := t.d.pendingAlert(t.run.Policy, t.run.Cluster)
-	approved := t.run.Trigger.By != ""
+func (r *reservation) checkStillWanted(planned config.Policy) error {
+	policy, _, err := r.d.currentConfig().choose(r.request)
+	_, pending := r.d.pendingAlert(r.run.Policy, r.run.Cluster)
+	approved := r.run.Trigger.By != ""
 	requiresApproval := policy.Mode == config.ModeApprove && !approved
 
 	var reason string
 	switch {
 	case err != nil:
 		reason = err.Error()
-	case t.run.Manual():
+	case r.run.Manual():
 		return nil
 	case policy.Mode == config.ModePlan || requiresApproval:
 		reason = fmt.Sprintf("policy %s is now in %s mode", policy.Name, policy.Mode)
-	case !t.run.Applied() && !reflect.DeepEqual(policy, planned):
+	case !r.run.Applied() && !reflect.DeepEqual(policy, planned):
 		reason = fmt.Sprintf("policy %s has changed since the plan was made", policy.Name)
-	case !pending && !approved && len(t.run.Steps) == 0:
+	case !pending && !approved && len(r.run.Steps) == 0:
 		reason = "the alert was resolved before the run started"
 	default:
 		return nil
@@ -106,12 +106,12 @@ func (t *turn) checkStillWanted(planned config.Policy) error {
 
 // reserve reserves the cluster if it is free. A recovery from NOSPACE does not count toward
 // max_concurrent_clusters, and stops any maintenance of its cluster after the current step.
-func (t *turn) reserve(outage bool) bool {
-	d := t.d
+func (r *reservation) reserve(outage bool) bool {
+	d := r.d
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
-	if holder := d.turns[t.run.Cluster]; holder != nil {
+	if holder := d.reservations[r.run.Cluster]; holder != nil {
 		if outage && !holder.outage {
 			d.running[holder.run.ID].stop(errPreempted)
 		}
@@ -119,7 +119,7 @@ func (t *turn) reserve(outage bool) bool {
 	}
 
 	inMaintenance := 0
-	for _, other := range d.turns {
+	for _, other := range d.reservations {
 		if !other.outage {
 			inMaintenance++
 		}
@@ -128,14 +128,14 @@ func (t *turn) reserve(outage bool) bool {
 		return false
 	}
 
-	t.outage = outage
-	d.turns[t.run.Cluster] = t
+	r.outage = outage
+	d.reservations[r.run.Cluster] = r
 	return true
 }
 
-// Err implements remediate.Turn.
-func (t *turn) Err() error {
-	if t.lock != nil && !t.lock.Holds() {
+// Err implements remediate.Reservation.
+func (r *reservation) Err() error {
+	if r.lock != nil && !r.lock.Holds() {
 		return &remediate.Blocked{
 			Guard:  "election",
 			Reason: "the lock's lease could not be renewed",
@@ -145,19 +145,19 @@ func (t *turn) Err() error {
 	return nil
 }
 
-// Release implements remediate.Turn.
-func (t *turn) Release() {
-	if t.lock != nil {
-		t.lock.Unlock()
-		t.lock = nil
+// Release implements remediate.Reservation.
+func (r *reservation) Release() {
+	if r.lock != nil {
+		r.lock.Unlock()
+		r.lock = nil
 	}
-	if !t.taken {
+	if !r.held {
 		return
 	}
 
-	t.d.mu.Lock()
-	defer t.d.mu.Unlock()
+	r.d.mu.Lock()
+	defer r.d.mu.Unlock()
 
-	t.taken = false
-	delete(t.d.turns, t.run.Cluster)
+	r.held = false
+	delete(r.d.reservations, r.run.Cluster)
 }
