@@ -79,7 +79,7 @@ func gzipped(content []byte) []byte {
 	return compress(content, func(w io.Writer) io.WriteCloser { return gzip.NewWriter(w) })
 }
 
-func zstandard(content []byte) []byte {
+func zstdCompressed(content []byte) []byte {
 	return compress(content, func(w io.Writer) io.WriteCloser {
 		z, _ := zstd.NewWriter(w)
 		return z
@@ -206,7 +206,7 @@ func TestContents(t *testing.T) {
 	byCompression := map[string][]byte{
 		"":         good,
 		"gzip":     gzipped(good),
-		"zstd":     zstandard(good),
+		"zstd":     zstdCompressed(good),
 		"zip":      zipped(good),
 		"tar":      tarred(good),
 		"tar+gzip": gzipped(tarred(good)),
@@ -255,12 +255,12 @@ func TestChange(t *testing.T) {
 	pod := record{revision: 2, key: "/registry/pods/shop/a", version: 1}
 	event := record{revision: 3, key: "/registry/events/ci/a", version: 1}
 
-	f.write("monday.db", databaseOf(t, []record{pod}, 0, 0), time.Hour)
+	f.write("monday.db", buildSnapshot(t, []record{pod}, 0, 0), time.Hour)
 	if r := f.refreshAndExpect("monday.db", "monday.db", ""); r.Change != nil {
 		t.Errorf("the first backup reports the change %+v", r.Change)
 	}
 
-	f.write("tuesday.db", databaseOf(t, []record{pod, event}, 0, 0), time.Minute)
+	f.write("tuesday.db", buildSnapshot(t, []record{pod, event}, 0, 0), time.Minute)
 	r := f.refreshAndExpect("tuesday.db", "tuesday.db", "")
 	if r.Usage.Total().Keys != 2 || r.Change.Total().Keys != 1 {
 		t.Errorf("got usage %+v and change %+v, want 2 keys and 1 new key", r.Usage.Total(), r.Change.Total())
@@ -280,8 +280,12 @@ func TestPlainCopy(t *testing.T) {
 		must(t, os.WriteFile(path, content, 0o600))
 
 		v, err := VerifyFile(t.Context(), path, t.TempDir(), nil)
-		if err != nil || v.Valid() || v.Problem.Reason != ReasonNoChecksum || v.Contents == nil || v.Contents.Keys != 51 {
-			t.Errorf("unexpected result %+v, %v", v, err)
+		must(t, err)
+		if v.Valid() || v.Problem.Reason != ReasonNoChecksum {
+			t.Errorf("got %+v, want a missing checksum", v)
+		}
+		if v.Contents == nil || v.Contents.Keys != 51 {
+			t.Errorf("got contents %+v, want 51 keys", v.Contents)
 		}
 	}
 }
@@ -333,27 +337,27 @@ func TestInvalid(t *testing.T) {
 		"empty":                         {content: nil, reason: ReasonEmpty},
 		"text":                          {content: bytes.Repeat([]byte("text"), 5000), reason: ReasonNotSnapshot},
 		"zeros":                         {content: gzipped(make([]byte, 1<<20)), reason: ReasonNotSnapshot},
-		"short":                         {content: good[:17], reason: ReasonNotSnapshot},
+		"shorter than a header":         {content: good[:17], reason: ReasonNotSnapshot},
 		"only a header":                 {content: good[:25], reason: ReasonTruncated},
 		"truncated":                     {content: good[:len(good)/2+1], reason: ReasonTruncated},
 		"truncated at a page boundary":  {content: good[:8192], reason: ReasonTruncated},
 		"truncated to a plausible size": {content: good[:8192+32], reason: ReasonTruncated},
 		"truncated in the checksum":     {content: good[:len(good)-1], reason: ReasonTruncated},
-		"without sha256":                {content: good[:len(good)-sha256.Size], reason: ReasonNoChecksum},
-		"flipped byte":                  {content: withFlippedBit(good), reason: ReasonChecksum},
-		"flipped, in a zip":             {content: zipped(withFlippedBit(good)), reason: ReasonChecksum},
+		"missing checksum":              {content: good[:len(good)-sha256.Size], reason: ReasonNoChecksum},
+		"flipped bit":                   {content: withFlippedBit(good), reason: ReasonChecksum},
+		"flipped bit in a zip archive":  {content: zipped(withFlippedBit(good)), reason: ReasonChecksum},
 		"truncated by the member":       {content: withChecksum(good[:len(good)-sha256.Size-4096]), reason: ReasonTruncated},
 		"first page zeroed": {
 			content: withChecksum(slices.Concat(make([]byte, 4096), good[4096:len(good)-sha256.Size])),
 			reason:  ReasonDamaged,
 		},
-		"odd size": {content: withChecksum(good[:len(good)-31]), reason: ReasonTruncated},
-		"damaged, in a zip": {
+		"size is not a whole page": {content: withChecksum(good[:len(good)-31]), reason: ReasonTruncated},
+		"damaged database in a zip archive": {
 			content: zipped(withChecksum(slices.Concat(good[:8192], make([]byte, len(good)-8192-32)))),
 			reason:  ReasonDamaged,
 		},
 		"truncated gzip": {content: gzipped(good)[:1000], reason: ReasonDecompress},
-		"truncated zstd": {content: zstandard(good)[:1000], reason: ReasonDecompress},
+		"truncated zstd": {content: zstdCompressed(good)[:1000], reason: ReasonDecompress},
 		"truncated zip":  {content: zipped(good)[:1000], reason: ReasonDecompress},
 		"damaged gzip":   {content: withFlippedBit(gzipped(good)), reason: ReasonDecompress},
 	}
@@ -430,7 +434,7 @@ func TestOtherNames(t *testing.T) {
 		"db.snapshot":                    good,
 		"on-demand.zip":                  zipped(good),
 		"etcd.db.gz":                     gzipped(good),
-		"etcd.db.zst":                    zstandard(good),
+		"etcd.db.zst":                    zstdCompressed(good),
 	}
 
 	for name, content := range files {
@@ -600,17 +604,17 @@ func TestTimeFromName(t *testing.T) {
 
 // TestTimeZone checks time_zone. Without it, a new backup east of Greenwich seems to be from the future.
 func TestTimeZone(t *testing.T) {
-	for zone, valid := range map[string]bool{"Asia/Tokyo": true, "UTC": false} {
+	for zone, wantValid := range map[string]bool{"Asia/Tokyo": true, "UTC": false} {
 		f := newFixture(t, Config{TimeFromName: "2006-01-02_15:04", TimeZone: zone})
 		f.now = time.Date(2026, 11, 23, 2, 5, 0, 0, time.UTC)
 		f.write("etcd-2026-11-23_11:00/snapshot", etcdSnapshot(t), 0)
 
 		r, _, _, _ := f.refresh()
 		isRecent := r.Valid != nil && f.now.Sub(r.Valid.Time) == 5*time.Minute
-		if valid && !isRecent {
+		if wantValid && !isRecent {
 			t.Errorf("%s: unexpected status %+v", zone, r)
 		}
-		if !valid && !strings.Contains(fmt.Sprint(r.Problems), "check time_zone") {
+		if !wantValid && !strings.Contains(fmt.Sprint(r.Problems), "check time_zone") {
 			t.Errorf("%s: got problems %v, want a hint to check time_zone", zone, r.Problems)
 		}
 	}
@@ -767,22 +771,32 @@ func (r slowReader) Read(p []byte) (int, error) {
 
 // TestFaultyDownloads checks that a failed download yields no result and is retried.
 func TestFaultyDownloads(t *testing.T) {
-	faults := map[string]func(context.Context, io.Reader) (io.Reader, error){
-		"denied": func(context.Context, io.Reader) (io.Reader, error) { return nil, errors.New("access denied") },
-		"interrupted": func(_ context.Context, content io.Reader) (io.Reader, error) {
-			return io.MultiReader(io.LimitReader(content, 20_000), iotest.ErrReader(io.ErrUnexpectedEOF)), nil
+	faults := map[string]struct {
+		get      func(context.Context, io.Reader) (io.Reader, error)
+		wantDown bool
+	}{
+		"access is denied": {
+			get: func(context.Context, io.Reader) (io.Reader, error) { return nil, errors.New("access denied") },
 		},
-		"hangs": func(ctx context.Context, _ io.Reader) (io.Reader, error) {
-			<-ctx.Done()
-			return nil, ctx.Err()
+		"download is interrupted": {
+			get: func(_ context.Context, content io.Reader) (io.Reader, error) {
+				return io.MultiReader(io.LimitReader(content, 20_000), iotest.ErrReader(io.ErrUnexpectedEOF)), nil
+			},
+		},
+		"download hangs": {
+			get: func(ctx context.Context, _ io.Reader) (io.Reader, error) {
+				<-ctx.Done()
+				return nil, ctx.Err()
+			},
+			wantDown: true,
 		},
 	}
 
-	for fault, get := range faults {
+	for description, fault := range faults {
 		for _, name := range []string{"a.db", "1/etcd.backup"} {
-			t.Run(fault+" "+name, func(t *testing.T) {
+			t.Run(description+" "+name, func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					objects := &faultyBucket{InMemBucket: objstore.NewInMemBucket(), get: get}
+					objects := &faultyBucket{InMemBucket: objstore.NewInMemBucket(), get: fault.get}
 					must(t, objects.Upload(t.Context(), "prod/"+name, bytes.NewReader(etcdSnapshot(t))))
 					must(t, objects.Upload(t.Context(), "production/b.db", strings.NewReader("under another prefix")))
 
@@ -793,8 +807,7 @@ func TestFaultyDownloads(t *testing.T) {
 					r := s.Status()
 					isVerified := r.Newest != nil && r.Newest.Verification != nil
 					isDown := r.Err != nil
-					wantDown := fault == "hangs"
-					if isVerified || !r.Partial() || r.Unverified != nil || isDown != wantDown {
+					if isVerified || !r.Partial() || r.Unverified != nil || isDown != fault.wantDown {
 						t.Errorf("unexpected status %+v", r)
 					}
 
@@ -822,6 +835,7 @@ func fakeGCS(w http.ResponseWriter, r *http.Request) {
 	path := r.URL.EscapedPath()
 	query := r.URL.Query()
 	isListing := path == "/storage/v1/b/etcd/o"
+	isFirstPage := query.Get("prefix") == "prod/" && query.Get("delimiter") == "" && query.Get("pageToken") == ""
 	isFirstObject := path == "/storage/v1/b/etcd/o/prod%2Fa%20b.db"
 
 	switch {
@@ -830,7 +844,7 @@ func fakeGCS(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, `{"access_token": "t", "token_type": "Bearer", "expires_in": 3600}`)
 	case r.Header.Get("Authorization") != "Bearer t":
 		w.WriteHeader(http.StatusUnauthorized)
-	case isListing && query.Get("prefix") == "prod/" && query.Get("delimiter") == "" && query.Get("pageToken") == "":
+	case isListing && isFirstPage:
 		fmt.Fprintf(w, `{"kind": "storage#objects", "nextPageToken": "n", "items": [%s]}`, first)
 	case isListing && query.Get("pageToken") == "n":
 		fmt.Fprintf(w, `{"items": [%s]}`, second)

@@ -57,7 +57,7 @@ func TestComparison(t *testing.T) {
 		wantDataAge     time.Duration // defaults to the age of the file
 	}{
 		"no observation": {},
-		"busy": {
+		"cluster with ongoing writes": {
 			observations: []observation{
 				{ago: 2 * hour, member: original, revision: 50},
 				{ago: later, member: original, revision: 200},
@@ -107,7 +107,7 @@ func TestComparison(t *testing.T) {
 			observations:    []observation{{ago: later, member: original, revision: 20, uptime: 2 * hour}},
 			wantSameCluster: etcd.False,
 		},
-		"restored": {
+		"restored at the same address": {
 			observations: []observation{{ago: later, member: restored, revision: 1e9, uptime: time.Minute}},
 		},
 		"restored at another address": {
@@ -146,7 +146,7 @@ func TestComparison(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t, Config{Interval: 6 * hour})
-			f.write("a.db", databaseOf(t, []record{{revision: 100, key: "a", version: 1}}, 0, 0, original), hour)
+			f.write("a.db", buildSnapshot(t, []record{{revision: 100, key: "a", version: 1}}, 0, 0, original), hour)
 			f.refreshAndExpect("a.db", "a.db", "")
 
 			for _, s := range test.observations {
@@ -176,10 +176,10 @@ func TestOtherClusterHidesNothing(t *testing.T) {
 	f.observe(observation{member: original, revision: 200})
 
 	records := []record{{revision: 100, key: "a", version: 1}}
-	f.write("ours.db", databaseOf(t, records, 0, 0, original), 2*time.Hour)
+	f.write("ours.db", buildSnapshot(t, records, 0, 0, original), 2*time.Hour)
 
 	for i := range 2 * maxInvalid {
-		f.write(fmt.Sprintf("theirs-%02d.db", i), databaseOf(t, records, 0, 0, unrelated), time.Hour)
+		f.write(fmt.Sprintf("theirs-%02d.db", i), buildSnapshot(t, records, 0, 0, unrelated), time.Hour)
 	}
 
 	f.refreshAndExpect("theirs-19.db", "ours.db", ReasonOtherCluster)
@@ -190,7 +190,7 @@ func TestContentsOfOtherCluster(t *testing.T) {
 	f := newFixture(t, Config{Interval: 6 * time.Hour})
 	records := []record{{revision: 100, key: "a", version: 1}}
 
-	f.write("theirs.db", databaseOf(t, records, 0, 0, unrelated), time.Hour)
+	f.write("theirs.db", buildSnapshot(t, records, 0, 0, unrelated), time.Hour)
 	f.refreshAndExpect("theirs.db", "theirs.db", "")
 
 	f.observe(observation{member: original, revision: 200})
@@ -198,7 +198,7 @@ func TestContentsOfOtherCluster(t *testing.T) {
 		t.Error("the contents of another cluster's snapshot are reported")
 	}
 
-	f.write("ours.db", databaseOf(t, records, 0, 0, original), time.Minute)
+	f.write("ours.db", buildSnapshot(t, records, 0, 0, original), time.Minute)
 	if r := f.refreshAndExpect("ours.db", "ours.db", ""); r.Usage == nil || r.Change != nil {
 		t.Errorf("got usage %v and change %v, want usage without a change", r.Usage, r.Change)
 	}
@@ -210,7 +210,7 @@ func TestRestoreKeepsContradictions(t *testing.T) {
 	for reason, source := range map[string]etcd.Member{ReasonOtherCluster: moved, ReasonOutdated: original} {
 		f := newFixture(t, Config{Interval: time.Hour})
 		f.observe(observation{ago: 5 * time.Hour, member: original, revision: 200})
-		f.write("a.db", databaseOf(t, []record{{revision: 100, key: "a", version: 1}}, 0, 0, source), time.Hour)
+		f.write("a.db", buildSnapshot(t, []record{{revision: 100, key: "a", version: 1}}, 0, 0, source), time.Hour)
 		_, _, _, before := f.refresh()
 
 		f.observe(observation{member: restored, revision: 1e9})
@@ -229,7 +229,7 @@ func TestLongHistory(t *testing.T) {
 	}
 
 	twoDaysAgo := 1e6 - uint64(2*day/time.Minute)
-	f.write("a.db", databaseOf(t, []record{{revision: twoDaysAgo, key: "a", version: 1}}, 0, 0, original), 0)
+	f.write("a.db", buildSnapshot(t, []record{{revision: twoDaysAgo, key: "a", version: 1}}, 0, 0, original), 0)
 	r := f.refreshAndExpect("a.db", "a.db", ReasonOutdated)
 	if age := f.now.Sub(r.Valid.Comparison.DataTime); age > 2*day || age < 2*day-2*time.Hour {
 		t.Errorf("the data is %s old, want between 46h and 48h", age)

@@ -31,7 +31,7 @@ func TestEveryBit(t *testing.T) {
 		records = append(records, record{revision: revision + 2, key: fmt.Sprint("/app/", revision), version: 1})
 	}
 
-	file := databaseOf(t, records, 0, 0)
+	file := buildSnapshot(t, records, 0, 0)
 	want, err := readContents(bytes.NewReader(file))
 	must(t, err)
 
@@ -113,7 +113,7 @@ func TestEntries(t *testing.T) {
 		entries entries
 		problem string
 	}{
-		"3.4": {
+		"etcd 3.4": {
 			entries: entries{"cluster/clusterVersion": "3.4.0"},
 		},
 		"upgrade to 3.5": {
@@ -141,7 +141,7 @@ func TestEntries(t *testing.T) {
 			entries: entries{"cluster/clusterVersion": "3.6.0", "meta/storageVersion": "3.7.0"},
 			problem: "contradicts",
 		},
-		"no version": {
+		"malformed cluster version": {
 			entries: entries{"cluster/clusterVersion": "3,6.0"},
 			problem: "clusterVersion is malformed",
 		},
@@ -149,23 +149,23 @@ func TestEntries(t *testing.T) {
 			entries: entries{"cluster/downgrade": `{"enabled": true}`},
 			problem: "downgrade is malformed",
 		},
-		"short index": {
+		"truncated consistent index": {
 			entries: entries{"meta/consistent_index": "1"},
 			problem: "consistent_index is malformed",
 		},
-		"raft configuration": {
+		"malformed raft configuration": {
 			entries: entries{"meta/confState": `{"voters": [1.5]}`},
 			problem: "confState is malformed",
 		},
-		"member": {
+		"member ID differs from its key": {
 			entries: entries{"members/a": `{"id": 11}`},
 			problem: "a member is malformed",
 		},
-		"removed member": {
+		"malformed ID of a removed member": {
 			entries: entries{"members_removed/x": "removed"},
 			problem: "a member ID",
 		},
-		"alarm": {
+		"malformed alarm": {
 			entries: entries{"alarm/\x0a\x00": ""},
 			problem: "an alarm",
 		},
@@ -274,7 +274,7 @@ func TestCountDuringCompaction(t *testing.T) {
 
 func contentsOf(t *testing.T, records []record, finished, scheduled uint64) (*Contents, error) {
 	t.Helper()
-	return readContents(bytes.NewReader(databaseOf(t, records, finished, scheduled)))
+	return readContents(bytes.NewReader(buildSnapshot(t, records, finished, scheduled)))
 }
 
 // openBolt returns a database with the buckets that etcd creates.
@@ -307,11 +307,11 @@ func snapshotOf(t *testing.T, db *bolt.DB) []byte {
 	return append(out.Bytes(), sum[:]...)
 }
 
-// databaseOf writes records and members with bbolt, as etcd does, and returns a snapshot. finished and
+// buildSnapshot writes records and members with bbolt, as etcd does, and returns a snapshot. finished and
 // scheduled are the compaction revisions.
-func databaseOf(t *testing.T, records []record, finished, scheduled uint64, members ...etcd.Member) []byte {
+func buildSnapshot(t *testing.T, records []record, finished, scheduled uint64, members ...etcd.Member) []byte {
 	t.Helper()
-	name := func(revision uint64) []byte {
+	revisionKey := func(revision uint64) []byte {
 		main := binary.BigEndian.AppendUint64(nil, revision)
 		return binary.BigEndian.AppendUint64(append(main, '_'), 0)
 	}
@@ -319,9 +319,9 @@ func databaseOf(t *testing.T, records []record, finished, scheduled uint64, memb
 	db := openBolt(t, nil)
 	must(t, db.Update(func(tx *bolt.Tx) error {
 		meta := tx.Bucket([]byte("meta"))
-		must(t, meta.Put([]byte("scheduledCompactRev"), name(scheduled)))
+		must(t, meta.Put([]byte("scheduledCompactRev"), revisionKey(scheduled)))
 		if finished > 0 {
-			must(t, meta.Put([]byte("finishedCompactRev"), name(finished)))
+			must(t, meta.Put([]byte("finishedCompactRev"), revisionKey(finished)))
 		}
 
 		for _, m := range members {
@@ -334,7 +334,7 @@ func databaseOf(t *testing.T, records []record, finished, scheduled uint64, memb
 			value = protowire.AppendVarint(protowire.AppendTag(value, 3, protowire.VarintType), r.revision)
 			value = protowire.AppendVarint(protowire.AppendTag(value, 4, protowire.VarintType), r.version)
 
-			id := name(r.revision)
+			id := revisionKey(r.revision)
 			if r.tombstone {
 				id = append(id, 't')
 			}

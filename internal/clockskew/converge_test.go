@@ -15,22 +15,22 @@ func TestConvergence(t *testing.T) {
 	for _, interval := range []time.Duration{time.Second, 2 * time.Second, 5 * time.Second} {
 		var worst time.Duration
 		for seed := range uint64(300) {
-			w := newWorld(seed, true)
-			w.maxWakeupDelay = time.Millisecond
-			w.changeServerClock(0, w.between(-10*time.Minute, 10*time.Minute), w.randomDrift(100))
+			sim := newSimulation(seed, true)
+			sim.maxWakeupDelay = time.Millisecond
+			sim.changeServerClock(0, sim.randomDuration(-10*time.Minute, 10*time.Minute), sim.randomDrift(100))
 
 			var e Estimator
-			offset, maxError := sampleOnce(t, w, &e)
+			offset, maxError := sampleOnce(t, sim, &e)
 			if maxError < 500*time.Millisecond || maxError > 501*time.Millisecond {
 				t.Fatalf("seed %d: the error after one sample is %v, want about 500ms", seed, maxError)
 			}
 
 			for range 8 {
-				w.now += interval
-				offset, maxError = sampleOnce(t, w, &e)
+				sim.now += interval
+				offset, maxError = sampleOnce(t, sim, &e)
 			}
-			if max(maxError, (offset-w.trueOffset()).Abs()) >= 10*time.Millisecond {
-				t.Fatalf("seed %d, every %v: got %v ± %v after 9 samples, want %v", seed, interval, offset, maxError, w.trueOffset())
+			if max(maxError, (offset-sim.trueOffset()).Abs()) >= 10*time.Millisecond {
+				t.Fatalf("seed %d, every %v: got %v ± %v after 9 samples, want %v", seed, interval, offset, maxError, sim.trueOffset())
 			}
 			worst = max(worst, maxError)
 		}
@@ -40,16 +40,16 @@ func TestConvergence(t *testing.T) {
 }
 
 // sampleOnce takes a sample at the time that the estimator suggests, and returns the new estimate.
-func sampleOnce(t *testing.T, w *world, e *Estimator) (offset, maxError time.Duration) {
+func sampleOnce(t *testing.T, sim *simulation, e *Estimator) (offset, maxError time.Duration) {
 	t.Helper()
 
-	w.sleepUntilNext(t, e)
-	s := w.request()
+	sim.sleepUntilNext(t, e)
+	s := sim.request()
 	if err := e.Add(s.sent, s.received, s.date); err != nil {
 		t.Fatal(err)
 	}
 
-	offset, maxError, _ = e.Estimate(w.localTime(w.now))
+	offset, maxError, _ = e.Estimate(sim.localTime(sim.now))
 	return offset, maxError
 }
 
@@ -113,29 +113,29 @@ func TestSteadyState(t *testing.T) {
 func worstSteadyError(t *testing.T, seed uint64, s schedule) (worst time.Duration) {
 	t.Helper()
 
-	w := newWorld(seed, seed%2 == 0)
-	w.maxWakeupDelay = s.maxWakeupDelay
+	sim := newSimulation(seed, seed%2 == 0)
+	sim.maxWakeupDelay = s.maxWakeupDelay
 
 	// The maximum drift keeps the true offset at one of the bounds. Every fourth seed varies the drift.
-	drifts := []int64{-100, 0, 100, w.randomDrift(100)}
+	drifts := []int64{-100, 0, 100, sim.randomDrift(100)}
 	variesDrift := seed%4 == 3
-	w.changeServerClock(0, w.between(-time.Second, time.Second), drifts[seed%4])
+	sim.changeServerClock(0, sim.randomDuration(-time.Second, time.Second), drifts[seed%4])
 
 	var e Estimator
 	for n := 1; n <= 509; n++ {
-		sampleOnce(t, w, &e)
-		w.now += w.between(s.minInterval, s.maxInterval)
+		sampleOnce(t, sim, &e)
+		sim.now += sim.randomDuration(s.minInterval, s.maxInterval)
 
-		offset, maxError, _ := e.Estimate(w.localTime(w.now))
-		if (offset - w.trueOffset()).Abs() > maxError {
-			t.Fatalf("seed %d: got %v ± %v after %d samples, want %v", seed, offset, maxError, n, w.trueOffset())
+		offset, maxError, _ := e.Estimate(sim.localTime(sim.now))
+		if (offset - sim.trueOffset()).Abs() > maxError {
+			t.Fatalf("seed %d: got %v ± %v after %d samples, want %v", seed, offset, maxError, n, sim.trueOffset())
 		}
 		if n >= 9 {
 			worst = max(worst, maxError)
 		}
 
 		if variesDrift && n%50 == 0 {
-			w.changeServerClock(w.now, 0, w.randomDrift(100))
+			sim.changeServerClock(sim.now, 0, sim.randomDrift(100))
 		}
 	}
 	return worst
@@ -150,9 +150,17 @@ func TestStep(t *testing.T) {
 		time.Millisecond, 5 * time.Millisecond, 100 * time.Millisecond, 700 * time.Millisecond,
 		time.Second, 30 * time.Second, 10 * time.Minute, 5 * time.Hour,
 	}
+	clocks := map[string]struct {
+		local            bool
+		wantUntilCorrect int // samples
+	}{
+		"server clock": {local: false, wantUntilCorrect: 12},
+		"local clock":  {local: true, wantUntilCorrect: 0},
+	}
+
 	for _, size := range sizes {
-		for local, wantUntilCorrect := range map[bool]int{false: 12, true: 0} {
-			t.Run(fmt.Sprintf("%v local %v", size, local), func(t *testing.T) {
+		for name, clock := range clocks {
+			t.Run(fmt.Sprintf("%s steps by %v", name, size), func(t *testing.T) {
 				t.Parallel()
 
 				var untilCorrect, untilPrecise int
@@ -162,13 +170,13 @@ func TestStep(t *testing.T) {
 						by = -size
 					}
 
-					correct, precise := samplesToRecover(t, seed, by, local)
+					correct, precise := samplesToRecover(t, seed, by, clock.local)
 					untilCorrect = max(untilCorrect, correct)
 					untilPrecise = max(untilPrecise, precise)
 				}
 
-				if untilCorrect > wantUntilCorrect {
-					t.Errorf("the estimate was correct after %d samples, want at most %d", untilCorrect, wantUntilCorrect)
+				if untilCorrect > clock.wantUntilCorrect {
+					t.Errorf("the estimate was correct after %d samples, want at most %d", untilCorrect, clock.wantUntilCorrect)
 				}
 				if untilPrecise > 20 {
 					t.Errorf("the error was below 10ms after %d samples, want at most 20", untilPrecise)
@@ -183,25 +191,25 @@ func TestStep(t *testing.T) {
 func samplesToRecover(t *testing.T, seed uint64, by time.Duration, local bool) (correct, precise int) {
 	t.Helper()
 
-	w := newWorld(seed, true)
-	ppm := w.randomDrift(100)
-	w.changeServerClock(0, w.between(-time.Second, time.Second), ppm)
+	sim := newSimulation(seed, true)
+	ppm := sim.randomDrift(100)
+	sim.changeServerClock(0, sim.randomDuration(-time.Second, time.Second), ppm)
 
 	var e Estimator
-	for range 15 + w.rng.IntN(15) {
-		sampleOnce(t, w, &e)
-		w.now += 5 * time.Second
+	for range 15 + sim.rng.IntN(15) {
+		sampleOnce(t, sim, &e)
+		sim.now += 5 * time.Second
 	}
 
 	if local {
-		w.localSteps = append(w.localSteps, step{at: w.now, by: by})
+		sim.localSteps = append(sim.localSteps, step{at: sim.now, by: by})
 	} else {
-		w.changeServerClock(w.now, by, ppm)
+		sim.changeServerClock(sim.now, by, ppm)
 	}
 
 	for n := range 40 {
-		offset, maxError, _ := e.Estimate(w.localTime(w.now))
-		if (offset - w.trueOffset()).Abs() > maxError {
+		offset, maxError, _ := e.Estimate(sim.localTime(sim.now))
+		if (offset - sim.trueOffset()).Abs() > maxError {
 			correct = n + 1
 			precise = n + 1
 		}
@@ -209,8 +217,8 @@ func samplesToRecover(t *testing.T, seed uint64, by time.Duration, local bool) (
 			precise = n + 1
 		}
 
-		sampleOnce(t, w, &e)
-		w.now += 5 * time.Second
+		sampleOnce(t, sim, &e)
+		sim.now += 5 * time.Second
 	}
 	return correct, precise
 }
@@ -218,7 +226,7 @@ func samplesToRecover(t *testing.T, seed uint64, by time.Duration, local bool) (
 func TestRejectedSamples(t *testing.T) {
 	t.Parallel()
 
-	monotonic := newWorld(1, true).start
+	monotonic := newSimulation(1, true).start
 	year9999 := epoch.AddDate(7973, 0, 0)
 	samples := map[string]sample{
 		"received before sent":   {sent: epoch, received: epoch.Add(-time.Second), date: epoch},

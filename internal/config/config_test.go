@@ -216,12 +216,12 @@ func TestErrors(t *testing.T) {
 		want string
 	}{
 		{
-			name: "empty",
+			name: "empty file",
 			text: "# nothing\n",
 			want: "etcdops.yml: the file is empty",
 		},
 		{
-			name: "list",
+			name: "list at the top level",
 			text: "- a\n",
 			want: "etcdops.yml: expected a mapping",
 		},
@@ -231,7 +231,7 @@ func TestErrors(t *testing.T) {
 			want: ":1: clusters: at least one",
 		},
 		{
-			name: "tab",
+			name: "tab indentation",
 			text: "clusters:\n\t- name: a\n",
 			want: ":2: invalid YAML",
 		},
@@ -266,7 +266,7 @@ func TestErrors(t *testing.T) {
 			want: ":5: clusters[0].tls.bogus: unknown field",
 		},
 		{
-			name: "no list",
+			name: "string instead of a list",
 			text: "clusters:\n  - {name: a, endpoints: http://h:1}\n",
 			want: ":2: clusters[0].endpoints: expected a list",
 		},
@@ -276,17 +276,17 @@ func TestErrors(t *testing.T) {
 			want: ":6: remediation.windows[0]: empty entry",
 		},
 		{
-			name: "window",
+			name: "invalid window time",
 			text: base + "remediation: {windows: [{times: [{start_time: 25:00, end_time: 05:00}]}]}\n",
 			want: ":4: remediation.windows[0].times[0]: ",
 		},
 		{
-			name: "boolean",
+			name: "invalid boolean",
 			text: base + "    discover: perhaps\n",
 			want: `:4: clusters[0].discover: invalid value "perhaps": expected true or false`,
 		},
 		{
-			name: "number",
+			name: "fraction instead of an integer",
 			text: base + "    keyspaces: [{prefix: /, max_groups: 1.5}]\n",
 			want: "keyspaces[0].max_groups: invalid value \"1.5\": expected an integer",
 		},
@@ -296,32 +296,32 @@ func TestErrors(t *testing.T) {
 			want: "max_groups: must not be negative",
 		},
 		{
-			name: "duration",
+			name: "duration without a unit",
 			text: base + "    keyspaces: [{prefix: /, interval: 5}]\n",
 			want: `interval: invalid duration "5": use a number with a unit`,
 		},
 		{
-			name: "zero",
+			name: "zero interval",
 			text: base + "    keyspaces: [{prefix: /, interval: 0s}]\n",
 			want: "interval: must not be zero or empty: omit the field to use the default of 1m",
 		},
 		{
-			name: "size",
+			name: "invalid size",
 			text: base + "    backups: [{name: b, path: /b, max_bytes_per_second: lots}]\n",
 			want: `invalid size "lots"`,
 		},
 		{
-			name: "network",
+			name: "invalid CIDR",
 			text: base + "    allow_cidrs: [10.0.0.300/8]\n",
 			want: ":4: clusters[0].allow_cidrs[0]: ",
 		},
 		{
-			name: "name",
+			name: "invalid cluster name",
 			text: "clusters: [{name: a/b, endpoints: [http://h:1]}]\n",
 			want: `:1: clusters[0].name: invalid name "a/b"`,
 		},
 		{
-			name: "same name",
+			name: "duplicate cluster name",
 			text: base + "  - {name: a, endpoints: [http://h:1]}\n",
 			want: `:4: clusters[1].name: duplicate value "a"`,
 		},
@@ -356,7 +356,7 @@ func TestErrors(t *testing.T) {
 			want: "endpoints[0]: a URL must not have a user",
 		},
 		{
-			name: "same endpoint",
+			name: "duplicate endpoint",
 			text: "clusters: [{name: a, endpoints: [http://h:1, http://H:1/]}]\n",
 			want: `endpoints[1]: duplicate value "http://h:1"`,
 		},
@@ -411,42 +411,42 @@ func TestErrors(t *testing.T) {
 			want: "backups[0]: either path or objstore",
 		},
 		{
-			name: "time layout",
+			name: "invalid time layout",
 			text: base + "    backups: [{name: b, path: /b, time_from_name: YYYY-MM-DD}]\n",
 			want: "time_from_name: the layout has no time",
 		},
 		{
-			name: "no manifest",
+			name: "file is not a manifest",
 			text: "clusters: [{name: a, kubeadm_manifest: password}]\n",
 			want: "kubeadm_manifest: not a pod manifest",
 		},
 		{
-			name: "one token for both",
+			name: "same file for the bearer and admin tokens",
 			text: base + "remediation: {bearer_token_file: token, admin_token_file: token}\n",
 			want: "admin_token_file: must differ from",
 		},
 		{
-			name: "election in Kubernetes",
+			name: "election prefix under /registry/",
 			text: base + "remediation: {election: {prefix: /registry/x/}}\n",
 			want: "election.prefix: must be outside /registry/",
 		},
 		{
-			name: "action",
+			name: "unknown action",
 			text: policies + "    - {name: p, action: reboot}\n",
 			want: `:6: remediation.policies[0].action: invalid action "reboot": use one of defrag, compact`,
 		},
 		{
-			name: "mode",
+			name: "unknown mode",
 			text: policies + "    - {name: p, action: disarm, mode: yolo}\n",
 			want: `mode: invalid mode "yolo": use one of plan`,
 		},
 		{
-			name: "matcher",
+			name: "invalid matcher",
 			text: policies + "    - {name: p, action: disarm, matchers: [alertname]}\n",
 			want: `matchers: invalid matcher "alertname"`,
 		},
 		{
-			name: "matchers for everything",
+			name: "matchers that match nearly every alert",
 			text: policies + "    - {name: p, action: disarm, matchers: ['severity!=\"info\"']}\n",
 			want: "match nearly every alert",
 		},
@@ -456,7 +456,7 @@ func TestErrors(t *testing.T) {
 			want: `clusters[0]: there is no cluster "b"`,
 		},
 		{
-			name: "block of another action",
+			name: "settings for a different action",
 			text: policies + "    - name: p\n      action: defrag\n      compact: {keep: 1h}\n",
 			want: ":8: remediation.policies[0].compact: only applies to the compact or recover_space action",
 		},
@@ -471,12 +471,12 @@ func TestErrors(t *testing.T) {
 			want: "min_fragmentation: must be between 0 and 1",
 		},
 		{
-			name: "prune without events",
+			name: "prune_events action without its settings",
 			text: policies + "    - {name: p, action: prune_events}\n",
 			want: ":6: remediation.policies[0]: prune_events is required",
 		},
 		{
-			name: "prune without snapshot rule",
+			name: "pruning without require_snapshot",
 			text: policies + "    - {name: p, action: recover_space, prune_events: {prefix: /registry/events/}}\n",
 			want: "require_snapshot is required",
 		},
@@ -486,7 +486,7 @@ func TestErrors(t *testing.T) {
 			want: "prefix: invalid prefix",
 		},
 		{
-			name: "prune a deeper key",
+			name: "prune prefix below a namespace",
 			text: policies + "    - {name: p, action: prune_events, require_snapshot: off, prune_events: {prefix: /registry/events/a/b/}}\n",
 			want: "prefix: invalid prefix",
 		},

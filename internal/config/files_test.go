@@ -39,8 +39,8 @@ func summary(c *Config) string {
 }
 
 // clusterText returns the YAML for a cluster with one endpoint and any additional fields.
-func clusterText(name string, port int, more string) string {
-	return fmt.Sprintf("{name: %s, endpoints: ['https://10.0.0.1:%d'], %s}", name, port, more)
+func clusterText(name string, port int, extraFields string) string {
+	return fmt.Sprintf("{name: %s, endpoints: ['https://10.0.0.1:%d'], %s}", name, port, extraFields)
 }
 
 func TestClustersComeAndGo(t *testing.T) {
@@ -61,7 +61,7 @@ func TestClustersComeAndGo(t *testing.T) {
 		wantErr string
 	}{
 		{name: "one cluster", write: map[string]string{"c/m.yml": clusterText("m", 1, "")}, want: "m:1"},
-		{name: "nothing"},
+		{name: "no file changes"},
 		{
 			name:  "an editor's file and a directory",
 			write: map[string]string{"c/.m.yml.swp": "\x00", "c/old/m.yml": "x"},
@@ -114,7 +114,7 @@ func TestClustersComeAndGo(t *testing.T) {
 		},
 		{name: "the password is still missing"},
 		{
-			name:  "the password arrives",
+			name:  "the password file is created",
 			write: map[string]string{"password": "secret"},
 			want:  "m:1 p:1 q:1",
 		},
@@ -139,12 +139,12 @@ func TestClustersComeAndGo(t *testing.T) {
 		},
 		{name: "the name becomes free", remove: "c/m.yml", want: "m:9"},
 		{
-			name:    "a new name twice",
+			name:    "two new clusters with the same name",
 			write:   map[string]string{"c/y.yml": clusterText("z", 1, ""), "c/z.yml": clusterText("z", 2, "")},
 			want:    "m:9 failed:z",
 			wantErr: "already used in",
 		},
-		{name: "one of them is removed", remove: "c/y.yml", want: "m:9 z:2"},
+		{name: "one of the duplicates is removed", remove: "c/y.yml", want: "m:9 z:2"},
 	}
 
 	for _, step := range steps {
@@ -196,12 +196,12 @@ func TestUnreadableFiles(t *testing.T) {
 func TestMissingCredentialsFailOneCluster(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "etcdops.yml")
-	setSecond := func(more string) {
-		text := "clusters: [" + clusterText("a", 1, "") + "," + clusterText("b", 1, more) + "]"
+	configureSecondCluster := func(extraFields string) {
+		text := "clusters: [" + clusterText("a", 1, "") + "," + clusterText("b", 1, extraFields) + "]"
 		writeFiles(t, dir, map[string]string{"etcdops.yml": text})
 	}
 
-	setSecond("auth: {username: u, password_file: password}")
+	configureSecondCluster("auth: {username: u, password_file: password}")
 	loader := NewLoader(file)
 	if c, err := loader.Load(); err != nil || summary(c) != "a:1 failed:b" {
 		t.Fatalf("Loader.Load returned %+v, %v; want only cluster b to fail", c, err)
@@ -210,7 +210,7 @@ func TestMissingCredentialsFailOneCluster(t *testing.T) {
 		t.Errorf("Load: %v, want an error that names the cluster", err)
 	}
 
-	setSecond("auth: {username: u}")
+	configureSecondCluster("auth: {username: u}")
 	if _, err := loader.Load(); err == nil {
 		t.Error("a mistake in the configuration file itself was accepted")
 	}

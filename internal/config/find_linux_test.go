@@ -23,7 +23,7 @@ func TestFindSuggestsSudo(t *testing.T) {
 
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			enterHost(t, test.file)
+			chdirToFakeHost(t, test.file)
 			must(t, errors.Join(os.Chmod(".", 0o755), os.Chmod(test.unreadable, 0)))
 			defer os.Chmod(test.unreadable, 0o700)
 

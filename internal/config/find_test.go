@@ -17,8 +17,8 @@ const (
 	rke2File    = "var/lib/rancher/rke2/server/db/etcd/config"
 )
 
-// enterHost changes to a temporary directory with certificates and the given files of Kubernetes distributions.
-func enterHost(t *testing.T, files ...string) {
+// chdirToFakeHost changes to a temporary directory with certificates and the given files of Kubernetes distributions.
+func chdirToFakeHost(t *testing.T, files ...string) {
 	t.Helper()
 	t.Chdir(fixtureDir(t))
 
@@ -79,11 +79,11 @@ func TestFind(t *testing.T) {
 		want   Cluster
 		source string
 	}{
-		"nothing": {want: Cluster{Endpoints: local}, source: "etcd's default address"},
-		"kubeadm": {files: []string{kubeadmFile, k3sFile}, want: kubeadm, source: "kubeadm's " + kubeadmFile},
-		"k3s":     {files: []string{k3sFile}, want: k3s, source: "k3s's " + k3sFile},
-		"RKE2":    {files: []string{rke2File}, want: k3s, source: "RKE2's " + rke2File},
-		"variables before files": {
+		"no flags, variables or files": {want: Cluster{Endpoints: local}, source: "etcd's default address"},
+		"kubeadm":                      {files: []string{kubeadmFile, k3sFile}, want: kubeadm, source: "kubeadm's " + kubeadmFile},
+		"k3s":                          {files: []string{k3sFile}, want: k3s, source: "k3s's " + k3sFile},
+		"RKE2":                         {files: []string{rke2File}, want: k3s, source: "RKE2's " + rke2File},
+		"variables take precedence over files": {
 			env:   "ENDPOINTS=a:1,https://b:1 CACERT=ca.crt CERT=client.crt KEY=client.key USER=root:hunter2:x",
 			files: []string{kubeadmFile},
 			want: Cluster{
@@ -93,13 +93,13 @@ func TestFind(t *testing.T) {
 			},
 			source: "ETCDCTL_ENDPOINTS",
 		},
-		"each flag before its variable": {
+		"each flag overrides its variable": {
 			flags:  Cluster{Endpoints: node, TLS: TLS{CAFile: "ca.crt"}, Auth: Auth{PasswordFile: "password"}},
 			env:    "ENDPOINTS=a:1 CACERT=other CERT=client.crt KEY=client.key USER=root:other INSECURE_SKIP_TLS_VERIFY=true",
 			want:   Cluster{Endpoints: node, TLS: client, Auth: Auth{Username: "root", PasswordFile: "password"}},
 			source: "--etcd.endpoints",
 		},
-		"manifest flag before variables": {
+		"manifest flag overrides variables": {
 			flags:  Cluster{KubeadmManifest: kubeadmFile},
 			env:    "ENDPOINTS=a:1 CACERT=other",
 			files:  []string{kubeadmFile},
@@ -112,7 +112,7 @@ func TestFind(t *testing.T) {
 			want:   Cluster{Endpoints: local, Auth: Auth{Username: "a:b", Password: Raw("hunter2")}},
 			source: "--etcd.endpoints",
 		},
-		"unverified": {
+		"TLS verification is disabled": {
 			env:    "ENDPOINTS=node:2379 INSECURE_SKIP_TLS_VERIFY=true",
 			want:   Cluster{Endpoints: node, TLS: TLS{InsecureSkipVerify: true}},
 			source: "ETCDCTL_ENDPOINTS",
@@ -121,7 +121,7 @@ func TestFind(t *testing.T) {
 
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			enterHost(t, test.files...)
+			chdirToFakeHost(t, test.files...)
 			c, source, err := findUnder(".", test.flags, etcdctlEnv(test.env))
 			must(t, err)
 
@@ -139,7 +139,7 @@ func TestFind(t *testing.T) {
 }
 
 func TestFindErrors(t *testing.T) {
-	enterHost(t)
+	chdirToFakeHost(t)
 
 	tests := []struct {
 		flags Cluster

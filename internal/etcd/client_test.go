@@ -27,7 +27,7 @@ import (
 
 func TestClientResponses(t *testing.T) {
 	server := startFake(t, nil)
-	client := clientAt(t, config.Cluster{ProbeKey: "health"}, server.url())
+	client := newTestClient(t, config.Cluster{ProbeKey: "health"}, server.url())
 
 	s, err := client.Status(t.Context())
 	if err != nil {
@@ -56,7 +56,7 @@ func TestClientResponses(t *testing.T) {
 // Requests share one connection, which the first request opens.
 func TestClientConnectsOnce(t *testing.T) {
 	server := startFake(t, nil)
-	client := clientAt(t, config.Cluster{}, server.url())
+	client := newTestClient(t, config.Cluster{}, server.url())
 	if n := server.conns.Load(); n != 0 {
 		t.Errorf("%d connections before the first request", n)
 	}
@@ -79,7 +79,7 @@ func TestMemberRestarts(t *testing.T) {
 	ca := newAuthority(t, "ca")
 	conf := ca.serverConfig(t, time.Now().Add(time.Hour), ca)
 	server := startFake(t, conf)
-	c := clusterAt(t, ca.writeClientFiles(t, t.TempDir()), "https://"+server.address)
+	c := newTestCluster(t, ca.writeClientFiles(t, t.TempDir()), "https://"+server.address)
 	if _, err := scrape(t, c, longTimeout); err != nil {
 		t.Fatal(err)
 	}
@@ -109,7 +109,7 @@ func TestMemberRestarts(t *testing.T) {
 func TestNoRequestIsRetried(t *testing.T) {
 	server := startFake(t, nil)
 	server.hook = func(context.Context, string) error { return rpctypes.ErrGRPCLeaderChanged }
-	c := clusterAt(t, config.Cluster{}, server.url())
+	c := newTestCluster(t, config.Cluster{}, server.url())
 
 	if _, err := scrape(t, c, longTimeout); !errors.Is(err, rpctypes.ErrLeaderChanged) {
 		t.Errorf("got %v, want %v", err, rpctypes.ErrLeaderChanged)
@@ -121,14 +121,14 @@ func TestNoRequestIsRetried(t *testing.T) {
 	}
 }
 
-// gate forwards connections to a server. While it is locked, it holds back what the server sends.
-type gate struct {
+// pausableProxy forwards connections to a server. While it is locked, it holds back what the server sends.
+type pausableProxy struct {
 	sync.Mutex
 	url   string
 	conns atomic.Int32
 }
 
-func (g *gate) forward(to, from net.Conn) {
+func (proxy *pausableProxy) forward(to, from net.Conn) {
 	buffer := make([]byte, 4096)
 	for {
 		n, err := from.Read(buffer)
@@ -136,33 +136,33 @@ func (g *gate) forward(to, from net.Conn) {
 			return
 		}
 
-		g.Lock()
+		proxy.Lock()
 		_, _ = to.Write(buffer[:n])
-		g.Unlock()
+		proxy.Unlock()
 	}
 }
 
-func startGate(t *testing.T, server *fakeServer) *gate {
+func startPausableProxy(t *testing.T, server *fakeServer) *pausableProxy {
 	t.Helper()
-	g := &gate{}
-	g.url = "http://" + startTCPServer(t, func(client net.Conn) {
-		g.conns.Add(1)
+	proxy := &pausableProxy{}
+	proxy.url = "http://" + startTCPServer(t, func(client net.Conn) {
+		proxy.conns.Add(1)
 		conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", server.address)
 		if err != nil {
 			return
 		}
 		defer conn.Close()
 
-		go g.forward(client, conn)
+		go proxy.forward(client, conn)
 		_, _ = io.Copy(conn, client)
 	})
-	return g
+	return proxy
 }
 
 // A timeout replaces a connection only if it was established and has been silent since.
 func TestSlowConnectionStays(t *testing.T) {
-	g := startGate(t, startFake(t, nil))
-	client := clientAt(t, config.Cluster{}, g.url)
+	proxy := startPausableProxy(t, startFake(t, nil))
+	client := newTestClient(t, config.Cluster{}, proxy.url)
 
 	expectTimeout := func() {
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
@@ -173,20 +173,20 @@ func TestSlowConnectionStays(t *testing.T) {
 	}
 
 	expectResponse := func(what string, conns int32) {
-		if _, err := client.Status(t.Context()); err != nil || g.conns.Load() != conns {
-			t.Fatalf("%s: %d connections, want %d (%v)", what, g.conns.Load(), conns, err)
+		if _, err := client.Status(t.Context()); err != nil || proxy.conns.Load() != conns {
+			t.Fatalf("%s: %d connections, want %d (%v)", what, proxy.conns.Load(), conns, err)
 		}
 	}
 
-	g.Lock()
+	proxy.Lock()
 	expectTimeout()
 	expectTimeout()
-	g.Unlock()
+	proxy.Unlock()
 	expectResponse("slow handshake", 1)
 
-	g.Lock()
+	proxy.Lock()
 	expectTimeout()
-	g.Unlock()
+	proxy.Unlock()
 	eventually(t, "the late response", func() bool {
 		// Provoke a response in case the request timed out before it was sent.
 		_ = client.conn.client.ActiveConnection().Invoke(t.Context(), "/none/None", &pb.StatusRequest{}, nil)
@@ -194,17 +194,17 @@ func TestSlowConnectionStays(t *testing.T) {
 	})
 	expectResponse("late response", 1)
 
-	g.Lock()
+	proxy.Lock()
 	expectTimeout()
 	expectTimeout()
 	expectTimeout()
-	g.Unlock()
+	proxy.Unlock()
 	expectResponse("no response", 2)
 }
 
 // Every request to a closed port replaces the connection that the others are using.
 func TestConcurrentScrapesOfClosedPort(t *testing.T) {
-	c := clusterAt(t, config.Cluster{}, "http://127.0.0.1:1")
+	c := newTestCluster(t, config.Cluster{}, "http://127.0.0.1:1")
 
 	var scrapers sync.WaitGroup
 	for range 8 {
@@ -233,7 +233,7 @@ func clusterWithMetrics(t *testing.T, server *fakeServer, text string) (*Cluster
 	t.Cleanup(web.Close)
 
 	url := server.url()
-	return clusterAt(t, config.Cluster{MetricsURLs: map[string]string{url: web.URL}}, url), &reads
+	return newTestCluster(t, config.Cluster{MetricsURLs: map[string]string{url: web.URL}}, url), &reads
 }
 
 // Only /metrics can distinguish a defragmentation from a slow disk. Without /metrics, a stalled member is
@@ -250,29 +250,29 @@ func TestDefragmentingNeedsEvidence(t *testing.T) {
 		want              Reason
 		wantDefragmenting bool
 	}{
-		"in flight": {
+		"defragmenting member": {
 			metrics:           inFlight,
 			want:              ReasonDefragmenting,
 			wantDefragmenting: true,
 		},
-		"in flight, processes": {
+		"defragmenting member, with process metrics": {
 			metrics:           inFlight,
 			options:           Processes,
 			want:              ReasonDefragmenting,
 			wantDefragmenting: true,
 		},
-		"slow": {
+		"slow member": {
 			metrics:           idle,
 			want:              ReasonTimeout,
 			wantDefragmenting: true,
 		},
-		"slow, processes": {
+		"slow member, with process metrics": {
 			metrics:           idle,
 			options:           Processes,
 			want:              ReasonTimeout,
 			wantDefragmenting: false,
 		},
-		"no metrics, processes": {
+		"process metrics are unavailable": {
 			options:           Processes,
 			want:              ReasonTimeout,
 			wantDefragmenting: true,
@@ -345,7 +345,7 @@ func TestBalancedClient(t *testing.T) {
 
 	cfg := ca.writeClientFiles(t, t.TempDir())
 	cfg.TLS.ServerName = "etcd.example.org"
-	c := clusterAt(t, cfg, "https://"+server.address)
+	c := newTestCluster(t, cfg, "https://"+server.address)
 
 	var refused atomic.Bool
 	url := "https://" + forbidden.address
@@ -379,7 +379,7 @@ func TestCanceledObservationIsNoFailure(t *testing.T) {
 	}
 
 	var log logBuffer
-	c := loggingCluster(t, &log, config.Cluster{}, server.url())
+	c := newLoggingCluster(t, &log, config.Cluster{}, server.url())
 
 	ctx, cancel := context.WithCancel(t.Context())
 	go func() {
@@ -400,7 +400,7 @@ func TestUnknownCodes(t *testing.T) {
 	server := startFake(t, nil)
 	var n atomic.Uint32
 	server.hook = func(context.Context, string) error { return status.Error(codes.Code(1000+n.Add(1)), "x\ny") }
-	c := clusterAt(t, config.Cluster{}, server.url())
+	c := newTestCluster(t, config.Cluster{}, server.url())
 
 	for range 3 {
 		if reason, err := scrape(t, c, longTimeout); reason != ReasonOther {

@@ -128,14 +128,14 @@ func TestLocality(t *testing.T) {
 		want       bool
 	}{
 		{
-			name:       "responded at a loopback endpoint",
+			name:       "the member responded at a loopback endpoint",
 			members:    []Member{remote, local},
 			lastMember: map[string]uint64{"https://127.0.0.1:2379": 1},
 			member:     remote,
 			want:       true,
 		},
 		{
-			name:       "only advertises loopback peer URLs",
+			name:       "loopback peer URLs alone do not make a member local",
 			members:    []Member{remote, local},
 			lastMember: map[string]uint64{"https://127.0.0.1:2379": 1},
 			member:     local,
@@ -172,7 +172,7 @@ func TestLocality(t *testing.T) {
 
 func TestDiscoverTakesOverAndLetsGo(t *testing.T) {
 	var log bytes.Buffer
-	c := loggingCluster(t, &log, config.Cluster{Discover: true}, "http://10.0.0.1:2379")
+	c := newLoggingCluster(t, &log, config.Cluster{Discover: true}, "http://10.0.0.1:2379")
 	list := func(urls ...string) *MemberList {
 		return &MemberList{Members: []Member{{ID: 1, Name: "a", ClientURLs: urls}}}
 	}
@@ -214,7 +214,7 @@ func TestDiscoverTakesOverAndLetsGo(t *testing.T) {
 }
 
 func TestDiscoverWithMemberThatBecomesLocal(t *testing.T) {
-	c := clusterAt(t, config.Cluster{Discover: true}, "http://127.0.0.1:2379")
+	c := newTestCluster(t, config.Cluster{Discover: true}, "http://127.0.0.1:2379")
 	list := &MemberList{Members: []Member{{
 		ID:         1,
 		Name:       "a",
@@ -240,7 +240,7 @@ func TestDiscoveredNameToForbiddenAddress(t *testing.T) {
 	server := startFake(t, nil)
 	_, port, _ := strings.Cut(server.address, ":")
 	cfg := config.Cluster{Discover: true, AllowCIDRs: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}}
-	c := clusterAt(t, cfg, "http://127.0.0.1:1")
+	c := newTestCluster(t, cfg, "http://127.0.0.1:1")
 
 	list := &MemberList{Members: []Member{{ID: 1, Name: "a", ClientURLs: []string{"http://localhost:" + port}}}}
 	c.lastMember = map[string]uint64{"http://127.0.0.1:1": 1}
@@ -271,7 +271,7 @@ func TestPeerCertificates(t *testing.T) {
 	m.PeerURLs = []string{"https://" + peer.address, "http://127.0.0.1:1", "https://127.0.0.1", "\x00", ""}
 	server.members = []*pb.Member{m}
 
-	c := clusterAt(t, config.Cluster{}, server.url())
+	c := newTestCluster(t, config.Cluster{}, server.url())
 	certificates := func() []PeerCertificate { return c.Observe(t.Context(), Certificates).PeerCertificates }
 	for range 2 { // the second result is cached
 		got := certificates()

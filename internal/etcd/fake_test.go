@@ -143,7 +143,8 @@ func (f *fakeServer) intercept(
 	certAuth := f.certAuth
 	f.mu.Unlock()
 
-	if authEnabled && method != "Authenticate" && method != "Status" { // etcd serves Status without a token
+	isPublic := method == "Authenticate" || method == "Status" // etcd serves these without a token
+	if authEnabled && !isPublic {
 		if len(given) == 0 && !certAuth {
 			return nil, rpctypes.ErrGRPCUserEmpty
 		}
@@ -225,20 +226,20 @@ func hang(methods ...string) func(context.Context, string) error {
 	}
 }
 
-// clientAt returns the client of a cluster with a single endpoint.
-func clientAt(t *testing.T, cfg config.Cluster, url string) *Client {
+// newTestClient returns the client of a cluster with a single endpoint.
+func newTestClient(t *testing.T, cfg config.Cluster, url string) *Client {
 	t.Helper()
-	return clusterAt(t, cfg, url).Client(url)
+	return newTestCluster(t, cfg, url).Client(url)
 }
 
-// clusterAt returns a cluster with the given endpoints. It is closed at the end of the test.
-func clusterAt(t *testing.T, cfg config.Cluster, endpoints ...string) *Cluster {
+// newTestCluster returns a cluster with the given endpoints. It is closed at the end of the test.
+func newTestCluster(t *testing.T, cfg config.Cluster, endpoints ...string) *Cluster {
 	t.Helper()
-	return loggingCluster(t, io.Discard, cfg, endpoints...)
+	return newLoggingCluster(t, io.Discard, cfg, endpoints...)
 }
 
-// loggingCluster is like clusterAt, but the cluster logs to log.
-func loggingCluster(t *testing.T, log io.Writer, cfg config.Cluster, endpoints ...string) *Cluster {
+// newLoggingCluster is like newTestCluster, but the cluster logs to log.
+func newLoggingCluster(t *testing.T, log io.Writer, cfg config.Cluster, endpoints ...string) *Cluster {
 	t.Helper()
 	cfg.Endpoints = endpoints
 	c := NewCluster(cfg, slog.New(slog.NewTextHandler(log, nil)))

@@ -50,21 +50,21 @@ func TestFailureReason(t *testing.T) {
 	}{
 		{name: "nothing listens", cfg: valid, url: "https://127.0.0.1:1", want: ReasonRefused},
 		{name: "no such socket", url: "unix:///no/such.sock", want: ReasonRefused},
-		{name: "no such name", url: "http://no-such-host.invalid:2379", want: ReasonDNS},
-		{name: "silent", cfg: valid, url: "https://" + silent, want: ReasonTimeout},
-		{name: "closes connections", cfg: valid, url: "https://" + closing, want: ReasonOther},
+		{name: "unknown host name", url: "http://no-such-host.invalid:2379", want: ReasonDNS},
+		{name: "server never responds", cfg: valid, url: "https://" + silent, want: ReasonTimeout},
+		{name: "server closes connections", cfg: valid, url: "https://" + closing, want: ReasonOther},
 		{name: "endless response", url: "http://" + endless, want: ReasonOther},
 		{name: "http:// to TLS", url: "http://" + secure.address, want: ReasonTLS},
 		{name: "https:// to plain", cfg: valid, url: "https://" + plain.address, want: ReasonTLS},
 		{name: "no client certificate", cfg: onlyCA, url: "https://" + secure.address, want: ReasonTLS},
 		{name: "unknown CA", cfg: otherCA, url: "https://" + secure.address, want: ReasonTLS},
-		{name: "wrong name", cfg: valid, url: "https://" + otherName.address, want: ReasonTLS},
+		{name: "certificate for another name", cfg: valid, url: "https://" + otherName.address, want: ReasonTLS},
 		{name: "right server_name", cfg: withServerName, url: "https://" + otherName.address},
 		{name: "TLS 1.1 only", cfg: valid, url: "https://" + outdated.address, want: ReasonTLS},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
-			c := clusterAt(t, test.cfg, test.url)
+			c := newTestCluster(t, test.cfg, test.url)
 			timeout := longTimeout
 			if test.want == ReasonTimeout {
 				timeout = hangTimeout
@@ -89,7 +89,7 @@ func (e endlessReader) Read(p []byte) (int, error) {
 
 func TestMemberListIsBounded(t *testing.T) {
 	server := startFake(t, nil)
-	client := clientAt(t, config.Cluster{}, server.url())
+	client := newTestClient(t, config.Cluster{}, server.url())
 
 	for i := range maxRows / 4 {
 		m := &pb.Member{ID: uint64(i + 1), PeerURLs: []string{"a"}, ClientURLs: []string{"b", "c"}}
@@ -133,7 +133,7 @@ func TestNoProxyVariableIsRead(t *testing.T) {
 	// Go never uses a proxy for loopback addresses, so also try a name that does not look like one.
 	disguised := strings.Replace(server.url(), "127.0.0.1", "127.0.0.1.", 1)
 	for _, u := range []string{server.url(), disguised, "http://etcd.invalid:2379", "https://etcd.invalid:2379"} {
-		client := clientAt(t, config.Cluster{}, u)
+		client := newTestClient(t, config.Cluster{}, u)
 		_, err := client.Status(t.Context())
 		_, timeErr := client.ServerTime(t.Context())
 		if u == server.url() && err != nil {
@@ -141,7 +141,7 @@ func TestNoProxyVariableIsRead(t *testing.T) {
 		}
 	}
 
-	client := clientAt(t, config.Cluster{MetricsURLs: map[string]string{server.url(): web.URL}}, server.url())
+	client := newTestClient(t, config.Cluster{MetricsURLs: map[string]string{server.url(): web.URL}}, server.url())
 	if _, err := client.ServerTime(t.Context()); err != nil {
 		t.Error(err)
 	}

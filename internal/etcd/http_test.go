@@ -13,17 +13,17 @@ import (
 	"github.com/etcdops/etcdops/internal/config"
 )
 
-// startWeb returns a client whose endpoint is an HTTP server.
-func startWeb(t *testing.T, handler http.HandlerFunc) *Client {
+// clientForHandler returns a client whose endpoint is an HTTP server.
+func clientForHandler(t *testing.T, handler http.HandlerFunc) *Client {
 	t.Helper()
 	web := httptest.NewServer(handler)
 	t.Cleanup(web.Close)
-	return clientAt(t, config.Cluster{}, web.URL)
+	return newTestClient(t, config.Cluster{}, web.URL)
 }
 
 func TestServerTime(t *testing.T) {
 	var seen atomic.Value
-	client := startWeb(t, func(w http.ResponseWriter, r *http.Request) {
+	client := clientForHandler(t, func(w http.ResponseWriter, r *http.Request) {
 		seen.Store(r.Method + " " + r.URL.Path)
 		http.NotFound(w, r)
 	})
@@ -57,7 +57,7 @@ func TestMetricsURL(t *testing.T) {
 	for _, suffix := range []string{"", "/", "/metrics", "/metrics/"} {
 		cfg := ca.writeClientFiles(t, t.TempDir())
 		cfg.MetricsURLs = map[string]string{"https://127.0.0.1:1": web.URL + suffix}
-		client := clientAt(t, cfg, "https://127.0.0.1:1")
+		client := newTestClient(t, cfg, "https://127.0.0.1:1")
 
 		if at, err := client.ServerTime(t.Context()); err != nil || at.Date.IsZero() {
 			t.Errorf("%q: ServerTime = %+v, %v", suffix, at, err)
@@ -81,7 +81,7 @@ func TestQuota(t *testing.T) {
 		{body: "", wantErr: true},
 	} {
 		var requests atomic.Int32
-		client := startWeb(t, func(w http.ResponseWriter, _ *http.Request) {
+		client := clientForHandler(t, func(w http.ResponseWriter, _ *http.Request) {
 			requests.Add(1)
 			w.Header().Set("Content-Type", "text/plain")
 			fmt.Fprint(w, test.body)

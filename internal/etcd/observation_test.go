@@ -33,12 +33,12 @@ func TestConditions(t *testing.T) {
 			quorum:    etcd.True,
 			tolerance: 1,
 		},
-		"one is down": {
+		"one member is down": {
 			change:    func(o *etcd.Observation) { etcdtest.Fail(&o.Endpoints[2], etcd.ReasonRefused) },
 			quorum:    etcd.True,
 			tolerance: 0,
 		},
-		"two are down": {
+		"two members are down": {
 			change: func(o *etcd.Observation) {
 				etcdtest.Fail(&o.Endpoints[1], etcd.ReasonRefused)
 				etcdtest.Fail(&o.Endpoints[2], etcd.ReasonTimeout)
@@ -47,7 +47,7 @@ func TestConditions(t *testing.T) {
 			quorum:    etcd.False,
 			tolerance: -2,
 		},
-		"all are down": {
+		"all members are down": {
 			change:    func(o *etcd.Observation) { failAll(o, etcd.ReasonRefused) },
 			lastList:  lastList,
 			quorum:    etcd.False,
@@ -156,15 +156,15 @@ func TestDisagreements(t *testing.T) {
 		"healthy": {
 			change: func(*etcd.Observation) {},
 		},
-		"other list": {
+		"member lists differ": {
 			change: func(o *etcd.Observation) { o.Endpoints[2].List = &other },
 			want:   []string{"https://m1:2379 and https://m3:2379 report a different membership"},
 		},
-		"not in list": {
+		"member is missing from the list": {
 			change: func(o *etcd.Observation) { o.Endpoints[2].Status.MemberID = 9 },
 			want:   []string{"https://m3:2379 is served by member 9, which is not in the member list"},
 		},
-		"no list": {
+		"MemberList request fails": {
 			change: func(o *etcd.Observation) {
 				o.Endpoints[2].List = nil
 				o.Endpoints[2].ListErr = errors.New("timeout")

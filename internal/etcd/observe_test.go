@@ -23,7 +23,7 @@ func TestFirstObservation(t *testing.T) {
 	other.members = append(other.members, member(1, "a", other.url()), member(2, "b", server.url()))
 
 	var log logBuffer
-	c := loggingCluster(t, &log, config.Cluster{Discover: true}, hung.url(), other.url())
+	c := newLoggingCluster(t, &log, config.Cluster{Discover: true}, hung.url(), other.url())
 
 	for range 2 {
 		if reason, err := scrape(t, c, hangTimeout); reason != ReasonTimeout {
@@ -46,7 +46,7 @@ func TestFirstObservation(t *testing.T) {
 // This test runs observations and discovery concurrently for the race detector.
 func TestObserveConcurrently(t *testing.T) {
 	server := startFake(t, nil)
-	c := clusterAt(t, config.Cluster{Discover: true}, server.url())
+	c := newTestCluster(t, config.Cluster{Discover: true}, server.url())
 
 	var all sync.WaitGroup
 	for i := range 8 {
@@ -69,7 +69,7 @@ func TestObserveWithHangingEndpoint(t *testing.T) {
 	hung := startFake(t, nil)
 	good.members = append(good.members, member(1, "a", good.url()))
 	hung.hook = hang("Status", "MemberList", "Range")
-	c := clusterAt(t, config.Cluster{}, hung.url(), good.url())
+	c := newTestCluster(t, config.Cluster{}, hung.url(), good.url())
 
 	ctx, cancel := context.WithTimeout(t.Context(), hangTimeout)
 	defer cancel()

@@ -43,7 +43,7 @@ func TestPrefixSpan(t *testing.T) {
 func TestRangeThatHangs(t *testing.T) {
 	server := startFake(t, nil)
 	url := server.url()
-	c := clusterAt(t, config.Cluster{}, url)
+	c := newTestCluster(t, config.Cluster{}, url)
 
 	server.set(func() { server.hook = hang("Range") })
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
@@ -66,7 +66,7 @@ func TestEmulatedEtcd(t *testing.T) {
 	server.emulated = true
 	url := server.url()
 
-	o := clusterAt(t, config.Cluster{}, url).Observe(t.Context(), 0)
+	o := newTestCluster(t, config.Cluster{}, url).Observe(t.Context(), 0)
 	if e := o.Endpoints[0]; e.Failure != ReasonNotEtcd || !e.CannotConnect() {
 		t.Errorf("reason %q (%v), want %q", e.Failure, e.StatusErr, ReasonNotEtcd)
 	}
@@ -92,7 +92,7 @@ func putEvent(key string, version int64) *mvccpb.Event {
 func TestWatch(t *testing.T) {
 	server := startFake(t, nil)
 	url := server.url()
-	c := clusterAt(t, config.Cluster{}, url)
+	c := newTestCluster(t, config.Cluster{}, url)
 
 	server.watch = func(stream pb.Watch_WatchServer) error {
 		if err := confirmWatch(stream); err != nil {
@@ -143,7 +143,7 @@ func TestWatch(t *testing.T) {
 func TestWatchIsRefused(t *testing.T) {
 	server := startFake(t, nil)
 	url := server.url()
-	c := clusterAt(t, config.Cluster{}, url)
+	c := newTestCluster(t, config.Cluster{}, url)
 
 	denied := status.Convert(rpctypes.ErrGRPCPermissionDenied).Message()
 	for _, test := range []struct {
@@ -166,7 +166,8 @@ func TestWatchIsRefused(t *testing.T) {
 			})
 
 			err := c.Client(url).Watch(t.Context(), PrefixSpan(""), 1, func(WatchBatch) error { return nil })
-			if !errors.Is(err, test.want) || (Classify(err) == ReasonAuth) != errors.Is(err, ErrPermissionDenied) {
+			isAuthFailure := Classify(err) == ReasonAuth
+			if !errors.Is(err, test.want) || isAuthFailure != errors.Is(err, ErrPermissionDenied) {
 				t.Errorf("canceled before creation %t: got %v, want %v", beforeCreation, err, test.want)
 			}
 		}
@@ -177,7 +178,7 @@ func TestWatchIsRefused(t *testing.T) {
 func TestWatchRenewsItsToken(t *testing.T) {
 	server, cfg := startFakeWithAuth(t)
 	url := server.url()
-	c := clusterAt(t, cfg, url)
+	c := newTestCluster(t, cfg, url)
 
 	server.watch = func(stream pb.Watch_WatchServer) error {
 		token := metadata.ValueFromIncomingContext(stream.Context(), rpctypes.TokenFieldNameGRPC)
@@ -208,7 +209,7 @@ func TestWatchRenewsItsToken(t *testing.T) {
 func TestLargeResponses(t *testing.T) {
 	server := startFake(t, nil)
 	url := server.url()
-	c := clusterAt(t, config.Cluster{}, url)
+	c := newTestCluster(t, config.Cluster{}, url)
 
 	large := strings.Repeat("x", 2*maxResponseBytes)
 	server.watch = func(stream pb.Watch_WatchServer) error {

@@ -24,7 +24,7 @@ func TestSecretsRotation(t *testing.T) {
 	writeFile(t, cfg.Auth.PasswordFile, []byte("secret\r\n"))
 
 	var log bytes.Buffer
-	c := loggingCluster(t, &log, cfg, "https://127.0.0.1:1")
+	c := newLoggingCluster(t, &log, cfg, "https://127.0.0.1:1")
 	first, _ := c.currentSecrets()
 	versions := []*secrets{first}
 
@@ -65,10 +65,10 @@ func TestSecretsRotation(t *testing.T) {
 
 	cert, key := ca.issue(t, "second", time.Now().Add(time.Hour))
 	writeFile(t, cfg.TLS.CertFile, cert)
-	reload("certificate before its key", outcome{failed: true, version: 1, password: "secret"})
-	reload("logged once", outcome{version: 1, password: "secret"})
+	reload("new certificate with the old key", outcome{failed: true, version: 1, password: "secret"})
+	reload("the same failure is not logged again", outcome{version: 1, password: "secret"})
 	writeFile(t, cfg.TLS.KeyFile, key[:len(key)/2])
-	reload("half a key", outcome{failed: true, version: 1, password: "secret"})
+	reload("truncated key file", outcome{failed: true, version: 1, password: "secret"})
 	writeFile(t, cfg.TLS.KeyFile, key)
 	reload("new certificate and key", outcome{changed: true, version: 2, password: "secret"})
 	if own, cas := c.OwnCertificates(); own[0].Subject.CommonName != "second" || len(cas) != 1 {
@@ -81,7 +81,7 @@ func TestSecretsRotation(t *testing.T) {
 	reload("new password", outcome{changed: true, version: 3, password: "other"})
 
 	writeFile(t, cfg.TLS.CAFile, ca.pem[:len(ca.pem)/2])
-	reload("half a CA", outcome{failed: true, version: 3, password: "other"})
+	reload("truncated CA file", outcome{failed: true, version: 3, password: "other"})
 	if err := os.Remove(cfg.TLS.CAFile); err != nil {
 		t.Fatal(err)
 	}
@@ -120,7 +120,7 @@ func TestSecretsUnreadableFromTheStart(t *testing.T) {
 			cfg := newAuthority(t, "ca").writeClientFiles(t, t.TempDir())
 			test.change(&cfg)
 
-			c := loggingCluster(t, &log, cfg, "https://127.0.0.1:1")
+			c := newLoggingCluster(t, &log, cfg, "https://127.0.0.1:1")
 			for range 3 {
 				if reason, err := scrape(t, c, longTimeout); reason != test.want {
 					t.Errorf("reason %q (%v), want %q", reason, err, test.want)
@@ -152,7 +152,7 @@ func TestRotationDoesNotFailRequestsUnderWay(t *testing.T) {
 		return nil
 	}
 
-	c := clusterAt(t, ca.writeClientFiles(t, dir), "https://"+server.address)
+	c := newTestCluster(t, ca.writeClientFiles(t, dir), "https://"+server.address)
 	ctx, cancel := context.WithTimeout(t.Context(), longTimeout)
 	defer cancel()
 	read := make(chan error, 1)

@@ -31,7 +31,7 @@ func send(ctx context.Context, c *Cluster, url string, member uint64) error {
 func TestSendNeedsTheMember(t *testing.T) {
 	server := startFake(t, nil)
 	url := server.url()
-	c := clusterAt(t, config.Cluster{}, url)
+	c := newTestCluster(t, config.Cluster{}, url)
 
 	sent := 0
 	defragment := func(member uint64) error {
@@ -60,7 +60,7 @@ func TestSendNeedsTheMember(t *testing.T) {
 func TestSendOnce(t *testing.T) {
 	server := startFake(t, nil)
 	url := server.url()
-	c := clusterAt(t, config.Cluster{}, url)
+	c := newTestCluster(t, config.Cluster{}, url)
 
 	for _, code := range []codes.Code{
 		codes.Unavailable, codes.Canceled, codes.DeadlineExceeded, codes.ResourceExhausted,
@@ -111,7 +111,7 @@ func TestSendOnce(t *testing.T) {
 func TestSendStaysWithTheMember(t *testing.T) {
 	server := startFake(t, nil)
 	url := server.url()
-	c := clusterAt(t, config.Cluster{}, url)
+	c := newTestCluster(t, config.Cluster{}, url)
 
 	err := c.Send(t.Context(), url, 1, "Alarm", func(ctx context.Context, client *clientv3.Client) error {
 		server.stop()
@@ -129,7 +129,7 @@ func TestSendStaysWithTheMember(t *testing.T) {
 func TestSendRenewsTheToken(t *testing.T) {
 	server, cfg := startFakeWithAuth(t)
 	url := server.url()
-	c := clusterAt(t, cfg, url)
+	c := newTestCluster(t, cfg, url)
 
 	if err := send(t.Context(), c, url, 0); err != nil {
 		t.Fatal(err)
@@ -166,7 +166,7 @@ func TestSendRenewsTheToken(t *testing.T) {
 func TestSendKeepsItsConnection(t *testing.T) {
 	server := startFake(t, nil)
 	url := server.url()
-	c := clusterAt(t, config.Cluster{}, url)
+	c := newTestCluster(t, config.Cluster{}, url)
 
 	received := make(chan struct{})
 	release := make(chan struct{})

@@ -35,11 +35,11 @@ func TestSurvivors(t *testing.T) {
 			},
 			want: []int{1, 2, 0},
 		},
-		"then the applied index": {
+		"the applied index breaks a tie": {
 			change: func(e []etcd.EndpointState) { e[2].Status.RaftAppliedIndex++ },
 			want:   []int{2, 0, 1},
 		},
-		"a learner after a voter": {
+		"learners are ranked after voters": {
 			change: func(e []etcd.EndpointState) {
 				e[0].Status.Learner = true
 				e[0].ReadErr = etcd.ErrLearner
@@ -56,7 +56,7 @@ func TestSurvivors(t *testing.T) {
 			},
 			want: []int{2},
 		},
-		"the others were restored": {
+		"two members were restored as a new cluster": {
 			change: func(e []etcd.EndpointState) {
 				for i := 1; i < 3; i++ {
 					e[i].Status.ClusterID++

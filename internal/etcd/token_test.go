@@ -36,7 +36,7 @@ func expectReadsSucceed(t *testing.T, client *Client) {
 
 func TestTokenIsShared(t *testing.T) {
 	server, cfg := startFakeWithAuth(t)
-	client := clientAt(t, cfg, server.url())
+	client := newTestClient(t, cfg, server.url())
 
 	expectReadsSucceed(t, client)
 	expectReadsSucceed(t, client)
@@ -62,7 +62,7 @@ func TestTokenIsShared(t *testing.T) {
 // because etcd could then fall back to the user in the client certificate.
 func TestPasswordIsChanged(t *testing.T) {
 	server, cfg := startFakeWithAuth(t)
-	c := clusterAt(t, cfg, server.url())
+	c := newTestCluster(t, cfg, server.url())
 	client := c.Client(server.url())
 	expectReadsSucceed(t, client)
 
@@ -88,8 +88,8 @@ func TestPasswordIsChanged(t *testing.T) {
 func TestStatusWithoutToken(t *testing.T) {
 	t.Parallel()
 	for name, hook := range map[string]func(context.Context, string) error{
-		"hangs": hang("Authenticate"),
-		"refuses": func(_ context.Context, method string) error {
+		"Authenticate hangs": hang("Authenticate"),
+		"Authenticate fails": func(_ context.Context, method string) error {
 			if method == "Authenticate" {
 				return rpctypes.ErrGRPCNoLeader
 			}
@@ -98,7 +98,7 @@ func TestStatusWithoutToken(t *testing.T) {
 	} {
 		server, cfg := startFakeWithAuth(t)
 		server.hook = hook
-		c := clusterAt(t, cfg, server.url())
+		c := newTestCluster(t, cfg, server.url())
 		for range 2 {
 			if reason, err := scrape(t, c, hangTimeout); err != nil {
 				t.Errorf("%s: Status failed with reason %q: %v", name, reason, err)
@@ -125,7 +125,7 @@ func TestPasswordOnlyOverVerifiedTLS(t *testing.T) {
 
 	_, cfg := startFakeWithAuth(t)
 	cfg.TLS.InsecureSkipVerify = true
-	c := clusterAt(t, cfg, "https://"+server.address)
+	c := newTestCluster(t, cfg, "https://"+server.address)
 
 	if reason, err := scrape(t, c, longTimeout); reason != ReasonAuth {
 		t.Errorf("reason %q (%v), want %q", reason, err, ReasonAuth)
@@ -138,7 +138,7 @@ func TestPasswordOnlyOverVerifiedTLS(t *testing.T) {
 // With --client-cert-auth, a member rejects requests while a role is changing. They are retried.
 func TestRoleChanges(t *testing.T) {
 	server := startFake(t, nil)
-	client := clientAt(t, config.Cluster{}, server.url())
+	client := newTestClient(t, config.Cluster{}, server.url())
 
 	server.hook = func(context.Context, string) error {
 		if server.callCount("Range") < 3 {

@@ -252,12 +252,12 @@ func TestPartsAreLimited(t *testing.T) {
 func TestLargeSpansAreSplit(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 1))
 	for name, key := range map[string]func(i int) string{
-		"one pod": func(int) string {
+		"long common prefix": func(int) string {
 			return fmt.Sprintf("ns/checkout-backend-7d9f8c6b5-x2x4p.%016x", random.Uint64())
 		},
-		"binary":   func(int) string { return "ns/" + string(binary.LittleEndian.AppendUint64(nil, random.Uint64())) },
-		"leaves":   func(i int) string { return fmt.Sprintf("key-%d", i) },
-		"prefixes": func(i int) string { return "ns/" + strings.Repeat("a", i%300) + fmt.Sprint(i) },
+		"binary keys":                func(int) string { return "ns/" + string(binary.LittleEndian.AppendUint64(nil, random.Uint64())) },
+		"keys without a group":       func(i int) string { return fmt.Sprintf("key-%d", i) },
+		"prefixes of varying length": func(i int) string { return "ns/" + strings.Repeat("a", i%300) + fmt.Sprint(i) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newStore("/p/a/1", "/p/z/1")

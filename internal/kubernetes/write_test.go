@@ -16,9 +16,11 @@ import (
 
 // These tests use synthetic objects. TestAPIServerAttribution in test/kubernetes uses real ones.
 
+// at returns the time that is the given number of seconds after a fixed start.
 func at(second int64) *metav1.Time { return &metav1.Time{Time: time.Unix(1_800_000_000+second, 0)} }
 
-func entry(manager string, second int64, fields string) metav1.ManagedFieldsEntry {
+// managedEntry returns the managedFields entry that an update by manager creates.
+func managedEntry(manager string, second int64, fields string) metav1.ManagedFieldsEntry {
 	return metav1.ManagedFieldsEntry{
 		Manager:   manager,
 		Operation: metav1.ManagedFieldsOperationUpdate,
@@ -50,15 +52,15 @@ func podEncoders(t *testing.T) map[string]func(*corev1.Pod) []byte {
 
 // sharedPod has four managers. Three of them wrote in the same second.
 func sharedPod() *corev1.Pod {
-	kubelet := entry("kubelet", 5,
+	kubelet := managedEntry("kubelet", 5,
 		`{"f:status":{"f:conditions":{"k:{\"type\":\"Ready\"}":{".":{},"f:reason":{},"f:lastProbeTime":{}}}}}`)
 	kubelet.Subresource = "status"
 
 	pod := &corev1.Pod{ObjectMeta: metaWith(
-		entry("helm", 0, `{"f:metadata":{"f:labels":{".":{},"f:chart":{}}}}`),
-		entry("argocd", 5, `{"f:metadata":{"f:labels":{"f:sync":{}}}}`),
+		managedEntry("helm", 0, `{"f:metadata":{"f:labels":{".":{},"f:chart":{}}}}`),
+		managedEntry("argocd", 5, `{"f:metadata":{"f:labels":{"f:sync":{}}}}`),
 		kubelet,
-		entry("zones", 5, `{"f:metadata":{"f:labels":{}},"f:spec":{"f:hostname":{}}}`),
+		managedEntry("zones", 5, `{"f:metadata":{"f:labels":{}},"f:spec":{"f:hostname":{}}}`),
 	)}
 	pod.Labels = map[string]string{"chart": "1", "sync": "1"}
 	pod.Spec.Hostname = "a"
@@ -71,30 +73,30 @@ func TestUpdates(t *testing.T) {
 		change func(*corev1.Pod)
 		want   kubernetes.Write
 	}{
-		"later time": {
+		"a manager has a newer timestamp": {
 			change: func(p *corev1.Pod) {
 				p.Labels["chart"] = "2"
 				p.ManagedFields[0].Time = at(5)
 			},
 			want: kubernetes.Write{Writer: "helm"},
 		},
-		"own field in the same second": {
+		"manager changes its own field in the same second": {
 			change: func(p *corev1.Pod) { p.Labels["sync"] = "2" },
 			want:   kubernetes.Write{Writer: "argocd"},
 		},
-		"field of another manager in the same second": {
+		"manager takes over a field in the same second": {
 			change: func(p *corev1.Pod) {
 				p.Labels["chart"] = "2"
-				p.ManagedFields[0] = entry("helm", 0, `{"f:metadata":{"f:labels":{}}}`)
-				p.ManagedFields[1] = entry("argocd", 5, `{"f:metadata":{"f:labels":{"f:chart":{},"f:sync":{}}}}`)
+				p.ManagedFields[0] = managedEntry("helm", 0, `{"f:metadata":{"f:labels":{}}}`)
+				p.ManagedFields[1] = managedEntry("argocd", 5, `{"f:metadata":{"f:labels":{"f:chart":{},"f:sync":{}}}}`)
 			},
 			want: kubernetes.Write{Writer: "argocd"},
 		},
-		"element of a list": {
+		"a list element changes": {
 			change: func(p *corev1.Pod) { p.Status.Conditions[1].Reason = "b" },
 			want:   kubernetes.Write{Writer: "kubelet", Subresource: "status"},
 		},
-		"only a time": {
+		"only a timestamp field changes": {
 			change: func(p *corev1.Pod) { p.Status.Conditions[1].LastProbeTime = *at(5) },
 			want:   kubernetes.Write{Writer: "kubelet", Subresource: "status", Unchanged: true},
 		},
@@ -116,7 +118,7 @@ func TestUpdates(t *testing.T) {
 		"removed field": {
 			change: func(p *corev1.Pod) {
 				p.Spec.Hostname = ""
-				p.ManagedFields[3] = entry("zones", 5, `{"f:metadata":{"f:labels":{}}}`)
+				p.ManagedFields[3] = managedEntry("zones", 5, `{"f:metadata":{"f:labels":{}}}`)
 			},
 			want: kubernetes.Write{Unknown: kubernetes.RemovedFields},
 		},
@@ -155,8 +157,8 @@ func TestOtherChanges(t *testing.T) {
 		return encode(t, "v1", "Event", &corev1.Event{ObjectMeta: m, Count: count, Source: source})
 	}
 
-	first := metaWith(entry("helm", 0, `{"f:spec":{}}`))
-	labeled := metaWith(first.ManagedFields[0], entry("labeler", 1, `{"f:metadata":{"f:labels":{"f:a":{}}}}`))
+	first := metaWith(managedEntry("helm", 0, `{"f:spec":{}}`))
+	labeled := metaWith(first.ManagedFields[0], managedEntry("labeler", 1, `{"f:metadata":{"f:labels":{"f:a":{}}}}`))
 
 	for name, test := range map[string]struct {
 		change kubernetes.Change
@@ -178,7 +180,7 @@ func TestOtherChanges(t *testing.T) {
 			change: kubernetes.Change{Value: pod(first)},
 			want:   "previous version compacted",
 		},
-		"not managed": {
+		"no managed fields": {
 			change: kubernetes.Change{Previous: pod(metaWith()), Value: pod(metaWith())},
 			want:   "no managed fields",
 		},
@@ -218,7 +220,7 @@ func TestOtherChanges(t *testing.T) {
 			change: kubernetes.Change{Created: true},
 			want:   "unrecognized value",
 		},
-		"half a pod": {
+		"truncated pod": {
 			change: kubernetes.Change{Value: pod(first)[:50], Created: true},
 			want:   "unrecognized value",
 		},

@@ -41,11 +41,14 @@ func TestTooManyKeys(t *testing.T) {
 				err = errors.Join(err, r.Add(int64(len(records)-i), kv, 1, record.tombstone))
 			}
 
-			if compacting && tracked < 4 {
+			wantTooManyKeys := compacting && tracked < 4 // the records have four distinct keys
+			if wantTooManyKeys {
 				if !errors.Is(err, ErrTooManyKeys) {
 					t.Errorf("during a compaction, %d tracked: got %v, want %v", tracked, err, ErrTooManyKeys)
 				}
-			} else if keys := r.Usage.Total().Keys; err != nil || keys != 3 { // b, c and d
+				continue
+			}
+			if keys := r.Usage.Total().Keys; err != nil || keys != 3 { // b, c and d
 				t.Errorf("%d tracked: got %d keys (%v), want 3", tracked, keys, err)
 			}
 		}

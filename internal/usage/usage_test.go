@@ -109,11 +109,16 @@ func TestSecrets(t *testing.T) {
 // TestMemory adds far more directories than Usage keeps. The totals must still be exact.
 func TestMemory(t *testing.T) {
 	const n = 150_000
-	for name, key := range map[string]string{
-		"own directories": "/lock/%d/holder",
-		"slashes":         "%d" + strings.Repeat("/", 500),
-		"namespaces":      "/registry/pods/team-%d/web",
-	} {
+	tests := map[string]struct {
+		keyFormat    string
+		wantOnlyPods bool
+	}{
+		"one directory per key": {keyFormat: "/lock/%d/holder"},
+		"deeply nested keys":    {keyFormat: "%d" + strings.Repeat("/", 500)},
+		"one namespace per pod": {keyFormat: "/registry/pods/team-%d/web", wantOnlyPods: true},
+	}
+
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			var before, after runtime.MemStats
 			runtime.GC()
@@ -122,7 +127,7 @@ func TestMemory(t *testing.T) {
 			u := usage.New()
 			u.Add([]byte("/registry/pods/large/web"), nil, 1e6, 1, true)
 			for i := range n {
-				u.Add(fmt.Appendf(nil, key, i), nil, 100, 1, true)
+				u.Add(fmt.Appendf(nil, test.keyFormat, i), nil, 100, 1, true)
 			}
 
 			runtime.GC()
@@ -136,7 +141,7 @@ func TestMemory(t *testing.T) {
 				t.Errorf("got total %+v, want %d keys and %d bytes", total, n+1, 100*n+1_000_000)
 			}
 
-			if name == "namespaces" {
+			if test.wantOnlyPods {
 				resources := u.Tables(2)[0].Rows
 				if len(resources) != 1 || resources[0].Name != "pods" || resources[0].Keys != n+1 {
 					t.Errorf("got resources %+v, want only pods, with %d keys", resources, n+1)

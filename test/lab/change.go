@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"go.etcd.io/bbolt"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -44,16 +45,7 @@ func (l *Lab) AddLearner(ctx context.Context) (*Member, error) {
 	m.learner = true
 	m.id = added.Member.ID
 	m.state = "existing"
-
-	var cluster []string
-	for _, member := range added.Members {
-		name := cmp.Or(member.Name, fmt.Sprintf("unstarted-%x", member.ID)) // etcd accepts any name for an unstarted member
-		if member.ID == m.id {
-			name = m.name
-		}
-		cluster = append(cluster, name+"="+member.PeerURLs[0])
-	}
-	m.cluster = strings.Join(cluster, ",")
+	m.cluster = m.initialClusterOf(added.Members)
 
 	// The learner may contact any member, so all of them must have applied the change.
 	if err := l.WaitReady(ctx); err != nil {
@@ -70,6 +62,20 @@ func (l *Lab) AddLearner(ctx context.Context) (*Member, error) {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	return m, l.WaitReady(ctx)
+}
+
+// initialClusterOf returns the --initial-cluster value with which m joins the given members.
+func (m *Member) initialClusterOf(members []*pb.Member) string {
+	var entries []string
+	for _, member := range members {
+		// An unstarted member has no name yet, and etcd accepts any name for it.
+		name := cmp.Or(member.Name, fmt.Sprintf("unstarted-%x", member.ID))
+		if member.ID == m.id {
+			name = m.name
+		}
+		entries = append(entries, name+"="+member.PeerURLs[0])
+	}
+	return strings.Join(entries, ",")
 }
 
 // Promote promotes a learner to a voter, waiting for it to catch up if necessary.
@@ -299,7 +305,7 @@ func (l *Lab) FillToNoSpace(ctx context.Context) error {
 	for i := 0; ; i++ {
 		_, err := client.Put(ctx, fmt.Sprintf("%s%06d", fillPrefix, i), string(value))
 		if errors.Is(err, rpctypes.ErrNoSpace) {
-			return l.waitAlarm(ctx, true)
+			return l.waitForAlarmState(ctx, true)
 		}
 		if err != nil {
 			return fmt.Errorf("fill the database: %w", err)
@@ -344,12 +350,12 @@ func (l *Lab) Disarm(ctx context.Context) error {
 	if _, err := client.AlarmDisarm(ctx, &clientv3.AlarmMember{}); err != nil {
 		return fmt.Errorf("disarm: %w", err)
 	}
-	return l.waitAlarm(ctx, false)
+	return l.waitForAlarmState(ctx, false)
 }
 
-// waitAlarm waits until all running voters report an alarm, or until none does if wanted is false.
+// waitForAlarmState waits until all running voters report an alarm, or until none does if wantAlarm is false.
 // It uses Status, which reports alarms without writing to the raft log.
-func (l *Lab) waitAlarm(ctx context.Context, wanted bool) error {
+func (l *Lab) waitForAlarmState(ctx context.Context, wantAlarm bool) error {
 	return l.poll(ctx, "wait for alarms", func() error {
 		for _, m := range l.Members() {
 			if !m.running() || m.learner {
@@ -367,7 +373,7 @@ func (l *Lab) waitAlarm(ctx context.Context, wanted bool) error {
 			}
 
 			hasAlarm := strings.Contains(strings.Join(status.Errors, " "), "alarm:")
-			if hasAlarm != wanted {
+			if hasAlarm != wantAlarm {
 				return fmt.Errorf("member %s reports the errors %q", m.name, status.Errors)
 			}
 		}

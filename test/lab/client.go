@@ -139,7 +139,9 @@ func (l *Lab) leader(ctx context.Context) (uint64, error) {
 		return 0, err
 	}
 
-	agreed := slices.Compact(slices.DeleteFunc(leaders, func(id uint64) bool { return id == 0 }))
+	// The ID is 0 for members that were skipped or that denied access.
+	reported := slices.DeleteFunc(leaders, func(id uint64) bool { return id == 0 })
+	agreed := slices.Compact(reported)
 	if len(agreed) != 1 {
 		return 0, fmt.Errorf("want one leader, but the members report %x", agreed)
 	}

@@ -13,23 +13,23 @@ import (
 	"strconv"
 )
 
-// startRelay listens on the member's peer URL and forwards requests to the URL on which the member
-// really listens. It does not support TLS.
-func (m *Member) startRelay(to string) error {
-	at, err := url.Parse(m.peerURL)
+// startRelay listens on the member's peer URL and forwards requests to targetURL, on which the
+// etcd process listens. The relay does not support TLS.
+func (m *Member) startRelay(targetURL string) error {
+	advertised, err := url.Parse(m.peerURL)
 	if err != nil {
 		return err
 	}
-	target, err := url.Parse(to)
+	target, err := url.Parse(targetURL)
 	if err != nil {
 		return err
 	}
-	listener, err := (&net.ListenConfig{}).Listen(context.Background(), "tcp", at.Host)
+	listener, err := (&net.ListenConfig{}).Listen(context.Background(), "tcp", advertised.Host)
 	if err != nil {
 		return err
 	}
 
-	m.listenPeerURL = to
+	m.listenPeerURL = targetURL
 	m.link, m.unlink = context.WithCancel(context.Background())
 
 	discard := log.New(io.Discard, "", 0)
@@ -39,8 +39,8 @@ func (m *Member) startRelay(to string) error {
 	proxy.ErrorLog = discard
 	proxy.ModifyResponse = m.lab.delayResponse
 
-	m.server = &http.Server{ErrorLog: discard, Handler: m.whileConnected(proxy)}
-	go func() { _ = m.server.Serve(listener) }()
+	m.relay = &http.Server{ErrorLog: discard, Handler: m.whileConnected(proxy)}
+	go func() { _ = m.relay.Serve(listener) }()
 	return nil
 }
 

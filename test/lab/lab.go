@@ -109,6 +109,7 @@ func Start(ctx context.Context, options Options) (*Lab, error) {
 	}
 
 	// Another process may take a free port before etcd listens on it.
+	const maxAttempts = 5
 	for attempt := 1; ; attempt++ {
 		l, err := start(ctx, options)
 		if err == nil {
@@ -116,7 +117,7 @@ func Start(ctx context.Context, options Options) (*Lab, error) {
 		}
 
 		lostFreePort := options.BasePort == 0 && strings.Contains(err.Error(), "address already in use")
-		if !lostFreePort || attempt == 5 || ctx.Err() != nil {
+		if !lostFreePort || attempt == maxAttempts || ctx.Err() != nil {
 			return nil, fmt.Errorf("start lab: %w", err)
 		}
 	}

@@ -46,8 +46,8 @@ var (
 )
 
 const (
-	batchPuts  = 100     // etcd accepts up to 128 operations in a transaction
-	batchBytes = 1 << 20 // etcd accepts requests of up to 1.5 MiB
+	maxBatchPuts  = 100     // etcd accepts up to 128 operations in a transaction
+	maxBatchBytes = 1 << 20 // etcd accepts requests of up to 1.5 MiB
 )
 
 // Load writes the keys that options describe. Each value is "k8s\0" followed by random bytes.
@@ -66,10 +66,13 @@ func (l *Lab) Load(ctx context.Context, options LoadOptions) error {
 	size := 0
 	total := options.Keys + options.Events
 	for i := 0; i < total && ctx.Err() == nil; i++ {
-		key, value := options.key(i, content)
+		key, value := options.keyValue(i, content)
 		batch = append(batch, clientv3.OpPut(key, value))
 		size += len(key) + len(value)
-		if len(batch) < batchPuts && size < batchBytes && i < total-1 {
+
+		isFull := len(batch) >= maxBatchPuts || size >= maxBatchBytes
+		isLast := i == total-1
+		if !isFull && !isLast {
 			continue
 		}
 
@@ -87,31 +90,36 @@ func (l *Lab) Load(ctx context.Context, options LoadOptions) error {
 
 // write commits a batch. It retries, because the leader may change or etcd may be overloaded.
 func write(ctx context.Context, client *clientv3.Client, batch []clientv3.Op) error {
+	const maxAttempts = 5
+
 	for attempt := 1; ; attempt++ {
 		_, err := client.Txn(ctx).Then(batch...).Commit()
-		if err == nil || attempt == 5 || ctx.Err() != nil || errors.Is(err, rpctypes.ErrNoSpace) {
+		if err == nil {
+			return nil
+		}
+
+		isPermanent := ctx.Err() != nil || errors.Is(err, rpctypes.ErrNoSpace)
+		if isPermanent || attempt == maxAttempts {
 			return err
 		}
 		time.Sleep(time.Duration(attempt) * 100 * time.Millisecond)
 	}
 }
 
-// key returns key i and its value. Events come after all other resources.
-func (o LoadOptions) key(i int, content *rand.ChaCha8) (key, value string) {
+// keyValue returns key i and its value. Events come after all other resources.
+func (o LoadOptions) keyValue(i int, content *rand.ChaCha8) (key, value string) {
 	random := rand.New(rand.NewPCG(o.Seed, uint64(i)))
-	namespace := fmt.Sprintf("team-%03d", int(random.Float64()*random.Float64()*float64(o.Namespaces)))
+	skewed := random.Float64() * random.Float64() // favors the first namespaces
+	namespace := fmt.Sprintf("team-%03d", int(skewed*float64(o.Namespaces)))
+
 	const fiveLetters = 27 * 27 * 27 * 27 * 27
-	name := fmt.Sprintf("%s-%s-%s", apps[random.IntN(len(apps))], generatedName(uint64(i)+1), generatedName(random.Uint64()%fiveLetters))
+	app := apps[random.IntN(len(apps))]
+	suffix := generatedName(random.Uint64() % fiveLetters)
+	name := fmt.Sprintf("%s-%s-%s", app, generatedName(uint64(i)+1), suffix)
 
 	kind := event
 	if i < o.Keys {
-		percent := i % 20 * 5
-		for _, kind = range resources {
-			percent -= kind.share
-			if percent < 0 {
-				break
-			}
-		}
+		kind = resourceForKey(i)
 	} else {
 		name += fmt.Sprintf(".%016x", random.Uint64())
 	}
@@ -121,6 +129,19 @@ func (o LoadOptions) key(i int, content *rand.ChaCha8) (key, value string) {
 	_, _ = content.Read(data)
 	copy(data, "k8s\x00")
 	return fmt.Sprintf(kind.key, namespace, name), string(data)
+}
+
+// resourceForKey returns the resource of key i. Every 20 consecutive keys are divided among the
+// resources according to their shares.
+func resourceForKey(i int) resource {
+	percent := i % 20 * 5
+	for _, r := range resources {
+		if percent < r.share {
+			return r
+		}
+		percent -= r.share
+	}
+	return resources[len(resources)-1]
 }
 
 // generatedName formats a number in the alphabet that Kubernetes uses for generated names.

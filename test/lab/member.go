@@ -46,7 +46,7 @@ type Member struct {
 	id      uint64
 
 	// These fields are only used with Options.Relay.
-	server *http.Server
+	relay  *http.Server
 	link   context.Context // canceled while the member is isolated
 	unlink func()
 	routes map[string]route // by the sender's member ID
@@ -70,27 +70,20 @@ func (l *Lab) newMember(ctx context.Context) (*Member, error) {
 		return nil, err
 	}
 
-	urls := make([]string, 4) // for clients, peers, HTTP and the relay
-	for n := range urls {
-		port := l.options.BasePort + 10*i + n
-		if l.options.BasePort == 0 {
-			if port, err = l.ports.reserve(); err != nil {
-				return nil, err
-			}
-		}
-		urls[n] = l.url(port)
+	urls, err := l.reserveURLs(i)
+	if err != nil {
+		return nil, err
 	}
-
-	m.clientURL = urls[0]
-	m.httpURL = urls[0]
-	m.peerURL = urls[1]
+	m.clientURL = urls.client
+	m.httpURL = urls.client
+	m.peerURL = urls.peer
 	m.listenPeerURL = m.peerURL
 	if m.options.GRPCOnly {
-		m.httpURL = urls[2]
+		m.httpURL = urls.http
 	}
 
 	if l.options.Relay {
-		if err := m.startRelay(urls[3]); err != nil {
+		if err := m.startRelay(urls.behindRelay); err != nil {
 			return nil, err
 		}
 	}
@@ -98,6 +91,32 @@ func (l *Lab) newMember(ctx context.Context) (*Member, error) {
 		err = l.pki.issueMember(m)
 	}
 	return m, err
+}
+
+// memberURLs are the URLs that are reserved for one member.
+type memberURLs struct {
+	client      string
+	peer        string
+	http        string
+	behindRelay string
+}
+
+// reserveURLs returns the URLs of member i, on free ports unless Options.BasePort is set.
+func (l *Lab) reserveURLs(i int) (memberURLs, error) {
+	var urls memberURLs
+	for offset, url := range []*string{&urls.client, &urls.peer, &urls.http, &urls.behindRelay} {
+		if l.options.BasePort != 0 {
+			*url = l.url(l.options.BasePort + 10*i + offset)
+			continue
+		}
+
+		port, err := l.ports.reserve()
+		if err != nil {
+			return memberURLs{}, err
+		}
+		*url = l.url(port)
+	}
+	return urls, nil
 }
 
 // start starts the member without waiting for it to serve requests.
@@ -319,8 +338,8 @@ func (m *Member) terminate(stop func(*child.Process) error) error {
 
 // close shuts down the member and its relay permanently.
 func (m *Member) close() error {
-	if m.server != nil {
-		m.server.Close()
+	if m.relay != nil {
+		m.relay.Close()
 	}
 	return m.Kill()
 }

@@ -132,12 +132,14 @@ func (s *Stack) checkScraped(ctx context.Context) error {
 
 // Series returns the number of series that a query has produced since the given time.
 func (s *Stack) Series(ctx context.Context, query string, since time.Time) (int, error) {
+	const maxSteps = 200
 	now := time.Now()
+	stepSeconds := max(1, now.Sub(since).Seconds()/maxSteps)
 	values := url.Values{
 		"query": {query},
-		"start": {fmt.Sprintf("%.3f", float64(since.UnixMilli())/1000)},
-		"end":   {fmt.Sprintf("%.3f", float64(now.UnixMilli())/1000)},
-		"step":  {fmt.Sprintf("%.3f", max(1, now.Sub(since).Seconds()/200))},
+		"start": {unixSeconds(since)},
+		"end":   {unixSeconds(now)},
+		"step":  {fmt.Sprintf("%.3f", stepSeconds)},
 	}
 
 	var response struct {
@@ -146,6 +148,9 @@ func (s *Stack) Series(ctx context.Context, query string, since time.Time) (int,
 	err := get(ctx, s.Prometheus.URL+"/api/v1/query_range?"+values.Encode(), &response)
 	return len(response.Data.Result), err
 }
+
+// unixSeconds formats a time for the Prometheus API.
+func unixSeconds(t time.Time) string { return fmt.Sprintf("%.3f", float64(t.UnixMilli())/1000) }
 
 // Sample is one result of a query.
 type Sample struct {

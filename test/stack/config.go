@@ -26,9 +26,9 @@ var Triggers = []string{
 	"EtcdAlarmNoSpace", "EtcdBackupStale", "EtcdCompactionStalled", "EtcdFragmented", "EtcdKeysFlood", "EtcdQuorumLost",
 }
 
-// config is appended to the lab's configuration file. It has the policies from the documentation,
+// testConfig is appended to the lab's configuration file. It has the policies from the documentation,
 // with shorter durations.
-const config = `    discover: true
+const testConfig = `    discover: true
     keyspaces:
       - {prefix: /registry/, interval: 1s, max_groups: 50}
       - {prefix: /registry/events/, interval: 1s, max_groups: 50}
@@ -77,7 +77,7 @@ func (s *Stack) configure(context.Context) error {
 		return err
 	}
 
-	rest := config
+	rest := testConfig
 	if s.options.Shipped {
 		if rest, err = s.shippedConfig(); err != nil {
 			return err
@@ -98,7 +98,7 @@ func (s *Stack) configure(context.Context) error {
 	return errors.Join(s.write("token", token+"\n"), s.write("etcdops.yml", text))
 }
 
-// shippedConfig returns the text that replaces config if Options.Shipped is set.
+// shippedConfig returns the text that replaces testConfig if Options.Shipped is set.
 func (s *Stack) shippedConfig() (string, error) {
 	text, err := os.ReadFile(filepath.Join(s.options.Root, "deploy", "kubernetes", "overlays", "kubeadm", "etcdops.yml"))
 	if err != nil {

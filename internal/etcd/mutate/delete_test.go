@@ -31,6 +31,16 @@ type store struct {
 
 func (s *store) Txn(_ context.Context, r *pb.TxnRequest) (*pb.TxnResponse, error) {
 	s.txns++
+	s.checkGuardedDeletes(r)
+
+	if s.respond != nil {
+		return s.respond(r)
+	}
+	return s.apply(r), nil
+}
+
+// checkGuardedDeletes fails the test unless each operation deletes one key and is guarded by its ModRevision.
+func (s *store) checkGuardedDeletes(r *pb.TxnRequest) {
 	if len(r.GetCompare()) == 0 || len(r.GetCompare()) != len(r.GetSuccess()) {
 		s.t.Errorf("%d operations are guarded by %d comparisons", len(r.GetSuccess()), len(r.GetCompare()))
 	}
@@ -44,11 +54,10 @@ func (s *store) Txn(_ context.Context, r *pb.TxnRequest) (*pb.TxnResponse, error
 			s.t.Errorf("operation %d, %v, is not a guarded delete of one key", i, op)
 		}
 	}
+}
 
-	if s.respond != nil {
-		return s.respond(r)
-	}
-
+// apply deletes the keys if all comparisons succeed. Otherwise, it returns their current revisions.
+func (s *store) apply(r *pb.TxnRequest) *pb.TxnResponse {
 	out := &pb.TxnResponse{Succeeded: true}
 	for _, c := range r.GetCompare() {
 		out.Succeeded = out.Succeeded && s.keys[string(c.GetKey())] == c.GetModRevision()
@@ -75,7 +84,7 @@ func (s *store) Txn(_ context.Context, r *pb.TxnRequest) (*pb.TxnResponse, error
 		}
 		out.Responses = append(out.Responses, rangeOp(found))
 	}
-	return out, nil
+	return out
 }
 
 func rangeOp(r *pb.RangeResponse) *pb.ResponseOp {
@@ -135,24 +144,30 @@ func TestDeleteUnexpectedResponses(t *testing.T) {
 		return out, nil
 	}
 
-	for name, respond := range map[string]func(*pb.TxnRequest) (*pb.TxnResponse, error){
-		"fails although nothing has changed": failUnchanged,
-		"too few responses": func(*pb.TxnRequest) (*pb.TxnResponse, error) {
-			return &pb.TxnResponse{Succeeded: true}, nil
+	tests := map[string]struct {
+		respond     func(*pb.TxnRequest) (*pb.TxnResponse, error)
+		wantNoSpace bool
+	}{
+		"transaction fails although no key has changed": {respond: failUnchanged},
+		"too few responses": {
+			respond: func(*pb.TxnRequest) (*pb.TxnResponse, error) { return &pb.TxnResponse{Succeeded: true}, nil },
 		},
-		"no space": func(*pb.TxnRequest) (*pb.TxnResponse, error) {
-			return nil, rpctypes.ErrGRPCNoSpace
+		"database is full": {
+			respond:     func(*pb.TxnRequest) (*pb.TxnResponse, error) { return nil, rpctypes.ErrGRPCNoSpace },
+			wantNoSpace: true,
 		},
-	} {
+	}
+
+	for name, test := range tests {
 		s, client, url := startStore(t)
-		s.respond = respond
+		s.respond = test.respond
 
 		deleted, revision, err := client.Delete(t.Context(), url, listing())
 		if err == nil || slices.Contains(deleted, true) || len(deleted) != 4 || revision != 0 || s.txns != 1 {
 			t.Errorf("%s: deleted %v at revision %d in %d transactions (%v), want one failed transaction",
 				name, deleted, revision, s.txns, err)
 		}
-		if errors.Is(err, etcd.ErrNoSpace) != (name == "no space") {
+		if errors.Is(err, etcd.ErrNoSpace) != test.wantNoSpace {
 			t.Errorf("%s: unexpected error %v", name, err)
 		}
 	}

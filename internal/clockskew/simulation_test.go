@@ -9,9 +9,9 @@ import (
 	"unsafe"
 )
 
-// world simulates a local clock, a server's clock, and a loopback connection between them. Points in time
+// simulation models a local clock, a server's clock, and a loopback connection between them. Points in time
 // are durations since start, measured on the local monotonic clock.
-type world struct {
+type simulation struct {
 	rng            *rand.Rand
 	start          time.Time
 	now            time.Duration
@@ -44,8 +44,8 @@ type sample struct {
 // epoch is a fixed wall time, so that a run depends only on its seed.
 var epoch = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
-// newWorld returns a world that starts at a random fraction of a second after epoch.
-func newWorld(seed uint64, monotonic bool) *world {
+// newSimulation returns a simulation that starts at a random fraction of a second after epoch.
+func newSimulation(seed uint64, monotonic bool) *simulation {
 	rng := rand.New(rand.NewPCG(seed, 1))
 	start := epoch.Add(time.Duration(rng.Int64N(int64(time.Second))))
 	if monotonic {
@@ -53,35 +53,35 @@ func newWorld(seed uint64, monotonic bool) *world {
 		start = now.Add(start.Sub(now))
 	}
 
-	return &world{rng: rng, start: start, monotonic: monotonic}
+	return &simulation{rng: rng, start: start, monotonic: monotonic}
 }
 
-// between returns a random duration from lo to hi, inclusive.
-func (w *world) between(lo, hi time.Duration) time.Duration {
-	return lo + time.Duration(w.rng.Int64N(int64(hi-lo)+1))
+// randomDuration returns a random duration from lo to hi, inclusive.
+func (sim *simulation) randomDuration(lo, hi time.Duration) time.Duration {
+	return lo + time.Duration(sim.rng.Int64N(int64(hi-lo)+1))
 }
 
 // randomDrift returns a drift from -maxPPM to maxPPM, inclusive.
-func (w *world) randomDrift(maxPPM int64) int64 { return w.rng.Int64N(2*maxPPM+1) - maxPPM }
+func (sim *simulation) randomDrift(maxPPM int64) int64 { return sim.rng.Int64N(2*maxPPM+1) - maxPPM }
 
 // latency returns a round-trip time of 0.2ms to 1ms, split randomly between the two directions.
-func (w *world) latency() (there, back time.Duration) {
-	roundTrip := 200*time.Microsecond + time.Duration(w.rng.Int64N(int64(800*time.Microsecond)))
-	there = time.Duration(w.rng.Float64() * float64(roundTrip))
+func (sim *simulation) latency() (there, back time.Duration) {
+	roundTrip := 200*time.Microsecond + time.Duration(sim.rng.Int64N(int64(800*time.Microsecond)))
+	there = time.Duration(sim.rng.Float64() * float64(roundTrip))
 	return there, roundTrip - there
 }
 
 // changeServerClock makes the server's clock jump at the given time, and then drift at a new rate.
-func (w *world) changeServerClock(at, jump time.Duration, ppm int64) {
-	w.server = append(w.server, segment{start: at, offset: w.serverOffset(at) + jump, ppm: ppm})
+func (sim *simulation) changeServerClock(at, jump time.Duration, ppm int64) {
+	sim.server = append(sim.server, segment{start: at, offset: sim.serverOffset(at) + jump, ppm: ppm})
 }
 
 // serverOffset returns how far the server's clock is ahead at the given time, ignoring local steps.
-func (w *world) serverOffset(at time.Duration) time.Duration {
+func (sim *simulation) serverOffset(at time.Duration) time.Duration {
 	const million = 1_000_000
 
 	var offset time.Duration
-	for _, s := range w.server {
+	for _, s := range sim.server {
 		if s.start > at {
 			break
 		}
@@ -95,9 +95,9 @@ func (w *world) serverOffset(at time.Duration) time.Duration {
 }
 
 // localOffset returns the sum of the local clock's steps up to the given time.
-func (w *world) localOffset(at time.Duration) time.Duration {
+func (sim *simulation) localOffset(at time.Duration) time.Duration {
 	var sum time.Duration
-	for _, s := range w.localSteps {
+	for _, s := range sim.localSteps {
 		if s.at <= at {
 			sum += s.by
 		}
@@ -106,43 +106,43 @@ func (w *world) localOffset(at time.Duration) time.Duration {
 }
 
 // trueOffset returns the server's wall clock minus the local wall clock, right now.
-func (w *world) trueOffset() time.Duration {
-	return w.serverOffset(w.now) - w.localOffset(w.now)
+func (sim *simulation) trueOffset() time.Duration {
+	return sim.serverOffset(sim.now) - sim.localOffset(sim.now)
 }
 
 // localTime returns what time.Now would return at the given time.
-func (w *world) localTime(at time.Duration) time.Time {
-	t := w.start.Add(at)
-	if w.monotonic {
-		return stepWall(t, w.localOffset(at))
+func (sim *simulation) localTime(at time.Duration) time.Time {
+	t := sim.start.Add(at)
+	if sim.monotonic {
+		return stepWall(t, sim.localOffset(at))
 	}
-	return t.Add(w.localOffset(at))
+	return t.Add(sim.localOffset(at))
 }
 
-// request simulates a request, and advances w.now to the arrival of the response.
-func (w *world) request() sample {
-	there, back := w.latency()
-	sent := w.now
+// request simulates a request, and advances sim.now to the arrival of the response.
+func (sim *simulation) request() sample {
+	there, back := sim.latency()
+	sent := sim.now
 	handled := sent + there
-	w.now = handled + back
+	sim.now = handled + back
 
-	serverTime := w.start.Round(0).Add(handled + w.serverOffset(handled))
-	return sample{sent: w.localTime(sent), received: w.localTime(w.now), date: serverTime.Truncate(time.Second)}
+	serverTime := sim.start.Round(0).Add(handled + sim.serverOffset(handled))
+	return sample{sent: sim.localTime(sent), received: sim.localTime(sim.now), date: serverTime.Truncate(time.Second)}
 }
 
-// sleepUntilNext advances w.now to the time that the estimator suggests, plus a random wakeup delay.
-func (w *world) sleepUntilNext(t testing.TB, e *Estimator) {
+// sleepUntilNext advances sim.now to the time that the estimator suggests, plus a random wakeup delay.
+func (sim *simulation) sleepUntilNext(t testing.TB, e *Estimator) {
 	t.Helper()
 
-	now := w.localTime(w.now)
+	now := sim.localTime(sim.now)
 	wait := e.Next(now).Sub(now)
 	if wait < 0 || wait >= time.Second {
 		t.Fatalf("Next returned a wait of %v, want less than 1s", wait)
 	}
 
-	w.now += wait
-	if w.maxWakeupDelay > 0 {
-		w.now += w.between(0, w.maxWakeupDelay)
+	sim.now += wait
+	if sim.maxWakeupDelay > 0 {
+		sim.now += sim.randomDuration(0, sim.maxWakeupDelay)
 	}
 }
 
