@@ -96,12 +96,12 @@ func (e *experiment) scaled(d time.Duration) time.Duration { return d / time.Dur
 
 func (e *experiment) start(programs string) {
 	options := stack.Options{
-		Programs: programs,
-		Lab:      e.lab,
-		Scale:    float64(e.scale),
-		Every:    e.scaled(shippedInterval),
-		Repeat:   stack.ShippedRepeat,
-		Mode:     "plan",
+		Programs:       programs,
+		Lab:            e.lab,
+		Scale:          float64(e.scale),
+		ScrapeInterval: e.scaled(shippedInterval),
+		RepeatInterval: stack.ShippedRepeat,
+		Mode:           "plan",
 		Config: strings.NewReplacer( // Restore the exporter's default intervals.
 			"/registry/, interval: 1s", "/registry/, interval: "+e.scaled(time.Minute).String(),
 			"interval: 1s", "interval: "+e.scaled(30*time.Second).String(),

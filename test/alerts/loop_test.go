@@ -58,9 +58,9 @@ var (
 func TestLoop(t *testing.T) {
 	began := time.Now()
 	s := start(t, stack.Options{
-		Scale: scale,
-		Every: scrapeInterval,
-		Knobs: map[string]string{"floodKeys": "5000"},
+		Scale:          scale,
+		ScrapeInterval: scrapeInterval,
+		MixinConfig:    map[string]string{"floodKeys": "5000"},
 	})
 
 	t.Run("at the same time", func(t *testing.T) {

@@ -26,8 +26,8 @@ import (
 // the longest `for` duration, and no alert may fire.
 func TestSoak(t *testing.T) {
 	s := start(t, stack.Options{
-		Scale: 60, // With a larger scale, a few slow scrapes would count as an outage.
-		Every: time.Second,
+		Scale:          60, // With a larger scale, a few slow scrapes would count as an outage.
+		ScrapeInterval: time.Second,
 		Lab: lab.Options{
 			Fsync: true,
 			Args:  []string{"--auto-compaction-mode=periodic", "--auto-compaction-retention=10s"},

@@ -183,9 +183,9 @@ func TestInstallationMetricsOnlyAndFleet(t *testing.T) {
 func TestInstallationWithAlerts(t *testing.T) {
 	t.Parallel()
 	s, err := stack.Start(t.Context(), stack.Options{
-		Root:   repositoryRoot,
-		Lab:    lab.Options{Members: 1},
-		Repeat: stack.ShippedRepeat,
+		Root:           repositoryRoot,
+		Lab:            lab.Options{Members: 1},
+		RepeatInterval: stack.ShippedRepeat,
 	})
 	if errors.As(err, new(*stack.NoToolError)) {
 		need.Tool(t, err)

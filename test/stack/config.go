@@ -175,7 +175,7 @@ func (s *Stack) startAlertmanager(ctx context.Context) error {
 		return err
 	}
 
-	if err := s.writeAlertmanager(s.Remediator.URL); err != nil {
+	if err := s.writeAlertmanagerConfig(s.Remediator.URL); err != nil {
 		return err
 	}
 
@@ -189,29 +189,29 @@ func (s *Stack) startAlertmanager(ctx context.Context) error {
 	return err
 }
 
-func (s *Stack) writeAlertmanager(webhook string) error {
+func (s *Stack) writeAlertmanagerConfig(webhook string) error {
 	addresses := []string{
 		"http://127.0.0.1:10380", webhook,
 		"http://127.0.0.1:9099", s.Receiver.server.URL,
 		"/etc/alertmanager/etcd_remediator.token", s.path("token"),
 	}
 	if s.options.Shipped {
-		return s.adapt("alertmanager.yml", addresses...)
+		return s.copyDeployFile("alertmanager.yml", addresses...)
 	}
 
-	return s.adapt("alertmanager.yml", append(addresses,
+	return s.copyDeployFile("alertmanager.yml", append(addresses,
 		"group_wait: 30s", "group_wait: 100ms",
 		"group_wait: 10s", "group_wait: 100ms",
 		"group_interval: 5m", "group_interval: 1s",
 		"group_interval: 1m", "group_interval: 1s",
 		"group_interval: 10s", "group_interval: 1s",
-		"repeat_interval: 10m", "repeat_interval: "+s.options.Repeat.String(),
+		"repeat_interval: 10m", "repeat_interval: "+s.options.RepeatInterval.String(),
 	)...)
 }
 
 // RouteWebhook changes the URL to which Alertmanager sends the alerts in Triggers.
 func (s *Stack) RouteWebhook(ctx context.Context, to string) error {
-	if err := s.writeAlertmanager(to); err != nil {
+	if err := s.writeAlertmanagerConfig(to); err != nil {
 		return err
 	}
 	_, err := request(ctx, "POST", s.Alertmanager.URL+"/-/reload")
@@ -224,16 +224,16 @@ func (s *Stack) startPrometheus(ctx context.Context) error {
 		return err
 	}
 
-	knobs := map[string]string{"triggerRepeatSeconds": fmt.Sprintf("%.0f", s.options.Repeat.Seconds())}
-	maps.Copy(knobs, s.options.Knobs)
-	if err := s.writeRules(ctx, knobs); err != nil {
+	overrides := map[string]string{"triggerRepeatSeconds": fmt.Sprintf("%.0f", s.options.RepeatInterval.Seconds())}
+	maps.Copy(overrides, s.options.MixinConfig)
+	if err := s.writeRules(ctx, overrides); err != nil {
 		return err
 	}
 	if err := ScaleRuleFiles(s.path("alerts"), s.options.Scale); err != nil {
 		return err
 	}
 
-	if err := s.writePrometheus("127.0.0.1:0"); err != nil {
+	if err := s.writePrometheusConfig("127.0.0.1:0"); err != nil {
 		return err
 	}
 	s.options.Log("starting Prometheus")
@@ -248,7 +248,7 @@ func (s *Stack) startPrometheus(ctx context.Context) error {
 	}
 
 	// Prometheus scrapes itself, and its address is only known now.
-	if err := s.writePrometheus(s.Prometheus.address()); err != nil {
+	if err := s.writePrometheusConfig(s.Prometheus.address()); err != nil {
 		return err
 	}
 	return s.reloadPrometheus(ctx)
@@ -263,19 +263,19 @@ func (s *Stack) reloadPrometheus(ctx context.Context) error {
 
 // writeRules renders the alerting rules. Rendering takes several seconds, so it copies the shipped rules
 // if all settings have their default values.
-func (s *Stack) writeRules(ctx context.Context, knobs map[string]string) error {
-	if len(s.options.Knobs) == 0 && s.options.Repeat == ShippedRepeat {
+func (s *Stack) writeRules(ctx context.Context, overrides map[string]string) error {
+	if len(s.options.MixinConfig) == 0 && s.options.RepeatInterval == ShippedRepeat {
 		return os.CopyFS(s.path("alerts"), os.DirFS(filepath.Join(s.options.Root, "alerts")))
 	}
-	return Render(ctx, s.options.Root, s.dir, knobs)
+	return Render(ctx, s.options.Root, s.dir, overrides)
 }
 
-func (s *Stack) writePrometheus(ownAddress string) error {
-	every := s.options.Every.String()
-	return s.adapt("prometheus.yml",
-		"scrape_interval: 30s", "scrape_interval: "+every,
-		"scrape_timeout: 10s", "scrape_timeout: "+min(s.options.Every, 10*time.Second).String(),
-		"evaluation_interval: 30s", "evaluation_interval: "+every,
+func (s *Stack) writePrometheusConfig(ownAddress string) error {
+	interval := s.options.ScrapeInterval.String()
+	return s.copyDeployFile("prometheus.yml",
+		"scrape_interval: 30s", "scrape_interval: "+interval,
+		"scrape_timeout: 10s", "scrape_timeout: "+min(s.options.ScrapeInterval, 10*time.Second).String(),
+		"evaluation_interval: 30s", "evaluation_interval: "+interval,
 		"refresh_interval: 1m", "refresh_interval: 5s",
 		"127.0.0.1:10379", s.Exporter.address(),
 		"127.0.0.1:10380", s.Remediator.address(),
@@ -298,8 +298,9 @@ func (s *Stack) AddJob(ctx context.Context, job string) error {
 	return s.reloadPrometheus(ctx)
 }
 
-// adapt copies a file from deploy/ and applies pairs of old and new text. Each old text must occur.
-func (s *Stack) adapt(name string, pairs ...string) error {
+// copyDeployFile copies a file from deploy/, replacing text as strings.NewReplacer(pairs...) does. It returns an
+// error if the file lacks any of the text to be replaced.
+func (s *Stack) copyDeployFile(name string, pairs ...string) error {
 	text, err := os.ReadFile(filepath.Join(s.options.Root, "deploy", name))
 	if err != nil {
 		return err
@@ -358,16 +359,16 @@ func pinnedVersion(root, name string) (string, error) {
 	return strings.TrimSpace(string(output)), nil
 }
 
-// Render renders the mixin into dir, with knobs for config.libsonnet.
-func Render(ctx context.Context, root, dir string, knobs map[string]string) error {
+// Render renders the mixin into dir, applying the given overrides to config.libsonnet.
+func Render(ctx context.Context, root, dir string, overrides map[string]string) error {
 	binary, err := Tool(root, "jsonnet")
 	if err != nil {
 		return err
 	}
 
 	var fields strings.Builder
-	for _, name := range slices.Sorted(maps.Keys(knobs)) {
-		fmt.Fprintf(&fields, "%s: %s, ", name, knobs[name])
+	for _, name := range slices.Sorted(maps.Keys(overrides)) {
+		fmt.Fprintf(&fields, "%s: %s, ", name, overrides[name])
 	}
 
 	cmd := exec.CommandContext(ctx, binary, "-c", "-S", "-m", dir,

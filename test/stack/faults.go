@@ -19,8 +19,9 @@ import (
 )
 
 const (
-	eventPrefix = "/registry/events/"
-	valueBytes  = 256 << 10
+	eventPrefix  = "/registry/events/"
+	valueBytes   = 256 << 10
+	maxBatchPuts = 100 // etcd accepts up to 128 operations in a transaction
 )
 
 // Flood writes n Kubernetes events.
@@ -46,7 +47,9 @@ func (s *Stack) Flood(ctx context.Context, n int) error {
 		}
 
 		batch = append(batch, clientv3.OpPut(eventPrefix+namespace+"/"+name, string(value)))
-		if len(batch) < 100 && i < n-1 {
+		isFull := len(batch) == maxBatchPuts
+		isLast := i == n-1
+		if !isFull && !isLast {
 			continue
 		}
 
@@ -81,7 +84,8 @@ func (s *Stack) Fragment(ctx context.Context, mebibytes int) error {
 	}
 
 	value := strings.Repeat("x", valueBytes)
-	for i := range mebibytes << 20 / valueBytes {
+	keys := (mebibytes << 20) / valueBytes
+	for i := range keys {
 		if _, err := client.Put(ctx, fmt.Sprintf("/stack/fill/%06d", i), value); err != nil {
 			return fmt.Errorf("fragment: %w", err)
 		}

@@ -84,6 +84,8 @@ func scaleNode(node *yaml.Node, scale float64) {
 	}
 }
 
+// scaleExpression divides the durations in a PromQL expression. The horizon of predict_linear is a
+// number of seconds, so predict_linear(v, t) becomes predict_linear(v, (t) / scale).
 func scaleExpression(expr string, scale float64) string {
 	var (
 		scaled   strings.Builder

@@ -38,18 +38,18 @@ const ShippedRepeat = 10 * time.Minute
 
 // Options describe a stack. Only Root is required.
 type Options struct {
-	Root     string            // root directory of the repository
-	Programs string            // directory with the etcdops binaries; defaults to Root/bin
-	Lab      lab.Options       // defaults to three 3.6.16 members with mutual TLS and a 64 MiB quota
-	Scale    float64           // divides the durations in the alerting rules
-	Knobs    map[string]string // overrides for mixin/config.libsonnet, as Jsonnet expressions
-	Every    time.Duration     // scrape and evaluation interval; defaults to 1s
-	Repeat   time.Duration     // repeat_interval of the remediator's route; defaults to 10s
-	Mode     string            // the remediator's --mode; defaults to enforce
-	Log      func(format string, args ...any)
+	Root           string            // root directory of the repository
+	Programs       string            // directory with the etcdops binaries; defaults to Root/bin
+	Lab            lab.Options       // defaults to three 3.6.16 members with mutual TLS and a 64 MiB quota
+	Scale          float64           // divides the durations in the alerting rules
+	MixinConfig    map[string]string // overrides for mixin/config.libsonnet, as Jsonnet expressions
+	ScrapeInterval time.Duration     // scrape and evaluation interval; defaults to 1s
+	RepeatInterval time.Duration     // repeat_interval of the remediator's route; defaults to 10s
+	Mode           string            // the remediator's --mode; defaults to enforce
+	Log            func(format string, args ...any)
 
 	// Shipped keeps the scrape and route intervals from deploy/, and uses the policies from the
-	// kubeadm overlay. Do not combine it with Scale, Every or Repeat.
+	// kubeadm overlay. Do not combine it with Scale, ScrapeInterval or RepeatInterval.
 	Shipped bool
 	// Config, if set, edits the configuration file that the exporter and the remediator share.
 	Config func(string) string
@@ -59,8 +59,8 @@ type Options struct {
 
 func (o Options) withDefaults() Options {
 	if o.Shipped {
-		o.Every = 30 * time.Second
-		o.Repeat = ShippedRepeat
+		o.ScrapeInterval = 30 * time.Second
+		o.RepeatInterval = ShippedRepeat
 	}
 
 	o.Programs = cmp.Or(o.Programs, filepath.Join(o.Root, "bin"))
@@ -68,8 +68,8 @@ func (o Options) withDefaults() Options {
 	o.Lab.QuotaBytes = cmp.Or(o.Lab.QuotaBytes, 64<<20)
 	o.Scale = cmp.Or(o.Scale, 1)
 	o.Mode = cmp.Or(o.Mode, "enforce")
-	o.Every = cmp.Or(o.Every, time.Second)
-	o.Repeat = cmp.Or(o.Repeat, 10*time.Second)
+	o.ScrapeInterval = cmp.Or(o.ScrapeInterval, time.Second)
+	o.RepeatInterval = cmp.Or(o.RepeatInterval, 10*time.Second)
 	if o.Log == nil {
 		o.Log = func(string, ...any) {}
 	}
@@ -129,8 +129,8 @@ func Start(ctx context.Context, o Options) (_ *Stack, err error) {
 		}
 	}
 
-	err = Await(ctx, startTimeout+4*o.Every, "Prometheus has scraped every target", func() error { return s.checkScraped(ctx) })
-	return s, err
+	timeout := startTimeout + 4*o.ScrapeInterval
+	return s, Await(ctx, timeout, "Prometheus has scraped every target", func() error { return s.checkScraped(ctx) })
 }
 
 // Programs returns the running programs.
@@ -229,18 +229,24 @@ func RunProgram(ctx context.Context, binary string, args ...string) (status int,
 	cmd.Stdout = &out
 	cmd.Stderr = &log
 
-	if err = cmd.Run(); errors.As(err, new(*exec.ExitError)) {
-		err = ctx.Err()
+	err = cmd.Run()
+	if _, exited := errors.AsType[*exec.ExitError](err); exited {
+		err = ctx.Err() // a nonzero status is only an error if ctx killed the process
 	}
-	if err != nil || PanicPattern.MatchString(log.String()) {
-		return -1, "", "", fmt.Errorf("%s %q: %w\n%s%s", binary, args, cmp.Or(err, errors.New("panic")), &out, &log)
+	if err == nil && PanicPattern.MatchString(log.String()) {
+		err = errors.New("panic")
+	}
+	if err != nil {
+		return -1, "", "", fmt.Errorf("%s %q: %w\n%s%s", binary, args, err, &out, &log)
 	}
 	return cmd.ProcessState.ExitCode(), out.String(), log.String(), nil
 }
 
 // StartProgram starts a binary and waits until it logs its listen address.
 func StartProgram(ctx context.Context, binary string, args ...string) (*Program, error) {
-	p := &Program{Name: strings.Split(filepath.Base(binary), "-")[0], log: &output{}}
+	name, _, _ := strings.Cut(filepath.Base(binary), "-") // tool binaries are named NAME-VERSION
+	p := &Program{Name: name, log: &output{}}
+
 	cmd := exec.CommandContext(context.WithoutCancel(ctx), binary, args...)
 	cmd.Stdout = p.log
 	cmd.Stderr = p.log
@@ -266,10 +272,10 @@ func StartProgram(ctx context.Context, binary string, args ...string) (*Program,
 	return p, nil
 }
 
-// Await calls try every 50 ms until it succeeds. After the given time, or when ctx is done, it
-// returns the last error from try. what describes the awaited condition.
-func Await(ctx context.Context, within time.Duration, what string, try func() error) error {
-	ctx, cancel := context.WithTimeout(ctx, within)
+// Await calls try every 50 ms until it succeeds. After the timeout, or when ctx is done, it
+// returns an error with the description of the condition and the last error from try.
+func Await(ctx context.Context, timeout time.Duration, condition string, try func() error) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
 	for {
@@ -281,7 +287,7 @@ func Await(ctx context.Context, within time.Duration, what string, try func() er
 		select {
 		case <-time.After(50 * time.Millisecond):
 		case <-ctx.Done():
-			return fmt.Errorf("%s: not within %s: %w", what, within, err)
+			return fmt.Errorf("%s: not within %s: %w", condition, timeout, err)
 		}
 	}
 }

@@ -76,10 +76,10 @@ func run(ctx context.Context, f *flags, in io.Reader, out io.Writer) (err error)
 
 	log := func(format string, args ...any) { fmt.Fprintf(out, format+"\n", args...) }
 	s, err := stack.Start(ctx, stack.Options{
-		Root:  root,
-		Scale: scale,
-		Log:   log,
-		Knobs: map[string]string{"floodKeys": "5000"},
+		Root:        root,
+		Scale:       scale,
+		Log:         log,
+		MixinConfig: map[string]string{"floodKeys": "5000"},
 	})
 	if err != nil {
 		return err
