@@ -108,11 +108,8 @@ func (h *history) add(o *etcd.Observation, retention time.Duration) {
 	h.formerMembers = h.formerMembers[excess:]
 
 	// The recorded times and revisions are no longer usable after a restore or a jump of the wall clock.
-	wallElapsed := o.At.Round(0).Sub(last.At.Round(0)) // Round(0) strips the monotonic clock reading
-	monotonicElapsed := o.At.Sub(last.At)
-	clockJumped := (wallElapsed - monotonicElapsed).Abs() > clockTolerance
 	restored := o.ClusterID != last.ClusterID || o.Revision() < last.Revision()
-	if h.last == nil || restored || clockJumped {
+	if h.last == nil || restored || clockJumped(last.At, o.At) {
 		h.runningSince = map[uint64]time.Time{}
 		h.samples = nil
 	}
@@ -120,6 +117,13 @@ func (h *history) add(o *etcd.Observation, retention time.Duration) {
 	h.last = o
 	h.recordStartTimes(o)
 	h.addSample(sample{at: o.At.Add(o.Took), revision: o.Revision()}, retention)
+}
+
+// clockJumped reports whether the wall clock was adjusted by more than clockTolerance between two readings.
+func clockJumped(earlier, later time.Time) bool {
+	wallElapsed := later.Round(0).Sub(earlier.Round(0)) // Round(0) strips the monotonic clock reading
+	monotonicElapsed := later.Sub(earlier)
+	return (wallElapsed - monotonicElapsed).Abs() > clockTolerance
 }
 
 // recordStartTimes records the earliest time at which each healthy voter is known to have been running.
@@ -183,6 +187,8 @@ func (h *history) compare(f File, interval time.Duration) Comparison {
 	if next < len(h.samples) {
 		lag = f.Time.Sub(h.samples[next].at)
 	}
+
+	// A short lag is normal, because saving and uploading a snapshot takes time.
 	if lag > min(maxUploadDelay, interval) {
 		c.DataTime = h.samples[next].at
 	}
@@ -227,6 +233,7 @@ func (h *history) sameCluster(f File) etcd.Condition {
 	observedSinceVerification := h.last.At.After(f.Verification.At)
 	isAhead := observedSinceVerification && contents.StartRevision > h.last.Revision()
 
+	// If the cluster was restored after the snapshot was taken, its member IDs and revision may differ.
 	mayBeRestored := !h.hasRunSince(f.Time)
 	mayBePredecessor := hasSimilarMember && mayBeRestored
 
@@ -277,7 +284,7 @@ func containsInitialMembers(c *Contents, clusterID uint64) bool {
 	}
 	slices.Sort(ids)
 
-	// These limits keep the search below about 5,000 hashes.
+	// The more IDs there are, the smaller the subsets must be to keep the search below about 5,000 hashes.
 	maxInitialMembers := 1
 	switch {
 	case len(ids) <= 15:
@@ -339,15 +346,19 @@ func (h *history) problems(f File) []Problem {
 		problems = append(problems, *problem(ReasonOutdated, "%s", current.Reason))
 	}
 
-	needed, versionErr := semver.NewVersion(f.Verification.Contents.ClusterVersion)
-	isTooOld := func(m etcd.MemberState) bool {
-		running, err := semver.NewVersion(m.Status.Version)
-		return err == nil && running.Major == needed.Major && running.Minor < needed.Minor
-	}
-	if versionErr == nil && slices.ContainsFunc(h.last.Reachable(), isTooOld) {
+	required, err := semver.NewVersion(f.Verification.Contents.ClusterVersion)
+	if err == nil && h.hasMemberOlderThan(required) {
 		problems = append(problems, *problem(ReasonVersion,
 			"the snapshot requires etcd %d.%d, but a member is running an older version: take a new backup",
-			needed.Major, needed.Minor))
+			required.Major, required.Minor))
 	}
 	return problems
+}
+
+// hasMemberOlderThan reports whether a reachable member runs an older minor version than required.
+func (h *history) hasMemberOlderThan(required *semver.Version) bool {
+	return slices.ContainsFunc(h.last.Reachable(), func(m etcd.MemberState) bool {
+		running, err := semver.NewVersion(m.Status.Version)
+		return err == nil && running.Major == required.Major && running.Minor < required.Minor
+	})
 }

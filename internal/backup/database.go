@@ -123,7 +123,8 @@ func openDatabase(file io.ReaderAt) (*database, error) {
 // claim marks a page and its overflow pages as referenced. It fails if any of them does not exist or
 // is already referenced.
 func (d *database) claim(first, overflow uint64) error {
-	if first < metaPages || first >= d.pages || overflow >= d.pages-first {
+	exists := first >= metaPages && first < d.pages
+	if !exists || overflow >= d.pages-first {
 		return fmt.Errorf("page %d does not exist", first+overflow)
 	}
 
@@ -353,7 +354,9 @@ func (d *database) walkBucket(header []byte, visit func(key, value []byte) error
 		return t.walk(root, 0)
 	}
 
-	if len(header) < bucketHeaderSize+headerSize || binary.LittleEndian.Uint64(header) != 0 {
+	// An inline bucket has root page ID 0.
+	isInline := len(header) >= bucketHeaderSize+headerSize && binary.LittleEndian.Uint64(header) == 0
+	if !isInline {
 		return errors.New("invalid bucket header")
 	}
 

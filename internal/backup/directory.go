@@ -17,14 +17,7 @@ import (
 // listLocal returns the files in a local store and calls progress once per directory entry. Unlike
 // filepath.Glob, it returns an error if the directory is missing or unreadable.
 func (s *Store) listLocal(progress func()) ([]File, error) {
-	// Split the path into a root without wildcards and the patterns below it.
-	root := filepath.Clean(s.Config.Path)
-	var glob []string // one pattern for each level below root
-	for s.Config.Glob && strings.ContainsAny(root, `*?[\`) {
-		glob = append([]string{filepath.Base(root)}, glob...)
-		root = filepath.Dir(root)
-	}
-
+	root, glob := s.splitPath()
 	info, err := os.Stat(root)
 	if err != nil {
 		return nil, err
@@ -41,8 +34,25 @@ func (s *Store) listLocal(progress func()) ([]File, error) {
 		return nil, err
 	}
 
+	return walkLocal(root, glob, progress)
+}
+
+// splitPath splits the store's path into a root without wildcards and one pattern for each level below
+// the root. glob is nil if the path has no wildcards.
+func (s *Store) splitPath() (root string, glob []string) {
+	root = filepath.Clean(s.Config.Path)
+	for s.Config.Glob && strings.ContainsAny(root, `*?[\`) {
+		glob = append([]string{filepath.Base(root)}, glob...)
+		root = filepath.Dir(root)
+	}
+	return root, glob
+}
+
+// walkLocal returns the files below root that match glob, or all files if glob is nil. An unreadable
+// subdirectory is returned as a File with a Problem.
+func walkLocal(root string, glob []string, progress func()) ([]File, error) {
 	var files []File
-	err = fs.WalkDir(os.DirFS(root), ".", func(name string, entry fs.DirEntry, err error) error {
+	err := fs.WalkDir(os.DirFS(root), ".", func(name string, entry fs.DirEntry, err error) error {
 		progress()
 
 		switch {

@@ -19,7 +19,7 @@ import (
 const (
 	// maxFiles limits the memory used by a listing.
 	maxFiles = 200_000
-	// maxOlderSniffed limits how many files that are older than the newest snapshot a listing opens.
+	// maxOlderSniffed limits how many files a listing opens after it has found the newest snapshot.
 	maxOlderSniffed = 100
 	// maxFailuresPerSeries is how many failed reads make a listing give up on a series. See seriesKey.
 	maxFailuresPerSeries = 10
@@ -138,17 +138,21 @@ func (s *Store) filter(ctx context.Context, all []File, progress func()) ([]File
 	found = withoutDuplicateLinks(found)
 
 	if len(found) == 0 && len(all) > 0 {
-		pattern := s.Config.Pattern
-		if s.Config.Glob {
-			pattern = s.Config.Path
-		}
-
-		p := problem(ReasonNoMatch,
-			"found %s, but no complete snapshot that matches %s; encrypted files require verify: false",
-			english.Plural(len(all), "file", ""), pattern)
-		return []File{{Name: s.String(), Size: -1, Problem: p}}, nil
+		return []File{{Name: s.String(), Size: -1, Problem: s.noMatchProblem(len(all))}}, nil
 	}
 	return found, nil
+}
+
+// noMatchProblem returns the problem for a store that contains files but no snapshot.
+func (s *Store) noMatchProblem(fileCount int) *Problem {
+	pattern := s.Config.Pattern
+	if s.Config.Glob {
+		pattern = s.Config.Path
+	}
+
+	return problem(ReasonNoMatch,
+		"found %s, but no complete snapshot that matches %s; encrypted files require verify: false",
+		english.Plural(fileCount, "file", ""), pattern)
 }
 
 // hidesFiles reports whether the problem may keep backups from being found. p may be nil.
@@ -192,8 +196,8 @@ func (s *Store) detectSnapshotSeries(ctx context.Context, files []File, progress
 	isSnapshotSeries := map[string]bool{}
 	failures := map[string]int{}
 	sniffed := map[string]bool{}
-	hasNewerSnapshot := false
-	budget := maxOlderSniffed
+	hasNewerSnapshot := false // files are sorted newest first
+	olderOpened := 0          // counts only files that are older than the newest snapshot
 
 	for i, f := range files {
 		series := seriesKey(f)
@@ -209,19 +213,18 @@ func (s *Store) detectSnapshotSeries(ctx context.Context, files []File, progress
 			continue
 		}
 
-		// Only opening a file that is older than the newest snapshot uses up the budget.
 		isSnapshot, cached := s.sniffed[f.key()]
-		if !cached && hasNewerSnapshot {
-			budget--
-		}
-		if !cached && budget < 0 {
-			continue
-		}
-
 		var err error
 		if !cached {
+			if hasNewerSnapshot {
+				olderOpened++
+			}
+			if olderOpened > maxOlderSniffed {
+				continue
+			}
 			isSnapshot, err = s.sniff(ctx, f, progress)
 		}
+
 		if errors.Is(err, errStalled) {
 			maps.Copy(sniffed, s.sniffed) // so that the next listing resumes here
 			s.sniffed = sniffed

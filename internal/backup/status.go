@@ -118,14 +118,17 @@ func (s *Store) Refresh(ctx context.Context) error {
 // setFiles replaces the list of files, keeping the state of those that have not changed. The caller
 // must hold s.mu.
 func (s *Store) setFiles(files []File, now time.Time) {
+	isFirstListing := s.states == nil
 	states := make(map[string]*fileState, len(files))
 	logged := map[string]bool{} // log each reason once, because a wrong setting affects every file
 
 	for _, f := range files {
 		state := s.states[f.key()]
 		if state == nil {
-			state = &fileState{unchangedSince: now} // use the local clock, because the file server's clock may be wrong
-			if s.states == nil {                    // in the first listing, the modification time is the only evidence
+			// Prefer the local clock, because the file server's clock may be wrong. In the first listing,
+			// however, only the modification time shows how long a file has been unchanged.
+			state = &fileState{unchangedSince: now}
+			if isFirstListing {
 				state.unchangedSince = f.Modified
 			}
 		}
@@ -297,6 +300,7 @@ func (s *Store) recordVerification(f File, v Verification, err error) {
 		return
 	}
 
+	// A recently changed file may only be invalid because it is still being written, so try again later.
 	mayBeGrowing := err == nil && v.Problem != nil && s.unchangedFor(state) < shortSettleTime
 	if mayBeGrowing || errors.Is(err, errChanged) {
 		state.mayBeGrowing = true
@@ -319,20 +323,28 @@ func (s *Store) recordVerification(f File, v Verification, err error) {
 	case v.Skipped != nil:
 		s.logOnce(f, state, *v.Skipped)
 	default:
-		args := []any{"file", f.Name, "size", v.Size, "revision", v.Contents.Revision, "keys", v.Contents.Keys}
-		if f = s.attachResults(f); f.Valid() {
-			s.keepUsage(f)
-		}
-		isUsageSource := s.usage == v.Contents.Usage
-		if isUsageSource && s.change != nil {
-			args = append(args, "change", s.change.DescribeChange())
-		}
-		s.log.Info("snapshot verified", args...)
+		s.recordValid(s.attachResults(f))
 	}
 
 	if v.Contents != nil {
 		v.Contents.Usage = nil // only s.usage stays in memory
 	}
+}
+
+// recordValid logs a snapshot that has passed verification. Unless the snapshot is from another cluster,
+// it also becomes the source of the reported space usage. The caller must hold s.mu.
+func (s *Store) recordValid(f File) {
+	if f.Valid() {
+		s.keepUsage(f)
+	}
+
+	v := f.Verification
+	args := []any{"file", f.Name, "size", v.Size, "revision", v.Contents.Revision, "keys", v.Contents.Keys}
+	isUsageSource := s.usage == v.Contents.Usage
+	if isUsageSource && s.change != nil {
+		args = append(args, "change", s.change.DescribeChange())
+	}
+	s.log.Info("snapshot verified", args...)
 }
 
 // keepUsage makes f the source of the reported space usage, and computes the change since the

@@ -77,9 +77,7 @@ func (r *Reader) unpack() error {
 		return r.classifyError(err)
 	}
 
-	const tarMagicOffset = 257
-	isTar := len(head) == sectorSize && !hasMagic(head) && bytes.HasPrefix(head[tarMagicOffset:], []byte("ustar"))
-	if !isTar {
+	if !isTarHeader(head) {
 		return nil
 	}
 
@@ -94,6 +92,13 @@ func (r *Reader) unpack() error {
 	return nil
 }
 
+// isTarHeader reports whether head is the first block of a tar archive.
+func isTarHeader(head []byte) bool {
+	const tarMagicOffset = 257
+	return len(head) == sectorSize && !hasMagic(head) && bytes.HasPrefix(head[tarMagicOffset:], []byte("ustar"))
+}
+
+// unzstd returns a zstd decoder that is released when r is closed.
 func (r *Reader) unzstd(in io.Reader) (io.Reader, error) {
 	z, err := zstd.NewReader(in,
 		zstd.WithDecoderConcurrency(1),

@@ -218,8 +218,13 @@ func (v *Verification) verifyChecksum(r io.Reader) error {
 	}
 	copy(v.SHA256[:], hash.Sum(nil))
 
-	// Like etcdutl, use the file size to determine whether there is a checksum.
-	matches := bytes.Equal(v.SHA256[:], buffer[:tailSize])
+	return v.checkSizeAndChecksum(header, buffer[:tailSize])
+}
+
+// checkSizeAndChecksum compares v.Size with the size in the meta page, and v.SHA256 with the last bytes
+// of the file. Like etcdutl, it uses the file size to determine whether the file ends with a checksum.
+func (v *Verification) checkSizeAndChecksum(header meta, tail []byte) error {
+	matches := bytes.Equal(v.SHA256[:], tail)
 	switch {
 	case v.Size < header.size():
 		return problem(ReasonTruncated, "the file has %d bytes, expected at least %d", v.Size, header.size())
@@ -229,7 +234,7 @@ func (v *Verification) verifyChecksum(r io.Reader) error {
 	case !isCompleteSize(v.Size):
 		return problem(ReasonTruncated, "the file has %d bytes, which is not a valid size for a snapshot", v.Size)
 	case !matches:
-		return problem(ReasonChecksum, "the sha256 is %x..., expected %x...", v.SHA256[:6], buffer[:6])
+		return problem(ReasonChecksum, "the sha256 is %x..., expected %x...", v.SHA256[:6], tail[:6])
 	}
 	return nil
 }

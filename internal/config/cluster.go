@@ -128,29 +128,42 @@ func (c *Cluster) check(at location) {
 	c.checkEndpoints(at.field("endpoints"))
 	c.checkCredentials(at)
 
+	c.checkMemberSettings(at)
+	c.checkKeyspaces(at.field("keyspaces"))
+	c.checkBackups(at.field("backups"))
+}
+
+// checkMemberSettings validates and normalizes the settings that are keyed by client URL.
+func (c *Cluster) checkMemberSettings(at location) {
 	c.MetricsURLs = c.normalizeMemberKeys(at.field("metrics_urls"), c.MetricsURLs)
 	for _, u := range c.MetricsURLs {
 		if _, err := parseURL(u); err != nil {
 			at.field("metrics_urls").errorf("%v", err)
 		}
 	}
+
 	c.DataDirs = c.normalizeMemberKeys(at.field("data_dirs"), c.DataDirs)
 	c.WALDirs = c.normalizeMemberKeys(at.field("wal_dirs"), c.WALDirs)
+}
 
+// checkKeyspaces reports missing and duplicate prefixes.
+func (c *Cluster) checkKeyspaces(at location) {
 	prefixes := uniqueValues{}
 	for i, k := range c.Keyspaces {
-		prefixAt := at.field("keyspaces").item(i).field("prefix")
+		prefixAt := at.item(i).field("prefix")
 		if k.Prefix == "" {
 			prefixAt.errorf("a prefix is required, such as /registry/")
 		}
 		prefixes.add(prefixAt, k.Prefix)
 	}
+}
 
+// checkBackups validates the backup stores and reports duplicate names.
+func (c *Cluster) checkBackups(at location) {
 	names := uniqueValues{}
 	for i := range c.Backups {
-		storeAt := at.field("backups").item(i)
-		c.Backups[i].check(storeAt)
-		names.add(storeAt.field("name"), c.Backups[i].Name)
+		c.Backups[i].check(at.item(i))
+		names.add(at.item(i).field("name"), c.Backups[i].Name)
 	}
 }
 
@@ -194,7 +207,9 @@ func (c *Cluster) checkCredentials(at location) {
 	c.TLS.check(at.field("tls"))
 	c.Auth.check(at.field("auth"))
 
-	if c.mayUseTLS() && c.Auth.Username != "" && c.TLS.InsecureSkipVerify {
+	sendsPassword := c.Auth.Username != ""
+	isUnverifiedTLS := c.mayUseTLS() && c.TLS.InsecureSkipVerify
+	if sendsPassword && isUnverifiedTLS {
 		at.field("tls.insecure_skip_verify").errorf("passwords are only sent over verified TLS: set ca_file instead")
 	}
 }
@@ -272,8 +287,9 @@ type Auth struct {
 
 // check validates the credentials and the password file.
 func (a *Auth) check(at location) {
+	hasPassword := a.PasswordFile != "" || len(a.Password) > 0
 	switch {
-	case a.Username != "" && a.PasswordFile == "" && len(a.Password) == 0:
+	case a.Username != "" && !hasPassword:
 		at.field("username").errorf("a username requires a password: set password_file")
 	case a.Username == "" && a.PasswordFile != "":
 		at.field("password_file").errorf("a password requires a username: set username")
@@ -378,6 +394,11 @@ func (b *Backup) check(at location) {
 		}
 	}
 
+	b.checkTimeSettings(at)
+}
+
+// checkTimeSettings validates time_zone and time_from_name.
+func (b *Backup) checkTimeSettings(at location) {
 	if _, err := time.LoadLocation(b.TimeZone); err != nil {
 		at.field("time_zone").errorf("unknown time zone %q: use a name such as Europe/Berlin, or UTC", b.TimeZone)
 	}

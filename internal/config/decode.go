@@ -129,16 +129,7 @@ func (l location) decodeFields(n *yaml.Node, v reflect.Value) error {
 		return errors.New("expected a mapping of fields to values")
 	}
 
-	// Prefer the line of the key, because a value can start on the next line. Fields from a merge key
-	// do not appear in n.Content, so they keep the line of their value.
-	for name, node := range nodes {
-		l.field(name).setLine(node.Line)
-	}
-	for i := 0; i < len(n.Content); i += 2 { // keys and values alternate
-		key := n.Content[i]
-		l.field(key.Value).setLine(key.Line)
-	}
-
+	l.recordFieldLines(n, nodes)
 	setDefaults(v)
 
 	var known []string
@@ -172,14 +163,30 @@ func (l location) decodeFields(n *yaml.Node, v reflect.Value) error {
 	return nil
 }
 
+// recordFieldLines records the line of each field in a mapping. It prefers the line of the key, because a
+// value can start on the next line. Fields from a merge key do not appear in mapping.Content, so they keep
+// the line of their value.
+func (l location) recordFieldLines(mapping *yaml.Node, values map[string]yaml.Node) {
+	for name, value := range values {
+		l.field(name).setLine(value.Line)
+	}
+
+	for i := 0; i < len(mapping.Content); i += 2 { // keys and values alternate
+		key := mapping.Content[i]
+		l.field(key.Value).setLine(key.Line)
+	}
+}
+
 // checkValue applies the rules that hold for all fields. Numbers must not be negative, and a field with a
 // default must not be zero or empty unless it has a zero tag.
 func (l location) checkValue(field reflect.StructField, v reflect.Value) {
 	defaultValue, hasDefault := field.Tag.Lookup("default")
 	allowsZero := !hasDefault || v.Kind() == reflect.Bool || field.Tag.Get("zero") != ""
+	isNegativeInt := v.CanInt() && v.Int() < 0
+	isNegativeFloat := v.CanFloat() && v.Float() < 0
 
 	switch {
-	case v.CanInt() && v.Int() < 0, v.CanFloat() && v.Float() < 0:
+	case isNegativeInt || isNegativeFloat:
 		l.errorf("must not be negative")
 	case v.IsZero() && !allowsZero:
 		l.errorf("must not be zero or empty: omit the field to use the default of %s", defaultValue)

@@ -137,6 +137,8 @@ func (l *Loader) load(main *Config, diag *diagnostics) (*Config, error) {
 	if main.Remediation == nil {
 		main.Remediation = new(Default[Remediation]())
 	}
+
+	// Policies are validated only against the clusters in the main file, because cluster files can change at any time.
 	validated := &Config{ClusterFiles: main.ClusterFiles}
 	for _, d := range next.inline {
 		validated.Clusters = append(validated.Clusters, d.cluster)
@@ -381,12 +383,12 @@ type clusterFile struct {
 func (l *Loader) readFiles(reparse bool) (changed bool) {
 	files := map[string]*clusterFile{}
 	for _, path := range l.paths() {
-		data, err := readClusterFile(path)
-		if errors.Is(err, fs.ErrNotExist) {
+		data, readErr := readClusterFile(path)
+		if errors.Is(readErr, fs.ErrNotExist) {
 			continue
 		}
 
-		f := &clusterFile{data: data, readErr: fmt.Sprint(err)}
+		f := &clusterFile{data: data, readErr: fmt.Sprint(readErr)}
 		old := l.files[path]
 		isUnchanged := old != nil && bytes.Equal(old.data, f.data) && old.readErr == f.readErr
 		if isUnchanged && !reparse {
@@ -394,18 +396,21 @@ func (l *Loader) readFiles(reparse bool) (changed bool) {
 			continue
 		}
 
-		if err != nil {
-			f.clusters = failedDefinitions(path, old, fmt.Errorf("%s: %w", path, err))
-		} else if f.clusters, err = parseClusters(path, data); err != nil {
-			f.clusters = failedDefinitions(path, old, err)
+		if readErr != nil {
+			f.clusters = failedDefinitions(path, old, fmt.Errorf("%s: %w", path, readErr))
+		} else if clusters, parseErr := parseClusters(path, data); parseErr != nil {
+			f.clusters = failedDefinitions(path, old, parseErr)
+		} else {
+			f.clusters = clusters
 		}
+
 		files[path] = f
 		changed = true
 	}
 
-	changed = changed || len(files) != len(l.files)
+	countChanged := len(files) != len(l.files) // detects removed files
 	l.files = files
-	return changed
+	return changed || countChanged
 }
 
 // paths returns the files that match cluster_files, except for hidden ones such as editors' swap files.

@@ -136,23 +136,8 @@ func (c *Cluster) applyKubeadm() error {
 	}
 	c.KubeadmCertificates = kubeadmCertificates(p, filepath.Dir(c.KubeadmManifest), endpoint)
 
-	var files []string
-	if c.TLS.CAFile == "" {
-		c.TLS.CAFile = ca
-		files = append(files, ca)
-	}
-	if c.TLS.CertFile == "" && c.TLS.KeyFile == "" {
-		pair := filepath.Join(filepath.Dir(ca), "healthcheck-client")
-		c.TLS.CertFile = pair + ".crt"
-		c.TLS.KeyFile = pair + ".key"
-		files = append(files, c.TLS.CertFile, c.TLS.KeyFile)
-	}
-
-	// Usually only root can read these files. Check them here, so that the error names the file.
-	for _, file := range files {
-		if _, err := readFile(file); err != nil {
-			return fmt.Errorf("the manifest refers to %s: %w", file, err)
-		}
+	if err := c.applyKubeadmTLS(ca); err != nil {
+		return err
 	}
 
 	c.KubeadmEndpoint = c.endpointOf(p) // the TLS settings above determine the scheme of HOST:PORT
@@ -165,6 +150,30 @@ func (c *Cluster) applyKubeadm() error {
 	}
 	if dir := p.hostPath("wal-dir"); dir != "" && len(c.WALDirs) == 0 {
 		c.WALDirs = map[string]string{c.KubeadmEndpoint: dir}
+	}
+	return nil
+}
+
+// applyKubeadmTLS fills in the TLS files that are not set. It uses etcd's CA file and the health check
+// client certificate that kubeadm stores in the same directory.
+func (c *Cluster) applyKubeadmTLS(caFile string) error {
+	var files []string
+	if c.TLS.CAFile == "" {
+		c.TLS.CAFile = caFile
+		files = append(files, caFile)
+	}
+	if c.TLS.CertFile == "" && c.TLS.KeyFile == "" {
+		directory := filepath.Dir(caFile)
+		c.TLS.CertFile = filepath.Join(directory, "healthcheck-client.crt")
+		c.TLS.KeyFile = filepath.Join(directory, "healthcheck-client.key")
+		files = append(files, c.TLS.CertFile, c.TLS.KeyFile)
+	}
+
+	// Usually only root can read these files. Check them here, so that the error names the file.
+	for _, file := range files {
+		if _, err := readFile(file); err != nil {
+			return fmt.Errorf("the manifest refers to %s: %w", file, err)
+		}
 	}
 	return nil
 }

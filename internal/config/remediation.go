@@ -398,6 +398,17 @@ func (p *Policy) covers(cluster string) bool {
 	return slices.ContainsFunc(p.Clusters, func(pattern string) bool { return matchesName(pattern, cluster) })
 }
 
+// coveredNames returns the names of the clusters that the policy applies to.
+func (p *Policy) coveredNames(clusters []Cluster) []string {
+	var names []string
+	for _, cluster := range clusters {
+		if p.covers(cluster.Name) {
+			names = append(names, cluster.Name)
+		}
+	}
+	return names
+}
+
 // ForRemediator returns a copy of the configuration in which the cluster patterns of each policy are
 // replaced by the names of the clusters that they currently match.
 //
@@ -435,13 +446,7 @@ func (c *Config) ForRemediator(check func(Cluster) error) *Config {
 			}
 		}
 
-		var names []string
-		for _, cluster := range resolved.Clusters {
-			if p.covers(cluster.Name) {
-				names = append(names, cluster.Name)
-			}
-		}
-		p.Clusters = names
+		p.Clusters = p.coveredNames(resolved.Clusters)
 		resolved.Remediation.Policies = append(resolved.Remediation.Policies, p)
 	}
 	return &resolved

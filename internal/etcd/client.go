@@ -157,7 +157,8 @@ func (c *Client) send(ctx context.Context, method string, f requestFunc) error {
 	}
 
 	err = wrapError(method, err)
-	if conn != nil && !alreadyDone && isTimeout(err) {
+	wasSent := conn != nil && !alreadyDone
+	if wasSent && isTimeout(err) {
 		conn.noteTimeout(began)
 	}
 	c.cluster.countError(err)
@@ -186,7 +187,7 @@ func (c *Client) Close() {
 // check whether it took effect.
 //
 // If member is not 0, the request must reach that member. Send then opens a dedicated connection and
-// verifies who responds on it. It returns ErrOtherMember if every attempt reaches a different member.
+// verifies which member responds. It returns ErrOtherMember if every attempt reaches a different member.
 func (c *Cluster) Send(ctx context.Context, endpoint string, member uint64, method string, f requestFunc) error {
 	c.reloadSecrets()
 

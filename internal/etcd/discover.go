@@ -34,24 +34,12 @@ func (c *Cluster) discover(list *MemberList) {
 	var found []string
 	for _, member := range list.Members {
 		for _, advertised := range member.ClientURLs {
-			if slices.Contains(c.cfg.Endpoints, advertised) {
-				continue
-			}
-
-			u, err := c.policy.validateURL(advertised, c.isLocal(member.ID))
-			if err == nil {
-				// The normalized URL may turn out to be a duplicate.
-				isSame := func(e string) bool { return strings.EqualFold(e, u.String()) }
-				if slices.ContainsFunc(found, isSame) || slices.ContainsFunc(c.cfg.Endpoints, isSame) {
-					continue
-				}
-				err = c.addDiscovered(u, member.ID, len(found))
-			}
+			endpoint, err := c.discoverURL(member.ID, advertised, found)
 			if err != nil {
 				c.logRefused(member.ID, advertised, err)
-				continue
+			} else if endpoint != "" {
+				found = append(found, endpoint)
 			}
-			found = append(found, u.String())
 		}
 	}
 
@@ -61,6 +49,30 @@ func (c *Cluster) discover(list *MemberList) {
 		}
 	}
 	c.discovered = found
+}
+
+// discoverURL validates an advertised client URL, creates a client for it, and returns the normalized URL.
+// It returns "" if the URL is a configured endpoint or is already in found. The caller must hold c.mu.
+func (c *Cluster) discoverURL(member uint64, advertised string, found []string) (string, error) {
+	if slices.Contains(c.cfg.Endpoints, advertised) {
+		return "", nil
+	}
+
+	u, err := c.policy.validateURL(advertised, c.isLocal(member))
+	if err != nil {
+		return "", err
+	}
+
+	// The normalized URL may turn out to be a duplicate.
+	isSame := func(e string) bool { return strings.EqualFold(e, u.String()) }
+	if slices.ContainsFunc(found, isSame) || slices.ContainsFunc(c.cfg.Endpoints, isSame) {
+		return "", nil
+	}
+
+	if err := c.addDiscovered(u, member, len(found)); err != nil {
+		return "", err
+	}
+	return u.String(), nil
 }
 
 // removeEndpoint closes an endpoint's client and discards its state. The caller must hold c.mu.

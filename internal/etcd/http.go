@@ -162,8 +162,6 @@ func (c *Client) readMetrics(ctx context.Context, names ...string) (map[string]f
 	}
 	defer resp.Body.Close()
 
-	const maxValue = math.MaxInt64 / 1000 // seconds must still fit in an int64 as milliseconds
-
 	values := map[string]float64{}
 	lines := bufio.NewScanner(resp.Body)
 	for lines.Scan() {
@@ -172,21 +170,29 @@ func (c *Client) readMetrics(ctx context.Context, names ...string) (map[string]f
 			continue
 		}
 
-		value, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
-		inRange := value >= 0 && value < maxValue // false for NaN
-		if err != nil || !inRange {
+		value, ok := parseMetricValue(text)
+		if !ok {
 			return nil, clock, fmt.Errorf("metrics from %s: invalid value %.40q for %s", c.dialer.url, text, name)
 		}
 		values[name] = value
 	}
 
-	if _, ok := values[names[0]]; !ok {
-		if err := lines.Err(); err != nil {
-			return nil, clock, err
-		}
-		return nil, clock, fmt.Errorf("metrics from %s do not include %s", c.dialer.url, names[0])
+	required := names[0]
+	if _, ok := values[required]; ok {
+		return values, clock, nil
 	}
-	return values, clock, nil
+	if err := lines.Err(); err != nil {
+		return nil, clock, err
+	}
+	return nil, clock, fmt.Errorf("metrics from %s do not include %s", c.dialer.url, required)
+}
+
+// parseMetricValue parses a sample value. ok is false if the value is malformed, negative, NaN or too large.
+func parseMetricValue(text string) (value float64, ok bool) {
+	const maxValue = math.MaxInt64 / 1000 // seconds must still fit in an int64 as milliseconds
+
+	value, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
+	return value, err == nil && value >= 0 && value < maxValue
 }
 
 // sendHTTP sends an HTTP request and reads the member's clock from the response. The measured interval

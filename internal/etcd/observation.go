@@ -201,6 +201,10 @@ func QuorumSize(voters int) int { return voters/2 + 1 }
 // VoterHealth returns the health of each voter. Until a member list is available, each configured
 // endpoint stands in for a voter, and counts as unhealthy if it is down.
 func (o *Observation) VoterHealth() []Condition {
+	if len(o.Members) == 0 {
+		return o.configuredEndpointHealth()
+	}
+
 	var health []Condition
 	for _, m := range o.Voters() {
 		c := m.Healthy()
@@ -210,10 +214,12 @@ func (o *Observation) VoterHealth() []Condition {
 		health = append(health, c)
 	}
 
-	if len(o.Members) > 0 {
-		return health
-	}
+	return health
+}
 
+// configuredEndpointHealth returns the health of each configured endpoint when there is no member list.
+func (o *Observation) configuredEndpointHealth() []Condition {
+	var health []Condition
 	for i := range o.Endpoints {
 		e := &o.Endpoints[i]
 		switch {
@@ -327,17 +333,9 @@ func (o *Observation) Views(property string) map[string]string {
 func (o *Observation) Disagreements() []string {
 	var messages []string
 	for _, property := range []string{ViewClusterID, ViewMembership} {
-		// Name one endpoint for each distinct view. Taking the lowest URL keeps the message stable.
-		firstURL := map[string]string{}
-		for url, view := range o.Views(property) {
-			if firstURL[view] == "" || url < firstURL[view] {
-				firstURL[view] = url
-			}
-		}
-		if len(firstURL) > 1 {
-			urls := strings.Join(slices.Sorted(maps.Values(firstURL)), " and ")
+		if urls := o.oneURLPerView(property); len(urls) > 1 {
 			name := strings.ReplaceAll(property, "_", " ")
-			messages = append(messages, fmt.Sprintf("%s report a different %s", urls, name))
+			messages = append(messages, fmt.Sprintf("%s report a different %s", strings.Join(urls, " and "), name))
 		}
 	}
 
@@ -356,6 +354,18 @@ func (o *Observation) Disagreements() []string {
 		}
 	}
 	return messages
+}
+
+// oneURLPerView returns a sorted list with one endpoint for each distinct value that voters report for a
+// property. It picks the lowest URL, so that the result is stable.
+func (o *Observation) oneURLPerView(property string) []string {
+	lowestURL := map[string]string{}
+	for url, view := range o.Views(property) {
+		if lowestURL[view] == "" || url < lowestURL[view] {
+			lowestURL[view] = url
+		}
+	}
+	return slices.Sorted(maps.Values(lowestURL))
 }
 
 // Join derives ClusterID and Members from what most endpoints report. It also updates the Quota and

@@ -333,7 +333,8 @@ func (c *Cluster) readPeerCertificates(ctx context.Context, group *sync.WaitGrou
 	for _, m := range o.Members {
 		for _, peerURL := range m.PeerURLs {
 			u, err := url.Parse(peerURL)
-			if err != nil || u.Scheme != "https" || u.Port() == "" {
+			isHTTPSWithPort := err == nil && u.Scheme == "https" && u.Port() != ""
+			if !isHTTPSWithPort {
 				continue
 			}
 

@@ -195,10 +195,7 @@ func (c *Client) Watch(ctx context.Context, span Span, revision int64, f func(Wa
 	}
 
 	for {
-		r, err := stream.Recv()
-		if err == nil {
-			err = watchError(r)
-		}
+		r, err := receiveWatch(stream)
 		if err != nil {
 			err = wrapError(method, contextError(ctx, err))
 			c.cluster.countError(err)
@@ -242,11 +239,17 @@ func openWatch(ctx context.Context, conn *grpc.ClientConn, create *pb.WatchCreat
 		return nil, err
 	}
 
-	r, err := stream.Recv()
-	if err == nil {
-		err = watchError(r)
-	}
+	_, err = receiveWatch(stream) // the first response confirms that the watch was created
 	return stream, err
+}
+
+// receiveWatch returns the next response, or an error if the stream fails or the server cancels the watch.
+func receiveWatch(stream pb.Watch_WatchClient) (*pb.WatchResponse, error) {
+	r, err := stream.Recv()
+	if err != nil {
+		return nil, err
+	}
+	return r, watchError(r)
 }
 
 // watchError returns the reason why the server canceled a watch, or nil if it did not. The server sends

@@ -76,35 +76,45 @@ func readSecrets(cfg *config.Cluster, old *secrets) (*secrets, error) {
 		}
 	}
 
+	if err := s.loadTLS(cfg.TLS); err != nil {
+		return nil, &reasonError{ReasonTLS, err}
+	}
+	return s, nil
+}
+
+// loadTLS parses the certificates and the key in s.files, and creates the TLS configuration.
+func (s *secrets) loadTLS(cfg config.TLS) error {
 	s.tls = &tls.Config{
 		MinVersion:         tls.VersionTLS12,
-		ServerName:         cfg.TLS.ServerName,
-		InsecureSkipVerify: cfg.TLS.InsecureSkipVerify, //nolint:gosec // the user's explicit choice, off by default
+		ServerName:         cfg.ServerName,
+		InsecureSkipVerify: cfg.InsecureSkipVerify, //nolint:gosec // the user's explicit choice, off by default
 	}
 
-	if cfg.TLS.CAFile != "" {
-		if s.cas, err = parseCertificates([]byte(files.ca)); err != nil {
-			return nil, &reasonError{ReasonTLS, fmt.Errorf("%s: %w", cfg.TLS.CAFile, err)}
+	if cfg.CAFile != "" {
+		var err error
+		if s.cas, err = parseCertificates([]byte(s.files.ca)); err != nil {
+			return fmt.Errorf("%s: %w", cfg.CAFile, err)
 		}
+
 		s.tls.RootCAs = x509.NewCertPool()
 		for _, ca := range s.cas {
 			s.tls.RootCAs.AddCert(ca)
 		}
 	}
 
-	if cfg.TLS.CertFile != "" {
-		pair, err := tls.X509KeyPair([]byte(files.cert), []byte(files.key))
+	if cfg.CertFile != "" {
+		pair, err := tls.X509KeyPair([]byte(s.files.cert), []byte(s.files.key))
 		if err != nil {
-			return nil, &reasonError{ReasonTLS, fmt.Errorf("%s and %s: %w", cfg.TLS.CertFile, cfg.TLS.KeyFile, err)}
+			return fmt.Errorf("%s and %s: %w", cfg.CertFile, cfg.KeyFile, err)
 		}
 
 		// Send the certificate regardless of which CAs the server accepts, so that the server reports an
 		// untrusted certificate instead of a missing one.
 		s.tls.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &pair, nil }
 		s.tls.Certificates = []tls.Certificate{pair}
-		s.clientChain, _ = parseCertificates([]byte(files.cert)) // X509KeyPair has already validated it
+		s.clientChain, _ = parseCertificates([]byte(s.files.cert)) // X509KeyPair has already validated it
 	}
-	return s, nil
+	return nil
 }
 
 // maxCertificateFileBytes limits the size of a PEM file. A bundle of all public CAs is about 200 KiB.

@@ -55,10 +55,7 @@ func showsQuorum(e EndpointState) bool {
 }
 
 // ownEndpoints returns the endpoints that are up and belong to the configured cluster.
-//
-// If the endpoints report different cluster IDs, a simple majority is unreliable, because most members
-// may be down. The cluster that accounts for the most configured endpoints wins. Ties go to the cluster
-// with more responding endpoints, and then to one without a quorum.
+// If they report different cluster IDs, compareGroups decides which cluster is the configured one.
 func (o *Observation) ownEndpoints() []EndpointState {
 	var own []EndpointState
 	for _, e := range o.Endpoints {
@@ -69,16 +66,28 @@ func (o *Observation) ownEndpoints() []EndpointState {
 		group := slices.DeleteFunc(slices.Clone(o.Endpoints), func(other EndpointState) bool {
 			return !other.Up() || other.Status.ClusterID != e.Status.ClusterID
 		})
-		ownVersusGroup := cmp.Or(
-			cmp.Compare(o.configuredEndpointsOf(own), o.configuredEndpointsOf(group)),
-			cmp.Compare(len(own), len(group)),
-			falseFirst(slices.ContainsFunc(group, showsQuorum), slices.ContainsFunc(own, showsQuorum)),
-		)
-		if ownVersusGroup < 0 {
+		if o.compareGroups(group, own) > 0 {
 			own = group
 		}
 	}
 	return own
+}
+
+// compareGroups compares the responding endpoints of two clusters. The result is positive if a is more
+// likely than b to be the configured cluster.
+//
+// A simple majority is unreliable, because most members may be down. The cluster that accounts for the most
+// configured endpoints wins. Ties go to the cluster with more responding endpoints, and then to one without
+// a quorum.
+func (o *Observation) compareGroups(a, b []EndpointState) int {
+	aLostQuorum := !slices.ContainsFunc(a, showsQuorum)
+	bLostQuorum := !slices.ContainsFunc(b, showsQuorum)
+
+	return cmp.Or(
+		cmp.Compare(o.configuredEndpointsOf(a), o.configuredEndpointsOf(b)),
+		cmp.Compare(len(a), len(b)),
+		falseFirst(aLostQuorum, bLostQuorum),
+	)
 }
 
 // configuredEndpointsOf counts the configured endpoints that appear in group or in its member lists.

@@ -99,7 +99,8 @@ func (e *estimator) Range(ctx context.Context, req etcd.RangeRequest) (etcd.Rang
 	}
 
 	span := [2]string{string(req.From), string(req.To)}
-	if response, ok := e.largeSpans[span]; ok && req.Limit <= maxInitialValues {
+	fitsCachedResponse := req.Limit <= maxInitialValues
+	if response, ok := e.largeSpans[span]; ok && fitsCachedResponse {
 		response.Keys = response.Keys[:min(int(req.Limit), len(response.Keys))]
 		return response, nil
 	}
@@ -154,25 +155,35 @@ func (e *estimator) estimate(ctx context.Context, directory string) ([]region, e
 	}
 
 	if e.readAll {
-		for i := range regions {
-			if err := e.measure(ctx, &regions[i]); err != nil {
-				return nil, err
-			}
-		}
-		return regions, nil
+		return regions, e.measureAll(ctx, regions)
 	}
+	return regions, e.sampleAll(ctx, regions)
+}
 
-	// Sample small regions first, so that the requests they do not need are left for the larger ones.
+// measureAll replaces the estimate of each region with the actual size of its values.
+func (e *estimator) measureAll(ctx context.Context, regions []region) error {
+	for i := range regions {
+		if err := e.measure(ctx, &regions[i]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// sampleAll shares the sampling requests among the regions. It sorts the regions and samples the small ones
+// first, so that the requests they do not need are left for the larger ones.
+func (e *estimator) sampleAll(ctx context.Context, regions []region) error {
 	slices.SortFunc(regions, func(a, b region) int { return cmp.Compare(a.keys, b.keys) })
+
 	requestLimit := e.requests + e.maxSampleRequests
 	for i := range regions {
 		requestsLeft := requestLimit - e.requests
 		regionsLeft := len(regions) - i
 		if err := e.sample(ctx, &regions[i], requestsLeft/regionsLeft); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	return regions, nil
+	return nil
 }
 
 // open divides a directory into regions.

@@ -48,11 +48,7 @@ func (f *Finder) Root(ctx context.Context, api API) (root string, keys int64, er
 		return "", keys, nil
 	}
 
-	root, err = findDefaultRoot(ctx, api, allKeyBounds) // an etcd that stores only events has no namespaces
-	if root == "" && err == nil {
-		root, err = FindRoot(ctx, api, "/")
-	}
-	if err != nil {
+	if root, err = searchAllRoots(ctx, api); err != nil {
 		return "", 0, err
 	}
 
@@ -92,6 +88,16 @@ func (f *Finder) count(ctx context.Context, api API) (int64, error) {
 		keys -= response.Count
 	}
 	return max(keys, 0), nil
+}
+
+// searchAllRoots returns a default root that has any keys, or else a custom root, or else an empty string.
+func searchAllRoots(ctx context.Context, api API) (string, error) {
+	// Check all keys below the default roots, because an etcd that stores only events has no namespaces.
+	root, err := findDefaultRoot(ctx, api, allKeyBounds)
+	if err != nil || root != "" {
+		return root, err
+	}
+	return FindRoot(ctx, api, "/")
 }
 
 // findDefaultRoot returns the first default root that has any keys, or an empty string. boundsOf selects the

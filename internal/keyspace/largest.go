@@ -201,7 +201,8 @@ func describe(owner Usage, regions []region) Usage {
 	}
 
 	for name, subdirectory := range subdirectories {
-		if 2*subdirectory.Bytes <= owner.Bytes {
+		holdsMostBytes := 2*subdirectory.Bytes > owner.Bytes
+		if !holdsMostBytes {
 			continue
 		}
 		if owner.Resource == "" {

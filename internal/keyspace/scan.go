@@ -59,27 +59,9 @@ func splitPointsOf(directories ...string) []string {
 // request for all events could time out.
 func (s *scan) runInitial(ctx context.Context) error {
 	root, _ := kubernetes.RootOfEvents(s.prefix)
-	namespacesPrefix := kubernetes.NamespacesPrefix(root)
-	_, keys, err := s.query(ctx, namespacesPrefix, prefixEnd(namespacesPrefix), maxParts)
-	if err != nil && !errors.Is(err, etcd.ErrPermissionDenied) { // the user may only be allowed to read events
+	known, err := s.eventParts(ctx, root)
+	if err != nil {
 		return err
-	}
-
-	var known []part
-	for _, key := range keys {
-		namespace := key[len(namespacesPrefix):]
-		known = append(known, s.partBelow(kubernetes.EventsPrefix(root)+namespace+"/"))
-	}
-	// Events sort differently from namespaces: "kube-system/" comes before "kube/".
-	slices.SortFunc(known, func(a, b part) int { return strings.Compare(a.from, b.from) })
-
-	if s.prefix == root { // all events are in one group, so each request can count several namespaces
-		const maxRequests = 100
-		var merged []part
-		for chunk := range slices.Chunk(known, len(known)/maxRequests+1) {
-			merged = append(merged, part{from: chunk[0].from, to: chunk[len(chunk)-1].to, group: chunk[0].group})
-		}
-		known = merged
 	}
 
 	if len(known) == 0 {
@@ -93,6 +75,35 @@ func (s *scan) runInitial(ctx context.Context) error {
 		return err
 	}
 	return s.run(ctx, known[0].from, known)
+}
+
+// eventParts lists the namespaces below root, and returns sorted parts that cover their events.
+func (s *scan) eventParts(ctx context.Context, root string) ([]part, error) {
+	namespacesPrefix := kubernetes.NamespacesPrefix(root)
+	_, keys, err := s.query(ctx, namespacesPrefix, prefixEnd(namespacesPrefix), maxParts)
+	if err != nil && !errors.Is(err, etcd.ErrPermissionDenied) { // the user may only be allowed to read events
+		return nil, err
+	}
+
+	var parts []part
+	for _, key := range keys {
+		namespace := key[len(namespacesPrefix):]
+		parts = append(parts, s.partBelow(kubernetes.EventsPrefix(root)+namespace+"/"))
+	}
+
+	// Events sort differently from namespaces: "kube-system/" comes before "kube/".
+	slices.SortFunc(parts, func(a, b part) int { return strings.Compare(a.from, b.from) })
+	if s.prefix != root {
+		return parts, nil
+	}
+
+	// When the root is scanned, all events are in one group, so each request can count several namespaces.
+	const maxRequests = 100
+	var merged []part
+	for chunk := range slices.Chunk(parts, len(parts)/maxRequests+1) {
+		merged = append(merged, part{from: chunk[0].from, to: chunk[len(chunk)-1].to, group: chunk[0].group})
+	}
+	return merged, nil
 }
 
 // run recounts the known parts, and searches the gaps around them for new groups. Keys before from are skipped.
@@ -145,7 +156,8 @@ func (s *scan) recount(ctx context.Context, gapStart string, p part) error {
 // is the first key in the part.
 func (s *scan) split(ctx context.Context, p part, first string) error {
 	isKeyTooLong := len(first) > len(s.prefix)+maxSplitLength
-	if p.keys <= maxWindowKeys || s.partsLeft <= 0 || isKeyTooLong {
+	canSplit := s.partsLeft > 0 && !isKeyTooLong
+	if p.keys <= maxWindowKeys || !canSplit {
 		s.add(p)
 		return nil
 	}
@@ -228,29 +240,12 @@ type visitor func(ctx context.Context, from, to string, n int64, keys []string) 
 
 // visit divides a span of n keys into short subspans, and calls handle for each of them. Once no more than
 // maxFinalKeys keys remain, a final subspan covers the rest.
-//
-// Each subspan ends with the last key that shares all but the last byte with the start of the subspan, so
-// the shared prefix gets shorter as the search proceeds. If such a subspan would reach the end of the whole
-// span, its end is instead the start key with the last byte increased by a step. The step doubles until
-// keys are found. Bisection would be slower: it needs eight requests for each byte that the keys have in
-// common, and each of those requests walks all keys.
 func (s *scan) visit(ctx context.Context, from, to string, n, maxFinalKeys int64, handle visitor) error {
 	step := 1
 	for before(from, to) {
 		end := to
 		if n > maxFinalKeys {
-			stem := from[:min(len(from)-1, len(s.prefix)+maxSplitLength)]
-			end = prefixEnd(stem)
-			if !before(end, to) {
-				lastByte := min(int(from[len(stem)])+step, 0xff)
-				end = stem + string([]byte{byte(lastByte)})
-				step *= 2
-			}
-
-			isInsideSpan := from < end && before(end, to)
-			if !isInsideSpan { // the span cannot be divided any further
-				end = to
-			}
+			end, step = s.subspanEnd(from, to, step)
 		}
 
 		found, keys, err := s.query(ctx, from, end, s.pageSize)
@@ -268,6 +263,28 @@ func (s *scan) visit(ctx context.Context, from, to string, n, maxFinalKeys int64
 		}
 	}
 	return nil
+}
+
+// subspanEnd returns the end of a short subspan at the start of [from, to), and the step for the next call.
+//
+// The subspan normally covers the keys that differ from its start only in the last byte or later, so the
+// shared prefix gets shorter as the search proceeds. If that would cover the whole span, the end is instead
+// the start key with step added to its last byte, and the step doubles. Bisection would be slower: it needs
+// eight requests for each byte that the keys have in common, and each of those requests walks all keys.
+func (s *scan) subspanEnd(from, to string, step int) (end string, nextStep int) {
+	stem := from[:min(len(from)-1, len(s.prefix)+maxSplitLength)]
+	end = prefixEnd(stem)
+	if !before(end, to) {
+		lastByte := min(int(from[len(stem)])+step, 0xff)
+		end = stem + string([]byte{byte(lastByte)})
+		step *= 2
+	}
+
+	isInsideSpan := from < end && before(end, to)
+	if !isInsideSpan { // the span cannot be divided any further
+		return to, step
+	}
+	return end, step
 }
 
 // partOf returns the part that starts with keys[0]. That is either a group, which has yet to be counted,
@@ -304,7 +321,9 @@ func (s *scan) add(p part) {
 
 	if len(s.parts) > 0 {
 		last := &s.parts[len(s.parts)-1]
-		if last.leaf == p.leaf && last.group == p.group && last.keys+p.keys <= maxWindowKeys {
+		sameGroup := last.leaf == p.leaf && last.group == p.group
+		fitsInWindow := last.keys+p.keys <= maxWindowKeys
+		if sameGroup && fitsInWindow {
 			last.to = p.to
 			last.keys += p.keys
 			return
