@@ -27,8 +27,8 @@ func ledgerOf(runs ...Run) (l Ledger) {
 	return l
 }
 
-// reclaimed returns a run that reclaimed n of an estimated 100 bytes.
-func reclaimed(n int64) Run {
+// runThatReclaimed returns a run that reclaimed n of an estimated 100 bytes.
+func runThatReclaimed(n int64) Run {
 	return Run{
 		Outcome: Succeeded,
 		Steps:   []*Step{{Action: StepDefrag, BeforeBytes: 100, AfterBytes: 100 - n, Estimate: 100}},
@@ -38,24 +38,24 @@ func reclaimed(n int64) Run {
 // TestBreaker checks that two consecutive ineffective runs open the breaker, and that a resume closes it.
 func TestBreaker(t *testing.T) {
 	refused := Run{Outcome: Refused}
-	recovery := reclaimed(0)
+	recovery := runThatReclaimed(0)
 	recovery.Plan = &Plan{Outage: true}
 
 	for _, test := range []struct {
 		ledger Ledger
 		open   bool
 	}{
-		{ledger: ledgerOf(reclaimed(5), reclaimed(50), reclaimed(5)), open: false},
-		{ledger: ledgerOf(reclaimed(50), reclaimed(5), refused, reclaimed(0)), open: true},
-		{ledger: ledgerOf(reclaimed(5), recovery), open: false},
+		{ledger: ledgerOf(runThatReclaimed(5), runThatReclaimed(50), runThatReclaimed(5)), open: false},
+		{ledger: ledgerOf(runThatReclaimed(50), runThatReclaimed(5), refused, runThatReclaimed(0)), open: true},
+		{ledger: ledgerOf(runThatReclaimed(5), recovery), open: false},
 	} {
-		if why := test.ledger.Breaker("prod", "p"); (why != "") != test.open {
-			t.Errorf("got reason %q, want open to be %t", why, test.open)
+		if reason := test.ledger.Breaker("prod", "p"); (reason != "") != test.open {
+			t.Errorf("got reason %q, want open to be %t", reason, test.open)
 		}
 
 		test.ledger.Resumed = time.Now()
-		if why := test.ledger.Breaker("prod", "p"); why != "" {
-			t.Errorf("open after Resume: %s", why)
+		if reason := test.ledger.Breaker("prod", "p"); reason != "" {
+			t.Errorf("open after Resume: %s", reason)
 		}
 	}
 }

@@ -18,8 +18,8 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd/etcdtest"
 )
 
-// scene fakes the action, state, turn and cluster of one run, and records the runner's calls.
-type scene struct {
+// fixture fakes the action, state, turn and cluster of one run, and records the runner's calls.
+type fixture struct {
 	Live
 	calls    []string
 	phase    Phase   // the plan's only phase
@@ -27,41 +27,41 @@ type scene struct {
 	planErr  error
 	applyErr error
 	turnErr  error
-	storeErr map[string]error // by call
+	storeErr map[string]error // errors that PutRun returns once, keyed by the recorded call
 	guard    func(*Step) error
 	apply    func()
 
-	c *RunContext
-	r *Runner
+	runContext *RunContext
+	runner     *Runner
 }
 
-func (s *scene) call(format string, args ...any) string {
-	s.calls = append(s.calls, fmt.Sprintf(format, args...))
-	return s.calls[len(s.calls)-1]
+func (f *fixture) call(format string, args ...any) string {
+	f.calls = append(f.calls, fmt.Sprintf(format, args...))
+	return f.calls[len(f.calls)-1]
 }
 
-func (s *scene) Plan(context.Context, *RunContext) (*Plan, error) {
-	return &Plan{Phases: []Phase{s.phase}}, s.planErr
+func (f *fixture) Plan(context.Context, *RunContext) (*Plan, error) {
+	return &Plan{Phases: []Phase{f.phase}}, f.planErr
 }
 
-func (s *scene) Steps(_ context.Context, c *RunContext, _ Phase) ([]*Step, error) {
-	return s.steps[len(c.Run.Steps):], nil
+func (f *fixture) Steps(_ context.Context, c *RunContext, _ Phase) ([]*Step, error) {
+	return f.steps[len(c.Run.Steps):], nil
 }
 
-func (s *scene) Apply(_ context.Context, _ *RunContext, _ Phase, step *Step) error {
-	s.call("apply %s", step.MemberID)
-	s.apply()
-	return s.applyErr
+func (f *fixture) Apply(_ context.Context, _ *RunContext, _ Phase, step *Step) error {
+	f.call("apply %s", step.MemberID)
+	f.apply()
+	return f.applyErr
 }
 
-func (s *scene) check(_ context.Context, _ *RunContext, step *Step) error {
-	s.call("check %s", step.MemberID)
-	return s.guard(step)
+func (f *fixture) check(_ context.Context, _ *RunContext, step *Step) error {
+	f.call("check %s", step.MemberID)
+	return f.guard(step)
 }
 
 // refuse makes the guard return err for a member.
-func (s *scene) refuse(member string, err error) {
-	s.guard = func(step *Step) error {
+func (f *fixture) refuse(member string, err error) {
+	f.guard = func(step *Step) error {
 		if step.MemberID == member {
 			return err
 		}
@@ -69,77 +69,77 @@ func (s *scene) refuse(member string, err error) {
 	}
 }
 
-func (*scene) Ledger() Ledger { return Ledger{} }
+func (*fixture) Ledger() Ledger { return Ledger{} }
 
-func (s *scene) PutRun(r *Run) error {
-	call := s.call("store %d %s", len(r.Steps), r.Outcome)
-	err := s.storeErr[call]
-	delete(s.storeErr, call)
+func (f *fixture) PutRun(r *Run) error {
+	call := f.call("store %d %s", len(r.Steps), r.Outcome)
+	err := f.storeErr[call]
+	delete(f.storeErr, call)
 	return err
 }
 
-func (s *scene) Observe(context.Context) *etcd.Observation {
-	s.call("observe")
+func (f *fixture) Observe(context.Context) *etcd.Observation {
+	f.call("observe")
 
 	o := etcdtest.Cluster(3)
 	o.Join(nil, nil)
 	return o
 }
 
-func (*scene) Acquire(context.Context, *RunContext, *Step) (bool, error) { return false, nil }
-func (s *scene) Err() error                                              { return s.turnErr }
-func (s *scene) Release()                                                { s.call("release") }
+func (*fixture) Acquire(context.Context, *RunContext, *Step) (bool, error) { return false, nil }
+func (f *fixture) Err() error                                              { return f.turnErr }
+func (f *fixture) Release()                                                { f.call("release") }
 
-// newScene returns a run that defragments members.
-func newScene(members ...string) *scene {
-	s := &scene{
+// newFixture returns a fixture for a run that defragments the given members.
+func newFixture(members ...string) *fixture {
+	f := &fixture{
 		phase:    Phase{Action: StepDefrag, Members: members},
 		storeErr: map[string]error{},
 		guard:    func(*Step) error { return nil },
 		apply:    func() {},
 	}
 	for _, id := range members {
-		s.steps = append(s.steps, &Step{Action: StepDefrag, MemberID: id})
+		f.steps = append(f.steps, &Step{Action: StepDefrag, MemberID: id})
 	}
 
-	s.c = &RunContext{
+	f.runContext = &RunContext{
 		Name:     "prod",
-		Live:     s,
+		Live:     f,
 		Now:      time.Now,
 		Progress: func(string, ...any) {},
 		Policy:   config.Policy{MaxDuration: time.Hour, Defrag: config.Defrag{Settle: 30 * time.Second}},
 		Run:      &Run{ID: "r", Mode: config.ModeEnforce},
 	}
-	s.r = &Runner{
-		Context:     s.c,
-		Action:      s,
-		State:       s,
-		Reservation: s,
+	f.runner = &Runner{
+		Context:     f.runContext,
+		Action:      f,
+		State:       f,
+		Reservation: f,
 		Log:         slog.New(slog.DiscardHandler),
-		Guards:      []Guard{{Name: "health", Steps: []string{StepDefrag}, Check: s.check, DuringStep: true}},
+		Guards:      []Guard{{Name: "health", Steps: []string{StepDefrag}, Check: f.check, DuringStep: true}},
 	}
-	return s
+	return f
 }
 
-// run executes the run with a fake clock.
-func (s *scene) run(t *testing.T) *Run {
+// run starts the runner on a fake clock and returns the finished run.
+func (f *fixture) run(t *testing.T) *Run {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		execute := s.r.DryRun
-		if s.c.Run.Mode == config.ModeEnforce {
-			execute = s.r.Execute
+		execute := f.runner.DryRun
+		if f.runContext.Run.Mode == config.ModeEnforce {
+			execute = f.runner.Execute
 		}
 		if err := execute(t.Context()); err != nil {
 			t.Error(err)
 		}
 	})
-	return s.c.Run
+	return f.runContext.Run
 }
 
 // TestOrder checks that every step is checked, stored, executed and stored again.
 func TestOrder(t *testing.T) {
-	s := newScene("1", "2")
-	run := s.run(t)
+	f := newFixture("1", "2")
+	run := f.run(t)
 
 	want := []string{
 		"observe", "check 1", "check 2",
@@ -148,8 +148,8 @@ func TestOrder(t *testing.T) {
 		"observe", "check 2", "store 2 ", "apply 2", "store 2 ",
 		"observe", "store 2 succeeded", "release",
 	}
-	if !slices.Equal(s.calls, want) {
-		t.Errorf("calls:\n%s\nwant:\n%s", strings.Join(s.calls, "\n"), strings.Join(want, "\n"))
+	if !slices.Equal(f.calls, want) {
+		t.Errorf("calls:\n%s\nwant:\n%s", strings.Join(f.calls, "\n"), strings.Join(want, "\n"))
 	}
 	if pause := run.Steps[1].StartedAt.Sub(run.Steps[0].FinishedAt); pause < 30*time.Second {
 		t.Errorf("the second member was defragmented %s after the first", pause)
@@ -158,137 +158,142 @@ func TestOrder(t *testing.T) {
 
 // TestPlan checks that a dry run reports all steps and refusals, and changes nothing.
 func TestPlan(t *testing.T) {
-	s := newScene("1", "2", "3")
-	s.c.Run.Mode = config.ModePlan
-	s.refuse("2", Refuse("not the second"))
+	f := newFixture("1", "2", "3")
+	f.runContext.Run.Mode = config.ModePlan
+	f.refuse("2", Refuse("not the second"))
 
-	run := s.run(t)
-	if run.Outcome != Refused || len(run.Steps) != 3 || run.Applied() || slices.Contains(s.calls, "apply 1") {
-		t.Errorf("%s with %d steps: %v", run.Outcome, len(run.Steps), s.calls)
+	run := f.run(t)
+	if run.Outcome != Refused || len(run.Steps) != 3 || run.Applied() || slices.Contains(f.calls, "apply 1") {
+		t.Errorf("%s with %d steps: %v", run.Outcome, len(run.Steps), f.calls)
 	}
 	if v := run.Guards[0]; v.Verdict != VerdictRefuse || v.Reason != "not the second" {
 		t.Errorf("the verdict does not report the refusal: %+v", v)
 	}
 
-	s = newScene("1")
-	s.c.Run.Mode = config.ModeApprove
-	if run := s.run(t); run.Outcome != AwaitingApproval || run.ExpiresAt.Sub(run.FinishedAt) != 30*time.Minute {
+	f = newFixture("1")
+	f.runContext.Run.Mode = config.ModeApprove
+	if run := f.run(t); run.Outcome != AwaitingApproval || run.ExpiresAt.Sub(run.FinishedAt) != 30*time.Minute {
 		t.Errorf("%s until %s", run.Outcome, run.ExpiresAt)
 	}
 }
 
+// TestOutcomes checks the outcome and reason that a run reports for each way in which it can finish.
 func TestOutcomes(t *testing.T) {
 	broken := errors.New("broken\n\x1b[2J")
 	for name, test := range map[string]struct {
-		set     func(*scene)
+		setup   func(*fixture)
 		outcome Outcome
 		reason  string
 		applied bool
+
+		// forbiddenCall is a call that the runner must not make.
+		forbiddenCall string
 	}{
 		"nothing to do": {
-			set:     func(s *scene) { s.steps = nil },
+			setup:   func(f *fixture) { f.steps = nil },
 			outcome: NothingToDo,
 			reason:  "no step of the plan is needed",
 		},
 		"guard refuses": {
-			set:     func(s *scene) { s.refuse("1", Refuse("unhealthy")) },
+			setup:   func(f *fixture) { f.refuse("1", Refuse("unhealthy")) },
 			outcome: Refused,
 			reason:  "health: unhealthy",
 		},
 		"guard fails": {
-			set:     func(s *scene) { s.refuse("1", broken) },
+			setup:   func(f *fixture) { f.refuse("1", broken) },
 			outcome: Refused,
 			reason:  "health: broken\ufffd[2J",
 		},
 		"guard warns": {
-			set:     func(s *scene) { s.refuse("1", Warn("risky")) },
+			setup:   func(f *fixture) { f.refuse("1", Warn("risky")) },
 			outcome: Succeeded,
 			reason:  "2 steps done; risky",
 			applied: true,
 		},
-		"a later step is impossible": {
-			set:     func(s *scene) { s.refuse("2", Refuse("no disk")) },
+		"guard refuses the second step before the run starts": {
+			setup:   func(f *fixture) { f.refuse("2", Refuse("no disk")) },
 			outcome: Refused,
 			reason:  "health: no disk",
 		},
-		"guard refuses the next": {
-			set:     func(s *scene) { s.apply = func() { s.refuse("2", Refuse("unhealthy")) } },
+		"guard refuses the second step after the first has run": {
+			setup:   func(f *fixture) { f.apply = func() { f.refuse("2", Refuse("unhealthy")) } },
 			outcome: Refused,
 			reason:  "stopped after 1 step: health: unhealthy",
 			applied: true,
 		},
-		"a short refusal never ends": {
-			set:     func(s *scene) { s.apply = func() { s.refuse("2", RefuseFor(time.Second, "busy")) } },
+		"temporary refusal never clears": {
+			setup:   func(f *fixture) { f.apply = func() { f.refuse("2", RefuseFor(time.Second, "busy")) } },
 			outcome: Refused,
 			reason:  "stopped after 1 step: health: busy",
 			applied: true,
 		},
 		"plan refuses": {
-			set:     func(s *scene) { s.planErr = &Blocked{Guard: "keep", Reason: "too young"} },
+			setup:   func(f *fixture) { f.planErr = &Blocked{Guard: "keep", Reason: "too young"} },
 			outcome: Refused,
 			reason:  "keep: too young",
 		},
 		"plan fails": {
-			set:     func(s *scene) { s.planErr = broken },
+			setup:   func(f *fixture) { f.planErr = broken },
 			outcome: Failed,
 			reason:  "broken",
 		},
 		"another member responds": {
-			set:     func(s *scene) { s.applyErr = etcd.ErrOtherMember },
+			setup:   func(f *fixture) { f.applyErr = etcd.ErrOtherMember },
 			outcome: Refused,
 			reason:  "plan: ",
 		},
 		"step fails": {
-			set:     func(s *scene) { s.applyErr = broken },
+			setup:   func(f *fixture) { f.applyErr = broken },
 			outcome: Failed,
 			reason:  "broken",
 			applied: true,
 		},
 		"step cannot be stored": {
-			set:     func(s *scene) { s.storeErr["store 1 "] = broken },
-			outcome: Failed,
-			reason:  "store step: broken",
+			setup:         func(f *fixture) { f.storeErr["store 1 "] = broken },
+			outcome:       Failed,
+			reason:        "store step: broken",
+			forbiddenCall: "apply 1",
 		},
 		"outcome cannot be stored": {
-			set:     func(s *scene) { s.storeErr["store 2 succeeded"] = broken },
+			setup:   func(f *fixture) { f.storeErr["store 2 succeeded"] = broken },
 			outcome: Succeeded,
 			reason:  "2 steps done",
 			applied: true,
 		},
-		"longer than allowed": {
-			set:     func(s *scene) { s.apply = func() { time.Sleep(2 * time.Hour) } },
+		"run exceeds max_duration": {
+			setup:   func(f *fixture) { f.apply = func() { time.Sleep(2 * time.Hour) } },
 			outcome: Failed,
 			reason:  "stopped after 1 step: the run is taking longer than max_duration (1h0m0s)",
 			applied: true,
 		},
 		"paused during the step": {
-			set: func(s *scene) {
-				s.apply = func() {
-					s.refuse("1", Refuse("paused"))
-					s.applyErr = s.c.StillAllowed(context.Background(), s.steps[0])
+			setup: func(f *fixture) {
+				f.apply = func() {
+					f.refuse("1", Refuse("paused"))
+					f.applyErr = f.runContext.StillAllowed(context.Background(), f.steps[0])
 				}
 			},
 			outcome: Refused,
 			reason:  "health: paused",
 			applied: true,
 		},
-		"waits do not count": {
-			set:     func(s *scene) { s.c.Policy.Defrag.Settle = 2 * time.Hour },
+		"settle time does not count toward max_duration": {
+			setup:   func(f *fixture) { f.runContext.Policy.Defrag.Settle = 2 * time.Hour },
 			outcome: Succeeded,
 			reason:  "2 steps done",
 			applied: true,
 		},
-		"the run only waits": {
-			set:     func(s *scene) { s.steps = []*Step{{Action: StepWait}} },
+		"plan has only a wait step": {
+			setup:   func(f *fixture) { f.steps = []*Step{{Action: StepWait}} },
 			outcome: NothingToDo,
 			reason:  "no step",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newScene("1", "2")
-			test.set(s)
+			f := newFixture("1", "2")
+			test.setup(f)
 
-			run := s.run(t)
+			run := f.run(t)
 			if run.Outcome != test.outcome || !strings.HasPrefix(run.Reason, test.reason) {
 				t.Errorf("got %s: %q, want %s: %q", run.Outcome, run.Reason, test.outcome, test.reason)
 			}
@@ -298,8 +303,8 @@ func TestOutcomes(t *testing.T) {
 			if test.outcome == Refused && run.RefusedBy == "" {
 				t.Error("RefusedBy is empty")
 			}
-			if name == "step cannot be stored" && slices.Contains(s.calls, "apply 1") {
-				t.Error("a step was executed without being stored")
+			if test.forbiddenCall != "" && slices.Contains(f.calls, test.forbiddenCall) {
+				t.Errorf("unexpected call %q", test.forbiddenCall)
 			}
 		})
 	}
@@ -309,31 +314,32 @@ func TestOutcomes(t *testing.T) {
 // retry.
 func TestMaxWait(t *testing.T) {
 	for _, test := range []struct {
-		maxWait time.Duration
-		other   error
-		outcome Outcome
-		retry   time.Duration
+		maxWait       time.Duration
+		secondRefusal error
+		outcome       Outcome
+		retry         time.Duration
 	}{
 		{maxWait: time.Minute, outcome: Succeeded},
-		{maxWait: time.Minute, other: RefuseFor(50*time.Second, "cooldown"), outcome: Succeeded},
-		{maxWait: time.Minute, other: RefuseFor(time.Hour, "cooldown"), outcome: Refused, retry: time.Hour},
-		{maxWait: time.Minute, other: Refuse("paused"), outcome: Refused},
+		{maxWait: time.Minute, secondRefusal: RefuseFor(50*time.Second, "cooldown"), outcome: Succeeded},
+		{maxWait: time.Minute, secondRefusal: RefuseFor(time.Hour, "cooldown"), outcome: Refused, retry: time.Hour},
+		{maxWait: time.Minute, secondRefusal: Refuse("paused"), outcome: Refused},
 		{maxWait: 10 * time.Second, outcome: Refused, retry: 30 * time.Second},
 		{outcome: Refused, retry: 30 * time.Second},
 	} {
-		s := newScene("1")
-		s.r.MaxWait = test.maxWait
-		for _, refusal := range []error{RefuseFor(30*time.Second, "not stable"), test.other} {
-			atFirst := func(_ context.Context, c *RunContext, _ *Step) error {
+		f := newFixture("1")
+		f.runner.MaxWait = test.maxWait
+		for _, refusal := range []error{RefuseFor(30*time.Second, "not stable"), test.secondRefusal} {
+			refuseUntilWaited := func(_ context.Context, c *RunContext, _ *Step) error {
 				if c.Run.Waited == 0 {
 					return refusal
 				}
 				return nil
 			}
-			s.r.Guards = append(s.r.Guards, Guard{Name: "other", Steps: []string{StepDefrag}, Check: atFirst})
+			guard := Guard{Name: "other", Steps: []string{StepDefrag}, Check: refuseUntilWaited}
+			f.runner.Guards = append(f.runner.Guards, guard)
 		}
 
-		if run := s.run(t); run.Outcome != test.outcome || run.RetryAfter != test.retry {
+		if run := f.run(t); run.Outcome != test.outcome || run.RetryAfter != test.retry {
 			t.Errorf("%+v: %s, %s, retry after %s", test, run.Outcome, run.Reason, run.RetryAfter)
 		}
 	}
@@ -341,16 +347,16 @@ func TestMaxWait(t *testing.T) {
 
 // TestStop checks that a canceled run finishes its current step and does not start the next one.
 func TestStop(t *testing.T) {
-	s := newScene("1", "2")
+	f := newFixture("1", "2")
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
-		s.apply = cancel
-		if err := s.r.Execute(ctx); err != nil {
+		f.apply = cancel
+		if err := f.runner.Execute(ctx); err != nil {
 			t.Fatal(err)
 		}
 	})
 
-	run := s.c.Run
+	run := f.runContext.Run
 	if run.Outcome != Interrupted || !run.Interrupted || len(run.Steps) != 1 || !run.Steps[0].Done() {
 		t.Errorf("%s with %d steps: %s", run.Outcome, len(run.Steps), run.Reason)
 	}

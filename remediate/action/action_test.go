@@ -30,10 +30,10 @@ const (
 	keyBytes = 12 << 10 // size of each key in the fake's database
 )
 
-// fake is an in-memory cluster with the members m1 (the leader), m2 and m3. Each has a database of 100 MiB,
+// fakeCluster is an in-memory cluster with the members m1 (the leader), m2 and m3. Each has a database of 100 MiB,
 // all of it in use. Once the fake has keys, the sizes follow the writes, deletes, compactions and
 // defragmentations. It also implements the History, Reservation and State interfaces.
-type fake struct {
+type fakeCluster struct {
 	mu         sync.Mutex
 	members    []etcd.MemberState
 	leader     uint64
@@ -51,12 +51,12 @@ type fake struct {
 	content    []byte // the snapshot that members send
 	hangingURL string // URL of a member that never sends its snapshot
 
-	calls      []string                // requests that change something
-	fail       map[string]error        // errors to return, by the first word of a call
-	beforeCall func(call string)       // called before each call
-	edit       func(*etcd.Observation) // modifies each observation
-	staleSizes bool                    // a compaction changes the reported size only at the next write
-	walks      []etcd.Span             // spans of the requests that read values
+	calls           []string                // requests that change something
+	fail            map[string]error        // errors to return, by the first word of a call
+	beforeCall      func(call string)       // called before each call
+	editObservation func(*etcd.Observation) // modifies each observation
+	staleSizes      bool                    // a compaction changes the reported size only at the next write
+	valueReads      []etcd.Span             // spans of the requests that read values
 }
 
 type sample struct {
@@ -64,8 +64,8 @@ type sample struct {
 	revision int64
 }
 
-func newFake() *fake {
-	f := &fake{
+func newFakeCluster() *fakeCluster {
+	f := &fakeCluster{
 		leader:   1,
 		revision: 1000,
 		fail:     map[string]error{},
@@ -79,7 +79,7 @@ func newFake() *fake {
 	return f
 }
 
-func (f *fake) addMember(id uint64) *etcd.MemberState {
+func (f *fakeCluster) addMember(id uint64) *etcd.MemberState {
 	f.members = append(f.members, etcd.MemberState{
 		Member: etcd.Member{ID: id, Name: fmt.Sprintf("m%d", id)},
 		EndpointState: etcd.EndpointState{
@@ -94,7 +94,7 @@ func (f *fake) addMember(id uint64) *etcd.MemberState {
 }
 
 // withSmallQuota gives all members a quota of 16 MiB and an empty database.
-func (f *fake) withSmallQuota() *fake {
+func (f *fakeCluster) withSmallQuota() *fakeCluster {
 	for i := range f.members {
 		f.members[i].Quota = 16 * mib
 		f.members[i].Status.DBSize = 4096
@@ -103,11 +103,11 @@ func (f *fake) withSmallQuota() *fake {
 	return f
 }
 
-func (f *fake) memberAt(url string) *etcd.MemberState {
+func (f *fakeCluster) memberAt(url string) *etcd.MemberState {
 	return &f.members[slices.IndexFunc(f.members, func(m etcd.MemberState) bool { return m.URL == url })]
 }
 
-func (f *fake) call(format string, args ...any) error {
+func (f *fakeCluster) call(format string, args ...any) error {
 	call := fmt.Sprintf(format, args...)
 	if f.beforeCall != nil {
 		f.beforeCall(call)
@@ -121,7 +121,7 @@ func (f *fake) call(format string, args ...any) error {
 }
 
 // put writes a key at the next revision.
-func (f *fake) put(key string, value []byte) {
+func (f *fakeCluster) put(key string, value []byte) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
@@ -135,7 +135,7 @@ func (f *fake) put(key string, value []byte) {
 }
 
 // updateSizes updates the sizes after a write.
-func (f *fake) updateSizes() {
+func (f *fakeCluster) updateSizes() {
 	used := int64(len(f.keys)) * keyBytes
 	for _, n := range f.garbage {
 		used += n
@@ -148,7 +148,7 @@ func (f *fake) updateSizes() {
 	}
 }
 
-func (f *fake) putEvent(namespace, name string, changed time.Time) {
+func (f *fakeCluster) putEvent(namespace, name string, changed time.Time) {
 	value, err := kubernetestest.Event(kubernetes.Event{
 		Namespace: namespace,
 		Name:      name,
@@ -162,8 +162,8 @@ func (f *fake) putEvent(namespace, name string, changed time.Time) {
 	f.put(prefix+namespace+"/"+name, value)
 }
 
-// flood writes n events and advances the clock by an hour, so that they are old.
-func (f *fake) flood(n int) {
+// putOldEvents writes n events and advances the clock by an hour, so that they are old.
+func (f *fakeCluster) putOldEvents(n int) {
 	for i := range n {
 		f.putEvent(fmt.Sprintf("ns-%d", i%3), fmt.Sprintf("web.%06d", i), time.Now())
 	}
@@ -171,13 +171,13 @@ func (f *fake) flood(n int) {
 }
 
 // raiseNoSpace raises the NOSPACE alarm for all members.
-func (f *fake) raiseNoSpace() {
+func (f *fakeCluster) raiseNoSpace() {
 	for _, m := range f.members {
 		f.alarms = append(f.alarms, etcd.Alarm{MemberID: m.ID, Type: etcd.AlarmNoSpace})
 	}
 }
 
-func (f *fake) Observe(context.Context) *etcd.Observation {
+func (f *fakeCluster) Observe(context.Context) *etcd.Observation {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
@@ -191,8 +191,8 @@ func (f *fake) Observe(context.Context) *etcd.Observation {
 		}
 	}
 
-	if f.edit != nil {
-		f.edit(o)
+	if f.editObservation != nil {
+		f.editObservation(o)
 	}
 	for _, m := range o.Members {
 		o.Endpoints = append(o.Endpoints, m.EndpointState)
@@ -200,11 +200,13 @@ func (f *fake) Observe(context.Context) *etcd.Observation {
 	return o
 }
 
-func (f *fake) Compacted(context.Context, etcd.MemberState) (int64, error) { return f.compacted, nil }
+func (f *fakeCluster) Compacted(context.Context, etcd.MemberState) (int64, error) {
+	return f.compacted, nil
+}
 
-func (f *fake) MayDefragment(context.Context, string) error { return f.fail["may_defragment"] }
+func (f *fakeCluster) MayDefragment(context.Context, string) error { return f.fail["may_defragment"] }
 
-func (f *fake) Defragment(ctx context.Context, url string, _ uint64) error {
+func (f *fakeCluster) Defragment(ctx context.Context, url string, _ uint64) error {
 	if err := f.call("defragment %s", url); err != nil {
 		return err
 	}
@@ -218,7 +220,7 @@ func (f *fake) Defragment(ctx context.Context, url string, _ uint64) error {
 	return ctx.Err()
 }
 
-func (f *fake) MoveLeader(_ context.Context, url string, _, target uint64) error {
+func (f *fakeCluster) MoveLeader(_ context.Context, url string, _, target uint64) error {
 	if err := f.call("move_leader %s m%d", url, target); err != nil {
 		return err
 	}
@@ -226,17 +228,19 @@ func (f *fake) MoveLeader(_ context.Context, url string, _, target uint64) error
 	return nil
 }
 
-func (f *fake) Compact(_ context.Context, url string, _ uint64, revision int64) error {
+func (f *fakeCluster) Compact(_ context.Context, url string, _ uint64, revision int64) error {
 	if err := f.call("compact %s %d", url, revision); err != nil {
 		return err
 	}
 
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.staleSizes { // report the sizes from before this compaction
-		defer maps.DeleteFunc(f.garbage, func(at, _ int64) bool { return at <= revision })
+	isCompacted := func(at, _ int64) bool { return at <= revision }
+	if f.staleSizes {
+		// Free the space only after updateSizes, so that members report their sizes from before this compaction.
+		defer maps.DeleteFunc(f.garbage, isCompacted)
 	} else {
-		maps.DeleteFunc(f.garbage, func(at, _ int64) bool { return at <= revision })
+		maps.DeleteFunc(f.garbage, isCompacted)
 	}
 
 	f.compacted = revision
@@ -246,7 +250,7 @@ func (f *fake) Compact(_ context.Context, url string, _ uint64, revision int64) 
 	return nil
 }
 
-func (f *fake) Disarm(_ context.Context, url string, member uint64) error {
+func (f *fakeCluster) Disarm(_ context.Context, url string, member uint64) error {
 	if err := f.call("disarm %s m%d", url, member); err != nil {
 		return err
 	}
@@ -256,9 +260,9 @@ func (f *fake) Disarm(_ context.Context, url string, member uint64) error {
 	return nil
 }
 
-func (f *fake) TryWrite(context.Context, string) error { return f.call("try_write") }
+func (f *fakeCluster) TryWrite(context.Context, string) error { return f.call("try_write") }
 
-func (f *fake) Snapshot(ctx context.Context, url string, _ uint64, w io.Writer) error {
+func (f *fakeCluster) Snapshot(ctx context.Context, url string, _ uint64, w io.Writer) error {
 	if err := f.call("snapshot %s", url); err != nil {
 		return err
 	}
@@ -270,7 +274,7 @@ func (f *fake) Snapshot(ctx context.Context, url string, _ uint64, w io.Writer) 
 	return err
 }
 
-func (f *fake) Delete(_ context.Context, _ string, keys []etcd.KeyValue) ([]bool, int64, error) {
+func (f *fakeCluster) Delete(_ context.Context, _ string, keys []etcd.KeyValue) ([]bool, int64, error) {
 	if err := f.call("delete %d", len(keys)); err != nil {
 		return nil, 0, err
 	}
@@ -296,7 +300,7 @@ func (f *fake) Delete(_ context.Context, _ string, keys []etcd.KeyValue) ([]bool
 	return deleted, f.revision, nil
 }
 
-func (f *fake) Range(_ context.Context, _ string, q etcd.RangeRequest) (etcd.RangeResponse, error) {
+func (f *fakeCluster) Range(_ context.Context, _ string, q etcd.RangeRequest) (etcd.RangeResponse, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
@@ -304,7 +308,7 @@ func (f *fake) Range(_ context.Context, _ string, q etcd.RangeRequest) (etcd.Ran
 		return etcd.RangeResponse{}, etcd.ErrCompacted
 	}
 	if !q.KeysOnly && !q.CountOnly {
-		f.walks = append(f.walks, q.Span)
+		f.valueReads = append(f.valueReads, q.Span)
 	}
 
 	keys := maps.Clone(f.keys)
@@ -339,7 +343,7 @@ func (f *fake) Range(_ context.Context, _ string, q etcd.RangeRequest) (etcd.Ran
 	return response, nil
 }
 
-func (f *fake) RevisionAt(t time.Time) (revision int64, ok bool) {
+func (f *fakeCluster) RevisionAt(t time.Time) (revision int64, ok bool) {
 	for _, s := range f.samples {
 		if !s.at.After(t) {
 			revision = s.revision
@@ -349,42 +353,42 @@ func (f *fake) RevisionAt(t time.Time) (revision int64, ok bool) {
 	return revision, ok
 }
 
-func (f *fake) FirstSample() (time.Time, int64, bool) {
+func (f *fakeCluster) FirstSample() (time.Time, int64, bool) {
 	if len(f.samples) == 0 {
 		return time.Time{}, 0, false
 	}
 	return f.samples[0].at, f.samples[0].revision, true
 }
 
-func (f *fake) Stable() (time.Time, string)      { return time.Time{}, "" }
-func (f *fake) Changed(*etcd.Observation) string { return "" }
-func (f *fake) ExpectLeader(to uint64)           { _ = f.call("expect m%d", to) }
-func (f *fake) Maintain(uint64) func()           { return func() {} }
-func (f *fake) Latest() *etcd.Observation        { return f.Observe(context.Background()) }
-func (f *fake) LastWritable() time.Time          { return f.writable }
-func (f *fake) LastActivity() time.Time          { return time.Time{} }
-func (f *fake) TermSince() time.Time             { return time.Time{} }
+func (f *fakeCluster) Stable() (time.Time, string)      { return time.Time{}, "" }
+func (f *fakeCluster) Changed(*etcd.Observation) string { return "" }
+func (f *fakeCluster) ExpectLeader(to uint64)           { _ = f.call("expect m%d", to) }
+func (f *fakeCluster) Maintain(uint64) func()           { return func() {} }
+func (f *fakeCluster) Latest() *etcd.Observation        { return f.Observe(context.Background()) }
+func (f *fakeCluster) LastWritable() time.Time          { return f.writable }
+func (f *fakeCluster) LastActivity() time.Time          { return time.Time{} }
+func (f *fakeCluster) TermSince() time.Time             { return time.Time{} }
 
-func (f *fake) Acquire(context.Context, *remediate.RunContext, *remediate.Step) (bool, error) {
+func (f *fakeCluster) Acquire(context.Context, *remediate.RunContext, *remediate.Step) (bool, error) {
 	return true, nil
 }
 
-func (f *fake) Err() error { return nil }
-func (f *fake) Release()   {}
+func (f *fakeCluster) Err() error { return nil }
+func (f *fakeCluster) Release()   {}
 
 // Ledger returns the earlier runs, followed by one that wrote the existing snapshots.
-func (f *fake) Ledger() remediate.Ledger {
+func (f *fakeCluster) Ledger() remediate.Ledger {
 	return remediate.Ledger{Runs: append(slices.Clone(f.runs), &remediate.Run{Cluster: "prod", Steps: f.snapshots})}
 }
 
-func (f *fake) PutRun(run *remediate.Run) error {
+func (f *fakeCluster) PutRun(run *remediate.Run) error {
 	if run.Ended() {
 		f.runs = slices.Insert(f.runs, 0, run)
 	}
 	return nil
 }
 
-func (f *fake) runContext(p config.Policy) *remediate.RunContext {
+func (f *fakeCluster) runContext(p config.Policy) *remediate.RunContext {
 	return &remediate.RunContext{
 		Name:     "prod",
 		Policy:   p,
@@ -400,7 +404,7 @@ func (f *fake) runContext(p config.Policy) *remediate.RunContext {
 func execute(ctx context.Context, t *testing.T, c *remediate.RunContext) *remediate.Run {
 	t.Helper()
 
-	f := c.Live.(*fake)
+	f := c.Live.(*fakeCluster)
 	guards := slices.DeleteFunc(guard.All(guard.Options{}), func(g remediate.Guard) bool {
 		return !slices.Contains([]string{"corrupt", "quota", "store"}, g.Name)
 	})
@@ -423,12 +427,12 @@ func execute(ctx context.Context, t *testing.T, c *remediate.RunContext) *remedi
 	return c.Run
 }
 
-func (f *fake) run(t *testing.T, p config.Policy) *remediate.Run {
+func (f *fakeCluster) run(t *testing.T, p config.Policy) *remediate.Run {
 	t.Helper()
 	return execute(t.Context(), t, f.runContext(p))
 }
 
-func (f *fake) plan(t *testing.T, p config.Policy) *remediate.Run {
+func (f *fakeCluster) plan(t *testing.T, p config.Policy) *remediate.Run {
 	t.Helper()
 	c := f.runContext(p)
 	c.Run.Mode = config.ModePlan
@@ -458,7 +462,7 @@ func wantOutcome(t *testing.T, run *remediate.Run, want remediate.Outcome, reaso
 	}
 }
 
-func wantCalls(t *testing.T, f *fake, want ...string) {
+func wantCalls(t *testing.T, f *fakeCluster, want ...string) {
 	t.Helper()
 	if !slices.Equal(f.calls, want) {
 		t.Errorf("calls %q\nwant  %q", f.calls, want)

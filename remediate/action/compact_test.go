@@ -21,15 +21,15 @@ func TestCompact(t *testing.T) {
 		compacted int64
 		want      int64 // 0 if there is nothing to do
 	}{
-		"to a revision that is old enough": {old: 900, compacted: 400, want: 900},
-		"compacted before":                 {old: 900, compacted: 900},
-		"young cluster":                    {old: 1, compacted: 1},
-		"compacted further":                {old: 900, compacted: 950},
-		"idle cluster":                     {old: 1000, want: 1000},
+		"to a revision that is old enough":       {old: 900, compacted: 400, want: 900},
+		"already compacted to that revision":     {old: 900, compacted: 900},
+		"young cluster":                          {old: 1, compacted: 1},
+		"already compacted beyond that revision": {old: 900, compacted: 950},
+		"idle cluster":                           {old: 1000, want: 1000},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				f := newFake()
+				f := newFakeCluster()
 				f.compacted = test.compacted
 				f.samples = []sample{{at: time.Now(), revision: test.old}}
 				time.Sleep(10 * time.Minute)
@@ -56,7 +56,7 @@ func TestCompact(t *testing.T) {
 
 func TestCompactRefuses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake()
+		f := newFakeCluster()
 		wantOutcome(t, f.run(t, policy(config.ActionCompact)), remediate.Refused,
 			"keep: revisions have been recorded for 0s, but 10m0s are needed")
 
@@ -73,7 +73,7 @@ func TestCompactRefuses(t *testing.T) {
 		wantOutcome(t, f.run(t, policy(config.ActionCompact)), remediate.Refused,
 			"the revision went back from 900 to 800")
 
-		f.edit = func(o *etcd.Observation) { o.Members = nil }
+		f.editObservation = func(o *etcd.Observation) { o.Members = nil }
 		f.revision = 1000
 		wantOutcome(t, f.run(t, policy(config.ActionCompact)), remediate.Refused, "")
 		wantCalls(t, f)
@@ -87,7 +87,7 @@ func TestCompactWaits(t *testing.T) {
 		2 * time.Hour:   remediate.Failed,
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			f := newFake()
+			f := newFakeCluster()
 			f.samples = []sample{{at: time.Now(), revision: 900}}
 			time.Sleep(time.Hour)
 
@@ -113,7 +113,7 @@ func TestCompactWaits(t *testing.T) {
 // written during the step become old.
 func TestCompactOutlastsKeep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake()
+		f := newFakeCluster()
 		f.samples = []sample{{at: time.Now(), revision: 900}}
 		time.Sleep(time.Hour)
 
@@ -133,7 +133,7 @@ func TestCompactOutlastsKeep(t *testing.T) {
 // TestCompactRestored checks that the step stops if the cluster is restored after the first request.
 func TestCompactRestored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake()
+		f := newFakeCluster()
 		f.samples = []sample{{at: time.Now(), revision: 900}}
 		time.Sleep(time.Hour)
 		f.beforeCall = func(string) { f.samples = nil }
@@ -145,7 +145,7 @@ func TestCompactRestored(t *testing.T) {
 
 func TestCompactErrors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake()
+		f := newFakeCluster()
 		f.samples = []sample{{at: time.Now(), revision: 900}}
 		time.Sleep(time.Hour)
 		f.fail["compact"] = errTest

@@ -15,8 +15,8 @@ import (
 )
 
 // fragmented returns a cluster with free space in all members. The leader m1 has the most, followed by m3.
-func fragmented() *fake {
-	f := newFake()
+func fragmented() *fakeCluster {
+	f := newFakeCluster()
 	for i, used := range []int64{100, 400, 200} {
 		f.members[i].Status.DBSize = 1000 * mib
 		f.members[i].Status.DBInUse = used * mib
@@ -71,13 +71,13 @@ func TestDefragSkips(t *testing.T) {
 			edit:   func(m *etcd.MemberState) { m.Status.DBInUse = 700 * mib },
 			reason: "m2: 300 MiB of 1000 MiB reclaimable, less than min_fragmentation 0.45",
 		},
-		"more in use than exists": {
+		"size in use exceeds the database size": {
 			edit:   func(m *etcd.MemberState) { m.Status.DBInUse = 2000 * mib },
 			reason: "m2: 0 B",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := newFake()
+			f := newFakeCluster()
 			f.members[1].Status.DBSize = 1000 * mib
 			if run := f.plan(t, policy(config.ActionDefrag)); len(run.Steps) != 1 {
 				t.Fatalf("%d steps before the change: %s", len(run.Steps), run.Reason)
@@ -90,30 +90,30 @@ func TestDefragSkips(t *testing.T) {
 }
 
 func TestDefragLeader(t *testing.T) {
-	stay := policy(config.ActionDefrag)
-	stay.Defrag.MoveLeader = false
+	keepLeader := policy(config.ActionDefrag)
+	keepLeader.Defrag.MoveLeader = false
 
 	for name, test := range map[string]struct {
-		edit    func(*fake)
+		edit    func(*fakeCluster)
 		policy  config.Policy
 		outcome remediate.Outcome
 		reason  string
 		calls   string
 	}{
 		"move_leader is off": {
-			edit:    func(*fake) {},
-			policy:  stay,
+			edit:    func(*fakeCluster) {},
+			policy:  keepLeader,
 			outcome: remediate.Succeeded,
 			calls:   "defragment http://m1",
 		},
 		"the only voter": {
-			edit:    func(f *fake) { f.members = f.members[:1] },
+			edit:    func(f *fakeCluster) { f.members = f.members[:1] },
 			policy:  policy(config.ActionDefrag),
 			outcome: remediate.Succeeded,
 			calls:   "defragment http://m1",
 		},
-		"no other one is healthy": {
-			edit: func(f *fake) {
+		"no other voter is healthy": {
+			edit: func(f *fakeCluster) {
 				f.members[1].ReadErr = errTest
 				f.members[2].ReadErr = errTest
 			},
@@ -122,15 +122,15 @@ func TestDefragLeader(t *testing.T) {
 			reason:  "no other voter is healthy",
 		},
 		"no member list": {
-			edit: func(f *fake) {
-				f.edit = func(o *etcd.Observation) { *o = etcd.Observation{ListErr: errTest} }
+			edit: func(f *fakeCluster) {
+				f.editObservation = func(o *etcd.Observation) { *o = etcd.Observation{ListErr: errTest} }
 			},
 			policy:  policy(config.ActionDefrag),
 			outcome: remediate.Refused,
 			reason:  "the member list is unknown: test error",
 		},
 		"the transfer fails": {
-			edit: func(f *fake) {
+			edit: func(f *fakeCluster) {
 				f.fail["move_leader"] = errTest
 			},
 			policy:  policy(config.ActionDefrag),
@@ -139,8 +139,8 @@ func TestDefragLeader(t *testing.T) {
 			calls:   "expect m2,move_leader http://m1 m2",
 		},
 		"the leader does not change": {
-			edit: func(f *fake) {
-				f.edit = func(o *etcd.Observation) {
+			edit: func(f *fakeCluster) {
+				f.editObservation = func(o *etcd.Observation) {
 					for i := range o.Members {
 						o.Members[i].Status.Leader = 1
 					}
@@ -154,7 +154,7 @@ func TestDefragLeader(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				f := newFake()
+				f := newFakeCluster()
 				f.members[0].Status.DBSize = 1000 * mib
 				test.edit(f)
 
@@ -190,20 +190,21 @@ func TestDefragOfNewLeader(t *testing.T) {
 func TestDefragErrors(t *testing.T) {
 	for want, test := range map[string]struct {
 		err     error
+		delay   time.Duration // how long the request takes to fail
 		outcome remediate.Outcome
 	}{
-		"m2 may have left a member/snap/db.tmp.* file":     {err: errTest, outcome: remediate.Failed},
-		"configure the client URL of each member":          {err: etcd.ErrOtherMember, outcome: remediate.Refused},
-		"has not finished its defragmentation within 3m31": {err: context.DeadlineExceeded, outcome: remediate.Failed},
+		"m2 may have left a member/snap/db.tmp.* file": {err: errTest, outcome: remediate.Failed},
+		"configure the client URL of each member":      {err: etcd.ErrOtherMember, outcome: remediate.Refused},
+		"has not finished its defragmentation within 3m31": {
+			err:     context.DeadlineExceeded,
+			delay:   5 * time.Minute,
+			outcome: remediate.Failed,
+		},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			f := fragmented()
 			f.fail["defragment"] = test.err
-			f.beforeCall = func(string) {
-				if strings.Contains(want, "within") {
-					time.Sleep(5 * time.Minute)
-				}
-			}
+			f.beforeCall = func(string) { time.Sleep(test.delay) }
 
 			wantOutcome(t, f.run(t, policy(config.ActionDefrag)), test.outcome, want)
 			wantCalls(t, f, "defragment http://m2") // and no other member
@@ -251,7 +252,7 @@ func TestDefragVerify(t *testing.T) {
 			outcome: remediate.Failed,
 			reason:  "had no effect: still 790 MiB of 990 MiB",
 		},
-		"more data": {
+		"database grew because of new data": {
 			edit: func(m *etcd.MemberState, _ time.Duration) {
 				m.Status.DBSize = 1001 * mib
 				m.Status.DBInUse = 1001 * mib
@@ -261,13 +262,13 @@ func TestDefragVerify(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				f := newFake()
+				f := newFakeCluster()
 				f.members[2].Status.DBSize = 1000 * mib
 				f.members[2].Status.DBInUse = 200 * mib
 
 				var done time.Time
 				f.beforeCall = func(string) { done = time.Now() }
-				f.edit = func(o *etcd.Observation) {
+				f.editObservation = func(o *etcd.Observation) {
 					if !done.IsZero() {
 						test.edit(&o.Members[2], time.Since(done))
 					}

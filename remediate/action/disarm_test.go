@@ -12,7 +12,7 @@ import (
 )
 
 func TestDisarm(t *testing.T) {
-	f := newFake()
+	f := newFakeCluster()
 	wantOutcome(t, f.run(t, policy(config.ActionDisarm)), remediate.NothingToDo, "there is no NOSPACE alarm")
 
 	f.alarms = []etcd.Alarm{
@@ -31,26 +31,26 @@ func TestDisarm(t *testing.T) {
 
 func TestDisarmRefuses(t *testing.T) {
 	for name, test := range map[string]struct {
-		edit    func(*fake)
+		edit    func(*fakeCluster)
 		outcome remediate.Outcome
 		reason  string
 	}{
-		"just below": {
-			edit:    func(f *fake) { f.members[2].Status.DBSize = 900*mib - 1 },
+		"size is just below the limit": {
+			edit:    func(f *fakeCluster) { f.members[2].Status.DBSize = 900*mib - 1 },
 			outcome: remediate.Succeeded,
 		},
-		"at the limit": {
-			edit:    func(f *fake) { f.members[2].Status.DBSize = 900 * mib },
+		"size is at the limit": {
+			edit:    func(f *fakeCluster) { f.members[2].Status.DBSize = 900 * mib },
 			outcome: remediate.Refused,
 			reason:  "the database of m3 is 900 MiB",
 		},
 		"above the lowest quota": {
-			edit:    func(f *fake) { f.members[1].Quota = 105 * mib },
+			edit:    func(f *fakeCluster) { f.members[1].Quota = 105 * mib },
 			outcome: remediate.Refused,
 			reason:  "90% of the quota of 105 MiB",
 		},
-		"a learner": {
-			edit: func(f *fake) {
+		"learner is too large": {
+			edit: func(f *fakeCluster) {
 				m := f.addMember(4)
 				m.Learner = true
 				m.Status.DBSize = 950 * mib
@@ -59,45 +59,48 @@ func TestDisarmRefuses(t *testing.T) {
 			reason:  "etcd does not defragment learners",
 		},
 		"unknown size": {
-			edit:    func(f *fake) { f.members[2].Status.DBSize = 0 },
+			edit:    func(f *fakeCluster) { f.members[2].Status.DBSize = 0 },
 			outcome: remediate.Refused,
 			reason:  "the database size of m3 is unknown",
 		},
 		"unknown quota": {
-			edit:    func(f *fake) { f.members[2].Quota = 0 },
+			edit:    func(f *fakeCluster) { f.members[2].Quota = 0 },
 			outcome: remediate.Refused,
 			reason:  "quota of a member is unknown",
 		},
-		"no response": {edit: func(f *fake) { f.members[2].StatusErr = errTest }, outcome: remediate.Succeeded},
+		"one member is not responding": {
+			edit:    func(f *fakeCluster) { f.members[2].StatusErr = errTest },
+			outcome: remediate.Succeeded,
+		},
 		"no members": {
-			edit:    func(f *fake) { f.members = nil },
+			edit:    func(f *fakeCluster) { f.members = nil },
 			outcome: remediate.Refused,
 			reason:  "no voters",
 		},
 		"unknown alarms": {
-			edit:    func(f *fake) { f.edit = func(o *etcd.Observation) { o.AlarmsErr = errTest } },
+			edit:    func(f *fakeCluster) { f.editObservation = func(o *etcd.Observation) { o.AlarmsErr = errTest } },
 			outcome: remediate.Refused,
 			reason:  "the alarms are unknown",
 		},
 		"etcd refuses": {
-			edit:    func(f *fake) { f.fail["disarm"] = errTest },
+			edit:    func(f *fakeCluster) { f.fail["disarm"] = errTest },
 			outcome: remediate.Failed,
 			reason:  "test error",
 		},
 		"writes are rejected": {
-			edit:    func(f *fake) { f.fail["try_write"] = errTest },
+			edit:    func(f *fakeCluster) { f.fail["try_write"] = errTest },
 			outcome: remediate.Failed,
 			reason:  "a write failed: test error",
 		},
-		"full after the plan": {
-			edit:    func(f *fake) { f.edit = fullLater() },
+		"member fills up after planning": {
+			edit:    func(f *fakeCluster) { f.editObservation = fillAfterPlanning() },
 			outcome: remediate.Refused,
 			reason:  "the database of m3 is 950 MiB",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				f := newFake()
+				f := newFakeCluster()
 				f.alarms = []etcd.Alarm{{MemberID: 1, Type: etcd.AlarmNoSpace}}
 				test.edit(f)
 
@@ -111,8 +114,8 @@ func TestDisarmRefuses(t *testing.T) {
 	}
 }
 
-// fullLater returns an edit that fills m3 after the plan has been made.
-func fullLater() func(*etcd.Observation) {
+// fillAfterPlanning returns an edit that fills m3 after the plan has been made.
+func fillAfterPlanning() func(*etcd.Observation) {
 	observations := 0
 	return func(o *etcd.Observation) {
 		observations++
@@ -126,7 +129,7 @@ func fullLater() func(*etcd.Observation) {
 // with etcd 3.5, only the local member's quota is known.
 func TestDisarmWithOneKnownQuota(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake()
+		f := newFakeCluster()
 		f.raiseNoSpace()
 		f.members[0].Quota = 100 * mib
 		f.members[1].Quota = 0

@@ -19,7 +19,7 @@ import (
 const surplus = 189
 
 // failSecondDelete makes the second delete transaction fail after a delay.
-func (f *fake) failSecondDelete(after time.Duration, err error) {
+func (f *fakeCluster) failSecondDelete(after time.Duration, err error) {
 	deletes := 0
 	f.beforeCall = func(call string) {
 		clear(f.fail)
@@ -46,11 +46,11 @@ func TestRecoverOldestFirst(t *testing.T) {
 
 		wantRecovered(t, f, f.run(t, p))
 
-		stays := []string{"/registry/pods/shop/web"}
+		keptKeys := []string{"/registry/pods/shop/web"}
 		for i := surplus; i < keysToFill; i++ {
-			stays = append(stays, fmt.Sprintf("%sns-%d/web.%06d", prefix, i%3, i))
+			keptKeys = append(keptKeys, fmt.Sprintf("%sns-%d/web.%06d", prefix, i%3, i))
 		}
-		wantKeys(t, f, stays...)
+		wantKeys(t, f, keptKeys...)
 	})
 }
 
@@ -82,11 +82,11 @@ func TestMaxKeysPerAlarm(t *testing.T) {
 // repeated until keys are deleted.
 func TestRecoverInVain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake().withSmallQuota()
+		f := newFakeCluster().withSmallQuota()
 		for i := range keysToFill {
 			f.put(fmt.Sprint("/registry/secrets/shop/", i), nil)
 		}
-		f.flood(20)
+		f.putOldEvents(20)
 		f.raiseNoSpace()
 		p := policy(config.ActionRecoverSpace)
 		wantOutcome(t, f.run(t, p), remediate.Failed, "none were deleted")
@@ -130,11 +130,11 @@ func TestEarlierDeletesAreReported(t *testing.T) {
 // TestAdvice checks the advice when events are not the largest resource and one member has a lower quota.
 func TestAdvice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake().withSmallQuota()
+		f := newFakeCluster().withSmallQuota()
 		for i := range keysToFill * 2 / 3 {
 			f.put(fmt.Sprint("/registry/pods/shop/", i), make([]byte, 1000))
 		}
-		f.flood(keysToFill / 3)
+		f.putOldEvents(keysToFill / 3)
 		f.members[0].Quota *= 2
 		f.members[2].Quota *= 2
 		f.raiseNoSpace()
@@ -150,8 +150,8 @@ func TestAdvice(t *testing.T) {
 // with the lowest quota misses an observation, so the cluster briefly seems to need no compaction.
 func TestNoPruningWithoutCompaction(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake().withSmallQuota()
-		f.flood(keysToFill / 2)
+		f := newFakeCluster().withSmallQuota()
+		f.putOldEvents(keysToFill / 2)
 		f.compacted = f.revision
 		for range keysToFill / 2 {
 			f.put("/registry/leases/a", nil)
@@ -162,7 +162,7 @@ func TestNoPruningWithoutCompaction(t *testing.T) {
 
 		start := time.Now()
 		missed := false
-		f.edit = func(o *etcd.Observation) {
+		f.editObservation = func(o *etcd.Observation) {
 			if time.Since(start) > 0 && !missed {
 				missed = true
 				o.Members[2].StatusErr = errTest
@@ -190,7 +190,7 @@ func TestSlowWatchers(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			f := fullOfHistory()
 			start := time.Now()
-			f.edit = func(o *etcd.Observation) {
+			f.editObservation = func(o *etcd.Observation) {
 				if time.Since(start) < test.slowFor {
 					o.Members[2].Process.SlowWatchers = 1
 				}
@@ -212,7 +212,7 @@ func TestWaitEndsWithTheAlarm(t *testing.T) {
 		f := fullOfHistory()
 		start := time.Now()
 		f.samples = []sample{{at: start, revision: f.revision}}
-		f.edit = func(*etcd.Observation) {
+		f.editObservation = func(*etcd.Observation) {
 			if time.Since(start) > time.Minute {
 				f.alarms = nil
 			}
@@ -230,7 +230,7 @@ func TestWaitEndsWithTheAlarm(t *testing.T) {
 
 func TestRecoverNamesForeignValues(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake().withSmallQuota()
+		f := newFakeCluster().withSmallQuota()
 		for i := range keysToFill {
 			f.put(fmt.Sprintf("%sdefault/%d", prefix, i), []byte("not an event"))
 		}

@@ -34,7 +34,7 @@ func pod(t *testing.T) []byte {
 	return value
 }
 
-func wantKeys(t *testing.T, f *fake, want ...string) {
+func wantKeys(t *testing.T, f *fakeCluster, want ...string) {
 	t.Helper()
 	slices.Sort(want)
 	if got := slices.Sorted(maps.Keys(f.keys)); !slices.Equal(got, want) {
@@ -45,24 +45,24 @@ func wantKeys(t *testing.T, f *fake, want ...string) {
 // TestPrune checks that only old events below the prefix are deleted.
 func TestPrune(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake()
-		stays := []string{
+		f := newFakeCluster()
+		keptKeys := []string{
 			"/registry/pods/shop/web", "/registry/event", "/registry/eventsfoo/a/b", "/registry/events0",
 			prefix + "ns-1/web.000301-pod", prefix + "ns-1/web.000601-encrypted", prefix + "ns-2/web.000902-renamed",
 		}
 		values := [][]byte{pod(t), []byte("k8s:enc:x"), []byte(`{"kind":"Secret"}`)}
-		for i, key := range stays {
+		for i, key := range keptKeys {
 			f.put(key, values[i%len(values)])
 		}
 
 		f.putEvent("ns-2", "web", time.Time{})
-		f.put(stays[6], f.keys[prefix+"ns-2/web"].Value) // an event with another name
+		f.put(keptKeys[6], f.keys[prefix+"ns-2/web"].Value) // an event with another name
 		delete(f.keys, prefix+"ns-2/web")
 
-		f.flood(1500)
+		f.putOldEvents(1500)
 		// The timestamp in this event does not count, because its revision is new.
 		f.putEvent("ns-0", "new", time.Now().Add(-2*time.Hour))
-		stays = append(stays, prefix+"ns-0/new")
+		keptKeys = append(keptKeys, prefix+"ns-0/new")
 
 		run := f.plan(t, policy(config.ActionPruneEvents))
 		wantOutcome(t, run, remediate.Planned, "1 step")
@@ -73,12 +73,12 @@ func TestPrune(t *testing.T) {
 		}
 
 		run = f.run(t, policy(config.ActionPruneEvents))
-		wantOutcome(t, run, remediate.Succeeded, "1 step done; kept keys that are not events: 2, such as "+stays[5])
-		wantKeys(t, f, stays...)
+		wantOutcome(t, run, remediate.Succeeded, "1 step done; kept keys that are not events: 2, such as "+keptKeys[5])
+		wantKeys(t, f, keptKeys...)
 		if run.Pruned() != 1500 || run.Steps[0].Revision != f.revision {
 			t.Errorf("pruned %d keys up to revision %d of %d", run.Pruned(), run.Steps[0].Revision, f.revision)
 		}
-		for _, span := range f.walks {
+		for _, span := range f.valueReads {
 			if !strings.HasPrefix(string(span.From), prefix) || string(span.To) > "/registry/events0" {
 				t.Errorf("read outside the prefix, from %q to %q", span.From, span.To)
 			}
@@ -95,7 +95,7 @@ func TestPrune(t *testing.T) {
 // event's timestamps, and that all other keys count as young.
 func TestPruneAfterStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake()
+		f := newFakeCluster()
 		f.putEvent("shop", "old", time.Now().Add(-time.Hour))
 		f.putEvent("shop", "recent", time.Now().Add(-time.Minute))
 		// Kubernetes stores whole seconds.
@@ -114,8 +114,8 @@ func TestPruneAfterStart(t *testing.T) {
 // TestPruneConcurrentWrite checks that a key is kept if it is written between the read and the delete.
 func TestPruneConcurrentWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake()
-		f.flood(300)
+		f := newFakeCluster()
+		f.putOldEvents(300)
 		f.beforeCall = func(string) {
 			f.beforeCall = nil
 			f.putEvent("ns-0", "web.000003", time.Now())
@@ -134,8 +134,8 @@ func TestPruneConcurrentWrite(t *testing.T) {
 // TestPruneLimits checks that max_keys and keys_per_second are respected.
 func TestPruneLimits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake()
-		f.flood(1200)
+		f := newFakeCluster()
+		f.putOldEvents(1200)
 		p := policy(config.ActionPruneEvents)
 		p.PruneEvents.MaxKeys = 777
 		p.PruneEvents.KeysPerSecond = 50
@@ -153,7 +153,7 @@ func TestPruneLimits(t *testing.T) {
 }
 
 // encrypt encrypts all values without changing their revisions.
-func (f *fake) encrypt() {
+func (f *fakeCluster) encrypt() {
 	for key, kv := range f.keys {
 		kv.Value = []byte("k8s:enc:aescbc:v1:k:" + key)
 		f.keys[key] = kv
@@ -161,16 +161,16 @@ func (f *fake) encrypt() {
 }
 
 func TestPruneRefuses(t *testing.T) {
-	for want, edit := range map[string]func(*fake){
-		"keep: revisions have been recorded for 0s": func(f *fake) { f.samples = nil },
-		"keep: the revision went back": func(f *fake) {
+	for want, edit := range map[string]func(*fakeCluster){
+		"keep: revisions have been recorded for 0s": func(f *fakeCluster) { f.samples = nil },
+		"keep: the revision went back": func(f *fakeCluster) {
 			f.samples = []sample{{at: time.Time{}, revision: 9999}}
 		},
-		"values: 30 values below": (*fake).encrypt,
+		"values: 30 values below": (*fakeCluster).encrypt,
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			f := newFake()
-			f.flood(30)
+			f := newFakeCluster()
+			f.putOldEvents(30)
 			edit(f)
 
 			wantOutcome(t, f.run(t, policy(config.ActionPruneEvents)), remediate.Refused, want)
@@ -183,8 +183,8 @@ func TestPruneRefuses(t *testing.T) {
 // policy accepts that and the prefix can hold nothing but events.
 func TestPruneEncrypted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake()
-		f.flood(100)
+		f := newFakeCluster()
+		f.putOldEvents(100)
 		f.put(prefix+"ns-1/recent", nil)
 		f.put("/registry/secrets/events/token", nil)
 		f.encrypt()
@@ -195,8 +195,8 @@ func TestPruneEncrypted(t *testing.T) {
 		wantKeys(t, f, prefix+"ns-1/recent", "/registry/secrets/events/token")
 
 		// A process that has just started does not know the age of any revision.
-		started := newFake()
-		started.flood(100)
+		started := newFakeCluster()
+		started.putOldEvents(100)
 		started.encrypt()
 		started.samples = []sample{{at: time.Now(), revision: started.revision}}
 		wantOutcome(t, started.run(t, p), remediate.Refused, "keep: revisions have been recorded for 0s")
@@ -210,8 +210,8 @@ func TestPruneEncrypted(t *testing.T) {
 // TestPruneInterrupted checks that a canceled run completes and counts its current transaction.
 func TestPruneInterrupted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake()
-		f.flood(1000)
+		f := newFakeCluster()
+		f.putOldEvents(1000)
 		ctx, stop := context.WithCancel(t.Context())
 		f.beforeCall = func(string) {
 			if len(f.calls) == 2 {
@@ -231,7 +231,7 @@ func TestPruneInterrupted(t *testing.T) {
 // requests make etcd walk many keys.
 func TestPrunePages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake()
+		f := newFakeCluster()
 		value := []byte("k8s:enc:x")
 		for i := range 15_000 {
 			key := fmt.Sprintf("%sns-%d/web.%06d", prefix, i%3, i)
@@ -253,14 +253,14 @@ func TestPrunePages(t *testing.T) {
 		wantKeys(t, f, "/registry/namespaces/ns-0", "/registry/namespaces/ns-1")
 
 		long := 0
-		for _, span := range f.walks {
+		for _, span := range f.valueReads {
 			from, _ := slices.BinarySearch(keys, string(span.From))
 			if to, _ := slices.BinarySearch(keys, string(span.To)); to-from > 20_000 {
 				long++
 			}
 		}
 		if long > 1 {
-			t.Errorf("%d of %d requests walk more than 20,000 keys", long, len(f.walks))
+			t.Errorf("%d of %d requests walk more than 20,000 keys", long, len(f.valueReads))
 		}
 	})
 }

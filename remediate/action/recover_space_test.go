@@ -16,8 +16,8 @@ import (
 const keysToFill = 15 * mib / keyBytes // number of keys that fill a small cluster
 
 // fullOfHistory returns a cluster that is full of old revisions of one key.
-func fullOfHistory() *fake {
-	f := newFake().withSmallQuota()
+func fullOfHistory() *fakeCluster {
+	f := newFakeCluster().withSmallQuota()
 	for range keysToFill {
 		f.put("/registry/leases/a", nil)
 	}
@@ -27,10 +27,10 @@ func fullOfHistory() *fake {
 }
 
 // fullOfEvents returns a cluster that is full of events.
-func fullOfEvents() *fake {
-	f := newFake().withSmallQuota()
+func fullOfEvents() *fakeCluster {
+	f := newFakeCluster().withSmallQuota()
 	f.put("/registry/pods/shop/web", nil)
-	f.flood(keysToFill)
+	f.putOldEvents(keysToFill)
 	f.raiseNoSpace()
 	return f
 }
@@ -41,7 +41,7 @@ func withoutPrune() config.Policy {
 	return p
 }
 
-func wantRecovered(t *testing.T, f *fake, run *remediate.Run) {
+func wantRecovered(t *testing.T, f *fakeCluster, run *remediate.Run) {
 	t.Helper()
 	wantOutcome(t, run, remediate.Succeeded, "")
 	if f.compacted < f.lastDelete.revision {
@@ -54,31 +54,31 @@ func wantRecovered(t *testing.T, f *fake, run *remediate.Run) {
 
 func TestRecover(t *testing.T) {
 	for name, test := range map[string]struct {
-		cluster func() *fake
+		cluster func() *fakeCluster
 		want    string
 	}{
-		"nothing to do": {cluster: newFake},
+		"nothing to do": {cluster: newFakeCluster},
 		"enough space": {
-			cluster: func() *fake {
-				f := newFake()
+			cluster: func() *fakeCluster {
+				f := newFakeCluster()
 				f.raiseNoSpace()
 				return f
 			},
 			want: "disarm",
 		},
-		"history": {cluster: fullOfHistory, want: "wait compact defrag move_leader defrag disarm"},
-		"late sizes": {
-			cluster: func() *fake {
+		"full of old revisions": {cluster: fullOfHistory, want: "wait compact defrag move_leader defrag disarm"},
+		"sizes are stale after the compaction": {
+			cluster: func() *fakeCluster {
 				f := fullOfHistory()
 				f.staleSizes = true
 				return f
 			},
 			want: "wait compact defrag move_leader defrag disarm",
 		},
-		"late size of one member": {
-			cluster: func() *fake {
+		"one member reports a stale size": {
+			cluster: func() *fakeCluster {
 				f := fullOfHistory()
-				f.edit = func(o *etcd.Observation) {
+				f.editObservation = func(o *etcd.Observation) {
 					if s := &o.Members[1].Status; s.DBSize > 10*mib {
 						s.DBInUse = s.DBSize
 					}
@@ -87,9 +87,9 @@ func TestRecover(t *testing.T) {
 			},
 			want: "wait compact defrag move_leader defrag disarm",
 		},
-		"free space": {
-			cluster: func() *fake {
-				f := newFake().withSmallQuota()
+		"fragmented database": {
+			cluster: func() *fakeCluster {
+				f := newFakeCluster().withSmallQuota()
 				for i := range f.members {
 					f.members[i].Status.DBSize = 15 * mib
 					f.members[i].Status.DBInUse = 2 * mib
@@ -99,9 +99,9 @@ func TestRecover(t *testing.T) {
 			},
 			want: "wait compact defrag move_leader defrag disarm",
 		},
-		"new history": {
-			cluster: func() *fake {
-				f := newFake().withSmallQuota()
+		"full of recent revisions": {
+			cluster: func() *fakeCluster {
+				f := newFakeCluster().withSmallQuota()
 				f.put("/registry/leases/a", nil)
 				time.Sleep(time.Hour)
 				for range keysToFill {
@@ -112,12 +112,12 @@ func TestRecover(t *testing.T) {
 			},
 			want: "wait compact defrag move_leader defrag disarm",
 		},
-		"events": {
+		"full of events": {
 			cluster: fullOfEvents,
 			want:    "wait compact defrag prune_events wait compact defrag move_leader defrag disarm",
 		},
-		"events without history": {
-			cluster: func() *fake {
+		"full of events and already compacted": {
+			cluster: func() *fakeCluster {
 				f := fullOfEvents()
 				f.compacted = f.revision
 				return f
@@ -125,7 +125,7 @@ func TestRecover(t *testing.T) {
 			want: "wait defrag prune_events wait compact defrag move_leader defrag disarm",
 		},
 		"compacted by another client": {
-			cluster: func() *fake {
+			cluster: func() *fakeCluster {
 				f := fullOfHistory()
 				f.compacted = f.revision
 				clear(f.garbage)
@@ -162,7 +162,7 @@ func TestPlanCountsPhases(t *testing.T) {
 // TestPreventionWithoutHistory checks that a first run only waits for keep if it needs a compaction.
 func TestPreventionWithoutHistory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake().withSmallQuota()
+		f := newFakeCluster().withSmallQuota()
 		for i := range f.members {
 			f.members[i].Status.DBSize = 15 * mib
 			f.members[i].Status.DBInUse = 15 * mib
@@ -207,26 +207,26 @@ func TestRecoverWaits(t *testing.T) {
 
 func TestRecoverRefuses(t *testing.T) {
 	for name, test := range map[string]struct {
-		edit    func(*fake)
+		edit    func(*fakeCluster)
 		policy  config.Policy
 		outcome remediate.Outcome
 		reason  string
 	}{
-		"no prune": {
-			edit:    func(*fake) {},
+		"pruning is not configured": {
+			edit:    func(*fakeCluster) {},
 			policy:  withoutPrune(),
 			outcome: remediate.Failed,
 			reason:  "Nothing was deleted.",
 		},
 		"unknown quota": {
-			edit:    func(f *fake) { f.members[1].Quota = 0 },
+			edit:    func(f *fakeCluster) { f.members[1].Quota = 0 },
 			policy:  withoutPrune(),
 			outcome: remediate.Refused,
 			reason:  "quota: ",
 		},
 		"unknown alarms": {
-			edit: func(f *fake) {
-				f.edit = func(o *etcd.Observation) { o.AlarmsErr = errTest }
+			edit: func(f *fakeCluster) {
+				f.editObservation = func(o *etcd.Observation) { o.AlarmsErr = errTest }
 				f.members[1].Quota = 0
 			},
 			policy:  withoutPrune(),

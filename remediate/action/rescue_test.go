@@ -22,7 +22,7 @@ import (
 const rescueName = "prod-rescue-20261123T120000Z-0-rev84-index0.db"
 
 // withoutQuorum is like withStore, but no member can serve a linearizable read.
-func withoutQuorum(t *testing.T) (f *fake, c *remediate.RunContext, dir string) {
+func withoutQuorum(t *testing.T) (f *fakeCluster, c *remediate.RunContext, dir string) {
 	t.Helper()
 	f, c = withStore(t)
 	f.leader = 0
@@ -75,7 +75,7 @@ func TestRescueRetention(t *testing.T) {
 			trigger: remediate.Trigger{FiringSince: time.Date(2026, 11, 23, 11, 59, 0, 0, time.UTC)},
 			kept:    []int{4, 7, 8},
 		},
-		"a manual run keeps other clusters": {
+		"a manual run keeps the files of other clusters": {
 			trigger: remediate.Trigger{Kind: remediate.TriggerManual},
 			kept:    []int{0, 1, 4, 7, 8},
 		},
@@ -100,18 +100,21 @@ func TestRescueRetention(t *testing.T) {
 func TestRescueWritesDataOnce(t *testing.T) {
 	const earlier = "prod-rescue-20261123T110000Z-0-rev84-index0.db"
 	for title, test := range map[string]struct {
-		edit    func(f *fake, file []byte)
+		edit    func(f *fakeCluster, file []byte)
 		outcome remediate.Outcome
 	}{
-		"same data":    {edit: func(*fake, []byte) {}, outcome: remediate.NothingToDo},
-		"damaged file": {edit: func(_ *fake, file []byte) { file[5000] ^= 1 }, outcome: remediate.Succeeded},
-		"restored":     {edit: func(f *fake, _ []byte) { f.revision = 80 }, outcome: remediate.Succeeded},
-		"another user": {
-			edit:    func(f *fake, _ []byte) { f.members[2].Status.RaftAppliedIndex++ },
+		"same data":    {edit: func(*fakeCluster, []byte) {}, outcome: remediate.NothingToDo},
+		"damaged file": {edit: func(_ *fakeCluster, file []byte) { file[5000] ^= 1 }, outcome: remediate.Succeeded},
+		"cluster was restored to an earlier revision": {
+			edit:    func(f *fakeCluster, _ []byte) { f.revision = 80 },
+			outcome: remediate.Succeeded,
+		},
+		"raft index advanced without a new revision": {
+			edit:    func(f *fakeCluster, _ []byte) { f.members[2].Status.RaftAppliedIndex++ },
 			outcome: remediate.Succeeded,
 		},
 		"another cluster": {
-			edit: func(f *fake, _ []byte) {
+			edit: func(f *fakeCluster, _ []byte) {
 				f.members = f.members[:1]
 				f.members[0].Status.ClusterID = 7
 			},
@@ -146,15 +149,15 @@ func TestRescueTriesNextSurvivor(t *testing.T) {
 
 func TestRescueErrors(t *testing.T) {
 	for want, test := range map[string]struct {
-		edit    func(*fake)
+		edit    func(*fakeCluster)
 		outcome remediate.Outcome
 	}{
 		"verification failed: checksum_mismatch": {
-			edit:    func(f *fake) { f.content[5000] ^= 1 },
+			edit:    func(f *fakeCluster) { f.content[5000] ^= 1 },
 			outcome: remediate.Failed,
 		},
 		"a rescue snapshot of 1.0 EiB needs 2.0 EiB": {
-			edit:    func(f *fake) { f.members[0].Status.DBSize = 1 << 60 },
+			edit:    func(f *fakeCluster) { f.members[0].Status.DBSize = 1 << 60 },
 			outcome: remediate.Refused,
 		},
 	} {

@@ -41,9 +41,9 @@ func etcdSnapshot(t *testing.T) []byte {
 
 // withStore returns a fake with a snapshot directory. The directory contains two snapshots from earlier runs and
 // one unrelated file.
-func withStore(t *testing.T) (*fake, *remediate.RunContext) {
+func withStore(t *testing.T) (*fakeCluster, *remediate.RunContext) {
 	t.Helper()
-	f := newFake()
+	f := newFakeCluster()
 	dir := t.TempDir()
 	f.content = etcdSnapshot(t)
 	f.revision = 84
@@ -123,39 +123,39 @@ func TestSnapshot(t *testing.T) {
 // TestSnapshotErrors checks that a failed snapshot leaves no file behind and deletes no older one.
 func TestSnapshotErrors(t *testing.T) {
 	for want, test := range map[string]struct {
-		edit    func(*fake, *remediate.RunContext)
+		edit    func(*fakeCluster, *remediate.RunContext)
 		outcome remediate.Outcome
 	}{
 		"verification failed: checksum_mismatch": {
-			edit:    func(f *fake, _ *remediate.RunContext) { f.content[5000] ^= 1 },
+			edit:    func(f *fakeCluster, _ *remediate.RunContext) { f.content[5000] ^= 1 },
 			outcome: remediate.Failed,
 		},
 		"verification failed: empty": {
-			edit:    func(f *fake, _ *remediate.RunContext) { f.content = nil },
+			edit:    func(f *fakeCluster, _ *remediate.RunContext) { f.content = nil },
 			outcome: remediate.Failed,
 		},
 		"the snapshot ends at revision 84": {
-			edit:    func(f *fake, _ *remediate.RunContext) { f.revision = 85 },
+			edit:    func(f *fakeCluster, _ *remediate.RunContext) { f.revision = 85 },
 			outcome: remediate.Failed,
 		},
 		"snapshot of m2: test error": {
-			edit:    func(f *fake, _ *remediate.RunContext) { f.fail["snapshot"] = errTest },
+			edit:    func(f *fakeCluster, _ *remediate.RunContext) { f.fail["snapshot"] = errTest },
 			outcome: remediate.Failed,
 		},
 		`its pattern is "etcd-*.db"`: {
-			edit:    func(_ *fake, c *remediate.RunContext) { c.Backups[1].Config.Pattern = "etcd-*.db" },
+			edit:    func(_ *fakeCluster, c *remediate.RunContext) { c.Backups[1].Config.Pattern = "etcd-*.db" },
 			outcome: remediate.Refused,
 		},
 		"whose path is a directory": {
-			edit:    func(_ *fake, c *remediate.RunContext) { c.Policy.Snapshot.Store = "offsite" },
+			edit:    func(_ *fakeCluster, c *remediate.RunContext) { c.Policy.Snapshot.Store = "offsite" },
 			outcome: remediate.Refused,
 		},
 		"but a snapshot of m2 needs 2.0 EiB": {
-			edit:    func(f *fake, _ *remediate.RunContext) { f.members[1].Status.DBSize = 1 << 60 },
+			edit:    func(f *fakeCluster, _ *remediate.RunContext) { f.members[1].Status.DBSize = 1 << 60 },
 			outcome: remediate.Refused,
 		},
 		newSnapshotName + " already exists": {
-			edit: func(_ *fake, c *remediate.RunContext) {
+			edit: func(_ *fakeCluster, c *remediate.RunContext) {
 				dir := c.Backups[1].Config.Path
 				_ = os.Rename(filepath.Join(dir, "other.db"), filepath.Join(dir, newSnapshotName))
 			},

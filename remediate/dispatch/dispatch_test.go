@@ -23,8 +23,8 @@ import (
 	"github.com/etcdops/etcdops/remediate/state"
 )
 
-// world is a dispatcher with a real state, and fake clusters, actions and guards.
-type world struct {
+// fixture is a dispatcher with a real state, and fake clusters, actions and guards.
+type fixture struct {
 	remediate.Live
 	remediate.History
 	*Dispatcher
@@ -48,16 +48,16 @@ type world struct {
 	finished  []remediate.Outcome
 }
 
-func (w *world) Observe(context.Context) *etcd.Observation { return w.Latest() }
+func (f *fixture) Observe(context.Context) *etcd.Observation { return f.Latest() }
 
-func (w *world) Latest() *etcd.Observation {
+func (f *fixture) Latest() *etcd.Observation {
 	o := etcdtest.Cluster(1)
 	o.At = time.Now()
-	o.Endpoints[0].Status.Revision += w.writes.Load()
-	if w.noSpace.Load() {
+	o.Endpoints[0].Status.Revision += f.writes.Load()
+	if f.noSpace.Load() {
 		o.Endpoints[0].Status.Errors = []string{"memberID:1 alarm:NOSPACE "}
 	}
-	if w.noQuorum.Load() {
+	if f.noQuorum.Load() {
 		o.Endpoints[0].ReadErr = context.DeadlineExceeded
 	}
 
@@ -65,15 +65,15 @@ func (w *world) Latest() *etcd.Observation {
 	return o
 }
 
-func (w *world) check(context.Context, *remediate.RunContext, *remediate.Step) error {
-	if b := w.refuse.Load(); b != nil {
+func (f *fixture) check(context.Context, *remediate.RunContext, *remediate.Step) error {
+	if b := f.refuse.Load(); b != nil {
 		return b
 	}
 	return nil
 }
 
 // fakeAction has a single step. If the policy keeps history, it waits first.
-type fakeAction struct{ *world }
+type fakeAction struct{ *fixture }
 
 func (fakeAction) Plan(_ context.Context, c *remediate.RunContext) (*remediate.Plan, error) {
 	plan := &remediate.Plan{Revision: c.Observation.Revision()}
@@ -91,31 +91,31 @@ func (fakeAction) Steps(_ context.Context, c *remediate.RunContext, phase remedi
 	return []*remediate.Step{{Action: phase.Action, URL: "http://" + c.Name}}, nil
 }
 
-func (o fakeAction) Apply(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, _ *remediate.Step) error {
+func (a fakeAction) Apply(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, _ *remediate.Step) error {
 	if phase.Action == remediate.StepWait {
 		return timeutil.Sleep(ctx, phase.Keep)
 	}
-	if o.stalls {
+	if a.stalls {
 		c.Run.StalledAt = remediate.Fingerprint(c.Observation)
 	}
 
-	o.mu.Lock()
-	o.maxActive.Store(max(o.maxActive.Load(), o.active.Add(1)))
-	took := o.stepDuration
-	o.mu.Unlock()
+	a.mu.Lock()
+	a.maxActive.Store(max(a.maxActive.Load(), a.active.Add(1)))
+	took := a.stepDuration
+	a.mu.Unlock()
 
-	defer o.active.Add(-1)
+	defer a.active.Add(-1)
 	time.Sleep(took) // on the fake clock of synctest
-	o.applied.Add(1)
+	a.applied.Add(1)
 
-	if c.Outage && o.stepErr == nil {
-		o.noSpace.Store(false)
+	if c.Outage && a.stepErr == nil {
+		a.noSpace.Store(false)
 	}
-	return o.stepErr
+	return a.stepErr
 }
 
-// inWorld runs f while a dispatcher is running with policy p for the clusters a and b.
-func inWorld(t *testing.T, mode string, concurrent int, f func(w *world)) {
+// withDispatcher calls test while a dispatcher is running with policy p for the clusters a and b.
+func withDispatcher(t *testing.T, mode string, concurrent int, test func(f *fixture)) {
 	t.Helper()
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
@@ -124,31 +124,31 @@ func inWorld(t *testing.T, mode string, concurrent int, f func(w *world)) {
 			t.Fatal(err)
 		}
 
-		w := &world{}
-		w.Dispatcher = New(Options{
+		f := &fixture{}
+		f.Dispatcher = New(Options{
 			State:      s,
 			Concurrent: concurrent,
 			Log:        slog.New(slog.DiscardHandler),
-			Action:     func() remediate.Action { return fakeAction{w} },
+			Action:     func() remediate.Action { return fakeAction{f} },
 			Lock:       func(context.Context, string) (Lock, error) { return nil, nil },
 			Finished: func(r *remediate.Run) {
-				w.mu.Lock()
-				defer w.mu.Unlock()
-				w.finished = append(w.finished, r.Outcome)
+				f.mu.Lock()
+				defer f.mu.Unlock()
+				f.finished = append(f.finished, r.Outcome)
 			},
 		})
-		w.configure(mode, "a", "b")
+		f.configure(mode, "a", "b")
 
 		ctx, cancel := context.WithCancel(t.Context())
-		w.ctx = ctx
-		w.cancel = cancel
+		f.ctx = ctx
+		f.cancel = cancel
 		ended := make(chan struct{})
 		go func() {
 			defer close(ended)
-			w.Run(ctx)
+			f.Run(ctx)
 		}()
 
-		f(w)
+		test(f)
 
 		cancel()
 		<-ended
@@ -158,34 +158,46 @@ func inWorld(t *testing.T, mode string, concurrent int, f func(w *world)) {
 	})
 }
 
-func (w *world) configure(mode string, clusters ...string) {
-	c := Config{Guards: []remediate.Guard{{Name: "guard", Steps: []string{remediate.StepCompact}, Check: w.check}}}
+// configure loads a configuration in which policy p covers the given clusters. If mode is empty, there is no policy.
+func (f *fixture) configure(mode string, clusters ...string) {
+	c := Config{Guards: []remediate.Guard{{Name: "guard", Steps: []string{remediate.StepCompact}, Check: f.check}}}
 	for _, name := range []string{"a", "b"} {
-		c.Clusters = append(c.Clusters, remediate.RunContext{Name: name, Live: w, History: w})
+		c.Clusters = append(c.Clusters, remediate.RunContext{Name: name, Live: f, History: f})
 	}
 	if mode != "" {
 		c.Policies = []config.Policy{{Name: "p", Mode: mode, Action: config.ActionCompact, Clusters: clusters}}
 	}
-	w.Configure(c)
+	f.Configure(c)
 }
 
-func (w *world) notify(t *testing.T, cluster, fingerprint string, resolved bool) {
+func (f *fixture) fireAlert(t *testing.T, cluster, fingerprint string) {
+	t.Helper()
+	f.notify(t, cluster, fingerprint, false)
+}
+
+func (f *fixture) resolveAlert(t *testing.T, cluster, fingerprint string) {
+	t.Helper()
+	f.notify(t, cluster, fingerprint, true)
+}
+
+// notify delivers a notification for policy p, as the webhook does.
+func (f *fixture) notify(t *testing.T, cluster, fingerprint string, resolved bool) {
 	t.Helper()
 	alert := state.Alert{Policy: "p", Cluster: cluster, Name: "a", Fingerprint: fingerprint, Resolved: resolved}
-	if err := w.State.Accept([]state.Alert{alert}); err != nil {
+	if err := f.State.Accept([]state.Alert{alert}); err != nil {
 		t.Fatal(err)
 	}
-	w.Wake()
+	f.Wake()
 }
 
-func (w *world) outcomes() []remediate.Outcome {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return slices.Clone(w.finished)
+func (f *fixture) outcomes() []remediate.Outcome {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return slices.Clone(f.finished)
 }
 
-func (w *world) awaitingApproval() (all []*remediate.Run) {
-	return slices.DeleteFunc(w.State.Runs(), func(r *remediate.Run) bool {
+func (f *fixture) awaitingApproval() (all []*remediate.Run) {
+	return slices.DeleteFunc(f.State.Runs(), func(r *remediate.Run) bool {
 		return r.Outcome != remediate.AwaitingApproval
 	})
 }
@@ -198,18 +210,18 @@ func advance(d time.Duration) {
 
 // TestDuplicates checks that repeated notifications of an alert start only one run.
 func TestDuplicates(t *testing.T) {
-	inWorld(t, config.ModeEnforce, 1, func(w *world) {
-		w.stepDuration = time.Minute
+	withDispatcher(t, config.ModeEnforce, 1, func(f *fixture) {
+		f.stepDuration = time.Minute
 		for i := range 10 {
-			w.notify(t, "a", fmt.Sprint(i%2), false)
+			f.fireAlert(t, "a", fmt.Sprint(i%2))
 			advance(time.Second)
 		}
 
 		advance(2 * time.Minute)
-		if n := w.applied.Load(); n != 1 {
+		if n := f.applied.Load(); n != 1 {
 			t.Errorf("%d runs changed the cluster, want 1", n)
 		}
-		if all := w.State.Alerts(); len(all) != 1 || !all[0].Handled {
+		if all := f.State.Alerts(); len(all) != 1 || !all[0].Handled {
 			t.Errorf("alerts after the run: %+v", all)
 		}
 	})
@@ -218,29 +230,29 @@ func TestDuplicates(t *testing.T) {
 // TestRetries checks that a refused run is retried with a growing delay, until it is allowed or the alert
 // is resolved.
 func TestRetries(t *testing.T) {
-	inWorld(t, config.ModeEnforce, 1, func(w *world) {
-		w.refuse.Store(&remediate.Blocked{Reason: "unhealthy"})
-		w.notify(t, "a", "1", false)
+	withDispatcher(t, config.ModeEnforce, 1, func(f *fixture) {
+		f.refuse.Store(&remediate.Blocked{Reason: "unhealthy"})
+		f.fireAlert(t, "a", "1")
 		advance(30 * time.Minute)
-		if tries := len(w.outcomes()); tries != 6 { // immediately, and after 1, 2, 4, 8 and 10 minutes
-			t.Errorf("got %d attempts in half an hour, want 6", tries)
+		if attempts := len(f.outcomes()); attempts != 6 { // immediately, and after 1, 2, 4, 8 and 10 minutes
+			t.Errorf("got %d attempts in half an hour, want 6", attempts)
 		}
 
-		w.refuse.Store(nil)
+		f.refuse.Store(nil)
 		advance(11 * time.Minute)
-		if n := w.applied.Load(); n != 1 {
+		if n := f.applied.Load(); n != 1 {
 			t.Errorf("got %d runs after the guard allowed them, want 1", n)
 		}
 
-		w.refuse.Store(&remediate.Blocked{Reason: "unhealthy"})
-		w.notify(t, "a", "1", false)
+		f.refuse.Store(&remediate.Blocked{Reason: "unhealthy"})
+		f.fireAlert(t, "a", "1")
 		advance(5 * time.Second)
-		w.notify(t, "a", "1", true)
+		f.resolveAlert(t, "a", "1")
 		advance(5 * time.Second)
-		tries := len(w.outcomes())
+		attempts := len(f.outcomes())
 		advance(time.Hour)
-		if now := len(w.outcomes()); now != tries {
-			t.Errorf("a resolved alert was retried %d times", now-tries)
+		if now := len(f.outcomes()); now != attempts {
+			t.Errorf("a resolved alert was retried %d times", now-attempts)
 		}
 	})
 }
@@ -248,27 +260,27 @@ func TestRetries(t *testing.T) {
 // TestRetryAfter checks that a run that is refused for five hours is retried after five hours, or when its
 // policy changes.
 func TestRetryAfter(t *testing.T) {
-	inWorld(t, config.ModeEnforce, 1, func(w *world) {
-		w.refuse.Store(&remediate.Blocked{Reason: "cooldown", After: 5 * time.Hour})
-		w.notify(t, "a", "1", false)
+	withDispatcher(t, config.ModeEnforce, 1, func(f *fixture) {
+		f.refuse.Store(&remediate.Blocked{Reason: "cooldown", After: 5 * time.Hour})
+		f.fireAlert(t, "a", "1")
 		advance(4*time.Hour + 59*time.Minute)
-		if tries := len(w.outcomes()); tries != 1 {
-			t.Errorf("got %d attempts during the refusal, want 1", tries)
+		if attempts := len(f.outcomes()); attempts != 1 {
+			t.Errorf("got %d attempts during the refusal, want 1", attempts)
 		}
 
-		w.refuse.Store(nil)
+		f.refuse.Store(nil)
 		advance(2 * time.Minute)
-		if n := w.applied.Load(); n != 1 {
+		if n := f.applied.Load(); n != 1 {
 			t.Errorf("got %d runs after the refusal, want 1", n)
 		}
 
-		w.refuse.Store(&remediate.Blocked{Reason: "cooldown", After: 5 * time.Hour})
-		w.notify(t, "a", "1", false)
+		f.refuse.Store(&remediate.Blocked{Reason: "cooldown", After: 5 * time.Hour})
+		f.fireAlert(t, "a", "1")
 		advance(time.Minute)
-		w.refuse.Store(nil)
-		w.editPolicy(func(p *config.Policy) { p.Cooldown = time.Minute })
+		f.refuse.Store(nil)
+		f.editPolicy(func(p *config.Policy) { p.Cooldown = time.Minute })
 		advance(time.Second)
-		if n := w.applied.Load(); n != 2 {
+		if n := f.applied.Load(); n != 2 {
 			t.Errorf("got %d runs after a reload, want 2", n)
 		}
 	})
@@ -276,26 +288,26 @@ func TestRetryAfter(t *testing.T) {
 
 // TestSixHours checks that an alert is no longer retried six hours after its last notification.
 func TestSixHours(t *testing.T) {
-	inWorld(t, config.ModeEnforce, 1, func(w *world) {
-		w.refuse.Store(&remediate.Blocked{Reason: "unhealthy"})
-		w.notify(t, "a", "1", false)
+	withDispatcher(t, config.ModeEnforce, 1, func(f *fixture) {
+		f.refuse.Store(&remediate.Blocked{Reason: "unhealthy"})
+		f.fireAlert(t, "a", "1")
 		advance(6*time.Hour + time.Minute)
 
-		tries := len(w.outcomes())
+		attempts := len(f.outcomes())
 		advance(time.Hour)
-		if now := len(w.outcomes()); now != tries {
-			t.Errorf("an expired alert was retried %d times", now-tries)
+		if now := len(f.outcomes()); now != attempts {
+			t.Errorf("an expired alert was retried %d times", now-attempts)
 		}
 	})
 }
 
 // TestFailureEndsIt checks that a run that fails after changing something is not retried.
 func TestFailureEndsIt(t *testing.T) {
-	inWorld(t, config.ModeEnforce, 1, func(w *world) {
-		w.stepErr = errors.New("broken")
-		w.notify(t, "a", "1", false)
+	withDispatcher(t, config.ModeEnforce, 1, func(f *fixture) {
+		f.stepErr = errors.New("broken")
+		f.fireAlert(t, "a", "1")
 		advance(time.Hour)
-		if got := w.outcomes(); !slices.Equal(got, []remediate.Outcome{remediate.Failed}) {
+		if got := f.outcomes(); !slices.Equal(got, []remediate.Outcome{remediate.Failed}) {
 			t.Errorf("got outcomes %v, want one failure", got)
 		}
 	})
@@ -305,28 +317,28 @@ func TestFailureEndsIt(t *testing.T) {
 // with an active run is limited.
 func TestOneAtATime(t *testing.T) {
 	for _, concurrent := range []int{1, 2} {
-		inWorld(t, config.ModeEnforce, concurrent, func(w *world) {
-			w.stepDuration = time.Minute
-			w.notify(t, "a", "1", false)
-			w.notify(t, "b", "2", false)
+		withDispatcher(t, config.ModeEnforce, concurrent, func(f *fixture) {
+			f.stepDuration = time.Minute
+			f.fireAlert(t, "a", "1")
+			f.fireAlert(t, "b", "2")
 			advance(time.Second)
 
 			for range 3 {
-				if _, err := w.Start(w.ctx, Request{Action: config.ActionCompact, Cluster: "a"}, "ann"); err != nil {
+				if _, err := f.Start(f.ctx, Request{Action: config.ActionCompact, Cluster: "a"}, "ann"); err != nil {
 					t.Fatal(err)
 				}
 			}
 
 			advance(10 * time.Second)
-			if n := w.Queued(); n != 5-concurrent {
+			if n := f.Queued(); n != 5-concurrent {
 				t.Errorf("%d runs are queued, want %d", n, 5-concurrent)
 			}
 
 			advance(10 * time.Minute)
-			if n := w.maxActive.Load(); n != int64(concurrent) {
+			if n := f.maxActive.Load(); n != int64(concurrent) {
 				t.Errorf("got %d concurrent steps, want %d", n, concurrent)
 			}
-			if n := w.applied.Load(); n != 5 {
+			if n := f.applied.Load(); n != 5 {
 				t.Errorf("got %d runs, want 5", n)
 			}
 		})
@@ -335,44 +347,44 @@ func TestOneAtATime(t *testing.T) {
 
 // TestApproval checks that a run can be approved once, and only within half an hour.
 func TestApproval(t *testing.T) {
-	inWorld(t, config.ModeApprove, 1, func(w *world) {
-		accept := func() *remediate.Run {
-			w.notify(t, "a", "1", false)
+	withDispatcher(t, config.ModeApprove, 1, func(f *fixture) {
+		requestApproval := func() *remediate.Run {
+			f.fireAlert(t, "a", "1")
 			advance(5 * time.Minute)
-			waiting := w.awaitingApproval()
+			waiting := f.awaitingApproval()
 			if len(waiting) != 1 {
 				t.Fatalf("%d runs are awaiting approval, want 1", len(waiting))
 			}
 			return waiting[0]
 		}
 
-		first := accept()
-		if len(first.Steps) != 1 || w.applied.Load() != 0 {
-			t.Fatalf("%d steps planned, %d done before the approval", len(first.Steps), w.applied.Load())
+		first := requestApproval()
+		if len(first.Steps) != 1 || f.applied.Load() != 0 {
+			t.Fatalf("%d steps planned, %d done before the approval", len(first.Steps), f.applied.Load())
 		}
 
-		if _, err := w.Approve(w.ctx, first.ID, "ann"); err != nil {
+		if _, err := f.Approve(f.ctx, first.ID, "ann"); err != nil {
 			t.Fatal(err)
 		}
 		advance(time.Second)
-		run := w.State.Run(first.ID)
-		if run.Outcome != remediate.Succeeded || run.Trigger.By != "ann" || w.applied.Load() != 1 {
+		run := f.State.Run(first.ID)
+		if run.Outcome != remediate.Succeeded || run.Trigger.By != "ann" || f.applied.Load() != 1 {
 			t.Fatalf("the approved run did not succeed: %+v", run)
 		}
 
-		if _, err := w.Approve(w.ctx, first.ID, "bob"); !errors.Is(err, ErrNotAwaiting) {
+		if _, err := f.Approve(f.ctx, first.ID, "bob"); !errors.Is(err, ErrNotAwaiting) {
 			t.Errorf("second approval: got %v, want ErrNotAwaiting", err)
 		}
-		if _, err := w.Approve(w.ctx, "none", "bob"); !errors.Is(err, ErrUnknownRun) {
+		if _, err := f.Approve(f.ctx, "none", "bob"); !errors.Is(err, ErrUnknownRun) {
 			t.Errorf("approval of an unknown run: got %v, want ErrUnknownRun", err)
 		}
 
-		second := accept()
+		second := requestApproval()
 		advance(31 * time.Minute)
-		if _, err := w.Approve(w.ctx, second.ID, "ann"); !errors.Is(err, ErrExpired) {
+		if _, err := f.Approve(f.ctx, second.ID, "ann"); !errors.Is(err, ErrExpired) {
 			t.Errorf("late approval: got %v, want ErrExpired", err)
 		}
-		if all := w.State.Alerts(); len(all) != 1 || !all[0].Handled {
+		if all := f.State.Alerts(); len(all) != 1 || !all[0].Handled {
 			t.Errorf("want one handled alert, got %+v", all)
 		}
 	})
@@ -381,23 +393,23 @@ func TestApproval(t *testing.T) {
 // TestStop checks that a shutdown finishes the active run, does not start a queued one, and leaves the
 // queued run's alert pending.
 func TestStop(t *testing.T) {
-	inWorld(t, config.ModeEnforce, 1, func(w *world) {
-		w.stepDuration = time.Minute
-		w.notify(t, "a", "1", false)
+	withDispatcher(t, config.ModeEnforce, 1, func(f *fixture) {
+		f.stepDuration = time.Minute
+		f.fireAlert(t, "a", "1")
 		advance(time.Second)
-		w.notify(t, "b", "2", false)
+		f.fireAlert(t, "b", "2")
 		advance(10 * time.Second)
 
-		w.cancel()
+		f.cancel()
 		advance(2 * time.Minute)
-		if n := w.applied.Load(); n != 1 {
+		if n := f.applied.Load(); n != 1 {
 			t.Errorf("got %d steps, want 1", n)
 		}
-		_, err := w.Start(w.ctx, Request{Action: config.ActionCompact, Cluster: "a"}, "ann")
+		_, err := f.Start(f.ctx, Request{Action: config.ActionCompact, Cluster: "a"}, "ann")
 		if !errors.Is(err, ErrStopping) {
 			t.Errorf("Start after the shutdown: got %v, want ErrStopping", err)
 		}
-		if _, pending := w.pendingAlert("p", "b"); !pending {
+		if _, pending := f.pendingAlert("p", "b"); !pending {
 			t.Error("the queued run's alert is no longer pending")
 		}
 	})
@@ -406,26 +418,29 @@ func TestStop(t *testing.T) {
 // TestReload checks that a queued run uses the configuration that is current when it starts.
 func TestReload(t *testing.T) {
 	for name, test := range map[string]struct {
-		change func(w *world)
+		change func(f *fixture)
 		want   int64
 	}{
-		"nothing changed":            {change: func(*world) {}, want: 2},
-		"a dry run":                  {change: func(w *world) { w.configure(config.ModePlan, "a", "b") }, want: 1},
-		"the cluster is not allowed": {change: func(w *world) { w.configure(config.ModeEnforce, "a") }, want: 1},
-		"no policy":                  {change: func(w *world) { w.configure("") }, want: 1},
-		"the alert was resolved":     {change: func(w *world) { w.notify(t, "b", "2", true) }, want: 1},
+		"nothing changed": {change: func(*fixture) {}, want: 2},
+		"mode changed to plan": {
+			change: func(f *fixture) { f.configure(config.ModePlan, "a", "b") },
+			want:   1,
+		},
+		"cluster removed from the policy": {change: func(f *fixture) { f.configure(config.ModeEnforce, "a") }, want: 1},
+		"policy removed":                  {change: func(f *fixture) { f.configure("") }, want: 1},
+		"alert resolved":                  {change: func(f *fixture) { f.resolveAlert(t, "b", "2") }, want: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inWorld(t, config.ModeEnforce, 1, func(w *world) {
-				w.stepDuration = time.Minute
-				w.notify(t, "a", "1", false)
+			withDispatcher(t, config.ModeEnforce, 1, func(f *fixture) {
+				f.stepDuration = time.Minute
+				f.fireAlert(t, "a", "1")
 				advance(5 * time.Second)
-				w.notify(t, "b", "2", false)
+				f.fireAlert(t, "b", "2")
 				advance(5 * time.Second)
 
-				test.change(w)
+				test.change(f)
 				advance(5 * time.Minute)
-				if n := w.applied.Load(); n != test.want {
+				if n := f.applied.Load(); n != test.want {
 					t.Errorf("%d runs changed something, want %d", n, test.want)
 				}
 			})
@@ -437,34 +452,36 @@ func TestReload(t *testing.T) {
 // if its policy has changed in the meantime.
 func TestApprovedRunWaits(t *testing.T) {
 	for _, allowed := range []bool{true, false} {
-		inWorld(t, config.ModeApprove, 1, func(w *world) {
-			w.stepDuration = time.Hour
-			w.notify(t, "a", "1", false)
+		withDispatcher(t, config.ModeApprove, 1, func(f *fixture) {
+			f.stepDuration = time.Hour
+			f.fireAlert(t, "a", "1")
 			advance(29 * time.Minute)
 
-			if _, err := w.Start(w.ctx, Request{Action: config.ActionCompact, Cluster: "b"}, "ann"); err != nil {
+			if _, err := f.Start(f.ctx, Request{Action: config.ActionCompact, Cluster: "b"}, "ann"); err != nil {
 				t.Fatal(err)
 			}
 			advance(time.Second)
 
-			id := w.awaitingApproval()[0].ID
-			if _, err := w.Approve(w.ctx, id, "ann"); err != nil {
+			id := f.awaitingApproval()[0].ID
+			if _, err := f.Approve(f.ctx, id, "ann"); err != nil {
 				t.Fatal(err)
 			}
 
 			if !allowed {
-				w.configure(config.ModeApprove, "b")
+				f.configure(config.ModeApprove, "b")
 			}
 
 			advance(3 * time.Hour)
-			run := w.State.Run(id)
-			if allowed && run.Outcome != remediate.Succeeded {
-				t.Errorf("want a successful run, got %+v", run)
+			run := f.State.Run(id)
+			if allowed {
+				if run.Outcome != remediate.Succeeded {
+					t.Errorf("want a successful run, got %+v", run)
+				}
+				return
 			}
 
-			refused := run.Outcome == remediate.Refused && strings.Contains(run.Reason, "does not allow")
-			finished := refused && !run.FinishedAt.IsZero()
-			if !allowed && !finished {
+			refusedByPolicy := run.Outcome == remediate.Refused && strings.Contains(run.Reason, "does not allow")
+			if !refusedByPolicy || run.FinishedAt.IsZero() {
 				t.Errorf("want a finished run that the policy has refused, got %+v", run)
 			}
 		})
@@ -473,22 +490,22 @@ func TestApprovedRunWaits(t *testing.T) {
 
 // TestUsage checks that invalid requests return a UsageError, and that a manual dry run is not stored.
 func TestUsage(t *testing.T) {
-	inWorld(t, config.ModePlan, 1, func(w *world) {
+	withDispatcher(t, config.ModePlan, 1, func(f *fixture) {
 		for name, q := range map[string]Request{
 			"unknown cluster":          {Action: config.ActionCompact, Cluster: "z"},
 			"unknown policy":           {Action: config.ActionCompact, Cluster: "a", Policy: "z"},
 			"policy of another action": {Action: config.ActionDefrag, Cluster: "a", Policy: "p"},
 			"no parameters":            {Action: config.ActionPruneEvents, Cluster: "a"},
 		} {
-			_, err := w.Start(w.ctx, q, "ann")
+			_, err := f.Start(f.ctx, q, "ann")
 			if _, usage := errors.AsType[UsageError](err); !usage {
 				t.Errorf("%s: got %v, want a UsageError", name, err)
 			}
 		}
 
-		run, err := w.Start(w.ctx, Request{Action: config.ActionCompact, Cluster: "a", Plan: true}, "ann")
-		if err != nil || run.Outcome != remediate.Planned || len(w.State.Runs()) > 0 {
-			t.Errorf("a dry run: %v, %+v; stored %v", err, run, w.State.Runs())
+		run, err := f.Start(f.ctx, Request{Action: config.ActionCompact, Cluster: "a", Plan: true}, "ann")
+		if err != nil || run.Outcome != remediate.Planned || len(f.State.Runs()) > 0 {
+			t.Errorf("a dry run: %v, %+v; stored %v", err, run, f.State.Runs())
 		}
 	})
 }

@@ -27,9 +27,9 @@ const (
 	mib = 1 << 20
 )
 
-// scene is a defragmentation of the follower m2 in a healthy cluster with three voters and the
+// fixture describes a defragmentation of the follower m2 in a healthy cluster with three voters and the
 // learner m4. Every guard allows it.
-type scene struct {
+type fixture struct {
 	*remediate.RunContext
 	step    *remediate.Step
 	options Options
@@ -42,10 +42,10 @@ type scene struct {
 }
 
 // addRuns adds runs that changed the cluster and finished the given times ago, newest first.
-func (s *scene) addRuns(action string, outcome remediate.Outcome, ago ...time.Duration) {
+func (f *fixture) addRuns(action string, outcome remediate.Outcome, ago ...time.Duration) {
 	for _, d := range ago {
 		at := noon.Add(-d)
-		s.Ledger.Runs = append(s.Ledger.Runs, &remediate.Run{
+		f.Ledger.Runs = append(f.Ledger.Runs, &remediate.Run{
 			Cluster:    "prod",
 			Policy:     "reclaim",
 			Action:     action,
@@ -57,32 +57,34 @@ func (s *scene) addRuns(action string, outcome remediate.Outcome, ago ...time.Du
 	}
 }
 
-type history struct {
+type fakeHistory struct {
 	remediate.History
-	*scene
+	*fixture
 }
 
-func (h history) Stable() (time.Time, string)        { return h.stableSince, "first observation 1h0m0s ago" }
-func (h history) LastActivity() time.Time            { return h.activity }
-func (h history) LastWritable() time.Time            { return time.Time{} }
-func (h history) TermSince() time.Time               { return h.stableSince }
-func (h history) Changed(*etcd.Observation) string   { return h.changed }
-func (h history) RevisionAt(time.Time) (int64, bool) { return h.revision, h.revision > 0 }
+func (h fakeHistory) Stable() (time.Time, string) {
+	return h.stableSince, "first observation 1h0m0s ago"
+}
+func (h fakeHistory) LastActivity() time.Time            { return h.activity }
+func (h fakeHistory) LastWritable() time.Time            { return time.Time{} }
+func (h fakeHistory) TermSince() time.Time               { return h.stableSince }
+func (h fakeHistory) Changed(*etcd.Observation) string   { return h.changed }
+func (h fakeHistory) RevisionAt(time.Time) (int64, bool) { return h.revision, h.revision > 0 }
 
 // elect makes a replica the leader. This process is r1.
-func (s *scene) elect(leader string) {
-	s.options.Leader = func(context.Context, *remediate.RunContext) (string, bool, error) {
+func (f *fixture) elect(leader string) {
+	f.options.Leader = func(context.Context, *remediate.RunContext) (string, bool, error) {
 		return leader, leader == "r1", nil
 	}
 }
 
-// root is a cluster whose etcd user has the root role.
-type root struct{ remediate.Live }
+// rootCluster is a cluster whose etcd user has the root role.
+type rootCluster struct{ remediate.Live }
 
-func (root) MayDefragment(context.Context, string) error { return nil }
+func (rootCluster) MayDefragment(context.Context, string) error { return nil }
 
-func newScene() *scene {
-	s := &scene{stableSince: noon.Add(-time.Hour)}
+func newFixture() *fixture {
+	f := &fixture{stableSince: noon.Add(-time.Hour)}
 
 	o := etcdtest.Cluster(4)
 	o.Endpoints[3].List.Members[3].Learner = true
@@ -97,11 +99,11 @@ func newScene() *scene {
 		e.Process = etcd.Process{Started: noon.Add(-time.Hour), SkewMin: -time.Second, SkewMax: time.Second}
 	}
 
-	s.RunContext = &remediate.RunContext{
+	f.RunContext = &remediate.RunContext{
 		Name:        "prod",
 		Observation: o,
-		History:     history{scene: s},
-		Live:        root{},
+		History:     fakeHistory{fixture: f},
+		Live:        rootCluster{},
 		Now:         func() time.Time { return noon },
 		Run:         &remediate.Run{Action: config.ActionDefrag, Trigger: remediate.Trigger{Kind: remediate.TriggerAlert}},
 		Policy: config.Policy{
@@ -114,51 +116,51 @@ func newScene() *scene {
 			Defrag:            config.Defrag{MaxPause: 30 * time.Second},
 		},
 	}
-	s.step = &remediate.Step{Action: remediate.StepDefrag, MemberID: "2"}
-	return s
+	f.step = &remediate.Step{Action: remediate.StepDefrag, MemberID: "2"}
+	return f
 }
 
 // endpoint returns the responses of member n's endpoint.
-func (s *scene) endpoint(n int) *etcd.EndpointState { return &s.Observation.Endpoints[n-1] }
+func (f *fixture) endpoint(n int) *etcd.EndpointState { return &f.Observation.Endpoints[n-1] }
 
-func (s *scene) fail(n int) { etcdtest.Fail(s.endpoint(n), etcd.ReasonRefused) }
+func (f *fixture) fail(n int) { etcdtest.Fail(f.endpoint(n), etcd.ReasonRefused) }
 
-func (s *scene) each(f func(e *etcd.EndpointState)) {
-	for i := range s.Observation.Endpoints {
-		f(&s.Observation.Endpoints[i])
+func (f *fixture) forEachEndpoint(fn func(e *etcd.EndpointState)) {
+	for i := range f.Observation.Endpoints {
+		fn(&f.Observation.Endpoints[i])
 	}
 }
 
-// row is a change to the scene, and the refusal that it causes.
-type row struct {
+// guardTest describes a change to the fixture and the refusal that it should cause.
+type guardTest struct {
 	guard  string
 	name   string
-	change func(*scene)
+	change func(*fixture)
 	want   string        // part of the reason; empty if the guard allows the step
 	after  time.Duration // expected retry delay
 }
 
-func checkRows(t *testing.T, rows []row) {
+func runGuardTests(t *testing.T, tests []guardTest) {
 	t.Helper()
-	for _, r := range rows {
-		t.Run(r.guard+"/"+r.name, func(t *testing.T) {
-			s := newScene()
-			r.change(s)
+	for _, test := range tests {
+		t.Run(test.guard+"/"+test.name, func(t *testing.T) {
+			f := newFixture()
+			test.change(f)
 
-			got, after := s.refusal(t.Context(), r.guard)
-			if (got == "") != (r.want == "") || !strings.Contains(got, r.want) {
-				t.Errorf("got refusal %q, want %q", got, r.want)
+			got, after := f.refusal(t.Context(), test.guard)
+			if (got == "") != (test.want == "") || !strings.Contains(got, test.want) {
+				t.Errorf("got refusal %q, want %q", got, test.want)
 			}
-			if after != r.after {
-				t.Errorf("retry after %s, want %s", after, r.after)
+			if after != test.after {
+				t.Errorf("retry after %s, want %s", after, test.after)
 			}
 		})
 	}
 }
 
 // verdict evaluates a guard as the runner does.
-func (s *scene) verdict(ctx context.Context, guard string) remediate.Verdict {
-	s.Observation.Join(nil, map[string]uint64{
+func (f *fixture) verdict(ctx context.Context, guard string) remediate.Verdict {
+	f.Observation.Join(nil, map[string]uint64{
 		"https://m1:2379": 1,
 		"https://m2:2379": 2,
 		"https://m3:2379": 3,
@@ -166,12 +168,12 @@ func (s *scene) verdict(ctx context.Context, guard string) remediate.Verdict {
 	})
 
 	i := slices.Index(Names(), guard)
-	return remediate.Check(ctx, s.RunContext, All(s.options)[i:i+1], s.step)[0]
+	return remediate.Check(ctx, f.RunContext, All(f.options)[i:i+1], f.step)[0]
 }
 
 // refusal returns a guard's reason for refusing, if any, and the retry delay.
-func (s *scene) refusal(ctx context.Context, guard string) (reason string, after time.Duration) {
-	v := s.verdict(ctx, guard)
+func (f *fixture) refusal(ctx context.Context, guard string) (reason string, after time.Duration) {
+	v := f.verdict(ctx, guard)
 	if v.Verdict == remediate.VerdictAllow {
 		return "", 0
 	}
@@ -190,9 +192,9 @@ func TestAllow(t *testing.T) {
 	}
 	for _, kind := range kinds {
 		for _, name := range Names() {
-			s := newScene()
-			s.step.Action = kind
-			if reason, _ := s.refusal(t.Context(), name); reason != "" {
+			f := newFixture()
+			f.step.Action = kind
+			if reason, _ := f.refusal(t.Context(), name); reason != "" {
 				t.Errorf("%s refuses %q: %s", name, kind, reason)
 			}
 		}
@@ -213,70 +215,73 @@ func TestIncomplete(t *testing.T) {
 		"disk quota max_pause")
 
 	for name, test := range map[string]struct {
-		change func(*scene)
+		change func(*fixture)
 		want   []string
 	}{
-		"no observation": {change: func(s *scene) { s.Observation = &etcd.Observation{} }, want: clusterGuards},
+		"no observation": {change: func(f *fixture) { f.Observation = &etcd.Observation{} }, want: clusterGuards},
 		"no member list": {
-			change: func(s *scene) { s.each(func(e *etcd.EndpointState) { e.List = nil }) },
+			change: func(f *fixture) { f.forEachEndpoint(func(e *etcd.EndpointState) { e.List = nil }) },
 			want:   clusterGuards,
 		},
 		"no voters": {
-			change: func(s *scene) { s.endpoint(1).List.Members = s.endpoint(1).List.Members[3:] },
+			change: func(f *fixture) { f.endpoint(1).List.Members = f.endpoint(1).List.Members[3:] },
 			want:   clusterGuards,
 		},
-		"a dead voter":   {change: func(s *scene) { s.fail(3) }, want: []string{"health"}},
-		"a dead learner": {change: func(s *scene) { s.fail(4) }, want: []string{"members"}},
+		"a dead voter":   {change: func(f *fixture) { f.fail(3) }, want: []string{"health"}},
+		"a dead learner": {change: func(f *fixture) { f.fail(4) }, want: []string{"members"}},
 		"no metrics": {
-			change: func(s *scene) { s.endpoint(3).ProcessErr = errors.New("404") },
+			change: func(f *fixture) { f.endpoint(3).ProcessErr = errors.New("404") },
 			want:   []string{"stable", "defragmenting", "clock"},
 		},
 		"no start time": {
-			change: func(s *scene) { s.endpoint(3).Process.Started = time.Time{} },
+			change: func(f *fixture) { f.endpoint(3).Process.Started = time.Time{} },
 			want:   []string{"stable", "defragmenting", "clock"},
 		},
 		"no Date header": {
-			change: func(s *scene) {
-				s.endpoint(3).Process.SkewMin = 0
-				s.endpoint(3).Process.SkewMax = 0
+			change: func(f *fixture) {
+				f.endpoint(3).Process.SkewMin = 0
+				f.endpoint(3).Process.SkewMax = 0
 			},
 			want: []string{"stable", "defragmenting", "clock"},
 		},
-		"the target": {
-			change: func(s *scene) {
-				s.fail(2)
-				s.Policy.AcceptUnknownDisk = false
+		"target member is down": {
+			change: func(f *fixture) {
+				f.fail(2)
+				f.Policy.AcceptUnknownDisk = false
 			},
 			want: []string{"health", "disk", "quota", "max_pause"},
 		},
-		"size of target": {
-			change: func(s *scene) { s.endpoint(2).Status.DBInUse = 0 },
+		"size of the target is unknown": {
+			change: func(f *fixture) { f.endpoint(2).Status.DBInUse = 0 },
 			want:   []string{"disk", "quota", "max_pause"},
 		},
 		"unknown target": {
-			change: func(s *scene) { s.step.MemberID = "9" },
+			change: func(f *fixture) { f.step.MemberID = "9" },
 			want:   []string{"disk", "quota", "max_pause"},
 		},
-		"no alarms": {
-			change: func(s *scene) { s.Observation.AlarmsErr = errors.New("timeout") },
+		"alarms are unknown": {
+			change: func(f *fixture) { f.Observation.AlarmsErr = errors.New("timeout") },
 			want:   []string{"corrupt"},
 		},
 		"no version": {
-			change: func(s *scene) { s.each(func(e *etcd.EndpointState) { e.Status.Version = "" }) },
+			change: func(f *fixture) { f.forEachEndpoint(func(e *etcd.EndpointState) { e.Status.Version = "" }) },
 			want:   []string{"version"},
 		},
-		"queries, no URL": {
-			change: func(s *scene) { s.Policy.RequireQueries = []string{"up"} },
+		"queries without a Prometheus URL": {
+			change: func(f *fixture) { f.Policy.RequireQueries = []string{"up"} },
 			want:   []string{"queries"},
 		},
-		"failing queries": {change: func(s *scene) { s.requireQuery("up", errors.New("timeout")) }, want: []string{"queries"}},
+		"failing queries": {
+			change: func(f *fixture) { f.requireQuery("up", errors.New("timeout")) },
+			want:   []string{"queries"},
+		},
 	} {
 		var got []string
 		for _, guard := range Names() {
-			s := newScene()
-			s.step.Action = remediate.StepDefrag
-			test.change(s)
-			if reason, _ := s.refusal(t.Context(), guard); reason != "" {
+			f := newFixture()
+			f.step.Action = remediate.StepDefrag
+			test.change(f)
+			if reason, _ := f.refusal(t.Context(), guard); reason != "" {
 				got = append(got, guard)
 			}
 		}
@@ -287,13 +292,13 @@ func TestIncomplete(t *testing.T) {
 }
 
 // requireQuery makes the policy require a query, and sets the result that Prometheus returns.
-func (s *scene) requireQuery(query string, err error, result ...*model.Sample) {
-	s.Policy.RequireQueries = []string{query}
-	s.options.Query = func(context.Context, string) (model.Vector, error) { return result, err }
+func (f *fixture) requireQuery(query string, err error, result ...*model.Sample) {
+	f.Policy.RequireQueries = []string{query}
+	f.options.Query = func(context.Context, string) (model.Vector, error) { return result, err }
 }
 
 func TestLimits(t *testing.T) {
-	at := func(from, to int) timeinterval.TimeInterval {
+	betweenHours := func(from, to int) timeinterval.TimeInterval {
 		return timeinterval.TimeInterval{Times: []timeinterval.TimeRange{{StartMinute: from * 60, EndMinute: to * 60}}}
 	}
 
@@ -301,138 +306,144 @@ func TestLimits(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	inBerlin := at(13, 14) // noon in UTC is 13:00 in Berlin
+	inBerlin := betweenHours(13, 14) // noon in UTC is 13:00 in Berlin
 	inBerlin.Location = &timeinterval.Location{Location: berlin}
 
 	past := timeinterval.TimeInterval{
 		Years: []timeinterval.YearRange{{InclusiveRange: timeinterval.InclusiveRange{Begin: 2020, End: 2021}}},
 	}
-	windows := func(w ...timeinterval.TimeInterval) func(*scene) { return func(s *scene) { s.options.Windows = w } }
+	windows := func(w ...timeinterval.TimeInterval) func(*fixture) { return func(f *fixture) { f.options.Windows = w } }
 
-	manual := func(s *scene) {
-		s.Run.Trigger.Kind = remediate.TriggerManual
-		s.Run.IgnoreCooldown = true
+	manual := func(f *fixture) {
+		f.Run.Trigger.Kind = remediate.TriggerManual
+		f.Run.IgnoreCooldown = true
 	}
 	const hour = time.Hour
-	ran := func(ago ...time.Duration) func(*scene) {
-		return func(s *scene) { s.addRuns(config.ActionDefrag, remediate.Succeeded, ago...) }
+	pastRuns := func(ago ...time.Duration) func(*fixture) {
+		return func(f *fixture) { f.addRuns(config.ActionDefrag, remediate.Succeeded, ago...) }
 	}
-	recovered := func(ago ...time.Duration) func(*scene) {
-		return func(s *scene) {
-			s.addRuns(config.ActionRecoverSpace, remediate.Failed, ago...)
-			for _, run := range s.Ledger.Runs {
+	pastRecoveries := func(ago ...time.Duration) func(*fixture) {
+		return func(f *fixture) {
+			f.addRuns(config.ActionRecoverSpace, remediate.Failed, ago...)
+			for _, run := range f.Ledger.Runs {
 				run.Plan = &remediate.Plan{Outage: true}
 			}
 		}
 	}
 
-	checkRows(t, []row{
+	runGuardTests(t, []guardTest{
 		{
 			guard: "paused",
 			name:  "by an operator",
-			change: func(s *scene) {
-				s.Ledger.Paused = noon
-				s.Ledger.PausedBy = "ann"
+			change: func(f *fixture) {
+				f.Ledger.Paused = noon
+				f.Ledger.PausedBy = "ann"
 			},
 			want: "paused by ann since 2026-11-24T12:00:00Z; to continue, run etcd_remediator resume",
 		},
 		{
 			guard:  "state",
 			name:   "damaged",
-			change: func(s *scene) { s.Ledger.Fault = errors.New("damaged") },
+			change: func(f *fixture) { f.Ledger.Fault = errors.New("damaged") },
 			want:   "state cannot be read or written: damaged",
 		},
 
-		{guard: "election", name: "leader", change: func(s *scene) { s.elect("r1") }},
+		{guard: "election", name: "leader", change: func(f *fixture) { f.elect("r1") }},
 		{
 			guard:  "election",
 			name:   "another leader",
-			change: func(s *scene) { s.elect("r2") },
+			change: func(f *fixture) { f.elect("r2") },
 			want:   "alerts are handled by r2",
 			after:  shortRetryDelay,
 		},
 		{
 			guard:  "election",
 			name:   "no leader",
-			change: func(s *scene) { s.elect("") },
+			change: func(f *fixture) { f.elect("") },
 			want:   "no replica has been elected",
 			after:  shortRetryDelay,
 		},
 
-		{guard: "window", name: "open", change: windows(at(1, 2), at(12, 13))},
+		{guard: "window", name: "open", change: windows(betweenHours(1, 2), betweenHours(12, 13))},
 		{
 			guard:  "window",
-			name:   "end",
-			change: windows(at(11, 12)),
+			name:   "just closed",
+			change: windows(betweenHours(11, 12)),
 			want:   "the next one opens at 2026-11-25T11:00:00Z",
 			after:  23 * time.Hour,
 		},
-		{guard: "window", name: "time zone", change: windows(inBerlin)},
-		{guard: "window", name: "never", change: windows(past), want: "none opens within 8 days"},
+		{guard: "window", name: "open in its time zone", change: windows(inBerlin)},
+		{guard: "window", name: "never opens again", change: windows(past), want: "none opens within 8 days"},
 		{
 			guard: "window",
 			name:  "manual run",
-			change: func(s *scene) {
-				windows(past)(s)
-				manual(s)
+			change: func(f *fixture) {
+				windows(past)(f)
+				manual(f)
 			},
 		},
 
 		{
 			guard: "breaker",
 			name:  "open",
-			change: func(s *scene) {
-				ran(30*hour, 40*hour)(s)
-				s.Ledger.Runs[0].Steps[0].Estimate = 100
-				s.Ledger.Runs[1].Steps[0].Estimate = 100
+			change: func(f *fixture) {
+				pastRuns(30*hour, 40*hour)(f)
+				f.Ledger.Runs[0].Steps[0].Estimate = 100
+				f.Ledger.Runs[1].Steps[0].Estimate = 100
 			},
 			want: "the last 2 runs had almost no effect",
 		},
 
-		{guard: "cooldown", name: "over", change: ran(6 * hour)},
-		{guard: "cooldown", name: "not over", change: ran(6*hour - time.Minute), want: "1m0s left", after: time.Minute},
-		{guard: "cooldown", name: "recoveries do not count", change: recovered(0)},
+		{guard: "cooldown", name: "elapsed", change: pastRuns(6 * hour)},
+		{
+			guard:  "cooldown",
+			name:   "not elapsed",
+			change: pastRuns(6*hour - time.Minute),
+			want:   "1m0s left",
+			after:  time.Minute,
+		},
+		{guard: "cooldown", name: "recoveries do not count", change: pastRecoveries(0)},
 		{
 			guard: "cooldown",
 			name:  "ignored by a manual run",
-			change: func(s *scene) {
-				ran(0)(s)
-				manual(s)
+			change: func(f *fixture) {
+				pastRuns(0)(f)
+				manual(f)
 			},
 		},
 		{
 			guard: "cooldown",
-			name:  "ignored by an alert",
-			change: func(s *scene) {
-				ran(0)(s)
-				s.Run.IgnoreCooldown = true
+			name:  "cannot be ignored by an alert",
+			change: func(f *fixture) {
+				pastRuns(0)(f)
+				f.Run.IgnoreCooldown = true
 			},
 			want:  "left",
 			after: 6 * time.Hour,
 		},
 
-		{guard: "budget", name: "one left", change: ran(hour, 10*hour, 20*hour, 30*hour)},
+		{guard: "budget", name: "one run left", change: pastRuns(hour, 10*hour, 20*hour, 30*hour)},
 		{
 			guard:  "budget",
-			name:   "used",
-			change: ran(hour, 5*hour, 10*hour, 20*hour),
+			name:   "exhausted",
+			change: pastRuns(hour, 5*hour, 10*hour, 20*hour),
 			want:   "4 of 4 runs have been used in the last 24 hours",
 			after:  4 * time.Hour,
 		},
-		{guard: "budget", name: "recoveries do not count", change: recovered(hour, 2*hour, 3*hour, 4*hour)},
+		{guard: "budget", name: "recoveries do not count", change: pastRecoveries(hour, 2*hour, 3*hour, 4*hour)},
 		{
 			guard:  "budget",
-			name:   "none",
-			change: func(s *scene) { s.Policy.MaxRunsPerDay = 0 },
+			name:   "no runs allowed",
+			change: func(f *fixture) { f.Policy.MaxRunsPerDay = 0 },
 			want:   "max_runs_per_day is 0",
 		},
-		{guard: "budget", name: "new state, first run", change: func(s *scene) { s.Ledger.Since = noon.Add(-hour) }},
+		{guard: "budget", name: "new state, first run", change: func(f *fixture) { f.Ledger.Since = noon.Add(-hour) }},
 		{
 			guard: "budget",
 			name:  "new state, second run",
-			change: func(s *scene) {
-				s.Ledger.Since = noon.Add(-hour)
-				ran(hour)(s)
+			change: func(f *fixture) {
+				f.Ledger.Since = noon.Add(-hour)
+				pastRuns(hour)(f)
 			},
 			want:  "earlier runs are unknown",
 			after: 5 * time.Hour,
@@ -441,110 +452,116 @@ func TestLimits(t *testing.T) {
 }
 
 func TestCluster(t *testing.T) {
-	version := func(v string, more ...func(*scene)) func(*scene) {
-		return func(s *scene) {
-			s.each(func(e *etcd.EndpointState) { e.Status.Version = v })
-			for _, f := range more {
-				f(s)
+	version := func(v string, more ...func(*fixture)) func(*fixture) {
+		return func(f *fixture) {
+			f.forEachEndpoint(func(e *etcd.EndpointState) { e.Status.Version = v })
+			for _, change := range more {
+				change(f)
 			}
 		}
 	}
 
-	accept := func(issue string) func(*scene) {
-		return func(s *scene) { s.Policy.AcceptKnownIssues = []string{issue} }
+	accept := func(issue string) func(*fixture) {
+		return func(f *fixture) { f.Policy.AcceptKnownIssues = []string{issue} }
 	}
-	compact := func(s *scene) { s.step.Action = remediate.StepCompact }
-	behind := func(entries uint64) func(*scene) {
-		return func(s *scene) { s.endpoint(2).Status.RaftAppliedIndex -= entries }
-	}
-
-	small := func(kind string) func(*scene) {
-		return func(s *scene) {
-			s.endpoint(1).List.Members = s.endpoint(1).List.Members[:2]
-			s.step.Action = kind
-		}
-	}
-	alarm := func(kind string, member uint64) func(*scene) {
-		return func(s *scene) {
-			s.Observation.Alarms = []etcd.Alarm{{MemberID: 1, Type: etcd.AlarmNoSpace}, {MemberID: member, Type: kind}}
-		}
+	compact := func(f *fixture) { f.step.Action = remediate.StepCompact }
+	behind := func(entries uint64) func(*fixture) {
+		return func(f *fixture) { f.endpoint(2).Status.RaftAppliedIndex -= entries }
 	}
 
-	skew := func(low, high time.Duration) func(*scene) {
-		return func(s *scene) {
-			s.endpoint(4).Process.SkewMin = low
-			s.endpoint(4).Process.SkewMax = high
+	twoVoters := func(kind string) func(*fixture) {
+		return func(f *fixture) {
+			f.endpoint(1).List.Members = f.endpoint(1).List.Members[:2]
+			f.step.Action = kind
+		}
+	}
+	alarm := func(kind string, member uint64) func(*fixture) {
+		return func(f *fixture) {
+			f.Observation.Alarms = []etcd.Alarm{{MemberID: 1, Type: etcd.AlarmNoSpace}, {MemberID: member, Type: kind}}
 		}
 	}
 
-	checkRows(t, []row{
+	skew := func(low, high time.Duration) func(*fixture) {
+		return func(f *fixture) {
+			f.endpoint(4).Process.SkewMin = low
+			f.endpoint(4).Process.SkewMax = high
+		}
+	}
+
+	runGuardTests(t, []guardTest{
 		{
 			guard:  "members",
 			name:   "never started",
-			change: func(s *scene) { s.endpoint(1).List.Members[2].Name = "" },
+			change: func(f *fixture) { f.endpoint(1).List.Members[2].Name = "" },
 			want:   "member 3 was added but has never started",
 		},
 		{
 			guard:  "members",
 			name:   "no endpoint",
-			change: func(s *scene) { s.Observation.Endpoints = s.Observation.Endpoints[:3] },
+			change: func(f *fixture) { f.Observation.Endpoints = f.Observation.Endpoints[:3] },
 			want:   "no endpoint reaches member m4",
 		},
 
 		{
 			guard:  "health",
-			name:   "no read",
-			change: func(s *scene) { s.endpoint(3).ReadErr = errors.New("timeout") },
+			name:   "linearizable read fails",
+			change: func(f *fixture) { f.endpoint(3).ReadErr = errors.New("timeout") },
 			want:   "voter m3 is unhealthy: linearizable read failed: timeout",
 		},
-		{guard: "health", name: "dead learner", change: func(s *scene) { s.fail(4) }},
+		{guard: "health", name: "dead learner", change: func(f *fixture) { f.fail(4) }},
 		{
 			guard:  "health",
 			name:   "no leader",
-			change: func(s *scene) { s.endpoint(3).Status.Leader = 0 },
+			change: func(f *fixture) { f.endpoint(3).Status.Leader = 0 },
 			want:   "voter m3 has no leader",
 		},
 		{
 			guard:  "health",
 			name:   "two leaders",
-			change: func(s *scene) { s.endpoint(3).Status.Leader = 3 },
+			change: func(f *fixture) { f.endpoint(3).Status.Leader = 3 },
 			want:   "disagree on the leader",
 		},
 		{
 			guard:  "health",
 			name:   "leader is a learner",
-			change: func(s *scene) { s.each(func(e *etcd.EndpointState) { e.Status.Leader = 4 }) },
+			change: func(f *fixture) { f.forEachEndpoint(func(e *etcd.EndpointState) { e.Status.Leader = 4 }) },
 			want:   "disagree on the leader",
 		},
 		{
 			guard:  "agreement",
 			name:   "two clusters",
-			change: func(s *scene) { s.endpoint(3).Status.ClusterID = 9 },
+			change: func(f *fixture) { f.endpoint(3).Status.ClusterID = 9 },
 			want:   "report a different cluster id",
 		},
 		{
 			guard:  "agreement",
 			name:   "two member lists",
-			change: func(s *scene) { s.endpoint(3).List = &etcd.MemberList{ClusterID: 0xc} },
+			change: func(f *fixture) { f.endpoint(3).List = &etcd.MemberList{ClusterID: 0xc} },
 			want:   "report a different membership",
 		},
 
 		{guard: "lag", name: "at the limit", change: behind(1000)},
-		{guard: "lag", name: "above the limit", change: behind(1001), want: "m2 is 1001 raft entries behind", after: shortRetryDelay},
+		{
+			guard:  "lag",
+			name:   "above the limit",
+			change: behind(1001),
+			want:   "m2 is 1001 raft entries behind",
+			after:  shortRetryDelay,
+		},
 		{
 			guard:  "lag",
 			name:   "a learner",
-			change: func(s *scene) { s.endpoint(4).Status.RaftAppliedIndex = 1 },
+			change: func(f *fixture) { f.endpoint(4).Status.RaftAppliedIndex = 1 },
 			want:   "m4 is 8999 raft entries behind",
 			after:  shortRetryDelay,
 		},
 
 		{
 			guard: "health",
-			name:  "a snapshot needs one member",
-			change: func(s *scene) {
-				s.endpoint(2).StatusErr = errors.New("refused")
-				s.step = &remediate.Step{Action: remediate.StepSnapshot}
+			name:  "snapshot is allowed while a voter is down",
+			change: func(f *fixture) {
+				f.endpoint(2).StatusErr = errors.New("refused")
+				f.step = &remediate.Step{Action: remediate.StepSnapshot}
 			},
 		},
 		{guard: "corrupt", name: "NOSPACE", change: alarm(etcd.AlarmNoSpace, 2)},
@@ -560,13 +577,18 @@ func TestCluster(t *testing.T) {
 			change: alarm(etcd.AlarmCorrupt, 0),
 			want:   "raised for an unknown member",
 		},
-		{guard: "corrupt", name: "new kind", change: alarm("MELTDOWN", 9), want: "unknown alarm MELTDOWN is raised"},
+		{
+			guard:  "corrupt",
+			name:   "unknown alarm type",
+			change: alarm("MELTDOWN", 9),
+			want:   "unknown alarm MELTDOWN is raised",
+		},
 		{
 			guard: "corrupt",
-			name:  "partly unknown",
-			change: func(s *scene) {
-				alarm(etcd.AlarmCorrupt, 2)(s)
-				s.Observation.AlarmsErr = errors.New("timeout")
+			name:  "CORRUPT in an incomplete alarm list",
+			change: func(f *fixture) {
+				alarm(etcd.AlarmCorrupt, 2)(f)
+				f.Observation.AlarmsErr = errors.New("timeout")
 			},
 			want: "CORRUPT",
 		},
@@ -574,23 +596,28 @@ func TestCluster(t *testing.T) {
 		{
 			guard:  "version",
 			name:   "mixed",
-			change: func(s *scene) { s.endpoint(4).Status.Version = "3.7.0" },
+			change: func(f *fixture) { f.endpoint(4).Status.Version = "3.7.0" },
 			want:   "m1 runs etcd 3.6.16 and m4 runs 3.7.0",
 		},
-		{guard: "version", name: "old", change: version("3.3.27"), want: "not supported"},
-		{guard: "version", name: "new", change: version("4.0.0")},
-		{guard: "version", name: "defrag", change: version("3.5.5"), want: "issue 14685"},
-		{guard: "version", name: "defrag, fixed", change: version("3.5.6")},
-		{guard: "version", name: "defrag, accepted", change: version("3.5.5", accept("14685"))},
+		{guard: "version", name: "unsupported old version", change: version("3.3.27"), want: "not supported"},
+		{guard: "version", name: "future version", change: version("4.0.0")},
+		{guard: "version", name: "defrag with a known issue", change: version("3.5.5"), want: "issue 14685"},
+		{guard: "version", name: "defrag on the fixed version", change: version("3.5.6")},
+		{guard: "version", name: "defrag with its issue accepted", change: version("3.5.5", accept("14685"))},
 		{
 			guard:  "version",
-			name:   "defrag, another one accepted",
+			name:   "defrag with a different issue accepted",
 			change: version("3.5.5", accept("20650")),
 			want:   "issue 14685",
 		},
-		{guard: "version", name: "no defrag", change: version("3.5.14", compact)},
-		{guard: "version", name: "compact", change: version("3.5.13", compact), want: "issue 17780"},
-		{guard: "version", name: "no compact", change: version("3.5.13")},
+		{guard: "version", name: "compaction on the fixed version", change: version("3.5.14", compact)},
+		{
+			guard:  "version",
+			name:   "compaction with a known issue",
+			change: version("3.5.13", compact),
+			want:   "issue 17780",
+		},
+		{guard: "version", name: "compaction issue does not affect defrag", change: version("3.5.13")},
 		{
 			guard:  "version",
 			name:   "catching up",
@@ -600,48 +627,53 @@ func TestCluster(t *testing.T) {
 		},
 		{guard: "version", name: "caught up", change: version("3.6.4", behind(100))},
 
-		{guard: "voters", name: "two", change: small(remediate.StepDefrag), want: "the cluster has 2 voters"},
 		{
 			guard:  "voters",
-			name:   "move leader",
-			change: small(remediate.StepMoveLeader),
+			name:   "defrag with two voters",
+			change: twoVoters(remediate.StepDefrag),
 			want:   "the cluster has 2 voters",
 		},
-		{guard: "voters", name: "compact", change: small(remediate.StepCompact)},
+		{
+			guard:  "voters",
+			name:   "leadership transfer with two voters",
+			change: twoVoters(remediate.StepMoveLeader),
+			want:   "the cluster has 2 voters",
+		},
+		{guard: "voters", name: "compaction with two voters", change: twoVoters(remediate.StepCompact)},
 		{
 			guard: "voters",
-			name:  "accepted",
-			change: func(s *scene) {
-				small(remediate.StepDefrag)(s)
-				s.Policy.AllowSmallCluster = true
+			name:  "small cluster is allowed",
+			change: func(f *fixture) {
+				twoVoters(remediate.StepDefrag)(f)
+				f.Policy.AllowSmallCluster = true
 			},
 		},
 
 		{
 			guard:  "stable",
 			name:   "unstable",
-			change: func(s *scene) { s.stableSince = time.Time{} },
+			change: func(f *fixture) { f.stableSince = time.Time{} },
 			want:   "not stable: first observation",
 			after:  10 * time.Minute,
 		},
 		{
 			guard:  "stable",
-			name:   "not yet",
-			change: func(s *scene) { s.stableSince = noon.Add(-9 * time.Minute) },
+			name:   "not stable for long enough",
+			change: func(f *fixture) { f.stableSince = noon.Add(-9 * time.Minute) },
 			want:   "stable for 9m0s, but stable_for (--stable-for) is 10m0s",
 			after:  time.Minute,
 		},
 		{
 			guard:  "stable",
 			name:   "just changed",
-			change: func(s *scene) { s.changed = "the leader changed" },
+			change: func(f *fixture) { f.changed = "the leader changed" },
 			want:   "just changed: the leader changed",
 			after:  10 * time.Minute,
 		},
 		{
 			guard:  "stable",
 			name:   "restarted member",
-			change: func(s *scene) { s.endpoint(4).Process.Started = noon.Add(-5 * time.Minute) },
+			change: func(f *fixture) { f.endpoint(4).Process.Started = noon.Add(-5 * time.Minute) },
 			want:   "m4 was started 4m59s ago",
 			after:  5*time.Minute + time.Second,
 		},
@@ -649,23 +681,23 @@ func TestCluster(t *testing.T) {
 		{
 			guard:  "defragmenting",
 			name:   "in flight",
-			change: func(s *scene) { s.endpoint(4).Process.DefragInflight = true },
+			change: func(f *fixture) { f.endpoint(4).Process.DefragInflight = true },
 			want:   "m4 is being defragmented",
 			after:  shortRetryDelay,
 		},
 		{
 			guard:  "defragmenting",
-			name:   "no status",
-			change: func(s *scene) { etcdtest.Fail(s.endpoint(3), etcd.ReasonDefragmenting) },
+			name:   "status request fails during a defragmentation",
+			change: func(f *fixture) { etcdtest.Fail(f.endpoint(3), etcd.ReasonDefragmenting) },
 			want:   "m3 is being defragmented",
 			after:  shortRetryDelay,
 		},
 		{
 			guard: "defragmenting",
-			name:  "no evidence",
-			change: func(s *scene) {
-				etcdtest.Fail(s.endpoint(3), etcd.ReasonTimeout)
-				s.endpoint(3).Stalled = true
+			name:  "stalled member may be defragmenting",
+			change: func(f *fixture) {
+				etcdtest.Fail(f.endpoint(3), etcd.ReasonTimeout)
+				f.endpoint(3).Stalled = true
 			},
 			want:  "to rule out a defragmentation",
 			after: shortRetryDelay,

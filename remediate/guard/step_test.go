@@ -23,16 +23,16 @@ import (
 )
 
 func TestStep(t *testing.T) {
-	inUse := func(n int64) func(*scene) { return func(s *scene) { s.endpoint(2).Status.DBInUse = n } }
-	nearQuota := func(s *scene) {
-		s.endpoint(2).Status.DBInUse = 901 * mib
-		s.endpoint(2).Quota = 1000 * mib
+	inUse := func(n int64) func(*fixture) { return func(f *fixture) { f.endpoint(2).Status.DBInUse = n } }
+	nearQuota := func(f *fixture) {
+		f.endpoint(2).Status.DBInUse = 901 * mib
+		f.endpoint(2).Quota = 1000 * mib
 	}
 
-	afterDefrags := func(size int64, seconds ...int) func(*scene) {
-		return func(s *scene) {
+	afterDefrags := func(size int64, seconds ...int) func(*fixture) {
+		return func(f *fixture) {
 			for _, n := range seconds {
-				s.Run.Steps = append(s.Run.Steps, &remediate.Step{
+				f.Run.Steps = append(f.Run.Steps, &remediate.Step{
 					Action:     remediate.StepDefrag,
 					Member:     "m3",
 					AfterBytes: size,
@@ -44,50 +44,59 @@ func TestStep(t *testing.T) {
 	}
 	dir := t.TempDir()
 
-	checkRows(t, []row{
+	runGuardTests(t, []guardTest{
 		{
 			guard:  "disk",
 			name:   "unknown",
-			change: func(s *scene) { s.Policy.AcceptUnknownDisk = false },
+			change: func(f *fixture) { f.Policy.AcceptUnknownDisk = false },
 			want:   "free disk space of m1, m2 and m3 is unknown; set data_dirs",
 		},
 		{
 			guard: "disk",
 			name:  "full",
-			change: func(s *scene) {
-				s.DataDirs = map[string]string{"https://m2:2379": dir}
-				inUse(math.MaxInt64)(s)
+			change: func(f *fixture) {
+				f.DataDirs = map[string]string{"https://m2:2379": dir}
+				inUse(math.MaxInt64)(f)
 			},
 			want: "a defragmentation needs",
 		},
 		{
 			guard: "disk",
 			name:  "no directory",
-			change: func(s *scene) {
-				s.DataDirs = map[string]string{"https://m2:2379": "/nowhere"}
-				s.Policy.AcceptUnknownDisk = false
+			change: func(f *fixture) {
+				f.DataDirs = map[string]string{"https://m2:2379": "/nowhere"}
+				f.Policy.AcceptUnknownDisk = false
 			},
 			want: "free space of /nowhere",
 		},
 
-		{guard: "queries", name: "something", change: func(s *scene) { s.requireQuery("up", nil, &model.Sample{}) }},
+		{
+			guard:  "queries",
+			name:   "non-empty result",
+			change: func(f *fixture) { f.requireQuery("up", nil, &model.Sample{}) },
+		},
 		{
 			guard:  "queries",
 			name:   "empty result",
-			change: func(s *scene) { s.requireQuery("up", nil) },
+			change: func(f *fixture) { f.requireQuery("up", nil) },
 			want:   "query up returns nothing",
 		},
 
-		{guard: "quota", name: "data fills it", change: nearQuota, want: "m2 uses 901 MiB of its quota of 1000 MiB"},
+		{
+			guard:  "quota",
+			name:   "data nearly fills the quota",
+			change: nearQuota,
+			want:   "m2 uses 901 MiB of its quota of 1000 MiB",
+		},
 		{
 			guard: "quota",
-			name:  "recover_space",
-			change: func(s *scene) {
-				nearQuota(s)
-				s.Policy.Action = config.ActionRecoverSpace
+			name:  "recover_space is exempt",
+			change: func(f *fixture) {
+				nearQuota(f)
+				f.Policy.Action = config.ActionRecoverSpace
 			},
 		},
-		{guard: "quota", name: "unknown", change: func(s *scene) { s.endpoint(2).Quota = 0 }},
+		{guard: "quota", name: "unknown", change: func(f *fixture) { f.endpoint(2).Quota = 0 }},
 
 		{guard: "max_pause", name: "short enough", change: inUse(3_000_000_000)},
 		{
@@ -109,7 +118,7 @@ func TestStep(t *testing.T) {
 // TestDiskQuery checks that only a series that clearly belongs to m2 counts as its free space.
 func TestDiskQuery(t *testing.T) {
 	const byMount = `node_filesystem_avail_bytes{mountpoint="/var/lib/etcd"} > 3e9`
-	const none = "returns no series for m2"
+	const noSeries = "returns no series for m2"
 
 	for _, test := range []struct {
 		name   string
@@ -131,28 +140,34 @@ func TestDiskQuery(t *testing.T) {
 			value:  4e9,
 			series: model.Metric{"instance": "exporter:10379", "member_id": "2"},
 		},
-		{name: "another member", query: byMount, value: 4e9, series: model.Metric{"instance": "m1"}, want: none},
+		{name: "another member", query: byMount, value: 4e9, series: model.Metric{"instance": "m1"}, want: noSeries},
 		{
 			name:   "another member, from this host",
 			query:  byMount,
 			value:  4e9,
 			series: model.Metric{"instance": "m2:10379", "url": "https://m1:2380"},
-			want:   none,
+			want:   noSeries,
 		},
 		{
 			name:   "another cluster",
 			query:  byMount,
 			value:  4e9,
 			series: model.Metric{"instance": "m2", "cluster": "staging"},
-			want:   none,
+			want:   noSeries,
 		},
-		{name: "no label", query: "min(" + byMount + ")", value: 4e9, series: model.Metric{}, want: none},
-		{name: "a label without meaning", query: byMount, value: 4e9, series: model.Metric{"job": "m2"}, want: none},
+		{name: "no label", query: "min(" + byMount + ")", value: 4e9, series: model.Metric{}, want: noSeries},
 		{
-			name:   "false",
+			name:   "member name in an unrelated label",
+			query:  byMount,
+			value:  4e9,
+			series: model.Metric{"job": "m2"},
+			want:   noSeries,
+		},
+		{
+			name:   "comparison returns 0",
 			query:  "node_filesystem_avail_bytes > bool 3e9",
 			series: model.Metric{"instance": "m2"},
-			want:   none,
+			want:   noSeries,
 		},
 		{
 			name:   "another file system",
@@ -162,7 +177,7 @@ func TestDiskQuery(t *testing.T) {
 			want:   "does not select the mountpoint",
 		},
 		{
-			name:   "too little",
+			name:   "too little free space",
 			query:  byMount,
 			value:  1.5e9,
 			series: model.Metric{"__name__": "node_filesystem_avail_bytes", "instance": "m2"},
@@ -176,19 +191,19 @@ func TestDiskQuery(t *testing.T) {
 			want:   "free disk space of m1, m2 and m3 is unknown",
 		},
 		{
-			name:   "something else",
+			name:   "query is not about free space",
 			query:  `rate(node_disk_io_time_seconds_total{disk="free"}[5m]) < 0.9`,
 			value:  1,
 			series: model.Metric{"instance": "m2"},
 			want:   "free disk space of m1, m2 and m3 is unknown",
 		},
 	} {
-		checkRows(t, []row{{
+		runGuardTests(t, []guardTest{{
 			guard: "disk",
 			name:  test.name,
-			change: func(s *scene) {
-				s.Policy.AcceptUnknownDisk = false
-				s.requireQuery(test.query, nil, &model.Sample{Metric: test.series, Value: model.SampleValue(test.value)})
+			change: func(f *fixture) {
+				f.Policy.AcceptUnknownDisk = false
+				f.requireQuery(test.query, nil, &model.Sample{Metric: test.series, Value: model.SampleValue(test.value)})
 			},
 			want: test.want,
 		}})
@@ -241,24 +256,24 @@ func newStore(t *testing.T, age time.Duration, damaged bool) *backup.Store {
 const snapshotMember = 0xae97826a0762107c
 
 func TestSnapshot(t *testing.T) {
-	pruning := func(more func(*scene), stores ...*backup.Store) func(*scene) {
-		return func(s *scene) {
-			s.step.Action = remediate.StepPrune
-			s.Policy.RequireSnapshot = 24 * time.Hour
-			s.Now = time.Now
-			s.Backups = stores
-			s.Observation.At = time.Now()
-			s.endpoint(1).List.Members[3].ID = snapshotMember
-			more(s)
+	pruning := func(more func(*fixture), stores ...*backup.Store) func(*fixture) {
+		return func(f *fixture) {
+			f.step.Action = remediate.StepPrune
+			f.Policy.RequireSnapshot = 24 * time.Hour
+			f.Now = time.Now
+			f.Backups = stores
+			f.Observation.At = time.Now()
+			f.endpoint(1).List.Members[3].ID = snapshotMember
+			more(f)
 		}
 	}
 
 	recent := newStore(t, time.Hour, false)
 	old := newStore(t, 25*time.Hour, false)
-	noChange := func(*scene) {}
-	taken := func(s *scene) {
+	noChange := func(*fixture) {}
+	taken := func(f *fixture) {
 		now := time.Now()
-		s.Run.Steps = []*remediate.Step{{
+		f.Run.Steps = []*remediate.Step{{
 			Action:     remediate.StepSnapshot,
 			StartedAt:  now,
 			FinishedAt: now,
@@ -266,7 +281,7 @@ func TestSnapshot(t *testing.T) {
 		}}
 	}
 
-	checkRows(t, []row{
+	runGuardTests(t, []guardTest{
 		{guard: "snapshot", name: "recent", change: pruning(noChange, old, recent)},
 		{
 			guard:  "snapshot",
@@ -283,82 +298,86 @@ func TestSnapshot(t *testing.T) {
 		{guard: "snapshot", name: "no store", change: pruning(noChange), want: "the cluster has no backups"},
 		{
 			guard:  "snapshot",
-			name:   "another step",
-			change: pruning(func(s *scene) { s.step.Action = remediate.StepCompact }),
+			name:   "compaction needs no snapshot",
+			change: pruning(func(f *fixture) { f.step.Action = remediate.StepCompact }),
 		},
-		{guard: "snapshot", name: "not required", change: pruning(func(s *scene) { s.Policy.RequireSnapshot = 0 })},
+		{guard: "snapshot", name: "not required", change: pruning(func(f *fixture) { f.Policy.RequireSnapshot = 0 })},
 		{
 			guard: "snapshot",
-			name:  "another cluster",
-			change: pruning(func(s *scene) {
+			name:  "revision is ahead of the cluster",
+			change: pruning(func(f *fixture) {
 				for n := range 4 {
-					s.endpoint(n + 1).Status.Revision = 83
+					f.endpoint(n + 1).Status.Revision = 83
 				}
 			}, newStore(t, time.Hour, false)),
 			want: "a.db has revision 84, but the cluster is at 83",
 		},
 		{
 			guard:  "snapshot",
-			name:   "other members",
-			change: pruning(func(s *scene) { s.endpoint(1).List.Members[3].ID = 4 }, newStore(t, time.Hour, false)),
+			name:   "members belong to another cluster",
+			change: pruning(func(f *fixture) { f.endpoint(1).List.Members[3].ID = 4 }, newStore(t, time.Hour, false)),
 			want:   "other_cluster",
 		},
 		{
 			guard:  "snapshot",
-			name:   "a copy",
-			change: pruning(func(s *scene) { s.revision = 85 }, recent),
+			name:   "recent copy of an old snapshot",
+			change: pruning(func(f *fixture) { f.revision = 85 }, recent),
 			want:   "it is a copy of an older snapshot",
 		},
-		{guard: "snapshot", name: "no copy", change: pruning(func(s *scene) { s.revision = 84 }, recent)},
+		{
+			guard:  "snapshot",
+			name:   "revision matches the file time",
+			change: pruning(func(f *fixture) { f.revision = 84 }, recent),
+		},
 		{guard: "snapshot", name: "taken by this run", change: pruning(taken)},
 		{
 			guard: "snapshot",
 			name:  "failed in this run",
-			change: pruning(func(s *scene) {
-				taken(s)
-				s.Run.Steps[0].Error = "disk full"
+			change: pruning(func(f *fixture) {
+				taken(f)
+				f.Run.Steps[0].Error = "disk full"
 			}),
 			want: "no verified snapshot",
 		},
 		{
 			guard:  "snapshot",
 			name:   "planned by a dry run",
-			change: pruning(func(s *scene) { s.step.Tentative = true }, old),
+			change: pruning(func(f *fixture) { f.step.Tentative = true }, old),
 		},
 	})
 }
 
 // TestSnapshotList checks that a store's listing is reused for a while if it has a usable snapshot.
 func TestSnapshotList(t *testing.T) {
-	s := newScene()
+	f := newFixture()
 	store := newStore(t, time.Hour, false)
 	now := time.Now()
-	s.step.Action = remediate.StepPrune
-	s.Policy.RequireSnapshot = 24 * time.Hour
-	s.Backups = []*backup.Store{store}
-	s.Observation.At = time.Now()
-	s.endpoint(1).List.Members[3].ID = snapshotMember
-	s.Now = func() time.Time { return now }
+	f.step.Action = remediate.StepPrune
+	f.Policy.RequireSnapshot = 24 * time.Hour
+	f.Backups = []*backup.Store{store}
+	f.Observation.At = time.Now()
+	f.endpoint(1).List.Members[3].ID = snapshotMember
+	f.Now = func() time.Time { return now }
 
 	stopped, cancel := context.WithCancel(t.Context())
 	cancel()
-	if reason, _ := s.refusal(stopped, "snapshot"); reason == "" {
+	if reason, _ := f.refusal(stopped, "snapshot"); reason == "" {
 		t.Error("allowed although the store could not be listed")
 	}
 
-	if reason, _ := s.refusal(t.Context(), "snapshot"); reason != "" {
+	if reason, _ := f.refusal(t.Context(), "snapshot"); reason != "" {
 		t.Errorf("a recent snapshot was refused: %s", reason)
 	}
 
 	if err := os.Remove(filepath.Join(store.Config.Path, "a.db")); err != nil {
 		t.Fatal(err)
 	}
-	if reason, _ := s.refusal(t.Context(), "snapshot"); reason != "" {
+	if reason, _ := f.refusal(t.Context(), "snapshot"); reason != "" {
 		t.Errorf("the store was listed again for the next step: %s", reason)
 	}
 
 	now = now.Add(time.Minute)
-	if reason, _ := s.refusal(t.Context(), "snapshot"); reason == "" {
+	if reason, _ := f.refusal(t.Context(), "snapshot"); reason == "" {
 		t.Error("a deleted snapshot was still accepted after a minute")
 	}
 }

@@ -15,25 +15,25 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// scene is a cluster with the voters a (the leader), b and c, which have the IDs 1 to 3, and a History
+// fixture is a cluster with the voters a (the leader), b and c, which have the IDs 1 to 3, and a History
 // whose clocks the test controls.
-type scene struct {
+type fixture struct {
 	*testing.T
-	history *History
-	store   *store
-	log     bytes.Buffer
-	now     clocks
-	seen    *etcd.Observation
+	history     *History
+	store       *store
+	log         bytes.Buffer
+	now         clocks
+	observation *etcd.Observation
 }
 
 var start = time.Date(2026, 11, 24, 3, 0, 0, 0, time.UTC)
 
-func newScene(t *testing.T, kept ...Sample) *scene {
+func newFixture(t *testing.T, kept ...Sample) *fixture {
 	t.Helper()
-	s := &scene{T: t, now: clocks{wall: start}, seen: cluster(), store: &store{kept: kept}}
-	s.history = New(Options{Cluster: "prod", Store: s.store, Log: slog.New(slog.NewTextHandler(&s.log, nil))})
-	s.history.clocks = func() clocks { return s.now }
-	return s
+	f := &fixture{T: t, now: clocks{wall: start}, observation: cluster(), store: &store{kept: kept}}
+	f.history = New(Options{Cluster: "prod", Store: f.store, Log: slog.New(slog.NewTextHandler(&f.log, nil))})
+	f.history.clocks = func() clocks { return f.now }
+	return f
 }
 
 func cluster() *etcd.Observation {
@@ -62,48 +62,48 @@ func cluster() *etcd.Observation {
 }
 
 // advance advances both clocks.
-func (s *scene) advance(d time.Duration) {
-	s.now.wall = s.now.wall.Add(d)
-	s.now.uptime += d
+func (f *fixture) advance(d time.Duration) {
+	f.now.wall = f.now.wall.Add(d)
+	f.now.uptime += d
 }
 
 // observe advances the clocks and then observes the cluster.
-func (s *scene) observe(after time.Duration) {
-	s.advance(after)
-	s.history.add(newView(s.seen), s.now)
+func (f *fixture) observe(after time.Duration) {
+	f.advance(after)
+	f.history.add(newView(f.observation), f.now)
 }
 
 // observeFor observes the cluster at the default interval for a duration.
-func (s *scene) observeFor(d time.Duration) {
+func (f *fixture) observeFor(d time.Duration) {
 	for ; d > 0; d -= defaultInterval {
-		s.observe(defaultInterval)
+		f.observe(defaultInterval)
 	}
 }
 
 // updateStatus applies a change to the status of every member.
-func (s *scene) updateStatus(change func(*etcd.Status)) {
-	for i := range s.seen.Members {
-		change(&s.seen.Members[i].Status)
+func (f *fixture) updateStatus(change func(*etcd.Status)) {
+	for i := range f.observation.Members {
+		change(&f.observation.Members[i].Status)
 	}
 }
 
 // elect elects a leader in the next term.
-func (s *scene) elect(id uint64) {
-	s.updateStatus(func(st *etcd.Status) {
+func (f *fixture) elect(id uint64) {
+	f.updateStatus(func(st *etcd.Status) {
 		st.Leader = id
 		st.RaftTerm++
 	})
 }
 
-func (s *scene) silence(id uint64) {
-	s.seen.Members[id-1].StatusErr = errors.New("connection refused")
+func (f *fixture) silence(id uint64) {
+	f.observation.Members[id-1].StatusErr = errors.New("connection refused")
 }
 
-func (s *scene) revive(id uint64) { s.seen.Members[id-1].StatusErr = nil }
+func (f *fixture) revive(id uint64) { f.observation.Members[id-1].StatusErr = nil }
 
 // write adds revisions.
-func (s *scene) write(n int64) {
-	s.updateStatus(func(st *etcd.Status) {
+func (f *fixture) write(n int64) {
+	f.updateStatus(func(st *etcd.Status) {
 		st.Revision += n
 		st.RaftIndex += uint64(n)
 		st.RaftAppliedIndex += uint64(n)
@@ -111,16 +111,16 @@ func (s *scene) write(n int64) {
 }
 
 // wantStable checks how long the cluster has been stable. A negative duration expects it to be unstable.
-func (s *scene) wantStable(want time.Duration) (last string) {
-	s.Helper()
-	since, last := s.history.Stable()
+func (f *fixture) wantStable(want time.Duration) (last string) {
+	f.Helper()
+	since, last := f.history.Stable()
 	switch {
 	case since.IsZero() && want >= 0:
-		s.Errorf("not stable (%s), want stable for %s", last, want)
+		f.Errorf("not stable (%s), want stable for %s", last, want)
 	case !since.IsZero() && want < 0:
-		s.Errorf("stable for %s (%s), want not stable", s.now.wall.Sub(since), last)
-	case want >= 0 && s.now.wall.Sub(since) != want:
-		s.Errorf("stable for %s (%s), want %s", s.now.wall.Sub(since), last, want)
+		f.Errorf("stable for %s (%s), want not stable", f.now.wall.Sub(since), last)
+	case want >= 0 && f.now.wall.Sub(since) != want:
+		f.Errorf("stable for %s (%s), want %s", f.now.wall.Sub(since), last, want)
 	}
 	return last
 }
@@ -128,9 +128,9 @@ func (s *scene) wantStable(want time.Duration) (last string) {
 // store is a SampleStore in memory.
 type store struct{ kept []Sample }
 
-func (s *store) Samples(string) []Sample { return s.kept }
+func (f *store) Samples(string) []Sample { return f.kept }
 
-func (s *store) PutSamples(_ string, all []Sample) { s.kept = all }
+func (f *store) PutSamples(_ string, all []Sample) { f.kept = all }
 
 // TestRun checks that a slow observation does not delay the next one, and that a canceled one is ignored.
 func TestRun(t *testing.T) {

@@ -13,96 +13,96 @@ import (
 )
 
 // restart sets the process start time of all voters. The zero time means unknown.
-func (s *scene) restart(at time.Time) {
-	for i := range s.seen.Members {
-		s.seen.Members[i].Process.Started = at
+func (f *fixture) restart(at time.Time) {
+	for i := range f.observation.Members {
+		f.observation.Members[i].Process.Started = at
 	}
 }
 
 // wantAt checks the revision at a time in the past. A want of 0 expects it to be unknown.
-func (s *scene) wantAt(ago time.Duration, want int64) {
-	s.Helper()
-	if got, ok := s.history.RevisionAt(s.now.wall.Add(-ago)); got != want || ok != (want != 0) {
-		s.Errorf("revision %s ago: %d %v, want %d", ago, got, ok, want)
+func (f *fixture) wantAt(ago time.Duration, want int64) {
+	f.Helper()
+	if got, ok := f.history.RevisionAt(f.now.wall.Add(-ago)); got != want || ok != (want != 0) {
+		f.Errorf("revision %s ago: %d %v, want %d", ago, got, ok, want)
 	}
 }
 
 // wantDropped checks why samples were dropped. An empty want expects that none were.
-func (s *scene) wantDropped(want string) {
-	s.Helper()
-	log := s.log.String()
+func (f *fixture) wantDropped(want string) {
+	f.Helper()
+	log := f.log.String()
 	dropped := strings.Contains(log, "samples dropped")
 	if dropped != (want != "") || !strings.Contains(log, want) {
-		s.Fatalf("want samples dropped for the reason %q, got this log:\n%s", want, log)
+		f.Fatalf("want samples dropped for the reason %q, got this log:\n%s", want, log)
 	}
 }
 
 func TestRevisionAt(t *testing.T) {
-	s := newScene(t)
-	s.observe(defaultInterval) // revision 1000
-	s.write(10)
-	s.observe(defaultInterval)
-	s.observe(defaultInterval)
-	s.write(10)
-	s.observe(defaultInterval)
+	f := newFixture(t)
+	f.observe(defaultInterval) // revision 1000
+	f.write(10)
+	f.observe(defaultInterval)
+	f.observe(defaultInterval)
+	f.write(10)
+	f.observe(defaultInterval)
 
-	s.wantAt(0, 1020)
-	s.wantAt(time.Millisecond, 1010)
-	s.wantAt(10*time.Second, 1010)
-	s.wantAt(10*time.Second+1, 1000)
-	s.wantAt(15*time.Second+1, 0)
+	f.wantAt(0, 1020)
+	f.wantAt(time.Millisecond, 1010)
+	f.wantAt(10*time.Second, 1010)
+	f.wantAt(10*time.Second+1, 1000)
+	f.wantAt(15*time.Second+1, 0)
 
-	if at, revision, ok := s.history.FirstSample(); !at.Equal(start.Add(defaultInterval)) || revision != 1000 || !ok {
+	if at, revision, ok := f.history.FirstSample(); !at.Equal(start.Add(defaultInterval)) || revision != 1000 || !ok {
 		t.Errorf("unexpected first sample: %s, %d, %v", at, revision, ok)
 	}
 	first := Sample{At: start.Add(defaultInterval), ClusterID: 77, Revision: 1000, Term: 5, Index: 9000}
-	if !slices.Equal(s.store.kept, []Sample{first}) {
-		t.Errorf("stored %v, want only %v", s.store.kept, first)
+	if !slices.Equal(f.store.kept, []Sample{first}) {
+		t.Errorf("stored %v, want only %v", f.store.kept, first)
 	}
 
 	// The samples are unusable after the wall clock has jumped.
-	s.now.wall = s.now.wall.Add(time.Hour)
-	s.wantAt(0, 0)
-	s.now.wall = s.now.wall.Add(-time.Hour)
+	f.now.wall = f.now.wall.Add(time.Hour)
+	f.wantAt(0, 0)
+	f.now.wall = f.now.wall.Add(-time.Hour)
 
 	// They are also unusable if the cluster has not been observed for a while.
-	s.advance(31 * time.Second)
-	s.wantAt(0, 0)
-	if _, _, ok := s.history.FirstSample(); ok {
+	f.advance(31 * time.Second)
+	f.wantAt(0, 0)
+	if _, _, ok := f.history.FirstSample(); ok {
 		t.Error("FirstSample succeeded without a recent observation")
 	}
 
 	// A voter that lags makes keys look younger, and one that is ahead never makes them older.
-	s = newScene(t)
-	s.seen.Members[1].Status.Revision = 990
-	s.seen.Members[2].Status.Revision = 5000
-	s.observe(defaultInterval)
-	s.seen.Members[1].Status.Revision = 980
-	s.observe(defaultInterval)
-	s.wantAt(0, 990)
-	s.wantDropped("")
+	f = newFixture(t)
+	f.observation.Members[1].Status.Revision = 990
+	f.observation.Members[2].Status.Revision = 5000
+	f.observe(defaultInterval)
+	f.observation.Members[1].Status.Revision = 980
+	f.observe(defaultInterval)
+	f.wantAt(0, 990)
+	f.wantDropped("")
 }
 
 // TestNoSample checks that the revision is unknown without a quorum and a leader.
 func TestNoSample(t *testing.T) {
-	for name, change := range map[string]func(*scene){
-		"no quorum": func(s *scene) {
-			s.silence(1)
-			s.silence(2)
+	for name, change := range map[string]func(*fixture){
+		"no quorum": func(f *fixture) {
+			f.silence(1)
+			f.silence(2)
 		},
-		"two leaders":    func(s *scene) { s.seen.Members[1].Status.Leader = 2 },
-		"no cluster id":  func(s *scene) { s.seen.ClusterID = 0 },
-		"no revision":    func(s *scene) { s.seen.Members[1].Status.Revision = 0 },
-		"no observation": func(s *scene) { s.seen = nil },
+		"two leaders":    func(f *fixture) { f.observation.Members[1].Status.Leader = 2 },
+		"no cluster id":  func(f *fixture) { f.observation.ClusterID = 0 },
+		"no revision":    func(f *fixture) { f.observation.Members[1].Status.Revision = 0 },
+		"no observation": func(f *fixture) { f.observation = nil },
 	} {
-		s := newScene(t, Sample{At: start.Add(-time.Hour), ClusterID: 77, Revision: 500, Term: 5, Index: 8000})
-		change(s)
+		f := newFixture(t, Sample{At: start.Add(-time.Hour), ClusterID: 77, Revision: 500, Term: 5, Index: 8000})
+		change(f)
 
-		s.observe(defaultInterval)
-		s.wantAt(0, 0)
-		s.wantDropped("")
-		if len(s.store.kept) != 1 {
-			t.Errorf("%s: stored %v", name, s.store.kept)
+		f.observe(defaultInterval)
+		f.wantAt(0, 0)
+		f.wantDropped("")
+		if len(f.store.kept) != 1 {
+			t.Errorf("%s: stored %v", name, f.store.kept)
 		}
 	}
 }
@@ -110,32 +110,32 @@ func TestNoSample(t *testing.T) {
 // TestDropped checks that samples are dropped from memory and from the store after a possible restore or a
 // clock jump.
 func TestDropped(t *testing.T) {
-	noQuorum := func(s *scene) {
-		s.silence(1)
-		s.silence(2)
-		s.observe(defaultInterval)
-		s.revive(1)
-		s.revive(2)
+	noQuorum := func(f *fixture) {
+		f.silence(1)
+		f.silence(2)
+		f.observe(defaultInterval)
+		f.revive(1)
+		f.revive(2)
 	}
 
 	for name, test := range map[string]struct {
-		change func(*scene)
+		change func(*fixture)
 		want   string // empty if the samples are kept
 	}{
 		"revision goes back": {
-			change: func(s *scene) { s.write(-1) },
+			change: func(f *fixture) { f.write(-1) },
 			want:   "its revision went back from 1120 to 1119",
 		},
 		"term goes back": {
-			change: func(s *scene) {
-				s.write(5)
-				s.updateStatus(func(st *etcd.Status) { st.RaftTerm = 4 })
+			change: func(f *fixture) {
+				f.write(5)
+				f.updateStatus(func(st *etcd.Status) { st.RaftTerm = 4 })
 			},
 			want: "its raft term went back from 5 to 4",
 		},
 		"index goes back": {
-			change: func(s *scene) {
-				s.updateStatus(func(st *etcd.Status) {
+			change: func(f *fixture) {
+				f.updateStatus(func(st *etcd.Status) {
 					st.RaftIndex = 30
 					st.Revision += 5
 				})
@@ -143,75 +143,75 @@ func TestDropped(t *testing.T) {
 			want: "its raft index went back from 9120 to 30",
 		},
 		"--bump-revision": {
-			change: func(s *scene) { s.updateStatus(func(st *etcd.Status) { st.Revision += 1_000_000_000 }) },
+			change: func(f *fixture) { f.updateStatus(func(st *etcd.Status) { st.Revision += 1_000_000_000 }) },
 			want:   "its revision grew by 1000000000, but its raft index by only 0",
 		},
-		"another cluster": {change: func(s *scene) { s.seen.ClusterID = 78 }, want: "the cluster ID changed"},
-		"many writes":     {change: func(s *scene) { s.write(1_400_000) }},
-		"election":        {change: func(s *scene) { s.elect(2) }},
+		"another cluster": {change: func(f *fixture) { f.observation.ClusterID = 78 }, want: "the cluster ID changed"},
+		"many writes":     {change: func(f *fixture) { f.write(1_400_000) }},
+		"election":        {change: func(f *fixture) { f.elect(2) }},
 		"election, restarted": {
-			change: func(s *scene) {
-				s.elect(2)
-				s.restart(s.now.wall)
+			change: func(f *fixture) {
+				f.elect(2)
+				f.restart(f.now.wall)
 			},
 			want: "every voter was started after",
 		},
 		"no quorum": {change: noQuorum},
 		"no quorum, restart": {
-			change: func(s *scene) {
-				noQuorum(s)
-				s.restart(s.now.wall)
+			change: func(f *fixture) {
+				noQuorum(f)
+				f.restart(f.now.wall)
 			},
 			want: "every voter was started after",
 		},
 		"gap, restarted": {
-			change: func(s *scene) {
-				s.advance(time.Minute)
-				s.restart(s.now.wall)
+			change: func(f *fixture) {
+				f.advance(time.Minute)
+				f.restart(f.now.wall)
 			},
 			want: "every voter was started after",
 		},
 		"gap, no metrics": {
-			change: func(s *scene) {
-				s.advance(time.Minute)
-				s.restart(time.Time{})
+			change: func(f *fixture) {
+				f.advance(time.Minute)
+				f.restart(time.Time{})
 			},
 			want: "start times of its members are unknown",
 		},
 		"clock set ahead": {
-			change: func(s *scene) { s.now.wall = s.now.wall.Add(1100 * time.Millisecond) },
+			change: func(f *fixture) { f.now.wall = f.now.wall.Add(1100 * time.Millisecond) },
 			want:   "the wall clock jumped by 1.1s",
 		},
 		"clock set back": {
-			change: func(s *scene) { s.now.wall = s.now.wall.Add(-time.Hour) },
+			change: func(f *fixture) { f.now.wall = f.now.wall.Add(-time.Hour) },
 			want:   "the wall clock jumped by -1h0m0s",
 		},
-		"clock corrected": {change: func(s *scene) { s.now.wall = s.now.wall.Add(900 * time.Millisecond) }},
+		"clock corrected": {change: func(f *fixture) { f.now.wall = f.now.wall.Add(900 * time.Millisecond) }},
 		"corrected twice": {
-			change: func(s *scene) {
-				s.now.wall = s.now.wall.Add(900 * time.Millisecond)
-				s.observe(defaultInterval)
-				s.now.wall = s.now.wall.Add(900 * time.Millisecond)
+			change: func(f *fixture) {
+				f.now.wall = f.now.wall.Add(900 * time.Millisecond)
+				f.observe(defaultInterval)
+				f.now.wall = f.now.wall.Add(900 * time.Millisecond)
 			},
 			want: "the wall clock jumped by 1.8s",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newScene(t)
+			f := newFixture(t)
 			for range 12 {
-				s.observe(defaultInterval)
-				s.write(10)
+				f.observe(defaultInterval)
+				f.write(10)
 			}
-			s.observe(defaultInterval)
-			if n := len(s.store.kept); n == 0 || s.now.wall.Sub(s.store.kept[n-1].At) > storeInterval {
-				t.Errorf("stored %v at %s", s.store.kept, s.now.wall)
+			f.observe(defaultInterval)
+			if n := len(f.store.kept); n == 0 || f.now.wall.Sub(f.store.kept[n-1].At) > storeInterval {
+				t.Errorf("stored %v at %s", f.store.kept, f.now.wall)
 			}
 
-			test.change(s)
-			s.observe(defaultInterval)
-			s.wantDropped(test.want)
-			if test.want != "" && len(s.store.kept) != 1 {
-				t.Errorf("stored %v, want only the newest sample", s.store.kept)
+			test.change(f)
+			f.observe(defaultInterval)
+			f.wantDropped(test.want)
+			if test.want != "" && len(f.store.kept) != 1 {
+				t.Errorf("stored %v, want only the newest sample", f.store.kept)
 			}
 		})
 	}
@@ -252,16 +252,16 @@ func TestRestart(t *testing.T) {
 		"restarted members": {kept: []Sample{at(3, 100), at(1.5, 1000)}, want: "every voter was started after"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newScene(t, test.kept...)
-			s.wantAt(0, 0) // before the first observation
+			f := newFixture(t, test.kept...)
+			f.wantAt(0, 0) // before the first observation
 
-			s.observe(0)
-			s.wantDropped(test.want)
-			s.wantAt(0, 1000)
+			f.observe(0)
+			f.wantDropped(test.want)
+			f.wantAt(0, 1000)
 			if test.want == "" {
-				s.wantAt(150*time.Minute, 100)
+				f.wantAt(150*time.Minute, 100)
 			} else {
-				s.wantAt(time.Second, 0)
+				f.wantAt(time.Second, 0)
 			}
 		})
 	}
@@ -285,7 +285,7 @@ func TestThin(t *testing.T) {
 
 	const day = 24 * time.Hour
 	for _, age := range []time.Duration{0, 10 * time.Minute, time.Hour, 7 * time.Hour, 3 * day, 7 * day} {
-		i := slices.IndexFunc(kept, func(s Sample) bool { return s.At.After(now.Add(-age)) })
+		i := slices.IndexFunc(kept, func(f Sample) bool { return f.At.After(now.Add(-age)) })
 		if i < 0 {
 			i = len(kept)
 		}
@@ -302,32 +302,32 @@ func TestThin(t *testing.T) {
 func TestNeverTooYoung(t *testing.T) {
 	for seed := range uint64(5) {
 		random := rand.New(rand.NewPCG(seed, 7))
-		s := newScene(t)
+		f := newFixture(t)
 		written := map[int64]time.Time{} // by revision
 		head := int64(1000)
 
 		for range 1000 {
-			s.advance(time.Duration(random.IntN(3000)) * time.Millisecond)
+			f.advance(time.Duration(random.IntN(3000)) * time.Millisecond)
 			for range random.IntN(50) {
 				head++
-				written[head] = s.now.wall
+				written[head] = f.now.wall
 			}
 
-			for i := range s.seen.Members {
-				st := &s.seen.Members[i].Status
+			for i := range f.observation.Members {
+				st := &f.observation.Members[i].Status
 				st.Revision = max(st.Revision, head-random.Int64N(200))
 				st.RaftIndex = uint64(st.Revision) + 8000
 				st.RaftAppliedIndex = st.RaftIndex
 			}
-			s.seen.Members[random.IntN(3)].Status.Revision = head
-			s.history.add(newView(s.seen), s.now)
+			f.observation.Members[random.IntN(3)].Status.Revision = head
+			f.history.add(newView(f.observation), f.now)
 
-			then := s.now.wall.Add(-time.Duration(random.Int64N(int64(20 * time.Minute))))
-			if old, ok := s.history.RevisionAt(then); ok && written[old].After(then) {
+			then := f.now.wall.Add(-time.Duration(random.Int64N(int64(20 * time.Minute))))
+			if old, ok := f.history.RevisionAt(then); ok && written[old].After(then) {
 				t.Fatalf("seed %d: revision %d counts as current at %s and was written at %s",
 					seed, old, then, written[old])
 			}
 		}
-		s.wantDropped("")
+		f.wantDropped("")
 	}
 }

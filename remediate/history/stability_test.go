@@ -11,31 +11,34 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
+// unstable is the argument of wantStable for a cluster that must not be stable.
+const unstable = -1
+
 // TestStable checks that a change restarts the stable period, and that Changed describes it before the next
 // periodic observation.
 func TestStable(t *testing.T) {
-	for want, change := range map[string]func(*scene){
-		"":                                 func(s *scene) { s.write(400) },
-		"the leader changed from a to b":   func(s *scene) { s.elect(2) },
-		"a was reelected in term 6":        func(s *scene) { s.elect(1) },
-		"b changed from version 3.6.16 to": func(s *scene) { s.seen.Members[1].Status.Version = "3.6.17" },
-		"the member list changed":          func(s *scene) { s.seen.Members[2].Name = "d" },
-		"the cluster ID changed":           func(s *scene) { s.seen.ClusterID = 78 },
+	for want, change := range map[string]func(*fixture){
+		"":                                 func(f *fixture) { f.write(400) },
+		"the leader changed from a to b":   func(f *fixture) { f.elect(2) },
+		"a was reelected in term 6":        func(f *fixture) { f.elect(1) },
+		"b changed from version 3.6.16 to": func(f *fixture) { f.observation.Members[1].Status.Version = "3.6.17" },
+		"the member list changed":          func(f *fixture) { f.observation.Members[2].Name = "d" },
+		"the cluster ID changed":           func(f *fixture) { f.observation.ClusterID = 78 },
 	} {
-		s := newScene(t)
-		s.observeFor(10 * time.Minute)
+		f := newFixture(t)
+		f.observeFor(10 * time.Minute)
 
-		change(s)
-		if got := s.history.Changed(s.seen); !strings.HasPrefix(got, want) || (got == "") != (want == "") {
+		change(f)
+		if got := f.history.Changed(f.observation); !strings.HasPrefix(got, want) || (got == "") != (want == "") {
 			t.Errorf("changed: %q, want %q", got, want)
 		}
 
-		s.observeFor(time.Minute)
+		f.observeFor(time.Minute)
 		if want == "" {
-			s.wantStable(11*time.Minute - defaultInterval)
+			f.wantStable(11*time.Minute - defaultInterval)
 			continue
 		}
-		last := s.wantStable(time.Minute - defaultInterval)
+		last := f.wantStable(time.Minute - defaultInterval)
 		if !strings.HasPrefix(last, want) || !strings.HasSuffix(last, " (55s ago)") {
 			t.Errorf("last change: %q, want %q", last, want)
 		}
@@ -47,19 +50,34 @@ func TestStable(t *testing.T) {
 func TestUnstable(t *testing.T) {
 	const noLeader = "the voters had no common leader"
 	for name, test := range map[string]struct {
-		problem func(*scene)
+		problem func(*fixture)
 		want    string
 	}{
-		"silent voter":   {problem: func(s *scene) { s.silence(2) }, want: "b did not respond"},
-		"no leader":      {problem: func(s *scene) { s.updateStatus(func(st *etcd.Status) { st.Leader = 0 }) }, want: noLeader},
-		"two leaders":    {problem: func(s *scene) { s.seen.Members[2].Status.Leader = 3 }, want: noLeader},
-		"two terms":      {problem: func(s *scene) { s.seen.Members[2].Status.RaftTerm = 6 }, want: noLeader},
-		"no member list": {problem: func(s *scene) { s.seen.ListErr = errors.New("no list") }, want: "no list"},
-		"empty list":     {problem: func(s *scene) { s.seen.Members = nil }, want: "the member list has no voters"},
-		"no observation": {problem: func(s *scene) { s.seen = nil }, want: "the cluster was not observed"},
+		"unresponsive voter": {problem: func(f *fixture) { f.silence(2) }, want: "b did not respond"},
+		"no leader": {
+			problem: func(f *fixture) { f.updateStatus(func(st *etcd.Status) { st.Leader = 0 }) },
+			want:    noLeader,
+		},
+		"two leaders": {
+			problem: func(f *fixture) { f.observation.Members[2].Status.Leader = 3 },
+			want:    noLeader,
+		},
+		"two terms": {
+			problem: func(f *fixture) { f.observation.Members[2].Status.RaftTerm = 6 },
+			want:    noLeader,
+		},
+		"no member list": {
+			problem: func(f *fixture) { f.observation.ListErr = errors.New("no list") },
+			want:    "no list",
+		},
+		"empty list": {
+			problem: func(f *fixture) { f.observation.Members = nil },
+			want:    "the member list has no voters",
+		},
+		"no observation": {problem: func(f *fixture) { f.observation = nil }, want: "the cluster was not observed"},
 		"unknown member": {
-			problem: func(s *scene) {
-				s.seen.Endpoints = []etcd.EndpointState{{
+			problem: func(f *fixture) {
+				f.observation.Endpoints = []etcd.EndpointState{{
 					Endpoint: etcd.Endpoint{URL: "https://x:2379"},
 					List:     &etcd.MemberList{},
 					Status:   etcd.Status{MemberID: 9},
@@ -68,47 +86,47 @@ func TestUnstable(t *testing.T) {
 			want: "https://x:2379 is served by member 9",
 		},
 	} {
-		s := newScene(t)
-		s.observeFor(10 * time.Minute)
+		f := newFixture(t)
+		f.observeFor(10 * time.Minute)
 
-		test.problem(s)
-		s.observe(defaultInterval)
-		if last := s.wantStable(-1); !strings.HasPrefix(last, test.want) {
+		test.problem(f)
+		f.observe(defaultInterval)
+		if last := f.wantStable(unstable); !strings.HasPrefix(last, test.want) {
 			t.Errorf("%s: %q, want %q", name, last, test.want)
 		}
 
-		s.seen = cluster()
-		s.observe(defaultInterval)
-		s.wantStable(0)
+		f.observation = cluster()
+		f.observe(defaultInterval)
+		f.wantStable(0)
 	}
 
-	s := newScene(t)
-	s.seen.Members[2].Learner = true
-	s.silence(3) // learners do not vote
-	s.observeFor(time.Minute)
-	s.wantStable(time.Minute - defaultInterval)
+	f := newFixture(t)
+	f.observation.Members[2].Learner = true
+	f.silence(3) // learners do not vote
+	f.observeFor(time.Minute)
+	f.wantStable(time.Minute - defaultInterval)
 }
 
 // TestGap checks that a cluster is unstable after a gap in the observations, whichever clock shows the gap.
 func TestGap(t *testing.T) {
-	for name, pass := range map[string]func(*scene){
-		"both clocks": func(s *scene) { s.advance(31 * time.Second) },
-		"suspended":   func(s *scene) { s.now.wall = s.now.wall.Add(31 * time.Second) },
-		"set back": func(s *scene) {
-			s.now.uptime += 31 * time.Second
-			s.now.wall = s.now.wall.Add(-time.Hour)
+	for name, skipTime := range map[string]func(*fixture){
+		"both clocks advance": func(f *fixture) { f.advance(31 * time.Second) },
+		"host was suspended":  func(f *fixture) { f.now.wall = f.now.wall.Add(31 * time.Second) },
+		"wall clock was set back": func(f *fixture) {
+			f.now.uptime += 31 * time.Second
+			f.now.wall = f.now.wall.Add(-time.Hour)
 		},
 	} {
-		s := newScene(t)
-		s.observeFor(10 * time.Minute)
+		f := newFixture(t)
+		f.observeFor(10 * time.Minute)
 
-		pass(s)
-		if last := s.wantStable(-1); last != "the last successful observation was 31s ago" {
+		skipTime(f)
+		if last := f.wantStable(unstable); last != "the last successful observation was 31s ago" {
 			t.Errorf("%s: unexpected last change: %s", name, last)
 		}
 
-		s.observe(0)
-		if last := s.wantStable(0); last != "the cluster was not observed for 31s (0s ago)" {
+		f.observe(0)
+		if last := f.wantStable(0); last != "the cluster was not observed for 31s (0s ago)" {
 			t.Errorf("%s: unexpected last change: %s", name, last)
 		}
 	}
@@ -116,77 +134,83 @@ func TestGap(t *testing.T) {
 
 // TestExpectLeader checks that only the expected leader change keeps the cluster stable.
 func TestExpectLeader(t *testing.T) {
-	noLeader := func(s *scene) { s.updateStatus(func(st *etcd.Status) { st.Leader = 0 }) }
+	noLeader := func(f *fixture) { f.updateStatus(func(st *etcd.Status) { st.Leader = 0 }) }
 	for name, test := range map[string]struct {
-		change func(*scene)
+		change func(*fixture)
 		stable bool
+
+		// checkChanged requires that Changed reports nothing before the next periodic observation.
+		checkChanged bool
 	}{
-		"expected": {change: func(s *scene) { s.elect(2) }, stable: true},
-		"after an election": {
-			change: func(s *scene) {
-				noLeader(s)
-				s.observe(defaultInterval)
-				s.elect(2)
+		"expected leader is elected": {change: func(f *fixture) { f.elect(2) }, stable: true, checkChanged: true},
+		"expected leader is elected after a brief leaderless period": {
+			change: func(f *fixture) {
+				noLeader(f)
+				f.observe(defaultInterval)
+				f.elect(2)
 			},
 			stable: true,
 		},
-		"no change":      {change: func(*scene) {}, stable: true},
-		"another leader": {change: func(s *scene) { s.elect(3) }, stable: false},
-		"one after another": {
-			change: func(s *scene) {
-				s.elect(3)
-				s.observe(defaultInterval)
-				s.elect(2)
+		"no change":                    {change: func(*fixture) {}, stable: true},
+		"unexpected leader is elected": {change: func(f *fixture) { f.elect(3) }, stable: false},
+		"unexpected leader precedes the expected one": {
+			change: func(f *fixture) {
+				f.elect(3)
+				f.observe(defaultInterval)
+				f.elect(2)
 			},
 			stable: false,
 		},
-		"and back": {
-			change: func(s *scene) {
-				s.elect(2)
-				s.observe(defaultInterval)
-				s.elect(1)
+		"leadership returns to the old leader": {
+			change: func(f *fixture) {
+				f.elect(2)
+				f.observe(defaultInterval)
+				f.elect(1)
 			},
 			stable: false,
 		},
-		"elected again": {change: func(s *scene) { s.elect(1) }, stable: false},
-		"too late": {
-			change: func(s *scene) {
-				s.observeFor(65 * time.Second)
-				s.elect(2)
+		"old leader is reelected": {change: func(f *fixture) { f.elect(1) }, stable: false},
+		"expected leader is elected too late": {
+			change: func(f *fixture) {
+				f.observeFor(65 * time.Second)
+				f.elect(2)
 			},
 			stable: false,
 		},
-		"same term": {change: func(s *scene) { s.updateStatus(func(st *etcd.Status) { st.Leader = 2 }) }, stable: false},
-		"a long election": {
-			change: func(s *scene) {
-				noLeader(s)
-				s.observeFor(40 * time.Second)
-				s.elect(2)
+		"leader changes without a new term": {
+			change: func(f *fixture) { f.updateStatus(func(st *etcd.Status) { st.Leader = 2 }) },
+			stable: false,
+		},
+		"election takes too long": {
+			change: func(f *fixture) {
+				noLeader(f)
+				f.observeFor(40 * time.Second)
+				f.elect(2)
 			},
 			stable: false,
 		},
-		"a silent voter": {
-			change: func(s *scene) {
-				noLeader(s)
-				s.silence(3)
-				s.observe(defaultInterval)
-				s.revive(3)
-				s.elect(2)
+		"voter is unresponsive during the election": {
+			change: func(f *fixture) {
+				noLeader(f)
+				f.silence(3)
+				f.observe(defaultInterval)
+				f.revive(3)
+				f.elect(2)
 			},
 			stable: false,
 		},
 	} {
-		s := newScene(t)
-		s.observeFor(10 * time.Minute)
+		f := newFixture(t)
+		f.observeFor(10 * time.Minute)
 
-		s.history.ExpectLeader(2)
-		test.change(s)
-		if got := s.history.Changed(s.seen); name == "expected" && got != "" {
+		f.history.ExpectLeader(2)
+		test.change(f)
+		if got := f.history.Changed(f.observation); test.checkChanged && got != "" {
 			t.Errorf("the expected leader counts as a change: %s", got)
 		}
 
-		s.observe(defaultInterval)
-		if since, last := s.history.Stable(); since.Equal(start.Add(defaultInterval)) != test.stable {
+		f.observe(defaultInterval)
+		if since, last := f.history.Stable(); since.Equal(start.Add(defaultInterval)) != test.stable {
 			t.Errorf("%s: stable since %s (%s)", name, since, last)
 		}
 	}
@@ -196,42 +220,42 @@ func TestExpectLeader(t *testing.T) {
 // maintenance does not hide other changes.
 func TestMaintain(t *testing.T) {
 	for _, members := range []int{1, 3} {
-		s := newScene(t)
-		s.seen.Members = s.seen.Members[:members]
-		s.observeFor(10 * time.Minute)
+		f := newFixture(t)
+		f.observation.Members = f.observation.Members[:members]
+		f.observeFor(10 * time.Minute)
 
-		done := s.history.Maintain(1)
-		s.silence(1)
-		s.observeFor(2 * time.Minute)
+		done := f.history.Maintain(1)
+		f.silence(1)
+		f.observeFor(2 * time.Minute)
 
 		done()
-		s.observeFor(25 * time.Second)
-		s.wantStable(12*time.Minute + 20*time.Second)
+		f.observeFor(25 * time.Second)
+		f.wantStable(12*time.Minute + 20*time.Second)
 
-		s.observeFor(10 * time.Second)
-		if last := s.wantStable(-1); !strings.HasPrefix(last, "a did not respond") {
+		f.observeFor(10 * time.Second)
+		if last := f.wantStable(unstable); !strings.HasPrefix(last, "a did not respond") {
 			t.Errorf("unexpected last change: %s", last)
 		}
 	}
 
-	for want, change := range map[string]func(*scene){
-		"b changed from version":    func(s *scene) { s.seen.Members[1].Status.Version = "3.6.17" },
-		"a was reelected":           func(s *scene) { s.elect(1) },
-		"c did not respond":         func(s *scene) { s.silence(3) },
-		"the leader changed from a": func(s *scene) { s.elect(2) },
+	for want, change := range map[string]func(*fixture){
+		"b changed from version":    func(f *fixture) { f.observation.Members[1].Status.Version = "3.6.17" },
+		"a was reelected":           func(f *fixture) { f.elect(1) },
+		"c did not respond":         func(f *fixture) { f.silence(3) },
+		"the leader changed from a": func(f *fixture) { f.elect(2) },
 	} {
-		s := newScene(t)
-		s.observeFor(10 * time.Minute)
+		f := newFixture(t)
+		f.observeFor(10 * time.Minute)
 
-		s.history.Maintain(2)
-		s.silence(2)
-		s.observe(defaultInterval)
+		f.history.Maintain(2)
+		f.silence(2)
+		f.observe(defaultInterval)
 
-		s.revive(2)
-		change(s)
-		s.observe(defaultInterval)
-		if _, last := s.history.Stable(); !strings.HasPrefix(last, want) {
-			t.Errorf("%q, want %q", last, want)
+		f.revive(2)
+		change(f)
+		f.observe(defaultInterval)
+		if _, last := f.history.Stable(); !strings.HasPrefix(last, want) {
+			t.Errorf("last change: %q, want %q", last, want)
 		}
 	}
 }

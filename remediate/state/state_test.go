@@ -212,24 +212,33 @@ func TestMeta(t *testing.T) {
 // TestDamage checks that a damaged file can be opened, allows only dry runs, and still accepts alerts.
 // Removing the damaged file restores normal operation.
 func TestDamage(t *testing.T) {
-	for name, damage := range map[string]func(data []byte, id string) []byte{
-		"garbage":       func([]byte, string) []byte { return []byte("garbage") },
-		"empty pages":   func(data []byte, _ string) []byte { return make([]byte, len(data)) },
-		"truncated":     func(data []byte, _ string) []byte { return data[:len(data)/3] },
-		"only one page": func(data []byte, _ string) []byte { return data[:4096] },
-		"one bit": func(data []byte, id string) []byte {
-			for at := bytes.Index(data, []byte(id)); at >= 0; {
-				data[at] ^= 1
-				at = bytes.Index(data, []byte(id))
-			}
-			return data
+	flipBitInID := func(data []byte, id string) []byte {
+		for at := bytes.Index(data, []byte(id)); at >= 0; {
+			data[at] ^= 1
+			at = bytes.Index(data, []byte(id))
+		}
+		return data
+	}
+	corruptDataPages := func(data []byte, _ string) []byte {
+		for i := 4096 * 2; i < len(data); i += 7 {
+			data[i] ^= 0x55
+		}
+		return data
+	}
+
+	for name, test := range map[string]struct {
+		damage         func(data []byte, runID string) []byte
+		readMaySucceed bool
+	}{
+		"garbage":      {damage: func([]byte, string) []byte { return []byte("garbage") }},
+		"zeroed pages": {damage: func(data []byte, _ string) []byte { return make([]byte, len(data)) }},
+		"truncated": {
+			damage:         func(data []byte, _ string) []byte { return data[:len(data)/3] },
+			readMaySucceed: true, // Read may not need any of the lost pages
 		},
-		"noise in the middle": func(data []byte, _ string) []byte {
-			for i := 4096 * 2; i < len(data); i += 7 {
-				data[i] ^= 0x55
-			}
-			return data
-		},
+		"only one page":           {damage: func(data []byte, _ string) []byte { return data[:4096] }},
+		"flipped bit in a run ID": {damage: flipBitInID},
+		"corrupted data pages":    {damage: corruptDataPages},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := open(t, t.TempDir())
@@ -243,12 +252,11 @@ func TestDamage(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if err := os.WriteFile(file, damage(data, r.ID), 0o600); err != nil {
+			if err := os.WriteFile(file, test.damage(data, r.ID), 0o600); err != nil {
 				t.Fatal(err)
 			}
 
-			// A dry run may need none of the pages that a truncated file has lost.
-			if err := Read(s.dir, discard).Err(); err == nil && name != "truncated" {
+			if err := Read(s.dir, discard).Err(); err == nil && !test.readMaySucceed {
 				t.Error("Read did not detect the damage")
 			}
 

@@ -92,8 +92,8 @@ func TestMatch(t *testing.T) {
 		policy("manual", []string{"prod", "dev"}),
 		policy("all", []string{"prod", "dev"}, `everything="yes"`),
 	}
-	two := &Router{ClusterLabel: "cluster", Clusters: []string{"prod", "dev"}, Policies: policies}
-	one := &Router{ClusterLabel: "cluster", Clusters: []string{"prod"}, Policies: policies}
+	twoClusters := &Router{ClusterLabel: "cluster", Clusters: []string{"prod", "dev"}, Policies: policies}
+	oneCluster := &Router{ClusterLabel: "cluster", Clusters: []string{"prod"}, Policies: policies}
 
 	for _, test := range []struct {
 		labels  string
@@ -103,30 +103,30 @@ func TestMatch(t *testing.T) {
 	}{
 		{
 			labels:  `{"alertname":"EtcdAlarmNoSpace","severity":"critical","cluster":"prod"}`,
-			router:  two,
+			router:  twoClusters,
 			matched: "full/prod",
 		},
 		{
 			labels:  `{"alertname":"EtcdAlarmNoSpace","severity":"critical","cluster":"prod","everything":"yes"}`,
-			router:  two,
+			router:  twoClusters,
 			matched: "full/prod all/prod",
 		},
-		{labels: `{"alertname":"EtcdQuotaLow","severity":"warning","cluster":"prod"}`, router: two},
-		{labels: `{"alertname":"XEtcdFragmented","cluster":"prod"}`, router: two},
-		{labels: `{"alertname":"EtcdFragmented","cluster":"dev"}`, router: two},
+		{labels: `{"alertname":"EtcdQuotaLow","severity":"warning","cluster":"prod"}`, router: twoClusters},
+		{labels: `{"alertname":"XEtcdFragmented","cluster":"prod"}`, router: twoClusters},
+		{labels: `{"alertname":"EtcdFragmented","cluster":"dev"}`, router: twoClusters},
 		{
 			labels:  `{"alertname":"EtcdFragmented","cluster":"../../x"}`,
-			router:  two,
+			router:  twoClusters,
 			problem: `the cluster label is "../../x"`,
 		},
-		{labels: `{"alertname":"EtcdFragmented"}`, router: two, problem: `the cluster label is ""`},
-		{labels: `{"alertname":"EtcdFragmented"}`, router: one, matched: "reclaim/prod"},
+		{labels: `{"alertname":"EtcdFragmented"}`, router: twoClusters, problem: `the cluster label is ""`},
+		{labels: `{"alertname":"EtcdFragmented"}`, router: oneCluster, matched: "reclaim/prod"},
 		{
 			labels:  `{"alertname":"EtcdFragmented","cluster":"other"}`,
-			router:  one,
+			router:  oneCluster,
 			problem: `the cluster label is "other"`,
 		},
-		{labels: `{"alertname":"EtcdRemediationHeartbeat","everything":"yes","cluster":"prod"}`, router: two},
+		{labels: `{"alertname":"EtcdRemediationHeartbeat","everything":"yes","cluster":"prod"}`, router: twoClusters},
 	} {
 		a := Alert{Status: Resolved}
 		if err := json.Unmarshal([]byte(test.labels), &a.Labels); err != nil {

@@ -40,12 +40,12 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// site is a directory that contains a configuration, a backup store and a working directory.
-type site string
+// testDir is a directory that contains a configuration, a backup store and a working directory.
+type testDir string
 
-func newSite(t *testing.T) site {
+func newTestDir(t *testing.T) testDir {
 	t.Helper()
-	s := site(t.TempDir())
+	s := testDir(t.TempDir())
 	for _, name := range []string{"backups", "work", "state"} {
 		drilltest.Must(t, os.Mkdir(s.path(name), 0o700))
 	}
@@ -61,14 +61,14 @@ func newSite(t *testing.T) site {
 	return s
 }
 
-func (s site) path(name string) string { return filepath.Join(string(s), name) }
+func (s testDir) path(name string) string { return filepath.Join(string(s), name) }
 
-func (s site) args() []string {
+func (s testDir) args() []string {
 	return []string{"--config.file=" + s.path("etcdops.yml"), "--store=local", "--directory=" + s.path("work")}
 }
 
 // leftovers returns the number of files in the working directory.
-func (s site) leftovers(t *testing.T) int {
+func (s testDir) leftovers(t *testing.T) int {
 	t.Helper()
 	left, err := os.ReadDir(s.path("work"))
 	drilltest.Must(t, err)
@@ -76,7 +76,7 @@ func (s site) leftovers(t *testing.T) int {
 }
 
 // run runs a drill, checks its exit status and returns the contents of the result file.
-func (s site) run(t *testing.T, want int) backup.DrillResult {
+func (s testDir) run(t *testing.T, want int) backup.DrillResult {
 	t.Helper()
 	var log bytes.Buffer
 	if status := run(t.Context(), s.args(), &log, &log); status != want {
@@ -91,7 +91,7 @@ func (s site) run(t *testing.T, want int) backup.DrillResult {
 // TestDrill runs a drill that succeeds, one that fails, two that are interrupted, and one that
 // cleans up after them.
 func TestDrill(t *testing.T) {
-	s := newSite(t)
+	s := newTestDir(t)
 	good, err := os.ReadFile(drilltest.Snapshot(t, lab.DefaultVersion, nil))
 	drilltest.Must(t, err)
 	write := func(data []byte) {
@@ -145,7 +145,7 @@ func TestDrill(t *testing.T) {
 }
 
 // interrupt starts a drill, sends it a signal once it has restored data, and checks its exit status.
-func (s site) interrupt(t *testing.T, signal syscall.Signal, want int) {
+func (s testDir) interrupt(t *testing.T, signal syscall.Signal, want int) {
 	t.Helper()
 	var stderr bytes.Buffer
 	cmd := exec.CommandContext(t.Context(), os.Args[0], s.args()...)
@@ -170,7 +170,7 @@ func (s site) interrupt(t *testing.T, signal syscall.Signal, want int) {
 
 // TestFile restores a snapshot file without a configuration file.
 func TestFile(t *testing.T) {
-	s := newSite(t)
+	s := newTestDir(t)
 	name := s.path("a [1]*.db")
 	drilltest.Must(t, os.Rename(drilltest.Snapshot(t, lab.DefaultVersion, nil), name))
 
@@ -189,7 +189,7 @@ func TestFile(t *testing.T) {
 
 // TestErrors checks that a drill that cannot run prints a single line and writes no result.
 func TestErrors(t *testing.T) {
-	s := newSite(t)
+	s := newTestDir(t)
 	config := "--config.file=" + s.path("etcdops.yml")
 	work := "--directory=" + s.path("work")
 	const store = "--store=local"

@@ -59,33 +59,37 @@ func runDrill(t *testing.T, backups string, change func(*drill)) (backup.DrillRe
 // TestSnapshots restores snapshots from each etcd version, from a cluster with authentication, and from
 // one with a lease that is about to expire.
 func TestSnapshots(t *testing.T) {
-	changes := map[string]drilltest.PrepareFunc{
-		"auth": func(ctx context.Context, l *lab.Lab, _ *clientv3.Client) error {
-			return l.EnableAuth(ctx, "a password")
-		},
-		"lease": func(ctx context.Context, _ *lab.Lab, client *clientv3.Client) error {
-			lease, err := client.Grant(ctx, 1)
-			drilltest.Must(t, err)
-			_, err = client.KeepAlive(ctx, lease.ID) // it must not expire before the snapshot is taken
-			drilltest.Must(t, err)
+	enableAuth := func(ctx context.Context, l *lab.Lab, _ *clientv3.Client) error {
+		return l.EnableAuth(ctx, "a password")
+	}
+	attachShortLease := func(ctx context.Context, _ *lab.Lab, client *clientv3.Client) error {
+		lease, err := client.Grant(ctx, 1)
+		drilltest.Must(t, err)
+		_, err = client.KeepAlive(ctx, lease.ID) // it must not expire before the snapshot is taken
+		drilltest.Must(t, err)
 
-			_, err = client.Put(ctx, "/registry/pods/default/pod-0001", "", clientv3.WithLease(lease.ID))
-			return err
-		},
+		_, err = client.Put(ctx, "/registry/pods/default/pod-0001", "", clientv3.WithLease(lease.ID))
+		return err
+	}
+
+	type testCase struct {
+		version string
+		prepare drilltest.PrepareFunc // may change the revision
+	}
+	tests := map[string]testCase{
+		"auth":  {version: lab.DefaultVersion, prepare: enableAuth},
+		"lease": {version: lab.DefaultVersion, prepare: attachShortLease},
 	}
 	for _, version := range etcdbin.Versions() {
-		changes[version] = nil
+		tests[version] = testCase{version: version}
 	}
 
-	for name, change := range changes {
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			version := lab.DefaultVersion
-			if change == nil {
-				version = name
-			}
+			snapshot := drilltest.Snapshot(t, test.version, test.prepare)
 
-			result, err := runDrill(t, filepath.Dir(drilltest.Snapshot(t, version, change)), nil)
+			result, err := runDrill(t, filepath.Dir(snapshot), nil)
 			drilltest.Must(t, err)
 			if !result.Success || result.Keys != drilltest.Keys {
 				t.Errorf("got %+v, want a success with %d keys", result, drilltest.Keys)
@@ -93,7 +97,7 @@ func TestSnapshots(t *testing.T) {
 			if result.Snapshot != "etcd.db" || result.Store != "local" || result.Seconds <= 0 {
 				t.Errorf("wrong snapshot, store or duration: %+v", result)
 			}
-			if change == nil && result.Revision != drilltest.Revision {
+			if test.prepare == nil && result.Revision != drilltest.Revision {
 				t.Errorf("got revision %d, want %d", result.Revision, drilltest.Revision)
 			}
 		})
@@ -170,12 +174,12 @@ func TestChoice(t *testing.T) {
 		wantReason   string // why the snapshot failed the drill
 		wantErr      string // why the drill could not run
 	}{
-		"the newest": {
+		"newest snapshot is valid": {
 			files:        map[string][]byte{"a.db": good, "b.db": corrupted},
 			found:        matching,
 			wantSnapshot: "a.db",
 		},
-		"an older one": {
+		"only an older snapshot is valid": {
 			files:        map[string][]byte{"a.db": corrupted, "b.db": good},
 			found:        matching,
 			wantSnapshot: "b.db",
@@ -193,13 +197,13 @@ func TestChoice(t *testing.T) {
 		"no files": {
 			wantReason: "no snapshot",
 		},
-		"other revision": {
+		"restored revision differs": {
 			files:        valid,
 			found:        member.Result{Revision: 310, Keys: matching.Keys},
 			wantSnapshot: "a.db",
 			wantReason:   "revision 310",
 		},
-		"fewer keys": {
+		"restored member has fewer keys": {
 			files:        valid,
 			found:        member.Result{Revision: matching.Revision, Keys: 303},
 			wantSnapshot: "a.db",
@@ -217,7 +221,7 @@ func TestChoice(t *testing.T) {
 			wantSnapshot: "a.db",
 			wantReason:   "start etcd: it panicked",
 		},
-		"no child": {
+		"child process cannot start": {
 			files:   valid,
 			err:     errors.New("fork failed"),
 			wantErr: "fork failed",
@@ -255,7 +259,8 @@ func TestChoice(t *testing.T) {
 			})
 
 			if test.wantErr != "" {
-				if err == nil || !strings.Contains(err.Error(), test.wantErr) || !reflect.DeepEqual(result, backup.DrillResult{}) {
+				hasError := err != nil && strings.Contains(err.Error(), test.wantErr)
+				if !hasError || !reflect.DeepEqual(result, backup.DrillResult{}) {
 					t.Errorf("got %+v and error %v, want an error with %q and no result", result, err, test.wantErr)
 				}
 				return
