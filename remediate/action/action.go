@@ -8,7 +8,6 @@
 package action
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -23,9 +22,9 @@ import (
 
 // These names identify refusals by actions. They appear in run records and metrics in place of a guard name.
 const (
-	refusedKeep      = "keep"       // the age of revisions is unknown, or too low
+	refusedKeep      = "keep"       // the revisions are too recent to compact, or their age is unknown
 	refusedOlderThan = "older_than" // too few events are old enough to end the alarm
-	refusedMaxKeys   = "max_keys"   // more events would have to be deleted to end the alarm
+	refusedMaxKeys   = "max_keys"   // ending the alarm would require deleting more than max_keys events
 	refusedValues    = "values"     // the values are encrypted at rest or are not events
 )
 
@@ -65,7 +64,9 @@ func (a *action) Plan(ctx context.Context, c *remediate.RunContext) (*remediate.
 }
 
 func (a *action) Steps(ctx context.Context, c *remediate.RunContext, phase remediate.Phase) ([]*remediate.Step, error) {
-	a.pruner.startRevision = cmp.Or(a.pruner.startRevision, c.Observation.Revision())
+	if a.pruner.startRevision == 0 {
+		a.pruner.startRevision = c.Observation.Revision()
+	}
 
 	// Defragmentation takes one step per member, and pruning one per batch. Other phases take a single step.
 	multiStep := phase.Action == remediate.StepDefrag || phase.Action == remediate.StepPrune
@@ -99,6 +100,7 @@ func (a *action) Steps(ctx context.Context, c *remediate.RunContext, phase remed
 func (a *action) Apply(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s *remediate.Step) error {
 	switch s.Action {
 	case remediate.StepWait:
+		// A defrag phase waits for a member to finish compacting. A wait phase waits for revisions to age.
 		if phase.Action == remediate.StepDefrag {
 			return a.finishCompaction(ctx, c, s)
 		}
@@ -119,10 +121,10 @@ func (a *action) Apply(ctx context.Context, c *remediate.RunContext, phase remed
 	return fmt.Errorf("unknown step %q", s.Action)
 }
 
-// refuse returns a refusal with the given guard name. after is the time until it may clear, or 0 if it is not
-// expected to clear on its own.
-func refuse(name string, after time.Duration, format string, args ...any) error {
-	return &remediate.Blocked{Guard: name, Reason: fmt.Sprintf(format, args...), After: after}
+// refuse returns a refusal with the given guard name. retryAfter is how long to wait before trying again, or 0
+// if the refusal is not expected to clear on its own.
+func refuse(guard string, retryAfter time.Duration, format string, args ...any) error {
+	return &remediate.Blocked{Guard: guard, Reason: fmt.Sprintf(format, args...), After: retryAfter}
 }
 
 // memberForReads returns the member to use for requests that any voter can serve.

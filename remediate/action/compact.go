@@ -22,6 +22,7 @@ func planCompact(c *remediate.RunContext) *remediate.Plan {
 	return plan
 }
 
+// compactPhase returns a phase that removes the history older than keep, or all history if keep is 0.
 func compactPhase(keep time.Duration) remediate.Phase {
 	phase := remediate.Phase{Action: remediate.StepCompact, Keep: keep}
 	phase.Description = "remove the history before the newest revision"
@@ -31,6 +32,7 @@ func compactPhase(keep time.Duration) remediate.Phase {
 	return phase
 }
 
+// compactSteps returns the step that compacts the cluster, or no step if there is nothing to compact yet.
 func compactSteps(ctx context.Context, c *remediate.RunContext, phase remediate.Phase) ([]*remediate.Step, error) {
 	// Under NOSPACE, it is not an error if no revision is old enough yet. A later phase waits for the
 	// revisions to age.
@@ -70,7 +72,8 @@ func compactionLimit(c *remediate.RunContext, phase remediate.Phase) (int64, err
 	return lastWait.Revision, nil
 }
 
-// revisionBefore returns the highest revision that is known to be older than age.
+// revisionBefore returns the highest revision that is known to be older than age. It returns a refusal if
+// revisions have not been recorded for long enough, or if the cluster has been restored.
 func revisionBefore(c *remediate.RunContext, age time.Duration) (int64, error) {
 	revision, ok := c.History.RevisionAt(c.Now().Add(-age))
 	if !ok {
@@ -81,18 +84,20 @@ func revisionBefore(c *remediate.RunContext, age time.Duration) (int64, error) {
 
 		retryAfter := max(age-recorded, 0) + time.Second
 		return 0, refuse(refusedKeep, retryAfter,
-			"revisions have been recorded for %s, but %s are needed to determine their age; wait or lower --keep (for events: --older-than)",
+			"revisions have been recorded for %s, but %s are needed to determine their age; "+
+				"wait, or lower --keep (for compaction) or --older-than (for events)",
 			display.Duration(recorded), age)
 	}
 
-	if head := c.Observation.Revision(); revision > head {
-		return 0, refuse(refusedKeep, shortRetryDelay, "the revision went back from %d to %d: the cluster was restored",
-			revision, head)
+	if newest := c.Observation.Revision(); revision > newest {
+		return 0, refuse(refusedKeep, shortRetryDelay,
+			"the revision decreased from %d to %d because the cluster was restored", revision, newest)
 	}
 	return revision, nil
 }
 
-// compactedRevision asks a member for the lowest revision that can still be read, and returns both.
+// compactedRevision returns the member that it queried and the lowest revision that can still be read. The
+// revision is 1 if the cluster has never been compacted.
 func compactedRevision(ctx context.Context, c *remediate.RunContext) (etcd.MemberState, int64, error) {
 	m, err := memberForReads(c)
 	if err != nil {
@@ -105,7 +110,8 @@ func compactedRevision(ctx context.Context, c *remediate.RunContext) (etcd.Membe
 
 // compact sends the same compaction to each healthy voter. A voter responds when it has finished.
 func (a *action) compact(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s *remediate.Step) error {
-	for _, m := range c.Observation.Members { // a compaction slows down every member
+	// A compaction slows down every member, so mark all of them as under maintenance until it has finished.
+	for _, m := range c.Observation.Members {
 		defer c.History.Maintain(m.ID)()
 	}
 
@@ -136,8 +142,8 @@ func isStillOld(c *remediate.RunContext, phase remediate.Phase, revision int64) 
 		return revision <= c.Observation.Revision()
 	}
 
-	old, known := c.History.RevisionAt(c.Now().Add(-phase.Keep))
-	return known && revision <= min(old, c.Observation.Revision())
+	oldRevision, known := c.History.RevisionAt(c.Now().Add(-phase.Keep))
+	return known && revision <= min(oldRevision, c.Observation.Revision())
 }
 
 // finishCompactionStep returns a step that waits for a member to finish a compaction. It removes no
@@ -176,7 +182,7 @@ func awaitCompaction(ctx context.Context, c *remediate.RunContext, s *remediate.
 
 		c.Observe(ctx)
 		current, _ := c.Observation.Member(m.ID)
-		restarted := current.Process.Started.Sub(m.Process.Started) > time.Second
+		restarted := current.Process.Started.Sub(m.Process.Started) > time.Second // start times are imprecise
 		if !current.Up() || restarted {
 			return fmt.Errorf("%s stopped responding during the compaction: %w", m.DisplayName(), err)
 		}

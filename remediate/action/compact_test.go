@@ -71,7 +71,7 @@ func TestCompactRefuses(t *testing.T) {
 		time.Sleep(time.Hour)
 		f.revision = 800
 		wantOutcome(t, f.run(t, policy(config.ActionCompact)), remediate.Refused,
-			"the revision went back from 900 to 800")
+			"the revision decreased from 900 to 800")
 
 		f.editObservation = func(o *etcd.Observation) { o.Members = nil }
 		f.revision = 1000

@@ -18,7 +18,7 @@ import (
 	"github.com/etcdops/etcdops/remediate"
 )
 
-// fragmentedThreshold is the reclaimable fraction of a database at which remediate.IfFragmented becomes true.
+// fragmentedThreshold is the fraction of a database that must be reclaimable to satisfy remediate.IfFragmented.
 const fragmentedThreshold = 0.05
 
 func planDefrag(c *remediate.RunContext) *remediate.Plan {
@@ -79,7 +79,7 @@ func defragPhase(c *remediate.RunContext, members []etcd.MemberState) remediate.
 		phase.Description += ", one at a time, the leader last"
 	}
 	if phase.MoveLeader {
-		phase.Description += "; a leader transfers leadership first"
+		phase.Description += "; the leader transfers leadership first"
 	}
 	return phase
 }
@@ -96,8 +96,7 @@ func leaderLast(members []etcd.MemberState) []etcd.MemberState {
 
 func isLeader(m etcd.MemberState) bool { return m.Status.Leader == m.ID }
 
-// defragSteps returns the remaining steps of a defrag phase. A member's defragmentation may be preceded by a
-// wait for its compaction and by a leadership transfer.
+// defragSteps returns the remaining steps of a defrag phase.
 func (a *action) defragSteps(
 	ctx context.Context,
 	c *remediate.RunContext,
@@ -112,7 +111,8 @@ func (a *action) defragSteps(
 
 	// If one member is still full after its defragmentation and deleting events helps, defragment the
 	// other members only after the events have been deleted.
-	if c.Outage && phase.If == remediate.IfFull && stillFullSize(c, compacted) > 0 {
+	defragWasNotEnough := c.Outage && phase.If == remediate.IfFull && stillFullSize(c, compacted) > 0
+	if defragWasNotEnough {
 		if helps, err := a.pruner.canHelp(ctx, c); err != nil || helps {
 			return nil, err
 		}
@@ -123,59 +123,85 @@ func (a *action) defragSteps(
 			continue
 		}
 
-		// Make sure that the member has finished compacting. Another client may have started the
-		// compaction, or the member may have been down while this run compacted.
-		everCompacted := compacted > 1
-		if everCompacted && a.compacted[m.ID] != compacted {
-			steps = append(steps, finishCompactionStep(m, compacted))
+		memberSteps, err := a.memberDefragSteps(c, phase, m, compacted)
+		if err != nil {
+			return nil, err
 		}
-
-		if phase.MoveLeader && isLeader(m) {
-			move, err := moveLeaderStep(c, phase, m)
-			if err == nil {
-				steps = append(steps, move)
-			} else if !c.Outage { // the transfer is not worth prolonging an outage
-				return nil, err
-			}
-		}
-
-		s := remediate.MemberStep(remediate.StepDefrag, m, "%s", describeReclaimable(m))
-		s.Estimate = m.Reclaimable()
-		s.Revision = compacted
-		steps = append(steps, s)
+		steps = append(steps, memberSteps...)
 	}
 	return steps, nil
 }
 
+// memberDefragSteps returns the steps that defragment one member. The defragmentation may be preceded by a
+// wait for the member's compaction and by a leadership transfer.
+func (a *action) memberDefragSteps(
+	c *remediate.RunContext,
+	phase remediate.Phase,
+	m etcd.MemberState,
+	compacted int64,
+) ([]*remediate.Step, error) {
+	var steps []*remediate.Step
+
+	// Make sure that the member has finished compacting. Another client may have started the
+	// compaction, or the member may have been down while this run compacted.
+	everCompacted := compacted > 1
+	if everCompacted && a.compacted[m.ID] != compacted {
+		steps = append(steps, finishCompactionStep(m, compacted))
+	}
+
+	// If leadership cannot be transferred during an outage, defragment the leader anyway.
+	if phase.MoveLeader && isLeader(m) {
+		move, err := moveLeaderStep(c, phase, m)
+		if err == nil {
+			steps = append(steps, move)
+		} else if !c.Outage {
+			return nil, err
+		}
+	}
+
+	defrag := remediate.MemberStep(remediate.StepDefrag, m, "%s", describeReclaimable(m))
+	defrag.Estimate = m.Reclaimable()
+	defrag.Revision = compacted
+	return append(steps, defrag), nil
+}
+
 // needsDefrag reports whether the phase still has to defragment a member.
 func needsDefrag(c *remediate.RunContext, phase remediate.Phase, m etcd.MemberState, compacted int64) bool {
-	switch {
-	case !slices.Contains(phase.Members, etcd.FormatID(m.ID)), c.Run.Did(phase, remediate.StepDefrag, m.ID):
+	planned := slices.Contains(phase.Members, etcd.FormatID(m.ID))
+	if !planned || c.Run.Did(phase, remediate.StepDefrag, m.ID) {
 		return false
-	case phase.If == remediate.Always:
+	}
+
+	// The defrag action applies the policy's thresholds.
+	if phase.If == remediate.Always {
 		return defragSkipReason(m, c.Policy.Defrag) == ""
-	case !m.Up(), !isFull(c, m.Status.DBSize):
+	}
+
+	// The recover_space action only defragments databases that are known to be full.
+	if !m.Up() || !isFull(c, m.Status.DBSize) {
 		return false
-	case phase.If == remediate.IfFragmented && m.Fragmentation() < fragmentedThreshold:
+	}
+	if phase.If == remediate.IfFragmented && m.Fragmentation() < fragmentedThreshold {
 		return false
-	case !c.Outage:
+	}
+	if !c.Outage {
 		return true
 	}
 
 	// Under NOSPACE, skip a member that would gain nothing or was already defragmented during this alarm.
-	return !isPointless(c, m, compacted) && lastDefrag(c, m, compacted) == nil
+	return !defragGainsNothing(c, m, compacted) && lastDefrag(c, m, compacted) == nil
 }
 
-// isPointless reports whether defragmenting m would free no useful space. It compares m with a member
-// that was still full after its own defragmentation. A manual run may disarm the alarm just below the
-// quota, so for such a run even a small gain is useful.
-func isPointless(c *remediate.RunContext, m etcd.MemberState, compacted int64) bool {
+// defragGainsNothing reports whether defragmenting m would free no useful space. All members have the same
+// data, so m is expected to end up as large as a member that was still full after its defragmentation.
+func defragGainsNothing(c *remediate.RunContext, m etcd.MemberState, compacted int64) bool {
 	quota := c.Observation.LowestQuota()
 	expectedSize := stillFullSize(c, compacted)
 	if quota == 0 || expectedSize == 0 {
 		return false
 	}
 
+	// After a manual run, the operator may disarm the alarm just below the quota, so even a small gain is useful.
 	alreadyMinimal := !c.Run.Manual() && similarSize(m.Status.DBSize, expectedSize)
 	return expectedSize >= quota || alreadyMinimal
 }
@@ -195,17 +221,17 @@ func lastDefrag(c *remediate.RunContext, m etcd.MemberState, compacted int64) *r
 		if s.Revision == compacted && similarSize(m.Status.DBSize, s.AfterBytes) {
 			return s
 		}
-		break
+		return nil
 	}
 	return nil
 }
 
 // moveLeaderStep returns a step that transfers leadership to the healthy voter with the fastest read.
 func moveLeaderStep(c *remediate.RunContext, phase remediate.Phase, leader etcd.MemberState) (*remediate.Step, error) {
-	tried := slices.ContainsFunc(c.Run.Steps, func(s *remediate.Step) bool {
+	alreadyTransferred := slices.ContainsFunc(c.Run.Steps, func(s *remediate.Step) bool {
 		return s.Phase == phase.Index && s.Action == remediate.StepMoveLeader && s.MemberID == etcd.FormatID(leader.ID)
 	})
-	if tried {
+	if alreadyTransferred {
 		return nil, refuse(remediate.RefusedPlan, 0, "%s became the leader again after it had transferred leadership",
 			leader.DisplayName())
 	}
@@ -235,39 +261,24 @@ func moveLeader(ctx context.Context, c *remediate.RunContext, s *remediate.Step)
 		return err
 	}
 
-	moved := observeUntil(ctx, c, 10*time.Second, func() bool {
+	const timeout = 10 * time.Second
+	moved := observeUntil(ctx, c, timeout, func() bool {
 		current, ok := c.Observation.Leader()
 		return ok && current.ID != leader.ID
 	})
 	if !moved {
-		return fmt.Errorf("%s did not transfer leadership to %s within 10s", s.Member, etcd.FormatID(target))
+		return fmt.Errorf("%s did not transfer leadership to %s within %s", s.Member, etcd.FormatID(target), timeout)
 	}
 	return nil
 }
 
-// defragment defragments a member and waits until it is healthy again. It ignores the cancellation of ctx,
-// because canceling the request does not stop the defragmentation.
+// defragment defragments a member, waits until it is healthy again, and checks the result.
 func defragment(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	m, _ := remediate.Target(c.Observation, s)
 	defer c.History.Maintain(m.ID)()
 
-	// Allow 3 minutes plus 30 seconds per GB. In tests, 2 GB took 13 seconds on an ordinary disk, but
-	// 100 MB took more than a minute on a very busy one.
-	const timePerByte = 30 * time.Second / 1e9
-	timeout := 3*time.Minute + time.Duration(m.Status.DBSize)*timePerByte
-	requestCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
-	defer cancel()
-
-	switch err := c.Live.Defragment(requestCtx, m.URL, m.ID); {
-	case err != nil && requestCtx.Err() != nil:
-		return fmt.Errorf("%s has not finished its defragmentation within %s and may still be working on it: %w",
-			m.DisplayName(), timeout, err)
-	case err != nil:
-		c.Run.StepRejected = !etcd.IsTransient(err)
-
-		// After an error, etcd fails to remove its temporary database, because it closes the database
-		// first and bbolt then no longer reports the file's path.
-		return fmt.Errorf("%w; %s may have left a member/snap/db.tmp.* file in its data directory", err, m.DisplayName())
+	if err := requestDefrag(ctx, c, m); err != nil {
+		return err
 	}
 
 	// Wait long enough for a second defragmentation of the member, which another client may have queued.
@@ -284,10 +295,37 @@ func defragment(ctx context.Context, c *remediate.RunContext, s *remediate.Step)
 	s.AfterBytes = m.Status.DBSize
 
 	// A small gain alone is not a failure, because new writes may have used the free pages.
-	shrankLittle := s.BeforeBytes-s.AfterBytes < s.Estimate/10
+	barelyShrank := s.BeforeBytes-s.AfterBytes < s.Estimate/10
 	stillFragmented := m.Reclaimable() >= s.Estimate/2
-	if shrankLittle && stillFragmented && c.Policy.Action == config.ActionDefrag {
+	hadNoEffect := barelyShrank && stillFragmented
+	if hadNoEffect && c.Policy.Action == config.ActionDefrag {
 		return fmt.Errorf("the defragmentation of %s had no effect: still %s", s.Member, describeReclaimable(m))
 	}
 	return nil
+}
+
+// requestDefrag sends the Defragment request and waits for the response. It ignores the cancellation of ctx,
+// because canceling the request does not stop the defragmentation.
+func requestDefrag(ctx context.Context, c *remediate.RunContext, m etcd.MemberState) error {
+	// Allow 3 minutes plus 30 seconds per GB. In tests, 2 GB took 13 seconds on an ordinary disk, but
+	// 100 MB took more than a minute on a very busy one.
+	const timePerByte = 30 * time.Second / 1e9
+	timeout := 3*time.Minute + time.Duration(m.Status.DBSize)*timePerByte
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
+	defer cancel()
+
+	err := c.Live.Defragment(ctx, m.URL, m.ID)
+	if err == nil {
+		return nil
+	}
+	if ctx.Err() != nil {
+		return fmt.Errorf("%s has not finished its defragmentation within %s and may still be working on it: %w",
+			m.DisplayName(), timeout, err)
+	}
+
+	c.Run.StepRejected = !etcd.IsTransient(err)
+
+	// After an error, etcd fails to remove its temporary database, because it closes the database
+	// first and bbolt then no longer reports the file's path.
+	return fmt.Errorf("%w; %s may have left a member/snap/db.tmp.* file in its data directory", err, m.DisplayName())
 }

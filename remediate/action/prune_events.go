@@ -22,7 +22,7 @@ import (
 )
 
 const (
-	// pruneTargetRatio is the fraction of the quota down to which a recovery deletes events.
+	// pruneTargetRatio is the database size, as a fraction of the quota, at which a recovery stops deleting events.
 	pruneTargetRatio = 0.8
 
 	// maxKeysPerStep limits the keys that one step deletes. The guards check the cluster between steps.
@@ -30,7 +30,7 @@ const (
 	// maxPacedTxnKeys limits the keys per transaction when deletes are rate limited. It is low because a
 	// transaction blocks other writers.
 	maxPacedTxnKeys = 25
-	// maxUnpacedTxnKeys is the limit otherwise. etcd allows 128 operations by default (--max-txn-ops).
+	// maxUnpacedTxnKeys is the limit without rate limiting. etcd allows 128 operations by default (--max-txn-ops).
 	maxUnpacedTxnKeys = 100
 
 	// maxBatchAge is how long a batch may be used after it was read. The limit is short enough that the
@@ -55,13 +55,16 @@ type pruner struct {
 type position struct {
 	cursor    events.Cursor
 	selection events.Selection
-	keysLeft  int64
+	keysLeft  int64 // how many more keys may be deleted
 }
+
+// hasMore reports whether unread keys remain and more keys may be deleted.
+func (p *position) hasMore() bool { return !p.cursor.Done() && p.keysLeft > 0 }
 
 // batch holds the keys that one step deletes.
 type batch struct {
 	keys   []etcd.KeyValue // without values
-	end    position
+	end    position        // where the next batch starts
 	readAt time.Time
 
 	classes         map[events.Class]int // number of examined keys in each class
@@ -99,7 +102,6 @@ func prunePhase(ctx context.Context, c *remediate.RunContext) (phase remediate.P
 	if err != nil {
 		return phase, "", err
 	}
-	policy := c.Policy.PruneEvents
 	api := c.Keys(m.URL)
 
 	prefix, err := events.FindPrefix(ctx, api, c.Policy)
@@ -115,22 +117,47 @@ func prunePhase(ctx context.Context, c *remediate.RunContext) (phase remediate.P
 	}
 
 	// An alert is only a hint, so confirm that the events are numerous or large enough to be a problem.
-	requested := c.Run.Manual() && c.Policy.Action == config.ActionPruneEvents
-	if !c.Outage && !requested && count < int64(policy.MinKeys) {
-		cursor := events.NewCursor(prefix, 0)
-		size, err := cursor.Bytes(ctx, api)
-		if err != nil {
-			return phase, "", err
-		}
-
-		quota := c.Observation.LowestQuota()
-		if quota == 0 || float64(size) < policy.MinQuotaShare*float64(quota) {
-			return phase, fmt.Sprintf("the %d keys below %s (about %s) reach neither min_keys (%d) nor min_quota_share (%g)",
-				count, prefix, display.Size(size), policy.MinKeys, policy.MinQuotaShare), nil
+	requestedByOperator := c.Run.Manual() && c.Policy.Action == config.ActionPruneEvents
+	if !c.Outage && !requestedByOperator {
+		if whyNot, err := checkPruneThresholds(ctx, c, api, prefix, count); err != nil || whyNot != "" {
+			return phase, whyNot, err
 		}
 	}
+	return newPrunePhase(c, prefix, count), "", nil
+}
 
-	phase = remediate.Phase{Action: remediate.StepPrune, Prefix: prefix, MaxKeys: min(count, int64(policy.MaxKeys))}
+// checkPruneThresholds returns an explanation if the count keys below prefix reach neither min_keys nor
+// min_quota_share, and an empty string otherwise.
+func checkPruneThresholds(
+	ctx context.Context,
+	c *remediate.RunContext,
+	api keyspace.API,
+	prefix string,
+	count int64,
+) (whyNot string, err error) {
+	policy := c.Policy.PruneEvents
+	if count >= int64(policy.MinKeys) {
+		return "", nil
+	}
+
+	cursor := events.NewCursor(prefix, 0)
+	size, err := cursor.Bytes(ctx, api)
+	if err != nil {
+		return "", err
+	}
+
+	quota := c.Observation.LowestQuota()
+	if quota != 0 && float64(size) >= policy.MinQuotaShare*float64(quota) {
+		return "", nil
+	}
+	return fmt.Sprintf("the %d keys below %s (about %s) reach neither min_keys (%d) nor min_quota_share (%g)",
+		count, prefix, display.Size(size), policy.MinKeys, policy.MinQuotaShare), nil
+}
+
+// newPrunePhase returns a phase that deletes up to count events below prefix, within the policy's limits.
+func newPrunePhase(c *remediate.RunContext, prefix string, count int64) remediate.Phase {
+	policy := c.Policy.PruneEvents
+	phase := remediate.Phase{Action: remediate.StepPrune, Prefix: prefix, MaxKeys: min(count, int64(policy.MaxKeys))}
 
 	// Under NOSPACE, the default age limit does not apply, because it could prolong the outage.
 	if !c.Outage || c.Policy.Explicit.OlderThan {
@@ -141,7 +168,7 @@ func prunePhase(ctx context.Context, c *remediate.RunContext) (phase remediate.P
 	if c.Outage {
 		phase.Description += fmt.Sprintf(", oldest first, down to %g%% of the quota", 100*pruneTargetRatio)
 	}
-	return phase, "", nil
+	return phase
 }
 
 func describeAge(phase remediate.Phase) string {
@@ -179,7 +206,8 @@ func newFilter(c *remediate.RunContext, phase remediate.Phase) (events.Filter, e
 	// That requires a first sample, which must not be from before a restore.
 	oldRevision, ageErr := revisionBefore(c, phase.OlderThan)
 	_, firstRevision, sampled := c.History.FirstSample()
-	if !sampled || firstRevision > c.Observation.Revision() {
+	restored := firstRevision > c.Observation.Revision()
+	if !sampled || restored {
 		return filter, cmp.Or(ageErr, errors.New("the age of the events is unknown"))
 	}
 
@@ -190,7 +218,7 @@ func newFilter(c *remediate.RunContext, phase remediate.Phase) (events.Filter, e
 }
 
 // canHelp reports whether deleting events can shrink a full database (remediate.IfEventsHelp). Under NOSPACE,
-// it must be enough to end the alarm, and the first call also selects the events to delete.
+// the deletion must free enough space to end the alarm, and the first call also selects the events to delete.
 func (p *pruner) canHelp(ctx context.Context, c *remediate.RunContext) (bool, error) {
 	phase, planned := plannedPruning(c)
 	if !planned {
@@ -235,19 +263,14 @@ func (p *pruner) selectOldest(ctx context.Context, c *remediate.RunContext, phas
 			p.startRevision)
 	}
 
-	// Survey the events first. The other keys are only read if deleting all events might be enough.
 	api := c.Keys(m.URL)
-	survey := events.NewSurvey(size)
-	err = addKeys(ctx, c, api, phase, survey, events.NewCursor(phase.Prefix, compacted))
-	if err != nil || isFull(c, size-survey.MaxFreedBytes) {
-		return err
-	}
-	if err := addKeys(ctx, c, api, phase, survey, events.OtherKeys(phase.Prefix, compacted)...); err != nil {
+	survey, err := surveyKeys(ctx, c, api, phase, compacted, size)
+	if err != nil || survey == nil {
 		return err
 	}
 
-	keysLeft := int64(c.Policy.PruneEvents.MaxKeys) - prunedDuringAlarm(c)
-	keysLeft = min(max(keysLeft, 0), phase.MaxKeys)
+	allowedKeys := max(int64(c.Policy.PruneEvents.MaxKeys)-prunedDuringAlarm(c), 0)
+	keysLeft := min(allowedKeys, phase.MaxKeys)
 	target := int64(pruneTargetRatio * float64(quota))
 	selection, sizeAfter := survey.Oldest(target, keysLeft)
 
@@ -256,46 +279,83 @@ func (p *pruner) selectOldest(ctx context.Context, c *remediate.RunContext, phas
 		margin := (size - estimate) / 20
 		return estimate <= target || !isFull(c, estimate+margin)
 	}
+	if !endsAlarm(sizeAfter) {
+		p.refusal = explainShortfall(survey, phase, size, keysLeft, endsAlarm)
+		return nil
+	}
 
-	switch {
-	case endsAlarm(sizeAfter):
-		if err := checkNoMassDelete(ctx, api, phase.Prefix, compacted); err != nil {
-			return err
-		}
-		p.position = &position{
-			cursor:    events.NewCursor(phase.Prefix, compacted),
-			selection: selection,
-			keysLeft:  keysLeft,
-		}
-
-	case endsAlarm(survey.SizeWithout(events.Deletable)):
-		p.setRefusal(refusedMaxKeys,
-			"max_keys prolongs the outage: it allows %d more events during this alarm, which is not enough. "+
-				"Raise max_keys, or run `etcd_remediator run recover_space` with a higher --max-keys",
-			keysLeft)
-
-	case endsAlarm(survey.SizeWithout(events.Deletable, events.TooYoung)):
-		p.setRefusal(refusedOlderThan,
-			"older_than prolongs the outage: too few events are known to be older than %s. "+
-				"To delete younger ones, add --older-than=0s to `etcd_remediator run recover_space`",
-			phase.OlderThan)
-
-	case endsAlarm(survey.SizeWithout(events.Deletable, events.TooYoung, events.Encrypted)):
-		p.setRefusal(refusedValues, "The events are encrypted at rest; %s", events.EncryptedHelp)
-
-	case endsAlarm(survey.SizeWithout(events.Deletable, events.TooYoung, events.NotEvent)):
-		p.setRefusal(refusedValues,
-			"About %s of values below %s are never deleted because they are too large to decode "+
-				"or are not events that match their keys. "+
-				"Inspect them with `etcdctl get --limit=3 --prefix %s`",
-			display.Size(size-survey.SizeWithout(events.NotEvent)), phase.Prefix, shellQuote(phase.Prefix))
+	if err := checkNoMassDelete(ctx, api, phase.Prefix, compacted); err != nil {
+		return err
+	}
+	p.position = &position{
+		cursor:    events.NewCursor(phase.Prefix, compacted),
+		selection: selection,
+		keysLeft:  keysLeft,
 	}
 	return nil
 }
 
-// setRefusal records why the events that could end the alarm may not be deleted.
-func (p *pruner) setRefusal(name, format string, args ...any) {
-	p.refusal = &remediate.Blocked{Guard: name, Reason: fmt.Sprintf(format, args...)}
+// surveyKeys surveys all keys at a revision in a database of the given size. It reads the events first, and
+// returns nil without reading the other keys if even deleting all events would leave the database full.
+func surveyKeys(
+	ctx context.Context,
+	c *remediate.RunContext,
+	api keyspace.API,
+	phase remediate.Phase,
+	revision, size int64,
+) (*events.Survey, error) {
+	survey := events.NewSurvey(size)
+	if err := addKeys(ctx, c, api, phase, survey, events.NewCursor(phase.Prefix, revision)); err != nil {
+		return nil, err
+	}
+	if isFull(c, size-survey.MaxFreedBytes) {
+		return nil, nil
+	}
+
+	if err := addKeys(ctx, c, api, phase, survey, events.CursorsOutside(phase.Prefix, revision)...); err != nil {
+		return nil, err
+	}
+	return survey, nil
+}
+
+// explainShortfall returns a refusal that names the restriction that protects the events whose deletion would
+// end the alarm. It returns nil if no restriction is responsible. endsAlarm reports whether an estimated
+// database size is small enough.
+func explainShortfall(
+	survey *events.Survey,
+	phase remediate.Phase,
+	size, keysLeft int64,
+	endsAlarm func(estimate int64) bool,
+) *remediate.Blocked {
+	var guard, reason string
+	switch {
+	case endsAlarm(survey.SizeWithout(events.Deletable)):
+		guard = refusedMaxKeys
+		reason = fmt.Sprintf("max_keys prolongs the outage: it allows %d more events during this alarm, which is not enough. "+
+			"Raise max_keys, or run `etcd_remediator run recover_space` with a higher --max-keys",
+			keysLeft)
+
+	case endsAlarm(survey.SizeWithout(events.Deletable, events.TooYoung)):
+		guard = refusedOlderThan
+		reason = fmt.Sprintf("older_than prolongs the outage: too few events are known to be older than %s. "+
+			"To delete newer events, add --older-than=0s to `etcd_remediator run recover_space`",
+			phase.OlderThan)
+
+	case endsAlarm(survey.SizeWithout(events.Deletable, events.TooYoung, events.Encrypted)):
+		guard = refusedValues
+		reason = "The events are encrypted at rest; " + events.EncryptedHelp
+
+	case endsAlarm(survey.SizeWithout(events.Deletable, events.TooYoung, events.NotEvent)):
+		guard = refusedValues
+		reason = fmt.Sprintf("About %s of values below %s are never deleted because they are too large to decode "+
+			"or are not events that match their keys. "+
+			"Inspect them with `etcdctl get --limit=3 --prefix %s`",
+			display.Size(size-survey.SizeWithout(events.NotEvent)), phase.Prefix, shellQuote(phase.Prefix))
+
+	default:
+		return nil
+	}
+	return &remediate.Blocked{Guard: guard, Reason: reason}
 }
 
 // prunedDuringAlarm returns how many events this run and earlier ones have deleted during the current alarm.
@@ -385,14 +445,17 @@ func (p *pruner) steps(ctx context.Context, c *remediate.RunContext, phase remed
 		return nil, err
 	}
 
-	if p.position == nil { // maintenance deletes all events that are old enough
+	// Under NOSPACE, canHelp has already selected events. Otherwise, select all events that are old enough.
+	if p.position == nil {
 		p.position = &position{
 			cursor:    events.NewCursor(phase.Prefix, 0),
 			selection: events.All(),
 			keysLeft:  phase.MaxKeys,
 		}
 	}
-	if p.batch == nil || c.Now().Sub(p.batch.readAt) > maxBatchAge {
+
+	hasFreshBatch := p.batch != nil && c.Now().Sub(p.batch.readAt) <= maxBatchAge
+	if !hasFreshBatch {
 		if p.batch, err = readBatch(ctx, c, c.Keys(m.URL), phase, *p.position); err != nil {
 			return nil, refuseIfCompacted(err)
 		}
@@ -417,6 +480,7 @@ func (b *batch) explainEmpty(c *remediate.RunContext, phase remediate.Phase) err
 		return nil
 	}
 
+	// Events without a timestamp can only be dated by their revision.
 	if _, err := revisionBefore(c, phase.OlderThan); err != nil && b.hasUndated {
 		return err
 	}
@@ -437,18 +501,22 @@ func (b *batch) step(m etcd.MemberState, phase remediate.Phase) *remediate.Step 
 	s.Keys = int64(len(b.keys))
 
 	if len(b.causes) > 0 {
-		byCount := func(x, y string) int { return cmp.Compare(b.causes[x], b.causes[y]) }
-		causes := slices.Sorted(maps.Keys(b.causes)) // sorted so that ties are broken deterministically
-		topCause := slices.MaxFunc(causes, byCount)
-		s.Reason += fmt.Sprintf(", %d of them %s", b.causes[topCause], topCause)
+		cause := b.mostCommonCause()
+		s.Reason += fmt.Sprintf(", %d of them %s", b.causes[cause], cause)
 	}
-	if !b.end.cursor.Done() && b.end.keysLeft > 0 {
+	if b.end.hasMore() {
 		s.Reason += "; more may follow"
 	}
 	if b.notEventExample != "" {
 		s.Warning = fmt.Sprintf("kept keys that are not events: %d, such as %s", b.classes[events.NotEvent], b.notEventExample)
 	}
 	return s
+}
+
+// mostCommonCause returns the cause with the most events, breaking ties alphabetically. b.causes must not be empty.
+func (b *batch) mostCommonCause() string {
+	byCount := func(x, y string) int { return cmp.Compare(b.causes[x], b.causes[y]) }
+	return slices.MaxFunc(slices.Sorted(maps.Keys(b.causes)), byCount)
 }
 
 // readBatch continues reading from a position until it has enough keys for one step.
@@ -465,7 +533,7 @@ func readBatch(
 	}
 
 	b := &batch{end: from, classes: map[events.Class]int{}, causes: map[string]int{}}
-	for !b.end.cursor.Done() && b.end.keysLeft > 0 && len(b.keys) < maxKeysPerStep {
+	for b.end.hasMore() && len(b.keys) < maxKeysPerStep {
 		start := time.Now()
 		keys, err := b.end.cursor.Next(ctx, api)
 		if err != nil {
@@ -525,8 +593,8 @@ func describeCause(event kubernetes.Event) string {
 	return cause
 }
 
-// apply deletes the batch. A transaction blocks other writers, so apply pauses after each one for at least its
-// duration and stays below keys_per_second. Under NOSPACE, it only does so if keys_per_second is set explicitly.
+// apply deletes the batch in small transactions. It pauses between them, except under NOSPACE, where it only
+// pauses if keys_per_second is set explicitly.
 func (p *pruner) apply(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
 	b := p.batch
 	perSecond := max(c.Policy.PruneEvents.KeysPerSecond, 1)
@@ -547,7 +615,7 @@ func (p *pruner) apply(ctx context.Context, c *remediate.RunContext, s *remediat
 		start := time.Now()
 		err := deleteKeys(ctx, c, s, keys)
 		if errors.Is(err, etcd.ErrTooManyOps) && txnKeys > 1 {
-			txnKeys /= 2
+			txnKeys /= 2 // the cluster has a lower --max-txn-ops than the default
 			continue
 		}
 		if err != nil {
@@ -559,9 +627,7 @@ func (p *pruner) apply(ctx context.Context, c *remediate.RunContext, s *remediat
 		c.Progress("prune_events: %d of %d keys processed", total-len(b.keys), total)
 
 		if paced {
-			took := time.Since(start)
-			allotted := time.Duration(len(keys)) * time.Second / time.Duration(perSecond)
-			if err := timeutil.Sleep(ctx, max(took, allotted-took)); err != nil {
+			if err := timeutil.Sleep(ctx, pauseAfterTxn(len(keys), perSecond, time.Since(start))); err != nil {
 				return err
 			}
 		}
@@ -570,6 +636,13 @@ func (p *pruner) apply(ctx context.Context, c *remediate.RunContext, s *remediat
 	p.position = &b.end
 	p.batch = nil
 	return nil
+}
+
+// pauseAfterTxn returns how long to pause after a transaction in order to stay below keysPerSecond. A transaction
+// blocks other writers, so the pause is never shorter than the transaction.
+func pauseAfterTxn(keys, keysPerSecond int, took time.Duration) time.Duration {
+	allotted := time.Duration(keys) * time.Second / time.Duration(keysPerSecond)
+	return max(took, allotted-took)
 }
 
 // deleteKeys sends one transaction and adds its result to the step.

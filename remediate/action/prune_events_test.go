@@ -163,7 +163,7 @@ func (f *fakeCluster) encrypt() {
 func TestPruneRefuses(t *testing.T) {
 	for want, edit := range map[string]func(*fakeCluster){
 		"keep: revisions have been recorded for 0s": func(f *fakeCluster) { f.samples = nil },
-		"keep: the revision went back": func(f *fakeCluster) {
+		"keep: the revision decreased": func(f *fakeCluster) {
 			f.samples = []sample{{at: time.Time{}, revision: 9999}}
 		},
 		"values: 30 values below": (*fakeCluster).encrypt,

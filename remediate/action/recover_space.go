@@ -37,7 +37,7 @@ func planRecovery(ctx context.Context, c *remediate.RunContext) (*remediate.Plan
 	}
 
 	// If the policy keeps history, the run has to wait for recent revisions to age. Before waiting, free
-	// the space that older revisions take up.
+	// the space that older revisions take up, because that may be enough.
 	var keep time.Duration
 	if c.Policy.Explicit.Keep {
 		keep = c.Policy.Compact.Keep
@@ -55,18 +55,21 @@ func planRecovery(ctx context.Context, c *remediate.RunContext) (*remediate.Plan
 	return plan, nil
 }
 
-// planPrevention plans to free space before the NOSPACE alarm is raised. The maintenance rules apply.
+// planPrevention plans to free space before the NOSPACE alarm is raised. Since there is no outage yet,
+// the run is guarded and paced like routine maintenance.
 func planPrevention(ctx context.Context, c *remediate.RunContext) (*remediate.Plan, error) {
-	plan := &remediate.Plan{Summary: "there is no NOSPACE alarm: " + describeSizes(c.Observation)}
-	plan.Summary += fmt.Sprintf(", and a database counts as full at %.0f%% of the quota (min_quota_used)",
-		100*c.Policy.MinQuotaUsed)
+	plan := &remediate.Plan{
+		Summary: fmt.Sprintf("there is no NOSPACE alarm: %s, and a database counts as full at %.0f%% of the quota (min_quota_used)",
+			describeSizes(c.Observation), 100*c.Policy.MinQuotaUsed),
+	}
 	if !isAnyFull(c) {
 		return plan, nil
 	}
 
 	// A compaction has to wait until the age of revisions is known. Skip it if defragmenting alone is enough.
 	_, agesKnown := c.History.RevisionAt(c.Now().Add(-c.Policy.Compact.Keep))
-	if !agesKnown && !isFull(c, largestInUse(c.Observation)) {
+	defragIsEnough := !isFull(c, largestInUse(c.Observation))
+	if !agesKnown && defragIsEnough {
 		plan.Add(when(remediate.IfFull, defragPhase(c, c.Observation.Voters()))...)
 		return plan, nil
 	}
@@ -104,7 +107,7 @@ func reclaimPhases(c *remediate.RunContext, keep time.Duration) []remediate.Phas
 
 // when sets the condition of the phases and adds it to their descriptions.
 func when(condition remediate.Condition, phases ...remediate.Phase) []remediate.Phase {
-	text := map[remediate.Condition]string{
+	descriptions := map[remediate.Condition]string{
 		remediate.IfFull:       "if still full",
 		remediate.IfFragmented: "if still full and fragmented",
 		remediate.IfEventsHelp: "if still full and deleting events helps",
@@ -113,7 +116,7 @@ func when(condition remediate.Condition, phases ...remediate.Phase) []remediate.
 
 	for i := range phases {
 		phases[i].If = condition
-		phases[i].Description = text[condition] + ": " + phases[i].Description
+		phases[i].Description = descriptions[condition] + ": " + phases[i].Description
 	}
 	return phases
 }
@@ -121,10 +124,14 @@ func when(condition remediate.Condition, phases ...remediate.Phase) []remediate.
 // isNeeded evaluates the condition of a phase. It treats IfFragmented like IfFull, because needsDefrag checks
 // the fragmentation of each member later.
 func (a *action) isNeeded(ctx context.Context, c *remediate.RunContext, condition remediate.Condition) (bool, error) {
-	switch {
-	case condition == remediate.Always:
+	if condition == remediate.Always {
 		return true, nil
-	case !c.Outage && len(c.Observation.Reachable()) < len(c.Observation.Members):
+	}
+
+	// All other conditions require a full database, so the database sizes must be known.
+	allReachable := len(c.Observation.Reachable()) >= len(c.Observation.Members)
+	switch {
+	case !c.Outage && !allReachable:
 		return false, refuse(remediate.RefusedPlan, shortRetryDelay, "not all members are reporting their database size")
 	case isAnyDefragmenting(c):
 		return false, refuse(remediate.RefusedPlan, shortRetryDelay,
@@ -140,8 +147,8 @@ func (a *action) isNeeded(ctx context.Context, c *remediate.RunContext, conditio
 	}
 }
 
-// isFull reports whether a database of the given size is too large. Under NOSPACE, any size is too large
-// if the quota is unknown.
+// isFull reports whether a database of the given size is too large to disarm the NOSPACE alarm or, if there is
+// no alarm, has reached min_quota_used. If the quota is unknown, a database counts as full only under NOSPACE.
 func isFull(c *remediate.RunContext, bytes int64) bool {
 	quota := float64(c.Observation.LowestQuota())
 	if c.Outage {
@@ -161,6 +168,7 @@ func isAnyFull(c *remediate.RunContext) bool {
 	})
 }
 
+// isAnyDefragmenting reports whether any member is unresponsive because it is being defragmented.
 func isAnyDefragmenting(c *remediate.RunContext) bool {
 	return slices.ContainsFunc(c.Observation.Members, func(m etcd.MemberState) bool { return !m.Up() && m.Defragmenting() })
 }
@@ -200,11 +208,11 @@ func (a *action) explainIfStillFull(ctx context.Context, c *remediate.RunContext
 	if err != nil {
 		contents = fmt.Sprintf("its contents are unknown (%v)", err)
 	}
-	problem := fmt.Sprintf("after compaction and defragmentation the database still takes up %d%% of the quota of %s: %s",
+	problem := fmt.Sprintf("after compaction and defragmentation the database still takes up %d%% of the quota of %s: %s.",
 		100*size/quota, describeLowestQuota(c.Observation), contents)
 
 	if refusal := a.pruner.refusal; refusal != nil {
-		return refuse(refusal.Guard, 0, "%s. %s", problem, refusal.Reason)
+		return refuse(refusal.Guard, 0, "%s %s", problem, refusal.Reason)
 	}
 
 	// If nothing was deleted and no history is left, another attempt cannot help until the cluster changes.
@@ -212,12 +220,17 @@ func (a *action) explainIfStillFull(ctx context.Context, c *remediate.RunContext
 		c.Run.StalledAt = remediate.Fingerprint(c.Observation)
 	}
 
-	message := fmt.Sprintf("%s. %s %s", problem, describePruning(c, usage), describeNextStep(c, usage))
-	reachesQuota := func(m etcd.MemberState) bool { return m.Status.DBSize >= quota }
-	if !slices.ContainsFunc(c.Observation.Reachable(), reachesQuota) {
-		message += ". To allow writes until the remaining space is used up, run `etcd_remediator run disarm` for this cluster"
+	sentences := []string{problem, describePruning(c, usage), describeNextStep(c, usage)}
+	if allBelowQuota(c.Observation) {
+		sentences = append(sentences,
+			"To allow writes until the remaining space is used up, run `etcd_remediator run disarm` for this cluster.")
 	}
-	return errors.New(message)
+	return errors.New(strings.Join(sentences, " "))
+}
+
+// allBelowQuota reports whether the database of every reachable member is smaller than the lowest quota.
+func allBelowQuota(o *etcd.Observation) bool {
+	return !slices.ContainsFunc(o.Reachable(), func(m etcd.MemberState) bool { return m.Status.DBSize >= o.LowestQuota() })
 }
 
 // describeLowestQuota formats the lowest quota. If the quotas differ, it also names the members that have it.
@@ -235,12 +248,12 @@ func describeLowestQuota(o *etcd.Observation) string {
 	return display.Size(o.LowestQuota()) + " on " + english.WordSeries(lowest, "and")
 }
 
-// describePruning returns a sentence about what an unsuccessful recovery did with the events.
+// describePruning returns sentences that state whether an unsuccessful recovery deleted any events.
 func describePruning(c *remediate.RunContext, usage keyspace.Usage) string {
 	phase, planned := plannedPruning(c)
 
-	// Suggest --prune-events only if another Kubernetes resource is the largest and leaves room for events.
-	// If events are the largest, describeNextStep makes the suggestion.
+	// Events may be worth deleting if the largest Kubernetes resource takes up less than 95% of the database.
+	// If events are themselves the largest resource, describeNextStep suggests deleting them.
 	mayHaveEvents := usage.Resource != "" && usage.Resource != "events" && usage.Share < 0.95
 
 	switch pruned := prunedDuringAlarm(c); {
@@ -250,41 +263,60 @@ func describePruning(c *remediate.RunContext, usage keyspace.Usage) string {
 		return fmt.Sprintf("Deleting the events below %s is not expected to end the alarm, so none were deleted.",
 			phase.Prefix)
 	case c.Policy.PruneEvents == nil && mayHaveEvents:
-		return "Nothing was deleted. `etcd_remediator run recover_space --prune-events` deletes the oldest events if that can end the alarm."
+		return "Nothing was deleted. " +
+			"`etcd_remediator run recover_space --prune-events` deletes the oldest events if that can end the alarm."
 	default:
 		return "Nothing was deleted."
 	}
 }
 
-// describeNextStep advises the operator how to shrink a database that is full of live keys.
+// describeNextStep returns sentences that tell the operator how to shrink a database that is full of live keys.
 func describeNextStep(c *remediate.RunContext, usage keyspace.Usage) string {
 	phase, _ := plannedPruning(c)
 	hasUnplannedEvents := usage.Resource == "events" && usage.Prefix != phase.Prefix
 	if hasUnplannedEvents {
-		command := "etcd_remediator run recover_space --prune-events"
-		if c.Policy.PruneEvents != nil || usage.Prefix != config.Default[config.PruneEvents]().Prefix {
-			command += " --events-prefix=" + shellQuote(usage.Prefix)
-		}
-		return fmt.Sprintf("To delete the oldest events, run `%s`, with any other flags as before", command)
+		return fmt.Sprintf("To delete the oldest events, run `%s`, keeping any other flags that you used.",
+			pruneCommand(c.Policy, usage.Prefix))
 	}
 
-	list := fmt.Sprintf("etcdctl get --keys-only --limit=20 --prefix %s", shellQuote(usage.Prefix))
-	remove := "etcdctl del"
-	if usage.Resource != "" {
-		scope := "--all-namespaces"
-		if usage.Namespace != "" {
-			scope = "--namespace " + shellQuote(usage.Namespace)
-		}
-		list = "kubectl get " + shellQuote(usage.Resource) + " " + scope
-		remove = "kubectl delete"
-	}
-
-	afterward := "The recovery then continues automatically"
+	advice := fmt.Sprintf(
+		"Next, run `%s` and remove what is not needed with `%s`, or raise --quota-backend-bytes on every member.",
+		listCommand(usage), deleteCommand(usage))
 	if c.Run.Manual() {
-		afterward = "Then run `etcd_remediator run recover_space` again, with any other flags as before"
+		return advice + " Then run `etcd_remediator run recover_space` again with the same flags."
 	}
-	return fmt.Sprintf("Next, run `%s` and remove what is not needed with `%s`, or raise --quota-backend-bytes on every member. %s",
-		list, remove, afterward)
+	return advice + " The recovery then continues automatically."
+}
+
+// pruneCommand returns the command for a recovery that deletes the events below prefix.
+func pruneCommand(policy config.Policy, prefix string) string {
+	const command = "etcd_remediator run recover_space --prune-events"
+
+	// The prefix may be omitted if it is the default and the policy does not override the default.
+	if policy.PruneEvents == nil && prefix == config.Default[config.PruneEvents]().Prefix {
+		return command
+	}
+	return command + " --events-prefix=" + shellQuote(prefix)
+}
+
+// listCommand returns a command that lists the keys or Kubernetes objects that use the most space.
+func listCommand(usage keyspace.Usage) string {
+	switch {
+	case usage.Resource == "":
+		return "etcdctl get --keys-only --limit=20 --prefix " + shellQuote(usage.Prefix)
+	case usage.Namespace == "":
+		return fmt.Sprintf("kubectl get %s --all-namespaces", shellQuote(usage.Resource))
+	default:
+		return fmt.Sprintf("kubectl get %s --namespace %s", shellQuote(usage.Resource), shellQuote(usage.Namespace))
+	}
+}
+
+// deleteCommand returns the command, without arguments, that deletes the items that listCommand shows.
+func deleteCommand(usage keyspace.Usage) string {
+	if usage.Resource == "" {
+		return "etcdctl del"
+	}
+	return "kubectl delete"
 }
 
 // plannedPruning returns the phase of the plan that deletes events, if there is one.

@@ -55,32 +55,36 @@ func newRescueFile(c *remediate.RunContext, m etcd.MemberState) rescueFile {
 	return f
 }
 
+// rescueNamePattern matches the cluster name, time, cluster ID, revision and raft index in a file name.
+var rescueNamePattern = regexp.MustCompile(`^(.*)-rescue-(\w+)-([0-9a-f]+)-rev(\d+)-index(\d+)\.db$`)
+
+// parseRescueFile parses a path that newRescueFile has chosen. It returns false if the path does not name a
+// rescue snapshot of the given cluster.
+func parseRescueFile(clusterName, path string) (rescueFile, bool) {
+	parts := rescueNamePattern.FindStringSubmatch(filepath.Base(path))
+	if parts == nil || parts[1] != clusterName {
+		return rescueFile{}, false
+	}
+
+	taken, timeErr := time.Parse(remediate.SnapshotTimeLayout, parts[2])
+	revision, revisionErr := strconv.ParseInt(parts[4], 10, 64)
+	index, indexErr := strconv.ParseUint(parts[5], 10, 64)
+	if errors.Join(timeErr, revisionErr, indexErr) != nil {
+		return rescueFile{}, false
+	}
+	return rescueFile{path: path, time: taken, clusterID: parts[3], revision: revision, index: index}, true
+}
+
 // rescueFiles returns the rescue snapshots of the cluster in a directory, oldest first.
 func rescueFiles(c *remediate.RunContext, dir string) []rescueFile {
-	pattern := regexp.MustCompile(`^` + regexp.QuoteMeta(c.Name) + `-rescue-(\w+)-([0-9a-f]+)-rev(\d+)-index(\d+)\.db$`)
 	entries, _ := os.ReadDir(dir) // the store guard reports an unusable directory
 
 	var files []rescueFile
 	for _, entry := range entries {
-		parts := pattern.FindStringSubmatch(entry.Name())
-		if parts == nil || !entry.Type().IsRegular() {
-			continue
+		file, ok := parseRescueFile(c.Name, filepath.Join(dir, entry.Name()))
+		if ok && entry.Type().IsRegular() {
+			files = append(files, file)
 		}
-
-		taken, timeErr := time.Parse(remediate.SnapshotTimeLayout, parts[1])
-		revision, revisionErr := strconv.ParseInt(parts[3], 10, 64)
-		index, indexErr := strconv.ParseUint(parts[4], 10, 64)
-		if errors.Join(timeErr, revisionErr, indexErr) != nil {
-			continue
-		}
-
-		files = append(files, rescueFile{
-			path:      filepath.Join(dir, entry.Name()),
-			time:      taken,
-			clusterID: parts[2],
-			revision:  revision,
-			index:     index,
-		})
 	}
 
 	slices.SortFunc(files, func(a, b rescueFile) int {
@@ -89,8 +93,8 @@ func rescueFiles(c *remediate.RunContext, dir string) []rescueFile {
 	return files
 }
 
-// findRescued returns the path of a valid rescue snapshot with a survivor's current data, or an empty string.
-func findRescued(ctx context.Context, c *remediate.RunContext, m etcd.MemberState) string {
+// findRescueSnapshot returns the path of a valid rescue snapshot with a survivor's current data, or an empty string.
+func findRescueSnapshot(ctx context.Context, c *remediate.RunContext, m etcd.MemberState) string {
 	wanted := newRescueFile(c, m)
 
 	for _, f := range rescueFiles(c, filepath.Dir(wanted.path)) {
@@ -119,7 +123,7 @@ func planRescue(ctx context.Context, c *remediate.RunContext) *remediate.Plan {
 		Revision: newest.Status.Revision,
 	}
 
-	if file := findRescued(ctx, c, newest); file != "" {
+	if file := findRescueSnapshot(ctx, c, newest); file != "" {
 		plan.Summary += "; this data is already in the verified rescue snapshot " + file
 		return plan
 	}
@@ -136,9 +140,10 @@ func planRescue(ctx context.Context, c *remediate.RunContext) *remediate.Plan {
 func rescueSteps(ctx context.Context, c *remediate.RunContext) ([]*remediate.Step, error) {
 	// A successful step ends the run, so all earlier steps have failed.
 	failed := c.Run.Steps
-	survivors := slices.DeleteFunc(c.Observation.Survivors(), func(m etcd.MemberState) bool {
+	alreadyTried := func(m etcd.MemberState) bool {
 		return slices.ContainsFunc(failed, func(s *remediate.Step) bool { return s.MemberID == etcd.FormatID(m.ID) })
-	})
+	}
+	survivors := slices.DeleteFunc(c.Observation.Survivors(), alreadyTried)
 
 	switch {
 	case len(survivors) == 0 && len(failed) > 0:
@@ -147,9 +152,10 @@ func rescueSteps(ctx context.Context, c *remediate.RunContext) ([]*remediate.Ste
 		return nil, refuse(remediate.RefusedPlan, 0, "the cluster has regained its quorum; plan again")
 	}
 
+	// After a failure, do not write a duplicate of data that has already been rescued.
 	m := survivors[0]
 	if len(failed) > 0 {
-		if file := findRescued(ctx, c, m); file != "" {
+		if file := findRescueSnapshot(ctx, c, m); file != "" {
 			return nil, fmt.Errorf("%s; the data of %s is already in %s", failed[0].Error, m.DisplayName(), file)
 		}
 	}
@@ -199,18 +205,26 @@ func rescue(ctx context.Context, c *remediate.RunContext, s *remediate.Step, sou
 	s.Keys = contents.Keys
 	s.ClusterID = source.file.clusterID
 
+	warnings := rescueWarnings(c)
+	if err := deleteOldRescues(c, s, source.file); err != nil {
+		warnings = append(warnings, err.Error())
+	}
+	s.Warning = strings.Join(warnings, "; ")
+	return nil
+}
+
+// rescueWarnings returns the reasons why the rescue snapshot of the current step may not hold the best data.
+func rescueWarnings(c *remediate.RunContext) []string {
 	var warnings []string
+
+	// Survivors are tried newest first, so an earlier step has failed on a member that may be further ahead.
 	if len(c.Run.Steps) > 1 {
 		warnings = append(warnings, "another member may have newer data: "+c.Run.Steps[0].Error)
 	}
 	if c.Observation.HasAlarm(etcd.AlarmCorrupt) {
 		warnings = append(warnings, "the CORRUPT alarm is raised, so this member may have the wrong data")
 	}
-	if err := deleteOldRescues(c, s, source.file); err != nil {
-		warnings = append(warnings, err.Error())
-	}
-	s.Warning = strings.Join(warnings, "; ")
-	return nil
+	return warnings
 }
 
 // createPartial creates a temporary file that backup stores ignore, and removes any that a crash left behind.

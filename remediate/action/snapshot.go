@@ -61,7 +61,7 @@ func snapshotSteps(ctx context.Context, c *remediate.RunContext) ([]*remediate.S
 
 	beforePruning := c.Policy.Action != config.ActionSnapshot
 	if beforePruning && c.WhyNoSnapshot(ctx) == "" {
-		return nil, nil
+		return nil, nil // an existing snapshot satisfies require_snapshot
 	}
 
 	// Without a quorum, the data may be out of date, so the snapshot must not replace an older one.
@@ -143,7 +143,8 @@ func snapshot(ctx context.Context, c *remediate.RunContext, s *remediate.Step) e
 		s.RaftIndex = max(s.RaftIndex, voter.Status.RaftIndex)
 	}
 
-	if c.Observation.HasAlarm(etcd.AlarmCorrupt) || len(c.Observation.Disagreements()) > 0 {
+	mayBeCorrupt := c.Observation.HasAlarm(etcd.AlarmCorrupt) || len(c.Observation.Disagreements()) > 0
+	if mayBeCorrupt {
 		s.Warning = "kept all older snapshots: the members disagree, so the new snapshot may have the wrong data"
 		return nil
 	}
@@ -188,8 +189,9 @@ func download(
 	stallTimer := time.AfterFunc(stallTimeout, cancel)
 	defer stallTimer.Stop()
 
-	err := c.Live.Snapshot(streamCtx, m.URL, m.ID, writerFunc(func(data []byte) (int, error) {
-		stallTimer.Stop() // a slow disk is not the member's fault
+	write := func(data []byte) (int, error) {
+		// Pause the timer, so that a slow local disk is not mistaken for a stalled member.
+		stallTimer.Stop()
 		defer stallTimer.Reset(stallTimeout)
 
 		s.AfterBytes += int64(len(data))
@@ -198,11 +200,13 @@ func download(
 			return 0, err
 		}
 		return file.Write(data)
-	}))
-	if err != nil && streamCtx.Err() != nil && ctx.Err() == nil {
-		return nil, fmt.Errorf("the member has sent nothing for %s", stallTimeout)
 	}
-	if err != nil {
+
+	if err := c.Live.Snapshot(streamCtx, m.URL, m.ID, writerFunc(write)); err != nil {
+		stalled := streamCtx.Err() != nil && ctx.Err() == nil
+		if stalled {
+			return nil, fmt.Errorf("the member has sent nothing for %s", stallTimeout)
+		}
 		return nil, err
 	}
 
@@ -250,10 +254,7 @@ func renameDurably(from, to string) error {
 // deleteOldSnapshots deletes the oldest snapshots of earlier runs. If the cluster seems to have lost data,
 // it deletes none, because they may be the only good ones.
 func deleteOldSnapshots(c *remediate.RunContext, s *remediate.Step) error {
-	older := slices.DeleteFunc(c.Ledger.Snapshots(c.Name), func(old *remediate.Step) bool {
-		_, err := os.Lstat(old.File)
-		return err != nil || old.File == s.File || filepath.Dir(old.File) != filepath.Dir(s.File)
-	})
+	older := olderSnapshots(c, s.File)
 
 	keep := 0
 	if c.Policy.Snapshot != nil {
@@ -280,6 +281,20 @@ func deleteOldSnapshots(c *remediate.RunContext, s *remediate.Step) error {
 	return nil
 }
 
+// olderSnapshots returns the steps of earlier runs whose snapshots still exist in the same directory as newFile.
+func olderSnapshots(c *remediate.RunContext, newFile string) []*remediate.Step {
+	var older []*remediate.Step
+	for _, s := range c.Ledger.Snapshots(c.Name) {
+		if s.File == newFile || filepath.Dir(s.File) != filepath.Dir(newFile) {
+			continue
+		}
+		if _, err := os.Lstat(s.File); err == nil {
+			older = append(older, s)
+		}
+	}
+	return older
+}
+
 // lastBeforeDataLoss returns the last of the older snapshots after which the cluster was restored or lost
 // half of its keys, or nil if there is none. To detect a restore, each snapshot is compared with its
 // successor rather than with the newest, because a restored cluster soon passes its old revision again.
@@ -287,9 +302,9 @@ func lastBeforeDataLoss(older []*remediate.Step, newest *remediate.Step) *remedi
 	next := newest
 	for _, old := range slices.Backward(older) {
 		otherCluster := next.ClusterID != old.ClusterID
-		wentBack := next.Revision < old.Revision || next.RaftTerm < old.RaftTerm || next.RaftIndex < old.RaftIndex
+		restored := next.Revision < old.Revision || next.RaftTerm < old.RaftTerm || next.RaftIndex < old.RaftIndex
 		lostKeys := newest.Keys < old.Keys/2
-		if otherCluster || wentBack || lostKeys {
+		if otherCluster || restored || lostKeys {
 			return old
 		}
 		next = old

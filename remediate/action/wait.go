@@ -22,6 +22,8 @@ const (
 	slowWatcherGracePeriod = 30 * time.Second
 )
 
+// waitPhase returns a phase that waits until the newest revision is as old as keep. If keep is 0, the phase
+// only waits for watchers to catch up.
 func waitPhase(keep time.Duration) remediate.Phase {
 	phase := remediate.Phase{Action: remediate.StepWait, Keep: keep}
 	phase.Description = fmt.Sprintf("give watchers %s to catch up (up to %s while etcd reports slow ones)",
@@ -35,9 +37,12 @@ func waitPhase(keep time.Duration) remediate.Phase {
 // waitSteps returns a step that waits for the newest revision to age, unless it is already compacted.
 func waitSteps(ctx context.Context, c *remediate.RunContext, phase remediate.Phase) ([]*remediate.Step, error) {
 	_, compacted, err := compactedRevision(ctx, c)
-	newest := c.Observation.Revision()
-	if err != nil || newest <= compacted {
+	if err != nil {
 		return nil, err
+	}
+	newest := c.Observation.Revision()
+	if newest <= compacted {
+		return nil, nil
 	}
 
 	s := &remediate.Step{Action: remediate.StepWait, Revision: newest}
@@ -84,12 +89,7 @@ func wait(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s
 				s.Revision)
 		}
 
-		if phase.Keep > 0 {
-			c.Progress("waited %s of about %s (compact.keep)", display.Duration(waited), phase.Keep)
-		} else if hasSlowWatchers(c.Observation) {
-			c.Progress("waited %s of up to %s for slow watchers", display.Duration(waited), slowWatcherGracePeriod)
-		}
-
+		reportWaitProgress(c, phase, waited)
 		if err := cmp.Or(timeutil.Sleep(ctx, time.Second), c.StillAllowed(ctx, s)); err != nil {
 			return err
 		}
@@ -97,11 +97,21 @@ func wait(ctx context.Context, c *remediate.RunContext, phase remediate.Phase, s
 	}
 }
 
+// reportWaitProgress reports the progress of a wait, unless it is only the short grace period for watchers.
+func reportWaitProgress(c *remediate.RunContext, phase remediate.Phase, waited time.Duration) {
+	switch {
+	case phase.Keep > 0:
+		c.Progress("waited %s of about %s (compact.keep)", display.Duration(waited), phase.Keep)
+	case hasSlowWatchers(c.Observation):
+		c.Progress("waited %s of up to %s for slow watchers", display.Duration(waited), slowWatcherGracePeriod)
+	}
+}
+
 // mayCompact reports whether the wait before compacting to a revision is over.
 func mayCompact(c *remediate.RunContext, phase remediate.Phase, revision int64, waited time.Duration) bool {
 	if phase.Keep > 0 {
-		old, err := revisionBefore(c, phase.Keep)
-		return err == nil && old >= revision
+		oldRevision, err := revisionBefore(c, phase.Keep)
+		return err == nil && oldRevision >= revision
 	}
 
 	if hasSlowWatchers(c.Observation) {

@@ -27,8 +27,8 @@ const (
 	Other     Class = iota // not below the events prefix
 	NotEvent               // the value is not an event, or does not match its key
 	Encrypted              // encrypted at rest
-	TooYoung               // too young, or of unknown age
-	Deletable
+	TooYoung               // newer than the cutoff, or of unknown age
+	Deletable              // an event that may be deleted
 )
 
 // Filter decides which keys may be deleted.

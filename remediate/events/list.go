@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package events finds the Kubernetes events in etcd and chooses which of them to delete. It only reads.
+// Package events finds the Kubernetes events in etcd and chooses which of them to delete. It never writes to etcd.
 package events
 
 import (
@@ -37,13 +37,13 @@ const (
 // set with a flag is never replaced.
 func FindPrefix(ctx context.Context, api keyspace.API, policy config.Policy) (string, error) {
 	configured := policy.PruneEvents.Prefix
-	rest, isDefault := strings.CutPrefix(configured, kubernetes.DefaultRoot)
-	if !isDefault || policy.Explicit.EventsPrefix {
+	suffix, belowDefaultRoot := strings.CutPrefix(configured, kubernetes.DefaultRoot)
+	if !belowDefaultRoot || policy.Explicit.EventsPrefix {
 		return configured, nil
 	}
 
 	// If /registry/ is in use, any other root belongs to another Kubernetes cluster. Count the namespaces
-	// first, which is cheaper than counting all keys.
+	// first, which is cheaper than counting all keys. Without permission to check, keep the configured prefix.
 	for _, prefix := range []string{kubernetes.NamespacesPrefix(kubernetes.DefaultRoot), kubernetes.DefaultRoot} {
 		found, err := api.Range(ctx, etcd.RangeRequest{Span: etcd.PrefixSpan(prefix), CountOnly: true})
 		if found.Count > 0 || errors.Is(err, etcd.ErrPermissionDenied) {
@@ -58,7 +58,7 @@ func FindPrefix(ctx context.Context, api keyspace.API, policy config.Policy) (st
 	if err != nil && !errors.Is(err, etcd.ErrPermissionDenied) {
 		return "", fmt.Errorf("find the events prefix: %w", err)
 	}
-	return cmp.Or(root, kubernetes.DefaultRoot) + rest, nil
+	return cmp.Or(root, kubernetes.DefaultRoot) + suffix, nil
 }
 
 // Cursor reads the keys below an events prefix in pages. A copy continues from the same position.
@@ -84,8 +84,8 @@ func NewCursor(prefix string, revision int64) Cursor {
 	return Cursor{prefix: prefix, revision: revision, next: []byte(prefix), limit: firstPageKeys}
 }
 
-// OtherKeys returns cursors for the keys before and after those below a prefix.
-func OtherKeys(prefix string, revision int64) []Cursor {
+// CursorsOutside returns cursors for the keys before and after those below a prefix.
+func CursorsOutside(prefix string, revision int64) []Cursor {
 	span := etcd.PrefixSpan(prefix)
 	return []Cursor{
 		{revision: revision, next: []byte{0}, ends: [][]byte{span.From}, limit: firstPageKeys},
@@ -107,10 +107,11 @@ func (c *Cursor) Next(ctx context.Context, api keyspace.API) ([]etcd.KeyValue, e
 		keys, err := c.readSpan(ctx, api)
 		switch {
 		case etcd.IsTooLarge(err) && c.limit > 1:
-			c.limit = max(c.limit/10, 1)
+			c.limit = max(c.limit/10, 1) // retry with a smaller page
 		case err != nil:
 			return nil, fmt.Errorf("list keys: %w", err)
 		case len(keys) > 0:
+			// Size the next page by the average size of these keys.
 			keysPerPage := int(targetPageBytes * int64(len(keys)) / totalSize(keys))
 			c.limit = min(max(keysPerPage, 1), maxPageKeys)
 			return keys, nil
@@ -133,17 +134,7 @@ func (c *Cursor) Bytes(ctx context.Context, api keyspace.API) (total int64, err 
 
 // readSpan sends one request and advances the cursor.
 func (c *Cursor) readSpan(ctx context.Context, api keyspace.API) ([]etcd.KeyValue, error) {
-	last := len(c.ends) - 1
-	end := sort.Search(last, func(i int) bool { return bytes.Compare(c.ends[i], c.next) > 0 })
-	end = min(end+c.extraNamespaces, last)
-
-	span := etcd.Span{From: c.next, To: c.ends[end]}
-	sharedPrefix := c.next[:min(c.sharedPrefixLen, len(c.next))]
-	sharedEnd := etcd.PrefixSpan(string(sharedPrefix)).To
-	narrowed := c.sharedPrefixLen > 0 && bytes.Compare(sharedEnd, span.To) < 0
-	if narrowed {
-		span.To = sharedEnd
-	}
+	span, narrowed, isLast := c.nextSpan()
 
 	start := time.Now()
 	page, err := api.Range(ctx, etcd.RangeRequest{Span: span, Revision: c.revision, Limit: int64(c.limit)})
@@ -161,9 +152,9 @@ func (c *Cursor) readSpan(ctx context.Context, api keyspace.API) ([]etcd.KeyValu
 	case narrowed: // the narrowed span is exhausted, so widen the next one
 		c.next = span.To
 		c.sharedPrefixLen--
-	case end == last:
+	case isLast:
 		c.next = nil
-	default: // the namespaces are exhausted, so read twice as many next time
+	default: // the span's namespaces are exhausted, so read twice as many next time
 		c.next = span.To
 		c.sharedPrefixLen = 0
 		c.extraNamespaces = 2*c.extraNamespaces + 1
@@ -176,8 +167,26 @@ func (c *Cursor) readSpan(ctx context.Context, api keyspace.API) ([]etcd.KeyValu
 	return page.Keys, nil
 }
 
+// nextSpan returns the key range for the next request. narrowed reports whether the range is limited to keys
+// with a shared prefix, and isLast whether it extends to the end of the cursor's keys.
+func (c *Cursor) nextSpan() (span etcd.Span, narrowed, isLast bool) {
+	// The span covers the rest of the current namespace and the extraNamespaces that follow.
+	last := len(c.ends) - 1
+	current := sort.Search(last, func(i int) bool { return bytes.Compare(c.ends[i], c.next) > 0 })
+	end := min(current+c.extraNamespaces, last)
+
+	if c.sharedPrefixLen > 0 {
+		sharedPrefix := c.next[:min(c.sharedPrefixLen, len(c.next))]
+		sharedEnd := etcd.PrefixSpan(string(sharedPrefix)).To
+		if bytes.Compare(sharedEnd, c.ends[end]) < 0 {
+			return etcd.Span{From: c.next, To: sharedEnd}, true, false
+		}
+	}
+	return etcd.Span{From: c.next, To: c.ends[end]}, false, end == last
+}
+
 // namespaceEnds returns the sorted keys at which the events of each namespace end, and the end of the
-// prefix. If the namespaces cannot be read, it returns only the latter.
+// prefix. If the namespaces cannot be read, it returns only the end of the prefix.
 func namespaceEnds(ctx context.Context, api keyspace.API, prefix string) [][]byte {
 	ends := [][]byte{etcd.PrefixSpan(prefix).To}
 	root, allNamespaces := kubernetes.RootOfEvents(prefix)

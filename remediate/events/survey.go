@@ -22,10 +22,11 @@ const (
 	recordHeader    = 16 + 17 // bbolt's element header, and the revision that serves as its key
 )
 
-// A survey of more than maxRecords keys only keeps a sample: evenly spaced runs of runRevisions revisions.
+// A survey of more than maxRecords keys only keeps a sample. It divides the revisions into blocks of
+// revisionsPerBlock, and keeps evenly spaced blocks.
 const (
-	maxRecords   = 400_000
-	runRevisions = 16
+	maxRecords        = 400_000
+	revisionsPerBlock = 16
 )
 
 // record is a key-value pair as stored by bbolt.
@@ -47,7 +48,7 @@ type Survey struct {
 
 	size           int64    // measured size of the database with all keys
 	records        []record // the sample
-	sampleInterval int64    // one in this many runs of revisions is sampled
+	sampleInterval int64    // one in this many blocks of revisions is sampled
 }
 
 // NewSurvey returns an empty survey. size is the size of the defragmented database in bytes.
@@ -59,7 +60,7 @@ func (s *Survey) Add(kv etcd.KeyValue, class Class) {
 
 	s.Keys++
 	if class != Other {
-		s.MaxFreedBytes += int64(r.bytes) + defaultPageSize
+		s.MaxFreedBytes += int64(r.bytes) + defaultPageSize // at most, the event also costs a whole page
 	}
 	if s.skips(r) {
 		return
@@ -74,8 +75,8 @@ func (s *Survey) Add(kv etcd.KeyValue, class Class) {
 
 // skips reports whether a record is left out of the sample.
 func (s *Survey) skips(r record) bool {
-	run := 1 + r.revision/runRevisions // numbered from 1, because run 0 would never be skipped
-	return run%s.sampleInterval != 0
+	block := 1 + r.revision/revisionsPerBlock // numbered from 1, because block 0 would never be skipped
+	return block%s.sampleInterval != 0
 }
 
 // SizeWithout estimates the size of the database in bytes without the keys of the given classes.
@@ -91,8 +92,11 @@ func (s *Survey) Oldest(targetSize, maxKeys int64) (selection Selection, sizeAft
 	sizeWithoutFirst := func(n int) int64 {
 		return estimate(func(i int, r record) bool { return i < n && r.class == Deletable })
 	}
+
+	// Find the shortest list of oldest records whose deletable events free enough space.
 	enough := sort.Search(len(s.records), func(n int) bool { return sizeWithoutFirst(n) <= targetSize })
 
+	// Select those events. Each sampled record represents sampleInterval keys.
 	var keys int64
 	for i, r := range s.records {
 		if i == enough || keys >= maxKeys {
@@ -111,31 +115,46 @@ func (s *Survey) Oldest(targetSize, maxKeys int64) (selection Selection, sizeAft
 	return All(), sizeWithoutFirst(len(s.records))
 }
 
-// estimator sorts the records, and returns a function that estimates the size without some of them.
-func (s *Survey) estimator() func(deleted func(int, record) bool) int64 {
+// recordFilter reports whether the record at an index is treated as deleted.
+type recordFilter func(index int, r record) bool
+
+// deleteNone is the recordFilter that keeps all records.
+func deleteNone(int, record) bool { return false }
+
+// estimator sorts the records by revision, and returns a function that estimates the database size in bytes
+// after some of them have been deleted.
+func (s *Survey) estimator() func(deleted recordFilter) int64 {
 	slices.SortStableFunc(s.records, func(a, b record) int { return cmp.Compare(a.revision, b.revision) })
-	none := func(int, record) bool { return false }
-
-	// If events share transactions with other keys, the order of the records is unknown. Only the size without
-	// any events can then be computed, so interpolate between that and the measured size.
 	if s.hasMixedTransactions() {
-		largest := s.pack(defaultPageSize, none)
-		smallest := s.pack(defaultPageSize, func(_ int, r record) bool { return r.class != Other })
-		return func(deleted func(int, record) bool) int64 {
-			share := float64(largest-s.pack(defaultPageSize, deleted)) / float64(max(largest-smallest, 1))
-			return s.size - int64(share*float64(s.size-smallest))
-		}
+		return s.interpolatingEstimator()
 	}
 
-	// Assume large pages if the measured size is a multiple of them, and is clearly (5%) smaller than the
-	// default page size would allow.
-	pageSize := int64(defaultPageSize)
-	if s.size%largePageSize == 0 && s.pack(pageSize, none) > s.size+s.size/20 {
-		pageSize = largePageSize
-	}
+	pageSize := s.guessPageSize()
+	overhead := max(s.size-s.pack(pageSize, deleteNone), 0) // branch pages, leases, users and members
+	return func(deleted recordFilter) int64 { return overhead + s.pack(pageSize, deleted) }
+}
 
-	overhead := max(s.size-s.pack(pageSize, none), 0) // branch pages, leases, users and members
-	return func(deleted func(int, record) bool) int64 { return overhead + s.pack(pageSize, deleted) }
+// interpolatingEstimator is the estimator for events that share transactions with other keys. The order of
+// such records is unknown, so only the size without any events can be computed. The estimate lies between
+// that size and the measured size.
+func (s *Survey) interpolatingEstimator() func(deleted recordFilter) int64 {
+	withEvents := s.pack(defaultPageSize, deleteNone)
+	withoutEvents := s.pack(defaultPageSize, func(_ int, r record) bool { return r.class != Other })
+	eventBytes := max(withEvents-withoutEvents, 1)
+
+	return func(deleted recordFilter) int64 {
+		deletedShare := float64(withEvents-s.pack(defaultPageSize, deleted)) / float64(eventBytes)
+		return s.size - int64(deletedShare*float64(s.size-withoutEvents))
+	}
+}
+
+// guessPageSize returns largePageSize if the measured size is a multiple of it and the records would need
+// over 5% more space with default pages. Otherwise, it returns defaultPageSize.
+func (s *Survey) guessPageSize() int64 {
+	if s.size%largePageSize == 0 && s.pack(defaultPageSize, deleteNone) > s.size+s.size/20 {
+		return largePageSize
+	}
+	return defaultPageSize
 }
 
 // hasMixedTransactions reports whether events share a revision with other keys. That is unusual, because
@@ -153,7 +172,7 @@ func (s *Survey) hasMixedTransactions() bool {
 }
 
 // pack returns the total size of the pages that hold the records that are not deleted.
-func (s *Survey) pack(pageSize int64, deleted func(int, record) bool) int64 {
+func (s *Survey) pack(pageSize int64, deleted recordFilter) int64 {
 	var total, nodeBytes, nodeRecords int64
 	for i, r := range s.records {
 		if deleted(i, r) {
