@@ -3,6 +3,7 @@
 package collector
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/etcdops/etcdops/internal/etcd"
@@ -43,5 +44,9 @@ func updateAlarms(o *etcd.Observation, out *Output) error {
 		member, _ := o.Member(alarm.MemberID)
 		out.Add(alarmActive, 1, etcd.FormatID(alarm.MemberID), member.Name, alarm.Type)
 	}
-	return o.AlarmsErr
+
+	if o.AlarmsErr != nil {
+		return fmt.Errorf("the alarms are unknown: %w", o.AlarmsErr)
+	}
+	return nil
 }

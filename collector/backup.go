@@ -23,8 +23,8 @@ var (
 	)
 	backupFiles = gauge(
 		"backup_files",
-		"Number of files in the backup store that may be snapshots. Absent if none were found and part of the "+
-			"store is unreadable.",
+		"Number of candidate snapshot files in the backup store. Absent if no files were found and the store "+
+			"could not be read completely.",
 		"store",
 	)
 	backupInterval = gauge(
@@ -55,16 +55,14 @@ var (
 	)
 	backupVerified = gauge(
 		"backup_verified",
-		"Whether the newest snapshot is valid, meaning that its SHA-256 checksum matches and every page and "+
-			"record is intact. A snapshot of another cluster counts as invalid. Absent until the file has been "+
-			"read, or if it could not be fully verified.",
+		"Whether the newest snapshot is intact and belongs to this cluster. Absent until verification has "+
+			"produced a definite result.",
 		"store",
 	)
 	backupMatchesCluster = gauge(
 		"backup_matches_cluster",
-		"Whether the newest snapshot is consistent with the running cluster. The check label is identity "+
-			"(the snapshot was taken from this cluster) or age (its data is less than one backup interval older "+
-			"than the file). Absent if the result is unknown.",
+		"Whether the newest snapshot was taken from this cluster (check=\"identity\") and contains recent data "+
+			"(check=\"age\"). Absent if the result is unknown.",
 		"store", "check",
 	)
 	backupVerifiedTimestamp = gauge(
@@ -95,21 +93,20 @@ var (
 	)
 	backupProblem = gauge(
 		"backup_problem",
-		"Problem with the newest snapshot or another entry in the store, or a warning about restoring the "+
-			"snapshot. The value is always 1. See docs/backups.md for the values of the reason label.",
+		"Problem or warning found in the backup store, with a constant value of 1. See docs/backups.md for the "+
+			"values of the reason label.",
 		"store", "reason",
 	)
 	backupValidTimestamp = gauge(
 		"backup_valid_timestamp_seconds",
-		"Unix time of the newest valid snapshot. If its data was already outdated more than a minute before "+
-			"the file was written, this is the time when the cluster was first seen with newer data.",
+		"Unix time of the newest valid snapshot. If the file was written with outdated data, the time of the "+
+			"data is reported instead.",
 		"store",
 	)
 	backupUnverifiedTimestamp = gauge(
 		"backup_unverified_timestamp_seconds",
-		"Unix time of a snapshot that is newer than the last valid one and counts as a backup without full "+
-			"verification. This happens if the store has verify: false, if only the checksum could be verified, "+
-			"or while the first file is being read.",
+		"Unix time of the newest snapshot that is accepted without full verification, for example because "+
+			"verification is disabled. Absent unless it is newer than the last valid snapshot.",
 		"store",
 	)
 	drillInterval = gauge(

@@ -53,6 +53,8 @@ const (
 	// clockMaxFastSamples limits the use of clockFastInterval, because a slow or distant member never
 	// reaches clockTargetError.
 	clockMaxFastSamples = 20
+	// clockInitialSamples is the number of samples that a useful first estimate requires.
+	clockInitialSamples = 2
 	// clockMaxFailures is the number of consecutive failures after which an estimate is too old to export.
 	clockMaxFailures = 3
 
@@ -82,7 +84,7 @@ type memberClock struct {
 	url     string
 	cluster *etcd.Cluster
 	limit   *limit.Limit
-	ready   chan struct{} // closed after the second sample
+	ready   chan struct{} // closed after clockInitialSamples samples
 
 	mu                  sync.Mutex
 	estimator           clockskew.Estimator
@@ -157,7 +159,7 @@ func (m *memberClock) sample(ctx context.Context) time.Duration {
 	}
 	m.err = err
 	m.samples++
-	if m.samples == 2 { // the first estimate is ready; see below for why it takes two samples
+	if m.samples == clockInitialSamples {
 		defer close(m.ready)
 	}
 
@@ -167,7 +169,7 @@ func (m *memberClock) sample(ctx context.Context) time.Duration {
 	}
 	m.consecutiveFailures = 0
 
-	if m.samples == 1 {
+	if m.samples < clockInitialSamples {
 		// The Date header has a resolution of one second, and the round-trip time adds to that error. A
 		// second sample shortly after the first reduces the initial error to half a second or less.
 		roundTrip := reading.Received.Sub(reading.Sent)

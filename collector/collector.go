@@ -35,7 +35,7 @@ type Spec struct {
 	// Needs lists the optional parts of an observation that the collector reads.
 	Needs etcd.ObserveOption
 
-	// Expensive collectors run on only one exporter per cluster; see Duty. Their New function must
+	// Expensive collectors run on only one exporter per cluster; see ActiveExporter. Their New function must
 	// not start a job, because New is also called on the exporters that do not run the collector.
 	Expensive bool
 
@@ -72,9 +72,9 @@ type Deps struct {
 	Cluster *etcd.Cluster
 	Log     *slog.Logger
 
-	// OwnMember is the endpoint of the local member if every member has its own exporter. Otherwise
+	// LocalEndpoint is the endpoint of the local member if every member has its own exporter. Otherwise
 	// it is empty.
-	OwnMember string
+	LocalEndpoint string
 
 	DataDirs         map[string]string // data directories on this host, by client URL
 	WALDirs          map[string]string // write-ahead log directories on this host, by client URL

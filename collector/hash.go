@@ -147,16 +147,24 @@ func (h *hashChecker) fetchHashes(
 			hashes[hash.MemberID] = hash
 		}
 
-		// Report only errors that etcd returned, because endpoint_up covers members that do not respond.
-		// Ignore ErrCompacted, which is expected after another compaction. Versions before etcd 3.5.5
-		// always return that error, because they cannot hash the compacted revision.
-		etcdErr, ok := errors.AsType[*etcd.Error](err)
-		wasRejected := ok && etcdErr.FromServer
-		if wasRejected && !errors.Is(err, etcd.ErrCompacted) {
+		if isUnexpectedHashError(err) {
 			errs = append(errs, fmt.Errorf("%s: %w", e.URL, err))
 		}
 	}
 	return hashes, errors.Join(errs...)
+}
+
+// isUnexpectedHashError reports whether a HashKV error should fail the collector.
+func isUnexpectedHashError(err error) bool {
+	// ErrCompacted is expected after another compaction. Versions before etcd 3.5.5 always return it,
+	// because they cannot hash the compacted revision.
+	if errors.Is(err, etcd.ErrCompacted) {
+		return false
+	}
+
+	// A member that does not respond is already reported by endpoint_up.
+	etcdErr, ok := errors.AsType[*etcd.Error](err)
+	return ok && etcdErr.FromServer
 }
 
 // compareHashes reports whether all voters have the same hash. Only hashes of the same revision range

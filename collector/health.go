@@ -14,9 +14,9 @@ import (
 var (
 	endpointHealthy = gauge(
 		"endpoint_healthy",
-		"Whether the endpoint responded in time to a read of the probe key. The check label is "+
-			"linearizable_read (requires the leader and a quorum, and is skipped for learners) or "+
-			"serializable_read (involves only the member itself). A \"permission denied\" response counts as healthy.",
+		"Whether the endpoint responded in time to a read of the probe key, even if permission was denied. The "+
+			"check label is linearizable_read (requires a quorum; skipped for learners) or serializable_read (local "+
+			"to the member).",
 		"url", "check",
 	)
 	endpointCheckDuration = gauge(

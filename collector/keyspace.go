@@ -31,10 +31,9 @@ var (
 	)
 	keyspaceGroupKeys = gauge(
 		"keyspace_group_keys",
-		"Number of keys in a group. A group is the path segment after the prefix, such as a resource under "+
-			"/registry/ or a namespace under /registry/events/. The max_groups largest groups have their own "+
-			"series. The group label is __other__ for the sum of the rest, and __leaf__ for the keys directly "+
-			"under the prefix.",
+		"Number of keys by group, which is the path segment after the prefix, such as a Kubernetes resource. "+
+			"Groups beyond the max_groups limit are summed in group=\"__other__\", and keys directly under the prefix "+
+			"in group=\"__leaf__\".",
 		"prefix", "group",
 	)
 	keyspaceGroups = gauge(
@@ -183,10 +182,10 @@ type Keyspace struct {
 type KeyCount struct {
 	Prefix string
 	keyspace.Result
-	Ended time.Time     // when the last complete scan finished; zero if there was none
-	Took  time.Duration // duration of the last complete scan
-	Tried bool          // whether any scan has finished, successfully or not
-	Err   error         // error of the latest scan
+	FinishedAt time.Time     // when the last complete scan finished; zero if there was none
+	Took       time.Duration // duration of the last complete scan
+	Attempted  bool          // whether any scan has finished, successfully or not
+	Err        error         // error of the latest scan
 
 	// Unmatched is the number of keys in etcd if none of the configured prefixes matches a key, and 0
 	// otherwise. It is only set for the first prefix.
@@ -232,17 +231,17 @@ func (k *Keyspace) update(o *etcd.Observation, out *Output) error {
 
 	out.Keys = append(out.Keys, k)
 	c := k.Count()
-	if !c.Tried {
+	if !c.Attempted {
 		return nil
 	}
 
 	prefix := keyspace.Label([]byte(c.Prefix))
 	out.AddBool(keyspaceScanSuccess, c.Err == nil, prefix)
-	if c.Ended.IsZero() { // no scan has completed yet
+	if c.FinishedAt.IsZero() { // no scan has completed yet
 		return c.Err
 	}
 
-	out.Add(keyspaceScanTimestamp, unixSeconds(c.Ended), prefix)
+	out.Add(keyspaceScanTimestamp, unixSeconds(c.FinishedAt), prefix)
 	out.Add(keyspaceScanDuration, c.Took.Seconds(), prefix)
 
 	out.Add(keyspaceKeys, float64(c.Keys), prefix)
@@ -405,7 +404,7 @@ func (k *Keyspace) recordResult(result keyspace.Result, start time.Time) {
 	defer k.mu.Unlock()
 
 	now := time.Now()
-	k.count = KeyCount{Result: result, Ended: now, Took: now.Sub(start), Tried: true}
+	k.count = KeyCount{Result: result, FinishedAt: now, Took: now.Sub(start), Attempted: true}
 }
 
 // recordError records a failed scan, and keeps the result of the last complete one.
@@ -413,6 +412,6 @@ func (k *Keyspace) recordError(err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 
-	k.count.Tried = true
+	k.count.Attempted = true
 	k.count.Err = err
 }

@@ -52,8 +52,8 @@ var (
 	)
 	clusterHasQuorum = gauge(
 		"cluster_has_quorum",
-		"Whether the cluster has a quorum. The value is 1 if a linearizable read succeeded, and 0 if too many "+
-			"voters are known to be unhealthy. Absent if neither is the case.",
+		"Whether the cluster has a quorum, based on linearizable reads. Absent if no read succeeded but too few "+
+			"voters are known to be unhealthy to rule out a quorum.",
 	)
 	clusterFailureTolerance = gauge(
 		"cluster_failure_tolerance",
@@ -66,15 +66,14 @@ var (
 	)
 	clusterViews = gauge(
 		"cluster_views",
-		"Number of distinct values that the voters report for a property of the cluster. The \"of\" label names "+
-			"the property: membership, leader or cluster_id. The result is 1 if the voters agree, and 0 if no "+
-			"voter is responding.",
+		"Number of distinct values that the responding voters report for the property in the \"of\" label "+
+			"(membership, leader or cluster_id). A value above 1 means that the voters disagree.",
 		"of",
 	)
 	endpointView = gauge(
 		"endpoint_view",
-		"Checksum of the value that a voter's endpoint reports for a property of the cluster. The \"of\" label "+
-			"names the property: membership, leader or cluster_id. Endpoints that agree have the same checksum.",
+		"Checksum of the value that a voter reports for the property in the \"of\" label (membership, leader or "+
+			"cluster_id). Voters that agree have the same checksum.",
 		"url", "of",
 	)
 	clusterEndpointsUnlisted = gauge(
@@ -117,6 +116,7 @@ func updateMembers(o *etcd.Observation, out *Output) error {
 		addMembers(o, out)
 		addUnlistedEndpoints(o, out)
 	}
+	addVoterCounts(o, out)
 	addQuorum(o, out)
 	addViews(o, out)
 
@@ -169,28 +169,31 @@ func addUnlistedEndpoints(o *etcd.Observation, out *Output) {
 	out.Add(clusterEndpointsUnlisted, float64(unlisted))
 }
 
-func addQuorum(o *etcd.Observation, out *Output) {
+// addVoterCounts adds the number of voters, the number of healthy voters and the quorum size.
+func addVoterCounts(o *etcd.Observation, out *Output) {
 	voters := o.VoterHealth()
 	healthy := 0
-	anyKnown := false
+	anyHealthKnown := false
 	for _, health := range voters {
 		if health.Status != etcd.Unknown {
-			anyKnown = true
+			anyHealthKnown = true
 		}
 		if health.Status == etcd.True {
 			healthy++
 		}
 	}
 
-	if anyKnown {
+	if anyHealthKnown {
 		out.Add(clusterVotersHealthy, float64(healthy))
 	}
 	// Without a member list, the endpoints count as voters, but only if the health of at least one is known.
-	if anyKnown || len(o.Members) > 0 {
+	if anyHealthKnown || len(o.Members) > 0 {
 		out.Add(clusterMembers, float64(len(voters)), "voter")
 		out.Add(clusterQuorumSize, float64(etcd.QuorumSize(len(voters))))
 	}
+}
 
+func addQuorum(o *etcd.Observation, out *Output) {
 	out.AddCondition(clusterHasQuorum, o.HasQuorum())
 	out.AddCondition(clusterHasLeader, o.HasLeader())
 	if tolerance, whyUnknown := o.FailureTolerance(); whyUnknown == "" {

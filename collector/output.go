@@ -17,15 +17,15 @@ import (
 // Results holds the findings of a scrape in the form that the status page needs.
 type Results struct {
 	*etcd.Observation
-	Clocks       map[string]ClockSkew // by endpoint
-	Disks        map[string][]Disk    // by endpoint
-	Certificates []Certificate        // sorted by expiry
-	SlowReads    map[string]SlowReads // by endpoint
-	Hash         *HashResult          // nil if the members' data has not been compared
-	Duty         *Duty                // nil unless every member has its own exporter
-	Keys         []*Keyspace
-	Backups      []*backup.Store
-	Failing      map[string]error // by collector name
+	Clocks         map[string]ClockSkew // by endpoint
+	Disks          map[string][]Disk    // by endpoint
+	Certificates   []Certificate        // sorted by expiry
+	SlowReads      map[string]SlowReads // by endpoint
+	Hash           *HashResult          // nil if the members' data has not been compared
+	ActiveExporter *ActiveExporter      // nil unless every member has its own exporter
+	Keys           []*Keyspace
+	Backups        []*backup.Store
+	Failing        map[string]error // by collector name
 }
 
 // Output receives the samples and the results of one scrape.

@@ -16,9 +16,8 @@ var (
 	)
 	ConfigValid = gauge(
 		"exporter_cluster_config_valid",
-		"Whether the configuration of the named cluster is valid. The value is 0 if a file is invalid or "+
-			"credentials are missing. The log and the status page show the error. /metrics has a series for "+
-			"every cluster in the shard, and /probe has one for the probed cluster.",
+		"Whether the cluster's configuration is valid and its credentials are available. If not, the log and "+
+			"the status page show the error.",
 		"name",
 	)
 	ShardInfo = gauge(

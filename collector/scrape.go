@@ -24,9 +24,9 @@ import (
 var (
 	collectorSuccess = gauge(
 		"exporter_collector_success",
-		"Whether the collector exported all of its metrics. An endpoint that is down does not count as a "+
-			"failure. If the exporter is overloaded or has not connected yet, the value for the \"etcd\" collector "+
-			"is 0 and the cluster's other metrics are absent.",
+		"Whether the collector succeeded; an endpoint that is down does not count as a failure. A value of 0 "+
+			"for collector=\"etcd\" means that the cluster was not scraped because the exporter is overloaded or "+
+			"still connecting.",
 		"collector",
 	)
 	collectorDuration = gauge(
@@ -65,10 +65,10 @@ var errStarved = errors.New("requests timed out while the exporter was waiting f
 
 // Scraper collects the metrics of one cluster. It is safe for concurrent use.
 type Scraper struct {
-	cluster   *etcd.Cluster
-	enabled   []enabledCollector
-	log       *slog.Logger
-	ownMember string // see Deps.OwnMember
+	cluster       *etcd.Cluster
+	enabled       []enabledCollector
+	log           *slog.Logger
+	localEndpoint string // see Deps.LocalEndpoint
 
 	slots    *semaphore.Weighted
 	inFlight singleflight.Group
@@ -79,7 +79,7 @@ type Scraper struct {
 
 	mu         sync.Mutex
 	failing    map[string]bool // by collector name
-	loggedDuty Duty
+	lastActive ActiveExporter
 }
 
 type enabledCollector struct {
@@ -91,12 +91,12 @@ type enabledCollector struct {
 // NewScraper returns a Scraper that runs the named collectors. Unknown names are ignored.
 func NewScraper(names []string, deps Deps) *Scraper {
 	s := &Scraper{
-		cluster:    deps.Cluster,
-		log:        deps.Log,
-		ownMember:  deps.OwnMember,
-		slots:      semaphore.NewWeighted(maxScrapes),
-		connecting: deps.Limits.Connecting,
-		failing:    map[string]bool{},
+		cluster:       deps.Cluster,
+		log:           deps.Log,
+		localEndpoint: deps.LocalEndpoint,
+		slots:         semaphore.NewWeighted(maxScrapes),
+		connecting:    deps.Limits.Connecting,
+		failing:       map[string]bool{},
 	}
 	if s.connecting != nil {
 		s.started = make(chan struct{})
@@ -111,7 +111,7 @@ func NewScraper(names []string, deps Deps) *Scraper {
 		if enabled.update == nil {
 			continue
 		}
-		if spec.Expensive && s.ownMember != "" {
+		if spec.Expensive && s.localEndpoint != "" {
 			enabled.standby = &standby{spec: spec, deps: deps}
 		}
 		s.enabled = append(s.enabled, enabled)
@@ -256,13 +256,13 @@ func (s *Scraper) Collect(o *etcd.Observation, only []string) ([]*dto.MetricFami
 
 func (s *Scraper) runCollectors(o *etcd.Observation, only []string) samples {
 	out := newOutput(o)
-	if s.ownMember != "" {
-		out.Duty = new(assignDuty(o, s.ownMember))
-		s.logDuty(*out.Duty)
+	if s.localEndpoint != "" {
+		out.ActiveExporter = new(selectActiveExporter(o, s.localEndpoint))
+		s.logActiveExporter(*out.ActiveExporter)
 	}
 
 	for _, c := range s.enabled {
-		if c.standby != nil && !out.Duty.IsOurs {
+		if c.standby != nil && !out.ActiveExporter.IsSelf {
 			c.standby.deactivate()
 			continue
 		}
@@ -312,15 +312,15 @@ func recoverPanic(f func() error) (err error) {
 	return f()
 }
 
-// logDuty logs when the duty moves to another exporter.
-func (s *Scraper) logDuty(duty Duty) {
+// logActiveExporter logs when another exporter becomes the active one.
+func (s *Scraper) logActiveExporter(active ActiveExporter) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	if duty != s.loggedDuty && duty.Member != "" {
-		s.log.Info("selected the member whose exporter counts the keys", "member", duty.Member, "is_this_exporter", duty.IsOurs)
+	if active != s.lastActive && active.Member != "" {
+		s.log.Info("selected the member whose exporter counts the keys", "member", active.Member, "is_this_exporter", active.IsSelf)
 	}
-	s.loggedDuty = duty
+	s.lastActive = active
 }
 
 // logStateChange logs when a collector starts failing and when it recovers.

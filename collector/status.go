@@ -35,9 +35,8 @@ var (
 	)
 	endpointDBQuotaBytes = gauge(
 		"endpoint_db_quota_bytes",
-		"Database size in bytes at which etcd raises the NOSPACE alarm. It comes from Maintenance.Status "+
-			"since etcd 3.6, and otherwise from the member's etcd_server_quota_backend_bytes metric. Absent if "+
-			"neither is available.",
+		"Database size in bytes at which etcd raises the NOSPACE alarm. Before etcd 3.6, this requires access "+
+			"to the member's /metrics.",
 		"url",
 	)
 	endpointIsLeader = gauge(
@@ -78,15 +77,14 @@ var (
 	endpointFailure = gauge(
 		"endpoint_failure",
 		"Reason why the endpoint is down, with a constant value of 1. The reason label is refused, timeout, "+
-			"defragmenting (a timeout while the member's /metrics shows a defragmentation), tls, auth, dns, "+
-			"not_etcd (kine, which emulates etcd) or other. A host name that stops resolving after the endpoint "+
-			"has responded counts as other.",
+			"defragmenting, tls, auth, dns, not_etcd (the server is kine) or "+
+			"other.",
 		"url", "reason",
 	)
 	endpointKnownIssue = gauge(
 		"endpoint_known_issue",
 		"Known issue in the member's etcd version that a patch release fixes, with a constant value of 1. The "+
-			"issue label is an etcd issue number, CVE or GHSA ID. The severity label is critical or warning.",
+			"issue label is an etcd issue number, CVE or GHSA ID, and the severity label is critical or warning.",
 		"url", "issue", "severity",
 	)
 	endpointDiskFreeBytes = gauge(
@@ -108,9 +106,8 @@ var (
 	)
 	endpointWALDiskFreeBytes = gauge(
 		"endpoint_wal_disk_free_bytes",
-		"Free space on the file system that holds the member's write-ahead log, in bytes. The log is located "+
-			"through wal_dirs, or at member/wal in the data directory. Absent if it shares a file system with the "+
-			"data directory.",
+		"Free space on the file system that holds the member's write-ahead log (wal_dirs, or member/wal by "+
+			"default), in bytes. Absent if the log shares a file system with the data directory.",
 		"url",
 	)
 	endpointWALDiskSizeBytes = gauge(

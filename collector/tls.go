@@ -18,11 +18,9 @@ import (
 var (
 	certificateNotAfter = gauge(
 		"certificate_not_after_timestamp_seconds",
-		"Unix time when the certificate expires. The role label is server (presented by an endpoint, even if "+
-			"expired or untrusted), peer (presented at a peer URL), client (the exporter's own), apiserver "+
-			"(kube-apiserver's client certificate on a kubeadm host), file (any other certificate from "+
-			"certificate_files or the kubeadm manifest) or issuer (a CA in any of these). The url label is empty "+
-			"for the exporter's own files and starts with file:// for other files.",
+		"Unix time when the certificate expires. The role label is server, peer, client (the exporter's own), "+
+			"apiserver (kube-apiserver's client certificate), file (any other monitored file) or issuer (a CA). The "+
+			"url label is the endpoint or file:// URL, and is empty for the exporter's own files.",
 		"role", "url", "subject",
 	)
 	certificateNotBefore = gauge(

@@ -16,10 +16,8 @@ import (
 var (
 	keyspaceWritesPerSecond = gauge(
 		"keyspace_writes_per_second",
-		"Writes per second during the last sample, for the 20 most active combinations of writer and "+
-			"resource. The writer label is the field manager that changed the object, the holder that renewed a "+
-			"lease, or the reporter of an event. The label is \"(unknown: REASON)\" if comparing the object with "+
-			"its previous version does not reveal the writer.",
+		"Writes per second during the last sample, for the 20 most active combinations of writer and resource. "+
+			"The writer label is a field manager, a lease holder, an event reporter or \"(unknown: REASON)\".",
 		"writer", "resource",
 	)
 	keyspaceWritesTimestamp = gauge(

@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-var errNoVoter = errors.New("alarms are unknown: no voting member is responding")
+var errNoVoter = errors.New("no voting member is responding")
 
 // alarmText matches an AlarmMember in protobuf's text format. The spacing varies by version (3.7 prints
 // two spaces) and by build, but the field order is fixed. A member ID of 0 is omitted, which happens

@@ -76,29 +76,9 @@ func newClusters(o Options) *clusters {
 // removed cluster is closed once its last request has finished. Calls must not overlap.
 //
 // It returns false if any cluster could not be opened, in which case the caller should retry later.
-func (c *clusters) apply(ctx context.Context, cfg *config.Config) (complete bool) {
+func (c *clusters) apply(ctx context.Context, cfg *config.Config) (allOpened bool) {
 	old := c.byName
-	next := map[string]cluster{}
-	complete = true
-
-	for _, wanted := range cfg.Clusters {
-		if !c.options.Shard.has(wanted.Name) {
-			continue
-		}
-
-		entry := cluster{name: wanted.Name, labels: wanted.Labels, monitor: old[wanted.Name].monitor}
-		wanted.Labels = nil // a change of labels must not restart the monitor
-
-		if entry.monitor == nil || !entry.monitor.config.Equal(wanted) {
-			if opened, err := c.open(ctx, wanted); err == nil {
-				entry.monitor = opened
-			} else {
-				entry.configErr = err
-				complete = false
-			}
-		}
-		next[entry.name] = entry
-	}
+	next, allOpened := c.openChanged(ctx, cfg.Clusters, old)
 
 	for _, failed := range cfg.Failed {
 		if !c.options.Shard.has(failed.Name) {
@@ -129,7 +109,37 @@ func (c *clusters) apply(ctx context.Context, cfg *config.Config) (complete bool
 		}
 	}
 	c.logChanges(old, next)
-	return complete
+	return allOpened
+}
+
+// openChanged returns this shard's clusters by name, with a new monitor for each new or changed cluster.
+// A cluster that cannot be opened keeps its old monitor, if it has one.
+func (c *clusters) openChanged(
+	ctx context.Context, configs []config.Cluster, old map[string]cluster,
+) (next map[string]cluster, allOpened bool) {
+	next = map[string]cluster{}
+	allOpened = true
+
+	for _, cfg := range configs {
+		if !c.options.Shard.has(cfg.Name) {
+			continue
+		}
+
+		entry := cluster{name: cfg.Name, labels: cfg.Labels, monitor: old[cfg.Name].monitor}
+		cfg.Labels = nil // a change of labels must not restart the monitor
+
+		if entry.monitor == nil || !entry.monitor.config.Equal(cfg) {
+			opened, err := c.open(ctx, cfg)
+			if err != nil {
+				entry.configErr = err
+				allOpened = false
+			} else {
+				entry.monitor = opened
+			}
+		}
+		next[entry.name] = entry
+	}
+	return next, allOpened
 }
 
 // logChanges logs added, changed and removed clusters, and new configuration errors. old is nil at startup.
@@ -183,7 +193,7 @@ func (c *clusters) open(ctx context.Context, cfg config.Cluster) (*monitor, erro
 		Log:              log,
 	}
 	if cfg.ExporterPerMember {
-		deps.OwnMember = cfg.LocalEndpoint()
+		deps.LocalEndpoint = cfg.LocalEndpoint()
 	}
 
 	m := &monitor{

@@ -163,7 +163,7 @@ func runUntilDone(ctx context.Context, f func()) bool {
 
 // collectAll runs the collectors until their background jobs have results.
 func collectAll(ctx context.Context, scraper *collector.Scraper, o *etcd.Observation, checksClocks bool) {
-	isCounting := func(k *collector.Keyspace) bool { return !k.Count().Tried }
+	isCounting := func(k *collector.Keyspace) bool { return !k.Count().Attempted }
 	for {
 		_, _ = scraper.Collect(o, nil) // the error only affects the metrics, which are not used
 
@@ -203,20 +203,20 @@ func (in *inspection) setResults(last *collector.Results, o *etcd.Observation, s
 		results = *last
 	}
 
-	// A non-nil Duty tells Diagnose that backups may be on other hosts. Unlike the exporters, which leave
-	// counting keys to one of them, an inspection always counts.
+	// With ActiveExporter set, Diagnose allows for backups on other hosts. IsSelf is true because an
+	// inspection always counts the keys itself.
 	if in.config.ExporterPerMember {
-		results.Duty = &collector.Duty{IsOurs: true}
+		results.ActiveExporter = &collector.ActiveExporter{IsSelf: true}
 	}
 
 	results.Backups = stores
 	results.Failing = maps.Clone(results.Failing)
-	delete(results.Failing, "keyspace") // this error names key prefixes, so keyGaps reports the failure instead
+	delete(results.Failing, "keyspace") // this error names key prefixes, so keyCheckFailures reports the failure instead
 	in.Results = &results
 
 	for _, k := range results.Keys {
 		count := k.Count()
-		if !count.Tried {
+		if !count.Attempted {
 			count.Err = in.timeoutErr
 		}
 		count.Err = stripKeyNames(count.Err)
@@ -258,11 +258,7 @@ func checkStore(ctx context.Context, store *backup.Store, o *etcd.Observation) s
 // estimate estimates what takes up space in the database. If the database is nearly full, it uses the
 // same thorough method as etcd_remediator.
 func (in *inspection) estimate(ctx context.Context, cluster *etcd.Cluster, o *etcd.Observation) *sizeEstimate {
-	reader, ok := o.MemberForReads()
-	if reachable := o.Reachable(); !ok && len(reachable) > 0 {
-		reader = reachable[0] // the estimate needs no quorum, so an unhealthy member will do
-	}
-
+	reader := memberForEstimate(o)
 	client := cluster.Client(reader.URL)
 	if client == nil {
 		return &sizeEstimate{err: errors.New("no member is responding")}
@@ -290,28 +286,28 @@ func (in *inspection) estimate(ctx context.Context, cluster *etcd.Cluster, o *et
 	return s
 }
 
-// problems returns the problems that the status page would show, plus an Unknown problem for each thing
-// that could not be checked, most severe first. A cluster without any problems is healthy.
+// memberForEstimate returns the member to read keys from, or the zero value if none is responding.
+func memberForEstimate(o *etcd.Observation) etcd.MemberState {
+	if member, ok := o.MemberForReads(); ok {
+		return member
+	}
+
+	// The estimate does not require a quorum, so fall back to an unhealthy member.
+	if reachable := o.Reachable(); len(reachable) > 0 {
+		return reachable[0]
+	}
+	return etcd.MemberState{}
+}
+
+// problems returns the problems that the status page would show, plus an Unknown problem for each check
+// that could not be completed, most severe first. A cluster without any problems is healthy.
 func (in *inspection) problems(now time.Time) []Diagnosis {
 	var found diagnoses
-	// addUnknown does nothing if there are no details.
-	addUnknown := func(summary, next string, details ...string) {
-		if len(details) == 0 {
-			return
-		}
-		found = append(found, Diagnosis{
-			Level:   Unknown,
-			Alert:   "EtcdMonitoringDegraded",
-			Summary: summary,
-			Details: details,
-			Next:    next,
-		})
-	}
 
 	// An exporter without collectors may be pointed at etcd's metrics port. Diagnosing that endpoint would
 	// wrongly report the member as down.
 	if in.noCollectors {
-		addUnknown("The cluster was not checked",
+		found.addUnknown("The cluster was not checked",
 			"Remove --collector.disable-defaults, and use a client URL as the endpoint.",
 			"no collector is enabled")
 		return found
@@ -326,28 +322,34 @@ func (in *inspection) problems(now time.Time) []Diagnosis {
 		}
 		found = append(found, p)
 	}
+	found = append(found, in.incompleteChecks()...)
 
+	found.sort()
+	return found
+}
+
+// incompleteChecks returns an Unknown problem for each check that could not be completed.
+func (in *inspection) incompleteChecks() []Diagnosis {
+	var found diagnoses
 	if in.Starved {
-		addUnknown("Members that timed out may be healthy",
+		found.addUnknown("Members that timed out may be healthy",
 			"Run the command again, preferably on a less busy host.",
 			starvedReason)
 	}
 
 	// If all endpoints are down, that problem already explains why members and keys were not checked.
 	if in.AnyUp() {
-		addUnknown("Not all members could be checked",
+		found.addUnknown("Not all members could be checked",
 			"Configure exactly one endpoint per member, or enable discovery.",
-			in.memberGaps()...)
-		addUnknown("The keys could not be measured",
+			in.memberCheckFailures()...)
+		found.addUnknown("The keys could not be measured",
 			"Use an etcd user with read access to the keys, raise --timeout, or add --no-collector.keyspace.",
-			in.keyGaps()...)
+			in.keyCheckFailures()...)
 	}
 
-	addUnknown("A backup could not be verified",
+	found.addUnknown("A backup could not be verified",
 		"Check the store and the scratch directory, or raise --timeout.",
-		in.backupGaps()...)
-
-	found.sort()
+		in.backupCheckFailures()...)
 	return found
 }
 
@@ -363,38 +365,38 @@ func (in *inspection) isMisleading(d Diagnosis) bool {
 	return false
 }
 
-// memberGaps describes what could not be determined about the members. It skips endpoints that Diagnose
+// memberCheckFailures describes what could not be determined about the members. It skips endpoints that Diagnose
 // already reports.
-func (in *inspection) memberGaps() []string {
-	var gaps []string
+func (in *inspection) memberCheckFailures() []string {
+	var failures []string
 	if in.ListErr != nil {
-		gaps = append(gaps, in.ListErr.Error())
+		failures = append(failures, in.ListErr.Error())
 	}
 	for _, m := range in.Members {
 		if health := m.Healthy(); health.Status == etcd.Unknown && !m.CannotConnect() {
-			gaps = append(gaps, m.DisplayName()+": "+health.Reason)
+			failures = append(failures, m.DisplayName()+": "+health.Reason)
 		}
 	}
 
-	for _, e := range in.strayEndpoints() {
+	for _, e := range in.unmatchedEndpoints() {
 		switch {
 		case len(in.Members) == 0, e.CannotConnect(): // already reported
 		case e.Up():
 			id := etcd.FormatID(e.Status.MemberID)
-			gaps = append(gaps, fmt.Sprintf("%s: its member %s is not in the member list", e.URL, id))
+			failures = append(failures, fmt.Sprintf("%s: its member %s is not in the member list", e.URL, id))
 		default:
-			gaps = append(gaps, fmt.Sprintf("%s: %v", e.URL, e.StatusErr))
+			failures = append(failures, fmt.Sprintf("%s: %v", e.URL, e.StatusErr))
 		}
 	}
 
 	if in.checksClocks && isMeasuringClocks(in.Results) {
-		gaps = append(gaps, fmt.Sprintf("measuring the clock skew %v", in.timeoutErr))
+		failures = append(failures, fmt.Sprintf("measuring the clock skew %v", in.timeoutErr))
 	}
-	return gaps
+	return failures
 }
 
-// strayEndpoints returns the endpoints that are not known to belong to a member in the member list.
-func (in *inspection) strayEndpoints() []etcd.EndpointState {
+// unmatchedEndpoints returns the endpoints that are not known to belong to a member in the member list.
+func (in *inspection) unmatchedEndpoints() []etcd.EndpointState {
 	belongsToMember := func(e etcd.EndpointState) bool {
 		if e.Up() {
 			_, listed := in.Member(e.Status.MemberID)
@@ -409,35 +411,35 @@ func (in *inspection) strayEndpoints() []etcd.EndpointState {
 	return slices.DeleteFunc(slices.Clone(in.Endpoints), belongsToMember)
 }
 
-// keyGaps describes why keys could not be counted or sized, without naming any keys or prefixes.
-func (in *inspection) keyGaps() []string {
-	var gaps []string
+// keyCheckFailures describes why keys could not be counted or sized, without naming any keys or prefixes.
+func (in *inspection) keyCheckFailures() []string {
+	var failures []string
 	for _, count := range in.counts {
 		if count.Err != nil {
-			gaps = append(gaps, fmt.Sprintf("cannot count the keys: %v", count.Err))
+			failures = append(failures, fmt.Sprintf("cannot count the keys: %v", count.Err))
 		}
 	}
 
 	if in.sizes != nil && in.sizes.err != nil {
-		gaps = append(gaps, fmt.Sprintf("cannot estimate the key sizes: %v", in.sizes.err))
+		failures = append(failures, fmt.Sprintf("cannot estimate the key sizes: %v", in.sizes.err))
 	}
-	return slices.Compact(gaps)
+	return slices.Compact(failures)
 }
 
-// backupGaps describes why backups could not be verified.
-func (in *inspection) backupGaps() []string {
-	var gaps []string
+// backupCheckFailures describes why backups could not be verified.
+func (in *inspection) backupCheckFailures() []string {
+	var failures []string
 	for _, s := range in.stores {
 		shouldBeVerified := s.config.Verify && s.Newest != nil
 		isUndecided := shouldBeVerified && !s.Newest.Valid() && !s.Newest.Invalid()
 
 		switch {
 		case !s.done:
-			gaps = append(gaps, fmt.Sprintf("%s: %v", s.config.Name, in.timeoutErr))
+			failures = append(failures, fmt.Sprintf("%s: %v", s.config.Name, in.timeoutErr))
 		case s.Err != nil: // reported by Diagnose
 		case isUndecided || s.Partial():
-			gaps = append(gaps, describeProblems(s.config, s.StoreStatus))
+			failures = append(failures, describeProblems(s.config, s.StoreStatus))
 		}
 	}
-	return gaps
+	return failures
 }

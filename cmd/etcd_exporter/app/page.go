@@ -243,12 +243,12 @@ func (v *clusterView) describeData() {
 		v.addFact("Compacted at", "%s", humanize.Comma(v.Last.CompactRevision))
 	}
 
-	switch duty := v.Last.Duty; {
-	case duty == nil:
-	case duty.IsOurs:
-		v.addFact("Keys counted by", "this exporter, for member %s", duty.Member)
-	case duty.Member != "":
-		v.addFact("Keys counted by", "the exporter for member %s", duty.Member)
+	switch active := v.Last.ActiveExporter; {
+	case active == nil:
+	case active.IsSelf:
+		v.addFact("Keys counted by", "this exporter, for member %s", active.Member)
+	case active.Member != "":
+		v.addFact("Keys counted by", "the exporter for member %s", active.Member)
 	default:
 		v.addFact("Keys counted by", "unknown: no voter is responding")
 	}

@@ -108,7 +108,7 @@ func Diagnose(r *collector.Results, now time.Time) []Diagnosis {
 	}
 	found.checkCertificates(r, now)
 
-	exporterPerMember := r.Duty != nil
+	exporterPerMember := r.ActiveExporter != nil
 	for _, store := range r.Backups {
 		found.checkStore(store.Config, store.Status(), exporterPerMember, now)
 	}
@@ -134,6 +134,21 @@ func (ds *diagnoses) add(level Level, alert, summary, format string, args ...any
 	d.Details = append(d.Details, fmt.Sprintf(format, args...))
 }
 
+// addUnknown records a check that could not be completed. It does nothing if there are no details.
+func (ds *diagnoses) addUnknown(summary, next string, details ...string) {
+	if len(details) == 0 {
+		return
+	}
+
+	*ds = append(*ds, Diagnosis{
+		Level:   Unknown,
+		Alert:   "EtcdMonitoringDegraded",
+		Summary: summary,
+		Details: details,
+		Next:    next,
+	})
+}
+
 // sort moves the most severe problems to the front.
 func (ds *diagnoses) sort() {
 	slices.SortStableFunc(*ds, func(a, b Diagnosis) int { return cmp.Compare(b.Level, a.Level) })
@@ -142,22 +157,28 @@ func (ds *diagnoses) sort() {
 func (ds *diagnoses) checkQuorum(r *collector.Results) {
 	quorum := r.HasQuorum()
 	leader := r.HasLeader()
-	seesAllMembers := len(r.Members) == len(r.Endpoints)
+
+	isQuorumLost := quorum.Status == etcd.False
+	neverResponded := len(r.Members) == 0 && !r.AnyUp()
+
+	// A missing leader is conclusive only if every member is monitored and no linearizable read succeeded.
+	monitorsAllMembers := len(r.Members) == len(r.Endpoints)
+	isLeaderless := leader.Status == etcd.False && monitorsAllMembers && quorum.Status != etcd.True
 
 	// Logging in requires a quorum, so a member that is running but times out on logins has probably lost it.
-	survivor := slices.IndexFunc(r.Endpoints, func(e etcd.EndpointState) bool {
+	timedOut := slices.IndexFunc(r.Endpoints, func(e etcd.EndpointState) bool {
 		return e.Stalled && etcd.IsLoginTimeout(e.StatusErr)
 	})
 
 	switch {
-	case survivor >= 0 && !r.AnyUp():
-		ds.add(Critical, "EtcdQuorumLost", summaryLoginTimeout, "%s", r.Endpoints[survivor].URL)
-	case quorum.Status == etcd.False && len(r.Members) == 0 && !r.AnyUp():
+	case timedOut >= 0 && !r.AnyUp():
+		ds.add(Critical, "EtcdQuorumLost", summaryLoginTimeout, "%s", r.Endpoints[timedOut].URL)
+	case isQuorumLost && neverResponded:
 		ds.add(Critical, "EtcdQuorumLost", summaryNoResponse,
 			"the member list is unknown, so members at other addresses may still have a quorum")
-	case quorum.Status == etcd.False:
+	case isQuorumLost:
 		ds.add(Critical, "EtcdQuorumLost", "The cluster has lost quorum, so writes are failing", "%s", quorum.Reason)
-	case leader.Status == etcd.False && quorum.Status != etcd.True && seesAllMembers:
+	case isLeaderless:
 		ds.add(Critical, "EtcdQuorumLost", "The cluster has no leader, so writes are failing", "%s", leader.Reason)
 	}
 }

@@ -145,26 +145,32 @@ func publicKeyFacts(private keyFacts) keyFacts {
 		public.KeyCounts = append(public.KeyCounts, count)
 	}
 
-	if e := private.Estimate; e != nil {
-		public.Estimate = &estimateFacts{
-			Keys:             e.Keys,
-			Bytes:            e.Bytes,
-			Complete:         e.Complete,
-			UnexplainedBytes: e.UnexplainedBytes,
-			Error:            e.Error,
-		}
-		if e.Prefix != "" {
-			public.Estimate.Prefix = publicName(e.Prefix)
-		}
+	if private.Estimate != nil {
+		public.Estimate = publicEstimate(private.Estimate)
+	}
+	return public
+}
 
-		for _, g := range e.Groups {
-			public.Estimate.Groups = append(public.Estimate.Groups, groupSize{
-				Resource: publicName(g.Resource),
-				Keys:     g.Keys,
-				Bytes:    g.Bytes,
-				Share:    g.Share,
-			})
-		}
+// publicEstimate returns a copy without namespaces and individual keys, and with private names redacted.
+func publicEstimate(private *estimateFacts) *estimateFacts {
+	public := &estimateFacts{
+		Keys:             private.Keys,
+		Bytes:            private.Bytes,
+		Complete:         private.Complete,
+		UnexplainedBytes: private.UnexplainedBytes,
+		Error:            private.Error,
+	}
+	if private.Prefix != "" {
+		public.Prefix = publicName(private.Prefix)
+	}
+
+	for _, g := range private.Groups {
+		public.Groups = append(public.Groups, groupSize{
+			Resource: publicName(g.Resource),
+			Keys:     g.Keys,
+			Bytes:    g.Bytes,
+			Share:    g.Share,
+		})
 	}
 	return public
 }

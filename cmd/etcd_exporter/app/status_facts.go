@@ -31,8 +31,8 @@ type clusterFacts struct {
 	Certificates []certificateFacts `json:"certificates"`
 	Backups      []storeFacts       `json:"backups"`
 
-	level     Level
-	strayURLs []string // URLs of the endpoints that belong to no known member
+	level         Level
+	unmatchedURLs []string // URLs of the endpoints that belong to no known member
 }
 
 type problemFacts struct {
@@ -180,8 +180,8 @@ func (in *inspection) facts(source string, now time.Time) clusterFacts {
 		f.Endpoints = append(f.Endpoints, in.endpointFacts(e))
 	}
 
-	for _, e := range in.strayEndpoints() {
-		f.strayURLs = append(f.strayURLs, e.URL)
+	for _, e := range in.unmatchedEndpoints() {
+		f.unmatchedURLs = append(f.unmatchedURLs, e.URL)
 	}
 	for _, a := range in.Alarms {
 		f.Alarms = append(f.Alarms, alarmFacts{

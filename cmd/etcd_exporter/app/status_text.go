@@ -147,7 +147,7 @@ func (s status) memberRows() [][]string {
 	}
 	slices.SortFunc(rows, slices.Compare)
 
-	for _, url := range s.strayURLs {
+	for _, url := range s.unmatchedURLs {
 		e := s.endpoint(url)
 		state := "up"
 		if !e.Up {
@@ -234,7 +234,7 @@ func (s status) alarmsText() string {
 		slices.Sort(alarms)
 		return strings.Join(alarms, ", ")
 	case s.AlarmsError != "":
-		return "unknown: " + strings.TrimPrefix(s.AlarmsError, "alarms are unknown: ")
+		return "unknown: " + s.AlarmsError
 	default:
 		return "none"
 	}
@@ -270,23 +270,25 @@ func (s status) backupTexts() []string {
 	}
 
 	var texts []string
-	for _, b := range s.Backups {
-		var text string
-		switch f := b.Newest; {
-		case b.Error != "":
-			text = "unknown: " + b.Error
-		case f == nil:
-			text = "no complete backup was found"
-		case f.Valid.Status == "yes":
-			text = fmt.Sprintf("%s (%s) is valid", f.Name, s.ago(f.Time))
-		case f.Valid.Status == "no":
-			text = fmt.Sprintf("%s (%s) is invalid", f.Name, s.ago(f.Time))
-		default:
-			text = fmt.Sprintf("%s (%s) has not been verified: %s", f.Name, s.ago(f.Time), f.Valid.Reason)
-		}
-		texts = append(texts, b.Store+": "+text)
+	for _, store := range s.Backups {
+		texts = append(texts, store.Store+": "+s.newestBackupText(store))
 	}
 	return texts
+}
+
+func (s status) newestBackupText(store storeFacts) string {
+	switch f := store.Newest; {
+	case store.Error != "":
+		return "unknown: " + store.Error
+	case f == nil:
+		return "no complete backup was found"
+	case f.Valid.Status == "yes":
+		return fmt.Sprintf("%s (%s) is valid", f.Name, s.ago(f.Time))
+	case f.Valid.Status == "no":
+		return fmt.Sprintf("%s (%s) is invalid", f.Name, s.ago(f.Time))
+	default:
+		return fmt.Sprintf("%s (%s) has not been verified: %s", f.Name, s.ago(f.Time), f.Valid.Reason)
+	}
 }
 
 // sizeTexts describes the estimated size of the live keys and lists the largest key groups.

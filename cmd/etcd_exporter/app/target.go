@@ -76,32 +76,39 @@ func (t Target) completeCommand(command string, c config.Cluster, source string)
 		return ""
 	}
 
-	args := slices.Clone(t.Args)
+	words := append(t.sudoPrefix(), command)
+	for _, flag := range t.clusterFlags(c, source) {
+		words = append(words, shellQuote(flag))
+	}
+	return strings.Join(words, " ")
+}
+
+// clusterFlags returns the flags that select cluster c, whose endpoints came from source.
+func (t Target) clusterFlags(c config.Cluster, source string) []string {
 	switch {
 	case t.ConfigFile != "":
-		args = []string{"--config.file=" + t.ConfigFile, "--cluster=" + c.Name}
+		return []string{"--config.file=" + t.ConfigFile, "--cluster=" + c.Name}
 	case source == "ETCDCTL_ENDPOINTS": // the variable may not be set when the suggested command runs
-		args = append(args, "--etcd.endpoints="+strings.Join(c.Endpoints, ","))
+		return append(slices.Clone(t.Args), "--etcd.endpoints="+strings.Join(c.Endpoints, ","))
+	default:
+		return t.Args
 	}
-	for _, arg := range args {
-		command += " " + shellQuote(arg)
+}
+
+// sudoPrefix returns the sudo invocation for a suggested command, or nil if this process was not run with sudo.
+func (t Target) sudoPrefix() []string {
+	isSet := func(variable string) bool { return t.Getenv(variable) != "" }
+	if !isSet("SUDO_USER") {
+		return nil
 	}
 
-	// If status was run with sudo, the suggested command needs sudo too. -E preserves the credentials in
-	// the environment.
-	isSet := func(variable string) bool { return t.Getenv(variable) != "" }
 	credentials := []string{
 		"ETCDCTL_CACERT", "ETCDCTL_CERT", "ETCDCTL_USER", "ETCDCTL_PASSWORD", "ETCDCTL_INSECURE_SKIP_TLS_VERIFY",
 	}
-
-	switch {
-	case !isSet("SUDO_USER"):
-		return command
-	case slices.ContainsFunc(credentials, isSet):
-		return "sudo -E " + command
-	default:
-		return "sudo " + command
+	if slices.ContainsFunc(credentials, isSet) {
+		return []string{"sudo", "-E"} // -E preserves the credentials in the environment
 	}
+	return []string{"sudo"}
 }
 
 // plainWord matches arguments that need no quoting.

@@ -4,6 +4,7 @@ package installation
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -87,7 +88,7 @@ func (r *report) checkStoreFiles(p *process, store string) (isBroken, isReading 
 	case equals("etcdops_backup_verified", 1): // nothing to report
 	case len(reasons) > 0:
 		r.add(unknown, "backups", "store "+store+" has files that could not be verified: "+details, advice, p.name())
-	case hasFile || !isListed:
+	case hasFile || !isListed: // verification or the first listing is still in progress
 		isReading = true
 	}
 	return isBroken, isReading
@@ -97,7 +98,7 @@ func (r *report) checkStoreFiles(p *process, store string) (isBroken, isReading 
 // true if any exporter is still reading the store, and so may yet find a newer backup.
 func (r *report) checkBackupAge(p *process, store string, age time.Duration, isReading bool) {
 	interval := time.Duration(p.first("etcdops_backup_interval_seconds", "store", store).value) * time.Second
-	text := "the newest valid file in store " + store + " is " + display.Duration(age) + " old"
+	text := fmt.Sprintf("the newest valid file in store %s is %s old", store, display.Duration(age))
 
 	switch {
 	case age <= overdueIntervals*interval:
@@ -129,11 +130,11 @@ func (r *report) checkDrill(exporters []*process, store string) {
 		r.add(unknown, "restore drill", "no result for store "+store+" yet",
 			"to start the drill now, use the command shown by helm get notes")
 	case p.first("etcdops_backup_restore_drill_success", "store", store).value == 1:
-		text := "restored a backup from store " + store + " " + display.Duration(p.age(timestamp)) + " ago"
+		text := fmt.Sprintf("restored a backup from store %s %s ago", store, display.Duration(p.age(timestamp)))
 		r.add(ok, "restore drill", text, "", p.name())
 	default:
-		r.add(failed, "restore drill", "failed for store "+store+" "+display.Duration(p.age(timestamp))+" ago",
-			"check the log of the drill's Job", p.name())
+		text := fmt.Sprintf("failed for store %s %s ago", store, display.Duration(p.age(timestamp)))
+		r.add(failed, "restore drill", text, "check the log of the drill's Job", p.name())
 	}
 }
 

@@ -265,15 +265,21 @@ func (m metrics) all(name string, labels ...string) (found []sample) {
 			s.labels[pair.GetName()] = pair.GetValue()
 		}
 
-		matches := true
-		for pair := range slices.Chunk(labels, 2) {
-			matches = matches && s.labels[pair[0]] == pair[1]
-		}
-		if matches {
+		if s.matches(labels) {
 			found = append(found, s)
 		}
 	}
 	return found
+}
+
+// matches reports whether the sample has all of the labels, given as alternating names and values.
+func (s sample) matches(labels []string) bool {
+	for i := 0; i < len(labels); i += 2 {
+		if s.labels[labels[i]] != labels[i+1] {
+			return false
+		}
+	}
+	return true
 }
 
 // first returns the first matching series, or the zero sample if there is none.

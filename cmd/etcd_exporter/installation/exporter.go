@@ -40,16 +40,11 @@ func (r *report) checkExporters(ctx context.Context, o Options, c client) {
 	}
 
 	for _, p := range all {
-		// An exporter that only forwards etcd's metrics has no collector metrics at /metrics, and neither
-		// does a shard. The forwarder is recognized by its single cluster, which is configured with flags
-		// and therefore named "default".
-		isForwarder := o.MetricsOnly && len(p.all(configValid)) == 1 && p.has(configValid, "name", "default")
-
 		switch {
 		case p.err != nil: // already reported
 		case !p.has("etcd_exporter_build_info"):
 			r.add(failed, "exporter", p.service.Host+" is not an etcd_exporter", adviceCheckPort, p.name())
-		case p.has(collectorSuccess) || isForwarder:
+		case servesSingleCluster(p, o.MetricsOnly):
 			onNodes = append(onNodes, p)
 		default:
 			shards = append(shards, p)
@@ -79,6 +74,17 @@ func (r *report) checkExporters(ctx context.Context, o Options, c client) {
 	for _, p := range shards {
 		r.checkShard(ctx, p)
 	}
+}
+
+// servesSingleCluster reports whether an exporter monitors one cluster, as opposed to being a fleet shard.
+func servesSingleCluster(p *process, metricsOnly bool) bool {
+	if p.has(collectorSuccess) {
+		return true
+	}
+
+	// Like a shard, a metrics-only exporter has no collector metrics at /metrics. It can be recognized by its
+	// single cluster, which is configured with flags and therefore named "default".
+	return metricsOnly && len(p.all(configValid)) == 1 && p.has(configValid, "name", "default")
 }
 
 // checkScrapes checks that Prometheus has recently scraped an exporter.

@@ -157,15 +157,7 @@ func verify(ctx context.Context, name string, terminal io.Writer) Result {
 		size = info.Size()
 	}
 
-	var lastProgress time.Time
-	v, err := backup.VerifyFile(ctx, name, "", func(read int64) {
-		if terminal != nil && time.Since(lastProgress) > progressInterval {
-			lastProgress = time.Now()
-			percent := 100 * read / max(size, read, 1) // the size may be unknown or out of date
-			shortName := display.Sanitize(filepath.Base(name), maxProgressNameLength)
-			fmt.Fprintf(terminal, eraseLine+"%3d%% %s", percent, shortName)
-		}
-	})
+	v, err := backup.VerifyFile(ctx, name, "", progressPrinter(terminal, name, size))
 	if terminal != nil {
 		fmt.Fprint(terminal, eraseLine)
 	}
@@ -188,20 +180,42 @@ func verify(ctx context.Context, name string, terminal io.Writer) Result {
 		r.Warnings = append(r.Warnings, Warning{Reason: w.Reason, Problem: w.Err.Error()})
 	}
 
-	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
-		err = pathErr.Err // the file name has its own column
-	}
-
-	problem := cmp.Or(v.Problem, v.Skipped)
-	if err != nil {
-		problem = &backup.Problem{Reason: backup.ReasonUnreadable, Err: err}
-	}
-	if problem != nil {
-		r.Reason = problem.Reason
-		r.Problem = problem.Err.Error()
-		r.Unknown = problem != v.Problem // only v.Problem proves that the snapshot is invalid
+	switch {
+	case err != nil:
+		if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
+			err = pathErr.Err // the file name has its own column
+		}
+		r.setProblem(&backup.Problem{Reason: backup.ReasonUnreadable, Err: err})
+		r.Unknown = true
+	case v.Problem != nil:
+		r.setProblem(v.Problem)
+	case v.Skipped != nil:
+		r.setProblem(v.Skipped)
+		r.Unknown = true
 	}
 	return r
+}
+
+// progressPrinter returns a callback that shows how much of a file has been read. The callback does nothing
+// if terminal is nil.
+func progressPrinter(terminal io.Writer, name string, size int64) func(read int64) {
+	shortName := display.Sanitize(filepath.Base(name), maxProgressNameLength)
+
+	var lastUpdate time.Time
+	return func(read int64) {
+		if terminal == nil || time.Since(lastUpdate) <= progressInterval {
+			return
+		}
+		lastUpdate = time.Now()
+
+		percent := 100 * read / max(size, read, 1) // the size may be unknown or out of date
+		fmt.Fprintf(terminal, eraseLine+"%3d%% %s", percent, shortName)
+	}
+}
+
+func (r *Result) setProblem(p *backup.Problem) {
+	r.Reason = p.Reason
+	r.Problem = p.Err.Error()
 }
 
 func (r *Result) addContents(c *backup.Contents) {

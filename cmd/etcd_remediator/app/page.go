@@ -204,7 +204,7 @@ func (c clusterStatus) problems() (problems []string) {
 	case c.hasLostQuorum():
 		problems = append(problems, "Cluster "+c.Name+" has lost its quorum")
 	case c.Observation.AlarmsErr != nil:
-		problems = append(problems, "Cluster "+c.Name+": "+c.Observation.AlarmsErr.Error())
+		problems = append(problems, "Cluster "+c.Name+": the alarms are unknown: "+c.Observation.AlarmsErr.Error())
 	}
 
 	// List individual members only if the cluster as a whole has not been reported as unreachable.

@@ -10,18 +10,19 @@ import (
 	"github.com/etcdops/etcdops/internal/etcd"
 )
 
-// Duty identifies the exporter that runs the expensive collectors when every member has its own exporter.
-type Duty struct {
-	Member string // name of that exporter's member; empty if no voter is responding
-	IsOurs bool   // whether this exporter has the duty
+// ActiveExporter identifies the exporter that runs the expensive collectors when every member has its own exporter.
+// The other exporters are on standby.
+type ActiveExporter struct {
+	Member string // name of the active exporter's member; empty if no voter is responding
+	IsSelf bool   // whether this process is the active exporter
 }
 
-// assignDuty selects the exporter of the responding voter with the lowest ID. Exporters that see the
+// selectActiveExporter selects the exporter of the responding voter with the lowest ID. Exporters that see the
 // same members make the same choice, which requires neither a write nor a quorum. localURL is the
 // endpoint of this exporter's member.
-func assignDuty(o *etcd.Observation, localURL string) Duty {
+func selectActiveExporter(o *etcd.Observation, localURL string) ActiveExporter {
 	for _, m := range o.Voters() {
-		// A member that is merely busy keeps the duty, because another exporter would have to count
+		// Do not fail over if the member is merely busy, because another exporter would have to count
 		// all keys from scratch.
 		isAlive := m.Up() || m.Stalled || m.Failure == etcd.ReasonDefragmenting
 		if !isAlive {
@@ -32,18 +33,18 @@ func assignDuty(o *etcd.Observation, localURL string) Duty {
 		isLocal := m.URL == localURL || slices.ContainsFunc(o.Endpoints, func(e etcd.EndpointState) bool {
 			return e.URL == localURL && e.Up() && e.Status.MemberID == m.ID
 		})
-		return Duty{Member: m.DisplayName(), IsOurs: isLocal}
+		return ActiveExporter{Member: m.DisplayName(), IsSelf: isLocal}
 	}
-	return Duty{}
+	return ActiveExporter{}
 }
 
-// standby runs an expensive collector only while this exporter has the duty.
+// standby runs an expensive collector only while this exporter is the active one.
 type standby struct {
 	spec Spec
 	deps Deps
 
 	mu     sync.Mutex
-	update Update // nil while another exporter has the duty
+	update Update // nil while another exporter is active
 	cancel context.CancelFunc
 }
 
