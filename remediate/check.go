@@ -39,7 +39,7 @@ func (g Guard) verdict(ctx context.Context, c *RunContext, s *Step) Verdict {
 func (v Verdict) Lasting() bool { return v.Verdict != VerdictAllow && v.Ends == 0 }
 
 // worseThan reports whether v is more severe than other. From most to least severe, the order is a lasting
-// refusal, a long refusal, a short refusal, a warning, and an allow without a warning.
+// refusal, a long refusal, a short refusal, a warning, and finally a verdict without any objection.
 func (v Verdict) worseThan(other Verdict) bool {
 	switch {
 	case v.Lasting() || other.Lasting():
@@ -94,24 +94,18 @@ func isLasting(err error) bool {
 // Preflight evaluates the guards for every kind of step that c.Policy can take, whether or not the
 // cluster needs that step now. This reveals configuration problems before an outage.
 func Preflight(ctx context.Context, c RunContext, guards []Guard) []Verdict {
-	// Choose the rules under which the policy would act. A policy that sets min_quota_used acts before the
-	// NOSPACE alarm is raised, under the maintenance rules.
-	noSpace := c.Observation.NoSpace()
-	preventive := c.Policy.Explicit.MinQuotaUsed && !noSpace
-	recovers := c.Policy.EndsOutage() && !preventive
-	c.Outage = recovers || c.OnlyRescues() || c.NeedsRescue()
+	// Evaluate the guards as they would be when the policy acts. A policy that sets min_quota_used acts before
+	// the NOSPACE alarm is raised, which counts as maintenance rather than as an outage.
+	actsBeforeAlarm := c.Policy.Explicit.MinQuotaUsed && !c.Observation.NoSpace()
+	actsOnAlarm := c.Policy.EndsOutage() && !actsBeforeAlarm
+	c.Outage = actsOnAlarm || c.OnlyRescues() || c.NeedsRescue()
 
-	kinds := []string{c.Policy.Action}
-	if c.Policy.Action == config.ActionRecoverSpace {
-		kinds = []string{StepCompact, StepDefrag, StepDisarm}
-		if c.Policy.PruneEvents != nil {
-			kinds = append(kinds, StepPrune)
-		}
-	}
-	needsSnapshot := slices.Contains(kinds, StepPrune) && c.Policy.RequireSnapshot > 0
-	if needsSnapshot && c.SnapshotStore() != nil {
-		kinds = append(kinds, StepSnapshot)
-	}
+	return Check(ctx, &c, guards, preflightSteps(&c)...)
+}
+
+// preflightSteps returns an example of every step that c.Policy can take.
+func preflightSteps(c *RunContext) []*Step {
+	kinds := possibleStepKinds(c)
 
 	var steps []*Step
 	for _, kind := range kinds {
@@ -121,9 +115,27 @@ func Preflight(ctx context.Context, c RunContext, guards []Guard) []Verdict {
 	// Also check each member's current size. Under NOSPACE these steps are tentative, because a
 	// compaction will change the sizes first.
 	if slices.Contains(kinds, StepDefrag) {
+		noSpace := c.Observation.NoSpace()
 		for _, m := range c.Observation.HealthyVoters() {
 			steps = append(steps, &Step{Action: StepDefrag, MemberID: etcd.FormatID(m.ID), Tentative: noSpace})
 		}
 	}
-	return Check(ctx, &c, guards, steps...)
+	return steps
+}
+
+// possibleStepKinds returns the kinds of steps that c.Policy can take.
+func possibleStepKinds(c *RunContext) []string {
+	kinds := []string{c.Policy.Action}
+	if c.Policy.Action == config.ActionRecoverSpace {
+		kinds = []string{StepCompact, StepDefrag, StepDisarm}
+		if c.Policy.PruneEvents != nil {
+			kinds = append(kinds, StepPrune)
+		}
+	}
+
+	needsSnapshot := slices.Contains(kinds, StepPrune) && c.Policy.RequireSnapshot > 0
+	if needsSnapshot && c.SnapshotStore() != nil {
+		kinds = append(kinds, StepSnapshot)
+	}
+	return kinds
 }

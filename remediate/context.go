@@ -28,7 +28,7 @@ type RunContext struct {
 
 	Policy      config.Policy
 	Run         *Run
-	Outage      bool              // the rules for NOSPACE or a rescue apply instead of those for maintenance
+	Outage      bool              // the run is a recovery from NOSPACE or a rescue, rather than maintenance
 	Observation *etcd.Observation // the newest observation
 	Ledger      Ledger
 	Now         func() time.Time
@@ -58,7 +58,11 @@ func (k memberKeys) Range(ctx context.Context, q etcd.RangeRequest) (etcd.RangeR
 // AlarmChanged reports whether the NOSPACE alarm has been raised or disarmed since the run was planned.
 // It is always false for actions that cannot disarm the alarm.
 func (c *RunContext) AlarmChanged() bool {
-	return c.Policy.EndsOutage() && c.Observation.AlarmsErr == nil && c.Observation.NoSpace() != c.Outage
+	alarmsKnown := c.Observation.AlarmsErr == nil
+	if !c.Policy.EndsOutage() || !alarmsKnown {
+		return false
+	}
+	return c.Observation.NoSpace() != c.Outage
 }
 
 // AlarmSteps returns the steps that this run and earlier ones have started during the current
@@ -69,7 +73,8 @@ func (c *RunContext) AlarmSteps() []*Step {
 	steps := slices.Clone(c.Run.Steps)
 	for _, r := range c.Ledger.Runs {
 		isRecovery := r.Applied() && r.Outage() && !r.Rescues()
-		if r.Cluster != c.Name || r.ID == c.Run.ID || !isRecovery {
+		isEarlierRun := r.Cluster == c.Name && r.ID != c.Run.ID
+		if !isEarlierRun || !isRecovery {
 			continue
 		}
 

@@ -80,7 +80,8 @@ func (l Ledger) Breaker(cluster, account string) (reason string) {
 func (l Ledger) Recoveries(cluster, policy string, after time.Time) (count int) {
 	for _, r := range l.Runs {
 		samePolicy := r.Cluster == cluster && r.Policy == policy
-		if samePolicy && r.FinishedAt.After(after) && r.Last(StepDisarm) != nil {
+		disarmed := r.Last(StepDisarm) != nil
+		if samePolicy && disarmed && r.FinishedAt.After(after) {
 			count++
 		}
 	}

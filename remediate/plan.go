@@ -16,7 +16,7 @@ const DisarmBelow = 0.9
 
 // Plan describes everything that a run is allowed to do. The same value is printed, approved and stored.
 type Plan struct {
-	// Outage is set if the rules for NOSPACE or a rescue apply instead of those for maintenance.
+	// Outage is set for a recovery from NOSPACE or a rescue. Fewer guards apply to those than to maintenance.
 	Outage bool `json:"outage"`
 	// Summary states what was measured. If there are no phases, it explains why there is nothing to do.
 	Summary string  `json:"summary"`
@@ -35,7 +35,7 @@ const (
 	Always       Condition = ""
 	IfFull       Condition = "full"        // a database is still too large
 	IfFragmented Condition = "fragmented"  // a member reports free pages
-	IfEventsHelp Condition = "events_help" // nothing else has helped, and deleting events would
+	IfEventsHelp Condition = "events_help" // deleting events is the only remaining way to free enough space
 	IfPruned     Condition = "pruned"      // the run has deleted events
 )
 

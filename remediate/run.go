@@ -139,14 +139,15 @@ func (r *Run) Estimated() int64 {
 func (r *Run) Pruned() int64 {
 	var sum int64
 	for _, s := range r.Steps {
-		if s.Action == StepPrune && !s.StartedAt.IsZero() && !s.FinishedAt.IsZero() {
+		hasRun := !s.StartedAt.IsZero() && !s.FinishedAt.IsZero()
+		if s.Action == StepPrune && hasRun {
 			sum += s.Keys
 		}
 	}
 	return sum
 }
 
-// Outage reports whether the run follows the rules for NOSPACE or a rescue.
+// Outage reports whether the run is a recovery from NOSPACE or a rescue, rather than maintenance.
 func (r *Run) Outage() bool { return r.Plan != nil && r.Plan.Outage }
 
 // Rescues reports whether the run takes a snapshot because the cluster has lost its quorum.

@@ -43,7 +43,7 @@ const (
 const RefusedPlan = "plan"
 
 var (
-	// ErrQueued is returned by Reservation.Acquire while another run in this process has the turn.
+	// ErrQueued is returned by Reservation.Acquire while another run in this process has reserved the cluster.
 	ErrQueued = errors.New("another run is in progress")
 
 	errAlarmChanged = errors.New("the NOSPACE alarm was raised or disarmed")
@@ -62,14 +62,15 @@ type State interface {
 	Ledger() Ledger
 }
 
-// Reservation is a lock that lets only one run at a time change a cluster.
+// Reservation gives one run at a time the exclusive right to change a cluster.
 type Reservation interface {
-	// Acquire acquires the turn for a step, unless the run already has it. It returns ErrQueued after waiting
-	// for a few seconds, or a *Blocked. isNew is true if another run may have acted since the last call.
+	// Acquire reserves the cluster for a step, unless the run has already reserved it. It returns ErrQueued if
+	// the cluster is still busy after a few seconds, and a *Blocked if the run must not proceed. isNew is true
+	// if another run may have acted since the last call.
 	Acquire(ctx context.Context, c *RunContext, s *Step) (isNew bool, err error)
-	// Err returns a *Blocked if the turn was lost.
+	// Err returns a *Blocked if the reservation was lost.
 	Err() error
-	// Release lets other runs act. It does nothing if the turn is not taken.
+	// Release lets other runs act. It does nothing if the cluster is not reserved.
 	Release()
 }
 
@@ -121,9 +122,7 @@ func (r *Runner) Execute(ctx context.Context) error {
 	// is nothing to do. Snapshots are exempt, because they are allowed on any cluster.
 	phases := r.Context.Run.Plan.Phases
 	if len(phases) == 0 && r.Context.Policy.Action != config.ActionSnapshot {
-		r.Context.Outage = r.Context.Policy.EndsOutage()
-		verdicts := Check(ctx, r.Context, r.Guards, &Step{Action: StepWait})
-		if refusal := worstRefusal(verdicts); isLasting(refusal) {
+		if refusal := r.checkGeneralGuards(ctx); isLasting(refusal) {
 			return r.finish(ctx, Refused, refusal)
 		}
 	}
@@ -134,6 +133,14 @@ func (r *Runner) Execute(ctx context.Context) error {
 		}
 	}
 	return r.finish(ctx, Succeeded, nil)
+}
+
+// checkGeneralGuards evaluates the guards that are not specific to an action, and returns the worst refusal.
+// Those are the guards that apply to a wait step.
+func (r *Runner) checkGeneralGuards(ctx context.Context) error {
+	c := r.Context
+	c.Outage = c.Policy.EndsOutage()
+	return worstRefusal(Check(ctx, c, r.Guards, &Step{Action: StepWait}))
 }
 
 // prepare plans the run, waits until the guards allow the planned steps, and returns those steps.
@@ -157,25 +164,18 @@ func (r *Runner) prepare(ctx context.Context) (steps []*Step, err error) {
 // plan makes a plan if the run has none, and verifies that it still applies.
 func (r *Runner) plan(ctx context.Context) error {
 	c := r.Context
-	rescues := c.NeedsRescue()
-	if c.Policy.Action == config.ActionSnapshot && !c.Observation.AnyUp() {
-		return noSnapshotSource(c.Observation)
-	}
-	membersUnknown := !c.Observation.AnyUp() || c.Observation.ListErr != nil
-	if membersUnknown && !rescues {
-		return r.refusalOr(ctx, refusePlan("no member is responding"))
+	if err := r.checkReachable(ctx); err != nil {
+		return err
 	}
 
-	policy, err := json.Marshal(c.Policy)
+	basis, err := planBasis(c)
 	if err != nil {
 		return err
 	}
-	policyHash := sha256.Sum256(policy)
-	basis := fmt.Sprintf("%s-%x-%.8x", c.Address, c.Observation.ClusterID, policyHash)
 
 	if c.Run.Plan == nil {
-		recovers := c.Policy.EndsOutage() && c.Observation.NoSpace()
-		c.Outage = rescues || recovers
+		needsRecovery := c.Policy.EndsOutage() && c.Observation.NoSpace()
+		c.Outage = needsRecovery || c.NeedsRescue()
 
 		plan, err := r.Action.Plan(ctx, c)
 		if err != nil {
@@ -197,42 +197,56 @@ func (r *Runner) plan(ctx context.Context) error {
 	return nil
 }
 
-// checkPlan evaluates the guards for the steps of all phases, so that a run does not start or wait only
-// to be refused later.
-func (r *Runner) checkPlan(ctx context.Context) (steps []*Step, err error) {
+// checkReachable refuses the run if too little of the cluster is responding to make a plan. A rescue snapshot
+// needs only one responding member. All other runs also need the member list.
+func (r *Runner) checkReachable(ctx context.Context) error {
 	c := r.Context
-	plan := c.Run.Plan
+	if c.Policy.Action == config.ActionSnapshot && !c.Observation.AnyUp() {
+		return noSnapshotSource(c.Observation)
+	}
 
-	if len(plan.Phases) == 0 {
-		c.Run.Guards = Preflight(ctx, *c, r.Guards)
-		c.Run.Reason = plan.Summary
-		if refusal := worstRefusal(c.Run.Guards); isLasting(refusal) {
-			c.Run.Reason += "; if the action were needed, it would be refused: " + refusal.Error()
-		}
+	membersUnknown := !c.Observation.AnyUp() || c.Observation.ListErr != nil
+	if membersUnknown && !c.NeedsRescue() {
+		return r.refusalOr(ctx, refusePlan("no member is responding"))
+	}
+	return nil
+}
+
+// planBasis returns the value of Plan.Basis for the current endpoints, cluster ID and policy.
+func planBasis(c *RunContext) (string, error) {
+	policy, err := json.Marshal(c.Policy)
+	if err != nil {
+		return "", err
+	}
+
+	policyHash := sha256.Sum256(policy)
+	return fmt.Sprintf("%s-%x-%.8x", c.Address, c.Observation.ClusterID, policyHash), nil
+}
+
+// checkPlan evaluates the guards for the steps of all phases, so that a run does not start or wait only
+// to be refused later. It returns those steps even if a guard refuses them.
+func (r *Runner) checkPlan(ctx context.Context) ([]*Step, error) {
+	c := r.Context
+	if len(c.Run.Plan.Phases) == 0 {
+		r.explainEmptyPlan(ctx)
 		return nil, nil
 	}
 
-	var required, lastResort []*Step
-	for _, phase := range plan.Phases {
-		// Exact steps are only known for an unconditional first phase. The others depend on earlier results.
-		planned := phase.tentativeSteps(c.Observation)
-		if phase.Index == 0 && phase.If == Always {
-			if planned, err = r.Action.Steps(ctx, c, phase); err != nil {
-				return nil, r.refusalOr(ctx, err)
-			}
-		}
-		for _, s := range planned {
-			s.Phase = phase.Index
+	var all, required, lastResort []*Step
+	for _, phase := range c.Run.Plan.Phases {
+		steps, err := r.plannedSteps(ctx, phase)
+		if err != nil {
+			return nil, r.refusalOr(ctx, err)
 		}
 
-		steps = append(steps, planned...)
+		all = append(all, steps...)
 		if phase.If == IfEventsHelp {
-			lastResort = append(lastResort, planned...)
+			lastResort = append(lastResort, steps...)
 		} else {
-			required = append(required, planned...)
+			required = append(required, steps...)
 		}
 	}
-	err = r.check(ctx, required...)
+	refusal := r.check(ctx, required...)
 
 	// Compaction and defragmentation may be enough, so a guard that only forbids deletes does not stop a
 	// recovery.
@@ -241,7 +255,36 @@ func (r *Runner) checkPlan(ctx context.Context) (steps []*Step, err error) {
 			r.warn("if events have to be deleted: " + v.Reason)
 		}
 	}
-	return steps, err
+	return all, refusal
+}
+
+// explainEmptyPlan records why there is nothing to do, and whether the guards would allow the action.
+func (r *Runner) explainEmptyPlan(ctx context.Context) {
+	run := r.Context.Run
+
+	run.Guards = Preflight(ctx, *r.Context, r.Guards)
+	run.Reason = run.Plan.Summary
+	if refusal := worstRefusal(run.Guards); isLasting(refusal) {
+		run.Reason += "; if the action were needed, it would be refused: " + refusal.Error()
+	}
+}
+
+// plannedSteps returns the steps that a phase is expected to take. They are exact only for an unconditional
+// first phase. The steps of all other phases depend on earlier results, and are tentative.
+func (r *Runner) plannedSteps(ctx context.Context, phase Phase) (steps []*Step, err error) {
+	if phase.Index == 0 && phase.If == Always {
+		steps, err = r.Action.Steps(ctx, r.Context, phase)
+		if err != nil {
+			return nil, err
+		}
+	} else {
+		steps = phase.tentativeSteps(r.Context.Observation)
+	}
+
+	for _, s := range steps {
+		s.Phase = phase.Index
+	}
+	return steps, nil
 }
 
 // refusalOr runs the preflight checks and returns a lasting refusal if there is one, and err otherwise. Such
@@ -308,7 +351,8 @@ func (r *Runner) nextStep(ctx context.Context, phase Phase) (*Step, error) {
 	}
 
 	// Waiting for revisions to age takes long and changes nothing, so let other runs act in the meantime.
-	if step.Action == StepWait && phase.Keep > 0 {
+	waitsForRevisions := step.Action == StepWait && phase.Keep > 0
+	if waitsForRevisions {
 		r.Reservation.Release()
 		return step, nil
 	}
@@ -319,12 +363,13 @@ func (r *Runner) nextStep(ctx context.Context, phase Phase) (*Step, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := r.settle(ctx, step); err != nil {
+	if err := r.waitToSettle(ctx, step); err != nil {
 		return nil, err
 	}
 
 	// Choose the step again if the cluster may have changed while this run was waiting.
-	if isNew || time.Since(r.observed) > maxObservationAge {
+	observationIsStale := time.Since(r.observed) > maxObservationAge
+	if isNew || observationIsStale {
 		r.observe(ctx)
 		step, err = r.allowedStep(ctx, phase)
 	}
@@ -361,25 +406,34 @@ func (r *Runner) allowedStep(ctx context.Context, phase Phase) (*Step, error) {
 	return step, r.checkDuration()
 }
 
-// settle waits for the policy's settle time between the maintenance of two members.
-func (r *Runner) settle(ctx context.Context, next *Step) error {
+// waitToSettle delays a disruptive step until the policy's settle time has passed since the previous
+// defragmentation. It does not wait during an outage.
+func (r *Runner) waitToSettle(ctx context.Context, next *Step) error {
 	c := r.Context
-	last := c.Run.Last(StepDefrag)
-	if c.Outage || last == nil || !next.Interrupts() {
+	if c.Outage || !next.Interrupts() {
 		return nil
 	}
 
+	previous := c.Run.Last(StepDefrag)
+	if previous == nil {
+		return nil
+	}
+	settledAt := previous.FinishedAt.Add(c.Policy.Defrag.Settle)
+
+	// Wake up every second to update the progress, and so that the wait does not delay a recovery from NOSPACE.
 	for {
-		left := last.FinishedAt.Add(c.Policy.Defrag.Settle).Sub(c.Now())
-		if left <= 0 {
+		remaining := settledAt.Sub(c.Now())
+		if remaining <= 0 {
 			return nil
 		}
 
-		c.Progress("waiting %s for the cluster to settle", display.Duration(left))
-		if err := r.sleep(ctx, min(left, time.Second)); err != nil {
+		c.Progress("waiting %s for the cluster to settle", display.Duration(remaining))
+		if err := r.sleep(ctx, min(remaining, time.Second)); err != nil {
 			return err
 		}
-		if c.Policy.EndsOutage() && c.History.Latest().NoSpace() {
+
+		needsRecovery := c.Policy.EndsOutage() && c.History.Latest().NoSpace()
+		if needsRecovery {
 			return errAlarmChanged
 		}
 	}
@@ -427,17 +481,18 @@ func (r *Runner) executeStep(ctx context.Context, phase Phase, s *Step) error {
 	return err
 }
 
-// untilAllowed calls try and returns its error. While the run is queued, or is refused for no longer than it
-// may still wait, untilAllowed instead observes the cluster again and repeats the call.
+// untilAllowed calls try and returns its error. It retries with a new observation while the run is queued, and
+// after a temporary refusal that is expected to clear within the run's remaining wait time.
 func (r *Runner) untilAllowed(ctx context.Context, try func() error) error {
 	var lastLoggedGuard string
 
-	for ; ; r.observe(ctx) {
+	for {
 		err := try()
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
 		if errors.Is(err, ErrQueued) {
+			r.observe(ctx)
 			continue
 		}
 
@@ -461,6 +516,7 @@ func (r *Runner) untilAllowed(ctx context.Context, try func() error) error {
 		if err := r.sleep(ctx, pause); err != nil {
 			return err
 		}
+		r.observe(ctx)
 	}
 }
 
@@ -545,7 +601,7 @@ func (r *Runner) finish(ctx context.Context, outcome Outcome, err error) error {
 		outcome = Succeeded
 		err = nil
 		run.Reason = "the NOSPACE alarm is no longer active"
-	case alarmChanged:
+	case alarmChanged: // the alarm was raised during maintenance
 		err = &Blocked{
 			Guard:  RefusedPlan,
 			Reason: "etcd has raised the NOSPACE alarm, so the run has to start again with a new plan",
@@ -554,10 +610,9 @@ func (r *Runner) finish(ctx context.Context, outcome Outcome, err error) error {
 	}
 
 	refusal, refused := AsBlocked(err)
-	canceled := errors.Is(err, context.Canceled) || errors.Is(err, context.Cause(ctx))
 	changedNothing := outcome == Succeeded && !run.Applied()
 	switch {
-	case err != nil && ctx.Err() != nil && canceled:
+	case isCancellation(ctx, err):
 		outcome = Interrupted
 	case refused:
 		outcome = Refused
@@ -572,11 +627,22 @@ func (r *Runner) finish(ctx context.Context, outcome Outcome, err error) error {
 
 	run.Outcome = outcome
 	run.Interrupted = outcome == Interrupted
-	run.Reason = display.Printable(describeOutcome(run, err)) + snapshotResult(run)
 	run.StartedAt = cmp.Or(run.StartedAt, r.began)
 	run.FinishedAt = c.Now()
 
+	run.Reason = display.Printable(describeOutcome(run, err))
+	if note := describeSnapshotFile(run); note != "" {
+		run.Reason += "; " + note
+	}
 	return r.storeOutcome(ctx)
+}
+
+// isCancellation reports whether err is the result of ctx being canceled.
+func isCancellation(ctx context.Context, err error) bool {
+	if err == nil || ctx.Err() == nil {
+		return false
+	}
+	return errors.Is(err, context.Canceled) || errors.Is(err, context.Cause(ctx))
 }
 
 // storeOutcome stores the finished run. It retries, because a run without an outcome does not count
@@ -590,13 +656,15 @@ func (r *Runner) storeOutcome(ctx context.Context) error {
 		if err == nil {
 			return nil
 		}
-		if ctx.Err() != nil || c.Now().Sub(run.FinishedAt) > storeTimeout {
+
+		timedOut := c.Now().Sub(run.FinishedAt) > storeTimeout
+		if ctx.Err() != nil || timedOut {
 			return fmt.Errorf("store the outcome of the run: %w", err)
 		}
 
 		r.Log.Error("cannot store the outcome of the run, retrying", "err", err)
 		c.Progress("the run has finished, but cannot be stored: %v", err)
-		_ = timeutil.Sleep(ctx, 5*time.Second)
+		_ = timeutil.Sleep(ctx, 5*time.Second) // after a cancellation, try one last time
 	}
 }
 
@@ -617,62 +685,83 @@ func (r *Run) recordRefusal(b *Blocked) {
 
 // describeOutcome explains the outcome of a run in one line.
 func describeOutcome(run *Run, err error) string {
-	done := 0
-	notes := slices.Clone(run.Warnings)
-	for _, s := range run.Steps {
-		if s.Done() {
-			done++
-		}
-		if s.Warning != "" {
-			notes = append(notes, s.Warning)
-		}
-	}
-
-	// The number of steps is not known while some are tentative, so count the phases in that case.
-	planned := english.Plural(len(run.Steps), "step", "")
-	if slices.ContainsFunc(run.Steps, func(s *Step) bool { return s.Tentative }) {
-		planned = english.Plural(len(run.Plan.Phases), "phase", "")
-	}
-
-	hadStarted := done > 0 || run.Interrupted
 	switch {
-	case err != nil && hadStarted:
-		return fmt.Sprintf("stopped after %s: %v", english.Plural(done, "step", ""), err)
 	case err != nil:
-		return err.Error()
+		return describeFailure(run, err)
 	case run.Outcome == NothingToDo:
 		return cmp.Or(run.Reason, "no step of the plan is needed") // the action may have given a reason
 	case run.Outcome == AwaitingApproval:
 		return fmt.Sprintf("%s planned, waiting for approval until %s",
-			planned, run.ExpiresAt.UTC().Format(time.RFC3339))
+			planSize(run), run.ExpiresAt.UTC().Format(time.RFC3339))
 	case run.Outcome == Planned:
-		return planned + " planned, nothing was changed"
+		return fmt.Sprintf("%s planned, nothing was changed", planSize(run))
+	default:
+		return describeSuccess(run)
 	}
-
-	result := english.Plural(done, "step", "") + " done"
-	if run.Last(StepDisarm) != nil {
-		result += ", and etcd accepts writes again"
-	}
-	return strings.Join(append([]string{result}, notes...), "; ")
 }
 
-// snapshotResult returns a suffix for the reason of a snapshot run. It names the file, or states that
-// none was written.
-func snapshotResult(run *Run) string {
-	written := run.Last(StepSnapshot)
-	hasFile := slices.ContainsFunc(run.Steps, func(s *Step) bool { return s.File != "" })
+// describeFailure explains why a run has stopped and, if it had started, how far it got.
+func describeFailure(run *Run, err error) string {
+	done := countDone(run.Steps)
+	if done == 0 && !run.Interrupted {
+		return err.Error()
+	}
+	return fmt.Sprintf("stopped after %s: %v", english.Plural(done, "step", ""), err)
+}
 
-	switch {
-	case run.Action != config.ActionSnapshot, run.Outcome == NothingToDo:
+// describeSuccess summarizes a successful run, followed by its warnings.
+func describeSuccess(run *Run) string {
+	summary := english.Plural(countDone(run.Steps), "step", "") + " done"
+	if run.Last(StepDisarm) != nil {
+		summary += ", and etcd accepts writes again"
+	}
+
+	parts := append([]string{summary}, run.Warnings...)
+	for _, s := range run.Steps {
+		if s.Warning != "" {
+			parts = append(parts, s.Warning)
+		}
+	}
+	return strings.Join(parts, "; ")
+}
+
+// countDone returns the number of steps that have succeeded.
+func countDone(steps []*Step) (count int) {
+	for _, s := range steps {
+		if s.Done() {
+			count++
+		}
+	}
+	return count
+}
+
+// planSize returns the size of a run's plan, such as "3 steps". If some steps are tentative, their number is
+// not known yet, so it counts the phases instead.
+func planSize(run *Run) string {
+	if slices.ContainsFunc(run.Steps, func(s *Step) bool { return s.Tentative }) {
+		return english.Plural(len(run.Plan.Phases), "phase", "")
+	}
+	return english.Plural(len(run.Steps), "step", "")
+}
+
+// describeSnapshotFile names the file that a snapshot run has written, or states that none was written. It
+// returns an empty string if there is nothing to add to the outcome.
+func describeSnapshotFile(run *Run) string {
+	if run.Action != config.ActionSnapshot || run.Outcome == NothingToDo {
 		return ""
-	case written != nil:
-		return "; the verified snapshot is " + display.Printable(written.File)
+	}
+	if step := run.Last(StepSnapshot); step != nil {
+		return "the verified snapshot is " + display.Printable(step.File)
+	}
+
+	hasFile := slices.ContainsFunc(run.Steps, func(s *Step) bool { return s.File != "" })
+	switch {
 	case hasFile: // the snapshot was written, but deleting old ones failed
 		return ""
 	case run.Rescues() && run.Outcome == Planned:
-		return "; no file was written because this is a dry run. " +
+		return "no file was written because this is a dry run. " +
 			"To take the rescue snapshot now, run `etcd_remediator run snapshot`"
 	default:
-		return "; no file was written"
+		return "no file was written"
 	}
 }

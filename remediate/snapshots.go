@@ -51,7 +51,8 @@ func (c *RunContext) WhyNoSnapshot(ctx context.Context) (reason string) {
 	for _, store := range c.Backups {
 		store.Observe(c.Observation)
 		cached := store.Status()
-		if c.Now().Sub(cached.Checked) < maxListingAge && c.whyUnusable(cached) == "" {
+		isFresh := c.Now().Sub(cached.Checked) < maxListingAge
+		if isFresh && c.whyUnusable(cached) == "" {
 			return ""
 		}
 
@@ -83,22 +84,26 @@ func (c *RunContext) whyUnusable(status backup.StoreStatus) string {
 		return "no file is a verified snapshot: " + status.Problems[0].Error()
 	case status.Valid == nil:
 		return "no file is a verified snapshot"
-	case status.Valid.Time.After(now.Add(time.Minute)):
-		return fmt.Sprintf("the timestamp of %s is in the future", status.Valid.Name)
-	case now.Sub(status.Valid.Comparison.DataTime) >= maxAge:
-		return fmt.Sprintf("%s is %s old", status.Valid.Name, now.Sub(status.Valid.Comparison.DataTime).Round(time.Second))
+	}
+
+	snapshot := status.Valid
+	if snapshot.Time.After(now.Add(time.Minute)) {
+		return fmt.Sprintf("the timestamp of %s is in the future", snapshot.Name)
+	}
+	if age := now.Sub(snapshot.Comparison.DataTime); age >= maxAge {
+		return fmt.Sprintf("%s is %s old", snapshot.Name, age.Round(time.Second))
 	}
 
 	// Use the revision at which a restored cluster would start. The revision of the newest record can be lower,
 	// because a compaction may have removed later records.
-	revision := status.Valid.Verification.Contents.StartRevision
+	revision := snapshot.Verification.Contents.StartRevision
 	if head := c.Observation.Revision(); revision > head {
 		return fmt.Sprintf("%s has revision %d, but the cluster is at %d, so it is from another cluster or from before a restore",
-			status.Valid.Name, revision, head)
+			snapshot.Name, revision, head)
 	}
 	if past, ok := c.History.RevisionAt(now.Add(-maxAge)); ok && revision < past {
 		return fmt.Sprintf("%s has revision %d, which is more than %s old, so it is a copy of an older snapshot",
-			status.Valid.Name, revision, maxAge)
+			snapshot.Name, revision, maxAge)
 	}
 	return ""
 }

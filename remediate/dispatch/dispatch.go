@@ -29,7 +29,7 @@ const (
 	// outageRetryDelay is the delay between two attempts to end NOSPACE or to take a rescue snapshot.
 	outageRetryDelay = 15 * time.Second
 
-	// maxRescueRetryDelay and maxRecoveryRetryDelay limit that delay after attempts that are expensive.
+	// maxRescueRetryDelay and maxRecoveryRetryDelay limit the retry delay after an expensive attempt.
 	maxRescueRetryDelay   = time.Minute
 	maxRecoveryRetryDelay = 2 * time.Minute
 	// maxDoublings keeps the exponential backoff from overflowing.
@@ -140,36 +140,45 @@ func (d *Dispatcher) Configure(c Config) {
 	old := d.config
 	d.config = c
 
-	stopCause := func(name string) error {
-		before, existed := old.cluster(name)
-		after, exists := c.cluster(name)
-		switch {
-		case !exists:
-			return ErrRemoved
-		case existed && after.Live != before.Live:
-			return errChanged
-		default:
-			return nil
-		}
-	}
 	for _, r := range d.running {
-		if cause := stopCause(r.cluster); cause != nil {
+		if cause := stopCause(old, c, r.cluster); cause != nil {
 			r.stop(cause)
 		}
 	}
 
-	maps.DeleteFunc(d.attempts, func(key alertKey, _ Attempt) bool { return stopCause(key.cluster) != nil })
-
-	// Make an alert due immediately if its policy has changed.
 	for key, attempt := range d.attempts {
-		request := Request{Cluster: key.cluster, Policy: key.policy}
-		before, _, _ := old.choose(request)
-		after, _, _ := c.choose(request)
-		if !reflect.DeepEqual(after, before) {
-			attempt.Next = time.Time{}
+		switch {
+		case stopCause(old, c, key.cluster) != nil:
+			delete(d.attempts, key)
+		case policyChanged(old, c, key.target):
+			attempt.Next = time.Time{} // retry immediately
 			d.attempts[key] = attempt
 		}
 	}
+}
+
+// stopCause returns why a reload must stop the runs of a cluster, or nil if they may continue.
+func stopCause(old, current Config, cluster string) error {
+	before, existed := old.cluster(cluster)
+	after, exists := current.cluster(cluster)
+	switch {
+	case !exists:
+		return ErrRemoved
+	case existed && after.Live != before.Live:
+		return errChanged
+	default:
+		return nil
+	}
+}
+
+// policyChanged reports whether a reload has changed the target's policy.
+func policyChanged(old, current Config, t target) bool {
+	request := Request{Cluster: t.cluster, Policy: t.policy}
+
+	// An error yields an empty policy, so adding or removing the policy also counts as a change.
+	before, _, _ := old.choose(request)
+	after, _, _ := current.choose(request)
+	return !reflect.DeepEqual(after, before)
 }
 
 func (d *Dispatcher) currentConfig() Config {
@@ -236,34 +245,7 @@ type dueAlert struct {
 // startDue starts a run for every urgent alert that is due, and for the few routine alerts that have
 // waited longest.
 func (d *Dispatcher) startDue(ctx context.Context) {
-	configuration := d.currentConfig()
-
-	// Read the runs before the alerts. Otherwise a run could handle its alert and finish in between, and
-	// the alert would be started a second time.
-	busy := d.busyAlerts()
-
-	var urgent, routine []dueAlert
-	for _, a := range d.State.Alerts() {
-		policy, cluster, err := configuration.choose(Request{Cluster: a.Cluster, Policy: a.Policy})
-		attempt := d.LastAttempt(a)
-
-		switch {
-		case busy[target{policy: a.Policy, cluster: a.Cluster}]:
-			continue
-		case a.Handled:
-			if err == nil {
-				d.reopenIfNeeded(a, policy, cluster.History.Latest())
-			}
-		case err != nil:
-			d.markHandled(a, "the configuration no longer allows this run: "+err.Error())
-		case !attempt.isDue(policy, cluster.History.Latest()):
-			continue
-		case isUrgent(a, policy, cluster.History.Latest()):
-			urgent = append(urgent, dueAlert{Alert: a, policy: policy})
-		default:
-			routine = append(routine, dueAlert{Alert: a, policy: policy, dueSince: cmp.Or(attempt.Next, a.AcceptedAt)})
-		}
-	}
+	urgent, routine := d.triageAlerts()
 
 	slices.SortStableFunc(routine, func(a, b dueAlert) int { return a.dueSince.Compare(b.dueSince) })
 	freeSlots := max(maxStarting-d.countStarting(), 0)
@@ -272,6 +254,44 @@ func (d *Dispatcher) startDue(ctx context.Context) {
 	for _, a := range slices.Concat(urgent, routine) {
 		d.startAlert(ctx, a)
 	}
+}
+
+// triageAlerts returns the alerts that need a run now. It also drops the alerts that the configuration no longer
+// allows, and reopens handled alerts whose outage has returned.
+func (d *Dispatcher) triageAlerts() (urgent, routine []dueAlert) {
+	configuration := d.currentConfig()
+
+	// Read the runs before the alerts. Otherwise a run could handle its alert and finish in between, and
+	// the alert would be started a second time.
+	busy := d.busyAlerts()
+
+	for _, a := range d.State.Alerts() {
+		if busy[target{policy: a.Policy, cluster: a.Cluster}] {
+			continue
+		}
+
+		policy, cluster, err := configuration.choose(Request{Cluster: a.Cluster, Policy: a.Policy})
+		if err != nil {
+			if !a.Handled {
+				d.dropAlert(a, "the configuration no longer allows this run: "+err.Error())
+			}
+			continue
+		}
+
+		latest := cluster.History.Latest()
+		attempt := d.LastAttempt(a)
+		switch {
+		case a.Handled:
+			d.reopenIfNeeded(a, policy, latest)
+		case !attempt.isDue(policy, latest):
+			continue
+		case isUrgent(a, policy, latest):
+			urgent = append(urgent, dueAlert{Alert: a, policy: policy})
+		default:
+			routine = append(routine, dueAlert{Alert: a, policy: policy, dueSince: cmp.Or(attempt.Next, a.AcceptedAt)})
+		}
+	}
+	return urgent, routine
 }
 
 func (d *Dispatcher) startAlert(ctx context.Context, a dueAlert) {
@@ -286,7 +306,7 @@ func (d *Dispatcher) startAlert(ctx context.Context, a dueAlert) {
 
 	if _, err := d.start(ctx, run, Request{Cluster: a.Cluster, Policy: a.Policy}); err != nil {
 		d.Log.Error("run failed to start", "policy", a.Policy, "cluster", a.Cluster, "err", err)
-		d.settle(run)
+		d.updateAlert(run)
 	}
 }
 
@@ -340,7 +360,8 @@ func (d *Dispatcher) busyAlerts() map[target]bool {
 // up or the quorum is lost again right after a run, the alert never resolves, so Alertmanager sends no
 // new notification.
 func (d *Dispatcher) reopenIfNeeded(a state.Alert, policy config.Policy, latest *etcd.Observation) {
-	if !policy.EndsOutage() && policy.Action != config.ActionSnapshot {
+	handlesOutages := policy.EndsOutage() || policy.Action == config.ActionSnapshot
+	if !handlesOutages {
 		return
 	}
 
@@ -354,13 +375,13 @@ func (d *Dispatcher) reopenIfNeeded(a state.Alert, policy config.Policy, latest 
 		return
 	}
 
-	last := &remediate.Run{}
+	last := &remediate.Run{} // stays empty if the policy has no stored run
 	if len(runs) > 0 {
 		last = runs[0]
 	}
 
-	isFull := policy.EndsOutage() && policy.Mode != config.ModePlan && latest.NoSpace()
-	if !isFull && !hasNewDataToRescue(policy, latest, last) {
+	needsRecovery := policy.EndsOutage() && policy.Mode != config.ModePlan && latest.NoSpace()
+	if !needsRecovery && !hasNewDataToRescue(policy, latest, last) {
 		return
 	}
 
@@ -386,7 +407,8 @@ func hasNewDataToRescue(policy config.Policy, latest *etcd.Observation, last *re
 }
 
 // isDue reports whether it is time for another attempt. The retry delay is skipped if the NOSPACE alarm has
-// been raised or disarmed, or if there is new data to rescue. A stalled run waits for the cluster to change.
+// been raised or disarmed, or if there is new data to rescue. A recovery that could not free enough space
+// is not retried until the cluster changes.
 func (a Attempt) isDue(policy config.Policy, latest *etcd.Observation) bool {
 	if a.Next.IsZero() {
 		return true
@@ -412,26 +434,40 @@ func (d *Dispatcher) pendingAlert(policy, cluster string) (state.Alert, bool) {
 	return a, firing && !a.Handled
 }
 
-// settle marks the alert of a finished run as handled, or schedules another attempt.
-func (d *Dispatcher) settle(run *remediate.Run) {
-	a, pending := d.pendingAlert(run.Policy, run.Cluster)
-	if !pending || run.Trigger.Kind != remediate.TriggerAlert || run.Outcome == remediate.AwaitingApproval {
+// updateAlert marks the alert of a finished run as handled, or schedules another attempt.
+func (d *Dispatcher) updateAlert(run *remediate.Run) {
+	if run.Trigger.Kind != remediate.TriggerAlert || run.Outcome == remediate.AwaitingApproval {
 		return
 	}
 
+	a, pending := d.pendingAlert(run.Policy, run.Cluster)
+	if !pending {
+		return
+	}
+
+	if needsRetry(run) {
+		d.scheduleRetry(a, run)
+	} else {
+		d.markHandled(a)
+	}
+}
+
+// needsRetry reports whether the alert of a finished run needs another attempt.
+func needsRetry(run *remediate.Run) bool {
 	switch run.Outcome {
 	case remediate.Succeeded, remediate.NothingToDo, remediate.Planned, remediate.Expired:
-		d.markHandled(a, "")
-		return
+		return false
 	case remediate.Failed:
 		// Maintenance that failed after changing the cluster is not repeated until Alertmanager sends the
 		// alert again. All other failures are retried.
-		if run.Applied() && !run.Outage() {
-			d.markHandled(a, "")
-			return
-		}
+		return run.Outage() || !run.Applied()
+	default:
+		return true
 	}
+}
 
+// scheduleRetry records an unsuccessful run for an alert, and sets the time of the next attempt.
+func (d *Dispatcher) scheduleRetry(a state.Alert, run *remediate.Run) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
@@ -449,22 +485,14 @@ func retryDelay(run *remediate.Run, earlierAttempts int) time.Duration {
 	doublings := min(earlierAttempts, maxDoublings)
 	backoff := min(minRetryDelay<<doublings, maxRetryDelay)
 	handlesOutages := config.Policy{Action: run.Action}.EndsOutage() || run.Trigger.Alert == config.QuorumLostAlert
-	lastStepFailed := len(run.Steps) > 0 && !run.Steps[len(run.Steps)-1].Done()
 
 	switch {
 	case run.Rescues() && run.Applied(): // each attempt may read the whole database
 		return min(outageRetryDelay<<doublings, maxRescueRetryDelay)
-	case run.Outage() && run.StepRejected:
+	case run.Outage() && run.StepRejected: // etcd is likely to reject the defragmentation again
 		return backoff
-	case run.Outage() && run.RetryAfter > 0:
-		return min(run.RetryAfter, outageRetryDelay)
-	case run.Outage() && lastStepFailed:
-		return outageRetryDelay
 	case run.Outage():
-		// Expiring leases keep changing a full database, and each change triggers another attempt. Scale
-		// the delay with the work done, so that a large database is not defragmented or read continuously.
-		worked := run.FinishedAt.Sub(run.StartedAt) - run.Waited
-		return min(max(outageRetryDelay, 2*worked), maxRecoveryRetryDelay)
+		return retryDelayInOutage(run)
 	case handlesOutages && run.Plan == nil: // the cluster was unreachable, so there may be an outage
 		return outageRetryDelay
 	case run.RetryAfter > 0: // back off a little, even if the guard keeps predicting a short wait
@@ -472,6 +500,23 @@ func retryDelay(run *remediate.Run, earlierAttempts int) time.Duration {
 	default:
 		return backoff
 	}
+}
+
+// retryDelayInOutage returns the retry delay during an outage, which does not grow with the number of attempts.
+func retryDelayInOutage(run *remediate.Run) time.Duration {
+	if run.RetryAfter > 0 {
+		return min(run.RetryAfter, outageRetryDelay)
+	}
+
+	lastStepFailed := len(run.Steps) > 0 && !run.Steps[len(run.Steps)-1].Done()
+	if lastStepFailed {
+		return outageRetryDelay
+	}
+
+	// Expiring leases keep changing a full database, and each change triggers another attempt. Scale
+	// the delay with the work done, so that a large database is not defragmented or read continuously.
+	worked := run.FinishedAt.Sub(run.StartedAt) - run.Waited
+	return min(max(outageRetryDelay, 2*worked), maxRecoveryRetryDelay)
 }
 
 // LastAttempt returns the last attempt to handle a pending alert.
@@ -482,11 +527,14 @@ func (d *Dispatcher) LastAttempt(a state.Alert) Attempt {
 	return d.attempts[keyOf(a)]
 }
 
-// markHandled marks an alert as handled. If why is not empty, it logs that the alert was dropped.
-func (d *Dispatcher) markHandled(a state.Alert, why string) {
-	if why != "" {
-		d.Log.Warn("alert dropped", "alert", a.Name, "policy", a.Policy, "cluster", a.Cluster, "reason", why)
-	}
+// dropAlert marks an alert as handled without a run, and logs the reason.
+func (d *Dispatcher) dropAlert(a state.Alert, reason string) {
+	d.Log.Warn("alert dropped", "alert", a.Name, "policy", a.Policy, "cluster", a.Cluster, "reason", reason)
+	d.markHandled(a)
+}
+
+// markHandled marks an alert as handled, and logs any failure to do so.
+func (d *Dispatcher) markHandled(a state.Alert) {
 	if err := d.State.MarkHandled(a); err != nil {
 		d.Log.Error("cannot mark alert as handled", "policy", a.Policy, "cluster", a.Cluster, "err", err)
 	}
@@ -505,7 +553,7 @@ func (d *Dispatcher) expireApprovals() {
 		if reason := d.whyExpired(r); reason != "" {
 			run := *r
 			d.finish(&run, remediate.Expired, reason)
-			d.settle(&run)
+			d.updateAlert(&run)
 		}
 	}
 }

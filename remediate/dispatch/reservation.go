@@ -55,18 +55,9 @@ func (r *reservation) Acquire(ctx context.Context, c *remediate.RunContext, s *r
 	}
 
 	isNew = !r.held
-	for start := time.Now(); !r.held; {
-		if err := r.checkStillWanted(c.Policy); err != nil {
+	if isNew {
+		if err := r.waitForCluster(ctx, c); err != nil {
 			return false, err
-		}
-		r.held = r.reserve(c.Outage)
-		if r.held {
-			break
-		}
-
-		c.Progress("waiting for another run in this process")
-		if timeutil.Sleep(ctx, queuePollInterval) != nil || time.Since(start) > queueTimeout {
-			return false, remediate.ErrQueued
 		}
 	}
 
@@ -79,12 +70,34 @@ func (r *reservation) Acquire(ctx context.Context, c *remediate.RunContext, s *r
 	return isNew || r.lock != nil, err
 }
 
+// waitForCluster reserves the cluster within this process. It polls, so that it notices when the run is no longer
+// wanted, and returns remediate.ErrQueued if the cluster is still busy after queueTimeout.
+func (r *reservation) waitForCluster(ctx context.Context, c *remediate.RunContext) error {
+	start := time.Now()
+	for {
+		if err := r.checkStillWanted(c.Policy); err != nil {
+			return err
+		}
+		if r.tryReserve(c.Outage) {
+			r.held = true
+			return nil
+		}
+
+		c.Progress("waiting for another run in this process")
+		canceled := timeutil.Sleep(ctx, queuePollInterval) != nil
+		if canceled || time.Since(start) > queueTimeout {
+			return remediate.ErrQueued
+		}
+	}
+}
+
 // checkStillWanted refuses if the configuration or the alert has changed while the run was waiting.
 func (r *reservation) checkStillWanted(planned config.Policy) error {
 	policy, _, err := r.d.currentConfig().choose(r.request)
 	_, pending := r.d.pendingAlert(r.run.Policy, r.run.Cluster)
 	approved := r.run.Trigger.By != ""
 	requiresApproval := policy.Mode == config.ModeApprove && !approved
+	started := len(r.run.Steps) > 0
 
 	var reason string
 	switch {
@@ -96,7 +109,7 @@ func (r *reservation) checkStillWanted(planned config.Policy) error {
 		reason = fmt.Sprintf("policy %s is now in %s mode", policy.Name, policy.Mode)
 	case !r.run.Applied() && !reflect.DeepEqual(policy, planned):
 		reason = fmt.Sprintf("policy %s has changed since the plan was made", policy.Name)
-	case !pending && !approved && len(r.run.Steps) == 0:
+	case !pending && !approved && !started:
 		reason = "the alert was resolved before the run started"
 	default:
 		return nil
@@ -104,9 +117,9 @@ func (r *reservation) checkStillWanted(planned config.Policy) error {
 	return &remediate.Blocked{Guard: remediate.RefusedPlan, Reason: reason}
 }
 
-// reserve reserves the cluster if it is free. A recovery from NOSPACE does not count toward
+// tryReserve reserves the cluster if it is free. A recovery from NOSPACE does not count toward
 // max_concurrent_clusters, and stops any maintenance of its cluster after the current step.
-func (r *reservation) reserve(outage bool) bool {
+func (r *reservation) tryReserve(outage bool) bool {
 	d := r.d
 	d.mu.Lock()
 	defer d.mu.Unlock()

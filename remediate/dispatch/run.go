@@ -137,19 +137,19 @@ func (r Refusal) String() string {
 func (d *Dispatcher) Preflight(ctx context.Context, name string) (refusals []Refusal) {
 	configuration := d.currentConfig()
 
-	var seen *etcd.Observation
+	var observation *etcd.Observation
 	for _, p := range configuration.Policies {
 		_, cluster, err := configuration.choose(Request{Cluster: name, Policy: p.Name})
 		if err != nil {
 			continue
 		}
-		if seen == nil {
-			seen = cluster.Live.Observe(ctx)
+		if observation == nil {
+			observation = cluster.Live.Observe(ctx)
 		}
 
 		// The ledger stays empty, because pauses, open breakers and state errors are reported separately.
 		cluster.Policy = p
-		cluster.Observation = seen
+		cluster.Observation = observation
 		cluster.Now = time.Now
 		cluster.Run = &remediate.Run{Action: p.Action, Mode: config.ModePlan}
 
@@ -235,55 +235,63 @@ func (d *Dispatcher) start(ctx context.Context, run *remediate.Run, q Request) (
 		entry.alertPolicy = run.Policy
 	}
 
-	d.mu.Lock()
-	stopped := d.stopped
-	if !stopped {
-		d.runs.Add(1)
-		d.running[run.ID] = entry
-	}
-	d.mu.Unlock()
-	if stopped {
+	if !d.register(run.ID, entry) {
 		stop(nil)
 		return nil, ErrStopping
 	}
-
-	cleanUp := func() {
-		stop(nil)
-		close(entry.ended)
-
-		d.mu.Lock()
-		defer d.mu.Unlock()
-		if d.running[run.ID] == entry { // an approved run with the same ID may have replaced the entry
-			delete(d.running, run.ID)
-		}
-		d.runs.Done()
-	}
-
 	if err := d.State.PutRun(run); err != nil {
-		cleanUp()
+		d.unregister(run.ID, entry)
 		return nil, err
 	}
 
 	accepted := *run
 	go func() {
-		defer cleanUp()
+		defer d.unregister(run.ID, entry)
 		d.execute(ctx, run, q)
 	}()
 	return &accepted, nil
 }
 
-// execute executes a run and settles its alert.
-func (d *Dispatcher) execute(ctx context.Context, run *remediate.Run, q Request) {
-	err := d.tryExecute(ctx, run, q)
-	switch {
-	case err != nil && run.Outcome != "":
-		d.Log.Error("cannot store run", "run", run.ID, "err", err)
-	case err != nil && ctx.Err() != nil:
-		d.finish(run, remediate.Interrupted, err.Error())
-	case err != nil:
-		d.finish(run, remediate.Refused, err.Error())
+// register adds a run to those in progress. It returns false if the Dispatcher is shutting down.
+func (d *Dispatcher) register(id string, entry *activeRun) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+
+	if d.stopped {
+		return false
 	}
-	d.settle(run)
+	d.runs.Add(1)
+	d.running[id] = entry
+	return true
+}
+
+// unregister removes a run from those in progress, and releases its context.
+func (d *Dispatcher) unregister(id string, entry *activeRun) {
+	entry.stop(nil)
+	close(entry.ended)
+
+	d.mu.Lock()
+	defer d.mu.Unlock()
+
+	if d.running[id] == entry { // an approved run with the same ID may have replaced the entry
+		delete(d.running, id)
+	}
+	d.runs.Done()
+}
+
+// execute executes a run and then updates its alert.
+func (d *Dispatcher) execute(ctx context.Context, run *remediate.Run, q Request) {
+	if err := d.tryExecute(ctx, run, q); err != nil {
+		switch {
+		case run.Outcome != "": // the run has finished, so only storing it has failed
+			d.Log.Error("cannot store run", "run", run.ID, "err", err)
+		case ctx.Err() != nil:
+			d.finish(run, remediate.Interrupted, err.Error())
+		default:
+			d.finish(run, remediate.Refused, err.Error())
+		}
+	}
+	d.updateAlert(run)
 }
 
 // tryExecute executes a run with the current configuration. It returns an error if the run did not
@@ -361,20 +369,7 @@ func (d *Dispatcher) finish(run *remediate.Run, outcome remediate.Outcome, reaso
 
 // report logs the outcome of a run and calls Options.Finished.
 func (d *Dispatcher) report(run *remediate.Run) {
-	log := d.Log.Info
-	switch run.Outcome {
-	case remediate.Failed, remediate.Interrupted:
-		log = d.Log.Error
-	case remediate.Refused, remediate.AwaitingApproval, remediate.Expired:
-		log = d.Log.Warn
-	}
-	if run.Rescues() && run.Outcome == remediate.Planned { // the quorum is lost, but no snapshot was taken
-		log = d.Log.Warn
-	}
-	if run.Manual() { // the operator already sees the result
-		log = d.Log.Info
-	}
-
+	log := d.logFuncFor(run)
 	log("run finished", "cluster", run.Cluster, "policy", run.Policy, "run", run.ID,
 		"action", run.Action, "mode", run.Mode, "outcome", string(run.Outcome), "reason", run.Reason)
 	if why := d.State.Ledger().Breaker(run.Cluster, run.Account()); why != "" {
@@ -382,4 +377,23 @@ func (d *Dispatcher) report(run *remediate.Run) {
 	}
 
 	d.Finished(run)
+}
+
+// logFuncFor returns the logging function whose level fits the outcome of a run.
+func (d *Dispatcher) logFuncFor(run *remediate.Run) func(msg string, args ...any) {
+	if run.Manual() { // the operator already sees the result
+		return d.Log.Info
+	}
+	if run.Rescues() && run.Outcome == remediate.Planned { // the quorum is lost, but no snapshot was taken
+		return d.Log.Warn
+	}
+
+	switch run.Outcome {
+	case remediate.Failed, remediate.Interrupted:
+		return d.Log.Error
+	case remediate.Refused, remediate.AwaitingApproval, remediate.Expired:
+		return d.Log.Warn
+	default:
+		return d.Log.Info
+	}
 }

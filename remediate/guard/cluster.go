@@ -155,29 +155,34 @@ func isCatchingUp(o *etcd.Observation, m etcd.MemberState) bool {
 // different data, and any change may spread or hide the damage.
 func checkCorruption(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	for _, a := range c.Observation.Alarms {
-		if a.Type == etcd.AlarmNoSpace {
+		switch a.Type {
+		case etcd.AlarmNoSpace:
 			continue
-		}
-		if a.Type != etcd.AlarmCorrupt {
-			return remediate.Refuse("unknown alarm %s is raised; upgrade to a version of etcd_remediator that supports this etcd version",
+		case etcd.AlarmCorrupt:
+			return remediate.Refuse("the CORRUPT alarm is raised for %s; find out which members have the correct data",
+				alarmMemberName(c.Observation, a))
+		default:
+			return remediate.Refuse(
+				"unknown alarm %s is raised; upgrade to a version of etcd_remediator that supports this etcd version",
 				a.Type)
 		}
-
-		name := "an unknown member" // etcd omits the ID if it could not identify the member
-		if a.MemberID != 0 {
-			name = etcd.FormatID(a.MemberID)
-		}
-		if m, ok := c.Observation.Member(a.MemberID); ok {
-			name = m.DisplayName()
-		}
-		return remediate.Refuse("the CORRUPT alarm is raised for %s; find out which members have the correct data",
-			name)
 	}
 
 	if c.Observation.AlarmsErr != nil {
 		return fmt.Errorf("the alarms are unknown: %w", c.Observation.AlarmsErr)
 	}
 	return nil
+}
+
+// alarmMemberName names the member for which an alarm is raised.
+func alarmMemberName(o *etcd.Observation, a etcd.Alarm) string {
+	if m, ok := o.Member(a.MemberID); ok {
+		return m.DisplayName()
+	}
+	if a.MemberID == 0 { // etcd omits the ID if it could not identify the member
+		return "an unknown member"
+	}
+	return etcd.FormatID(a.MemberID)
 }
 
 // checkVersion refuses if a known etcd issue makes the step dangerous. It also refuses maintenance during an
@@ -210,42 +215,62 @@ func checkKnownIssues(c *remediate.RunContext, s *remediate.Step, m etcd.MemberS
 		return remediate.Refuse("etcd %s is not supported; upgrade to 3.4 or later", v)
 	}
 
-	isTarget := s.MemberID == "" || s.MemberID == etcd.FormatID(m.ID)
-	compacts := s.Action == remediate.StepCompact
-	defragments := s.Action == remediate.StepDefrag && isTarget
-	if compacts && s.Tentative {
-		// A recovery defragments after compacting. Report the issues of both steps in a single refusal.
-		defragments = c.Policy.Action == config.ActionRecoverSpace
-	}
-
-	var issues, numbers []string
+	var descriptions, numbers []string
 	var temporaryRefusal error
 	for _, issue := range etcd.KnownIssues(m.Status.Version) {
-		breaksDefrag := issue.Defrag && defragments
-		breaksCompaction := issue.Compact && compacts
-		affected := breaksDefrag || breaksCompaction
-		if !affected || slices.Contains(c.Policy.AcceptKnownIssues, issue.Number) {
+		accepted := slices.Contains(c.Policy.AcceptKnownIssues, issue.Number)
+		if accepted || !affectsStep(issue, c, s, m) {
 			continue
 		}
 
-		text := fmt.Sprintf("issue %s (%s)", issue.Number, issue.Description)
+		description := fmt.Sprintf("issue %s (%s)", issue.Number, issue.Description)
 		switch {
 		case !issue.WhileCatchingUp:
-			issues = append(issues, text)
+			descriptions = append(descriptions, description)
 			numbers = append(numbers, issue.Number)
 		case !s.Tentative && isCatchingUp(c.Observation, m):
 			temporaryRefusal = remediate.RefuseFor(shortRetryDelay, "etcd %s has %s, and %s is catching up",
-				v, text, m.DisplayName())
+				v, description, m.DisplayName())
 		}
 	}
 
-	if len(issues) > 0 {
-		setting := strings.Join(numbers, `", "`)
-		flags := strings.Join(numbers, " --accept-known-issue=")
-		return remediate.Refuse(`etcd %s has %s; upgrade, set accept_known_issues: ["%s"], or use --accept-known-issue=%s`,
-			v, strings.Join(issues, " and "), setting, flags)
+	if len(descriptions) > 0 {
+		return remediate.Refuse("etcd %s has %s; upgrade, set %s, or use %s",
+			v, strings.Join(descriptions, " and "), acceptIssuesSetting(numbers), acceptIssuesFlags(numbers))
 	}
 	return temporaryRefusal
+}
+
+// affectsStep reports whether a known issue in the etcd version of m makes the step dangerous.
+func affectsStep(issue etcd.Issue, c *remediate.RunContext, s *remediate.Step, m etcd.MemberState) bool {
+	switch s.Action {
+	case remediate.StepDefrag:
+		isTarget := s.MemberID == "" || s.MemberID == etcd.FormatID(m.ID)
+		return issue.Defrag && isTarget
+	case remediate.StepCompact:
+		// A recovery defragments after compacting. Report the issues of both steps in a single refusal.
+		defragFollows := s.Tentative && c.Policy.Action == config.ActionRecoverSpace
+		if defragFollows && issue.Defrag {
+			return true
+		}
+		return issue.Compact
+	default:
+		return false
+	}
+}
+
+// acceptIssuesSetting returns the policy setting that accepts the issues with the given numbers.
+func acceptIssuesSetting(numbers []string) string {
+	return fmt.Sprintf(`accept_known_issues: ["%s"]`, strings.Join(numbers, `", "`))
+}
+
+// acceptIssuesFlags returns the command-line flags that accept the issues with the given numbers.
+func acceptIssuesFlags(numbers []string) string {
+	var flags []string
+	for _, number := range numbers {
+		flags = append(flags, "--accept-known-issue="+number)
+	}
+	return strings.Join(flags, " ")
 }
 
 // checkStability refuses until this process has observed the same leader, term, members and versions for
@@ -273,7 +298,12 @@ func checkStability(_ context.Context, c *remediate.RunContext, _ *remediate.Ste
 		return remediate.RefuseFor(required, "the cluster has just changed: %s", change)
 	}
 
-	for _, m := range c.Observation.Reachable() {
+	return checkUptime(c.Observation, now, required)
+}
+
+// checkUptime refuses until every reachable member has been running for the required time.
+func checkUptime(o *etcd.Observation, now time.Time, required time.Duration) error {
+	for _, m := range o.Reachable() {
 		// The start time is from the member's clock, which is at least SkewMin ahead of the local one.
 		memberNow := now.Add(m.Process.SkewMin)
 		if uptime := memberNow.Sub(m.Process.Started); uptime < required {
@@ -309,7 +339,8 @@ func checkNotDefragmenting(_ context.Context, c *remediate.RunContext, _ *remedi
 			continue
 		}
 
-		if m.Process.DefragInflight || m.Failure == etcd.ReasonDefragmenting {
+		confirmed := m.Process.DefragInflight || m.Failure == etcd.ReasonDefragmenting
+		if confirmed {
 			return remediate.RefuseFor(shortRetryDelay, "%s is being defragmented", m.DisplayName())
 		}
 		return remediate.RefuseFor(shortRetryDelay,
@@ -322,7 +353,9 @@ func checkNotDefragmenting(_ context.Context, c *remediate.RunContext, _ *remedi
 // checkClockSkew refuses maintenance if a member's clock differs from the local one by more than maxSkew.
 func checkClockSkew(_ context.Context, c *remediate.RunContext, _ *remediate.Step) error {
 	for _, m := range c.Observation.Reachable() {
-		if m.Process.SkewMin > maxSkew || m.Process.SkewMax < -maxSkew {
+		isAhead := m.Process.SkewMin > maxSkew
+		isBehind := m.Process.SkewMax < -maxSkew
+		if isAhead || isBehind {
 			return refuseMaintenance(c, "the clock of %s differs from the local clock by more than %s; check time synchronization on both hosts",
 				m.DisplayName(), maxSkew)
 		}

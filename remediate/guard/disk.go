@@ -29,7 +29,7 @@ const copyFactor = 1.2
 // checkDiskSpace refuses to defragment a member whose disk has no room for a copy of the data in use,
 // because a full disk stops the member.
 func (o Options) checkDiskSpace(ctx context.Context, c *remediate.RunContext, s *remediate.Step) error {
-	if s.MemberID == "" {
+	if s.MemberID == "" { // a preflight step that is not for a particular member
 		return nil
 	}
 	m, err := targetMember(c, s)
@@ -134,7 +134,8 @@ var (
 	freeBytes  = regexp.MustCompile(`(free|avail)\w*_bytes$`)
 )
 
-// checkDiskQuery refuses unless the query returns a series for the member's file system, with enough free space.
+// checkDiskQuery refuses unless the query returns a positive value for the member's file system. If the value
+// is a number of free bytes, it must also be large enough for the defragmentation.
 func (o Options) checkDiskQuery(
 	ctx context.Context,
 	c *remediate.RunContext,
@@ -147,34 +148,47 @@ func (o Options) checkDiskQuery(
 		return err
 	}
 
-	found := false
+	hasPositiveValue := false
 	for _, sample := range result {
-		series := sample.Metric
-		if !describesMember(series, c, m) {
+		if !describesMember(sample.Metric, c, m) {
 			continue
 		}
 
-		// The value can only be compared with a size if the metric name shows that it is in free bytes.
-		isFreeBytes := freeBytes.MatchString(string(series[model.MetricNameLabel]))
-		value := float64(sample.Value)
-		minVolume := value + float64(m.Status.DBSize)
-		need := copySize + walReserve(minVolume)
-
-		switch {
-		case series["mountpoint"] != "" && !strings.Contains(query, "mountpoint"):
-			return remediate.Refuse("query %s does not select the mountpoint of %s's data directory",
-				query, m.DisplayName())
-		case isFreeBytes && value < need:
-			return remediate.Refuse("%s has %s free according to query %s, but a defragmentation needs %s",
-				m.DisplayName(), display.Size(value), query, display.Size(need))
-		case value > 0:
-			found = true
+		if err := checkDiskSample(sample, m, query, copySize); err != nil {
+			return err
+		}
+		if sample.Value > 0 {
+			hasPositiveValue = true
 		}
 	}
 
-	if !found {
-		return remediate.Refuse("query %s returns no series for %s; either its disk is too full, or no label identifies the member",
+	if !hasPositiveValue {
+		return remediate.Refuse("query %s returns no positive value for %s; "+
+			"either the member's disk is too full, or no series has a label that identifies the member",
 			query, m.DisplayName())
+	}
+	return nil
+}
+
+// checkDiskSample refuses if a member's sample may be from the wrong file system, or shows too few free bytes.
+func checkDiskSample(sample *model.Sample, m etcd.MemberState, query string, copySize float64) error {
+	hasMountpoint := sample.Metric["mountpoint"] != ""
+	if hasMountpoint && !strings.Contains(query, "mountpoint") {
+		return remediate.Refuse("query %s does not select the mountpoint of %s's data directory",
+			query, m.DisplayName())
+	}
+
+	// The value can only be compared with a size if the metric name shows that it is a number of free bytes.
+	if !freeBytes.MatchString(string(sample.Metric[model.MetricNameLabel])) {
+		return nil
+	}
+
+	// The size of the volume is unknown, but it is at least the free space plus the database.
+	free := float64(sample.Value)
+	minVolume := free + float64(m.Status.DBSize)
+	if need := copySize + walReserve(minVolume); free < need {
+		return remediate.Refuse("%s has %s free according to query %s, but a defragmentation needs %s",
+			m.DisplayName(), display.Size(free), query, display.Size(need))
 	}
 	return nil
 }
@@ -226,7 +240,9 @@ func matchMember(value string, members []etcd.MemberState) (id uint64) {
 func namesOf(m etcd.MemberState) []string {
 	names := []string{m.Name, etcd.FormatID(m.ID)}
 	for _, u := range slices.Concat(m.ClientURLs, m.PeerURLs) {
-		if host := hostOf(u); host != "localhost" && !net.ParseIP(host).IsLoopback() {
+		host := hostOf(u)
+		isLoopback := host == "localhost" || net.ParseIP(host).IsLoopback()
+		if !isLoopback {
 			names = append(names, host)
 		}
 	}

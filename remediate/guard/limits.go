@@ -49,19 +49,20 @@ func (o Options) checkElection(ctx context.Context, c *remediate.RunContext, _ *
 	}
 
 	leader, isSelf, err := o.Leader(ctx, c)
+	electionImpossible := leader == "" && c.Observation.NoSpace()
 	switch {
 	case err != nil:
 		return remediate.RefuseFor(shortRetryDelay, "the elected replica is unknown: %v", err)
-	case isSelf, leader == "" && c.Observation.NoSpace():
+	case isSelf, electionImpossible:
 		return nil
 	case leader == "":
 		return remediate.RefuseFor(shortRetryDelay,
 			"no replica has been elected; if this persists, check the log and make sure that the etcd user can write below election.prefix")
 	}
 
-	// The leader's time to act starts with the alert or the outage, and starts over whenever it makes progress.
-	starts := []time.Time{c.Run.AcceptedAt, c.History.LastWritable(), c.History.LastActivity()}
-	idleSince := slices.MaxFunc(starts, time.Time.Compare)
+	// The leader counts as idle since the alert, the start of the outage or its last progress, whichever is latest.
+	candidates := []time.Time{c.Run.AcceptedAt, c.History.LastWritable(), c.History.LastActivity()}
+	idleSince := slices.MaxFunc(candidates, time.Time.Compare)
 	if c.Outage && c.Now().Sub(idleSince) >= takeoverTime {
 		return remediate.Warn("acting without a lock: the elected replica %s has changed nothing for %s",
 			leader, takeoverTime)
@@ -114,8 +115,9 @@ func checkCooldown(_ context.Context, c *remediate.RunContext, _ *remediate.Step
 	last := runs[len(runs)-1]
 	if left := last.Add(c.Policy.Cooldown).Sub(c.Now()); left > 0 {
 		return remediate.RefuseFor(left,
-			"the cooldown of %s after the run at %s has %s left; to act sooner, start a manual run with --ignore-cooldown",
-			c.Policy.Cooldown, last.UTC().Format(time.RFC3339), round(left))
+			"the last run finished at %s, and the cooldown of %s has %s left; "+
+				"to act sooner, start a manual run with --ignore-cooldown",
+			last.UTC().Format(time.RFC3339), c.Policy.Cooldown, round(left))
 	}
 	return nil
 }

@@ -110,8 +110,12 @@ func checkQuota(_ context.Context, c *remediate.RunContext, s *remediate.Step) e
 
 // checkDisarm requires every reachable database to be well below the lowest quota. A manual run only
 // gets a warning if a database is just below the quota, or if the quota is unknown.
-func checkDisarm(c *remediate.RunContext, s *remediate.Step) (warning error) {
-	if slices.ContainsFunc(c.Observation.Reachable(), func(m etcd.MemberState) bool { return m.Quota == 0 }) {
+func checkDisarm(c *remediate.RunContext, s *remediate.Step) error {
+	reachable := c.Observation.Reachable()
+
+	var warning error
+	quotaUnknown := slices.ContainsFunc(reachable, func(m etcd.MemberState) bool { return m.Quota == 0 })
+	if quotaUnknown {
 		if !c.Run.Manual() {
 			return remediate.Refuse("the quota of a member is unknown; set metrics_urls if it serves /metrics at another URL")
 		}
@@ -123,7 +127,7 @@ func checkDisarm(c *remediate.RunContext, s *remediate.Step) (warning error) {
 		return warning
 	}
 
-	for _, m := range c.Observation.Reachable() {
+	for _, m := range reachable {
 		if m.Status.DBSize <= 0 {
 			return fmt.Errorf("the database size of %s is unknown", m.DisplayName())
 		}
@@ -136,17 +140,20 @@ func checkDisarm(c *remediate.RunContext, s *remediate.Step) (warning error) {
 
 		problem := fmt.Sprintf("the database of %s is %s, which is at least %g%% of the quota of %s",
 			m.DisplayName(), display.Size(m.Status.DBSize), 100*remediate.DisarmBelow, display.Size(quota))
-		remedy := "free space with etcd_remediator run recover_space"
-		if m.Learner {
-			remedy = "etcd does not defragment learners, so stop it or run etcdctl member remove " + etcd.FormatID(m.ID)
-		}
-
 		if usedRatio >= 1 || !c.Run.Manual() {
-			return remediate.Refuse("%s; %s", problem, remedy)
+			return remediate.Refuse("%s; %s", problem, fullDatabaseAdvice(m))
 		}
-		warning = remediate.Warn("%s, so the alarm may soon be raised again; %s", problem, remedy)
+		warning = remediate.Warn("%s, so the alarm may soon be raised again; %s", problem, fullDatabaseAdvice(m))
 	}
 	return warning
+}
+
+// fullDatabaseAdvice tells the operator what to do about a member whose database is too large.
+func fullDatabaseAdvice(m etcd.MemberState) string {
+	if m.Learner {
+		return "etcd does not defragment learners, so stop it or run etcdctl member remove " + etcd.FormatID(m.ID)
+	}
+	return "free space with etcd_remediator run recover_space"
 }
 
 const (
@@ -179,6 +186,15 @@ func slowestDefragRate(run *remediate.Run) (rate float64, member string) {
 	return rate, member
 }
 
+// expectedDefragRate returns the expected rate of the next defragmentation in bytes per second, and a text that
+// also states where the rate comes from, such as "an assumed 95 MiB/s".
+func expectedDefragRate(run *remediate.Run) (rate float64, text string) {
+	if measured, member := slowestDefragRate(run); measured != 0 {
+		return measured, fmt.Sprintf("%s/s, as measured on %s", display.Size(measured), member)
+	}
+	return assumedDefragRate, fmt.Sprintf("an assumed %s/s", display.Size(float64(assumedDefragRate)))
+}
+
 // checkMaxPause refuses to defragment a member that would be unresponsive for longer than max_pause.
 // During an outage it only warns, unless a liveness probe might kill a member that the quorum depends on.
 func checkMaxPause(_ context.Context, c *remediate.RunContext, s *remediate.Step) error {
@@ -190,20 +206,14 @@ func checkMaxPause(_ context.Context, c *remediate.RunContext, s *remediate.Step
 		return err
 	}
 
-	rate, measuredOn := slowestDefragRate(c.Run)
-	speed := fmt.Sprintf("%s/s, as measured on %s", display.Size(rate), measuredOn)
-	if rate == 0 {
-		rate = assumedDefragRate
-		speed = fmt.Sprintf("an assumed %s/s", display.Size(rate))
-	}
-
+	rate, rateText := expectedDefragRate(c.Run)
 	seconds := float64(m.Status.DBInUse) / rate
 	if seconds <= c.Policy.Defrag.MaxPause.Seconds() {
 		return nil
 	}
 
 	estimate := fmt.Sprintf("defragmenting %s would block it for about %.0fs (%s at %s), and max_pause is %s",
-		m.DisplayName(), seconds, display.Size(m.Status.DBInUse), speed, c.Policy.Defrag.MaxPause)
+		m.DisplayName(), seconds, display.Size(m.Status.DBInUse), rateText, c.Policy.Defrag.MaxPause)
 	mayBeKilled := seconds > maxSurvivablePause.Seconds()
 	neededForQuorum := len(c.Observation.HealthyVoters()) <= etcd.QuorumSize(len(c.Observation.Voters()))
 
@@ -265,7 +275,8 @@ func checkRecentSnapshot(ctx context.Context, c *remediate.RunContext, s *remedi
 
 	// Do not delay a recovery by verifying snapshots in advance. That can take minutes, and the recovery
 	// may finish without deleting anything.
-	if s.Tentative && c.Outage && c.Observation.NoSpace() {
+	planningRecovery := s.Tentative && c.Outage && c.Observation.NoSpace()
+	if planningRecovery {
 		return remediate.Warn("require_snapshot needs a verified snapshot that is younger than %s, but no snapshot directory is configured",
 			maxAge)
 	}
@@ -304,6 +315,8 @@ func checkSnapshotStore(_ context.Context, c *remediate.RunContext, s *remediate
 	if err != nil {
 		return err
 	}
+
+	// Require twice the database size, so that the snapshot does not fill the disk.
 	if need := 2 * float64(s.BeforeBytes); free < need {
 		return remediate.Refuse("%s has %s free, but a snapshot of %s needs %s",
 			dir, display.Size(free), s.Member, display.Size(need))

@@ -118,7 +118,7 @@ func TestStep(t *testing.T) {
 // TestDiskQuery checks that only a series that clearly belongs to m2 counts as its free space.
 func TestDiskQuery(t *testing.T) {
 	const byMount = `node_filesystem_avail_bytes{mountpoint="/var/lib/etcd"} > 3e9`
-	const noSeries = "returns no series for m2"
+	const noSeries = "returns no positive value for m2"
 
 	for _, test := range []struct {
 		name   string

@@ -74,7 +74,7 @@ func (h *History) Run(ctx context.Context) {
 
 	for {
 		o := h.options.Observe(ctx, 0)
-		if v := newView(o); h.afterGap(&v, h.clocks()) {
+		if v := newView(o); h.needsRestoreCheck(&v, h.clocks()) {
 			// Observe again, this time including the members' start times, to rule out a restore.
 			o = h.options.Observe(ctx, etcd.Processes|etcd.FailFast)
 		}
@@ -108,11 +108,11 @@ func (h *History) add(v view, now clocks) {
 	}
 }
 
-func (h *History) afterGap(v *view, now clocks) bool {
+func (h *History) needsRestoreCheck(v *view, now clocks) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
-	return v.hasRevision() && h.revisions.afterGap(v, now)
+	return v.hasRevision() && h.revisions.needsRestoreCheck(v, now)
 }
 
 // Observed reports whether the cluster has been observed at least once.

@@ -68,50 +68,73 @@ func (v *view) hasRevision() bool {
 	return v.problem == "" && v.quorum && v.leader != 0 && v.clusterID != 0 && v.minRevision > 0
 }
 
-// afterGap reports whether the cluster may have been restored since the last observation, because
+// needsRestoreCheck reports whether the cluster may have been restored since the last observation, because
 // it was not observed continuously or has held an election. Only the members' start times can then
 // rule out a restore.
-func (r *revisions) afterGap(v *view, now clocks) bool {
+func (r *revisions) needsRestoreCheck(v *view, now clocks) bool {
 	unobserved := r.lastSeen == nil || now.since(*r.lastSeen) > minRestoreTime
 	elected := v.leader != r.leader || v.term != r.last.Term
 	return unobserved || elected
 }
 
 // add records an observation. If the older samples may be wrong, it drops them and returns the reason.
-func (r *revisions) add(v *view, now clocks) (dropped string) {
-	drop := func(reason string) {
-		dropped = reason
-		r.samples = nil
-		r.persist(now)
-	}
-
-	if r.start == nil {
-		r.start = &now
-	}
-	if jump := now.jump(*r.start); jump.Abs() > maxJump {
-		drop(fmt.Sprintf("the wall clock jumped by %s, or the machine was suspended", jump.Round(time.Millisecond)))
-		r.start = &now
+func (r *revisions) add(v *view, now clocks) (dropReason string) {
+	if reason := r.detectClockJump(now); reason != "" {
+		r.dropSamples(now)
+		dropReason = reason
 	}
 
 	if !v.hasRevision() {
 		r.leader = 0
-		return dropped
+		return dropReason
 	}
 
-	gap := r.afterGap(v, now)
-	var reason string
-	if r.lastSeen == nil && r.store != nil {
-		reason = r.load(now)
-	}
-	if reason == "" && len(r.samples) > 0 {
-		reason = r.restoreEvidence(v, gap)
-	}
-	if reason != "" {
-		drop(reason)
+	if reason := r.verifySamples(v, now); reason != "" {
+		r.dropSamples(now)
+		dropReason = reason
 	}
 
 	r.sample(v, now)
-	return dropped
+	return dropReason
+}
+
+// detectClockJump describes a jump of the wall clock, or returns an empty string if there was none. Each jump
+// is reported once.
+func (r *revisions) detectClockJump(now clocks) string {
+	if r.start == nil {
+		r.start = &now
+	}
+
+	jump := now.jump(*r.start)
+	if jump.Abs() <= maxJump {
+		return ""
+	}
+
+	r.start = &now
+	return fmt.Sprintf("the wall clock jumped by %s, or the machine was suspended", jump.Round(time.Millisecond))
+}
+
+// verifySamples returns why the samples may not apply to the observed cluster, or an empty string if they do.
+// For the first observation, it loads the stored samples first.
+func (r *revisions) verifySamples(v *view, now clocks) (reason string) {
+	gap := r.needsRestoreCheck(v, now)
+
+	if r.lastSeen == nil && r.store != nil {
+		if reason := r.load(now); reason != "" {
+			return reason
+		}
+	}
+
+	if len(r.samples) == 0 {
+		return ""
+	}
+	return r.restoreEvidence(v, gap)
+}
+
+// dropSamples deletes all samples, including the stored ones.
+func (r *revisions) dropSamples(now clocks) {
+	r.samples = nil
+	r.persist(now)
 }
 
 // sample remembers the observation, and adds a sample if the revision has grown.
@@ -155,22 +178,23 @@ func (r *revisions) restoreEvidence(v *view, gap bool) string {
 
 	// Each revision needs a raft entry. Allow another 5%, because a busy voter may exceed statusSlack.
 	maxNewRevisions := newEntries + newEntries/20 + statusSlack
+	allVotersRestarted := !v.started.Add(startTimeError).Before(last.At)
 
 	switch {
 	case v.clusterID != last.ClusterID:
 		return "the cluster ID changed"
 	case v.maxRevision < last.Revision:
-		return fmt.Sprintf("the cluster was restored: its revision went back from %d to %d", last.Revision, v.maxRevision)
+		return fmt.Sprintf("the cluster was restored: its revision decreased from %d to %d", last.Revision, v.maxRevision)
 	case v.term < last.Term:
-		return fmt.Sprintf("the cluster was restored: its raft term went back from %d to %d", last.Term, v.term)
+		return fmt.Sprintf("the cluster was restored: its raft term decreased from %d to %d", last.Term, v.term)
 	case newEntries < 0:
-		return fmt.Sprintf("the cluster was restored: its raft index went back from %d to %d", last.Index, v.index)
+		return fmt.Sprintf("the cluster was restored: its raft index decreased from %d to %d", last.Index, v.index)
 	case newRevisions > maxNewRevisions:
 		return fmt.Sprintf("the cluster was restored: its revision grew by %d, but its raft index by only %d",
 			newRevisions, newEntries)
 	case gap && v.started.IsZero():
 		return "the cluster may have been restored while it was not observed: the start times of its members are unknown"
-	case gap && !v.started.Add(startTimeError).Before(last.At):
+	case gap && allVotersRestarted:
 		return fmt.Sprintf("the cluster may have been restored while it was not observed: every voter was started after %s",
 			last.At.UTC().Format(time.RFC3339))
 	}
@@ -199,7 +223,8 @@ func (r *revisions) load(now clocks) (reason string) {
 // consistent reports whether the samples are complete, sorted, and from a single cluster.
 func consistent(samples []Sample) bool {
 	for i, s := range samples {
-		if s.At.IsZero() || s.Revision <= 0 || s.Index == 0 {
+		complete := !s.At.IsZero() && s.Revision > 0 && s.Index != 0
+		if !complete {
 			return false
 		}
 		if i == 0 {
@@ -207,7 +232,8 @@ func consistent(samples []Sample) bool {
 		}
 
 		previous := samples[i-1]
-		if s.At.Before(previous.At) || s.Revision < previous.Revision || s.ClusterID != previous.ClusterID {
+		outOfOrder := s.At.Before(previous.At) || s.Revision < previous.Revision
+		if outOfOrder || s.ClusterID != previous.ClusterID {
 			return false
 		}
 	}
@@ -236,7 +262,13 @@ func thin(samples []Sample, now time.Time) []Sample {
 // valid reports whether the samples can be used. They cannot if the last observation is too old or the
 // wall clock has jumped.
 func (r *revisions) valid(now clocks) bool {
-	return r.lastSeen != nil && now.since(*r.lastSeen) <= maxGap && now.jump(*r.start).Abs() <= maxJump
+	if r.lastSeen == nil {
+		return false
+	}
+
+	recentlyObserved := now.since(*r.lastSeen) <= maxGap
+	clockJumped := now.jump(*r.start).Abs() > maxJump
+	return recentlyObserved && !clockJumped
 }
 
 // at returns the revision of the newest sample that was taken no later than t.

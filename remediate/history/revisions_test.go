@@ -124,14 +124,14 @@ func TestDropped(t *testing.T) {
 	}{
 		"revision goes back": {
 			change: func(f *fixture) { f.write(-1) },
-			want:   "its revision went back from 1120 to 1119",
+			want:   "its revision decreased from 1120 to 1119",
 		},
 		"term goes back": {
 			change: func(f *fixture) {
 				f.write(5)
 				f.updateStatus(func(st *etcd.Status) { st.RaftTerm = 4 })
 			},
-			want: "its raft term went back from 5 to 4",
+			want: "its raft term decreased from 5 to 4",
 		},
 		"index goes back": {
 			change: func(f *fixture) {
@@ -140,7 +140,7 @@ func TestDropped(t *testing.T) {
 					st.Revision += 5
 				})
 			},
-			want: "its raft index went back from 9120 to 30",
+			want: "its raft index decreased from 9120 to 30",
 		},
 		"--bump-revision": {
 			change: func(f *fixture) { f.updateStatus(func(st *etcd.Status) { st.Revision += 1_000_000_000 }) },
@@ -247,8 +247,8 @@ func TestRestart(t *testing.T) {
 		"order of time":     {kept: []Sample{at(1, 100), at(3, 500)}, want: inconsistent},
 		"order of revision": {kept: []Sample{at(3, 500), at(1, 100)}, want: inconsistent},
 		"in the future":     {kept: []Sample{at(3, 100), at(-1, 500)}, want: "the wall clock was set back"},
-		"revision":          {kept: []Sample{at(1, 1001)}, want: "its revision went back from 1001 to 1000"},
-		"term":              {kept: []Sample{laterTerm}, want: "its raft term went back from 6 to 5"},
+		"revision":          {kept: []Sample{at(1, 1001)}, want: "its revision decreased from 1001 to 1000"},
+		"term":              {kept: []Sample{laterTerm}, want: "its raft term decreased from 6 to 5"},
 		"restarted members": {kept: []Sample{at(3, 100), at(1.5, 1000)}, want: "every voter was started after"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -19,13 +19,13 @@ const (
 
 // view is the part of an observation that the history needs.
 type view struct {
-	problem   string // why the observation cannot be used, if it cannot
-	clusterID uint64
-	members   string            // fingerprint of the member list
-	names     map[uint64]string // by member ID
-	versions  map[uint64]string // by member ID, for the members that respond
-	silent    []uint64          // voters that do not respond
-	quorum    bool              // a majority of the voters responds
+	problem      string // why the observation cannot be used, if it cannot
+	clusterID    uint64
+	members      string            // fingerprint of the member list
+	names        map[uint64]string // by member ID
+	versions     map[uint64]string // by member ID, for the members that respond
+	unresponsive []uint64          // voters that do not respond
+	quorum       bool              // a majority of the voters responds
 
 	// The remaining fields summarize the voters that respond.
 	leader      uint64    // 0 if they disagree
@@ -62,7 +62,7 @@ func newView(o *etcd.Observation) view {
 			continue
 		}
 		if !m.Up() {
-			v.silent = append(v.silent, m.ID)
+			v.unresponsive = append(v.unresponsive, m.ID)
 			continue
 		}
 		responding++
@@ -129,14 +129,14 @@ func (s *stability) add(v view, now clocks) (change string) {
 		change = s.markUnstable(fmt.Sprintf("the cluster was not observed for %s", gap.Round(time.Second)), now)
 	}
 
-	unexpected := slices.IndexFunc(v.silent, func(id uint64) bool { return !s.mayBeSilent(id, now) })
-	allVotersSilent := v.maxRevision == 0 && len(v.silent) > 0
+	unexpected := slices.IndexFunc(v.unresponsive, func(id uint64) bool { return !s.mayBeUnresponsive(id, now) })
+	noVoterResponded := v.maxRevision == 0 && len(v.unresponsive) > 0
 	switch {
 	case v.problem != "":
 		return s.markUnstable(v.problem, now)
 	case unexpected >= 0:
-		return s.markUnstable(v.names[v.silent[unexpected]]+" did not respond", now)
-	case allVotersSilent && s.last != nil: // the only voter is being defragmented
+		return s.markUnstable(v.names[v.unresponsive[unexpected]]+" did not respond", now)
+	case noVoterResponded && s.last != nil: // the only voter is being defragmented
 		s.lastSeen = now
 		return change
 	case v.leader == 0 && s.expectedLeader != 0: // the requested leader transfer is in progress
@@ -198,8 +198,8 @@ func (s *stability) markUnstable(event string, now clocks) (change string) {
 	return change
 }
 
-// mayBeSilent reports whether a member is in maintenance, or has only just left it.
-func (s *stability) mayBeSilent(member uint64, now clocks) bool {
+// mayBeUnresponsive reports whether a member is in maintenance, or has only just left it.
+func (s *stability) mayBeUnresponsive(member uint64, now clocks) bool {
 	finished, ok := s.maintained[member]
 	if !ok {
 		return false

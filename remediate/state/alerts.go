@@ -100,7 +100,8 @@ func (a *Alert) merge(n Alert, now time.Time) {
 	}
 
 	// If the alert is not pending, the notification replaces it. Only the record of what is firing is kept.
-	if a.Handled || len(a.Firing) == 0 {
+	pending := !a.Handled && len(a.Firing) > 0
+	if !pending {
 		n.AcceptedAt = now
 		n.FiringSince = a.FiringSince
 		n.Firing = a.Firing
@@ -133,7 +134,7 @@ func (s *State) Reopen(a Alert) error {
 func (s *State) updateAlert(a Alert, update func(*Alert)) error {
 	return s.write(func(tx *bbolt.Tx) error {
 		if tx.Bucket(alertsBucket).Get(a.key()) == nil {
-			return nil // it has been resolved
+			return nil // the alert has been resolved
 		}
 
 		var stored Alert

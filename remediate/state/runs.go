@@ -28,9 +28,10 @@ func changedNothing(r *remediate.Run) bool { return r.Ended() && !r.Applied() }
 
 // PutRun implements remediate.State. It stores a copy, so the caller may keep modifying the run.
 func (s *State) PutRun(run *remediate.Run) error {
-	// Without a file, runs are kept in memory, but none may change a cluster.
+	// A read-only state keeps runs in memory, but rejects a run that is changing a cluster.
 	isChanging := run.Applied() && !run.Ended()
-	if s.db == nil && !s.inMemory && isChanging {
+	readOnly := s.db == nil && !s.inMemory
+	if readOnly && isChanging {
 		return s.readOnlyError()
 	}
 
@@ -145,13 +146,10 @@ func (s *State) markInterrupted() {
 		run.Outcome = remediate.Interrupted
 		run.Interrupted = true
 		run.Reason = "the remediator stopped during the run"
+		run.FinishedAt = lastRecordedTime(r)
 
-		// Use the last recorded time as the end of the run. The steps can be modified in place, because Open
-		// has not returned yet.
-		run.FinishedAt = r.AcceptedAt
+		// The steps can be modified in place, because Open has not returned yet.
 		for _, step := range run.Steps {
-			times := []time.Time{run.FinishedAt, r.StartedAt, step.StartedAt, step.FinishedAt}
-			run.FinishedAt = slices.MaxFunc(times, time.Time.Compare)
 			if !step.StartedAt.IsZero() && step.FinishedAt.IsZero() {
 				step.Error = "interrupted"
 			}
@@ -163,6 +161,15 @@ func (s *State) markInterrupted() {
 		s.log.Warn("a run was interrupted when the remediator stopped",
 			"run", run.ID, "policy", run.Policy, "cluster", run.Cluster)
 	}
+}
+
+// lastRecordedTime returns the time of a run's most recent step, or when it was accepted if it has no steps.
+func lastRecordedTime(run *remediate.Run) time.Time {
+	times := []time.Time{run.AcceptedAt}
+	for _, step := range run.Steps {
+		times = append(times, run.StartedAt, step.StartedAt, step.FinishedAt)
+	}
+	return slices.MaxFunc(times, time.Time.Compare)
 }
 
 // CorrectTimes replaces stored times that are in the future because the wall clock was set back.
@@ -185,6 +192,7 @@ func (s *State) CorrectTimes() {
 	s.mu.RUnlock()
 
 	if inFuture && s.db != nil {
+		// If the update fails, the next call retries.
 		_ = s.updateMeta(func(m *meta) {
 			m.Since = earlier(m.Since, now)
 			m.Resumed = earlier(m.Resumed, now)

@@ -325,7 +325,8 @@ func checksum(key, data []byte) uint32 {
 
 // decode verifies the checksum of a record that put has written, and unmarshals its value.
 func decode(key, stored []byte, into any) error {
-	if len(stored) < crc32.Size || binary.BigEndian.Uint32(stored) != checksum(key, stored[crc32.Size:]) {
+	intact := len(stored) >= crc32.Size && binary.BigEndian.Uint32(stored) == checksum(key, stored[crc32.Size:])
+	if !intact {
 		return fmt.Errorf("%w: wrong checksum of %q", errDamaged, key)
 	}
 	if err := json.Unmarshal(stored[crc32.Size:], into); err != nil {

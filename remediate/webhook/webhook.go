@@ -102,7 +102,8 @@ func (r *Router) Match(a Alert) (matched []state.Alert, problem string) {
 	}
 
 	cluster := string(a.Labels[model.LabelName(r.ClusterLabel)])
-	if cluster == "" && len(r.Clusters) == 1 && !r.NeedsLabel {
+	labelIsOptional := len(r.Clusters) == 1 && !r.NeedsLabel
+	if cluster == "" && labelIsOptional {
 		cluster = r.Clusters[0]
 	}
 

@@ -86,7 +86,7 @@ func TestFullDisk(t *testing.T) {
 	last := c.Member(leader)
 	url := startFakePrometheus(t, c.Member((leader+1)%3).Name(), c.Member((leader+2)%3).Name())
 	c.addSetting("prometheus: {url: '" + url + "'}")
-	c.expectRefusal("disk", "returns no series for "+last.Name(), "defrag")
+	c.expectRefusal("disk", "returns no positive value for "+last.Name(), "defrag")
 
 	// /proc is a file system without free space.
 	edit(t, c.file, "    backups:", fmt.Sprintf("    data_dirs: {%q: /proc}\n    backups:", last.ClientURL()))
