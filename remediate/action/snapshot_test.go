@@ -123,8 +123,9 @@ func TestSnapshot(t *testing.T) {
 // TestSnapshotErrors checks that a failed snapshot leaves no file behind and deletes no older one.
 func TestSnapshotErrors(t *testing.T) {
 	for want, test := range map[string]struct {
-		edit    func(*fakeCluster, *remediate.RunContext)
-		outcome remediate.Outcome
+		edit      func(*fakeCluster, *remediate.RunContext)
+		outcome   remediate.Outcome
+		wantFiles []string // nil if the files from withStore must be unchanged
 	}{
 		"verification failed: checksum_mismatch": {
 			edit:    func(f *fakeCluster, _ *remediate.RunContext) { f.content[5000] ^= 1 },
@@ -159,7 +160,8 @@ func TestSnapshotErrors(t *testing.T) {
 				dir := c.Backups[1].Config.Path
 				_ = os.Rename(filepath.Join(dir, "other.db"), filepath.Join(dir, newSnapshotName))
 			},
-			outcome: remediate.Refused,
+			outcome:   remediate.Refused,
+			wantFiles: []string{"prod-20261121T120000Z.db", "prod-20261122T120000Z.db", newSnapshotName},
 		},
 	} {
 		t.Run(want, func(t *testing.T) {
@@ -167,8 +169,8 @@ func TestSnapshotErrors(t *testing.T) {
 			test.edit(f, c)
 
 			wantOutcome(t, execute(t.Context(), t, c), test.outcome, want)
-			if want == newSnapshotName+" already exists" {
-				wantFiles(t, c, "prod-20261121T120000Z.db", "prod-20261122T120000Z.db", newSnapshotName)
+			if test.wantFiles != nil {
+				wantFiles(t, c, test.wantFiles...)
 				return
 			}
 			wantFiles(t, c, "other.db", "prod-20261121T120000Z.db", "prod-20261122T120000Z.db")
@@ -182,7 +184,7 @@ func TestSnapshotAfterDataLoss(t *testing.T) {
 	for name, edit := range map[string]func(older []*remediate.Step){
 		"another cluster": func(older []*remediate.Step) { older[0].ClusterID = "7" },
 		"lower revision":  func(older []*remediate.Step) { older[1].Revision = 85 },
-		"lower revision, higher by now": func(older []*remediate.Step) {
+		"revision decreased between earlier snapshots": func(older []*remediate.Step) {
 			older[0].Revision = 60
 			older[1].Revision = 50
 		},

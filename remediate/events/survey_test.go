@@ -58,8 +58,13 @@ func defragmentedSize(t *testing.T, page int, keys []etcd.KeyValue) (size int64)
 // TestSurvey compares the estimates with real bbolt files. Records that have a key are deletable events.
 func TestSurvey(t *testing.T) {
 	event := func(size int) etcd.KeyValue { return etcd.KeyValue{Key: []byte("event"), Size: size} }
-	alternate := func(pod, size int) func(int) etcd.KeyValue {
-		return func(i int) etcd.KeyValue { return []etcd.KeyValue{{Size: pod}, event(size)}[i%2] }
+	alternate := func(podSize, eventSize int) func(int) etcd.KeyValue {
+		return func(i int) etcd.KeyValue {
+			if i%2 == 0 {
+				return etcd.KeyValue{Size: podSize}
+			}
+			return event(eventSize)
+		}
 	}
 	byKey := func(a, b etcd.KeyValue) int { return bytes.Compare(a.Key, b.Key) }
 	random := func(i int) etcd.KeyValue {
@@ -78,7 +83,7 @@ func TestSurvey(t *testing.T) {
 		page   int
 		perTxn int // keys per transaction; the default is 1
 		key    func(i int) etcd.KeyValue
-		helps  bool
+		helps  bool // whether deleting events can shrink the file by 15%
 	}{
 		"only events": {
 			keys:  20_000,
@@ -121,7 +126,8 @@ func TestSurvey(t *testing.T) {
 			if test.helps {
 				want = before * 85 / 100
 			}
-			if max(after, estimate, want)-min(after, estimate, want) > before/50 {
+			spread := max(after, estimate, want) - min(after, estimate, want)
+			if tolerance := before / 50; spread > tolerance {
 				t.Errorf("the size went from %d to %d bytes with an estimate of %d, want %d",
 					before, after, estimate, want)
 			}
@@ -142,10 +148,10 @@ func TestOldest(t *testing.T) {
 		want    int64
 		newest  int64
 	}{
-		"as many as needed":   {needed: 34, maxKeys: 100, want: 34, newest: 4},
-		"max_keys":            {needed: 34, maxKeys: 12, want: 12, newest: 2},
-		"max_keys is used up": {needed: 34},
-		"too few":             {needed: 300, maxKeys: 500, want: 100, newest: 10},
+		"as many as needed":        {needed: 34, maxKeys: 100, want: 34, newest: 4},
+		"max_keys":                 {needed: 34, maxKeys: 12, want: 12, newest: 2},
+		"max_keys is used up":      {needed: 34},
+		"fewer events than needed": {needed: 300, maxKeys: 500, want: 100, newest: 10},
 	} {
 		var keys []etcd.KeyValue
 		survey := NewSurvey(101 * size)

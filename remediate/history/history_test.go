@@ -95,11 +95,11 @@ func (f *fixture) elect(id uint64) {
 	})
 }
 
-func (f *fixture) silence(id uint64) {
+func (f *fixture) stopMember(id uint64) {
 	f.observation.Members[id-1].StatusErr = errors.New("connection refused")
 }
 
-func (f *fixture) revive(id uint64) { f.observation.Members[id-1].StatusErr = nil }
+func (f *fixture) startMember(id uint64) { f.observation.Members[id-1].StatusErr = nil }
 
 // write adds revisions.
 func (f *fixture) write(n int64) {
@@ -128,9 +128,9 @@ func (f *fixture) wantStable(want time.Duration) (last string) {
 // store is a SampleStore in memory.
 type store struct{ kept []Sample }
 
-func (f *store) Samples(string) []Sample { return f.kept }
+func (s *store) Samples(string) []Sample { return s.kept }
 
-func (f *store) PutSamples(_ string, all []Sample) { f.kept = all }
+func (s *store) PutSamples(_ string, all []Sample) { s.kept = all }
 
 // TestRun checks that a slow observation does not delay the next one, and that a canceled one is ignored.
 func TestRun(t *testing.T) {

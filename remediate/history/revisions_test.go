@@ -19,8 +19,8 @@ func (f *fixture) restart(at time.Time) {
 	}
 }
 
-// wantAt checks the revision at a time in the past. A want of 0 expects it to be unknown.
-func (f *fixture) wantAt(ago time.Duration, want int64) {
+// wantRevision checks the revision at a time in the past. A want of 0 expects it to be unknown.
+func (f *fixture) wantRevision(ago time.Duration, want int64) {
 	f.Helper()
 	if got, ok := f.history.RevisionAt(f.now.wall.Add(-ago)); got != want || ok != (want != 0) {
 		f.Errorf("revision %s ago: %d %v, want %d", ago, got, ok, want)
@@ -46,11 +46,11 @@ func TestRevisionAt(t *testing.T) {
 	f.write(10)
 	f.observe(defaultInterval)
 
-	f.wantAt(0, 1020)
-	f.wantAt(time.Millisecond, 1010)
-	f.wantAt(10*time.Second, 1010)
-	f.wantAt(10*time.Second+1, 1000)
-	f.wantAt(15*time.Second+1, 0)
+	f.wantRevision(0, 1020)
+	f.wantRevision(time.Millisecond, 1010)
+	f.wantRevision(10*time.Second, 1010)
+	f.wantRevision(10*time.Second+1, 1000)
+	f.wantRevision(15*time.Second+1, 0)
 
 	if at, revision, ok := f.history.FirstSample(); !at.Equal(start.Add(defaultInterval)) || revision != 1000 || !ok {
 		t.Errorf("unexpected first sample: %s, %d, %v", at, revision, ok)
@@ -62,12 +62,12 @@ func TestRevisionAt(t *testing.T) {
 
 	// The samples are unusable after the wall clock has jumped.
 	f.now.wall = f.now.wall.Add(time.Hour)
-	f.wantAt(0, 0)
+	f.wantRevision(0, 0)
 	f.now.wall = f.now.wall.Add(-time.Hour)
 
 	// They are also unusable if the cluster has not been observed for a while.
 	f.advance(31 * time.Second)
-	f.wantAt(0, 0)
+	f.wantRevision(0, 0)
 	if _, _, ok := f.history.FirstSample(); ok {
 		t.Error("FirstSample succeeded without a recent observation")
 	}
@@ -79,7 +79,7 @@ func TestRevisionAt(t *testing.T) {
 	f.observe(defaultInterval)
 	f.observation.Members[1].Status.Revision = 980
 	f.observe(defaultInterval)
-	f.wantAt(0, 990)
+	f.wantRevision(0, 990)
 	f.wantDropped("")
 }
 
@@ -87,8 +87,8 @@ func TestRevisionAt(t *testing.T) {
 func TestNoSample(t *testing.T) {
 	for name, change := range map[string]func(*fixture){
 		"no quorum": func(f *fixture) {
-			f.silence(1)
-			f.silence(2)
+			f.stopMember(1)
+			f.stopMember(2)
 		},
 		"two leaders":    func(f *fixture) { f.observation.Members[1].Status.Leader = 2 },
 		"no cluster id":  func(f *fixture) { f.observation.ClusterID = 0 },
@@ -99,7 +99,7 @@ func TestNoSample(t *testing.T) {
 		change(f)
 
 		f.observe(defaultInterval)
-		f.wantAt(0, 0)
+		f.wantRevision(0, 0)
 		f.wantDropped("")
 		if len(f.store.kept) != 1 {
 			t.Errorf("%s: stored %v", name, f.store.kept)
@@ -111,11 +111,11 @@ func TestNoSample(t *testing.T) {
 // clock jump.
 func TestDropped(t *testing.T) {
 	noQuorum := func(f *fixture) {
-		f.silence(1)
-		f.silence(2)
+		f.stopMember(1)
+		f.stopMember(2)
 		f.observe(defaultInterval)
-		f.revive(1)
-		f.revive(2)
+		f.startMember(1)
+		f.startMember(2)
 	}
 
 	for name, test := range map[string]struct {
@@ -149,7 +149,7 @@ func TestDropped(t *testing.T) {
 		"another cluster": {change: func(f *fixture) { f.observation.ClusterID = 78 }, want: "the cluster ID changed"},
 		"many writes":     {change: func(f *fixture) { f.write(1_400_000) }},
 		"election":        {change: func(f *fixture) { f.elect(2) }},
-		"election, restarted": {
+		"restart during an election": {
 			change: func(f *fixture) {
 				f.elect(2)
 				f.restart(f.now.wall)
@@ -157,21 +157,21 @@ func TestDropped(t *testing.T) {
 			want: "every voter was started after",
 		},
 		"no quorum": {change: noQuorum},
-		"no quorum, restart": {
+		"restart without a quorum": {
 			change: func(f *fixture) {
 				noQuorum(f)
 				f.restart(f.now.wall)
 			},
 			want: "every voter was started after",
 		},
-		"gap, restarted": {
+		"restart during an observation gap": {
 			change: func(f *fixture) {
 				f.advance(time.Minute)
 				f.restart(f.now.wall)
 			},
 			want: "every voter was started after",
 		},
-		"gap, no metrics": {
+		"unknown start times after a gap": {
 			change: func(f *fixture) {
 				f.advance(time.Minute)
 				f.restart(time.Time{})
@@ -186,8 +186,8 @@ func TestDropped(t *testing.T) {
 			change: func(f *fixture) { f.now.wall = f.now.wall.Add(-time.Hour) },
 			want:   "the wall clock jumped by -1h0m0s",
 		},
-		"clock corrected": {change: func(f *fixture) { f.now.wall = f.now.wall.Add(900 * time.Millisecond) }},
-		"corrected twice": {
+		"small clock correction": {change: func(f *fixture) { f.now.wall = f.now.wall.Add(900 * time.Millisecond) }},
+		"two small clock corrections add up": {
 			change: func(f *fixture) {
 				f.now.wall = f.now.wall.Add(900 * time.Millisecond)
 				f.observe(defaultInterval)
@@ -240,28 +240,28 @@ func TestRestart(t *testing.T) {
 		kept []Sample
 		want string // empty if the samples are used
 	}{
-		"they fit":          {kept: []Sample{at(3, 100), at(2, 100), at(1, 1000)}},
-		"another cluster":   {kept: []Sample{foreign}, want: "the cluster ID changed"},
-		"two clusters":      {kept: []Sample{at(3, 100), foreign}, want: inconsistent},
-		"no index":          {kept: []Sample{noIndex}, want: inconsistent},
-		"order of time":     {kept: []Sample{at(1, 100), at(3, 500)}, want: inconsistent},
-		"order of revision": {kept: []Sample{at(3, 500), at(1, 100)}, want: inconsistent},
-		"in the future":     {kept: []Sample{at(3, 100), at(-1, 500)}, want: "the wall clock was set back"},
-		"revision":          {kept: []Sample{at(1, 1001)}, want: "its revision decreased from 1001 to 1000"},
-		"term":              {kept: []Sample{laterTerm}, want: "its raft term decreased from 6 to 5"},
-		"restarted members": {kept: []Sample{at(3, 100), at(1.5, 1000)}, want: "every voter was started after"},
+		"consistent samples":         {kept: []Sample{at(3, 100), at(2, 100), at(1, 1000)}},
+		"another cluster":            {kept: []Sample{foreign}, want: "the cluster ID changed"},
+		"two clusters":               {kept: []Sample{at(3, 100), foreign}, want: inconsistent},
+		"no index":                   {kept: []Sample{noIndex}, want: inconsistent},
+		"times are out of order":     {kept: []Sample{at(1, 100), at(3, 500)}, want: inconsistent},
+		"revisions are out of order": {kept: []Sample{at(3, 500), at(1, 100)}, want: inconsistent},
+		"in the future":              {kept: []Sample{at(3, 100), at(-1, 500)}, want: "the wall clock was set back"},
+		"revision decreased":         {kept: []Sample{at(1, 1001)}, want: "its revision decreased from 1001 to 1000"},
+		"term decreased":             {kept: []Sample{laterTerm}, want: "its raft term decreased from 6 to 5"},
+		"restarted members":          {kept: []Sample{at(3, 100), at(1.5, 1000)}, want: "every voter was started after"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t, test.kept...)
-			f.wantAt(0, 0) // before the first observation
+			f.wantRevision(0, 0) // before the first observation
 
 			f.observe(0)
 			f.wantDropped(test.want)
-			f.wantAt(0, 1000)
+			f.wantRevision(0, 1000)
 			if test.want == "" {
-				f.wantAt(150*time.Minute, 100)
+				f.wantRevision(150*time.Minute, 100)
 			} else {
-				f.wantAt(time.Second, 0)
+				f.wantRevision(time.Second, 0)
 			}
 		})
 	}
@@ -285,7 +285,7 @@ func TestThin(t *testing.T) {
 
 	const day = 24 * time.Hour
 	for _, age := range []time.Duration{0, 10 * time.Minute, time.Hour, 7 * time.Hour, 3 * day, 7 * day} {
-		i := slices.IndexFunc(kept, func(f Sample) bool { return f.At.After(now.Add(-age)) })
+		i := slices.IndexFunc(kept, func(s Sample) bool { return s.At.After(now.Add(-age)) })
 		if i < 0 {
 			i = len(kept)
 		}

@@ -53,7 +53,7 @@ func TestUnstable(t *testing.T) {
 		problem func(*fixture)
 		want    string
 	}{
-		"unresponsive voter": {problem: func(f *fixture) { f.silence(2) }, want: "b did not respond"},
+		"unresponsive voter": {problem: func(f *fixture) { f.stopMember(2) }, want: "b did not respond"},
 		"no leader": {
 			problem: func(f *fixture) { f.updateStatus(func(st *etcd.Status) { st.Leader = 0 }) },
 			want:    noLeader,
@@ -102,7 +102,7 @@ func TestUnstable(t *testing.T) {
 
 	f := newFixture(t)
 	f.observation.Members[2].Learner = true
-	f.silence(3) // learners do not vote
+	f.stopMember(3) // learners do not vote
 	f.observeFor(time.Minute)
 	f.wantStable(time.Minute - defaultInterval)
 }
@@ -192,9 +192,9 @@ func TestExpectLeader(t *testing.T) {
 		"voter is unresponsive during the election": {
 			change: func(f *fixture) {
 				noLeader(f)
-				f.silence(3)
+				f.stopMember(3)
 				f.observe(defaultInterval)
-				f.revive(3)
+				f.startMember(3)
 				f.elect(2)
 			},
 			stable: false,
@@ -225,7 +225,7 @@ func TestMaintain(t *testing.T) {
 		f.observeFor(10 * time.Minute)
 
 		done := f.history.Maintain(1)
-		f.silence(1)
+		f.stopMember(1)
 		f.observeFor(2 * time.Minute)
 
 		done()
@@ -241,17 +241,17 @@ func TestMaintain(t *testing.T) {
 	for want, change := range map[string]func(*fixture){
 		"b changed from version":    func(f *fixture) { f.observation.Members[1].Status.Version = "3.6.17" },
 		"a was reelected":           func(f *fixture) { f.elect(1) },
-		"c did not respond":         func(f *fixture) { f.silence(3) },
+		"c did not respond":         func(f *fixture) { f.stopMember(3) },
 		"the leader changed from a": func(f *fixture) { f.elect(2) },
 	} {
 		f := newFixture(t)
 		f.observeFor(10 * time.Minute)
 
 		f.history.Maintain(2)
-		f.silence(2)
+		f.stopMember(2)
 		f.observe(defaultInterval)
 
-		f.revive(2)
+		f.startMember(2)
 		change(f)
 		f.observe(defaultInterval)
 		if _, last := f.history.Stable(); !strings.HasPrefix(last, want) {

@@ -64,11 +64,11 @@ func TestProblems(t *testing.T) {
 			change: func(r *collector.Results) { r.Endpoints[1].Status.Leader = 2 },
 			want:   "critical EtcdMembersDisagree",
 		},
-		"full": {
+		"NOSPACE alarm": {
 			change: func(r *collector.Results) { r.Alarms = []etcd.Alarm{{MemberID: 1, Type: "NOSPACE"}} },
 			want:   "critical EtcdAlarmNoSpace",
 		},
-		"corrupt": {
+		"CORRUPT alarm": {
 			change: func(r *collector.Results) { r.Alarms = []etcd.Alarm{{Type: "CORRUPT"}} },
 			want:   "critical EtcdDataInconsistent",
 		},
@@ -76,7 +76,7 @@ func TestProblems(t *testing.T) {
 			change: func(r *collector.Results) { r.Hash = &collector.HashResult{} },
 			want:   "critical EtcdDataInconsistent",
 		},
-		"quota": {
+		"database is approaching the quota": {
 			change: func(r *collector.Results) { r.Endpoints[1].Status.DBSize = 6500 },
 			want:   "warning EtcdQuotaLow",
 		},
@@ -87,7 +87,7 @@ func TestProblems(t *testing.T) {
 			},
 			want: "critical EtcdQuotaLow",
 		},
-		"clock": {
+		"clock skew": {
 			change: func(r *collector.Results) { r.Clocks["https://m1:2379"] = collector.ClockSkew{Skew: -3 * time.Second} },
 			want:   "warning EtcdClockSkew",
 		},
@@ -98,29 +98,29 @@ func TestProblems(t *testing.T) {
 			want: "warning EtcdMemberNotJoined",
 		},
 
-		"certificate": {
+		"certificate expires in 20 days": {
 			change: expires("server", 20*day, 365*day),
 			want:   "warning EtcdCertificateExpiring",
 		},
-		"expired": {
+		"expired certificate": {
 			change: expires("apiserver", -time.Hour, 365*day),
 			want:   "critical EtcdCertificateExpiring",
 		},
-		"months left": {
+		"certificate with months left": {
 			change: expires("server", 100*day, 3650*day),
 		},
 		"CA with months left": {
 			change: expires("issuer", 100*day, 3650*day),
 			want:   "warning EtcdCertificateExpiring",
 		},
-		"short-lived": {
+		"one-day certificate with 8 hours left": {
 			change: expires("server", 8*time.Hour, day),
 		},
-		"short-lived and late": {
+		"one-day certificate with 4 hours left": {
 			change: expires("server", 4*time.Hour, day),
 			want:   "warning EtcdCertificateExpiring",
 		},
-		"short-lived and nearly expired": {
+		"one-day certificate with 2 hours left": {
 			change: expires("server", 2*time.Hour, day),
 			want:   "critical EtcdCertificateExpiring",
 		},

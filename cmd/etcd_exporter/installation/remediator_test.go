@@ -23,13 +23,13 @@ func TestLongSilence(t *testing.T) {
 		want   outcome
 	}{
 		{
-			name:   "restarted",
+			name:   "no heartbeat yet after a recent restart",
 			check:  (*report).checkHeartbeat,
 			gauges: map[string]string{heartbeat: "0", "process_start_time_seconds": "9300"},
 			want:   pending,
 		},
 		{
-			name:   "start unknown",
+			name:   "no heartbeat and an unknown start time",
 			check:  (*report).checkHeartbeat,
 			gauges: map[string]string{heartbeat: "0"},
 			want:   pending,
@@ -41,7 +41,7 @@ func TestLongSilence(t *testing.T) {
 			want:   failed,
 		},
 		{
-			name:   "one repeat ago",
+			name:   "last heartbeat was one repeat interval ago",
 			check:  (*report).checkHeartbeat,
 			gauges: map[string]string{heartbeat: "9300"},
 			want:   ok,
