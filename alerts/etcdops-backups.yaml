@@ -57,7 +57,7 @@ groups:
         record: "cluster_store:etcdops_backup_store_up:min"
       - alert: "EtcdBackupStale"
         annotations:
-          description: "Backup store {{ $labels.store }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if gt $value 0.0 }}has no valid backup from the last 2 intervals{{ else if lt $value 0.0 }}has a new file that contains old data{{ else }}cannot be read{{ end }}."
+          description: "Backup store {{ $labels.store }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if gt $value 0.0 }}has no valid backup from the last 2 backup intervals{{ else if lt $value 0.0 }}has a recent backup file, but the data in it is outdated{{ else }}cannot be read{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupStale.md"
           summary: "There is no recent etcd backup."
         expr: |

@@ -59,9 +59,9 @@ groups:
         record: "cluster:etcdops_revision:newly_lost"
       - alert: "EtcdRevisionRegressed"
         annotations:
-          description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} went back by {{ $value | humanize }} revisions, probably in a restore without a revision bump. Clients with open watches, such as Kubernetes components, miss changes until they are restarted."
+          description: "The revision of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} decreased by {{ $value | humanize }}, probably because the cluster was restored without a revision bump. Clients with open watches, such as Kubernetes components, will miss changes until they are restarted."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRevisionRegressed.md"
-          summary: "The etcd revision has gone backward, and clients are missing changes."
+          summary: "The etcd revision has decreased, and clients are missing changes."
         expr: |
           last_over_time(cluster:etcdops_revision:newly_lost[1h])
           unless on (cluster, etcd_job) cluster:etcdops_exporter:removed

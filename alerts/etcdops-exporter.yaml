@@ -6,7 +6,7 @@ groups:
         record: "cluster:etcdops_exporter:answering"
       - alert: "EtcdExporterDown"
         annotations:
-          description: "Prometheus has no metrics from etcd_exporter{{ with $labels.cluster }} for cluster {{ . }}{{ end }}. Only alerts that have another source can fire."
+          description: "Prometheus has no metrics from etcd_exporter{{ with $labels.cluster }} for cluster {{ . }}{{ end }}. Alerts that depend on the exporter cannot fire."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdExporterDown.md"
           summary: "The etcd exporter cannot be scraped."
         expr: |
@@ -112,7 +112,7 @@ groups:
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "The exporter clock differs from all members of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} by at least {{ $value | humanizeDuration }}. Backup ages and certificate expiry times may be wrong."
+          description: "The exporter clock differs from the clocks of all members of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} by at least {{ $value | humanizeDuration }}. Backup ages and certificate expiry times may be wrong."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
           summary: "etcd monitoring is degraded."
         expr: |
@@ -156,7 +156,7 @@ groups:
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "The exporter is too busy to check cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} in most scrapes. Give it more CPU, or add shards."
+          description: "The exporter is too busy to check cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} in most scrapes. Give the exporter more CPU, or add shards."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
           summary: "etcd monitoring is degraded."
         expr: |

@@ -76,7 +76,7 @@ groups:
           severity: "warning"
       - alert: "EtcdClockSkew"
         annotations:
-          description: "The clock of member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} differs from the other members by at least {{ $value | humanizeDuration }}."
+          description: "The clock of member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} differs from the clocks of the other members by at least {{ $value | humanizeDuration }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdClockSkew.md"
           summary: "The clock of an etcd member is out of sync."
         expr: |

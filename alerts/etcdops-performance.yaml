@@ -33,7 +33,7 @@ groups:
         record: "cluster:etcd_errors:burning"
       - alert: "EtcdErrorBudgetBurn"
         annotations:
-          description: "{{ if $value }}{{ $value | humanizePercentage }} of requests to cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} are failing, either overall or for one method on one member. The availability objective is {{ 0.999 | humanizePercentage }}{{ else }}More than 5 raft proposals per second are failing on a member of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}{{ end }}."
+          description: "{{ if $value }}{{ $value | humanizePercentage }} of requests to cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} are failing, either across the cluster or for a single gRPC method on one member. The availability objective is {{ 0.999 | humanizePercentage }}{{ else }}More than 5 raft proposals per second are failing on a member of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdErrorBudgetBurn.md"
           summary: "Too many etcd requests are failing."
         expr: |
@@ -102,7 +102,7 @@ groups:
           severity: "warning"
       - alert: "EtcdFileDescriptorsLow"
         annotations:
-          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is using {{ $value | humanizePercentage }} of the file descriptors available to clients. At the limit, it stops accepting connections."
+          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is using {{ $value | humanizePercentage }} of the file descriptors available to clients. At the limit, etcd stops accepting connections."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdFileDescriptorsLow.md"
           summary: "An etcd member is running out of file descriptors."
         expr: |

@@ -4,7 +4,7 @@ groups:
     rules:
       - alert: "EtcdAlarmNoSpace"
         annotations:
-          description: "{{ with $labels.member }}Member {{ . }}{{ else }}A member{{ end }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has reached its quota. Compact, delete keys if necessary, defragment, and then disarm the NOSPACE alarm."
+          description: "{{ with $labels.member }}Member {{ . }}{{ else }}A member{{ end }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has reached its quota. Compact the history, delete keys if necessary, defragment the members, and then disarm the NOSPACE alarm."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdAlarmNoSpace.md"
           summary: "The etcd database is full and all writes are failing."
         expr: |
@@ -31,7 +31,7 @@ groups:
         record: "cluster_member:etcdops_quota:full_soon"
       - alert: "EtcdQuotaLow"
         annotations:
-          description: "The database of {{ with $labels.member }}member {{ . }} of {{ end }}cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is using {{ $value | humanizePercentage }} of its {{ if not $labels.member }}assumed {{ end }}quota. It is above {{ 0.9 | humanizePercentage }} or is expected to fill up within 4 hours."
+          description: "The database of {{ with $labels.member }}member {{ . }} of {{ end }}cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is using {{ $value | humanizePercentage }} of its {{ if not $labels.member }}assumed {{ end }}quota. Usage is above {{ 0.9 | humanizePercentage }} or is expected to reach the quota within 4 hours."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md"
           summary: "The etcd database is filling up."
         expr: |
@@ -47,7 +47,7 @@ groups:
           severity: "critical"
       - alert: "EtcdQuotaLow"
         annotations:
-          description: "The database of {{ with $labels.member }}member {{ . }} of {{ end }}cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is using {{ $value | humanizePercentage }} of its {{ if not $labels.member }}assumed {{ end }}quota. It is above {{ 0.75 | humanizePercentage }} or is expected to fill up within 24 hours."
+          description: "The database of {{ with $labels.member }}member {{ . }} of {{ end }}cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is using {{ $value | humanizePercentage }} of its {{ if not $labels.member }}assumed {{ end }}quota. Usage is above {{ 0.75 | humanizePercentage }} or is expected to reach the quota within 24 hours."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md"
           summary: "The etcd database is filling up."
         expr: |

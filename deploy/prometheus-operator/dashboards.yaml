@@ -530,7 +530,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Age of the newest valid backup. With several stores, the highest age is shown.",
+          "description": "Age of the newest valid backup. With several backup stores, the store with the oldest such backup is shown.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -831,7 +831,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Cluster members, least healthy first. Lost peers is the number of running members that the member cannot reach. Alerts: EtcdMemberDown, EtcdMemberNotJoined.",
+          "description": "Cluster members, least healthy first. The \"Lost peers\" column shows the number of running members that the member cannot reach. Alerts: EtcdMemberDown, EtcdMemberNotJoined.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -1597,7 +1597,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Increase in the key count over its minimum in the preceding hour. A few large objects can also fill the database, so check the sizes in the Keys row.",
+          "description": "Number of keys added since the lowest key count of the preceding hour. A few large objects can also fill the database, so check the sizes in the Keys row.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -3686,7 +3686,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Used percentage of the file descriptors available to clients. At 100%, etcd stops accepting connections. The dashed line is the EtcdFileDescriptorsLow threshold.",
+              "description": "File descriptors in use, as a percentage of those available to clients. At 100%, etcd stops accepting connections. The dashed line is the EtcdFileDescriptorsLow threshold.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -3784,7 +3784,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Endpoints that the exporter checks. Failures with the reason tls, auth or dns are attributed to the exporter. Known issues are etcd bugs that a later release fixes. Alert: EtcdMonitoringDegraded.",
+              "description": "Endpoints that the exporter checks. TLS, authentication and DNS failures count as monitoring problems, not as member failures. Known issues are etcd bugs that a later release fixes. Alert: EtcdMonitoringDegraded.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -4236,7 +4236,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Time until each certificate expires. CA certificates have the issuer role. Alert: EtcdCertificateExpiring.",
+              "description": "Time until each certificate expires. CA certificates are listed with the role \"issuer\". Alert: EtcdCertificateExpiring.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -4516,7 +4516,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "State of each backup store. Age refers to the newest valid backup. Alerts: EtcdBackupStale, EtcdBackupInvalid.",
+              "description": "State of each backup store. The Age column shows the age of the newest valid backup. Alerts: EtcdBackupStale, EtcdBackupInvalid.",
               "fieldConfig": {
                 "defaults": {
                   "color": {
@@ -4910,7 +4910,7 @@ data:
                 "type": "prometheus",
                 "uid": "${datasource}"
               },
-              "description": "Time to restore a backup, as measured by restore drills in the last 12 weeks. It runs from reading the stored file until etcd is ready, and includes kube-apiserver if the drill starts it.",
+              "description": "Time to restore a backup, as measured by restore drills in the last 12 weeks. The time covers downloading and restoring the snapshot and starting etcd, plus starting kube-apiserver if the drill uses it.",
               "fieldConfig": {
                 "defaults": {
                   "color": {

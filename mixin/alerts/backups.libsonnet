@@ -115,8 +115,8 @@ function(config) [
       summary: 'There is no recent etcd backup.',
       description: (
         'Backup store {{ $labels.store }} of cluster %(clusterName)s '
-        + '{{ if gt $value 0.0 }}has no valid backup from the last %(backupIntervals)s intervals'
-        + '{{ else if lt $value 0.0 }}has a new file that contains old data'
+        + '{{ if gt $value 0.0 }}has no valid backup from the last %(backupIntervals)s backup intervals'
+        + '{{ else if lt $value 0.0 }}has a recent backup file, but the data in it is outdated'
         + '{{ else }}cannot be read{{ end }}.'
       ) % config,
     },

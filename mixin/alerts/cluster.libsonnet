@@ -97,10 +97,10 @@ function(config) [
     ||| % config,
     labels: { severity: 'critical' },
     annotations: {
-      summary: 'The etcd revision has gone backward, and clients are missing changes.',
+      summary: 'The etcd revision has decreased, and clients are missing changes.',
       description: (
-        'Cluster %(clusterName)s went back by {{ $value | humanize }} revisions, probably in a restore without a revision bump. '
-        + 'Clients with open watches, such as Kubernetes components, miss changes until they are restarted.'
+        'The revision of cluster %(clusterName)s decreased by {{ $value | humanize }}, probably because the cluster was restored without a revision bump. '
+        + 'Clients with open watches, such as Kubernetes components, will miss changes until they are restarted.'
       ) % config,
     },
   },

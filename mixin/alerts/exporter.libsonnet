@@ -29,7 +29,7 @@ function(config) [
     labels: { severity: 'warning' },
     annotations: {
       summary: 'The etcd exporter cannot be scraped.',
-      description: 'Prometheus has no metrics from etcd_exporter{{ with $labels.%(clusterLabel)s }} for cluster {{ . }}{{ end }}. Only alerts that have another source can fire.' % config,
+      description: 'Prometheus has no metrics from etcd_exporter{{ with $labels.%(clusterLabel)s }} for cluster {{ . }}{{ end }}. Alerts that depend on the exporter cannot fire.' % config,
     },
   },
   {
@@ -160,7 +160,7 @@ function(config) [
     annotations: {
       summary: 'etcd monitoring is degraded.',
       description: (
-        'The exporter clock differs from all members of cluster %(clusterName)s by at least {{ $value | humanizeDuration }}. '
+        'The exporter clock differs from the clocks of all members of cluster %(clusterName)s by at least {{ $value | humanizeDuration }}. '
         + 'Backup ages and certificate expiry times may be wrong.'
       ) % config,
     },
@@ -219,7 +219,7 @@ function(config) [
     labels: { severity: 'warning', reason: 'busy' },
     annotations: {
       summary: 'etcd monitoring is degraded.',
-      description: 'The exporter is too busy to check cluster %(clusterName)s in most scrapes. Give it more CPU, or add shards.' % config,
+      description: 'The exporter is too busy to check cluster %(clusterName)s in most scrapes. Give the exporter more CPU, or add shards.' % config,
     },
   },
   {

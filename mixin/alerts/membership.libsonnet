@@ -102,7 +102,7 @@ function(config) [
     labels: { severity: 'warning' },
     annotations: {
       summary: 'The clock of an etcd member is out of sync.',
-      description: 'The clock of member {{ $labels.member }} of cluster %(clusterName)s differs from the other members by at least {{ $value | humanizeDuration }}.' % config,
+      description: 'The clock of member {{ $labels.member }} of cluster %(clusterName)s differs from the clocks of the other members by at least {{ $value | humanizeDuration }}.' % config,
     },
   },
   {

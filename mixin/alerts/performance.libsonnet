@@ -63,7 +63,7 @@ function(config) [
       summary: 'Too many etcd requests are failing.',
       description: (
         '{{ if $value }}{{ $value | humanizePercentage }} of requests to cluster %(clusterName)s are failing, '
-        + 'either overall or for one method on one member. '
+        + 'either across the cluster or for a single gRPC method on one member. '
         + 'The availability objective is {{ %(errorBudgetTarget)s | humanizePercentage }}'
         + '{{ else }}More than %(proposalsFailed)s raft proposals per second are failing on a member of cluster %(clusterName)s{{ end }}.'
       ) % config,
@@ -156,7 +156,7 @@ function(config) [
       summary: 'An etcd member is running out of file descriptors.',
       description: (
         'Member {{ $labels.member }} of cluster %(clusterName)s is using {{ $value | humanizePercentage }} of the file descriptors available to clients. '
-        + 'At the limit, it stops accepting connections.'
+        + 'At the limit, etcd stops accepting connections.'
       ) % config,
     },
   },

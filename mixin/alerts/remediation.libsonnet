@@ -10,7 +10,7 @@ function(config) [
     labels: { severity: 'none' },
     annotations: {
       summary: 'This alert always fires to verify that alerts reach the remediator.',
-      description: 'Heartbeat for cluster %(clusterName)s ({{ $value }} endpoints). Route it only to the remediator.' % config,
+      description: 'Heartbeat for cluster %(clusterName)s ({{ $value }} endpoints). Route this alert only to the remediator.' % config,
     },
   },
   {
@@ -123,7 +123,7 @@ function(config) [
     labels: { severity: 'warning', reason: 'repeated' },
     annotations: {
       summary: 'The etcd database keeps filling up after automated recoveries.',
-      description: 'Cluster %(clusterName)s was recovered from NOSPACE {{ $value }} times in the last hour. Recoveries will continue, but something keeps filling the database.' % config,
+      description: 'Cluster %(clusterName)s was recovered from NOSPACE {{ $value }} times in the last hour. The remediator will keep recovering it, but the cause of the growth needs to be fixed.' % config,
     },
   },
   {

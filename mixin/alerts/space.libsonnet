@@ -22,7 +22,7 @@ function(config) [
       summary: 'The etcd database is full and all writes are failing.',
       description: (
         '{{ with $labels.member }}Member {{ . }}{{ else }}A member{{ end }} of cluster %(clusterName)s has reached its quota. '
-        + 'Compact, delete keys if necessary, defragment, and then disarm the NOSPACE alarm.'
+        + 'Compact the history, delete keys if necessary, defragment the members, and then disarm the NOSPACE alarm.'
       ) % config,
     },
   },
@@ -68,7 +68,7 @@ function(config) [
       description: (
         'The database of {{ with $labels.member }}member {{ . }} of {{ end }}cluster %(clusterName)s '
         + 'is using {{ $value | humanizePercentage }} of its {{ if not $labels.member }}assumed {{ end }}quota. '
-        + 'It is above {{ %(quotaCriticalUsed)s | humanizePercentage }} or is expected to fill up within %(quotaCriticalHours)s hours.'
+        + 'Usage is above {{ %(quotaCriticalUsed)s | humanizePercentage }} or is expected to reach the quota within %(quotaCriticalHours)s hours.'
       ) % config,
     },
   },
@@ -91,7 +91,7 @@ function(config) [
       description: (
         'The database of {{ with $labels.member }}member {{ . }} of {{ end }}cluster %(clusterName)s '
         + 'is using {{ $value | humanizePercentage }} of its {{ if not $labels.member }}assumed {{ end }}quota. '
-        + 'It is above {{ %(quotaWarningUsed)s | humanizePercentage }} or is expected to fill up within %(quotaWarningHours)s hours.'
+        + 'Usage is above {{ %(quotaWarningUsed)s | humanizePercentage }} or is expected to reach the quota within %(quotaWarningHours)s hours.'
       ) % config,
     },
   },

@@ -86,7 +86,7 @@ function(config, d)
     ),
     d.stat(
       title='Backup age',
-      description='Age of the newest valid backup. With several stores, the highest age is shown.',
+      description='Age of the newest valid backup. With several backup stores, the store with the oldest such backup is shown.',
       expr='max(%(backupAge)s)' % q,
       unit='s',
       mappings=q.neverWords,
@@ -116,7 +116,7 @@ function(config, d)
     ),
     d.table(
       title='Members',
-      description='Cluster members, least healthy first. Lost peers is the number of running members that the member cannot reach. Alerts: EtcdMemberDown, EtcdMemberNotJoined.',
+      description='Cluster members, least healthy first. The "Lost peers" column shows the number of running members that the member cannot reach. Alerts: EtcdMemberDown, EtcdMemberNotJoined.',
       columns=[
         { title: 'Member', label: 'member', width: 190 },
         { title: 'Health', expr: 'max by (member) (%(health)s)' % q, mappings: q.healthWords },
@@ -194,7 +194,7 @@ function(config, d)
     ),
     d.graph(
       title='New keys by resource',
-      description='Increase in the key count over its minimum in the preceding hour. A few large objects can also fill the database, so check the sizes in the Keys row.',
+      description='Number of keys added since the lowest key count of the preceding hour. A few large objects can also fill the database, so check the sizes in the Keys row.',
       queries=[{ legend: '{{group}}', expr: q.top('(%s) - (%s)' % [keys, fewestKeys]) }],
       softMax=10,
       empty='needs the exporter or the API server',
@@ -482,7 +482,7 @@ function(config, d)
     ),
     d.graph(
       title='File descriptors',
-      description='Used percentage of the file descriptors available to clients. At 100%, etcd stops accepting connections. The dashed line is the EtcdFileDescriptorsLow threshold.',
+      description='File descriptors in use, as a percentage of those available to clients. At 100%, etcd stops accepting connections. The dashed line is the EtcdFileDescriptorsLow threshold.',
       queries=[{ legend: '{{member}}', expr: 'cluster_member:etcd_file_descriptors:used{%(chosen)s}' % q }],
       unit='percentunit',
       thresholds=d.above(config.fileDescriptorShare),
@@ -495,7 +495,7 @@ function(config, d)
   local endpoints = [
     d.table(
       title='Endpoints',
-      description='Endpoints that the exporter checks. Failures with the reason tls, auth or dns are attributed to the exporter. Known issues are etcd bugs that a later release fixes. Alert: EtcdMonitoringDegraded.',
+      description='Endpoints that the exporter checks. TLS, authentication and DNS failures count as monitoring problems, not as member failures. Known issues are etcd bugs that a later release fixes. Alert: EtcdMonitoringDegraded.',
       columns=[
         { title: 'Member', label: 'member' },
         { title: 'URL', label: 'url', width: 200 },
@@ -537,7 +537,7 @@ function(config, d)
     ),
     d.table(
       title='Certificates',
-      description='Time until each certificate expires. CA certificates have the issuer role. Alert: EtcdCertificateExpiring.',
+      description='Time until each certificate expires. CA certificates are listed with the role "issuer". Alert: EtcdCertificateExpiring.',
       columns=[
         { title: 'Role', label: 'role', width: 90 },
         { title: 'Location', label: 'url' },
@@ -582,7 +582,7 @@ function(config, d)
   local backups = [
     d.table(
       title='Backups',
-      description='State of each backup store. Age refers to the newest valid backup. Alerts: EtcdBackupStale, EtcdBackupInvalid.',
+      description='State of each backup store. The Age column shows the age of the newest valid backup. Alerts: EtcdBackupStale, EtcdBackupInvalid.',
       columns=[
         { title: 'Store', label: 'store' },
         { title: 'Age', expr: 'max by (store) (%(backupAge)s)' % q, unit: 's', decimals: 0, mappings: q.neverWords },
@@ -605,7 +605,7 @@ function(config, d)
     ),
     d.graph(
       title='Recovery time',
-      description='Time to restore a backup, as measured by restore drills in the last 12 weeks. It runs from reading the stored file until etcd is ready, and includes kube-apiserver if the drill starts it.',
+      description='Time to restore a backup, as measured by restore drills in the last 12 weeks. The time covers downloading and restoring the snapshot and starting etcd, plus starting kube-apiserver if the drill uses it.',
       queries=[{
         legend: '{{store}}: {{phase}}',
         expr: 'max by (store, phase) (%s)' % newest('drill', 'etcdops_backup_restore_drill_recovery_seconds'),

@@ -36,7 +36,7 @@ function(config, d)
     ),
     d.stat(
       title='Last heartbeat',
-      description='Time since the last heartbeat, for the replica that has waited longest. A recent heartbeat shows that alerts are reaching all replicas. Alerts: EtcdRemediationHeartbeat, EtcdRemediatorUnreachable.',
+      description='Longest time that any remediator replica has gone without a heartbeat. A recent heartbeat shows that alerts are reaching all replicas. Alerts: EtcdRemediationHeartbeat, EtcdRemediatorUnreachable.',
       expr=|||
         %(never)d * group(
           etcdops_remediation_heartbeat_timestamp_seconds{%(remediatorSelector)s} == 0
@@ -134,7 +134,7 @@ function(config, d)
     }),
     d.graph(
       title='Refusals by guard',
-      description='Number of refused runs by guard. The election guard is excluded, because it refuses every standby replica. EtcdRemediationBlocked fires if a refusal persists.',
+      description='Number of refused runs by guard. The election guard is excluded, because it always refuses runs on standby replicas. EtcdRemediationBlocked fires if a refusal persists.',
       queries=[{ legend: '{{%(clusterLabel)s}} {{policy}} {{guard}}' % q, expr: counted(refusals, 'guard') }],
       empty='no refusals',
     ) + d.bars(),

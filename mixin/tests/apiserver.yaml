@@ -23,12 +23,12 @@ tests:
           - exp_labels: {severity: 'critical', cluster: 'prod', source: 'apiserver'}
             exp_annotations:
               summary: The etcd database is filling up.
-              description: 'The database of cluster prod is using 93.75% of its assumed quota. It is above 90% or is expected to fill up within 4 hours.'
+              description: 'The database of cluster prod is using 93.75% of its assumed quota. Usage is above 90% or is expected to reach the quota within 4 hours.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md
           - exp_labels: {severity: 'warning', cluster: 'prod', source: 'apiserver'}
             exp_annotations:
               summary: The etcd database is filling up.
-              description: 'The database of cluster prod is using 93.75% of its assumed quota. It is above 75% or is expected to fill up within 24 hours.'
+              description: 'The database of cluster prod is using 93.75% of its assumed quota. Usage is above 75% or is expected to reach the quota within 24 hours.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md
       - eval_time: 300m
         alertname: EtcdKeysFlood

@@ -29,12 +29,12 @@ tests:
           - exp_labels: {severity: 'warning', cluster: 'prod', store: 'stopped'}
             exp_annotations:
               summary: There is no recent etcd backup.
-              description: Backup store stopped of cluster prod has no valid backup from the last 2 intervals.
+              description: Backup store stopped of cluster prod has no valid backup from the last 2 backup intervals.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupStale.md
           - exp_labels: {severity: 'warning', cluster: 'prod', store: 'never'}
             exp_annotations:
               summary: There is no recent etcd backup.
-              description: Backup store never of cluster prod has no valid backup from the last 2 intervals.
+              description: Backup store never of cluster prod has no valid backup from the last 2 backup intervals.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupStale.md
           - exp_labels: {severity: 'warning', cluster: 'prod', store: 'offsite'}
             exp_annotations:
@@ -126,7 +126,7 @@ tests:
           - exp_labels: {severity: 'warning', cluster: 'prod', store: 'copied'}
             exp_annotations:
               summary: There is no recent etcd backup.
-              description: Backup store copied of cluster prod has a new file that contains old data.
+              description: Backup store copied of cluster prod has a recent backup file, but the data in it is outdated.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupStale.md
 
   - name: restore drills that run, have stopped, and never ran

@@ -177,7 +177,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: 'critical', cluster: 'prod'}
             exp_annotations:
-              summary: 'The etcd revision has gone backward, and clients are missing changes.'
-              description: Cluster prod went back by 5.95k revisions, probably in a restore without a revision bump. Clients with open watches, such as Kubernetes components, miss changes until they are restarted.
+              summary: 'The etcd revision has decreased, and clients are missing changes.'
+              description: The revision of cluster prod decreased by 5.95k, probably because the cluster was restored without a revision bump. Clients with open watches, such as Kubernetes components, will miss changes until they are restarted.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRevisionRegressed.md
       - {eval_time: 320m, alertname: EtcdRevisionRegressed}

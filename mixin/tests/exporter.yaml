@@ -21,7 +21,7 @@ tests:
           - exp_labels: {severity: 'warning', cluster: 'prod'}
             exp_annotations:
               summary: The etcd exporter cannot be scraped.
-              description: 'Prometheus has no metrics from etcd_exporter for cluster prod. Only alerts that have another source can fire.'
+              description: 'Prometheus has no metrics from etcd_exporter for cluster prod. Alerts that depend on the exporter cannot fire.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdExporterDown.md
       - eval_time: 600m
         alertname: EtcdExporterDown
@@ -29,7 +29,7 @@ tests:
           - exp_labels: {severity: 'warning', cluster: 'prod'}
             exp_annotations:
               summary: The etcd exporter cannot be scraped.
-              description: 'Prometheus has no metrics from etcd_exporter for cluster prod. Only alerts that have another source can fire.'
+              description: 'Prometheus has no metrics from etcd_exporter for cluster prod. Alerts that depend on the exporter cannot fire.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdExporterDown.md
 
   - name: there has never been an exporter
@@ -43,7 +43,7 @@ tests:
           - exp_labels: {severity: 'warning'}
             exp_annotations:
               summary: The etcd exporter cannot be scraped.
-              description: 'Prometheus has no metrics from etcd_exporter. Only alerts that have another source can fire.'
+              description: 'Prometheus has no metrics from etcd_exporter. Alerts that depend on the exporter cannot fire.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdExporterDown.md
 
   - name: each reason
@@ -143,7 +143,7 @@ tests:
           - exp_labels: {severity: 'warning', cluster: 'd', reason: 'busy'}
             exp_annotations:
               summary: etcd monitoring is degraded.
-              description: The exporter is too busy to check cluster d in most scrapes. Give it more CPU, or add shards.
+              description: The exporter is too busy to check cluster d in most scrapes. Give the exporter more CPU, or add shards.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
           - exp_labels: {severity: 'warning', shards: '3', reason: 'shards'}
             exp_annotations:

@@ -128,7 +128,7 @@ tests:
           - exp_labels: {severity: 'warning', cluster: 'prod', member: 'https://10.0.0.3:2379'}
             exp_annotations:
               summary: The clock of an etcd member is out of sync.
-              description: The clock of member https://10.0.0.3:2379 of cluster prod differs from the other members by at least 29.8s.
+              description: The clock of member https://10.0.0.3:2379 of cluster prod differs from the clocks of the other members by at least 29.8s.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdClockSkew.md
       - eval_time: 30m
         alertname: EtcdMonitoringDegraded
@@ -136,7 +136,7 @@ tests:
           - exp_labels: {severity: 'warning', cluster: 'dev', reason: 'clock'}
             exp_annotations:
               summary: etcd monitoring is degraded.
-              description: The exporter clock differs from all members of cluster dev by at least 5s. Backup ages and certificate expiry times may be wrong.
+              description: The exporter clock differs from the clocks of all members of cluster dev by at least 5s. Backup ages and certificate expiry times may be wrong.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md
 
   - name: certificates

@@ -39,17 +39,17 @@ tests:
           - exp_labels: {severity: 'warning', cluster: 'prod', etcd_job: 'etcd'}
             exp_annotations:
               summary: Too many etcd requests are failing.
-              description: 5% of requests to cluster prod in job etcd are failing, either overall or for one method on one member. The availability objective is 99.9%.
+              description: 5% of requests to cluster prod in job etcd are failing, either across the cluster or for a single gRPC method on one member. The availability objective is 99.9%.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdErrorBudgetBurn.md
           - exp_labels: {severity: 'warning', cluster: 'dev', etcd_job: 'etcd'}
             exp_annotations:
               summary: Too many etcd requests are failing.
-              description: 0.7% of requests to cluster dev in job etcd are failing, either overall or for one method on one member. The availability objective is 99.9%.
+              description: 0.7% of requests to cluster dev in job etcd are failing, either across the cluster or for a single gRPC method on one member. The availability objective is 99.9%.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdErrorBudgetBurn.md
           - exp_labels: {severity: 'warning', cluster: 'full'}
             exp_annotations:
               summary: Too many etcd requests are failing.
-              description: 99.89% of requests to cluster full are failing, either overall or for one method on one member. The availability objective is 99.9%.
+              description: 99.89% of requests to cluster full are failing, either across the cluster or for a single gRPC method on one member. The availability objective is 99.9%.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdErrorBudgetBurn.md
 
   - name: 'a slow disk in prod: the WAL; in dev: the database'

@@ -20,7 +20,7 @@ tests:
           - exp_labels: {severity: 'none', cluster: 'prod'}
             exp_annotations:
               summary: This alert always fires to verify that alerts reach the remediator.
-              description: Heartbeat for cluster prod (1 endpoints). Route it only to the remediator.
+              description: Heartbeat for cluster prod (1 endpoints). Route this alert only to the remediator.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationHeartbeat.md
       - eval_time: 140m
         alertname: EtcdRemediatorUnreachable
@@ -192,6 +192,6 @@ tests:
           - exp_labels: {severity: 'warning', cluster: 'prod', reason: 'repeated'}
             exp_annotations:
               summary: The etcd database keeps filling up after automated recoveries.
-              description: Cluster prod was recovered from NOSPACE 3 times in the last hour. Recoveries will continue, but something keeps filling the database.
+              description: Cluster prod was recovered from NOSPACE 3 times in the last hour. The remediator will keep recovering it, but the cause of the growth needs to be fixed.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationFailed.md
       - {eval_time: 70m, alertname: EtcdRemediationFailed}

@@ -22,12 +22,12 @@ tests:
           - exp_labels: {severity: 'critical', cluster: 'prod', member: 'https://10.0.0.1:2379'}
             exp_annotations:
               summary: The etcd database is filling up.
-              description: 'The database of member https://10.0.0.1:2379 of cluster prod is using 91% of its quota. It is above 90% or is expected to fill up within 4 hours.'
+              description: 'The database of member https://10.0.0.1:2379 of cluster prod is using 91% of its quota. Usage is above 90% or is expected to reach the quota within 4 hours.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md
           - exp_labels: {severity: 'warning', cluster: 'prod', member: 'https://10.0.0.1:2379'}
             exp_annotations:
               summary: The etcd database is filling up.
-              description: 'The database of member https://10.0.0.1:2379 of cluster prod is using 91% of its quota. It is above 75% or is expected to fill up within 24 hours.'
+              description: 'The database of member https://10.0.0.1:2379 of cluster prod is using 91% of its quota. Usage is above 75% or is expected to reach the quota within 24 hours.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md
       - {eval_time: 59m, alertname: EtcdAlarmNoSpace}
       - eval_time: 70m
@@ -36,7 +36,7 @@ tests:
           - exp_labels: {severity: 'critical', cluster: 'prod', member: 'a'}
             exp_annotations:
               summary: 'The etcd database is full and all writes are failing.'
-              description: Member a of cluster prod has reached its quota. Compact, delete keys if necessary, defragment, and then disarm the NOSPACE alarm.
+              description: Member a of cluster prod has reached its quota. Compact the history, delete keys if necessary, defragment the members, and then disarm the NOSPACE alarm.
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdAlarmNoSpace.md
       - eval_time: 70m
         alertname: EtcdQuotaLow
@@ -44,7 +44,7 @@ tests:
           - exp_labels: {severity: 'warning', cluster: 'prod', member: 'https://10.0.0.1:2379'}
             exp_annotations:
               summary: The etcd database is filling up.
-              description: 'The database of member https://10.0.0.1:2379 of cluster prod is using 100% of its quota. It is above 75% or is expected to fill up within 24 hours.'
+              description: 'The database of member https://10.0.0.1:2379 of cluster prod is using 100% of its quota. Usage is above 75% or is expected to reach the quota within 24 hours.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md
 
   - name: 'half full and growing: full within a day in prod, within 4 hours in dev'
@@ -63,17 +63,17 @@ tests:
           - exp_labels: {severity: 'warning', cluster: 'prod', member: 'https://10.0.0.1:2379'}
             exp_annotations:
               summary: The etcd database is filling up.
-              description: 'The database of member https://10.0.0.1:2379 of cluster prod is using 47.5% of its quota. It is above 75% or is expected to fill up within 24 hours.'
+              description: 'The database of member https://10.0.0.1:2379 of cluster prod is using 47.5% of its quota. Usage is above 75% or is expected to reach the quota within 24 hours.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md
           - exp_labels: {severity: 'critical', cluster: 'dev', member: 'https://10.0.0.1:2379'}
             exp_annotations:
               summary: The etcd database is filling up.
-              description: 'The database of member https://10.0.0.1:2379 of cluster dev is using 70% of its quota. It is above 90% or is expected to fill up within 4 hours.'
+              description: 'The database of member https://10.0.0.1:2379 of cluster dev is using 70% of its quota. Usage is above 90% or is expected to reach the quota within 4 hours.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md
           - exp_labels: {severity: 'warning', cluster: 'dev', member: 'https://10.0.0.1:2379'}
             exp_annotations:
               summary: The etcd database is filling up.
-              description: 'The database of member https://10.0.0.1:2379 of cluster dev is using 70% of its quota. It is above 75% or is expected to fill up within 24 hours.'
+              description: 'The database of member https://10.0.0.1:2379 of cluster dev is using 70% of its quota. Usage is above 75% or is expected to reach the quota within 24 hours.'
               runbook_url: https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md
 
   - name: keys were written and deleted again

@@ -19,21 +19,20 @@ var (
 	)
 	Refused = counter(
 		"refused_total",
-		"Total number of refused runs, by the first guard that refused the run. A refused run is retried "+
-			"while its alert is firing, so one alert can be counted several times.",
+		"Total number of refused runs, by the first guard that refused the run. Each retry for the same "+
+			"alert is counted separately.",
 		"cluster", "policy", "guard",
 	)
 	Blocked = gauge(
 		"blocked",
-		"Whether the guard refused the last attempt to handle an alert that is still firing. A replica that "+
-			"leaves the alert to the leader does not count as blocked.",
+		"Whether the guard refused the last run for an alert that is still firing. Standby replicas do not "+
+			"count as blocked.",
 		"cluster", "policy", "guard",
 	)
 	LastingRefusals = gauge(
 		"lasting_refusals",
-		"Number of problems that would block the policy if its alert fired, and that will not resolve on "+
-			"their own. The check runs about once a minute, and the value is 0 until the first check. The log "+
-			"and the status page list the problems.",
+		"Number of persistent problems that would block the policy if its alert fired. Updated about once a "+
+			"minute, and 0 until the first check.",
 		"cluster", "policy",
 	)
 	RecentRecoveries = gauge(
@@ -69,8 +68,8 @@ var (
 	)
 	BudgetRemaining = gauge(
 		"budget_remaining",
-		"Number of runs that the policy has left on the cluster. This is max_runs_per_day minus the runs that "+
-			"made changes in the last 24 hours.",
+		"Number of runs left in the policy's daily budget: max_runs_per_day minus the runs that changed the "+
+			"cluster in the last 24 hours.",
 		"cluster", "policy",
 	)
 	BreakerOpen = gauge(
@@ -86,9 +85,8 @@ var (
 	)
 	ClusterConfigValid = gauge(
 		"cluster_config_valid",
-		"Whether the configuration of the cluster is valid. The value is 0 if a file is invalid, or if "+
-			"credentials or a backup store required by a policy are missing. The cluster then keeps its last "+
-			"valid settings, and is not remediated if it has none. The log and the status page show the reason.",
+		"Whether the cluster's configuration is valid and has the credentials and backup stores that its "+
+			"policies need. While the value is 0, the last valid settings are used, if there are any.",
 		"cluster",
 	)
 	Paused = gauge(
@@ -105,8 +103,8 @@ var (
 	)
 	Mode = gauge(
 		"mode",
-		"Whether the mode is selected by the --mode flag, which caps the mode of every policy. The mode label "+
-			"is plan, approve or enforce.",
+		"1 for the mode that the --mode flag selects, and 0 for the other modes. The mode label is plan, "+
+			"approve or enforce.",
 		"mode",
 	)
 	QueueLength = gauge(
@@ -120,15 +118,14 @@ var (
 	)
 	WebhookRequests = counter(
 		"webhook_requests_total",
-		"Total number of webhook requests, by HTTP status code. POST requests to unknown paths are counted as "+
-			"404. Requests that fail TLS or basic authentication are not counted.",
+		"Total number of webhook requests, by HTTP status code. Includes POST requests to unknown paths, but "+
+			"not requests that fail TLS or basic authentication.",
 		"code",
 	)
 	WebhookAlerts = counter(
 		"webhook_alerts_total",
-		"Total number of alerts received. The status label is firing or resolved. The matched label is true if "+
-			"a policy matches the alert, unknown_cluster if a policy matches but the alert names no known "+
-			"cluster, and false otherwise.",
+		"Total number of alerts received, by status (firing or resolved). The matched label is true if a policy "+
+			"matches the alert, false if none does, or unknown_cluster if a policy matches but the cluster is unknown.",
 		"status", "matched",
 	)
 	WebhookTruncatedAlerts = counter(

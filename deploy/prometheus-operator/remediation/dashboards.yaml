@@ -165,7 +165,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Time since the last heartbeat, for the replica that has waited longest. A recent heartbeat shows that alerts are reaching all replicas. Alerts: EtcdRemediationHeartbeat, EtcdRemediatorUnreachable.",
+          "description": "Longest time that any remediator replica has gone without a heartbeat. A recent heartbeat shows that alerts are reaching all replicas. Alerts: EtcdRemediationHeartbeat, EtcdRemediatorUnreachable.",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -933,7 +933,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "Number of refused runs by guard. The election guard is excluded, because it refuses every standby replica. EtcdRemediationBlocked fires if a refusal persists.",
+          "description": "Number of refused runs by guard. The election guard is excluded, because it always refuses runs on standby replicas. EtcdRemediationBlocked fires if a refusal persists.",
           "fieldConfig": {
             "defaults": {
               "color": {

@@ -14,7 +14,7 @@ spec:
       rules:
         - alert: "EtcdRemediationHeartbeat"
           annotations:
-            description: "Heartbeat for cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} ({{ $value }} endpoints). Route it only to the remediator."
+            description: "Heartbeat for cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} ({{ $value }} endpoints). Route this alert only to the remediator."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationHeartbeat.md"
             summary: "This alert always fires to verify that alerts reach the remediator."
           expr: |
@@ -97,7 +97,7 @@ spec:
             severity: "warning"
         - alert: "EtcdRemediationFailed"
           annotations:
-            description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} was recovered from NOSPACE {{ $value }} times in the last hour. Recoveries will continue, but something keeps filling the database."
+            description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} was recovered from NOSPACE {{ $value }} times in the last hour. The remediator will keep recovering it, but the cause of the growth needs to be fixed."
             runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationFailed.md"
             summary: "The etcd database keeps filling up after automated recoveries."
           expr: |

@@ -1173,7 +1173,7 @@ groups:
         record: "cluster_store:etcdops_backup_store_up:min"
       - alert: "EtcdBackupStale"
         annotations:
-          description: "Backup store {{ $labels.store }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if gt $value 0.0 }}has no valid backup from the last ${backupIntervals} intervals{{ else if lt $value 0.0 }}has a new file that contains old data{{ else }}cannot be read{{ end }}."
+          description: "Backup store {{ $labels.store }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} {{ if gt $value 0.0 }}has no valid backup from the last ${backupIntervals} backup intervals{{ else if lt $value 0.0 }}has a recent backup file, but the data in it is outdated{{ else }}cannot be read{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdBackupStale.md"
           summary: "There is no recent etcd backup."
         expr: |
@@ -1288,9 +1288,9 @@ groups:
         record: "cluster:etcdops_revision:newly_lost"
       - alert: "EtcdRevisionRegressed"
         annotations:
-          description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} went back by {{ $value | humanize }} revisions, probably in a restore without a revision bump. Clients with open watches, such as Kubernetes components, miss changes until they are restarted."
+          description: "The revision of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} decreased by {{ $value | humanize }}, probably because the cluster was restored without a revision bump. Clients with open watches, such as Kubernetes components, will miss changes until they are restarted."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRevisionRegressed.md"
-          summary: "The etcd revision has gone backward, and clients are missing changes."
+          summary: "The etcd revision has decreased, and clients are missing changes."
         expr: |
           last_over_time(cluster:etcdops_revision:newly_lost[1h])
           unless on (cluster, etcd_job) cluster:etcdops_exporter:removed
@@ -1302,7 +1302,7 @@ groups:
         record: "cluster:etcdops_exporter:answering"
       - alert: "EtcdExporterDown"
         annotations:
-          description: "Prometheus has no metrics from etcd_exporter{{ with $labels.cluster }} for cluster {{ . }}{{ end }}. Only alerts that have another source can fire."
+          description: "Prometheus has no metrics from etcd_exporter{{ with $labels.cluster }} for cluster {{ . }}{{ end }}. Alerts that depend on the exporter cannot fire."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdExporterDown.md"
           summary: "The etcd exporter cannot be scraped."
         expr: |
@@ -1408,7 +1408,7 @@ groups:
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "The exporter clock differs from all members of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} by at least {{ $value | humanizeDuration }}. Backup ages and certificate expiry times may be wrong."
+          description: "The exporter clock differs from the clocks of all members of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} by at least {{ $value | humanizeDuration }}. Backup ages and certificate expiry times may be wrong."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
           summary: "etcd monitoring is degraded."
         expr: |
@@ -1452,7 +1452,7 @@ groups:
           severity: "warning"
       - alert: "EtcdMonitoringDegraded"
         annotations:
-          description: "The exporter is too busy to check cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} in most scrapes. Give it more CPU, or add shards."
+          description: "The exporter is too busy to check cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} in most scrapes. Give the exporter more CPU, or add shards."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdMonitoringDegraded.md"
           summary: "etcd monitoring is degraded."
         expr: |
@@ -1580,7 +1580,7 @@ groups:
           severity: "warning"
       - alert: "EtcdClockSkew"
         annotations:
-          description: "The clock of member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} differs from the other members by at least {{ $value | humanizeDuration }}."
+          description: "The clock of member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} differs from the clocks of the other members by at least {{ $value | humanizeDuration }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdClockSkew.md"
           summary: "The clock of an etcd member is out of sync."
         expr: |
@@ -1648,7 +1648,7 @@ groups:
         record: "cluster:etcd_errors:burning"
       - alert: "EtcdErrorBudgetBurn"
         annotations:
-          description: "{{ if $value }}{{ $value | humanizePercentage }} of requests to cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} are failing, either overall or for one method on one member. The availability objective is {{ ${errorBudgetTarget} | humanizePercentage }}{{ else }}More than ${proposalsFailed} raft proposals per second are failing on a member of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}{{ end }}."
+          description: "{{ if $value }}{{ $value | humanizePercentage }} of requests to cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} are failing, either across the cluster or for a single gRPC method on one member. The availability objective is {{ ${errorBudgetTarget} | humanizePercentage }}{{ else }}More than ${proposalsFailed} raft proposals per second are failing on a member of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }}{{ end }}."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdErrorBudgetBurn.md"
           summary: "Too many etcd requests are failing."
         expr: |
@@ -1717,7 +1717,7 @@ groups:
           severity: "warning"
       - alert: "EtcdFileDescriptorsLow"
         annotations:
-          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is using {{ $value | humanizePercentage }} of the file descriptors available to clients. At the limit, it stops accepting connections."
+          description: "Member {{ $labels.member }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is using {{ $value | humanizePercentage }} of the file descriptors available to clients. At the limit, etcd stops accepting connections."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdFileDescriptorsLow.md"
           summary: "An etcd member is running out of file descriptors."
         expr: |
@@ -1763,7 +1763,7 @@ groups:
     rules:
       - alert: "EtcdRemediationHeartbeat"
         annotations:
-          description: "Heartbeat for cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} ({{ $value }} endpoints). Route it only to the remediator."
+          description: "Heartbeat for cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} ({{ $value }} endpoints). Route this alert only to the remediator."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationHeartbeat.md"
           summary: "This alert always fires to verify that alerts reach the remediator."
         expr: |
@@ -1841,7 +1841,7 @@ groups:
           severity: "warning"
       - alert: "EtcdRemediationFailed"
         annotations:
-          description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} was recovered from NOSPACE {{ $value }} times in the last hour. Recoveries will continue, but something keeps filling the database."
+          description: "Cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} was recovered from NOSPACE {{ $value }} times in the last hour. The remediator will keep recovering it, but the cause of the growth needs to be fixed."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdRemediationFailed.md"
           summary: "The etcd database keeps filling up after automated recoveries."
         expr: |
@@ -1884,7 +1884,7 @@ groups:
     rules:
       - alert: "EtcdAlarmNoSpace"
         annotations:
-          description: "{{ with $labels.member }}Member {{ . }}{{ else }}A member{{ end }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has reached its quota. Compact, delete keys if necessary, defragment, and then disarm the NOSPACE alarm."
+          description: "{{ with $labels.member }}Member {{ . }}{{ else }}A member{{ end }} of cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} has reached its quota. Compact the history, delete keys if necessary, defragment the members, and then disarm the NOSPACE alarm."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdAlarmNoSpace.md"
           summary: "The etcd database is full and all writes are failing."
         expr: |
@@ -1911,7 +1911,7 @@ groups:
         record: "cluster_member:etcdops_quota:full_soon"
       - alert: "EtcdQuotaLow"
         annotations:
-          description: "The database of {{ with $labels.member }}member {{ . }} of {{ end }}cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is using {{ $value | humanizePercentage }} of its {{ if not $labels.member }}assumed {{ end }}quota. It is above {{ ${quotaCriticalUsed} | humanizePercentage }} or is expected to fill up within ${quotaCriticalHours} hours."
+          description: "The database of {{ with $labels.member }}member {{ . }} of {{ end }}cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is using {{ $value | humanizePercentage }} of its {{ if not $labels.member }}assumed {{ end }}quota. Usage is above {{ ${quotaCriticalUsed} | humanizePercentage }} or is expected to reach the quota within ${quotaCriticalHours} hours."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md"
           summary: "The etcd database is filling up."
         expr: |
@@ -1927,7 +1927,7 @@ groups:
           severity: "critical"
       - alert: "EtcdQuotaLow"
         annotations:
-          description: "The database of {{ with $labels.member }}member {{ . }} of {{ end }}cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is using {{ $value | humanizePercentage }} of its {{ if not $labels.member }}assumed {{ end }}quota. It is above {{ ${quotaWarningUsed} | humanizePercentage }} or is expected to fill up within ${quotaWarningHours} hours."
+          description: "The database of {{ with $labels.member }}member {{ . }} of {{ end }}cluster {{ or $labels.cluster $externalLabels.cluster \"(unnamed)\" }}{{ with $labels.etcd_job }} in job {{ . }}{{ end }} is using {{ $value | humanizePercentage }} of its {{ if not $labels.member }}assumed {{ end }}quota. Usage is above {{ ${quotaWarningUsed} | humanizePercentage }} or is expected to reach the quota within ${quotaWarningHours} hours."
           runbook_url: "https://github.com/etcdops/etcdops/blob/main/docs/runbooks/EtcdQuotaLow.md"
           summary: "The etcd database is filling up."
         expr: |
