@@ -207,7 +207,12 @@ func (f *flags) parse(args []string) error {
 		defaultLevel = "info"
 	}
 	f.options.Logger = cli.NewLogger(f.stderr, cmp.Or(f.logLevel, defaultLevel), f.logFormat)
+	return f.resolveConfigSource()
+}
 
+// resolveConfigSource checks that the cluster is described either by a file or by flags. Without a
+// file, snapshots are written to the working directory by default.
+func (f *flags) resolveConfigSource() error {
 	hasFile := f.options.ConfigFile != ""
 	needsFile := f.command != planCommand && f.command != runCommand
 	needsDefaultStore := f.request.Action == config.ActionSnapshot && len(f.request.Etcd.Backups) == 0

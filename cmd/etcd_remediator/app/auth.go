@@ -23,6 +23,9 @@ import (
 // minTokenBytes is the minimum length of a token. Shorter tokens could be guessed.
 const minTokenBytes = 16
 
+// maxCallerLength limits the description of a caller, who controls parts of it.
+const maxCallerLength = 200
+
 // matchesTokenFile reports whether token equals the token stored in file. It returns false if the file
 // name is empty. The file is read on every call, so that tokens can be rotated without a reload.
 func matchesTokenFile(file, token string) (bool, error) {
@@ -124,31 +127,32 @@ func requestToken(r *http.Request) string {
 func (e *engine) caller(r *http.Request) string {
 	cfg := e.config.Load().Remediation
 	user, _, _ := r.BasicAuth()
+
 	host, _, err := net.SplitHostPort(r.RemoteAddr)
-	remote := err == nil // requests over the Unix socket have no host
+	if err != nil { // local requests have no host
+		return display.Sanitize(identity(r, user, cfg), maxCallerLength)
+	}
 
 	// A remote caller can claim any user name if there is no authentication or if tokens are used.
-	if remote {
-		authenticated, _ := requiresAuthentication(*e.Web.WebConfigFile, cfg)
-		if !authenticated || usesTokens(cfg) {
-			user = ""
-		}
+	authenticated, _ := requiresAuthentication(*e.Web.WebConfigFile, cfg)
+	if !authenticated || usesTokens(cfg) {
+		user = ""
 	}
+	return display.Sanitize(identity(r, user, cfg)+" from "+host, maxCallerLength)
+}
 
-	name := "unknown user"
+// identity describes the most specific credential of a request. An empty user is ignored.
+func identity(r *http.Request, user string, cfg *config.Remediation) string {
 	switch {
 	case r.TLS != nil && len(r.TLS.VerifiedChains) > 0:
-		name = "certificate " + r.TLS.VerifiedChains[0][0].Subject.String()
+		return "certificate " + r.TLS.VerifiedChains[0][0].Subject.String()
 	case user != "":
-		name = "user " + user
+		return "user " + user
 	case cfg.AdminTokenFile != "":
-		name = "admin token"
+		return "admin token"
+	default:
+		return "unknown user"
 	}
-
-	if remote {
-		name += " from " + host
-	}
-	return display.Sanitize(name, 200)
 }
 
 // checkServe returns an error if serve would have nothing to do, or if unauthenticated callers could

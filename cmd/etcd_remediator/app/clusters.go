@@ -54,6 +54,9 @@ const (
 	// electionTTL is how long the lease of a leader or a lock holder outlives its process.
 	electionTTL = 15 * time.Second
 
+	// campaignPollInterval is how often a replica checks whether it should campaign and whether it has won.
+	campaignPollInterval = 250 * time.Millisecond
+
 	// preflightInterval is the average time between two preflights of a cluster.
 	preflightInterval = time.Minute
 
@@ -69,13 +72,7 @@ func (e *engine) replaceClusters(cfg *config.Config) (removed []*cluster, err er
 	var next, created []*cluster
 
 	for _, wanted := range cfg.Clusters {
-		// Only the exporter uses these fields, so changing them must not stop a run or reset stable_for.
-		wanted.Labels = nil
-		wanted.ExporterPerMember = false
-		wanted.Keyspaces = nil
-		wanted.WALDirs = nil
-		wanted.CertificateFiles = nil
-		wanted.KubeadmCertificates = nil
+		wanted = withoutExporterSettings(wanted)
 
 		i := slices.IndexFunc(old, func(c *cluster) bool { return c.name == wanted.Name && c.config.Equal(wanted) })
 		if i >= 0 {
@@ -98,6 +95,18 @@ func (e *engine) replaceClusters(cfg *config.Config) (removed []*cluster, err er
 	defer e.mu.Unlock()
 	e.clusters = next
 	return slices.DeleteFunc(old, func(c *cluster) bool { return slices.Contains(next, c) }), nil
+}
+
+// withoutExporterSettings clears the settings that only the exporter uses, so that a change to them
+// does not stop a run or reset stable_for.
+func withoutExporterSettings(c config.Cluster) config.Cluster {
+	c.Labels = nil
+	c.ExporterPerMember = false
+	c.Keyspaces = nil
+	c.WALDirs = nil
+	c.CertificateFiles = nil
+	c.KubeadmCertificates = nil
+	return c
 }
 
 // newCluster creates the client, backup stores, history and election of a cluster. Nothing runs in the
@@ -206,8 +215,8 @@ func (e *engine) repeatPreflights(ctx context.Context, c *cluster) {
 	}
 }
 
-// runStaggered waits until the function of the previous caller has returned or has run for
-// maxStaggerDelay, and then calls f. It does not call f if ctx is canceled first.
+// runStaggered calls f, unless ctx is canceled first. Concurrent calls run one at a time, except that
+// a slow call delays the next one by at most maxStaggerDelay.
 func (e *engine) runStaggered(ctx context.Context, f func()) {
 	select {
 	case e.staggerSlot <- struct{}{}:
@@ -233,30 +242,32 @@ func (c *cluster) awaitObservation(ctx context.Context) {
 // campaign takes part in a cluster's election whenever this process can act on the cluster's alerts.
 // It must be called after the first observation, which discovers the endpoints.
 func (e *engine) campaign(ctx context.Context, c *cluster) {
-	const interval = 250 * time.Millisecond
-
-	for timeutil.Sleep(ctx, interval) == nil {
+	for timeutil.Sleep(ctx, campaignPollInterval) == nil {
 		// A campaign needs a lease, which etcd does not grant while the NOSPACE alarm is active.
-		if !e.canAct(c) || c.history.Latest().NoSpace() {
-			continue
+		if e.canAct(c) && !c.history.Latest().NoSpace() {
+			e.runElection(ctx, c)
 		}
-
-		electionCtx, resign := context.WithCancel(ctx)
-		var running sync.WaitGroup
-		running.Go(func() { c.election.Run(electionCtx) })
-
-		wasLeader := false
-		for e.canAct(c) && timeutil.Sleep(ctx, interval) == nil {
-			isLeader := c.election.Holds()
-			if isLeader && !wasLeader {
-				e.dispatcher.Retry() // take over the work that the previous leader did not finish
-			}
-			wasLeader = isLeader
-		}
-
-		resign()
-		running.Wait()
 	}
+}
+
+// runElection campaigns until ctx is canceled or this process can no longer act on the cluster, and
+// then resigns. It polls, because reloads, pauses and leader changes are not signaled.
+func (e *engine) runElection(ctx context.Context, c *cluster) {
+	electionCtx, resign := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() { c.election.Run(electionCtx) })
+
+	wasLeader := false
+	for e.canAct(c) && timeutil.Sleep(ctx, campaignPollInterval) == nil {
+		isLeader := c.election.Holds()
+		if isLeader && !wasLeader {
+			e.dispatcher.Retry() // take over the work that the previous leader did not finish
+		}
+		wasLeader = isLeader
+	}
+
+	resign()
+	running.Wait()
 }
 
 // canAct reports whether an alert could make this process change a cluster.

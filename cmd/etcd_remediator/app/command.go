@@ -107,8 +107,8 @@ func errorExitStatus(err error) int {
 	}
 }
 
-// run sends the command to the API and returns the finished run. It returns a dry run instead for the
-// plan command, and if the plan leaves nothing to confirm.
+// run sends the command to the API and returns the finished run. The result is a dry run if the
+// command is plan, or if the plan was refused or empty when it was about to be confirmed.
 func (c Command) run(ctx context.Context) (*remediate.Run, error) {
 	cfg, source, err := c.load()
 	if err != nil {
@@ -206,38 +206,26 @@ func (c Command) load() (cfg *config.Config, source string, err error) {
 // request to send, whose Confirmed field is nil if there is nothing to run.
 func (c Command) confirm(ctx context.Context, api client) (*remediate.Run, dispatch.Request, error) {
 	request := c.Request
-	plan := func() (*remediate.Run, error) {
-		dryRun := request
-		dryRun.Plan = true
-		dryRun.WaitSeconds = 0
-		return api.requestRun(ctx, http.MethodPost, "/api/v1/runs", dryRun)
-	}
-
-	run, err := plan()
+	run, err := api.dryRun(ctx, request)
 	if err != nil {
 		return nil, request, err
 	}
 
+	cluster := display.Printable(c.Cluster)
+	question := fmt.Sprintf("Run this plan on cluster %s? [y/N] ", cluster)
+
 	// If the free disk space is unknown, include that risk in the question and plan again as if the
 	// operator had accepted it.
-	question := "Run this plan on cluster " + display.Printable(c.Cluster)
-	unknownDisk := slices.ContainsFunc(run.Guards, func(v remediate.Verdict) bool {
-		return strings.HasSuffix(v.Reason, guard.UnknownDiskHint)
-	})
-	if unknownDisk && request.Overrides.AcceptUnknownDisk == nil {
-		question += ", even though the free disk space is unknown"
+	if refusedForUnknownDisk(run) && request.Overrides.AcceptUnknownDisk == nil {
+		question = fmt.Sprintf("Run this plan on cluster %s, even though the free disk space is unknown? [y/N] ", cluster)
 		request.Overrides.AcceptUnknownDisk = new(true)
-		if run, err = plan(); err != nil {
+		if run, err = api.dryRun(ctx, request); err != nil {
 			return nil, request, err
 		}
 	}
 
-	// A refused plan is still worth confirming if all refusals are expected to clear within --wait.
 	maxWait := time.Duration(c.WaitSeconds) * time.Second
-	cannotWait := slices.ContainsFunc(run.Guards, func(v remediate.Verdict) bool {
-		return v.Lasting() || v.Ends > maxWait
-	})
-	willWait := run.Outcome == remediate.Refused && run.Plan != nil && !cannotWait
+	willWait := refusalsClearWithin(run, maxWait)
 	if run.Outcome != remediate.Planned && !willWait {
 		return run, request, nil
 	}
@@ -247,17 +235,38 @@ func (c Command) confirm(ctx context.Context, api client) (*remediate.Run, dispa
 	if willWait {
 		fmt.Fprintf(c.Stderr, "The run will first wait up to %s for the refusals above to clear.\n", maxWait)
 	}
-	isSnapshot := func(p remediate.Phase) bool { return p.Action == remediate.StepSnapshot }
-	if !slices.ContainsFunc(run.Plan.Phases, isSnapshot) {
+	if !includesSnapshot(run.Plan) {
 		fmt.Fprintln(c.Stderr, "No snapshot will be taken.")
 	}
 
-	if !c.Confirm(question + "? [y/N] ") {
+	if !c.Confirm(question) {
 		return nil, request, usageError{errors.New("not confirmed; nothing was changed")}
 	}
 
 	request.Confirmed = run.Plan
 	return run, request, nil
+}
+
+// refusedForUnknownDisk reports whether a guard refused a run because the free disk space is unknown.
+func refusedForUnknownDisk(run *remediate.Run) bool {
+	return slices.ContainsFunc(run.Guards, func(v remediate.Verdict) bool {
+		return strings.HasSuffix(v.Reason, guard.UnknownDiskHint)
+	})
+}
+
+// refusalsClearWithin reports whether a dry run was refused, but has a plan that is expected to be
+// allowed within maxWait.
+func refusalsClearWithin(run *remediate.Run, maxWait time.Duration) bool {
+	if run.Outcome != remediate.Refused || run.Plan == nil {
+		return false
+	}
+
+	outlastsWait := func(v remediate.Verdict) bool { return v.Lasting() || v.Ends > maxWait }
+	return !slices.ContainsFunc(run.Guards, outlastsWait)
+}
+
+func includesSnapshot(plan *remediate.Plan) bool {
+	return slices.ContainsFunc(plan.Phases, func(p remediate.Phase) bool { return p.Action == remediate.StepSnapshot })
 }
 
 // connect returns a client for the serve process that uses the same state directory. If there is none,
@@ -408,8 +417,13 @@ func (p *progressPrinter) update(run *remediate.Run) {
 	for ; p.printedWarnings < len(run.Warnings); p.printedWarnings++ {
 		p.print("warning", run.Warnings[p.printedWarnings])
 	}
+	p.printNewSteps(run.Steps)
+	p.printProgress(run)
+}
 
-	for _, s := range run.Steps[p.printedResults:] {
+// printNewSteps prints one line when a step starts and another when it finishes.
+func (p *progressPrinter) printNewSteps(steps []*remediate.Step) {
+	for _, s := range steps[p.printedResults:] {
 		subject := s.Action + " " + s.Member
 		if p.printedStarts == p.printedResults { // the start of this step has not been printed yet
 			p.print(subject, s.Reason)
@@ -421,9 +435,13 @@ func (p *progressPrinter) update(run *remediate.Run) {
 		p.print(subject, stepResult(s))
 		p.printedResults++
 	}
+}
 
+// printProgress overwrites the progress line on a terminal. Otherwise it prints a new line every
+// progressInterval.
+func (p *progressPrinter) printProgress(run *remediate.Run) {
 	switch {
-	case run.Outcome != "":
+	case run.Outcome != "": // the run has finished
 		fmt.Fprint(p.out, p.eraseLine())
 	case run.Progress == "" || p.quiet: // nothing to print
 	case p.terminal:
@@ -450,6 +468,13 @@ func (p *progressPrinter) eraseLine() string {
 
 // client calls the remediator's HTTP API.
 type client struct{ http.RoundTripper }
+
+// dryRun sends request as a dry run that does not wait for refusals to clear.
+func (c client) dryRun(ctx context.Context, request dispatch.Request) (*remediate.Run, error) {
+	request.Plan = true
+	request.WaitSeconds = 0
+	return c.requestRun(ctx, http.MethodPost, "/api/v1/runs", request)
+}
 
 // requestRun sends a request and decodes the run in the response.
 func (c client) requestRun(ctx context.Context, method, path string, body any) (*remediate.Run, error) {

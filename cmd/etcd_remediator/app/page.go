@@ -142,23 +142,29 @@ func (e *engine) addAlertsAndPolicies(s *status) {
 	for _, p := range e.router.Load().Policies {
 		for _, cluster := range p.Clusters {
 			key := target{policy: p.Name, cluster: cluster}
-			runsInLastDay := len(s.RunTimes(cluster, p.Account(), s.Now.Add(-24*time.Hour)))
-			policy := policyStatus{
-				Policy:     p,
-				Cluster:    cluster,
-				Firing:     firing[key],
-				BlockedBy:  blockedBy[key],
-				Breaker:    s.Breaker(cluster, p.Account()),
-				Recoveries: s.Recoveries(cluster, p.Name, s.Now.Add(-time.Hour)),
-				Budget:     max(0, p.MaxRunsPerDay-runsInLastDay),
-			}
-
-			if runs := s.RunTimes(cluster, p.Account(), time.Time{}); len(runs) > 0 {
-				policy.CooldownUntil = runs[len(runs)-1].Add(p.Cooldown)
-			}
+			policy := s.policyLimits(p, cluster)
+			policy.Firing = firing[key]
+			policy.BlockedBy = blockedBy[key]
 			s.Policies = append(s.Policies, policy)
 		}
 	}
+}
+
+// policyLimits returns the part of a policy's status that follows from its past runs on a cluster.
+func (s status) policyLimits(p config.Policy, cluster string) policyStatus {
+	runsInLastDay := len(s.RunTimes(cluster, p.Account(), s.Now.Add(-24*time.Hour)))
+	policy := policyStatus{
+		Policy:     p,
+		Cluster:    cluster,
+		Breaker:    s.Breaker(cluster, p.Account()),
+		Recoveries: s.Recoveries(cluster, p.Name, s.Now.Add(-time.Hour)),
+		Budget:     max(0, p.MaxRunsPerDay-runsInLastDay),
+	}
+
+	if runs := s.RunTimes(cluster, p.Account(), time.Time{}); len(runs) > 0 {
+		policy.CooldownUntil = runs[len(runs)-1].Add(p.Cooldown)
+	}
+	return policy
 }
 
 // forCluster returns the part of the status that concerns one cluster.
@@ -182,38 +188,17 @@ func filter[T any](all []T, keep func(T) bool) (kept []T) {
 
 // problems describes what is wrong with the cluster itself and which policies would be refused on it.
 func (c clusterStatus) problems() (problems []string) {
-	switch {
-	case !c.InUse:
+	if !c.InUse {
 		return []string{
-			"Cluster " + c.Name + " is not being remediated because its configuration is invalid: " + c.ConfigErr.Error(),
-		}
-	case c.ConfigErr != nil:
-		problems = append(problems,
-			"Cluster "+c.Name+" is using its last valid settings because its configuration is invalid: "+c.ConfigErr.Error())
-	}
-
-	for _, alarm := range []string{etcd.AlarmNoSpace, etcd.AlarmCorrupt} {
-		if c.Observation.HasAlarm(alarm) {
-			problems = append(problems, "Cluster "+c.Name+" has an active "+alarm+" alarm")
+			fmt.Sprintf("Cluster %s is not being remediated because its configuration is invalid: %v", c.Name, c.ConfigErr),
 		}
 	}
-
-	switch {
-	case c.isUnreachable():
-		problems = append(problems, "No endpoint of cluster "+c.Name+" is responding")
-	case c.hasLostQuorum():
-		problems = append(problems, "Cluster "+c.Name+" has lost its quorum")
-	case c.Observation.AlarmsErr != nil:
-		problems = append(problems, "Cluster "+c.Name+": the alarms are unknown: "+c.Observation.AlarmsErr.Error())
+	if c.ConfigErr != nil {
+		problems = append(problems, fmt.Sprintf(
+			"Cluster %s is using its last valid settings because its configuration is invalid: %v", c.Name, c.ConfigErr))
 	}
 
-	// List individual members only if the cluster as a whole has not been reported as unreachable.
-	for _, m := range c.Observation.Voters() {
-		isDown := !m.Up() && !m.Defragmenting()
-		if isDown && !c.isUnreachable() {
-			problems = append(problems, "Member "+m.DisplayName()+" of cluster "+c.Name+" is not responding")
-		}
-	}
+	problems = append(problems, c.healthProblems()...)
 
 	if c.Refusals != nil {
 		for _, refusal := range *c.Refusals {
@@ -222,6 +207,31 @@ func (c clusterStatus) problems() (problems []string) {
 	}
 	if !c.isChecked() {
 		problems = append(problems, "Cluster "+c.Name+" has not been checked yet")
+	}
+	return problems
+}
+
+// healthProblems describes the alarms and outages in the cluster's last observation.
+func (c clusterStatus) healthProblems() (problems []string) {
+	for _, alarm := range []string{etcd.AlarmNoSpace, etcd.AlarmCorrupt} {
+		if c.Observation.HasAlarm(alarm) {
+			problems = append(problems, fmt.Sprintf("Cluster %s has an active %s alarm", c.Name, alarm))
+		}
+	}
+
+	switch {
+	case c.isUnreachable(): // no need to list each member as well
+		return append(problems, fmt.Sprintf("No endpoint of cluster %s is responding", c.Name))
+	case c.hasLostQuorum():
+		problems = append(problems, fmt.Sprintf("Cluster %s has lost its quorum", c.Name))
+	case c.Observation.AlarmsErr != nil:
+		problems = append(problems, fmt.Sprintf("Cluster %s: the alarms are unknown: %v", c.Name, c.Observation.AlarmsErr))
+	}
+
+	for _, m := range c.Observation.Voters() {
+		if !m.Up() && !m.Defragmenting() {
+			problems = append(problems, fmt.Sprintf("Member %s of cluster %s is not responding", m.DisplayName(), c.Name))
+		}
 	}
 	return problems
 }
@@ -263,18 +273,18 @@ func (s status) clusterProblems() (problems []string) {
 	for _, alert := range s.Alerts {
 		if alert.Run != nil && alert.Run.Outcome == remediate.Refused {
 			problems = append(problems,
-				"Policy "+alert.Policy+" is being refused on cluster "+alert.Cluster+": "+alert.Run.Reason)
+				fmt.Sprintf("Policy %s is being refused on cluster %s: %s", alert.Policy, alert.Cluster, alert.Run.Reason))
 		}
 	}
 
 	for _, p := range s.Policies {
 		if p.Breaker != "" {
 			problems = append(problems,
-				"The circuit breaker is open for policy "+p.Name+" on cluster "+p.Cluster+": "+p.Breaker)
+				fmt.Sprintf("The circuit breaker is open for policy %s on cluster %s: %s", p.Name, p.Cluster, p.Breaker))
 		}
 		if p.Firing && p.Budget == 0 {
-			problems = append(problems,
-				"The run budget for policy "+p.Name+" on cluster "+p.Cluster+" is exhausted, but its alert is still firing")
+			problems = append(problems, fmt.Sprintf(
+				"The run budget for policy %s on cluster %s is exhausted, but its alert is still firing", p.Name, p.Cluster))
 		}
 	}
 	return append(problems, s.runProblems()...)
@@ -324,7 +334,7 @@ const (
 	misconfigured
 	needsAttention
 	unchecked
-	fine
+	healthy
 )
 
 func (c condition) String() string {
@@ -335,14 +345,34 @@ func (c condition) String() string {
 		misconfigured:  "invalid configuration",
 		needsAttention: "needs attention",
 		unchecked:      "not checked yet",
-		fine:           "OK",
+		healthy:        "OK",
 	}[c]
+}
+
+// condition returns the worst condition that applies to a cluster with the given number of problems.
+func (c clusterStatus) condition(problemCount int) condition {
+	switch {
+	case c.Observation.NoSpace(), c.Observation.HasAlarm(etcd.AlarmCorrupt):
+		return hasAlarm
+	case c.isUnreachable():
+		return unreachable
+	case c.hasLostQuorum():
+		return noQuorum
+	case c.ConfigErr != nil:
+		return misconfigured
+	case problemCount == 0:
+		return healthy
+	case problemCount == 1 && !c.isChecked(): // the only problem is that it has not been checked yet
+		return unchecked
+	default:
+		return needsAttention
+	}
 }
 
 // Class returns the CSS class for the condition.
 func (c condition) Class() string {
 	switch c {
-	case fine:
+	case healthy:
 		return "good"
 	case unchecked:
 		return "unknown"
@@ -382,26 +412,10 @@ func (s status) overview() overview {
 	for _, c := range s.Clusters {
 		r := row{status: s.forCluster(c), Cluster: c}
 		problems := r.clusterProblems()
+		r.Condition = c.condition(len(problems))
 		if len(problems) > 0 {
 			r.FirstProblem = display.Sanitize(problems[0], 200)
 			r.MoreProblems = len(problems) - 1
-		}
-
-		switch {
-		case c.Observation.NoSpace(), c.Observation.HasAlarm(etcd.AlarmCorrupt):
-			r.Condition = hasAlarm
-		case c.isUnreachable():
-			r.Condition = unreachable
-		case c.hasLostQuorum():
-			r.Condition = noQuorum
-		case c.ConfigErr != nil:
-			r.Condition = misconfigured
-		case len(problems) == 0:
-			r.Condition = fine
-		case len(problems) == 1 && !c.isChecked(): // the only problem is the missing check
-			r.Condition = unchecked
-		default:
-			r.Condition = needsAttention
 		}
 
 		o.Rows = append(o.Rows, r)

@@ -27,7 +27,7 @@ func SetPaused(ctx context.Context, configFile string, paused bool) (string, err
 	result := "resumed on " + host
 	if paused {
 		path = "/-/pause"
-		result = "paused on " + host + ": no runs will start until you run etcd_remediator resume"
+		result = fmt.Sprintf("paused on %s: no runs will start until you run etcd_remediator resume", host)
 	}
 
 	api, cleanup, err := dialServe(ctx, stateDir)

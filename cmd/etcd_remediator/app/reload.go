@@ -48,7 +48,7 @@ func load(file string, loader *config.Loader) (*config.Config, error) {
 		errs = append(errs, fmt.Errorf("remediation.admin_token_file: %w", err))
 	}
 
-	// Without a valid cluster or cluster files that could provide one later, there is nothing to do.
+	// If the only cluster is invalid and cluster_files cannot add another, there is nothing to do.
 	onlyClusterFailed := len(cfg.Clusters) == 0 && len(cfg.Failed) == 1 && len(cfg.ClusterFiles) == 0
 	if onlyClusterFailed {
 		errs = append(errs, cfg.Failed[0].Err)
@@ -117,7 +117,7 @@ func (e *engine) reload() (text string, err error) {
 
 	text = "reloaded"
 	if len(needRestart) > 0 {
-		text += ", but a restart is needed for " + strings.Join(needRestart, ", ")
+		text = "reloaded, but a restart is needed for " + strings.Join(needRestart, ", ")
 	}
 	if err := cfg.Err(); err != nil {
 		text += "\n" + err.Error()
@@ -249,30 +249,43 @@ func newRouter(cfg *config.Config, policies []config.Policy, previous *webhook.R
 		}
 	}
 
-	// Start the grace period for every previous cluster. Then drop the entries of clusters that are
-	// still in use, and those that have expired.
 	if previous != nil {
-		maps.Copy(r.Leaving, previous.Leaving)
-		for _, name := range slices.Concat(previous.Clusters, previous.Invalid) {
-			r.Leaving[name] = time.Now().Add(removalGracePeriod)
-		}
+		startGracePeriods(r, previous)
 	}
-	maps.DeleteFunc(r.Leaving, func(name string, until time.Time) bool {
-		return slices.Contains(r.Clusters, name) || time.Now().After(until)
-	})
 	return r
+}
+
+// startGracePeriods records in r until when alerts for removed clusters are still expected.
+func startGracePeriods(r, previous *webhook.Router) {
+	now := time.Now()
+	maps.Copy(r.Leaving, previous.Leaving)
+	for _, name := range slices.Concat(previous.Clusters, previous.Invalid) {
+		r.Leaving[name] = now.Add(removalGracePeriod)
+	}
+
+	maps.DeleteFunc(r.Leaving, func(name string, until time.Time) bool {
+		stillInUse := slices.Contains(r.Clusters, name)
+		return stillInUse || now.After(until)
+	})
 }
 
 // logChanges compares cfg with the old configuration, and logs added and removed clusters and new
 // problems. At startup, old is nil.
 func (e *engine) logChanges(old, cfg *config.Config) {
-	inUse := func(cfg *config.Config, name string) bool {
-		return slices.ContainsFunc(cfg.Clusters, func(c config.Cluster) bool { return c.Name == name })
-	}
-
 	if old == nil {
 		old = &config.Config{Clusters: cfg.Clusters} // log all problems, but no cluster as added
 	}
+	e.logNewProblems(old, cfg)
+	e.logClusterChanges(old, cfg)
+}
+
+// hasCluster reports whether cfg has usable settings for a cluster, which may be its last valid ones.
+func hasCluster(cfg *config.Config, name string) bool {
+	return slices.ContainsFunc(cfg.Clusters, func(c config.Cluster) bool { return c.Name == name })
+}
+
+// logNewProblems logs the warnings and errors that cfg has and old did not.
+func (e *engine) logNewProblems(old, cfg *config.Config) {
 	for _, warning := range cfg.Warnings {
 		if !slices.Contains(old.Warnings, warning) {
 			e.Logger.Warn("possible problem in the configuration", "warning", warning)
@@ -284,21 +297,24 @@ func (e *engine) logChanges(old, cfg *config.Config) {
 		isNew := oldErr == nil || oldErr.Error() != f.Err.Error()
 		if isNew {
 			e.Logger.Error("invalid cluster configuration",
-				"cluster", f.Name, "using_last_valid", inUse(cfg, f.Name), "err", f.Err)
+				"cluster", f.Name, "using_last_valid", hasCluster(cfg, f.Name), "err", f.Err)
 		}
 	}
+}
 
+// logClusterChanges logs the clusters that were added, fixed or removed between old and cfg.
+func (e *engine) logClusterChanges(old, cfg *config.Config) {
 	for _, c := range cfg.Clusters {
 		wasFixed := configError(old, c.Name) != nil && configError(cfg, c.Name) == nil
 		switch {
-		case !inUse(old, c.Name):
+		case !hasCluster(old, c.Name):
 			e.Logger.Info("cluster added", "cluster", c.Name)
 		case wasFixed:
 			e.Logger.Info("cluster configuration is valid again", "cluster", c.Name)
 		}
 	}
 	for _, c := range old.Clusters {
-		if !inUse(cfg, c.Name) && configError(cfg, c.Name) == nil {
+		if !hasCluster(cfg, c.Name) && configError(cfg, c.Name) == nil {
 			e.Logger.Info("cluster removed", "cluster", c.Name)
 		}
 	}

@@ -276,14 +276,7 @@ func absolutePath(into *string) cli.Value {
 // selectStore returns the configuration of the backup store that the flags select.
 func (f *flags) selectStore() (config.Backup, error) {
 	if f.snapshot != "" {
-		path, err := filepath.EvalSymlinks(f.snapshot)
-		if err != nil {
-			return config.Backup{}, fmt.Errorf("--snapshot: %w", err)
-		}
-		if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
-			return config.Backup{}, fmt.Errorf("--snapshot: %s is not a regular file", f.snapshot)
-		}
-		return config.Backup{Path: path}, nil
+		return singleFileStore(f.snapshot)
 	}
 
 	cfg, err := config.NewLoader(f.configFile).Load()
@@ -315,6 +308,18 @@ func (f *flags) selectStore() (config.Backup, error) {
 			len(selected), strings.Join(names, ", "))
 	}
 	return selected[0], nil
+}
+
+// singleFileStore returns the configuration of a backup store that contains only the given snapshot.
+func singleFileStore(snapshot string) (config.Backup, error) {
+	path, err := filepath.EvalSymlinks(snapshot)
+	if err != nil {
+		return config.Backup{}, fmt.Errorf("--snapshot: %w", err)
+	}
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+		return config.Backup{}, fmt.Errorf("--snapshot: %s is not a regular file", snapshot)
+	}
+	return config.Backup{Path: path}, nil
 }
 
 // selects reports whether the value of a flag selects a name. An empty value selects every name.

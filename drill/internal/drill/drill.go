@@ -67,8 +67,8 @@ func (d *drill) beginStage(s member.Stage) {
 	now := time.Now()
 
 	// A real recovery does not read all keys and objects, so those stages do not count as recovery time.
-	onlyChecks := d.stage == member.StageRead || d.stage == member.StageObjects
-	if d.stage != "" && !onlyChecks {
+	isCheckStage := d.stage == member.StageRead || d.stage == member.StageObjects
+	if d.stage != "" && !isCheckStage {
 		d.result.Recovery[string(d.stage)] = now.Sub(d.stageStart).Seconds()
 	}
 
@@ -269,21 +269,8 @@ const copyName = "snapshot.db"
 // has not changed since it was verified.
 func (d *drill) copySnapshot(ctx context.Context, f *backup.File) error {
 	d.beginStage("download")
-	content, err := d.Store.Open(ctx, *f)
-	if err != nil {
-		return fmt.Errorf("copy %s: %w", f.Name, err)
-	}
-	defer content.Close()
-
 	path := filepath.Join(d.work.Path, copyName)
-	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return fmt.Errorf("copy %s: %w", f.Name, err)
-	}
-
-	// Limit the copy to the size for which the free space was checked. The extra byte reveals a file that grew.
-	_, err = io.Copy(file, io.LimitReader(content, f.Verification.Size+1))
-	if err = errors.Join(err, file.Close()); err != nil {
+	if err := d.download(ctx, f, path); err != nil {
 		return fmt.Errorf("copy %s: %w", f.Name, err)
 	}
 
@@ -298,6 +285,24 @@ func (d *drill) copySnapshot(ctx context.Context, f *backup.File) error {
 	return nil
 }
 
+// download writes the decompressed snapshot to a new file at path.
+func (d *drill) download(ctx context.Context, f *backup.File, path string) error {
+	content, err := d.Store.Open(ctx, *f)
+	if err != nil {
+		return err
+	}
+	defer content.Close()
+
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+
+	// Limit the copy to the size for which the free space was checked. The extra byte reveals a file that grew.
+	_, err = io.Copy(file, io.LimitReader(content, f.Verification.Size+1))
+	return errors.Join(err, file.Close())
+}
+
 // compare returns a FailedError if the restored member differs from the snapshot, or if
 // kube-apiserver did not return every object.
 func (d *drill) compare(want *backup.Contents, got member.Result) error {
@@ -308,9 +313,14 @@ func (d *drill) compare(want *backup.Contents, got member.Result) error {
 	case got.Keys != want.Keys:
 		return member.Failed("the restored member has %d keys, but the snapshot has %d", got.Keys, want.Keys)
 	}
+	return d.reportUnreadable(got.Unreadable)
+}
 
+// reportUnreadable logs and counts the objects that kube-apiserver did not return. It returns a
+// FailedError if there are any, except for those that need a conversion webhook.
+func (d *drill) reportUnreadable(groups []member.UnreadableObjects) error {
 	var unreadable []string
-	for _, p := range got.Unreadable {
+	for _, p := range groups {
 		log := d.Log.With("resource", p.Resource, "reason", p.Reason, "objects", p.Objects, "example", p.Example)
 		if p.Reason == member.ReasonWebhook {
 			log.Warn("resource not checked")

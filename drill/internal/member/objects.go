@@ -160,11 +160,11 @@ func (m *member) readObjects(ctx context.Context, config *rest.Config, d *discov
 
 	ignore := slices.Concat(o.Ignore, kubernetes.InternalResources())
 	for _, name := range slices.Sorted(maps.Keys(m.keyCounts)) {
-		r, ok := served[name]
+		r, isServed := served[name]
 		switch {
 		case slices.Contains(ignore, name):
 			continue
-		case ok:
+		case isServed:
 			if err := m.list(ctx, client.Resource(r.gvr), r); err != nil {
 				return fmt.Errorf("list %s: %w", name, err)
 			}
@@ -207,12 +207,12 @@ func (m *member) list(ctx context.Context, client metadata.Getter, r resource) e
 	options := m.listOptions("")
 	for {
 		page, err := client.List(ctx, options)
-		_, refused := errors.AsType[*apierrors.StatusError](err)
+		_, isAPIError := errors.AsType[*apierrors.StatusError](err)
 		switch {
-		case refused && strings.Contains(err.Error(), "conversion webhook"):
+		case isAPIError && strings.Contains(err.Error(), "conversion webhook"):
 			m.addUnreadable(r.storedName, ReasonWebhook, m.keyCounts[r.storedName], err.Error())
 			return nil
-		case refused:
+		case isAPIError:
 			return m.readEach(ctx, client, r, err)
 		case err != nil:
 			return err

@@ -47,29 +47,14 @@ var (
 // until it exits. Run calls onStage at the start of each stage, and returns after the child has exited.
 // It returns a FailedError if the snapshot cannot be restored.
 func Run(ctx context.Context, dir string, lock *os.File, r Request, onStage func(Stage)) (Result, error) {
-	program, err := os.Executable()
+	cmd, err := childCommand(ctx, dir, lock, r)
 	if err != nil {
 		return Result{}, err
 	}
-	request, err := json.Marshal(r)
-	if err != nil {
-		return Result{}, err
-	}
-
 	var stderr tailBuffer
-	cmd := exec.CommandContext(ctx, program) //nolint:gosec // the current binary
-	cmd.Args = []string{childName, string(request)}
-	cmd.Dir = dir
 	cmd.Stderr = &stderr
-	cmd.Env = []string{"GOTRACEBACK=none"} // do not pass on the environment, which may contain secrets
-	cmd.ExtraFiles = []*os.File{lock}
 
-	// Give the child its own process group and kill the whole group at the end, because etcd may make
-	// the child exit at any time and kube-apiserver must not outlive it.
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	cmd.WaitDelay = waitDelay
-
+	// Nothing is written to stdin. The child only uses it to detect that this process has exited.
 	stdin, err := cmd.StdinPipe()
 	if err != nil {
 		return Result{}, err
@@ -90,33 +75,66 @@ func Run(ctx context.Context, dir string, lock *os.File, r Request, onStage func
 		onStage(result.Stage)
 	}
 
-	_ = cmd.Cancel()
+	_ = cmd.Cancel() // kill any processes that the child left behind
 	err = cmd.Wait()
 	return result, result.toError(ctx, err, stderr.String())
+}
+
+// childCommand returns the command that runs the current binary as the child.
+func childCommand(ctx context.Context, dir string, lock *os.File, r Request) (*exec.Cmd, error) {
+	binary, err := os.Executable()
+	if err != nil {
+		return nil, err
+	}
+	request, err := json.Marshal(r)
+	if err != nil {
+		return nil, err
+	}
+
+	cmd := exec.CommandContext(ctx, binary) //nolint:gosec // the current binary
+	cmd.Args = []string{childName, string(request)}
+	cmd.Dir = dir
+	cmd.Env = []string{"GOTRACEBACK=none"} // do not pass on the environment, which may contain secrets
+	cmd.ExtraFiles = []*os.File{lock}
+
+	// Give the child its own process group and kill the whole group at the end, because etcd may make
+	// the child exit at any time and kube-apiserver must not outlive it.
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	cmd.WaitDelay = waitDelay
+	return cmd, nil
 }
 
 // toError returns nil if the child completed all stages. Otherwise it returns a FailedError if the snapshot
 // is at fault, and a plain error if the host is.
 func (r Result) toError(ctx context.Context, exit error, stderr string) error {
-	reason := r.Failure
-	if reason == "" {
-		reason = fmt.Sprintf("etcd exited: %v: %s", exit, exitReason(stderr))
+	if r.Stage == StageEnd {
+		return nil
 	}
 
-	hostProblem := wasKilled(exit) || systemError.MatchString(stderr)
-	switch {
-	case r.Stage == StageEnd:
-		return nil
-	case r.Stage != "" && errors.Is(context.Cause(ctx), ErrTimeout):
+	started := r.Stage != ""
+	if started && errors.Is(context.Cause(ctx), ErrTimeout) {
 		return Failed("%s: %w", r.Stage, ErrTimeout)
-	case ctx.Err() != nil:
-		return context.Cause(ctx)
-	case r.Stage == "":
-		return fmt.Errorf("the child did not start (does main call member.RunIfChild?): %s", reason)
-	case r.SystemFailure, r.Failure == "" && hostProblem:
-		return fmt.Errorf("%s: %s", r.Stage, reason)
 	}
-	return Failed("%s: %s", r.Stage, reason)
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+
+	reason := r.Failure
+	hostAtFault := r.SystemFailure
+	if reason == "" { // the child exited without reporting why
+		reason = fmt.Sprintf("etcd exited: %v: %s", exit, exitReason(stderr))
+		hostAtFault = hostAtFault || wasKilled(exit) || systemError.MatchString(stderr)
+	}
+
+	switch {
+	case !started:
+		return fmt.Errorf("the child did not start (does main call member.RunIfChild?): %s", reason)
+	case hostAtFault:
+		return fmt.Errorf("%s: %s", r.Stage, reason)
+	default:
+		return Failed("%s: %s", r.Stage, reason)
+	}
 }
 
 // wasKilled reports whether a process was terminated by an external signal. The kernel sends SIGKILL when it runs
@@ -177,8 +195,8 @@ type tailBuffer struct{ buffer bytes.Buffer }
 // Write implements io.Writer.
 func (t *tailBuffer) Write(p []byte) (int, error) {
 	_, _ = t.buffer.Write(p)
-	if over := t.buffer.Len() - tailBytes; over > tailBytes { // discard in large chunks, not on every write
-		t.buffer.Next(over)
+	if t.buffer.Len() > 2*tailBytes { // discard in large chunks, not on every write
+		t.buffer.Next(t.buffer.Len() - tailBytes)
 	}
 	return len(p), nil
 }
