@@ -153,7 +153,7 @@ type watcher struct {
 	log    func(string, ...any)
 	began  time.Time
 	seen   map[string]string // state by alert, run or step
-	firing bool
+	active bool              // whether an alert was firing or a run was in progress at the last update
 }
 
 // printIfChanged prints a state if it differs from the previous one.
@@ -168,7 +168,8 @@ func (w *watcher) printIfChanged(component, subject, state string) {
 	}
 }
 
-// update prints what has changed, and reports whether the last firing alert has just been resolved.
+// update prints what has changed, and reports whether the problem has just been resolved: no alert is
+// firing anymore, and no run is in progress. An alert can resolve before its run has finished.
 func (w *watcher) update(ctx context.Context) (resolved bool, err error) {
 	if events, err := w.stack.Events(ctx); err == nil { // etcd may be overloaded
 		w.printIfChanged("etcd", "events:", fmt.Sprintf("about %d thousand", (events+500)/1000))
@@ -204,7 +205,10 @@ func (w *watcher) update(ctx context.Context) (resolved bool, err error) {
 		}
 	}
 
-	resolved = w.firing && !firing
-	w.firing = firing
+	running := slices.ContainsFunc(runs, func(r stack.Run) bool { return r.Outcome == "" && len(r.Steps) > 0 })
+	active := firing || running
+
+	resolved = w.active && !active
+	w.active = active
 	return resolved, err
 }

@@ -26,8 +26,11 @@ func TestDemo(t *testing.T) {
 		t.Fatalf("%v\n%s", err, &out)
 	}
 
-	want := regexp.MustCompile(`(?s)EtcdKeysFlood firing.*prune_events .*succeeded.*EtcdKeysFlood resolved`)
-	if !want.Match(out.Bytes()) {
-		t.Errorf("the output does not match %s:\n%s", want, &out)
+	// The alert may resolve before the last events have been deleted.
+	for _, result := range []string{"prune_events .*succeeded", "EtcdKeysFlood resolved"} {
+		want := regexp.MustCompile(`(?s)EtcdKeysFlood firing.*` + result)
+		if !want.Match(out.Bytes()) {
+			t.Errorf("the output does not match %s:\n%s", want, &out)
+		}
 	}
 }
