@@ -153,7 +153,7 @@ unit: $(GOTESTSUM) ## Run the unit tests.
 .PHONY: test-rules
 test-rules: $(PROMTOOL) ## Check the rules, and run their promtool tests.
 	@$(PROMTOOL) check rules --lint=all --lint-fatal alerts/*.yaml >/dev/null
-	@$(PROMTOOL) test rules mixin/tests/*.yaml >/dev/null
+	@ls mixin/tests/*.yaml | xargs -n 1 -P "$$(getconf _NPROCESSORS_ONLN)" $(PROMTOOL) test rules >/dev/null
 	@echo 'The promtool rule tests passed.'
 
 .PHONY: e2e
