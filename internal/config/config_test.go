@@ -281,6 +281,11 @@ func TestErrors(t *testing.T) {
 			want: ":4: remediation.windows[0].times[0]: ",
 		},
 		{
+			name: "unknown field in a window",
+			text: base + "remediation: {windows: [{times: [{end_time: '05:00', start: '01:00'}]}]}\n",
+			want: ":4: remediation.windows[0].times[0]: field start not found",
+		},
+		{
 			name: "invalid boolean",
 			text: base + "    discover: perhaps\n",
 			want: `:4: clusters[0].discover: invalid value "perhaps": expected true or false`,

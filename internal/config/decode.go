@@ -285,7 +285,7 @@ func decodeStrict(n *yaml.Node, into any) error {
 	// The library's messages look like "line 1: field x not found in type T". The line refers to the
 	// re-encoded data instead of the user's file, and the Go type means nothing to the user.
 	if typeErr, ok := errors.AsType[*yaml.TypeError](err); ok {
-		message := strings.TrimPrefix(typeErr.Errors[0], "line 1: ")
+		_, message, _ := strings.Cut(typeErr.Errors[0], ": ")
 		message, _, _ = strings.Cut(message, " in type ")
 		return errors.New(message)
 	}
