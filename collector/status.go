@@ -177,7 +177,7 @@ func updateStatus(o *etcd.Observation, out *Output, d Deps) error {
 	return errors.Join(errs...)
 }
 
-var errUnknownQuota = errors.New("the quota is unknown because the endpoint does not serve /metrics: configure metrics_urls")
+var errUnknownQuota = errors.New("cannot read the quota from /metrics: if etcd serves its metrics on a separate URL, set metrics_urls")
 
 // addStatus adds the metrics from one Maintenance.Status response.
 func addStatus(out *Output, url, memberName string, s etcd.Status) {

@@ -87,7 +87,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "down: no member is healthy. critical: an alarm is active or a critical alert is firing. degraded: a member is unhealthy. unknown: the health of a member is not known. warning: a warning is firing. pending: an alert is about to fire. no alerts: only API server metrics are available.",
+          "description": "The status is one of:\n\n- **down**: No member is healthy.\n- **critical**: An alarm is active or a critical alert is firing.\n- **degraded**: A member is unhealthy.\n- **unknown**: The health of a member is not known.\n- **warning**: A warning alert is firing.\n- **pending**: An alert is about to fire.\n- **no alerts**: Only API server metrics are available.\n",
           "fieldConfig": {
             "defaults": {
               "color": {
@@ -5208,7 +5208,7 @@ data:
             "type": "prometheus",
             "uid": "${datasource}"
           },
-          "description": "All clusters, worst status first. Click a name to open its details. Backup is the age of the newest valid backup, and TLS is the time until the first certificate expires. Status values: down: no member is healthy. critical: an alarm is active or a critical alert is firing. degraded: a member is unhealthy. unknown: the health of a member is not known. warning: a warning is firing. pending: an alert is about to fire. no alerts: only API server metrics are available.",
+          "description": "All clusters, worst status first. Click a name to open its details. Backup is the age of the newest valid backup, and TLS is the time until the first certificate expires. The status is one of:\n\n- **down**: No member is healthy.\n- **critical**: An alarm is active or a critical alert is firing.\n- **degraded**: A member is unhealthy.\n- **unknown**: The health of a member is not known.\n- **warning**: A warning alert is firing.\n- **pending**: An alert is about to fire.\n- **no alerts**: Only API server metrics are available.\n",
           "fieldConfig": {
             "defaults": {
               "color": {

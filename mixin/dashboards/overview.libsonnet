@@ -6,11 +6,12 @@ function(config, d)
     d.table(
       title='Clusters',
       description='All clusters, worst status first. Click a name to open its details. Backup is the age of the newest valid backup, '
-                  + 'and TLS is the time until the first certificate expires. Status values: '
+                  + 'and TLS is the time until the first certificate expires. '
                   + q.statusHelp,
       columns=[
         { title: 'Cluster', label: 'name', links: [d.toDetails], width: 185 },
         { title: 'Status', expr: q.named(q.status), mappings: q.statusWords },
+        // Members whose health is unknown (0.5) are counted in neither column.
         { title: 'Healthy', expr: q.named('sum by (%(clusterLabels)s) (floor((%(health)s) != 0.5))' % q) },
         { title: 'Unhealthy', expr: q.named('sum by (%(clusterLabels)s) (1 - ((%(health)s) != 0.5))' % q), thresholds: d.above(1) },
         { title: 'Alarm', expr: q.named(q.alarms), mappings: q.alarmWords() },

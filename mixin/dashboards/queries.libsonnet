@@ -28,8 +28,8 @@ function(config, d, chosen) config {
     group by (%(clusterLabel)s) (ALERTS{alertname="EtcdExporterDown", %(clusterLabel)s!="", %(chosen)s})
   ||| % q,
 
-  // Health by member. The recording rules keep a value for two minutes, but "healthy" requires a
-  // current sample.
+  // Health by member: 1 if healthy, 0 if unhealthy and 0.5 if unknown. The recording rules keep a
+  // value for two minutes, but "healthy" requires a current sample.
   health: |||
     cluster_member:etcdops_healthy:max{%(chosen)s} == 0
     or
@@ -103,9 +103,17 @@ function(config, d, chosen) config {
     { value: 1, text: 'no alerts', color: d.colors.unknown },
     { value: 0, text: 'healthy', color: d.colors.good },
   ]),
-  statusHelp: 'down: no member is healthy. critical: an alarm is active or a critical alert is firing. degraded: a member is unhealthy. '
-              + 'unknown: the health of a member is not known. warning: a warning is firing. pending: an alert is about to fire. '
-              + 'no alerts: only API server metrics are available.',
+  statusHelp: |||
+    The status is one of:
+
+    - **down**: No member is healthy.
+    - **critical**: An alarm is active or a critical alert is firing.
+    - **degraded**: A member is unhealthy.
+    - **unknown**: The health of a member is not known.
+    - **warning**: A warning alert is firing.
+    - **pending**: An alert is about to fire.
+    - **no alerts**: Only API server metrics are available.
+  |||,
 
   // Adds a `subject` label to alerts, which names the affected member, resource or other object.
   withSubject(expr):: |||

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -155,36 +156,51 @@ func TestDisks(t *testing.T) {
 		os.Symlink(otherDisk, dir+"/link/member/wal"),
 	)
 
-	write(t, dir+"/etcdops.yml", fmt.Sprintf(`clusters:
-  - {name: manifest, kubeadm_manifest: etcd.yaml}
-  - {name: endpoints, kubeadm_manifest: etcd.yaml, endpoints: [%[1]q]}
-  - &same {name: same, endpoints: [%[1]q], data_dirs: {%[1]q: same}, tls: {ca_file: %[3]q, cert_file: %[4]q, key_file: %[5]q}}
-  - {<<: *same, name: link, data_dirs: {%[1]q: link}}
-  - {<<: *same, name: hidden, data_dirs: {%[1]q: pki}}
-  - {<<: *same, name: field, wal_dirs: {%[1]q: %[2]s}}
-  - {<<: *same, name: wrong, wal_dirs: {%[1]q: missing}}
-`, l.Endpoints()[0], otherDisk, l.CAFile(), l.ClientCert(), l.ClientKey()))
-	e := startExporter(t, "--config.file="+dir+"/etcdops.yml")
+	url := l.Endpoints()[0]
+	tls := fmt.Sprintf("tls: {ca_file: %q, cert_file: %q, key_file: %q}", l.CAFile(), l.ClientCert(), l.ClientKey())
+	withDataDir := func(dataDir string) string {
+		return fmt.Sprintf("endpoints: [%[1]q], data_dirs: {%[1]q: %s}, %s", url, dataDir, tls)
+	}
+	withWALDir := func(walDir string) string {
+		return withDataDir("same") + fmt.Sprintf(", wal_dirs: {%q: %s}", url, walDir)
+	}
 
 	data := fmt.Sprint("endpoint_disk_size_bytes ", diskSize(t, dir))
 	wal := fmt.Sprint("endpoint_wal_disk_size_bytes ", diskSize(t, otherDisk))
 	const noWAL = "endpoint_wal_disk_free_bytes none"
 
-	for cluster, want := range map[string]struct {
-		wal     string
-		success int
+	tests := []struct {
+		cluster     string
+		config      string
+		wantWAL     string
+		wantSuccess int
 	}{
-		"manifest":  {wal: wal, success: 1},
-		"endpoints": {wal: wal, success: 1},
-		"link":      {wal: wal, success: 1},
-		"field":     {wal: wal, success: 1},
-		"same":      {wal: noWAL, success: 1},
-		"hidden":    {wal: noWAL, success: 1},
-		"wrong":     {wal: noWAL, success: 0},
-	} {
-		success := fmt.Sprint(`exporter_collector_success{collector="status"} `, want.success)
-		e.awaitSeries(t, "the disks of "+cluster+" are reported", "/probe?cluster="+cluster,
-			"endpoint_up 1", data, want.wal, success)
+		{cluster: "manifest", config: "kubeadm_manifest: etcd.yaml", wantWAL: wal, wantSuccess: 1},
+		{
+			cluster:     "manifest-and-endpoints",
+			config:      fmt.Sprintf("kubeadm_manifest: etcd.yaml, endpoints: [%q]", url),
+			wantWAL:     wal,
+			wantSuccess: 1,
+		},
+		{cluster: "wal-symlink", config: withDataDir("link"), wantWAL: wal, wantSuccess: 1},
+		{cluster: "wal-on-data-disk", config: withDataDir("same"), wantWAL: noWAL, wantSuccess: 1},
+		{cluster: "wal-not-visible", config: withDataDir("pki"), wantWAL: noWAL, wantSuccess: 1},
+		{cluster: "explicit-wal-dir", config: withWALDir(otherDisk), wantWAL: wal, wantSuccess: 1},
+		{cluster: "missing-wal-dir", config: withWALDir("missing"), wantWAL: noWAL, wantSuccess: 0},
+	}
+
+	var config strings.Builder
+	config.WriteString("clusters:\n")
+	for _, test := range tests {
+		fmt.Fprintf(&config, "  - {name: %s, %s}\n", test.cluster, test.config)
+	}
+	write(t, dir+"/etcdops.yml", config.String())
+	e := startExporter(t, "--config.file="+dir+"/etcdops.yml")
+
+	for _, test := range tests {
+		success := fmt.Sprint(`exporter_collector_success{collector="status"} `, test.wantSuccess)
+		e.awaitSeries(t, "the disks of "+test.cluster+" are reported", "/probe?cluster="+test.cluster,
+			"endpoint_up 1", data, test.wantWAL, success)
 	}
 
 	await(t, "the free inodes match the file system", func() error {

@@ -292,29 +292,40 @@ func TestFleet(t *testing.T) {
 func TestRemovedWithFaults(t *testing.T) {
 	t.Parallel()
 
-	const (
-		removed  = 25
-		endpoint = `{url="https://10.0.0.1:2379",` + exporter + "}"
-		requests = `grpc_server_handled_total{grpc_type="unary",grpc_method="Put",instance="10.0.0.1:2381",` + forwarded
-	)
+	// Each of the cluster's series has samples for minutes 0 to 24, and is then marked as stale.
+	const removedAtMinute = 25
+	fromExporter := func(name, labels string) string {
+		return fmt.Sprintf("%s{%s%s}", name, labels, exporter)
+	}
+	requests := func(code string) string {
+		const selector = `grpc_server_handled_total{grpc_type="unary",grpc_method="Put",instance="10.0.0.1:2381",grpc_code=%q,%s}`
+		return fmt.Sprintf(selector, code, forwarded)
+	}
 	p := process{instance: "exporter"}
 	c := cluster{id: "a"}
 
 	input := merge(
-		vanishing(merge(c.exporter(exporter), c.native(forwarded)), removed),
+		vanishing(merge(c.exporter(exporter), c.native(forwarded)), removedAtMinute),
 		p.withClusters(),
 		series{
 			configValid("prod", p.target()): "1x24 stale",
 			configValid("prod", exporter):   "1x24 stale",
 
-			`etcdops_member_healthy{member="m1",member_id="a1",` + exporter + "}":       strings.Repeat("1 1 0 0 0 ", 5) + "stale",
-			`etcdops_exporter_collector_success{collector="keyspace",` + exporter + "}": "0x24 stale",
-			"etcdops_cluster_hash_consistent{" + exporter + "}":                         "0x24 stale",
-			"etcdops_endpoint_revision" + endpoint:                                      "900x14 100x9 stale",
-			"etcdops_endpoint_raft_term" + endpoint:                                     "1+9x24 stale",
-			requests + `,grpc_code="OK"}`:                                               "0+1000x24 stale",
-			requests + `,grpc_code="Unavailable"}`:                                      "0+12x24 stale",
+			// EtcdMemberDown
+			fromExporter("etcdops_member_healthy", `member="m1",member_id="a1",`): strings.Repeat("1 1 0 0 0 ", 5) + "stale",
+			// EtcdMonitoringDegraded
+			fromExporter("etcdops_exporter_collector_success", `collector="keyspace",`): "0x24 stale",
+			// EtcdDataInconsistent
+			fromExporter("etcdops_cluster_hash_consistent", ""): "0x24 stale",
+			// EtcdRevisionRegressed
+			fromExporter("etcdops_endpoint_revision", `url="https://10.0.0.1:2379",`): "900x14 100x9 stale",
+			// EtcdLeaderChanges
+			fromExporter("etcdops_endpoint_raft_term", `url="https://10.0.0.1:2379",`): "1+9x24 stale",
+			// EtcdErrorBudgetBurn
+			requests("OK"):          "0+1000x24 stale",
+			requests("Unavailable"): "0+12x24 stale",
 
+			// EtcdRemediationFailed. After the removal, the remediator briefly rejects the cluster's alerts.
 			heartbeat: "0+60x99",
 			`etcdops_remediation_runs_total{cluster="prod",policy="p",outcome="failed"}`: "0x5 1x18 stale",
 			`etcdops_remediation_webhook_alerts_total{matched="unknown_cluster"}`:        "0x25 1 2 3x99",
@@ -325,7 +336,7 @@ func TestRemovedWithFaults(t *testing.T) {
 	)
 
 	expectPeriods(t, filepath.Join(root, "alerts"), input,
-		period{from: removed, to: removed, want: []string{
+		period{from: removedAtMinute, to: removedAtMinute, want: []string{
 			`EtcdDataInconsistent{cluster="prod"}`,
 			`EtcdErrorBudgetBurn{cluster="prod"}`,
 			`EtcdLeaderChanges{cluster="prod"}`,
@@ -334,7 +345,7 @@ func TestRemovedWithFaults(t *testing.T) {
 			`EtcdRemediationFailed{cluster="prod",policy="p",reason="failed"}`,
 			`EtcdRevisionRegressed{cluster="prod"}`,
 		}},
-		period{from: removed + 10, to: removed + 40},
+		period{from: removedAtMinute + 10, to: removedAtMinute + 40},
 	)
 }
 

@@ -45,9 +45,13 @@ func (c *Client) NewElection(prefix, name string, ttl time.Duration, log *slog.L
 	if !isDirectory || strings.HasPrefix(prefix, kubernetes.DefaultRoot) {
 		return nil, fmt.Errorf("election: invalid prefix %q: must be outside /registry/ and end with a slash", prefix)
 	}
-	if name == "" || ttl < 2*time.Second {
-		return nil, fmt.Errorf("election: invalid name %q or TTL %s", name, ttl)
+	if name == "" {
+		return nil, errors.New("election: the name must not be empty")
 	}
+	if ttl < 2*time.Second {
+		return nil, fmt.Errorf("election: invalid TTL %s: must be at least 2s", ttl)
+	}
+
 	return &Election{client: c, prefix: prefix, name: name, ttl: ttl, log: log}, nil
 }
 
