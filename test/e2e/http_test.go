@@ -9,7 +9,6 @@ import (
 	"net/url"
 	"path/filepath"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 
@@ -152,17 +151,14 @@ func TestLoad(t *testing.T) {
 		t.Errorf("%d waves of %d scrapes sent %v Status requests", waves, concurrency, sent)
 	}
 
-	var reloads sync.WaitGroup
-	reloads.Go(func() {
-		for i := range waves {
-			write(t, config, configText(i+1))
-			check(t, e.reload(t).has(http.StatusOK))
-		}
-	})
-	for range waves {
-		check(t, startWave().Wait())
+	// Each reload replaces the cluster while a wave is running. More reloads at once would exceed
+	// the limit on connecting clusters, and the scrapes that wait for it have no endpoint_up.
+	for i := range waves {
+		write(t, config, configText(i+1))
+		wave := startWave()
+		check(t, e.reload(t).has(http.StatusOK))
+		check(t, wave.Wait())
 	}
-	reloads.Wait()
 
 	e.client.CloseIdleConnections()
 	await(t, "the goroutines exit", func() error {
