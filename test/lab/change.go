@@ -163,8 +163,46 @@ func (l *Lab) AddUnstarted(ctx context.Context) (id uint64, peerURL string, err 
 	return added.Member.ID, l.url(port), nil
 }
 
+// waitForStorageVersion waits until the members of a new 3.7 cluster have stored their storage version.
+// Until then, the cluster version in a snapshot contradicts it, and the snapshot fails verification.
+func (l *Lab) waitForStorageVersion(ctx context.Context) error {
+	isOlder := func(m *Member) bool { return !strings.HasPrefix(m.version, "3.7.") }
+	if slices.ContainsFunc(l.Members(), isOlder) {
+		return nil
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+
+	return l.poll(ctx, "wait for the storage version", func() error {
+		for _, m := range l.Members() {
+			if !m.running() {
+				continue
+			}
+
+			client, err := l.client(m)
+			if err != nil {
+				return err
+			}
+
+			status, err := client.Status(ctx, m.clientURL)
+			if err != nil {
+				return err
+			}
+			if status.StorageVersion != "3.7.0" {
+				return fmt.Errorf("member %s has the storage version %q", m.name, status.StorageVersion)
+			}
+		}
+		return nil
+	})
+}
+
 // Snapshot writes a snapshot to a file, as `etcdctl snapshot save` does.
 func (l *Lab) Snapshot(ctx context.Context, file string) error {
+	if err := l.waitForStorageVersion(ctx); err != nil {
+		return err
+	}
+
 	client, err := l.Client()
 	if err != nil {
 		return err
