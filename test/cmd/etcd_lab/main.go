@@ -169,7 +169,10 @@ func runCommand(ctx context.Context, args []string) (int, error) {
 
 	select {
 	case <-p.Done():
-		return max(cmd.ProcessState.ExitCode(), 0), nil
+		if !cmd.ProcessState.Exited() {
+			return 1, fmt.Errorf("%s: %s", args[0], cmd.ProcessState)
+		}
+		return cmd.ProcessState.ExitCode(), nil
 	case <-ctx.Done():
 		return 0, p.Stop(10 * time.Second)
 	}

@@ -35,3 +35,10 @@ func TestCommand(t *testing.T) {
 		t.Errorf("the data of the first lab was removed: %v", err)
 	}
 }
+
+func TestKilledCommandFails(t *testing.T) {
+	code, err := runCommand(t.Context(), []string{"sh", "-c", "kill -KILL $$"})
+	if code == 0 || err == nil {
+		t.Errorf("exit status %d, %v; want a failure", code, err)
+	}
+}
