@@ -67,7 +67,8 @@ function(config) [
     ||| % config,
   },
   {
-    // The backup age in intervals. For a store without a backup, the age is counted from 1970.
+    // The age of the newest backup, as a multiple of the backup interval. For a store without a
+    // backup, the age is counted from the Unix epoch.
     record: 'cluster_store:etcdops_backup_age:intervals',
     expr: |||
       (time() - (cluster_store:etcdops_backup_timestamp_seconds:max or 0 * cluster_store:etcdops_backup_interval_seconds:max))
@@ -75,8 +76,8 @@ function(config) [
     |||,
   },
   {
-    // 0 if any exporter cannot read the store. A recent backup that another exporter can read
-    // overrides this.
+    // Whether the store is readable. The value is 0 if any exporter cannot read the store, unless
+    // another exporter can read it and sees a recent backup.
     record: 'cluster_store:etcdops_backup_store_up:min',
     expr: |||
       min by (%(clusterLabel)s, store) (

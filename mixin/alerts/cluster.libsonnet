@@ -32,7 +32,8 @@ function(config) [
     },
   },
   {
-    // The values are checksums of what each voting member reports.
+    // Each etcdops_endpoint_view value is a checksum of something that a voting member reports, so
+    // different values mean that the members disagree.
     alert: 'EtcdMembersDisagree',
     sources:: ['exporter'],
     expr: |||
@@ -74,8 +75,9 @@ function(config) [
     },
   },
   {
-    // How far the revision is below its maximum of the last day. If any responding member is still
-    // at or above its own maximum, it is only lagging, and nothing was lost.
+    // How far the cluster's revision is below its maximum of the last day. If any responding member
+    // is still at or above its own maximum, that member is merely lagging behind the others, and
+    // nothing was lost.
     record: 'cluster:etcdops_revision:lost',
     expr: |||
       max by (%(clusterLabels)s) (last_over_time(cluster_member:etcdops_revision:max1d[10m])) - cluster:etcdops_revision:max > 0
@@ -88,7 +90,8 @@ function(config) [
     expr: 'cluster:etcdops_revision:lost unless cluster:etcdops_revision:lost offset 1h',
   },
   {
-    // A range is used instead of keep_firing_for, so that the alert resolves when the cluster is removed.
+    // The alert keeps firing because of this range selector. With keep_firing_for, it would not
+    // resolve when the cluster is removed.
     alert: 'EtcdRevisionRegressed',
     sources:: ['exporter', 'etcd'],
     expr: |||

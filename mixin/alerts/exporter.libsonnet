@@ -83,7 +83,8 @@ function(config) [
     },
   },
   {
-    // Use the worst exporter, because each has its own disk, backups and certificate files.
+    // Use the lowest value among the exporters because each has its own disk, backups, and
+    // certificate files.
     alert: 'EtcdMonitoringDegraded',
     sources:: ['exporter'],
     expr: |||
@@ -223,7 +224,8 @@ function(config) [
     },
   },
   {
-    // No other alert covers a shard that has never run, because its clusters are unknown.
+    // No other alert covers a shard that has never run, because Prometheus does not know which
+    // clusters it would monitor.
     alert: 'EtcdMonitoringDegraded',
     sources:: ['exporter'],
     expr: |||

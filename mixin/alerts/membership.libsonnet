@@ -72,7 +72,7 @@ function(config) [
     },
   },
   {
-    // Each member restart accounts for one change in etcd's own counter.
+    // etcd counts one leader change whenever a member starts, so restarts are subtracted.
     alert: 'EtcdLeaderChanges',
     sources:: ['exporter', 'etcd'],
     expr: |||

@@ -1,7 +1,8 @@
 // Alerts on failed and slow requests, and on the resources that a member can run out of.
 function(config) [
   {
-    // These outages explain failed and slow requests, including for ten minutes afterward.
+    // Clusters that are having an outage, or had one in the last ten minutes. The outage explains
+    // their failed and slow requests.
     record: 'cluster:etcdops_outage:info',
     expr: 'group by (%(clusterLabels)s) (last_over_time(ALERTS{alertname=~"EtcdQuorumLost|EtcdAlarmNoSpace"}[10m]))' % config,
   },

@@ -48,7 +48,7 @@ function(config) [
     ||| % config,
   },
   {
-    // Once the quota is reached, only EtcdAlarmNoSpace pages.
+    // After the quota is reached, EtcdAlarmNoSpace pages instead of this alert.
     alert: 'EtcdQuotaLow',
     sources:: ['exporter', 'etcd', 'apiserver'],
     limits:: { apiserver: 'with an assumed quota' },
@@ -208,7 +208,7 @@ function(config) [
     ||| % config,
   },
   {
-    // A defragmentation writes a copy of the data in use.
+    // Defragmentation needs enough free space for a copy of the data in use.
     alert: 'EtcdDiskLow',
     sources:: ['exporter', 'etcd'],
     limits:: { etcd: 'with metrics of the node or volume' },

@@ -28,7 +28,7 @@ function(config, d)
     )
   ||| % q { expr: expr };
 
-  // Like etcd, for exporter metrics that have a `url` label.
+  // Like the etcd function above, but for exporter metrics that have a `url` label.
   local exporter(expr, labels=[]) = |||
     max by (%(labels)s) (
       (%(expr)s)

@@ -48,7 +48,7 @@ function(config, d, chosen) config {
     { value: 1, text: 'healthy', color: d.colors.good },
   ]),
 
-  // Pending and firing alerts, with the values of statusWords.
+  // Pending and firing alerts. statusWords maps the values to text.
   alerts: |||
     6 * ALERTS{alertname=~"Etcd.+", alertstate="firing", severity="critical"}
     or 3 * ALERTS{alertname=~"Etcd.+", alertstate="firing", severity!="none"}
@@ -123,7 +123,7 @@ function(config, d, chosen) config {
     ), "subject", "$1", "subject", " *(.*?) *")
   ||| % with(expr),
 
-  // By member and alarm, with the values of alarmWords.
+  // The state of each alarm on each member. alarmWords maps the values to text.
   alarms: |||
     2 * cluster_member_alarm:etcdops_alarm_active:max{alarm="CORRUPT", %(chosen)s}
     or cluster_member_alarm:etcdops_alarm_active:max{alarm="NOSPACE", %(chosen)s}

@@ -18,7 +18,7 @@ function(config) {
     ))
   ||| % fields(expr, labels, indent='    '),
 
-  // Like etcd, for exporter metrics that have a `url` label.
+  // Like the etcd function above, but for exporter metrics that have a `url` label.
   exporter(expr, labels=[]):: |||
     max by (%(memberLabels)s%(labels)s) (
       (%(expr)s)

@@ -2,8 +2,7 @@
 function(config)
   local sources = (import '../lib/sources.libsonnet')(config);
 
-  // Prefer the current value, because the last sample from a dead exporter may show a full
-  // database.
+  // Prefer the current value because a dead exporter's last sample may still show a full database.
   local size(metric, filter='') = [
     '%s{%s}%s' % [metric, config.exporterSelector, filter],
     'last_over_time(%s{%s}[5m])%s' % [metric, config.exporterSelector, filter],
@@ -95,8 +94,8 @@ function(config)
       |||,
     },
     {
-      // The peak of the last hour, so that data that hourly compactions remove does not count as
-      // growth.
+      // The peak size over the last hour. Using the peak keeps history that the next hourly
+      // compaction will remove from counting as growth.
       record: 'cluster_member:etcdops_quota:in_use_peak',
       expr: 'max_over_time(cluster_member:etcdops_quota:in_use[1h]) and cluster_member:etcdops_quota:used offset 1h',
     },

@@ -108,9 +108,9 @@ function(config) [
     ||| % config,
   },
   {
-    // The usual number of exporters in the owner's job, followed by a single 0 when the owner
-    // releases the cluster. If no scraped /metrics lists a cluster, it gets an owner without
-    // labels, which never counts as running.
+    // While an exporter owns a cluster, the value is the usual number of exporters in its job. When
+    // it releases the cluster, a final sample of 0 is recorded. A cluster that no scraped /metrics
+    // lists gets an owner without labels, which never counts as running.
     record: 'cluster_instance:etcdops_owner:state',
     expr: |||
       cluster_instance:etcdops_owner:info * on (exporter_job) group_left ceil(quantile_over_time(0.5, job:etcdops_exporters:count[15m]))

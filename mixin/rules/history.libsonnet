@@ -34,7 +34,8 @@ function(config) [
     expr: 'predict_linear(cluster_member:etcdops_quota:in_use_peak[6h], %(quotaWarningHours)s * 3600)' % config,
   },
   {
-    // A downsampled copy for the next rule.
+    // A downsampled copy of the key counts, which makes the one-day average below cheaper to
+    // compute.
     record: 'cluster_source_group:etcdops_keys:sampled',
     expr: 'cluster_source_group:etcdops_keys:max',
   },

@@ -78,7 +78,7 @@ function(config)
       ||| % config,
     },
     {
-      // The limit of the etcd container, or else the memory of its node.
+      // The etcd container's memory limit, or the node's total memory if there is no limit.
       record: 'pod:etcdops_memory_limit_bytes:min',
       expr: |||
         min by (%(clusterLabel)s, namespace, pod) (
@@ -114,7 +114,8 @@ function(config)
       expr: sources.etcd('last_over_time(process_resident_memory_bytes{%(etcdSelector)s}[5m])' % config),
     },
     {
-      // Exported since etcd 3.6. Go reports the largest integer if GOMEMLIMIT is not set.
+      // etcd exports this metric as of 3.6. If GOMEMLIMIT is not set, its value is the largest
+      // int64.
       record: 'cluster_member:etcd_gomemlimit_bytes:max',
       expr: sources.etcd('last_over_time(go_gc_gomemlimit_bytes{%(etcdSelector)s}[5m]) < 1e18' % config),
     },

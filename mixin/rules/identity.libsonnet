@@ -1,6 +1,7 @@
 // Recording rules that determine which targets are etcd members, and their clusters and names.
 //
-// `topk(1, ...)` keeps the right-hand side of later joins unique. A duplicate would fail the rule.
+// `topk(1, ...)` keeps the right-hand side of later joins unique. A duplicate series there would
+// make the rule fail.
 function(config)
   local sources = (import '../lib/sources.libsonnet')(config);
 
@@ -280,8 +281,8 @@ function(config)
 
     // ---- All sources ----
     {
-      // Exists if all sources could belong to the same Kubernetes cluster, which requires at most
-      // one API server and at most one value of the cluster label.
+      // This series exists if all sources could belong to the same Kubernetes cluster, which
+      // requires at most one API server and at most one value of the cluster label.
       record: 'etcdops:single_cluster:info',
       expr: |||
         count(group by (%(clusterLabel)s) (cluster:etcdops_etcd:info)) == 1

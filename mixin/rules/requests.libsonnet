@@ -66,7 +66,8 @@ function(config)
       ||| % config),
     },
     {
-      // The worst method on any member, so that many successful reads cannot hide failing writes.
+      // The failure ratio of the worst method on any member. In the overall ratio, many successful
+      // reads could hide failing writes.
       record: 'cluster:etcd_method_errors:ratio_5m',
       expr: |||
         max by (%(clusterLabels)s) (

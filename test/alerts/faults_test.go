@@ -66,7 +66,7 @@ var faults = []fault{
 		repair: func(ctx context.Context, s *stack.Stack) error { return s.Lab.Member(1).Restart(ctx) },
 	},
 	{
-		name:   "A follower loses power (frozen, no connection is reset)",
+		name:   "A follower loses power (simulated by freezing it, so its connections stay open)",
 		want:   []string{"EtcdMemberDown"},
 		direct: []string{"EtcdMemberDown"},
 		within: 6 * time.Minute,
@@ -118,7 +118,7 @@ var faults = []fault{
 		repair: func(ctx context.Context, s *stack.Stack) error { return s.TakeBackup(ctx) },
 	},
 	{
-		name:  "A byte of the newest backup is flipped",
+		name:  "One byte in the newest backup is corrupted",
 		lab:   single,
 		want:  []string{"EtcdBackupInvalid"},
 		cause: addFlippedBackup,
@@ -151,7 +151,7 @@ var faults = []fault{
 		repair: func(ctx context.Context, s *stack.Stack) error { return deletePrefix(ctx, s, "/gallery/") },
 	},
 	{
-		name:   "Two thirds of the database file are unused",
+		name:   "Two-thirds of the database file is unused",
 		lab:    single,
 		want:   []string{"EtcdFragmented"},
 		direct: []string{"EtcdFragmented"},
@@ -183,7 +183,7 @@ var faults = []fault{
 		},
 	},
 	{
-		name: "The server certificate of a member has expired",
+		name: "A member's server certificate has expired",
 		want: []string{"EtcdCertificateExpiring"},
 		cause: func(ctx context.Context, s *stack.Stack) error {
 			return replaceServerCert(ctx, s, time.Now().Add(-time.Hour))
@@ -226,7 +226,7 @@ var faults = []fault{
 		},
 	},
 	{
-		name:   "The disk of a member is slow (0.4 s for each fsync)",
+		name:   "A member's disk is slow (0.4 s per fsync)",
 		want:   []string{"EtcdDiskSlow"},
 		direct: []string{"EtcdDiskSlow"},
 		lab:    lab.Options{Fsync: true},
@@ -250,7 +250,7 @@ var faults = []fault{
 		repair: func(ctx context.Context, s *stack.Stack) error { return s.Lab.RecoverSpace(ctx) },
 	},
 	{
-		name: "The clock of a member is 30 s ahead",
+		name: "A member's clock is 30 s ahead",
 		want: []string{"EtcdClockSkew"},
 		lab:  lab.Options{Member: map[int]lab.MemberOptions{1: {ClockSkew: time.Millisecond}}},
 		cause: func(ctx context.Context, s *stack.Stack) error {

@@ -40,7 +40,7 @@ var (
 // resemble such faults.
 var hiddenFaults = []fault{
 	{
-		name:   "Requests are slow (0.4 s between the members)",
+		name:   "Requests are slow (0.4 s of latency between members)",
 		want:   []string{"EtcdRequestsSlow", "EtcdPeerUnreachable"},
 		direct: []string{"EtcdPeerUnreachable"},
 		lab:    relayed,
@@ -48,7 +48,7 @@ var hiddenFaults = []fault{
 		repair: delayPeers(0),
 	},
 	{
-		name:   "Requests are slow, and etcd has `--metrics=extensive`",
+		name:   "Requests are slow, and etcd runs with `--metrics=extensive`",
 		want:   []string{"EtcdRequestsSlow", "EtcdPeerUnreachable"},
 		direct: []string{"EtcdRequestsSlow", "EtcdPeerUnreachable"},
 		lab:    lab.Options{TLS: lab.Plain, Relay: true, Args: []string{"--metrics=extensive"}},
@@ -115,7 +115,7 @@ var hiddenFaults = []fault{
 		cause:  grow,
 	},
 	{
-		name:   "140 MiB of a 250 MiB database are unused, with a quota of 2 GiB",
+		name:   "140 MiB of a 250 MiB database is unused, with a quota of 2 GiB",
 		want:   []string{"EtcdFragmented"},
 		direct: []string{"EtcdFragmented"},
 		scale:  fast,
@@ -132,7 +132,7 @@ var hiddenFaults = []fault{
 		cause: func(ctx context.Context, s *stack.Stack) error { return deletePrefix(ctx, s, "/gallery/") },
 	},
 	{
-		name:    "A flood in a managed cluster that has two resources of the same name",
+		name:    "A flood of objects in a managed cluster where two API groups use the same resource name",
 		want:    []string{"EtcdKeysFlood"},
 		direct:  []string{"EtcdKeysFlood"},
 		lab:     single,
